@@ -5,34 +5,18 @@ import (
 	"context"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"syscall"
 
 	"warder/cli"
 	"warder/daemon"
 	"warder/hsm/pkcs11"
+	"warder/internal/version"
 )
-
-// version may be set by the build: -ldflags "-X main.version=…".
-var version string
-
-// buildVersion returns the version that the build sets. Without one, it returns the version that Go's toolchain derives from
-// the source's tag or commit.
-func buildVersion() string {
-	info, ok := debug.ReadBuildInfo()
-	switch {
-	case version != "":
-		return version
-	case !ok || info.Main.Version == "" || info.Main.Version == "(devel)":
-		return "development"
-	}
-	return info.Main.Version
-}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := cli.Run(ctx, cli.Env{
-		Args: os.Args[1:], Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Version: buildVersion(),
+		Args: os.Args[1:], Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Version: version.Release,
 		Server: serve, ServerHelp: daemon.Help(), HSMChild: pkcs11.ServeChild, CheckBrokers: daemon.CheckBrokerProfiles,
 	})
 	stop()
@@ -43,6 +27,6 @@ func main() {
 // /proc/self/exe, so that an upgrade that replaces the program file does not affect a running node.
 func serve(ctx context.Context, args []string) int {
 	return daemon.Main(ctx, args, daemon.Program{
-		Stdout: os.Stdout, Stderr: os.Stderr, Version: buildVersion(), HSMChild: []string{"/proc/self/exe", "hsm-module"},
+		Stdout: os.Stdout, Stderr: os.Stderr, Version: version.Release, HSMChild: []string{"/proc/self/exe", "hsm-module"},
 	})
 }

@@ -1,0 +1,7 @@
+// Package version holds Warder's release number.
+//
+// The number is in the source and not in a Git tag, so that a build from an archive or a shallow clone reports the same version.
+package version
+
+// Release is the number of the release that this source builds, as MAJOR.MINOR.PATCH (semver.org). Its Git tag is "v" + Release.
+const Release = "0.1.0"
