@@ -159,16 +159,20 @@ func (e *engine) useCanarySession(what string, check func(*session) error) error
 	return e.errorf(hsm.ErrUnavailable, "%s failed (%s): check that the HSM is connected and its service runs", what, codeName(err))
 }
 
-// replaceCanary selects the health check's key again after the engine has created or destroyed a root key.
-func (e *engine) replaceCanary() error {
+// refreshCanary selects the health check's key again after the engine has created or destroyed a root key. If that fails, it closes the
+// canary's session, so that the next health check logs in again.
+func (e *engine) refreshCanary() {
 	e.canary.mu.Lock()
 	defer e.canary.mu.Unlock()
 	if e.canary.session == nil {
-		return nil
+		return
 	}
 	public, err := e.chooseCanaryKey()
 	if err == nil {
 		err = e.encryptCanary(public, e.info.OAEP)
 	}
-	return err
+	if err != nil {
+		e.closeSession(e.canary.session)
+		e.canary.session = nil
+	}
 }

@@ -73,16 +73,6 @@ func (e *engine) createRoot(label string) ([][]byte, error) {
 	return out, err
 }
 
-// refreshCanary replaces the canary. If that fails, it closes the canary's session, so that the next health check logs in again.
-func (e *engine) refreshCanary() {
-	if err := e.replaceCanary(); err != nil {
-		e.canary.mu.Lock()
-		defer e.canary.mu.Unlock()
-		e.closeSession(e.canary.session)
-		e.canary.session = nil
-	}
-}
-
 // rootKeyHandle returns the handle of the root key with this fingerprint.
 func (e *engine) rootKeyHandle(s *session, fp hsm.Fingerprint) (p11.ObjectHandle, error) {
 	return e.cachedHandle(s, fp.String())
