@@ -105,6 +105,8 @@ func (m *member) metricsHandler() http.Handler {
 	gauge("warder_cluster_clock_offset_seconds", "How far the node's clock is ahead of the median of the other members' clocks.", func() float64 { return m.raft.ClockOffset().Seconds() })
 	gauge("warder_clock_right", "1 while the node's clock agrees with those of a majority, within clock_skew_bound.", func() float64 { return boolGauge(m.raft.CheckClock() == nil) })
 	gauge("warder_keyring_epoch", "The epoch of the open keyring; 0 while the node is sealed.", func() float64 { return float64(m.keeper.Epoch()) })
+	gauge("warder_node_certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func() float64 { return float64(m.identity.certificateExpiry().Unix()) })
+	gauge("warder_authority_expiry_timestamp_seconds", "When the newest CA certificate that the node trusts expires.", func() float64 { return float64(m.identity.authorityExpiry().Unix()) })
 	gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(m.risk.Halts())) })
 	for _, kind := range []identity.Kind{identity.Operator, identity.Workload, identity.Device} {
 		register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{

@@ -3,11 +3,13 @@ package daemon
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"reflect"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"warder/daemon/seal"
 )
@@ -56,4 +58,17 @@ func (i *identityFile) update(change func(*seal.NodeIdentity)) error {
 		return err
 	}
 	return i.applyToTLS(changed)
+}
+
+// certificateExpiry returns when the node's own certificate expires.
+func (i *identityFile) certificateExpiry() time.Time { return i.certificate.Load().Leaf.NotAfter }
+
+// authorityExpiry returns when the last of the CA certificates that the node trusts expires.
+func (i *identityFile) authorityExpiry() (last time.Time) {
+	for block, rest := pem.Decode(i.saved.Load().Roots); block != nil; block, rest = pem.Decode(rest) {
+		if root, err := x509.ParseCertificate(block.Bytes); err == nil && root.NotAfter.After(last) {
+			last = root.NotAfter
+		}
+	}
+	return last
 }
