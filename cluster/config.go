@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -76,6 +77,9 @@ type Config struct {
 	// use it.
 	Clock func() time.Time
 
+	// HandleQuery responds to [Node.Query]. Several calls can run at the same time, and must return when ctx ends. It may be nil.
+	HandleQuery func(ctx context.Context, request []byte) ([]byte, error)
+
 	Timing   Timing
 	Logger   *slog.Logger // default: discard
 	Observer Observer     // may be nil
@@ -96,6 +100,8 @@ type Timing struct {
 	// TrailingEntries is the number of entries that stay in the log after a snapshot. A follower that lacks older entries needs the
 	// whole snapshot. The default is an eighth of SnapshotEntries.
 	TrailingEntries uint64
+	// RetainedBytes is the size of the log up to which [Node.RetainAfter] has an effect. The default is 512 MiB.
+	RetainedBytes uint64
 }
 
 const (
@@ -135,7 +141,8 @@ func (t Timing) withDefaults() Timing {
 	t.ClockSkew = cmp.Or(t.ClockSkew, 30*time.Second)
 	t.SnapshotBytes = cmp.Or(t.SnapshotBytes, 64<<20)
 	t.SnapshotEntries = cmp.Or(t.SnapshotEntries, 8192)
-	t.TrailingEntries = cmp.Or(t.TrailingEntries, t.SnapshotEntries/8)
+	t.TrailingEntries = cmp.Or(t.TrailingEntries, t.SnapshotEntries/8, 1)
+	t.RetainedBytes = cmp.Or(t.RetainedBytes, 512<<20)
 	return t
 }
 
@@ -152,20 +159,40 @@ func (c Config) prepare() (Config, error) {
 	if c.Observer == nil {
 		c.Observer = noObserver{}
 	}
-	switch {
-	case !transport.ValidID(c.ID):
-		return c, fmt.Errorf("invalid node ID %q: use 1 to 63 characters of a-z and 0-9, with single dashes between them", c.ID)
-	case c.Dir == "":
-		return c, errors.New("invalid node configuration: Dir is missing")
-	case c.Machine == nil:
-		return c, errors.New("invalid node configuration: Machine is missing")
-	case c.Network == nil && c.Listener == nil:
+	if err := c.validate(); err != nil {
+		return c, err
+	}
+	if c.Network == nil && c.Listener == nil {
 		return c, errors.New("invalid node configuration: Listener is missing")
 	}
-	if _, _, err := net.SplitHostPort(c.Advertise); err != nil {
-		return c, fmt.Errorf("invalid advertised address %q: want host:port: %w", c.Advertise, err)
-	}
 	return c, nil
+}
+
+// validate checks the fields that both Open and Seed need.
+func (c Config) validate() error {
+	switch {
+	case !transport.ValidID(c.ID):
+		return fmt.Errorf("invalid node ID %q: use 1 to 63 characters of a-z and 0-9, with single dashes between them", c.ID)
+	case c.Dir == "":
+		return errors.New("invalid node configuration: Dir is missing")
+	case c.Machine == nil:
+		return errors.New("invalid node configuration: Machine is missing")
+	}
+	if _, _, err := net.SplitHostPort(c.Advertise); err != nil {
+		return fmt.Errorf("invalid advertised address %q: want host:port: %w", c.Advertise, err)
+	}
+	return nil
+}
+
+// closeNetwork closes Listener and Network, if they are set.
+func (c Config) closeNetwork() (err error) {
+	if c.Listener != nil {
+		err = c.Listener.Close()
+	}
+	if c.Network != nil {
+		err = errors.Join(err, c.Network.Close())
+	}
+	return err
 }
 
 func (c Config) raftConfig() *raft.Config {

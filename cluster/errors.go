@@ -28,6 +28,8 @@ var (
 	ErrMajority = errors.New("without this node, the voters that respond would not be a majority: start the stopped nodes, or first remove those that are permanently lost")
 	// ErrClock means that this node's clock differs from that of a majority by more than Timing.ClockSkew. Nothing was proposed.
 	ErrClock = errors.New("the clock is wrong")
+	// ErrCompacted means that a snapshot has replaced the requested log entries.
+	ErrCompacted = errors.New("the log no longer has the entry")
 	// ErrClosed means that the node has stopped.
 	ErrClosed = errors.New("the node has stopped")
 )

@@ -37,6 +37,7 @@ const (
 	opDiverged  = 9  // "your state differs from that of the majority": index u64 -> nothing
 	opClock     = 10 // nothing -> time in ns since 1970 u64
 	opProcessID = 11 // nothing -> random ID of the process, 16 bytes
+	opQuery     = 12 // request -> response of Config.HandleQuery
 )
 
 // Statuses of responses. Numbers are never reused.
@@ -51,6 +52,7 @@ const (
 	statusLastVoter      = 7
 	statusGoodbye        = 8 // ends the stream, with ID 0; requests without a response were not processed
 	statusNoMajority     = 9
+	statusQueryFailed    = 10 // the body is the error message
 )
 
 var statusErrors = map[byte]error{statusNoLeader: ErrNoLeader, statusOutcomeUnknown: ErrOutcomeUnknown, statusOverloaded: ErrOverloaded,
@@ -93,6 +95,9 @@ func encodeResponse(body []byte, err error) (status byte, responseBody []byte) {
 	if err == nil {
 		return statusDone, body
 	}
+	if failure := queryError(""); errors.As(err, &failure) {
+		return statusQueryFailed, []byte(failure)
+	}
 	for _, status := range []byte{statusOutcomeUnknown, statusNoLeader, statusOverloaded, statusTooLarge, statusNotMember, statusLastVoter, statusNoMajority} {
 		if errors.Is(err, statusErrors[status]) {
 			return status, nil
@@ -106,6 +111,9 @@ func encodeResponse(body []byte, err error) (status byte, responseBody []byte) {
 func decodeError(f frame) error {
 	if f.kind == statusDone {
 		return nil
+	}
+	if f.kind == statusQueryFailed {
+		return queryError(f.body)
 	}
 	if err, known := statusErrors[f.kind]; known {
 		return err

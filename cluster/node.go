@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"golang.org/x/sync/semaphore"
 
 	"warder/cluster/logstore"
 	"warder/cluster/transport"
@@ -22,6 +23,7 @@ type Node struct {
 	observer Observer
 
 	store       *logstore.Store
+	retention   *retention
 	eligibility *eligibility
 	fsm         *fsm
 	network     transport.Network
@@ -39,6 +41,9 @@ type Node struct {
 	freshAt         atomic.Pointer[time.Time] // see Staleness; nil means never
 	clock           *clockMonitor
 	duplicateCheck  *duplicateNodeDetector
+
+	queryPeers     *peerClient         // separate streams for Query
+	runningQueries *semaphore.Weighted // limits the calls of Config.HandleQuery
 
 	tasks     sync.WaitGroup // counts the goroutines that Run has started
 	raftCalls sync.WaitGroup // counts the callers that wait for a Raft future
@@ -62,7 +67,7 @@ type Node struct {
 func Open(cfg Config) (*Node, error) {
 	cfg, err := cfg.prepare()
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, cfg.closeNetwork())
 	}
 	n := &Node{id: cfg.ID, cfg: cfg, logger: cfg.Logger, observer: cfg.Observer, network: cfg.Network,
 		stopping: make(chan struct{}), leaderChanged: make(chan struct{}), failed: make(chan struct{}),
@@ -83,10 +88,12 @@ func (n *Node) open() (err error) {
 	if err != nil {
 		return err
 	}
+	n.retention = &retention{store: n.store, maxBytes: n.cfg.Timing.RetainedBytes, lagging: map[string]uint64{}}
 	if err := n.openRaft(); err != nil {
 		return errors.Join(err, n.store.Close())
 	}
 	n.peers = newPeerClient(n.network, n.addressOf)
+	n.queryPeers, n.runningQueries = newPeerClient(n.network, n.addressOf), semaphore.NewWeighted(maxRunningQueries)
 	n.proposals = &proposalBatcher{observer: n.observer, apply: n.apply}
 	n.localReads = &readBatcher{run: n.requestReadIndex}
 	n.leaderReads = &readBatcher{run: n.confirmReadIndex}
@@ -133,7 +140,7 @@ func (n *Node) startRaft(conf *raft.Config) (err error) {
 	}()
 	n.fsm = newFSM(n.cfg.Machine, n.fail)
 	n.fsm.onSnapshot = n.observer.SnapshotSaved
-	log, stable := guardedLog{n.store.Log, &n.raftRunning}, guardedStable{n.store.Stable, &n.raftRunning, &n.eligibility.ineligible, n.fail}
+	log, stable := guardedLog{n.store.Log, &n.raftRunning, n.retention}, guardedStable{n.store.Stable, &n.raftRunning, &n.eligibility.ineligible, n.fail}
 	n.raft, err = raft.NewRaft(conf, n.fsm, log, stable, n.store.Snapshots, n.transport)
 	n.raftRunning.Store(true)
 	if err != nil {

@@ -151,6 +151,8 @@ func (n *Node) handle(ctx context.Context, peer string, request frame) ([]byte, 
 		return nil, n.removeMemberOnLeader(ctx, string(request.body))
 	case opStepDown:
 		return nil, n.stepDownAsLeader()
+	case opQuery:
+		return n.handleQuery(ctx, request.body)
 	case opDiverged:
 		return nil, n.handleDiverged(peer, request.body)
 	}

@@ -14,10 +14,11 @@ import (
 // panic: they report the failure, which stops the node, and end the goroutine that would panic. They do so only while Raft runs,
 // because NewRaft reads the log in its caller's goroutine.
 
-// guardedLog ends the calling goroutine if an entry is damaged.
+// guardedLog ends the calling goroutine if an entry is damaged. It also keeps Raft from deleting entries that are still needed.
 type guardedLog struct {
 	*logstore.Log
 	raftRunning *atomic.Bool
+	retention   *retention
 }
 
 var _ raft.MonotonicLogStore = guardedLog{}
@@ -29,6 +30,19 @@ func (l guardedLog) GetLog(index uint64, entry *raft.Log) error {
 		runtime.Goexit()
 	}
 	return err
+}
+
+// DeleteRange may delete fewer entries at the start of the log. It always deletes a range that reaches the end of the log, because the
+// leader has replaced these entries.
+func (l guardedLog) DeleteRange(lowest, highest uint64) error {
+	last, err := l.LastIndex()
+	if err != nil {
+		return err
+	}
+	if highest < last {
+		return l.retention.compact(lowest, highest)
+	}
+	return l.Log.DeleteRange(lowest, highest)
 }
 
 // guardedStable ends the calling goroutine if a value cannot be stored. It stores no vote of an ineligible node.

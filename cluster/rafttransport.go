@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,7 +16,10 @@ import (
 	"warder/cluster/transport"
 )
 
-const raftTimeout = 3 * time.Second // time limit for one message between members
+const (
+	raftTimeout    = 3 * time.Second // time limit for sending raftChunkBytes of a message, and for the response
+	raftChunkBytes = 64 << 10
+)
 
 // errIneligible means that the node may not take part in elections, see eligibility.
 var errIneligible = errors.New("this node started with an empty disk and takes no part in elections until it is up to date")
@@ -110,10 +114,32 @@ func (s *raftStreams) closeOutgoing() {
 	}
 }
 
-// trackedConn removes itself from raftStreams.open when it is closed.
+// trackedConn is an outgoing stream of Raft. It removes itself from raftStreams.open when it is closed.
 type trackedConn struct {
 	net.Conn
-	streams *raftStreams
+	streams  *raftStreams
+	deadline time.Time // only the goroutine that sends a message uses it
+}
+
+func (c *trackedConn) SetDeadline(deadline time.Time) error {
+	c.deadline = deadline
+	return c.Conn.SetDeadline(deadline)
+}
+
+// Write postpones the deadline while a large message makes progress. Raft allows the same time for log entries of any size. On a slow
+// link, it would repeat the same message forever.
+func (c *trackedConn) Write(data []byte) (written int, err error) {
+	for chunk := range slices.Chunk(data, raftChunkBytes) {
+		n, err := c.Conn.Write(chunk)
+		written += n
+		if next := time.Now().Add(raftTimeout); err == nil && n == raftChunkBytes && next.After(c.deadline) {
+			err = c.SetDeadline(next)
+		}
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 func (c *trackedConn) Close() error {

@@ -27,10 +27,12 @@ func (n *Node) reconcileMembers(ctx context.Context) {
 		case <-time.After(reconcileInterval):
 		}
 		if !n.IsLeader() || n.leaderReadyTerm.Load() != n.raft.CurrentTerm() {
+			n.retention.forgetMembers()
 			continue
 		}
 		commit := n.raft.CommitIndex()
 		states := n.memberStates(ctx)
+		n.retention.recordProgress(states, upToDate)
 		for _, server := range n.servers() {
 			if state, ok := states[string(server.ID)]; ok && string(server.ID) != n.id {
 				n.advanceTowardVoter(ctx, server, state, upToDate)

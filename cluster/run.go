@@ -96,6 +96,7 @@ func (n *Node) shutdown() error {
 	err := future.Error()
 	n.proposals.close()
 	n.peers.close()
+	n.queryPeers.close()
 	n.localReads.close()
 	n.leaderReads.close()
 	n.serving.Wait() // until the last responses are sent
@@ -229,6 +230,7 @@ func (n *Node) disconnectRemoved() {
 	for _, id := range n.updateRemoved(present) {
 		n.peers.disconnect(id)
 		n.network.Disconnect(id)
+		n.retention.forgetMember(id)
 	}
 }
 

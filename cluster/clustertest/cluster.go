@@ -19,6 +19,7 @@ type Cluster struct {
 	timing    cluster.Timing
 	clock     func(id string) time.Time
 	nonVoting string // the ID of the node that never votes, or empty
+	queries   func(ctx context.Context, id string, request []byte) ([]byte, error)
 	logger    *slog.Logger
 	Network   *Network
 	members   map[string]*member
@@ -42,6 +43,11 @@ func WithClocks(clock func(id string) time.Time) Option { return func(c *Cluster
 
 // WithNonVoting makes one node never vote.
 func WithNonVoting(id string) Option { return func(c *Cluster) { c.nonVoting = id } }
+
+// WithQueryHandler makes handle respond to the queries that the node id receives.
+func WithQueryHandler(handle func(ctx context.Context, id string, request []byte) ([]byte, error)) Option {
+	return func(c *Cluster) { c.queries = handle }
+}
 
 // New starts a cluster with n nodes and waits until all of them are voters. The nodes stop when the test ends.
 func New(t testing.TB, n int, options ...Option) *Cluster {
@@ -87,8 +93,12 @@ func (c *Cluster) Dir(id string) string { return filepath.Join(c.dir, id) }
 func (c *Cluster) Open(id string) (*cluster.Node, error) { return c.open(id, false) }
 
 func (c *Cluster) open(id string, bootstrap bool) (*cluster.Node, error) {
-	return cluster.Open(cluster.Config{ID: id, Dir: c.Dir(id), Advertise: advertisedAddr(id), Machine: c.members[id].machine,
-		Network: c.Network.Connect(id), Bootstrap: bootstrap, NonVoting: id == c.nonVoting, Timing: c.timing, Clock: func() time.Time { return c.clock(id) }, Logger: c.logger.With("node", id)})
+	cfg := cluster.Config{ID: id, Dir: c.Dir(id), Advertise: advertisedAddr(id), Machine: c.members[id].machine,
+		Network: c.Network.Connect(id), Bootstrap: bootstrap, NonVoting: id == c.nonVoting, Timing: c.timing, Clock: func() time.Time { return c.clock(id) }, Logger: c.logger.With("node", id)}
+	if c.queries != nil {
+		cfg.HandleQuery = func(ctx context.Context, request []byte) ([]byte, error) { return c.queries(ctx, id, request) }
+	}
+	return cluster.Open(cfg)
 }
 
 // Start starts a stopped node.
@@ -169,8 +179,11 @@ func (c *Cluster) EraseDisk(id string) {
 	if err := os.RemoveAll(c.Dir(id)); err != nil {
 		c.t.Fatal(err)
 	}
-	c.members[id].machine = NewMachine()
+	c.EraseState(id)
 }
+
+// EraseState deletes the state of a stopped node, but keeps its log and its snapshot.
+func (c *Cluster) EraseState(id string) { c.members[id].machine = NewMachine() }
 
 // Node returns a node, or nil if it is stopped.
 func (c *Cluster) Node(id string) *cluster.Node { return c.members[id].node }

@@ -130,7 +130,7 @@ var _ net.Conn = (*conn)(nil)
 func (c *conn) Read(b []byte) (int, error) { return c.in.read(b) }
 
 func (c *conn) Write(b []byte) (int, error) {
-	if wait := c.network.delay(); wait > 0 {
+	if wait := c.network.delay(c.to, len(b)); wait > 0 {
 		select { // virtual time stops at the end of a test, after the streams were closed
 		case <-time.After(wait):
 		case <-c.out.ended:

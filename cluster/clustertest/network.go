@@ -19,11 +19,12 @@ type Network struct {
 	blocked map[[2]string]bool // pairs of sender and receiver whose data is dropped
 	conns   map[*conn]struct{}
 	delayOf func() time.Duration
+	rates   map[string]int // bytes per second of each stream to a node
 }
 
 // NewNetwork returns a network without nodes.
 func NewNetwork() *Network {
-	return &Network{nodes: map[string]*endpoint{}, blocked: map[[2]string]bool{}, conns: map[*conn]struct{}{}}
+	return &Network{nodes: map[string]*endpoint{}, blocked: map[[2]string]bool{}, conns: map[*conn]struct{}{}, rates: map[string]int{}}
 }
 
 // Delay delays each write to a stream by a random time up to limit. The seed determines the times.
@@ -34,13 +35,24 @@ func (f *Network) Delay(limit time.Duration, seed uint64) {
 	f.delayOf = func() time.Duration { return time.Duration(source.Int64N(int64(limit))) }
 }
 
-func (f *Network) delay() time.Duration {
+// LimitRate limits the speed at which each stream delivers data to the node with this ID.
+func (f *Network) LimitRate(to string, bytesPerSecond int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.delayOf == nil {
-		return 0
+	f.rates[to] = bytesPerSecond
+}
+
+// delay returns how long it takes to send size bytes to a node.
+func (f *Network) delay(to string, size int) (wait time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if rate := f.rates[to]; rate > 0 {
+		wait = time.Duration(size) * time.Second / time.Duration(rate)
 	}
-	return f.delayOf()
+	if f.delayOf != nil {
+		wait += f.delayOf()
+	}
+	return wait
 }
 
 // Connect connects the node with this ID to the network. It replaces an earlier connection of the node.

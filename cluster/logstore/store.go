@@ -111,6 +111,24 @@ func (s *Store) SnapshotIndex() (uint64, error) {
 	return list[0].Index, nil
 }
 
+// Sizes returns the size of the log's files and the size of the newest snapshot, in bytes.
+func (s *Store) Sizes() (log, snapshot uint64, err error) {
+	files, err := os.ReadDir(s.Log.dir)
+	if err != nil {
+		return 0, 0, err
+	}
+	for _, file := range files {
+		if info, err := file.Info(); err == nil { // raft-wal deletes files in the background
+			log += uint64(info.Size())
+		}
+	}
+	list, err := s.Snapshots.List()
+	if err != nil || len(list) == 0 {
+		return log, 0, err
+	}
+	return log, uint64(list[0].Size), nil
+}
+
 // IsEmpty reports whether the store has neither log entries nor a snapshot.
 func (s *Store) IsEmpty() (bool, error) {
 	snapshotIndex, err := s.SnapshotIndex()
