@@ -98,7 +98,7 @@ func TestFailoverTakesLessThanASecond(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 3)
 				var took []time.Duration
-				for i := range 11 {
+				for i := range 51 { // election timeouts are random, so the median of a few rounds varies too much
 					leader, other := c.Leader(), c.Followers()[i%2]
 					began := time.Now()
 					lose(c, leader)
@@ -116,9 +116,9 @@ func TestFailoverTakesLessThanASecond(t *testing.T) {
 					c.AwaitSameState()
 				}
 				slices.Sort(took)
-				t.Logf("median %v, longest %v", took[5], took[10])
-				if took[5] > time.Second {
-					t.Errorf("the median of the failover times is %v", took[5])
+				t.Logf("median %v, longest %v", took[25], took[50])
+				if took[25] > time.Second {
+					t.Errorf("the median of the failover times is %v", took[25])
 				}
 				c.StopAll()
 			})
