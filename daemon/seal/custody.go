@@ -15,6 +15,7 @@ import (
 
 // CustodyKEK is the record of the custody key: the key-encryption key (KEK) that wraps device keys with custody "hsm". The first
 // member's HSM generates the key. The other HSMs receive it encrypted with RSA-OAEP, so it is never in a process's memory.
+// The only exceptions need the recovery key: a drill and [RecoverCustodyKey].
 type CustodyKEK struct {
 	ID hsm.KEKID `json:"id"`
 }

@@ -10,9 +10,9 @@ import (
 	"warder/keystore/kv"
 )
 
-// PendingRotation is a stored request to rotate the data keys, because an evicted node still knows them.
+// PendingRotation is a stored request to rotate the data keys, because an evicted node or a replaced recovery key still has access to them.
 type PendingRotation struct {
-	Evicted string    `json:"evicted"`
+	Evicted string    `json:"evicted"` // empty if the recovery key was replaced
 	Since   time.Time `json:"since"`
 }
 
@@ -48,7 +48,7 @@ func deleteMember(tx *kv.Tx, node string) {
 	tx.Delete(custodyShareKey(node))
 }
 
-// startPendingRotation starts a rotation of the data keys if an eviction has made one necessary.
+// startPendingRotation starts a rotation of the data keys if a [PendingRotation] requests one.
 func (k *Keeper) startPendingRotation(ctx context.Context) error {
 	var pending PendingRotation
 	found := false

@@ -76,8 +76,12 @@ func (k *Keeper) updateKeyring(ctx context.Context, change func(*kv.Tx) error) e
 	return err
 }
 
+// sealKeyring stores the keyring, sealed to the root keys and to the recovery key if there is one.
 func sealKeyring(tx *kv.Tx, ring *keyring.Keyring, clusterID string, epoch uint64, keys []RootKey) error {
-	recipients := make([]keyring.Recipient, 0, len(keys))
+	recipients, err := recoveryRecipients(tx)
+	if err != nil {
+		return err
+	}
 	for _, key := range keys {
 		recipient, err := newRecipient(key)
 		if err != nil {

@@ -41,6 +41,7 @@ type KeyringConfirmation struct {
 func rotationKey() kv.Key                { return kv.K("seal", "rotation") }
 func pendingRotationKey() kv.Key         { return kv.K("seal", "pending-rotation") }
 func custodyKey() kv.Key                 { return kv.K("seal", "custody") }
+func recoveryRecordKey() kv.Key          { return kv.K("seal", "recovery") }
 func membersPrefix() kv.Key              { return kv.K("seal-member") }
 func memberKey(node string) kv.Key       { return kv.K("seal-member", node) }
 func confirmationKey(node string) kv.Key { return kv.K("seal-confirmation", node) }

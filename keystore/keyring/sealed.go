@@ -110,6 +110,19 @@ func ParseHeader(sealed []byte) (Header, error) {
 	return parts.header, err
 }
 
+// WrappedSecret returns what [Unseal] would pass to the recipient's [Unwrapper]. The error is [ErrNotRecipient] or [ErrDamaged].
+func WrappedSecret(sealed []byte, recipientID string) ([]byte, error) {
+	parts, err := parseSealed(sealed)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.Index(parts.header.Recipients, recipientID)
+	if i < 0 {
+		return nil, fmt.Errorf("%w: %s", ErrNotRecipient, recipientID)
+	}
+	return parts.entries[i].wrapped, nil
+}
+
 // recipientEntry allows one recipient to decrypt the body.
 type recipientEntry struct {
 	wrapped []byte // a random secret, wrapped by the recipient
