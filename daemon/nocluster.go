@@ -14,7 +14,8 @@ import (
 	"warder/hsm"
 )
 
-// noCluster is the state of a new node. The node serves only its local socket, where an operator tells it to create or join a cluster.
+// noCluster is the state of a new node. The node serves only health probes and its local socket, where an operator tells it to create or join
+// a cluster.
 type noCluster struct {
 	*environment
 	handler  http.Handler
@@ -45,6 +46,11 @@ func (s *noCluster) close() error { return nil }
 // run waits until the node has created or joined a cluster.
 func (s *noCluster) run(ctx context.Context) (next *member, err error) {
 	defer close(s.ended)
+	stopProbes, err := s.serveProbes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer stopProbes() // the member listens on the same address
 	s.logger.Info("the node belongs to no cluster yet: run `warder operator init` or `warder operator join` on this machine",
 		"socket", s.dataPath(socketName))
 	select {

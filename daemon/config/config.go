@@ -147,7 +147,8 @@ func Load(path string) (Config, error) {
 	return c, nil
 }
 
-// Parse parses the text of a configuration file. Its error is [ErrInvalid].
+// Parse parses the text of a configuration file. In a text value, it replaces ${NAME} by that environment variable. Its error is
+// [ErrInvalid].
 func Parse(text []byte) (Config, error) {
 	if len(text) > MaxFile {
 		return Config{}, fmt.Errorf("%w: the file is longer than 64 KiB", ErrInvalid)

@@ -134,7 +134,7 @@ func (d *decoder) decodeScalar(n *yaml.Node, path string, into reflect.Value) {
 			d.addProblem(n, path, "must be text: put it in double quotes")
 			return
 		}
-		into.SetString(n.Value)
+		into.SetString(d.expandVariables(n, path))
 	case reflect.Bool:
 		if n.Value != "true" && n.Value != "false" || n.Tag != "!!bool" {
 			d.addProblem(n, path, "must be true or false")

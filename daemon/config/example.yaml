@@ -1,4 +1,5 @@
 # The configuration of one Warder node, with every key. Each key has its default value, unless it is marked as required.
+# In a text value, ${NAME} stands for the environment variable NAME.
 
 # The node's name in the cluster: 1 to 63 of a-z, 0-9 and single dashes between them. Required.
 node: node-1
