@@ -236,7 +236,12 @@ func addCertificateRows(t *table, c *warderv1.Certificate, dir string) {
 		t.row("written to", dir)
 		return
 	}
-	for rest := []byte(c.GetChainPem()); ; {
+	appendPEM(t, c.GetChainPem())
+}
+
+// appendPEM adds the PEM blocks of a node's response below the rows. It leaves out all text between them.
+func appendPEM(t *table, text string) {
+	for rest := []byte(text); ; {
 		var block *pem.Block
 		if block, rest = pem.Decode(rest); block == nil {
 			return

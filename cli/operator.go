@@ -33,7 +33,7 @@ func addYesFlag(cmd *cobra.Command, yes *bool) {
 }
 
 func (a *app) newOperatorInitCmd() *cobra.Command {
-	var socket, clusterName, trustDomain, operator, operatorNamespace string
+	var socket, csrFile, clusterName, trustDomain, operator, operatorNamespace string
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Create a cluster with the node on this machine as its first member",
@@ -42,15 +42,19 @@ func (a *app) newOperatorInitCmd() *cobra.Command {
 Your private key is generated on this machine and never leaves it. The command writes the key, your certificate, the CA
 certificate and the context file to the directory of the context file. Later commands then need no flags.
 
+If your key is on another machine, for example because the node runs in a container, give --csr. The command then writes no
+files. It prints your certificate, and then the CA certificate.
+
 The context file lists the address that the node advertises (api.advertise in its configuration). To list other addresses
 instead, for example those of all future nodes, repeat --endpoint.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.initCluster(cmd, socket, &warderv1.InitClusterRequest{
+			return a.initCluster(cmd, socket, csrFile, &warderv1.InitClusterRequest{
 				ClusterName: clusterName, TrustDomain: trustDomain, OperatorName: operator, OperatorNamespace: operatorNamespace,
 			})
 		},
 	}
 	addSocketFlag(cmd, &socket)
+	cmd.Flags().StringVar(&csrFile, "csr", "", "file with a certificate request (PEM or DER) for your key, or - for stdin")
 	cmd.Flags().StringVar(&clusterName, "cluster-name", "warder", "name of the cluster")
 	cmd.Flags().StringVar(&trustDomain, "cluster-trust-domain", "", "SPIFFE trust domain of the cluster's identities (default: the one in the node's configuration)")
 	cmd.Flags().StringVar(&operator, "operator", "admin", "your name as an operator")
@@ -66,10 +70,13 @@ func (a *app) extendTimeoutForKeygen(cmd *cobra.Command) {
 	}
 }
 
-func (a *app) initCluster(cmd *cobra.Command, socket string, request *warderv1.InitClusterRequest) error {
+func (a *app) initCluster(cmd *cobra.Command, socket, csrFile string, request *warderv1.InitClusterRequest) error {
 	a.extendTimeoutForKeygen(cmd)
 	path, _ := a.contextPath()
 	files := certificateFiles{dir: filepath.Dir(path), context: path}
+	if csrFile != "" {
+		files = certificateFiles{csrFile: csrFile}
+	}
 	c, err := a.dialSocket(socket)
 	if err != nil {
 		return err
@@ -96,6 +103,10 @@ func (a *app) initCluster(cmd *cobra.Command, socket string, request *warderv1.I
 		t.row("cluster", reply.GetClusterId())
 		t.row("commitment", hex.EncodeToString(reply.GetCommitment()))
 		t.row("operator", "operator:"+fullName(request.GetOperatorNamespace(), request.GetOperatorName()))
+		if csrFile != "" {
+			appendPEM(t, reply.GetOperatorCertificatePem()+reply.GetCaCertificatePem())
+			return
+		}
 		t.row("context", path)
 		t.row("endpoint", s.Endpoints[0])
 		own, err := readCertificate(filepath.Join(files.dir, "certificate.pem"))

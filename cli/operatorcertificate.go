@@ -43,6 +43,6 @@ gets no certificate. The audit log records the new certificate, and "warder stat
 	}
 	addSocketFlag(cmd, &socket)
 	files.addFlags(cmd)
-	_ = cmd.MarkFlagRequired("out") // the flag exists
+	cmd.MarkFlagsOneRequired("out", "csr")
 	return cmd
 }

@@ -211,7 +211,7 @@ func (a *app) newServerCmd() *cobra.Command {
 		Args:               cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if a.env.Server == nil {
-				return errorWithHint("use a build that includes the daemon", "this build of warder has no server")
+				return errorWithHint("install the complete program instead of the static client, or build with CGO_ENABLED=1", "this build of warder has no server")
 			}
 			a.code = a.env.Server(cmd.Context(), args)
 			return nil
