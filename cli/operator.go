@@ -21,6 +21,7 @@ func (a *app) newOperatorCmd() *cobra.Command {
 	return newGroupCmd("operator", "Set up and maintain the cluster: its nodes, sealing and encryption keys",
 		a.newOperatorInitCmd(), a.newOperatorStatusCmd(), a.newOperatorJoinCmd(), a.newOperatorJoinTokenCmd(), a.completeArg(a.newOperatorRemoveCmd(), "cluster.read", nodeNames),
 		a.newOperatorSealCmd(), a.newOperatorUnsealCmd(), a.newOperatorRotateCmd(), a.newOperatorStepDownCmd(), a.newOperatorCertificateCmd(),
+		a.newOperatorRecoverQuorumCmd(),
 	)
 }
 

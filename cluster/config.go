@@ -69,6 +69,10 @@ type Config struct {
 	// first node. A node that lost its Dir would otherwise create a second cluster.
 	Bootstrap bool
 
+	// ContinueAlone removes all other members without asking them, and commits this node's whole log. Entries that only the others have
+	// are lost. Set it only after [Node.ConfirmLostQuorum], and only until the node has become the leader.
+	ContinueAlone bool
+
 	// NonVoting means that the node never becomes a voter. It has all data and serves requests, but never counts toward a majority. A node
 	// that is a voter already stays one.
 	NonVoting bool

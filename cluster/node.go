@@ -112,13 +112,18 @@ func (n *Node) openRaft() error {
 	if n.eligibility, err = openEligibility(n.cfg.Dir, empty, n.cfg.Bootstrap); err != nil {
 		return err
 	}
+	if n.cfg.ContinueAlone {
+		if err := n.becomeOnlyVoter(); err != nil {
+			return fmt.Errorf("continue without the other members: %w", err)
+		}
+	}
 	local := raftAddress(n.id, n.cfg.Advertise)
 	conf := n.cfg.raftConfig()
 	if n.eligibility.ineligible.Load() {
 		conf.ElectionTimeout = ineligibleElectionTimeout
 	}
 	n.streams = newRaftStreams(n.network, local)
-	n.transport = newRaftTransport(n.streams, n.eligibility, n.duplicateCheck, conf.Logger)
+	n.transport = newRaftTransport(n.streams, n.store.Stable, n.eligibility, n.duplicateCheck, conf.Logger)
 	if empty && n.cfg.Bootstrap {
 		err = n.store.Bootstrap(conf, raft.Server{ID: raft.ServerID(n.id), Address: local}, n.transport)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"warder/cluster/logstore"
 	"warder/cluster/transport"
 )
 
@@ -152,6 +153,7 @@ func (c *trackedConn) Close() error {
 // raftTransport wraps hashicorp/raft's NetworkTransport. It keeps this node out of elections until the node is eligible and has passed duplicateNodeDetector.
 type raftTransport struct {
 	*raft.NetworkTransport
+	stable         *logstore.Stable
 	eligibility    *eligibility
 	duplicateCheck *duplicateNodeDetector
 	incoming       chan raft.RPC
@@ -165,8 +167,8 @@ var (
 	_ raft.WithPreVote = (*raftTransport)(nil)
 )
 
-func newRaftTransport(layer *raftStreams, eligibility *eligibility, duplicates *duplicateNodeDetector, logger hclog.Logger) *raftTransport {
-	t := &raftTransport{eligibility: eligibility, duplicateCheck: duplicates, incoming: make(chan raft.RPC), stop: make(chan struct{}),
+func newRaftTransport(layer *raftStreams, stable *logstore.Stable, eligibility *eligibility, duplicates *duplicateNodeDetector, logger hclog.Logger) *raftTransport {
+	t := &raftTransport{stable: stable, eligibility: eligibility, duplicateCheck: duplicates, incoming: make(chan raft.RPC), stop: make(chan struct{}),
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: layer, MaxPool: 3, Timeout: raftTimeout, Logger: logger, MsgpackUseNewTimeFormat: true,
 			// A value of 1 disables pipelining, which can hang forever in raft v1.7.3 (see DESIGN.md).
@@ -177,13 +179,26 @@ func newRaftTransport(layer *raftStreams, eligibility *eligibility, duplicates *
 
 func (t *raftTransport) Consumer() <-chan raft.RPC { return t.incoming }
 
-// filterIncoming passes messages from other members to Raft, except those about elections while this node is ineligible.
+// SetHeartbeatHandler also filters heartbeats, because they do not pass through filterIncoming.
+func (t *raftTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
+	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		if !refuseOldGeneration(rpc, t.stable) {
+			handle(rpc)
+		}
+	})
+}
+
+// filterIncoming passes messages from other members to Raft. It refuses those of an earlier generation, and those about elections while
+// this node is ineligible.
 func (t *raftTransport) filterIncoming() {
 	for {
 		select {
 		case <-t.stop:
 			return
 		case rpc := <-t.NetworkTransport.Consumer():
+			if refuseOldGeneration(rpc, t.stable) {
+				continue
+			}
 			if t.eligibility.ineligible.Load() && isElectionMessage(rpc.Command) {
 				rpc.Respond(electionRefusal(rpc.Command), errIneligible)
 				continue

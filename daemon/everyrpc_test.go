@@ -81,6 +81,8 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"KeyService/SignWithKey":       fmt.Sprintf(`{%s,"algorithm":"KEY_ALGORITHM_ED25519","message":%q}`, object, secret),
 		"KeyService/DestroyKeyVersion": fmt.Sprintf(`{%s,"version":1}`, object),
 
+		"QuorumService/PlanQuorumRecovery": `{}`, "QuorumService/RecoverQuorum": `{}`,
+
 		"DeviceService/CreateEnrolmentToken": fmt.Sprintf(`{%s,"ttl":"60s"}`, object),
 		"DeviceService/EnrolDevice":          fmt.Sprintf(`{"token":%q,"csr":%q}`, token, request),
 
@@ -112,7 +114,7 @@ func procedures(t testing.TB, bodies map[string]string) []string {
 	exists := map[string]bool{}
 	var middle []string
 	for _, file := range []protoreflect.FileDescriptor{
-		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_identity_proto,
+		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_identity_proto, warderv1.File_warder_v1_quorum_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
 		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto,
 		warderv1.File_warder_v1_risk_proto,

@@ -33,6 +33,9 @@ func (m *member) readinessProblems() []string {
 	if err := m.audit.Healthy(); err != nil {
 		found = append(found, err.Error())
 	}
+	if m.identity.saved.Load().RecoveringQuorum {
+		found = append(found, "the node is removing the other members, because the quorum was lost")
+	}
 	if err := m.raft.CheckClock(); err != nil {
 		found = append(found, "the node's clock: "+err.Error())
 	}

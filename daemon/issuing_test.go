@@ -151,6 +151,7 @@ func issuingRequests(t testing.TB, n *testNode) map[string]func(number int) (who
 // check them: TestFailedInitCanBeRepeated, TestAdmittedNodeThatCannotStartIsMemberAtNextStart and TestRefusedJoinLeavesNoKeysInHSM.
 func otherMethods() []string {
 	return []string{
+		"QuorumService/PlanQuorumRecovery", "QuorumService/RecoverQuorum",
 		"SystemService/InitCluster", "SystemService/JoinCluster", "SystemService/Unseal", "SystemService/Seal", "SystemService/GetStatus",
 		"ClusterService/ListMembers", "ClusterService/JoinCluster", "ClusterService/RemoveMember", "ClusterService/StepDown",
 		"ClusterService/RotateRoot", "ClusterService/RotateData", "ClusterService/GetRotation",

@@ -57,6 +57,13 @@ func (h *localHSM) takeOwnership(ctx context.Context) (hsm.Token, error) {
 	return h.login(ctx)
 }
 
+// takeBack keeps the open HSM of a stopped member for the next member.
+func (h *localHSM) takeBack(token hsm.Token) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.token = token
+}
+
 // login reads the PIN and opens the HSM with it. A development node uses a software token instead.
 func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 	if h.cfg.Dev {

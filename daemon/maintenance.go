@@ -81,6 +81,7 @@ func (m *member) anchorAudit(ctx context.Context) error {
 	if err := m.quarantineFolder(auditFolder, err); err != nil {
 		return err
 	}
+	m.keeper.KeepTokenOpen()
 	return fmt.Errorf("%w: %w", errNewAuditLog, err)
 }
 

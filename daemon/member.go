@@ -63,6 +63,8 @@ type member struct {
 	brokers     *rest.Gateway
 	local       http.Handler // serves the local socket
 
+	quorumRecoveryBegun chan struct{} // see beginQuorumRecovery; capacity 1
+
 	opened   atomic.Bool   // openMember has set all fields above
 	stopping chan struct{} // closed when the member begins to stop
 	failure  error         // why the member stops; set before stopping is closed
@@ -76,6 +78,7 @@ func openMember(env *environment, saved seal.NodeIdentity, hardware hsm.Token, b
 		return nil, err
 	}
 	m := &member{storage: &storage{environment: env, identity: identity}, holder: &keyring.Holder{}, metrics: newMetrics(), stopping: make(chan struct{})}
+	m.openedAlone, m.quorumRecoveryBegun = saved.RecoveringQuorum, make(chan struct{}, 1)
 	if err := m.storage.open(raftConfig{bootstrap: bootstrap, admit: m.authorizePeer, observer: m.metrics}); err != nil {
 		return nil, errors.Join(err, m.close())
 	}
@@ -131,7 +134,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority,
 		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors,
 		Started: m.started, Problems: m.readinessProblems, Warnings: m.warnings, Brokers: m.brokerStatuses, Observe: m.metrics.observe, Clock: clock, Logger: m.logger,
-		CancelOpen: m.cancelOpenOrders,
+		CancelOpen: m.cancelOpenOrders, BeginQuorumRecovery: m.beginQuorumRecovery,
 	})
 	if err != nil {
 		return err
@@ -174,11 +177,14 @@ func (m *member) localHandler() http.Handler { return m.local }
 var errNewAuditLog = errors.New("the audit log does not match the cluster's record of it, so this node started a new log")
 
 // run answers callers and takes part in the cluster, until ctx ends or a service fails. If the member had to move its audit log away, the
-// node reopens the member, which creates a new log.
+// node reopens the member, which creates a new log. It also reopens the member to recover from a lost quorum.
 func (m *member) run(ctx context.Context) (next *member, err error) {
 	err = m.runServices(ctx)
-	if !errors.Is(err, errNewAuditLog) {
+	if !errors.Is(err, errNewAuditLog) && !errors.Is(err, errQuorumRecovery) {
 		return nil, err
+	}
+	if token, err := m.keeper.Token(); err == nil {
+		m.hsm.takeBack(token)
 	}
 	return openMember(m.environment, *m.identity.saved.Load(), nil, false)
 }
@@ -199,7 +205,7 @@ func (m *member) runServices(ctx context.Context) error {
 	services, servicesCtx := errgroup.WithContext(ctx)
 	for _, run := range []func(context.Context) error{
 		m.store.Run, m.registry.Run, m.policies.Run, m.tokens.Run, m.keys.Run, m.credentials.Run, m.risk.Run, m.prices.Run, m.keeper.Run,
-		m.connections.KeepAlive, m.renewCertificate, m.savePeersLoop, m.anchorAudit, m.deleteOldData, listeners.Run,
+		m.connections.KeepAlive, m.renewCertificate, m.savePeersLoop, m.anchorAudit, m.deleteOldData, m.recoverQuorum, listeners.Run,
 	} {
 		services.Go(func() error { return ignoreContextError(ctx, run(servicesCtx)) })
 	}

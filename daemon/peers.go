@@ -18,10 +18,10 @@ var errNotMember = errors.New("the node is not a member of this cluster, or its 
 //
 // An unsealed and up-to-date node accepts exactly the cluster's members. A sealed node cannot read the members' records, and a
 // stale node may not know that a new member has become the leader. So both accept every node with a valid certificate, except the
-// removed nodes that node.json lists.
+// removed nodes that node.json lists. A node that recovers from a lost quorum accepts nobody.
 func (m *member) authorizePeer(id string, certificate *x509.Certificate) error {
 	fingerprint, ok := pki.HSMFingerprint(certificate)
-	if !ok {
+	if !ok || m.identity.saved.Load().RecoveringQuorum {
 		return errNotMember
 	}
 	record, current := m.memberRecord(id)

@@ -29,6 +29,8 @@ type storage struct {
 	audit    *audit.Log
 	store    *kv.Store
 	raft     *cluster.Node
+
+	openedAlone bool // the Raft log is opened without the other members, see lostquorum.go
 }
 
 // stateMachine adapts kv.Store to the state machine interface of package cluster.
@@ -100,16 +102,12 @@ func (s *storage) openRaft(config raftConfig) (*cluster.Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen for other nodes on %s: %w", s.cfg.Cluster.Listen, err)
 	}
-	raft, err := cluster.Open(cluster.Config{
-		ID: s.cfg.Node, Dir: s.dataPath(raftFolder), Advertise: s.cfg.Cluster.Advertise, Machine: stateMachine{s.store},
+	return cluster.Open(cluster.Config{
+		ID: s.cfg.Node, Dir: s.dataPath(raftFolder), Advertise: s.cfg.Cluster.Advertise, Machine: stateMachine{s.store}, ContinueAlone: s.openedAlone,
 		Listener: listener, Bootstrap: config.bootstrap, NonVoting: s.cfg.Cluster.NonVoting, Clock: s.program.Clock, Logger: s.logger, Observer: config.observer,
 		Timing: cluster.Timing{ClockSkew: s.cfg.ClockSkew, RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)},
 		TLS:    cluster.TLS{Certificate: s.identity.certificate.Load, Roots: s.identity.roots.Load, Admit: config.admit},
 	})
-	if err != nil {
-		return nil, errors.Join(err, listener.Close())
-	}
-	return raft, nil
 }
 
 // quarantineRaftAndState moves the Raft log and the state away and creates an empty state. The state must go too, because it may be ahead of

@@ -22,6 +22,7 @@ type Client struct {
 	Tokens      warderv1connect.TokenServiceClient
 	Leases      warderv1connect.LeaseServiceClient
 	Audit       warderv1connect.AuditServiceClient
+	Quorum      warderv1connect.QuorumServiceClient
 	Risk        warderv1connect.RiskServiceClient
 
 	config    Config
@@ -54,6 +55,7 @@ func Dial(config Config) (*Client, error) {
 	c.Tokens = warderv1connect.NewTokenServiceClient(c.transport, base, options)
 	c.Leases = warderv1connect.NewLeaseServiceClient(c.transport, base, options)
 	c.Audit = warderv1connect.NewAuditServiceClient(c.transport, base, options)
+	c.Quorum = warderv1connect.NewQuorumServiceClient(c.transport, base, options)
 	c.Risk = warderv1connect.NewRiskServiceClient(c.transport, base, options)
 	return c, nil
 }

@@ -28,6 +28,7 @@ type Cluster struct {
 type member struct {
 	machine *Machine
 	node    *cluster.Node
+	alone   bool // see ContinueAlone
 	cancel  context.CancelFunc
 	ended   chan error // receives the error of Run; capacity 1
 }
@@ -95,6 +96,7 @@ func (c *Cluster) Open(id string) (*cluster.Node, error) { return c.open(id, fal
 func (c *Cluster) open(id string, bootstrap bool) (*cluster.Node, error) {
 	cfg := cluster.Config{ID: id, Dir: c.Dir(id), Advertise: advertisedAddr(id), Machine: c.members[id].machine,
 		Network: c.Network.Connect(id), Bootstrap: bootstrap, NonVoting: id == c.nonVoting, Timing: c.timing, Clock: func() time.Time { return c.clock(id) }, Logger: c.logger.With("node", id)}
+	cfg.ContinueAlone = c.members[id].alone
 	if c.queries != nil {
 		cfg.HandleQuery = func(ctx context.Context, request []byte) ([]byte, error) { return c.queries(ctx, id, request) }
 	}
@@ -105,6 +107,14 @@ func (c *Cluster) open(id string, bootstrap bool) (*cluster.Node, error) {
 func (c *Cluster) Start(id string) {
 	c.t.Helper()
 	c.start(id, false)
+}
+
+// ContinueAlone starts a stopped node as the only voter.
+func (c *Cluster) ContinueAlone(id string) {
+	c.t.Helper()
+	c.members[id].alone = true
+	c.Start(id)
+	c.members[id].alone = false
 }
 
 func (c *Cluster) start(id string, bootstrap bool) {

@@ -191,6 +191,7 @@ func errorTable() []errorMapping {
 		{cluster.ErrClosed, warderv1.Reason_REASON_SHUTTING_DOWN, false},
 		{cluster.ErrNotMember, warderv1.Reason_REASON_NOT_FOUND, true},
 		{cluster.ErrLastVoter, warderv1.Reason_REASON_ILLEGAL_STATE, true},
+		{cluster.ErrHasQuorum, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 		{cluster.ErrMajority, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 		{cluster.ErrTooLarge, warderv1.Reason_REASON_TOO_LARGE, false},
 		{kv.ErrLimit, warderv1.Reason_REASON_LIMIT_REACHED, false},
@@ -292,6 +293,8 @@ func hintFor(err error) string {
 		return "ask an operator for a new enrolment token: warder device token NAME"
 	case errors.Is(err, seal.ErrJoinRefused):
 		return "ask an operator for a new join token: warder operator join-token NODE FINGERPRINT"
+	case errors.Is(err, cluster.ErrHasQuorum):
+		return "check the cluster with warder status, and remove a lost node with: warder operator remove NODE"
 	case errors.Is(err, device.ErrOwner):
 		return "create the key in its owner's namespace"
 	case errors.Is(err, errChained):

@@ -40,6 +40,7 @@ type Cluster interface {
 	Staleness() time.Duration
 	Admit(ctx context.Context, id, address string) error
 	Remove(ctx context.Context, id string) error
+	ConfirmLostQuorum(ctx context.Context) ([]cluster.MemberReport, error)
 	StepDown(ctx context.Context) error
 }
 
@@ -73,6 +74,8 @@ type Config struct {
 	Problems func() []string
 	// Warnings returns the conditions that need an operator's attention but do not make the node unready.
 	Warnings func() []string
+	// BeginQuorumRecovery makes the node continue without the other members. It returns when that decision is on disk.
+	BeginQuorumRecovery func() error
 	// Brokers returns the clock offset and remaining rate limit of each broker that the node has contacted.
 	Brokers func() []*warderv1.BrokerStatus
 	// CancelOpen cancels the open orders of a credential on behalf of a request's caller. It returns the symbols of the cancelled orders, and
@@ -117,6 +120,7 @@ func (s *Server) newServiceMux() http.Handler {
 	}
 	handle(warderv1connect.NewSystemServiceHandler(systemService{s}, options...))
 	handle(warderv1connect.NewClusterServiceHandler(clusterService{s}, options...))
+	handle(warderv1connect.NewQuorumServiceHandler(quorumService{s}, options...))
 	handle(warderv1connect.NewIdentityServiceHandler(identityService{s}, options...))
 	handle(warderv1connect.NewPolicyServiceHandler(policyService{s}, options...))
 	credentials := handle(warderv1connect.NewCredentialServiceHandler(credentialService{s}, options...))

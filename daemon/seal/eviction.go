@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"warder/keystore/kv"
@@ -21,24 +22,63 @@ type PendingRotation struct {
 // The leader therefore starts another one afterwards.
 func (k *Keeper) Evict(ctx context.Context, node string) error {
 	return k.updateKeyring(ctx, func(tx *kv.Tx) error {
-		ring, err := k.cfg.Holder.Keyring()
-		if err != nil {
-			return err
-		}
 		var member Member
 		if found, err := get(tx, memberKey(node), &member); err != nil || !found {
 			return errors.Join(err, ErrNoMember)
 		}
-		deleteMember(tx, node)
-		if err := k.recordEviction(tx, node); err != nil {
+		return k.evict(tx, []Member{member})
+	})
+}
+
+// EvictOthers evicts all members except this node in one batch, and starts the rotation of the data keys. It returns [ErrRotating] if
+// another rotation must end first. It can be repeated.
+func (k *Keeper) EvictOthers(ctx context.Context) error {
+	err := k.updateKeyring(ctx, func(tx *kv.Tx) error {
+		members, err := Members(tx)
+		if err != nil {
 			return err
 		}
-		if err := put(tx, pendingRotationKey(), PendingRotation{Evicted: node, Since: k.cfg.Clock().UTC()}); err != nil {
-			return err
+		self := k.cfg.NodeIdentity.Node
+		if findMember(members, self) == nil {
+			return ErrNoMember // no HSM could open the keyring afterwards
 		}
-		_, err = k.resealKeyring(tx, ring, currentAndNextRoots)
+		if len(members) == 1 {
+			return nil
+		}
+		return k.evict(tx, slices.DeleteFunc(members, func(m Member) bool { return m.Node == self }))
+	})
+	if err != nil {
+		return err
+	}
+	if err := k.startPendingRotation(ctx); err != nil {
+		return err
+	}
+	return k.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		pending, err := get(tx, pendingRotationKey(), &PendingRotation{})
+		if pending {
+			return ErrRotating
+		}
 		return err
 	})
+}
+
+// evict deletes the records of at least one member, seals the keyring to the others, and requests a rotation of the data keys.
+func (k *Keeper) evict(tx *kv.Tx, members []Member) error {
+	ring, err := k.cfg.Holder.Keyring()
+	if err != nil {
+		return err
+	}
+	for _, member := range members {
+		deleteMember(tx, member.Node)
+		if err := k.recordEviction(tx, member.Node); err != nil {
+			return err
+		}
+	}
+	if err := put(tx, pendingRotationKey(), PendingRotation{Evicted: members[0].Node, Since: k.cfg.Clock().UTC()}); err != nil {
+		return err
+	}
+	_, err = k.resealKeyring(tx, ring, currentAndNextRoots)
+	return err
 }
 
 // deleteMember deletes all records of a node, except the time of its eviction.

@@ -52,6 +52,7 @@ type Keeper struct {
 	mu               sync.Mutex // guards the fields below
 	token            hsm.Token  // nil while the HSM cannot be used; then tokenErr says why
 	tokenErr         error
+	keepTokenOpen    bool     // see KeepTokenOpen
 	hsmErr           error    // result of the last health check
 	sealedByOperator bool     // Seal was called, and Unseal was not called since
 	lastErr          error    // result of the last round of maintain
@@ -77,6 +78,13 @@ func (k *Keeper) SetHSMToken(token hsm.Token) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.token, k.tokenErr, k.hsmErr = token, nil, nil
+}
+
+// KeepTokenOpen makes Run leave the HSM open, so that the caller can pass it to the next keeper. Some sources of the PIN can be read only once.
+func (k *Keeper) KeepTokenOpen() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.keepTokenOpen = true
 }
 
 // Token returns the node's HSM, or an error that says why it cannot be used.
@@ -195,9 +203,9 @@ func errorText(err error) string {
 func (k *Keeper) close() error {
 	k.mu.Lock()
 	k.cfg.Holder.Clear()
-	token := k.token
+	token, keep := k.token, k.keepTokenOpen
 	k.mu.Unlock()
-	if token == nil {
+	if token == nil || keep {
 		return nil
 	}
 	err := token.Close() // without mu, because it takes seconds if the HSM hangs

@@ -52,6 +52,8 @@ type NodeIdentity struct {
 	// Evicted contains the time of each eviction, by node id. A sealed node needs it to refuse evicted nodes, because it cannot
 	// read the replicated records.
 	Evicted map[string]time.Time `json:"evicted,omitempty"`
+	// RecoveringQuorum means that an operator told this node to continue alone, and that it has not evicted the other members yet.
+	RecoveringQuorum bool `json:"recovering_quorum,omitempty"`
 	// Certificate and PrivateKey are the node's TLS certificate and key, in PEM.
 	Certificate []byte `json:"certificate_pem"`
 	PrivateKey  []byte `json:"private_key_pem"`
