@@ -52,6 +52,8 @@ type fake struct {
 	sealed atomic.Bool
 	behind atomic.Int32 // how many more times GetStatus reports a problem
 
+	recovery fakeRecovery
+
 	mu          sync.Mutex // guards the fields below
 	policies    map[string]*warderv1.Policy
 	identities  map[string]*warderv1.Identity
@@ -191,6 +193,7 @@ func (f *fake) handler(t testing.TB, local bool, log *fakeAudit) http.Handler {
 	mux.Handle(warderv1connect.NewKeyServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewDeviceServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewTokenServiceHandler(f, options...))
+	mux.Handle(warderv1connect.NewRecoveryServiceHandler(&f.recovery, options...))
 	mux.Handle(warderv1connect.NewLeaseServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewAuditServiceHandler(log, options...))
 	mux.Handle(warderv1connect.NewRiskServiceHandler(f.risk, options...))

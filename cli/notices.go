@@ -18,9 +18,12 @@ func latestStatus(all []nodeStatus) (latest *warderv1.GetStatusResponse) {
 	return latest
 }
 
-// addNoticeRows lists halts of trading, identities whose certificate expires soon or has expired, and operators that got a certificate over a
-// node's local socket.
+// addNoticeRows lists the recovery set-up, halts of trading, identities whose certificate expires soon or has expired, and operators that got
+// a certificate over a node's local socket.
 func addNoticeRows(t *table, s *warderv1.GetStatusResponse) {
+	if r := s.GetRecovery(); r != nil {
+		t.row("recovery", fmt.Sprintf("key %s, %d of %d shares needed, last drill %s", r.GetKeyId(), r.GetThreshold(), len(r.GetHolders()), lastDrillText(r)))
+	}
 	for _, one := range s.GetHalts() {
 		t.row("trading halted", haltText(one))
 	}

@@ -47,7 +47,9 @@ If your key is on another machine, for example because the node runs in a contai
 files. It prints your certificate, and then the CA certificate.
 
 The context file lists the address that the node advertises (api.advertise in its configuration). To list other addresses
-instead, for example those of all future nodes, repeat --endpoint.`,
+instead, for example those of all future nodes, repeat --endpoint.
+
+At a terminal, the command then offers to set up recovery: see "warder recovery setup --help".`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.initCluster(cmd, socket, csrFile, &warderv1.InitClusterRequest{
 				ClusterName: clusterName, TrustDomain: trustDomain, OperatorName: operator, OperatorNamespace: operatorNamespace,
@@ -100,7 +102,7 @@ func (a *app) initCluster(cmd *cobra.Command, socket, csrFile string, request *w
 		}
 		return &warderv1.Certificate{ChainPem: reply.GetOperatorCertificatePem(), CaCertificatePem: reply.GetCaCertificatePem()}, s, err
 	})
-	return a.showResponse(reply, err, func(t *table) {
+	err = a.showResponse(reply, err, func(t *table) {
 		t.row("cluster", reply.GetClusterId())
 		t.row("commitment", hex.EncodeToString(reply.GetCommitment()))
 		t.row("operator", "operator:"+fullName(request.GetOperatorNamespace(), request.GetOperatorName()))
@@ -117,6 +119,10 @@ func (a *app) initCluster(cmd *cobra.Command, socket, csrFile string, request *w
 		t.row("certificate expires", own.NotAfter.UTC().Format(time.RFC3339))
 		t.row("renewed", "automatically, by any warder command that you run after "+renewalDueAt(own).UTC().Format(time.DateOnly)+", or by: warder identity renew")
 	})
+	if err != nil {
+		return err
+	}
+	return a.offerRecoverySetup(cmd.Context(), c, socket)
 }
 
 func (a *app) newOperatorJoinCmd() *cobra.Command {

@@ -56,6 +56,7 @@ func (m *member) warnings() []string {
 		found = append(found, fmt.Sprintf("the disk of %s has only %d MiB left: free some space, because a node with a full disk refuses every request; refused requests of unknown callers are already missing from the audit log",
 			m.cfg.DataDir, free>>20))
 	}
+	found = append(found, m.recoveryWarnings()...)
 	for _, loss := range m.anchors.LostLogs() {
 		found = append(found, fmt.Sprintf("an earlier audit log of this node is lost: %s, which had at least %d entries; run warder audit verify", loss.Last.Origin, loss.Last.Size))
 	}
@@ -111,6 +112,7 @@ func (m *member) metricsHandler() http.Handler {
 	gauge("warder_node_certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func() float64 { return float64(m.identity.certificateExpiry().Unix()) })
 	gauge("warder_authority_expiry_timestamp_seconds", "When the newest CA certificate that the node trusts expires.", func() float64 { return float64(m.identity.authorityExpiry().Unix()) })
 	gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(m.risk.Halts())) })
+	m.addRecoveryGauges(gauge)
 	for _, kind := range []identity.Kind{identity.Operator, identity.Workload, identity.Device} {
 		register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "warder_certificates_ending", Help: "Identities whose newest certificate expires soon or has expired recently, by kind.",

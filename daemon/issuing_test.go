@@ -161,6 +161,7 @@ func otherMethods() []string {
 		"CredentialService/ListCredentials", "CredentialService/GetCredential", "CredentialService/RevealCredential",
 		"CredentialService/SignWithCredential", "CredentialService/DestroyCredentialVersion", "CredentialService/DeleteCredential",
 		"KeyService/ListKeys", "KeyService/GetKey", "KeyService/SignWithKey", "KeyService/DestroyKeyVersion",
+		"RecoveryService/SetUpRecovery", "RecoveryService/GetRecovery", "RecoveryService/StartDrill", "RecoveryService/FinishDrill",
 		"TokenService/InspectToken", "TokenService/RevokeToken",
 		"AuditService/TailAudit", "AuditService/SearchAudit", "AuditService/GetAuditCheckpoint", "AuditService/ListAuditEntries", "AuditService/ListAuditAnchors",
 		"AuditService/AcknowledgeAuditLoss",

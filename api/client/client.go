@@ -23,6 +23,7 @@ type Client struct {
 	Leases      warderv1connect.LeaseServiceClient
 	Audit       warderv1connect.AuditServiceClient
 	Quorum      warderv1connect.QuorumServiceClient
+	Recovery    warderv1connect.RecoveryServiceClient
 	Risk        warderv1connect.RiskServiceClient
 
 	config    Config
@@ -56,6 +57,7 @@ func Dial(config Config) (*Client, error) {
 	c.Leases = warderv1connect.NewLeaseServiceClient(c.transport, base, options)
 	c.Audit = warderv1connect.NewAuditServiceClient(c.transport, base, options)
 	c.Quorum = warderv1connect.NewQuorumServiceClient(c.transport, base, options)
+	c.Recovery = warderv1connect.NewRecoveryServiceClient(c.transport, base, options)
 	c.Risk = warderv1connect.NewRiskServiceClient(c.transport, base, options)
 	return c, nil
 }

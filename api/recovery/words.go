@@ -29,6 +29,9 @@ const ShareWords = shareSize * 8 / bitsPerWord
 // ErrTooFewWords means that all words are known, but the share is not complete. It wraps [ErrInvalidShare].
 var ErrTooFewWords = fmt.Errorf("%w: too few words", ErrInvalidShare)
 
+// ErrUnknownWord means that a word is not in the word list. It wraps [ErrInvalidShare].
+var ErrUnknownWord = fmt.Errorf("%w: unknown word", ErrInvalidShare)
+
 // wordList contains the 2,048 English words of BIP 39, sorted. It is part of the format and must never change.
 //
 //go:embed bip39-english.txt
@@ -54,8 +57,29 @@ func (s Share) Words() []string {
 
 // ParseShare parses the words of a share. It ignores case, numbering such as "12.", and comments from "#" to the end of the line.
 // The error wraps [ErrInvalidShare] and never contains a word.
-func ParseShare(text string) (Share, error) {
-	encoded, err := decodeWords(splitWords(text))
+func ParseShare(text string) (Share, error) { return parseWords(splitWords(text)) }
+
+// ParseShares is like [ParseShare], for a text with one or more shares.
+func ParseShares(text string) ([]Share, error) {
+	var shares []Share
+	for words := range slices.Chunk(splitWords(text), ShareWords) {
+		share, err := parseWords(words)
+		if err != nil && len(shares) > 0 {
+			return nil, fmt.Errorf("after share %d: %w", shares[len(shares)-1].index, err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		shares = append(shares, share)
+	}
+	if len(shares) == 0 {
+		return nil, fmt.Errorf("%w: got none", ErrTooFewWords)
+	}
+	return shares, nil
+}
+
+func parseWords(words []string) (Share, error) {
+	encoded, err := decodeWords(words)
 	if err != nil {
 		return Share{}, err
 	}
@@ -100,7 +124,7 @@ func decodeWords(words []string) ([]byte, error) {
 	for i, word := range words {
 		number, found := slices.BinarySearch(list, word)
 		if !found {
-			return nil, fmt.Errorf("%w: word %d is not in the word list: check its spelling", ErrInvalidShare, i+1)
+			return nil, fmt.Errorf("%w: check the spelling of word %d", ErrUnknownWord, i+1)
 		}
 		for bit := (i+1)*bitsPerWord - 1; bit >= i*bitsPerWord; bit-- {
 			encoded[bit/8] |= byte(number&1) << (7 - bit%8)

@@ -21,6 +21,8 @@ const (
 	ClusterStepDown          Action = "cluster.step-down"
 	ClusterRotateRoot        Action = "cluster.rotate-root"
 	ClusterRotateData        Action = "cluster.rotate-data"
+	RecoveryChallenge        Action = "recovery.challenge"
+	RecoveryDrill            Action = "recovery.drill"
 	IdentityCreate           Action = "identity.create"
 	IdentityRead             Action = "identity.read"
 	IdentityUpdate           Action = "identity.update"
@@ -159,6 +161,8 @@ func actionTable() []ActionSpec {
 		{ClusterStepDown, on(Cluster), operators(), nil, "make another node the leader"},
 		{ClusterRotateRoot, on(Cluster), operators(), nil, "replace the root keys in the HSMs"},
 		{ClusterRotateData, on(Cluster), operators(), nil, "replace the key that encrypts the data"},
+		{RecoveryChallenge, on(Cluster), operators(), nil, "start a recovery drill: get a challenge for the holders of the shares"},
+		{RecoveryDrill, on(Cluster), operators(), nil, "finish a recovery drill: answer its challenge"},
 		{IdentityCreate, on(Identity), operators(), identityContext(), "register an identity"},
 		{IdentityRead, on(Identity, Namespace), operatorsAndWorkloads(), nil, "read or list identities"},
 		{IdentityUpdate, on(Identity), operators(), identityContext(), "disable or enable an identity"},

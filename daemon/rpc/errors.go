@@ -123,6 +123,11 @@ func errorTable() []errorMapping {
 		{seal.ErrSealedByOperator, warderv1.Reason_REASON_SEALED, true},
 		{seal.ErrNoNodeIdentity, warderv1.Reason_REASON_UNINITIALISED, true},
 		{seal.ErrForeignKeyring, warderv1.Reason_REASON_SEALED, false},
+		{seal.ErrNoRecovery, warderv1.Reason_REASON_ILLEGAL_STATE, true},
+		{seal.ErrRecoveryChanged, warderv1.Reason_REASON_CONFLICT, true},
+		{seal.ErrInvalidRecovery, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+		{seal.ErrDrillFailed, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+		{seal.ErrDrillOutdated, warderv1.Reason_REASON_CONFLICT, true},
 		{seal.ErrNoCustody, warderv1.Reason_REASON_HSM_UNAVAILABLE, true},
 
 		{policy.ErrInvalid, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
@@ -295,6 +300,8 @@ func hintFor(err error) string {
 		return "ask an operator for a new join token: warder operator join-token NODE FINGERPRINT"
 	case errors.Is(err, cluster.ErrHasQuorum):
 		return "check the cluster with warder status, and remove a lost node with: warder operator remove NODE"
+	case errors.Is(err, seal.ErrDrillFailed):
+		return "if no other shares pass, replace them now: warder recovery setup"
 	case errors.Is(err, device.ErrOwner):
 		return "create the key in its owner's namespace"
 	case errors.Is(err, errChained):

@@ -47,6 +47,12 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.QuorumServicePlanQuorumRecoveryProcedure: {Callers: local, Limit: admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
 		warderv1connect.QuorumServiceRecoverQuorumProcedure:      {Callers: local, Limit: admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
 
+		// Whoever chooses the holders of the recovery key can read every secret. So no policy can permit the set-up.
+		warderv1connect.RecoveryServiceSetUpRecoveryProcedure: {Callers: local, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.RecoveryServiceGetRecoveryProcedure:   {Action: policy.ClusterRead, Callers: registered | local, Limit: read, Resolve: clusterTarget},
+		warderv1connect.RecoveryServiceStartDrillProcedure:    {Action: policy.RecoveryChallenge, Callers: registered, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.RecoveryServiceFinishDrillProcedure:   {Action: policy.RecoveryDrill, Callers: registered, Limit: admin, Resolve: s.drillTarget},
+
 		warderv1connect.IdentityServiceCreateIdentityProcedure:    {Action: policy.IdentityCreate, Callers: registered, Limit: admin, Resolve: identityTargetWithGroups},
 		warderv1connect.IdentityServiceGetIdentityProcedure:       {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: identityTarget},
 		warderv1connect.IdentityServiceListIdentitiesProcedure:    {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: namespaceTarget},
@@ -158,6 +164,7 @@ func checkOperationTable(table map[string]*access.Operation) error {
 func protoFiles() []protoreflect.FileDescriptor {
 	return []protoreflect.FileDescriptor{
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_quorum_proto, warderv1.File_warder_v1_identity_proto,
+		warderv1.File_warder_v1_recovery_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
 		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto, warderv1.File_warder_v1_lease_proto, warderv1.File_warder_v1_risk_proto,
 	}

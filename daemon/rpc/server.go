@@ -125,6 +125,7 @@ func (s *Server) newServiceMux() http.Handler {
 	handle(warderv1connect.NewPolicyServiceHandler(policyService{s}, options...))
 	credentials := handle(warderv1connect.NewCredentialServiceHandler(credentialService{s}, options...))
 	handle(warderv1connect.NewLeaseServiceHandler(leaseService{s}, options...))
+	handle(warderv1connect.NewRecoveryServiceHandler(recoveryService{s}, options...))
 	handle(warderv1connect.NewRiskServiceHandler(riskService{s}, options...))
 	keys := handle(warderv1connect.NewKeyServiceHandler(keyService{s}, options...))
 	handle(warderv1connect.NewDeviceServiceHandler(deviceService{s}, options...))

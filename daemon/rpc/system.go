@@ -86,6 +86,7 @@ func (s systemService) GetStatus(ctx context.Context, _ *warderv1.GetStatusReque
 	if answer.Hsm != nil {
 		answer.Hsm.RootKeyFingerprint = s.Keeper.RootFingerprint()
 	}
+	answer.Recovery = s.visibleRecovery(ctx)
 	s.addStatusNotices(callerOf(ctx), answer)
 	answer.Keyring, err = s.keyringStatus(ctx)
 	return answer, err

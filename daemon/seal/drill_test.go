@@ -135,3 +135,14 @@ func TestDrillDoesNotDecryptTheTransportKeyForTheNode(t *testing.T) {
 	_, err = key.Prove(challenge)
 	wantError(t, "the transport key as keyring entry", err, recovery.ErrDecrypt)
 }
+
+func TestDrillIsOverdueAfterAYear(t *testing.T) {
+	day := func(n int) time.Time { return time.Date(2030, 1, n, 0, 0, 0, 0, time.UTC) }
+	never, once := seal.Recovery{SetUp: day(1)}, seal.Recovery{SetUp: day(1), LastDrill: day(101)}
+	if never.DrillOverdue(day(365)) || !never.DrillOverdue(day(367)) {
+		t.Error("the first drill must be due a year after the set-up")
+	}
+	if once.DrillOverdue(day(465)) || !once.DrillOverdue(day(467)) {
+		t.Error("the next drill must be due a year after the last one")
+	}
+}

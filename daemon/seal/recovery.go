@@ -47,6 +47,12 @@ type CustodyCopy struct {
 // HasCustodyKey reports whether device keys with custody "hsm" can be recovered.
 func (r Recovery) HasCustodyKey() bool { return r.Custody != nil }
 
+// DrillOverdue reports whether the set-up and the last drill are both more than a year old.
+func (r Recovery) DrillOverdue(now time.Time) bool {
+	yearAgo := now.AddDate(-1, 0, 0)
+	return r.SetUp.Before(yearAgo) && r.LastDrill.Before(yearAgo)
+}
+
 // Format prints only the key's ID for every verb, because the record contains the backup key.
 func (r Recovery) Format(f fmt.State, _ rune) { fmt.Fprintf(f, "[recovery set-up %s]", r.KeyID) }
 

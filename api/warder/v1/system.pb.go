@@ -714,7 +714,9 @@ type GetStatusResponse struct {
 	// The halts that concern the caller's namespace, at most 20.
 	Halts []*Halt `protobuf:"bytes,27,rep,name=halts,proto3" json:"halts,omitempty"`
 	// The brokers that the node has sent requests to since it started, sorted by host.
-	Brokers       []*BrokerStatus `protobuf:"bytes,28,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	Brokers []*BrokerStatus `protobuf:"bytes,28,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	// Not set if recovery is not set up, the node is sealed, or the caller lacks the permission cluster.read.
+	Recovery      *Recovery `protobuf:"bytes,29,opt,name=recovery,proto3" json:"recovery,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -941,6 +943,13 @@ func (x *GetStatusResponse) GetHalts() []*Halt {
 func (x *GetStatusResponse) GetBrokers() []*BrokerStatus {
 	if x != nil {
 		return x.Brokers
+	}
+	return nil
+}
+
+func (x *GetStatusResponse) GetRecovery() *Recovery {
+	if x != nil {
+		return x.Recovery
 	}
 	return nil
 }
@@ -1334,7 +1343,7 @@ var File_warder_v1_system_proto protoreflect.FileDescriptor
 
 const file_warder_v1_system_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/system.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17warder/v1/cluster.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\x1a\x14warder/v1/risk.proto\"\xf3\x02\n" +
+	"\x16warder/v1/system.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17warder/v1/cluster.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\x1a\x18warder/v1/recovery.proto\x1a\x14warder/v1/risk.proto\"\xf3\x02\n" +
 	"\x12InitClusterRequest\x12D\n" +
 	"\fcluster_name\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\vclusterName\x12N\n" +
 	"\ftrust_domain\x18\x02 \x01(\tB+\xbaH(r&\x18\xff\x012!^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$R\vtrustDomain\x12P\n" +
@@ -1375,7 +1384,7 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x128\n" +
 	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x12\x1c\n" +
 	"\tendpoints\x18\x03 \x03(\tR\tendpoints\"\x12\n" +
-	"\x10GetStatusRequest\"\x82\t\n" +
+	"\x10GetStatusRequest\"\xb3\t\n" +
 	"\x11GetStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
 	"\n" +
@@ -1412,7 +1421,8 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\x13recovered_operators\x18\x19 \x03(\v2\x1c.warder.v1.RecoveredOperatorR\x12recoveredOperators\x12\x1a\n" +
 	"\bwarnings\x18\x1a \x03(\tR\bwarnings\x12%\n" +
 	"\x05halts\x18\x1b \x03(\v2\x0f.warder.v1.HaltR\x05halts\x121\n" +
-	"\abrokers\x18\x1c \x03(\v2\x17.warder.v1.BrokerStatusR\abrokers\"\xa1\x01\n" +
+	"\abrokers\x18\x1c \x03(\v2\x17.warder.v1.BrokerStatusR\abrokers\x12/\n" +
+	"\brecovery\x18\x1d \x01(\v2\x13.warder.v1.RecoveryR\brecovery\"\xa1\x01\n" +
 	"\fBrokerStatus\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12+\n" +
 	"\x0frate_limit_left\x18\x02 \x01(\x01H\x00R\rrateLimitLeft\x88\x01\x01\x12<\n" +
@@ -1499,8 +1509,9 @@ var file_warder_v1_system_proto_goTypes = []any{
 	(*durationpb.Duration)(nil),              // 21: google.protobuf.Duration
 	(*timestamppb.Timestamp)(nil),            // 22: google.protobuf.Timestamp
 	(*Halt)(nil),                             // 23: warder.v1.Halt
-	(*Principal)(nil),                        // 24: warder.v1.Principal
-	(OaepHash)(0),                            // 25: warder.v1.OaepHash
+	(*Recovery)(nil),                         // 24: warder.v1.Recovery
+	(*Principal)(nil),                        // 25: warder.v1.Principal
+	(OaepHash)(0),                            // 26: warder.v1.OaepHash
 }
 var file_warder_v1_system_proto_depIdxs = []int32{
 	18, // 0: warder.v1.IssueOperatorCertificateResponse.identity:type_name -> warder.v1.Identity
@@ -1516,31 +1527,32 @@ var file_warder_v1_system_proto_depIdxs = []int32{
 	15, // 10: warder.v1.GetStatusResponse.recovered_operators:type_name -> warder.v1.RecoveredOperator
 	23, // 11: warder.v1.GetStatusResponse.halts:type_name -> warder.v1.Halt
 	13, // 12: warder.v1.GetStatusResponse.brokers:type_name -> warder.v1.BrokerStatus
-	21, // 13: warder.v1.BrokerStatus.clock_offset:type_name -> google.protobuf.Duration
-	24, // 14: warder.v1.EndingCertificate.principal:type_name -> warder.v1.Principal
-	22, // 15: warder.v1.EndingCertificate.not_after:type_name -> google.protobuf.Timestamp
-	24, // 16: warder.v1.RecoveredOperator.principal:type_name -> warder.v1.Principal
-	22, // 17: warder.v1.RecoveredOperator.issued_at:type_name -> google.protobuf.Timestamp
-	25, // 18: warder.v1.HsmStatus.oaep_hash:type_name -> warder.v1.OaepHash
-	22, // 19: warder.v1.KeyringStatus.root_rotated_at:type_name -> google.protobuf.Timestamp
-	22, // 20: warder.v1.KeyringStatus.data_rotated_at:type_name -> google.protobuf.Timestamp
-	1,  // 21: warder.v1.SystemService.InitCluster:input_type -> warder.v1.InitClusterRequest
-	3,  // 22: warder.v1.SystemService.JoinCluster:input_type -> warder.v1.SystemServiceJoinClusterRequest
-	5,  // 23: warder.v1.SystemService.Unseal:input_type -> warder.v1.UnsealRequest
-	7,  // 24: warder.v1.SystemService.Seal:input_type -> warder.v1.SealRequest
-	9,  // 25: warder.v1.SystemService.IssueOperatorCertificate:input_type -> warder.v1.IssueOperatorCertificateRequest
-	11, // 26: warder.v1.SystemService.GetStatus:input_type -> warder.v1.GetStatusRequest
-	2,  // 27: warder.v1.SystemService.InitCluster:output_type -> warder.v1.InitClusterResponse
-	4,  // 28: warder.v1.SystemService.JoinCluster:output_type -> warder.v1.SystemServiceJoinClusterResponse
-	6,  // 29: warder.v1.SystemService.Unseal:output_type -> warder.v1.UnsealResponse
-	8,  // 30: warder.v1.SystemService.Seal:output_type -> warder.v1.SealResponse
-	10, // 31: warder.v1.SystemService.IssueOperatorCertificate:output_type -> warder.v1.IssueOperatorCertificateResponse
-	12, // 32: warder.v1.SystemService.GetStatus:output_type -> warder.v1.GetStatusResponse
-	27, // [27:33] is the sub-list for method output_type
-	21, // [21:27] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	24, // 13: warder.v1.GetStatusResponse.recovery:type_name -> warder.v1.Recovery
+	21, // 14: warder.v1.BrokerStatus.clock_offset:type_name -> google.protobuf.Duration
+	25, // 15: warder.v1.EndingCertificate.principal:type_name -> warder.v1.Principal
+	22, // 16: warder.v1.EndingCertificate.not_after:type_name -> google.protobuf.Timestamp
+	25, // 17: warder.v1.RecoveredOperator.principal:type_name -> warder.v1.Principal
+	22, // 18: warder.v1.RecoveredOperator.issued_at:type_name -> google.protobuf.Timestamp
+	26, // 19: warder.v1.HsmStatus.oaep_hash:type_name -> warder.v1.OaepHash
+	22, // 20: warder.v1.KeyringStatus.root_rotated_at:type_name -> google.protobuf.Timestamp
+	22, // 21: warder.v1.KeyringStatus.data_rotated_at:type_name -> google.protobuf.Timestamp
+	1,  // 22: warder.v1.SystemService.InitCluster:input_type -> warder.v1.InitClusterRequest
+	3,  // 23: warder.v1.SystemService.JoinCluster:input_type -> warder.v1.SystemServiceJoinClusterRequest
+	5,  // 24: warder.v1.SystemService.Unseal:input_type -> warder.v1.UnsealRequest
+	7,  // 25: warder.v1.SystemService.Seal:input_type -> warder.v1.SealRequest
+	9,  // 26: warder.v1.SystemService.IssueOperatorCertificate:input_type -> warder.v1.IssueOperatorCertificateRequest
+	11, // 27: warder.v1.SystemService.GetStatus:input_type -> warder.v1.GetStatusRequest
+	2,  // 28: warder.v1.SystemService.InitCluster:output_type -> warder.v1.InitClusterResponse
+	4,  // 29: warder.v1.SystemService.JoinCluster:output_type -> warder.v1.SystemServiceJoinClusterResponse
+	6,  // 30: warder.v1.SystemService.Unseal:output_type -> warder.v1.UnsealResponse
+	8,  // 31: warder.v1.SystemService.Seal:output_type -> warder.v1.SealResponse
+	10, // 32: warder.v1.SystemService.IssueOperatorCertificate:output_type -> warder.v1.IssueOperatorCertificateResponse
+	12, // 33: warder.v1.SystemService.GetStatus:output_type -> warder.v1.GetStatusResponse
+	28, // [28:34] is the sub-list for method output_type
+	22, // [22:28] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_system_proto_init() }
@@ -1551,6 +1563,7 @@ func file_warder_v1_system_proto_init() {
 	file_warder_v1_cluster_proto_init()
 	file_warder_v1_common_proto_init()
 	file_warder_v1_identity_proto_init()
+	file_warder_v1_recovery_proto_init()
 	file_warder_v1_risk_proto_init()
 	file_warder_v1_system_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}

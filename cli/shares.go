@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+
+	"filippo.io/age"
+	"filippo.io/age/plugin"
+	"github.com/spf13/cobra"
+
+	"warder/api/recovery"
+	"warder/api/recovery/sharefile"
+)
+
+// sharesHelp explains [shareFlags] in a command's help.
+const sharesHelp = `Give each share with --share: a file with its words, an age file, or - for stdin. An age file needs its holder's --identity.
+At a terminal, the command asks for the words of missing shares and does not show them. Elsewhere, it reads stdin if there is
+no --share.`
+
+// shareFlags are the flags of the commands that need the recovery key.
+type shareFlags struct{ shares, identities []string }
+
+func (f *shareFlags) addFlags(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&f.shares, "share", nil, "`file` with a recovery share, or - for stdin; may be repeated")
+	cmd.Flags().StringArrayVar(&f.identities, "identity", nil, "age identity `file` that decrypts a share; may be repeated")
+}
+
+// recoveryKey reads the holders' shares and combines them.
+func (f *shareFlags) recoveryKey(a *app) (recovery.Key, error) {
+	shares, err := f.readShares(a)
+	if err != nil {
+		return recovery.Key{}, err
+	}
+	key, err := recovery.Combine(shares)
+	if _, terminal := a.terminalFD(a.env.Stdin); terminal && errors.Is(err, recovery.ErrTooFewShares) {
+		return a.askForShares(shares)
+	}
+	if err != nil {
+		return recovery.Key{}, errorWithHint("give one --share for each of enough holders, all with the same key ID", "%w", err)
+	}
+	return key, nil
+}
+
+func (f *shareFlags) readShares(a *app) ([]recovery.Share, error) {
+	identities, err := f.readIdentities(a)
+	if err != nil {
+		return nil, err
+	}
+	_, terminal := a.terminalFD(a.env.Stdin)
+	paths := f.shares
+	if len(paths) == 0 {
+		paths = []string{"-"}
+	}
+	var shares []recovery.Share
+	for _, path := range paths {
+		if path == "-" && terminal {
+			continue // askForShares reads from the terminal without showing the words
+		}
+		if _, err := recovery.ParseShare(path); err == nil {
+			return nil, errorWithHint("write the words to a file, or pipe them in", "a share cannot be given as an argument: other users of this machine could read it")
+		}
+		file, err := a.readFile("--share", path)
+		if err != nil {
+			return nil, err
+		}
+		parsed, err := sharefile.Parse(file, identities)
+		if errors.Is(err, sharefile.ErrNoIdentity) {
+			return nil, errorWithHint("add the holder's --identity, or let the holder decrypt the file with: age -d", "--share %s: %w", path, err)
+		}
+		if err != nil {
+			return nil, errorWithHint("compare it with the holder's original, or use another holder's share", "--share %s: %w", path, err)
+		}
+		shares = append(shares, parsed...)
+	}
+	return shares, nil
+}
+
+func (f *shareFlags) readIdentities(a *app) ([]age.Identity, error) {
+	var identities []age.Identity
+	for _, path := range f.identities {
+		file, err := a.readFile("--identity", path)
+		if err != nil {
+			return nil, err
+		}
+		parsed, err := sharefile.ParseIdentities(file, a.agePluginUI())
+		if err != nil {
+			return nil, errorWithHint("give an unencrypted file that age-keygen or an age plugin wrote", "--identity %s: %w", path, err)
+		}
+		identities = append(identities, parsed...)
+	}
+	return identities, nil
+}
+
+// agePluginUI lets an age plugin print messages and ask for a hardware key's PIN.
+func (a *app) agePluginUI() *plugin.ClientUI { return plugin.NewTerminalUI(a.logf, a.logf) }
+
+// askForShares asks for more shares until they yield the key. After a mistake, it keeps the shares that it has accepted.
+func (a *app) askForShares(shares []recovery.Share) (recovery.Key, error) {
+	for {
+		a.logf("Type the %d words of a share, on one or more lines. They are not shown. An empty line cancels.", recovery.ShareWords)
+		share, err := a.askForShare()
+		if err != nil {
+			return recovery.Key{}, err
+		}
+		key, err := recovery.Combine(append(shares, share))
+		switch {
+		case err == nil:
+			return key, nil
+		case errors.Is(err, recovery.ErrTooFewShares):
+			shares = append(shares, share)
+			a.logf("Share %d is accepted; %d more needed.", share.Index(), share.Threshold()-len(shares))
+		default:
+			a.logf("%v", err)
+		}
+	}
+}
+
+// askForShare reads lines until they form a valid share.
+func (a *app) askForShare() (recovery.Share, error) {
+	text, number := "", 1
+	for {
+		line, err := a.readStdin(fmt.Sprintf("line %d", number))
+		if err != nil {
+			return recovery.Share{}, err
+		}
+		if len(line) == 0 {
+			return recovery.Share{}, errorWithHint("run the command again when enough holders are present", "%w", recovery.ErrTooFewShares)
+		}
+		share, err := recovery.ParseShare(text + string(line))
+		switch {
+		case err == nil:
+			return share, nil
+		case errors.Is(err, recovery.ErrTooFewWords):
+			text, number = text+string(line)+"\n", number+1
+		case errors.Is(err, recovery.ErrUnknownWord):
+			a.logf("%v. Type this line again.", err)
+		default:
+			a.logf("%v. Type the whole share again.", err)
+			text, number = "", 1
+		}
+	}
+}
