@@ -113,6 +113,13 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 }
 
 func (n *Node) removeMemberOnLeader(ctx context.Context, id string) error {
+	// One removal at a time: otherwise each could count on the vote of the node that the other one removes.
+	select {
+	case n.removing <- struct{}{}:
+		defer func() { <-n.removing }()
+	case <-ctx.Done():
+		return fmt.Errorf("remove node %s: wait for another removal: %w", id, ctx.Err())
+	}
 	if err := n.checkLeader(); err != nil {
 		return err
 	}

@@ -79,6 +79,26 @@ func TestRemoveTheLeaderFromAFollower(t *testing.T) {
 	})
 }
 
+// TestParallelRemovalsKeepAMajority removes two of four nodes at the same time, while a third is down. Each removal alone is safe,
+// but both together would leave one of two voters.
+func TestParallelRemovalsKeepAMajority(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clustertest.New(t, 4)
+		leader, followers := c.Leader(), c.Followers()
+		c.Stop(followers[0])
+		results := make(chan error)
+		for _, target := range followers[1:] {
+			go func() { results <- c.Node(leader).Remove(contextFor(t, 10*time.Second), target) }()
+		}
+		first, second := <-results, <-results
+		if first != nil && second != nil || !errors.Is(errors.Join(first, second), cluster.ErrMajority) {
+			t.Fatalf("got %v and %v, want one success and ErrMajority", first, second)
+		}
+		put(t, c, leader, "a", "1")
+		c.StopAll()
+	})
+}
+
 // TestRemoveKeepsAMajority tries to remove a running node while another one is down. This must fail, because only one of the two
 // remaining nodes responds, which is no majority.
 func TestRemoveKeepsAMajority(t *testing.T) {

@@ -50,6 +50,7 @@ type Node struct {
 	accepting sync.WaitGroup // counts the goroutine of acceptStreams
 	serving   sync.WaitGroup // counts the goroutines that serve streams with requests
 	stopping  chan struct{}  // closed when the node stops
+	removing  chan struct{}  // holds one value while this node, as the leader, removes a member
 
 	mu            sync.Mutex    // guards all below
 	leaderChanged chan struct{} // closed and replaced when the leader changes
@@ -70,7 +71,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, errors.Join(err, cfg.closeNetwork())
 	}
 	n := &Node{id: cfg.ID, cfg: cfg, logger: cfg.Logger, observer: cfg.Observer, network: cfg.Network,
-		stopping: make(chan struct{}), leaderChanged: make(chan struct{}), failed: make(chan struct{}),
+		stopping: make(chan struct{}), removing: make(chan struct{}, 1), leaderChanged: make(chan struct{}), failed: make(chan struct{}),
 		removed: map[string]bool{}, lastMembers: map[string]bool{}, clock: newClockMonitor(cfg.Clock, cfg.Timing.ClockSkew), duplicateCheck: newDuplicateNodeDetector()}
 	if n.network == nil {
 		if n.network, err = transport.Listen(cfg.Listener, cfg.TLS, cfg.Logger); err != nil {
