@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"runtime"
-	"runtime/debug"
+	"strings"
 	"time"
 
 	"warder/daemon/ratelimit"
@@ -139,13 +139,27 @@ func (s *Server) recoverPanic(w *trackedResponseWriter, r *http.Request, id stri
 		cause = err.Error()
 	}
 	s.cfg.Logger.Error("a handler panicked", slog.String("incident", id), slog.String("method", r.Method),
-		slog.String("cause", cause), slog.String("stack", string(debug.Stack())))
+		slog.String("cause", cause), slog.String("stack", stackWithoutArguments()))
 	if w.begun {
 		panic(http.ErrAbortHandler) // ends the connection, so that the client does not take half a response for a whole one
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusInternalServerError)
 	_, _ = fmt.Fprintf(w, `{"code":"internal","message":"internal error, incident %s"}`+"\n", id)
+}
+
+// stackWithoutArguments returns the goroutine's stack. debug.Stack would also print the arguments of functions, which can be parts of keys.
+func stackWithoutArguments() string {
+	callers := make([]uintptr, 64)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(2, callers)])
+	var text strings.Builder
+	for {
+		frame, more := frames.Next()
+		fmt.Fprintf(&text, "%s\n\t%s:%d\n", frame.Function, frame.File, frame.Line)
+		if !more {
+			return text.String()
+		}
+	}
 }
 
 // ready returns an error while the node is not ready or the server is stopping.

@@ -281,6 +281,9 @@ func TestAPanicIsLoggedWithTheRequestID(t *testing.T) {
 	if strings.Contains(r.log.String(), canary) {
 		t.Error("the log has the value of the panic")
 	}
+	if log := r.log.String(); !strings.Contains(log, t.Name()) || strings.Contains(log, "(0x") {
+		t.Errorf("want a stack with the handler's name, but without the arguments of functions:\n%s", log)
+	}
 	if !strings.Contains(r.log.String(), "index out of range") {
 		t.Error("the log does not have the error message of the Go runtime")
 	}
