@@ -23,8 +23,8 @@ func services(t *testing.T) []protoreflect.ServiceDescriptor {
 		}
 		return true
 	})
-	if len(all) != 13 {
-		t.Fatalf("%d services, want 13", len(all))
+	if len(all) != 14 {
+		t.Fatalf("%d services, want 14", len(all))
 	}
 	return all
 }

@@ -188,6 +188,7 @@ func (f *fake) handler(t testing.TB, local bool, log *fakeAudit) http.Handler {
 	mux.Handle(warderv1connect.NewSystemServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewClusterServiceHandler(fakeCluster{fake: f}, options...))
 	mux.Handle(warderv1connect.NewIdentityServiceHandler(f, options...))
+	mux.Handle(warderv1connect.NewDiagnosisServiceHandler(fakeDiagnosis{fake: f, isSecond: log != f.audit}, options...))
 	mux.Handle(warderv1connect.NewPolicyServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewCredentialServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewKeyServiceHandler(f, options...))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/config"
+	"warder/daemon/diagnose"
 	"warder/daemon/listener"
 )
 
@@ -19,10 +20,13 @@ type environment struct {
 	started time.Time
 	hsm     *localHSM
 	fatal   chan error // receives the error that stops the node
+
+	recentLog *diagnose.RecentLog // the newest lines of logger, for debug bundles
 }
 
 func newEnvironment(cfg config.Config, program Program) (*environment, error) {
-	logger, err := newLogger(cfg.Log, program.Stderr)
+	recentLog := &diagnose.RecentLog{}
+	logger, err := newLogger(cfg.Log, io.MultiWriter(recentLog, program.Stderr))
 	if err != nil {
 		return nil, err
 	}
@@ -32,6 +36,7 @@ func newEnvironment(cfg config.Config, program Program) (*environment, error) {
 	}
 	return &environment{
 		cfg: cfg, program: program, logger: logger, started: time.Now(), hsm: newLocalHSM(cfg, program, logger), fatal: make(chan error, 1),
+		recentLog: recentLog,
 	}, nil
 }
 

@@ -85,6 +85,7 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"RecoveryService/SetUpRecovery": fmt.Sprintf(`{"publicKey":%q,"backupKey":%q,"threshold":1,"holders":[%q]}`,
 			base64.StdEncoding.EncodeToString(make([]byte, 1216)), key32, canaryName),
 		"RecoveryService/GetRecovery": `{}`, "RecoveryService/StartDrill": `{}`, "RecoveryService/FinishDrill": fmt.Sprintf(`{"drill":{},"proof":%q}`, secret),
+		"DiagnosisService/Diagnose": `{}`, "DiagnosisService/GetDebugData": `{}`,
 
 		"DeviceService/CreateEnrolmentToken": fmt.Sprintf(`{%s,"ttl":"60s"}`, object),
 		"DeviceService/EnrolDevice":          fmt.Sprintf(`{"token":%q,"csr":%q}`, token, request),
@@ -119,6 +120,7 @@ func procedures(t testing.TB, bodies map[string]string) []string {
 	for _, file := range []protoreflect.FileDescriptor{
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_identity_proto, warderv1.File_warder_v1_quorum_proto,
 		warderv1.File_warder_v1_recovery_proto,
+		warderv1.File_warder_v1_diagnosis_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
 		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto,
 		warderv1.File_warder_v1_risk_proto,

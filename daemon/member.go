@@ -134,7 +134,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority,
 		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors,
 		Started: m.started, Problems: m.readinessProblems, Warnings: m.warnings, Brokers: m.brokerStatuses, Observe: m.metrics.observe, Clock: clock, Logger: m.logger,
-		CancelOpen: m.cancelOpenOrders, BeginQuorumRecovery: m.beginQuorumRecovery,
+		CancelOpen: m.cancelOpenOrders, BeginQuorumRecovery: m.beginQuorumRecovery, Examiner: m,
 	})
 	if err != nil {
 		return err

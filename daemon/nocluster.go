@@ -33,7 +33,7 @@ var (
 
 func newNoCluster(env *environment) *noCluster {
 	s := &noCluster{environment: env, next: make(chan *member), ended: make(chan struct{})}
-	s.handler = rpc.NewBootstrapHandler(rpc.BootstrapConfig{Init: s.initCluster, Join: s.joinCluster, Status: s.status, Logger: s.logger})
+	s.handler = rpc.NewBootstrapHandler(rpc.BootstrapConfig{Init: s.initCluster, Join: s.joinCluster, Status: s.status, Examiner: s, Logger: s.logger})
 	return s
 }
 

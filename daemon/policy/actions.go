@@ -14,6 +14,7 @@ type Action string
 // The actions. [Actions] returns their resource types, principals and context.
 const (
 	SystemStatus             Action = "system.status"
+	SystemDebug              Action = "system.debug"
 	SystemSeal               Action = "system.seal"
 	ClusterRead              Action = "cluster.read"
 	ClusterJoinToken         Action = "cluster.join-token"
@@ -154,8 +155,9 @@ func tokenContext() []ContextAttribute {
 func actionTable() []ActionSpec {
 	return []ActionSpec{
 		{SystemStatus, on(Cluster), allKinds(), nil, "read the status of a node"},
+		{SystemDebug, on(Cluster), operators(), nil, "read a node's log, configuration and profiles, which contain names from all namespaces"},
 		{SystemSeal, on(Cluster), operators(), nil, "seal a node: remove its keys from memory"},
-		{ClusterRead, on(Cluster), []identity.Kind{identity.Operator, identity.Node}, nil, "list the cluster's nodes"},
+		{ClusterRead, on(Cluster), []identity.Kind{identity.Operator, identity.Node}, nil, "list and diagnose the cluster's nodes"},
 		{ClusterJoinToken, on(Cluster), operators(), nil, "create a token with which one node can join"},
 		{ClusterRemove, on(Cluster), operators(), nil, "remove a node from the cluster"},
 		{ClusterStepDown, on(Cluster), operators(), nil, "make another node the leader"},

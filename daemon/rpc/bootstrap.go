@@ -21,6 +21,8 @@ type BootstrapConfig struct {
 	Join   func(context.Context, *warderv1.SystemServiceJoinClusterRequest) (*warderv1.SystemServiceJoinClusterResponse, error)
 	Status func(context.Context) (*warderv1.GetStatusResponse, error)
 	Logger *slog.Logger
+
+	Examiner Examiner
 }
 
 // NewBootstrapHandler returns the handler of the local socket of a node that belongs to no cluster yet. It needs no authorization, because
@@ -36,14 +38,15 @@ func NewBootstrapHandler(cfg BootstrapConfig) http.Handler {
 	}
 	options := append(codec.HandlerOptions(MaxMessage), connect.WithInterceptors(checker.Interceptor()))
 	mux.Handle(warderv1connect.NewSystemServiceHandler(service, options...))
+	mux.Handle(warderv1connect.NewDiagnosisServiceHandler(service, options...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		_ = connect.NewErrorWriter().Write(w, r, reason.New(warderv1.Reason_REASON_UNINITIALISED, "the node belongs to no cluster yet"))
 	})
 	return mux
 }
 
-// bootstrapService implements warder.v1.SystemService. It does not embed the generated default handler, so that a new method does not compile until it is
-// implemented here.
+// bootstrapService implements warder.v1.SystemService and DiagnosisService. It does not embed the generated default handlers, so that a new
+// method does not compile until it is implemented here.
 type bootstrapService struct{ cfg BootstrapConfig }
 
 func (s bootstrapService) InitCluster(ctx context.Context, request *warderv1.InitClusterRequest) (*warderv1.InitClusterResponse, error) {

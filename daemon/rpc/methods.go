@@ -91,6 +91,9 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.KeyServiceSignWithKeyProcedure:       {Action: policy.KeySign, Callers: registered, Limit: read, NeedsToken: true, Resolve: s.storedKeyTarget},
 		warderv1connect.KeyServiceDestroyKeyVersionProcedure: {Action: policy.KeyDestroy, Callers: registered, Limit: write, Resolve: targetByName(policy.Key)},
 
+		warderv1connect.DiagnosisServiceDiagnoseProcedure:     {Action: policy.ClusterRead, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: clusterTarget},
+		warderv1connect.DiagnosisServiceGetDebugDataProcedure: {Action: policy.SystemDebug, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: clusterTarget},
+
 		warderv1connect.DeviceServiceCreateEnrolmentTokenProcedure: {Action: policy.DeviceEnrolmentToken, Callers: registered, Limit: write, Resolve: enrolmentTarget},
 		warderv1connect.DeviceServiceEnrolDeviceProcedure:          {Callers: access.Admitted, SingleUseToken: singleUseTokenReader(identity.Device), Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Device)},
 
@@ -165,6 +168,7 @@ func protoFiles() []protoreflect.FileDescriptor {
 	return []protoreflect.FileDescriptor{
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_quorum_proto, warderv1.File_warder_v1_identity_proto,
 		warderv1.File_warder_v1_recovery_proto,
+		warderv1.File_warder_v1_diagnosis_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
 		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto, warderv1.File_warder_v1_lease_proto, warderv1.File_warder_v1_risk_proto,
 	}

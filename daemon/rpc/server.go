@@ -53,6 +53,7 @@ type Config struct {
 	Store        *kv.Store
 	Cluster      Cluster
 	Keeper       *seal.Keeper
+	Examiner     Examiner
 	Holder       *keyring.Holder
 	Access       *access.Pipeline
 	Registry     *registry.Registry
@@ -121,6 +122,7 @@ func (s *Server) newServiceMux() http.Handler {
 	handle(warderv1connect.NewSystemServiceHandler(systemService{s}, options...))
 	handle(warderv1connect.NewClusterServiceHandler(clusterService{s}, options...))
 	handle(warderv1connect.NewQuorumServiceHandler(quorumService{s}, options...))
+	handle(warderv1connect.NewDiagnosisServiceHandler(diagnosisService{s}, options...))
 	handle(warderv1connect.NewIdentityServiceHandler(identityService{s}, options...))
 	handle(warderv1connect.NewPolicyServiceHandler(policyService{s}, options...))
 	credentials := handle(warderv1connect.NewCredentialServiceHandler(credentialService{s}, options...))

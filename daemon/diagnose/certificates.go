@@ -1,0 +1,42 @@
+package diagnose
+
+import (
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+)
+
+// Certificates are renewed much earlier than this, so a finding means that a renewal fails. The alerts have the same limits.
+const (
+	nodeExpiryWarning      = 30 * 24 * time.Hour
+	authorityExpiryWarning = 180 * 24 * time.Hour
+)
+
+// Expiries contains the facts for [Certificates].
+type Expiries struct {
+	Node, Authority time.Time
+	// OverdueCallers is the number of identities that have not renewed their certificate in time.
+	OverdueCallers int
+}
+
+// Certificates checks whether certificates have expired or expire soon.
+func Certificates(now time.Time, expiries Expiries) Findings {
+	r := report{check: warderv1.Check_CHECK_CERTIFICATES}
+	check := func(name string, expiry time.Time, warning time.Duration, remedy string) {
+		switch date := expiry.UTC().Format(time.RFC3339); {
+		case now.After(expiry):
+			r.fault(remedy, "%s expired at %s", name, date)
+		case expiry.Sub(now) < warning:
+			r.warn(remedy, "%s expires at %s", name, date)
+		default:
+			r.ok("%s is valid until %s", name, date)
+		}
+	}
+	check("the node's certificate", expiries.Node, nodeExpiryWarning, "check the node's clock, and unseal the node: it then renews the certificate, or logs why it cannot")
+	check("the authority's certificate", expiries.Authority, authorityExpiryWarning, "check the node's clock, then run warder operator rotate authority")
+	if expiries.OverdueCallers > 0 {
+		r.warn("warder status names them; each runs warder identity renew, or gets a new certificate from warder identity issue",
+			"identities whose certificate expires soon or has expired: %d", expiries.OverdueCallers)
+	}
+	return r.findings
+}

@@ -1,0 +1,54 @@
+package daemon
+
+import (
+	"context"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/diagnose"
+)
+
+// Diagnose implements rpc.Examiner.
+func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
+	members, err := m.raft.ProbeMembers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	now := m.program.Clock()
+	return m.newDiagnosis(
+		diagnose.Service(diagnose.ServiceState{
+			Sealed: m.keeper.Sealed(), WhySealed: m.keeper.WhySealed(), CacheError: m.access.CacheError(),
+			LostAuditLogs: len(m.anchors.LostLogs()), MisusedLeases: len(m.leases.Misuses()),
+		}),
+		diagnose.Quorum(m.cfg.Node, members, m.raft.Staleness() <= m.cfg.Staleness),
+		diagnose.Clock(members, m.raft.CheckClock()),
+		diagnose.Disk(m.cfg.DataDir),
+		diagnose.HSM(m.keeper.HSMError(), m.cfg.Dev),
+		diagnose.Certificates(now, diagnose.Expiries{
+			Node: m.identity.certificateExpiry(), Authority: m.identity.authorityExpiry(), OverdueCallers: len(m.registry.ExpiringSoon(now)),
+		}),
+	), nil
+}
+
+// DebugData implements rpc.Examiner.
+func (m *member) DebugData() (*warderv1.GetDebugDataResponse, error) {
+	return diagnose.DebugData(m.cfg, m.recentLog, m.metrics.registry)
+}
+
+// Diagnose implements rpc.Examiner.
+func (s *noCluster) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
+	_, hsmErr := s.hsm.open(ctx)
+	return s.newDiagnosis(diagnose.NoCluster(), diagnose.Disk(s.cfg.DataDir), diagnose.HSM(hsmErr, s.cfg.Dev)), nil
+}
+
+// DebugData implements rpc.Examiner. A node without a cluster has no metrics.
+func (s *noCluster) DebugData() (*warderv1.GetDebugDataResponse, error) {
+	return diagnose.DebugData(s.cfg, s.recentLog, prometheus.NewRegistry())
+}
+
+func (e *environment) newDiagnosis(findings ...diagnose.Findings) *warderv1.DiagnoseResponse {
+	return &warderv1.DiagnoseResponse{NodeId: e.cfg.Node, Version: e.program.Version, Now: timestamppb.New(e.program.Clock()), Findings: slices.Concat(findings...)}
+}
