@@ -121,14 +121,18 @@ func (s paramSets) compileParam(definition string, depth int) (string, allowedPa
 	if at < 0 {
 		return definition, allowedParam{}, nil
 	}
-	p, set := allowedParam{isList: definition[at] == '['}, definition[at+1:len(definition)-1]
+	p, closing := allowedParam{isList: definition[at] == '['}, "}"
+	if p.isList {
+		closing = "]"
+	}
+	set, closed := strings.CutSuffix(definition[at+1:], closing)
 	if definition[at:] == "{*}" {
 		return definition[:at], allowedParam{isAny: true}, nil
 	}
 	if p.isList && strings.HasPrefix(set, "[") {
 		p.listOfLists, set = true, strings.Trim(set, "[]")
 	}
-	if closing := map[bool]byte{true: ']', false: '}'}[p.isList]; at == 0 || definition[len(definition)-1] != closing || set == "" && !p.isList {
+	if at == 0 || !closed || set == "" && !p.isList {
 		return "", p, fmt.Errorf("params: cannot parse %q; write name, name[], name{set}, name[set] or name[[set]]", definition)
 	}
 	var err error

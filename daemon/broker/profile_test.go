@@ -114,6 +114,8 @@ endpoints:
 		{"unknown set of params", "attributes: order}", "attributes: order, params: +none}", "none"},
 		{"params that contain themselves", "endpoints:\n  - {methods: [GET],", "params: {a: 'x b{a}'}\nendpoints:\n  - {params: +a, methods: [GET],", "itself"},
 		{"params with invalid syntax", "attributes: order}", "attributes: order, params: 'a[b'}", "a[b"},
+		{"params that end with [", "attributes: order}", "attributes: order, params: 'a['}", "a["},
+		{"params that end with {", "attributes: order}", "attributes: order, params: 'a{'}", "a{"},
 		{"no refusals", `refusals: [{status: 403, body: '{"error":"{message}"}'}]`, "", "refusals"},
 		{"refusal that clients take for a fault of the broker", "status: 403", "status: 503", "refusal"},
 		{"refusal without a reason", "{message}", "no", "{message}"},
