@@ -77,7 +77,7 @@ type Fault struct {
 
 // Error returns the kind of fault, the entries and the detail.
 func (f *Fault) Error() string {
-	place := fmt.Sprintf("entries %d to %d", f.From, f.To)
+	place := fmt.Sprintf("entries %d to %d", f.From, f.To-1)
 	if f.Exact || f.To <= f.From+1 {
 		place = fmt.Sprintf("entry %d", f.From)
 	}

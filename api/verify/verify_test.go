@@ -295,3 +295,11 @@ func TestTreeMatchesTlog(t *testing.T) {
 		stored = append(stored, got...)
 	}
 }
+
+func TestFaultNamesItsFirstAndLastEntry(t *testing.T) {
+	for to, want := range map[uint64]string{0: "entry 3", 4: "entry 3", 5: "entries 3 to 4"} {
+		if got := (&verify.Fault{Kind: verify.ErrRewritten, From: 3, To: to}).Error(); !strings.HasSuffix(got, want) {
+			t.Errorf("from 3 up to but not including %d: got %q, want %q", to, got, want)
+		}
+	}
+}
