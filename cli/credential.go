@@ -200,6 +200,9 @@ For scripts, --field prints a single value exactly as it is stored. It adds a li
 			}
 			return a.withScopedToken(args[0], "credential.read", "credential", func(c *client.Client, namespace, name string) error {
 				reply, err := c.Credentials.GetCredential(cmd.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
+				if err == nil {
+					a.warnOfCredentialHalts(cmd.Context(), namespace, name, reply.GetCredential().GetProfile())
+				}
 				return a.showResponse(reply, err, func(t *table) {
 					addCredentialRows(t, reply.GetCredential())
 					for _, v := range reply.GetCredential().GetVersions() {

@@ -15,6 +15,8 @@ import (
 // maxInput is the largest size in bytes of a file or of stdin.
 const maxInput = 1 << 20
 
+var errInputTooLarge = fmt.Errorf("larger than %d bytes", maxInput)
+
 // readSecret reads a value from @file, - (stdin) or env:NAME. It refuses anything else, because it could be the secret itself,
 // and every user of the machine can read a process's arguments.
 func (a *app) readSecret(what, source string) ([]byte, error) {
@@ -88,7 +90,7 @@ func (a *app) readAll(what string, from io.Reader) ([]byte, error) {
 		return nil, errorWithHint("check the input", "%s: %w", what, err)
 	}
 	if len(data) > maxInput {
-		return nil, errorWithHint("use a smaller input", "%s is larger than %d bytes", what, maxInput)
+		return nil, errorWithHint("use a smaller input", "%s is %w", what, errInputTooLarge)
 	}
 	return data, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/pem"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -217,6 +218,9 @@ func (a *app) buildSignRequest(algorithm, digest string, files []string) (*warde
 		return request, nil
 	}
 	data, err := a.readFile("file to sign", files[0])
+	if errors.Is(err, errInputTooLarge) && request.GetAlgorithm() != warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519 {
+		return nil, errorWithHint("compute its digest with sha256sum, and give --digest instead of the file", "%w", err)
+	}
 	if err != nil {
 		return nil, err
 	}

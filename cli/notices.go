@@ -49,3 +49,24 @@ func (a *app) warnOfHalts(ctx context.Context, c *client.Client) {
 		a.logf("trading is halted: %s", terminalSafe(haltText(h)))
 	}
 }
+
+// warnOfCredentialHalts prints the halts that stop all or some orders with a credential. It prints nothing if it cannot fetch them.
+func (a *app) warnOfCredentialHalts(ctx context.Context, namespace, name, broker string) {
+	s, _ := a.settings()                   // the command has read them before
+	config, err := a.configWithoutToken(s) // a workload's token covers only the credential
+	if err != nil {
+		return
+	}
+	c, err := newClient(config)
+	if err != nil {
+		return
+	}
+	defer c.Close()
+	reply, _ := c.Risk.ListHalts(ctx, &warderv1.ListHaltsRequest{})
+	covers := func(halted, own string) bool { return halted == "" || halted == own }
+	for _, h := range reply.GetHalts() {
+		if scope := h.GetScope(); covers(scope.GetNamespace(), namespace) && covers(scope.GetCredential(), name) && covers(scope.GetBroker(), broker) {
+			a.printNotice("trading is halted: " + haltText(h))
+		}
+	}
+}
