@@ -41,18 +41,10 @@ func (t *TLS) verifyPeer(state tls.ConnectionState, usage x509.ExtKeyUsage) (str
 	if len(state.PeerCertificates) == 0 {
 		return "", fmt.Errorf("%w: the other side has no certificate", ErrPeer)
 	}
-	leaf, intermediates := state.PeerCertificates[0], x509.NewCertPool()
-	for _, cert := range state.PeerCertificates[1:] {
-		intermediates.AddCert(cert)
+	if err := t.verifyChain(state.PeerCertificates, t.Roots(), usage); err != nil {
+		return "", err
 	}
-	options := x509.VerifyOptions{Roots: t.Roots(), Intermediates: intermediates, CurrentTime: t.Clock(),
-		KeyUsages: []x509.ExtKeyUsage{usage}}
-	if options.Roots == nil { // with nil, Verify would trust the operating system's CAs
-		return "", fmt.Errorf("%w: this node has no CA certificates yet", ErrPeer)
-	}
-	if _, err := leaf.Verify(options); err != nil {
-		return "", errors.Join(ErrPeer, err)
-	}
+	leaf := state.PeerCertificates[0]
 	domain, id, err := NodeID(leaf)
 	if err != nil {
 		return "", err
@@ -66,6 +58,25 @@ func (t *TLS) verifyPeer(state tls.ConnectionState, usage x509.ExtKeyUsage) (str
 		}
 	}
 	return id, nil
+}
+
+// verifyChain checks that a node's certificate leads to one of the roots, or that its key is pinned for that node.
+func (t *TLS) verifyChain(chain []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage) error {
+	if roots == nil { // with nil, Verify would trust the operating system's CAs
+		return fmt.Errorf("%w: this node has no CA certificates yet", ErrPeer)
+	}
+	leaf, intermediates := chain[0], x509.NewCertPool()
+	if _, id, err := NodeID(leaf); err == nil && t.Pinned != nil && t.Pinned(id, leaf) {
+		return nil
+	}
+	for _, cert := range chain[1:] {
+		intermediates.AddCert(cert)
+	}
+	options := x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: t.Clock(), KeyUsages: []x509.ExtKeyUsage{usage}}
+	if _, err := leaf.Verify(options); err != nil {
+		return errors.Join(ErrPeer, err)
+	}
+	return nil
 }
 
 // trustDomain returns the trust domain in this node's own certificate.

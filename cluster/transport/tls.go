@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -18,12 +19,15 @@ const (
 )
 
 // TLS configures the authentication between members. The functions are called for every connection, so a renewed certificate
-// needs no restart. They must be safe for concurrent use.
+// needs no restart. They must be safe for concurrent use. Whenever Roots returns another pool, open connections verify their peers again.
 type TLS struct {
 	Certificate func() *tls.Certificate                       // this node's certificate and key
 	Roots       func() *x509.CertPool                         // certificates of the cluster's CA; if it returns nil, all connections are refused
 	Admit       func(id string, cert *x509.Certificate) error // an additional check of a node whose certificate is valid; may be nil
 	Clock       func() time.Time                              // returns the time at which certificates must be valid; default: time.Now
+	// Pinned reports whether cert contains the known key of the member with this ID. The handshake proves that the peer has that key, so
+	// the certificate may be expired or from a CA that was replaced. A member that was switched off for long returns this way. Pinned may be nil.
+	Pinned func(id string, cert *x509.Certificate) bool
 }
 
 // tlsNetwork is a Network over TCP and TLS 1.3.
@@ -92,7 +96,7 @@ func (t *tlsNetwork) Dial(ctx context.Context, id, addr string, protocol Protoco
 	if err != nil {
 		return nil, fmt.Errorf("connect to node %s at %s: %w", id, addr, err)
 	}
-	return t.track(conn, id)
+	return t.track(conn.(*tls.Conn), id, x509.ExtKeyUsageServerAuth)
 }
 
 func (t *tlsNetwork) acceptConnections() {
@@ -143,7 +147,7 @@ func (t *tlsNetwork) handshake(raw net.Conn) {
 		_ = conn.Close()
 		return
 	}
-	tracked, err := t.track(conn, peer)
+	tracked, err := t.track(conn, peer, x509.ExtKeyUsageClientAuth)
 	if err != nil {
 		return
 	}
@@ -201,7 +205,7 @@ func (t *tlsNetwork) isClosed() bool {
 }
 
 // track adds conn to t.streams until it is closed.
-func (t *tlsNetwork) track(conn net.Conn, peer string) (net.Conn, error) {
+func (t *tlsNetwork) track(conn *tls.Conn, peer string, usage x509.ExtKeyUsage) (net.Conn, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closing {
@@ -209,7 +213,7 @@ func (t *tlsNetwork) track(conn net.Conn, peer string) (net.Conn, error) {
 		return nil, ErrClosed
 	}
 	t.streams[conn] = peer
-	return &trackedConn{Conn: conn, forget: func() {
+	return &trackedConn{Conn: conn, auth: &t.tls, chain: conn.ConnectionState().PeerCertificates, usage: usage, forget: func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		delete(t.streams, conn)
@@ -225,10 +229,44 @@ func closeNow(conn net.Conn) {
 	_ = conn.Close()
 }
 
-// trackedConn is a connection that removes itself from tlsNetwork.streams when it is closed.
+// trackedConn is a connection that removes itself from tlsNetwork.streams when it is closed. It carries no more data once the
+// peer's CA is no longer trusted.
 type trackedConn struct {
 	net.Conn
 	forget func()
+	auth   *TLS
+	chain  []*x509.Certificate // the peer's
+	usage  x509.ExtKeyUsage
+	roots  atomic.Pointer[x509.CertPool] // the roots with which checkTrust last verified the chain
+}
+
+func (c *trackedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if untrusted := c.checkTrust(); untrusted != nil { // after the read, because the roots may change while it waits
+		return 0, untrusted
+	}
+	return n, err
+}
+
+func (c *trackedConn) Write(p []byte) (int, error) {
+	if err := c.checkTrust(); err != nil {
+		return 0, err
+	}
+	return c.Conn.Write(p)
+}
+
+// checkTrust verifies the peer's chain again if the roots have changed. If that fails, it closes the connection.
+func (c *trackedConn) checkTrust() error {
+	roots := c.auth.Roots()
+	if roots == c.roots.Load() {
+		return nil
+	}
+	if err := c.auth.verifyChain(c.chain, roots, c.usage); err != nil {
+		closeNow(c.Conn)
+		return err
+	}
+	c.roots.Store(roots)
+	return nil
 }
 
 func (c *trackedConn) Close() error {
