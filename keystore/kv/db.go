@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"warder/keystore/keyring"
@@ -52,6 +53,8 @@ type DB struct {
 	log   Log
 	keys  Keys
 
+	encryptions atomic.Int64
+
 	mu       sync.Mutex // guards watchers
 	watchers map[*Watcher]struct{}
 
@@ -66,6 +69,9 @@ func New(s *Store, log Log, keys Keys) *DB {
 
 // Store returns the store that the DB reads.
 func (db *DB) Store() *Store { return db.store }
+
+// Encryptions returns how many values this DB has encrypted. Values of failed changes count too, because they have used a nonce.
+func (db *DB) Encryptions() int64 { return db.encryptions.Load() }
 
 // View calls fn with a consistent view of what this member has applied. The member may lag behind the cluster; call
 // [DB.Barrier] first for a linearizable read. Changes that fn makes are discarded.
@@ -157,7 +163,7 @@ func (db *DB) prepareBatch(fn func(*Tx) error) (*Tx, []byte, error) {
 	if err := fn(tx); err != nil {
 		return nil, nil, err
 	}
-	entry, err := tx.encode()
+	entry, err := tx.encode(&db.encryptions)
 	return tx, entry, err
 }
 

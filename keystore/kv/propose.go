@@ -3,11 +3,13 @@ package kv
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 )
 
 // encode encrypts the written values and returns the encoded batch, or nil if the Tx neither changes nor expects anything. The
-// caller's expectations are the first preconditions, so that interpretResult can tell them from the others.
-func (tx *Tx) encode() ([]byte, error) {
+// caller's expectations are the first preconditions, so that interpretResult can tell them from the others. It counts each
+// encrypted value in encryptions.
+func (tx *Tx) encode(encryptions *atomic.Int64) ([]byte, error) {
 	if tx.err != nil {
 		return nil, tx.err
 	}
@@ -25,6 +27,7 @@ func (tx *Tx) encode() ([]byte, error) {
 			if tx.sealed != nil {
 				return nil, tx.sealed
 			}
+			encryptions.Add(1)
 			b.Put = append(b.Put, Put{Target: t, Sealed: encrypt(tx.ring, t, w.key, w.value)})
 		default:
 			b.Delete = append(b.Delete, t)

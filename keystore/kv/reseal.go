@@ -76,6 +76,7 @@ func (db *DB) reseal(ctx context.Context, ring *keyring.Keyring, found []staleRe
 		}
 		b.If = append(b.If, Precondition{Target: s.target, Revision: s.row.revision()})
 		b.Put = append(b.Put, Put{Target: s.target, Sealed: encrypt(ring, s.target, k, value)})
+		db.encryptions.Add(1)
 		clear(value)
 	}
 	for len(b.Put) > 0 {
