@@ -11,13 +11,16 @@ import (
 	"time"
 )
 
-// Config configures a [Client]. Endpoints is required, and CA for https endpoints. All other fields are optional.
+// Config configures a [Client]. Endpoints is required, and CA or CAFile for https endpoints. All other fields are optional.
 type Config struct {
 	// Endpoints are the URLs of the nodes, at most 64: https://host:port, or unix:///path for a node's local socket. The
 	// client starts with the first endpoint.
 	Endpoints []string
 	// CA contains the cluster's CA certificate. The system's CA certificates are not used.
 	CA *x509.CertPool
+	// CAFile is the path of a PEM file that is used instead of CA. The client reads it for each new connection, so that a program that
+	// runs for long follows rotations of the authority. "warder identity renew" updates the file.
+	CAFile string
 	// TrustDomain is the cluster's SPIFFE trust domain. If it is set, the client checks that the server's certificate belongs to
 	// a node of this domain, instead of checking the host name. Nodes can then be reached under any address.
 	TrustDomain string
@@ -83,7 +86,7 @@ func (c Config) endpoints() ([]*endpoint, error) {
 		if e == nil {
 			return nil, fmt.Errorf("endpoint %q does not have the form https://host:port or unix:///path", text)
 		}
-		if e.socket == "" && c.CA == nil {
+		if e.socket == "" && c.CA == nil && c.CAFile == "" {
 			return nil, fmt.Errorf("endpoint %q needs the cluster's CA certificate", text)
 		}
 		all = append(all, e)

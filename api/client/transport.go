@@ -38,6 +38,10 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 		HTTP2: &http.HTTP2Config{SendPingTimeout: 3 * time.Second, PingTimeout: 2 * time.Second},
 	}}
 	t.brokers = newBrokerTransport(config)
+	if config.CAFile != "" {
+		useCAFile(t.network, config)
+		useCAFile(t.brokers, config)
+	}
 	for _, e := range endpoints {
 		if path := e.socket; path != "" {
 			t.sockets[path] = &http.Transport{
