@@ -101,6 +101,7 @@ func (a *app) startAgent(ctx context.Context, o agentOptions) (*runningAgent, er
 	if err != nil {
 		return nil, err
 	}
+	config.CAFile = s.CA // renewals update the file while the agent runs
 	c, err := newClient(config)
 	if err != nil {
 		return nil, err

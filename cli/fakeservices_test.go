@@ -98,7 +98,10 @@ func (f fakeCluster) RotateData(context.Context, *warderv1.RotateDataRequest) (*
 	return &warderv1.RotateDataResponse{Rotation: f.fake.rotation()}, nil
 }
 
-func (f fakeCluster) GetRotation(context.Context, *warderv1.GetRotationRequest) (*warderv1.GetRotationResponse, error) {
+func (f fakeCluster) GetRotation(_ context.Context, r *warderv1.GetRotationRequest) (*warderv1.GetRotationResponse, error) {
+	if r.GetKind() == warderv1.RotationKind_ROTATION_KIND_AUTHORITY {
+		return nil, reason.New(warderv1.Reason_REASON_NOT_FOUND, "the authority has never been rotated")
+	}
 	return &warderv1.GetRotationResponse{Rotation: f.fake.rotation()}, nil
 }
 

@@ -35,6 +35,8 @@ The certificate file is replaced in one step: programs that read it see either t
 the same. To get a new key as well, give --out with a new directory. The command writes the key, the certificate, the CA
 certificate and a context file there.
 
+If the cluster's certificate authority was rotated, the command also updates the context's CA file.
+
 With --daemon, the command runs until it is stopped. It renews the certificate when about a third of its validity period is
 left, and retries failed renewals with growing pauses. It exits with an error if the certificate expires. It can run as a
 systemd service with Type=notify.`,
@@ -125,6 +127,10 @@ func (a *app) renew(ctx context.Context, s settings) (*warderv1.RenewCertificate
 	reply, err := c.Identities.RenewCertificate(ctx, &warderv1.RenewCertificateRequest{Csr: csr})
 	if err != nil {
 		return nil, err
+	}
+	// An old CA file works until its certificate expires, so a read-only file must not prevent the renewal.
+	if err := updateCAFile(s.CA, []byte(reply.GetCertificate().GetCaCertificatePem())); err != nil {
+		a.printNoticef("CA file %s was not updated: %v; make its directory writable, or copy the file of another caller", s.CA, err)
 	}
 	return reply, replaceCertificate(file, path, s.Key, reply.GetCertificate().GetChainPem())
 }

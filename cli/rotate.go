@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +15,8 @@ import (
 )
 
 func (a *app) newOperatorRotateCmd() *cobra.Command {
-	return newGroupCmd("rotate", "Replace the keys that encrypt the cluster's data", a.newOperatorRotateRootCmd(), a.newOperatorRotateDataCmd())
+	return newGroupCmd("rotate", "Replace the keys that encrypt the cluster's data, or its certificate authority",
+		a.newOperatorRotateRootCmd(), a.newOperatorRotateDataCmd(), a.newOperatorRotateAuthorityCmd())
 }
 
 func (a *app) newOperatorRotateRootCmd() *cobra.Command {
@@ -61,10 +63,11 @@ func (a *app) newOperatorRotateDataCmd() *cobra.Command {
 	return a.withConfirmation(cmd, "create a new data key and re-encrypt every record")
 }
 
-// awaitRotation waits until a rotation ends, unless noWait is set. It prints the progress on stderr.
+// awaitRotation waits until a rotation ends, unless noWait is set. It prints the progress on stderr. It does not wait for callers
+// to renew their certificates, because that takes weeks.
 func (a *app) awaitRotation(ctx context.Context, c *client.Client, rotation *warderv1.RotationStatus, noWait bool) error {
 	reported := ""
-	for !noWait && isRunning(rotation) {
+	for !noWait && isRunning(rotation) && rotation.GetPhase() != warderv1.RotationPhase_ROTATION_PHASE_RENEWING {
 		if line := formatRotationProgress(rotation); line != reported {
 			a.logf("%s", line)
 			reported = line
@@ -72,7 +75,7 @@ func (a *app) awaitRotation(ctx context.Context, c *client.Client, rotation *war
 		if err := sleep(ctx, pollInterval); err != nil {
 			return errorWithHint("the rotation continues; see its progress with: warder operator status", "stopped waiting for the rotation: %w", err)
 		}
-		reply, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{RotationId: rotation.GetId()})
+		reply, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{RotationId: rotation.GetId(), Kind: rotation.GetKind()})
 		if err != nil {
 			return fmt.Errorf("watch rotation %s: %w", rotation.GetId(), err)
 		}
@@ -105,7 +108,7 @@ func addRotationRows(t *table, r *warderv1.RotationStatus) {
 	t.row("kind", enumDisplayName(r.GetKind(), "ROTATION_KIND_"))
 	t.row("phase", enumDisplayName(r.GetPhase(), "ROTATION_PHASE_"))
 	t.row("progress", fmt.Sprintf("%d of %d", r.GetDone(), r.GetTotal()))
-	t.row("waiting for", strings.Join(r.GetWaitingFor(), " "))
+	t.row("waiting for", strings.Join(slices.Concat(r.GetWaitingFor(), waitingIdentities(r)), " "))
 	t.row("updated", formatTime(r.GetUpdatedAt()))
 	if r.GetDetail() != "" {
 		t.row("detail", r.GetDetail())

@@ -222,7 +222,7 @@ func (a *app) newOperatorStatusCmd() *cobra.Command {
 	var socket string
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show the cluster's members and its latest key rotation or, with --socket, the status of the node on this machine",
+		Short: "Show the cluster's members and its latest rotations or, with --socket, the status of the node on this machine",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withClient(cmd, func(c *client.Client, _ settings) error {
 				if cmd.Flags().Changed("socket") {
@@ -247,7 +247,15 @@ func (a *app) showMembers(ctx context.Context, c *client.Client) error {
 	if err != nil || a.flags.format == "json" {
 		return err
 	}
-	rotation, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{})
+	if err := a.showLatestRotation(ctx, c, warderv1.RotationKind_ROTATION_KIND_UNSPECIFIED); err != nil {
+		return err
+	}
+	return a.showLatestRotation(ctx, c, warderv1.RotationKind_ROTATION_KIND_AUTHORITY)
+}
+
+// showLatestRotation prints nothing if there has been no rotation of this kind.
+func (a *app) showLatestRotation(ctx context.Context, c *client.Client, kind warderv1.RotationKind) error {
+	rotation, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{Kind: kind})
 	if errors.Is(err, client.ErrNotFound) {
 		return nil
 	}

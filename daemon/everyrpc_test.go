@@ -51,6 +51,7 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"ClusterService/JoinCluster": fmt.Sprintf(`{"token":%q,"nodeId":%q,"clusterAddress":"127.0.0.1:1","csr":%q,"rootKey":%q,"rootKeyHash":"OAEP_HASH_SHA256","nodeKey":%q,"auditPublicKey":%q,"apiAddress":"https://127.0.0.1:2","signature":%q}`,
 			token, canaryName, request, key32, key32, key32, key32),
 		"ClusterService/RemoveMember": fmt.Sprintf(`{"nodeId":%q}`, canaryName), "ClusterService/StepDown": `{}`,
+		"ClusterService/RotateAuthority": `{}`, "ClusterService/DropOldAuthority": `{}`,
 		"ClusterService/RotateRoot": fmt.Sprintf(`{"nodeId":%q}`, canaryName), "ClusterService/RotateData": `{}`, "ClusterService/GetRotation": `{}`,
 		"IdentityService/CreateIdentity":    fmt.Sprintf(`{%s,"csr":%q}`, someone, request),
 		"IdentityService/GetIdentity":       fmt.Sprintf(`{%s}`, someone),

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"warder/daemon/config"
 	"warder/hsm/hsmtest"
@@ -14,6 +15,9 @@ import (
 func WithTestLog(program Program, wrap func(kv.Log) kv.Log) Program {
 	program.newRSAKey = hsmtest.NewRSAKey
 	program.wrapLog = wrap
+	if program.Clock != nil { // the test advances the clocks of all nodes together
+		program.memberClockSkew = 100 * 365 * 24 * time.Hour
+	}
 	return program
 }
 

@@ -49,7 +49,7 @@ func (m *member) readinessProblems() []string {
 
 // warnings returns the conditions that need an operator's attention but do not make the node unready.
 func (m *member) warnings() []string {
-	var found []string
+	found := m.renewalWarnings()
 	if free, low, err := m.audit.FreeDiskSpace(); err != nil {
 		found = append(found, "cannot determine the free space on the audit log's disk: "+err.Error())
 	} else if low {
@@ -111,6 +111,7 @@ func (m *member) metricsHandler() http.Handler {
 	gauge("warder_keyring_epoch", "The epoch of the open keyring; 0 while the node is sealed.", func() float64 { return float64(m.keeper.Epoch()) })
 	gauge("warder_node_certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func() float64 { return float64(m.identity.certificateExpiry().Unix()) })
 	gauge("warder_authority_expiry_timestamp_seconds", "When the newest CA certificate that the node trusts expires.", func() float64 { return float64(m.identity.authorityExpiry().Unix()) })
+	gauge("warder_data_key_encryptions", "Values that the cluster has encrypted with the active data key; 0 while the node is sealed.", func() float64 { return float64(m.dataKeyEncryptions()) })
 	gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(m.risk.Halts())) })
 	m.addRecoveryGauges(gauge)
 	for _, kind := range []identity.Kind{identity.Operator, identity.Workload, identity.Device} {

@@ -1,12 +1,16 @@
 package daemon
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,6 +25,7 @@ type identityFile struct {
 	saved       atomic.Pointer[seal.NodeIdentity]
 	certificate atomic.Pointer[tls.Certificate]
 	roots       atomic.Pointer[x509.CertPool]
+	rootList    atomic.Pointer[[]*x509.Certificate] // the certificates in roots
 }
 
 func newIdentityFile(dir string, saved seal.NodeIdentity) (*identityFile, error) {
@@ -34,13 +39,22 @@ func (i *identityFile) applyToTLS(saved seal.NodeIdentity) error {
 	if err != nil {
 		return fmt.Errorf("the node's certificate: %w", err)
 	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(saved.Roots) {
+	roots, list := x509.NewCertPool(), []*x509.Certificate{}
+	for block, rest := pem.Decode(saved.Roots); block != nil; block, rest = pem.Decode(rest) {
+		if root, err := x509.ParseCertificate(block.Bytes); err == nil {
+			roots.AddCert(root)
+			list = append(list, root)
+		}
+	}
+	if len(list) == 0 {
 		return errors.New("node.json contains no valid CA certificate")
 	}
 	i.saved.Store(&saved)
 	i.certificate.Store(&certificate)
-	i.roots.Store(roots)
+	if !roots.Equal(i.roots.Load()) { // a new pool makes every open connection verify its peer again
+		i.rootList.Store(&list)
+		i.roots.Store(roots)
+	}
 	return nil
 }
 
@@ -64,11 +78,23 @@ func (i *identityFile) update(change func(*seal.NodeIdentity)) error {
 func (i *identityFile) certificateExpiry() time.Time { return i.certificate.Load().Leaf.NotAfter }
 
 // authorityExpiry returns when the last of the CA certificates that the node trusts expires.
-func (i *identityFile) authorityExpiry() (last time.Time) {
-	for block, rest := pem.Decode(i.saved.Load().Roots); block != nil; block, rest = pem.Decode(rest) {
-		if root, err := x509.ParseCertificate(block.Bytes); err == nil && root.NotAfter.After(last) {
-			last = root.NotAfter
-		}
-	}
-	return last
+func (i *identityFile) authorityExpiry() time.Time {
+	return slices.MaxFunc(*i.rootList.Load(), func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
+}
+
+// hasUntrustedIssuer reports whether a certificate names an issuer that the node does not trust. It verifies no signature.
+func (i *identityFile) hasUntrustedIssuer(certificate *x509.Certificate) bool {
+	isIssuer := func(root *x509.Certificate) bool { return bytes.Equal(root.SubjectKeyId, certificate.AuthorityKeyId) }
+	return len(certificate.AuthorityKeyId) > 0 && !slices.ContainsFunc(*i.rootList.Load(), isIssuer)
+}
+
+// isPinned reports whether a certificate contains the TLS key of the member with this id.
+func (i *identityFile) isPinned(id string, certificate *x509.Certificate) bool {
+	return i.saved.Load().PeerKeys[id] == publicKeyHash(certificate)
+}
+
+// publicKeyHash returns the SHA-256 of a certificate's SubjectPublicKeyInfo, in hexadecimal.
+func publicKeyHash(certificate *x509.Certificate) string {
+	hash := sha256.Sum256(certificate.RawSubjectPublicKeyInfo)
+	return hex.EncodeToString(hash[:])
 }

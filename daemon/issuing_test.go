@@ -154,7 +154,7 @@ func otherMethods() []string {
 		"QuorumService/PlanQuorumRecovery", "QuorumService/RecoverQuorum",
 		"SystemService/InitCluster", "SystemService/JoinCluster", "SystemService/Unseal", "SystemService/Seal", "SystemService/GetStatus",
 		"ClusterService/ListMembers", "ClusterService/JoinCluster", "ClusterService/RemoveMember", "ClusterService/StepDown",
-		"ClusterService/RotateRoot", "ClusterService/RotateData", "ClusterService/GetRotation",
+		"ClusterService/RotateRoot", "ClusterService/RotateData", "ClusterService/RotateAuthority", "ClusterService/DropOldAuthority", "ClusterService/GetRotation",
 		"IdentityService/GetIdentity", "IdentityService/ListIdentities", "IdentityService/SetIdentityGroups", "IdentityService/DisableIdentity",
 		"IdentityService/EnableIdentity", "IdentityService/RevokeIdentity",
 		"PolicyService/PutPolicy", "PolicyService/GetPolicy", "PolicyService/ListPolicies", "PolicyService/DeletePolicy", "PolicyService/TestPolicy", "PolicyService/GetPolicySchema",

@@ -2,72 +2,26 @@ package daemon
 
 import (
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/pki"
-	"warder/daemon/rpc"
-	"warder/daemon/seal"
+	"warder/daemon/token"
 )
 
 const (
-	renewInterval   = time.Hour        // time between checks of the node's certificate
 	sweepInterval   = 10 * time.Second // time between deletions of old credential versions
 	reclaimInterval = time.Hour        // time between garbage collections of the state store
+	// clockPollInterval is how often maintenance reads the wall clock. Timers alone would miss a clock that was set, or the time for which
+	// the machine was suspended.
+	clockPollInterval = time.Second
 )
 
-// renewCertificate renews the node's TLS certificate when a third of its lifetime is left. It retries after errors.
-func (m *member) renewCertificate(ctx context.Context) error {
-	tick := time.NewTicker(renewInterval)
-	defer tick.Stop()
-	for {
-		if err := m.renewCertificateIfDue(ctx); err != nil && ctx.Err() == nil && !m.keeper.Sealed() {
-			m.logger.Warn("cannot renew the node's certificate; will retry", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
-	}
-}
-
-func (m *member) renewCertificateIfDue(ctx context.Context) error {
-	current := m.identity.certificate.Load()
-	leaf, err := x509.ParseCertificate(current.Certificate[0])
-	if err != nil {
-		return fmt.Errorf("the node's certificate: %w", err)
-	}
-	if time.Until(leaf.NotAfter) > leaf.NotAfter.Sub(leaf.NotBefore)/3 {
-		return nil
-	}
-	if err := m.raft.CheckClock(); err != nil { // with a wrong clock, the new certificate might not be valid yet
-		return err
-	}
-	fingerprint, ok := pki.HSMFingerprint(leaf)
-	if !ok {
-		return errors.New("the node's certificate contains no HSM key fingerprint")
-	}
-	self, known, err := m.keeper.Member(ctx, m.cfg.Node)
-	if err != nil || !known {
-		return errors.Join(err, errNotMember)
-	}
-	hosts, err := rpc.CertificateHosts(self.Address, self.Endpoint)
-	if err != nil {
-		return err
-	}
-	csr, err := newCSR(current.PrivateKey)
-	if err != nil {
-		return err
-	}
-	renewed, err := m.authority.IssueNode(ctx, csr, m.cfg.Node, hosts, fingerprint)
-	if err != nil {
-		return err
-	}
-	return m.identity.update(func(saved *seal.NodeIdentity) { saved.Certificate = renewed.PEM })
+// canMaintain reports whether the node may act on expiry times: it is unsealed and up to date, and a majority has confirmed its clock.
+func (m *member) canMaintain() bool {
+	return m.access.CheckNodeHealthy() == nil && m.access.CacheError() == nil
 }
 
 // anchorAudit stores anchors (signed checkpoints) of the audit log in the cluster while the member runs. If the log is shorter than an earlier
@@ -85,27 +39,42 @@ func (m *member) anchorAudit(ctx context.Context) error {
 	return fmt.Errorf("%w: %w", errNewAuditLog, err)
 }
 
-// deleteOldData cleans up periodically. The leader deletes old order counts and destroys credential versions after their grace period. Every node reclaims
-// unused disk space.
+// deleteOldData deletes expired records, replaces old token keys and reclaims disk space. The node's wall clock decides when each job is due.
 func (m *member) deleteOldData(ctx context.Context) error {
-	sweep, reclaim := time.NewTicker(sweepInterval), time.NewTicker(reclaimInterval)
-	defer sweep.Stop()
-	defer reclaim.Stop()
+	leads := func() bool { return m.raft.IsLeader() && m.canMaintain() }
+	jobs := []struct {
+		interval time.Duration
+		ready    func() bool
+		run      func() error
+	}{
+		{reclaimInterval, func() bool { return true }, m.store.RunGC},
+		{reclaimInterval, leads, func() error {
+			return errors.Join(m.keeper.DeleteExpiredJoinTokens(ctx), m.server.Enrolment.DeleteExpired(ctx))
+		}},
+		{token.SweepInterval, m.canMaintain, func() error { m.tokens.Sweep(ctx); return nil }},
+		{sweepInterval, leads, func() error {
+			_, err := m.credentials.Sweep(ctx, m.program.Clock())
+			return errors.Join(err, m.risk.DeleteExpiredRepeatCounts(ctx))
+		}},
+	}
+	lastRun := slices.Repeat([]time.Time{m.program.Clock()}, len(jobs))
+	tick := time.NewTicker(clockPollInterval)
+	defer tick.Stop()
 	for {
-		var err error
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-reclaim.C:
-			err = m.store.RunGC()
-		case <-sweep.C:
-			if m.raft.IsLeader() && !m.keeper.Sealed() {
-				_, err = m.credentials.Sweep(ctx, m.program.Clock())
-				err = errors.Join(err, m.risk.DeleteExpiredRepeatCounts(ctx))
-			}
+		case <-tick.C:
 		}
-		if err != nil && ctx.Err() == nil {
-			m.logger.Warn("cannot delete old data; will retry", "error", err)
+		for i, job := range jobs {
+			now := m.program.Clock().Round(0) // without the monotonic reading, so that Sub compares wall clocks
+			if now.Sub(lastRun[i]).Abs() < job.interval || !job.ready() {
+				continue
+			}
+			lastRun[i] = now
+			if err := job.run(); err != nil && ctx.Err() == nil {
+				m.logger.Warn("cannot delete old data; will retry", "error", err)
+			}
 		}
 	}
 }

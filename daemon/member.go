@@ -193,7 +193,7 @@ func (m *member) run(ctx context.Context) (next *member, err error) {
 func (m *member) runServices(ctx context.Context) error {
 	defer m.holder.Clear()
 	listeners, err := listener.Open(listener.Config{
-		Addresses: m.cfg.API.Listen, Handler: m.apiHandler(), ConnContext: mtls.ConnContext, Clock: m.program.Clock,
+		Addresses: m.cfg.API.Listen, Handler: m.apiHandler(), ConnContext: mtls.ConnContext, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.program.Clock,
 		Certificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return m.identity.certificate.Load(), nil },
 		MinVersion:  minTLSVersion(m.cfg.TLS.MinVersion), MetricsAddress: m.cfg.Metrics.Listen, MetricsHandler: m.metricsHandler(),
 		Live: m.audit.Healthy, Ready: m.ready, Stream: isStream, Limits: m.listenerLimits(), Logger: m.logger,
@@ -205,7 +205,7 @@ func (m *member) runServices(ctx context.Context) error {
 	services, servicesCtx := errgroup.WithContext(ctx)
 	for _, run := range []func(context.Context) error{
 		m.store.Run, m.registry.Run, m.policies.Run, m.tokens.Run, m.keys.Run, m.credentials.Run, m.risk.Run, m.prices.Run, m.keeper.Run,
-		m.connections.KeepAlive, m.renewCertificate, m.savePeersLoop, m.anchorAudit, m.deleteOldData, m.recoverQuorum, listeners.Run,
+		m.connections.KeepAlive, m.maintainCertificates, m.savePeersLoop, m.anchorAudit, m.deleteOldData, m.recoverQuorum, listeners.Run,
 	} {
 		services.Go(func() error { return ignoreContextError(ctx, run(servicesCtx)) })
 	}

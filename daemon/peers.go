@@ -12,9 +12,9 @@ import (
 	"warder/daemon/seal"
 )
 
-var errNotMember = errors.New("the node is not a member of this cluster, or its certificate belongs to another HSM")
+var errNotMember = errors.New("the node is not a member of this cluster, or its certificate belongs to another HSM or key")
 
-// authorizePeer decides whether another node may connect. Its certificate is already verified.
+// authorizePeer decides whether another node may connect. Its certificate is already verified, or its key is pinned.
 //
 // An unsealed and up-to-date node accepts exactly the cluster's members. A sealed node cannot read the members' records, and a
 // stale node may not know that a new member has become the leader. So both accept every node with a valid certificate, except the
@@ -26,7 +26,7 @@ func (m *member) authorizePeer(id string, certificate *x509.Certificate) error {
 	}
 	record, current := m.memberRecord(id)
 	switch {
-	case record != nil && record.NodeFingerprint() == fingerprint:
+	case record != nil && record.HasKeys(fingerprint, publicKeyHash(certificate)):
 		return nil
 	case current, m.identity.saved.Load().EvictedSince(id, pki.IssuedAt(certificate)):
 		return errNotMember
@@ -56,11 +56,11 @@ func (m *member) memberRecord(id string) (record *seal.Member, current bool) {
 // savePeersInterval is how often savePeersLoop reads the cluster's members. Membership changes send no notification.
 const savePeersInterval = 5 * time.Second
 
-// savePeersLoop keeps two lists in node.json up to date: the other members, from which this node could be rebuilt, and the removed
-// nodes, which authorizePeer refuses.
+// savePeersLoop keeps three lists in node.json up to date: the other members, from which this node could be rebuilt, their pinned TLS keys,
+// and the removed nodes, which authorizePeer refuses.
 func (m *member) savePeersLoop(ctx context.Context) error {
-	evictions := m.db.Watch(seal.EvictionsPrefix())
-	defer evictions.Close()
+	changes := m.db.Watch(seal.EvictionsPrefix(), seal.MemberRecordsPrefix())
+	defer changes.Close()
 	tick := time.NewTicker(savePeersInterval)
 	defer tick.Stop()
 	for {
@@ -70,7 +70,7 @@ func (m *member) savePeersLoop(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-evictions.C():
+		case <-changes.C():
 		case <-tick.C:
 		}
 	}
@@ -86,9 +86,14 @@ func (m *member) savePeers(ctx context.Context) error {
 	if sealed != nil {
 		evicted = nil // a sealed node only sees who is missing from the Raft configuration
 	}
+	keys, sealed := m.keeper.TLSKeys(ctx)
+	if sealed != nil {
+		keys = m.identity.saved.Load().PeerKeys
+	}
 	return m.identity.update(func(saved *seal.NodeIdentity) {
 		now, before := m.program.Clock(), saved.Peers
 		saved.Peers = otherMembers(members, saved.Node)
+		saved.SetPeerKeys(keys)
 		saved.AddEvictions(removalTimes(before, saved.Peers, now), now)
 		saved.AddEvictions(evicted, now)
 	})

@@ -19,6 +19,9 @@ type Program struct {
 
 	// wrapLog wraps the connection to the replicated log, if it is not nil. Tests use it to make changes fail.
 	wrapLog func(kv.Log) kv.Log
+	// memberClockSkew replaces the allowed difference between the members' clocks, if it is not 0. Tests use it to advance all clocks
+	// at once. Each node would otherwise distrust its clock for seconds after each step.
+	memberClockSkew time.Duration
 	// newRSAKey creates the software token's RSA keys, if it is not nil. Tests use it, because generating keys is slow.
 	newRSAKey func() (*rsa.PrivateKey, error)
 }

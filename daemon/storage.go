@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/x509"
 	"errors"
@@ -105,8 +106,8 @@ func (s *storage) openRaft(config raftConfig) (*cluster.Node, error) {
 	return cluster.Open(cluster.Config{
 		ID: s.cfg.Node, Dir: s.dataPath(raftFolder), Advertise: s.cfg.Cluster.Advertise, Machine: stateMachine{s.store}, ContinueAlone: s.openedAlone,
 		Listener: listener, Bootstrap: config.bootstrap, NonVoting: s.cfg.Cluster.NonVoting, Clock: s.program.Clock, Logger: s.logger, Observer: config.observer,
-		Timing: cluster.Timing{ClockSkew: s.cfg.ClockSkew, RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)},
-		TLS:    cluster.TLS{Certificate: s.identity.certificate.Load, Roots: s.identity.roots.Load, Admit: config.admit},
+		Timing: cluster.Timing{ClockSkew: cmp.Or(s.program.memberClockSkew, s.cfg.ClockSkew), RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)},
+		TLS:    cluster.TLS{Certificate: s.identity.certificate.Load, Roots: s.identity.roots.Load, Pinned: s.identity.isPinned, Admit: config.admit},
 	})
 }
 

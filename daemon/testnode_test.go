@@ -41,6 +41,7 @@ type testNode struct {
 	operator  caller
 	client    *client.Client
 	wrapLog   func(kv.Log) kv.Log // see daemon.WithTestLog; may be nil
+	clock     func() time.Time    // may be nil
 }
 
 // caller is a client of the API.
@@ -120,7 +121,7 @@ func (n *testNode) launch(t testing.TB) *running {
 	run, finished := &running{stop: stop, ended: make(chan error, 1)}, make(chan struct{})
 	go func() {
 		defer close(finished)
-		run.ended <- daemon.Run(ctx, n.cfg, daemon.WithTestLog(daemon.Program{Stdout: n.output, Stderr: n.output, Version: "test"}, n.wrapLog))
+		run.ended <- daemon.Run(ctx, n.cfg, daemon.WithTestLog(daemon.Program{Stdout: n.output, Stderr: n.output, Clock: n.clock, Version: "test"}, n.wrapLog))
 	}()
 	t.Cleanup(func() { // a failed test must not remove the files of a running node
 		stop()

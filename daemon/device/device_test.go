@@ -338,3 +338,20 @@ func TestStoredKeysAreWiped(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredEnrolmentTokensAreDeleted(t *testing.T) {
+	db, _ := keystoretest.Open(t)
+	created := time.Unix(1_700_000_000, 0)
+	at := func(age time.Duration) *device.EnrolmentTokens {
+		return device.NewEnrolmentTokens(db, func() time.Time { return created.Add(age) })
+	}
+	for ttl, want := range map[time.Duration]error{time.Minute: device.ErrEnrolmentRefused, time.Hour: nil} {
+		token, _, err := at(0).Create(t.Context(), identity.Creator{}, name("plant"), name("meter"), nil, ttl)
+		if err := errors.Join(err, at(2*time.Minute).DeleteExpired(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := at(0).Inspect(t.Context(), token); !errors.Is(err, want) {
+			t.Errorf("a token for %s: got %v; want %v", ttl, err, want)
+		}
+	}
+}

@@ -100,6 +100,14 @@ func (e *EnrolmentTokens) Redeem(ctx context.Context, text string, enrol func(*k
 	return token, err
 }
 
+// DeleteExpired deletes the records of tokens that have expired unused.
+func (e *EnrolmentTokens) DeleteExpired(ctx context.Context) error {
+	return e.db.DeleteIf(ctx, kv.K("device-enrolment"), func(record []byte) bool {
+		var token EnrolmentToken
+		return json.Unmarshal(record, &token) == nil && e.clock().After(token.Expires)
+	})
+}
+
 // find returns the token's record and the key where it is stored. It returns ErrEnrolmentRefused for every invalid token.
 func (e *EnrolmentTokens) find(tx *kv.Tx, text string) (EnrolmentToken, kv.Key, error) {
 	id, secret, err := parseEnrolmentToken(text)

@@ -67,3 +67,8 @@ func shouldReconnect(r *http.Request, now time.Time) bool {
 	certificate := r.TLS.PeerCertificates[0]
 	return now.After(certificate.NotAfter) || now.Sub(start) > certificate.NotAfter.Sub(certificate.NotBefore)/12
 }
+
+// isUntrusted reports whether the request has a client certificate for which Config.Untrusted is true.
+func (s *Server) isUntrusted(r *http.Request) bool {
+	return s.cfg.Untrusted != nil && r.TLS != nil && len(r.TLS.PeerCertificates) > 0 && s.cfg.Untrusted(r.TLS.PeerCertificates[0])
+}

@@ -3,6 +3,7 @@ package listener
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -55,6 +56,9 @@ type Config struct {
 	Stream func(*http.Request) bool
 	// ConnContext can add values to the context of each TLS connection, as in http.Server. It is optional.
 	ConnContext func(context.Context, net.Conn) context.Context
+	// Untrusted reports whether a client's certificate is from an authority that is not trusted. The server then closes the connection after
+	// the response, so that the client can present a renewed certificate. It is optional.
+	Untrusted func(*x509.Certificate) bool
 
 	Limits Limits
 	Clock  func() time.Time // default time.Now; decides whether a client's certificate has expired

@@ -49,14 +49,20 @@ type CA struct {
 	certificate *x509.Certificate
 	key         crypto.Signer
 	trustDomain string
+	generation  uint64   // how many CAs the cluster had before this one
+	cross       [][]byte // cross-certificates in DER that lead from this CA to earlier ones, the newest first
 }
 
-// NewCA creates a P-256 root CA for a trust domain. Name constraints limit it to that domain's URIs (RFC 5280, section 4.2.1.10),
-// and it cannot issue intermediate CAs.
+// NewCA creates a P-256 root CA for a trust domain. Name constraints limit it to that domain's URIs (RFC 5280, section 4.2.1.10).
 func NewCA(trustDomain, cluster string, now time.Time) (*CA, error) {
 	if err := identity.CheckTrustDomain(trustDomain); err != nil {
 		return nil, err
 	}
+	return newRoot(trustDomain, pkix.Name{CommonName: "Warder CA " + cluster}, now.Add(-backdate), now.Add(RootTTL))
+}
+
+// newRoot creates a key and a self-signed certificate. Its path length leaves room for the cross-certificates of its successors.
+func newRoot(trustDomain string, subject pkix.Name, notBefore, notAfter time.Time) (*CA, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("generate the CA's key: %w", err)
@@ -66,8 +72,8 @@ func NewCA(trustDomain, cluster string, now time.Time) (*CA, error) {
 		return nil, err
 	}
 	template := &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: "Warder CA " + cluster},
-		NotBefore: now.Add(-backdate), NotAfter: now.Add(RootTTL), IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
+		SerialNumber: serial, Subject: subject,
+		NotBefore: notBefore, NotAfter: notAfter, IsCA: true, BasicConstraintsValid: true, MaxPathLen: maxCrossCertificates,
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, PermittedURIDomains: []string{trustDomain},
 		PermittedDNSDomainsCritical: true,
 		URIs:                        []*url.URL{{Scheme: "spiffe", Host: trustDomain}},
@@ -96,7 +102,7 @@ func encodePEM(der []byte) []byte {
 
 // Certificate is an issued certificate.
 type Certificate struct {
-	PEM       []byte
+	PEM       []byte // the certificate, followed by the CA's cross-certificates
 	DER       []byte
 	Issued    time.Time // a minute after NotBefore
 	NotBefore time.Time
@@ -105,6 +111,8 @@ type Certificate struct {
 	SPIFFE    string // the subject's SPIFFE ID
 	// Key is the SHA-256 of the public key (SubjectPublicKeyInfo).
 	Key [sha256.Size]byte
+	// Authority is the generation of the CA that issued the certificate.
+	Authority uint64
 }
 
 // Issue issues a certificate for client authentication to an operator, a workload or a device. csr is a PKCS #10 request in DER.
@@ -179,8 +187,12 @@ func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, no
 	if err != nil {
 		return Certificate{}, fmt.Errorf("parse an issued certificate: %w", err)
 	}
+	chain := encodePEM(der)
+	for _, cross := range c.cross {
+		chain = append(chain, encodePEM(cross)...)
+	}
 	return Certificate{
-		PEM: encodePEM(der), DER: der, Issued: IssuedAt(issued), NotBefore: issued.NotBefore, NotAfter: issued.NotAfter,
+		PEM: chain, Authority: c.generation, DER: der, Issued: IssuedAt(issued), NotBefore: issued.NotBefore, NotAfter: issued.NotAfter,
 		Serial: issued.SerialNumber.Text(16), SPIFFE: issued.URIs[0].String(), Key: sha256.Sum256(issued.RawSubjectPublicKeyInfo),
 	}, nil
 }

@@ -86,8 +86,8 @@ func verify(ca *pki.CA, certificate *x509.Certificate, usage x509.ExtKeyUsage, n
 
 func TestCACertificate(t *testing.T) {
 	root := newCA(t).Certificate()
-	if !root.IsCA || !root.MaxPathLenZero || root.KeyUsage != x509.KeyUsageCertSign|x509.KeyUsageCRLSign || len(root.PermittedURIDomains) != 1 {
-		t.Errorf("the CA certificate has unexpected constraints: CA %v, path length 0 %v, usage %v, permitted domains %v", root.IsCA, root.MaxPathLenZero, root.KeyUsage, root.PermittedURIDomains)
+	if !root.IsCA || root.MaxPathLen != 3 || root.KeyUsage != x509.KeyUsageCertSign|x509.KeyUsageCRLSign || len(root.PermittedURIDomains) != 1 {
+		t.Errorf("the CA certificate has unexpected constraints: CA %v, path length %v, usage %v, permitted domains %v", root.IsCA, root.MaxPathLen, root.KeyUsage, root.PermittedURIDomains)
 	}
 	if root.PublicKey.(*ecdsa.PublicKey).Curve != elliptic.P256() || root.NotAfter.Sub(noon) != pki.RootTTL {
 		t.Errorf("the CA has an unexpected key or lifetime: key %T, expires at %s", root.PublicKey, root.NotAfter)

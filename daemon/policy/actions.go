@@ -21,6 +21,7 @@ const (
 	ClusterRemove            Action = "cluster.remove"
 	ClusterStepDown          Action = "cluster.step-down"
 	ClusterRotateRoot        Action = "cluster.rotate-root"
+	ClusterRotateAuthority   Action = "cluster.rotate-authority"
 	ClusterRotateData        Action = "cluster.rotate-data"
 	RecoveryChallenge        Action = "recovery.challenge"
 	RecoveryDrill            Action = "recovery.drill"
@@ -162,6 +163,7 @@ func actionTable() []ActionSpec {
 		{ClusterRemove, on(Cluster), operators(), nil, "remove a node from the cluster"},
 		{ClusterStepDown, on(Cluster), operators(), nil, "make another node the leader"},
 		{ClusterRotateRoot, on(Cluster), operators(), nil, "replace the root keys in the HSMs"},
+		{ClusterRotateAuthority, on(Cluster), operators(), nil, "replace the certificate authority, and drop the old one"},
 		{ClusterRotateData, on(Cluster), operators(), nil, "replace the key that encrypts the data"},
 		{RecoveryChallenge, on(Cluster), operators(), nil, "start a recovery drill: get a challenge for the holders of the shares"},
 		{RecoveryDrill, on(Cluster), operators(), nil, "finish a recovery drill: answer its challenge"},

@@ -14,7 +14,7 @@ import (
 
 // toRegistryKey returns the key of an issued certificate as the registry stores it.
 func toRegistryKey(c pki.Certificate) registry.Key {
-	return registry.Key{Hash: c.Key, Issued: c.Issued, Ends: c.NotAfter}
+	return registry.Key{Hash: c.Key, Issued: c.Issued, Ends: c.NotAfter, Authority: c.Authority}
 }
 
 // issueAndBindCertificate issues a certificate to an identity and binds the certificate's key to it. It fails if the identity was revoked or
@@ -85,15 +85,7 @@ const maxNotices = 20
 // addStatusNotices adds the halts of trading, the certificates that expire soon and the recovered operators to a status. It includes only
 // identities that the caller may list.
 func (s *Server) addStatusNotices(caller access.Caller, status *warderv1.GetStatusResponse) {
-	lists := map[identity.Name]bool{}
-	mayList := func(namespace identity.Name) bool {
-		may, known := lists[namespace]
-		if !known {
-			may = s.Access.Permits(caller, policy.IdentityRead, policy.Resource{Type: policy.Namespace, Namespace: namespace})
-			lists[namespace] = may
-		}
-		return may
-	}
+	mayList := s.identityListFilter(caller)
 	now := s.Clock()
 	for _, one := range s.Registry.ExpiringSoon(now) {
 		switch newest, _ := one.NewestKey(); {
@@ -116,5 +108,18 @@ func (s *Server) addStatusNotices(caller access.Caller, status *warderv1.GetStat
 				Principal: fromPrincipal(one.Principal), IssuedAt: timestamp(one.Recovered.At), NodeId: one.Recovered.Node,
 			})
 		}
+	}
+}
+
+// identityListFilter returns a function that reports whether the caller may list a namespace's identities. It decides once for each namespace.
+func (s *Server) identityListFilter(caller access.Caller) func(namespace identity.Name) bool {
+	lists := map[identity.Name]bool{}
+	return func(namespace identity.Name) bool {
+		may, known := lists[namespace]
+		if !known {
+			may = s.Access.Permits(caller, policy.IdentityRead, policy.Resource{Type: policy.Namespace, Namespace: namespace})
+			lists[namespace] = may
+		}
+		return may
 	}
 }

@@ -214,8 +214,12 @@ func (s clusterService) RotateData(ctx context.Context, _ *warderv1.RotateDataRe
 	return &warderv1.RotateDataResponse{Rotation: status}, nil
 }
 
-func (s clusterService) GetRotation(ctx context.Context, _ *warderv1.GetRotationRequest) (*warderv1.GetRotationResponse, error) {
-	status, err := s.rotationStatus(ctx)
+func (s clusterService) GetRotation(ctx context.Context, request *warderv1.GetRotationRequest) (*warderv1.GetRotationResponse, error) {
+	read := s.rotationStatus
+	if request.GetKind() == warderv1.RotationKind_ROTATION_KIND_AUTHORITY {
+		read = s.authorityRotationStatus
+	}
+	status, err := read(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -53,6 +53,9 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.RecoveryServiceStartDrillProcedure:    {Action: policy.RecoveryChallenge, Callers: registered, Limit: admin, Resolve: clusterTarget},
 		warderv1connect.RecoveryServiceFinishDrillProcedure:   {Action: policy.RecoveryDrill, Callers: registered, Limit: admin, Resolve: s.drillTarget},
 
+		warderv1connect.ClusterServiceRotateAuthorityProcedure:  {Action: policy.ClusterRotateAuthority, Callers: registered, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.ClusterServiceDropOldAuthorityProcedure: {Action: policy.ClusterRotateAuthority, Callers: registered, Limit: admin, Resolve: clusterTarget},
+
 		warderv1connect.IdentityServiceCreateIdentityProcedure:    {Action: policy.IdentityCreate, Callers: registered, Limit: admin, Resolve: identityTargetWithGroups},
 		warderv1connect.IdentityServiceGetIdentityProcedure:       {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: identityTarget},
 		warderv1connect.IdentityServiceListIdentitiesProcedure:    {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: namespaceTarget},

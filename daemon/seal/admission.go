@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -96,6 +97,14 @@ func (k *Keeper) CreateJoinToken(ctx context.Context, creator identity.Creator, 
 	})
 	text := strings.Join([]string{joinTokenPrefix, id, base64.RawURLEncoding.EncodeToString(secret)}, ".")
 	return text, token.Expires, err
+}
+
+// DeleteExpiredJoinTokens deletes the records of join tokens that have expired unused.
+func (k *Keeper) DeleteExpiredJoinTokens(ctx context.Context) error {
+	return k.cfg.DB.DeleteIf(ctx, kv.K("seal-join-token"), func(record []byte) bool {
+		var token JoinToken
+		return json.Unmarshal(record, &token) == nil && k.cfg.Clock().After(token.Expires)
+	})
 }
 
 // checkNameIsFree returns [ErrMemberExists] if a member has this name. A node with the same HSM may join again if it has never

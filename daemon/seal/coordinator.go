@@ -80,6 +80,7 @@ func (k *Keeper) startNextPhase(tx *kv.Tx, rotation *Rotation) error {
 		if err != nil {
 			return err
 		}
+		tx.DropCounter(encryptionsKey())
 		rotation.Phase = PhaseActivate
 		return k.resealForRotation(tx, active, currentRoots, rotation)
 	case PhaseActivate:

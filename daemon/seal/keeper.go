@@ -28,7 +28,7 @@ type Cluster interface {
 	Voters(ctx context.Context) ([]string, error)
 }
 
-// Config configures a Keeper. All fields except Logger and Clock are required.
+// Config configures a Keeper. All fields except Logger, Clock and EncryptionLimit are required.
 type Config struct {
 	NodeIdentity NodeIdentity
 	Store        *kv.Store
@@ -40,11 +40,15 @@ type Config struct {
 	OpenToken func(ctx context.Context) (hsm.Token, error)
 	Clock     func() time.Time
 	Logger    *slog.Logger
+	// EncryptionLimit replaces DefaultEncryptionLimit. It must be much larger than the number of records.
+	EncryptionLimit int64
 }
 
 // Keeper holds the newest version of the cluster's keyring decrypted in memory. It also runs this node's steps of each key rotation.
 type Keeper struct {
 	cfg Config
+
+	reportedEncryptions int64 // how many of this node's encryptions the cluster has counted; only Run uses it
 
 	loginMu sync.Mutex // held while logging in to the HSM
 	openMu  sync.Mutex // held while opening the keyring, so that an older version never replaces a newer one
@@ -69,6 +73,9 @@ func NewKeeper(cfg Config) *Keeper {
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	if cfg.EncryptionLimit == 0 {
+		cfg.EncryptionLimit = DefaultEncryptionLimit
 	}
 	return &Keeper{cfg: cfg, tokenErr: hsm.ErrUnavailable, hsmErr: hsm.ErrUnavailable}
 }
@@ -231,9 +238,10 @@ func (k *Keeper) maintain(ctx context.Context) error {
 	}
 	steps := []func(context.Context) error{
 		k.confirmKeyringOpened, k.scheduleNewRootKeyRetry, k.publishNewRoot, k.destroyUnpublishedRoot, k.destroyPreviousRoot, k.importCustodyKey, k.shareCustodyKey,
+		k.reportEncryptions,
 	}
 	if k.cfg.Cluster.IsLeader() {
-		steps = append(steps, k.advanceRotation)
+		steps = append(steps, k.advanceRotation, k.rotateDataKeyIfDue)
 	}
 	var errs []error
 	for _, step := range steps {

@@ -49,6 +49,8 @@ type NodeIdentity struct {
 	Roots          []byte `json:"roots_pem"` // the CA certificates that this node trusts
 	// Peers are the ids of the other members. If the node's storage is damaged, it is rebuilt from them.
 	Peers []string `json:"peers,omitempty"`
+	// PeerKeys are the pinned TLS keys of the other members, by node id, as in [TLSReport].
+	PeerKeys map[string]string `json:"peer_keys,omitempty"`
 	// Evicted contains the time of each eviction, by node id. A sealed node needs it to refuse evicted nodes, because it cannot
 	// read the replicated records.
 	Evicted map[string]time.Time `json:"evicted,omitempty"`

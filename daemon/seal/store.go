@@ -23,6 +23,7 @@ type Member struct {
 	Next         *RootKey  `json:"next,omitempty"`     // replaces Root when the running rotation is complete
 	Previous     *RootKey  `json:"previous,omitempty"` // was replaced by Root, but is not destroyed yet
 	Admitted     time.Time `json:"admitted"`
+	TLS          TLSReport `json:"tls,omitzero"`
 }
 
 // RootKey is the public part of a root key. The keyring is sealed to it; only the HSM with the private part can open it.

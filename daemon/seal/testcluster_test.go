@@ -91,6 +91,8 @@ type testMember struct {
 	stopRun  context.CancelFunc
 	ended    chan error
 
+	encryptionLimit int64 // 0 for the default
+
 	// Tests set these fields before they start the member. All may be nil.
 	beforeRootKey func(hsm.Fingerprint) error // called before a root key is looked up; an error fails the lookup
 	decryptions   *gate                       // delays decryptions with a root key
@@ -228,7 +230,7 @@ func (g *gate) wait() {
 // newKeeper gives the member a new keeper, which does not run.
 func (m *testMember) newKeeper() {
 	m.keeper = seal.NewKeeper(seal.Config{
-		NodeIdentity: m.identity, Store: m.cluster.store, DB: m.db, Holder: m.holder, Cluster: m,
+		NodeIdentity: m.identity, Store: m.cluster.store, DB: m.db, Holder: m.holder, Cluster: m, EncryptionLimit: m.encryptionLimit,
 		OpenToken: func(context.Context) (hsm.Token, error) {
 			m.logins.Add(1)
 			if m.loginDelay != nil {

@@ -1,13 +1,9 @@
 package token
 
 import (
-	"context"
 	"crypto/ed25519"
 	"encoding/base64"
 )
-
-// Sweep deletes expired records and rotates old keys, as Run does every minute.
-func (s *Service) Sweep(ctx context.Context) { s.sweep(ctx) }
 
 // VerifySignature verifies a token's signature like Parse, but never takes the claims from the cache.
 func (s *Service) VerifySignature(raw string) (Claims, bool) { return s.current.Load().verify(raw) }

@@ -151,12 +151,12 @@ func parseExpiry(text []byte) (ends time.Time, err error) {
 	return ends, nil
 }
 
-// sweep deletes expired records, and rotates old keys. It ignores errors, because the next sweep tries again.
-func (s *Service) sweep(ctx context.Context) {
+// Sweep deletes expired records, and rotates old keys. It ignores errors, because the next sweep tries again.
+func (s *Service) Sweep(ctx context.Context) {
 	if len(s.current.Load().signers) == 0 {
 		return
 	}
-	bounded, cancel := context.WithTimeout(ctx, sweepInterval/2)
+	bounded, cancel := context.WithTimeout(ctx, SweepInterval/2)
 	defer cancel()
 	_ = rotate(bounded, s.cfg.DB, s.cfg.Clock(), false)
 	_ = s.deleteAllExpired(bounded)

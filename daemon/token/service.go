@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	sweepInterval = time.Minute // how often expired records are deleted, and old keys replaced
+	// SweepInterval is how often the user of a Service must call Sweep.
+	SweepInterval = time.Minute
 	retryDelay    = time.Second // the pause after a failed load of keys and revocations
 )
 
@@ -69,11 +70,9 @@ func New(cfg Config) (*Service, error) {
 	return s, nil
 }
 
-// Run loads keys and revocations whenever they change, and deletes expired records, until ctx ends.
+// Run loads keys and revocations whenever they change, until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	defer s.watcher.Close()
-	sweep := time.NewTicker(sweepInterval)
-	defer sweep.Stop()
 	for {
 		var retry <-chan time.Time
 		if err := s.Reload(ctx); err != nil && !errors.Is(err, keyring.ErrSealed) {
@@ -84,8 +83,6 @@ func (s *Service) Run(ctx context.Context) error {
 			return nil
 		case <-retry:
 		case <-s.watcher.C():
-		case <-sweep.C:
-			s.sweep(ctx)
 		}
 	}
 }

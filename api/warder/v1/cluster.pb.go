@@ -139,6 +139,7 @@ const (
 	RotationKind_ROTATION_KIND_UNSPECIFIED RotationKind = 0
 	RotationKind_ROTATION_KIND_ROOT        RotationKind = 1
 	RotationKind_ROTATION_KIND_DATA        RotationKind = 2
+	RotationKind_ROTATION_KIND_AUTHORITY   RotationKind = 3
 )
 
 // Enum value maps for RotationKind.
@@ -147,11 +148,13 @@ var (
 		0: "ROTATION_KIND_UNSPECIFIED",
 		1: "ROTATION_KIND_ROOT",
 		2: "ROTATION_KIND_DATA",
+		3: "ROTATION_KIND_AUTHORITY",
 	}
 	RotationKind_value = map[string]int32{
 		"ROTATION_KIND_UNSPECIFIED": 0,
 		"ROTATION_KIND_ROOT":        1,
 		"ROTATION_KIND_DATA":        2,
+		"ROTATION_KIND_AUTHORITY":   3,
 	}
 )
 
@@ -196,6 +199,10 @@ const (
 	RotationPhase_ROTATION_PHASE_DONE RotationPhase = 4
 	// The rotation failed, and the old key is still in use. detail says why.
 	RotationPhase_ROTATION_PHASE_FAILED RotationPhase = 5
+	// Callers renew their certificates, and those of the old authority expire. This usually takes weeks.
+	RotationPhase_ROTATION_PHASE_RENEWING RotationPhase = 6
+	// The nodes stop trusting the old authority.
+	RotationPhase_ROTATION_PHASE_DROPPING RotationPhase = 7
 )
 
 // Enum value maps for RotationPhase.
@@ -207,6 +214,8 @@ var (
 		3: "ROTATION_PHASE_REWRITING",
 		4: "ROTATION_PHASE_DONE",
 		5: "ROTATION_PHASE_FAILED",
+		6: "ROTATION_PHASE_RENEWING",
+		7: "ROTATION_PHASE_DROPPING",
 	}
 	RotationPhase_value = map[string]int32{
 		"ROTATION_PHASE_UNSPECIFIED": 0,
@@ -215,6 +224,8 @@ var (
 		"ROTATION_PHASE_REWRITING":   3,
 		"ROTATION_PHASE_DONE":        4,
 		"ROTATION_PHASE_FAILED":      5,
+		"ROTATION_PHASE_RENEWING":    6,
+		"ROTATION_PHASE_DROPPING":    7,
 	}
 )
 
@@ -1101,17 +1112,180 @@ func (x *RotateDataResponse) GetRotation() *RotationStatus {
 	return nil
 }
 
+type RotateAuthorityRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RotateAuthorityRequest) Reset() {
+	*x = RotateAuthorityRequest{}
+	mi := &file_warder_v1_cluster_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RotateAuthorityRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RotateAuthorityRequest) ProtoMessage() {}
+
+func (x *RotateAuthorityRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_cluster_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RotateAuthorityRequest.ProtoReflect.Descriptor instead.
+func (*RotateAuthorityRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{15}
+}
+
+type RotateAuthorityResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Rotation      *RotationStatus        `protobuf:"bytes,1,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RotateAuthorityResponse) Reset() {
+	*x = RotateAuthorityResponse{}
+	mi := &file_warder_v1_cluster_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RotateAuthorityResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RotateAuthorityResponse) ProtoMessage() {}
+
+func (x *RotateAuthorityResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_cluster_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RotateAuthorityResponse.ProtoReflect.Descriptor instead.
+func (*RotateAuthorityResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *RotateAuthorityResponse) GetRotation() *RotationStatus {
+	if x != nil {
+		return x.Rotation
+	}
+	return nil
+}
+
+type DropOldAuthorityRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DropOldAuthorityRequest) Reset() {
+	*x = DropOldAuthorityRequest{}
+	mi := &file_warder_v1_cluster_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropOldAuthorityRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropOldAuthorityRequest) ProtoMessage() {}
+
+func (x *DropOldAuthorityRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_cluster_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropOldAuthorityRequest.ProtoReflect.Descriptor instead.
+func (*DropOldAuthorityRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{17}
+}
+
+type DropOldAuthorityResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Rotation      *RotationStatus        `protobuf:"bytes,1,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DropOldAuthorityResponse) Reset() {
+	*x = DropOldAuthorityResponse{}
+	mi := &file_warder_v1_cluster_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropOldAuthorityResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropOldAuthorityResponse) ProtoMessage() {}
+
+func (x *DropOldAuthorityResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_cluster_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropOldAuthorityResponse.ProtoReflect.Descriptor instead.
+func (*DropOldAuthorityResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *DropOldAuthorityResponse) GetRotation() *RotationStatus {
+	if x != nil {
+		return x.Rotation
+	}
+	return nil
+}
+
 type GetRotationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty means the latest rotation.
-	RotationId    string `protobuf:"bytes,1,opt,name=rotation_id,json=rotationId,proto3" json:"rotation_id,omitempty"`
+	RotationId string `protobuf:"bytes,1,opt,name=rotation_id,json=rotationId,proto3" json:"rotation_id,omitempty"`
+	// ROTATION_KIND_AUTHORITY asks for the latest rotation of the authority. Any other value asks for the latest rotation of the
+	// root keys or the data key.
+	Kind          RotationKind `protobuf:"varint,2,opt,name=kind,proto3,enum=warder.v1.RotationKind" json:"kind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetRotationRequest) Reset() {
 	*x = GetRotationRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[15]
+	mi := &file_warder_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1123,7 +1297,7 @@ func (x *GetRotationRequest) String() string {
 func (*GetRotationRequest) ProtoMessage() {}
 
 func (x *GetRotationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[15]
+	mi := &file_warder_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1136,7 +1310,7 @@ func (x *GetRotationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRotationRequest.ProtoReflect.Descriptor instead.
 func (*GetRotationRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetRotationRequest) GetRotationId() string {
@@ -1144,6 +1318,13 @@ func (x *GetRotationRequest) GetRotationId() string {
 		return x.RotationId
 	}
 	return ""
+}
+
+func (x *GetRotationRequest) GetKind() RotationKind {
+	if x != nil {
+		return x.Kind
+	}
+	return RotationKind_ROTATION_KIND_UNSPECIFIED
 }
 
 type GetRotationResponse struct {
@@ -1155,7 +1336,7 @@ type GetRotationResponse struct {
 
 func (x *GetRotationResponse) Reset() {
 	*x = GetRotationResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[16]
+	mi := &file_warder_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1348,7 @@ func (x *GetRotationResponse) String() string {
 func (*GetRotationResponse) ProtoMessage() {}
 
 func (x *GetRotationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[16]
+	mi := &file_warder_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1361,7 @@ func (x *GetRotationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRotationResponse.ProtoReflect.Descriptor instead.
 func (*GetRotationResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetRotationResponse) GetRotation() *RotationStatus {
@@ -1199,18 +1380,24 @@ type RotationStatus struct {
 	StartedAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
 	UpdatedAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
 	// The number of completed steps, and of all steps. A step is a node for a root rotation, and a record for a data rotation.
+	// For a rotation of the authority, it is a node or an identity.
 	Done  uint64 `protobuf:"varint,6,opt,name=done,proto3" json:"done,omitempty"`
 	Total uint64 `protobuf:"varint,7,opt,name=total,proto3" json:"total,omitempty"`
 	// The nodes that have not confirmed the new key.
-	WaitingFor    []string `protobuf:"bytes,8,rep,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
-	Detail        string   `protobuf:"bytes,9,opt,name=detail,proto3" json:"detail,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	WaitingFor []string `protobuf:"bytes,8,rep,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
+	Detail     string   `protobuf:"bytes,9,opt,name=detail,proto3" json:"detail,omitempty"`
+	// The identities that have not replaced a valid certificate of the old authority. The list has only identities that the caller
+	// may list, and at most 20.
+	WaitingIdentities []*Principal `protobuf:"bytes,10,rep,name=waiting_identities,json=waitingIdentities,proto3" json:"waiting_identities,omitempty"`
+	// The number of such identities that are not in the list.
+	MoreWaitingIdentities uint32 `protobuf:"varint,11,opt,name=more_waiting_identities,json=moreWaitingIdentities,proto3" json:"more_waiting_identities,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
 }
 
 func (x *RotationStatus) Reset() {
 	*x = RotationStatus{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[17]
+	mi := &file_warder_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1222,7 +1409,7 @@ func (x *RotationStatus) String() string {
 func (*RotationStatus) ProtoMessage() {}
 
 func (x *RotationStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[17]
+	mi := &file_warder_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1235,7 +1422,7 @@ func (x *RotationStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotationStatus.ProtoReflect.Descriptor instead.
 func (*RotationStatus) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RotationStatus) GetId() string {
@@ -1301,11 +1488,25 @@ func (x *RotationStatus) GetDetail() string {
 	return ""
 }
 
+func (x *RotationStatus) GetWaitingIdentities() []*Principal {
+	if x != nil {
+		return x.WaitingIdentities
+	}
+	return nil
+}
+
+func (x *RotationStatus) GetMoreWaitingIdentities() uint32 {
+	if x != nil {
+		return x.MoreWaitingIdentities
+	}
+	return 0
+}
+
 var File_warder_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17warder/v1/cluster.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb6\x02\n" +
+	"\x17warder/v1/cluster.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xb6\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12'\n" +
 	"\x0fcluster_address\x18\x02 \x01(\tR\x0eclusterAddress\x12'\n" +
@@ -1374,12 +1575,19 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x13\n" +
 	"\x11RotateDataRequest\"K\n" +
 	"\x12RotateDataResponse\x125\n" +
-	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\">\n" +
+	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x18\n" +
+	"\x16RotateAuthorityRequest\"P\n" +
+	"\x17RotateAuthorityResponse\x125\n" +
+	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x19\n" +
+	"\x17DropOldAuthorityRequest\"Q\n" +
+	"\x18DropOldAuthorityResponse\x125\n" +
+	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"u\n" +
 	"\x12GetRotationRequest\x12(\n" +
 	"\vrotation_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18@R\n" +
-	"rotationId\"L\n" +
+	"rotationId\x125\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x17.warder.v1.RotationKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\"L\n" +
 	"\x13GetRotationResponse\x125\n" +
-	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\xd6\x02\n" +
+	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\xd3\x03\n" +
 	"\x0eRotationStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x17.warder.v1.RotationKindR\x04kind\x12.\n" +
@@ -1392,7 +1600,10 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1f\n" +
 	"\vwaiting_for\x18\b \x03(\tR\n" +
 	"waitingFor\x12\x16\n" +
-	"\x06detail\x18\t \x01(\tR\x06detail*\x83\x01\n" +
+	"\x06detail\x18\t \x01(\tR\x06detail\x12C\n" +
+	"\x12waiting_identities\x18\n" +
+	" \x03(\v2\x14.warder.v1.PrincipalR\x11waitingIdentities\x126\n" +
+	"\x17more_waiting_identities\x18\v \x01(\rR\x15moreWaitingIdentities*\x83\x01\n" +
 	"\bNodeRole\x12\x19\n" +
 	"\x15NODE_ROLE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10NODE_ROLE_LEADER\x10\x01\x12\x16\n" +
@@ -1402,18 +1613,21 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\bOaepHash\x12\x19\n" +
 	"\x15OAEP_HASH_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eOAEP_HASH_SHA1\x10\x01\x12\x14\n" +
-	"\x10OAEP_HASH_SHA256\x10\x02*]\n" +
+	"\x10OAEP_HASH_SHA256\x10\x02*z\n" +
 	"\fRotationKind\x12\x1d\n" +
 	"\x19ROTATION_KIND_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12ROTATION_KIND_ROOT\x10\x01\x12\x16\n" +
-	"\x12ROTATION_KIND_DATA\x10\x02*\xbd\x01\n" +
+	"\x12ROTATION_KIND_DATA\x10\x02\x12\x1b\n" +
+	"\x17ROTATION_KIND_AUTHORITY\x10\x03*\xf7\x01\n" +
 	"\rRotationPhase\x12\x1e\n" +
 	"\x1aROTATION_PHASE_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ROTATION_PHASE_PREPARED\x10\x01\x12\x1d\n" +
 	"\x19ROTATION_PHASE_CONFIRMING\x10\x02\x12\x1c\n" +
 	"\x18ROTATION_PHASE_REWRITING\x10\x03\x12\x17\n" +
 	"\x13ROTATION_PHASE_DONE\x10\x04\x12\x19\n" +
-	"\x15ROTATION_PHASE_FAILED\x10\x052\x8a\x05\n" +
+	"\x15ROTATION_PHASE_FAILED\x10\x05\x12\x1b\n" +
+	"\x17ROTATION_PHASE_RENEWING\x10\x06\x12\x1b\n" +
+	"\x17ROTATION_PHASE_DROPPING\x10\a2\xc1\x06\n" +
 	"\x0eClusterService\x12Q\n" +
 	"\vListMembers\x12\x1d.warder.v1.ListMembersRequest\x1a\x1e.warder.v1.ListMembersResponse\"\x03\x90\x02\x02\x12X\n" +
 	"\x0fCreateJoinToken\x12!.warder.v1.CreateJoinTokenRequest\x1a\".warder.v1.CreateJoinTokenResponse\x12L\n" +
@@ -1423,7 +1637,9 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"RotateRoot\x12\x1c.warder.v1.RotateRootRequest\x1a\x1d.warder.v1.RotateRootResponse\x12I\n" +
 	"\n" +
-	"RotateData\x12\x1c.warder.v1.RotateDataRequest\x1a\x1d.warder.v1.RotateDataResponse\x12Q\n" +
+	"RotateData\x12\x1c.warder.v1.RotateDataRequest\x1a\x1d.warder.v1.RotateDataResponse\x12X\n" +
+	"\x0fRotateAuthority\x12!.warder.v1.RotateAuthorityRequest\x1a\".warder.v1.RotateAuthorityResponse\x12[\n" +
+	"\x10DropOldAuthority\x12\".warder.v1.DropOldAuthorityRequest\x1a#.warder.v1.DropOldAuthorityResponse\x12Q\n" +
 	"\vGetRotation\x12\x1d.warder.v1.GetRotationRequest\x1a\x1e.warder.v1.GetRotationResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
@@ -1439,70 +1655,83 @@ func file_warder_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_warder_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_warder_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_warder_v1_cluster_proto_goTypes = []any{
-	(NodeRole)(0),                   // 0: warder.v1.NodeRole
-	(OaepHash)(0),                   // 1: warder.v1.OaepHash
-	(RotationKind)(0),               // 2: warder.v1.RotationKind
-	(RotationPhase)(0),              // 3: warder.v1.RotationPhase
-	(*Member)(nil),                  // 4: warder.v1.Member
-	(*ListMembersRequest)(nil),      // 5: warder.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),     // 6: warder.v1.ListMembersResponse
-	(*CreateJoinTokenRequest)(nil),  // 7: warder.v1.CreateJoinTokenRequest
-	(*CreateJoinTokenResponse)(nil), // 8: warder.v1.CreateJoinTokenResponse
-	(*JoinClusterRequest)(nil),      // 9: warder.v1.JoinClusterRequest
-	(*JoinClusterResponse)(nil),     // 10: warder.v1.JoinClusterResponse
-	(*RemoveMemberRequest)(nil),     // 11: warder.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),    // 12: warder.v1.RemoveMemberResponse
-	(*StepDownRequest)(nil),         // 13: warder.v1.StepDownRequest
-	(*StepDownResponse)(nil),        // 14: warder.v1.StepDownResponse
-	(*RotateRootRequest)(nil),       // 15: warder.v1.RotateRootRequest
-	(*RotateRootResponse)(nil),      // 16: warder.v1.RotateRootResponse
-	(*RotateDataRequest)(nil),       // 17: warder.v1.RotateDataRequest
-	(*RotateDataResponse)(nil),      // 18: warder.v1.RotateDataResponse
-	(*GetRotationRequest)(nil),      // 19: warder.v1.GetRotationRequest
-	(*GetRotationResponse)(nil),     // 20: warder.v1.GetRotationResponse
-	(*RotationStatus)(nil),          // 21: warder.v1.RotationStatus
-	(*timestamppb.Timestamp)(nil),   // 22: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),     // 23: google.protobuf.Duration
+	(NodeRole)(0),                    // 0: warder.v1.NodeRole
+	(OaepHash)(0),                    // 1: warder.v1.OaepHash
+	(RotationKind)(0),                // 2: warder.v1.RotationKind
+	(RotationPhase)(0),               // 3: warder.v1.RotationPhase
+	(*Member)(nil),                   // 4: warder.v1.Member
+	(*ListMembersRequest)(nil),       // 5: warder.v1.ListMembersRequest
+	(*ListMembersResponse)(nil),      // 6: warder.v1.ListMembersResponse
+	(*CreateJoinTokenRequest)(nil),   // 7: warder.v1.CreateJoinTokenRequest
+	(*CreateJoinTokenResponse)(nil),  // 8: warder.v1.CreateJoinTokenResponse
+	(*JoinClusterRequest)(nil),       // 9: warder.v1.JoinClusterRequest
+	(*JoinClusterResponse)(nil),      // 10: warder.v1.JoinClusterResponse
+	(*RemoveMemberRequest)(nil),      // 11: warder.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),     // 12: warder.v1.RemoveMemberResponse
+	(*StepDownRequest)(nil),          // 13: warder.v1.StepDownRequest
+	(*StepDownResponse)(nil),         // 14: warder.v1.StepDownResponse
+	(*RotateRootRequest)(nil),        // 15: warder.v1.RotateRootRequest
+	(*RotateRootResponse)(nil),       // 16: warder.v1.RotateRootResponse
+	(*RotateDataRequest)(nil),        // 17: warder.v1.RotateDataRequest
+	(*RotateDataResponse)(nil),       // 18: warder.v1.RotateDataResponse
+	(*RotateAuthorityRequest)(nil),   // 19: warder.v1.RotateAuthorityRequest
+	(*RotateAuthorityResponse)(nil),  // 20: warder.v1.RotateAuthorityResponse
+	(*DropOldAuthorityRequest)(nil),  // 21: warder.v1.DropOldAuthorityRequest
+	(*DropOldAuthorityResponse)(nil), // 22: warder.v1.DropOldAuthorityResponse
+	(*GetRotationRequest)(nil),       // 23: warder.v1.GetRotationRequest
+	(*GetRotationResponse)(nil),      // 24: warder.v1.GetRotationResponse
+	(*RotationStatus)(nil),           // 25: warder.v1.RotationStatus
+	(*timestamppb.Timestamp)(nil),    // 26: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 27: google.protobuf.Duration
+	(*Principal)(nil),                // 28: warder.v1.Principal
 }
 var file_warder_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: warder.v1.Member.role:type_name -> warder.v1.NodeRole
-	22, // 1: warder.v1.Member.joined_at:type_name -> google.protobuf.Timestamp
+	26, // 1: warder.v1.Member.joined_at:type_name -> google.protobuf.Timestamp
 	4,  // 2: warder.v1.ListMembersResponse.members:type_name -> warder.v1.Member
-	23, // 3: warder.v1.CreateJoinTokenRequest.ttl:type_name -> google.protobuf.Duration
-	22, // 4: warder.v1.CreateJoinTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
+	27, // 3: warder.v1.CreateJoinTokenRequest.ttl:type_name -> google.protobuf.Duration
+	26, // 4: warder.v1.CreateJoinTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
 	1,  // 5: warder.v1.JoinClusterRequest.root_key_hash:type_name -> warder.v1.OaepHash
 	4,  // 6: warder.v1.JoinClusterResponse.members:type_name -> warder.v1.Member
-	21, // 7: warder.v1.RemoveMemberResponse.rotation:type_name -> warder.v1.RotationStatus
-	21, // 8: warder.v1.RotateRootResponse.rotation:type_name -> warder.v1.RotationStatus
-	21, // 9: warder.v1.RotateDataResponse.rotation:type_name -> warder.v1.RotationStatus
-	21, // 10: warder.v1.GetRotationResponse.rotation:type_name -> warder.v1.RotationStatus
-	2,  // 11: warder.v1.RotationStatus.kind:type_name -> warder.v1.RotationKind
-	3,  // 12: warder.v1.RotationStatus.phase:type_name -> warder.v1.RotationPhase
-	22, // 13: warder.v1.RotationStatus.started_at:type_name -> google.protobuf.Timestamp
-	22, // 14: warder.v1.RotationStatus.updated_at:type_name -> google.protobuf.Timestamp
-	5,  // 15: warder.v1.ClusterService.ListMembers:input_type -> warder.v1.ListMembersRequest
-	7,  // 16: warder.v1.ClusterService.CreateJoinToken:input_type -> warder.v1.CreateJoinTokenRequest
-	9,  // 17: warder.v1.ClusterService.JoinCluster:input_type -> warder.v1.JoinClusterRequest
-	11, // 18: warder.v1.ClusterService.RemoveMember:input_type -> warder.v1.RemoveMemberRequest
-	13, // 19: warder.v1.ClusterService.StepDown:input_type -> warder.v1.StepDownRequest
-	15, // 20: warder.v1.ClusterService.RotateRoot:input_type -> warder.v1.RotateRootRequest
-	17, // 21: warder.v1.ClusterService.RotateData:input_type -> warder.v1.RotateDataRequest
-	19, // 22: warder.v1.ClusterService.GetRotation:input_type -> warder.v1.GetRotationRequest
-	6,  // 23: warder.v1.ClusterService.ListMembers:output_type -> warder.v1.ListMembersResponse
-	8,  // 24: warder.v1.ClusterService.CreateJoinToken:output_type -> warder.v1.CreateJoinTokenResponse
-	10, // 25: warder.v1.ClusterService.JoinCluster:output_type -> warder.v1.JoinClusterResponse
-	12, // 26: warder.v1.ClusterService.RemoveMember:output_type -> warder.v1.RemoveMemberResponse
-	14, // 27: warder.v1.ClusterService.StepDown:output_type -> warder.v1.StepDownResponse
-	16, // 28: warder.v1.ClusterService.RotateRoot:output_type -> warder.v1.RotateRootResponse
-	18, // 29: warder.v1.ClusterService.RotateData:output_type -> warder.v1.RotateDataResponse
-	20, // 30: warder.v1.ClusterService.GetRotation:output_type -> warder.v1.GetRotationResponse
-	23, // [23:31] is the sub-list for method output_type
-	15, // [15:23] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	25, // 7: warder.v1.RemoveMemberResponse.rotation:type_name -> warder.v1.RotationStatus
+	25, // 8: warder.v1.RotateRootResponse.rotation:type_name -> warder.v1.RotationStatus
+	25, // 9: warder.v1.RotateDataResponse.rotation:type_name -> warder.v1.RotationStatus
+	25, // 10: warder.v1.RotateAuthorityResponse.rotation:type_name -> warder.v1.RotationStatus
+	25, // 11: warder.v1.DropOldAuthorityResponse.rotation:type_name -> warder.v1.RotationStatus
+	2,  // 12: warder.v1.GetRotationRequest.kind:type_name -> warder.v1.RotationKind
+	25, // 13: warder.v1.GetRotationResponse.rotation:type_name -> warder.v1.RotationStatus
+	2,  // 14: warder.v1.RotationStatus.kind:type_name -> warder.v1.RotationKind
+	3,  // 15: warder.v1.RotationStatus.phase:type_name -> warder.v1.RotationPhase
+	26, // 16: warder.v1.RotationStatus.started_at:type_name -> google.protobuf.Timestamp
+	26, // 17: warder.v1.RotationStatus.updated_at:type_name -> google.protobuf.Timestamp
+	28, // 18: warder.v1.RotationStatus.waiting_identities:type_name -> warder.v1.Principal
+	5,  // 19: warder.v1.ClusterService.ListMembers:input_type -> warder.v1.ListMembersRequest
+	7,  // 20: warder.v1.ClusterService.CreateJoinToken:input_type -> warder.v1.CreateJoinTokenRequest
+	9,  // 21: warder.v1.ClusterService.JoinCluster:input_type -> warder.v1.JoinClusterRequest
+	11, // 22: warder.v1.ClusterService.RemoveMember:input_type -> warder.v1.RemoveMemberRequest
+	13, // 23: warder.v1.ClusterService.StepDown:input_type -> warder.v1.StepDownRequest
+	15, // 24: warder.v1.ClusterService.RotateRoot:input_type -> warder.v1.RotateRootRequest
+	17, // 25: warder.v1.ClusterService.RotateData:input_type -> warder.v1.RotateDataRequest
+	19, // 26: warder.v1.ClusterService.RotateAuthority:input_type -> warder.v1.RotateAuthorityRequest
+	21, // 27: warder.v1.ClusterService.DropOldAuthority:input_type -> warder.v1.DropOldAuthorityRequest
+	23, // 28: warder.v1.ClusterService.GetRotation:input_type -> warder.v1.GetRotationRequest
+	6,  // 29: warder.v1.ClusterService.ListMembers:output_type -> warder.v1.ListMembersResponse
+	8,  // 30: warder.v1.ClusterService.CreateJoinToken:output_type -> warder.v1.CreateJoinTokenResponse
+	10, // 31: warder.v1.ClusterService.JoinCluster:output_type -> warder.v1.JoinClusterResponse
+	12, // 32: warder.v1.ClusterService.RemoveMember:output_type -> warder.v1.RemoveMemberResponse
+	14, // 33: warder.v1.ClusterService.StepDown:output_type -> warder.v1.StepDownResponse
+	16, // 34: warder.v1.ClusterService.RotateRoot:output_type -> warder.v1.RotateRootResponse
+	18, // 35: warder.v1.ClusterService.RotateData:output_type -> warder.v1.RotateDataResponse
+	20, // 36: warder.v1.ClusterService.RotateAuthority:output_type -> warder.v1.RotateAuthorityResponse
+	22, // 37: warder.v1.ClusterService.DropOldAuthority:output_type -> warder.v1.DropOldAuthorityResponse
+	24, // 38: warder.v1.ClusterService.GetRotation:output_type -> warder.v1.GetRotationResponse
+	29, // [29:39] is the sub-list for method output_type
+	19, // [19:29] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_cluster_proto_init() }
@@ -1510,13 +1739,14 @@ func file_warder_v1_cluster_proto_init() {
 	if File_warder_v1_cluster_proto != nil {
 		return
 	}
+	file_warder_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_cluster_proto_rawDesc), len(file_warder_v1_cluster_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   18,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

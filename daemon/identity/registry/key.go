@@ -16,6 +16,8 @@ type Key struct {
 	Hash   KeyHash   `json:"sha256"`
 	Issued time.Time `json:"issued"`
 	Ends   time.Time `json:"ends"`
+	// Authority is the generation of the CA that issued the certificate.
+	Authority uint64 `json:"authority,omitempty"`
 }
 
 // expiryPrecision is the accuracy of the expiry time that is stored for a key. A renewal that changes Ends by less is not stored.
@@ -26,7 +28,11 @@ const expiryPrecision = time.Minute
 // certificates have all expired. Otherwise an identity that uses a new key for each renewal would reach MaxKeys.
 func (i *Identity) bindKey(key Key, now time.Time) bool {
 	if at := slices.IndexFunc(i.Keys, func(k Key) bool { return k.Hash == key.Hash }); at >= 0 && key.Ends.Sub(i.Keys[at].Ends) < expiryPrecision {
-		return false
+		newerAuthority := key.Authority > i.Keys[at].Authority
+		if newerAuthority {
+			i.Keys[at].Authority = key.Authority
+		}
+		return newerAuthority
 	}
 	i.Keys = slices.DeleteFunc(i.Keys, func(k Key) bool { return k.Hash == key.Hash || now.Sub(k.Ends) > expiryPrecision })
 	i.Keys = append(i.Keys, key)

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -140,6 +142,9 @@ func (r *Registry) List(namespace identity.Name, kind identity.Kind) (found []Id
 	slices.SortFunc(found, func(a, b Identity) int { return strings.Compare(a.Principal.String(), b.Principal.String()) })
 	return found
 }
+
+// All returns the identities of all namespaces, in no particular order.
+func (r *Registry) All() iter.Seq[Identity] { return maps.Values(*r.view.current.Load()) }
 
 // ListTx returns a namespace's identities of one kind as part of a transaction. The transaction commits only if no such
 // identity was changed, added or removed since.

@@ -55,6 +55,12 @@ const (
 	// ClusterServiceRotateDataProcedure is the fully-qualified name of the ClusterService's RotateData
 	// RPC.
 	ClusterServiceRotateDataProcedure = "/warder.v1.ClusterService/RotateData"
+	// ClusterServiceRotateAuthorityProcedure is the fully-qualified name of the ClusterService's
+	// RotateAuthority RPC.
+	ClusterServiceRotateAuthorityProcedure = "/warder.v1.ClusterService/RotateAuthority"
+	// ClusterServiceDropOldAuthorityProcedure is the fully-qualified name of the ClusterService's
+	// DropOldAuthority RPC.
+	ClusterServiceDropOldAuthorityProcedure = "/warder.v1.ClusterService/DropOldAuthority"
 	// ClusterServiceGetRotationProcedure is the fully-qualified name of the ClusterService's
 	// GetRotation RPC.
 	ClusterServiceGetRotationProcedure = "/warder.v1.ClusterService/GetRotation"
@@ -76,6 +82,11 @@ type ClusterServiceClient interface {
 	RotateRoot(context.Context, *v1.RotateRootRequest) (*v1.RotateRootResponse, error)
 	// RotateData creates a new data key and encrypts all records again with it.
 	RotateData(context.Context, *v1.RotateDataRequest) (*v1.RotateDataResponse, error)
+	// RotateAuthority replaces the certificate authority. Certificates of the old authority stay valid until they expire.
+	RotateAuthority(context.Context, *v1.RotateAuthorityRequest) (*v1.RotateAuthorityResponse, error)
+	// DropOldAuthority ends a rotation of the authority early: the nodes refuse all certificates of the old authority. The caller
+	// must use a certificate of the new one.
+	DropOldAuthority(context.Context, *v1.DropOldAuthorityRequest) (*v1.DropOldAuthorityResponse, error)
 	// GetRotation returns the progress of a rotation.
 	GetRotation(context.Context, *v1.GetRotationRequest) (*v1.GetRotationResponse, error)
 }
@@ -134,6 +145,18 @@ func NewClusterServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			connect.WithSchema(clusterServiceMethods.ByName("RotateData")),
 			connect.WithClientOptions(opts...),
 		),
+		rotateAuthority: connect.NewClient[v1.RotateAuthorityRequest, v1.RotateAuthorityResponse](
+			httpClient,
+			baseURL+ClusterServiceRotateAuthorityProcedure,
+			connect.WithSchema(clusterServiceMethods.ByName("RotateAuthority")),
+			connect.WithClientOptions(opts...),
+		),
+		dropOldAuthority: connect.NewClient[v1.DropOldAuthorityRequest, v1.DropOldAuthorityResponse](
+			httpClient,
+			baseURL+ClusterServiceDropOldAuthorityProcedure,
+			connect.WithSchema(clusterServiceMethods.ByName("DropOldAuthority")),
+			connect.WithClientOptions(opts...),
+		),
 		getRotation: connect.NewClient[v1.GetRotationRequest, v1.GetRotationResponse](
 			httpClient,
 			baseURL+ClusterServiceGetRotationProcedure,
@@ -146,14 +169,16 @@ func NewClusterServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 
 // clusterServiceClient implements ClusterServiceClient.
 type clusterServiceClient struct {
-	listMembers     *connect.Client[v1.ListMembersRequest, v1.ListMembersResponse]
-	createJoinToken *connect.Client[v1.CreateJoinTokenRequest, v1.CreateJoinTokenResponse]
-	joinCluster     *connect.Client[v1.JoinClusterRequest, v1.JoinClusterResponse]
-	removeMember    *connect.Client[v1.RemoveMemberRequest, v1.RemoveMemberResponse]
-	stepDown        *connect.Client[v1.StepDownRequest, v1.StepDownResponse]
-	rotateRoot      *connect.Client[v1.RotateRootRequest, v1.RotateRootResponse]
-	rotateData      *connect.Client[v1.RotateDataRequest, v1.RotateDataResponse]
-	getRotation     *connect.Client[v1.GetRotationRequest, v1.GetRotationResponse]
+	listMembers      *connect.Client[v1.ListMembersRequest, v1.ListMembersResponse]
+	createJoinToken  *connect.Client[v1.CreateJoinTokenRequest, v1.CreateJoinTokenResponse]
+	joinCluster      *connect.Client[v1.JoinClusterRequest, v1.JoinClusterResponse]
+	removeMember     *connect.Client[v1.RemoveMemberRequest, v1.RemoveMemberResponse]
+	stepDown         *connect.Client[v1.StepDownRequest, v1.StepDownResponse]
+	rotateRoot       *connect.Client[v1.RotateRootRequest, v1.RotateRootResponse]
+	rotateData       *connect.Client[v1.RotateDataRequest, v1.RotateDataResponse]
+	rotateAuthority  *connect.Client[v1.RotateAuthorityRequest, v1.RotateAuthorityResponse]
+	dropOldAuthority *connect.Client[v1.DropOldAuthorityRequest, v1.DropOldAuthorityResponse]
+	getRotation      *connect.Client[v1.GetRotationRequest, v1.GetRotationResponse]
 }
 
 // ListMembers calls warder.v1.ClusterService.ListMembers.
@@ -219,6 +244,24 @@ func (c *clusterServiceClient) RotateData(ctx context.Context, req *v1.RotateDat
 	return nil, err
 }
 
+// RotateAuthority calls warder.v1.ClusterService.RotateAuthority.
+func (c *clusterServiceClient) RotateAuthority(ctx context.Context, req *v1.RotateAuthorityRequest) (*v1.RotateAuthorityResponse, error) {
+	response, err := c.rotateAuthority.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// DropOldAuthority calls warder.v1.ClusterService.DropOldAuthority.
+func (c *clusterServiceClient) DropOldAuthority(ctx context.Context, req *v1.DropOldAuthorityRequest) (*v1.DropOldAuthorityResponse, error) {
+	response, err := c.dropOldAuthority.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // GetRotation calls warder.v1.ClusterService.GetRotation.
 func (c *clusterServiceClient) GetRotation(ctx context.Context, req *v1.GetRotationRequest) (*v1.GetRotationResponse, error) {
 	response, err := c.getRotation.CallUnary(ctx, connect.NewRequest(req))
@@ -244,6 +287,11 @@ type ClusterServiceHandler interface {
 	RotateRoot(context.Context, *v1.RotateRootRequest) (*v1.RotateRootResponse, error)
 	// RotateData creates a new data key and encrypts all records again with it.
 	RotateData(context.Context, *v1.RotateDataRequest) (*v1.RotateDataResponse, error)
+	// RotateAuthority replaces the certificate authority. Certificates of the old authority stay valid until they expire.
+	RotateAuthority(context.Context, *v1.RotateAuthorityRequest) (*v1.RotateAuthorityResponse, error)
+	// DropOldAuthority ends a rotation of the authority early: the nodes refuse all certificates of the old authority. The caller
+	// must use a certificate of the new one.
+	DropOldAuthority(context.Context, *v1.DropOldAuthorityRequest) (*v1.DropOldAuthorityResponse, error)
 	// GetRotation returns the progress of a rotation.
 	GetRotation(context.Context, *v1.GetRotationRequest) (*v1.GetRotationResponse, error)
 }
@@ -298,6 +346,18 @@ func NewClusterServiceHandler(svc ClusterServiceHandler, opts ...connect.Handler
 		connect.WithSchema(clusterServiceMethods.ByName("RotateData")),
 		connect.WithHandlerOptions(opts...),
 	)
+	clusterServiceRotateAuthorityHandler := connect.NewUnaryHandlerSimple(
+		ClusterServiceRotateAuthorityProcedure,
+		svc.RotateAuthority,
+		connect.WithSchema(clusterServiceMethods.ByName("RotateAuthority")),
+		connect.WithHandlerOptions(opts...),
+	)
+	clusterServiceDropOldAuthorityHandler := connect.NewUnaryHandlerSimple(
+		ClusterServiceDropOldAuthorityProcedure,
+		svc.DropOldAuthority,
+		connect.WithSchema(clusterServiceMethods.ByName("DropOldAuthority")),
+		connect.WithHandlerOptions(opts...),
+	)
 	clusterServiceGetRotationHandler := connect.NewUnaryHandlerSimple(
 		ClusterServiceGetRotationProcedure,
 		svc.GetRotation,
@@ -321,6 +381,10 @@ func NewClusterServiceHandler(svc ClusterServiceHandler, opts ...connect.Handler
 			clusterServiceRotateRootHandler.ServeHTTP(w, r)
 		case ClusterServiceRotateDataProcedure:
 			clusterServiceRotateDataHandler.ServeHTTP(w, r)
+		case ClusterServiceRotateAuthorityProcedure:
+			clusterServiceRotateAuthorityHandler.ServeHTTP(w, r)
+		case ClusterServiceDropOldAuthorityProcedure:
+			clusterServiceDropOldAuthorityHandler.ServeHTTP(w, r)
 		case ClusterServiceGetRotationProcedure:
 			clusterServiceGetRotationHandler.ServeHTTP(w, r)
 		default:
@@ -358,6 +422,14 @@ func (UnimplementedClusterServiceHandler) RotateRoot(context.Context, *v1.Rotate
 
 func (UnimplementedClusterServiceHandler) RotateData(context.Context, *v1.RotateDataRequest) (*v1.RotateDataResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.RotateData is not implemented"))
+}
+
+func (UnimplementedClusterServiceHandler) RotateAuthority(context.Context, *v1.RotateAuthorityRequest) (*v1.RotateAuthorityResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.RotateAuthority is not implemented"))
+}
+
+func (UnimplementedClusterServiceHandler) DropOldAuthority(context.Context, *v1.DropOldAuthorityRequest) (*v1.DropOldAuthorityResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.DropOldAuthority is not implemented"))
 }
 
 func (UnimplementedClusterServiceHandler) GetRotation(context.Context, *v1.GetRotationRequest) (*v1.GetRotationResponse, error) {

@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+)
+
+func (a *app) newOperatorRotateAuthorityCmd() *cobra.Command {
+	var yes, noWait, dropOld bool
+	cmd := &cobra.Command{
+		Use:   "authority",
+		Short: "Replace the certificate authority, which issues the certificates of nodes and callers",
+		Long: `Replace the key and the certificate of the cluster's certificate authority. The cluster also does this by itself, more than three
+years before the authority's certificate expires.
+
+The command renews your own certificate, and waits until all nodes have renewed theirs. The rotation then continues in the
+background: see "warder operator status". Other callers keep working, and get the new CA certificate with their next renewal. The
+cluster drops the old authority a day after the last of its callers' certificates has expired.
+
+If the authority's key was stolen, run the command a second time, with --drop-old. The nodes then refuse the old authority's
+certificates at once. Callers that have not renewed theirs need a new one from an operator.`,
+		Example: `  warder operator rotate authority
+  warder operator rotate authority --drop-old`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return a.withClient(cmd, func(c *client.Client, s settings) error {
+				// The renewal below may reach another node, which must already know of the change.
+				ctx, change := client.Linearizable(cmd.Context()), a.startAuthorityRotation
+				if dropOld {
+					change = a.dropOldAuthority
+				}
+				rotation, err := change(ctx, c, yes)
+				if err != nil {
+					return err
+				}
+				if _, err := a.renew(ctx, s); err != nil {
+					a.printNotice("your own certificate and CA file were not updated: " + shortError(err) + "; try again with: warder identity renew")
+				}
+				return a.awaitRotation(ctx, c, rotation, noWait)
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&dropOld, "drop-old", false, "end the running rotation now: refuse all certificates of the old authority")
+	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait for the nodes")
+	addYesFlag(cmd, &yes)
+	return cmd
+}
+
+func (a *app) startAuthorityRotation(ctx context.Context, c *client.Client, yes bool) (*warderv1.RotationStatus, error) {
+	if err := a.confirm(yes, "replace the cluster's certificate authority"); err != nil {
+		return nil, err
+	}
+	reply, err := c.Cluster.RotateAuthority(ctx, &warderv1.RotateAuthorityRequest{})
+	return reply.GetRotation(), err
+}
+
+// dropOldAuthority asks for confirmation with the names of the identities that lose access, and then drops the old authority.
+func (a *app) dropOldAuthority(ctx context.Context, c *client.Client, yes bool) (*warderv1.RotationStatus, error) {
+	running, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{Kind: warderv1.RotationKind_ROTATION_KIND_AUTHORITY})
+	if err != nil && !errors.Is(err, client.ErrNotFound) { // without a rotation, the error of DropOldAuthority names the next step
+		return nil, err
+	}
+	lockedOut := terminalSafe(strings.Join(waitingIdentities(running.GetRotation()), " "))
+	if err := a.confirm(yes, "refuse all certificates of the old authority, and lock out %s", cmp.Or(lockedOut, "programs that still use one")); err != nil {
+		return nil, err
+	}
+	reply, err := c.Cluster.DropOldAuthority(ctx, &warderv1.DropOldAuthorityRequest{})
+	if err == nil && lockedOut != "" {
+		a.printNotice("these identities need a new certificate (warder identity issue): " + lockedOut)
+	}
+	return reply.GetRotation(), err
+}
+
+// waitingIdentities names the identities that have not renewed their certificates since a rotation of the authority began.
+func waitingIdentities(r *warderv1.RotationStatus) (names []string) {
+	for _, principal := range r.GetWaitingIdentities() {
+		names = append(names, principalText(principal))
+	}
+	if more := r.GetMoreWaitingIdentities(); more > 0 {
+		names = append(names, fmt.Sprintf("(%d unlisted identities)", more))
+	}
+	return names
+}

@@ -1,0 +1,130 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"warder/daemon/pki"
+	"warder/daemon/rpc"
+	"warder/daemon/seal"
+)
+
+// maintainCertificates keeps the node's certificate and trusted roots up to date. On the leader, it also rotates the CA.
+func (m *member) maintainCertificates(ctx context.Context) error {
+	changes := m.db.Watch(pki.Prefix(), seal.MemberRecordsPrefix())
+	defer changes.Close()
+	tick := time.NewTicker(clockPollInterval)
+	defer tick.Stop()
+	logged := ""
+	for {
+		if err := m.updateCertificates(ctx); err == nil {
+			logged = ""
+		} else if err.Error() != logged && ctx.Err() == nil {
+			logged = err.Error()
+			m.logger.Warn("cannot update the certificates; will retry", "error", err)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changes.C():
+		case <-tick.C:
+		}
+	}
+}
+
+func (m *member) updateCertificates(ctx context.Context) error {
+	// A node that replays the log reads old records. It must not trust a dropped CA again.
+	if m.keeper.Epoch() == 0 || m.raft.Staleness() > m.cfg.Staleness {
+		return nil
+	}
+	trust, err := m.authority.Trust(ctx)
+	if err != nil {
+		return err
+	}
+	if !bytes.Equal(trust.RootsPEM, m.identity.saved.Load().Roots) {
+		if err := m.identity.update(func(saved *seal.NodeIdentity) { saved.Roots = trust.RootsPEM }); err != nil {
+			return err
+		}
+		m.logger.Info("the trusted authorities changed", "rotation", trust.Generation, "trusts_old", trust.IncludesOld)
+	}
+	if !m.canMaintain() {
+		return nil
+	}
+	if m.raft.IsLeader() {
+		err = m.authority.AdvanceRotation(ctx, m.registry)
+	}
+	return errors.Join(err, m.updateOwnCertificate(ctx, trust))
+}
+
+// updateOwnCertificate renews the node's certificate if that is due. Then it tells the cluster what node.json contains.
+func (m *member) updateOwnCertificate(ctx context.Context, trust pki.Trust) error {
+	leaf := m.identity.certificate.Load().Leaf
+	if renewalDue(leaf, trust.Issuer, m.program.Clock()) {
+		if err := m.renewCertificate(ctx); err != nil {
+			return fmt.Errorf("renew the node's certificate: %w", err)
+		}
+		m.logger.Info("the node's certificate was renewed", "until", m.identity.certificateExpiry())
+	}
+	return m.keeper.ReportTLS(ctx, seal.TLSReport{Key: publicKeyHash(leaf), Authority: trust.Generation, TrustsOld: trust.IncludesOld})
+}
+
+// renewalDue reports whether a certificate is from an earlier CA, is not valid yet, or has less than a third of its lifetime left.
+func renewalDue(leaf, issuer *x509.Certificate, now time.Time) bool {
+	return !bytes.Equal(leaf.AuthorityKeyId, issuer.SubjectKeyId) || now.Before(leaf.NotBefore) || leaf.NotAfter.Sub(now) < pki.Lifetime(leaf)/3
+}
+
+// renewCertificate issues a new certificate for the node's TLS key, and saves it. The key stays, because the other members have pinned it.
+func (m *member) renewCertificate(ctx context.Context) error {
+	current := m.identity.certificate.Load()
+	fingerprint, ok := pki.HSMFingerprint(current.Leaf)
+	if !ok {
+		return errors.New("the node's certificate contains no HSM key fingerprint")
+	}
+	self, known, err := m.keeper.Member(ctx, m.cfg.Node)
+	if err != nil || !known {
+		return errors.Join(err, errNotMember)
+	}
+	hosts, err := rpc.CertificateHosts(self.Address, self.Endpoint)
+	if err != nil {
+		return err
+	}
+	csr, err := newCSR(current.PrivateKey)
+	if err != nil {
+		return err
+	}
+	renewed, err := m.authority.IssueNode(ctx, csr, m.cfg.Node, hosts, fingerprint)
+	if err != nil {
+		return err
+	}
+	return m.identity.update(func(saved *seal.NodeIdentity) { saved.Certificate = renewed.PEM })
+}
+
+// renewalWarnings names the certificates and keys that the cluster should have replaced by itself some time ago.
+func (m *member) renewalWarnings() (found []string) {
+	const remedy = "make sure that the node is unsealed, reaches a leader and has the right time"
+	now := m.program.Clock()
+	if expiry := m.identity.certificateExpiry(); expiry.Sub(now) < pki.NodeTTL/4 {
+		found = append(found, fmt.Sprintf("the node's certificate was not renewed, and is valid only until %s: %s", expiry.Format(time.RFC3339), remedy))
+	}
+	if expiry := m.identity.authorityExpiry(); expiry.Sub(now) < pki.RootTTL/4 {
+		found = append(found, fmt.Sprintf("the authority was not rotated, and is valid only until %s: %s", expiry.Format(time.RFC3339), remedy))
+	}
+	if rotation, err := m.authority.RotationStatus(context.Background(), m.registry); err == nil && len(rotation.Nodes) > 0 && now.Sub(rotation.Updated) > time.Hour {
+		found = append(found, fmt.Sprintf("the rotation of the authority waits for the nodes %s: start, unseal or remove them", strings.Join(rotation.Nodes, ", ")))
+	}
+	if count := m.dataKeyEncryptions(); count > seal.DefaultEncryptionLimit*5/4 {
+		found = append(found, fmt.Sprintf("the data key has encrypted %d values and must be replaced before 2^32: warder operator status shows whom its rotation waits for", count))
+	}
+	return found
+}
+
+// dataKeyEncryptions returns how many values the active data key has encrypted, or 0 if the node cannot read the count.
+func (m *member) dataKeyEncryptions() int64 {
+	count, _ := m.keeper.Encryptions(context.Background())
+	return count
+}

@@ -1,0 +1,37 @@
+package pki
+
+import (
+	"crypto/rand"
+	"crypto/x509"
+	"fmt"
+	"strconv"
+	"time"
+)
+
+// maxCrossCertificates is how many cross-certificates follow an issued certificate. A client that has missed more rotations needs a
+// new CA file.
+const maxCrossCertificates = 3
+
+// newSuccessor creates the CA that replaces c. c signs a cross-certificate for the new key (RFC 4210, section 4.4.1, "new with old"). With
+// it, a client that trusts only c accepts the successor's certificates. The successor signs nothing for c, so c's key is worthless
+// to an attacker once c is no longer trusted.
+func (c *CA) newSuccessor(now time.Time) (*CA, error) {
+	subject, generation := c.certificate.Subject, c.generation+1
+	subject.SerialNumber = strconv.FormatUint(generation, 10)
+	// NotBefore stays the same. If a clock that was years ahead caused the rotation, the successor is still valid after the correction.
+	next, err := newRoot(c.trustDomain, subject, c.certificate.NotBefore, now.Add(RootTTL))
+	if err != nil {
+		return nil, err
+	}
+	template := *next.certificate
+	if template.SerialNumber, err = newSerial(); err != nil {
+		return nil, err
+	}
+	cross, err := x509.CreateCertificate(rand.Reader, &template, c.certificate, next.key.Public(), c.key)
+	if err != nil {
+		return nil, fmt.Errorf("create the cross-certificate: %w", err)
+	}
+	next.generation = generation
+	next.cross = append([][]byte{cross}, c.cross[:min(len(c.cross), maxCrossCertificates-1)]...)
+	return next, nil
+}
