@@ -29,7 +29,7 @@ deps: ## install what Warder needs to run: SoftHSM 2, openssl, curl, jq
 	@deploy/install-packages softhsm2 openssl curl jq
 
 deps-test: deps ## install what the tests need
-	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules
+	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2
 
 deps-faults: deps ## install what `make faults` needs
 	@deploy/install-packages strace iproute2 iptables e2fsprogs xfsprogs nbdkit libnbd-bin fuse3
@@ -100,7 +100,7 @@ breaking: tools ## fail if the API breaks clients of the latest release
 fuzz: ## run every fuzz target for a few seconds
 	deploy/fuzz $(FUZZTIME)
 
-e2e: demo-programs deps deps-clients ## run the end-to-end tests in their short form, and the demo
+e2e: demo-programs deps-test deps-clients ## run the end-to-end tests in their short form, and the demo
 	WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder go test -tags e2e -short -count 1 -parallel 3 -timeout 20m -v ./cli/e2e ./cli/e2e/speed
 	deploy/demo/demo
 

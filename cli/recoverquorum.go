@@ -68,13 +68,13 @@ func (a *app) showQuorumPlan(plan *warderv1.PlanQuorumRecoveryResponse, dryRun b
 	}
 	return a.show(plan, func(t *table) {
 		t.row("NODE", "RESPONDS", "LAST ENTRY", "PLAN")
-		t.row(survivor.GetNodeId(), true, survivor.GetLastIndex(), "keep")
+		t.row(survivor.GetNodeId(), yesNo(true), survivor.GetLastIndex(), "keep")
 		for _, other := range plan.GetRemoved() {
 			last := ""
 			if other.GetResponds() {
 				last = fmt.Sprint(other.GetLastIndex())
 			}
-			t.row(other.GetNodeId(), other.GetResponds(), last, "remove")
+			t.row(other.GetNodeId(), yesNo(other.GetResponds()), last, "remove")
 		}
 	})
 }
