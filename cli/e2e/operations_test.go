@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"filippo.io/age"
 )
 
 const (
@@ -51,6 +53,7 @@ func TestOperationsPage(t *testing.T) {
 // It cannot skip a command: those that it leaves out run afterwards.
 func scenarios() map[string]func(*reader) {
 	return map[string]func(*reader){
+		"Set up recovery":                       handOutShares,
 		"Replace a node":                        replaceNode,
 		"An HSM is lost":                        loseHSM,
 		"The quorum is lost":                    loseQuorum,
@@ -97,6 +100,18 @@ func (s *site) addNode(number int) {
 // awaitLeaderWithout waits until the other nodes have a leader. An operator would not be faster than the election.
 func (s *site) awaitLeaderWithout(number int) {
 	s.await(s.nodes[1], "warder operator status --socket /var/lib/warder/warder.sock", fmt.Sprintf(`leader +node-[^%d]`, number))
+}
+
+func handOutShares(r *reader) {
+	alice, err := age.GenerateX25519Identity()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.values["RECIPIENT"] = alice.Recipient().String()
+	r.workstation.Run(r.t, fmt.Sprintf("echo %s >alice.key", alice))
+	r.runUntil("recovery drill")
+	r.nodes[1].Run(r.t, fmt.Sprintf("cp shares/* %q", r.workstation.Home()))
+	r.finish()
 }
 
 func replaceNode(r *reader) {
