@@ -83,6 +83,8 @@ type Config struct {
 
 	// HandleQuery responds to [Node.Query]. Several calls can run at the same time, and must return when ctx ends. It may be nil.
 	HandleQuery func(ctx context.Context, request []byte) ([]byte, error)
+	// Describe returns what the node publishes about itself, see [Node.Descriptions]. It must not block. It may be nil.
+	Describe func() []byte
 
 	Timing   Timing
 	Logger   *slog.Logger // default: discard
@@ -160,6 +162,9 @@ func (c Config) prepare() (Config, error) {
 		c.Clock = time.Now
 	}
 	c.TLS.Clock = c.Clock
+	if c.Describe == nil {
+		c.Describe = func() []byte { return nil }
+	}
 	if c.Observer == nil {
 		c.Observer = noObserver{}
 	}

@@ -38,6 +38,7 @@ const (
 	opClock     = 10 // nothing -> time in ns since 1970 u64
 	opProcessID = 11 // nothing -> random ID of the process, 16 bytes
 	opQuery     = 12 // request -> response of Config.HandleQuery
+	opDescribe  = 13 // nothing -> the result of Config.Describe
 )
 
 // Statuses of responses. Numbers are never reused.

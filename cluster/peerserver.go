@@ -3,6 +3,7 @@ package cluster
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
 	"sync"
 	"time"
@@ -137,6 +138,8 @@ func (n *Node) handle(ctx context.Context, peer string, request frame) ([]byte, 
 		return encodeIndex(uint64(n.clock.now().UnixNano())), nil
 	case opProcessID:
 		return n.duplicateCheck.processID[:], nil
+	case opDescribe:
+		return n.cfg.Describe(), nil
 	case opState:
 		return n.ownState().encode(), nil
 	case opDemoted:
@@ -156,7 +159,7 @@ func (n *Node) handle(ctx context.Context, peer string, request frame) ([]byte, 
 	case opDiverged:
 		return nil, n.handleDiverged(peer, request.body)
 	}
-	return nil, errMalformedFrame
+	return nil, fmt.Errorf("node %s does not know the operation %d: it runs an older release", n.id, request.kind)
 }
 
 // handlePropose proposes an entry that another member has forwarded to this leader.

@@ -3,6 +3,8 @@ package cluster
 import (
 	"encoding/binary"
 	"errors"
+
+	"warder/internal/format"
 )
 
 // The data of a Raft entry is a group of proposals:
@@ -35,6 +37,9 @@ func encodeGroup(entries [][]byte) []byte {
 
 // decodeGroup returns the proposals in data, without copying them.
 func decodeGroup(data []byte) ([][]byte, error) {
+	if len(data) > 0 && data[0] > groupVersion {
+		return nil, format.Unknown("the data of a Raft entry", data[0])
+	}
 	if len(data) < groupHeaderSize || data[0] != groupVersion {
 		return nil, errMalformedGroup
 	}

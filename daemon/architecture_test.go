@@ -70,7 +70,7 @@ func TestApplyIsDeterministic(t *testing.T) {
 	}
 	forbidden := regexp.MustCompile(`^(time|math/rand.*|crypto/rand|warder/.*)$`)
 	for _, imported := range fileImports(t, dir, files...) {
-		if imported != "warder/internal/durable" && forbidden.MatchString(imported) {
+		if imported != "warder/internal/durable" && imported != "warder/internal/format" && forbidden.MatchString(imported) {
 			t.Errorf("the state machine imports %s: Apply must be a pure function of the log and the state", imported)
 		}
 	}

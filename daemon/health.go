@@ -24,6 +24,8 @@ func (m *member) readinessProblems() []string {
 		found = append(found, "the node is sealed: "+why.Error())
 	} else if m.keeper.Sealed() {
 		found = append(found, "the node is sealed")
+	} else if err := m.upgrades.CheckCompatible(); err != nil {
+		found = append(found, err.Error())
 	} else if err := m.access.CacheError(); err != nil {
 		found = append(found, "the node cannot read its identities, policies or token keys: "+err.Error())
 	}
@@ -49,7 +51,7 @@ func (m *member) readinessProblems() []string {
 
 // warnings returns the conditions that need an operator's attention but do not make the node unready.
 func (m *member) warnings() []string {
-	found := m.renewalWarnings()
+	found := append(m.renewalWarnings(), m.upgrades.Warnings()...)
 	if free, low, err := m.audit.FreeDiskSpace(); err != nil {
 		found = append(found, "cannot determine the free space on the audit log's disk: "+err.Error())
 	} else if low {
@@ -74,6 +76,8 @@ func (m *member) ready() error {
 		return errors.New("sealed")
 	case m.audit.Healthy() != nil:
 		return errors.New("audit log unavailable")
+	case m.upgrades.CheckCompatible() != nil:
+		return errors.New("cannot read the cluster's data")
 	case m.access.CacheError() != nil:
 		return errors.New("identities, policies or token keys not loaded")
 	case m.raft.CheckClock() != nil:
@@ -88,6 +92,7 @@ func (m *member) ready() error {
 // names nor secrets.
 func (m *member) metricsHandler() http.Handler {
 	register := m.metrics.registry.MustRegister
+	register(newBuildInfoMetric(m.program.Version))
 	gauge := func(name, help string, value func() float64) {
 		register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}

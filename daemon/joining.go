@@ -19,6 +19,7 @@ import (
 	"warder/daemon/rpc"
 	"warder/daemon/seal"
 	"warder/hsm"
+	"warder/internal/version"
 )
 
 // admissionTimeout bounds the request to the cluster that admits the node.
@@ -89,7 +90,9 @@ func (e *environment) requestAdmission(ctx context.Context, keys nodeKeys, reque
 		return seal.NodeIdentity{}, err
 	}
 	defer cluster.Close()
-	answer, err := cluster.Cluster.JoinCluster(ctx, rpc.FromJoinRequest(admission))
+	message := rpc.FromJoinRequest(admission)
+	message.Features = version.Current().FeatureNames()
+	answer, err := cluster.Cluster.JoinCluster(ctx, message)
 	if err != nil {
 		return seal.NodeIdentity{}, err
 	}

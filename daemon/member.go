@@ -34,7 +34,9 @@ import (
 	"warder/daemon/rpc"
 	"warder/daemon/seal"
 	"warder/daemon/token"
+	"warder/daemon/upgrade"
 	"warder/hsm"
+	"warder/internal/version"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -46,6 +48,7 @@ type member struct {
 	db     *kv.DB
 	keeper *seal.Keeper
 
+	upgrades    *upgrade.Manager
 	policies    *policy.Store
 	registry    *registry.Registry
 	authority   *pki.Authority
@@ -79,10 +82,10 @@ func openMember(env *environment, saved seal.NodeIdentity, hardware hsm.Token, b
 	}
 	m := &member{storage: &storage{environment: env, identity: identity}, holder: &keyring.Holder{}, metrics: newMetrics(), stopping: make(chan struct{})}
 	m.openedAlone, m.quorumRecoveryBegun = saved.RecoveringQuorum, make(chan struct{}, 1)
-	if err := m.storage.open(raftConfig{bootstrap: bootstrap, admit: m.authorizePeer, observer: m.metrics}); err != nil {
+	if err := m.storage.open(raftConfig{bootstrap: bootstrap, admit: m.authorizePeer, observer: m.metrics, describe: m.describe}); err != nil {
 		return nil, errors.Join(err, m.close())
 	}
-	var log kv.Log = m.raft
+	log := upgrade.GuardLog(m.raft, m.store, m.holder, version.Current())
 	if m.program.wrapLog != nil {
 		log = m.program.wrapLog(log)
 	}
@@ -92,6 +95,10 @@ func openMember(env *environment, saved seal.NodeIdentity, hardware hsm.Token, b
 	})
 	if hardware != nil {
 		m.keeper.SetHSMToken(hardware)
+	}
+	m.upgrades, err = upgrade.New(upgrade.Config{DB: m.db, Cluster: m.raft, Build: version.Current(), Reverts: featureReverts(), Logger: m.logger})
+	if err != nil {
+		return nil, errors.Join(err, m.close())
 	}
 	if err := m.openServices(saved); err != nil {
 		return nil, errors.Join(err, m.close())
@@ -130,7 +137,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 		DB: m.db, Current: m.access.CheckNodeHealthy, ClockOffset: m.raft.ClockOffset, Market: m.prices, Node: saved.Node, Clock: clock, Logger: m.logger,
 	})
 	m.server, err = rpc.New(rpc.Config{
-		NodeIdentity: saved, Version: m.program.Version, Dev: m.cfg.Dev, DB: m.db, Store: m.store, Cluster: m.raft, Keeper: m.keeper,
+		NodeIdentity: saved, Version: m.program.Version, Dev: m.cfg.Dev, DB: m.db, Store: m.store, Cluster: m.raft, Keeper: m.keeper, Upgrades: m.upgrades,
 		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority,
 		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors,
 		Started: m.started, Problems: m.readinessProblems, Warnings: m.warnings, Brokers: m.brokerStatuses, Observe: m.metrics.observe, Clock: clock, Logger: m.logger,
@@ -158,7 +165,7 @@ func (m *member) newAccessPipeline(trustDomain string, enrolment *device.Enrolme
 		},
 		Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Audit: m.audit,
 		Limiter: ratelimit.New(ratelimit.DefaultRates(), clock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
-		Seal: m.keeper, Cluster: m.raft, Barrier: m.db.Barrier, StalenessBound: m.cfg.Staleness,
+		Seal: m.keeper, Cluster: m.raft, Barrier: m.db.Barrier, StalenessBound: m.cfg.Staleness, CheckCompatible: m.upgrades.CheckCompatible,
 		Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
 	})
 }
@@ -204,7 +211,7 @@ func (m *member) runServices(ctx context.Context) error {
 	}
 	services, servicesCtx := errgroup.WithContext(ctx)
 	for _, run := range []func(context.Context) error{
-		m.store.Run, m.registry.Run, m.policies.Run, m.tokens.Run, m.keys.Run, m.credentials.Run, m.risk.Run, m.prices.Run, m.keeper.Run,
+		m.store.Run, m.upgrades.Run, m.registry.Run, m.policies.Run, m.tokens.Run, m.keys.Run, m.credentials.Run, m.risk.Run, m.prices.Run, m.keeper.Run,
 		m.connections.KeepAlive, m.maintainCertificates, m.savePeersLoop, m.anchorAudit, m.deleteOldData, m.recoverQuorum, listeners.Run,
 	} {
 		services.Go(func() error { return ignoreContextError(ctx, run(servicesCtx)) })

@@ -45,6 +45,7 @@ type raftConfig struct {
 	bootstrap bool // create a new cluster
 	admit     func(node string, certificate *x509.Certificate) error
 	observer  cluster.Observer
+	describe  func() []byte
 }
 
 // open opens the audit log, the state and the Raft log. If the state is damaged, open moves it away and rebuilds it from this
@@ -104,7 +105,7 @@ func (s *storage) openRaft(config raftConfig) (*cluster.Node, error) {
 		return nil, fmt.Errorf("listen for other nodes on %s: %w", s.cfg.Cluster.Listen, err)
 	}
 	return cluster.Open(cluster.Config{
-		ID: s.cfg.Node, Dir: s.dataPath(raftFolder), Advertise: s.cfg.Cluster.Advertise, Machine: stateMachine{s.store}, ContinueAlone: s.openedAlone,
+		ID: s.cfg.Node, Dir: s.dataPath(raftFolder), Advertise: s.cfg.Cluster.Advertise, Machine: stateMachine{s.store}, ContinueAlone: s.openedAlone, Describe: config.describe,
 		Listener: listener, Bootstrap: config.bootstrap, NonVoting: s.cfg.Cluster.NonVoting, Clock: s.program.Clock, Logger: s.logger, Observer: config.observer,
 		Timing: cluster.Timing{ClockSkew: cmp.Or(s.program.memberClockSkew, s.cfg.ClockSkew), RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)},
 		TLS:    cluster.TLS{Certificate: s.identity.certificate.Load, Roots: s.identity.roots.Load, Pinned: s.identity.isPinned, Admit: config.admit},

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"warder/internal/format"
 )
 
 // recordVersion is the first byte of an entry's record.
@@ -82,6 +84,9 @@ func decodeTime(ns uint64) time.Time {
 
 // decode decodes an entry's record. It accepts only what encode returns. The entry shares memory with the record.
 func decode(ref Ref, record []byte, revision uint64) (Entry, error) {
+	if len(record) > 0 && record[0] > recordVersion {
+		return Entry{}, format.Unknown(fmt.Sprintf("the record of %s", ref), record[0])
+	}
 	r := &reader{rest: record}
 	r.bad = r.uint(1) != recordVersion
 	e := Entry{Ref: ref, Info: r.info(), Revision: revision}

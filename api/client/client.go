@@ -15,6 +15,7 @@ type Client struct {
 	System      warderv1connect.SystemServiceClient
 	Cluster     warderv1connect.ClusterServiceClient
 	Diagnosis   warderv1connect.DiagnosisServiceClient
+	Upgrades    warderv1connect.UpgradeServiceClient
 	Identities  warderv1connect.IdentityServiceClient
 	Policies    warderv1connect.PolicyServiceClient
 	Credentials warderv1connect.CredentialServiceClient
@@ -50,6 +51,7 @@ func Dial(config Config) (*Client, error) {
 	c.System = warderv1connect.NewSystemServiceClient(c.transport, base, options)
 	c.Cluster = warderv1connect.NewClusterServiceClient(c.transport, base, options)
 	c.Diagnosis = warderv1connect.NewDiagnosisServiceClient(c.transport, base, options)
+	c.Upgrades = warderv1connect.NewUpgradeServiceClient(c.transport, base, options)
 	c.Identities = warderv1connect.NewIdentityServiceClient(c.transport, base, options)
 	c.Policies = warderv1connect.NewPolicyServiceClient(c.transport, base, options)
 	c.Credentials = warderv1connect.NewCredentialServiceClient(c.transport, base, options)

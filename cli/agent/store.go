@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"warder/internal/durable"
+	"warder/internal/format"
 )
 
 // store is the directory in which the agent keeps its files. Several agents with the same identity can share it.
@@ -26,8 +27,12 @@ const (
 	bundleFile    = "ca-bundle.pem"
 )
 
+// stateFormat is the version of the state file.
+const stateFormat = 1
+
 // persistedState is the content of the state file.
 type persistedState struct {
+	Format int `json:"format"`
 	// Identity owns the leases. If another identity presented them, the cluster would report them as stolen.
 	Identity string        `json:"identity"`
 	Hosts    []string      `json:"hosts"` // of all brokers
@@ -83,12 +88,16 @@ func (s *store) update(change func(*persistedState) error) (content persistedSta
 		if err == nil {
 			err = json.Unmarshal(text, &content)
 		}
+		if content.Format > stateFormat {
+			return format.Unknown(s.path(stateFile), content.Format)
+		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("read %s: %w", s.path(stateFile), err)
 		}
 		if err := change(&content); err != nil {
 			return err
 		}
+		content.Format = stateFormat
 		if text, err = json.MarshalIndent(content, "", "  "); err != nil {
 			return err
 		}

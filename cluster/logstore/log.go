@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
+
+	"warder/internal/format"
 )
 
 const (
@@ -103,7 +105,9 @@ func (l *Log) verifyEntries() error {
 	var entry raft.Log
 	for index := first; index <= last && index > 0; index++ {
 		previous := entry.Term
-		if err := l.read(index, &entry); err != nil {
+		if err := l.read(index, &entry); errors.Is(err, format.ErrUnknown) {
+			return fmt.Errorf("%s: log entry %d: %w", l.dir, index, err)
+		} else if err != nil {
 			return damagedError(l.dir, "log entry %d (of %d to %d): %v", index, first, last, err)
 		}
 		if entry.Term < previous {

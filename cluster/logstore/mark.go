@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"warder/internal/durable"
+	"warder/internal/format"
 )
 
 const markName = "mark"
@@ -66,8 +67,11 @@ func (m *lastIndexMark) load(create bool) error {
 	for at := 0; at+markSize <= len(data); at += markSlot {
 		slot := data[at : at+markSize]
 		sum := sha256.Sum256(slot[:32])
-		if string(slot[:8]) != markMagic || !bytes.Equal(sum[:], slot[32:]) {
+		if !bytes.Equal(sum[:], slot[32:]) {
 			continue
+		}
+		if string(slot[:8]) != markMagic {
+			return format.Unknown(m.path, slot[4])
 		}
 		if sequence := binary.BigEndian.Uint64(slot[8:]); !found || sequence > m.sequence {
 			found = true

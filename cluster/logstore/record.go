@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"warder/internal/format"
 )
 
 // A log record:
@@ -38,14 +40,17 @@ func AppendRecord(buf []byte, entry *raft.Log) []byte {
 	return append(buf, sum[:recordSum]...)
 }
 
-// DecodeRecord decodes a record into entry and copies its data. Errors wrap ErrDamaged.
+// DecodeRecord decodes a record into entry and copies its data. Errors wrap ErrDamaged or format.ErrUnknown.
 func DecodeRecord(record []byte, entry *raft.Log) error {
-	if len(record) < recordHeader+recordSum || record[0] != recordVersion {
+	if len(record) < recordHeader+recordSum {
 		return fmt.Errorf("%w: invalid header in a log record of %d bytes", ErrDamaged, len(record))
 	}
 	body, sum := record[:len(record)-recordSum], record[len(record)-recordSum:]
 	if got := sha256.Sum256(body); !bytes.Equal(got[:recordSum], sum) {
 		return fmt.Errorf("%w: wrong checksum of a log record", ErrDamaged)
+	}
+	if body[0] != recordVersion {
+		return format.Unknown("a record of the Raft log", body[0])
 	}
 	extensions := uint64(binary.BigEndian.Uint32(body[28:]))
 	data := uint64(binary.BigEndian.Uint32(body[32:]))

@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"warder/internal/durable"
+	"warder/internal/format"
 )
 
 // ErrDamaged means that a file is missing, or that its content is not what was written. The error message names the file and the
@@ -66,8 +67,11 @@ func decodeChecksummed(path string, kind byte, data []byte) ([]byte, error) {
 	if got := sha256.Sum256(body); !bytes.Equal(got[:], sum) {
 		return nil, damagedError(path, "wrong checksum")
 	}
-	if body[4] != kind || body[5] != 1 {
-		return nil, damagedError(path, "the file has the kind %d and the version %d, want kind %d and version 1", body[4], body[5], kind)
+	if body[5] != 1 {
+		return nil, format.Unknown(path, body[5])
+	}
+	if body[4] != kind {
+		return nil, damagedError(path, "the file has the kind %d, want %d", body[4], kind)
 	}
 	if int(binary.BigEndian.Uint32(body[8:])) != len(body)-sealedHeader {
 		return nil, damagedError(path, "wrong length")

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"warder/internal/durable"
+	"warder/internal/format"
 )
 
 // The name of a snapshot file contains the term and the index in hexadecimal. Its format is:
@@ -179,7 +180,8 @@ func readSnapshotHeader(file *os.File) (*raft.SnapshotMeta, error) {
 	return meta, err
 }
 
-// verifySnapshot returns ErrDamaged if the content of a snapshot file does not match its hash.
+// verifySnapshot returns ErrDamaged if the content of a snapshot file does not match its hash, and format.ErrUnknown if
+// an intact file has another version.
 func verifySnapshot(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
@@ -200,6 +202,13 @@ func verifySnapshot(path string) error {
 	sum := make([]byte, sha256.Size)
 	if _, err := io.ReadFull(file, sum); err != nil || !bytes.Equal(sum, digest.Sum(nil)) {
 		return damagedError(path, "wrong hash")
+	}
+	magic := make([]byte, len(snapshotMagic))
+	if _, err := file.ReadAt(magic, 0); err != nil {
+		return damagedError(path, "cannot read the snapshot: %v", err)
+	}
+	if string(magic) != snapshotMagic {
+		return format.Unknown(path, magic[4])
 	}
 	return nil
 }

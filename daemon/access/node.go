@@ -85,7 +85,7 @@ func (p *Pipeline) checkNodeReady(ctx context.Context, operation *Operation) err
 		return nil
 	case p.Seal.Sealed():
 		return ErrSealed
-	case p.CacheError() != nil:
+	case p.CacheError() != nil, p.CheckCompatible != nil && p.CheckCompatible() != nil:
 		return ErrNotReady
 	case p.Cluster.CheckClock() != nil:
 		return ErrClock // without details, because the caller is not authenticated yet

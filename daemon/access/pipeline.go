@@ -32,6 +32,8 @@ type Config struct {
 	Barrier func(context.Context) error
 	// StalenessBound is how long a node keeps serving requests after it last confirmed that it was up to date.
 	StalenessBound time.Duration
+	// CheckCompatible returns an error if this program may misread the cluster's data. It may be nil.
+	CheckCompatible func() error
 
 	// Reason returns the name of an error's reason for the audit log, such as "not_found". It is "internal" for unknown errors.
 	Reason func(error) string

@@ -75,6 +75,11 @@ func readMark(file *os.File) (*durableSizeMark, error) {
 		}
 		return nil, &Damage{"mark", int64(n), 0, "the file is truncated"}
 	}
+	for _, at := range []int{0, markSlotGap} {
+		if err := checkVersion(file.Name(), content[at:at+markSlotSize], markMagic); err != nil {
+			return nil, err
+		}
+	}
 	a, validA := decodeMarkSlot(content[:markSlotSize])
 	b, validB := decodeMarkSlot(content[markSlotGap : markSlotGap+markSlotSize])
 	newer := a

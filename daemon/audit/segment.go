@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 
 	"warder/api/verify"
+	"warder/internal/format"
 )
 
 const (
@@ -143,11 +144,24 @@ func (s *segment) checkHeader(previous *segment) error {
 	if _, err := io.ReadFull(f, have); err != nil {
 		return &Damage{s.name(), 0, s.first, "the header is truncated"}
 	}
+	if err := checkVersion(s.path, have, segmentMagic); err != nil {
+		return err
+	}
 	want := appendHeader(nil, s.logID, s.first, previous)
 	for i := range want {
 		if have[i] != want[i] {
 			return &Damage{s.name(), int64(i), s.first, "the header is wrong, or does not match the previous segment"}
 		}
+	}
+	return nil
+}
+
+// checkVersion returns format.ErrUnknown if block ends with its correct CRC, but does not begin with magic.
+func checkVersion(path string, block []byte, magic string) error {
+	end := len(block) - crc32.Size
+	intact := crc32.Checksum(block[:end], castagnoli) == binary.BigEndian.Uint32(block[end:])
+	if found := string(block[:len(magic)]); intact && found != magic {
+		return format.Unknown(path, found)
 	}
 	return nil
 }

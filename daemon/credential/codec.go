@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"warder/daemon/broker"
+	"warder/internal/format"
 	"warder/keystore"
 )
 
@@ -53,6 +54,9 @@ var errCorrupted = fmt.Errorf("%w: the stored fields are corrupted", ErrInvalid)
 // decode returns the fields. They share s's memory, so wiping s wipes them too.
 func decode(s keystore.Secret) (Values, error) {
 	b := s.Reveal()
+	if len(b) > 0 && b[0] > codecVersion {
+		return nil, format.Unknown("the stored credential", b[0])
+	}
 	if len(b) < 2 || b[0] != codecVersion || b[1] == 0 || b[1] > MaxFields {
 		return nil, errCorrupted
 	}

@@ -19,6 +19,7 @@ const (
 	ClusterRead              Action = "cluster.read"
 	ClusterJoinToken         Action = "cluster.join-token"
 	ClusterRemove            Action = "cluster.remove"
+	ClusterUpgrade           Action = "cluster.upgrade"
 	ClusterStepDown          Action = "cluster.step-down"
 	ClusterRotateRoot        Action = "cluster.rotate-root"
 	ClusterRotateAuthority   Action = "cluster.rotate-authority"
@@ -161,6 +162,7 @@ func actionTable() []ActionSpec {
 		{ClusterRead, on(Cluster), []identity.Kind{identity.Operator, identity.Node}, nil, "list and diagnose the cluster's nodes"},
 		{ClusterJoinToken, on(Cluster), operators(), nil, "create a token with which one node can join"},
 		{ClusterRemove, on(Cluster), operators(), nil, "remove a node from the cluster"},
+		{ClusterUpgrade, on(Cluster), operators(), nil, "keep the features of a new release off, or let them switch on"},
 		{ClusterStepDown, on(Cluster), operators(), nil, "make another node the leader"},
 		{ClusterRotateRoot, on(Cluster), operators(), nil, "replace the root keys in the HSMs"},
 		{ClusterRotateAuthority, on(Cluster), operators(), nil, "replace the certificate authority, and drop the old one"},

@@ -2,7 +2,6 @@ package risk
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
@@ -20,11 +19,7 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 	if err := l.validate(); err != nil {
 		return Limit{}, err
 	}
-	text, err := json.Marshal(l)
-	if err != nil {
-		return Limit{}, fmt.Errorf("encode a limit: %w", err)
-	}
-	err = c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		key := l.limitScope().key(limitPrefix)
 		if expected != nil {
 			tx.ExpectRevision(key, *expected)
@@ -36,8 +31,7 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 		} else if err != nil {
 			return err
 		}
-		tx.Put(key, text)
-		return nil
+		return putLimit(tx, l)
 	})
 	c.reloadAndLog(ctx)
 	if err != nil {
@@ -147,12 +141,4 @@ func readLimits(tx *kv.Tx, prefix kv.Key) iter.Seq2[Limit, error] {
 			}
 		}
 	}
-}
-
-func decodeLimit(text []byte, revision uint64) (Limit, error) {
-	l := Limit{Revision: revision}
-	if err := json.Unmarshal(text, &l); err != nil {
-		return Limit{}, fmt.Errorf("decode a stored limit: %w", err)
-	}
-	return l, nil
 }

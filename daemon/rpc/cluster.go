@@ -10,6 +10,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/seal"
+	"warder/daemon/upgrade"
 	"warder/hsm"
 	"warder/keystore/kv"
 )
@@ -86,6 +87,9 @@ func (s clusterService) JoinCluster(ctx context.Context, request *warderv1.JoinC
 	}
 	hosts, err := CertificateHosts(asked.Address, asked.Endpoint)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.DB.View(ctx, func(tx *kv.Tx) error { return upgrade.CheckSupported(tx, request.GetFeatures()) }); err != nil {
 		return nil, err
 	}
 	certificate, err := s.Authority.IssueNode(ctx, asked.CSR, asked.Node, hosts, asked.Fingerprint())

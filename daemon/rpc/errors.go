@@ -31,6 +31,7 @@ import (
 	"warder/daemon/risk"
 	"warder/daemon/seal"
 	"warder/daemon/token"
+	"warder/daemon/upgrade"
 	"warder/hsm"
 	"warder/keystore"
 	"warder/keystore/keyring"
@@ -109,6 +110,9 @@ func errorTable() []errorMapping {
 		{lease.ErrRevoked, warderv1.Reason_REASON_LEASE_REVOKED, true},
 		{lease.ErrClass, warderv1.Reason_REASON_TOKEN_SCOPE, true},
 		{lease.ErrTTL, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+
+		{upgrade.ErrTooOld, warderv1.Reason_REASON_ILLEGAL_STATE, true},
+		{upgrade.ErrIrreversible, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 
 		{audit.ErrNotLost, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 		{audit.ErrAcknowledged, warderv1.Reason_REASON_ALREADY_EXISTS, true},

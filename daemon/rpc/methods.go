@@ -66,6 +66,9 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.IdentityServiceEnableIdentityProcedure:    {Action: policy.IdentityUpdate, Callers: registered, Limit: admin, Resolve: existingIdentityTarget},
 		warderv1connect.IdentityServiceRevokeIdentityProcedure:    {Action: policy.IdentityRevoke, Callers: registered, Limit: admin, Resolve: identityTargetWithKind},
 
+		warderv1connect.UpgradeServiceGetUpgradeStatusProcedure: {Action: policy.ClusterRead, Callers: registered, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.UpgradeServiceSetUpgradeHoldProcedure:   {Action: policy.ClusterUpgrade, Callers: registered, Limit: admin, Resolve: clusterTarget},
+
 		warderv1connect.PolicyServicePutPolicyProcedure:       {Action: policy.PolicyWrite, Callers: registered | local, Limit: admin, Resolve: targetByName(policy.Policy)},
 		warderv1connect.PolicyServiceGetPolicyProcedure:       {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: targetByName(policy.Policy)},
 		warderv1connect.PolicyServiceListPoliciesProcedure:    {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: namespaceTarget},
@@ -172,6 +175,7 @@ func protoFiles() []protoreflect.FileDescriptor {
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_quorum_proto, warderv1.File_warder_v1_identity_proto,
 		warderv1.File_warder_v1_recovery_proto,
 		warderv1.File_warder_v1_diagnosis_proto,
+		warderv1.File_warder_v1_upgrade_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
 		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto, warderv1.File_warder_v1_lease_proto, warderv1.File_warder_v1_risk_proto,
 	}

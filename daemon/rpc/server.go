@@ -25,6 +25,7 @@ import (
 	"warder/daemon/risk"
 	"warder/daemon/seal"
 	"warder/daemon/token"
+	"warder/daemon/upgrade"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -54,6 +55,7 @@ type Config struct {
 	Cluster      Cluster
 	Keeper       *seal.Keeper
 	Examiner     Examiner
+	Upgrades     *upgrade.Manager
 	Holder       *keyring.Holder
 	Access       *access.Pipeline
 	Registry     *registry.Registry
@@ -123,6 +125,7 @@ func (s *Server) newServiceMux() http.Handler {
 	handle(warderv1connect.NewClusterServiceHandler(clusterService{s}, options...))
 	handle(warderv1connect.NewQuorumServiceHandler(quorumService{s}, options...))
 	handle(warderv1connect.NewDiagnosisServiceHandler(diagnosisService{s}, options...))
+	handle(warderv1connect.NewUpgradeServiceHandler(upgradeService{s}, options...))
 	handle(warderv1connect.NewIdentityServiceHandler(identityService{s}, options...))
 	handle(warderv1connect.NewPolicyServiceHandler(policyService{s}, options...))
 	credentials := handle(warderv1connect.NewCredentialServiceHandler(credentialService{s}, options...))

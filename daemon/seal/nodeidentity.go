@@ -17,10 +17,15 @@ import (
 
 	"warder/hsm"
 	"warder/internal/durable"
+	"warder/internal/format"
 )
 
 // nodeIdentityFile is the file in the data directory that stores the NodeIdentity.
 const nodeIdentityFile = "node.json"
+
+// dataDirFormat is the version of node.json and of the data directory as a whole, with the files of Badger and raft-wal. A node
+// reads node.json first, so it refuses the directory of a later format before it changes any file.
+const dataDirFormat = 1
 
 // maxNodeIdentity is the largest file that LoadNodeIdentity reads, in bytes.
 const maxNodeIdentity = 1 << 20
@@ -82,6 +87,9 @@ func LoadNodeIdentity(dir string) (NodeIdentity, error) {
 		return NodeIdentity{}, fmt.Errorf("read the node's identity: %w", err)
 	}
 	identity, err := decodeNodeIdentity(text)
+	if errors.Is(err, format.ErrUnknown) {
+		return NodeIdentity{}, fmt.Errorf("%s: %w", path, err)
+	}
 	if err != nil {
 		return NodeIdentity{}, fmt.Errorf("%s: %w; restore the file from a backup, or remove the node and join it again", path, err)
 	}
@@ -90,8 +98,14 @@ func LoadNodeIdentity(dir string) (NodeIdentity, error) {
 
 // checksummedIdentity is the content of node.json.
 type checksummedIdentity struct {
-	Identity json.RawMessage `json:"identity"` // a NodeIdentity
+	Identity json.RawMessage `json:"identity"` // a versionedIdentity
 	SHA256   []byte          `json:"sha256"`   // hash of the bytes of Identity
+}
+
+// versionedIdentity puts the format's version under the checksum.
+type versionedIdentity struct {
+	Format int `json:"format"`
+	NodeIdentity
 }
 
 var errIdentityDamaged = errors.New("the file is damaged or was edited")
@@ -106,16 +120,20 @@ func decodeNodeIdentity(text []byte) (NodeIdentity, error) {
 	if subtle.ConstantTimeCompare(sum[:], file.SHA256) != 1 {
 		return NodeIdentity{}, errIdentityDamaged
 	}
-	var identity NodeIdentity
-	if err := json.Unmarshal(file.Identity, &identity); err != nil {
+	var identity versionedIdentity
+	err := json.Unmarshal(file.Identity, &identity)
+	if identity.Format > dataDirFormat { // before err, because the fields of another format may have other types
+		return NodeIdentity{}, format.Unknown("the data directory", identity.Format)
+	}
+	if err != nil {
 		return NodeIdentity{}, errIdentityDamaged
 	}
-	return identity, nil
+	return identity.NodeIdentity, nil
 }
 
 // Save replaces node.json in the data directory. After a crash, the file has either the old content or the new one.
 func (i NodeIdentity) Save(dir string) error {
-	encoded, err := json.Marshal(i)
+	encoded, err := json.Marshal(versionedIdentity{dataDirFormat, i})
 	if err != nil {
 		return fmt.Errorf("encode the node's identity: %w", err)
 	}

@@ -1,4 +1,4 @@
-// Package version holds Warder's release number.
+// Package version holds Warder's release number, and lists what this release supports.
 //
 // The number is in the source and not in a Git tag, so that a build from an archive or a shallow clone reports the same version.
 package version

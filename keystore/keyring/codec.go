@@ -3,6 +3,9 @@ package keyring
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
+
+	"warder/internal/format"
 )
 
 // magic is the start of a sealed keyring. The digit is the version.
@@ -98,8 +101,12 @@ func parseSealed(sealed []byte) (sealedParts, error) {
 		return sealedParts{}, fmt.Errorf("%w: the sealed keyring has %d bytes; at most %d are allowed", ErrDamaged, len(sealed), MaxSealed)
 	}
 	r := &reader{rest: sealed}
-	if string(r.take(len(magic))) != magic {
-		return sealedParts{}, fmt.Errorf("%w: not a sealed keyring, or one of an unsupported version", ErrDamaged)
+	found := string(r.take(len(magic)))
+	if !strings.HasPrefix(found, magic[:len(magic)-1]) { // the last character is the version
+		return sealedParts{}, fmt.Errorf("%w: not a sealed keyring", ErrDamaged)
+	}
+	if found != magic {
+		return sealedParts{}, format.Unknown("the sealed keyring", found)
 	}
 	p := sealedParts{header: r.header()}
 	p.headerBytes = sealed[:len(sealed)-len(r.rest)]

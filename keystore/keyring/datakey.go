@@ -6,6 +6,8 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
+
+	"warder/internal/format"
 )
 
 // Sizes of an encrypted value, in bytes.
@@ -106,11 +108,14 @@ func (k *Keyring) Open(additionalData, sealed []byte) ([]byte, error) {
 	return plaintext, nil
 }
 
-// KeyID returns the ID of the data key that an encrypted value names, or [ErrDamaged] if the value is too short or has an
-// unknown version. Only Open can show whether the value was really encrypted with that key.
+// KeyID returns the ID of the data key that an encrypted value names. The error is [ErrDamaged], or format.ErrUnknown for a
+// later version. Only Open can show whether the value was really encrypted with that key.
 func KeyID(sealed []byte) (uint32, error) {
-	if len(sealed) < Overhead || sealed[0] != sealVersion {
+	if len(sealed) < Overhead || sealed[0] < sealVersion {
 		return 0, ErrDamaged
+	}
+	if sealed[0] > sealVersion {
+		return 0, format.Unknown("the encrypted value", sealed[0])
 	}
 	return binary.BigEndian.Uint32(sealed[1:]), nil
 }

@@ -300,7 +300,7 @@ func TestMalformedEntryDoesNotAffectOthers(t *testing.T) {
 	s := newStore(t)
 	valid := encode(t, put(record("a"), "v"))[0]
 	entries := [][]byte{
-		nil, {}, {0}, {2}, valid[:len(valid)-1], append(bytes.Clone(valid), 0), make([]byte, kv.MaxBatchSize+1),
+		nil, {}, {0}, {16}, valid[:len(valid)-1], append(bytes.Clone(valid), 0), make([]byte, kv.MaxBatchSize+1),
 		append([]byte{1}, bytes.Repeat([]byte{0xff}, 8)...),
 	}
 	answers, err := s.Apply(1, append(entries, valid))

@@ -18,6 +18,7 @@ const (
 	maxRows          = 12 << 10 // rows that one batch may write; Badger allows 26,214 in a transaction
 	maxRowWeight     = 1 << 20  // see Batch.weight
 	batchVersion     = 1
+	maxBatchVersion  = 15 // versions up to this one are reserved for later releases
 )
 
 // ErrTooLarge means that a value or a transaction exceeds a size limit.

@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"math"
+
+	"warder/internal/format"
 )
 
 // changeSet collects the effect of one log entry's batches on the rows.
@@ -70,8 +72,12 @@ func (c *changeSet) full() bool { return c.count > maxRows || c.weight > maxRowW
 // touch notes that a row has changed, so that the store notifies the row's watchers.
 func (c *changeSet) touch(t Target) { c.touched = append(c.touched, t) }
 
-// apply applies one encoded batch. It returns an error only if reading the store fails.
+// apply applies one encoded batch. It returns an error only if reading the store fails, or if the batch has the version of a
+// later release. Newer members would apply such a batch, so this member must not skip it.
 func (c *changeSet) apply(data []byte) (Result, error) {
+	if len(data) > 0 && data[0] > batchVersion && data[0] <= maxBatchVersion {
+		return Result{}, format.Unknown("a batch in the log", data[0])
+	}
 	b, err := DecodeBatch(data)
 	if err != nil {
 		return Result{Status: StatusMalformed}, nil //nolint:nilerr // a malformed batch is a result, the same on every member

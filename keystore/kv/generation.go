@@ -12,6 +12,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"warder/internal/durable"
+	"warder/internal/format"
 )
 
 // generation is one Badger database. A store begins a new generation when it restores a snapshot. The last user of a generation
@@ -90,7 +91,7 @@ func (g *generation) scan() (st storeSummary, err error) {
 		})
 	})
 	switch {
-	case err != nil && !errors.Is(err, ErrDamaged) && !isSystemError(err):
+	case err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, format.ErrUnknown) && !isSystemError(err):
 		return st, fmt.Errorf("%w: %s: %w", ErrDamaged, g.dir, err)
 	case err != nil:
 		return st, fmt.Errorf("%s: %w", g.dir, err)

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"warder/internal/durable"
+	"warder/internal/format"
 )
 
 const (
@@ -58,10 +59,14 @@ func decodeMark(b []byte) (markFile, error) {
 		return markFile{}, errors.New("the hash does not match")
 	}
 	r := reader{rest: b[:n]}
-	if string(r.take(len(markMagic))) != markMagic {
-		return markFile{}, errors.New("not a mark file, or one of an unsupported version")
+	if magic := string(r.take(len(markMagic))); !r.bad && magic != markMagic {
+		return markFile{}, format.Unknown("the mark file", magic)
 	}
-	m := markFile{generation: r.u64(), state: r.state()}
+	m := markFile{generation: r.u64()}
+	if err := checkStateVersion(r.rest); err != nil {
+		return markFile{}, err
+	}
+	m.state = r.state()
 	files := int(r.u32())
 	if r.bad || files > len(r.rest)/(1+8+sha256.Size) {
 		return markFile{}, errTruncated
@@ -92,6 +97,9 @@ func readMark(dir string) (markFile, error) {
 		return markFile{}, err
 	}
 	m, err := decodeMark(b)
+	if errors.Is(err, format.ErrUnknown) {
+		return markFile{}, err
+	}
 	if err != nil {
 		return markFile{}, fmt.Errorf("%w: %s: %w", ErrDamaged, name, err)
 	}

@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+
+	"warder/internal/format"
 )
 
 const (
@@ -91,6 +93,14 @@ func (s storeSummary) appendTo(b []byte) []byte {
 	return b
 }
 
+// checkStateVersion returns format.ErrUnknown if encoded begins with a state of another version. Verify its checksum first.
+func checkStateVersion(encoded []byte) error {
+	if len(encoded) > 0 && encoded[0] != stateVersion {
+		return format.Unknown("the store's state", encoded[0])
+	}
+	return nil
+}
+
 func (r *reader) state() storeSummary {
 	if r.u8() != stateVersion {
 		r.bad = true
@@ -118,11 +128,16 @@ func parseStateRow(b []byte) (storeSummary, error) {
 	if n < stateSize {
 		return storeSummary{}, fmt.Errorf("%w: the state row has an invalid size of %d bytes", ErrDamaged, len(b))
 	}
-	d := sha256.Sum256(b[:n])
+	if d := sha256.Sum256(b[:n]); !bytes.Equal(d[:], b[n:]) {
+		return storeSummary{}, fmt.Errorf("%w: the state row does not match its hash", ErrDamaged)
+	}
+	if err := checkStateVersion(b); err != nil {
+		return storeSummary{}, err
+	}
 	r := reader{rest: b[:n]}
 	s := r.state()
-	if r.bad || len(r.rest) != 0 || !bytes.Equal(d[:], b[n:]) {
-		return storeSummary{}, fmt.Errorf("%w: the state row does not match its hash", ErrDamaged)
+	if r.bad || len(r.rest) != 0 {
+		return storeSummary{}, fmt.Errorf("%w: the state row is malformed", ErrDamaged)
 	}
 	return s, nil
 }

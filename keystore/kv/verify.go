@@ -10,11 +10,13 @@ import (
 	"hash"
 	"io"
 	"slices"
+
+	"warder/internal/format"
 )
 
 // VerifySnapshot reads a whole snapshot and checks it as [Store.Restore] would. It needs no store and no keys, so that a backup
 // can be checked anywhere; nothing else calls it. It returns the index and the state hash that a store restored from the
-// snapshot would have. The error is [ErrDamaged] or an error of r.
+// snapshot would have. The error is [ErrDamaged], format.ErrUnknown or an error of r.
 func VerifySnapshot(r io.Reader) (index uint64, stateHash [32]byte, err error) {
 	in := newHashReader(r)
 	st, err := in.header()
@@ -63,10 +65,32 @@ func (r *hashReader) header() (storeSummary, error) {
 	in := reader{rest: b}
 	magic := string(in.take(len(snapshotMagic)))
 	st := in.state()
-	if magic != snapshotMagic || in.bad {
-		return storeSummary{}, fmt.Errorf("%w: not a snapshot, or one of an unsupported version", ErrDamaged)
+	if magic == snapshotMagic && !in.bad {
+		return st, nil
 	}
-	return st, nil
+	if err := r.skipToTrailingHash(); err != nil {
+		return storeSummary{}, err
+	}
+	if err := r.verifyTrailingHash(); err != nil { // only the hash shows whether the header is damaged or has another version
+		return storeSummary{}, err
+	}
+	return storeSummary{}, format.Unknown("the snapshot", fmt.Sprintf("%s/%d", magic, b[len(snapshotMagic)]))
+}
+
+// skipToTrailingHash hashes the rest of the snapshot, except the hash at its end.
+func (r *hashReader) skipToTrailingHash() error {
+	for {
+		ahead, err := r.buf.Peek(r.buf.Size())
+		if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		if len(ahead) <= sha256.Size {
+			return nil
+		}
+		if _, err := io.CopyN(r.hash, r.buf, int64(len(ahead)-sha256.Size)); err != nil {
+			return err
+		}
+	}
 }
 
 // verify reads and checks all rows, the hash and the end of the snapshot, and calls fn for each row. It returns [ErrDamaged] if

@@ -577,7 +577,9 @@ type JoinClusterRequest struct {
 	// The address for callers, as https://host:port.
 	ApiAddress string `protobuf:"bytes,10,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"`
 	// The ECDSA signature of the transcript with node_key (ASN.1 DER).
-	Signature     []byte `protobuf:"bytes,11,opt,name=signature,proto3" json:"signature,omitempty"`
+	Signature []byte `protobuf:"bytes,11,opt,name=signature,proto3" json:"signature,omitempty"`
+	// The features that the node's program supports. The cluster refuses a node that lacks a feature in use.
+	Features      []string `protobuf:"bytes,12,rep,name=features,proto3" json:"features,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -685,6 +687,13 @@ func (x *JoinClusterRequest) GetApiAddress() string {
 func (x *JoinClusterRequest) GetSignature() []byte {
 	if x != nil {
 		return x.Signature
+	}
+	return nil
+}
+
+func (x *JoinClusterRequest) GetFeatures() []string {
+	if x != nil {
+		return x.Features
 	}
 	return nil
 }
@@ -1529,7 +1538,7 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\x17CreateJoinTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x129\n" +
 	"\n" +
-	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"\x91\x04\n" +
+	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"\xbe\x04\n" +
 	"\x12JoinClusterRequest\x12 \n" +
 	"\x05token\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x10(\x80 R\x05token\x12:\n" +
@@ -1551,7 +1560,8 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x8e\x02R\n" +
 	"apiAddress\x12(\n" +
 	"\tsignature\x18\v \x01(\fB\n" +
-	"\xbaH\az\x05\x10\b\x18\x80\x01R\tsignature\"\xa7\x02\n" +
+	"\xbaH\az\x05\x10\b\x18\x80\x01R\tsignature\x12+\n" +
+	"\bfeatures\x18\f \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02(@R\bfeatures\"\xa7\x02\n" +
 	"\x13JoinClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12!\n" +

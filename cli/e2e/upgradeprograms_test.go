@@ -1,0 +1,88 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"encoding/json"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"warder/cli/e2e/testcluster"
+	"warder/internal/version"
+)
+
+// releaseProgram is a warder program of a certain release.
+type releaseProgram struct{ release, path string }
+
+// buildFirstRelease returns the program of release 0.1.0. That is this source as long as it has this number, and the release's
+// Git tag afterwards.
+func buildFirstRelease(t *testing.T) releaseProgram {
+	t.Helper()
+	const first = "0.1.0"
+	if version.Release == first {
+		return releaseProgram{first, os.Getenv(testcluster.BinaryEnv)}
+	}
+	dir := t.TempDir()
+	archive := filepath.Join(dir, "source.tar")
+	if out, err := exec.Command("git", "-C", "../..", "archive", "--output", archive, "v"+first).CombinedOutput(); err != nil {
+		t.Fatalf("this test needs the source of release %s; get it with `git fetch origin tag v%[1]s`: %v\n%s", first, err, out)
+	}
+	runBuildStep(t, dir, "tar", "-xf", archive)
+	runBuildStep(t, dir, "go", "build", "-trimpath", "-o", "warder", "./cli/warder")
+	return releaseProgram{first, filepath.Join(dir, "warder")}
+}
+
+// buildNextRelease builds an invented later release, which stores trading limits in a new format. The compiler reads the files
+// below testdata/nextrelease instead of those with the same paths in the module.
+func buildNextRelease(t *testing.T) releaseProgram {
+	t.Helper()
+	const next, changes = "0.2.0", "testdata/nextrelease"
+	if !version.Newer(next, version.Release) {
+		t.Fatalf("the invented release %s must be newer than %s: raise its number here and in %s", next, version.Release, changes)
+	}
+	replace := map[string]string{}
+	err := fs.WalkDir(os.DirFS(changes), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			replace[path] = filepath.Join("cli/e2e", changes, path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	overlay, program := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "warder")
+	if err := os.WriteFile(overlay, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	runBuildStep(t, "../..", "go", "build", "-trimpath", "-ldflags=-w", "-overlay", overlay, "-o", program, "./cli/warder")
+	return releaseProgram{next, program}
+}
+
+func runBuildStep(t *testing.T, dir, name string, args ...string) {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), name, args...)
+	command.Dir = dir
+	if out, err := command.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+}
+
+// run runs a command of this program as the cluster's first operator, checks its exit code, and returns its output.
+func (p releaseProgram) run(t *testing.T, c *testcluster.Cluster, wantCode int, args ...string) string {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), p.path, args...)
+	command.Env = append(os.Environ(), "WARDER_CONTEXT="+c.ContextFile())
+	out, err := command.CombinedOutput()
+	if command.ProcessState.ExitCode() != wantCode {
+		t.Fatalf("warder %s %v: %v; want the exit code %d\n%s", p.release, args, err, wantCode, out)
+	}
+	return string(out)
+}

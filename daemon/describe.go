@@ -1,0 +1,45 @@
+package daemon
+
+import (
+	"runtime"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"warder/daemon/upgrade"
+	"warder/hsm"
+	"warder/internal/version"
+)
+
+// describe returns what this node publishes to the other members about its program. A sealed node answers too.
+func (m *member) describe() []byte {
+	description := upgrade.Description{Version: m.program.Version, Features: version.Current().FeatureNames()}
+	if !m.opened.Load() { // other nodes connect before openMember returns
+		return description.Encode()
+	}
+	description.Ready = m.ready() == nil
+	if token, err := m.keeper.Token(); err == nil {
+		description.SealType = sealType(token.Info())
+	}
+	return description.Encode()
+}
+
+// sealType returns the name of the way in which a token decrypts the keyring, or "" if it has none.
+func sealType(token hsm.Info) string {
+	switch {
+	case token.Software:
+		return version.SealSoftware
+	case token.OAEP == hsm.SHA1:
+		return version.SealPKCS11SHA1
+	case token.OAEP == hsm.SHA256:
+		return version.SealPKCS11SHA256
+	}
+	return ""
+}
+
+// newBuildInfoMetric returns the metric that has the program's version in a label.
+func newBuildInfoMetric(release string) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "warder_build_info", Help: "Always 1. The labels name the versions of Warder and of Go.",
+		ConstLabels: prometheus.Labels{"version": release, "goversion": runtime.Version()},
+	}, func() float64 { return 1 })
+}

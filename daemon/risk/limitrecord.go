@@ -1,0 +1,26 @@
+package risk
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"warder/keystore/kv"
+)
+
+// putLimit writes a limit's record.
+func putLimit(tx *kv.Tx, l Limit) error {
+	text, err := json.Marshal(l)
+	if err != nil {
+		return fmt.Errorf("encode a limit: %w", err)
+	}
+	tx.Put(l.limitScope().key(limitPrefix), text)
+	return nil
+}
+
+func decodeLimit(text []byte, revision uint64) (Limit, error) {
+	l := Limit{Revision: revision}
+	if err := json.Unmarshal(text, &l); err != nil {
+		return Limit{}, fmt.Errorf("decode a stored limit: %w", err)
+	}
+	return l, nil
+}
