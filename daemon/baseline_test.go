@@ -1,0 +1,176 @@
+package daemon_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/version"
+)
+
+var recordBaseline = flag.Bool("record-baseline", false, "write the data of this release to testdata/releases; `make baseline` does this")
+
+// baseline is stored as baselineFile in the archive of a release's data directory. All keys in that archive are for this test only.
+type baseline struct {
+	Recorded    time.Time
+	Certificate [][]byte // the operator's
+	Key         []byte   // PKCS #8
+	Calls       []recordedCall
+}
+
+const baselineFile = "baseline.json"
+
+// recordedCall is a request that must succeed on the release's data. Its answer must contain Answer, unless that is nil.
+type recordedCall struct {
+	Method, Request string
+	Answer          any
+}
+
+func baselineArchive(release string) string {
+	return filepath.Join("testdata", "releases", release+".tar.gz")
+}
+
+// TestDataOfEveryReleaseOpens starts this build on the data that each release has written. The node must give the answers that the
+// release gave, and must accept changes. Without the folder "state", the node has to read the release's snapshot and Raft log.
+func TestDataOfEveryReleaseOpens(t *testing.T) {
+	t.Parallel()
+	if *recordBaseline {
+		writeBaseline(t)
+	}
+	archives, _ := filepath.Glob(baselineArchive("*"))
+	if !slices.Contains(archives, baselineArchive("0.1.0")) {
+		t.Fatalf("%s is missing", baselineArchive("0.1.0"))
+	}
+	for _, archive := range archives {
+		t.Run(filepath.Base(archive), func(t *testing.T) { checkBaseline(t, archive) })
+		t.Run(filepath.Base(archive)+" without state", func(t *testing.T) { checkBaseline(t, archive, "--exclude=./state") })
+	}
+}
+
+func checkBaseline(t *testing.T, archive string, tarOptions ...string) {
+	n := newTestNode(t, "one")
+	runTar(t, append(tarOptions, "--no-same-owner", "-xzf", archive, "-C", n.cfg.DataDir)...)
+	text, err := os.ReadFile(filepath.Join(n.cfg.DataDir, baselineFile))
+	failOn(t, err)
+	var b baseline
+	failOn(t, json.Unmarshal(text, &b))
+	key, err := x509.ParsePKCS8PrivateKey(b.Key)
+	failOn(t, err)
+	n.operator = n.caller(t, &tls.Certificate{Certificate: b.Certificate, PrivateKey: key})
+	age := time.Since(b.Recorded)
+	n.clock = func() time.Time { return time.Now().Add(-age) } // the certificates have expired since
+	n.launch(t)
+	eventually(t, "the node is ready", func() error {
+		status, err := n.socketClient(t).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
+		if len(status.GetProblems()) > 0 {
+			return fmt.Errorf("%q", status.GetProblems())
+		}
+		return err
+	})
+	for _, call := range b.Calls {
+		if got := n.callJSON(t, call.Method, call.Request); call.Answer != nil && !containsJSON(got, call.Answer) {
+			t.Errorf("%s %s:\ngot  %v\nwant %v", call.Method, call.Request, got, call.Answer)
+		}
+	}
+	n.wantNothingRebuilt(t)
+}
+
+// containsJSON reports whether got equals want, except that its objects may have more members.
+func containsJSON(got, want any) bool {
+	switch want := want.(type) {
+	case map[string]any:
+		object, ok := got.(map[string]any)
+		for name, member := range want {
+			ok = ok && containsJSON(object[name], member)
+		}
+		return ok
+	case []any:
+		list, _ := got.([]any)
+		return slices.EqualFunc(list, want, containsJSON)
+	}
+	return got == want
+}
+
+// callJSON makes a linearizable call as the operator, and returns the decoded answer.
+func (n *testNode) callJSON(t *testing.T, method, body string) (decoded map[string]any) {
+	t.Helper()
+	request := n.request(t.Context(), n.operator, "/warder.v1."+method, []byte(body))
+	request.Header.Set("Warder-Consistency", "linearizable")
+	got := n.operator.ask(t, request)
+	if got.status != http.StatusOK {
+		t.Fatalf("%s %s: %s\n%s", method, body, got.body, n.output)
+	}
+	failOn(t, json.Unmarshal(got.body, &decoded))
+	return decoded
+}
+
+// writeBaseline fills a new node, stops it, and archives its data directory.
+func writeBaseline(t *testing.T) {
+	n := newTestNode(t, "one")
+	n.cfg.Cluster.SnapshotEntries = 64
+	run := n.launch(t)
+	n.initCluster(t)
+	eventually(t, "all features are on, and the node has saved a snapshot", func() error {
+		n.callJSON(t, "UpgradeService/SetUpgradeHold", `{}`) // adds a log entry
+		features, _ := n.callJSON(t, "UpgradeService/GetUpgradeStatus", `{}`)["features"].([]any)
+		snapshots, _ := filepath.Glob(filepath.Join(n.cfg.DataDir, "raft", "snapshots", "*.snapshot"))
+		if len(snapshots) == 0 || len(features) < len(version.Current().Features) {
+			return fmt.Errorf("snapshots: %v, features: %v", snapshots, features)
+		}
+		return nil
+	})
+	calls := n.createBaselineRecords(t)
+	failOn(t, run.end())
+	key, err := x509.MarshalPKCS8PrivateKey(n.operator.certificate.PrivateKey)
+	failOn(t, err)
+	text, err := json.MarshalIndent(baseline{time.Now(), n.operator.certificate.Certificate, key, calls}, "", " ")
+	failOn(t, err)
+	failOn(t, os.WriteFile(filepath.Join(n.cfg.DataDir, baselineFile), text, 0o600))
+	runTar(t, "--sparse", "--numeric-owner", "-czf", baselineArchive(version.Release), "-C", n.cfg.DataDir, ".")
+}
+
+// createBaselineRecords stores records of many kinds, and returns calls that read and change them. Add each new kind here.
+func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
+	bodies := requests(t, "default")
+	for _, method := range []string{
+		"IdentityService/CreateIdentity", "IdentityService/SetIdentityGroups", "PolicyService/PutPolicy", "CredentialService/PutCredential",
+		"CredentialService/RotateCredential", "KeyService/CreateKey", "KeyService/RotateKey", "KeyService/DestroyKeyVersion", "RiskService/SetLimit",
+		"RiskService/HaltTrading", "TokenService/RevokeToken", "DeviceService/CreateEnrolmentToken", "ClusterService/CreateJoinToken",
+	} {
+		n.callJSON(t, method, bodies[method])
+	}
+	const wrapped = `"namespace":"default","name":"wrapped","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256"`
+	n.callJSON(t, "KeyService/CreateKey", `{`+wrapped+`,"custody":"KEY_CUSTODY_HSM","purpose":"KEY_PURPOSE_TELEMETRY",
+		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
+	token := n.callJSON(t, "TokenService/IssueToken", fmt.Sprintf(`{"ttl":"600s","grants":[{"actions":["key.read"],"resource":{"type":"key","namespace":"default","name":%q}}]}`, canaryName))
+	bodies["TokenService/InspectToken"] = fmt.Sprintf(`{"token":%q}`, token["token"])
+	bodies["AuditService/ListAuditEntries"] = `{"limit":3}`
+
+	for _, method := range []string{
+		"IdentityService/ListIdentities", "PolicyService/GetPolicy", "CredentialService/RevealCredential", "KeyService/GetKey", "KeyService/SignWithKey",
+		"RiskService/GetLimit", "RiskService/ListHalts", "TokenService/InspectToken", "AuditService/ListAuditEntries",
+	} {
+		calls = append(calls, recordedCall{method, bodies[method], n.callJSON(t, method, bodies[method])})
+	}
+	for _, method := range []string{"IdentityService/IssueCertificate", "CredentialService/RotateCredential", "RiskService/ResumeTrading", "ClusterService/RotateData"} {
+		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
+	}
+	return slices.Insert(calls, 0, recordedCall{Method: "KeyService/SignWithKey", Request: `{` + wrapped + `,"message":"eA=="}`})
+}
+
+func runTar(t *testing.T, args ...string) {
+	t.Helper()
+	if out, err := exec.CommandContext(t.Context(), "tar", args...).CombinedOutput(); err != nil {
+		t.Fatalf("tar: %v\n%s", err, out)
+	}
+}
