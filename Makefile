@@ -94,8 +94,12 @@ generate: tools ## generate Go code from the .proto files
 generated-check: generate ## fail if the committed code does not match the .proto files
 	git diff --exit-code -- api
 
-breaking: tools ## fail if the API breaks clients of the latest release
+breaking: tools ## fail if the API breaks clients of any release
 	deploy/check-breaking $(BIN)/buf
+
+.PHONY: baseline
+baseline: tools ## record the API and the stored data of this release; run it before you tag the release
+	deploy/record-baseline $(BIN)/buf
 
 fuzz: ## run every fuzz target for a few seconds
 	deploy/fuzz $(FUZZTIME)

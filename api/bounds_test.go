@@ -23,8 +23,8 @@ func services(t *testing.T) []protoreflect.ServiceDescriptor {
 		}
 		return true
 	})
-	if len(all) != 14 {
-		t.Fatalf("%d services, want 14", len(all))
+	if len(all) != 15 {
+		t.Fatalf("%d services, want 15", len(all))
 	}
 	return all
 }

@@ -81,6 +81,8 @@ func TestScripts(t *testing.T) {
 				ends, err2 := strconv.Atoi(args[3])
 				ts.Check(errors.Join(err1, err2, ts.Value("fake").(*fake).age(ts.MkAbs(args[0]), args[1], began, ends)))
 			},
+			// upgradestatus FILE sets the node's answer to GetUpgradeStatus.
+			"upgradestatus": setUpgradeStatus,
 			// stop stops the node.
 			"stop": func(ts *testscript.TestScript, _ bool, _ []string) {
 				ts.Value("fake").(*fake).server.Close()

@@ -53,6 +53,7 @@ type fake struct {
 	behind atomic.Int32 // how many more times GetStatus reports a problem
 
 	recovery fakeRecovery
+	upgrades fakeUpgrades
 
 	mu          sync.Mutex // guards the fields below
 	policies    map[string]*warderv1.Policy
@@ -191,6 +192,7 @@ func (f *fake) handler(t testing.TB, local bool, log *fakeAudit) http.Handler {
 	mux.Handle(warderv1connect.NewDiagnosisServiceHandler(fakeDiagnosis{fake: f, isSecond: log != f.audit}, options...))
 	mux.Handle(warderv1connect.NewPolicyServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewCredentialServiceHandler(f, options...))
+	mux.Handle(warderv1connect.NewUpgradeServiceHandler(&f.upgrades, options...))
 	mux.Handle(warderv1connect.NewKeyServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewDeviceServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewTokenServiceHandler(f, options...))

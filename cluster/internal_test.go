@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"warder/internal/format"
 )
 
 // This file tests the decoders of messages and log entries, which are not exported.
@@ -16,7 +18,7 @@ func FuzzGroup(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		entries, err := decodeGroup(data)
 		if err != nil {
-			if !errors.Is(err, errMalformedGroup) {
+			if !errors.Is(err, errMalformedGroup) && !errors.Is(err, format.ErrUnknown) {
 				t.Errorf("got %v, want %v", err, errMalformedGroup)
 			}
 			return

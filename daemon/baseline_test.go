@@ -154,18 +154,22 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
 	token := n.callJSON(t, "TokenService/IssueToken", fmt.Sprintf(`{"ttl":"600s","grants":[{"actions":["key.read"],"resource":{"type":"key","namespace":"default","name":%q}}]}`, canaryName))
 	bodies["TokenService/InspectToken"] = fmt.Sprintf(`{"token":%q}`, token["token"])
-	bodies["AuditService/ListAuditEntries"] = `{"limit":3}`
+	const listAudit, firstThree = "AuditService/ListAuditEntries", `{"count":3}`
+	calls = []recordedCall{
+		{listAudit, firstThree, map[string]any{"leaves": n.callJSON(t, listAudit, firstThree)["leaves"]}},
+		{"KeyService/SignWithKey", `{` + wrapped + `,"digest":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}`, nil},
+	}
 
 	for _, method := range []string{
 		"IdentityService/ListIdentities", "PolicyService/GetPolicy", "CredentialService/RevealCredential", "KeyService/GetKey", "KeyService/SignWithKey",
-		"RiskService/GetLimit", "RiskService/ListHalts", "TokenService/InspectToken", "AuditService/ListAuditEntries",
+		"RiskService/GetLimit", "RiskService/ListHalts", "TokenService/InspectToken",
 	} {
 		calls = append(calls, recordedCall{method, bodies[method], n.callJSON(t, method, bodies[method])})
 	}
 	for _, method := range []string{"IdentityService/IssueCertificate", "CredentialService/RotateCredential", "RiskService/ResumeTrading", "ClusterService/RotateData"} {
 		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
 	}
-	return slices.Insert(calls, 0, recordedCall{Method: "KeyService/SignWithKey", Request: `{` + wrapped + `,"message":"eA=="}`})
+	return calls
 }
 
 func runTar(t *testing.T, args ...string) {

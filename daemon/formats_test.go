@@ -22,6 +22,7 @@ func TestLaterFormatsAreRefusedAndKept(t *testing.T) {
 	n := newTestNode(t, "one")
 	run := n.launch(t)
 	n.initCluster(t)
+	n.callJSON(t, "SystemService/GetStatus", `{}`) // starts the audit log
 	failOn(t, run.end())
 	for _, c := range []struct {
 		file  string

@@ -209,12 +209,22 @@ func (m *member) runServices(ctx context.Context) error {
 		m.beginStop(err)
 		return errors.Join(err, m.close())
 	}
-	services, servicesCtx := errgroup.WithContext(ctx)
+	// When ctx ends, the services stop only after the listeners, because the last requests still need the keyring and the HSM.
+	serving, stopServices := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopServices()
+	services, servicesCtx := errgroup.WithContext(serving)
+	services.Go(func() error {
+		defer stopServices()
+		listening, stopListening := context.WithCancel(servicesCtx)
+		defer stopListening()
+		defer context.AfterFunc(ctx, stopListening)()
+		return listeners.Run(listening)
+	})
 	for _, run := range []func(context.Context) error{
 		m.store.Run, m.upgrades.Run, m.registry.Run, m.policies.Run, m.tokens.Run, m.keys.Run, m.credentials.Run, m.risk.Run, m.prices.Run, m.keeper.Run,
-		m.connections.KeepAlive, m.maintainCertificates, m.savePeersLoop, m.anchorAudit, m.deleteOldData, m.recoverQuorum, listeners.Run,
+		m.connections.KeepAlive, m.maintainCertificates, m.savePeersLoop, m.anchorAudit, m.deleteOldData, m.recoverQuorum,
 	} {
-		services.Go(func() error { return ignoreContextError(ctx, run(servicesCtx)) })
+		services.Go(func() error { return ignoreContextError(serving, run(servicesCtx)) })
 	}
 	// The cluster layer stops after the services, because they may still propose changes.
 	raftCtx, stopRaft := context.WithCancel(context.WithoutCancel(ctx))

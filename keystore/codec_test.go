@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"warder/internal/format"
 	"warder/keystore"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -100,7 +101,7 @@ func FuzzEntry(f *testing.F) {
 		}
 		e, err := readRecord(t, db, record)
 		if err != nil {
-			if !errors.Is(err, keystore.ErrDamaged) {
+			if !errors.Is(err, keystore.ErrDamaged) && !errors.Is(err, format.ErrUnknown) {
 				t.Fatal(err)
 			}
 			return

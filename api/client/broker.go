@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptrace"
 	"slices"
 	"strings"
 
@@ -75,8 +74,6 @@ func closeBody(response *http.Response) {
 // sendToNode makes one attempt. After a failure, Error.sent is true if the node may have received the whole request.
 func (c *Client) sendToNode(ctx context.Context, e *endpoint, r BrokerRequest) (*http.Response, *Error) {
 	ctx, a := withAttempt(ctx, e)
-	// net/http retries a POST on a new connection only if it wrote nothing to the first one.
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GetConn: func(string) { a.sent.Store(false) }})
 	// The gateway identifies the caller by certificate and lease. The header Authorization belongs to the bot.
 	ctx = context.WithValue(ctx, withoutTokenKey{}, true)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://endpoint.invalid"+gateway.Path, bytes.NewReader(r.Body))

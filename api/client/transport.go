@@ -96,6 +96,9 @@ type attemptKey struct{}
 func withAttempt(ctx context.Context, e *endpoint) (context.Context, *attempt) {
 	a := &attempt{endpoint: e}
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		// net/http asks for another connection only if the server has not processed the request: nothing was written, or the server
+		// refused the request because it is stopping (RFC 9113, section 8.7).
+		GetConn:      func(string) { a.sent.Store(false) },
 		WroteHeaders: func() { a.sent.Store(true) },
 	})
 	return context.WithValue(ctx, attemptKey{}, a), a

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"warder/cluster/logstore"
+	"warder/internal/format"
 )
 
 func open(t testing.TB, dir string) (*logstore.Store, error) {
@@ -299,7 +300,7 @@ func FuzzDecodeRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var entry raft.Log
 		if err := logstore.DecodeRecord(data, &entry); err != nil {
-			if !errors.Is(err, logstore.ErrDamaged) {
+			if !errors.Is(err, logstore.ErrDamaged) && !errors.Is(err, format.ErrUnknown) {
 				t.Errorf("got %v, want ErrDamaged", err)
 			}
 			return

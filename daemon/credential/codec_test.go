@@ -8,6 +8,7 @@ import (
 	"os"
 	"testing"
 
+	"warder/internal/format"
 	"warder/keystore"
 )
 
@@ -53,7 +54,7 @@ func TestCodecVectors(t *testing.T) {
 
 func TestDecodeRefusesCorruptedFields(t *testing.T) {
 	for name, written := range map[string]string{
-		"empty": "", "another version": "0201016100000000", "no fields": "0100", "too many": "0111", "cut": "01010161" + "000000",
+		"empty": "", "version 0": "0001016100000000", "no fields": "0100", "too many": "0111", "cut": "01010161" + "000000",
 		"value too long": "01010161" + "00000005" + "78", "trailing": "010101610000000000", "not ascending": "01020162000000000161" + "00000000",
 		"twice": "0102016100000000016100000000", "no name": "01010000000000",
 	} {
@@ -64,6 +65,12 @@ func TestDecodeRefusesCorruptedFields(t *testing.T) {
 		if _, err := decode(keystore.NewSecret(b)); !errors.Is(err, ErrInvalid) {
 			t.Errorf("%s: got %v, want %v", name, err, ErrInvalid)
 		}
+	}
+}
+
+func TestDecodeRefusesLaterVersion(t *testing.T) {
+	if _, err := decode(keystore.NewSecret([]byte{codecVersion + 1})); !errors.Is(err, format.ErrUnknown) {
+		t.Errorf("got %v, want %v", err, format.ErrUnknown)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"warder/internal/format"
 	"warder/keystore/keyring"
 )
 
@@ -315,7 +316,7 @@ func TestDerivedValuesNeverChange(t *testing.T) {
 
 // refusedToOpen reports whether the error is one that [keyring.Keyring.Open] may return.
 func refusedToOpen(err error) bool {
-	return errors.Is(err, keyring.ErrDamaged) || errors.Is(err, keyring.ErrNewerKey) || errors.Is(err, keyring.ErrUnknownKey)
+	return errors.Is(err, keyring.ErrDamaged) || errors.Is(err, keyring.ErrNewerKey) || errors.Is(err, keyring.ErrUnknownKey) || errors.Is(err, format.ErrUnknown)
 }
 
 func FuzzOpen(f *testing.F) {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"warder/internal/format"
 	"warder/keystore/keyring"
 )
 
@@ -90,7 +91,7 @@ func TestChangedSealedKeyringIsRefused(t *testing.T) {
 		t.Helper()
 		for _, id := range []string{"a", "b"} {
 			k, err := keyring.Unseal(t.Context(), damaged, xor(id))
-			if k != nil || !errors.Is(err, keyring.ErrDamaged) && !errors.Is(err, keyring.ErrNotRecipient) {
+			if k != nil || !errors.Is(err, keyring.ErrDamaged) && !errors.Is(err, format.ErrUnknown) && !errors.Is(err, keyring.ErrNotRecipient) {
 				t.Fatalf("%s at byte %d: recipient %s gets keyring %v, error %v; want an error", damage, at, id, k, err)
 			}
 		}
@@ -219,7 +220,7 @@ func FuzzUnseal(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		h, err := keyring.ParseHeader(data)
-		if err != nil && !errors.Is(err, keyring.ErrDamaged) || err == nil && len(h.Recipients) == 0 {
+		if err != nil && !errors.Is(err, keyring.ErrDamaged) && !errors.Is(err, format.ErrUnknown) || err == nil && len(h.Recipients) == 0 {
 			t.Fatalf("Inspect returns header %+v, error %v; want a recipient, or %v", h, err, keyring.ErrDamaged)
 		}
 		if got, err := keyring.Unseal(t.Context(), data, xor(v.Recipient)); err == nil && !bytes.Equal(data, sealed) {
