@@ -51,9 +51,16 @@ func (n *Node) ConfirmLostQuorum(ctx context.Context) ([]MemberReport, error) {
 	return reports, nil
 }
 
-// termsPerGeneration divides Raft's terms into generations. A node that continues alone starts the next generation. See DESIGN.md,
+// termsPerGeneration divides Raft's terms into generations. Seed and Config.ContinueAlone start a new one. See DESIGN.md,
 // "A lost quorum".
 const termsPerGeneration = 1 << 32
+
+// nextGeneration returns the first term of a generation after that of term. The generation is at least the number of minutes since 1970,
+// because Seed does not know the term of the cluster that it replaces.
+func nextGeneration(term uint64) uint64 {
+	minutes := uint64(max(time.Now().Unix()/60, 0))
+	return max(term/termsPerGeneration+1, minutes) * termsPerGeneration
+}
 
 // becomeOnlyVoter appends a configuration without the other members to the log, before Raft starts. Raft then elects this node and commits
 // the whole log. After a crash, all steps can be repeated.
@@ -73,7 +80,7 @@ func (n *Node) becomeOnlyVoter() error {
 	if err != nil {
 		return fmt.Errorf("read the term: %w", err)
 	}
-	term = (term/termsPerGeneration + 1) * termsPerGeneration
+	term = nextGeneration(term)
 	if err := n.store.Stable.SetUint64([]byte(currentTermKey), term); err != nil {
 		return err
 	}
@@ -85,7 +92,7 @@ func (n *Node) becomeOnlyVoter() error {
 	return n.eligibility.save(false, 0)
 }
 
-var errOldGeneration = errors.New("the cluster lost its quorum and has continued without the sender")
+var errOldGeneration = errors.New("the cluster has continued without the sender")
 
 // refuseOldGeneration responds with an error to a message from an earlier generation, and reports whether it did. Raft's own refusal would
 // contain the current term. The sender would adopt that term, and could then win an election.

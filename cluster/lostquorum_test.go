@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"errors"
 	"fmt"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -64,10 +65,26 @@ func TestContinueAlone(t *testing.T) {
 
 // The simulated network accepts every node, as a sealed node does with members that it has never heard of.
 func TestFormerMembersCannotDisturbTheSurvivor(t *testing.T) {
+	t.Run("continue alone", func(t *testing.T) {
+		testFormerMembers(t, func(_ *testing.T, c *clustertest.Cluster) { c.ContinueAlone("n1") })
+	})
+	t.Run("seed", func(t *testing.T) {
+		testFormerMembers(t, func(t *testing.T, c *clustertest.Cluster) {
+			cfg := cluster.SeedConfig{Dir: c.Dir("n1"), ID: "n1", Advertise: "n1.test:7000", Machine: c.Machine("n1")}
+			if err := errors.Join(os.RemoveAll(cfg.Dir), cluster.Seed(cfg)); err != nil {
+				t.Fatal(err)
+			}
+			c.Start("n1")
+		})
+	})
+}
+
+func testFormerMembers(t *testing.T, startAlone func(*testing.T, *clustertest.Cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
+		put(t, c, "n1", "a", "before")
 		c.StopAll()
-		c.ContinueAlone("n1")
+		startAlone(t, c)
 		put(t, c, "n1", "a", "survivor")
 		term := c.Node("n1").Term()
 		for range 4 { // each round increases the term of the former members

@@ -36,8 +36,8 @@ func (n *Node) Members(context.Context) ([]Member, error) {
 	return found, nil
 }
 
-// Term returns Raft's current term. Every election increases it.
-func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
+// Term returns Raft's current term, counted from the start of its generation. Every election increases it.
+func (n *Node) Term() uint64 { return n.raft.CurrentTerm() % termsPerGeneration }
 
 // Leader returns the leader's ID and address. Both are empty if this node knows no leader.
 func (n *Node) Leader() (id, addr string) {

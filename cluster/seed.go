@@ -54,7 +54,7 @@ func seedStore(store *logstore.Store, cfg SeedConfig) error {
 	if _, err := openEligibility(cfg.Dir, true, true); err != nil {
 		return err
 	}
-	const term = 1
+	term := nextGeneration(0)
 	if err := store.Stable.SetUint64([]byte(currentTermKey), term); err != nil {
 		return err
 	}
