@@ -12,6 +12,7 @@ BUF            := github.com/bufbuild/buf/cmd/buf@v1.75.0
 PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 PROTOC_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 GOLANGCI       := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.8.0
 # How long each fuzz target runs.
 FUZZTIME := 3s
 # `make faults` needs root to mount file systems and to create network namespaces.
@@ -20,7 +21,7 @@ ROOT := $(if $(filter 0,$(shell id -u)),,sudo -E env "PATH=$$PATH")
 # Some tests act as another user, which only root can.
 TAGS := $(if $(filter 0,$(shell id -u)),-tags root)
 
-.PHONY: help deps deps-test deps-faults deps-clients build man demo-programs run demo test race tools lint generate generated-check breaking fuzz e2e faults bench benchmarks ci clean
+.PHONY: help deps deps-test deps-faults deps-clients deps-s3 build man demo-programs run demo test race tools lint generate generated-check breaking fuzz e2e faults bench benchmarks ci clean
 
 help: ## show this list
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -83,6 +84,12 @@ $(BIN)/.golangci-%:
 	GOBIN=$(BIN) go install $(GOLANGCI)
 	@touch $@
 
+$(BIN)/.versitygw-%:
+	GOBIN=$(BIN) go install $(VERSITYGW)
+	@touch $@
+
+deps-s3: $(BIN)/.versitygw-$(lastword $(subst @, ,$(VERSITYGW))) ## build the S3 server that the end-to-end tests run
+
 lint: tools $(BIN)/.golangci-$(lastword $(subst @, ,$(GOLANGCI))) ## run the linters, go vet among them
 	$(BIN)/golangci-lint run ./...
 	$(BIN)/buf lint
@@ -104,11 +111,11 @@ baseline: tools ## record the API and the stored data of this release; run it be
 fuzz: ## run every fuzz target for a few seconds
 	deploy/fuzz $(FUZZTIME)
 
-e2e: demo-programs deps-test deps-clients ## run the end-to-end tests in their short form, and the demo
+e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests in their short form, and the demo
 	WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder go test -tags e2e -short -count 1 -parallel 3 -timeout 20m -v ./cli/e2e ./cli/e2e/speed
 	deploy/demo/demo
 
-faults: build deps deps-faults deps-clients ## run all end-to-end tests, as root, in up to an hour; RUN= selects tests, SEED= repeats one
+faults: build deps deps-s3 deps-faults deps-clients ## run all end-to-end tests, as root, in up to an hour; RUN= selects tests, SEED= repeats one
 	$(ROOT) env WARDER_SEED=$(SEED) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
 		go test -tags e2e,root -count 1 -p 1 -parallel 1 -timeout 70m -v -run '$(RUN)' ./cli/e2e ./cli/agent
 

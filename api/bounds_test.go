@@ -23,8 +23,8 @@ func services(t *testing.T) []protoreflect.ServiceDescriptor {
 		}
 		return true
 	})
-	if len(all) != 15 {
-		t.Fatalf("%d services, want 15", len(all))
+	if len(all) != 17 {
+		t.Fatalf("%d services, want 17", len(all))
 	}
 	return all
 }

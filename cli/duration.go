@@ -58,3 +58,16 @@ func parseDuration(text string) (time.Duration, error) {
 	}
 	return time.Duration(n)*day + d, nil
 }
+
+// formatDuration returns whole days, hours or minutes as people write them, such as 30d.
+func formatDuration(d time.Duration) string {
+	for _, unit := range []struct {
+		length time.Duration
+		letter string
+	}{{day, "d"}, {time.Hour, "h"}, {time.Minute, "m"}} {
+		if d%unit.length == 0 {
+			return strconv.FormatInt(int64(d/unit.length), 10) + unit.letter
+		}
+	}
+	return d.String()
+}

@@ -14,7 +14,7 @@ import (
 
 func (a *app) newRecoveryCmd() *cobra.Command {
 	return newGroupCmd("recovery", "Survive the loss of every HSM, with a recovery key that several holders share",
-		a.newRecoverySetupCmd(), a.newRecoveryStatusCmd(), a.newRecoveryDrillCmd(),
+		a.newRecoverySetupCmd(), a.newRecoveryStatusCmd(), a.newRecoveryDrillCmd(), a.newRecoveryRunCmd(),
 	)
 }
 

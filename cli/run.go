@@ -32,6 +32,8 @@ type Env struct {
 	HSMChild func(ctx context.Context) int
 	// CheckBrokers tests the broker profiles with test vectors. It is nil in a build without the daemon.
 	CheckBrokers func(vectors []byte) (total int, failures []error, err error)
+	// OfflineBackups reads backups with the recovery shares. It is nil in a build without the daemon.
+	OfflineBackups OfflineBackups
 	// ServerHelp is the help text of "warder server".
 	ServerHelp string
 	// Version is the version that "warder version" prints.
@@ -125,7 +127,7 @@ Exit codes: 0 success; 1 local error (arguments, files, no node reached); 2 a no
 	_ = root.MarkPersistentFlagFilename("context", "yaml", "yml") // the flag exists
 	root.AddCommand(
 		a.newDiagnoseCmd(), a.newDebugCmd(),
-		a.newServerCmd(), a.newOperatorCmd(), a.newUpgradeCmd(), a.newIdentityCmd(), a.newPolicyCmd(), a.newCredentialCmd(), a.newKeyCmd(), a.newDeviceCmd(),
+		a.newServerCmd(), a.newOperatorCmd(), a.newBackupCmd(), a.newUpgradeCmd(), a.newIdentityCmd(), a.newPolicyCmd(), a.newCredentialCmd(), a.newKeyCmd(), a.newDeviceCmd(),
 		a.newRecoveryCmd(),
 		a.newTokenCmd(), a.newLeaseCmd(), a.newBrokerCmd(), a.newAgentCmd(), a.newOrdersCmd(), a.newHaltCmd(), a.newResumeCmd(), a.newLimitCmd(),
 		a.newAuditCmd(), a.newStatusCmd(), a.newWhoamiCmd(), a.newVersionCmd(), a.newBenchCmd(),

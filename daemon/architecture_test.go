@@ -55,7 +55,7 @@ func TestImportTable(t *testing.T) {
 // the state machine.
 func TestApplyIsDeterministic(t *testing.T) {
 	dir := filepath.Join(moduleRoot(t), "keystore", "kv")
-	others := []string{"counter.go", "db.go", "deleteif.go", "encrypt.go", "propose.go", "reseal.go", "run.go", "scan.go", "tx.go", "watch.go", "watermark.go"}
+	others := []string{"compare.go", "counter.go", "db.go", "deleteif.go", "encrypt.go", "propose.go", "reseal.go", "run.go", "scan.go", "tx.go", "watch.go", "watermark.go"}
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
 		t.Fatal(err)

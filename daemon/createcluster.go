@@ -171,11 +171,7 @@ func (c *clusterCreation) writeCluster(ctx context.Context, m *member) error {
 }
 
 func (c *clusterCreation) writeFirstRecords(tx *kv.Tx, m *member) error {
-	first := seal.Member{
-		Node: c.cfg.Node, Address: c.cfg.Cluster.Advertise, Endpoint: c.apiURL(), NodeKey: c.keys.hsmPublic,
-		TransportKey: c.keys.transport, AuditKey: c.keys.auditPublicKey(), Root: c.keys.root, Admitted: c.program.Clock().UTC(),
-	}
-	if err := seal.InitCluster(tx, c.keyring, c.identity.ClusterID, first, c.custody); err != nil {
+	if err := seal.InitCluster(tx, c.keyring, c.identity.ClusterID, c.newMemberRecord(c.keys), c.custody); err != nil {
 		return err
 	}
 	if err := c.ca.Store(tx); err != nil {
@@ -193,7 +189,7 @@ func (c *clusterCreation) writeFirstRecords(tx *kv.Tx, m *member) error {
 	return err
 }
 
-// unfinishedMark is the name of a file that exists while the node creates a cluster. It distinguishes the data of an interrupted
+// unfinishedMark is the name of a file that exists while the node creates or restores a cluster. It distinguishes the data of an interrupted
 // `warder operator init`, which can be deleted, from a member's data, which may be the only copy.
 const unfinishedMark = "init-unfinished"
 

@@ -105,6 +105,12 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"RiskService/ResumeTrading":         fmt.Sprintf(`{"scope":{"namespace":%q,"credential":%q}}`, namespace, canaryName), "RiskService/ListHalts": `{}`,
 		"RiskService/SetLimit": fmt.Sprintf(`{"limit":{%s,"symbols":["BTCUSDT"]}}`, object), "RiskService/ListLimits": fmt.Sprintf(`{"namespace":%q}`, namespace),
 		"RiskService/GetLimit": fmt.Sprintf(`{%s}`, object), "RiskService/DeleteLimit": fmt.Sprintf(`{%s}`, object),
+
+		"BackupService/CreateBackup": `{}`, "BackupService/ExportBackup": `{}`, "BackupService/VerifyBackup": `{}`, "BackupService/ListBackups": `{"limit":1}`,
+		"BackupService/ReadBackupAudit": `{"nodeId":"one"}`, "BackupService/SetBackupSchedule": `{}`, "BackupService/GetBackupStatus": `{}`,
+		"RestoreService/UploadManifest": `{}`, "RestoreService/UploadFile": `{}`, "RestoreService/ApplyRestore": `{}`,
+		"RestoreService/PlanRestore": fmt.Sprintf(`{"backupId":"x","recoveryKey":%q}`, secret),
+
 		// Sealing must come last, because the node then refuses all other requests.
 		"SystemService/Seal": `{}`,
 	}
@@ -127,7 +133,7 @@ func procedures(t testing.TB, bodies map[string]string) []string {
 		warderv1.File_warder_v1_upgrade_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
 		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto,
-		warderv1.File_warder_v1_risk_proto,
+		warderv1.File_warder_v1_risk_proto, warderv1.File_warder_v1_backup_proto,
 	} {
 		for i := range file.Services().Len() {
 			service := file.Services().Get(i)

@@ -59,6 +59,7 @@ func (m *member) warnings() []string {
 			m.cfg.DataDir, free>>20))
 	}
 	found = append(found, m.recoveryWarnings()...)
+	found = append(found, m.backupWarnings()...)
 	for _, loss := range m.anchors.LostLogs() {
 		found = append(found, fmt.Sprintf("an earlier audit log of this node is lost: %s, which had at least %d entries; run warder audit verify", loss.Last.Origin, loss.Last.Size))
 	}
@@ -117,6 +118,7 @@ func (m *member) metricsHandler() http.Handler {
 	gauge("warder_node_certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func() float64 { return float64(m.identity.certificateExpiry().Unix()) })
 	gauge("warder_authority_expiry_timestamp_seconds", "When the newest CA certificate that the node trusts expires.", func() float64 { return float64(m.identity.authorityExpiry().Unix()) })
 	gauge("warder_data_key_encryptions", "Values that the cluster has encrypted with the active data key; 0 while the node is sealed.", func() float64 { return float64(m.dataKeyEncryptions()) })
+	m.registerBackupGauges(gauge)
 	gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(m.risk.Halts())) })
 	m.addRecoveryGauges(gauge)
 	for _, kind := range []identity.Kind{identity.Operator, identity.Workload, identity.Device} {

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/authn/leased"
 	"warder/daemon/authn/mtls"
 	"warder/daemon/authn/socket"
+	"warder/daemon/backup"
 	"warder/daemon/broker"
 	"warder/daemon/credential"
 	"warder/daemon/device"
@@ -60,6 +61,7 @@ type member struct {
 	connections *rest.Connections
 	prices      *market.Prices
 	risk        *risk.Controls
+	backups     *backup.Service
 	metrics     *metrics
 	access      *access.Pipeline
 	server      *rpc.Server
@@ -82,7 +84,7 @@ func openMember(env *environment, saved seal.NodeIdentity, hardware hsm.Token, b
 	}
 	m := &member{storage: &storage{environment: env, identity: identity}, holder: &keyring.Holder{}, metrics: newMetrics(), stopping: make(chan struct{})}
 	m.openedAlone, m.quorumRecoveryBegun = saved.RecoveringQuorum, make(chan struct{}, 1)
-	if err := m.storage.open(raftConfig{bootstrap: bootstrap, admit: m.authorizePeer, observer: m.metrics, describe: m.describe}); err != nil {
+	if err := m.storage.open(raftConfig{bootstrap: bootstrap, admit: m.authorizePeer, observer: m.metrics, answerQuery: m.answerQuery, describe: m.describe}); err != nil {
 		return nil, errors.Join(err, m.close())
 	}
 	log := upgrade.GuardLog(m.raft, m.store, m.holder, version.Current())
@@ -136,12 +138,15 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 	m.risk = risk.New(risk.Config{
 		DB: m.db, Current: m.access.CheckNodeHealthy, ClockOffset: m.raft.ClockOffset, Market: m.prices, Node: saved.Node, Clock: clock, Logger: m.logger,
 	})
+	if m.backups, err = m.openBackups(saved); err != nil {
+		return err
+	}
 	m.server, err = rpc.New(rpc.Config{
 		NodeIdentity: saved, Version: m.program.Version, Dev: m.cfg.Dev, DB: m.db, Store: m.store, Cluster: m.raft, Keeper: m.keeper, Upgrades: m.upgrades,
 		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority,
 		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors,
 		Started: m.started, Problems: m.readinessProblems, Warnings: m.warnings, Brokers: m.brokerStatuses, Observe: m.metrics.observe, Clock: clock, Logger: m.logger,
-		CancelOpen: m.cancelOpenOrders, BeginQuorumRecovery: m.beginQuorumRecovery, Examiner: m,
+		CancelOpen: m.cancelOpenOrders, Backups: m.backups, BeginQuorumRecovery: m.beginQuorumRecovery, Examiner: m,
 	})
 	if err != nil {
 		return err
@@ -221,7 +226,7 @@ func (m *member) runServices(ctx context.Context) error {
 		return listeners.Run(listening)
 	})
 	for _, run := range []func(context.Context) error{
-		m.store.Run, m.upgrades.Run, m.registry.Run, m.policies.Run, m.tokens.Run, m.keys.Run, m.credentials.Run, m.risk.Run, m.prices.Run, m.keeper.Run,
+		m.store.Run, m.upgrades.Run, m.registry.Run, m.policies.Run, m.tokens.Run, m.keys.Run, m.credentials.Run, m.risk.Run, m.prices.Run, m.keeper.Run, m.backups.Run,
 		m.connections.KeepAlive, m.maintainCertificates, m.savePeersLoop, m.anchorAudit, m.deleteOldData, m.recoverQuorum,
 	} {
 		services.Go(func() error { return ignoreContextError(serving, run(servicesCtx)) })

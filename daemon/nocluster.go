@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/backup"
 	"warder/daemon/rpc"
 	"warder/daemon/seal"
 	"warder/hsm"
@@ -19,7 +20,8 @@ import (
 type noCluster struct {
 	*environment
 	handler  http.Handler
-	changing sync.Mutex    // held while the node creates or joins a cluster
+	restorer *backup.Restorer
+	changing sync.Mutex    // held while the node creates, joins or restores a cluster
 	isMember bool          // guarded by changing
 	next     chan *member  // receives the member that the node becomes
 	ended    chan struct{} // closed when run returns
@@ -27,13 +29,16 @@ type noCluster struct {
 
 var (
 	errNoCluster = errors.New("the node belongs to no cluster yet")
-	errChanging  = errors.New("another init or join is running on this node: wait until it ends")
+	errChanging  = errors.New("another init, join or restore is running on this node: wait until it ends")
 	errStopping  = errors.New("the node is stopping")
 )
 
 func newNoCluster(env *environment) *noCluster {
-	s := &noCluster{environment: env, next: make(chan *member), ended: make(chan struct{})}
-	s.handler = rpc.NewBootstrapHandler(rpc.BootstrapConfig{Init: s.initCluster, Join: s.joinCluster, Status: s.status, Examiner: s, Logger: s.logger})
+	s := &noCluster{environment: env, restorer: newRestorer(env), next: make(chan *member), ended: make(chan struct{})}
+	s.handler = rpc.NewBootstrapHandler(rpc.BootstrapConfig{
+		Init: s.initCluster, Join: s.joinCluster, Status: s.status, Examiner: s, Logger: s.logger,
+		Restorer: s.restorer, PlanRestore: s.planRestore, ApplyRestore: s.applyRestore,
+	})
 	return s
 }
 
@@ -62,7 +67,7 @@ func (s *noCluster) run(ctx context.Context) (next *member, err error) {
 }
 
 func (s *noCluster) initCluster(ctx context.Context, request *warderv1.InitClusterRequest) (*warderv1.InitClusterResponse, error) {
-	token, err := s.beginInitOrJoin(ctx)
+	token, err := s.beginChangeWithHSM(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +76,7 @@ func (s *noCluster) initCluster(ctx context.Context, request *warderv1.InitClust
 }
 
 func (s *noCluster) joinCluster(ctx context.Context, request *warderv1.SystemServiceJoinClusterRequest) (*warderv1.SystemServiceJoinClusterResponse, error) {
-	token, err := s.beginInitOrJoin(ctx)
+	token, err := s.beginChangeWithHSM(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -79,10 +84,10 @@ func (s *noCluster) joinCluster(ctx context.Context, request *warderv1.SystemSer
 	return joinCluster(ctx, s.environment, token, request, s.becomeMember)
 }
 
-// beginInitOrJoin returns the node's open HSM if the node can create or join a cluster now. The caller must then unlock s.changing.
-func (s *noCluster) beginInitOrJoin(ctx context.Context) (token hsm.Token, err error) {
+// beginChange returns nil if the node can create, join or restore a cluster now. The caller must then unlock s.changing.
+func (s *noCluster) beginChange() (err error) {
 	if !s.changing.TryLock() {
-		return nil, errChanging
+		return errChanging
 	}
 	defer func() {
 		if err != nil {
@@ -90,12 +95,21 @@ func (s *noCluster) beginInitOrJoin(ctx context.Context) (token hsm.Token, err e
 		}
 	}()
 	if _, err := seal.LoadNodeIdentity(s.cfg.DataDir); s.isMember || !errors.Is(err, seal.ErrNoNodeIdentity) {
-		return nil, errors.Join(rpc.ErrMember, err)
+		return errors.Join(rpc.ErrMember, err)
 	}
-	if err := s.removeUnfinishedCluster(); err != nil {
+	return s.removeUnfinishedCluster()
+}
+
+// beginChangeWithHSM is beginChange, and also returns the node's open HSM. The caller owns the HSM.
+func (s *noCluster) beginChangeWithHSM(ctx context.Context) (hsm.Token, error) {
+	if err := s.beginChange(); err != nil {
 		return nil, err
 	}
-	return s.hsm.takeOwnership(ctx)
+	token, err := s.hsm.takeOwnership(ctx)
+	if err != nil {
+		s.changing.Unlock()
+	}
+	return token, err
 }
 
 // becomeMember switches the node to the member state m. If the node is stopping, becomeMember closes m and returns an error.

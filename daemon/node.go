@@ -13,17 +13,18 @@ import (
 
 	"warder/daemon/config"
 	"warder/daemon/listener"
+	"warder/daemon/rpc"
 	"warder/daemon/seal"
 )
 
 // node is a running daemon. Its life has these states:
 //
 //	            ┌── operator init ──► creating ──┐
-//	no cluster ─┤                                ├──► member ──► stopped
+//	no cluster ─┼── backup restore ─► restoring ─┼──► member ──► stopped
 //	            └── operator join ──► joining ───┘
 //
-// A member remains a member after a restart. The files nocluster.go, createcluster.go, joining.go and member.go hold
-// one state each.
+// A member remains a member after a restart. The files nocluster.go, createcluster.go, restoring.go, joining.go
+// and member.go hold one state each.
 type node struct {
 	*environment
 	current atomic.Pointer[lifecycleState]
@@ -63,6 +64,7 @@ func (n *node) run(ctx context.Context, started func(context.Context) error) err
 	n.current.Store(&first)
 	limits := n.listenerLimits()
 	limits.RequestTimeout = max(limits.RequestTimeout, keyGenerationTimeout)
+	limits.BodyBytes = max(limits.BodyBytes, rpc.MaxRestoreMessage)
 	socket, err := listener.Open(listener.Config{
 		Socket: n.dataPath(socketName), SocketHandler: http.HandlerFunc(n.serveLocalSocket), Ready: func() error { return n.state().ready() },
 		Stream: isStream, Limits: limits, Logger: n.logger,

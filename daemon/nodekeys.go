@@ -32,6 +32,16 @@ type nodeKeys struct {
 // newNodeKeys creates a node's keys. The root key comes last, so that no failure leaves one behind in the HSM. If the node does not
 // become a member, the caller must call discard.
 func newNodeKeys(ctx context.Context, token hsm.Token) (keys nodeKeys, err error) {
+	if keys, err = newNodeKeysWithoutRoot(ctx, token); err != nil {
+		return keys, err
+	}
+	if keys.root, err = seal.NewRootKey(ctx, token, 0); err != nil {
+		return keys, fmt.Errorf("create the node's root key in the HSM: %w", err)
+	}
+	return keys, nil
+}
+
+func newNodeKeysWithoutRoot(ctx context.Context, token hsm.Token) (keys nodeKeys, err error) {
 	if keys.tls, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return keys, fmt.Errorf("create the node's TLS key: %w", err)
 	}
@@ -56,9 +66,6 @@ func newNodeKeys(ctx context.Context, token hsm.Token) (keys nodeKeys, err error
 		if keys.transport, err = x509.MarshalPKIXPublicKey(public); err != nil {
 			return keys, fmt.Errorf("encode the node's transport key: %w", err)
 		}
-	}
-	if keys.root, err = seal.NewRootKey(ctx, token, 0); err != nil {
-		return keys, fmt.Errorf("create the node's root key in the HSM: %w", err)
 	}
 	return keys, nil
 }
@@ -106,4 +113,12 @@ func (k nodeKeys) discard(ctx context.Context, token hsm.Token) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), discardTimeout)
 	defer cancel()
 	return token.DestroyKey(ctx, k.root.Fingerprint())
+}
+
+// newMemberRecord returns the record with which this node becomes the first member of a new or restored cluster.
+func (e *environment) newMemberRecord(keys nodeKeys) seal.Member {
+	return seal.Member{
+		Node: e.cfg.Node, Address: e.cfg.Cluster.Advertise, Endpoint: e.apiURL(), NodeKey: keys.hsmPublic,
+		TransportKey: keys.transport, AuditKey: keys.auditPublicKey(), Root: keys.root, Admitted: e.program.Clock().UTC(),
+	}
 }

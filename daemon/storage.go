@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"cmp"
+	"context"
 	"crypto/ed25519"
 	"crypto/x509"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/access"
 	"warder/daemon/audit"
+	"warder/daemon/seal"
 	"warder/internal/durable"
 	"warder/keystore/kv"
 )
@@ -21,6 +23,9 @@ const (
 	stateFolder = "state"
 	raftFolder  = "raft"
 	auditFolder = "audit"
+
+	backupFolder  = "backup-spool"
+	restoreFolder = "restore"
 )
 
 // storage contains a member's data on disk: the replicated state, the Raft log and the audit log.
@@ -42,17 +47,18 @@ func (m stateMachine) Snapshot() (cluster.Snapshot, error) { return m.Store.Snap
 
 // raftConfig contains the settings of the Raft node that come from the member, not from the configuration file.
 type raftConfig struct {
-	bootstrap bool // create a new cluster
-	admit     func(node string, certificate *x509.Certificate) error
-	observer  cluster.Observer
-	describe  func() []byte
+	bootstrap   bool // create a new cluster
+	admit       func(node string, certificate *x509.Certificate) error
+	observer    cluster.Observer
+	answerQuery func(ctx context.Context, request []byte) ([]byte, error)
+	describe    func() []byte
 }
 
 // open opens the audit log, the state and the Raft log. If the state is damaged, open moves it away and rebuilds it from this
 // node's Raft log. If the Raft log is damaged, open moves both away, and the other members send them again. A node without other
 // members cannot be rebuilt: open returns an error. After an error, the caller must call close.
 func (s *storage) open(config raftConfig) (err error) {
-	if s.audit, err = s.openAudit(); err != nil {
+	if s.audit, err = s.openAudit(*s.identity.saved.Load()); err != nil {
 		return err
 	}
 	s.store, err = s.openState()
@@ -80,18 +86,17 @@ func (s *storage) open(config raftConfig) (err error) {
 	return nil
 }
 
-func (s *storage) openAudit() (*audit.Log, error) {
-	mode, err := audit.ParseMode(s.cfg.Audit.Mode)
+func (e *environment) openAudit(saved seal.NodeIdentity) (*audit.Log, error) {
+	mode, err := audit.ParseMode(e.cfg.Audit.Mode)
 	if err != nil {
 		return nil, err
 	}
-	saved := s.identity.saved.Load()
 	if len(saved.AuditSeed) != ed25519.SeedSize {
 		return nil, errors.New("the audit log's signing key in node.json has the wrong size")
 	}
 	return audit.Open(audit.Config{
-		Dir: s.dataPath(auditFolder), Node: saved.Node, Key: ed25519.NewKeyFromSeed(saved.AuditSeed), Inputs: access.AuditAttributeKinds(), Mode: mode,
-		Clock: s.program.Clock, Logger: s.logger,
+		Dir: e.dataPath(auditFolder), Node: saved.Node, Key: ed25519.NewKeyFromSeed(saved.AuditSeed), Inputs: access.AuditAttributeKinds(), Mode: mode,
+		Clock: e.program.Clock, Logger: e.logger,
 	})
 }
 
@@ -106,7 +111,7 @@ func (s *storage) openRaft(config raftConfig) (*cluster.Node, error) {
 	}
 	return cluster.Open(cluster.Config{
 		ID: s.cfg.Node, Dir: s.dataPath(raftFolder), Advertise: s.cfg.Cluster.Advertise, Machine: stateMachine{s.store}, ContinueAlone: s.openedAlone, Describe: config.describe,
-		Listener: listener, Bootstrap: config.bootstrap, NonVoting: s.cfg.Cluster.NonVoting, Clock: s.program.Clock, Logger: s.logger, Observer: config.observer,
+		Listener: listener, Bootstrap: config.bootstrap, NonVoting: s.cfg.Cluster.NonVoting, Clock: s.program.Clock, Logger: s.logger, Observer: config.observer, HandleQuery: config.answerQuery,
 		Timing: cluster.Timing{ClockSkew: cmp.Or(s.program.memberClockSkew, s.cfg.ClockSkew), RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)},
 		TLS:    cluster.TLS{Certificate: s.identity.certificate.Load, Roots: s.identity.roots.Load, Pinned: s.identity.isPinned, Admit: config.admit},
 	})

@@ -27,6 +27,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
 	"warder/daemon/config"
+	"warder/daemon/rpc"
 	"warder/keystore/kv"
 )
 
@@ -323,7 +324,7 @@ func (n *testNode) post(t testing.TB, who caller, procedure, body string) answer
 // send calls an RPC with a body of the given content type.
 func (n *testNode) send(t testing.TB, who caller, procedure, contentType string, body []byte) answer {
 	t.Helper()
-	if strings.HasSuffix(procedure, "/TailAudit") && contentType == "application/json" {
+	if rpc.IsStream(procedure) && contentType == "application/json" {
 		contentType = "application/connect+json"
 		body = append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body...)
 	}

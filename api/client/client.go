@@ -22,6 +22,8 @@ type Client struct {
 	Keys        warderv1connect.KeyServiceClient
 	Devices     warderv1connect.DeviceServiceClient
 	Tokens      warderv1connect.TokenServiceClient
+	Backups     warderv1connect.BackupServiceClient
+	Restore     warderv1connect.RestoreServiceClient
 	Leases      warderv1connect.LeaseServiceClient
 	Audit       warderv1connect.AuditServiceClient
 	Quorum      warderv1connect.QuorumServiceClient
@@ -58,6 +60,8 @@ func Dial(config Config) (*Client, error) {
 	c.Keys = warderv1connect.NewKeyServiceClient(c.transport, base, options)
 	c.Devices = warderv1connect.NewDeviceServiceClient(c.transport, base, options)
 	c.Tokens = warderv1connect.NewTokenServiceClient(c.transport, base, options)
+	c.Backups = warderv1connect.NewBackupServiceClient(c.transport, base, options)
+	c.Restore = warderv1connect.NewRestoreServiceClient(c.transport, base, options)
 	c.Leases = warderv1connect.NewLeaseServiceClient(c.transport, base, options)
 	c.Audit = warderv1connect.NewAuditServiceClient(c.transport, base, options)
 	c.Quorum = warderv1connect.NewQuorumServiceClient(c.transport, base, options)

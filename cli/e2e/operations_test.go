@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 )
@@ -54,6 +55,9 @@ func TestOperationsPage(t *testing.T) {
 func scenarios() map[string]func(*reader) {
 	return map[string]func(*reader){
 		"Set up recovery":                       handOutShares,
+		"Set up backups":                        func(r *reader) { handOutShares(r.open("Set up recovery")) },
+		"Restore a backup":                      undoMistake,
+		"All HSMs are lost":                     loseEverything,
 		"Replace a node":                        replaceNode,
 		"An HSM is lost":                        loseHSM,
 		"The quorum is lost":                    loseQuorum,
@@ -144,6 +148,39 @@ func loseQuorum(r *reader) {
 		r.newMachine(number)
 		r.addNode(number)
 	}
+	r.awaitHealthy()
+}
+
+// setUpBackups follows the two sections that an operator needs before a disaster.
+func (s *site) setUpBackups() {
+	handOutShares(s.open("Set up recovery"))
+	s.open("Set up backups").run("backup schedule", expect{})
+}
+
+func undoMistake(r *reader) {
+	r.setUpBackups()
+	r.values["2026-12-25T09:30:00Z"] = time.Now().Format(time.RFC3339Nano)
+	r.workstation.Run(r.t, "warder credential delete test/kept --yes && warder identity revoke operator:system/alice --yes")
+	r.runUntil("systemctl stop")
+	for r.node = 3; r.node > 1; r.node-- {
+		r.execute(r.commands[0], expect{})
+	}
+	r.finish()
+	r.addNode(2)
+	r.addNode(3)
+	r.awaitHealthy()
+}
+
+func loseEverything(r *reader) {
+	r.setUpBackups()
+	for number, node := range r.nodes {
+		node.Destroy(r.t)
+		r.newMachine(number)
+	}
+	r.workstation.Run(r.t, fmt.Sprintf("cp bob.txt carol.txt %q", r.nodes[1].Home()))
+	r.finish()
+	r.addNode(2)
+	r.addNode(3)
 	r.awaitHealthy()
 }
 

@@ -19,5 +19,6 @@ func withDaemon(env cli.Env) cli.Env {
 	env.ServerHelp = daemon.Help()
 	env.HSMChild = pkcs11.ServeChild
 	env.CheckBrokers = daemon.CheckBrokerProfiles
+	env.OfflineBackups = daemon.OfflineBackups{}
 	return env
 }

@@ -28,6 +28,7 @@ type Config struct {
 	Brokers Brokers `yaml:"brokers"`
 	Limits  Limits  `yaml:"limits"`
 	Audit   Audit   `yaml:"audit"`
+	Backup  Backup  `yaml:"backup"`
 
 	Staleness time.Duration `yaml:"staleness_bound"`  // a node that may have missed changes for longer than this refuses requests; default 5s
 	ClockSkew time.Duration `yaml:"clock_skew_bound"` // allowed difference between clocks when certificates and tokens are checked; default 30s
@@ -97,6 +98,12 @@ func (l *Limits) maxRequestMemory() int64 { return l.BodyBytes + 32*int64(l.Head
 type Audit struct {
 	Mode           string        `yaml:"mode"`            // durable, or relaxed: responses are sent up to 5 ms before their record is on disk; default durable
 	AnchorInterval time.Duration `yaml:"anchor_interval"` // how often the log's checkpoint is stored in the replicated state; default 5s
+}
+
+// Backup says where the node writes backups.
+type Backup struct {
+	Destination     string `yaml:"destination"`      // absolute path of a folder outside data_dir, or s3://BUCKET/PREFIX; no backups if empty
+	CredentialsFile string `yaml:"credentials_file"` // absolute path of a file like ~/.aws/credentials; default: the environment or the IAM role
 }
 
 // Log configures the log of the program.

@@ -83,6 +83,13 @@ audit:
   # How often the node stores a checkpoint of its audit log in the replicated state.
   anchor_interval: 5s
 
+backup:
+  # Where the node writes backups; use the same on all nodes. A shared folder, or s3://BUCKET/PREFIX. For other servers than
+  # Amazon's, add ?endpoint=https://HOST:PORT. Empty: the node makes no scheduled backups.
+  destination: ""
+  # The S3 credentials, in the format of ~/.aws/credentials. Empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the IAM role.
+  credentials_file: ""
+
 # If a node may have missed changes for longer than this, it refuses requests.
 staleness_bound: 5s
 # The allowed difference between clocks when certificates and tokens are checked.

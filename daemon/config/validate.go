@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"warder/api/archive/storage"
 )
 
 // validator checks a configuration after its defaults are set, and collects all mistakes.
@@ -48,6 +50,7 @@ func (v *validator) checkConfig(c *Config) {
 		v.checkPath("brokers.ca_file", c.Brokers.CAFile)
 	}
 	v.checkLimits(&c.Limits)
+	v.checkBackup(c)
 	v.checkOneOf("audit.mode", c.Audit.Mode, "durable", "relaxed")
 	v.checkDuration("audit.anchor_interval", c.Audit.AnchorInterval, time.Second, 10*time.Minute)
 	v.checkDuration("staleness_bound", c.Staleness, 100*time.Millisecond, time.Hour)
@@ -147,4 +150,19 @@ func (v *validator) checkDuration(path string, d, low, high time.Duration) {
 
 func (v *validator) checkOneOf(path, value string, allowed ...string) {
 	v.check(slices.Contains(allowed, value), path, "must be %s", strings.Join(allowed, " or "))
+}
+
+func (v *validator) checkBackup(c *Config) {
+	switch destination := c.Backup.Destination; {
+	case strings.Contains(destination, "://"):
+		_, err := storage.Open(storage.Config{Location: destination})
+		v.check(err == nil, "backup.destination", "must be a folder, or s3://BUCKET/PREFIX, optionally with ?endpoint=https://HOST:PORT&region=REGION")
+	case destination != "":
+		v.checkPath("backup.destination", destination)
+		relative, err := filepath.Rel(c.DataDir, destination)
+		v.check(err != nil || !filepath.IsLocal(relative), "backup.destination", "must be outside data_dir, because it would be lost with that directory")
+	}
+	if c.Backup.CredentialsFile != "" {
+		v.checkPath("backup.credentials_file", c.Backup.CredentialsFile)
+	}
 }

@@ -53,6 +53,10 @@ const (
 	TokenRevoke              Action = "token.revoke"
 	AuditRead                Action = "audit.read"
 	AuditAcknowledge         Action = "audit.acknowledge"
+	BackupCreate             Action = "backup.create"
+	BackupExport             Action = "backup.export"
+	BackupRead               Action = "backup.read"
+	BackupSchedule           Action = "backup.schedule"
 	TradingHalt              Action = "trading.halt"
 	TradingResume            Action = "trading.resume"
 	LimitWrite               Action = "limit.write"
@@ -196,6 +200,10 @@ func actionTable() []ActionSpec {
 		{TokenRevoke, on(Token), allExceptNodes(), nil, "revoke a token or a lease"},
 		{AuditRead, on(Audit), operators(), nil, "read the audit log"},
 		{AuditAcknowledge, on(Audit), operators(), nil, "acknowledge that a node's audit log is lost"},
+		{BackupCreate, on(Cluster), operators(), nil, "make or verify a backup in the destination of the nodes"},
+		{BackupExport, on(Cluster), operators(), nil, "download an encrypted backup"},
+		{BackupRead, on(Cluster), operators(), nil, "list backups, and read their schedule"},
+		{BackupSchedule, on(Cluster), operators(), nil, "set how often backups are made and how long they are kept"},
 		{TradingHalt, on(Cluster, Namespace, Credential), operatorsAndWorkloads(), nil, "stop all trading, or trading with the credentials of a namespace, or with one"},
 		{TradingResume, on(Cluster, Namespace, Credential), operators(), nil, "end a halt of trading"},
 		{LimitWrite, on(Credential), operators(), nil, "set or delete the trading limits of a credential"},

@@ -13,6 +13,7 @@ import (
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/backup"
 )
 
 // BootstrapConfig holds the RPC handlers of a node that belongs to no cluster yet.
@@ -21,6 +22,10 @@ type BootstrapConfig struct {
 	Join   func(context.Context, *warderv1.SystemServiceJoinClusterRequest) (*warderv1.SystemServiceJoinClusterResponse, error)
 	Status func(context.Context) (*warderv1.GetStatusResponse, error)
 	Logger *slog.Logger
+
+	Restorer     *backup.Restorer
+	PlanRestore  func(context.Context, *warderv1.PlanRestoreRequest, func(*warderv1.PlanRestoreResponse) error) error
+	ApplyRestore func(context.Context, *warderv1.ApplyRestoreRequest, backup.ProgressFunc) (endpoint string, err error)
 
 	Examiner Examiner
 }
@@ -36,9 +41,10 @@ func NewBootstrapHandler(cfg BootstrapConfig) http.Handler {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		})
 	}
-	options := append(codec.HandlerOptions(MaxMessage), connect.WithInterceptors(checker.Interceptor()))
+	options := append(codec.HandlerOptions(MaxRestoreMessage), connect.WithInterceptors(checker.Interceptor()))
 	mux.Handle(warderv1connect.NewSystemServiceHandler(service, options...))
 	mux.Handle(warderv1connect.NewDiagnosisServiceHandler(service, options...))
+	mux.Handle(warderv1connect.NewRestoreServiceHandler(restoreService{service}, options...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		_ = connect.NewErrorWriter().Write(w, r, reason.New(warderv1.Reason_REASON_UNINITIALISED, "the node belongs to no cluster yet"))
 	})

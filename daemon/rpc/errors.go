@@ -13,12 +13,14 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/archive"
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/access"
 	"warder/daemon/audit"
 	"warder/daemon/authn/mtls"
+	"warder/daemon/backup"
 	"warder/daemon/broker"
 	"warder/daemon/credential"
 	"warder/daemon/device"
@@ -113,6 +115,16 @@ func errorTable() []errorMapping {
 
 		{upgrade.ErrTooOld, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 		{upgrade.ErrIrreversible, warderv1.Reason_REASON_ILLEGAL_STATE, true},
+
+		{backup.ErrDestination, warderv1.Reason_REASON_BACKUP_STORAGE, true},
+		{backup.ErrNoDestination, warderv1.Reason_REASON_BACKUP_STORAGE, true},
+		{backup.ErrNeedsShares, warderv1.Reason_REASON_BACKUP_UNUSABLE, true},
+		{backup.ErrTrustDomain, warderv1.Reason_REASON_ILLEGAL_STATE, true},
+		{backup.ErrNoPlan, warderv1.Reason_REASON_CONFLICT, true},
+		{archive.ErrDamaged, warderv1.Reason_REASON_BACKUP_UNUSABLE, true},
+		{archive.ErrFormat, warderv1.Reason_REASON_BACKUP_UNUSABLE, true},
+		{archive.ErrWrongKey, warderv1.Reason_REASON_BACKUP_UNUSABLE, true},
+		{archive.ErrNotFound, warderv1.Reason_REASON_NOT_FOUND, true},
 
 		{audit.ErrNotLost, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 		{audit.ErrAcknowledged, warderv1.Reason_REASON_ALREADY_EXISTS, true},

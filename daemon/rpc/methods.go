@@ -114,6 +114,19 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.AuditServiceListAuditAnchorsProcedure:     {Action: policy.AuditRead, Callers: registered, Limit: read, Resolve: auditLogTarget},
 		warderv1connect.AuditServiceAcknowledgeAuditLossProcedure: {Action: policy.AuditAcknowledge, Callers: registered, Limit: admin, Resolve: auditLogTarget},
 
+		warderv1connect.BackupServiceCreateBackupProcedure:      {Action: policy.BackupCreate, Callers: registered | local, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.BackupServiceExportBackupProcedure:      {Action: policy.BackupExport, Callers: registered | local, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.BackupServiceVerifyBackupProcedure:      {Action: policy.BackupCreate, Callers: registered | local, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.BackupServiceListBackupsProcedure:       {Action: policy.BackupRead, Callers: registered | local, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.BackupServiceGetBackupStatusProcedure:   {Action: policy.BackupRead, Callers: registered | local, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.BackupServiceSetBackupScheduleProcedure: {Action: policy.BackupSchedule, Callers: registered | local, Limit: admin, Resolve: clusterTarget},
+		warderv1connect.BackupServiceReadBackupAuditProcedure:   {Action: policy.AuditRead, Callers: registered, Limit: admin, Resolve: auditLogTarget},
+
+		warderv1connect.RestoreServiceUploadManifestProcedure: {Callers: local, Limit: admin, WhileSealed: true, Resolve: clusterTarget},
+		warderv1connect.RestoreServiceUploadFileProcedure:     {Callers: local, Limit: admin, WhileSealed: true, Resolve: clusterTarget},
+		warderv1connect.RestoreServicePlanRestoreProcedure:    {Callers: local, Limit: admin, WhileSealed: true, Resolve: clusterTarget},
+		warderv1connect.RestoreServiceApplyRestoreProcedure:   {Callers: local, Limit: admin, WhileSealed: true, Resolve: clusterTarget},
+
 		warderv1connect.RiskServiceHaltTradingProcedure:      {Action: policy.TradingHalt, Callers: registered | local, Limit: admin, Resolve: haltTarget},
 		warderv1connect.RiskServiceCancelOpenOrdersProcedure: {Action: policy.TradingHalt, Callers: registered | local, Limit: admin, Resolve: haltTarget},
 		warderv1connect.RiskServiceResumeTradingProcedure:    {Action: policy.TradingResume, Callers: registered | local, Limit: admin, Resolve: haltTarget},
@@ -176,6 +189,7 @@ func protoFiles() []protoreflect.FileDescriptor {
 		warderv1.File_warder_v1_recovery_proto,
 		warderv1.File_warder_v1_diagnosis_proto,
 		warderv1.File_warder_v1_upgrade_proto,
+		warderv1.File_warder_v1_backup_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
 		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto, warderv1.File_warder_v1_lease_proto, warderv1.File_warder_v1_risk_proto,
 	}

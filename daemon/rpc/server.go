@@ -15,6 +15,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/access"
 	"warder/daemon/audit"
+	"warder/daemon/backup"
 	"warder/daemon/broker"
 	"warder/daemon/credential"
 	"warder/daemon/device"
@@ -70,6 +71,7 @@ type Config struct {
 	Enrolment    *device.EnrolmentTokens
 	Audit        *audit.Log
 	Anchors      *audit.AnchorStore
+	Backups      *backup.Service
 	Started      time.Time
 	// Observe is called once for every RPC, with its method, the reason if it was refused, and its duration.
 	Observe func(procedure, reason string, took time.Duration)
@@ -136,6 +138,8 @@ func (s *Server) newServiceMux() http.Handler {
 	handle(warderv1connect.NewDeviceServiceHandler(deviceService{s}, options...))
 	tokens := handle(warderv1connect.NewTokenServiceHandler(tokenService{s}, options...))
 	handle(warderv1connect.NewAuditServiceHandler(auditService{s}, options...))
+	handle(warderv1connect.NewBackupServiceHandler(backupService{s}, options...))
+	handle(warderv1connect.NewRestoreServiceHandler(memberRestoreService{}, options...))
 	s.registerReflection(mux, options)
 	s.registerFastPaths(mux, credentials, keys, tokens)
 	mux.HandleFunc("GET /.well-known/jwks.json", s.serveJWKS)
@@ -156,5 +160,12 @@ func (s *Server) serveJWKS(w http.ResponseWriter, _ *http.Request) {
 
 // IsStream reports whether a path belongs to a streaming RPC.
 func IsStream(path string) bool {
-	return path == warderv1connect.AuditServiceTailAuditProcedure || path == reflectionV1 || path == reflectionV1Alpha
+	switch path {
+	case reflectionV1, reflectionV1Alpha, warderv1connect.AuditServiceTailAuditProcedure,
+		warderv1connect.BackupServiceCreateBackupProcedure, warderv1connect.BackupServiceExportBackupProcedure,
+		warderv1connect.BackupServiceVerifyBackupProcedure, warderv1connect.BackupServiceReadBackupAuditProcedure,
+		warderv1connect.RestoreServicePlanRestoreProcedure, warderv1connect.RestoreServiceApplyRestoreProcedure:
+		return true
+	}
+	return false
 }

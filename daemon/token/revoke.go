@@ -230,3 +230,12 @@ func deleteExpired(tx *kv.Tx, key kv.Key, limit time.Time) error {
 	}
 	return nil
 }
+
+// FindRevocations reports the tokens and leases that were revoked between two states. It omits those that had expired by then.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return later.EachChanged(revokedPrefix(), earlier, func(item kv.Item, _ []byte) error {
+		parts := item.Key.Parts()
+		report("token or lease "+parts[len(parts)-1], "was revoked")
+		return nil
+	})
+}

@@ -40,6 +40,12 @@ func (s *Store) Snapshot() (*Snapshot, error) {
 // Index returns the index of the last log entry that the snapshot includes completely.
 func (p *Snapshot) Index() uint64 { return p.state.applied() }
 
+// StateHash returns the state hash at [Snapshot.Index].
+func (p *Snapshot) StateHash() [32]byte {
+	_, hash := p.state.lastCompleteEntry()
+	return hash
+}
+
 // Close releases the snapshot. It can be called more than once.
 func (p *Snapshot) Close() error {
 	if p.view != nil {

@@ -14,22 +14,6 @@ import (
 	"warder/internal/format"
 )
 
-// VerifySnapshot reads a whole snapshot and checks it as [Store.Restore] would. It needs no store and no keys, so that a backup
-// can be checked anywhere; nothing else calls it. It returns the index and the state hash that a store restored from the
-// snapshot would have. The error is [ErrDamaged], format.ErrUnknown or an error of r.
-func VerifySnapshot(r io.Reader) (index uint64, stateHash [32]byte, err error) {
-	in := newHashReader(r)
-	st, err := in.header()
-	if err == nil {
-		err = in.verify(st, func([]byte, row) error { return nil })
-	}
-	if err != nil {
-		return 0, stateHash, fmt.Errorf("verify snapshot: %w", err)
-	}
-	index, stateHash = st.lastCompleteEntry()
-	return index, stateHash, nil
-}
-
 // hashReader decodes a snapshot and hashes what it reads.
 type hashReader struct {
 	buf  *bufio.Reader

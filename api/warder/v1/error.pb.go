@@ -99,6 +99,10 @@ const (
 	Reason_REASON_METHOD_UNKNOWN Reason = 41
 	// The change would leave the cluster without an administrator.
 	Reason_REASON_LAST_ADMINISTRATOR Reason = 42
+	// The backup is damaged, or needs another key or version.
+	Reason_REASON_BACKUP_UNUSABLE Reason = 43
+	// The node cannot use its destination for backups.
+	Reason_REASON_BACKUP_STORAGE Reason = 44
 	// The node is sealed.
 	Reason_REASON_SEALED Reason = 50
 	// The node does not belong to a cluster yet.
@@ -170,6 +174,8 @@ var (
 		40: "REASON_ILLEGAL_STATE",
 		41: "REASON_METHOD_UNKNOWN",
 		42: "REASON_LAST_ADMINISTRATOR",
+		43: "REASON_BACKUP_UNUSABLE",
+		44: "REASON_BACKUP_STORAGE",
 		50: "REASON_SEALED",
 		51: "REASON_UNINITIALISED",
 		52: "REASON_ALREADY_INITIALISED",
@@ -222,6 +228,8 @@ var (
 		"REASON_ILLEGAL_STATE":             40,
 		"REASON_METHOD_UNKNOWN":            41,
 		"REASON_LAST_ADMINISTRATOR":        42,
+		"REASON_BACKUP_UNUSABLE":           43,
+		"REASON_BACKUP_STORAGE":            44,
 		"REASON_SEALED":                    50,
 		"REASON_UNINITIALISED":             51,
 		"REASON_ALREADY_INITIALISED":       52,
@@ -370,7 +378,7 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\vretry_after\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\n" +
 	"retryAfter\x12\x1a\n" +
 	"\bpolicies\x18\x05 \x03(\tR\bpolicies\x12\x14\n" +
-	"\x05field\x18\x06 \x01(\tR\x05field*\xc8\n" +
+	"\x05field\x18\x06 \x01(\tR\x05field*\xff\n" +
 	"\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
@@ -408,7 +416,9 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x17REASON_ENDPOINT_UNKNOWN\x10'\x12\x18\n" +
 	"\x14REASON_ILLEGAL_STATE\x10(\x12\x19\n" +
 	"\x15REASON_METHOD_UNKNOWN\x10)\x12\x1d\n" +
-	"\x19REASON_LAST_ADMINISTRATOR\x10*\x12\x11\n" +
+	"\x19REASON_LAST_ADMINISTRATOR\x10*\x12\x1a\n" +
+	"\x16REASON_BACKUP_UNUSABLE\x10+\x12\x19\n" +
+	"\x15REASON_BACKUP_STORAGE\x10,\x12\x11\n" +
 	"\rREASON_SEALED\x102\x12\x18\n" +
 	"\x14REASON_UNINITIALISED\x103\x12\x1e\n" +
 	"\x1aREASON_ALREADY_INITIALISED\x104\x12\x10\n" +

@@ -47,6 +47,7 @@ type Cluster struct {
 	// Client sends requests to any node, as the first operator.
 	Client  *client.Client
 	Dir     string
+	Env     []string // added to the environment of commands
 	options Options
 	created int        // number of nodes that were ever created, without copies
 	t       testing.TB // the test that called New; nodes that its subtests add also run until this test ends
@@ -218,7 +219,7 @@ func (c *Cluster) Run(t testing.TB, args ...string) string {
 // TryRun runs a warder command as the first operator and returns its output.
 func (c *Cluster) TryRun(args ...string) (string, error) {
 	command := exec.Command(os.Getenv(BinaryEnv), args...)
-	command.Env = append(os.Environ(), "WARDER_CONTEXT="+c.ContextFile())
+	command.Env = append(slices.Concat(os.Environ(), c.Env), "WARDER_CONTEXT="+c.ContextFile())
 	out, err := command.CombinedOutput()
 	if err != nil {
 		return string(out), fmt.Errorf("warder %s: %w\n%s", strings.Join(args, " "), err, out)

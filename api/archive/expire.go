@@ -1,0 +1,68 @@
+package archive
+
+import (
+	"context"
+	"path"
+	"slices"
+	"time"
+
+	"warder/api/archive/storage"
+)
+
+// keptFullBackups is the number of full backups that never expire. A wrong clock can therefore not delete all backups.
+const keptFullBackups = 2
+
+// Expire deletes a cluster's backups from before a time, unless a later backup needs them. It keeps their audit records. key is the
+// cluster's current key: forged manifests must not count among the backups that remain.
+func Expire(ctx context.Context, store storage.Store, key *Key, clusterID string, before time.Time) error {
+	ids, err := IDs(ctx, store)
+	if err != nil {
+		return err
+	}
+	kept, needed, fullBackups := map[string]bool{}, map[string]bool{}, 0
+	for _, id := range slices.Backward(ids) {
+		m, err := Load(ctx, store, id)
+		switch {
+		case err != nil && !IsUnusable(err):
+			return err
+		case err != nil || m.Cluster.ID != clusterID:
+			kept[id] = true
+		case needed[id] || fullBackups < keptFullBackups || !m.Time.Before(before):
+			kept[id] = true
+			if !m.IsFull() || !m.Time.Before(before) { // a restore to a point in time also needs the parent of a full backup
+				needed[m.Parent] = true
+			}
+			if m.IsFull() && key.CheckAuthor(m) == nil {
+				fullBackups++
+			}
+		default:
+			if err := moveToExpired(ctx, store, m); err != nil {
+				return err
+			}
+		}
+	}
+	return deleteUnusedData(ctx, store, kept, before)
+}
+
+func moveToExpired(ctx context.Context, store storage.Store, m *Manifest) error {
+	if err := store.Put(ctx, manifestName(expiredFolder, m.ID), m.Bytes()); err != nil {
+		return err
+	}
+	return store.Delete(ctx, m.FileName())
+}
+
+// deleteUnusedData deletes the state and the changes of old backups that have expired or were never finished.
+func deleteUnusedData(ctx context.Context, store storage.Store, kept map[string]bool, before time.Time) error {
+	names, err := store.List(ctx, dataFolder)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if id := path.Base(path.Dir(name)); validID.MatchString(id) && !kept[id] && id < before.UTC().Format(idTimeLayout) {
+			if err := store.Delete(ctx, name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

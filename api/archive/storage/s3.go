@@ -1,0 +1,114 @@
+package storage
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+)
+
+const (
+	// s3Timeout limits each operation with all its attempts, so that a server that hangs causes an error.
+	s3Timeout = 2 * time.Minute
+	// roleTimeout limits the request for the credentials of the machine's IAM role. Outside a cloud, nobody answers it.
+	roleTimeout = 3 * time.Second
+)
+
+// bucket is a [Store] on an S3 server.
+type bucket struct {
+	client *minio.Client
+	name   string
+	prefix string // empty, or ends with a slash
+}
+
+var errS3Location = errors.New("invalid S3 location: write s3://BUCKET/PREFIX, optionally with ?endpoint=https://HOST:PORT&region=REGION, and without credentials")
+
+func openBucket(cfg Config) (Store, error) {
+	location, err := url.Parse(cfg.Location)
+	if err != nil || location.Host == "" || location.User != nil {
+		return nil, errS3Location // the parser's error would quote the location, which may contain a password
+	}
+	query := location.Query()
+	for option := range query {
+		if option != "endpoint" && option != "region" {
+			return nil, errS3Location
+		}
+	}
+	endpoint, err := url.Parse(cmp.Or(query.Get("endpoint"), "https://s3.amazonaws.com"))
+	if err != nil || endpoint.User != nil || endpoint.Scheme != "https" && endpoint.Scheme != "http" {
+		return nil, errS3Location
+	}
+	client, err := minio.New(endpoint.Host, &minio.Options{
+		Creds: s3Credentials(cfg.CredentialsFile), Secure: endpoint.Scheme == "https", Region: query.Get("region"), MaxRetries: 5,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("S3 endpoint %s: %w", endpoint.Host, err)
+	}
+	return &bucket{client: client, name: location.Host, prefix: strings.TrimPrefix(strings.Trim(location.Path, "/")+"/", "/")}, nil
+}
+
+func s3Credentials(file string) *credentials.Credentials {
+	if file != "" {
+		return credentials.NewFileAWSCredentials(file, "")
+	}
+	return credentials.NewChainCredentials([]credentials.Provider{
+		&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{Client: &http.Client{Timeout: roleTimeout}},
+	})
+}
+
+func (b *bucket) Put(ctx context.Context, name string, data []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, s3Timeout)
+	defer cancel()
+	options := minio.PutObjectOptions{SendContentMd5: true} // buckets with Object Lock require a checksum
+	_, err := b.client.PutObject(ctx, b.name, b.prefix+name, bytes.NewReader(data), int64(len(data)), options)
+	return b.wrapError("write", name, err)
+}
+
+func (b *bucket) Get(ctx context.Context, name string) (data []byte, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s3Timeout)
+	defer cancel()
+	object, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+	if err == nil {
+		data, err = readLimited(object)
+	}
+	return data, b.wrapError("read", name, err)
+}
+
+func (b *bucket) List(ctx context.Context, folder string) (names []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s3Timeout)
+	defer cancel()
+	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + folder + "/", Recursive: true}) {
+		if object.Err != nil {
+			return nil, b.wrapError("list", folder, object.Err)
+		}
+		names = append(names, strings.TrimPrefix(object.Key, b.prefix))
+	}
+	return names, b.wrapError("list", folder, ctx.Err()) // the iterator ends without an error when ctx ends
+}
+
+func (b *bucket) Delete(ctx context.Context, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, s3Timeout)
+	defer cancel()
+	return b.wrapError("delete", name, b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
+}
+
+func (b *bucket) String() string { return strings.TrimSuffix("s3://"+b.name+"/"+b.prefix, "/") }
+
+func (b *bucket) wrapError(operation, name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		err = fs.ErrNotExist
+	}
+	return fmt.Errorf("%s %s/%s: %w", operation, b, name, err)
+}

@@ -1,0 +1,54 @@
+// Package storage keeps the files of backups in a folder or in an S3 bucket. It knows nothing about their content.
+package storage
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// MaxFileSize is the size of the largest file that a Store reads completely, in bytes.
+const MaxFileSize = 2 << 20
+
+// Store keeps files under names such as "data/a/b". It is safe for concurrent use with different names.
+type Store interface {
+	// Put creates or replaces a file. Readers see either the whole file or nothing of it.
+	Put(ctx context.Context, name string, data []byte) error
+	// Get returns at most the first MaxFileSize bytes of a file. The error is [io/fs.ErrNotExist] if there is no such file.
+	Get(ctx context.Context, name string) ([]byte, error)
+	// List returns the full names of all files below a folder, at any depth. A missing folder is empty.
+	List(ctx context.Context, folder string) ([]string, error)
+	// Delete deletes a file if it exists.
+	Delete(ctx context.Context, name string) error
+	// String names the store in messages. It contains no secret.
+	String() string
+}
+
+// Config says where backups are stored. Only Location is required.
+type Config struct {
+	// Location is the path of a folder, or s3://BUCKET/PREFIX?endpoint=URL&region=REGION. The default endpoint is Amazon's.
+	Location string
+	// CredentialsFile contains the S3 credentials, in the format of ~/.aws/credentials. If it is empty, they come from the
+	// variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, from ~/.aws/credentials, or from the machine's IAM role.
+	CredentialsFile string
+	// Reserve is the number of bytes that must stay free on a folder's disk.
+	Reserve uint64
+}
+
+// Open returns the store at a location. It does not access the store yet.
+func Open(cfg Config) (Store, error) {
+	switch scheme, _, isURL := strings.Cut(cfg.Location, "://"); {
+	case !isURL:
+		return Folder{Path: cfg.Location, Reserve: cfg.Reserve}, nil
+	case scheme == "s3":
+		return openBucket(cfg)
+	default:
+		return nil, fmt.Errorf("unknown kind of backup storage %q: give the path of a folder, or s3://BUCKET/PREFIX", scheme)
+	}
+}
+
+func readLimited(file io.ReadCloser) ([]byte, error) {
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, MaxFileSize))
+}

@@ -1,0 +1,53 @@
+package testcluster
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// S3 is a real S3 server (versitygw) with one bucket. It verifies the signature of each request.
+type S3 struct {
+	Address         string // host:port
+	Location        string // as in backup.destination
+	CredentialsFile string
+	Dir             string // the folder in which the server keeps the location's files
+}
+
+// StartS3 starts a server, which runs until the test ends.
+func StartS3(t testing.TB) *S3 {
+	t.Helper()
+	const access, secret = "e2e-access", "e2e-secret"
+	root, address := t.TempDir(), FreeAddress(t)
+	s := &S3{
+		Address: address, Location: "s3://backups/prod?endpoint=http://" + address,
+		CredentialsFile: filepath.Join(t.TempDir(), "credentials"), Dir: filepath.Join(root, "backups", "prod"),
+	}
+	replaceFile(t, s.CredentialsFile, fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", access, secret))
+	if err := os.Mkdir(filepath.Dir(s.Dir), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(moduleDir(t, "warder"), ".build", "bin", "versitygw")
+	server := exec.CommandContext(t.Context(), program, "--access", access, "--secret", secret, "--port", address, "--quiet", "posix", "--sidecar", t.TempDir(), root)
+	if err := server.Start(); err != nil {
+		t.Fatalf("start the S3 server: %v; run: make deps-s3", err)
+	}
+	t.Cleanup(func() { _ = server.Wait() }) // the end of the test kills it
+	Eventually(t, "the S3 server listens", time.Minute, func() error {
+		conn, err := net.Dial("tcp", address)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
+	return s
+}
+
+// Config returns the configuration lines with which a node writes its backups to the server.
+func (s *S3) Config() string {
+	return fmt.Sprintf("backup:\n  destination: %s\n  credentials_file: %s\n", s.Location, s.CredentialsFile)
+}

@@ -1,0 +1,48 @@
+package backup
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"warder/cluster"
+)
+
+// The tests in package daemon use this package on complete nodes.
+
+func FuzzReadChange(f *testing.F) {
+	var seed bytes.Buffer
+	writeChange(&seed, cluster.Change{Index: 7, Time: time.Unix(1, 2), Batches: [][]byte{[]byte("one"), {}}})
+	f.Add(seed.Bytes())
+	f.Fuzz(func(t *testing.T, data []byte) {
+		change, err := readChange(bytes.NewReader(data))
+		if err != nil {
+			return
+		}
+		var again bytes.Buffer
+		if err := writeChange(&again, change); err != nil || !bytes.HasPrefix(data, again.Bytes()) {
+			t.Fatalf("%x is encoded again as %x: %v", data, again.Bytes(), err)
+		}
+	})
+}
+
+func TestIsDue(t *testing.T) {
+	now, hourly := time.Now(), Schedule{Every: time.Hour}
+	ago := func(minutes time.Duration) time.Time { return now.Add(-minutes * time.Minute) }
+	for name, test := range map[string]struct {
+		status Status
+		want   bool
+	}{
+		"no schedule":          {Status{Failure: &Failure{}}, false},
+		"first backup":         {Status{Schedule: hourly}, true},
+		"recent backup":        {Status{Schedule: hourly, Verified: Reference{Time: ago(59)}}, false},
+		"old backup":           {Status{Schedule: hourly, Verified: Reference{Time: ago(60)}}, true},
+		"backup in the future": {Status{Schedule: hourly, Verified: Reference{Time: ago(-9999)}}, true},
+		"recent failure":       {Status{Schedule: hourly, Failure: &Failure{Time: ago(4)}}, false},
+		"older failure":        {Status{Schedule: hourly, Verified: Reference{Time: ago(6)}, Failure: &Failure{Time: ago(5)}}, true},
+	} {
+		if got := test.status.isDue(now); got != test.want {
+			t.Errorf("%s: due is %v", name, got)
+		}
+	}
+}

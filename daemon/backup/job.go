@@ -1,0 +1,104 @@
+package backup
+
+import (
+	"context"
+	"io"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+)
+
+// ProgressFunc receives the progress of an operation, on the goroutine that runs the operation. It may be nil.
+type ProgressFunc func(*warderv1.Progress)
+
+const (
+	reportInterval = 500 * time.Millisecond
+
+	// A throttled job pauses after each timeSlice, for pauseFactor times as long as it has worked. It then uses a quarter of one core.
+	timeSlice   = 500 * time.Microsecond
+	pauseFactor = 3
+	maxPause    = 20 * time.Millisecond // a longer slice has waited for the network or the disk
+)
+
+// unit says what a step counts.
+type unit string
+
+const (
+	bytesUnit   unit = "MiB" // counted in bytes, reported in MiB
+	filesUnit   unit = "files"
+	recordsUnit unit = "records"
+)
+
+// job reports the progress of one operation. On a node that serves requests, it also throttles the operation.
+type job struct {
+	report    ProgressFunc
+	throttled bool
+
+	step              string
+	done, total       uint64
+	unit              unit
+	reported, resumed time.Time
+}
+
+// begin starts the next step. total is 0 if it is not known.
+func (j *job) begin(step string, total int, unit unit) {
+	j.step, j.done, j.total, j.unit, j.resumed = step, 0, uint64(total), unit, time.Now()
+	j.reportNow()
+}
+
+// advance counts finished work, and may pause. It returns an error if ctx has ended.
+func (j *job) advance(ctx context.Context, amount int) error {
+	j.done += uint64(amount)
+	worked := time.Since(j.resumed)
+	if worked < timeSlice {
+		return nil
+	}
+	if time.Since(j.reported) >= reportInterval {
+		j.reportNow()
+	}
+	if j.throttled {
+		time.Sleep(min(pauseFactor*worked, maxPause))
+	}
+	j.resumed = time.Now()
+	return ctx.Err()
+}
+
+func (j *job) reportNow() {
+	if j.report == nil {
+		return
+	}
+	progress := &warderv1.Progress{Step: j.step, Done: j.done, Total: j.total, Unit: string(j.unit)}
+	if j.unit == bytesUnit {
+		progress.Done, progress.Total = j.done>>20, j.total>>20
+	}
+	j.reported = time.Now()
+	j.report(progress)
+}
+
+// meterWrites returns a writer that advances the job by the bytes written to w.
+func (j *job) meterWrites(ctx context.Context, w io.Writer) io.Writer {
+	return transferFunc(func(data []byte) (int, error) {
+		if err := j.advance(ctx, len(data)); err != nil {
+			return 0, err
+		}
+		return w.Write(data)
+	})
+}
+
+// meterReads returns a reader that advances the job by the bytes read from r. Its reads are short, so that the job can pause often.
+func (j *job) meterReads(ctx context.Context, r io.Reader) io.Reader {
+	const maxRead = 32 << 10
+	return transferFunc(func(to []byte) (int, error) {
+		n, err := r.Read(to[:min(len(to), maxRead)])
+		if err != nil {
+			return n, err
+		}
+		return n, j.advance(ctx, n)
+	})
+}
+
+// transferFunc turns a function into an io.Reader or an io.Writer.
+type transferFunc func([]byte) (int, error)
+
+func (f transferFunc) Read(to []byte) (int, error)    { return f(to) }
+func (f transferFunc) Write(data []byte) (int, error) { return f(data) }

@@ -1,0 +1,36 @@
+package registry
+
+import (
+	"fmt"
+	"slices"
+
+	"warder/keystore/kv"
+)
+
+// FindRevocations reports the identities that were revoked, were disabled or changed their groups between two states. A new group
+// counts too, because a policy may forbid something to it.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return earlier.EachChanged(recordPrefix(), later, func(item kv.Item, laterValue []byte) error {
+		before, err := decode(item.Value, 0)
+		if err != nil {
+			return err
+		}
+		object := "identity " + before.Principal.String()
+		after, missing := decode(laterValue, 0)
+		if missing != nil {
+			report(object, "was deleted")
+			return nil //nolint:nilerr // the registry treats an unreadable record like a missing one
+		}
+		if after.State == Disabled && before.State != Disabled {
+			report(object, "was disabled")
+			before.Epoch++ // disabling starts an epoch without revoking the certificates
+		}
+		if after.Epoch != before.Epoch {
+			report(object, "was revoked")
+		}
+		if !slices.Equal(after.Groups, before.Groups) {
+			report(object, fmt.Sprintf("changed its groups from %v to %v", before.Groups, after.Groups))
+		}
+		return nil
+	})
+}

@@ -1,0 +1,219 @@
+package daemon
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/cluster"
+	"warder/daemon/audit"
+	"warder/daemon/backup"
+	"warder/daemon/device"
+	"warder/daemon/identity/registry"
+	"warder/daemon/pki"
+	"warder/daemon/policy"
+	"warder/daemon/risk"
+	"warder/daemon/rpc"
+	"warder/daemon/seal"
+	"warder/daemon/token"
+	"warder/daemon/upgrade"
+	"warder/hsm"
+	"warder/internal/durable"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// newRestorer returns the restorer of a node without a cluster. A package that stores revocable rights needs a finder here.
+func newRestorer(env *environment) *backup.Restorer {
+	return backup.NewRestorer(backup.RestorerConfig{
+		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
+		Finders: []backup.RevocationFinder{
+			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations,
+			device.FindRevocations, risk.FindRevocations, pki.FindRevocations,
+		},
+	})
+}
+
+func (s *noCluster) planRestore(ctx context.Context, request *warderv1.PlanRestoreRequest, send func(*warderv1.PlanRestoreResponse) error) error {
+	if err := s.beginChange(); err != nil {
+		return err
+	}
+	defer s.changing.Unlock()
+	hardware, err := s.hsm.open(ctx)
+	if err != nil {
+		return err
+	}
+	return s.restorer.Plan(ctx, request, hardware, send)
+}
+
+// applyRestore makes the node the only member of a cluster with the planned state, and returns the node's address.
+//
+//  1. The node replaces the members in that state with itself.
+//  2. It creates its Raft log from the state, and records the restore in its audit log.
+//  3. It writes node.json. Only then does the cluster exist. After an earlier failure, the operator can repeat the restore.
+func (s *noCluster) applyRestore(ctx context.Context, request *warderv1.ApplyRestoreRequest, report backup.ProgressFunc) (endpoint string, err error) {
+	hardware, err := s.beginChangeWithHSM(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer s.changing.Unlock()
+	r := &clusterRestore{environment: s.environment, hardware: hardware}
+	if err := r.writeMember(ctx, s.restorer, request, report); err != nil {
+		return "", errors.Join(err, r.discardNewRootKey(ctx), hardware.Close())
+	}
+	report(&warderv1.Progress{Step: "starting the node"})
+	m, err := openMember(s.environment, r.identity, hardware, false)
+	if err == nil {
+		err = s.becomeMember(m)
+	}
+	if err != nil {
+		err = fmt.Errorf("the backup is restored, but the node cannot start: %w; fix the cause, then start the node again", err)
+		s.stopNode(err)
+		return "", errors.Join(err, hardware.Close())
+	}
+	if err := errors.Join(s.removeUnfinishedMark(), m.awaitRotations(ctx, report)); err != nil {
+		return "", fmt.Errorf("the backup is restored, but the node is not ready: %w; see warder operator status", err)
+	}
+	return s.apiURL(), nil
+}
+
+// awaitRotations waits until a restored cluster is ready and has replaced its data keys. No node can join before that.
+func (m *member) awaitRotations(ctx context.Context, report backup.ProgressFunc) error {
+	ctx, cancel := m.withCancelOnStop(ctx)
+	defer cancel()
+	if err := m.awaitReady(ctx); err != nil {
+		return err
+	}
+	for {
+		rotation, busy, err := m.keeper.UnfinishedRotation(ctx)
+		if err != nil || !busy {
+			return err
+		}
+		report(&warderv1.Progress{
+			Step: "the cluster serves requests, and rotates its data keys", Done: uint64(rotation.Resealed), Total: uint64(rotation.Records), Unit: "records",
+		})
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// clusterRestore holds the keys and the identity of a node that is restoring a cluster.
+type clusterRestore struct {
+	*environment
+	hardware hsm.Token
+	restored backup.Restored
+	keys     nodeKeys
+	identity seal.NodeIdentity
+}
+
+// writeMember creates all files of a member.
+func (r *clusterRestore) writeMember(ctx context.Context, restorer *backup.Restorer, request *warderv1.ApplyRestoreRequest, report backup.ProgressFunc) error {
+	if err := durable.WriteFile(r.dataPath(unfinishedMark), nil, 0o600); err != nil {
+		return fmt.Errorf("create the file that marks an unfinished restore: %w", err)
+	}
+	report(&warderv1.Progress{Step: "sealing the keyring to this node's HSM"})
+	err := restorer.Apply(ctx, request, r.hardware, r.dataPath(stateFolder), func(restored backup.Restored) error {
+		r.restored = restored
+		if err := r.prepareHSM(ctx); err != nil {
+			return err
+		}
+		if err := r.replaceMembers(ctx); err != nil {
+			return err
+		}
+		report(&warderv1.Progress{Step: "creating the Raft log"})
+		return cluster.Seed(cluster.SeedConfig{
+			Dir: r.dataPath(raftFolder), ID: r.cfg.Node, Advertise: r.cfg.Cluster.Advertise, Machine: stateMachine{restored.DB.Store()},
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if err := r.recordInAuditLog(ctx); err != nil {
+		return err
+	}
+	return r.identity.Save(r.cfg.DataDir)
+}
+
+// prepareHSM creates the node's keys. A new HSM gets a root key and the custody key. A former member's HSM keeps its root key, so that
+// it can still open other backups.
+func (r *clusterRestore) prepareHSM(ctx context.Context) (err error) {
+	if r.restored.RecoveryKey == nil {
+		sealed, _, err := r.restored.DB.Store().SealedKeyring()
+		if err != nil {
+			return err
+		}
+		if r.keys, err = newNodeKeysWithoutRoot(ctx, r.hardware); err != nil {
+			return err
+		}
+		_, r.keys.root, err = seal.OpenWithHSM(ctx, r.hardware, sealed)
+		return err
+	}
+	if r.keys, err = newNodeKeys(ctx, r.hardware); err != nil {
+		return err
+	}
+	return r.restored.DB.View(ctx, func(tx *kv.Tx) error {
+		setup, err := seal.ReadRecovery(tx)
+		if err != nil || !setup.HasCustodyKey() || !r.hardware.Info().CustodyCapable { // the plan has warned of the last two cases
+			return err
+		}
+		return seal.RecoverCustodyKey(ctx, setup, *r.restored.RecoveryKey, r.hardware)
+	})
+}
+
+// discardNewRootKey destroys the root key that a failed restore has created, unless node.json was written after all.
+func (r *clusterRestore) discardNewRootKey(ctx context.Context) error {
+	if _, err := seal.LoadNodeIdentity(r.cfg.DataDir); r.restored.RecoveryKey != nil && errors.Is(err, seal.ErrNoNodeIdentity) {
+		return r.keys.discard(ctx, r.hardware)
+	}
+	return nil
+}
+
+// replaceMembers makes this node the only member in the restored state, and sets r.identity.
+func (r *clusterRestore) replaceMembers(ctx context.Context) error {
+	of, commitment := r.restored.Cluster, r.restored.Keyring.Commitment()
+	r.identity = seal.NodeIdentity{ClusterID: of.ID, ClusterName: of.Name, TrustDomain: of.TrustDomain, Node: r.cfg.Node, Commitment: commitment[:]}
+	err := r.restored.DB.Update(ctx, func(tx *kv.Tx) (err error) {
+		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("replace the members in the restored state: %w", err)
+	}
+	hosts, err := rpc.CertificateHosts(r.cfg.Cluster.Advertise, r.apiURL())
+	if err != nil {
+		return err
+	}
+	authority := pki.NewAuthority(r.restored.DB, of.TrustDomain, r.program.Clock)
+	certificate, err := authority.IssueNode(ctx, r.keys.csr, r.cfg.Node, hosts, r.keys.hsmKey.Fingerprint())
+	if err != nil {
+		return err
+	}
+	r.identity.Certificate = certificate.PEM
+	if r.identity.Roots, err = authority.RootsPEM(ctx); err != nil {
+		return err
+	}
+	return r.keys.addToIdentity(ctx, &r.identity)
+}
+
+// recordInAuditLog starts the node's audit log with a record that names the backup.
+func (r *clusterRestore) recordInAuditLog(ctx context.Context) error {
+	log, err := r.openAudit(r.identity)
+	if err != nil {
+		return err
+	}
+	_, err = log.Append(ctx, audit.Record{
+		Time: r.program.Clock(), RequestID: rand.Text(), Principal: registry.LocalSocketPrincipal().String(), Authn: "unix", Decision: verify.Allow,
+		Method:   strings.TrimPrefix(warderv1connect.RestoreServiceApplyRestoreProcedure, "/"),
+		Resource: verify.Resource{Type: "backup", Namespace: policy.System, Name: r.restored.Plan.GetBackup().GetId()},
+	})
+	return errors.Join(err, log.Close())
+}

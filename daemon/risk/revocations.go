@@ -1,0 +1,31 @@
+package risk
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"warder/keystore/kv"
+)
+
+// FindRevocations reports the halts and limits that were set or changed between two states.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	err := later.EachChanged(kv.K(haltPrefix), earlier, func(item kv.Item, _ []byte) error {
+		var halt Halt
+		if err := json.Unmarshal(item.Value, &halt); err != nil {
+			return fmt.Errorf("decode a stored halt: %w", err)
+		}
+		report(halt.Scope.String(), "was halted")
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return later.EachChanged(kv.K(limitPrefix), earlier, func(item kv.Item, _ []byte) error {
+		limit, err := decodeLimit(item.Value, item.Rev)
+		if err != nil {
+			return err
+		}
+		report("trading limit of "+limit.limitScope().String(), "was set or changed")
+		return nil
+	})
+}

@@ -1,0 +1,88 @@
+package rpc
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/archive"
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/backup"
+)
+
+// backupService implements warder.v1.BackupService. It ignores errors of progress messages: sending the result then fails too.
+type backupService struct{ *Server }
+
+func (s backupService) CreateBackup(ctx context.Context, request *warderv1.CreateBackupRequest, stream *connect.ServerStream[warderv1.CreateBackupResponse]) error {
+	result, err := s.Backups.Create(ctx, request.GetFull(), func(progress *warderv1.Progress) {
+		_ = stream.Send(&warderv1.CreateBackupResponse{Progress: progress})
+	})
+	if err != nil {
+		return err
+	}
+	return stream.Send(&warderv1.CreateBackupResponse{Result: result})
+}
+
+func (s backupService) ExportBackup(ctx context.Context, request *warderv1.ExportBackupRequest, stream *connect.ServerStream[warderv1.ExportBackupResponse]) error {
+	return s.Backups.Export(ctx, request, stream.Send)
+}
+
+func (s backupService) VerifyBackup(ctx context.Context, request *warderv1.VerifyBackupRequest, stream *connect.ServerStream[warderv1.VerifyBackupResponse]) error {
+	result, err := s.Backups.Verify(ctx, request.GetId(), func(progress *warderv1.Progress) {
+		_ = stream.Send(&warderv1.VerifyBackupResponse{Progress: progress})
+	})
+	if err != nil {
+		return err
+	}
+	return stream.Send(&warderv1.VerifyBackupResponse{Result: result})
+}
+
+func (s backupService) ListBackups(ctx context.Context, request *warderv1.ListBackupsRequest) (*warderv1.ListBackupsResponse, error) {
+	destination, err := s.Backups.Destination()
+	if err != nil {
+		return nil, err
+	}
+	return archive.List(ctx, destination, int(request.GetLimit()))
+}
+
+func (s backupService) ReadBackupAudit(ctx context.Context, request *warderv1.ReadBackupAuditRequest, stream *connect.ServerStream[warderv1.ReadBackupAuditResponse]) error {
+	return s.Backups.ReadAuditLogs(ctx, request.GetNodeId(), VisitAsMessages(func(entry *warderv1.TailAuditResponse) error {
+		return stream.Send(&warderv1.ReadBackupAuditResponse{Entry: entry})
+	}))
+}
+
+// VisitAsMessages returns a function that converts an audit entry to its API message, and passes the message to visit.
+func VisitAsMessages(visit func(*warderv1.TailAuditResponse) error) func(verify.Entry) error {
+	return func(entry verify.Entry) error {
+		message, err := fromEntry(entry)
+		if err != nil {
+			return err
+		}
+		return visit(message)
+	}
+}
+
+func (s backupService) SetBackupSchedule(ctx context.Context, request *warderv1.SetBackupScheduleRequest) (*warderv1.SetBackupScheduleResponse, error) {
+	schedule := backup.Schedule{Every: request.GetSchedule().GetEvery().AsDuration(), Keep: request.GetSchedule().GetKeep().AsDuration()}
+	if err := s.Backups.SetSchedule(ctx, schedule); err != nil {
+		return nil, err
+	}
+	return &warderv1.SetBackupScheduleResponse{}, nil
+}
+
+func (s backupService) GetBackupStatus(ctx context.Context, _ *warderv1.GetBackupStatusRequest) (*warderv1.GetBackupStatusResponse, error) {
+	status, err := s.Backups.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	answer := &warderv1.GetBackupStatusResponse{VerifiedId: status.Verified.ID, VerifiedTime: timestamp(status.Verified.Time), Warnings: s.Backups.Warnings(ctx)}
+	if schedule := status.Schedule; schedule.Every != 0 {
+		answer.Schedule = &warderv1.BackupSchedule{Every: durationpb.New(schedule.Every), Keep: durationpb.New(schedule.Keep)}
+	}
+	if destination, err := s.Backups.Destination(); err == nil {
+		answer.Destination = destination.String()
+	}
+	return answer, nil
+}

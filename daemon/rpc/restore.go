@@ -1,0 +1,65 @@
+package rpc
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	warderv1 "warder/api/warder/v1"
+)
+
+// MaxRestoreMessage is the largest request of a restore, in bytes. It holds one file of a backup.
+const MaxRestoreMessage = 2 << 20
+
+// restoreService implements warder.v1.RestoreService on a node that belongs to no cluster.
+type restoreService struct{ bootstrapService }
+
+func (s restoreService) UploadManifest(ctx context.Context, request *warderv1.UploadManifestRequest) (*warderv1.UploadManifestResponse, error) {
+	missing, err := s.cfg.Restorer.UploadManifest(ctx, request.GetManifest())
+	if err != nil {
+		return nil, s.toClientError("receive a backup", err)
+	}
+	return &warderv1.UploadManifestResponse{MissingFiles: missing}, nil
+}
+
+func (s restoreService) UploadFile(ctx context.Context, request *warderv1.UploadFileRequest) (*warderv1.UploadFileResponse, error) {
+	if err := s.cfg.Restorer.UploadFile(ctx, request.GetBackupId(), request.GetName(), request.GetFile()); err != nil {
+		return nil, s.toClientError("receive a backup", err)
+	}
+	return &warderv1.UploadFileResponse{}, nil
+}
+
+func (s restoreService) PlanRestore(ctx context.Context, request *warderv1.PlanRestoreRequest, stream *connect.ServerStream[warderv1.PlanRestoreResponse]) error {
+	defer clear(request.GetRecoveryKey())
+	return s.toClientError("read the backup", s.cfg.PlanRestore(ctx, request, stream.Send))
+}
+
+func (s restoreService) ApplyRestore(ctx context.Context, request *warderv1.ApplyRestoreRequest, stream *connect.ServerStream[warderv1.ApplyRestoreResponse]) error {
+	defer clear(request.GetRecoveryKey())
+	endpoint, err := s.cfg.ApplyRestore(ctx, request, func(progress *warderv1.Progress) {
+		_ = stream.Send(&warderv1.ApplyRestoreResponse{Progress: progress}) // if it fails, sending the result fails too
+	})
+	if err != nil {
+		return s.toClientError("restore the backup", err)
+	}
+	return stream.Send(&warderv1.ApplyRestoreResponse{Endpoint: endpoint})
+}
+
+// memberRestoreService implements warder.v1.RestoreService on a member. It refuses everything, so a restore never overwrites a cluster.
+type memberRestoreService struct{}
+
+func (memberRestoreService) UploadManifest(context.Context, *warderv1.UploadManifestRequest) (*warderv1.UploadManifestResponse, error) {
+	return nil, ErrMember
+}
+
+func (memberRestoreService) UploadFile(context.Context, *warderv1.UploadFileRequest) (*warderv1.UploadFileResponse, error) {
+	return nil, ErrMember
+}
+
+func (memberRestoreService) PlanRestore(context.Context, *warderv1.PlanRestoreRequest, *connect.ServerStream[warderv1.PlanRestoreResponse]) error {
+	return ErrMember
+}
+
+func (memberRestoreService) ApplyRestore(context.Context, *warderv1.ApplyRestoreRequest, *connect.ServerStream[warderv1.ApplyRestoreResponse]) error {
+	return ErrMember
+}
