@@ -40,12 +40,14 @@ func NewWorkstation(t testing.TB) *Machine {
 	return m
 }
 
-// NewServer starts the machine node-<number> in the network of the workstation m. Its address is 10.0.0.<number>.
+// NewServer starts the machine node-<number> in the network of the workstation m. Its address is 10.0.0.<number>. All servers share
+// the folder /var/backups/warder.
 func (m *Machine) NewServer(t testing.TB, number int) *Machine {
 	t.Helper()
 	server := startMachine(t, fmt.Sprint("node-", number), append(m.enterNetwork(), "unshare")...)
 	link := append(m.enterNetwork(), "ip", "link", "add", "to"+server.pid, "up", "master", "lan", "type", "veth", "peer", "name", "eth0", "netns", server.pid)
 	mustRunCommand(t, m.env(), link[0], link[1:]...)
+	server.Run(t, fmt.Sprintf("mount -t tmpfs none /var/backups && mkdir -p /var/backups/warder %q && mount --bind %[1]q /var/backups/warder", m.Dir+"/backups"))
 	// A replacement gets the same hardware address, so that the other machines reach it at once.
 	server.Run(t, fmt.Sprintf("ip addr add 10.0.0.%d/24 dev eth0 && ip link set eth0 address 02:00:00:00:00:%02[1]x up", number))
 	return server
