@@ -128,7 +128,29 @@ bench: build deps ## measure the speed for docs/performance.md, in 30 minutes on
 benchmarks: ## run the benchmarks of all packages
 	go test -run '^$$' -bench . -benchmem ./...
 
-ci: lint generated-check breaking race fuzz e2e ## run what CI runs
+.PHONY: deps-release release release-test deploy-check
+# The Debian packages in the image. Many PKCS#11 libraries need libstdc++.
+IMAGE_PACKAGES := base-files ca-certificates gcc-12-base libc6 libgcc-s1 libstdc++6
+
+deps-release: ## install what `make release` needs, and download the image's Debian packages
+	@deploy/install-packages gcc-aarch64-linux-gnu libc6-dev-arm64-cross openssh-client
+	deploy/release/download-packages $(BUILD)/debian $(IMAGE_PACKAGES)
+
+release: deps-release ## build a release in .build/release; KEY= names the SSH key that signs it
+	@if [ -n "$(KEY)" ] && [ -e .git ] && git status --short | grep .; then echo "commit these changes before you sign a release" >&2; exit 1; fi
+	rm -rf $(BUILD)/release
+	go run -C deploy/release . -source $(CURDIR) -debian $(CURDIR)/$(BUILD)/debian -out $(CURDIR)/$(BUILD)/release \
+		-time "$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct)}" $(if $(KEY),-key $(KEY))
+
+release-test: deps deps-release ## build a release twice, install it and run it, as root; RUN= selects tests, SHORT=1 uses the build cache
+	@deploy/install-packages mmdebstrap systemd-container skopeo umoci runc iproute2 socat qemu-user-static
+	$(ROOT) go test -C deploy/release -tags release $(if $(SHORT),-short) -count 1 -timeout 60m -v -run '$(RUN)' ./releasetest
+
+deploy-check: ## check the Kubernetes manifests and the systemd unit
+	@deploy/install-packages systemd
+	go test -C deploy/release -count 1 ./releasetest
+
+ci: deploy-check lint generated-check breaking race fuzz e2e ## run what CI runs
 	@echo "ci: all passed"
 
 clean: ## delete the build and the demo's files

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"bytes"
+	"debug/elf"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/goreleaser/nfpm/v2"
+	"github.com/goreleaser/nfpm/v2/deb"
+	"github.com/goreleaser/nfpm/v2/files"
+)
+
+const description = summary + `
+Warder checks each order, signs it with the real API key, and sends it to
+the exchange. It also stores other secrets. It runs as a cluster, and each
+node decrypts the data with its own hardware security module.`
+
+// writeDeb writes the Debian package. Its scripts in debian/ create the user and the directories.
+func (r *release) writeDeb(p platform, manuals []file) error {
+	glibc, err := requiredGlibc(p.full)
+	if err != nil {
+		return err
+	}
+	contents, err := r.debContents(append([]file{
+		{path: "usr/bin/warder", mode: 0o755, data: p.full.data}, textFile("usr/share/doc/warder/copyright", p.licences),
+	}, manuals...))
+	if err != nil {
+		return err
+	}
+	script := func(name string) string { return filepath.Join(r.source, "deploy/release/debian", name) }
+	info := nfpm.WithDefaults(&nfpm.Info{
+		Name: "warder", Version: r.version, Arch: p.arch, Section: "admin", Description: description, MTime: r.time, DisableGlobbing: true,
+		Maintainer: "Warder maintainers <maintainers@warder.invalid>",
+		Overridables: nfpm.Overridables{
+			Depends:  []string{"libc6 (>= " + glibc + ")", "ca-certificates", "passwd"},
+			Contents: contents,
+			Scripts:  nfpm.Scripts{PostInstall: script("postinst"), PreRemove: script("prerm"), PostRemove: script("postrm")},
+		},
+	})
+	var packed bytes.Buffer
+	if err := deb.Default.Package(info, &packed); err != nil {
+		return err
+	}
+	return r.write("warder", p.arch+".deb", packed.Bytes())
+}
+
+// debContents lists the package's files: some from the source, and the generated ones. It writes the latter to disk, where nfpm reads them.
+func (r *release) debContents(generated []file) (files.Contents, error) {
+	var contents files.Contents
+	add := func(from, to string, mode fs.FileMode) {
+		contents = append(contents, &files.Content{Source: from, Destination: "/" + to, FileInfo: &files.ContentFileInfo{Mode: mode, MTime: r.time}})
+	}
+	add(filepath.Join(r.source, "deploy/systemd/warder.service"), "lib/systemd/system/warder.service", 0o644)
+	add(filepath.Join(r.source, "deploy/systemd/warder-agent.service"), "usr/share/doc/warder/examples/warder-agent.service", 0o644)
+	add(filepath.Join(r.source, "CHANGELOG.md"), "usr/share/doc/warder/CHANGELOG.md", 0o644)
+	for _, page := range []string{"install.md", "operations.md", "reasons.md"} {
+		add(filepath.Join(r.source, "docs", page), "usr/share/doc/warder/"+page, 0o644)
+	}
+	for i, f := range generated {
+		path := filepath.Join(r.work, "deb-"+strconv.Itoa(i))
+		if err := os.WriteFile(path, f.data, 0o600); err != nil {
+			return nil, err
+		}
+		add(path, f.path, f.mode)
+	}
+	return contents, nil
+}
+
+// requiredGlibc returns the oldest version of glibc that has all symbols that the program imports.
+func requiredGlibc(p program) (string, error) {
+	binary, err := elf.NewFile(bytes.NewReader(p.data))
+	if err != nil {
+		return "", err
+	}
+	symbols, err := binary.ImportedSymbols()
+	if err != nil {
+		return "", err
+	}
+	required := 0
+	for _, symbol := range symbols {
+		var minor int
+		if _, err := fmt.Sscanf(symbol.Version, "GLIBC_2.%d", &minor); err == nil {
+			required = max(required, minor)
+		}
+	}
+	return "2." + strconv.Itoa(required), nil
+}
