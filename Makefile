@@ -92,6 +92,7 @@ deps-s3: $(BIN)/.versitygw-$(lastword $(subst @, ,$(VERSITYGW))) ## build the S3
 
 lint: tools $(BIN)/.golangci-$(lastword $(subst @, ,$(GOLANGCI))) ## run the linters, go vet among them
 	$(BIN)/golangci-lint run ./...
+	cd deploy/release && $(BIN)/golangci-lint run --build-tags release ./...
 	$(BIN)/buf lint
 
 generate: tools ## generate Go code from the .proto files

@@ -125,11 +125,15 @@ spec:
               drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /var/lib/warder}
+            - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/warder, readOnly: true}
             - {name: ca, mountPath: /etc/warder-ca, readOnly: true}
             # Each container sees only the PIN of its own HSM.
             - {name: pins, mountPath: /run/credentials/warder-pin, subPathExpr: $(POD_NAME), readOnly: true}
       volumes:
+        # The node restores each backup here to verify it.
+        - name: tmp
+          emptyDir: {}
         - name: config
           configMap: {name: warder}
         # The cluster's CA certificate, for nodes that join. It exists only after "warder operator init".

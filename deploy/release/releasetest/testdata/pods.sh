@@ -24,7 +24,7 @@ create_pod() {
   ip -n "$1" link set lo up
   echo "$(address "$1") $1.$(stateful_set .serviceName).warder.svc" >>hosts
 
-  install -d -m 2775 -g "$(stateful_set .template.spec.securityContext.fsGroup)" "volumes/data-$1"
+  install -d -m 2775 -g "$(stateful_set .template.spec.securityContext.fsGroup)" "volumes/data-$1" "volumes/tmp-$1"
   printf %s "pin-$1" >"volumes/warder-pins/$1"
   mkdir -p "$1/hsm"
   create_token "$1/hsm" "$1" "pin-$1"
@@ -75,7 +75,8 @@ prints '^65532$' jq .process.user.uid image-amd64/config.json
 pid=$(runc state warder-0 | jq .pid)
 grep -E '^Uid:\s65532' "/proc/$pid/status"
 grep -E '^CapBnd:\s0+$' "/proc/$pid/status"
-fails 'Read-only file system' touch "/proc/$pid/root/tmp/new"
+fails 'Read-only file system' touch "/proc/$pid/root/etc/new"
+touch "/proc/$pid/root/tmp/new"
 fails 'no such file' kubectl exec warder-0 -- /bin/sh
 
 . ./create-cluster.sh
