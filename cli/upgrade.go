@@ -28,6 +28,9 @@ It also checks that this program supports each node's seal type and can read the
 The exit code is 2 if there is an obstacle.`,
 		Example: "  ./new/warder upgrade check\n  ./new/warder upgrade check --format json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if a.env.Server == nil {
+				return errorWithHint("run the check with the program that the nodes will get", "this build of warder has no server, so it supports no seal type")
+			}
 			return a.withClient(cmd, func(c *client.Client, _ settings) error {
 				status, err := currentUpgradeStatus(cmd.Context(), c)
 				if err != nil {

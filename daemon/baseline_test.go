@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/version"
 )
@@ -149,6 +150,11 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	} {
 		n.callJSON(t, method, bodies[method])
 	}
+	key := recovery.NewKey()
+	_, err := n.socketClient(t).Recovery.SetUpRecovery(t.Context(), &warderv1.SetUpRecoveryRequest{
+		PublicKey: key.Public().Bytes(), BackupKey: key.BackupKey(), Threshold: 1, Holders: []string{"alice"},
+	})
+	failOn(t, err)
 	const wrapped = `"namespace":"default","name":"wrapped","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256"`
 	n.callJSON(t, "KeyService/CreateKey", `{`+wrapped+`,"custody":"KEY_CUSTODY_HSM","purpose":"KEY_PURPOSE_TELEMETRY",
 		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
@@ -162,7 +168,7 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 
 	for _, method := range []string{
 		"IdentityService/ListIdentities", "PolicyService/GetPolicy", "CredentialService/RevealCredential", "KeyService/GetKey", "KeyService/SignWithKey",
-		"RiskService/GetLimit", "RiskService/ListHalts", "TokenService/InspectToken",
+		"RiskService/GetLimit", "RiskService/ListHalts", "TokenService/InspectToken", "RecoveryService/GetRecovery",
 	} {
 		calls = append(calls, recordedCall{method, bodies[method], n.callJSON(t, method, bodies[method])})
 	}
