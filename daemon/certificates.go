@@ -117,6 +117,10 @@ func (m *member) renewalWarnings() (found []string) {
 	if rotation, err := m.authority.RotationStatus(context.Background(), m.registry); err == nil && len(rotation.Nodes) > 0 && now.Sub(rotation.Updated) > time.Hour {
 		found = append(found, fmt.Sprintf("the rotation of the authority waits for the nodes %s: start, unseal or remove them", strings.Join(rotation.Nodes, ", ")))
 	}
+	return append(found, m.dataKeyWarnings()...)
+}
+
+func (m *member) dataKeyWarnings() (found []string) {
 	if count := m.dataKeyEncryptions(); count > seal.DefaultEncryptionLimit*5/4 {
 		found = append(found, fmt.Sprintf("the data key has encrypted %d values and must be replaced before 2^32: warder operator status shows whom its rotation waits for", count))
 	}

@@ -20,7 +20,7 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 	now := m.program.Clock()
 	return m.newDiagnosis(
 		diagnose.Service(diagnose.ServiceState{
-			Sealed: m.keeper.Sealed(), WhySealed: m.keeper.WhySealed(), CacheError: m.access.CacheError(),
+			Sealed: m.keeper.Sealed(), WhySealed: m.keeper.WhySealed(), Incompatible: m.upgrades.CheckCompatible(), CacheError: m.access.CacheError(),
 			LostAuditLogs: len(m.anchors.LostLogs()), MisusedLeases: len(m.leases.Misuses()),
 		}),
 		diagnose.Quorum(m.cfg.Node, members, m.raft.Staleness() <= m.cfg.Staleness),
@@ -30,7 +30,19 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 		diagnose.Certificates(now, diagnose.Expiries{
 			Node: m.identity.certificateExpiry(), Authority: m.identity.authorityExpiry(), OverdueCallers: len(m.registry.ExpiringSoon(now)),
 		}),
+		diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, m.dataKeyWarnings()),
+		diagnose.FromWarnings(warderv1.Check_CHECK_VERSIONS, m.upgrades.Warnings()),
+		diagnose.FromWarnings(warderv1.Check_CHECK_BACKUPS, m.recoveryWarnings()),
+		m.diagnoseBackups(ctx),
 	), nil
+}
+
+func (m *member) diagnoseBackups(ctx context.Context) diagnose.Findings {
+	if m.keeper.Sealed() {
+		return nil
+	}
+	status, err := m.backups.Status(ctx)
+	return diagnose.Backups(diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.Failure != nil, Warnings: m.backupWarnings()})
 }
 
 // DebugData implements rpc.Examiner.

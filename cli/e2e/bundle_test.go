@@ -15,6 +15,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path"
@@ -39,14 +41,17 @@ func TestDebugBundleHasNoSecrets(t *testing.T) {
 	f, hsm := &tradingFixture{}, testcluster.NewSoftHSMWithoutProxy(t)
 	key := f.startExchanges(t)
 	f.exchanges.Intercept = func(r *stubexchange.Request) bool { return r.Method != "POST" } // orders get no answer
+	s3 := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	defer s3.Close()
 	f.cluster = testcluster.New(t, testcluster.Options{Nodes: 1, Config: func(t testing.TB, n *testcluster.Node) string {
-		return withLongTimeout(hsm)(t, n) + fmt.Sprintf("brokers:\n  proxy: %s\n  ca_file: %s\n", f.proxy, f.ca)
+		return withLongTimeout(hsm)(t, n) + fmt.Sprintf("brokers:\n  proxy: %s\n  ca_file: %s\n", f.proxy, f.ca) +
+			"backup:\n  destination: s3://backups/prod?endpoint=" + s3.URL + "\n"
 	}})
 	n := f.cluster.Nodes[0]
-	secrets := plantedSecrets{"the wrong PIN": testcluster.WrongPIN, "a variable": rand.Text(), "hsm.init_args": rand.Text()}
+	secrets := plantedSecrets{"the wrong PIN": testcluster.WrongPIN, "the S3 secret": rand.Text(), "hsm.init_args": rand.Text()}
 	secrets.addNodeSecrets(t, f.cluster)
 
-	n.Env = append(n.Env, "SOME_PASSWORD="+secrets["a variable"])
+	n.Env = append(n.Env, "AWS_ACCESS_KEY_ID=warder", "AWS_SECRET_ACCESS_KEY="+secrets["the S3 secret"])
 	hsm.SetPIN(t, n, testcluster.WrongPIN)
 	restartWithSetting(t, n, "level: info", "level: debug")
 	diagnoser{cluster: f.cluster}.await(t, 2, `fault .*PIN refused`)
@@ -55,6 +60,10 @@ func TestDebugBundleHasNoSecrets(t *testing.T) {
 	f.cluster.WaitReady(t, n)
 	secrets.addTradingSecrets(t, f, key)
 	secrets.addTokens(t, f.cluster)
+	f.cluster.Run(t, "recovery", "setup", "--socket", n.Socket(), "--threshold", "2", "--holder", "a", "--holder", "b", "--out", filepath.Join(f.cluster.Dir, "shares"))
+	if out, _ := f.cluster.TryRun("backup", "create"); !strings.Contains(out, "Access Denied") {
+		t.Fatalf("the S3 server has not refused the backup: %s", out)
+	}
 	secrets.checkBundle(t, f.cluster, "a broker did not answer")
 
 	restartWithSetting(t, n, "hsm:\n", "hsm:\n  init_args: "+secrets["hsm.init_args"]+"\n") // SoftHSM refuses this, so the node stays sealed

@@ -91,6 +91,12 @@ func TestDiagnoseClusterFaults(t *testing.T) {
 		d.await(t, 2, `fault \(certificates\) .*has expired.*next: .*--socket`)
 		d.on(n1).await(t, 0, `warning \(certificates\) on n1: identities whose`, `warning \(clock\) on this machine`)
 	})
+	t.Run("invalid node certificate", func(t *testing.T) {
+		for _, n := range cluster.Nodes {
+			n.SetClockOffset(t, 400*24*time.Hour) // the nodes renew their certificates, which are then not valid yet for the caller
+		}
+		d.await(t, 1, `fault \(certificates\) .*the certificate of the node .* is not valid now.*next: check the clock`)
+	})
 }
 
 // withLongTimeout configures an HSM that has enough time to generate RSA keys on a busy machine.

@@ -6,10 +6,10 @@ import (
 	warderv1 "warder/api/warder/v1"
 )
 
-// Certificates are renewed much earlier than this, so a finding means that a renewal fails. The alerts have the same limits.
+// Certificates are renewed at least a month before these limits, so a finding means that a renewal fails. The alerts have the same limits.
 const (
-	nodeExpiryWarning      = 30 * 24 * time.Hour
-	authorityExpiryWarning = 180 * 24 * time.Hour
+	nodeExpiryWarning      = 90 * 24 * time.Hour
+	authorityExpiryWarning = 900 * 24 * time.Hour
 )
 
 // Expiries contains the facts for [Certificates].
@@ -32,7 +32,7 @@ func Certificates(now time.Time, expiries Expiries) Findings {
 			r.ok("%s is valid until %s", name, date)
 		}
 	}
-	check("the node's certificate", expiries.Node, nodeExpiryWarning, "check the node's clock, and unseal the node: it then renews the certificate, or logs why it cannot")
+	check("the node's certificate", expiries.Node, nodeExpiryWarning, "make sure that the node is unsealed, reaches a leader and has the right time; it then renews the certificate")
 	check("the authority's certificate", expiries.Authority, authorityExpiryWarning, "check the node's clock, then run warder operator rotate authority")
 	if expiries.OverdueCallers > 0 {
 		r.warn("warder status names them; each runs warder identity renew, or gets a new certificate from warder identity issue",

@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -53,10 +54,14 @@ func TestChecks(t *testing.T) {
 		{"the own clock drifts", diagnose.Clock(voters(0, -3*time.Second, -3*time.Second), nil), `WARNING the node's clock is 3s ahead.*`},
 		{"nobody confirms the clock", diagnose.Clock(voters(0, down, down), cluster.ErrClock), `FAULT .*start a majority.*`},
 
-		{"valid certificates", diagnose.Certificates(day(0), diagnose.Expiries{Node: day(31), Authority: day(181)}), ``},
-		{"expiring certificates", diagnose.Certificates(day(2), diagnose.Expiries{Node: day(31), Authority: day(181), OverdueCallers: 1}),
+		{"valid certificates", diagnose.Certificates(day(0), diagnose.Expiries{Node: day(91), Authority: day(901)}), ``},
+		{"expiring certificates", diagnose.Certificates(day(2), diagnose.Expiries{Node: day(91), Authority: day(901), OverdueCallers: 1}),
 			`WARNING the node's.*\nWARNING the authority's.*rotate authority\nWARNING identities.*`},
-		{"an expired certificate", diagnose.Certificates(day(32), diagnose.Expiries{Node: day(31), Authority: day(999)}), `FAULT the node's certificate expired.*`},
+		{"an expired certificate", diagnose.Certificates(day(92), diagnose.Expiries{Node: day(91), Authority: day(999)}), `FAULT the node's certificate expired.*`},
+
+		{"a late backup", diagnose.Backups(diagnose.BackupState{Verified: day(0), Warnings: []string{"late"}}), `WARNING late: see the node's log`},
+		{"unreadable backup status", diagnose.Backups(diagnose.BackupState{ReadError: keyring.ErrDamaged}), `FAULT cannot read.*`},
+		{"an old release", diagnose.Service(diagnose.ServiceState{Incompatible: errors.ErrUnsupported}), `FAULT .*install the release.*`},
 
 		{"a locked PIN", sealed(hsm.ErrPINLocked), `FAULT .*security officer.*`},
 		{"another token", sealed(keyring.ErrNotRecipient), `FAULT .*replace the node.*`},

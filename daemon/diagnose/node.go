@@ -13,6 +13,7 @@ import (
 type ServiceState struct {
 	Sealed        bool
 	WhySealed     error // nil if the node has not tried to unseal itself yet
+	Incompatible  error // why this release cannot read the cluster's data
 	CacheError    error // why the node cannot read its identities, policies or token keys
 	LostAuditLogs int   // earlier logs of this node whose loss nobody has acknowledged
 	MisusedLeases int   // leases that another identity than their owner has presented
@@ -28,6 +29,8 @@ func Service(state ServiceState) Findings {
 		r.fault(remedyForKeys(state.WhySealed), "the node is sealed: %v", state.WhySealed)
 	case state.Sealed:
 		r.fault("wait until the node has started; if it stays sealed, check the connection to the HSM", "the node is still sealed")
+	case state.Incompatible != nil:
+		r.fault("install the release that the other nodes run, and restart the node", "the node cannot read the cluster's data: %v", state.Incompatible)
 	case state.CacheError != nil:
 		r.fault("restart the node; if the fault stays, its log names the damaged record",
 			"the node cannot read its identities, policies or token keys: %v", state.CacheError)

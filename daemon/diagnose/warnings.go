@@ -1,0 +1,49 @@
+package diagnose
+
+import (
+	"strings"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+)
+
+// FromWarnings converts warnings of the node's status, so that the diagnosis and the status agree. The remedy of each follows its last colon.
+func FromWarnings(check warderv1.Check, warnings []string) Findings {
+	r := report{check: check}
+	r.addWarnings(warderv1.Severity_SEVERITY_WARNING, warnings)
+	return r.findings
+}
+
+func (r *report) addWarnings(severity warderv1.Severity, warnings []string) {
+	for _, message := range warnings {
+		remedy := "see the node's log"
+		if at := strings.LastIndex(message, ": "); at >= 0 {
+			message, remedy = message[:at], message[at+len(": "):]
+		}
+		r.add(severity, remedy, "%s", message)
+	}
+}
+
+// BackupState contains the facts for [Backups].
+type BackupState struct {
+	ReadError error     // why the node cannot read the other facts
+	Verified  time.Time // of the newest verified backup; zero if there is none
+	Failing   bool      // the last attempt failed
+	Warnings  []string  // in the form that [FromWarnings] reads
+}
+
+// Backups reports the warnings about backups. They are faults if the last attempt failed.
+func Backups(state BackupState) Findings {
+	r := report{check: warderv1.Check_CHECK_BACKUPS}
+	switch {
+	case state.ReadError != nil:
+		r.fault("run warder backup verify, and see the node's log", "cannot read the status of the backups: %v", state.ReadError)
+	case state.Failing:
+		r.addWarnings(warderv1.Severity_SEVERITY_FAULT, state.Warnings)
+	case len(state.Warnings) > 0:
+		r.addWarnings(warderv1.Severity_SEVERITY_WARNING, state.Warnings)
+	case !state.Verified.IsZero():
+		r.ok("the newest verified backup is from %s", state.Verified.UTC().Format(time.RFC3339))
+	}
+	return r.findings
+}
