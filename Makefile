@@ -21,7 +21,7 @@ ROOT := $(if $(filter 0,$(shell id -u)),,sudo -E env "PATH=$$PATH")
 # Some tests act as another user, which only root can.
 TAGS := $(if $(filter 0,$(shell id -u)),-tags root)
 
-.PHONY: help deps deps-test deps-faults deps-clients deps-s3 build man demo-programs run demo test race tools lint generate generated-check breaking fuzz e2e faults bench benchmarks ci clean
+.PHONY: help deps deps-test deps-faults deps-clients deps-s3 build man demo-programs run demo test race tools lint alerts generate generated-check breaking fuzz e2e faults bench benchmarks ci clean
 
 help: ## show this list
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -109,6 +109,16 @@ breaking: tools ## fail if the API breaks clients of any release
 baseline: tools ## record the API and the stored data of this release; run it before you tag the release
 	deploy/record-baseline $(BIN)/buf
 
+$(BIN)/promtool:
+	deploy/fetch-promtool $@
+
+# promtool reads no dashboards, so the last command gives it the dashboard's queries as rules.
+alerts: deps $(BIN)/promtool ## test the alert rules, and check the dashboard's queries
+	$(BIN)/promtool check rules --lint-fatal deploy/monitoring/alerts.yaml
+	$(BIN)/promtool test rules deploy/monitoring/alerts_test.yaml
+	jq '{groups: [{name: "dashboard", rules: [.panels[] | {alert: "Panel\(.id)", expr: .targets[].expr}]}]}' deploy/monitoring/dashboard.json \
+		| sed 's/$$__rate_interval/5m/g' | $(BIN)/promtool check rules /dev/stdin
+
 fuzz: ## run every fuzz target for a few seconds
 	deploy/fuzz $(FUZZTIME)
 
@@ -151,7 +161,7 @@ deploy-check: ## check the Kubernetes manifests and the systemd unit
 	@deploy/install-packages systemd
 	go test -C deploy/release -count 1 ./releasetest
 
-ci: deploy-check lint generated-check breaking race fuzz e2e ## run what CI runs
+ci: deploy-check lint alerts generated-check breaking race fuzz e2e ## run what CI runs
 	@echo "ci: all passed"
 
 clean: ## delete the build and the demo's files

@@ -36,7 +36,7 @@ func TestOperationsPage(t *testing.T) {
 	setUpCluster(original.open(setUpTitle))
 	original.save()
 	for _, section := range page {
-		if section.Title == setUpTitle || section.Title == addNodeTitle || len(section.Commands)+len(inlineToRun(page, section)) == 0 {
+		if section.Title == setUpTitle || section.Title == addNodeTitle || isAlert(section) || len(section.Commands)+len(inlineToRun(page, section)) == 0 {
 			continue
 		}
 		t.Run(section.Title, func(t *testing.T) {
@@ -70,6 +70,8 @@ func scenarios() map[string]func(*reader) {
 		"All operators are locked out":          lockOutOperators,
 		"A node is sealed":                      sealNode,
 		"A lease or a bot's machine was stolen": stealLease,
+		"Find out what is wrong":                diagnoseSealedNode,
+		"Alerts":                                answerAlerts,
 		"Find out who did what":                 searchDeniedRequest,
 		"Check the audit log":                   verifyAuditLogs,
 		"A lost audit log":                      loseAuditLog,
