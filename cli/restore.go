@@ -52,10 +52,11 @@ type restore struct {
 	at                             string
 	dryRun, yes, acceptRevocations bool
 
-	node     *client.Client
-	store    storage.Store
-	request  warderv1.PlanRestoreRequest
-	warnings []string
+	node      *client.Client
+	store     storage.Store
+	request   warderv1.PlanRestoreRequest
+	warnings  []string
+	laterTime time.Time // of the later backup in the request; zero if there is none
 }
 
 func (a *app) newRestoreCmd(shares *shareFlags, cmd *cobra.Command) *cobra.Command {
@@ -114,7 +115,10 @@ func (r *restore) run(ctx context.Context, id string) error {
 
 func (r *restore) chooseBackup(ctx context.Context, id string) (m *archive.Manifest, err error) {
 	if r.at == "" {
-		return archive.Load(ctx, r.store, id)
+		if m, err = archive.Load(ctx, r.store, id); err == nil && id == "" && archive.IsInFuture(m.ID, time.Now()) {
+			return nil, errorWithHint("check this machine's clock, or name a backup: see warder backup list", "the time of backup %s is in the future, so it may not be the newest", m.ID)
+		}
+		return m, err
 	}
 	if id != "" {
 		return nil, errorWithHint("leave out one of them", "both a backup and --at are given")
@@ -144,15 +148,21 @@ func (r *restore) uploadBackups(ctx context.Context, m *archive.Manifest, report
 		if id < m.ID || id == m.ID && until.IsZero() {
 			break
 		}
+		if archive.IsInFuture(id, time.Now()) {
+			r.warnings = append(r.warnings, fmt.Sprintf("backup %s is not searched for revocations, because its time is in the future", id))
+			continue
+		}
 		later, err := archive.Load(ctx, r.store, id)
 		if err == nil && !later.PublicKey.Equal(m.PublicKey) {
-			err = fmt.Errorf("%w: it has the recovery key %q", archive.ErrWrongKey, later.RecoveryKeyID)
+			err = fmt.Errorf("%w: it has the recovery key %q; the restore makes the old shares valid again", archive.ErrWrongKey, later.RecoveryKeyID)
 		}
 		if err == nil {
 			err = r.uploadChain(ctx, later, time.Time{}, report)
 		}
+		if err == nil {
+			r.request.LaterBackupId, r.laterTime = id, later.Time
+		}
 		if !archive.IsUnusable(err) {
-			r.request.LaterBackupId = id
 			return err
 		}
 		r.warnings = append(r.warnings, fmt.Sprintf("cannot search the later backup %s for revocations: %v", id, err))
@@ -226,7 +236,8 @@ func (r *restore) showPlan(plan *warderv1.RestorePlan) error {
 // confirmPlan asks the user. A script's --yes is not enough to bring back revoked rights.
 func (r *restore) confirmPlan(plan *warderv1.RestorePlan) error {
 	effect := "create a cluster with this state on node " + terminalSafe(plan.GetNodeId())
-	if len(plan.GetUndone()) == 0 && len(r.warnings) == 0 {
+	searchedAll := len(r.warnings) == 0 && !plan.GetComparedUntil().AsTime().Before(r.laterTime)
+	if len(plan.GetUndone()) == 0 && searchedAll {
 		return r.confirm(r.yes, "%s", effect)
 	}
 	if r.yes && !r.acceptRevocations {

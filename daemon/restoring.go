@@ -35,7 +35,7 @@ func newRestorer(env *environment) *backup.Restorer {
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
 		Finders: []backup.RevocationFinder{
 			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations,
-			device.FindRevocations, risk.FindRevocations, pki.FindRevocations,
+			device.FindRevocations, risk.FindRevocations, pki.FindRevocations, backup.FindRevocations,
 		},
 	})
 }

@@ -97,6 +97,13 @@ var (
 // NewID returns the ID of a new backup. IDs sort by time.
 func NewID(now time.Time) string { return now.UTC().Format(idTimeLayout) + "-" + rand.Text()[:4] }
 
+// IsInFuture reports whether the time in an ID is clearly after now. A clock was or is wrong then, so the backup may be older than those
+// that sort before it.
+func IsInFuture(id string, now time.Time) bool {
+	const tolerance = 5 * time.Minute
+	return id > now.Add(tolerance).UTC().Format(idTimeLayout)
+}
+
 // IsFull reports whether the backup contains the whole state.
 func (m *Manifest) IsFull() bool { return m.Depth == 0 }
 

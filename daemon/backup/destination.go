@@ -94,6 +94,7 @@ func (s *Service) newestOwnBackup(ctx context.Context, key *archive.Key) (*archi
 	if err != nil {
 		return nil, err
 	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return archive.IsInFuture(id, s.cfg.Clock()) })
 	for _, id := range slices.Backward(ids[max(0, len(ids)-maxReferences):]) {
 		m, err := archive.Load(ctx, s.cfg.Destination, id)
 		if err == nil {
@@ -174,6 +175,9 @@ func (s *Service) Verify(ctx context.Context, id string, report ProgressFunc) (r
 		return nil, err
 	}
 	m, err := archive.Load(ctx, destination, id)
+	if err == nil && id == "" && m.ID < status.Verified.ID { // an older backup must not hide that the newest one is gone
+		m, err = archive.Load(ctx, destination, status.Verified.ID)
+	}
 	if err == nil {
 		result, err = verifyBackup(ctx, j, s.sandboxDir(), destination, m, keys{key, s.openKeyring})
 	}

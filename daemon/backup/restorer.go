@@ -62,6 +62,13 @@ func (r *Restorer) UploadManifest(ctx context.Context, signed []byte) (missing [
 	if m.Cluster.TrustDomain != r.cfg.TrustDomain {
 		return nil, fmt.Errorf("%w: set trust_domain in the node's configuration to %q, and restart the node", ErrTrustDomain, m.Cluster.TrustDomain)
 	}
+	if stored, err := archive.Load(ctx, r.files, m.ID); err == nil && !stored.PublicKey.Equal(m.PublicKey) {
+		for _, name := range archive.FileNames(m.State, m.Changes) { // the files of a forgery would make the real backup look damaged
+			if err := r.files.Delete(ctx, name); err != nil {
+				return nil, err
+			}
+		}
+	}
 	if err := r.files.Put(ctx, m.FileName(), signed); err != nil {
 		return nil, err
 	}
@@ -127,10 +134,15 @@ func (r *Restorer) makePlan(ctx context.Context, request *warderv1.PlanRestoreRe
 	if err != nil {
 		return nil, err
 	}
-	plan.ComparedUntil = timestamppb.New(later.Time)
-	return plan, r.findRevocations(ctx, j, restored, source{store: r.files, backup: later, keys: from.keys}, func(object, change string) {
+	err = r.findRevocations(ctx, j, restored, source{store: r.files, backup: later, keys: from.keys}, func(object, change string) {
 		emit(&warderv1.PlanRestoreResponse{Undone: &warderv1.UndoneRevocation{Object: object, Change: change}})
 	})
+	if err != nil { // a fault in the later state may be the reason for the restore, so it must not prevent the restore
+		plan.Warnings = append(plan.Warnings, fmt.Sprintf("cannot search the later backup %s for revocations: %v", later.ID, err))
+	} else {
+		plan.ComparedUntil = timestamppb.New(later.Time)
+	}
+	return plan, ctx.Err()
 }
 
 // keys returns the keys of r.backup. They come from the recovery key, or from the HSM if recoveryKey is empty.
@@ -182,7 +194,7 @@ func (r *Restorer) findRevocations(ctx context.Context, j *job, restored *sandbo
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	later, err := from.restoreInto(ctx, j, dir)
 	if err != nil {
-		return fmt.Errorf("read the later backup %s to find revocations: %w", from.backup.ID, err)
+		return err
 	}
 	defer later.store.Close()
 	j.begin("looking for later revocations", 0, recordsUnit)

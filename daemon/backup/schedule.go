@@ -63,6 +63,9 @@ func (s *Service) followStatus(ctx context.Context, act func(context.Context, St
 }
 
 func (s *Service) createIfDue(ctx context.Context, status Status) {
+	if s.needsOldShares(ctx, status.Verified) {
+		status.Verified = Reference{} // the holders may already have destroyed the old shares
+	}
 	if !status.isDue(s.cfg.Clock()) || !s.cfg.Cluster.IsLeader() || !s.uploads.inUse.TryAcquire(1) {
 		return
 	}

@@ -29,13 +29,14 @@ const maxReferences = 32
 
 // Reference identifies a backup.
 type Reference struct {
-	ID    string    `json:"id"`
-	Time  time.Time `json:"time"`
-	Index uint64    `json:"index"`
+	ID            string    `json:"id"`
+	Time          time.Time `json:"time"`
+	Index         uint64    `json:"index"`
+	RecoveryKeyID string    `json:"recovery_key_id,omitempty"`
 }
 
 func referenceTo(m *archive.Manifest) Reference {
-	return Reference{ID: m.ID, Time: m.Time, Index: m.Index}
+	return Reference{ID: m.ID, Time: m.Time, Index: m.Index, RecoveryKeyID: m.RecoveryKeyID}
 }
 
 func appendReference(list []Reference, m *archive.Manifest) []Reference {
@@ -107,6 +108,12 @@ func (s *Service) recordFailure(ctx context.Context, failure error) error {
 	}))
 }
 
+// needsOldShares reports whether the recovery key was replaced after a backup.
+func (s *Service) needsOldShares(ctx context.Context, backup Reference) bool {
+	recovery, err := s.cfg.Keeper.Recovery(ctx)
+	return err == nil && backup.RecoveryKeyID != "" && backup.RecoveryKeyID != recovery.KeyID
+}
+
 // maxUnscheduledAge is the age at which the last backup counts as old if there is no schedule.
 const maxUnscheduledAge = 48 * time.Hour
 
@@ -126,6 +133,8 @@ func (s *Service) Warnings(ctx context.Context) (warnings []string) {
 		warnings = append(warnings, "the cluster has no recent verified backup and no schedule: run warder backup schedule --every 1h")
 	case status.Verified.ID == "":
 		warnings = append(warnings, "no backup has been verified yet: run warder backup create")
+	case s.needsOldShares(ctx, status.Verified):
+		warnings = append(warnings, "the new recovery shares cannot open the last verified backup: run warder backup create")
 	case every != 0 && age > 2*every+retryInterval:
 		warnings = append(warnings, fmt.Sprintf("the last verified backup is %s old, but one is scheduled every %s: run warder backup create", age.Round(time.Minute), every))
 	}

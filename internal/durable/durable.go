@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 )
 
 // WriteFile creates or replaces the file at path, and returns when the change is on disk. The file gets exactly the given mode,
@@ -15,7 +16,7 @@ import (
 // not write the same path at the same time.
 func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	temporary := path + ".new"
-	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW, mode)
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,7 @@ func (f Folder) Put(_ context.Context, name string, data []byte) error {
 	if free := disk.Bavail * uint64(disk.Bsize); free < f.Reserve {
 		return fmt.Errorf("%w: the disk of %s has %d MiB free, and backups must leave %d MiB free", syscall.ENOSPC, f.Path, free>>20, f.Reserve>>20)
 	}
+	_ = syscall.Unlink(path + ".new") // another user of a shared folder may have put a named pipe at the temporary name
 	return durable.WriteFile(path, data, 0o600)
 }
 
@@ -53,15 +54,18 @@ func createFolder(path string) error {
 	return durable.Sync(parent)
 }
 
-// Get implements [Store].
+// Get implements [Store]. Like List, it sees only regular files.
 func (f Folder) Get(_ context.Context, name string) ([]byte, error) {
 	path, err := f.pathOf(name)
 	if err != nil {
 		return nil, err
 	}
-	file, err := os.Open(path)
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would block
 	if err != nil {
 		return nil, err
+	}
+	if info, err := file.Stat(); err == nil && !info.Mode().IsRegular() {
+		return nil, errors.Join(fmt.Errorf("%w: %s is not a regular file", fs.ErrNotExist, path), file.Close())
 	}
 	return readLimited(file)
 }
