@@ -76,6 +76,9 @@ func unpack(ctx context.Context, files *tar.Reader, to storage.Folder, report re
 		if err != nil {
 			return fmt.Errorf("%w: cannot read the tar file: %w", archive.ErrDamaged, err)
 		}
+		if header.Name != terminalSafe(header.Name) { // errors of the file system would print the name
+			return fmt.Errorf("%w: the tar file contains the invalid name %.100q", archive.ErrDamaged, header.Name)
+		}
 		if header.Typeflag == tar.TypeReg {
 			if err := to.Put(ctx, header.Name, data); err != nil {
 				return err

@@ -1,9 +1,11 @@
 package daemon_test
 
 import (
+	"archive/tar"
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -121,4 +123,13 @@ func TestRestoreListsALongerRetention(t *testing.T) {
 	f.backUp("", "incremental")
 	f.loseDisk()
 	f.fails("backup restore --socket $SOCKET --from $DIR/backups --yes "+old, "keep backups longer", "--undo-revocations")
+}
+
+func TestNameInATarFileCannotControlTheTerminal(t *testing.T) {
+	f := &backupFixture{t: t, dir: t.TempDir(), node: newTestNode(t, "unused")}
+	var file strings.Builder
+	f.check(tar.NewWriter(&file).WriteHeader(&tar.Header{Name: "\x1b[2J" + strings.Repeat("too long", 40)}))
+	if _, stderr, code := f.try("backup list --from -", file.String()); code == 0 || strings.Contains(stderr, "\x1b") {
+		t.Errorf("exit code %d: %q", code, stderr)
+	}
 }
