@@ -71,6 +71,7 @@ func (m *member) evictOtherMembers(ctx context.Context) error {
 	}
 	return m.identity.update(func(saved *seal.NodeIdentity) {
 		saved.RecoveringQuorum = false
+		saved.PeerKeys = nil // with a pinned key, an evicted node could sign itself a certificate that is newer than its eviction
 		saved.AddEvictions(evicted, m.program.Clock())
 	})
 }

@@ -14,7 +14,7 @@ import (
 
 var errNotMember = errors.New("the node is not a member of this cluster, or its certificate belongs to another HSM or key")
 
-// authorizePeer decides whether another node may connect. Its certificate is already verified, or its key is pinned.
+// authorizePeer decides whether another node may connect, or stay connected. Its certificate is already verified, or its key is pinned.
 //
 // An unsealed and up-to-date node accepts exactly the cluster's members. A sealed node cannot read the members' records, and a
 // stale node may not know that a new member has become the leader. So both accept every node with a valid certificate, except the

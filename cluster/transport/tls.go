@@ -23,7 +23,7 @@ const (
 type TLS struct {
 	Certificate func() *tls.Certificate                       // this node's certificate and key
 	Roots       func() *x509.CertPool                         // certificates of the cluster's CA; if it returns nil, all connections are refused
-	Admit       func(id string, cert *x509.Certificate) error // an additional check of a node whose certificate is valid; may be nil
+	Admit       func(id string, cert *x509.Certificate) error // an additional check of a node whose certificate is valid, repeated every second; may be nil
 	Clock       func() time.Time                              // returns the time at which certificates must be valid; default: time.Now
 	// Pinned reports whether cert contains the known key of the member with this ID. The handshake proves that the peer has that key, so
 	// the certificate may be expired or from a CA that was replaced. A member that was switched off for long returns this way. Pinned may be nil.
@@ -42,8 +42,8 @@ type tlsNetwork struct {
 	ctx      context.Context //nolint:containedctx // Close cancels it to stop handshakes
 	cancel   context.CancelFunc
 
-	mu      sync.Mutex          // guards all below
-	streams map[net.Conn]string // the open connections, with the ID of the member at the other end
+	mu      sync.Mutex           // guards all below
+	streams map[*tls.Conn]string // the open connections, with the ID of the member at the other end
 	closing bool
 }
 
@@ -56,9 +56,12 @@ func Listen(listener net.Listener, auth TLS, logger *slog.Logger) (Network, erro
 		auth.Clock = time.Now
 	}
 	t := &tlsNetwork{listener: listener, tls: auth, logger: logger, refusals: refusalLog{logger: logger}, accepted: make(chan Stream),
-		closed: make(chan struct{}), streams: map[net.Conn]string{}}
+		closed: make(chan struct{}), streams: map[*tls.Conn]string{}}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.running.Go(t.acceptConnections)
+	if auth.Admit != nil {
+		t.running.Go(t.closeRefusedConnections)
+	}
 	return t, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/x509"
 	"errors"
+	"net"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -63,5 +64,41 @@ func TestOpenConnectionEndsWithTheTrustInItsCA(t *testing.T) {
 	}
 	if _, err := stream.Conn.Write([]byte("c")); !errors.Is(err, transport.ErrPeer) {
 		t.Errorf("write without the CA: %v", err)
+	}
+}
+
+// TestOpenConnectionEndsWhenAdmitRefuses connects while the server admits every valid certificate, as a node does until it is unsealed.
+func TestOpenConnectionEndsWhenAdmitRefuses(t *testing.T) {
+	t.Parallel()
+	ca := clustertest.NewCA(t, "example.test")
+	var knowsMembers atomic.Bool
+	auth := ca.NodeTLS("n1")
+	auth.Admit = func(id string, _ *x509.Certificate) error {
+		if knowsMembers.Load() && id != "member" {
+			return errors.New("not a member")
+		}
+		return nil
+	}
+	server, addr := listen(t, auth)
+	accepted := map[string]transport.Stream{}
+	for _, id := range []string{"member", "intruder"} {
+		client, _ := listen(t, ca.NodeTLS(id))
+		_, err := client.Dial(contextFor(t), "n1", addr, transport.Raft)
+		if err == nil {
+			accepted[id], err = server.Accept()
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := accepted["intruder"].SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
+		t.Fatal(err)
+	}
+	knowsMembers.Store(true)
+	if _, err := accepted["intruder"].Read(make([]byte, 1)); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("the intruder's connection: got %v; want %v", err, net.ErrClosed)
+	}
+	if _, err := accepted["member"].Write([]byte("a")); err != nil {
+		t.Errorf("the member's connection: %v", err)
 	}
 }

@@ -1,0 +1,31 @@
+package transport
+
+import (
+	"maps"
+	"time"
+)
+
+// admitInterval is the time between two calls of TLS.Admit for an open connection.
+const admitInterval = time.Second
+
+// closeRefusedConnections closes the connections that TLS.Admit no longer accepts, until the network is closed. A node that has just
+// started does not know the members yet. An intruder who connects in that moment must not keep the connection.
+func (t *tlsNetwork) closeRefusedConnections() {
+	tick := time.NewTicker(admitInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-t.closed:
+			return
+		case <-tick.C:
+		}
+		t.mu.Lock()
+		open := maps.Clone(t.streams) // Admit may wait for the disk
+		t.mu.Unlock()
+		for conn, peer := range open {
+			if t.tls.Admit(peer, conn.ConnectionState().PeerCertificates[0]) != nil {
+				closeNow(conn)
+			}
+		}
+	}
+}
