@@ -17,9 +17,10 @@ import (
 	"warder/internal/durable"
 )
 
-// The agent's CA certificate is valid for authorityLife, and is replaced when less than authorityRest is left.
+// The agent's CA certificate is valid for authorityLife, and is replaced when less than authorityRest is left. It must outlast the
+// installation: bots read it only when they start, and some keep a copy, so a new CA would stop their trading.
 const (
-	authorityLife = 5 * 365 * 24 * time.Hour
+	authorityLife = 100 * 365 * 24 * time.Hour
 	authorityRest = 365 * 24 * time.Hour
 )
 
