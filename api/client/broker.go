@@ -40,6 +40,11 @@ func (c *Client) SendToBroker(ctx context.Context, r BrokerRequest) (*http.Respo
 	for i := range c.endpoints {
 		at := (first + i) % len(c.endpoints)
 		response, err := c.sendToNode(ctx, c.endpoints[at], r)
+		if err == nil && mayHaveUsedOldCertificate(response) {
+			closeBody(response)
+			c.transport.brokers.CloseIdleConnections()
+			response, err = c.sendToNode(ctx, c.endpoints[at], r)
+		}
 		switch {
 		case err == nil && gateway.Outcome(response.Header.Get(gateway.OutcomeHeader)) == gateway.Unsent && response.StatusCode != http.StatusTooManyRequests:
 			closeBody(unsent)
@@ -63,6 +68,12 @@ func (c *Client) SendToBroker(ctx context.Context, r BrokerRequest) (*http.Respo
 		return unsent, nil
 	}
 	return nil, failure
+}
+
+// mayHaveUsedOldCertificate reports whether a node has refused a request and closed the connection. It does so if the connection's certificate has
+// expired or is from a dropped authority. The broker got nothing, and a new connection presents the renewed certificate.
+func mayHaveUsedOldCertificate(response *http.Response) bool {
+	return response.Close && gateway.Outcome(response.Header.Get(gateway.OutcomeHeader)) == gateway.Refused
 }
 
 func closeBody(response *http.Response) {

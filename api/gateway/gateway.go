@@ -28,7 +28,7 @@ type Outcome string
 // The possible outcomes of a bot's request.
 const (
 	Answered Outcome = "answered" // the response is the broker's
-	Refused  Outcome = "refused"  // Warder refuses the request permanently; the response uses the broker's error format
+	Refused  Outcome = "refused"  // Warder refuses the request permanently and has not sent it; the response uses the broker's error format
 	Unsent   Outcome = "unsent"   // the broker did not get the request; another node may send it, unless the status is 429
 	Unknown  Outcome = "unknown"  // the broker may have executed the request, so it must not be sent again
 )

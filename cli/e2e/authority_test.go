@@ -5,6 +5,8 @@ package e2e_test
 import (
 	"bytes"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -90,4 +92,37 @@ func TestRotateAuthority(t *testing.T) {
 	cluster.Client = cluster.Dial(t, cluster.Nodes...)
 	cluster.Add(t)
 	expect("phase +done", "operator", "rotate", "authority", "--drop-old", "--yes")
+}
+
+// TestAgentTradesWhileTheAuthorityIsDropped places an order after each step of a rotation. The agent keeps running, and its open
+// connection has the old certificate.
+func TestAgentTradesWhileTheAuthorityIsDropped(t *testing.T) {
+	t.Parallel()
+	cluster, exchange := startTradingCluster(t, "127.0.0.1", testcluster.Options{})
+	context := filepath.Join(cluster.Dir, "bot", "context.yaml")
+	cluster.Run(t, "identity", "create", "workload:trading/bot", "--out", filepath.Dir(context))
+	lease, agent := cluster.CreateLease(t, context, "trading/binance"), testcluster.StartAgent(t, context)
+	for i, step := range [][]string{
+		{"operator", "status"},
+		{"operator", "rotate", "authority", "--yes"},
+		{"identity", "renew", "--context", context},
+		{"operator", "rotate", "authority", "--drop-old", "--yes"},
+		{"identity", "renew", "--context", context},
+	} {
+		cluster.Run(t, step...)
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+agent.Address+"/"+signedOrderURL(lease["secret"]), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header.Set("X-Mbx-Apikey", lease["api_key"])
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, _ := io.ReadAll(response.Body)
+		_ = response.Body.Close()
+		if orders := len(exchange.Orders()); response.StatusCode != http.StatusOK || orders != i+1 {
+			t.Fatalf("after warder %v: got %s %s and %d orders; want %d orders", step, response.Status, body, orders, i+1)
+		}
+	}
 }

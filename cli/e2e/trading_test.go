@@ -98,13 +98,18 @@ func newTrader(t *testing.T, cluster *testcluster.Cluster, name string, node *te
 // errRefused means that the node refused an order.
 var errRefused = errors.New("the order was refused")
 
-// buy sends an order with a value of 50 and a unique name.
-func (b *trader) buy(t *testing.T) error {
+// signedOrderURL returns the URL of an order with a value of 50 and a unique name.
+func signedOrderURL(secret string) string {
 	params := fmt.Sprintf("symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.001&price=50000&newClientOrderId=%d&timestamp=%d", rand.Uint64(), time.Now().UnixMilli())
-	mac := hmac.New(sha256.New, []byte(b.secret))
+	mac := hmac.New(sha256.New, []byte(secret))
 	mac.Write([]byte(params))
+	return "https://api.binance.com/api/v3/order?" + params + "&signature=" + hex.EncodeToString(mac.Sum(nil))
+}
+
+// buy sends one order.
+func (b *trader) buy(t *testing.T) error {
 	response, err := b.SendToBroker(t.Context(), client.BrokerRequest{
-		Method: http.MethodPost, URL: "https://api.binance.com/api/v3/order?" + params + "&signature=" + hex.EncodeToString(mac.Sum(nil)),
+		Method: http.MethodPost, URL: signedOrderURL(b.secret),
 		Header: http.Header{"X-Mbx-Apikey": {b.key}}, Lease: b.key,
 	})
 	if err != nil {
