@@ -56,7 +56,7 @@ func (m *member) updateCertificates(ctx context.Context) error {
 		return nil
 	}
 	if m.raft.IsLeader() {
-		err = m.authority.AdvanceRotation(ctx, m.registry)
+		err = m.authority.AdvanceRotation(ctx, m.registry, m.auditAuthorityPhase)
 	}
 	return errors.Join(err, m.updateOwnCertificate(ctx, trust))
 }

@@ -94,6 +94,7 @@ func openMember(env *environment, saved seal.NodeIdentity, hardware hsm.Token, b
 	m.db = kv.New(m.store, log, m.holder)
 	m.keeper = seal.NewKeeper(seal.Config{
 		NodeIdentity: saved, Store: m.store, DB: m.db, Holder: m.holder, Cluster: voterLister{m.raft}, OpenToken: m.hsm.takeOwnership, Clock: m.program.Clock, Logger: m.logger,
+		AuditRotation: m.auditDataKeyRotation,
 	})
 	if hardware != nil {
 		m.keeper.SetHSMToken(hardware)

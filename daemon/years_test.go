@@ -182,6 +182,21 @@ func (o *renewingOperator) awaitPhase(t *testing.T, phase warderv1.RotationPhase
 	})
 }
 
+// findsRotationRecord reports whether a node has recorded that it took this step of a rotation of the authority.
+func (o *renewingOperator) findsRotationRecord(t *testing.T, method string) bool {
+	t.Helper()
+	return slices.ContainsFunc(o.cluster.nodes, func(n *testNode) bool {
+		var found *warderv1.SearchAuditResponse
+		eventually(t, "the node searches its audit log", func() (err error) {
+			found, err = warderv1connect.NewAuditServiceClient(o.at(n)).SearchAudit(t.Context(), &warderv1.SearchAuditRequest{Action: "cluster.rotate-authority"})
+			return err
+		})
+		return slices.ContainsFunc(found.GetEntries(), func(entry *warderv1.TailAuditResponse) bool {
+			return entry.GetRecord().GetMethod() == method && entry.GetRecord().GetPrincipal().GetName() == n.cfg.Node
+		})
+	})
+}
+
 // tokenKeys returns the public keys that verify tokens.
 func (o *renewingOperator) tokenKeys(t *testing.T) (keys []string) {
 	t.Helper()
@@ -235,6 +250,11 @@ func TestClusterRunsForYears(t *testing.T) {
 	c.start(t, 0)
 	c.runUntil(t, 7*oneYear, operator)
 	operator.awaitPhase(t, warderv1.RotationPhase_ROTATION_PHASE_DONE)
+	for _, method := range []string{"automatic/RotateAuthority", "automatic/DropOldAuthority"} {
+		if !operator.findsRotationRecord(t, method) {
+			t.Errorf("no audit log has a node's record of %s", method)
+		}
+	}
 	c.runUntil(t, pki.RootTTL+60*oneDay, operator)
 
 	t.Log("all nodes are off until the second authority has expired")

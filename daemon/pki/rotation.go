@@ -119,31 +119,58 @@ func (a *Authority) DropOld(ctx context.Context, requester *x509.Certificate) er
 
 // AdvanceRotation starts the next phase if the present one is complete, or a rotation if the CA expires within RotateBefore. The leader
 // calls it regularly. All progress is in the replicated state, so any later leader can continue.
-func (a *Authority) AdvanceRotation(ctx context.Context, callers Callers) error {
-	return a.update(ctx, func(tx *kv.Tx, s state) error {
-		now, phase := a.clock(), s.rotation.Phase
-		due, mayDrop := s.ca.certificate.NotAfter.Sub(now) < RotateBefore, s.old != nil && now.After(s.rotation.DropAfter)
-		nodes, _, err := s.waitingNodes(tx)
-		switch {
-		case err != nil:
-			return err
-		case due && s.old == nil:
-			return s.startRotation(tx, callers, now)
-		case mayDrop && (due || now.After(s.old.NotAfter)): // a member that never returns must not let the new CA expire too
-			return s.startPhase(tx, PhaseDrop, now)
-		case len(nodes) > 0:
-			return nil
-		case phase == PhaseNodes:
-			return s.startPhase(tx, PhaseCallers, now)
-		case phase == PhaseDrop:
-			return s.startPhase(tx, PhaseDone, now)
-		case mayDrop:
-			if waiting, _ := s.waitingCallers(callers, now); len(waiting) == 0 && callers.Problem() == nil {
-				return s.startPhase(tx, PhaseDrop, now)
-			}
+//
+// It calls audit before it starts a phase. If audit fails, nothing changes.
+func (a *Authority) AdvanceRotation(ctx context.Context, callers Callers, audit func(context.Context, Phase) error) error {
+	var next Phase
+	now := a.clock()
+	err := a.db.View(ctx, func(tx *kv.Tx) error {
+		s, err := a.read(tx)
+		if err == nil {
+			next, err = s.duePhase(tx, callers, now)
 		}
-		return nil
+		return err
 	})
+	if err != nil || next == "" {
+		return err
+	}
+	if err := audit(ctx, next); err != nil {
+		return err
+	}
+	return a.update(ctx, func(tx *kv.Tx, s state) error {
+		if due, err := s.duePhase(tx, callers, now); err != nil || due != next {
+			return err // the state has changed; the next call decides again
+		}
+		if next == PhaseNodes {
+			return s.startRotation(tx, callers, now)
+		}
+		return s.startPhase(tx, next, now)
+	})
+}
+
+// duePhase returns the phase that should start now, or "" if there is none. PhaseNodes means a new rotation.
+func (s state) duePhase(tx *kv.Tx, callers Callers, now time.Time) (Phase, error) {
+	due, mayDrop := s.ca.certificate.NotAfter.Sub(now) < RotateBefore, s.old != nil && now.After(s.rotation.DropAfter)
+	nodes, _, err := s.waitingNodes(tx)
+	switch {
+	case err != nil:
+		return "", err
+	case due && s.old == nil:
+		return PhaseNodes, nil
+	case mayDrop && (due || now.After(s.old.NotAfter)): // a member that never returns must not let the new CA expire too
+		return PhaseDrop, nil
+	case len(nodes) > 0:
+		return "", nil
+	case s.rotation.Phase == PhaseNodes:
+		return PhaseCallers, nil
+	case s.rotation.Phase == PhaseDrop:
+		return PhaseDone, nil
+	case mayDrop:
+		if waiting, _ := s.waitingCallers(callers, now); len(waiting) == 0 && callers.Problem() == nil {
+			return PhaseDrop, nil
+		}
+	}
+	return "", nil
 }
 
 // RotationStatus returns the last rotation, or [ErrNoRotation].

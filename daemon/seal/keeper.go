@@ -42,6 +42,8 @@ type Config struct {
 	Logger    *slog.Logger
 	// EncryptionLimit replaces DefaultEncryptionLimit. It must be much larger than the number of records.
 	EncryptionLimit int64
+	// AuditRotation is called before the keeper rotates a data key that has reached the limit. If it fails, the rotation waits.
+	AuditRotation func(ctx context.Context) error
 }
 
 // Keeper holds the newest version of the cluster's keyring decrypted in memory. It also runs this node's steps of each key rotation.

@@ -51,6 +51,12 @@ func (k *Keeper) rotateDataKeyIfDue(ctx context.Context) error {
 	if err != nil || count < k.cfg.EncryptionLimit {
 		return err
 	}
+	if last, _, _, err := k.rotationProgress(ctx); err != nil || last.Running() {
+		return err
+	}
+	if err := k.cfg.AuditRotation(ctx); err != nil {
+		return err
+	}
 	_, err = k.StartRotation(ctx, RotateData, "")
 	if errors.Is(err, ErrRotating) {
 		return nil

@@ -31,6 +31,9 @@ func TestDataKeyIsRotatedAtItsLimit(t *testing.T) {
 		}
 	}
 	n1.waitRotationDone(t)
+	if records := n1.audited.Load() + n2.audited.Load(); records != 1 {
+		t.Errorf("got %d audit records of the rotation; want 1", records)
+	}
 	n2.checkRecord(t, "record", strconv.Itoa(limit/2-1))
 	if count, err := n1.keeper.Encryptions(t.Context()); err != nil || count >= limit/2 {
 		t.Errorf("the new key starts with %d encryptions, %v", count, err)

@@ -87,6 +87,7 @@ type testMember struct {
 	db       *kv.DB
 	keeper   *seal.Keeper
 	logins   atomic.Int32 // how often the keeper has logged in to the HSM
+	audited  atomic.Int32 // how often the keeper has called AuditRotation
 	loginErr atomic.Pointer[error]
 	stopRun  context.CancelFunc
 	ended    chan error
@@ -231,6 +232,7 @@ func (g *gate) wait() {
 func (m *testMember) newKeeper() {
 	m.keeper = seal.NewKeeper(seal.Config{
 		NodeIdentity: m.identity, Store: m.cluster.store, DB: m.db, Holder: m.holder, Cluster: m, EncryptionLimit: m.encryptionLimit,
+		AuditRotation: func(context.Context) error { m.audited.Add(1); return nil },
 		OpenToken: func(context.Context) (hsm.Token, error) {
 			m.logins.Add(1)
 			if m.loginDelay != nil {
