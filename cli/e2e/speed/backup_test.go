@@ -25,9 +25,9 @@ func TestBackup(t *testing.T) {
 	credentials := shortOrLong(300, 1_000_000) / recordsPerCredential
 	writer.fill(t, dial(t, node, &operator, 64), credentials)
 	bot := createFixtures(t, cluster)
-	readers, read := dial(t, node, bot.certificate, 16), readSecret.request(bot)
 	wait := func() { testcluster.Sleep(t, time.Duration(shortOrLong(100, 20_000))*time.Millisecond) }
 	wait() // until the node has written its snapshot
+	readers, read := dial(t, node, bot.certificate, 16), readSecret.request(bot)
 
 	r := &table{title: "Backups with their verification, and 500 reads per second", columns: []string{
 		"backup", "records", "size", "time, s", "p50 ms without", "p50 ms with", "p99 ms without", "p99 ms with", "p99 rises by, %", "goal",
