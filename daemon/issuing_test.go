@@ -160,6 +160,7 @@ func otherMethods() []string {
 		"PolicyService/PutPolicy", "PolicyService/GetPolicy", "PolicyService/ListPolicies", "PolicyService/DeletePolicy", "PolicyService/TestPolicy", "PolicyService/GetPolicySchema",
 		"CredentialService/ListCredentials", "CredentialService/GetCredential", "CredentialService/RevealCredential",
 		"CredentialService/SignWithCredential", "CredentialService/DestroyCredentialVersion", "CredentialService/DeleteCredential",
+		"UpgradeService/GetUpgradeStatus", "UpgradeService/SetUpgradeHold",
 		"KeyService/ListKeys", "KeyService/GetKey", "KeyService/SignWithKey", "KeyService/DestroyKeyVersion",
 		"RecoveryService/SetUpRecovery", "RecoveryService/GetRecovery", "RecoveryService/StartDrill", "RecoveryService/FinishDrill",
 		"TokenService/InspectToken", "TokenService/RevokeToken",

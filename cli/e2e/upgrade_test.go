@@ -22,8 +22,15 @@ import (
 // No request may fail. The test does not run in parallel with others, because an overloaded machine causes elections.
 func TestRollingUpgrade(t *testing.T) {
 	old, next := buildFirstRelease(t), buildNextRelease(t)
+	softHSM := testcluster.NewSoftHSMWithoutProxy(t)
 	c := testcluster.New(t, testcluster.Options{
-		RoundTrip: "150ms", SnapshotEntries: 512, Config: testcluster.NewSoftHSMWithoutProxy(t).Config,
+		RoundTrip: "150ms", SnapshotEntries: 512,
+		Config: func(t testing.TB, n *testcluster.Node) string {
+			if n.ID == "n4" { // it tries to join under load, when SoftHSM could exceed its time limit for generating keys
+				return "dev: true\n"
+			}
+			return softHSM.Config(t, n)
+		},
 		Prepare: func(_ testing.TB, _ int, n *testcluster.Node) { n.Program = old.path },
 	})
 	putStaticCredential(t, c, "written-once")
