@@ -253,6 +253,7 @@ func (a *app) dialSocket(path string) (*client.Client, error) {
 	config := a.baseClientConfig()
 	config.Endpoints = []string{"unix://" + absolute}
 	config.Retry.Attempts = 3
+	config.AttemptTimeout = config.Timeout // there is no other node to try, and the first status request waits for the HSM
 	c, err := client.Dial(config)
 	if err != nil {
 		return nil, errorWithHint("set --socket to the node's socket, <data directory>/warder.sock", "%w", err)

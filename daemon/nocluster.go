@@ -130,7 +130,8 @@ func (s *noCluster) status(ctx context.Context) (*warderv1.GetStatusResponse, er
 		Role: warderv1.NodeRole_NODE_ROLE_LEARNER, StartedAt: timestamppb.New(s.started), Now: timestamppb.Now(),
 		Problems: []string{errNoCluster.Error()},
 	}
-	token, err := s.hsm.open(ctx)
+	// A slow HSM may take longer to open than the caller waits. The node continues, so that the next request succeeds.
+	token, err := s.hsm.open(context.WithoutCancel(ctx))
 	status.Hsm = rpc.HSMStatus(ctx, token, err)
 	if err != nil {
 		status.Problems = append(status.Problems, "cannot use the HSM: "+err.Error())
