@@ -36,13 +36,15 @@ func TestOperationsPage(t *testing.T) {
 	setUpCluster(original.open(setUpTitle))
 	original.save()
 	for _, section := range page {
-		if section.Title == setUpTitle || section.Title == addNodeTitle || isAlert(section) || len(section.Commands)+len(inlineToRun(page, section)) == 0 {
+		scenario := scenarios()[section.Title]
+		runsElsewhere := section.Title == setUpTitle || section.Title == addNodeTitle || isAlert(section)
+		if runsElsewhere || scenario == nil && len(section.Commands)+len(inlineToRun(page, section)) == 0 {
 			continue
 		}
 		t.Run(section.Title, func(t *testing.T) {
 			t.Parallel()
 			r := original.clone(t).read(section)
-			if scenario := scenarios()[section.Title]; scenario != nil {
+			if scenario != nil {
 				scenario(r)
 			}
 			r.finish()
@@ -146,6 +148,7 @@ func loseQuorum(r *reader) {
 	r.nodes[3].Destroy(r.t)
 	r.nodes[1].Run(r.t, "systemctl restart warder")
 	r.run("operator status", expect{eventually: true})
+	r.nodes[1].Run(r.t, `rm "$MACHINE/credentials/warder-pin"`) // the recovery must not need the PIN again: some sources can be read only once
 	r.finish()
 	for _, number := range []int{2, 3} {
 		r.newMachine(number)
