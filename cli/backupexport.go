@@ -115,7 +115,7 @@ func (a *app) exportToStore(ctx context.Context, c *client.Client, to string, fu
 	return a.showBackup(&warderv1.VerifiedBackup{Backup: m.Summary()}, nil)
 }
 
-// exportOnce finishes the store's interrupted backup if the node still has it. Otherwise it stores a new one.
+// exportOnce downloads one backup. It continues an interrupted download if the node still has that backup.
 func exportOnce(ctx context.Context, c *client.Client, store storage.Store, full bool, report reportFunc) (m *archive.Manifest, resumed bool, err error) {
 	request := &warderv1.ExportBackupRequest{Full: full}
 	if previous, err := archive.Load(ctx, store, ""); err == nil {

@@ -55,7 +55,7 @@ func (a *app) withUnpacked(ctx context.Context, tarFile io.Reader, fn func(stora
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	folder := storage.Folder{Path: dir}
+	folder := storage.Folder{Path: dir, Reserve: 128 << 20, Temporary: true} // a node on the same disk stops at 64 MiB
 	if err := a.withProgress(func(report reportFunc) error { return unpack(ctx, tar.NewReader(tarFile), folder, report) }); err != nil {
 		return err
 	}

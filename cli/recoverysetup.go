@@ -105,7 +105,7 @@ func (a *app) setUpRecovery(ctx context.Context, node *client.Client, setup reco
 	}
 	reply, err := node.Recovery.SetUpRecovery(ctx, request)
 	if err != nil { // the request may have taken effect, so the shares must stay
-		return fmt.Errorf("%w; the shares in %s are valid only if warder recovery status shows key ID %s", err, setup.dir, key.ID())
+		return fmt.Errorf("%w; the set-up may have succeeded anyway: keep the shares in %s if `warder recovery status` shows key ID %s", err, setup.dir, key.ID())
 	}
 	return a.show(reply, func(t *table) {
 		addRecoveryRows(t, reply.GetRecovery())
@@ -147,7 +147,7 @@ type shareHolder struct {
 	recipient age.Recipient // nil if the share is printed
 }
 
-// parseHolders parses the values of --holder. Its errors quote only valid names, because a wrong value could be a private key.
+// parseHolders parses the values of --holder. Its errors never quote a malformed value, because that could be a private key.
 func (a *app) parseHolders(values []string) ([]shareHolder, error) {
 	validName := regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 	var holders []shareHolder

@@ -181,7 +181,7 @@ func (r *restore) uploadChain(ctx context.Context, last *archive.Manifest, until
 		if err != nil {
 			return err
 		}
-		needed := slices.DeleteFunc(reply.GetMissingFiles(), func(name string) bool { return !strings.HasPrefix(name, chain.Part(i).Name+"-") })
+		needed := slices.DeleteFunc(reply.GetMissingFiles(), func(name string) bool { return !chain.Part(i).HasFile(name) })
 		err = readBackupFiles(ctx, r.store, m, needed, report, func(name string, file []byte) error {
 			_, err := r.node.Restore.UploadFile(ctx, &warderv1.UploadFileRequest{BackupId: m.ID, Name: name, File: file})
 			return err

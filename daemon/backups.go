@@ -23,7 +23,7 @@ func (m *member) openBackups(saved seal.NodeIdentity) (*backup.Service, error) {
 	}
 	cfg := backup.Config{
 		Dir: m.dataPath(backupFolder), NodeIdentity: saved, Version: m.program.Version,
-		DB: m.db, Holder: m.holder, Keeper: m.keeper, Cluster: m.raft, Clock: m.program.Clock, Logger: m.logger,
+		DB: m.db, Holder: m.holder, Keeper: m.keeper, Cluster: m.raft, Requests: m.audit.Size, Clock: m.program.Clock, Logger: m.logger,
 	}
 	if to := m.cfg.Backup; to.Destination != "" {
 		var err error

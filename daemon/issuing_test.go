@@ -151,6 +151,9 @@ func issuingRequests(t testing.TB, n *testNode) map[string]func(number int) (who
 // check them: TestFailedInitCanBeRepeated, TestAdmittedNodeThatCannotStartIsMemberAtNextStart and TestRefusedJoinLeavesNoKeysInHSM.
 func otherMethods() []string {
 	return []string{
+		"BackupService/CreateBackup", "BackupService/ExportBackup", "BackupService/VerifyBackup", "BackupService/ListBackups", "BackupService/ReadBackupAudit",
+		"BackupService/SetBackupSchedule", "BackupService/GetBackupStatus", "DiagnosisService/Diagnose", "DiagnosisService/GetDebugData",
+		"RestoreService/UploadManifest", "RestoreService/UploadFile", "RestoreService/PlanRestore", "RestoreService/ApplyRestore",
 		"QuorumService/PlanQuorumRecovery", "QuorumService/RecoverQuorum",
 		"SystemService/InitCluster", "SystemService/JoinCluster", "SystemService/Unseal", "SystemService/Seal", "SystemService/GetStatus",
 		"ClusterService/ListMembers", "ClusterService/JoinCluster", "ClusterService/RemoveMember", "ClusterService/StepDown",

@@ -16,7 +16,7 @@ import (
 //  4. It clears RecoveringQuorum.
 
 // errQuorumRecovery stops the member so that it starts again as the only voter.
-var errQuorumRecovery = errors.New("this node reopens its storage to continue without the other members")
+var errQuorumRecovery = errors.New("the node is restarting after `warder operator recover-quorum`: try again in a moment")
 
 // evictionRetryInterval is the time between two attempts to evict the other members.
 const evictionRetryInterval = time.Second

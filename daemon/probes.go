@@ -39,5 +39,5 @@ func (s *noCluster) serveProbes(ctx context.Context) (stop func(), err error) {
 	}, nil
 }
 
-// probeShutdownTimeout is short, so that an open connection cannot delay the start of the member.
+// probeShutdownTimeout limits how long the probe server waits for its connections after init or join. The member needs its port next.
 const probeShutdownTimeout = 100 * time.Millisecond

@@ -340,7 +340,7 @@ func TestSealedNodeWarnsOfExpiringCertificates(t *testing.T) {
 	n.launch(t)
 	n.initCluster(t)
 	n.seal(t)
-	for age, want := range map[time.Duration]int{0: 0, 300 * oneDay: 1, 9 * oneYear: 2} {
+	for want, age := range []time.Duration{0, 300 * oneDay, 9 * oneYear} {
 		c.age.Store(int64(age))
 		if warnings := n.status(t).GetWarnings(); strings.Count(fmt.Sprint(warnings), "is valid only until") != want {
 			t.Errorf("after %s: got %q; want %d warnings about certificates", age, warnings, want)

@@ -85,7 +85,7 @@ func ReadAuditLogs(ctx context.Context, store storage.Store, key *Key, node stri
 		return err
 	}
 	if len(logs) == 0 {
-		return fmt.Errorf("%w: no backup in %s has both this recovery key and an audit log of node %s", ErrNotFound, store, node)
+		return fmt.Errorf("%w: the backups in %s that this recovery key opens contain no audit log of node %s", ErrNotFound, store, node)
 	}
 	var faults []error
 	for _, sections := range logs {

@@ -12,8 +12,8 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// ChunkSize is the largest number of unencrypted bytes in one file.
-const ChunkSize = 1 << 20
+// ChunkSize is the largest number of unencrypted bytes in one file. Syncing larger files would delay the requests on the same disk.
+const ChunkSize = 256 << 10
 
 // Key encrypts and signs backups. The cluster has it, and the recovery shares can compute it.
 type Key struct {

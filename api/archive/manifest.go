@@ -7,13 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
+	"strings"
 	"time"
 )
 
 // format is the version of the backup format.
 const format = 1
 
-// maxFiles limits the files of one backup, which can then hold 1 TiB.
+// maxFiles limits the files of one backup, which can then hold 256 GiB.
 const maxFiles = 1 << 20
 
 // Errors of this package.
@@ -70,6 +72,12 @@ type Part struct {
 }
 
 func (p Part) fileName(number int) string { return fmt.Sprintf("%s-%06d", p.Name, number) }
+
+// HasFile reports whether name is the name of one of the part's files.
+func (p Part) HasFile(name string) bool {
+	number, err := strconv.Atoi(strings.TrimPrefix(name, p.Name+"-"))
+	return err == nil && number >= 0 && number < p.Files && name == p.fileName(number)
+}
 
 // StatePart returns the name of the part that holds a backup's state.
 func StatePart(id string) string { return dataFolder + "/" + id + "/state" }

@@ -16,7 +16,7 @@ import (
 
 const (
 	// pageSize is the number of bytes of audit records after which a response ends. It fits into one file, also with its last record.
-	pageSize = archive.ChunkSize / 4
+	pageSize = archive.ChunkSize * 3 / 4
 	// pageTimeout limits how long a member that hangs can delay a backup.
 	pageTimeout = 15 * time.Second
 	// maxLogTime limits the copying of one log. The next backup continues where this one has stopped.

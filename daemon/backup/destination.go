@@ -23,7 +23,7 @@ func (s *Service) Create(ctx context.Context, full bool, report ProgressFunc) (*
 	if _, _, err := s.destinationAndKey(ctx); err != nil {
 		return nil, err
 	}
-	j := &job{report: report, throttled: true}
+	j := s.newJob(report)
 	if err := s.uploads.lock(ctx, j); err != nil {
 		return nil, err
 	}
@@ -165,7 +165,7 @@ func (s *Service) Verify(ctx context.Context, id string, report ProgressFunc) (r
 	if err != nil {
 		return nil, err
 	}
-	j := &job{report: report, throttled: true}
+	j := s.newJob(report)
 	if err := s.uploads.lock(ctx, j); err != nil {
 		return nil, err
 	}

@@ -13,9 +13,9 @@ func (s *Service) Export(ctx context.Context, request *warderv1.ExportBackupRequ
 	if _, err := s.currentKey(ctx); err != nil {
 		return err
 	}
-	j := &job{throttled: true, report: func(progress *warderv1.Progress) {
+	j := s.newJob(func(progress *warderv1.Progress) {
 		_ = send(&warderv1.ExportBackupResponse{Progress: progress}) // if it fails, sending the manifest fails too
-	}}
+	})
 	if err := s.exports.lock(ctx, j); err != nil {
 		return err
 	}

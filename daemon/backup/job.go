@@ -14,10 +14,13 @@ type ProgressFunc func(*warderv1.Progress)
 const (
 	reportInterval = 500 * time.Millisecond
 
-	// A throttled job pauses after each timeSlice, for pauseFactor times as long as it has worked. It then uses a quarter of one core.
-	timeSlice   = 500 * time.Microsecond
-	pauseFactor = 3
-	maxPause    = 20 * time.Millisecond // a longer slice has waited for the network or the disk
+	// While the node serves requests, a job pauses after each timeSlice, for pauseFactor times as long as it has worked.
+	// docs/performance.md shows the effect on requests.
+	timeSlice   = 300 * time.Microsecond
+	pauseFactor = 15
+	maxPause    = 50 * time.Millisecond // a longer slice has waited for the network or the disk
+	// busyRate is the number of requests per second from which a job pauses.
+	busyRate = 10
 )
 
 // unit says what a step counts.
@@ -31,13 +34,35 @@ const (
 
 // job reports the progress of one operation. On a node that serves requests, it also throttles the operation.
 type job struct {
-	report    ProgressFunc
-	throttled bool
+	report ProgressFunc
+	load   *loadMeter // nil if the job never pauses
 
 	step              string
 	done, total       uint64
 	unit              unit
 	reported, resumed time.Time
+}
+
+// newJob returns a job that gives way to the node's requests.
+func (s *Service) newJob(report ProgressFunc) *job {
+	return &job{report: report, load: &loadMeter{requests: s.cfg.Requests, counted: s.cfg.Requests(), since: time.Now()}}
+}
+
+// loadMeter counts the node's requests in windows of one second.
+type loadMeter struct {
+	requests func() uint64
+	counted  uint64    // the result of requests at the start of this window
+	since    time.Time // the start of this window
+	wasBusy  bool      // in the previous window
+}
+
+func (l *loadMeter) isBusy() bool {
+	count := l.requests()
+	busy := count-l.counted >= busyRate
+	if time.Since(l.since) >= time.Second {
+		l.counted, l.since, l.wasBusy = count, time.Now(), busy
+	}
+	return busy || l.wasBusy
 }
 
 // begin starts the next step. total is 0 if it is not known.
@@ -56,7 +81,7 @@ func (j *job) advance(ctx context.Context, amount int) error {
 	if time.Since(j.reported) >= reportInterval {
 		j.reportNow()
 	}
-	if j.throttled {
+	if j.load != nil && j.load.isBusy() {
 		time.Sleep(min(pauseFactor*worked, maxPause))
 	}
 	j.resumed = time.Now()

@@ -30,7 +30,7 @@ func keysFromHSM(ctx context.Context, token hsm.Token, m *archive.Manifest) (key
 	open := func(ctx context.Context, sealed []byte) (*keyring.Keyring, error) {
 		ring, _, err := seal.OpenWithHSM(ctx, token, sealed)
 		if errors.Is(err, keyring.ErrNotRecipient) {
-			return nil, fmt.Errorf("%w, because it has none of the cluster's root keys of that time: run warder recovery run with the shares", ErrNeedsShares)
+			return nil, fmt.Errorf("%w, because it has none of the cluster's root keys of that time: use `warder recovery run` with the shares", ErrNeedsShares)
 		}
 		return ring, err
 	}
@@ -64,5 +64,5 @@ func checkKeyringBinding(ctx context.Context, token hsm.Token, m *archive.Manife
 			return nil
 		}
 	}
-	return fmt.Errorf("%w, because backup %s lacks this HSM's signature and may be forged: run warder recovery run with the shares", ErrNeedsShares, m.ID)
+	return fmt.Errorf("%w, because backup %s lacks this HSM's signature and may be forged: use `warder recovery run`, which checks the backup with the shares", ErrNeedsShares, m.ID)
 }

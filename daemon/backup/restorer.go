@@ -81,7 +81,7 @@ func (r *Restorer) UploadFile(ctx context.Context, id, name string, file []byte)
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(archive.FileNames(m.State, m.Changes), name) {
+	if !m.State.HasFile(name) && !m.Changes.HasFile(name) {
 		return fmt.Errorf("%w: backup %s has no file %q", archive.ErrNotFound, m.ID, name)
 	}
 	if err := m.CheckFile(name, file); err != nil {

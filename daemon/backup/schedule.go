@@ -70,7 +70,7 @@ func (s *Service) createIfDue(ctx context.Context, status Status) {
 		return
 	}
 	defer s.uploads.unlock()
-	if _, err := s.create(ctx, &job{throttled: true}, false); err != nil {
+	if _, err := s.create(ctx, s.newJob(nil), false); err != nil {
 		_ = s.recordFailure(ctx, err) // it logs the error
 	}
 }

@@ -48,6 +48,7 @@ type Config struct {
 	Holder       *keyring.Holder
 	Keeper       *seal.Keeper
 	Cluster      Cluster
+	Requests     func() uint64 // grows by one with each request that the node serves
 	Clock        func() time.Time
 	Logger       *slog.Logger
 }

@@ -10,14 +10,14 @@ import (
 	"warder/api/archive/storage"
 )
 
-// spool is a folder that holds one backup until it is delivered.
+// spool is a folder that holds one backup until it is delivered. If a power failure damages it, the node makes a new backup.
 type spool struct {
 	storage.Folder
 	inUse *semaphore.Weighted
 }
 
 func newSpool(path string) *spool {
-	return &spool{Folder: storage.Folder{Path: path, Reserve: DiskReserve}, inUse: semaphore.NewWeighted(1)}
+	return &spool{Folder: storage.Folder{Path: path, Reserve: DiskReserve, Temporary: true}, inUse: semaphore.NewWeighted(1)}
 }
 
 // lock waits until no other job uses the spool. Unless it fails, the caller must call unlock.

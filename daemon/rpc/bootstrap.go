@@ -41,7 +41,7 @@ func NewBootstrapHandler(cfg BootstrapConfig) http.Handler {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		})
 	}
-	options := append(codec.HandlerOptions(MaxRestoreMessage), connect.WithInterceptors(checker.Interceptor()))
+	options := append(codec.HandlerOptions(MaxMessage), connect.WithInterceptors(checker.Interceptor()))
 	mux.Handle(warderv1connect.NewSystemServiceHandler(service, options...))
 	mux.Handle(warderv1connect.NewDiagnosisServiceHandler(service, options...))
 	mux.Handle(warderv1connect.NewRestoreServiceHandler(restoreService{service}, options...))

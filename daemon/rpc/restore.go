@@ -8,9 +8,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 )
 
-// MaxRestoreMessage is the largest request of a restore, in bytes. It holds one file of a backup.
-const MaxRestoreMessage = 2 << 20
-
 // restoreService implements warder.v1.RestoreService on a node that belongs to no cluster.
 type restoreService struct{ bootstrapService }
 

@@ -64,7 +64,7 @@ func (r *release) buildPlatform(ctx context.Context, arch, cc string) (platform,
 	return p, err
 }
 
-// goEnvironment overrides the releaser's own settings that would change the compiled code.
+// goEnvironment sets every Go variable that affects the compiled code, so that the user's environment cannot change a release.
 func goEnvironment(arch string, more ...string) []string {
 	return append([]string{
 		"GOOS=linux", "GOARCH=" + arch, "GOAMD64=v1", "GOARM64=v8.0", "GOFLAGS=-trimpath -buildvcs=false", "GOWORK=off", "GOEXPERIMENT=", "GOFIPS140=off",

@@ -17,6 +17,8 @@ import (
 type Folder struct {
 	Path    string
 	Reserve uint64 // Put fails with syscall.ENOSPC if fewer bytes are free on the disk
+	// Temporary makes Put return before the file is on disk. Readers may then see a part of the file, also after a crash.
+	Temporary bool
 }
 
 // Put implements [Store].
@@ -34,6 +36,9 @@ func (f Folder) Put(_ context.Context, name string, data []byte) error {
 	}
 	if free := disk.Bavail * uint64(disk.Bsize); free < f.Reserve {
 		return fmt.Errorf("%w: the disk of %s has %d MiB free, and backups must leave %d MiB free", syscall.ENOSPC, f.Path, free>>20, f.Reserve>>20)
+	}
+	if f.Temporary {
+		return os.WriteFile(path, data, 0o600)
 	}
 	_ = syscall.Unlink(path + ".new") // another user of a shared folder may have put a named pipe at the temporary name
 	return durable.WriteFile(path, data, 0o600)
