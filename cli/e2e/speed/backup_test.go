@@ -25,14 +25,14 @@ func TestBackup(t *testing.T) {
 	credentials := shortOrLong(300, 1_000_000) / recordsPerCredential
 	writer.fill(t, dial(t, node, &operator, 64), credentials)
 	bot := createFixtures(t, cluster)
-	wait := func() { testcluster.Sleep(t, time.Duration(shortOrLong(100, 20_000))*time.Millisecond) }
+	wait := func() { testcluster.Sleep(t, time.Duration(shortOrLong(100, 30_000))*time.Millisecond) }
 	wait() // until the node has written its snapshot
 	readers, read := dial(t, node, bot.certificate, 16), readSecret.request(bot)
 
 	r := &table{title: "Backups with their verification, and 500 reads per second", columns: []string{
 		"backup", "records", "size", "time, s", "p50 ms without", "p50 ms with", "p99 ms without", "p99 ms with", "p99 rises by, %", "goal",
 	}}
-	for _, flag := range []string{"--full", "--full=false", "--full"} {
+	for _, flag := range []string{"--full", "--full=false"} {
 		var out string
 		without, start := measureReadsDuring(t, node, readers, read, wait), time.Now()
 		with := measureReadsDuring(t, node, readers, read, func() { out = cluster.Run(t, "backup", "create", flag) })
