@@ -68,6 +68,7 @@ func (a *app) printRecord(entry *warderv1.TailAuditResponse) error {
 		parts = append(parts, r.GetBrokerMethod()+" "+r.GetBrokerPath())
 	}
 	parts = append(parts, "by "+cmp.Or(principalText(r.GetPrincipal()), "unknown"))
+	parts = append(parts, recordedSubject(r)...)
 	if r.GetReason() != 0 {
 		parts = append(parts, enumDisplayName(r.GetReason(), "REASON_"))
 	}

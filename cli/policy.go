@@ -114,7 +114,7 @@ func (a *app) newPolicyDeleteCmd() *cobra.Command {
 }
 
 func (a *app) newPolicyTestCmd() *cobra.Command {
-	var attributes []string
+	var attributes, signedIn []string
 	cmd := &cobra.Command{
 		Use:   "test PRINCIPAL ACTION RESOURCE",
 		Short: "Show whether the policies would allow a request, and why",
@@ -127,13 +127,14 @@ numbers of hundred-millionths: 100000000 is 1.
 The exit code is 0 if the request would be allowed, and 2 if it would be denied.`,
 		Example: `  warder policy test workload:trading/bot credential.sign credential:trading/kucoin --attribute broker=kucoin \
       --attribute class=trade --attribute host=api.kucoin.com --attribute method=POST --attribute qty:int=100000000`,
-		RunE: func(cmd *cobra.Command, args []string) error { return a.testPolicy(cmd, args, attributes) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.testPolicy(cmd, args, attributes, signedIn) },
 	}
 	cmd.Flags().StringArrayVar(&attributes, "attribute", nil, "a fact of the request: name=text, name:int=number or name:bool=true; may be repeated")
+	cmd.Flags().StringArrayVar(&signedIn, "signed-in", nil, "a fact of principal.sign_in, such as method=oidc, age=300 or factors=pwd,totp; may be repeated (default an ordinary certificate)")
 	return cmd
 }
 
-func (a *app) testPolicy(cmd *cobra.Command, args, attributes []string) error {
+func (a *app) testPolicy(cmd *cobra.Command, args, attributes, signedIn []string) error {
 	return a.withClient(cmd, func(c *client.Client, s settings) error {
 		principal, err := parsePrincipal(args[0], s.Namespace)
 		if err != nil {
@@ -147,7 +148,11 @@ func (a *app) testPolicy(cmd *cobra.Command, args, attributes []string) error {
 		if err != nil {
 			return err
 		}
-		reply, err := c.Policies.TestPolicy(cmd.Context(), &warderv1.TestPolicyRequest{Principal: principal, Action: args[1], Resource: resource, Context: facts})
+		signIn, err := parseSignInFacts(signedIn)
+		if err != nil {
+			return err
+		}
+		reply, err := c.Policies.TestPolicy(cmd.Context(), &warderv1.TestPolicyRequest{Principal: principal, Action: args[1], Resource: resource, Context: facts, SignIn: signIn})
 		if err != nil {
 			return err
 		}
@@ -263,9 +268,13 @@ func (a *app) testRecordedRequest(cmd *cobra.Command, record *warderv1.AuditReco
 	facts := slices.DeleteFunc(slices.Clone(record.GetContext()), func(fact *warderv1.ContextAttribute) bool {
 		return strings.HasPrefix(fact.GetName(), verify.NotePrefix)
 	})
+	signIn, err := parseSignInFacts(recordedSignIn(record))
+	if err != nil {
+		return nil, err
+	}
 	err = a.withClient(cmd, func(c *client.Client, _ settings) error {
 		explanation, err = c.Policies.TestPolicy(cmd.Context(), &warderv1.TestPolicyRequest{
-			Principal: record.GetPrincipal(), Action: record.GetAction(), Resource: record.GetResource(), Context: facts,
+			Principal: record.GetPrincipal(), Action: record.GetAction(), Resource: record.GetResource(), Context: facts, SignIn: signIn,
 		})
 		return err
 	})

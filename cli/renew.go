@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
+	"warder/api/sessioncert"
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/durable"
 )
@@ -29,7 +30,8 @@ func (a *app) newIdentityRenewCmd() *cobra.Command {
 		Use:   "renew",
 		Short: "Renew your own certificate, once or (with --daemon) whenever it is due",
 		Long: `Renew the certificate that the context names. Operators, workloads and devices may always renew their own certificate, until
-they are disabled or revoked. The new certificate has the same validity period as the old one.
+they are disabled or revoked. The new certificate has the same validity period as the old one. The certificate of a sign-in
+cannot be renewed: sign in again.
 
 The certificate file is replaced in one step: programs that read it see either the old or the new certificate. The key stays
 the same. To get a new key as well, give --out with a new directory. The command writes the key, the certificate, the CA
@@ -213,6 +215,9 @@ func (a *app) renewIfDue(ctx context.Context, succeeded bool) {
 	now := time.Now()
 	if err != nil || now.After(own.NotAfter) {
 		return // the command has already reported the unreadable or expired certificate
+	}
+	if sessioncert.Read(own) != nil {
+		return // only a new sign-in replaces such a certificate
 	}
 	end := own.NotAfter.UTC().Format(time.RFC3339)
 	if now.After(renewalDueAt(own)) && succeeded {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"warder/api/sessioncert"
 )
 
 // whoamiOutput is the output of "warder whoami".
@@ -18,6 +20,8 @@ type whoamiOutput struct {
 	Principal   string   `json:"principal,omitempty"`
 	ValidUntil  string   `json:"validUntil,omitempty"`
 	Expired     bool     `json:"expired,omitempty"`
+
+	SignIn *sessioncert.Info `json:"signIn,omitempty"`
 }
 
 func (a *app) newWhoamiCmd() *cobra.Command {
@@ -40,11 +44,19 @@ works even if none answers.`,
 				}
 				c.Principal, c.ValidUntil = principalOf(certificate), formatTime(timestamppb.New(certificate.NotAfter))
 				c.Expired = time.Now().After(certificate.NotAfter)
+				c.SignIn = sessioncert.Read(certificate)
 			}
 			return a.show(c, func(t *table) {
 				t.row("principal", c.Principal)
+				remedy := "ask an operator for a new certificate"
+				if c.SignIn != nil {
+					remedy = "sign in again"
+					t.row("signed in with", c.SignIn.Method)
+					t.row("issuer", c.SignIn.Issuer)
+					t.row("subject", c.SignIn.Subject)
+				}
 				if c.Expired {
-					t.row("valid until", c.ValidUntil+" (EXPIRED: ask an operator for a new certificate)")
+					t.row("valid until", c.ValidUntil+" (EXPIRED: "+remedy+")")
 				} else {
 					t.row("valid until", c.ValidUntil)
 				}

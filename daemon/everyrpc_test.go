@@ -59,6 +59,7 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"IdentityService/SetIdentityGroups": fmt.Sprintf(`{%s,"groups":[%q]}`, someone, canaryName),
 		"IdentityService/IssueCertificate":  fmt.Sprintf(`{%s,"csr":%q}`, someone, request),
 		"IdentityService/RenewCertificate":  fmt.Sprintf(`{"csr":%q}`, request),
+		"IdentityService/EndSession":        `{}`,
 		"IdentityService/DisableIdentity":   fmt.Sprintf(`{%s}`, someone), "IdentityService/EnableIdentity": fmt.Sprintf(`{%s}`, someone),
 		"IdentityService/RevokeIdentity": fmt.Sprintf(`{%s}`, someone),
 		"PolicyService/PutPolicy": fmt.Sprintf(`{%s,"text":%q}`, object,

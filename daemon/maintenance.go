@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/api/verify"
+	"warder/daemon/session"
 	"warder/daemon/token"
 )
 
@@ -52,6 +53,7 @@ func (m *member) deleteOldData(ctx context.Context) error {
 			return errors.Join(m.keeper.DeleteExpiredJoinTokens(ctx), m.server.Enrolment.DeleteExpired(ctx))
 		}},
 		{token.SweepInterval, m.canMaintain, func() error { m.tokens.Sweep(ctx); return nil }},
+		{session.SweepInterval, leads, func() error { return m.sessions.Sweep(ctx) }},
 		{sweepInterval, leads, func() error {
 			_, err := m.credentials.Sweep(ctx, m.program.Clock())
 			return errors.Join(err, m.risk.DeleteExpiredRepeatCounts(ctx))

@@ -34,6 +34,7 @@ import (
 	"warder/daemon/risk"
 	"warder/daemon/rpc"
 	"warder/daemon/seal"
+	"warder/daemon/session"
 	"warder/daemon/token"
 	"warder/daemon/upgrade"
 	"warder/hsm"
@@ -53,6 +54,7 @@ type member struct {
 	policies    *policy.Store
 	registry    *registry.Registry
 	authority   *pki.Authority
+	sessions    *session.Store
 	anchors     *audit.AnchorStore
 	keys        *device.Keys
 	credentials *credential.Store
@@ -115,6 +117,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 	m.policies = policy.New(m.db, m.logger)
 	m.registry = registry.New(m.db, clock, m.policies.PreventAdminLockout)
 	m.authority = pki.NewAuthority(m.db, saved.TrustDomain, clock)
+	m.sessions = session.New(session.Config{DB: m.db, Authority: m.authority, Registry: m.registry, Clock: clock})
 	m.anchors = audit.NewAnchorStore(m.db)
 	m.keys = device.NewKeys(m.db, custodyKeySource{m}, clock)
 	profiles, err := broker.Builtin()
@@ -144,7 +147,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 	}
 	m.server, err = rpc.New(rpc.Config{
 		NodeIdentity: saved, Version: m.program.Version, Dev: m.cfg.Dev, DB: m.db, Store: m.store, Cluster: m.raft, Keeper: m.keeper, Upgrades: m.upgrades,
-		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority,
+		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority, Sessions: m.sessions,
 		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors,
 		Started: m.started, Problems: m.readinessProblems, Warnings: m.warnings, Brokers: m.brokerStatuses, Observe: m.metrics.observe, Clock: clock, Logger: m.logger,
 		CancelOpen: m.cancelOpenOrders, Backups: m.backups, BeginQuorumRecovery: m.beginQuorumRecovery, Examiner: m,
@@ -160,7 +163,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 // newAccessPipeline returns the pipeline that authenticates and authorizes every request. Add new authentication methods here.
 func (m *member) newAccessPipeline(trustDomain string, enrolment *device.EnrolmentTokens) *access.Pipeline {
 	clock := m.program.Clock
-	certificates := mtls.New(mtls.Config{TrustDomain: trustDomain, Roots: m.identity.roots.Load, Registry: m.registry, Clock: clock})
+	certificates := mtls.New(mtls.Config{TrustDomain: trustDomain, Roots: m.identity.roots.Load, Registry: m.registry, Sessions: m.sessions, Clock: clock})
 	return access.New(access.Config{
 		Authenticators: []access.Authenticator{
 			certificates,
@@ -205,6 +208,7 @@ func (m *member) run(ctx context.Context) (next *member, err error) {
 // runServices runs the member's listeners, services and Raft node until ctx ends or one of them fails. Then it stops and closes them all.
 func (m *member) runServices(ctx context.Context) error {
 	defer m.holder.Clear()
+	defer m.sessions.Close()
 	listeners, err := listener.Open(listener.Config{
 		Addresses: m.cfg.API.Listen, Handler: m.apiHandler(), ConnContext: mtls.ConnContext, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.program.Clock,
 		Certificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return m.identity.certificate.Load(), nil },

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/risk"
 	"warder/daemon/rpc"
 	"warder/daemon/seal"
+	"warder/daemon/session"
 	"warder/daemon/token"
 	"warder/daemon/upgrade"
 	"warder/hsm"
@@ -34,7 +35,7 @@ func newRestorer(env *environment) *backup.Restorer {
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
 		Finders: []backup.RevocationFinder{
-			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations,
+			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations, session.FindRevocations,
 			device.FindRevocations, risk.FindRevocations, pki.FindRevocations, backup.FindRevocations,
 		},
 	})

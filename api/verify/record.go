@@ -160,6 +160,13 @@ const (
 	NoteOrder     = NotePrefix + "order_"     // followed by two digits: one of the first orders of a batch
 )
 
+// The notes that say how the caller signed in.
+const (
+	NoteSignIn        = NotePrefix + "sign_in" // method, ages and factors, as name=value pairs with spaces between them
+	NoteSignInIssuer  = NotePrefix + "sign_in_issuer"
+	NoteSignInSubject = NotePrefix + "sign_in_subject"
+)
+
 // Inputs converts the context of a policy decision to sorted inputs. Values must have the type string, int64 or bool; for others,
 // Inputs returns [ErrBadRecord].
 func Inputs(context map[string]any) ([]Input, error) {

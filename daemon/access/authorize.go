@@ -107,7 +107,10 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, caller *Caller,
 		control.Identity.Namespace == system && caller.Principal.Namespace != system {
 		return nil, ErrOverOperators
 	}
-	exceeding := policies.RightsBeyondCaller(policy.Subject{Principal: caller.Principal, Groups: caller.Groups}, policy.Subject{Principal: control.Identity, Groups: groups})
+	exceeding := policies.RightsBeyondCaller(
+		policy.Subject{Principal: caller.Principal, Groups: caller.Groups, SignIn: caller.signInFacts()},
+		policy.Subject{Principal: control.Identity, Groups: groups, AnySignIn: control.AddsSignIn},
+	)
 	if len(exceeding) > 0 {
 		return exceeding, ErrRights
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/x509"
+	"time"
 
+	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/daemon/policy"
 )
@@ -41,8 +43,11 @@ type Caller struct {
 	CertificateHash [sha256.Size]byte // of the certificate's DER encoding
 	// Scope is nil if the caller may do everything that the policies permit.
 	Scope Scope
+	// SignIn says how and when the caller proved its identity. Its Factors must not be modified.
+	SignIn identity.SignIn
 
-	kind CallerKind
+	kind          CallerKind
+	authenticated time.Time // the time to which the ages of SignIn refer; zero if SignIn has no times
 }
 
 // Local reports whether the caller uses the node's Unix socket.
@@ -55,7 +60,7 @@ func (c *Caller) InScope(action policy.Action, resource policy.Resource) bool {
 
 // PolicyRequest builds the policy query that asks whether the caller may perform an action.
 func (c *Caller) PolicyRequest(action policy.Action, resource policy.Resource, context map[string]any) policy.Request {
-	return policy.Request{Principal: c.Principal, Groups: c.Groups, Action: action, Resource: resource, Context: context}
+	return policy.Request{Principal: c.Principal, Groups: c.Groups, Action: action, Resource: resource, Context: context, SignIn: c.signInFacts()}
 }
 
 // Scope limits a caller to a part of what the policies permit, as a token does.

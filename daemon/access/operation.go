@@ -96,4 +96,6 @@ type IdentityControl struct {
 	Identity   identity.Principal // the identity that the caller could act as
 	Groups     []identity.Name    // the groups that the request sets
 	SetsGroups bool               // false if the identity keeps its groups
+	// AddsSignIn means that the request adds a way to sign in as the identity, such as an issuer.
+	AddsSignIn bool
 }

@@ -248,6 +248,9 @@ func (p *Pipeline) identifyCaller(ctx context.Context, g *Grant, evidence Eviden
 	caller, err := method.Authenticate(ctx, evidence)
 	if caller.Method != "" {
 		caller.kind = method.Proves()
+		if caller.hasSignInFacts() {
+			caller.authenticated = p.Clock()
+		}
 		g.caller = caller
 	}
 	if err == nil && method.Proves()&g.operation.Callers == 0 {

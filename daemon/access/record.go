@@ -53,7 +53,7 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 	if refused != nil {
 		record.Decision, record.Reason = verify.Deny, p.Reason(refused)
 	}
-	facts := g.target.Context
+	facts := g.caller.addSignInNotes(g.target.Context)
 	if g.target.Notes != nil {
 		facts = g.target.Notes().addTo(facts)
 	}
@@ -175,6 +175,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		policy.TypeString: verify.Text, policy.TypeLong: verify.Number, policy.TypeBool: verify.Flag,
 	}
 	inputs := outcomeAttributeKinds()
+	maps.Copy(inputs, signInAttributeKinds())
 	maps.Copy(inputs, noteAttributeKinds())
 	for action := range policy.Actions() {
 		for _, attribute := range action.Context {

@@ -117,12 +117,12 @@ type Certificate struct {
 
 // Issue issues a certificate for client authentication to an operator, a workload or a device. csr is a PKCS #10 request in DER.
 // ttl is shortened if the CA's certificate expires earlier. Use IssueNode for nodes.
-func (c *CA) Issue(csr []byte, principal identity.Principal, ttl time.Duration, now time.Time) (Certificate, error) {
+func (c *CA) Issue(csr []byte, principal identity.Principal, ttl time.Duration, now time.Time, extensions ...pkix.Extension) (Certificate, error) {
 	if principal.Kind == identity.Node || principal.Name.IsZero() || principal.Namespace.IsZero() {
 		return Certificate{}, fmt.Errorf("%w: %q is not an operator, workload or device", ErrRequest, principal)
 	}
 	template := &x509.Certificate{
-		URIs: []*url.URL{principal.SPIFFE(c.trustDomain)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		URIs: []*url.URL{principal.SPIFFE(c.trustDomain)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, ExtraExtensions: extensions,
 	}
 	return c.issue(csr, template, ttl, now)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"warder/api/sessioncert"
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/daemon/seal"
@@ -40,6 +41,7 @@ var (
 	ErrNoRotation  = errors.New("the authority has never been rotated")
 	ErrNoOldCA     = errors.New("there is no old authority to drop: first run `warder operator rotate authority`")
 	ErrSelfLockout = errors.New("the old authority issued your own certificate: first run `warder identity renew`")
+	ErrSessionDrop = errors.New("your certificate comes from a sign-in and expires soon: use one from `warder identity issue`, so that an operator keeps access")
 )
 
 // Rotation is the stored record of the last rotation.
@@ -104,11 +106,14 @@ func (s state) startPhase(tx *kv.Tx, phase Phase, now time.Time) error {
 }
 
 // DropOld ends the trust in the old CA without waiting for anybody. requester is the certificate of the operator who asks. The new CA
-// must have issued it, so that one operator keeps access. The errors are [ErrNoOldCA] and [ErrSelfLockout].
+// must have issued it, so that one operator keeps access. The errors are [ErrNoOldCA], [ErrSessionDrop] and [ErrSelfLockout].
 func (a *Authority) DropOld(ctx context.Context, requester *x509.Certificate) error {
 	return a.update(ctx, func(tx *kv.Tx, s state) error {
 		if s.old == nil {
 			return ErrNoOldCA
+		}
+		if requester == nil || sessioncert.Read(requester) != nil {
+			return ErrSessionDrop
 		}
 		if requester.CheckSignatureFrom(s.ca.certificate) != nil {
 			return ErrSelfLockout

@@ -33,27 +33,53 @@ func (s *Store) preventAdminLockout(tx *kv.Tx, namespace identity.Name, change f
 	if namespace.String() != System { // no other namespace decides about the operators of System
 		return change()
 	}
-	before, err := s.currentAdminCapabilities(tx)
+	// A sign-in depends on an issuer or a device that can disappear. So it counts only if no administrator has an ordinary certificate.
+	proof, asCaller := "a valid certificate", withCertificate
+	before, err := s.currentAdminCapabilities(tx, asCaller)
+	if err == nil && !before.canWritePolicies {
+		proof, asCaller = "a valid certificate or a recent sign-in", withCertificateOrSignIn
+		before, err = s.currentAdminCapabilities(tx, asCaller)
+	}
 	if err != nil {
 		return err
 	}
 	if err := change(); err != nil {
 		return err
 	}
-	after, err := s.currentAdminCapabilities(tx)
+	after, err := s.currentAdminCapabilities(tx, asCaller)
 	switch {
 	case err != nil:
 		return err
 	case before.canWritePolicies && !after.canWritePolicies:
-		return fmt.Errorf("%w: no active operator of %s with a valid certificate could write every policy of %s", ErrLastAdministrator, System, System)
+		return fmt.Errorf("%w: no active operator of %s with %s could write every policy of %s", ErrLastAdministrator, System, proof, System)
 	case before.canManageOperators && !after.canManageOperators:
-		return fmt.Errorf("%w: no active operator of %s with a valid certificate could register other operators and issue their certificates", ErrLastAdministrator, System)
+		return fmt.Errorf("%w: no active operator of %s with %s could register other operators and issue their certificates", ErrLastAdministrator, System, proof)
 	}
 	return nil
 }
 
-// currentAdminCapabilities returns the tasks that some operator of System may do. Only enabled operators with an unexpired certificate count.
-func (s *Store) currentAdminCapabilities(tx *kv.Tx) (tasks adminCapabilities, err error) {
+// withCertificate returns the operator as a caller if it has an unexpired ordinary certificate.
+func withCertificate(operator registry.Identity) []Subject {
+	if newest, ok := operator.NewestKey(); !ok || newest.Ends.Before(time.Now()) {
+		return nil
+	}
+	return []Subject{{Principal: operator.Principal, Groups: operator.Groups}}
+}
+
+// signInRepeatable is the time after a sign-in during which its operator is assumed to be able to repeat it.
+const signInRepeatable = 30 * 24 * time.Hour
+
+// withCertificateOrSignIn is like withCertificate, but also returns the operator as a caller who has just repeated a recent sign-in.
+func withCertificateOrSignIn(operator registry.Identity) []Subject {
+	callers := withCertificate(operator)
+	if last := operator.LastSignIn; last != nil && time.Since(last.Time) < signInRepeatable {
+		callers = append(callers, Subject{Principal: operator.Principal, Groups: operator.Groups, SignIn: SignInAt(*last, last.Time)})
+	}
+	return callers
+}
+
+// currentAdminCapabilities returns the tasks that some operator of System may do. asCaller returns the ways in which an operator has access.
+func (s *Store) currentAdminCapabilities(tx *kv.Tx, asCaller func(registry.Identity) []Subject) (tasks adminCapabilities, err error) {
 	system := identity.MustName(System)
 	stored, err := readAll(tx, kv.K(keyPrefix, System))
 	if err != nil {
@@ -65,12 +91,13 @@ func (s *Store) currentAdminCapabilities(tx *kv.Tx) (tasks adminCapabilities, er
 	}
 	set := Compile(s.Current(), stored)
 	for _, operator := range operators {
-		newest, hasCertificate := operator.NewestKey()
-		if operator.State != registry.Enabled || !hasCertificate || newest.Ends.Before(time.Now()) {
+		if operator.State != registry.Enabled {
 			continue
 		}
-		tasks.canWritePolicies = tasks.canWritePolicies || set.canWriteAllPolicies(operator, stored)
-		tasks.canManageOperators = tasks.canManageOperators || set.canManageOperators(operator)
+		for _, caller := range asCaller(operator) {
+			tasks.canWritePolicies = tasks.canWritePolicies || set.canWriteAllPolicies(caller, stored)
+			tasks.canManageOperators = tasks.canManageOperators || set.canManageOperators(caller)
+		}
 		if tasks.canWritePolicies && tasks.canManageOperators {
 			break
 		}
@@ -79,7 +106,7 @@ func (s *Store) currentAdminCapabilities(tx *kv.Tx) (tasks adminCapabilities, er
 }
 
 // canWriteAllPolicies reports whether the policies allow the operator to write each of the stored policies. It returns false if there are none.
-func (s *Set) canWriteAllPolicies(operator registry.Identity, stored []Stored) bool {
+func (s *Set) canWriteAllPolicies(operator Subject, stored []Stored) bool {
 	for _, one := range stored {
 		if !s.allows(operator, PolicyWrite, Resource{Type: Policy, Namespace: one.Namespace, Name: one.ID}, nil) {
 			return false
@@ -89,7 +116,7 @@ func (s *Set) canWriteAllPolicies(operator registry.Identity, stored []Stored) b
 }
 
 // canManageOperators reports whether the policies allow the operator to register another operator, and to issue a certificate for it.
-func (s *Set) canManageOperators(operator registry.Identity) bool {
+func (s *Set) canManageOperators(operator Subject) bool {
 	newOperator := Resource{Type: Identity, Namespace: operator.Principal.Namespace, Name: identity.MustName(placeholderOperatorName)}
 	for _, action := range []Action{IdentityCreate, IdentityUpdate, IdentitySetGroups, IdentityIssueCertificate} {
 		if !s.allows(operator, action, newOperator, map[string]any{"kind": identity.Operator.String()}) {
@@ -100,6 +127,6 @@ func (s *Set) canManageOperators(operator registry.Identity) bool {
 }
 
 // allows reports whether the policies let the operator perform the action on the resource.
-func (s *Set) allows(operator registry.Identity, action Action, on Resource, context map[string]any) bool {
-	return s.Decide(Request{Principal: operator.Principal, Groups: operator.Groups, Action: action, Resource: on, Context: context}).Allow
+func (s *Set) allows(operator Subject, action Action, on Resource, context map[string]any) bool {
+	return s.Decide(Request{Principal: operator.Principal, Groups: operator.Groups, SignIn: operator.SignIn, Action: action, Resource: on, Context: context}).Allow
 }

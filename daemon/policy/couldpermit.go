@@ -12,7 +12,7 @@ import (
 // ignores their conditions, all "forbid" statements and r.Context.
 func (s *Set) CouldPermit(r Request) bool {
 	r.Context = actionSpecs()[r.Action].placeholderContext()
-	q, err := newQuery(r)
+	q, err := s.newQuery(r)
 	if err != nil || s.broken != nil {
 		return false
 	}

@@ -19,7 +19,7 @@ func (s *Set) Decide(r Request) Decision {
 		return deny("the stored policies cannot be read: " + s.broken.Error())
 	}
 	var buffer [maxCacheKey]byte
-	key := cacheKey(buffer[:0], r)
+	key := cacheKey(s.appendSignIn(buffer[:0], &r.SignIn), r)
 	if key == nil {
 		return s.evaluate(r)
 	}
@@ -37,7 +37,7 @@ func deny(reason string) Decision { return Decision{Errors: []string{reason}} }
 
 // evaluate decides a request without the cache.
 func (s *Set) evaluate(r Request) Decision {
-	q, err := newQuery(r)
+	q, err := s.newQuery(r)
 	if err != nil {
 		return deny(err.Error())
 	}
@@ -66,10 +66,11 @@ type cedarQuery struct {
 	parents  []types.EntityUID // the principal's groups and namespace
 	entities types.EntityMap   // the entities that policies have read, see Get
 	scopes   []scopeKey        // index keys of the statements that can match the principal
+	signIn   bool              // whether any policy reads the sign-in
 }
 
 // newQuery checks a request against the action table and converts it to the form that Cedar evaluates.
-func newQuery(r Request) (*cedarQuery, error) {
+func (s *Set) newQuery(r Request) (*cedarQuery, error) {
 	spec, ok := actionSpecs()[r.Action]
 	if !ok {
 		return nil, fmt.Errorf("unknown action %q", r.Action)
@@ -81,13 +82,14 @@ func newQuery(r Request) (*cedarQuery, error) {
 	if err != nil {
 		return nil, err
 	}
-	subject := Subject{r.Principal, r.Groups}.entities()
+	subject := Subject{Principal: r.Principal, Groups: r.Groups}.entities()
 	principal, parents := subject[0], append(subject[1:], namespaceEntity(r.Principal.Namespace))
 	resource := types.NewEntityUID(types.EntityType(r.Resource.Type), types.String(r.Resource.id()))
 	q := &cedarQuery{
 		request: types.Request{Principal: principal, Action: types.NewEntityUID("Action", types.String(r.Action)), Resource: resource, Context: context},
 		source:  r,
 		parents: parents,
+		signIn:  s.readsSignIn,
 		scopes:  []scopeKey{{}, {kind: principal.Type}, {entity: principal}},
 	}
 	for i, parent := range parents {
@@ -108,6 +110,9 @@ func (q *cedarQuery) Get(uid types.EntityUID) (types.Entity, bool) {
 	switch uid {
 	case q.request.Principal: // must precede the resource case: a device could be both, and has its groups only as the principal
 		entity = newEntity(uid, q.source.Principal.Namespace, q.source.Principal.Name, q.parents...)
+		if q.signIn {
+			entity = q.source.SignIn.addTo(entity)
+		}
 	case q.request.Resource:
 		entity = newEntity(uid, q.source.Resource.Namespace, q.source.Resource.Name, namespaceEntity(q.source.Resource.Namespace))
 	default:

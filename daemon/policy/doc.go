@@ -24,6 +24,8 @@
 // attribute name. Quantities and prices are whole numbers of hundred-millionths (0.5 is 50000000), because Cedar's own decimal type has
 // only four decimals.
 //
+// The principal also has the attribute sign_in: see [SignIn].
+//
 // If a request does not have an optional attribute, a condition must test for it first: context has qty && context.qty <= 50000000. In a
 // forbid, such a condition belongs after unless, so that the forbid also applies to requests without the attribute.
 package policy

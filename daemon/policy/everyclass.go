@@ -16,7 +16,7 @@ import (
 func (s *Set) PermitsEveryClass(r Request, classes []string) bool {
 	r.Action = CredentialSign
 	var buffer [maxCacheKey]byte
-	key := cacheKey(append(buffer[:0], everyClassPrefix), r)
+	key := cacheKey(append(s.appendSignIn(buffer[:0], &r.SignIn), everyClassPrefix), r)
 	if key != nil {
 		for _, class := range classes {
 			key = appendLengthPrefixed(key, class)
@@ -35,14 +35,14 @@ func (s *Set) PermitsEveryClass(r Request, classes []string) bool {
 	return allow
 }
 
-// everyClassPrefix is the first byte of PermitsEveryClass's cache keys. The cache keys of Decide begin with the principal's kind, which is
+// everyClassPrefix follows the sign-in in PermitsEveryClass's cache keys. The cache keys of Decide have the principal's kind there, which is
 // never 0xff, so the two never collide.
 const everyClassPrefix = 0xff
 
 // permitsClass is PermitsEveryClass for one class of broker requests, such as "trade", without the cache.
 func (s *Set) permitsClass(r Request, class string) bool {
 	r.Context = map[string]any{"broker": r.Context["broker"], "class": class, "host": "", "method": ""}
-	q, err := newQuery(r)
+	q, err := s.newQuery(r)
 	if err != nil {
 		return false
 	}

@@ -34,7 +34,7 @@ func (s *Set) Explain(r Request) (Decision, []Finding, error) {
 	if s.broken != nil {
 		return decision, nil, nil //nolint:nilerr // the decision itself says why everything is denied
 	}
-	q, err := newQuery(r)
+	q, err := s.newQuery(r)
 	if err != nil {
 		return Decision{}, nil, fmt.Errorf("%w: %w", ErrRequest, err)
 	}

@@ -40,7 +40,7 @@ func (a allStatements) All() iter.Seq2[types.PolicyID, *cedar.Policy] {
 
 // DecideWithoutIndex evaluates every statement that could decide the request. It uses neither the index nor the cache.
 func (s *Set) DecideWithoutIndex(r Request) Decision {
-	q, err := newQuery(r)
+	q, err := s.newQuery(r)
 	if err != nil {
 		return deny(err.Error())
 	}

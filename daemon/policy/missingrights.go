@@ -18,6 +18,8 @@ const placeholderPolicyName = "new-policy"
 type Subject struct {
 	Principal identity.Principal
 	Groups    []identity.Name // the principal's groups, all in its own namespace
+	SignIn    SignIn          // of a caller
+	AnySignIn bool            // of a target: the caller could choose the facts of the target's sign-in
 }
 
 // RightsBeyondCaller returns the policies that give target more rights than caller and that caller may not write. If it returns none,
@@ -29,6 +31,7 @@ type Subject struct {
 //   - a forbid that names caller or one of its groups, but not target in the same way
 //   - a policy with a condition that names only one of the two
 //   - a policy that permits something to a whole namespace or kind, if caller is in another namespace than target
+//   - a policy that reads target's sign-in, unless caller has an ordinary certificate and target can only get the same
 //
 // If no policy names one of target's groups yet, caller must be allowed to write a new policy in target's namespace: such a
 // policy could give the group rights later.
@@ -37,6 +40,7 @@ func (s *Set) RightsBeyondCaller(caller, target Subject) []string {
 	newPolicy := documentKey{target.Principal.Namespace, identity.MustName(placeholderPolicyName)}
 	callerEntities, targetEntities := caller.entities(), target.entities()
 	named := map[types.EntityUID]bool{} // every entity that a policy names
+	otherSignIn := target.AnySignIn || caller.SignIn.method() != identity.MethodCertificate
 	for _, p := range []*partition{s.namespaces[target.Principal.Namespace], s.system} {
 		if p == nil {
 			continue
@@ -47,6 +51,9 @@ func (s *Set) RightsBeyondCaller(caller, target Subject) []string {
 		onlyForTarget := p != s.system && caller.Principal.Namespace != target.Principal.Namespace
 		for _, statement := range p.all {
 			if onlyForTarget && statement.permits(targetEntities) || statement.givesMoreRights(targetEntities, callerEntities) {
+				policies[statement.document] = true
+			}
+			if otherSignIn && statement.dependsOnSignInOf(targetEntities) {
 				policies[statement.document] = true
 			}
 			named[statement.scope.entity] = true
@@ -63,7 +70,7 @@ func (s *Set) RightsBeyondCaller(caller, target Subject) []string {
 	var missing []string
 	for key := range policies {
 		policy := Resource{Type: Policy, Namespace: key.namespace, Name: key.name}
-		if !s.Decide(Request{Principal: caller.Principal, Groups: caller.Groups, Action: PolicyWrite, Resource: policy}).Allow {
+		if !s.Decide(Request{Principal: caller.Principal, Groups: caller.Groups, SignIn: caller.SignIn, Action: PolicyWrite, Resource: policy}).Allow {
 			missing = append(missing, policy.id())
 		}
 	}
@@ -119,6 +126,7 @@ func (s statement) givesMoreRights(target, caller []types.EntityUID) bool {
 type conditionReferences struct {
 	entities []types.EntityUID
 	names    []types.Pattern // all strings and patterns if a condition reads principal.name; otherwise none
+	signIn   bool            // a condition reads the sign-in
 }
 
 // findConditionReferences returns the entities and names in the conditions of a statement.
@@ -126,6 +134,7 @@ func findConditionReferences(tree *ast.Policy) (found conditionReferences) {
 	readsName := false
 	for _, condition := range tree.Conditions {
 		ast.Inspect(ast.NewNode(condition.Body), func(n ast.IsNode) bool {
+			found.signIn = found.signIn || isSignInTerm(n)
 			switch n := n.(type) {
 			case ast.NodeTypeAccess:
 				variable, ok := n.Arg.(ast.NodeTypeVariable)

@@ -84,6 +84,7 @@ type Request struct {
 	Action    Action
 	Resource  Resource
 	Context   map[string]any // string, int64 or bool, as the action table declares
+	SignIn    SignIn
 }
 
 // Decision is the result of evaluating a request.

@@ -30,8 +30,8 @@ func entityType(k identity.Kind) string {
 const entitySchema = `// Principals, groups and all resources that have a name have the id "namespace/name".
 entity Namespace { namespace: String };
 entity Group in [Namespace];
-entity Operator, Workload, Node in [Group, Namespace] { namespace: String, name: String };
-entity Device in [Group, Namespace] { namespace: String, name: String };
+entity Operator, Workload, Node in [Group, Namespace] { namespace: String, name: String, sign_in: SignIn };
+entity Device in [Group, Namespace] { namespace: String, name: String, sign_in: SignIn };
 entity Cluster, Audit in [Namespace] { namespace: String };
 entity Identity, Policy, Credential, Key, Token in [Namespace] { namespace: String, name: String };
 `
@@ -40,7 +40,7 @@ entity Identity, Policy, Credential, Key, Token in [Namespace] { namespace: Stri
 // attribute.
 func Schema() string {
 	var b strings.Builder
-	b.WriteString(entitySchema)
+	b.WriteString(signInSchema + entitySchema)
 	for spec := range Actions() {
 		spec.writeSchema(&b)
 	}
@@ -90,7 +90,7 @@ var schemaChecker = sync.OnceValues(func() (*checker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("policy schema made from the action table: %w", err)
 	}
-	c := &checker{schema: s, validator: validate.New(s), members: []string{"namespace", "name"}}
+	c := &checker{schema: s, validator: validate.New(s), members: append(signInMembers(), "namespace", "name")}
 	for spec := range Actions() {
 		c.actions = append(c.actions, string(spec.Name))
 		for _, a := range spec.Context {

@@ -19,6 +19,8 @@ type Set struct {
 	cache      decisionCache
 	readsHost  bool
 	broken     error // if not nil, the set denies every request for this reason
+
+	readsSignIn bool
 }
 
 type documentKey struct{ namespace, name identity.Name }
@@ -75,6 +77,7 @@ func Compile(old *Set, stored []Stored) *Set {
 		p.all = append(p.all, document.statements...)
 		for _, s := range document.statements {
 			set.readsHost = set.readsHost || hasHostCondition(s.policy)
+			set.readsSignIn = set.readsSignIn || s.mentions.signIn
 			p.index[s.scope] = append(p.index[s.scope], s)
 		}
 	}

@@ -32,6 +32,7 @@ import (
 	"warder/daemon/ratelimit"
 	"warder/daemon/risk"
 	"warder/daemon/seal"
+	"warder/daemon/session"
 	"warder/daemon/token"
 	"warder/daemon/upgrade"
 	"warder/hsm"
@@ -97,6 +98,14 @@ func errorTable() []errorMapping {
 		{mtls.ErrUnknownIdentity, warderv1.Reason_REASON_CERTIFICATE_UNKNOWN, false},
 		{mtls.ErrDisabled, warderv1.Reason_REASON_IDENTITY_DISABLED, false},
 		{mtls.ErrMalformed, warderv1.Reason_REASON_CERTIFICATE_UNKNOWN, false},
+
+		{session.ErrEnded, warderv1.Reason_REASON_SESSION_ENDED, true},
+		{session.ErrTooMany, warderv1.Reason_REASON_LIMIT_REACHED, true},
+		{session.ErrKeyInUse, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+		{session.ErrInvalid, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+		{errSessionRenewal, warderv1.Reason_REASON_PERMISSION_DENIED, true},
+		{errNoSession, warderv1.Reason_REASON_PERMISSION_DENIED, true},
+		{pki.ErrSessionDrop, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 
 		{token.ErrExpired, warderv1.Reason_REASON_TOKEN_EXPIRED, false},
 		{token.ErrNotBound, warderv1.Reason_REASON_TOKEN_NOT_BOUND, false},

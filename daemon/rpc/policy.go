@@ -78,6 +78,7 @@ func (s policyService) TestPolicy(_ context.Context, request *warderv1.TestPolic
 	}
 	verdict, findings, err := s.Policies.Current().Explain(policy.Request{
 		Principal: principal, Groups: groups, Action: policy.Action(request.GetAction()), Resource: wanted, Context: facts,
+		SignIn: toSignInFacts(request.GetSignIn()),
 	})
 	if err != nil {
 		return nil, err

@@ -25,6 +25,7 @@ import (
 	"warder/daemon/policy"
 	"warder/daemon/risk"
 	"warder/daemon/seal"
+	"warder/daemon/session"
 	"warder/daemon/token"
 	"warder/daemon/upgrade"
 	"warder/keystore/keyring"
@@ -64,6 +65,7 @@ type Config struct {
 	Tokens       *token.Service
 	Leases       *lease.Service
 	Authority    *pki.Authority
+	Sessions     *session.Store
 	Profiles     *broker.Registry
 	Credentials  *credential.Store
 	Risk         *risk.Controls

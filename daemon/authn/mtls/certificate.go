@@ -11,8 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/api/sessioncert"
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
+	"warder/daemon/session"
 )
 
 // maxChain is how many certificates a client may send.
@@ -26,6 +28,10 @@ type verifiedCertificate struct {
 	hash          [sha256.Size]byte // of the DER encoding (RFC 8705, section 3.1)
 	key           registry.KeyHash
 	roots         atomic.Pointer[x509.CertPool] // the CA certificates with which the chain was last verified
+
+	session  *sessioncert.Info // nil for an ordinary certificate
+	cache    session.Cache
+	caughtUp atomic.Bool // the node has caught up with the cluster since the handshake
 }
 
 // verify checks the certificates of a handshake: a leaf for client authentication from one of the cluster's authorities, with one
@@ -50,6 +56,7 @@ func (a *Authenticator) verify(state tls.ConnectionState, now time.Time) (*verif
 	if err := found.checkChain(a.cfg.Roots(), now); err != nil {
 		return nil, err
 	}
+	found.session = sessioncert.Read(found.leaf)
 	var err error
 	found.principal, err = principalOf(found.leaf, a.cfg.TrustDomain)
 	return found, err

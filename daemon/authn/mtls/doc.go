@@ -3,4 +3,6 @@
 // The certificate chain is verified once for each connection. What can change is checked for each request, also on resumed
 // sessions: the validity period, the trusted roots, whether the identity is enabled, and whether the certificate's key is
 // registered for it.
+//
+// The certificate of a sign-in needs a session instead of a registered key. Neither can replace the other.
 package mtls

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/access"
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
+	"warder/daemon/session"
 )
 
 // Errors of authentication. Their texts are safe to return to callers. ErrDisabled is returned only to a caller that holds a key
@@ -32,7 +33,7 @@ type Registry interface {
 	Lookup(p identity.Principal) (registry.Identity, bool)
 }
 
-// Config configures an Authenticator. Every field is required.
+// Config configures an Authenticator. Only Sessions is optional.
 type Config struct {
 	TrustDomain string
 	// Roots returns the certificates of the cluster's current authorities. It is called for each request, and must return the same
@@ -40,6 +41,8 @@ type Config struct {
 	Roots    func() *x509.CertPool
 	Registry Registry
 	Clock    func() time.Time
+	// Sessions has the sessions and second factors. If it is nil, the certificates of sessions are refused.
+	Sessions *session.Store
 }
 
 // Authenticator verifies client certificates. It is safe for concurrent use.
@@ -89,8 +92,8 @@ func FromContext(ctx context.Context) access.Evidence {
 	return nil
 }
 
-// Authenticate implements access.Authenticator. It returns one of this package's errors.
-func (a *Authenticator) Authenticate(_ context.Context, evidence access.Evidence) (access.Caller, error) {
+// Authenticate implements access.Authenticator. It refuses a certificate with one of this package's errors, or with [session.ErrEnded].
+func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Evidence) (access.Caller, error) {
 	connection, ok := evidence.(*Connection)
 	if !ok {
 		return access.Caller{}, ErrNoCertificate
@@ -111,6 +114,9 @@ func (a *Authenticator) Authenticate(_ context.Context, evidence access.Evidence
 			return access.Caller{}, err
 		}
 	}
+	if found.session != nil {
+		return a.authenticateSession(ctx, found)
+	}
 	known, _ := a.cfg.Registry.Lookup(found.principal)
 	registered := known.HasKey(found.key)
 	switch {
@@ -121,5 +127,12 @@ func (a *Authenticator) Authenticate(_ context.Context, evidence access.Evidence
 	case !registered:
 		return access.Caller{}, ErrWrongKey
 	}
-	return access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash}, nil
+	signIn := identity.SignIn{Method: identity.MethodCertificate}
+	if found.principal.Kind == identity.Operator && a.cfg.Sessions != nil { // only people have second factors
+		var err error
+		if signIn, err = a.cfg.Sessions.OfRegisteredKey(ctx, &found.cache, found.principal, found.key, known.Epoch); err != nil {
+			return access.Caller{}, err
+		}
+	}
+	return access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash, SignIn: signIn}, nil
 }

@@ -69,7 +69,7 @@ const (
 type Identity struct {
 	Principal identity.Principal `json:"principal"`
 	Groups    []identity.Name    `json:"groups,omitempty"`
-	// Keys are the public keys that are bound to the identity. Only certificates with one of them authenticate it.
+	// Keys are the public keys that are bound to the identity. A certificate must have one of them, or belong to a session.
 	Keys []Key `json:"keys,omitempty"`
 	// Epoch grows with each revocation. Tokens from an earlier epoch are invalid.
 	Epoch   uint64    `json:"epoch"`
@@ -77,6 +77,8 @@ type Identity struct {
 	Created time.Time `json:"created"`
 	// Recovered records when a node last issued a certificate to the identity over the node's local socket; nil if never.
 	Recovered *Recovery `json:"recovered,omitempty"`
+	// LastSignIn is a recent sign-in of an operator; nil if there was none since the last revocation. It is updated at most once an hour.
+	LastSignIn *identity.SignIn `json:"last_sign_in,omitempty"`
 	// Revision is the revision of the stored record.
 	Revision uint64 `json:"-"`
 }
@@ -234,7 +236,7 @@ func (r *Registry) SetState(ctx context.Context, p identity.Principal, state Sta
 
 // Revoke invalidates all tokens and certificates of an identity: it starts a new epoch and removes all bound keys.
 func (r *Registry) Revoke(ctx context.Context, p identity.Principal) (Identity, error) {
-	return r.change(ctx, p, func(i *Identity) { i.Epoch, i.Keys = i.Epoch+1, nil })
+	return r.change(ctx, p, func(i *Identity) { i.Epoch, i.Keys, i.LastSignIn = i.Epoch+1, nil, nil })
 }
 
 // change modifies an identity and stores it, if the guard allows the change.

@@ -1,0 +1,66 @@
+package cli
+
+import (
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+)
+
+// parseSignInFacts parses name=value pairs with the attributes of principal.sign_in. It returns nil if there are none.
+func parseSignInFacts(pairs []string) (*warderv1.SignInFacts, error) {
+	if len(pairs) == 0 {
+		return nil, nil
+	}
+	facts := &warderv1.SignInFacts{}
+	for _, pair := range pairs {
+		var err error
+		switch name, value, _ := strings.Cut(pair, "="); name {
+		case "method":
+			facts.Method = value
+		case "issuer":
+			facts.Issuer = value
+		case "subject":
+			facts.Subject = value
+		case "factors":
+			facts.Factors = strings.Split(value, ",")
+		case "age":
+			facts.Age, err = parseAge(value)
+		case "second_factor_age":
+			facts.SecondFactorAge, err = parseAge(value)
+		default:
+			err = errorWithHint("use method, issuer, subject, factors, age or second_factor_age", "a sign-in has no fact %q", name)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return facts, nil
+}
+
+func parseAge(text string) (*durationpb.Duration, error) {
+	seconds, err := strconv.ParseUint(text, 10, 32)
+	if err != nil {
+		return nil, errorWithHint("give a number of seconds, such as 300", "invalid age %q", text)
+	}
+	return &durationpb.Duration{Seconds: int64(seconds)}, nil
+}
+
+// recordedSignIn returns the sign-in in an audit record as name=value pairs.
+func recordedSignIn(record *warderv1.AuditRecord) []string {
+	return append(strings.Fields(auditAttribute(record, verify.NoteSignIn)), recordedSubject(record)...)
+}
+
+// recordedSubject returns the issuer and the subject in an audit record as name=value pairs.
+func recordedSubject(record *warderv1.AuditRecord) (pairs []string) {
+	if issuer := auditAttribute(record, verify.NoteSignInIssuer); issuer != "" {
+		pairs = append(pairs, "issuer="+issuer)
+	}
+	if subject := auditAttribute(record, verify.NoteSignInSubject); subject != "" {
+		pairs = append(pairs, "subject="+subject)
+	}
+	return pairs
+}

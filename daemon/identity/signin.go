@@ -1,0 +1,29 @@
+package identity
+
+import "time"
+
+// The values of [SignIn].Method.
+const (
+	MethodCertificate = "certificate"  // a certificate whose key is registered for the identity
+	MethodOIDC        = "oidc"         // a person's ID token
+	MethodJWT         = "jwt"          // a workload's token
+	MethodX509SVID    = "x509-svid"    // a certificate of another SPIFFE trust domain
+	MethodSecurityKey = "security-key" // WebAuthn
+	MethodTOTP        = "totp"
+	MethodOAuth       = "oauth" // an OAuth client's own credentials
+)
+
+// SignIn says how and when a caller proved its identity.
+type SignIn struct {
+	Method  string `json:"method"`
+	Issuer  string `json:"issuer,omitempty"`  // the name of the registered issuer that signed the proof
+	Subject string `json:"subject,omitempty"` // the caller's name at that issuer
+	// Time is zero for MethodCertificate. Everybody may renew a certificate, so its date proves nothing.
+	Time    time.Time `json:"time,omitzero"`
+	Factors []string  `json:"factors,omitempty"`
+	// SecondFactorTime is when the caller last presented a second factor. It is zero if the caller presented none.
+	SecondFactorTime time.Time `json:"second_factor_time,omitzero"`
+}
+
+// IsTemporary reports whether the caller's access comes from a sign-in, and not from a registered key.
+func (s SignIn) IsTemporary() bool { return s.Method != "" && s.Method != MethodCertificate }

@@ -1,0 +1,48 @@
+package rpc
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/access"
+	"warder/daemon/policy"
+)
+
+var (
+	errSessionRenewal = errors.New("the certificate of a sign-in cannot be renewed: sign in again")
+	errNoSession      = errors.New("your certificate does not come from a sign-in: an operator can revoke it with `warder identity revoke`")
+)
+
+// renewalTarget refuses callers that have signed in. A renewal registers the key, so they would keep their access for ever.
+func renewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	found, err := targetByCaller(policy.Identity)(ctx, caller, message)
+	if caller.SignIn.IsTemporary() {
+		found.MayKnowError = func(access.Caller) bool { return true }
+		return found, errSessionRenewal
+	}
+	return found, err
+}
+
+// EndSession ends the session of the caller's certificate.
+func (s identityService) EndSession(ctx context.Context, _ *warderv1.EndSessionRequest) (*warderv1.EndSessionResponse, error) {
+	caller := callerOf(ctx)
+	if caller.Certificate == nil || !caller.SignIn.IsTemporary() {
+		return nil, errNoSession
+	}
+	if err := s.Sessions.End(ctx, caller.Principal, sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo)); err != nil {
+		return nil, err
+	}
+	return &warderv1.EndSessionResponse{}, nil
+}
+
+func toSignInFacts(message *warderv1.SignInFacts) policy.SignIn {
+	toAge := func(d *durationpb.Duration) policy.Age { return policy.Age{Seconds: d.GetSeconds(), Known: d != nil} }
+	return policy.SignIn{
+		Method: message.GetMethod(), Issuer: message.GetIssuer(), Subject: message.GetSubject(), Factors: message.GetFactors(),
+		Age: toAge(message.GetAge()), SecondFactorAge: toAge(message.GetSecondFactorAge()),
+	}
+}

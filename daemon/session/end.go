@@ -1,0 +1,105 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"warder/daemon/identity"
+	"warder/daemon/identity/registry"
+	"warder/keystore/kv"
+)
+
+// SweepInterval is how often the leader should call [Store.Sweep].
+const SweepInterval = time.Minute
+
+// deletionsPerBatch keeps a transaction well below kv.MaxOperations.
+const deletionsPerBatch = 512
+
+// End ends the session of a key. It does nothing if this node knows no such session.
+func (s *Store) End(ctx context.Context, p identity.Principal, key registry.KeyHash) error {
+	return s.deleteBatch(ctx, []kv.Key{recordKey(sessionPrefix, p, key)}, func(record) bool { return true })
+}
+
+// EndAllOfIssuer ends the sessions that began with a proof from the issuer. After an error, some of them may remain: call it again.
+func (s *Store) EndAllOfIssuer(ctx context.Context, issuer string) error {
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return err
+	}
+	return s.deleteAll(ctx, func(r record) bool { return r.SignIn.Issuer == issuer })
+}
+
+// Sweep deletes the records that have expired, and those of revoked or disabled identities.
+func (s *Store) Sweep(ctx context.Context) error {
+	now := s.cfg.Clock()
+	ended := func(r record) bool {
+		known, _ := s.cfg.Registry.Lookup(r.Principal)
+		return now.After(r.Ends) || r.Epoch < known.Epoch
+	}
+	return errors.Join(s.deleteAll(ctx, ended), s.cfg.DB.DeleteIf(ctx, kv.K(factorPrefix), func(value []byte) bool {
+		r, err := decode(value)
+		return err == nil && ended(r)
+	}))
+}
+
+// deleteAll deletes the sessions that match. It searches outside of the transactions, so that new sessions do not conflict with them.
+func (s *Store) deleteAll(ctx context.Context, matches func(record) bool) error {
+	var keys []kv.Key
+	err := s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		for item, err := range tx.Scan(kv.K(sessionPrefix)) {
+			if err != nil {
+				return err
+			}
+			if r, err := decode(item.Value); err == nil && matches(r) { // an unreadable record authenticates nobody
+				keys = append(keys, item.Key)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for batch := range slices.Chunk(keys, deletionsPerBatch) {
+		if err := s.deleteBatch(ctx, batch, matches); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteBatch deletes those of the sessions that still match, and lowers the counters of their identities.
+func (s *Store) deleteBatch(ctx context.Context, keys []kv.Key, matches func(record) bool) error {
+	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		deleted := map[identity.Principal]int64{}
+		for _, key := range keys {
+			r, err := get(tx, key)
+			if err != nil {
+				return err
+			}
+			if r.exists() && matches(r) {
+				tx.Delete(key)
+				deleted[r.Principal]++
+			}
+		}
+		for p, count := range deleted {
+			tx.Add(countKey(p), -count, kv.NoLowerLimit)
+		}
+		return nil
+	})
+}
+
+// FindRevocations reports the sessions that were ended between two states, and whose certificates have not expired yet.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return earlier.EachChanged(kv.K(sessionPrefix), later, func(item kv.Item, _ []byte) error {
+		before, err := decode(item.Value)
+		if err != nil {
+			return err
+		}
+		after, err := get(later, item.Key)
+		if err == nil && after.ID != before.ID && time.Now().Before(before.Ends) {
+			report("session of "+before.Principal.String(), "was ended")
+		}
+		return err
+	})
+}
