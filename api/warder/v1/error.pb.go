@@ -60,6 +60,8 @@ const (
 	Reason_REASON_LEASE_EXPIRED Reason = 14
 	// The lease was revoked, or its identity was revoked or disabled.
 	Reason_REASON_LEASE_REVOKED Reason = 15
+	// The certificate's session has ended: by a sign-out, or because its identity or issuer was revoked.
+	Reason_REASON_SESSION_ENDED Reason = 16
 	// No policy permits the action.
 	Reason_REASON_PERMISSION_DENIED Reason = 20
 	// The resource belongs to another namespace than the caller.
@@ -155,6 +157,7 @@ var (
 		13: "REASON_LEASE_INVALID",
 		14: "REASON_LEASE_EXPIRED",
 		15: "REASON_LEASE_REVOKED",
+		16: "REASON_SESSION_ENDED",
 		20: "REASON_PERMISSION_DENIED",
 		21: "REASON_NAMESPACE_FOREIGN",
 		22: "REASON_RIGHTS_NOT_HELD",
@@ -209,6 +212,7 @@ var (
 		"REASON_LEASE_INVALID":             13,
 		"REASON_LEASE_EXPIRED":             14,
 		"REASON_LEASE_REVOKED":             15,
+		"REASON_SESSION_ENDED":             16,
 		"REASON_PERMISSION_DENIED":         20,
 		"REASON_NAMESPACE_FOREIGN":         21,
 		"REASON_RIGHTS_NOT_HELD":           22,
@@ -378,8 +382,7 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\vretry_after\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\n" +
 	"retryAfter\x12\x1a\n" +
 	"\bpolicies\x18\x05 \x03(\tR\bpolicies\x12\x14\n" +
-	"\x05field\x18\x06 \x01(\tR\x05field*\xff\n" +
-	"\n" +
+	"\x05field\x18\x06 \x01(\tR\x05field*\x99\v\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REASON_UNAUTHENTICATED\x10\x01\x12\x1e\n" +
@@ -397,7 +400,8 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x14REASON_TOKEN_USED_UP\x10\f\x12\x18\n" +
 	"\x14REASON_LEASE_INVALID\x10\r\x12\x18\n" +
 	"\x14REASON_LEASE_EXPIRED\x10\x0e\x12\x18\n" +
-	"\x14REASON_LEASE_REVOKED\x10\x0f\x12\x1c\n" +
+	"\x14REASON_LEASE_REVOKED\x10\x0f\x12\x18\n" +
+	"\x14REASON_SESSION_ENDED\x10\x10\x12\x1c\n" +
 	"\x18REASON_PERMISSION_DENIED\x10\x14\x12\x1c\n" +
 	"\x18REASON_NAMESPACE_FOREIGN\x10\x15\x12\x1a\n" +
 	"\x16REASON_RIGHTS_NOT_HELD\x10\x16\x12\x1e\n" +

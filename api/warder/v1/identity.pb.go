@@ -898,6 +898,78 @@ func (x *RenewCertificateResponse) GetCertificate() *Certificate {
 	return nil
 }
 
+type EndSessionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndSessionRequest) Reset() {
+	*x = EndSessionRequest{}
+	mi := &file_warder_v1_identity_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndSessionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndSessionRequest) ProtoMessage() {}
+
+func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_identity_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
+func (*EndSessionRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_identity_proto_rawDescGZIP(), []int{14}
+}
+
+type EndSessionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndSessionResponse) Reset() {
+	*x = EndSessionResponse{}
+	mi := &file_warder_v1_identity_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndSessionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndSessionResponse) ProtoMessage() {}
+
+func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_identity_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
+func (*EndSessionResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_identity_proto_rawDescGZIP(), []int{15}
+}
+
 type DisableIdentityRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Principal     *Principal             `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
@@ -907,7 +979,7 @@ type DisableIdentityRequest struct {
 
 func (x *DisableIdentityRequest) Reset() {
 	*x = DisableIdentityRequest{}
-	mi := &file_warder_v1_identity_proto_msgTypes[14]
+	mi := &file_warder_v1_identity_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +991,7 @@ func (x *DisableIdentityRequest) String() string {
 func (*DisableIdentityRequest) ProtoMessage() {}
 
 func (x *DisableIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_identity_proto_msgTypes[14]
+	mi := &file_warder_v1_identity_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +1004,7 @@ func (x *DisableIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisableIdentityRequest.ProtoReflect.Descriptor instead.
 func (*DisableIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_identity_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_identity_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DisableIdentityRequest) GetPrincipal() *Principal {
@@ -951,7 +1023,7 @@ type DisableIdentityResponse struct {
 
 func (x *DisableIdentityResponse) Reset() {
 	*x = DisableIdentityResponse{}
-	mi := &file_warder_v1_identity_proto_msgTypes[15]
+	mi := &file_warder_v1_identity_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -963,7 +1035,7 @@ func (x *DisableIdentityResponse) String() string {
 func (*DisableIdentityResponse) ProtoMessage() {}
 
 func (x *DisableIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_identity_proto_msgTypes[15]
+	mi := &file_warder_v1_identity_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -976,7 +1048,7 @@ func (x *DisableIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisableIdentityResponse.ProtoReflect.Descriptor instead.
 func (*DisableIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_identity_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_identity_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DisableIdentityResponse) GetIdentity() *Identity {
@@ -995,7 +1067,7 @@ type EnableIdentityRequest struct {
 
 func (x *EnableIdentityRequest) Reset() {
 	*x = EnableIdentityRequest{}
-	mi := &file_warder_v1_identity_proto_msgTypes[16]
+	mi := &file_warder_v1_identity_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1079,7 @@ func (x *EnableIdentityRequest) String() string {
 func (*EnableIdentityRequest) ProtoMessage() {}
 
 func (x *EnableIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_identity_proto_msgTypes[16]
+	mi := &file_warder_v1_identity_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1092,7 @@ func (x *EnableIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnableIdentityRequest.ProtoReflect.Descriptor instead.
 func (*EnableIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_identity_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_identity_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EnableIdentityRequest) GetPrincipal() *Principal {
@@ -1039,7 +1111,7 @@ type EnableIdentityResponse struct {
 
 func (x *EnableIdentityResponse) Reset() {
 	*x = EnableIdentityResponse{}
-	mi := &file_warder_v1_identity_proto_msgTypes[17]
+	mi := &file_warder_v1_identity_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1123,7 @@ func (x *EnableIdentityResponse) String() string {
 func (*EnableIdentityResponse) ProtoMessage() {}
 
 func (x *EnableIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_identity_proto_msgTypes[17]
+	mi := &file_warder_v1_identity_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1136,7 @@ func (x *EnableIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnableIdentityResponse.ProtoReflect.Descriptor instead.
 func (*EnableIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_identity_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_identity_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EnableIdentityResponse) GetIdentity() *Identity {
@@ -1083,7 +1155,7 @@ type RevokeIdentityRequest struct {
 
 func (x *RevokeIdentityRequest) Reset() {
 	*x = RevokeIdentityRequest{}
-	mi := &file_warder_v1_identity_proto_msgTypes[18]
+	mi := &file_warder_v1_identity_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1167,7 @@ func (x *RevokeIdentityRequest) String() string {
 func (*RevokeIdentityRequest) ProtoMessage() {}
 
 func (x *RevokeIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_identity_proto_msgTypes[18]
+	mi := &file_warder_v1_identity_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1180,7 @@ func (x *RevokeIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeIdentityRequest.ProtoReflect.Descriptor instead.
 func (*RevokeIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_identity_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_identity_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RevokeIdentityRequest) GetPrincipal() *Principal {
@@ -1127,7 +1199,7 @@ type RevokeIdentityResponse struct {
 
 func (x *RevokeIdentityResponse) Reset() {
 	*x = RevokeIdentityResponse{}
-	mi := &file_warder_v1_identity_proto_msgTypes[19]
+	mi := &file_warder_v1_identity_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1139,7 +1211,7 @@ func (x *RevokeIdentityResponse) String() string {
 func (*RevokeIdentityResponse) ProtoMessage() {}
 
 func (x *RevokeIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_identity_proto_msgTypes[19]
+	mi := &file_warder_v1_identity_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1152,7 +1224,7 @@ func (x *RevokeIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeIdentityResponse.ProtoReflect.Descriptor instead.
 func (*RevokeIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_identity_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_identity_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RevokeIdentityResponse) GetIdentity() *Identity {
@@ -1225,7 +1297,9 @@ const file_warder_v1_identity_proto_rawDesc = "" +
 	"\x03csr\x18\x01 \x01(\fB\n" +
 	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"T\n" +
 	"\x18RenewCertificateResponse\x128\n" +
-	"\vcertificate\x18\x01 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\"T\n" +
+	"\vcertificate\x18\x01 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\"\x13\n" +
+	"\x11EndSessionRequest\"\x14\n" +
+	"\x12EndSessionResponse\"T\n" +
 	"\x16DisableIdentityRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"J\n" +
 	"\x17DisableIdentityResponse\x12/\n" +
@@ -1241,14 +1315,16 @@ const file_warder_v1_identity_proto_rawDesc = "" +
 	"\rIdentityState\x12\x1e\n" +
 	"\x1aIDENTITY_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15IDENTITY_STATE_ACTIVE\x10\x01\x12\x1b\n" +
-	"\x17IDENTITY_STATE_DISABLED\x10\x022\xc8\x06\n" +
+	"\x17IDENTITY_STATE_DISABLED\x10\x022\x93\a\n" +
 	"\x0fIdentityService\x12U\n" +
 	"\x0eCreateIdentity\x12 .warder.v1.CreateIdentityRequest\x1a!.warder.v1.CreateIdentityResponse\x12Q\n" +
 	"\vGetIdentity\x12\x1d.warder.v1.GetIdentityRequest\x1a\x1e.warder.v1.GetIdentityResponse\"\x03\x90\x02\x02\x12Z\n" +
 	"\x0eListIdentities\x12 .warder.v1.ListIdentitiesRequest\x1a!.warder.v1.ListIdentitiesResponse\"\x03\x90\x02\x02\x12c\n" +
 	"\x11SetIdentityGroups\x12#.warder.v1.SetIdentityGroupsRequest\x1a$.warder.v1.SetIdentityGroupsResponse\"\x03\x90\x02\x02\x12[\n" +
 	"\x10IssueCertificate\x12\".warder.v1.IssueCertificateRequest\x1a#.warder.v1.IssueCertificateResponse\x12[\n" +
-	"\x10RenewCertificate\x12\".warder.v1.RenewCertificateRequest\x1a#.warder.v1.RenewCertificateResponse\x12]\n" +
+	"\x10RenewCertificate\x12\".warder.v1.RenewCertificateRequest\x1a#.warder.v1.RenewCertificateResponse\x12I\n" +
+	"\n" +
+	"EndSession\x12\x1c.warder.v1.EndSessionRequest\x1a\x1d.warder.v1.EndSessionResponse\x12]\n" +
 	"\x0fDisableIdentity\x12!.warder.v1.DisableIdentityRequest\x1a\".warder.v1.DisableIdentityResponse\"\x03\x90\x02\x02\x12Z\n" +
 	"\x0eEnableIdentity\x12 .warder.v1.EnableIdentityRequest\x1a!.warder.v1.EnableIdentityResponse\"\x03\x90\x02\x02\x12U\n" +
 	"\x0eRevokeIdentity\x12 .warder.v1.RevokeIdentityRequest\x1a!.warder.v1.RevokeIdentityResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
@@ -1266,7 +1342,7 @@ func file_warder_v1_identity_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_identity_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_identity_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_warder_v1_identity_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_warder_v1_identity_proto_goTypes = []any{
 	(IdentityState)(0),                // 0: warder.v1.IdentityState
 	(*Identity)(nil),                  // 1: warder.v1.Identity
@@ -1283,43 +1359,45 @@ var file_warder_v1_identity_proto_goTypes = []any{
 	(*IssueCertificateResponse)(nil),  // 12: warder.v1.IssueCertificateResponse
 	(*RenewCertificateRequest)(nil),   // 13: warder.v1.RenewCertificateRequest
 	(*RenewCertificateResponse)(nil),  // 14: warder.v1.RenewCertificateResponse
-	(*DisableIdentityRequest)(nil),    // 15: warder.v1.DisableIdentityRequest
-	(*DisableIdentityResponse)(nil),   // 16: warder.v1.DisableIdentityResponse
-	(*EnableIdentityRequest)(nil),     // 17: warder.v1.EnableIdentityRequest
-	(*EnableIdentityResponse)(nil),    // 18: warder.v1.EnableIdentityResponse
-	(*RevokeIdentityRequest)(nil),     // 19: warder.v1.RevokeIdentityRequest
-	(*RevokeIdentityResponse)(nil),    // 20: warder.v1.RevokeIdentityResponse
-	(*Principal)(nil),                 // 21: warder.v1.Principal
-	(*timestamppb.Timestamp)(nil),     // 22: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),       // 23: google.protobuf.Duration
-	(PrincipalKind)(0),                // 24: warder.v1.PrincipalKind
+	(*EndSessionRequest)(nil),         // 15: warder.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),        // 16: warder.v1.EndSessionResponse
+	(*DisableIdentityRequest)(nil),    // 17: warder.v1.DisableIdentityRequest
+	(*DisableIdentityResponse)(nil),   // 18: warder.v1.DisableIdentityResponse
+	(*EnableIdentityRequest)(nil),     // 19: warder.v1.EnableIdentityRequest
+	(*EnableIdentityResponse)(nil),    // 20: warder.v1.EnableIdentityResponse
+	(*RevokeIdentityRequest)(nil),     // 21: warder.v1.RevokeIdentityRequest
+	(*RevokeIdentityResponse)(nil),    // 22: warder.v1.RevokeIdentityResponse
+	(*Principal)(nil),                 // 23: warder.v1.Principal
+	(*timestamppb.Timestamp)(nil),     // 24: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),       // 25: google.protobuf.Duration
+	(PrincipalKind)(0),                // 26: warder.v1.PrincipalKind
 }
 var file_warder_v1_identity_proto_depIdxs = []int32{
-	21, // 0: warder.v1.Identity.principal:type_name -> warder.v1.Principal
+	23, // 0: warder.v1.Identity.principal:type_name -> warder.v1.Principal
 	0,  // 1: warder.v1.Identity.state:type_name -> warder.v1.IdentityState
-	22, // 2: warder.v1.Identity.created_at:type_name -> google.protobuf.Timestamp
-	22, // 3: warder.v1.Identity.certificate_not_after:type_name -> google.protobuf.Timestamp
-	22, // 4: warder.v1.Certificate.not_before:type_name -> google.protobuf.Timestamp
-	22, // 5: warder.v1.Certificate.not_after:type_name -> google.protobuf.Timestamp
-	21, // 6: warder.v1.CreateIdentityRequest.principal:type_name -> warder.v1.Principal
-	23, // 7: warder.v1.CreateIdentityRequest.ttl:type_name -> google.protobuf.Duration
+	24, // 2: warder.v1.Identity.created_at:type_name -> google.protobuf.Timestamp
+	24, // 3: warder.v1.Identity.certificate_not_after:type_name -> google.protobuf.Timestamp
+	24, // 4: warder.v1.Certificate.not_before:type_name -> google.protobuf.Timestamp
+	24, // 5: warder.v1.Certificate.not_after:type_name -> google.protobuf.Timestamp
+	23, // 6: warder.v1.CreateIdentityRequest.principal:type_name -> warder.v1.Principal
+	25, // 7: warder.v1.CreateIdentityRequest.ttl:type_name -> google.protobuf.Duration
 	1,  // 8: warder.v1.CreateIdentityResponse.identity:type_name -> warder.v1.Identity
 	2,  // 9: warder.v1.CreateIdentityResponse.certificate:type_name -> warder.v1.Certificate
-	21, // 10: warder.v1.GetIdentityRequest.principal:type_name -> warder.v1.Principal
+	23, // 10: warder.v1.GetIdentityRequest.principal:type_name -> warder.v1.Principal
 	1,  // 11: warder.v1.GetIdentityResponse.identity:type_name -> warder.v1.Identity
-	24, // 12: warder.v1.ListIdentitiesRequest.kind:type_name -> warder.v1.PrincipalKind
+	26, // 12: warder.v1.ListIdentitiesRequest.kind:type_name -> warder.v1.PrincipalKind
 	1,  // 13: warder.v1.ListIdentitiesResponse.identities:type_name -> warder.v1.Identity
-	21, // 14: warder.v1.SetIdentityGroupsRequest.principal:type_name -> warder.v1.Principal
+	23, // 14: warder.v1.SetIdentityGroupsRequest.principal:type_name -> warder.v1.Principal
 	1,  // 15: warder.v1.SetIdentityGroupsResponse.identity:type_name -> warder.v1.Identity
-	21, // 16: warder.v1.IssueCertificateRequest.principal:type_name -> warder.v1.Principal
-	23, // 17: warder.v1.IssueCertificateRequest.ttl:type_name -> google.protobuf.Duration
+	23, // 16: warder.v1.IssueCertificateRequest.principal:type_name -> warder.v1.Principal
+	25, // 17: warder.v1.IssueCertificateRequest.ttl:type_name -> google.protobuf.Duration
 	2,  // 18: warder.v1.IssueCertificateResponse.certificate:type_name -> warder.v1.Certificate
 	2,  // 19: warder.v1.RenewCertificateResponse.certificate:type_name -> warder.v1.Certificate
-	21, // 20: warder.v1.DisableIdentityRequest.principal:type_name -> warder.v1.Principal
+	23, // 20: warder.v1.DisableIdentityRequest.principal:type_name -> warder.v1.Principal
 	1,  // 21: warder.v1.DisableIdentityResponse.identity:type_name -> warder.v1.Identity
-	21, // 22: warder.v1.EnableIdentityRequest.principal:type_name -> warder.v1.Principal
+	23, // 22: warder.v1.EnableIdentityRequest.principal:type_name -> warder.v1.Principal
 	1,  // 23: warder.v1.EnableIdentityResponse.identity:type_name -> warder.v1.Identity
-	21, // 24: warder.v1.RevokeIdentityRequest.principal:type_name -> warder.v1.Principal
+	23, // 24: warder.v1.RevokeIdentityRequest.principal:type_name -> warder.v1.Principal
 	1,  // 25: warder.v1.RevokeIdentityResponse.identity:type_name -> warder.v1.Identity
 	3,  // 26: warder.v1.IdentityService.CreateIdentity:input_type -> warder.v1.CreateIdentityRequest
 	5,  // 27: warder.v1.IdentityService.GetIdentity:input_type -> warder.v1.GetIdentityRequest
@@ -1327,20 +1405,22 @@ var file_warder_v1_identity_proto_depIdxs = []int32{
 	9,  // 29: warder.v1.IdentityService.SetIdentityGroups:input_type -> warder.v1.SetIdentityGroupsRequest
 	11, // 30: warder.v1.IdentityService.IssueCertificate:input_type -> warder.v1.IssueCertificateRequest
 	13, // 31: warder.v1.IdentityService.RenewCertificate:input_type -> warder.v1.RenewCertificateRequest
-	15, // 32: warder.v1.IdentityService.DisableIdentity:input_type -> warder.v1.DisableIdentityRequest
-	17, // 33: warder.v1.IdentityService.EnableIdentity:input_type -> warder.v1.EnableIdentityRequest
-	19, // 34: warder.v1.IdentityService.RevokeIdentity:input_type -> warder.v1.RevokeIdentityRequest
-	4,  // 35: warder.v1.IdentityService.CreateIdentity:output_type -> warder.v1.CreateIdentityResponse
-	6,  // 36: warder.v1.IdentityService.GetIdentity:output_type -> warder.v1.GetIdentityResponse
-	8,  // 37: warder.v1.IdentityService.ListIdentities:output_type -> warder.v1.ListIdentitiesResponse
-	10, // 38: warder.v1.IdentityService.SetIdentityGroups:output_type -> warder.v1.SetIdentityGroupsResponse
-	12, // 39: warder.v1.IdentityService.IssueCertificate:output_type -> warder.v1.IssueCertificateResponse
-	14, // 40: warder.v1.IdentityService.RenewCertificate:output_type -> warder.v1.RenewCertificateResponse
-	16, // 41: warder.v1.IdentityService.DisableIdentity:output_type -> warder.v1.DisableIdentityResponse
-	18, // 42: warder.v1.IdentityService.EnableIdentity:output_type -> warder.v1.EnableIdentityResponse
-	20, // 43: warder.v1.IdentityService.RevokeIdentity:output_type -> warder.v1.RevokeIdentityResponse
-	35, // [35:44] is the sub-list for method output_type
-	26, // [26:35] is the sub-list for method input_type
+	15, // 32: warder.v1.IdentityService.EndSession:input_type -> warder.v1.EndSessionRequest
+	17, // 33: warder.v1.IdentityService.DisableIdentity:input_type -> warder.v1.DisableIdentityRequest
+	19, // 34: warder.v1.IdentityService.EnableIdentity:input_type -> warder.v1.EnableIdentityRequest
+	21, // 35: warder.v1.IdentityService.RevokeIdentity:input_type -> warder.v1.RevokeIdentityRequest
+	4,  // 36: warder.v1.IdentityService.CreateIdentity:output_type -> warder.v1.CreateIdentityResponse
+	6,  // 37: warder.v1.IdentityService.GetIdentity:output_type -> warder.v1.GetIdentityResponse
+	8,  // 38: warder.v1.IdentityService.ListIdentities:output_type -> warder.v1.ListIdentitiesResponse
+	10, // 39: warder.v1.IdentityService.SetIdentityGroups:output_type -> warder.v1.SetIdentityGroupsResponse
+	12, // 40: warder.v1.IdentityService.IssueCertificate:output_type -> warder.v1.IssueCertificateResponse
+	14, // 41: warder.v1.IdentityService.RenewCertificate:output_type -> warder.v1.RenewCertificateResponse
+	16, // 42: warder.v1.IdentityService.EndSession:output_type -> warder.v1.EndSessionResponse
+	18, // 43: warder.v1.IdentityService.DisableIdentity:output_type -> warder.v1.DisableIdentityResponse
+	20, // 44: warder.v1.IdentityService.EnableIdentity:output_type -> warder.v1.EnableIdentityResponse
+	22, // 45: warder.v1.IdentityService.RevokeIdentity:output_type -> warder.v1.RevokeIdentityResponse
+	36, // [36:46] is the sub-list for method output_type
+	26, // [26:36] is the sub-list for method input_type
 	26, // [26:26] is the sub-list for extension type_name
 	26, // [26:26] is the sub-list for extension extendee
 	0,  // [0:26] is the sub-list for field type_name
@@ -1358,7 +1438,7 @@ func file_warder_v1_identity_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_identity_proto_rawDesc), len(file_warder_v1_identity_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   20,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -12,6 +12,7 @@ import (
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -682,9 +683,11 @@ type TestPolicyRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Principal *Principal             `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
 	// For example "credential.sign".
-	Action        string              `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
-	Resource      *Resource           `protobuf:"bytes,3,opt,name=resource,proto3" json:"resource,omitempty"`
-	Context       []*ContextAttribute `protobuf:"bytes,4,rep,name=context,proto3" json:"context,omitempty"`
+	Action   string              `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
+	Resource *Resource           `protobuf:"bytes,3,opt,name=resource,proto3" json:"resource,omitempty"`
+	Context  []*ContextAttribute `protobuf:"bytes,4,rep,name=context,proto3" json:"context,omitempty"`
+	// Absent means an ordinary certificate without a second factor.
+	SignIn        *SignInFacts `protobuf:"bytes,5,opt,name=sign_in,json=signIn,proto3" json:"sign_in,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -747,6 +750,101 @@ func (x *TestPolicyRequest) GetContext() []*ContextAttribute {
 	return nil
 }
 
+func (x *TestPolicyRequest) GetSignIn() *SignInFacts {
+	if x != nil {
+		return x.SignIn
+	}
+	return nil
+}
+
+// SignInFacts says how a principal proved its identity. Policies read it as principal.sign_in.
+type SignInFacts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty means "certificate".
+	Method  string   `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
+	Issuer  string   `protobuf:"bytes,2,opt,name=issuer,proto3" json:"issuer,omitempty"`
+	Subject string   `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
+	Factors []string `protobuf:"bytes,4,rep,name=factors,proto3" json:"factors,omitempty"`
+	// The time since the sign-in; absent for an ordinary certificate.
+	Age *durationpb.Duration `protobuf:"bytes,5,opt,name=age,proto3" json:"age,omitempty"`
+	// The time since the last second factor; absent if there was none.
+	SecondFactorAge *durationpb.Duration `protobuf:"bytes,6,opt,name=second_factor_age,json=secondFactorAge,proto3" json:"second_factor_age,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *SignInFacts) Reset() {
+	*x = SignInFacts{}
+	mi := &file_warder_v1_policy_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignInFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignInFacts) ProtoMessage() {}
+
+func (x *SignInFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_policy_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignInFacts.ProtoReflect.Descriptor instead.
+func (*SignInFacts) Descriptor() ([]byte, []int) {
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *SignInFacts) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *SignInFacts) GetIssuer() string {
+	if x != nil {
+		return x.Issuer
+	}
+	return ""
+}
+
+func (x *SignInFacts) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *SignInFacts) GetFactors() []string {
+	if x != nil {
+		return x.Factors
+	}
+	return nil
+}
+
+func (x *SignInFacts) GetAge() *durationpb.Duration {
+	if x != nil {
+		return x.Age
+	}
+	return nil
+}
+
+func (x *SignInFacts) GetSecondFactorAge() *durationpb.Duration {
+	if x != nil {
+		return x.SecondFactorAge
+	}
+	return nil
+}
+
 type TestPolicyResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Decision Decision               `protobuf:"varint,1,opt,name=decision,proto3,enum=warder.v1.Decision" json:"decision,omitempty"`
@@ -762,7 +860,7 @@ type TestPolicyResponse struct {
 
 func (x *TestPolicyResponse) Reset() {
 	*x = TestPolicyResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[11]
+	mi := &file_warder_v1_policy_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +872,7 @@ func (x *TestPolicyResponse) String() string {
 func (*TestPolicyResponse) ProtoMessage() {}
 
 func (x *TestPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[11]
+	mi := &file_warder_v1_policy_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +885,7 @@ func (x *TestPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestPolicyResponse.ProtoReflect.Descriptor instead.
 func (*TestPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TestPolicyResponse) GetDecision() Decision {
@@ -836,7 +934,7 @@ type PolicyFinding struct {
 
 func (x *PolicyFinding) Reset() {
 	*x = PolicyFinding{}
-	mi := &file_warder_v1_policy_proto_msgTypes[12]
+	mi := &file_warder_v1_policy_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +946,7 @@ func (x *PolicyFinding) String() string {
 func (*PolicyFinding) ProtoMessage() {}
 
 func (x *PolicyFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[12]
+	mi := &file_warder_v1_policy_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +959,7 @@ func (x *PolicyFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyFinding.ProtoReflect.Descriptor instead.
 func (*PolicyFinding) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PolicyFinding) GetPolicy() string {
@@ -900,7 +998,7 @@ type GetPolicySchemaRequest struct {
 
 func (x *GetPolicySchemaRequest) Reset() {
 	*x = GetPolicySchemaRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[13]
+	mi := &file_warder_v1_policy_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +1010,7 @@ func (x *GetPolicySchemaRequest) String() string {
 func (*GetPolicySchemaRequest) ProtoMessage() {}
 
 func (x *GetPolicySchemaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[13]
+	mi := &file_warder_v1_policy_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +1023,7 @@ func (x *GetPolicySchemaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicySchemaRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicySchemaRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{14}
 }
 
 type GetPolicySchemaResponse struct {
@@ -938,7 +1036,7 @@ type GetPolicySchemaResponse struct {
 
 func (x *GetPolicySchemaResponse) Reset() {
 	*x = GetPolicySchemaResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[14]
+	mi := &file_warder_v1_policy_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1048,7 @@ func (x *GetPolicySchemaResponse) String() string {
 func (*GetPolicySchemaResponse) ProtoMessage() {}
 
 func (x *GetPolicySchemaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[14]
+	mi := &file_warder_v1_policy_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1061,7 @@ func (x *GetPolicySchemaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicySchemaResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicySchemaResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetPolicySchemaResponse) GetCedar() string {
@@ -977,7 +1075,7 @@ var File_warder_v1_policy_proto protoreflect.FileDescriptor
 
 const file_warder_v1_policy_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xa5\x01\n" +
+	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xa5\x01\n" +
 	"\x06Policy\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1018,12 +1116,20 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\tint_value\x18\x03 \x01(\x03H\x00R\bintValue\x12\x1f\n" +
 	"\n" +
 	"bool_value\x18\x04 \x01(\bH\x00R\tboolValueB\x0e\n" +
-	"\x05value\x12\x05\xbaH\x02\b\x01\"\x91\x02\n" +
+	"\x05value\x12\x05\xbaH\x02\b\x01\"\xc2\x02\n" +
 	"\x11TestPolicyRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\x12F\n" +
 	"\x06action\x18\x02 \x01(\tB.\xbaH+r)\x18?2%^[a-z]+(-[a-z]+)*[.][a-z]+(-[a-z]+)*$R\x06action\x127\n" +
 	"\bresource\x18\x03 \x01(\v2\x13.warder.v1.ResourceB\x06\xbaH\x03\xc8\x01\x01R\bresource\x12?\n" +
-	"\acontext\x18\x04 \x03(\v2\x1b.warder.v1.ContextAttributeB\b\xbaH\x05\x92\x01\x02\x10 R\acontext\"\xaf\x01\n" +
+	"\acontext\x18\x04 \x03(\v2\x1b.warder.v1.ContextAttributeB\b\xbaH\x05\x92\x01\x02\x10 R\acontext\x12/\n" +
+	"\asign_in\x18\x05 \x01(\v2\x16.warder.v1.SignInFactsR\x06signIn\"\x92\x02\n" +
+	"\vSignInFacts\x12\x1f\n" +
+	"\x06method\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06method\x12 \n" +
+	"\x06issuer\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x06issuer\x12\"\n" +
+	"\asubject\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x10R\asubject\x12(\n" +
+	"\afactors\x18\x04 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\x10\"\x04r\x02\x18@R\afactors\x12+\n" +
+	"\x03age\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x03age\x12E\n" +
+	"\x11second_factor_age\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x0fsecondFactorAge\"\xaf\x01\n" +
 	"\x12TestPolicyResponse\x12/\n" +
 	"\bdecision\x18\x01 \x01(\x0e2\x13.warder.v1.DecisionR\bdecision\x12\x1a\n" +
 	"\bpolicies\x18\x02 \x03(\tR\bpolicies\x12\x16\n" +
@@ -1063,7 +1169,7 @@ func file_warder_v1_policy_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_policy_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_policy_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_warder_v1_policy_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_warder_v1_policy_proto_goTypes = []any{
 	(Decision)(0),                   // 0: warder.v1.Decision
 	(*Policy)(nil),                  // 1: warder.v1.Policy
@@ -1077,41 +1183,46 @@ var file_warder_v1_policy_proto_goTypes = []any{
 	(*DeletePolicyResponse)(nil),    // 9: warder.v1.DeletePolicyResponse
 	(*ContextAttribute)(nil),        // 10: warder.v1.ContextAttribute
 	(*TestPolicyRequest)(nil),       // 11: warder.v1.TestPolicyRequest
-	(*TestPolicyResponse)(nil),      // 12: warder.v1.TestPolicyResponse
-	(*PolicyFinding)(nil),           // 13: warder.v1.PolicyFinding
-	(*GetPolicySchemaRequest)(nil),  // 14: warder.v1.GetPolicySchemaRequest
-	(*GetPolicySchemaResponse)(nil), // 15: warder.v1.GetPolicySchemaResponse
-	(*timestamppb.Timestamp)(nil),   // 16: google.protobuf.Timestamp
-	(*Principal)(nil),               // 17: warder.v1.Principal
-	(*Resource)(nil),                // 18: warder.v1.Resource
+	(*SignInFacts)(nil),             // 12: warder.v1.SignInFacts
+	(*TestPolicyResponse)(nil),      // 13: warder.v1.TestPolicyResponse
+	(*PolicyFinding)(nil),           // 14: warder.v1.PolicyFinding
+	(*GetPolicySchemaRequest)(nil),  // 15: warder.v1.GetPolicySchemaRequest
+	(*GetPolicySchemaResponse)(nil), // 16: warder.v1.GetPolicySchemaResponse
+	(*timestamppb.Timestamp)(nil),   // 17: google.protobuf.Timestamp
+	(*Principal)(nil),               // 18: warder.v1.Principal
+	(*Resource)(nil),                // 19: warder.v1.Resource
+	(*durationpb.Duration)(nil),     // 20: google.protobuf.Duration
 }
 var file_warder_v1_policy_proto_depIdxs = []int32{
-	16, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
+	17, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
 	1,  // 1: warder.v1.PutPolicyResponse.policy:type_name -> warder.v1.Policy
 	1,  // 2: warder.v1.GetPolicyResponse.policy:type_name -> warder.v1.Policy
 	1,  // 3: warder.v1.ListPoliciesResponse.policies:type_name -> warder.v1.Policy
-	17, // 4: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
-	18, // 5: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
+	18, // 4: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
+	19, // 5: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
 	10, // 6: warder.v1.TestPolicyRequest.context:type_name -> warder.v1.ContextAttribute
-	0,  // 7: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
-	13, // 8: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
-	2,  // 9: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
-	4,  // 10: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
-	6,  // 11: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
-	8,  // 12: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
-	11, // 13: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
-	14, // 14: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
-	3,  // 15: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
-	5,  // 16: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
-	7,  // 17: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
-	9,  // 18: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
-	12, // 19: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
-	15, // 20: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
-	15, // [15:21] is the sub-list for method output_type
-	9,  // [9:15] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	12, // 7: warder.v1.TestPolicyRequest.sign_in:type_name -> warder.v1.SignInFacts
+	20, // 8: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
+	20, // 9: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
+	0,  // 10: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
+	14, // 11: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
+	2,  // 12: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
+	4,  // 13: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
+	6,  // 14: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
+	8,  // 15: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
+	11, // 16: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
+	15, // 17: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
+	3,  // 18: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
+	5,  // 19: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
+	7,  // 20: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
+	9,  // 21: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
+	13, // 22: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
+	16, // 23: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
+	18, // [18:24] is the sub-list for method output_type
+	12, // [12:18] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_policy_proto_init() }
@@ -1133,7 +1244,7 @@ func file_warder_v1_policy_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_policy_proto_rawDesc), len(file_warder_v1_policy_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -53,6 +53,9 @@ const (
 	// IdentityServiceRenewCertificateProcedure is the fully-qualified name of the IdentityService's
 	// RenewCertificate RPC.
 	IdentityServiceRenewCertificateProcedure = "/warder.v1.IdentityService/RenewCertificate"
+	// IdentityServiceEndSessionProcedure is the fully-qualified name of the IdentityService's
+	// EndSession RPC.
+	IdentityServiceEndSessionProcedure = "/warder.v1.IdentityService/EndSession"
 	// IdentityServiceDisableIdentityProcedure is the fully-qualified name of the IdentityService's
 	// DisableIdentity RPC.
 	IdentityServiceDisableIdentityProcedure = "/warder.v1.IdentityService/DisableIdentity"
@@ -77,8 +80,11 @@ type IdentityServiceClient interface {
 	// IssueCertificate issues a certificate for an identity and registers the certificate's key with that identity.
 	IssueCertificate(context.Context, *v1.IssueCertificateRequest) (*v1.IssueCertificateResponse, error)
 	// RenewCertificate issues a new certificate to the caller. It needs no policy: the caller's current certificate is
-	// enough. The new certificate has the same validity period as the current one.
+	// enough. The new certificate has the same validity period as the current one. The certificate of a sign-in cannot be renewed.
 	RenewCertificate(context.Context, *v1.RenewCertificateRequest) (*v1.RenewCertificateResponse, error)
+	// EndSession signs the caller out: its certificate, and the tokens bound to it, stop working. It needs no policy. It refuses
+	// a certificate that does not come from a sign-in.
+	EndSession(context.Context, *v1.EndSessionRequest) (*v1.EndSessionResponse, error)
 	// DisableIdentity makes nodes refuse all requests of an identity until it is enabled again.
 	DisableIdentity(context.Context, *v1.DisableIdentityRequest) (*v1.DisableIdentityResponse, error)
 	// EnableIdentity enables a disabled identity.
@@ -137,6 +143,12 @@ func NewIdentityServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(identityServiceMethods.ByName("RenewCertificate")),
 			connect.WithClientOptions(opts...),
 		),
+		endSession: connect.NewClient[v1.EndSessionRequest, v1.EndSessionResponse](
+			httpClient,
+			baseURL+IdentityServiceEndSessionProcedure,
+			connect.WithSchema(identityServiceMethods.ByName("EndSession")),
+			connect.WithClientOptions(opts...),
+		),
 		disableIdentity: connect.NewClient[v1.DisableIdentityRequest, v1.DisableIdentityResponse](
 			httpClient,
 			baseURL+IdentityServiceDisableIdentityProcedure,
@@ -168,6 +180,7 @@ type identityServiceClient struct {
 	setIdentityGroups *connect.Client[v1.SetIdentityGroupsRequest, v1.SetIdentityGroupsResponse]
 	issueCertificate  *connect.Client[v1.IssueCertificateRequest, v1.IssueCertificateResponse]
 	renewCertificate  *connect.Client[v1.RenewCertificateRequest, v1.RenewCertificateResponse]
+	endSession        *connect.Client[v1.EndSessionRequest, v1.EndSessionResponse]
 	disableIdentity   *connect.Client[v1.DisableIdentityRequest, v1.DisableIdentityResponse]
 	enableIdentity    *connect.Client[v1.EnableIdentityRequest, v1.EnableIdentityResponse]
 	revokeIdentity    *connect.Client[v1.RevokeIdentityRequest, v1.RevokeIdentityResponse]
@@ -227,6 +240,15 @@ func (c *identityServiceClient) RenewCertificate(ctx context.Context, req *v1.Re
 	return nil, err
 }
 
+// EndSession calls warder.v1.IdentityService.EndSession.
+func (c *identityServiceClient) EndSession(ctx context.Context, req *v1.EndSessionRequest) (*v1.EndSessionResponse, error) {
+	response, err := c.endSession.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // DisableIdentity calls warder.v1.IdentityService.DisableIdentity.
 func (c *identityServiceClient) DisableIdentity(ctx context.Context, req *v1.DisableIdentityRequest) (*v1.DisableIdentityResponse, error) {
 	response, err := c.disableIdentity.CallUnary(ctx, connect.NewRequest(req))
@@ -267,8 +289,11 @@ type IdentityServiceHandler interface {
 	// IssueCertificate issues a certificate for an identity and registers the certificate's key with that identity.
 	IssueCertificate(context.Context, *v1.IssueCertificateRequest) (*v1.IssueCertificateResponse, error)
 	// RenewCertificate issues a new certificate to the caller. It needs no policy: the caller's current certificate is
-	// enough. The new certificate has the same validity period as the current one.
+	// enough. The new certificate has the same validity period as the current one. The certificate of a sign-in cannot be renewed.
 	RenewCertificate(context.Context, *v1.RenewCertificateRequest) (*v1.RenewCertificateResponse, error)
+	// EndSession signs the caller out: its certificate, and the tokens bound to it, stop working. It needs no policy. It refuses
+	// a certificate that does not come from a sign-in.
+	EndSession(context.Context, *v1.EndSessionRequest) (*v1.EndSessionResponse, error)
 	// DisableIdentity makes nodes refuse all requests of an identity until it is enabled again.
 	DisableIdentity(context.Context, *v1.DisableIdentityRequest) (*v1.DisableIdentityResponse, error)
 	// EnableIdentity enables a disabled identity.
@@ -323,6 +348,12 @@ func NewIdentityServiceHandler(svc IdentityServiceHandler, opts ...connect.Handl
 		connect.WithSchema(identityServiceMethods.ByName("RenewCertificate")),
 		connect.WithHandlerOptions(opts...),
 	)
+	identityServiceEndSessionHandler := connect.NewUnaryHandlerSimple(
+		IdentityServiceEndSessionProcedure,
+		svc.EndSession,
+		connect.WithSchema(identityServiceMethods.ByName("EndSession")),
+		connect.WithHandlerOptions(opts...),
+	)
 	identityServiceDisableIdentityHandler := connect.NewUnaryHandlerSimple(
 		IdentityServiceDisableIdentityProcedure,
 		svc.DisableIdentity,
@@ -357,6 +388,8 @@ func NewIdentityServiceHandler(svc IdentityServiceHandler, opts ...connect.Handl
 			identityServiceIssueCertificateHandler.ServeHTTP(w, r)
 		case IdentityServiceRenewCertificateProcedure:
 			identityServiceRenewCertificateHandler.ServeHTTP(w, r)
+		case IdentityServiceEndSessionProcedure:
+			identityServiceEndSessionHandler.ServeHTTP(w, r)
 		case IdentityServiceDisableIdentityProcedure:
 			identityServiceDisableIdentityHandler.ServeHTTP(w, r)
 		case IdentityServiceEnableIdentityProcedure:
@@ -394,6 +427,10 @@ func (UnimplementedIdentityServiceHandler) IssueCertificate(context.Context, *v1
 
 func (UnimplementedIdentityServiceHandler) RenewCertificate(context.Context, *v1.RenewCertificateRequest) (*v1.RenewCertificateResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.RenewCertificate is not implemented"))
+}
+
+func (UnimplementedIdentityServiceHandler) EndSession(context.Context, *v1.EndSessionRequest) (*v1.EndSessionResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.EndSession is not implemented"))
 }
 
 func (UnimplementedIdentityServiceHandler) DisableIdentity(context.Context, *v1.DisableIdentityRequest) (*v1.DisableIdentityResponse, error) {
