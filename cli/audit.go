@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
+	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 )
 
@@ -77,6 +78,11 @@ func (a *app) printRecord(entry *warderv1.TailAuditResponse) error {
 	}
 	if len(r.GetPolicies()) > 0 {
 		parts = append(parts, "policies "+strings.Join(r.GetPolicies(), " "))
+	}
+	for _, note := range []string{verify.NoteApproval, verify.NoteRejection, verify.NoteBreakGlass} {
+		if text := auditAttribute(r, note); text != "" {
+			parts = append(parts, fmt.Sprintf("%s %q", strings.TrimPrefix(note, verify.NotePrefix), text))
+		}
 	}
 	parts = append(parts, "request "+r.GetRequestId())
 	a.printText("%d  %s", entry.GetIndex(), terminalSafe(strings.Join(parts, "  ")))

@@ -39,6 +39,7 @@ type errorReport struct {
 	Endpoint string   `json:"endpoint,omitempty"`
 	Incident string   `json:"incident,omitempty"`
 	Field    string   `json:"field,omitempty"`
+	Approval string   `json:"approval,omitempty"`
 	Policies []string `json:"policies,omitempty"`
 	Next     string   `json:"next,omitempty"`
 }
@@ -92,6 +93,9 @@ func newServerErrorReport(r errorReport, err error, remote *client.Error) (error
 	r.Message = strings.Replace(err.Error(), remote.Error(), remote.Message, 1)
 	r.Endpoint, r.Incident, r.Field = remote.Endpoint, remote.Incident, remote.Field
 	r.Policies, r.Next = remote.Policies, remote.Hint
+	if r.Approval = remote.Approval; r.Approval != "" {
+		r.Next = strings.Replace(r.Next, "HASH", r.Approval, 1)
+	}
 	if r.Incident != "" {
 		r.Next = strings.Replace(r.Next, "--incident ID", "--incident "+r.Incident, 1)
 	}

@@ -124,7 +124,7 @@ another decision.
 Give every fact of the request with --attribute; "warder policy schema" lists the facts. Quantities and prices are whole
 numbers of hundred-millionths: 100000000 is 1.
 
-The exit code is 0 if the request would be allowed, and 2 if it would be denied.`,
+The exit code is 0 if the request would be allowed, and 2 if it would be denied or would need further steps.`,
 		Example: `  warder policy test workload:trading/bot credential.sign credential:trading/kucoin --attribute broker=kucoin \
       --attribute class=trade --attribute host=api.kucoin.com --attribute method=POST --attribute qty:int=100000000`,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.testPolicy(cmd, args, attributes, signedIn) },
@@ -160,6 +160,9 @@ func (a *app) testPolicy(cmd *cobra.Command, args, attributes, signedIn []string
 			return err
 		}
 		if reply.GetDecision() != warderv1.Decision_DECISION_ALLOW {
+			if reply.GetSecondFactorWithin() != nil || len(reply.GetApprovals()) > 0 {
+				return &refusalError{errorWithHint("the caller must meet the requirements above", "%s would need further steps", args[1])}
+			}
 			return &refusalError{errorWithHint("change a policy, a group or the request, as shown above", "%s would be denied", args[1])}
 		}
 		return nil
@@ -171,6 +174,12 @@ func (a *app) testPolicy(cmd *cobra.Command, args, attributes, signedIn []string
 func addDecisionRows(t *table, label string, reply *warderv1.TestPolicyResponse) {
 	t.row(label, enumDisplayName(reply.GetDecision(), "DECISION_"))
 	t.row("policies", strings.Join(reply.GetPolicies(), " "))
+	if within := reply.GetSecondFactorWithin(); within != nil {
+		t.row("requires", "a second factor within "+within.AsDuration().String())
+	}
+	for _, demand := range reply.GetApprovals() {
+		t.row("requires", demandText(demand))
+	}
 	for _, problem := range reply.GetErrors() {
 		t.row("error", problem)
 	}
@@ -178,7 +187,9 @@ func addDecisionRows(t *table, label string, reply *warderv1.TestPolicyResponse)
 		bears, because := "would permit", "  if"
 		if found.GetApplies() {
 			bears, because = "permits", "  because"
-			if found.GetForbids() {
+			if found.GetRequires() {
+				bears = "required by"
+			} else if found.GetForbids() {
 				bears = "forbids"
 			}
 		}
@@ -230,7 +241,10 @@ func (a *app) explainIncident(cmd *cobra.Command, incident string) error {
 	}
 	// Test the policies only if they made the decision. They may permit a request that was refused for another reason.
 	explanation := &warderv1.TestPolicyResponse{}
-	byPolicy := record.GetReason() == warderv1.Reason_REASON_UNSPECIFIED || record.GetReason() == warderv1.Reason_REASON_PERMISSION_DENIED
+	byPolicy := slices.Contains([]warderv1.Reason{
+		warderv1.Reason_REASON_UNSPECIFIED, warderv1.Reason_REASON_PERMISSION_DENIED,
+		warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED, warderv1.Reason_REASON_APPROVAL_REQUIRED,
+	}, record.GetReason())
 	if byPolicy && record.GetAction() != "" && record.GetPrincipal() != nil {
 		if explanation, err = a.testRecordedRequest(cmd, record); err != nil {
 			return err

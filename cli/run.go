@@ -79,7 +79,7 @@ type globalFlags struct {
 	context, namespace, ca, certificate, key, token, trustDomain, format string
 	endpoints                                                            []string
 	timeout                                                              time.Duration
-	linearizable                                                         bool
+	linearizable, waitForApproval                                        bool
 }
 
 func (a *app) newRootCmd() *cobra.Command {
@@ -122,11 +122,12 @@ Exit codes: 0 success; 1 local error (arguments, files, no node reached); 2 a no
 	f.StringVar(&a.flags.token, "token", "", "token, as @file, - (stdin) or env:VARIABLE (default $WARDER_TOKEN; workloads and devices otherwise request one automatically)")
 	durationVar(f, &a.flags.timeout, "timeout", 15*time.Second, "time limit for each request to the cluster")
 	f.BoolVar(&a.flags.linearizable, "linearizable", false, "include every write that any node acknowledged before this read; slower, because each read needs a majority of the nodes")
+	f.BoolVar(&a.flags.waitForApproval, "wait-for-approval", false, "if others must approve a request, wait for them and then finish the command")
 	f.StringVar(&a.flags.format, "format", "table", "output format: table or json")
 	completeFlagValues(root, "format", "table", "json")
 	_ = root.MarkPersistentFlagFilename("context", "yaml", "yml") // the flag exists
 	root.AddCommand(
-		a.newDiagnoseCmd(), a.newDebugCmd(),
+		a.newDiagnoseCmd(), a.newDebugCmd(), a.newApprovalCmd(),
 		a.newServerCmd(), a.newOperatorCmd(), a.newBackupCmd(), a.newUpgradeCmd(), a.newIdentityCmd(), a.newPolicyCmd(), a.newCredentialCmd(), a.newKeyCmd(), a.newDeviceCmd(),
 		a.newRecoveryCmd(),
 		a.newTokenCmd(), a.newLeaseCmd(), a.newBrokerCmd(), a.newAgentCmd(), a.newOrdersCmd(), a.newHaltCmd(), a.newResumeCmd(), a.newLimitCmd(),

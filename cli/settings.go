@@ -200,7 +200,7 @@ func (a *app) configWithoutToken(s settings) (client.Config, error) {
 // baseClientConfig returns the client's timeout and retries. 14 attempts take about three seconds, which is longer than the election of
 // a new leader.
 func (a *app) baseClientConfig() client.Config {
-	return client.Config{Timeout: a.flags.timeout, Retry: client.Retry{Attempts: 14}}
+	return client.Config{Timeout: a.flags.timeout, Retry: client.Retry{Attempts: 14}, WaitForApproval: a.approvalProgress()}
 }
 
 func readCAPool(path string) (*x509.CertPool, error) {

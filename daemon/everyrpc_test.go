@@ -89,6 +89,9 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"RecoveryService/GetRecovery": `{}`, "RecoveryService/StartDrill": `{}`, "RecoveryService/FinishDrill": fmt.Sprintf(`{"drill":{},"proof":%q}`, secret),
 		"DiagnosisService/Diagnose": `{}`, "DiagnosisService/GetDebugData": `{}`,
 
+		"ApprovalService/ListApprovals": `{}`, "ApprovalService/GetApproval": fmt.Sprintf(`{"hash":"%032d"}`, 0), "ApprovalService/Approve": fmt.Sprintf(`{"hash":"%032d"}`, 0),
+		"ApprovalService/Reject": fmt.Sprintf(`{"hash":"%032d"}`, 0), "ApprovalService/BreakGlass": fmt.Sprintf(`{"hash":"%032d","reason":"none"}`, 0),
+
 		"UpgradeService/GetUpgradeStatus": `{}`, "UpgradeService/SetUpgradeHold": `{"release":"0.1.0"}`,
 
 		"DeviceService/CreateEnrolmentToken": fmt.Sprintf(`{%s,"ttl":"60s"}`, object),
@@ -131,6 +134,7 @@ func procedures(t testing.TB, bodies map[string]string) []string {
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_identity_proto, warderv1.File_warder_v1_quorum_proto,
 		warderv1.File_warder_v1_recovery_proto,
 		warderv1.File_warder_v1_diagnosis_proto,
+		warderv1.File_warder_v1_approval_proto,
 		warderv1.File_warder_v1_upgrade_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
 		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto,

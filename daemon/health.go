@@ -60,6 +60,7 @@ func (m *member) warnings() []string {
 	}
 	found = append(found, m.recoveryWarnings()...)
 	found = append(found, m.backupWarnings()...)
+	found = append(found, m.breakGlassWarnings()...)
 	for _, loss := range m.anchors.LostLogs() {
 		found = append(found, fmt.Sprintf("an earlier audit log of this node is lost: %s, which had at least %d entries; run warder audit verify", loss.Last.Origin, loss.Last.Size))
 	}
@@ -121,6 +122,7 @@ func (m *member) metricsHandler() http.Handler {
 	m.registerBackupGauges(gauge)
 	gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(m.risk.Halts())) })
 	m.addRecoveryGauges(gauge)
+	gauge("warder_break_glass_timestamp_seconds", "When an operator last skipped approvals; 0 if nobody has; NaN while the node is sealed.", m.breakGlassGauge)
 	for _, kind := range []identity.Kind{identity.Operator, identity.Workload, identity.Device} {
 		register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "warder_certificates_ending", Help: "Identities whose newest certificate expires soon or has expired recently, by kind.",

@@ -49,6 +49,7 @@ func (m *member) deleteOldData(ctx context.Context) error {
 		run      func() error
 	}{
 		{reclaimInterval, func() bool { return true }, m.store.RunGC},
+		{reclaimInterval, leads, func() error { return m.approvals.DeleteExpired(ctx) }},
 		{reclaimInterval, leads, func() error {
 			return errors.Join(m.keeper.DeleteExpiredJoinTokens(ctx), m.server.Enrolment.DeleteExpired(ctx))
 		}},

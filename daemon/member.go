@@ -13,6 +13,7 @@ import (
 
 	"warder/cluster"
 	"warder/daemon/access"
+	"warder/daemon/approval"
 	"warder/daemon/audit"
 	"warder/daemon/authn/admission"
 	"warder/daemon/authn/bearer"
@@ -56,6 +57,7 @@ type member struct {
 	authority   *pki.Authority
 	sessions    *session.Store
 	anchors     *audit.AnchorStore
+	approvals   *approval.Store
 	keys        *device.Keys
 	credentials *credential.Store
 	tokens      *token.Service
@@ -119,6 +121,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 	m.authority = pki.NewAuthority(m.db, saved.TrustDomain, clock)
 	m.sessions = session.New(session.Config{DB: m.db, Authority: m.authority, Registry: m.registry, Clock: clock})
 	m.anchors = audit.NewAnchorStore(m.db)
+	m.approvals = approval.New(approval.Config{DB: m.db, Registry: m.registry, Policies: m.policies, Clock: clock, Logger: m.logger})
 	m.keys = device.NewKeys(m.db, custodyKeySource{m}, clock)
 	profiles, err := broker.Builtin()
 	if err != nil {
@@ -146,6 +149,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 		return err
 	}
 	m.server, err = rpc.New(rpc.Config{
+		Approvals:    m.approvals,
 		NodeIdentity: saved, Version: m.program.Version, Dev: m.cfg.Dev, DB: m.db, Store: m.store, Cluster: m.raft, Keeper: m.keeper, Upgrades: m.upgrades,
 		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority, Sessions: m.sessions,
 		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors,

@@ -12,6 +12,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
+	"warder/daemon/approval"
 	"warder/daemon/audit"
 	"warder/daemon/backup"
 	"warder/daemon/device"
@@ -35,6 +36,7 @@ func newRestorer(env *environment) *backup.Restorer {
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
 		Finders: []backup.RevocationFinder{
+			approval.FindRevocations,
 			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations, session.FindRevocations,
 			device.FindRevocations, risk.FindRevocations, pki.FindRevocations, backup.FindRevocations,
 		},

@@ -18,6 +18,7 @@ type Client struct {
 	Upgrades    warderv1connect.UpgradeServiceClient
 	Identities  warderv1connect.IdentityServiceClient
 	Policies    warderv1connect.PolicyServiceClient
+	Approvals   warderv1connect.ApprovalServiceClient
 	Credentials warderv1connect.CredentialServiceClient
 	Keys        warderv1connect.KeyServiceClient
 	Devices     warderv1connect.DeviceServiceClient
@@ -46,7 +47,7 @@ func Dial(config Config) (*Client, error) {
 	c := &Client{config: config, endpoints: endpoints, transport: newTransport(config, endpoints)}
 	const base = "https://endpoint.invalid" // the transport replaces this URL with the endpoint of each attempt
 	options := connect.WithClientOptions(
-		connect.WithInterceptors(&retrier{client: c}),
+		connect.WithInterceptors(approvalWaiter{client: c}, &retrier{client: c}),
 		connect.WithAcceptCompression("gzip", nil, nil),
 		connect.WithReadMaxBytes(config.MaxResponse),
 	)
@@ -56,6 +57,7 @@ func Dial(config Config) (*Client, error) {
 	c.Upgrades = warderv1connect.NewUpgradeServiceClient(c.transport, base, options)
 	c.Identities = warderv1connect.NewIdentityServiceClient(c.transport, base, options)
 	c.Policies = warderv1connect.NewPolicyServiceClient(c.transport, base, options)
+	c.Approvals = warderv1connect.NewApprovalServiceClient(c.transport, base, options)
 	c.Credentials = warderv1connect.NewCredentialServiceClient(c.transport, base, options)
 	c.Keys = warderv1connect.NewKeyServiceClient(c.transport, base, options)
 	c.Devices = warderv1connect.NewDeviceServiceClient(c.transport, base, options)

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	warderv1 "warder/api/warder/v1"
 )
 
 // Config configures a [Client]. Endpoints is required, and CA or CAFile for https endpoints. All other fields are optional.
@@ -39,6 +41,9 @@ type Config struct {
 	MaxResponse int
 	// Retry configures how often and how fast failed calls are repeated.
 	Retry Retry
+	// WaitForApproval, if set, makes a call wait if it needs approval by others. The client then repeats the call. Meanwhile it
+	// passes the request's state to the function. The call's context limits the wait, but Timeout does not.
+	WaitForApproval func(*warderv1.Approval)
 }
 
 // Retry configures how failed calls are repeated.

@@ -59,6 +59,8 @@ type Error struct {
 	Policies []string
 	// Field is the invalid field of the request, or empty.
 	Field string
+	// Approval is the hash of the request if it waits for approval by others, or empty.
+	Approval string
 	// Attempts is the number of attempts.
 	Attempts int
 
@@ -116,6 +118,7 @@ func newError(err error, method string, a *attempt) *Error {
 	if info, ok := reason.Info(err); ok {
 		e.Reason, e.Incident, e.Hint = info.GetReason(), info.GetIncidentId(), info.GetHint()
 		e.RetryAfter, e.Policies, e.Field = info.GetRetryAfter().AsDuration(), info.GetPolicies(), info.GetField()
+		e.Approval = info.GetApproval()
 		return e
 	}
 	e.Reason = inferReason(err)

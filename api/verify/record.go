@@ -167,6 +167,13 @@ const (
 	NoteSignInSubject = NotePrefix + "sign_in_subject"
 )
 
+// The notes about approval by others.
+const (
+	NoteApproval   = NotePrefix + "approval"    // the hash of the request that needs approvals
+	NoteRejection  = NotePrefix + "rejection"   // the reason for rejecting it
+	NoteBreakGlass = NotePrefix + "break_glass" // the reason for skipping its approvals
+)
+
 // Inputs converts the context of a policy decision to sorted inputs. Values must have the type string, int64 or bool; for others,
 // Inputs returns [ErrBadRecord].
 func Inputs(context map[string]any) ([]Input, error) {

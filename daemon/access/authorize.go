@@ -31,7 +31,7 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 		}
 	}
 	if g.target.Control != nil {
-		refusing, err := p.checkPrivilegeEscalation(ctx, &g.caller, g.target.Control)
+		refusing, err := p.checkPrivilegeEscalation(ctx, g)
 		if err != nil {
 			g.policies = refusing
 		}
@@ -49,12 +49,16 @@ func (p *Pipeline) checkPolicies(g *Grant) error {
 	g.policies = nil
 	for _, facts := range contexts {
 		decision := policies.Decide(g.caller.PolicyRequest(g.operation.Action, g.target.Resource, facts))
-		if !decision.Allow {
+		if decision.Denied() {
 			for _, text := range decision.Errors {
 				p.Logger.Warn("a policy failed to evaluate, so the request is denied", "request", g.request.ID, "error", text)
 			}
 			g.policies, g.target.Context = decision.Policies, facts
 			return ErrDenied
+		}
+		if err := g.require(decision.Requirements); err != nil {
+			g.policies, g.target.Context = decision.Policies, facts
+			return err
 		}
 		g.policies = append(g.policies, decision.Policies...)
 	}
@@ -77,13 +81,16 @@ func checkScope(caller *Caller, action policy.Action, resource policy.Resource) 
 }
 
 // Permits reports whether a caller may perform an action that needs no policy context. It writes no audit record.
+// The result is false if the action needs approvals or a newer second factor.
 func (p *Pipeline) Permits(caller Caller, action policy.Action, resource policy.Resource) bool {
-	return caller.Local() || checkScope(&caller, action, resource) == nil && p.Policies.Current().Decide(caller.PolicyRequest(action, resource, nil)).Allow
+	asked := caller.PolicyRequest(action, resource, nil)
+	return caller.Local() || checkScope(&caller, action, resource) == nil && p.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
 }
 
 // checkPrivilegeEscalation refuses to give an identity a right that the caller neither holds nor may grant.
 // Any request that sets groups also needs the action identity.set-groups. If policies cause the refusal, refusing holds their IDs.
-func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, caller *Caller, control *IdentityControl) (refusing []string, err error) {
+func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refusing []string, err error) {
+	caller, control := &g.caller, g.target.Control
 	// Without the latest groups and policies, this node could miss rights that the identity has.
 	if err := p.syncCaches(ctx); err != nil {
 		return nil, err
@@ -98,8 +105,11 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, caller *Caller,
 			return nil, ErrTokenScope
 		}
 		decision := policies.Decide(caller.PolicyRequest(policy.IdentitySetGroups, target, map[string]any{"kind": control.Identity.Kind.String()}))
-		if !decision.Allow {
+		if decision.Denied() {
 			return decision.Policies, ErrDenied
+		}
+		if err := g.require(decision.Requirements); err != nil {
+			return decision.Policies, err
 		}
 	}
 	system := systemNamespace()
@@ -107,14 +117,14 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, caller *Caller,
 		control.Identity.Namespace == system && caller.Principal.Namespace != system {
 		return nil, ErrOverOperators
 	}
-	exceeding := policies.RightsBeyondCaller(
+	exceeding, required := policies.RightsBeyondCaller(
 		policy.Subject{Principal: caller.Principal, Groups: caller.Groups, SignIn: caller.signInFacts()},
 		policy.Subject{Principal: control.Identity, Groups: groups, AnySignIn: control.AddsSignIn},
 	)
 	if len(exceeding) > 0 {
 		return exceeding, ErrRights
 	}
-	return nil, nil
+	return nil, g.require(required.And(policies.RequirementsToControl(caller.Principal, policy.Subject{Principal: control.Identity, Groups: groups})))
 }
 
 // nodeReasons are the error reasons that do not depend on the resource, and so reveal nothing about it.

@@ -21,7 +21,10 @@ func orderNoteName(i int) string { return fmt.Sprintf("%s%02d", verify.NoteOrder
 
 // noteAttributeKinds returns the names and types of the attributes that [AuditNotes] add to an audit record.
 func noteAttributeKinds() map[string]verify.Kind {
-	facts := map[string]verify.Kind{verify.NoteLimits: verify.Text, verify.NoteBatchSize: verify.Number}
+	facts := map[string]verify.Kind{
+		verify.NoteLimits: verify.Text, verify.NoteBatchSize: verify.Number,
+		verify.NoteApproval: verify.Text, verify.NoteRejection: verify.Text, verify.NoteBreakGlass: verify.Text,
+	}
 	for i := range maxNotedOrders {
 		facts[orderNoteName(i)] = verify.Text
 	}

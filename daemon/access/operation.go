@@ -39,6 +39,8 @@ type Operation struct {
 	SingleUseToken func(message any) Evidence
 	// Resolve finds the resource that a request acts on. It runs before authorization and changes nothing.
 	Resolve func(ctx context.Context, caller Caller, message any) (Target, error)
+	// Approvals stores the requests for which policies demand approvals. If it is nil, such requests are denied.
+	Approvals Approvals
 }
 
 // HasRequiredFields reports whether the operation sets every field that the pipeline needs to authorize it.
@@ -74,6 +76,8 @@ type Target struct {
 	Parts []map[string]any
 	// Notes, if set, returns texts for the audit record. It is called after the decision.
 	Notes func() AuditNotes
+	// Approval, if set, names the request for approval that the audit record is about.
+	Approval *ApprovalNotes
 	// Object is what Resolve parsed or read. The handler uses it instead of reading again, so that it acts on exactly what was
 	// authorized.
 	Object any

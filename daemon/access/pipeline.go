@@ -81,6 +81,8 @@ type Grant struct {
 	lane      ratelimit.Lane // the lane in which the request holds a concurrency slot; 0 if none
 	// evidenceChecked means that the request's certificate or token was already checked, successfully or not.
 	evidenceChecked bool
+	running         bool                // Authorize has returned the grant, so the request has met all of required
+	required        policy.Requirements // what the policies demand for the request
 }
 
 // Caller returns who sent the request.
@@ -137,6 +139,7 @@ func (p *Pipeline) Authorize(ctx context.Context, operation *Operation, request 
 	if err != nil {
 		return nil, err
 	}
+	grant.running = true
 	return grant, nil
 }
 
@@ -194,6 +197,11 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 	}
 	if err := p.authorize(ctx, g); err != nil {
 		return err
+	}
+	if len(g.required.Approvals) > 0 {
+		if err := p.redeemApprovals(ctx, g); err != nil {
+			return err
+		}
 	}
 	if g.caller.Scope != nil {
 		return g.caller.Scope.CountUse(ctx)

@@ -57,6 +57,7 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 	if g.target.Notes != nil {
 		facts = g.target.Notes().addTo(facts)
 	}
+	facts = g.target.Approval.addTo(facts)
 	inputs, err := verify.Inputs(facts)
 	if err == nil {
 		record.Inputs = inputs

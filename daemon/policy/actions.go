@@ -35,6 +35,8 @@ const (
 	PolicyWrite              Action = "policy.write"
 	PolicyRead               Action = "policy.read"
 	PolicyTest               Action = "policy.test"
+	ApprovalApprove          Action = "approval.approve"
+	ApprovalBreakGlass       Action = "approval.break-glass"
 	CredentialWrite          Action = "credential.write"
 	CredentialRead           Action = "credential.read"
 	CredentialReveal         Action = "credential.reveal"
@@ -182,6 +184,8 @@ func actionTable() []ActionSpec {
 		{PolicyWrite, on(Policy), operators(), nil, "store or delete a policy"},
 		{PolicyRead, on(Policy, Namespace), operators(), nil, "read or list policies"},
 		{PolicyTest, on(Policy, Namespace), operators(), nil, "test what the policies decide for a request"},
+		{ApprovalApprove, on(Policy), operators(), nil, "see, approve and reject the requests for which this policy demands approvals"},
+		{ApprovalBreakGlass, on(Policy), operators(), nil, "skip the approvals that this policy demands; only a permit that names this action gives it"},
 		{CredentialWrite, on(Credential), operators(), nil, "store a new credential"},
 		{CredentialRead, on(Credential, Namespace), operatorsAndWorkloads(), nil, "read or list credentials, without their secrets"},
 		{CredentialReveal, on(Credential), operatorsAndWorkloads(), nil, "read the secrets of a credential"},

@@ -95,8 +95,8 @@ func (s *Store) currentAdminCapabilities(tx *kv.Tx, asCaller func(registry.Ident
 			continue
 		}
 		for _, caller := range asCaller(operator) {
-			tasks.canWritePolicies = tasks.canWritePolicies || set.canWriteAllPolicies(caller, stored)
-			tasks.canManageOperators = tasks.canManageOperators || set.canManageOperators(caller)
+			tasks.canWritePolicies = tasks.canWritePolicies || set.canWriteAllPolicies(caller, operators, stored)
+			tasks.canManageOperators = tasks.canManageOperators || set.canManageOperators(caller, operators)
 		}
 		if tasks.canWritePolicies && tasks.canManageOperators {
 			break
@@ -106,9 +106,9 @@ func (s *Store) currentAdminCapabilities(tx *kv.Tx, asCaller func(registry.Ident
 }
 
 // canWriteAllPolicies reports whether the policies allow the operator to write each of the stored policies. It returns false if there are none.
-func (s *Set) canWriteAllPolicies(operator Subject, stored []Stored) bool {
+func (s *Set) canWriteAllPolicies(operator Subject, operators []registry.Identity, stored []Stored) bool {
 	for _, one := range stored {
-		if !s.allows(operator, PolicyWrite, Resource{Type: Policy, Namespace: one.Namespace, Name: one.ID}, nil) {
+		if !s.allows(operator, operators, PolicyWrite, Resource{Type: Policy, Namespace: one.Namespace, Name: one.ID}, nil) {
 			return false
 		}
 	}
@@ -116,10 +116,10 @@ func (s *Set) canWriteAllPolicies(operator Subject, stored []Stored) bool {
 }
 
 // canManageOperators reports whether the policies allow the operator to register another operator, and to issue a certificate for it.
-func (s *Set) canManageOperators(operator Subject) bool {
+func (s *Set) canManageOperators(operator Subject, operators []registry.Identity) bool {
 	newOperator := Resource{Type: Identity, Namespace: operator.Principal.Namespace, Name: identity.MustName(placeholderOperatorName)}
 	for _, action := range []Action{IdentityCreate, IdentityUpdate, IdentitySetGroups, IdentityIssueCertificate} {
-		if !s.allows(operator, action, newOperator, map[string]any{"kind": identity.Operator.String()}) {
+		if !s.allows(operator, operators, action, newOperator, map[string]any{"kind": identity.Operator.String()}) {
 			return false
 		}
 	}
@@ -127,6 +127,17 @@ func (s *Set) canManageOperators(operator Subject) bool {
 }
 
 // allows reports whether the policies let the operator perform the action on the resource.
-func (s *Set) allows(operator Subject, action Action, on Resource, context map[string]any) bool {
-	return s.Decide(Request{Principal: operator.Principal, Groups: operator.Groups, SignIn: operator.SignIn, Action: action, Resource: on, Context: context}).Allow
+// If they demand approvals, enough of the other operators must be able to approve. For second factors, see [RequirementsToStore].
+func (s *Set) allows(operator Subject, operators []registry.Identity, action Action, on Resource, context map[string]any) bool {
+	decision := s.decideFor(operator, action, on, context)
+	for _, demand := range decision.Requirements.Approvals {
+		if s.countApprovers(demand, operators, operator.Principal) < demand.Count {
+			return false
+		}
+	}
+	return !decision.Denied()
+}
+
+func (s *Set) decideFor(operator Subject, action Action, on Resource, context map[string]any) Decision {
+	return s.Decide(Request{Principal: operator.Principal, Groups: operator.Groups, SignIn: operator.SignIn, Action: action, Resource: on, Context: context})
 }

@@ -47,7 +47,15 @@ func (s *Set) evaluate(r Request) Decision {
 			return deny("a stored policy is invalid, so every request that its namespace's policies decide is denied: " + p.broken.Error())
 		}
 	}
-	return q.evaluate(candidateStatements{partitions: partitions, scopes: q.scopes})
+	var candidates cedar.PolicyIterator = candidateStatements{partitions: partitions, scopes: q.scopes}
+	if r.Action == ApprovalBreakGlass {
+		candidates = filteredStatements{candidates, decidesBreakGlass}
+	}
+	decision := q.evaluate(candidates)
+	if decision.Allow {
+		return decision
+	}
+	return s.findRequirements(q, candidates, decision)
 }
 
 // applicablePartitions returns the partitions whose policies decide a request: always that of [System], and also that of the resource's

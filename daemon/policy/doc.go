@@ -12,6 +12,11 @@
 // A policy is validated when it is stored, against a schema that is generated from the action table. An invalid policy is refused with an
 // error that gives the line, the column and a hint.
 //
+// # Requirements
+//
+// A forbid with the annotation @second_factor("5m") or @approvals("2") forbids a request only until the caller has taken that step. It never
+// permits anything. See [Requirements].
+//
 // # Entities
 //
 //	Operator, Workload, Device, Node   "ns/name"  in Group and Namespace

@@ -21,6 +21,8 @@ type Finding struct {
 	Policy  string // the statement's id, as in [Decision]
 	Forbid  bool
 	Applies bool
+	// Requires means that the statement is a forbid with requirements.
+	Requires bool
 	// Parts are the source texts of the statement's scope and conditions. If the statement does not apply, they are only
 	// those that the request does not satisfy.
 	Parts []string
@@ -52,7 +54,7 @@ func (s *Set) Explain(r Request) (Decision, []Finding, error) {
 			}
 			examined++
 			all, unmet := statement.evaluateParts(q)
-			found := Finding{Policy: string(statement.id), Forbid: !isPermit, Applies: len(unmet) == 0, Parts: all}
+			found := Finding{Policy: string(statement.id), Forbid: !isPermit, Applies: len(unmet) == 0, Requires: !statement.requirements.IsZero(), Parts: all}
 			if !found.Applies {
 				found.Parts = unmet
 			}
@@ -81,7 +83,7 @@ func (s statement) coversAction(action types.EntityUID) bool {
 	case ast.ScopeTypeInSet:
 		return slices.Contains(scope.Entities, action)
 	}
-	return true
+	return Action(action.ID) != ApprovalBreakGlass // see decidesBreakGlass
 }
 
 // evaluateParts evaluates each part of the statement separately: its principal, action, resource and conditions. It returns the source text of

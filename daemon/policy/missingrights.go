@@ -35,7 +35,9 @@ type Subject struct {
 //
 // If no policy names one of target's groups yet, caller must be allowed to write a new policy in target's namespace: such a
 // policy could give the group rights later.
-func (s *Set) RightsBeyondCaller(caller, target Subject) []string {
+//
+// If caller may write such a policy only after further steps, managing target requires the same steps.
+func (s *Set) RightsBeyondCaller(caller, target Subject) (missing []string, required Requirements) {
 	policies := map[documentKey]bool{} // policies that give target more rights than caller
 	newPolicy := documentKey{target.Principal.Namespace, identity.MustName(placeholderPolicyName)}
 	callerEntities, targetEntities := caller.entities(), target.entities()
@@ -67,15 +69,16 @@ func (s *Set) RightsBeyondCaller(caller, target Subject) []string {
 			policies[newPolicy] = true
 		}
 	}
-	var missing []string
 	for key := range policies {
 		policy := Resource{Type: Policy, Namespace: key.namespace, Name: key.name}
-		if !s.Decide(Request{Principal: caller.Principal, Groups: caller.Groups, SignIn: caller.SignIn, Action: PolicyWrite, Resource: policy}).Allow {
+		decision := s.decideFor(caller, PolicyWrite, policy, nil)
+		required = required.And(decision.Requirements)
+		if decision.Denied() {
 			missing = append(missing, policy.id())
 		}
 	}
 	slices.Sort(missing)
-	return missing
+	return missing, required
 }
 
 // entities returns the entity of the principal, followed by those of its groups.

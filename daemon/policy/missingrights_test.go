@@ -39,7 +39,7 @@ func TestMissingRights(t *testing.T) {
 		"one of another namespace":  {subject(t, identity.Operator, "system/helper"), subject(t, identity.Workload, bot), []string{"trading/bots", "trading/senior"}},
 		"another kind of principal": {subject(t, identity.Operator, "system/helper"), subject(t, identity.Device, "trading/meter"), []string{"trading/senior"}},
 	} {
-		if got := set.RightsBeyondCaller(c.caller, c.target); !slices.Equal(got, c.want) {
+		if got, _ := set.RightsBeyondCaller(c.caller, c.target); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", what, got, c.want)
 		}
 	}
@@ -55,7 +55,7 @@ func TestDamagedPolicyCouldGiveEveryRight(t *testing.T) {
 	if err := s.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got := s.Current().RightsBeyondCaller(subject(t, identity.Operator, "system/helper"), subject(t, identity.Workload, "trading/bot")); len(got) == 0 {
+	if got, _ := s.Current().RightsBeyondCaller(subject(t, identity.Operator, "system/helper"), subject(t, identity.Workload, "trading/bot")); len(got) == 0 {
 		t.Error("an operator without rights may manage a bot whose policies are damaged")
 	}
 }

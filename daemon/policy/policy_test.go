@@ -175,7 +175,7 @@ func TestPoliciesPermitNothingInOtherNamespaces(t *testing.T) {
 				if d := set.Decide(r); d.Allow || len(d.Errors) > 0 {
 					t.Errorf("%s on %s is permitted by a policy of another namespace: %+v", spec.Name, r.Resource, d)
 				}
-				if d := system.Decide(r); !d.Allow {
+				if d := system.Decide(r); !d.Allow && r.Action != policy.ApprovalBreakGlass { // a permit must name that action
 					t.Errorf("%s on %s is not permitted by a policy of system: %+v", spec.Name, r.Resource, d)
 				}
 			}

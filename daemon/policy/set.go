@@ -20,7 +20,8 @@ type Set struct {
 	readsHost  bool
 	broken     error // if not nil, the set denies every request for this reason
 
-	readsSignIn bool
+	readsSignIn  bool
+	requirements map[types.PolicyID]Requirements // of the statements that have any
 }
 
 type documentKey struct{ namespace, name identity.Name }
@@ -39,6 +40,8 @@ type statement struct {
 	strict   *cedar.Policy // the result of strictPolicy, for [Set.PermitsEveryClass]
 	scope    scopeKey
 	mentions conditionReferences
+
+	requirements Requirements // zero unless the statement is a forbid with @second_factor or @approvals
 }
 
 // scopeKey says which principals a statement's scope can match: an entity (the principal, or a group or namespace that it is in), or
@@ -53,12 +56,14 @@ type partition struct {
 	all    []statement
 	index  map[scopeKey][]statement
 	broken error // why stored policies are invalid; if not nil, every request that this namespace's policies decide is denied
+
+	strictest Requirements // the requirements of all statements together
 }
 
 // Compile compiles stored policies. An invalid policy denies every request that depends on its namespace's policies; see [Set.InvalidPolicies]. Other
 // requests are unaffected. Compile reuses unchanged policies from old, which can be nil.
 func Compile(old *Set, stored []Stored) *Set {
-	set := &Set{namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}}
+	set := &Set{namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
 	for _, one := range stored {
 		p := set.partition(one.Namespace)
 		key := documentKey{one.Namespace, one.ID}
@@ -79,6 +84,9 @@ func Compile(old *Set, stored []Stored) *Set {
 			set.readsHost = set.readsHost || hasHostCondition(s.policy)
 			set.readsSignIn = set.readsSignIn || s.mentions.signIn
 			p.index[s.scope] = append(p.index[s.scope], s)
+			if !s.requirements.IsZero() {
+				set.requirements[s.id], p.strictest = s.requirements, p.strictest.And(s.requirements)
+			}
 		}
 	}
 	return set

@@ -60,7 +60,7 @@ func TestAnotherSignInIsAnEscalation(t *testing.T) {
 		"a certificate gets another one":     {alice, alice, 0},
 		"the policy is not about the target": {signedIn, bot, 0},
 	} {
-		if got := set.RightsBeyondCaller(c.caller, c.target); len(got) != c.missing {
+		if got, _ := set.RightsBeyondCaller(c.caller, c.target); len(got) != c.missing {
 			t.Errorf("%s: got %v, want %d policies", name, got, c.missing)
 		}
 	}

@@ -117,14 +117,20 @@ func (s *Store) Put(ctx context.Context, doc Document, expected *uint64) (Stored
 	if doc.ID.IsZero() || doc.Namespace.IsZero() {
 		return Stored{}, fmt.Errorf("%w: the policy has no name or no namespace", ErrInvalid)
 	}
-	if _, err := compileDocument(doc); err != nil {
+	compiled, err := compileDocument(doc)
+	if err != nil {
 		return Stored{}, err
 	}
-	err := s.db.Update(ctx, func(tx *kv.Tx) error {
+	err = s.db.Update(ctx, func(tx *kv.Tx) error {
 		if expected != nil {
 			tx.ExpectRevision(doc.key(), *expected)
 		}
-		return s.preventAdminLockout(tx, doc.Namespace, func() error { return doc.put(tx, time.Now()) })
+		return s.preventAdminLockout(tx, doc.Namespace, func() error {
+			if err := doc.put(tx, time.Now()); err != nil {
+				return err
+			}
+			return s.checkApproversExist(tx, compiled)
+		})
 	})
 	s.reloadAndLog(ctx)
 	if errors.Is(err, kv.ErrLimit) {

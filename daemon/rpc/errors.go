@@ -18,6 +18,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/access"
+	"warder/daemon/approval"
 	"warder/daemon/audit"
 	"warder/daemon/authn/mtls"
 	"warder/daemon/backup"
@@ -121,6 +122,16 @@ func errorTable() []errorMapping {
 		{lease.ErrRevoked, warderv1.Reason_REASON_LEASE_REVOKED, true},
 		{lease.ErrClass, warderv1.Reason_REASON_TOKEN_SCOPE, true},
 		{lease.ErrTTL, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+
+		{access.ErrSecondFactor, warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED, true},
+		{access.ErrApprovals, warderv1.Reason_REASON_APPROVAL_REQUIRED, true},
+		{approval.ErrUnknown, warderv1.Reason_REASON_PERMISSION_DENIED, true},
+		{approval.ErrOwnRequest, warderv1.Reason_REASON_PERMISSION_DENIED, true},
+		{approval.ErrNotOwner, warderv1.Reason_REASON_PERMISSION_DENIED, true},
+		{approval.ErrClosed, warderv1.Reason_REASON_ILLEGAL_STATE, true},
+		{approval.ErrReason, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+		{approval.ErrTooMany, warderv1.Reason_REASON_LIMIT_REACHED, true},
+		{approval.ErrTooLarge, warderv1.Reason_REASON_TOO_LARGE, true},
 
 		{upgrade.ErrTooOld, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 		{upgrade.ErrIrreversible, warderv1.Reason_REASON_ILLEGAL_STATE, true},
@@ -290,6 +301,9 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 	if limited {
 		info.RetryAfter = durationpb.New(wait)
 	}
+	if pending := (*approval.PendingError)(nil); errors.As(err, &pending) {
+		info.Approval = pending.Hash
+	}
 	level := slog.LevelInfo
 	var refusal *access.Refusal
 	if errors.As(err, &refusal) {
@@ -331,6 +345,14 @@ func hintFor(err error) string {
 		return "check the cluster with warder status, and remove a lost node with: warder operator remove NODE"
 	case errors.Is(err, seal.ErrDrillFailed):
 		return "if no other shares pass, replace them now: warder recovery setup"
+	case errors.Is(err, approval.ErrUnknown), errors.Is(err, approval.ErrNotOwner):
+		return "check the hash with warder approval list; expired requests are deleted"
+	case errors.Is(err, approval.ErrOwnRequest):
+		return "ask another operator to approve it"
+	case errors.Is(err, approval.ErrClosed):
+		return "the requester can repeat the command to ask for new approvals"
+	case errors.Is(err, approval.ErrTooMany):
+		return "withdraw one with: warder approval reject HASH"
 	case errors.Is(err, device.ErrOwner):
 		return "create the key in its owner's namespace"
 	case errors.Is(err, errChained):

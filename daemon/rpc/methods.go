@@ -70,12 +70,19 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.UpgradeServiceGetUpgradeStatusProcedure: {Action: policy.ClusterRead, Callers: registered, Limit: admin, Resolve: clusterTarget},
 		warderv1connect.UpgradeServiceSetUpgradeHoldProcedure:   {Action: policy.ClusterUpgrade, Callers: registered, Limit: admin, Resolve: clusterTarget},
 
-		warderv1connect.PolicyServicePutPolicyProcedure:       {Action: policy.PolicyWrite, Callers: registered | local, Limit: admin, Resolve: targetByName(policy.Policy)},
+		warderv1connect.PolicyServicePutPolicyProcedure:       {Action: policy.PolicyWrite, Callers: registered | local, Limit: admin, Resolve: s.putPolicyTarget},
 		warderv1connect.PolicyServiceGetPolicyProcedure:       {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: targetByName(policy.Policy)},
 		warderv1connect.PolicyServiceListPoliciesProcedure:    {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: namespaceTarget},
 		warderv1connect.PolicyServiceDeletePolicyProcedure:    {Action: policy.PolicyWrite, Callers: registered | local, Limit: admin, Resolve: targetByName(policy.Policy)},
 		warderv1connect.PolicyServiceTestPolicyProcedure:      {Action: policy.PolicyTest, Callers: registered | local, Limit: read, Resolve: policyTestTarget},
 		warderv1connect.PolicyServiceGetPolicySchemaProcedure: {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: ownNamespaceTarget},
+
+		// The open methods show a request only to its requester and its approvers.
+		warderv1connect.ApprovalServiceListApprovalsProcedure: {Callers: registered, Open: true, Limit: admin, Resolve: listApprovalsTarget},
+		warderv1connect.ApprovalServiceGetApprovalProcedure:   {Callers: registered, Open: true, Limit: write, Resolve: s.approvalTarget},
+		warderv1connect.ApprovalServiceRejectProcedure:        {Callers: registered, Open: true, Limit: write, Resolve: s.approvalTarget},
+		warderv1connect.ApprovalServiceApproveProcedure:       {Action: policy.ApprovalApprove, Callers: registered, Limit: admin, Resolve: s.voteTarget(policy.ApprovalApprove)},
+		warderv1connect.ApprovalServiceBreakGlassProcedure:    {Action: policy.ApprovalBreakGlass, Callers: registered, Limit: admin, Resolve: s.voteTarget(policy.ApprovalBreakGlass)},
 
 		warderv1connect.CredentialServicePutCredentialProcedure:            {Action: policy.CredentialWrite, Callers: registered, Limit: write, Resolve: targetByName(policy.Credential)},
 		warderv1connect.CredentialServiceListCredentialsProcedure:          {Action: policy.CredentialRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: namespaceTarget},
@@ -143,6 +150,7 @@ func (s *Server) operationTable() map[string]*access.Operation {
 	}
 	for procedure, operation := range table {
 		operation.Name = strings.TrimPrefix(procedure, "/")
+		operation.Approvals = s.Approvals
 	}
 	return table
 }
@@ -189,6 +197,7 @@ func protoFiles() []protoreflect.FileDescriptor {
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_quorum_proto, warderv1.File_warder_v1_identity_proto,
 		warderv1.File_warder_v1_recovery_proto,
 		warderv1.File_warder_v1_diagnosis_proto,
+		warderv1.File_warder_v1_approval_proto,
 		warderv1.File_warder_v1_upgrade_proto,
 		warderv1.File_warder_v1_backup_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,

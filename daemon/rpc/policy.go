@@ -2,17 +2,33 @@ package rpc
 
 import (
 	"context"
+	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/access"
 	"warder/daemon/identity"
 	"warder/daemon/policy"
 )
 
 // policyService implements warder.v1.PolicyService.
 type policyService struct{ *Server }
+
+// putPolicyTarget resolves a request to store a policy. It parses the policy only for a caller who may write it.
+func (s *Server) putPolicyTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.PutPolicyRequest)
+	at, err := namedResource(policy.Policy, request)
+	return access.Target{Resource: at, Check: func(caller access.Caller) error {
+		required := policy.RequirementsToStore(policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()})
+		if !required.SecondFactorMet(policy.SignInAt(caller.SignIn, s.Clock())) {
+			return fmt.Errorf("%w: show one before you store this policy, so that it cannot lock you out", access.ErrSecondFactor)
+		}
+		return nil
+	}}, err
+}
 
 func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
 	at := authorizedResource(ctx)
@@ -86,11 +102,17 @@ func (s policyService) TestPolicy(_ context.Context, request *warderv1.TestPolic
 	answer := &warderv1.TestPolicyResponse{
 		Decision: warderv1.Decision_DECISION_DENY, Policies: verdict.Policies, Errors: verdict.Errors,
 	}
-	if verdict.Allow {
+	if within := verdict.Requirements.SecondFactorWithin; within != 0 {
+		answer.SecondFactorWithin = durationpb.New(within)
+	}
+	for _, demand := range verdict.Requirements.Approvals {
+		answer.Approvals = append(answer.Approvals, fromDemand(demand))
+	}
+	if verdict.AllowsWith(toSignInFacts(request.GetSignIn())) {
 		answer.Decision = warderv1.Decision_DECISION_ALLOW
 	}
 	for _, one := range findings {
-		answer.Findings = append(answer.Findings, &warderv1.PolicyFinding{Policy: one.Policy, Forbids: one.Forbid, Applies: one.Applies, Parts: one.Parts})
+		answer.Findings = append(answer.Findings, &warderv1.PolicyFinding{Policy: one.Policy, Forbids: one.Forbid, Applies: one.Applies, Requires: one.Requires, Parts: one.Parts})
 	}
 	return answer, nil
 }

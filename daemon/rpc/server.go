@@ -14,6 +14,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
 	"warder/daemon/access"
+	"warder/daemon/approval"
 	"warder/daemon/audit"
 	"warder/daemon/backup"
 	"warder/daemon/broker"
@@ -60,6 +61,7 @@ type Config struct {
 	Upgrades     *upgrade.Manager
 	Holder       *keyring.Holder
 	Access       *access.Pipeline
+	Approvals    *approval.Store
 	Registry     *registry.Registry
 	Policies     *policy.Store
 	Tokens       *token.Service
@@ -132,6 +134,7 @@ func (s *Server) newServiceMux() http.Handler {
 	handle(warderv1connect.NewUpgradeServiceHandler(upgradeService{s}, options...))
 	handle(warderv1connect.NewIdentityServiceHandler(identityService{s}, options...))
 	handle(warderv1connect.NewPolicyServiceHandler(policyService{s}, options...))
+	handle(warderv1connect.NewApprovalServiceHandler(approvalService{s}, options...))
 	credentials := handle(warderv1connect.NewCredentialServiceHandler(credentialService{s}, options...))
 	handle(warderv1connect.NewLeaseServiceHandler(leaseService{s}, options...))
 	handle(warderv1connect.NewRecoveryServiceHandler(recoveryService{s}, options...))

@@ -184,6 +184,12 @@ groups:
         annotations:
           summary: "An audit log of {{ $labels.instance }} is lost."
           runbook: docs/operations.md#warderauditloglost
+      - alert: WarderBreakGlass
+        expr: time() - max by (job) (warder_break_glass_timestamp_seconds > 0) < 3600
+        labels: {severity: critical}
+        annotations:
+          summary: "An operator has skipped the approvals of a request on {{ $labels.job }}."
+          runbook: docs/operations.md#warderbreakglass
       - alert: WarderLeaseStolen
         expr: delta(warder_lease_misuses[1h]) > 0
         labels: {severity: critical}

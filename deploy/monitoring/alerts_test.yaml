@@ -244,6 +244,17 @@ tests:
             exp_annotations: {summary: "An audit log of node-1 is lost.", runbook: "docs/operations.md#warderauditloglost"}
   - interval: 1m
     input_series:
+      - {series: 'warder_break_glass_timestamp_seconds{job="warder", instance="node-1"}', values: 0x9 600x90}
+    alert_rule_test:
+      - {alertname: WarderBreakGlass, eval_time: 5m}
+      - alertname: WarderBreakGlass
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: warder}
+            exp_annotations: {summary: "An operator has skipped the approvals of a request on warder.", runbook: "docs/operations.md#warderbreakglass"}
+      - {alertname: WarderBreakGlass, eval_time: 75m}
+  - interval: 1m
+    input_series:
       - {series: 'warder_lease_misuses{job="warder", instance="node-1"}', values: 0x60 1x180}
     alert_rule_test:
       - {alertname: WarderLeaseStolen, eval_time: 60m}

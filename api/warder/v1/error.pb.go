@@ -75,6 +75,10 @@ const (
 	Reason_REASON_LIMIT_EXCEEDED Reason = 24
 	// An operator has halted trading.
 	Reason_REASON_TRADING_HALTED Reason = 25
+	// A policy demands a recent second factor for this request.
+	Reason_REASON_SECOND_FACTOR_REQUIRED Reason = 26
+	// A policy demands that others approve this request.
+	Reason_REASON_APPROVAL_REQUIRED Reason = 27
 	// The object does not exist, or the caller may not know whether it exists.
 	Reason_REASON_NOT_FOUND Reason = 30
 	// An object with this name already exists.
@@ -164,6 +168,8 @@ var (
 		23: "REASON_SIGNATURE_TOO_BROAD",
 		24: "REASON_LIMIT_EXCEEDED",
 		25: "REASON_TRADING_HALTED",
+		26: "REASON_SECOND_FACTOR_REQUIRED",
+		27: "REASON_APPROVAL_REQUIRED",
 		30: "REASON_NOT_FOUND",
 		31: "REASON_ALREADY_EXISTS",
 		32: "REASON_CONFLICT",
@@ -219,6 +225,8 @@ var (
 		"REASON_SIGNATURE_TOO_BROAD":       23,
 		"REASON_LIMIT_EXCEEDED":            24,
 		"REASON_TRADING_HALTED":            25,
+		"REASON_SECOND_FACTOR_REQUIRED":    26,
+		"REASON_APPROVAL_REQUIRED":         27,
 		"REASON_NOT_FOUND":                 30,
 		"REASON_ALREADY_EXISTS":            31,
 		"REASON_CONFLICT":                  32,
@@ -292,7 +300,9 @@ type ErrorInfo struct {
 	// The policies that denied the request. Only operators receive them.
 	Policies []string `protobuf:"bytes,5,rep,name=policies,proto3" json:"policies,omitempty"`
 	// The path of the invalid field, for example "grants[0].actions"; empty if no field is invalid.
-	Field         string `protobuf:"bytes,6,opt,name=field,proto3" json:"field,omitempty"`
+	Field string `protobuf:"bytes,6,opt,name=field,proto3" json:"field,omitempty"`
+	// With APPROVAL_REQUIRED: the hash of the request, for ApprovalService.
+	Approval      string `protobuf:"bytes,7,opt,name=approval,proto3" json:"approval,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -369,11 +379,18 @@ func (x *ErrorInfo) GetField() string {
 	return ""
 }
 
+func (x *ErrorInfo) GetApproval() string {
+	if x != nil {
+		return x.Approval
+	}
+	return ""
+}
+
 var File_warder_v1_error_proto protoreflect.FileDescriptor
 
 const file_warder_v1_error_proto_rawDesc = "" +
 	"\n" +
-	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\"\xd9\x01\n" +
+	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\"\xf5\x01\n" +
 	"\tErrorInfo\x12)\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x11.warder.v1.ReasonR\x06reason\x12\x1f\n" +
 	"\vincident_id\x18\x02 \x01(\tR\n" +
@@ -382,7 +399,8 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\vretry_after\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\n" +
 	"retryAfter\x12\x1a\n" +
 	"\bpolicies\x18\x05 \x03(\tR\bpolicies\x12\x14\n" +
-	"\x05field\x18\x06 \x01(\tR\x05field*\x99\v\n" +
+	"\x05field\x18\x06 \x01(\tR\x05field\x12\x1a\n" +
+	"\bapproval\x18\a \x01(\tR\bapproval*\xda\v\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REASON_UNAUTHENTICATED\x10\x01\x12\x1e\n" +
@@ -407,7 +425,9 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x16REASON_RIGHTS_NOT_HELD\x10\x16\x12\x1e\n" +
 	"\x1aREASON_SIGNATURE_TOO_BROAD\x10\x17\x12\x19\n" +
 	"\x15REASON_LIMIT_EXCEEDED\x10\x18\x12\x19\n" +
-	"\x15REASON_TRADING_HALTED\x10\x19\x12\x14\n" +
+	"\x15REASON_TRADING_HALTED\x10\x19\x12!\n" +
+	"\x1dREASON_SECOND_FACTOR_REQUIRED\x10\x1a\x12\x1c\n" +
+	"\x18REASON_APPROVAL_REQUIRED\x10\x1b\x12\x14\n" +
 	"\x10REASON_NOT_FOUND\x10\x1e\x12\x19\n" +
 	"\x15REASON_ALREADY_EXISTS\x10\x1f\x12\x13\n" +
 	"\x0fREASON_CONFLICT\x10 \x12\x1b\n" +

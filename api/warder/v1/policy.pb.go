@@ -853,7 +853,11 @@ type TestPolicyResponse struct {
 	// Errors from evaluating the policies. If there is any, the decision is deny.
 	Errors []string `protobuf:"bytes,3,rep,name=errors,proto3" json:"errors,omitempty"`
 	// The statements that decided. If no permit matches, also up to 5 permits that match the request best.
-	Findings      []*PolicyFinding `protobuf:"bytes,4,rep,name=findings,proto3" json:"findings,omitempty"`
+	Findings []*PolicyFinding `protobuf:"bytes,4,rep,name=findings,proto3" json:"findings,omitempty"`
+	// Set if the request is permitted only after a second factor that is at most this old.
+	SecondFactorWithin *durationpb.Duration `protobuf:"bytes,5,opt,name=second_factor_within,json=secondFactorWithin,proto3" json:"second_factor_within,omitempty"`
+	// Set if the request is permitted only with these approvals. The decision is then deny.
+	Approvals     []*ApprovalDemand `protobuf:"bytes,6,rep,name=approvals,proto3" json:"approvals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -916,6 +920,20 @@ func (x *TestPolicyResponse) GetFindings() []*PolicyFinding {
 	return nil
 }
 
+func (x *TestPolicyResponse) GetSecondFactorWithin() *durationpb.Duration {
+	if x != nil {
+		return x.SecondFactorWithin
+	}
+	return nil
+}
+
+func (x *TestPolicyResponse) GetApprovals() []*ApprovalDemand {
+	if x != nil {
+		return x.Approvals
+	}
+	return nil
+}
+
 // PolicyFinding says whether one policy statement matches a request, and why.
 type PolicyFinding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -927,7 +945,9 @@ type PolicyFinding struct {
 	Applies bool `protobuf:"varint,3,opt,name=applies,proto3" json:"applies,omitempty"`
 	// Conditions of the statement, as Cedar text: all of them if the statement applies, otherwise those that the request
 	// does not meet.
-	Parts         []string `protobuf:"bytes,4,rep,name=parts,proto3" json:"parts,omitempty"`
+	Parts []string `protobuf:"bytes,4,rep,name=parts,proto3" json:"parts,omitempty"`
+	// True for a forbid statement that demands a second factor or approvals.
+	Requires      bool `protobuf:"varint,5,opt,name=requires,proto3" json:"requires,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -988,6 +1008,13 @@ func (x *PolicyFinding) GetParts() []string {
 		return x.Parts
 	}
 	return nil
+}
+
+func (x *PolicyFinding) GetRequires() bool {
+	if x != nil {
+		return x.Requires
+	}
+	return false
 }
 
 type GetPolicySchemaRequest struct {
@@ -1075,7 +1102,7 @@ var File_warder_v1_policy_proto protoreflect.FileDescriptor
 
 const file_warder_v1_policy_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xa5\x01\n" +
+	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\"\xa5\x01\n" +
 	"\x06Policy\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1129,17 +1156,20 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\asubject\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x10R\asubject\x12(\n" +
 	"\afactors\x18\x04 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\x10\"\x04r\x02\x18@R\afactors\x12+\n" +
 	"\x03age\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x03age\x12E\n" +
-	"\x11second_factor_age\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x0fsecondFactorAge\"\xaf\x01\n" +
+	"\x11second_factor_age\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x0fsecondFactorAge\"\xb5\x02\n" +
 	"\x12TestPolicyResponse\x12/\n" +
 	"\bdecision\x18\x01 \x01(\x0e2\x13.warder.v1.DecisionR\bdecision\x12\x1a\n" +
 	"\bpolicies\x18\x02 \x03(\tR\bpolicies\x12\x16\n" +
 	"\x06errors\x18\x03 \x03(\tR\x06errors\x124\n" +
-	"\bfindings\x18\x04 \x03(\v2\x18.warder.v1.PolicyFindingR\bfindings\"q\n" +
+	"\bfindings\x18\x04 \x03(\v2\x18.warder.v1.PolicyFindingR\bfindings\x12K\n" +
+	"\x14second_factor_within\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x12secondFactorWithin\x127\n" +
+	"\tapprovals\x18\x06 \x03(\v2\x19.warder.v1.ApprovalDemandR\tapprovals\"\x8d\x01\n" +
 	"\rPolicyFinding\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x18\n" +
 	"\aforbids\x18\x02 \x01(\bR\aforbids\x12\x18\n" +
 	"\aapplies\x18\x03 \x01(\bR\aapplies\x12\x14\n" +
-	"\x05parts\x18\x04 \x03(\tR\x05parts\"\x18\n" +
+	"\x05parts\x18\x04 \x03(\tR\x05parts\x12\x1a\n" +
+	"\brequires\x18\x05 \x01(\bR\brequires\"\x18\n" +
 	"\x16GetPolicySchemaRequest\"/\n" +
 	"\x17GetPolicySchemaResponse\x12\x14\n" +
 	"\x05cedar\x18\x01 \x01(\tR\x05cedar*K\n" +
@@ -1192,6 +1222,7 @@ var file_warder_v1_policy_proto_goTypes = []any{
 	(*Principal)(nil),               // 18: warder.v1.Principal
 	(*Resource)(nil),                // 19: warder.v1.Resource
 	(*durationpb.Duration)(nil),     // 20: google.protobuf.Duration
+	(*ApprovalDemand)(nil),          // 21: warder.v1.ApprovalDemand
 }
 var file_warder_v1_policy_proto_depIdxs = []int32{
 	17, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
@@ -1206,23 +1237,25 @@ var file_warder_v1_policy_proto_depIdxs = []int32{
 	20, // 9: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
 	0,  // 10: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
 	14, // 11: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
-	2,  // 12: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
-	4,  // 13: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
-	6,  // 14: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
-	8,  // 15: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
-	11, // 16: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
-	15, // 17: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
-	3,  // 18: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
-	5,  // 19: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
-	7,  // 20: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
-	9,  // 21: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
-	13, // 22: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
-	16, // 23: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
-	18, // [18:24] is the sub-list for method output_type
-	12, // [12:18] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	20, // 12: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
+	21, // 13: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
+	2,  // 14: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
+	4,  // 15: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
+	6,  // 16: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
+	8,  // 17: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
+	11, // 18: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
+	15, // 19: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
+	3,  // 20: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
+	5,  // 21: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
+	7,  // 22: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
+	9,  // 23: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
+	13, // 24: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
+	16, // 25: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
+	20, // [20:26] is the sub-list for method output_type
+	14, // [14:20] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_policy_proto_init() }
@@ -1230,6 +1263,7 @@ func file_warder_v1_policy_proto_init() {
 	if File_warder_v1_policy_proto != nil {
 		return
 	}
+	file_warder_v1_approval_proto_init()
 	file_warder_v1_common_proto_init()
 	file_warder_v1_policy_proto_msgTypes[1].OneofWrappers = []any{}
 	file_warder_v1_policy_proto_msgTypes[7].OneofWrappers = []any{}

@@ -717,10 +717,10 @@ const file_warder_v1_recovery_proto_rawDesc = "" +
 	"\rkeyring_entry\x18\x04 \x01(\fR\fkeyringEntry\x126\n" +
 	"\x17encrypted_transport_key\x18\x05 \x01(\fR\x15encryptedTransportKey\x12,\n" +
 	"\x12stored_custody_key\x18\x06 \x01(\fR\x10storedCustodyKey\x12.\n" +
-	"\x13current_custody_key\x18\a \x01(\fR\x11currentCustodyKey\"d\n" +
+	"\x13current_custody_key\x18\a \x01(\fR\x11currentCustodyKey\"g\n" +
 	"\x12FinishDrillRequest\x12.\n" +
-	"\x05drill\x18\x01 \x01(\v2\x10.warder.v1.DrillB\x06\xbaH\x03\xc8\x01\x01R\x05drill\x12\x1e\n" +
-	"\x05proof\x18\x02 \x01(\fB\b\xbaH\x05z\x03\x18\x80\x02R\x05proof\"F\n" +
+	"\x05drill\x18\x01 \x01(\v2\x10.warder.v1.DrillB\x06\xbaH\x03\xc8\x01\x01R\x05drill\x12!\n" +
+	"\x05proof\x18\x02 \x01(\fB\v\xbaH\x05z\x03\x18\x80\x02\x80\x01\x01R\x05proof\"F\n" +
 	"\x13FinishDrillResponse\x12/\n" +
 	"\brecovery\x18\x01 \x01(\v2\x13.warder.v1.RecoveryR\brecovery2\xdb\x02\n" +
 	"\x0fRecoveryService\x12W\n" +

@@ -150,8 +150,18 @@ func (r *Registry) All() iter.Seq[Identity] { return maps.Values(*r.view.current
 
 // ListTx returns a namespace's identities of one kind as part of a transaction. The transaction commits only if no such
 // identity was changed, added or removed since.
-func ListTx(tx *kv.Tx, namespace identity.Name, kind identity.Kind) (found []Identity, err error) {
-	for item, err := range tx.Scan(kv.K("identity", namespace.String(), kind.String())) {
+func ListTx(tx *kv.Tx, namespace identity.Name, kind identity.Kind) ([]Identity, error) {
+	return scanTx(tx, kv.K("identity", namespace.String(), kind.String()))
+}
+
+// ListOperatorsTx returns the operators of all namespaces as part of a transaction. It reads every identity.
+func ListOperatorsTx(tx *kv.Tx) ([]Identity, error) {
+	all, err := scanTx(tx, recordPrefix())
+	return slices.DeleteFunc(all, func(i Identity) bool { return i.Principal.Kind != identity.Operator }), err
+}
+
+func scanTx(tx *kv.Tx, prefix kv.Key) (found []Identity, err error) {
+	for item, err := range tx.Scan(prefix) {
 		if err != nil {
 			return nil, err
 		}
