@@ -245,3 +245,12 @@ func TestBreakGlass(t *testing.T) {
 		t.Errorf("%s went from %d to %d", gauge, before, after)
 	}
 }
+
+// createBaselineApproval stores an approved request, and returns the call that uses the approval.
+func (n *testNode) createBaselineApproval(t *testing.T) recordedCall {
+	approver := n.createOperator(t, n.admin(), "system", "approver", "admins")
+	failOn(t, approver.put(t.Context(), "system", "review", `@approvals("1") forbid (principal, action == Action::"policy.read", resource == Policy::"system/review");`))
+	call := recordedCall{Method: "PolicyService/GetPolicy", Request: `{"namespace":"system","name":"review"}`}
+	approver.approve(t, pendingHash(t, string(n.post(t, n.operator, "/warder.v1."+call.Method, call.Request).body)))
+	return call
+}

@@ -172,6 +172,7 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	} {
 		calls = append(calls, recordedCall{method, bodies[method], n.callJSON(t, method, bodies[method])})
 	}
+	calls = append(calls, n.createBaselineApproval(t))
 	for _, method := range []string{"IdentityService/IssueCertificate", "CredentialService/RotateCredential", "RiskService/ResumeTrading", "ClusterService/RotateData"} {
 		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
 	}
