@@ -23,8 +23,8 @@ func services(t *testing.T) []protoreflect.ServiceDescriptor {
 		}
 		return true
 	})
-	if len(all) != 18 {
-		t.Fatalf("%d services, want 18", len(all))
+	if len(all) != 19 {
+		t.Fatalf("%d services, want 19", len(all))
 	}
 	return all
 }

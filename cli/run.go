@@ -128,6 +128,8 @@ Exit codes: 0 success; 1 local error (arguments, files, no node reached); 2 a no
 	_ = root.MarkPersistentFlagFilename("context", "yaml", "yml") // the flag exists
 	root.AddCommand(
 		a.newDiagnoseCmd(), a.newDebugCmd(), a.newApprovalCmd(),
+		a.newDiagnoseCmd(), a.newDebugCmd(),
+		a.newLoginCmd(), a.newLogoutCmd(), a.newIssuerCmd(),
 		a.newServerCmd(), a.newOperatorCmd(), a.newBackupCmd(), a.newUpgradeCmd(), a.newIdentityCmd(), a.newPolicyCmd(), a.newCredentialCmd(), a.newKeyCmd(), a.newDeviceCmd(),
 		a.newRecoveryCmd(),
 		a.newTokenCmd(), a.newLeaseCmd(), a.newBrokerCmd(), a.newAgentCmd(), a.newOrdersCmd(), a.newHaltCmd(), a.newResumeCmd(), a.newLimitCmd(),

@@ -50,6 +50,7 @@ func (a *app) contextPath() (path string, named bool) {
 }
 
 // settings reads the context file. Flags override it. WARDER_ENDPOINT overrides its endpoints, unless --context names the file.
+// After "warder login", the certificate and the key are those of the sign-in.
 // If it returns an error, the settings contain only what the flags and WARDER_ENDPOINT say.
 func (a *app) settings() (settings, error) {
 	path, named := a.contextPath()
@@ -59,6 +60,9 @@ func (a *app) settings() (settings, error) {
 	}
 	if err != nil {
 		err = errorWithHint("correct the file, or choose another one with --context", "context file %s: %w", path, err)
+	}
+	if _, missing := os.Stat(a.loginPath()); err == nil && missing == nil && a.flags.certificate == "" && a.flags.key == "" {
+		s.Certificate, s.Key = a.loginPath(), a.loginPath()
 	}
 	s.CA = cmp.Or(a.flags.ca, s.CA)
 	s.Certificate = cmp.Or(a.flags.certificate, s.Certificate)
@@ -187,7 +191,7 @@ func (a *app) configWithoutToken(s settings) (client.Config, error) {
 	if s.Certificate == "" {
 		return config, nil
 	}
-	if err := checkKeyPermissions(s.Key); err != nil {
+	if err := cmp.Or(checkKeyPermissions(s.Key), a.checkLoginNotExpired(s)); err != nil {
 		return config, err
 	}
 	if _, err := tls.LoadX509KeyPair(s.Certificate, s.Key); err != nil {

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/stubissuer"
 )
 
 func pemKey(der []byte) []byte {
@@ -94,6 +95,14 @@ func requests(t testing.TB, namespace string) map[string]string {
 
 		"UpgradeService/GetUpgradeStatus": `{}`, "UpgradeService/SetUpgradeHold": `{"release":"0.1.0"}`,
 
+		"IssuerService/AddIssuer":     addIssuerRequest(stubissuer.New(t), namespace, canaryName),
+		"IssuerService/ListIssuers":   fmt.Sprintf(`{"namespace":%q}`, namespace),
+		"IssuerService/GetIssuer":     fmt.Sprintf(`{%s}`, object),
+		"IssuerService/RemoveIssuer":  fmt.Sprintf(`{%s}`, object),
+		"IssuerService/LinkAccount":   fmt.Sprintf(`{%s,%s,"account":%q}`, object, someone, canaryName),
+		"IssuerService/UnlinkAccount": fmt.Sprintf(`{%s,%s}`, object, someone),
+		"IssuerService/ExchangeProof": fmt.Sprintf(`{%s,"proof":%q,"csr":%q}`, object, canarySecret, request),
+
 		"DeviceService/CreateEnrolmentToken": fmt.Sprintf(`{%s,"ttl":"60s"}`, object),
 		"DeviceService/EnrolDevice":          fmt.Sprintf(`{"token":%q,"csr":%q}`, token, request),
 
@@ -134,6 +143,7 @@ func procedures(t testing.TB, bodies map[string]string) []string {
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_identity_proto, warderv1.File_warder_v1_quorum_proto,
 		warderv1.File_warder_v1_recovery_proto,
 		warderv1.File_warder_v1_diagnosis_proto,
+		warderv1.File_warder_v1_issuer_proto,
 		warderv1.File_warder_v1_approval_proto,
 		warderv1.File_warder_v1_upgrade_proto,
 		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
@@ -169,7 +179,7 @@ func enrolmentRequest() *warderv1.CreateEnrolmentTokenRequest {
 // withoutCertificate returns the methods that accept callers without a certificate of this cluster. Their requests must contain a
 // single-use token.
 func withoutCertificate() []string {
-	return []string{"ClusterService/JoinCluster", "DeviceService/EnrolDevice"}
+	return []string{"ClusterService/JoinCluster", "DeviceService/EnrolDevice", "IssuerService/ExchangeProof"}
 }
 
 // TestEveryRequestIsRecordedOnce calls every RPC as callers of every kind. Each request of a known caller must leave exactly

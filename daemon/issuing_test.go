@@ -20,6 +20,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
+	"warder/internal/stubissuer"
 	"warder/keystore/kv"
 )
 
@@ -130,6 +131,12 @@ func issuingRequests(t testing.TB, n *testNode) map[string]func(number int) (who
 		"SystemService/IssueOperatorCertificate": func(number int) (caller, string) {
 			return n.local(t), fmt.Sprintf(`{"name":"issued-%d","csr":%q}`, number, csr())
 		},
+		"IssuerService/ExchangeProof": func(number int) (caller, string) {
+			stub, name := stubissuer.New(t), fmt.Sprintf("issued-%d", number)
+			n.workload(t, "default", name)
+			n.post(t, n.operator, "/warder.v1.IssuerService/AddIssuer", addIssuerRequest(stub, "default", name))
+			return n.caller(t, nil), fmt.Sprintf(`{"namespace":"default","name":%q,"proof":%q,"csr":%q}`, name, stub.Token("warder", stubissuer.Claims{"sub": "job"}), csr())
+		},
 		"DeviceService/EnrolDevice": func(number int) (caller, string) {
 			return n.caller(t, nil), fmt.Sprintf(`{"token":%q,"csr":%q}`, token(number), csr())
 		},
@@ -165,6 +172,7 @@ func otherMethods() []string {
 		"CredentialService/SignWithCredential", "CredentialService/DestroyCredentialVersion", "CredentialService/DeleteCredential",
 		"ApprovalService/ListApprovals", "ApprovalService/GetApproval", "ApprovalService/Approve", "ApprovalService/Reject", "ApprovalService/BreakGlass",
 		"UpgradeService/GetUpgradeStatus", "UpgradeService/SetUpgradeHold",
+		"IssuerService/AddIssuer", "IssuerService/ListIssuers", "IssuerService/GetIssuer", "IssuerService/RemoveIssuer", "IssuerService/LinkAccount", "IssuerService/UnlinkAccount",
 		"KeyService/ListKeys", "KeyService/GetKey", "KeyService/SignWithKey", "KeyService/DestroyKeyVersion",
 		"RecoveryService/SetUpRecovery", "RecoveryService/GetRecovery", "RecoveryService/StartDrill", "RecoveryService/FinishDrill",
 		"TokenService/InspectToken", "TokenService/RevokeToken",

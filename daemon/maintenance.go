@@ -51,7 +51,7 @@ func (m *member) deleteOldData(ctx context.Context) error {
 		{reclaimInterval, func() bool { return true }, m.store.RunGC},
 		{reclaimInterval, leads, func() error { return m.approvals.DeleteExpired(ctx) }},
 		{reclaimInterval, leads, func() error {
-			return errors.Join(m.keeper.DeleteExpiredJoinTokens(ctx), m.server.Enrolment.DeleteExpired(ctx))
+			return errors.Join(m.keeper.DeleteExpiredJoinTokens(ctx), m.server.Enrolment.DeleteExpired(ctx), m.issuers.DeleteExpired(ctx))
 		}},
 		{token.SweepInterval, m.canMaintain, func() error { m.tokens.Sweep(ctx); return nil }},
 		{session.SweepInterval, leads, func() error { return m.sessions.Sweep(ctx) }},

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/audit"
 	"warder/daemon/authn/admission"
 	"warder/daemon/authn/bearer"
+	"warder/daemon/authn/federated"
 	"warder/daemon/authn/leased"
 	"warder/daemon/authn/mtls"
 	"warder/daemon/authn/socket"
@@ -26,6 +27,7 @@ import (
 	"warder/daemon/device"
 	"warder/daemon/gateway/rest"
 	"warder/daemon/identity/registry"
+	"warder/daemon/issuer"
 	"warder/daemon/lease"
 	"warder/daemon/listener"
 	"warder/daemon/market"
@@ -54,6 +56,7 @@ type member struct {
 	upgrades    *upgrade.Manager
 	policies    *policy.Store
 	registry    *registry.Registry
+	issuers     *issuer.Store
 	authority   *pki.Authority
 	sessions    *session.Store
 	anchors     *audit.AnchorStore
@@ -120,6 +123,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 	m.registry = registry.New(m.db, clock, m.policies.PreventAdminLockout)
 	m.authority = pki.NewAuthority(m.db, saved.TrustDomain, clock)
 	m.sessions = session.New(session.Config{DB: m.db, Authority: m.authority, Registry: m.registry, Clock: clock})
+	m.issuers = m.newIssuerStore(saved.TrustDomain)
 	m.anchors = audit.NewAnchorStore(m.db)
 	m.approvals = approval.New(approval.Config{DB: m.db, Registry: m.registry, Policies: m.policies, Clock: clock, Logger: m.logger})
 	m.keys = device.NewKeys(m.db, custodyKeySource{m}, clock)
@@ -152,7 +156,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 		Approvals:    m.approvals,
 		NodeIdentity: saved, Version: m.program.Version, Dev: m.cfg.Dev, DB: m.db, Store: m.store, Cluster: m.raft, Keeper: m.keeper, Upgrades: m.upgrades,
 		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority, Sessions: m.sessions,
-		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors,
+		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors, Issuers: m.issuers,
 		Started: m.started, Problems: m.readinessProblems, Warnings: m.warnings, Brokers: m.brokerStatuses, Observe: m.metrics.observe, Clock: clock, Logger: m.logger,
 		CancelOpen: m.cancelOpenOrders, Backups: m.backups, BeginQuorumRecovery: m.beginQuorumRecovery, Examiner: m,
 	})
@@ -174,6 +178,7 @@ func (m *member) newAccessPipeline(trustDomain string, enrolment *device.Enrolme
 			bearer.New(certificates, m.tokens),
 			leased.New(certificates, m.leases),
 			socket.Authenticator{},
+			federated.New(m.issuers),
 			admission.New(enrolment, m.keeper, m.db),
 		},
 		Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Audit: m.audit,

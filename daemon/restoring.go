@@ -17,6 +17,7 @@ import (
 	"warder/daemon/backup"
 	"warder/daemon/device"
 	"warder/daemon/identity/registry"
+	"warder/daemon/issuer"
 	"warder/daemon/pki"
 	"warder/daemon/policy"
 	"warder/daemon/risk"
@@ -36,6 +37,7 @@ func newRestorer(env *environment) *backup.Restorer {
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
 		Finders: []backup.RevocationFinder{
+			issuer.FindRevocations,
 			approval.FindRevocations,
 			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations, session.FindRevocations,
 			device.FindRevocations, risk.FindRevocations, pki.FindRevocations, backup.FindRevocations,

@@ -17,6 +17,7 @@ type Client struct {
 	Diagnosis   warderv1connect.DiagnosisServiceClient
 	Upgrades    warderv1connect.UpgradeServiceClient
 	Identities  warderv1connect.IdentityServiceClient
+	Issuers     warderv1connect.IssuerServiceClient
 	Policies    warderv1connect.PolicyServiceClient
 	Approvals   warderv1connect.ApprovalServiceClient
 	Credentials warderv1connect.CredentialServiceClient
@@ -56,6 +57,7 @@ func Dial(config Config) (*Client, error) {
 	c.Diagnosis = warderv1connect.NewDiagnosisServiceClient(c.transport, base, options)
 	c.Upgrades = warderv1connect.NewUpgradeServiceClient(c.transport, base, options)
 	c.Identities = warderv1connect.NewIdentityServiceClient(c.transport, base, options)
+	c.Issuers = warderv1connect.NewIssuerServiceClient(c.transport, base, options)
 	c.Policies = warderv1connect.NewPolicyServiceClient(c.transport, base, options)
 	c.Approvals = warderv1connect.NewApprovalServiceClient(c.transport, base, options)
 	c.Credentials = warderv1connect.NewCredentialServiceClient(c.transport, base, options)

@@ -18,7 +18,7 @@ const (
 	// Local callers are root and the daemon's user, over the node's Unix socket. Policies do not apply to them, because a sealed
 	// node cannot read its policies.
 	Local
-	// Admitted callers hold a single-use token that an operator made for one device or node.
+	// Admitted callers have no certificate yet. Their request contains a proof, such as a single-use token or an issuer's token.
 	Admitted
 )
 

@@ -26,6 +26,7 @@ type Config struct {
 
 	TLS     TLS     `yaml:"tls"`
 	Brokers Brokers `yaml:"brokers"`
+	Issuers Issuers `yaml:"issuers"`
 	Limits  Limits  `yaml:"limits"`
 	Audit   Audit   `yaml:"audit"`
 	Backup  Backup  `yaml:"backup"`
@@ -73,6 +74,11 @@ type TLS struct {
 type Brokers struct {
 	Proxy  string `yaml:"proxy"`   // host:port of an HTTP proxy; no proxy if empty
 	CAFile string `yaml:"ca_file"` // absolute path of a PEM file with the authorities that issue brokers' certificates; default: the system's
+}
+
+// Issuers says from where the node may fetch the keys of issuers.
+type Issuers struct {
+	PrivateNetworks []string `yaml:"private_networks"` // address ranges such as 10.96.0.0/12, besides all public addresses; default: none
 }
 
 // Limits protect the node from callers that use too many resources.
@@ -192,6 +198,7 @@ func (c *Config) setDefaults() {
 	if c.API.Advertise == "" && hasSpecificHost(c.API.Listen[0]) {
 		c.API.Advertise = c.API.Listen[0]
 	}
+	c.Issuers.PrivateNetworks = append([]string(nil), c.Issuers.PrivateNetworks...) // an empty list becomes nil
 	setDefault(&c.DataDir, "/var/lib/warder")
 	setDefault(&c.Cluster.Listen, "127.0.0.1:8444")
 	if c.Cluster.Advertise == "" && hasSpecificHost(c.Cluster.Listen) {

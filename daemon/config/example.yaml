@@ -59,6 +59,11 @@ brokers:
   # A PEM file with the certificate authorities of the brokers. Only a proxy that reads the traffic needs it. Empty: those of the system.
   ca_file: ""
 
+# How the node fetches the keys of the issuers that `warder issuer add` registers.
+issuers:
+  # Address ranges that the node may connect to besides public addresses, such as [10.96.0.0/12].
+  private_networks: []
+
 limits:
   # The number of open connections, in total and from one address, and of parallel streams of one HTTP/2 connection.
   connections: 4096

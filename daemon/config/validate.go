@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"net"
+	"net/netip"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -43,6 +44,10 @@ func (v *validator) checkConfig(c *Config) {
 	v.checkNumber("cluster.snapshot_entries", int64(c.Cluster.SnapshotEntries), 64, 1<<20)
 	v.checkHSMOrDev(c)
 	v.checkOneOf("tls.min_version", c.TLS.MinVersion, "1.2", "1.3")
+	for _, network := range c.Issuers.PrivateNetworks {
+		_, err := netip.ParsePrefix(network)
+		v.check(err == nil, "issuers.private_networks", "must be a list of address ranges, such as [10.96.0.0/12]")
+	}
 	if c.Brokers.Proxy != "" {
 		v.check(validAddress(c.Brokers.Proxy) && hasSpecificHost(c.Brokers.Proxy), "brokers.proxy", "must be the proxy's host:port, such as 10.0.0.1:3128")
 	}

@@ -32,6 +32,9 @@ const (
 	IdentitySetGroups        Action = "identity.set-groups"
 	IdentityRevoke           Action = "identity.revoke"
 	IdentityIssueCertificate Action = "identity.issue-certificate"
+	IssuerAdd                Action = "issuer.add"
+	IssuerRead               Action = "issuer.read"
+	IssuerRemove             Action = "issuer.remove"
 	PolicyWrite              Action = "policy.write"
 	PolicyRead               Action = "policy.read"
 	PolicyTest               Action = "policy.test"
@@ -129,6 +132,10 @@ func identityContext() []ContextAttribute {
 	return []ContextAttribute{{Name: "kind", Type: TypeString, Doc: "operator, workload, device or node"}}
 }
 
+func issuerContext() []ContextAttribute {
+	return []ContextAttribute{{Name: "identity", Type: TypeString, Optional: true, Doc: "the identity in the request, such as workload:trading/bot"}}
+}
+
 func keyContext() []ContextAttribute {
 	return []ContextAttribute{
 		{Name: "purpose", Type: TypeString, Doc: "telemetry, firmware or order"},
@@ -181,6 +188,9 @@ func actionTable() []ActionSpec {
 		{IdentitySetGroups, on(Identity), operators(), identityContext(), "set an identity's groups, also when creating or enrolling it"},
 		{IdentityRevoke, on(Identity), operators(), identityContext(), "revoke an identity's certificates and tokens"},
 		{IdentityIssueCertificate, on(Identity), operators(), identityContext(), "issue a certificate for an identity; renewing one's own certificate needs no permission"},
+		{IssuerAdd, on(Issuer), operators(), issuerContext(), "register an issuer, or link one of its accounts to an operator"},
+		{IssuerRead, on(Issuer, Namespace), operators(), nil, "read or list issuers, and see why their proofs were refused"},
+		{IssuerRemove, on(Issuer), operators(), issuerContext(), "remove an issuer or a link, and end its sessions"},
 		{PolicyWrite, on(Policy), operators(), nil, "store or delete a policy"},
 		{PolicyRead, on(Policy, Namespace), operators(), nil, "read or list policies"},
 		{PolicyTest, on(Policy, Namespace), operators(), nil, "test what the policies decide for a request"},

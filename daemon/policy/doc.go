@@ -23,7 +23,7 @@
 //	Group                              "ns/name"
 //	Namespace, Cluster, Audit          "ns"
 //	Identity, Policy, Credential,
-//	Key, Device, Token                 "ns/name"  in Namespace
+//	Key, Device, Token, Issuer         "ns/name"  in Namespace
 //
 // Device is both a principal and a resource. Every entity except Group has the attribute namespace, and those with a name have the
 // attribute name. Quantities and prices are whole numbers of hundred-millionths (0.5 is 50000000), because Cedar's own decimal type has

@@ -50,6 +50,7 @@ const (
 	Key        ResourceType = "Key"
 	Device     ResourceType = "Device"
 	Token      ResourceType = "Token"
+	Issuer     ResourceType = "Issuer"
 	Audit      ResourceType = "Audit"
 	Namespace  ResourceType = "Namespace"
 )

@@ -33,7 +33,7 @@ entity Group in [Namespace];
 entity Operator, Workload, Node in [Group, Namespace] { namespace: String, name: String, sign_in: SignIn };
 entity Device in [Group, Namespace] { namespace: String, name: String, sign_in: SignIn };
 entity Cluster, Audit in [Namespace] { namespace: String };
-entity Identity, Policy, Credential, Key, Token in [Namespace] { namespace: String, name: String };
+entity Identity, Issuer, Policy, Credential, Key, Token in [Namespace] { namespace: String, name: String };
 `
 
 // Schema returns the Cedar schema that policies are validated against, in Cedar's schema syntax. Comments in it explain each action and

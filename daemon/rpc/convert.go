@@ -78,7 +78,7 @@ func fromPrincipal(p identity.Principal) *warderv1.Principal {
 // toResource parses a resource. Its type is written in lower case, such as "credential". The default namespace is system.
 func toResource(message *warderv1.Resource) (policy.Resource, error) {
 	types := []policy.ResourceType{
-		policy.Cluster, policy.Identity, policy.Policy, policy.Credential, policy.Key, policy.Device, policy.Token,
+		policy.Cluster, policy.Identity, policy.Issuer, policy.Policy, policy.Credential, policy.Key, policy.Device, policy.Token,
 		policy.Audit, policy.Namespace,
 	}
 	at := slices.IndexFunc(types, func(t policy.ResourceType) bool { return strings.ToLower(string(t)) == message.GetType() })

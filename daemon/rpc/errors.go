@@ -27,6 +27,7 @@ import (
 	"warder/daemon/device"
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
+	"warder/daemon/issuer"
 	"warder/daemon/lease"
 	"warder/daemon/pki"
 	"warder/daemon/policy"
@@ -122,6 +123,16 @@ func errorTable() []errorMapping {
 		{lease.ErrRevoked, warderv1.Reason_REASON_LEASE_REVOKED, true},
 		{lease.ErrClass, warderv1.Reason_REASON_TOKEN_SCOPE, true},
 		{lease.ErrTTL, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+
+		{issuer.ErrRefused, warderv1.Reason_REASON_UNAUTHENTICATED, true},
+		{issuer.ErrBusy, warderv1.Reason_REASON_OVERLOADED, true},
+		{issuer.ErrInvalid, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+		{issuer.ErrNotFound, warderv1.Reason_REASON_NOT_FOUND, true},
+		{issuer.ErrNoLink, warderv1.Reason_REASON_NOT_FOUND, true},
+		{issuer.ErrExists, warderv1.Reason_REASON_ALREADY_EXISTS, true},
+		{issuer.ErrLinked, warderv1.Reason_REASON_ALREADY_EXISTS, true},
+		{issuer.ErrTooMany, warderv1.Reason_REASON_LIMIT_REACHED, true},
+		{errOwnIssuer, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 
 		{access.ErrSecondFactor, warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED, true},
 		{access.ErrApprovals, warderv1.Reason_REASON_APPROVAL_REQUIRED, true},
@@ -339,6 +350,10 @@ func hintFor(err error) string {
 		return "send the request to the node's API address, with a client certificate"
 	case errors.Is(err, device.ErrEnrolmentRefused):
 		return "ask an operator for a new enrolment token: warder device token NAME"
+	case errors.Is(err, issuer.ErrRefused):
+		return "check the issuer's name; an operator can see the cause with: warder issuer show NAME"
+	case errors.Is(err, errOwnIssuer):
+		return "ask another operator, or use a certificate from: warder identity issue"
 	case errors.Is(err, seal.ErrJoinRefused):
 		return "ask an operator for a new join token: warder operator join-token NODE FINGERPRINT"
 	case errors.Is(err, cluster.ErrHasQuorum):

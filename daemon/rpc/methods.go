@@ -67,6 +67,14 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.IdentityServiceEnableIdentityProcedure:    {Action: policy.IdentityUpdate, Callers: registered, Limit: admin, Resolve: existingIdentityTarget},
 		warderv1connect.IdentityServiceRevokeIdentityProcedure:    {Action: policy.IdentityRevoke, Callers: registered, Limit: admin, Resolve: identityTargetWithKind},
 
+		warderv1connect.IssuerServiceAddIssuerProcedure:     {Action: policy.IssuerAdd, Callers: registered, Limit: write, Resolve: addIssuerTarget},
+		warderv1connect.IssuerServiceListIssuersProcedure:   {Action: policy.IssuerRead, Callers: registered, Limit: read, Resolve: namespaceTarget},
+		warderv1connect.IssuerServiceGetIssuerProcedure:     {Action: policy.IssuerRead, Callers: registered, Limit: read, Resolve: targetByName(policy.Issuer)},
+		warderv1connect.IssuerServiceRemoveIssuerProcedure:  {Action: policy.IssuerRemove, Callers: registered, Limit: admin, Resolve: targetByName(policy.Issuer)},
+		warderv1connect.IssuerServiceLinkAccountProcedure:   {Action: policy.IssuerAdd, Callers: registered, Limit: admin, Resolve: newLinkTarget},
+		warderv1connect.IssuerServiceUnlinkAccountProcedure: {Action: policy.IssuerRemove, Callers: registered, Limit: admin, Resolve: linkTarget},
+		warderv1connect.IssuerServiceExchangeProofProcedure: {Callers: access.Admitted, SingleUseToken: readIssuerProof, Limit: ratelimit.Unauthenticated, Resolve: targetByName(policy.Issuer)},
+
 		warderv1connect.UpgradeServiceGetUpgradeStatusProcedure: {Action: policy.ClusterRead, Callers: registered, Limit: admin, Resolve: clusterTarget},
 		warderv1connect.UpgradeServiceSetUpgradeHoldProcedure:   {Action: policy.ClusterUpgrade, Callers: registered, Limit: admin, Resolve: clusterTarget},
 
@@ -197,6 +205,7 @@ func protoFiles() []protoreflect.FileDescriptor {
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_quorum_proto, warderv1.File_warder_v1_identity_proto,
 		warderv1.File_warder_v1_recovery_proto,
 		warderv1.File_warder_v1_diagnosis_proto,
+		warderv1.File_warder_v1_issuer_proto,
 		warderv1.File_warder_v1_approval_proto,
 		warderv1.File_warder_v1_upgrade_proto,
 		warderv1.File_warder_v1_backup_proto,

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/credential"
 	"warder/daemon/device"
 	"warder/daemon/identity/registry"
+	"warder/daemon/issuer"
 	"warder/daemon/lease"
 	"warder/daemon/pki"
 	"warder/daemon/policy"
@@ -63,6 +64,7 @@ type Config struct {
 	Access       *access.Pipeline
 	Approvals    *approval.Store
 	Registry     *registry.Registry
+	Issuers      *issuer.Store
 	Policies     *policy.Store
 	Tokens       *token.Service
 	Leases       *lease.Service
@@ -133,6 +135,7 @@ func (s *Server) newServiceMux() http.Handler {
 	handle(warderv1connect.NewDiagnosisServiceHandler(diagnosisService{s}, options...))
 	handle(warderv1connect.NewUpgradeServiceHandler(upgradeService{s}, options...))
 	handle(warderv1connect.NewIdentityServiceHandler(identityService{s}, options...))
+	handle(warderv1connect.NewIssuerServiceHandler(issuerService{s}, options...))
 	handle(warderv1connect.NewPolicyServiceHandler(policyService{s}, options...))
 	handle(warderv1connect.NewApprovalServiceHandler(approvalService{s}, options...))
 	credentials := handle(warderv1connect.NewCredentialServiceHandler(credentialService{s}, options...))
@@ -148,6 +151,7 @@ func (s *Server) newServiceMux() http.Handler {
 	s.registerReflection(mux, options)
 	s.registerFastPaths(mux, credentials, keys, tokens)
 	mux.HandleFunc("GET /.well-known/jwks.json", s.serveJWKS)
+	mux.HandleFunc("GET /.well-known/warder-login", s.serveLoginProviders)
 	return mux
 }
 

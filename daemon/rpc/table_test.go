@@ -55,8 +55,8 @@ func TestTheTableOfRPCsIsComplete(t *testing.T) {
 	}
 }
 
-// TestOnlyTwoMethodsAcceptSingleUseTokens checks which methods a caller can use with only a single-use token.
-func TestOnlyTwoMethodsAcceptSingleUseTokens(t *testing.T) {
+// TestFewMethodsNeedNoCertificate checks which methods a caller can use with only a single-use token.
+func TestFewMethodsNeedNoCertificate(t *testing.T) {
 	var open []string
 	for procedure, operation := range new(Server).operationTable() {
 		if operation.Callers&access.Admitted != 0 {
@@ -64,7 +64,7 @@ func TestOnlyTwoMethodsAcceptSingleUseTokens(t *testing.T) {
 		}
 	}
 	slices.Sort(open)
-	if want := []string{warderv1connect.ClusterServiceJoinClusterProcedure, warderv1connect.DeviceServiceEnrolDeviceProcedure}; !slices.Equal(open, want) {
+	if want := []string{warderv1connect.ClusterServiceJoinClusterProcedure, warderv1connect.DeviceServiceEnrolDeviceProcedure, warderv1connect.IssuerServiceExchangeProofProcedure}; !slices.Equal(open, want) {
 		t.Errorf("a single-use token is enough for %v; want %v", open, want)
 	}
 }

@@ -30,6 +30,14 @@ func (s *Store) EndAllOfIssuer(ctx context.Context, issuer string) error {
 	return s.deleteAll(ctx, func(r record) bool { return r.SignIn.Issuer == issuer })
 }
 
+// EndOfIssuer is like EndAllOfIssuer for the sessions of one identity.
+func (s *Store) EndOfIssuer(ctx context.Context, p identity.Principal, issuer string) error {
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return err
+	}
+	return s.deleteAll(ctx, func(r record) bool { return r.Principal == p && r.SignIn.Issuer == issuer })
+}
+
 // Sweep deletes the records that have expired, and those of revoked or disabled identities.
 func (s *Store) Sweep(ctx context.Context) error {
 	now := s.cfg.Clock()

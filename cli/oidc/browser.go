@@ -1,0 +1,78 @@
+package oidc
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"sync"
+	"time"
+
+	"golang.org/x/oauth2"
+)
+
+const callbackPath = "/callback"
+
+// WithBrowser calls open with the provider's address, and returns the ID token when the browser has come back to the loopback port. Port 0
+// chooses a free one. It uses an authorization code with PKCE (RFC 7636).
+func (f Flow) WithBrowser(ctx context.Context, port uint16, open func(address string)) (string, error) {
+	ctx, config, err := f.configure(ctx)
+	if err != nil {
+		return "", err
+	}
+	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+	if err != nil {
+		return "", fmt.Errorf("listen for the browser: %w", err)
+	}
+	config.RedirectURL = "http://" + listener.Addr().String() + callbackPath
+	handler, verifier := callback{state: rand.Text(), received: make(chan url.Values, 1)}, oauth2.GenerateVerifier()
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	defer server.Close()
+	serving.Go(func() { _ = server.Serve(listener) }) // it returns when the server is closed
+
+	open(config.AuthCodeURL(handler.state, append(f.options(), oauth2.S256ChallengeOption(verifier))...))
+	select {
+	case <-ctx.Done():
+		return "", fmt.Errorf("wait for the browser: %w", ctx.Err())
+	case response := <-handler.received:
+		if response.Has("iss") && response.Get("iss") != f.Provider.GetUrl() { // RFC 9207, section 2.4
+			return "", errors.New("the browser came back from another provider")
+		}
+		if response.Has("error") {
+			return "", refusal(response.Get("error"), response.Get("error_description"))
+		}
+		return idToken(config.Exchange(ctx, response.Get("code"), oauth2.VerifierOption(verifier)))
+	}
+}
+
+// callback receives the provider's response. Every web page can send requests to loopback, so a request without the state changes nothing.
+type callback struct {
+	state    string
+	received chan url.Values
+}
+
+func (c callback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	response := r.URL.Query()
+	if r.URL.Path != callbackPath || subtle.ConstantTimeCompare([]byte(response.Get("state")), []byte(c.state)) != 1 {
+		http.NotFound(w, r)
+		return
+	}
+	const page = "You can close this page. Your terminal shows the result.\n"
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("Content-Length", strconv.Itoa(len(page)))
+	w.Header().Set("Cache-Control", "no-store")
+	_, _ = io.WriteString(w, page)            // the sign-in does not depend on the page
+	_ = http.NewResponseController(w).Flush() // before the server is closed
+	select {
+	case c.received <- response:
+	default:
+	}
+}

@@ -1,0 +1,108 @@
+// Package oidc gets a person's ID token from an OpenID provider, as a native app does (RFC 8252, RFC 8628). It does not verify the token,
+// because the cluster does.
+package oidc
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"golang.org/x/oauth2"
+
+	warderv1 "warder/api/warder/v1"
+)
+
+// Flow is one sign-in at a provider.
+type Flow struct {
+	Provider *warderv1.LoginProvider
+	// Nonce becomes the ID token's claim "nonce". With a device code, most providers ignore it.
+	Nonce string
+	// Fresh asks the provider to authenticate the person again, even if they have a session there.
+	Fresh bool
+}
+
+// WithDeviceCode calls show with an address and a code, and returns the ID token when the person has entered the code there.
+func (f Flow) WithDeviceCode(ctx context.Context, show func(address, code string)) (string, error) {
+	if f.Provider.GetDeviceAuthorizationEndpoint() == "" {
+		return "", errors.New("the provider offers no device codes")
+	}
+	ctx, config, err := f.configure(ctx)
+	if err != nil {
+		return "", err
+	}
+	options := f.options()
+	if config.ClientSecret != "" { // DeviceAuth does not send it
+		options = append(options, oauth2.SetAuthURLParam("client_secret", config.ClientSecret))
+	}
+	device, err := config.DeviceAuth(ctx, options...)
+	if err != nil {
+		return "", describe(err)
+	}
+	device.Interval = max(device.Interval, 0) // package oauth2 panics on a negative interval
+	show(device.VerificationURI, device.UserCode)
+	return idToken(config.DeviceAccessToken(ctx, device))
+}
+
+// configure returns the client's settings, and a context with the HTTP client for package oauth2.
+func (f Flow) configure(ctx context.Context) (context.Context, *oauth2.Config, error) {
+	p := f.Provider
+	// The program that opens the browser would also open files and other applications.
+	if !strings.HasPrefix(p.GetAuthorizationEndpoint(), "https://") || !strings.HasPrefix(p.GetTokenEndpoint(), "https://") {
+		return nil, nil, errors.New("the provider's endpoints do not use HTTPS")
+	}
+	var roots *x509.CertPool // nil means those of the system
+	if p.GetCaCertificatePem() != "" {
+		roots = x509.NewCertPool()
+		roots.AppendCertsFromPEM([]byte(p.GetCaCertificatePem()))
+	}
+	client := &http.Client{
+		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		Timeout:       30 * time.Second,
+	}
+	return context.WithValue(ctx, oauth2.HTTPClient, client), &oauth2.Config{
+		ClientID: p.GetClientId(), ClientSecret: p.GetPublicClientSecret(), Scopes: p.GetScopes(),
+		Endpoint: oauth2.Endpoint{
+			AuthURL: p.GetAuthorizationEndpoint(), TokenURL: p.GetTokenEndpoint(), DeviceAuthURL: p.GetDeviceAuthorizationEndpoint(), AuthStyle: oauth2.AuthStyleInParams,
+		},
+	}, nil
+}
+
+// options always contains max_age, because the provider must then send the claim auth_time (OpenID Connect Core, section 3.1.2.1).
+func (f Flow) options() []oauth2.AuthCodeOption {
+	const secondsPerDay = "86400"
+	nonce := oauth2.SetAuthURLParam("nonce", f.Nonce)
+	if f.Fresh {
+		return []oauth2.AuthCodeOption{nonce, oauth2.SetAuthURLParam("max_age", "0"), oauth2.SetAuthURLParam("prompt", "login")}
+	}
+	return []oauth2.AuthCodeOption{nonce, oauth2.SetAuthURLParam("max_age", secondsPerDay)}
+}
+
+// idToken returns the ID token in the token endpoint's response.
+func idToken(response *oauth2.Token, err error) (string, error) {
+	if err != nil {
+		return "", describe(err)
+	}
+	token, _ := response.Extra("id_token").(string)
+	if token == "" {
+		return "", errors.New("the provider sent no ID token")
+	}
+	return token, nil
+}
+
+// describe removes the response's body from an error of package oauth2. The body could manipulate the terminal.
+func describe(err error) error {
+	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		return fmt.Errorf("%w (status %d)", refusal(refused.ErrorCode, refused.ErrorDescription), refused.Response.StatusCode)
+	}
+	return err
+}
+
+func refusal(code, description string) error {
+	return fmt.Errorf("the provider refused: %.200q", strings.TrimSpace(code+" "+description))
+}

@@ -1,0 +1,110 @@
+package issuer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/json"
+)
+
+// maxTokenLife is how far away a token's expiry may be. A token that lasts longer is a password. Azure's tokens last about a day.
+const maxTokenLife = 48 * time.Hour
+
+// signatureAlgorithms returns the accepted algorithms. None of them is symmetric, because issuers' keys are public (RFC 8725, section 2.1).
+func signatureAlgorithms() []jose.SignatureAlgorithm {
+	return []jose.SignatureAlgorithm{jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA}
+}
+
+// verifyJWT checks a token's signature, origin, audience and times. It ignores the headers jku, jwk, x5u and x5c.
+func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, token string) (found claims, hash string, err error) {
+	signed, err := jose.ParseSignedCompact(token, signatureAlgorithms())
+	if err != nil {
+		return nil, "", refusef("the proof is not a JWT with an RSA, ECDSA or Ed25519 signature")
+	}
+	header := signed.Signatures[0].Protected
+	var payload []byte
+	err = s.keys.verifyWith(ctx, issuer, func(keys []jose.JSONWebKey) (err error) {
+		for _, key := range keys {
+			if header.KeyID != "" && header.KeyID != key.KeyID || key.Algorithm != "" && key.Algorithm != header.Algorithm {
+				continue
+			}
+			if payload, err = signed.Verify(key.Key); err == nil {
+				hash, err = hashToken(key, payload)
+				return err
+			}
+		}
+		return refusef("no key of the issuer has signed the token")
+	})
+	if err != nil {
+		return nil, "", err
+	}
+	// A provider signs access tokens and logout tokens with the same key (RFC 8725, section 3.11).
+	if kind, _ := header.ExtraHeaders[jose.HeaderType].(string); issuer.Preset == OIDC && kind != "" && !strings.EqualFold(kind, "JWT") {
+		return nil, "", refusef("the token has the type %q, so it is not an ID token", kind)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(payload)) // unlike encoding/json, it refuses duplicate names
+	decoder.UseNumber()
+	if err := decoder.Decode(&found); err != nil {
+		return nil, "", refusef("the token's claims are not a JSON object with unique names")
+	}
+	return found, hash, cmp.Or(found.checkOrigin(issuer), found.checkAudience(issuer), found.checkTimes(s.cfg.Clock(), s.cfg.Leeway))
+}
+
+// hashToken identifies a token, whichever registration accepts it. It leaves out the signature, because anybody can turn an ECDSA signature
+// into a second valid one. It includes the key, so that one issuer cannot use up another's tokens.
+func hashToken(key jose.JSONWebKey, payload []byte) (string, error) {
+	thumbprint, err := key.Thumbprint(crypto.SHA256)
+	hash := sha256.Sum256(slices.Concat(thumbprint, payload))
+	return hex.EncodeToString(hash[:]), err
+}
+
+func (c claims) checkOrigin(issuer *Issuer) error {
+	if issuer.Preset == SPIFFEJWT { // a JWT-SVID needs no claim "iss"
+		return checkSPIFFEID(c.text("sub"), issuer)
+	}
+	if c.text("iss") != issuer.URL {
+		return refusef("the token's issuer is %q; want %q", c.text("iss"), issuer.URL)
+	}
+	return nil
+}
+
+// checkAudience also refuses a workload's token that has further audiences, because each of them could sign in with it. An ID token can
+// have them if it was issued to Warder's client (OpenID Connect Core, section 3.1.3.7).
+func (c claims) checkAudience(issuer *Issuer) error {
+	audiences := c.values("aud")
+	if client := c.text("azp"); issuer.Preset == OIDC && client != "" {
+		if client != issuer.Audience {
+			return refusef("the token was issued to the client %q; want %q", client, issuer.Audience)
+		}
+		if slices.Contains(audiences, issuer.Audience) {
+			return nil
+		}
+	}
+	if !slices.Equal(audiences, []string{issuer.Audience}) {
+		return refusef("the token's audience is %q; want only %q", audiences, issuer.Audience)
+	}
+	return nil
+}
+
+func (c claims) checkTimes(now time.Time, leeway time.Duration) error {
+	switch expires := c.time("exp"); {
+	case expires.IsZero() || expires.Sub(now) > maxTokenLife:
+		return refusef("the token does not expire within %s", maxTokenLife)
+	case !now.Before(expires.Add(leeway)):
+		return refusef("the token expired at %s", expires.Format(time.RFC3339))
+	}
+	for _, name := range []string{"nbf", "iat", "auth_time"} {
+		if at := c.time(name); c[name] != nil && (at.IsZero() || at.After(now.Add(leeway))) {
+			return refusef("the claim %s is malformed or in the future", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,81 @@
+package issuer
+
+import (
+	"cmp"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/rsa"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+
+	"github.com/go-jose/go-jose/v4"
+)
+
+// maxKeys is the largest number of keys of one issuer. A token without a key ID is checked against each of them.
+const maxKeys = 64
+
+// parseKeys returns the keys for one use from a JWK set or a SPIFFE bundle. Authorities of X.509-SVIDs can also be in PEM. Each of
+// their keys has one certificate. Errors do not quote the text, because it may come from a server that the caller cannot reach.
+func parseKeys(text []byte, use string) (keys []jose.JSONWebKey, err error) {
+	if use == SPIFFEX509.keyUse() && !json.Valid(text) {
+		authorities, err := parseCertificates(text)
+		for _, authority := range authorities {
+			keys = append(keys, jose.JSONWebKey{Certificates: []*x509.Certificate{authority}})
+		}
+		return keys, err
+	}
+	var set struct{ Keys []json.RawMessage }
+	if json.Unmarshal(text, &set) != nil || set.Keys == nil || len(set.Keys) > maxKeys {
+		return nil, fmt.Errorf("want a JWK set with at most %d keys", maxKeys)
+	}
+	for _, encoded := range set.Keys {
+		var key jose.JSONWebKey
+		if key.UnmarshalJSON(encoded) != nil {
+			continue // RFC 7517, section 5: ignore keys that are not understood
+		}
+		if !key.IsPublic() {
+			return nil, errors.New("the JWK set contains a private or symmetric key")
+		}
+		if cmp.Or(key.Use, "sig") == use && isSupportedKey(key.Key) && (use != SPIFFEX509.keyUse() || len(key.Certificates) == 1) {
+			keys = append(keys, key)
+		}
+	}
+	return keys, nil
+}
+
+// isSupportedKey reports whether a public key is neither weak nor expensive to verify with.
+func isSupportedKey(key any) bool {
+	switch key := key.(type) {
+	case *rsa.PublicKey:
+		return key.N.BitLen() >= 2048 && key.N.BitLen() <= 4096
+	case *ecdsa.PublicKey, ed25519.PublicKey:
+		return true
+	}
+	return false
+}
+
+// parseCertificates parses at least one certificate in PEM. It refuses other blocks, such as a private key in the same file.
+func parseCertificates(text []byte) (certificates []*x509.Certificate, err error) {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		certificate, err := x509.ParseCertificate(block.Bytes)
+		if err != nil || !isSupportedKey(certificate.PublicKey) {
+			return nil, errors.New("a PEM block is not a certificate with a supported key")
+		}
+		certificates = append(certificates, certificate)
+	}
+	if len(certificates) == 0 {
+		return nil, errors.New("found no certificate in PEM")
+	}
+	return certificates, nil
+}
+
+func newCertPool(certificates []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, certificate := range certificates {
+		pool.AddCert(certificate)
+	}
+	return pool
+}

@@ -1,0 +1,100 @@
+package issuer
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Preset is a kind of issuer.
+type Preset string
+
+// The presets.
+const (
+	Kubernetes    Preset = "kubernetes"
+	GitHubActions Preset = "github-actions"
+	GitLab        Preset = "gitlab"
+	Google        Preset = "google"
+	Azure         Preset = "azure"
+	SPIFFEJWT     Preset = "spiffe-jwt"
+	SPIFFEX509    Preset = "spiffe-x509"
+	JWT           Preset = "jwt"  // any other issuer for workloads
+	OIDC          Preset = "oidc" // an OpenID provider for people
+)
+
+// presetRules are a preset's defaults and requirements.
+type presetRules struct {
+	url string
+	ttl time.Duration
+	// singleUse is false if the platform gives a workload the same token again. A restarted process could otherwise not sign in.
+	singleUse bool
+	// tenantClaims distinguish the users of a shared issuer. A condition must pin one of them. Names of repositories do not count, because
+	// a stranger can register a name that its owner has given up.
+	tenantClaims []string
+	sharedHosts  []string // where the public service runs
+}
+
+func presets() map[Preset]presetRules {
+	const job, workload, workingDay = 15 * time.Minute, time.Hour, 10 * time.Hour
+	return map[Preset]presetRules{
+		Kubernetes: {ttl: workload, tenantClaims: []string{"sub", "/kubernetes.io/namespace"}},
+		GitHubActions: {
+			url: "https://token.actions.githubusercontent.com", ttl: job, singleUse: true,
+			tenantClaims: []string{"repository_id", "repository_owner_id"}, sharedHosts: []string{"token.actions.githubusercontent.com"},
+		},
+		GitLab: {url: "https://gitlab.com", ttl: job, tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}},
+		Google: {
+			url: "https://accounts.google.com", ttl: workload,
+			tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"},
+		},
+		Azure:      {ttl: workload, tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
+		SPIFFEJWT:  {ttl: workload},
+		SPIFFEX509: {ttl: workload},
+		JWT:        {ttl: workload, singleUse: true},
+		OIDC:       {ttl: workingDay, singleUse: true},
+	}
+}
+
+func presetNames() []Preset { return slices.Sorted(maps.Keys(presets())) }
+
+// SingleUse returns the preset's default for [Issuer.SingleUse].
+func (p Preset) SingleUse() bool { return presets()[p].singleUse }
+
+// keyUse returns the parameter "use" of the keys that verify the preset's proofs (RFC 7517, section 4.2; SPIFFE Trust Domain and Bundle,
+// section 4.2.2).
+func (p Preset) keyUse() string {
+	switch p {
+	case SPIFFEJWT:
+		return "jwt-svid"
+	case SPIFFEX509:
+		return "x509-svid"
+	}
+	return "sig"
+}
+
+// presetOfSharedURL returns the preset of a well-known public service, or JWT. Choosing another preset must not avoid its requirements.
+func presetOfSharedURL(issuerURL string) Preset {
+	host := issuerURL // some of Google's tokens have no scheme
+	if parsed, err := url.Parse(issuerURL); err == nil && parsed.Host != "" {
+		host = parsed.Hostname()
+	}
+	for preset, rules := range presets() {
+		if slices.Contains(rules.sharedHosts, host) {
+			return preset
+		}
+	}
+	return JWT
+}
+
+// checkTenant returns an error if the conditions would admit other users of a shared issuer.
+func (p Preset) checkTenant(conditions []Condition) error {
+	claims := presets()[p].tenantClaims
+	pins := func(c Condition) bool { return slices.Contains(claims, c.Claim) && c.isExact() }
+	if len(claims) == 0 || slices.ContainsFunc(conditions, pins) {
+		return nil
+	}
+	return fmt.Errorf("other users of %s could sign in: add a condition without * on the claim %s", p, strings.Join(claims, " or "))
+}

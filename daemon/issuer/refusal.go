@@ -1,0 +1,50 @@
+package issuer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// refusedError is ErrRefused with a cause. Its text does not contain the cause, which only operators may read.
+type refusedError struct{ check, cause string }
+
+func (*refusedError) Error() string { return ErrRefused.Error() }
+func (*refusedError) Unwrap() error { return ErrRefused }
+
+// refusef returns a refusedError. format also identifies the failed check. args may quote a proof only after its signature was verified.
+func refusef(format string, args ...any) error {
+	const maxCause = 512 // characters
+	return &refusedError{check: format, cause: fmt.Sprintf("%.*s", maxCause, fmt.Sprintf(format, args...))}
+}
+
+// Refusal says why a proof was refused.
+type Refusal struct {
+	Time  time.Time
+	Cause string
+}
+
+// refusalLog keeps the last refusal for each issuer and check in memory. A flood of forged proofs therefore cannot displace the
+// refusal of a genuine one.
+type refusalLog struct {
+	mu     sync.Mutex
+	latest map[ID]map[string]Refusal
+}
+
+func (l *refusalLog) add(id ID, refused *refusedError, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.latest[id] == nil {
+		l.latest[id] = map[string]Refusal{}
+	}
+	l.latest[id][refused.check] = Refusal{now, refused.cause}
+}
+
+// Refusals returns, for each check, the last proof of the issuer that failed it on this node. The newest comes first.
+func (s *Store) Refusals(id ID) []Refusal {
+	s.refusals.mu.Lock()
+	defer s.refusals.mu.Unlock()
+	return slices.SortedFunc(maps.Values(s.refusals.latest[id]), func(a, b Refusal) int { return b.Time.Compare(a.Time) })
+}
