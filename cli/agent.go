@@ -24,6 +24,8 @@ type agentOptions struct {
 	listen, dir string
 	leaseTTL    time.Duration
 	anyUser     bool
+	out         string
+	once        bool
 }
 
 func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string) {
@@ -53,8 +55,19 @@ Point the bot to the agent in one of four ways:
 
 Requests without a lease, for example for candles, go to the broker directly. The agent renews the leases that bots use, and your
 certificate. http://127.0.0.1:8450/ shows which nodes are ready and how long the leases are valid. Only your own programs may use the
-agent.`,
+agent.
+
+With --sign-in, the agent needs no certificate. It exchanges its platform's token or SVID for one, and does so again before that
+expires. The key stays in memory, unless --out asks for a context that other programs can use. See docs/workloads.md.`,
+		Example: `  warder agent --context bot/context.yaml
+  warder agent --sign-in trading/kubernetes --proof @/run/token/token --endpoint https://warder.example.org:8443 --ca ca.pem`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := a.checkSignInFlags(o); err != nil {
+				return err
+			}
+			if o.once {
+				return a.signInOnce(o.out)
+			}
 			running, err := a.startAgent(cmd.Context(), o)
 			if err != nil {
 				return err
@@ -65,6 +78,8 @@ agent.`,
 	}
 	o.addFlags(cmd, "127.0.0.1:8450", "address for bots: a loopback address, or unix:///path")
 	cmd.Flags().BoolVar(&o.anyUser, "any-user", false, "let all users of this machine use the agent, for example a bot in a container with another user ID")
+	cmd.Flags().StringVar(&o.out, "out", "", "with --sign-in: directory in which the agent keeps a context for other programs")
+	cmd.Flags().BoolVar(&o.once, "once", false, "with --out: write the context and exit, for example in an init container")
 	cmd.AddCommand(a.newAgentRunCmd())
 	return cmd
 }
@@ -76,7 +91,7 @@ type runningAgent struct {
 	wait    func() error // returns when the agent has stopped
 }
 
-// startAgent starts an agent that runs until ctx ends. It also keeps renewing the client certificate from the context file.
+// startAgent starts an agent that runs until ctx ends. It also keeps renewing the client certificate from the context file, or signing in.
 func (a *app) startAgent(ctx context.Context, o agentOptions) (*runningAgent, error) {
 	a.env.Stderr = &lockedWriter{to: a.env.Stderr}
 	if o.leaseTTL < 10*time.Minute || o.leaseTTL > 30*day {
@@ -86,10 +101,10 @@ func (a *app) startAgent(ctx context.Context, o agentOptions) (*runningAgent, er
 	if err != nil {
 		return nil, err
 	}
-	if s.Certificate == "" {
+	if s.Certificate == "" && a.workload == nil {
 		return nil, errorWithHint("choose the context file of the bot's identity: --context FILE", "the context names no certificate")
 	}
-	own, err := readCertificate(s.Certificate)
+	own, err := a.ownCertificate(s)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +137,12 @@ func (a *app) startAgent(ctx context.Context, o agentOptions) (*runningAgent, er
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return served.Serve(ctx, listener) })
-	group.Go(func() error { return a.keepRenewing(ctx, s, "") })
+	group.Go(func() error {
+		if a.workload != nil {
+			return a.keepSigningIn(ctx, s, o.out)
+		}
+		return a.keepRenewing(ctx, s, "")
+	})
 	wait := func() error {
 		defer c.Close()
 		return group.Wait()

@@ -74,7 +74,7 @@ func (a *app) workerClients(s settings, grant *warderv1.Grant) ([]*client.Client
 	for i := range s.Endpoints {
 		own := config
 		own.Endpoints = append(slices.Clone(s.Endpoints[i:]), s.Endpoints[:i]...)
-		if grant != nil && config.Token == nil && needsToken(s.Certificate) {
+		if grant != nil && config.Token == nil && a.needsToken(s) {
 			issuer, err := newClient(own)
 			if err != nil {
 				return nil, err

@@ -16,14 +16,16 @@ type renewer struct {
 	renew   func(context.Context) error
 	// report sends a status message to the log and to the service manager.
 	report func(format string, args ...any)
+	// afterExpiry means that renew needs no valid certificate.
+	afterExpiry bool
 }
 
 // maxPause is the longest time between two checks of the certificate. Timers stand still while a machine is suspended, so a
 // longer pause could end after the certificate has expired.
 const maxPause = time.Hour
 
-// run renews the certificate until ctx ends, and then returns nil. It returns an error if the certificate cannot be read or
-// has expired.
+// run renews the certificate until ctx ends, and then returns nil. It returns an error if the certificate cannot be read, or
+// has expired and cannot be renewed any more.
 func (r *renewer) run(ctx context.Context) error {
 	early := rand.Float64() //nolint:gosec // only spreads the renewals of many clients over time
 	var reported time.Time
@@ -32,7 +34,7 @@ func (r *renewer) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !time.Now().Before(own.NotAfter) {
+		if !time.Now().Before(own.NotAfter) && !r.afterExpiry {
 			return errorWithHint("ask an operator to issue a new one: warder identity issue", "the certificate expired at %s", own.NotAfter.UTC().Format(time.RFC3339))
 		}
 		due := renewalDueAt(own).Add(-time.Duration(early * float64(validityPeriod(own)/12)))
@@ -57,9 +59,9 @@ func (r *renewer) run(ctx context.Context) error {
 	return nil
 }
 
-// keepRenewing renews the context file's certificate before each expiry, and reports its status to systemd (sd_notify(3)).
+// keepRenewing renews the context file's certificate before each expiry.
 func (a *app) keepRenewing(ctx context.Context, s settings, hook string) error {
-	r := renewer{
+	return a.runRenewer(ctx, renewer{
 		current: func() (*x509.Certificate, error) { return readCertificate(s.Certificate) },
 		renew: func(ctx context.Context) error {
 			if _, err := a.renew(ctx, s); err != nil {
@@ -70,11 +72,15 @@ func (a *app) keepRenewing(ctx context.Context, s settings, hook string) error {
 			}
 			return nil
 		},
-		report: func(format string, args ...any) {
-			text := fmt.Sprintf(format, args...)
-			a.printNotice(text)
-			a.notifySystemd("READY=1\nSTATUS=" + terminalSafe(text))
-		},
+	})
+}
+
+// runRenewer runs a renewer that reports its status to the log and to systemd (sd_notify(3)).
+func (a *app) runRenewer(ctx context.Context, r renewer) error {
+	r.report = func(format string, args ...any) {
+		text := fmt.Sprintf(format, args...)
+		a.printNotice(text)
+		a.notifySystemd("READY=1\nSTATUS=" + terminalSafe(text))
 	}
 	err := r.run(ctx)
 	a.notifySystemd("STOPPING=1")

@@ -89,3 +89,17 @@ func TestTheRenewerStopsWhenTheCertificateExpires(t *testing.T) {
 		}
 	})
 }
+
+func TestAgentSignsInAgainAfterALongOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		simulated := renewals{life: time.Hour, down: func() bool { return time.Since(start) < 3*time.Hour }}
+		r := simulated.renewer()
+		r.afterExpiry = true
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Hour+4*time.Minute)
+		defer cancel()
+		if err := r.run(ctx); err != nil || time.Now().After(simulated.own.NotAfter) {
+			t.Errorf("no valid certificate four minutes after the outage: %v", err)
+		}
+	})
+}

@@ -57,6 +57,7 @@ func Run(ctx context.Context, env Env) int {
 	root.SetErr(env.Stderr)
 	command, err := root.ExecuteContextC(ctx)
 	a.renewIfDue(ctx, err == nil)
+	a.endWorkloadSession(ctx)
 	if err == nil {
 		return a.code
 	}
@@ -72,11 +73,14 @@ type app struct {
 	flags     globalFlags
 	code      int       // exit code of the daemon or bot, if the command ran one
 	renewable *settings // the context, if the command used its certificate; see renewIfDue
+
+	workload *workloadSession // nil without --sign-in
 }
 
 // globalFlags are the values of the flags that every command has.
 type globalFlags struct {
 	context, namespace, ca, certificate, key, token, trustDomain, format string
+	signIn, proof                                                        string
 	endpoints                                                            []string
 	timeout                                                              time.Duration
 	linearizable, waitForApproval                                        bool
@@ -96,6 +100,10 @@ for each further identity.
 The context file is the one that --context names, else $WARDER_CONTEXT, else warder/context.yaml in $XDG_CONFIG_HOME or
 ~/.config. To call other nodes than those in the file, use --endpoint or $WARDER_ENDPOINT.
 
+A CI job or a pod needs no context file. It signs in with the token that its platform provides:
+
+  warder credential show db --reveal --field password --sign-in shop/github --endpoint https://warder.example.org:8443 --ca ca.pem
+
 To try Warder, run "warder server --dev" and follow the instructions that it prints.
 
 Exit codes: 0 success; 1 local error (arguments, files, no node reached); 2 a node refused the request.`,
@@ -106,6 +114,9 @@ Exit codes: 0 success; 1 local error (arguments, files, no node reached); 2 a no
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			if a.flags.linearizable {
 				cmd.SetContext(client.Linearizable(cmd.Context()))
+			}
+			if err := a.prepareWorkloadSession(cmd.Context()); err != nil {
+				return err
 			}
 			return checkOneOf("--format", a.flags.format, "table", "json")
 		},
@@ -120,6 +131,8 @@ Exit codes: 0 success; 1 local error (arguments, files, no node reached); 2 a no
 	f.StringVar(&a.flags.key, "key-file", "", "file with the private key of your certificate (default the context's)")
 	f.StringVar(&a.flags.trustDomain, "trust-domain", "", "SPIFFE trust domain of the cluster's nodes (default the context's)")
 	f.StringVar(&a.flags.token, "token", "", "token, as @file, - (stdin) or env:VARIABLE (default $WARDER_TOKEN; workloads and devices otherwise request one automatically)")
+	f.StringVar(&a.flags.signIn, "sign-in", "", "sign in as a workload through this issuer, such as shop/github; needs no certificate (default $WARDER_SIGN_IN)")
+	f.StringVar(&a.flags.proof, "proof", "", "proof of identity for --sign-in: "+proofSources+" (default $WARDER_PROOF, else github in GitHub Actions)")
 	durationVar(f, &a.flags.timeout, "timeout", 15*time.Second, "time limit for each request to the cluster")
 	f.BoolVar(&a.flags.linearizable, "linearizable", false, "include every write that any node acknowledged before this read; slower, because each read needs a majority of the nodes")
 	f.BoolVar(&a.flags.waitForApproval, "wait-for-approval", false, "if others must approve a request, wait for them and then finish the command")

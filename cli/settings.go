@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"io"
@@ -63,6 +62,10 @@ func (a *app) settings() (settings, error) {
 	}
 	if _, missing := os.Stat(a.loginPath()); err == nil && missing == nil && a.flags.certificate == "" && a.flags.key == "" {
 		s.Certificate, s.Key = a.loginPath(), a.loginPath()
+	}
+	if a.workload != nil { // the workload's identity is in its issuer's namespace
+		s.Certificate, s.Key = "", ""
+		s.Namespace, _ = splitName(a.workload.issuer, s.Namespace)
 	}
 	s.CA = cmp.Or(a.flags.ca, s.CA)
 	s.Certificate = cmp.Or(a.flags.certificate, s.Certificate)
@@ -155,6 +158,11 @@ func newClient(config client.Config) (*client.Client, error) {
 // clientConfig returns the client configuration for a context, with the token from --token or $WARDER_TOKEN if there is one. Once
 // the command is done, [app.renewIfDue] renews the context's certificate if that is due.
 func (a *app) clientConfig(s settings) (client.Config, error) {
+	if a.workload != nil {
+		if err := a.workload.start(s); err != nil {
+			return client.Config{}, err
+		}
+	}
 	config, err := a.configWithoutToken(s)
 	if err != nil {
 		return config, err
@@ -188,16 +196,19 @@ func (a *app) configWithoutToken(s settings) (client.Config, error) {
 		return config, err
 	}
 	config.Endpoints, config.CA, config.TrustDomain = s.Endpoints, pool, s.TrustDomain
+	if a.workload.isSignedIn() {
+		config.Certificate = a.workload.certificate
+	}
 	if s.Certificate == "" {
 		return config, nil
 	}
 	if err := cmp.Or(checkKeyPermissions(s.Key), a.checkLoginNotExpired(s)); err != nil {
 		return config, err
 	}
-	if _, err := tls.LoadX509KeyPair(s.Certificate, s.Key); err != nil {
+	config.Certificate = client.CertificateFiles(s.Certificate, s.Key)
+	if _, err := config.Certificate(context.Background()); err != nil {
 		return config, errorWithHint("check certificate and key in the context file, or --certificate and --key-file", "certificate %s with key %s: %w", s.Certificate, s.Key, err)
 	}
-	config.Certificate = client.CertificateFiles(s.Certificate, s.Key)
 	return config, nil
 }
 

@@ -28,7 +28,7 @@ func (a *app) withScopedToken(text, action, resourceType string, fn func(c *clie
 		return err
 	}
 	namespace, name := splitName(text, s.Namespace)
-	if config.Token == nil && needsToken(s.Certificate) {
+	if config.Token == nil && a.needsToken(s) {
 		issuer, err := newClient(config)
 		if err != nil {
 			return err
@@ -48,9 +48,9 @@ func newGrant(action, resourceType, namespace, name string) *warderv1.Grant {
 	return &warderv1.Grant{Actions: []string{action}, Resource: &warderv1.Resource{Type: resourceType, Namespace: namespace, Name: name}}
 }
 
-// needsToken reports whether a certificate belongs to a workload or a device.
-func needsToken(path string) bool {
-	certificate, err := readCertificate(path)
+// needsToken reports whether the caller is a workload or a device.
+func (a *app) needsToken(s settings) bool {
+	certificate, err := a.ownCertificate(s)
 	if err != nil {
 		return false
 	}

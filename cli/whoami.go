@@ -29,44 +29,51 @@ func (a *app) newWhoamiCmd() *cobra.Command {
 		Use:   "whoami",
 		Short: "Show your identity and your cluster, as the context file has them",
 		Long: `Show the context file in use, the nodes that it lists, and the identity in your certificate. The command calls no node, so it
-works even if none answers.`,
+works even if none answers. With --sign-in, it signs in and shows the identity that it gets.`,
 		RunE: func(*cobra.Command, []string) error {
 			s, err := a.settings()
 			if err != nil {
 				return err
 			}
 			path, _ := a.contextPath()
-			c := whoamiOutput{Context: path, Endpoints: s.Endpoints, TrustDomain: s.TrustDomain, Namespace: s.Namespace}
-			if s.Certificate != "" {
-				certificate, err := readCertificate(s.Certificate)
-				if err != nil {
+			var certificate *x509.Certificate
+			if s.Certificate != "" || a.workload != nil {
+				if certificate, err = a.ownCertificate(s); err != nil {
 					return err
 				}
-				c.Principal, c.ValidUntil = principalOf(certificate), formatTime(timestamppb.New(certificate.NotAfter))
-				c.Expired = time.Now().After(certificate.NotAfter)
-				c.SignIn = sessioncert.Read(certificate)
 			}
-			return a.show(c, func(t *table) {
-				t.row("principal", c.Principal)
-				remedy := "ask an operator for a new certificate"
-				if c.SignIn != nil {
-					remedy = "sign in again"
-					t.row("signed in with", c.SignIn.Method)
-					t.row("issuer", c.SignIn.Issuer)
-					t.row("subject", c.SignIn.Subject)
-				}
-				if c.Expired {
-					t.row("valid until", c.ValidUntil+" (EXPIRED: "+remedy+")")
-				} else {
-					t.row("valid until", c.ValidUntil)
-				}
-				t.row("namespace", c.Namespace)
-				t.row("endpoints", strings.Join(c.Endpoints, " "))
-				t.row("trust domain", c.TrustDomain)
-				t.row("context", c.Context)
-			})
+			return a.showIdentity(path, s, certificate)
 		},
 	}
+}
+
+// showIdentity prints a context with the identity in its certificate, which may be nil.
+func (a *app) showIdentity(path string, s settings, certificate *x509.Certificate) error {
+	c := whoamiOutput{Context: path, Endpoints: s.Endpoints, TrustDomain: s.TrustDomain, Namespace: s.Namespace}
+	if certificate != nil {
+		c.Principal, c.ValidUntil = principalOf(certificate), formatTime(timestamppb.New(certificate.NotAfter))
+		c.Expired = time.Now().After(certificate.NotAfter)
+		c.SignIn = sessioncert.Read(certificate)
+	}
+	return a.show(c, func(t *table) {
+		t.row("principal", c.Principal)
+		remedy := "ask an operator for a new certificate"
+		if c.SignIn != nil {
+			remedy = "sign in again"
+			t.row("signed in with", c.SignIn.Method)
+			t.row("issuer", c.SignIn.Issuer)
+			t.row("subject", c.SignIn.Subject)
+		}
+		if c.Expired {
+			t.row("valid until", c.ValidUntil+" (EXPIRED: "+remedy+")")
+		} else {
+			t.row("valid until", c.ValidUntil)
+		}
+		t.row("namespace", c.Namespace)
+		t.row("endpoints", strings.Join(c.Endpoints, " "))
+		t.row("trust domain", c.TrustDomain)
+		t.row("context", c.Context)
+	})
 }
 
 // principalOf returns the principal that a certificate names, as kind:namespace/name. It returns "" if the certificate has no

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
@@ -63,9 +64,18 @@ func StaticCertificate(certificate tls.Certificate) func(context.Context) (*tls.
 
 // CertificateFiles returns a [Config].Certificate function that reads a certificate and its key from two PEM files. It reads
 // them for each new connection, so that a renewed certificate is used without a restart.
+// If both paths are the same, it reads the file only once, so that a replacement cannot mix two pairs.
 func CertificateFiles(certificate, key string) func(context.Context) (*tls.Certificate, error) {
 	return func(context.Context) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(certificate, key)
+		certificatePEM, err := os.ReadFile(certificate)
+		keyPEM := certificatePEM
+		if err == nil && key != certificate {
+			keyPEM, err = os.ReadFile(key)
+		}
+		if err != nil {
+			return nil, err
+		}
+		pair, err := tls.X509KeyPair(certificatePEM, keyPEM)
 		return &pair, err
 	}
 }

@@ -36,6 +36,17 @@ func TestManifestsMatchTheKubernetesSchema(t *testing.T) {
 	}
 }
 
+func TestWorkloadManifestsAreValidAndNeedNoSecret(t *testing.T) {
+	schemas := kubernetesSchemas(t)
+	for _, name := range []string{"agent-sidecar.yaml", "agent-init.yaml"} {
+		objects := parseManifests(t, readFile(t, source+"/deploy/kubernetes/"+name))
+		must(t, validate(schemas, objects))
+		if strings.Contains(strings.ToLower(fmt.Sprint(objects)), "secret") {
+			t.Errorf("%s uses a Secret", name)
+		}
+	}
+}
+
 // kubernetesSchemas loads the schema of the Kubernetes API. It adds two rules that the API server applies but does not publish: unknown
 // fields are errors, and an IntOrString may be an integer.
 func kubernetesSchemas(t *testing.T) *jsonschema.Compiler {
