@@ -15,4 +15,6 @@ var patterns = map[string]string{
 	`^[ -~]+$`:                              `printable ASCII characters (letters without accents, digits, punctuation, spaces) on one line, and not empty`,
 	"^[!#$%&'*+.^_`|~0-9A-Za-z-]+$":         "letters (a to z), digits and the characters !#$%&'*+-.^_`|~, and not empty",
 	`^[\t\x20-\x7e]*$`:                      `printable ASCII characters, spaces and tabs`,
+
+	`^(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)$`: `a release number, such as "0.1.0"`,
 }
