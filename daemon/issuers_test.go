@@ -1,6 +1,7 @@
 package daemon_test
 
 import (
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -124,6 +125,12 @@ func TestIssuerGivesNoRightsThatItsCreatorLacks(t *testing.T) {
 	f.fails("issuer add strong --preset jwt --require sub=job --identity workload:system/strong"+flags+asClerk, "RIGHTS_NOT_HELD")
 	f.fails("issuer add own --preset oidc --client-id warder"+flags+asClerk, "RIGHTS_NOT_HELD")
 	f.fails("issuer link sso operator:system/boss clerk@example.com"+asClerk, "RIGHTS_NOT_HELD")
+
+	f.warder("identity create operator:shop/owner --out $DIR/owner")
+	f.pipe(`permit (principal is Operator, action, resource);`, "policy put shop/everything -")
+	const asOwner = " --context $DIR/owner/context.yaml"
+	f.fails("issuer remove system/sso --yes"+asOwner, "PERMISSION_DENIED")
+	f.fails("issuer link sso operator:bank/teller owner@example.com"+asOwner, "NAMESPACE_FOREIGN")
 }
 
 func TestLoginAndLogoutLeaveLongLivedKeysAlone(t *testing.T) {
@@ -136,4 +143,12 @@ func TestLoginAndLogoutLeaveLongLivedKeysAlone(t *testing.T) {
 	f.fails("login --device", "does not come from warder login")
 	f.check(os.Remove(misplaced))
 	f.warder("issuer list")
+}
+
+func TestExpiredLoginDoesNotFallBackToTheOwnCertificate(t *testing.T) {
+	f, _, _ := newIssuerCommands(t)
+	key, _ := newRequest(t)
+	expired := stubissuer.NewAuthority(t).SVID("spiffe://a/b", key.Public(), func(c *x509.Certificate) { c.NotAfter = c.NotBefore })
+	f.check(os.WriteFile(filepath.Join(f.dir, ".config", "warder", "context.login.pem"), []byte(expired), 0o600))
+	f.fails("issuer list", "your sign-in expired", "run warder login")
 }

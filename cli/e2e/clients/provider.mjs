@@ -1,0 +1,40 @@
+// An OpenID provider for the tests of "warder login". It prints its address, and signs everybody in as alice.
+// Only a request with prompt=login gets a recent sign-in with two factors.
+//
+// usage: node provider.mjs CERTIFICATE KEY
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import Provider from 'oidc-provider';
+
+const server = createServer({ cert: readFileSync(process.argv[2]), key: readFileSync(process.argv[3]) });
+await once(server.listen(0, '127.0.0.1'), 'listening');
+const url = `https://127.0.0.1:${server.address().port}`;
+
+console.info = console.error; // keeps the library's notices out of stdout
+const provider = new Provider(url, {
+  clients: [{
+    client_id: 'warder',
+    application_type: 'native',
+    token_endpoint_auth_method: 'none',
+    redirect_uris: ['http://127.0.0.1/callback'],
+    grant_types: ['authorization_code', 'urn:ietf:params:oauth:grant-type:device_code'],
+  }],
+  pkce: { required: () => true },
+  features: { deviceFlow: { enabled: true }, devInteractions: { enabled: false } },
+  claims: { openid: ['sub', 'amr'], email: ['email', 'email_verified'] },
+  conformIdTokenClaims: false, // puts the e-mail address into the ID token
+  findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, email: `${sub}@example.com`, email_verified: true }) }),
+});
+
+async function signIn(request, response) {
+  const { params } = await provider.interactionDetails(request, response);
+  const grant = new provider.Grant({ accountId: 'alice', clientId: params.client_id });
+  grant.addOIDCScope(params.scope);
+  const how = params.prompt === 'login' ? { amr: ['pwd', 'otp'] } : { amr: ['pwd'], ts: Math.floor(Date.now() / 1000) - 3600 };
+  await provider.interactionFinished(request, response, { login: { accountId: 'alice', ...how }, consent: { grantId: await grant.save() } });
+}
+
+const serveProtocol = provider.callback();
+server.on('request', (request, response) => (request.url.startsWith('/interaction/') ? signIn : serveProtocol)(request, response));
+console.log(url);
