@@ -64,7 +64,7 @@ func Rows() iter.Seq[Row] {
 
 // table has a row for each reason, at the index of its number.
 var table = [...]Row{
-	warderv1.Reason_REASON_UNAUTHENTICATED:           {Code: connect.CodeUnauthenticated, Retry: Never, Meaning: "The caller presented no client certificate, and no other valid proof of identity.", Advice: "present a client certificate that this cluster issued"},
+	warderv1.Reason_REASON_UNAUTHENTICATED:           {Code: connect.CodeUnauthenticated, Retry: Never, Meaning: "The caller presented no client certificate, and no other valid proof of identity.", Advice: "run warder login, or present a client certificate that this cluster issued"},
 	warderv1.Reason_REASON_CERTIFICATE_EXPIRED:       {Code: connect.CodeUnauthenticated, Retry: Never, Meaning: "The client certificate has expired.", Advice: "ask an operator for a new certificate (warder identity issue); if no operator has a valid certificate, run warder operator certificate on a node's machine"},
 	warderv1.Reason_REASON_CERTIFICATE_NOT_YET_VALID: {Code: connect.CodeUnauthenticated, Retry: Never, Meaning: "The client certificate is not valid yet, according to the server's clock.", Advice: "check the clocks of the caller and the server"},
 	warderv1.Reason_REASON_CERTIFICATE_UNKNOWN:       {Code: connect.CodeUnauthenticated, Retry: Never, Meaning: "This cluster did not issue the client certificate, or does not know the identity in it.", Advice: "check that the certificate and the endpoint belong to the same cluster; if its old authority was dropped, ask an operator for a new certificate"},

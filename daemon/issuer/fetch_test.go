@@ -36,7 +36,7 @@ func TestKeysComeOnlyFromPermittedAddresses(t *testing.T) {
 	})), "longer")
 	hostile := f.settings(issuer.JWT, "sub=job")
 	hostile.URL = serve(t, func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(w, `{"issuer":"https://%s","jwks_uri":"https://169.254.169.254/"}`, r.Host)
+		fmt.Fprintf(w, `{"issuer":"https://%s","jwks_uri":"https://[::1]:1/"}`, r.Host)
 	})
 	f.invalid(hostile, "not a public address")
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/big"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -186,12 +187,16 @@ func FuzzProof(fuzz *testing.F) {
 	for _, seed := range []string{f.token(), authority.SVID("spiffe://a/c", f.key.Public()), authority.Bundle(f.stub), `{"exp":1e999,"aud":[[]]}`, "null"} {
 		fuzz.Add(seed)
 	}
+	fuzz.Add(fmt.Sprintf(`{"iss":%q,"aud":%q,"sub":"job","exp":%d,"a":{"b":[1]}}`, f.stub.URL, audience, f.at(time.Hour)))
 	fuzz.Fuzz(func(t *testing.T, input string) {
 		for _, id := range ids {
 			for _, proof := range []string{input, stubissuer.Sign(t, f.stub.Key(), nil, []byte(input))} {
 				_, err := f.Verify(t.Context(), id, proof, f.csr)
 				wantError(t, err, issuer.ErrRefused)
 			}
+		}
+		if slices.ContainsFunc(f.Refusals(ids[1]), func(r issuer.Refusal) bool { return strings.HasPrefix(r.Cause, "this node cannot fetch") }) {
+			t.Fatal("the input has not reached the claims, because the stub serves no keys")
 		}
 		svids.Keys = input
 		if _, err := f.Add(t.Context(), svids); !errors.Is(err, issuer.ErrExists) {

@@ -111,8 +111,8 @@ func certificatePEM(der []byte) string {
 }
 
 func check(t testing.TB, err error) {
-	t.Helper()
 	if err != nil {
+		t.Helper()
 		t.Fatal(err)
 	}
 }
