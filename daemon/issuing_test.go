@@ -166,7 +166,7 @@ func otherMethods() []string {
 		"ClusterService/ListMembers", "ClusterService/JoinCluster", "ClusterService/RemoveMember", "ClusterService/StepDown",
 		"ClusterService/RotateRoot", "ClusterService/RotateData", "ClusterService/RotateAuthority", "ClusterService/DropOldAuthority", "ClusterService/GetRotation",
 		"IdentityService/GetIdentity", "IdentityService/ListIdentities", "IdentityService/SetIdentityGroups", "IdentityService/DisableIdentity",
-		"IdentityService/EnableIdentity", "IdentityService/RevokeIdentity",
+		"IdentityService/EnableIdentity", "IdentityService/RevokeIdentity", "IdentityService/EndSession",
 		"PolicyService/PutPolicy", "PolicyService/GetPolicy", "PolicyService/ListPolicies", "PolicyService/DeletePolicy", "PolicyService/TestPolicy", "PolicyService/GetPolicySchema",
 		"CredentialService/ListCredentials", "CredentialService/GetCredential", "CredentialService/RevealCredential",
 		"CredentialService/SignWithCredential", "CredentialService/DestroyCredentialVersion", "CredentialService/DeleteCredential",
