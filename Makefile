@@ -35,7 +35,11 @@ deps-test: deps ## install what the tests need
 deps-faults: deps ## install what `make faults` needs
 	@deploy/install-packages strace iproute2 iptables e2fsprogs xfsprogs nbdkit libnbd-bin fuse3
 
-deps-clients: cli/e2e/clients/node_modules/.package-lock.json ## install the trading libraries that the end-to-end tests run
+.PHONY: deps-browser
+deps-browser: ## install the browser that the end-to-end tests run
+	@deploy/install-packages chromium-headless-shell bsdutils
+
+deps-clients: deps-browser cli/e2e/clients/node_modules/.package-lock.json ## install the trading libraries that the end-to-end tests run
 
 cli/e2e/clients/node_modules/.package-lock.json: cli/e2e/clients/package-lock.json
 	@command -v npm >/dev/null || deploy/install-packages nodejs npm

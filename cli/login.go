@@ -26,6 +26,7 @@ const loginTimeout = 10 * time.Minute
 // loginOptions are the flags of "warder login".
 type loginOptions struct {
 	issuer                   string
+	securityKey, totp        bool
 	device, noBrowser, fresh bool
 	port                     uint16
 }
@@ -41,15 +42,21 @@ machine without a browser, give --device and enter a code on another machine.
 The first time, give --endpoint (like VAULT_ADDR) and --ca (like VAULT_CACERT). The command saves both in a context file. Your
 administrator knows them, and must have linked your account with "warder issuer link". You need no role.
 
+Without an identity provider, give --security-key or --totp. First add the key or the app with "warder factor add".
+
 You get a certificate instead of a token, by default for 10 hours. All commands use it until you run "warder logout". It is
 stored with its key beside the context file, as context.login.pem. If the context has a certificate of its own, that stays
 unchanged. "warder whoami" shows who you are.`,
 		Example: `  warder login --endpoint https://warder.example.com:8443 --ca ca.pem   # the first time
   warder login                                                          # every morning
+  warder login --security-key                                           # without an identity provider
   warder login --device                                                 # over SSH
   warder login --fresh                                                  # if a policy demands a recent sign-in`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.logIn(cmd.Context(), func(ctx context.Context, c *client.Client, csr []byte) (*warderv1.Certificate, error) {
+				if o.securityKey || o.totp {
+					return a.signInWithFactor(ctx, c, csr, o)
+				}
 				return a.exchangeIDToken(ctx, c, csr, o)
 			})
 		},
@@ -60,6 +67,11 @@ unchanged. "warder whoami" shows who you are.`,
 	f.BoolVar(&o.noBrowser, "no-browser", false, "only print the address, instead of opening $BROWSER or the default browser")
 	f.BoolVar(&o.fresh, "fresh", false, "ask the provider to check your password and second factor again")
 	f.Uint16Var(&o.port, "port", 0, "port of the redirect address http://127.0.0.1:PORT/callback, if the provider demands a fixed one")
+	f.BoolVar(&o.securityKey, "security-key", false, "use a security key that you have added to Warder")
+	f.BoolVar(&o.totp, "totp", false, useAppHelp)
+	for _, providerFlag := range []string{"provider", "device", "port"} {
+		cmd.MarkFlagsMutuallyExclusive("security-key", "totp", providerFlag)
+	}
 	return cmd
 }
 
@@ -98,7 +110,7 @@ func chooseProvider(ctx context.Context, c *client.Client, name string) (*warder
 		return nil, err
 	}
 	if len(providers) == 0 {
-		return nil, errorWithHint("an administrator can add one: see warder issuer add --help", "the cluster has no identity provider")
+		return nil, errorWithHint("give --security-key or --totp; or an administrator can add a provider: see warder issuer add --help", "the cluster has no identity provider")
 	}
 	for _, p := range providers {
 		if name == p.GetName() || name == fullName(p.GetNamespace(), p.GetName()) || name == "" && len(providers) == 1 {

@@ -170,6 +170,7 @@ func (a *app) clientConfig(s settings) (client.Config, error) {
 	if s.Certificate != "" && a.flags.certificate == "" && a.flags.key == "" {
 		a.renewable = &s
 	}
+	config.ProveSecondFactor = a.secondFactorPrompt(s)
 	source := a.flags.token
 	if source == "" && a.env.Getenv("WARDER_TOKEN") != "" {
 		source = "env:WARDER_TOKEN"

@@ -151,6 +151,9 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	} {
 		n.callJSON(t, method, bodies[method])
 	}
+	n.addApp(t, "admin")
+	n.addSecurityKey(t, "admin")
+	const admin = `{"principal":{"kind":"PRINCIPAL_KIND_OPERATOR","namespace":"system","name":"admin"}}`
 	key := recovery.NewKey()
 	_, err := n.socketClient(t).Recovery.SetUpRecovery(t.Context(), &warderv1.SetUpRecoveryRequest{
 		PublicKey: key.Public().Bytes(), BackupKey: key.BackupKey(), Threshold: 1, Holders: []string{"alice"},
@@ -163,6 +166,7 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	bodies["TokenService/InspectToken"] = fmt.Sprintf(`{"token":%q}`, token["token"])
 	const listAudit, firstThree = "AuditService/ListAuditEntries", `{"count":3}`
 	calls = []recordedCall{
+		{"FactorService/ListFactors", admin, n.callJSON(t, "FactorService/ListFactors", admin)},
 		{listAudit, firstThree, map[string]any{"leaves": n.callJSON(t, listAudit, firstThree)["leaves"]}},
 		{"KeyService/SignWithKey", `{` + wrapped + `,"digest":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}`, nil},
 	}

@@ -18,8 +18,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"warder/api/challenge"
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
+	"warder/daemon/factor/factortest"
 	"warder/internal/stubissuer"
 	"warder/keystore/kv"
 )
@@ -137,6 +139,12 @@ func issuingRequests(t testing.TB, n *testNode) map[string]func(number int) (who
 			n.post(t, n.operator, "/warder.v1.IssuerService/AddIssuer", addIssuerRequest(stub, "default", name))
 			return n.caller(t, nil), fmt.Sprintf(`{"namespace":"default","name":%q,"proof":%q,"csr":%q}`, name, stub.Token("warder", stubissuer.Claims{"sub": "job"}), csr())
 		},
+		"FactorService/CreateInvitation": operator(`{"principal":{"kind":"PRINCIPAL_KIND_OPERATOR","namespace":"system","name":"admin"},"ttl":"60s"}`),
+		"FactorService/AddFactor": func(number int) (caller, string) {
+			invitation := n.invite(t, fmt.Sprintf("person-%d", number))
+			registration := factortest.NewKey().Register(challenge.Enrolment(invitation))
+			return n.caller(t, nil), fmt.Sprintf(`{"token":%q,"registration":%q}`, invitation, base64.StdEncoding.EncodeToString(registration))
+		},
 		"DeviceService/EnrolDevice": func(number int) (caller, string) {
 			return n.caller(t, nil), fmt.Sprintf(`{"token":%q,"csr":%q}`, token(number), csr())
 		},
@@ -175,6 +183,9 @@ func otherMethods() []string {
 		"IssuerService/AddIssuer", "IssuerService/ListIssuers", "IssuerService/GetIssuer", "IssuerService/RemoveIssuer", "IssuerService/LinkAccount", "IssuerService/UnlinkAccount",
 		"KeyService/ListKeys", "KeyService/GetKey", "KeyService/SignWithKey", "KeyService/DestroyKeyVersion",
 		"RecoveryService/SetUpRecovery", "RecoveryService/GetRecovery", "RecoveryService/StartDrill", "RecoveryService/FinishDrill",
+		"FactorService/GetInvitation", "FactorService/ConfirmInvitation", "FactorService/ListFactors", "FactorService/ListOwnFactors",
+		"FactorService/RemoveFactor", "FactorService/ResetFactors", "FactorService/ProveFactor",
+		"FactorService/SignInWithFactor", // cannot be repeated, because it uses up its proof: see TestFailedFactorSignInIssuesNothing
 		"TokenService/InspectToken", "TokenService/RevokeToken",
 		"AuditService/TailAudit", "AuditService/SearchAudit", "AuditService/GetAuditCheckpoint", "AuditService/ListAuditEntries", "AuditService/ListAuditAnchors",
 		"AuditService/AcknowledgeAuditLoss",
@@ -317,7 +328,7 @@ func (n *testNode) checkFailure(t *testing.T, what string, got answer, reason st
 	if got.reason != reason {
 		t.Errorf("%s: %d %s; want %s", what, got.status, got.body, reason)
 	}
-	for _, issued := range []string{"BEGIN CERTIFICATE", `"token"`, "eyJ", "wet1.", "wjt1."} {
+	for _, issued := range []string{"BEGIN CERTIFICATE", `"token"`, "eyJ", "wet1.", "wfi1.", "wjt1."} {
 		if bytes.Contains(got.body, []byte(issued)) {
 			t.Errorf("%s: the error contains %q: %s", what, issued, got.body)
 		}

@@ -20,11 +20,13 @@ import (
 	"warder/daemon/authn/federated"
 	"warder/daemon/authn/leased"
 	"warder/daemon/authn/mtls"
+	"warder/daemon/authn/person"
 	"warder/daemon/authn/socket"
 	"warder/daemon/backup"
 	"warder/daemon/broker"
 	"warder/daemon/credential"
 	"warder/daemon/device"
+	"warder/daemon/factor"
 	"warder/daemon/gateway/rest"
 	"warder/daemon/identity/registry"
 	"warder/daemon/issuer"
@@ -64,6 +66,7 @@ type member struct {
 	keys        *device.Keys
 	credentials *credential.Store
 	tokens      *token.Service
+	factors     *factor.Store
 	leases      *lease.Service
 	connections *rest.Connections
 	prices      *market.Prices
@@ -138,6 +141,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 	if err != nil {
 		return err
 	}
+	m.factors = factor.New(m.db, m.holder, clock)
 	m.leases = lease.New(lease.Config{Holder: m.holder, Revocations: m.tokens, Identities: m.registry, Clock: clock})
 	enrolment := device.NewEnrolmentTokens(m.db, clock)
 	m.access = m.newAccessPipeline(saved.TrustDomain, enrolment)
@@ -156,7 +160,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 		Approvals:    m.approvals,
 		NodeIdentity: saved, Version: m.program.Version, Dev: m.cfg.Dev, DB: m.db, Store: m.store, Cluster: m.raft, Keeper: m.keeper, Upgrades: m.upgrades,
 		Access: m.access, Holder: m.holder, Registry: m.registry, Policies: m.policies, Tokens: m.tokens, Leases: m.leases, Authority: m.authority, Sessions: m.sessions,
-		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Audit: m.audit, Anchors: m.anchors, Issuers: m.issuers,
+		Profiles: profiles, Credentials: m.credentials, Risk: m.risk, Keys: m.keys, Enrolment: enrolment, Factors: m.factors, Audit: m.audit, Anchors: m.anchors, Issuers: m.issuers,
 		Started: m.started, Problems: m.readinessProblems, Warnings: m.warnings, Brokers: m.brokerStatuses, Observe: m.metrics.observe, Clock: clock, Logger: m.logger,
 		CancelOpen: m.cancelOpenOrders, Backups: m.backups, BeginQuorumRecovery: m.beginQuorumRecovery, Examiner: m,
 	})
@@ -177,6 +181,7 @@ func (m *member) newAccessPipeline(trustDomain string, enrolment *device.Enrolme
 			certificates,
 			bearer.New(certificates, m.tokens),
 			leased.New(certificates, m.leases),
+			person.New(m.factors),
 			socket.Authenticator{},
 			federated.New(m.issuers),
 			admission.New(enrolment, m.keeper, m.db),

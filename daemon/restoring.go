@@ -16,6 +16,7 @@ import (
 	"warder/daemon/audit"
 	"warder/daemon/backup"
 	"warder/daemon/device"
+	"warder/daemon/factor"
 	"warder/daemon/identity/registry"
 	"warder/daemon/issuer"
 	"warder/daemon/pki"
@@ -40,7 +41,7 @@ func newRestorer(env *environment) *backup.Restorer {
 			issuer.FindRevocations,
 			approval.FindRevocations,
 			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations, session.FindRevocations,
-			device.FindRevocations, risk.FindRevocations, pki.FindRevocations, backup.FindRevocations,
+			device.FindRevocations, factor.FindRevocations, risk.FindRevocations, pki.FindRevocations, backup.FindRevocations,
 		},
 	})
 }

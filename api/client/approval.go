@@ -82,12 +82,13 @@ func (approvalWaiter) WrapStreamingHandler(next connect.StreamingHandlerFunc) co
 	return next
 }
 
-// waitingStream is a stream with one request message. It starts again when that request is approved.
+// waitingStream is a stream with one request message. If a node refuses that request and wait returns nil, it starts again.
 type waitingStream struct {
 	connect.StreamingClientConn
 	request any
 	open    func() connect.StreamingClientConn
 	wait    func(error) error
+	begun   bool // a message has arrived, so starting again would repeat it
 }
 
 func (s *waitingStream) Send(message any) error {
@@ -98,8 +99,9 @@ func (s *waitingStream) Send(message any) error {
 func (s *waitingStream) Receive(message any) error {
 	for {
 		err := s.StreamingClientConn.Receive(message)
-		if err == nil {
-			return nil
+		if err == nil || s.begun {
+			s.begun = true
+			return err
 		}
 		if err := s.wait(err); err != nil {
 			return err

@@ -30,6 +30,7 @@ type Client struct {
 	Audit       warderv1connect.AuditServiceClient
 	Quorum      warderv1connect.QuorumServiceClient
 	Recovery    warderv1connect.RecoveryServiceClient
+	Factors     warderv1connect.FactorServiceClient
 	Risk        warderv1connect.RiskServiceClient
 
 	config    Config
@@ -48,7 +49,7 @@ func Dial(config Config) (*Client, error) {
 	c := &Client{config: config, endpoints: endpoints, transport: newTransport(config, endpoints)}
 	const base = "https://endpoint.invalid" // the transport replaces this URL with the endpoint of each attempt
 	options := connect.WithClientOptions(
-		connect.WithInterceptors(approvalWaiter{client: c}, &retrier{client: c}),
+		connect.WithInterceptors(approvalWaiter{client: c}, secondFactorProver{config.ProveSecondFactor}, &retrier{client: c}),
 		connect.WithAcceptCompression("gzip", nil, nil),
 		connect.WithReadMaxBytes(config.MaxResponse),
 	)
@@ -70,6 +71,7 @@ func Dial(config Config) (*Client, error) {
 	c.Audit = warderv1connect.NewAuditServiceClient(c.transport, base, options)
 	c.Quorum = warderv1connect.NewQuorumServiceClient(c.transport, base, options)
 	c.Recovery = warderv1connect.NewRecoveryServiceClient(c.transport, base, options)
+	c.Factors = warderv1connect.NewFactorServiceClient(c.transport, base, options)
 	c.Risk = warderv1connect.NewRiskServiceClient(c.transport, base, options)
 	return c, nil
 }

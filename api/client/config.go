@@ -40,6 +40,8 @@ type Config struct {
 	DialTimeout time.Duration
 	// MaxResponse is the largest accepted response in bytes. The default is 8 MiB.
 	MaxResponse int
+	// ProveSecondFactor, if set, is called when a node demands a recent second factor. If it succeeds, the client repeats the call once.
+	ProveSecondFactor func(context.Context) error
 	// Retry configures how often and how fast failed calls are repeated.
 	Retry Retry
 	// WaitForApproval, if set, makes a call wait if it needs approval by others. The client then repeats the call. Meanwhile it

@@ -83,7 +83,7 @@ type Target struct {
 	Object any
 	// Control is set if the request would let its caller act as another identity.
 	Control *IdentityControl
-	// Check, if set, can refuse a request that the policies permit.
+	// Check, if set, can refuse a request that the policies permit, or that needs no policy.
 	Check func(Caller) error
 	// Prepare, if set, runs while the record of a permitted request is written to the audit log. It must have no effect outside of the node,
 	// because the request is still refused if the record cannot be written.

@@ -25,6 +25,7 @@ import (
 	"warder/daemon/broker"
 	"warder/daemon/credential"
 	"warder/daemon/device"
+	"warder/daemon/factor"
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/daemon/issuer"
@@ -143,6 +144,16 @@ func errorTable() []errorMapping {
 		{approval.ErrReason, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
 		{approval.ErrTooMany, warderv1.Reason_REASON_LIMIT_REACHED, true},
 		{approval.ErrTooLarge, warderv1.Reason_REASON_TOO_LARGE, true},
+
+		{factor.ErrRefused, warderv1.Reason_REASON_FACTOR_REFUSED, true},
+		{factor.ErrNoProof, warderv1.Reason_REASON_FACTOR_REFUSED, true},
+		{factor.ErrLocked, warderv1.Reason_REASON_FACTOR_LOCKED, true},
+		{factor.ErrInvitation, warderv1.Reason_REASON_UNAUTHENTICATED, true},
+		{factor.ErrInvalid, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
+		{factor.ErrDisabled, warderv1.Reason_REASON_ILLEGAL_STATE, true},
+		{factor.ErrNotFound, warderv1.Reason_REASON_NOT_FOUND, true},
+		{factor.ErrExists, warderv1.Reason_REASON_ALREADY_EXISTS, true},
+		{factor.ErrTooMany, warderv1.Reason_REASON_LIMIT_REACHED, true},
 
 		{upgrade.ErrTooOld, warderv1.Reason_REASON_ILLEGAL_STATE, true},
 		{upgrade.ErrIrreversible, warderv1.Reason_REASON_ILLEGAL_STATE, true},
@@ -315,6 +326,9 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 	if pending := (*approval.PendingError)(nil); errors.As(err, &pending) {
 		info.Approval = pending.Hash
 	}
+	if errors.Is(err, factor.ErrNoProof) { // a successful request for a nonce would let strangers fill the audit log
+		info.Nonce, _ = s.Factors.Nonce() // fails only if the node was just sealed
+	}
 	level := slog.LevelInfo
 	var refusal *access.Refusal
 	if errors.As(err, &refusal) {
@@ -354,6 +368,8 @@ func hintFor(err error) string {
 		return "check the issuer's name; an operator can see the cause with: warder issuer show NAME"
 	case errors.Is(err, errOwnIssuer):
 		return "ask another operator, or use a certificate from: warder identity issue"
+	case errors.Is(err, factor.ErrInvitation):
+		return "ask an operator for a new invitation: warder factor invite PRINCIPAL"
 	case errors.Is(err, seal.ErrJoinRefused):
 		return "ask an operator for a new join token: warder operator join-token NODE FINGERPRINT"
 	case errors.Is(err, cluster.ErrHasQuorum):

@@ -116,6 +116,17 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.DiagnosisServiceDiagnoseProcedure:     {Action: policy.ClusterRead, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: clusterTarget},
 		warderv1connect.DiagnosisServiceGetDebugDataProcedure: {Action: policy.SystemDebug, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: clusterTarget},
 
+		warderv1connect.FactorServiceCreateInvitationProcedure:  {Action: policy.IdentityIssueCertificate, Callers: registered | local, Limit: admin, Resolve: invitationTarget},
+		warderv1connect.FactorServiceListFactorsProcedure:       {Action: policy.IdentityRead, Callers: registered | local, Limit: read, Resolve: identityTarget},
+		warderv1connect.FactorServiceRemoveFactorProcedure:      {Action: policy.IdentityRevoke, Callers: registered | local, Limit: admin, Resolve: identityTargetWithKind},
+		warderv1connect.FactorServiceResetFactorsProcedure:      {Action: policy.IdentityRevoke, Callers: registered | local, Limit: admin, Resolve: identityTargetWithKind},
+		warderv1connect.FactorServiceListOwnFactorsProcedure:    {Callers: registered, Open: true, Limit: admin, Resolve: ownFactorsTarget},
+		warderv1connect.FactorServiceProveFactorProcedure:       {Callers: registered, Open: true, Limit: admin, Resolve: s.factorProofTarget},
+		warderv1connect.FactorServiceConfirmInvitationProcedure: {Callers: registered, Open: true, Limit: admin, Resolve: s.factorProofTarget},
+		warderv1connect.FactorServiceGetInvitationProcedure:     {Callers: access.Admitted, SingleUseToken: invitationEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
+		warderv1connect.FactorServiceAddFactorProcedure:         {Callers: access.Admitted, SingleUseToken: invitationEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
+		warderv1connect.FactorServiceSignInWithFactorProcedure:  {Callers: access.Admitted, SingleUseToken: factorEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
+
 		warderv1connect.DeviceServiceCreateEnrolmentTokenProcedure: {Action: policy.DeviceEnrolmentToken, Callers: registered, Limit: write, Resolve: enrolmentTarget},
 		warderv1connect.DeviceServiceEnrolDeviceProcedure:          {Callers: access.Admitted, SingleUseToken: singleUseTokenReader(identity.Device), Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Device)},
 
@@ -204,6 +215,7 @@ func protoFiles() []protoreflect.FileDescriptor {
 	return []protoreflect.FileDescriptor{
 		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_quorum_proto, warderv1.File_warder_v1_identity_proto,
 		warderv1.File_warder_v1_recovery_proto,
+		warderv1.File_warder_v1_factor_proto,
 		warderv1.File_warder_v1_diagnosis_proto,
 		warderv1.File_warder_v1_issuer_proto,
 		warderv1.File_warder_v1_approval_proto,

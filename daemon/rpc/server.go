@@ -20,6 +20,7 @@ import (
 	"warder/daemon/broker"
 	"warder/daemon/credential"
 	"warder/daemon/device"
+	"warder/daemon/factor"
 	"warder/daemon/identity/registry"
 	"warder/daemon/issuer"
 	"warder/daemon/lease"
@@ -74,6 +75,7 @@ type Config struct {
 	Credentials  *credential.Store
 	Risk         *risk.Controls
 	Keys         *device.Keys
+	Factors      *factor.Store
 	Enrolment    *device.EnrolmentTokens
 	Audit        *audit.Log
 	Anchors      *audit.AnchorStore
@@ -143,6 +145,7 @@ func (s *Server) newServiceMux() http.Handler {
 	handle(warderv1connect.NewRecoveryServiceHandler(recoveryService{s}, options...))
 	handle(warderv1connect.NewRiskServiceHandler(riskService{s}, options...))
 	keys := handle(warderv1connect.NewKeyServiceHandler(keyService{s}, options...))
+	handle(warderv1connect.NewFactorServiceHandler(factorService{s}, options...))
 	handle(warderv1connect.NewDeviceServiceHandler(deviceService{s}, options...))
 	tokens := handle(warderv1connect.NewTokenServiceHandler(tokenService{s}, options...))
 	handle(warderv1connect.NewAuditServiceHandler(auditService{s}, options...))

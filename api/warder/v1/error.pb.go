@@ -62,6 +62,10 @@ const (
 	Reason_REASON_LEASE_REVOKED Reason = 15
 	// The certificate's session has ended: by a sign-out, or because its identity or issuer was revoked.
 	Reason_REASON_SESSION_ENDED Reason = 16
+	// The security key, password or code is wrong, missing or already used.
+	Reason_REASON_FACTOR_REFUSED Reason = 18
+	// The authenticator app is locked after too many wrong codes.
+	Reason_REASON_FACTOR_LOCKED Reason = 19
 	// No policy permits the action.
 	Reason_REASON_PERMISSION_DENIED Reason = 20
 	// The resource belongs to another namespace than the caller.
@@ -162,6 +166,8 @@ var (
 		14: "REASON_LEASE_EXPIRED",
 		15: "REASON_LEASE_REVOKED",
 		16: "REASON_SESSION_ENDED",
+		18: "REASON_FACTOR_REFUSED",
+		19: "REASON_FACTOR_LOCKED",
 		20: "REASON_PERMISSION_DENIED",
 		21: "REASON_NAMESPACE_FOREIGN",
 		22: "REASON_RIGHTS_NOT_HELD",
@@ -219,6 +225,8 @@ var (
 		"REASON_LEASE_EXPIRED":             14,
 		"REASON_LEASE_REVOKED":             15,
 		"REASON_SESSION_ENDED":             16,
+		"REASON_FACTOR_REFUSED":            18,
+		"REASON_FACTOR_LOCKED":             19,
 		"REASON_PERMISSION_DENIED":         20,
 		"REASON_NAMESPACE_FOREIGN":         21,
 		"REASON_RIGHTS_NOT_HELD":           22,
@@ -302,7 +310,9 @@ type ErrorInfo struct {
 	// The path of the invalid field, for example "grants[0].actions"; empty if no field is invalid.
 	Field string `protobuf:"bytes,6,opt,name=field,proto3" json:"field,omitempty"`
 	// With APPROVAL_REQUIRED: the hash of the request, for ApprovalService.
-	Approval      string `protobuf:"bytes,7,opt,name=approval,proto3" json:"approval,omitempty"`
+	Approval string `protobuf:"bytes,7,opt,name=approval,proto3" json:"approval,omitempty"`
+	// For SignInWithFactor without a proof: the nonce for the FactorProof of a security key.
+	Nonce         []byte `protobuf:"bytes,8,opt,name=nonce,proto3" json:"nonce,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -386,11 +396,18 @@ func (x *ErrorInfo) GetApproval() string {
 	return ""
 }
 
+func (x *ErrorInfo) GetNonce() []byte {
+	if x != nil {
+		return x.Nonce
+	}
+	return nil
+}
+
 var File_warder_v1_error_proto protoreflect.FileDescriptor
 
 const file_warder_v1_error_proto_rawDesc = "" +
 	"\n" +
-	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\"\xf5\x01\n" +
+	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\"\x8b\x02\n" +
 	"\tErrorInfo\x12)\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x11.warder.v1.ReasonR\x06reason\x12\x1f\n" +
 	"\vincident_id\x18\x02 \x01(\tR\n" +
@@ -400,7 +417,8 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"retryAfter\x12\x1a\n" +
 	"\bpolicies\x18\x05 \x03(\tR\bpolicies\x12\x14\n" +
 	"\x05field\x18\x06 \x01(\tR\x05field\x12\x1a\n" +
-	"\bapproval\x18\a \x01(\tR\bapproval*\xda\v\n" +
+	"\bapproval\x18\a \x01(\tR\bapproval\x12\x14\n" +
+	"\x05nonce\x18\b \x01(\fR\x05nonce*\x8f\f\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REASON_UNAUTHENTICATED\x10\x01\x12\x1e\n" +
@@ -419,7 +437,9 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x14REASON_LEASE_INVALID\x10\r\x12\x18\n" +
 	"\x14REASON_LEASE_EXPIRED\x10\x0e\x12\x18\n" +
 	"\x14REASON_LEASE_REVOKED\x10\x0f\x12\x18\n" +
-	"\x14REASON_SESSION_ENDED\x10\x10\x12\x1c\n" +
+	"\x14REASON_SESSION_ENDED\x10\x10\x12\x19\n" +
+	"\x15REASON_FACTOR_REFUSED\x10\x12\x12\x18\n" +
+	"\x14REASON_FACTOR_LOCKED\x10\x13\x12\x1c\n" +
 	"\x18REASON_PERMISSION_DENIED\x10\x14\x12\x1c\n" +
 	"\x18REASON_NAMESPACE_FOREIGN\x10\x15\x12\x1a\n" +
 	"\x16REASON_RIGHTS_NOT_HELD\x10\x16\x12\x1e\n" +

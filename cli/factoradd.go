@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base32"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"rsc.io/qr"
+
+	"warder/api/challenge"
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/securitykey"
+)
+
+func (a *app) newFactorAddCmd() *cobra.Command {
+	var source, name string
+	var useApp bool
+	cmd := &cobra.Command{
+		Use:   "add",
+		Short: "Add a security key or an authenticator app, with an invitation",
+		Long: `Add a security key, or with --totp an authenticator app. You need an invitation from "warder factor invite", but no certificate.
+
+A security key must support passkeys (FIDO2), and check a PIN or a fingerprint.
+For an app, Warder generates a password that you enter with each code. Keep it in your password manager.`,
+		Example: `  warder factor add --endpoint https://warder.example.com:8443 --ca ca.pem
+  warder factor add --totp --name phone --invitation @invitation.txt`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			reply, err := a.addFactor(cmd.Context(), source, name, useApp)
+			return a.showResponse(reply, err, func(t *table) {
+				t.row("added", reply.GetFactor().GetName())
+				t.row("sign in with", "warder login --"+factorKindName(reply.GetFactor()))
+				if useApp {
+					t.row("password", reply.GetPassword())
+					t.appendText("\nSave the password now: Warder cannot show it again. To sign in, wait for the app's next code.\n")
+				}
+			})
+		},
+	}
+	cmd.Flags().StringVar(&source, "invitation", "-", "the invitation, as @file, env:VARIABLE, or - to enter it")
+	cmd.Flags().StringVar(&name, "name", "", "name of the factor in lists (default: its kind)")
+	cmd.Flags().BoolVar(&useApp, "totp", false, "add an authenticator app instead of a security key")
+	return cmd
+}
+
+// enrolment is a factor that is being added.
+type enrolment struct {
+	client            *client.Client
+	request           *warderv1.AddFactorRequest
+	operator, cluster string
+}
+
+func (a *app) addFactor(ctx context.Context, source, name string, useApp bool) (*warderv1.AddFactorResponse, error) {
+	s, err := a.settings()
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // "warder login" will create the context file
+		return nil, err
+	}
+	s.Certificate = "" // it may be missing or expired
+	c, err := a.dialWithoutToken(s)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	request := &warderv1.AddFactorRequest{Name: name}
+	if source == "-" {
+		request.Token, err = a.readSecretLine("Invitation")
+	} else {
+		request.Token, err = a.readSecretText("--invitation", source)
+	}
+	if err != nil {
+		return nil, err
+	}
+	invited, err := c.Factors.GetInvitation(ctx, &warderv1.GetInvitationRequest{Token: request.GetToken()})
+	if err != nil {
+		return nil, err
+	}
+	e := enrolment{client: c, request: request, operator: principalText(invited.GetPrincipal()), cluster: invited.GetTrustDomain()}
+	if useApp {
+		return a.addAuthenticatorApp(ctx, e)
+	}
+	return a.addSecurityKey(ctx, e)
+}
+
+// addSecurityKey does not start the browser. Other users could read the URL in its arguments, and add their own key.
+func (a *app) addSecurityKey(ctx context.Context, e enrolment) (reply *warderv1.AddFactorResponse, err error) {
+	page := securitykey.Request{Title: "Add a security key for " + e.operator, Cluster: e.cluster, NewAccount: e.operator, Challenge: challenge.Enrolment(e.request.GetToken())}
+	show := func(url string) {
+		a.logf("To add your security key, open this page in a browser on this machine:\n\n  %s\n", url)
+	}
+	err = securitykey.Ask(ctx, page, show, func(registration []byte) (err error) {
+		e.request.Factor = &warderv1.AddFactorRequest_Registration{Registration: registration}
+		reply, err = e.client.Factors.AddFactor(ctx, e.request)
+		return err
+	})
+	return reply, err
+}
+
+func (a *app) addAuthenticatorApp(ctx context.Context, e enrolment) (*warderv1.AddFactorResponse, error) {
+	secret := make([]byte, 20) // RFC 4226, section 4
+	if _, err := rand.Read(secret); err != nil {
+		return nil, err
+	}
+	text := base32.StdEncoding.EncodeToString(secret)
+	if _, terminal := a.terminalFD(a.env.Stderr); terminal {
+		account := strings.ReplaceAll(strings.TrimPrefix(e.operator, "operator:"), "/", ".")
+		code, err := qr.Encode(fmt.Sprintf("otpauth://totp/Warder:%s@%s?secret=%s&issuer=Warder", account, e.cluster, text), qr.L)
+		if err != nil {
+			return nil, fmt.Errorf("create the QR code: %w", err)
+		}
+		a.logf("Scan this with your authenticator app:\n\n%s", drawQRCode(code))
+	}
+	a.logf("Set-up key for the app: %s", text)
+	for {
+		code, err := a.readCode()
+		if err != nil {
+			return nil, err
+		}
+		e.request.Factor = &warderv1.AddFactorRequest_App{App: &warderv1.AuthenticatorApp{Secret: secret, Code: code}}
+		reply, err := e.client.Factors.AddFactor(ctx, e.request)
+		if !errors.Is(err, client.ReasonError(warderv1.Reason_REASON_FACTOR_REFUSED)) {
+			return reply, err
+		}
+		a.logf("That code is wrong. Check the phone's clock, and try again.")
+	}
+}
+
+// drawQRCode draws two rows of the code in each line of text. It sets the colours, because scanners need black on white.
+func drawQRCode(code *qr.Code) string {
+	const margin = 4
+	blocks := map[[2]bool]rune{{false, false}: ' ', {true, false}: '▀', {false, true}: '▄', {true, true}: '█'}
+	var out strings.Builder
+	for y := -margin; y < code.Size+margin; y += 2 {
+		out.WriteString("\x1b[30;107m")
+		for x := -margin; x < code.Size+margin; x++ {
+			out.WriteRune(blocks[[2]bool{code.Black(x, y), code.Black(x, y+1)}])
+		}
+		out.WriteString("\x1b[0m\n")
+	}
+	return out.String()
+}

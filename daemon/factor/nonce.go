@@ -1,0 +1,43 @@
+package factor
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"time"
+)
+
+const nonceLifetime = 5 * time.Minute
+
+// Nonce returns a value for a security key's challenge. Every node of this cluster can verify it, so nothing is stored.
+//
+//	time of issue (Unix nanoseconds, 8 bytes, big-endian) | HMAC-SHA-256 of these bytes
+func (s *Store) Nonce() ([]byte, error) { return s.nonceAt(s.clock().UnixNano()) }
+
+func (s *Store) nonceAt(issued int64) ([]byte, error) {
+	ring, err := s.holder.Keyring()
+	if err != nil {
+		return nil, err
+	}
+	key := ring.Derive("factor nonces")
+	nonce := binary.BigEndian.AppendUint64(nil, uint64(issued))
+	mac := hmac.New(sha256.New, key[:])
+	mac.Write(nonce)
+	return mac.Sum(nonce), nil
+}
+
+// verifyNonce returns a nonce's time of issue, or ErrRefused.
+func (s *Store) verifyNonce(nonce []byte) (issued int64, err error) {
+	if len(nonce) != 8+sha256.Size {
+		return 0, ErrRefused
+	}
+	issued = int64(binary.BigEndian.Uint64(nonce))
+	want, err := s.nonceAt(issued)
+	if err != nil {
+		return 0, err
+	}
+	if !hmac.Equal(nonce, want) || s.clock().Sub(time.Unix(0, issued)).Abs() >= nonceLifetime {
+		return 0, ErrRefused
+	}
+	return issued, nil
+}

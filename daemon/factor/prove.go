@@ -1,0 +1,67 @@
+package factor
+
+import (
+	"context"
+	"errors"
+
+	"warder/api/challenge"
+	"warder/daemon/identity"
+	"warder/keystore/kv"
+)
+
+// Proof shows that the caller has a factor. It contains either Nonce and Assertion, or Password and Code.
+type Proof struct {
+	Nonce     []byte // from [Store.Nonce]
+	Assertion []byte // the security key's response (WebAuthn Level 3, AuthenticationResponseJSON)
+
+	Password, Code string
+}
+
+// Proved identifies the factor to which a proof belongs.
+type Proved struct {
+	Operator identity.Principal
+	Epoch    uint64
+	Name     identity.Name
+	Kind     Kind
+}
+
+// Prove verifies a proof and uses it up in the whole cluster. A security key must have signed the purpose.
+//
+// If the password is right, the result identifies the factor even with an error, for the audit log.
+func (s *Store) Prove(ctx context.Context, proof Proof, purpose challenge.Purpose) (Proved, error) {
+	if len(proof.Assertion) > 0 {
+		return s.proveKey(ctx, proof, purpose)
+	}
+	if proof.Password == "" && proof.Code == "" {
+		return Proved{}, ErrNoProof
+	}
+	return s.useFactor(ctx, hashPassword(proof.Password), func(f *storedFactor) error { return f.useCode(proof.Code, s.clock()) })
+}
+
+// errWrongCode is a refusal that has changed the factor's count of wrong codes.
+var errWrongCode = errors.New("wrong code")
+
+// useFactor calls use with the factor that has the hash, and stores the changed factor.
+//
+// The caller learns whether a code was right only after the attempt is committed. So parallel guesses on several nodes cannot exceed the limit.
+func (s *Store) useFactor(ctx context.Context, hash string, use func(*storedFactor) error) (proved Proved, err error) {
+	var refusal error
+	err = s.update(ctx, func(tx *kv.Tx) error {
+		found, err := findAccount(tx, hash, ErrRefused)
+		if err != nil {
+			return err
+		}
+		f := &found.Factors[found.indexOfHash(hash)]
+		proved = Proved{Operator: found.Operator, Epoch: found.Epoch, Name: f.Name, Kind: f.Kind}
+		if refusal = use(f); refusal == nil {
+			f.LastUsed = s.clock().UTC()
+		} else if !errors.Is(refusal, errWrongCode) {
+			return refusal
+		}
+		return found.save(tx)
+	})
+	if err == nil && refusal != nil {
+		err = ErrRefused
+	}
+	return proved, err
+}
