@@ -108,16 +108,16 @@ func (a *app) showFactors(factors []*warderv1.Factor, err error) error {
 
 func factorKindName(f *warderv1.Factor) string { return enumDisplayName(f.GetKind(), "FACTOR_KIND_") }
 
-const sessionsRemainHelp = `
+const factorRemovalHelp = `
 
-The operator's sessions continue. If somebody else may have used a factor, run "warder identity revoke" instead.
+Sessions that began with a removed factor end. If somebody else may have used a factor, run "warder identity revoke" instead.
 That ends all sessions, certificates and factors.`
 
 func (a *app) newFactorRemoveCmd() *cobra.Command {
 	return a.withConfirmation(&cobra.Command{
 		Use:     "remove PRINCIPAL NAME",
 		Short:   "Remove one factor of an operator",
-		Long:    "Remove one factor of an operator, and the operator's open invitation." + sessionsRemainHelp,
+		Long:    "Remove one factor of an operator, and the operator's open invitation." + factorRemovalHelp,
 		Example: "  warder factor remove operator:system/alice old-phone",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withOperator(cmd, args[0], func(c *client.Client, _ settings, operator *warderv1.Principal) error {
@@ -132,7 +132,7 @@ func (a *app) newFactorResetCmd() *cobra.Command {
 	return a.withConfirmation(&cobra.Command{
 		Use:     "reset PRINCIPAL",
 		Short:   "Remove all factors of an operator",
-		Long:    "Remove all factors of an operator, and the operator's open invitation." + sessionsRemainHelp,
+		Long:    "Remove all factors of an operator, and the operator's open invitation." + factorRemovalHelp,
 		Example: "  sudo warder factor reset operator:system/alice --socket " + defaultSocket,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withOperator(cmd, args[0], func(c *client.Client, _ settings, operator *warderv1.Principal) error {

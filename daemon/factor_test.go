@@ -1,6 +1,7 @@
 package daemon_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
@@ -224,5 +225,18 @@ func TestFailedFactorSignInIssuesNothing(t *testing.T) {
 			log.disarm()
 			failOn(t, tryFactor(t, stranger, sign(challenge.SignIn(public)), csr))
 		}
+	}
+
+	// The factor is removed between the two steps.
+	_, csr := newRequest(t)
+	proof := n.addApp(t, "bob")
+	log.arm(1, func(ctx context.Context, entry []byte, inner kv.Log) ([]byte, error) {
+		if _, err := n.client.Factors.ResetFactors(ctx, &warderv1.ResetFactorsRequest{Principal: invitationRequest("bob").GetPrincipal()}); err != nil {
+			return nil, err
+		}
+		return inner.Propose(ctx, entry)
+	})
+	if err := tryFactor(t, stranger, proof, csr); client.Reason(err) != warderv1.Reason_REASON_FACTOR_REFUSED {
+		t.Errorf("a sign-in during the removal of its factor: %v", err)
 	}
 }

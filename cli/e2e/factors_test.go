@@ -169,9 +169,12 @@ func TestPeopleSignInWithFactors(t *testing.T) {
 
 	t.Log("Removed factors no longer work.")
 	bob("factor remove operator:system/alice blue --yes").finish(0, "removed")
+	alice("factor list").finish(2, "SESSION_ENDED")
+	bob("factor list").finish(0, "totp")
 	useKey(alice("login --security-key"), "", "That did not work").finish(2, "FACTOR_REFUSED")
 	root("factor reset operator:system/bob --yes"+socket).finish(0, "removed")
 	root("factor list operator:system/bob --format json"+socket).finish(0, `"factors": \[\]`)
+	bob("factor list --linearizable").finish(2, "SESSION_ENDED")
 	browser.input.Close()
 	browser.command.Wait()
 }

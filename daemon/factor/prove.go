@@ -3,6 +3,7 @@ package factor
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"warder/api/challenge"
 	"warder/daemon/identity"
@@ -36,6 +37,15 @@ func (s *Store) Prove(ctx context.Context, proof Proof, purpose challenge.Purpos
 		return Proved{}, ErrNoProof
 	}
 	return s.useFactor(ctx, hashPassword(proof.Password), func(f *storedFactor) error { return f.useCode(proof.Code, s.clock()) })
+}
+
+// CheckExistsTx returns ErrRefused if a factor was removed after its proof.
+func CheckExistsTx(tx *kv.Tx, operator identity.Principal, name string) error {
+	found, err := loadAccount(tx, operator)
+	if err == nil && !slices.ContainsFunc(found.Factors, func(f storedFactor) bool { return f.Name.String() == name }) {
+		return ErrRefused
+	}
+	return err
 }
 
 // errWrongCode is a refusal that has changed the factor's count of wrong codes.

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"warder/daemon/identity"
 	"warder/daemon/policy"
 	"warder/daemon/session"
+	"warder/keystore/kv"
 )
 
 // factorSessionTTL is a working day.
@@ -133,14 +135,17 @@ func (s factorService) RemoveFactor(ctx context.Context, request *warderv1.Remov
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Factors.Remove(ctx, authorizedObject[identity.Principal](ctx), name); err != nil {
+	operator := authorizedObject[identity.Principal](ctx)
+	// The sessions end even if the factor is missing, so that the caller can repeat an interrupted removal.
+	if err := cmp.Or(s.Factors.Remove(ctx, operator, name), s.Sessions.EndOfFactor(ctx, operator, name)); err != nil {
 		return nil, err
 	}
 	return &warderv1.RemoveFactorResponse{}, nil
 }
 
 func (s factorService) ResetFactors(ctx context.Context, _ *warderv1.ResetFactorsRequest) (*warderv1.ResetFactorsResponse, error) {
-	if err := s.Factors.Reset(ctx, authorizedObject[identity.Principal](ctx)); err != nil {
+	operator := authorizedObject[identity.Principal](ctx)
+	if err := cmp.Or(s.Factors.Reset(ctx, operator), s.Sessions.EndOfFactor(ctx, operator, identity.Name{})); err != nil {
 		return nil, err
 	}
 	return &warderv1.ResetFactorsResponse{}, nil
@@ -151,6 +156,7 @@ func (s factorService) SignInWithFactor(ctx context.Context, request *warderv1.S
 	caller.SignIn.SecondFactorTime = s.Clock().UTC() // each proof has two parts: a key and its PIN, or a password and a code
 	certificate, err := s.Sessions.Start(ctx, session.Request{
 		Principal: caller.Principal, Epoch: caller.Epoch, CSR: request.GetCsr(), TTL: factorSessionTTL, SignIn: caller.SignIn,
+		Also: func(tx *kv.Tx) error { return factor.CheckExistsTx(tx, caller.Principal, caller.SignIn.Subject) },
 	})
 	if err != nil {
 		return nil, err

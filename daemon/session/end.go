@@ -38,6 +38,17 @@ func (s *Store) EndOfIssuer(ctx context.Context, p identity.Principal, issuer st
 	return s.deleteAll(ctx, func(r record) bool { return r.Principal == p && r.SignIn.Issuer == issuer })
 }
 
+// EndOfFactor ends an operator's sessions that began with the named security key or authenticator app. The zero name stands for all of them.
+func (s *Store) EndOfFactor(ctx context.Context, p identity.Principal, name identity.Name) error {
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return err
+	}
+	return s.deleteAll(ctx, func(r record) bool {
+		byFactor := r.SignIn.Method == identity.MethodSecurityKey || r.SignIn.Method == identity.MethodTOTP
+		return r.Principal == p && byFactor && (name.IsZero() || r.SignIn.Subject == name.String())
+	})
+}
+
 // Sweep deletes the records that have expired, and those of revoked or disabled identities.
 func (s *Store) Sweep(ctx context.Context) error {
 	now := s.cfg.Clock()
