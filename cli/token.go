@@ -121,6 +121,10 @@ func addTokenRows(t *table, r *warderv1.InspectTokenResponse) {
 		t.row("max uses", r.GetMaxUses())
 	}
 	t.row("epoch", r.GetEpoch())
+	if len(r.GetCertificateSha256()) == 0 {
+		t.row("bound to", "a DPoP key")
+		return
+	}
 	t.row("bound to", fmt.Sprintf("sha256:%s", hex.EncodeToString(r.GetCertificateSha256())))
 }
 

@@ -53,9 +53,9 @@ func (m *member) connectToBrokers(profiles *broker.Registry) (*rest.Connections,
 	return rest.NewConnections(proxy, roots, profiles), nil
 }
 
-// apiHandler serves the API and the gateway over TLS.
+// apiHandler serves the API, the OAuth endpoints and the gateway over TLS.
 func (m *member) apiHandler() http.Handler {
-	rpcs := m.server.Handler(requestEvidence)
+	rpcs := m.newOAuthServer().Handler(m.server.Handler(requestEvidence))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == gateway.Path {
 			m.brokers.ServeHTTP(w, r)

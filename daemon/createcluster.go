@@ -184,7 +184,7 @@ func (c *clusterCreation) writeFirstRecords(tx *kv.Tx, m *member) error {
 		return err
 	}
 	_, err := m.registry.CreateTx(tx, c.operator, []identity.Name{identity.MustName(policy.AdminGroup)}, registry.Key{
-		Hash: c.certificate.Key, Issued: c.certificate.Issued, Ends: c.certificate.NotAfter,
+		Hash: c.certificate.Key, Issued: c.certificate.Issued, Ends: c.certificate.NotAfter, Public: c.certificate.PublicKey,
 	})
 	return err
 }

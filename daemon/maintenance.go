@@ -55,6 +55,7 @@ func (m *member) deleteOldData(ctx context.Context) error {
 		}},
 		{token.SweepInterval, m.canMaintain, func() error { m.tokens.Sweep(ctx); return nil }},
 		{session.SweepInterval, leads, func() error { return m.sessions.Sweep(ctx) }},
+		{token.SweepInterval, leads, func() error { return m.proofVerifier().DeleteExpired(ctx) }},
 		{sweepInterval, leads, func() error {
 			_, err := m.credentials.Sweep(ctx, m.program.Clock())
 			return errors.Join(err, m.risk.DeleteExpiredRepeatCounts(ctx))

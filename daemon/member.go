@@ -17,9 +17,11 @@ import (
 	"warder/daemon/audit"
 	"warder/daemon/authn/admission"
 	"warder/daemon/authn/bearer"
+	"warder/daemon/authn/dpop"
 	"warder/daemon/authn/federated"
 	"warder/daemon/authn/leased"
 	"warder/daemon/authn/mtls"
+	"warder/daemon/authn/oauthclient"
 	"warder/daemon/authn/person"
 	"warder/daemon/authn/socket"
 	"warder/daemon/backup"
@@ -136,7 +138,7 @@ func (m *member) openServices(saved seal.NodeIdentity) error {
 	}
 	m.credentials = credential.New(m.db, profiles)
 	m.tokens, err = token.New(token.Config{
-		DB: m.db, Identities: m.registry, Issuer: "https://" + saved.TrustDomain, Leeway: m.cfg.ClockSkew, Clock: clock,
+		DB: m.db, Identities: m.registry, Issuer: "https://" + saved.TrustDomain, Leeway: m.cfg.ClockSkew, Clock: clock, CheckOrigin: m.checkTokenOrigin,
 	})
 	if err != nil {
 		return err
@@ -180,6 +182,8 @@ func (m *member) newAccessPipeline(trustDomain string, enrolment *device.Enrolme
 		Authenticators: []access.Authenticator{
 			certificates,
 			bearer.New(certificates, m.tokens),
+			&dpop.Authenticator{Tokens: m.tokens, Proofs: m.proofVerifier(), Identities: m.registry},
+			&oauthclient.Authenticator{Certificates: certificates, Proofs: m.proofVerifier(), Identities: m.registry, Authority: m.authority, Issuers: m.issuers, DB: m.db},
 			leased.New(certificates, m.leases),
 			person.New(m.factors),
 			socket.Authenticator{},
@@ -196,8 +200,11 @@ func (m *member) newAccessPipeline(trustDomain string, enrolment *device.Enrolme
 // connectionEvidence returns the client certificate of a request's TLS connection.
 func connectionEvidence(r *http.Request) access.Evidence { return mtls.FromContext(r.Context()) }
 
-// requestEvidence returns what the caller of a request over TLS presented: a client certificate, and a token if there is one.
+// requestEvidence returns what the caller of a request over TLS presented: a DPoP token, or a client certificate with an optional token.
 func requestEvidence(r *http.Request) access.Evidence {
+	if evidence := dpop.NewEvidence(r); evidence != nil {
+		return evidence
+	}
 	return bearer.NewEvidence(connectionEvidence(r), r.Header["Authorization"])
 }
 

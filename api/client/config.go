@@ -30,6 +30,7 @@ type Config struct {
 	// Certificate returns the caller's certificate. It is called for each new connection. Nil means no certificate.
 	Certificate func(context.Context) (*tls.Certificate, error)
 	// Token returns the token for a call. Nil means no token. See [TokenSource].
+	// Nodes refuse tokens for leases and for renewing a certificate: use a client without Token for those.
 	Token func(context.Context) (string, error)
 	// Timeout limits calls whose context has no deadline. The default is 10 s.
 	Timeout time.Duration

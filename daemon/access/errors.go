@@ -5,10 +5,12 @@ import "errors"
 // The reasons for which the pipeline refuses a request.
 var (
 	ErrUnauthenticated = errors.New("the request is not authenticated: present a client certificate of this cluster")
+	ErrClientID        = errors.New("the client_id does not fit the credentials")
 	ErrSocketOnly      = errors.New("this method is served on the node's local socket only")
 	ErrNotOnSocket     = errors.New("this method is not served on the local socket")
 	ErrTokenNeeded     = errors.New("workloads and devices need a token for this method: get one with TokenService.IssueToken")
 	ErrTokenScope      = errors.New("the token's grants do not cover this action on this resource")
+	ErrTokenNotAllowed = errors.New("no token covers this method: it needs a client certificate")
 	ErrForeign         = errors.New("the resource and the caller are in different namespaces")
 	ErrDenied          = errors.New("no policy permits this request")
 	ErrRights          = errors.New("refused: this would give the identity rights that you do not have and may not grant")

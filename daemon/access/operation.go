@@ -28,13 +28,15 @@ type Operation struct {
 	Callers CallerKind
 	// Action is the action that policies permit or forbid. It is empty if no policy decides about the operation.
 	Action policy.Action
-	// Open operations are available to every registered identity, without a policy.
+	// Open operations are available to every registered identity, without a policy. They refuse tokens, because no grant can cover them.
 	Open bool
 	// NeedsToken means that workloads and devices must also present a token that covers the action.
 	NeedsToken bool
 	// WhileSealed means that a sealed node serves the operation too.
 	WhileSealed bool
 	Limit       ratelimit.Class
+	// LimitByAddress means that the rate of the caller's address is limited before authentication, because that is expensive.
+	LimitByAddress bool
 	// SingleUseToken returns the token in a request's message. It is required if Callers is Admitted.
 	SingleUseToken func(message any) Evidence
 	// Resolve finds the resource that a request acts on. It runs before authorization and changes nothing.

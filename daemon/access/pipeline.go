@@ -124,7 +124,8 @@ func (p *Pipeline) Authorize(ctx context.Context, operation *Operation, request 
 			grant.Release()
 		}
 	}()
-	lane := operation.Lane(p.isLocal(request.Evidence), request.Linearizable)
+	waitsForLeader := request.Linearizable || p.singleUseMethod(request.Evidence) != nil
+	lane := operation.Lane(p.isLocal(request.Evidence), waitsForLeader)
 	err = p.Lanes.Acquire(ctx, lane)
 	if err == nil {
 		grant.lane = lane
@@ -173,6 +174,9 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 		return err
 	}
 	if err := p.Limiter.Allow(g.caller.Principal, operation.Limit); err != nil {
+		return err
+	}
+	if err := p.consumeEvidence(ctx, g); err != nil {
 		return err
 	}
 	if request.Validate != nil {
@@ -226,6 +230,15 @@ func (p *Pipeline) authenticate(ctx context.Context, g *Grant) error {
 		err := p.identifyCaller(ctx, g, operation.SingleUseToken(request.Message))
 		g.evidenceChecked = false // only the token was checked
 		return err
+	case operation.LimitByAddress:
+		if err := p.Limiter.AllowAddress(request.Remote.Addr(), ratelimit.Unauthenticated); err != nil {
+			g.evidenceChecked = true // so that the evidence is not verified for the audit record either
+			return err
+		}
+		if p.beyondStalenessBound(operation) {
+			return ErrStale
+		}
+		return p.identifyCaller(ctx, g, request.Evidence)
 	}
 	err := ErrSocketOnly
 	if operation.Callers&Registered != 0 {
@@ -263,6 +276,9 @@ func (p *Pipeline) identifyCaller(ctx context.Context, g *Grant, evidence Eviden
 	}
 	if err == nil && method.Proves()&g.operation.Callers == 0 {
 		return ErrUnauthenticated
+	}
+	if err == nil && g.operation.Open && caller.Scope != nil {
+		return ErrTokenNotAllowed
 	}
 	if err == nil && g.operation.NeedsToken && caller.Scope == nil && caller.Principal.Kind != identity.Operator {
 		return ErrTokenNeeded

@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -111,6 +112,8 @@ type Certificate struct {
 	SPIFFE    string // the subject's SPIFFE ID
 	// Key is the SHA-256 of the public key (SubjectPublicKeyInfo).
 	Key [sha256.Size]byte
+	// PublicKey is the SubjectPublicKeyInfo in base64.
+	PublicKey string
 	// Authority is the generation of the CA that issued the certificate.
 	Authority uint64
 }
@@ -194,6 +197,7 @@ func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, no
 	return Certificate{
 		PEM: chain, Authority: c.generation, DER: der, Issued: IssuedAt(issued), NotBefore: issued.NotBefore, NotAfter: issued.NotAfter,
 		Serial: issued.SerialNumber.Text(16), SPIFFE: issued.URIs[0].String(), Key: sha256.Sum256(issued.RawSubjectPublicKeyInfo),
+		PublicKey: base64.StdEncoding.EncodeToString(issued.RawSubjectPublicKeyInfo),
 	}, nil
 }
 

@@ -122,6 +122,21 @@ func (a *Authority) DropOld(ctx context.Context, requester *x509.Certificate) er
 	})
 }
 
+// OldestTrustedGeneration returns the generation of the oldest CA whose certificates the cluster accepts.
+func (a *Authority) OldestTrustedGeneration(ctx context.Context) (generation uint64, err error) {
+	err = a.db.View(ctx, func(tx *kv.Tx) error {
+		s, err := a.read(tx)
+		if err != nil {
+			return err
+		}
+		if generation = s.ca.generation; s.old != nil {
+			generation--
+		}
+		return nil
+	})
+	return generation, err
+}
+
 // AdvanceRotation starts the next phase if the present one is complete, or a rotation if the CA expires within RotateBefore. The leader
 // calls it regularly. All progress is in the replicated state, so any later leader can continue.
 //

@@ -14,7 +14,7 @@ import (
 
 // toRegistryKey returns the key of an issued certificate as the registry stores it.
 func toRegistryKey(c pki.Certificate) registry.Key {
-	return registry.Key{Hash: c.Key, Issued: c.Issued, Ends: c.NotAfter, Authority: c.Authority}
+	return registry.Key{Hash: c.Key, Issued: c.Issued, Ends: c.NotAfter, Authority: c.Authority, Public: c.PublicKey}
 }
 
 // issueAndBindCertificate issues a certificate to an identity and binds the certificate's key to it. It fails if the identity was revoked or

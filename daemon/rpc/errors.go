@@ -20,6 +20,7 @@ import (
 	"warder/daemon/access"
 	"warder/daemon/approval"
 	"warder/daemon/audit"
+	"warder/daemon/authn/dpop"
 	"warder/daemon/authn/mtls"
 	"warder/daemon/backup"
 	"warder/daemon/broker"
@@ -32,6 +33,7 @@ import (
 	"warder/daemon/lease"
 	"warder/daemon/pki"
 	"warder/daemon/policy"
+	"warder/daemon/proof"
 	"warder/daemon/ratelimit"
 	"warder/daemon/risk"
 	"warder/daemon/seal"
@@ -47,7 +49,7 @@ import (
 // Errors of the RPC handlers. Authentication and authorization errors are in package access.
 var (
 	errMethodUnknown = errors.New("unknown method")
-	errChained       = errors.New("a token cannot be used to get another token or a lease")
+	errChained       = errors.New("a token cannot be used to get another token")
 	errAction        = errors.New("a grant names an unknown action")
 	errTooBroad      = errors.New("the signed request could be used for more than policy permits")
 	errAddress       = errors.New("invalid node address: the cluster address must be host:port, and the API address https://host:port")
@@ -75,6 +77,7 @@ func errorTable() []errorMapping {
 		{access.ErrNotOnSocket, warderv1.Reason_REASON_UNAUTHENTICATED, true},
 		{access.ErrFact, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
 		{access.ErrTokenNeeded, warderv1.Reason_REASON_TOKEN_SCOPE, true},
+		{access.ErrTokenNotAllowed, warderv1.Reason_REASON_TOKEN_SCOPE, true},
 		{access.ErrTokenScope, warderv1.Reason_REASON_TOKEN_SCOPE, true},
 		{access.ErrDenied, warderv1.Reason_REASON_PERMISSION_DENIED, true},
 		{access.ErrRights, warderv1.Reason_REASON_RIGHTS_NOT_HELD, true},
@@ -115,6 +118,10 @@ func errorTable() []errorMapping {
 		{token.ErrRevoked, warderv1.Reason_REASON_TOKEN_REVOKED, false},
 		{token.ErrUsedUp, warderv1.Reason_REASON_TOKEN_USED_UP, false},
 		{token.ErrInvalid, warderv1.Reason_REASON_TOKEN_INVALID, false},
+		{token.ErrWider, warderv1.Reason_REASON_TOKEN_SCOPE, true},
+		{proof.ErrDPoP, warderv1.Reason_REASON_TOKEN_NOT_BOUND, true},
+		{proof.ErrAssertion, warderv1.Reason_REASON_UNAUTHENTICATED, true},
+		{access.ErrClientID, warderv1.Reason_REASON_UNAUTHENTICATED, true},
 		{token.ErrBadRequest, warderv1.Reason_REASON_INVALID_ARGUMENT, true},
 
 		{lease.ErrInvalid, warderv1.Reason_REASON_LEASE_INVALID, true},
@@ -352,6 +359,9 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 	if limited { // for clients that ignore Connect's error details (RFC 9110, section 10.2.3)
 		refused.Meta().Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
 	}
+	if _, isDPoP := call.request.Evidence.(*dpop.Evidence); isDPoP && refused.Code() == connect.CodeUnauthenticated {
+		refused.Meta().Set("WWW-Authenticate", dpop.Challenge(err))
+	}
 	return refused
 }
 
@@ -386,7 +396,7 @@ func hintFor(err error) string {
 		return "withdraw one with: warder approval reject HASH"
 	case errors.Is(err, device.ErrOwner):
 		return "create the key in its owner's namespace"
-	case errors.Is(err, errChained):
+	case errors.Is(err, errChained), errors.Is(err, access.ErrTokenNotAllowed):
 		return "send the request without the token, with the certificate alone"
 	}
 	return ""

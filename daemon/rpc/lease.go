@@ -27,9 +27,6 @@ func (s *Server) createLeaseTarget(ctx context.Context, caller access.Caller, me
 	switch {
 	case err != nil:
 		return access.Target{}, err
-	case caller.Scope != nil:
-		target.MayKnowError = func(access.Caller) bool { return true }
-		return target, errChained
 	case resource.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != systemNamespace():
 		return target, access.ErrForeign
 	case !s.Policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialUse, resource, nil)):

@@ -148,7 +148,7 @@ func issueTokenTarget(ctx context.Context, caller access.Caller, message any) (a
 func (s *Server) inspectTokenTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	found, err := targetByCaller(policy.Token)(ctx, caller, message)
 	claims, invalid := s.Tokens.Parse(message.(*warderv1.InspectTokenRequest).GetToken())
-	if invalid == nil && caller.Principal != claims.Subject && !isOperatorOf(caller.Principal, claims.Subject.Namespace) {
+	if invalid == nil && !claims.ManagedBy(caller.Principal) {
 		err = access.ErrDenied
 	}
 	found.Object = parsedToken{claims, invalid} // the handler returns any parse error, but only to an authorized caller
@@ -158,11 +158,6 @@ func (s *Server) inspectTokenTarget(ctx context.Context, caller access.Caller, m
 type parsedToken struct {
 	claims  token.Claims
 	invalid error
-}
-
-// isOperatorOf reports whether the caller is an operator of a namespace. Operators of the namespace "system" count for every namespace.
-func isOperatorOf(caller identity.Principal, namespace identity.Name) bool {
-	return caller.Kind == identity.Operator && (caller.Namespace == namespace || caller.Namespace == systemNamespace())
 }
 
 func createKeyTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {

@@ -58,25 +58,20 @@ func (s tokenService) InspectToken(ctx context.Context, _ *warderv1.InspectToken
 		return nil, found.invalid
 	}
 	claims := found.claims
-	digest, err := claims.Binding.Digest()
-	if err != nil {
-		return nil, err
-	}
 	answer := &warderv1.InspectTokenResponse{
 		Id: claims.ID, Principal: fromPrincipal(claims.Subject), IssuedAt: timestamppb.New(time.Unix(claims.IssuedAt, 0)),
 		ExpiresAt: timestamppb.New(claims.ExpiresAt()), MaxUses: claims.MaxUses, Epoch: claims.Epoch,
-		CertificateSha256: digest[:], Active: true,
+		Active: true,
+	}
+	if digest, err := claims.Binding.Digest(); err == nil { // a DPoP token has no certificate
+		answer.CertificateSha256 = digest[:]
 	}
 	for _, grant := range claims.Grants {
 		answer.Grants = append(answer.Grants, &warderv1.Grant{Actions: grant.Actions, Resource: &warderv1.Resource{
 			Type: grant.Resource.Type, Namespace: grant.Resource.Namespace, Name: grant.Resource.Name,
 		}})
 	}
-	err = s.Tokens.CheckValid(claims)
-	if err == nil {
-		err = s.Tokens.CheckUsesLeft(ctx, claims)
-	}
-	if err != nil {
+	if err := s.Tokens.CheckActive(ctx, claims); err != nil {
 		answer.Active, answer.InactiveReason = false, reasonOf(err)
 	}
 	return answer, nil

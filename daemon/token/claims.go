@@ -1,6 +1,7 @@
 package token
 
 import (
+	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"slices"
@@ -13,9 +14,10 @@ import (
 var (
 	ErrInvalid    = errors.New("the token is malformed, or this cluster did not sign it")
 	ErrExpired    = errors.New("the token is expired or not valid yet")
-	ErrNotBound   = errors.New("the token is bound to another certificate")
+	ErrNotBound   = errors.New("the token is bound to another certificate or key")
 	ErrRevoked    = errors.New("the token was revoked")
 	ErrUsedUp     = errors.New("the token has no uses left")
+	ErrWider      = errors.New("the requested scope is wider than that of the subject token")
 	ErrBadRequest = errors.New("invalid token request")
 )
 
@@ -25,7 +27,7 @@ const (
 	MinTTL     = 5 * time.Second
 	DefaultTTL = 5 * time.Minute // used if the request has no TTL
 	maxToken   = 4 << 10         // bytes
-	maxGrants  = 16
+	MaxGrants  = 16
 	maxActions = 64 // the most actions of one grant
 	maxLeeway  = 30 * time.Second
 )
@@ -56,15 +58,36 @@ type Claims struct {
 	NotBefore int64              `json:"nbf"`
 	Expires   int64              `json:"exp"`
 	ID        string             `json:"jti"`
-	Binding   CertificateBinding `json:"cnf"`
+	Binding   Binding            `json:"cnf"`
 	Epoch     uint64             `json:"epoch"`
 	Grants    []Grant            `json:"authorization_details"`
 	MaxUses   uint32             `json:"max_uses,omitempty"`
+	// Ancestors are the IDs of the tokens from which this one was derived, the oldest first.
+	Ancestors []string `json:"ancestors,omitempty"`
+	Origin    Origin   `json:"origin,omitzero"`
 }
 
-// CertificateBinding names the certificate that the token is bound to, by the SHA-256 of its DER in base64url (RFC 8705, section 3.1).
-type CertificateBinding struct {
-	Certificate string `json:"x5t#S256"`
+// Origin describes the token of a registered issuer that was exchanged for this token.
+type Origin struct {
+	Issuer       string `json:"issuer"`       // the issuer's name in Warder
+	Registration string `json:"registration"` // distinguishes the issuer from a later one with the same name
+	Subject      string `json:"sub"`          // the only text in a payload that can have spaces and escapes
+	Time         int64  `json:"auth_time"`    // of the exchange, in seconds since 1970
+}
+
+// SignIn returns how the holder of a DPoP token with this origin proved its identity. Without an origin, it signed a client assertion.
+// That sign-in has no time, because the client can sign a new assertion whenever it wants.
+func (o Origin) SignIn() identity.SignIn {
+	if o == (Origin{}) {
+		return identity.SignIn{Method: identity.MethodOAuth}
+	}
+	return identity.SignIn{Method: identity.MethodJWT, Issuer: o.Issuer, Subject: o.Subject, Time: time.Unix(o.Time, 0).UTC()}
+}
+
+// Binding names what the token is bound to, by a SHA-256 digest in base64url. Exactly one field is set.
+type Binding struct {
+	Certificate string `json:"x5t#S256,omitempty"` // of the certificate's DER (RFC 8705, section 3.1)
+	Key         string `json:"jkt,omitempty"`      // the thumbprint of a DPoP key (RFC 9449, section 6.1)
 }
 
 // ExpiresAt returns the token's expiry time.
@@ -77,8 +100,23 @@ func (c Claims) Allows(action string, resource Resource) bool {
 	})
 }
 
+// ManagedBy reports whether a principal may inspect and revoke the token: its subject, or an operator of its namespace or of system.
+func (c Claims) ManagedBy(p identity.Principal) bool {
+	scopes := revocationScopesFor(c.Subject)
+	return slices.Contains(scopes[:], revocationScope(p))
+}
+
+// isValid reports whether the binding names exactly one certificate or key.
+func (b Binding) isValid() bool {
+	if b.Key != "" {
+		return b.Certificate == "" && len(b.Key) == base64.RawURLEncoding.EncodedLen(sha256.Size)
+	}
+	_, err := b.Digest()
+	return err == nil
+}
+
 // Digest returns the SHA-256 of the certificate. It allocates no memory, because it runs for each request.
-func (b CertificateBinding) Digest() (digest [32]byte, err error) {
+func (b Binding) Digest() (digest [32]byte, err error) {
 	if len(b.Certificate) != base64.RawURLEncoding.EncodedLen(len(digest)) {
 		return digest, ErrInvalid
 	}

@@ -35,10 +35,13 @@ func (c *Claims) validate() error {
 	if c.Subject == (identity.Principal{}) || c.IssuedAt < 0 || c.NotBefore < 0 || c.Expires < 0 || c.Epoch > math.MaxInt64 {
 		return fmt.Errorf("%w: the subject is missing, a time is before 1970, or the epoch is too large", ErrBadRequest)
 	}
-	if len(c.Grants) == 0 || len(c.Grants) > maxGrants {
-		return fmt.Errorf("%w: a token needs 1 to %d grants", ErrBadRequest, maxGrants)
+	if len(c.Grants) == 0 || len(c.Grants) > MaxGrants {
+		return fmt.Errorf("%w: a token needs 1 to %d grants", ErrBadRequest, MaxGrants)
 	}
 	plain := isJSONSafeText(c.Issuer) && isJSONSafeText(c.Audience) && isJSONSafeText(c.ID) && isJSONSafeText(c.Binding.Certificate)
+	for _, text := range append([]string{c.Binding.Key, c.Origin.Issuer, c.Origin.Registration}, c.Ancestors...) {
+		plain = plain && isJSONSafeText(text)
+	}
 	for _, grant := range c.Grants {
 		if len(grant.Actions) == 0 || len(grant.Actions) > maxActions || grant.Type != detailType {
 			return fmt.Errorf("%w: a grant needs the type %q and 1 to %d actions", ErrBadRequest, detailType, maxActions)

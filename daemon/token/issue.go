@@ -17,13 +17,17 @@ import (
 type Request struct {
 	Subject     registry.Identity
 	Certificate [32]byte  // SHA-256 of the DER of the certificate that the token is bound to
-	NotAfter    time.Time // the certificate's expiry time
+	Key         string    // if set, the token is bound to the DPoP key with this thumbprint instead
+	NotAfter    time.Time // the expiry time of the certificate or token that authenticates the subject
 	Grants      []Grant
 	TTL         time.Duration // 0 means DefaultTTL
 	MaxUses     uint32        // 0 means no limit
+	Origin      Origin        // zero unless a registered issuer's token authenticates the subject
+
+	ancestors []string // set by Derive
 }
 
-// Issue signs a token. The token expires no later than the certificate that it is bound to. Issue returns an error that wraps
+// Issue signs a token. The token expires no later than request.NotAfter. Issue returns an error that wraps
 // ErrBadRequest, or [keyring.ErrSealed] on a sealed node.
 func (s *Service) Issue(request Request) (string, Claims, error) {
 	now := s.cfg.Clock()
@@ -55,7 +59,8 @@ func (s *Service) newClaims(request Request, now time.Time) (Claims, error) {
 	claims := Claims{
 		Issuer: s.cfg.Issuer, Subject: request.Subject.Principal, Audience: s.cfg.Issuer,
 		IssuedAt: now.Unix(), NotBefore: now.Unix(), Expires: expires.Unix(), ID: hex.EncodeToString(id[:]),
-		Binding: newBinding(request.Certificate), Epoch: request.Subject.Epoch, Grants: slices.Clone(request.Grants), MaxUses: request.MaxUses,
+		Binding: request.binding(), Epoch: request.Subject.Epoch, Grants: slices.Clone(request.Grants), MaxUses: request.MaxUses,
+		Ancestors: request.ancestors, Origin: request.Origin,
 	}
 	for i := range claims.Grants {
 		claims.Grants[i].Type = detailType
@@ -80,13 +85,16 @@ func (r *Request) expiry(now time.Time) (time.Time, error) {
 		expires = r.NotAfter
 	}
 	if expires.Unix() <= now.Unix() {
-		return time.Time{}, fmt.Errorf("%w: the caller's certificate has expired", ErrBadRequest)
+		return time.Time{}, fmt.Errorf("%w: the caller's certificate has expired, or the subject token has", ErrBadRequest)
 	}
 	return expires, nil
 }
 
-func newBinding(certificate [32]byte) CertificateBinding {
-	return CertificateBinding{Certificate: base64.RawURLEncoding.EncodeToString(certificate[:])}
+func (r *Request) binding() Binding {
+	if r.Key != "" {
+		return Binding{Key: r.Key}
+	}
+	return Binding{Certificate: base64.RawURLEncoding.EncodeToString(r.Certificate[:])}
 }
 
 // signerAt returns the newest signing key whose start time is not after now.

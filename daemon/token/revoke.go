@@ -28,8 +28,9 @@ func (s *Service) CountUse(ctx context.Context, claims Claims) error {
 		return nil
 	}
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		tx.Add(useCounterKey(claims.ID), 1, int64(claims.MaxUses))
-		return putExpiry(tx, counterExpiryKey(claims.ID), claims.ExpiresAt())
+		id, ends := claims.useCounter()
+		tx.Add(useCounterKey(id), 1, int64(claims.MaxUses))
+		return putExpiry(tx, counterExpiryKey(id), ends)
 	})
 	if errors.Is(err, kv.ErrLimit) {
 		return ErrUsedUp
@@ -40,13 +41,23 @@ func (s *Service) CountUse(ctx context.Context, claims Claims) error {
 	return nil
 }
 
+// useCounter returns the ID under which the token's uses are counted, and how long the count is needed. A derived token shares the count of its
+// oldest ancestor, which can outlive it.
+func (c Claims) useCounter() (id string, ends time.Time) {
+	if len(c.Ancestors) > 0 {
+		return c.Ancestors[0], time.Unix(c.IssuedAt, 0).Add(MaxTTL)
+	}
+	return c.ID, c.ExpiresAt()
+}
+
 // CheckUsesLeft returns ErrUsedUp if a token with these claims has no use left. It does not count a use.
 func (s *Service) CheckUsesLeft(ctx context.Context, claims Claims) error {
 	if claims.MaxUses == 0 {
 		return nil
 	}
 	return s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		used, err := tx.Counter(useCounterKey(claims.ID))
+		id, _ := claims.useCounter()
+		used, err := tx.Counter(useCounterKey(id))
 		if err == nil && used >= int64(claims.MaxUses) {
 			return ErrUsedUp
 		}

@@ -36,6 +36,8 @@ type Config struct {
 	// Leeway is the tolerated difference between two nodes' clocks, at most 30 s.
 	Leeway time.Duration
 	Clock  func() time.Time
+	// CheckOrigin returns ErrRevoked if the issuer was removed. It is called only for tokens with an origin.
+	CheckOrigin func(context.Context, Origin) error
 }
 
 // view is an in-memory snapshot of the stored signing keys and revocations. It is empty on a sealed node.
@@ -69,6 +71,9 @@ func New(cfg Config) (*Service, error) {
 	s.loadError.Store(&notLoaded)
 	return s, nil
 }
+
+// Issuer returns the cluster's name in the claims iss and aud.
+func (s *Service) Issuer() string { return s.cfg.Issuer }
 
 // Run loads keys and revocations whenever they change, until ctx ends.
 func (s *Service) Run(ctx context.Context) error {

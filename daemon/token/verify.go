@@ -1,6 +1,7 @@
 package token
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -91,12 +92,11 @@ func (k signer) verifies(text, signature string) bool {
 // hasValidTimesAndBinding reports whether Issue could have returned these claims: their times are in order, and the lifetime is allowed.
 func (c *Claims) hasValidTimesAndBinding() bool {
 	lifetime := c.Expires - c.IssuedAt
-	_, err := c.Binding.Digest()
-	return err == nil && lifetime > 0 && lifetime <= int64(MaxTTL/time.Second)+1 && c.NotBefore >= c.IssuedAt && c.NotBefore < c.Expires
+	return c.Binding.isValid() && lifetime > 0 && lifetime <= int64(MaxTTL/time.Second)+1 && c.NotBefore >= c.IssuedAt && c.NotBefore < c.Expires
 }
 
 // CheckValid returns an error if a token with these claims is expired or revoked, or if its identity was revoked or disabled. It
-// does not check the token's signature (see Parse) or its number of uses (see CountUse and CheckUsesLeft).
+// does not check the token's signature (see Parse) or its number of uses (see CountUse and CheckActive).
 func (s *Service) CheckValid(claims Claims) error {
 	now, leeway := s.cfg.Clock(), s.cfg.Leeway
 	if !now.Before(time.Unix(claims.Expires, 0).Add(leeway)) || now.Add(leeway).Before(time.Unix(claims.NotBefore, 0)) {
@@ -106,5 +106,23 @@ func (s *Service) CheckValid(claims Claims) error {
 	if !ok || known.State != registry.Enabled || known.Epoch != claims.Epoch {
 		return ErrRevoked
 	}
+	for _, id := range claims.Ancestors {
+		if err := s.CheckRevoked(claims.Subject, id); err != nil {
+			return err
+		}
+	}
 	return s.CheckRevoked(claims.Subject, claims.ID)
+}
+
+// CheckActive returns an error unless the token's holder could use it now. It does not count a use.
+func (s *Service) CheckActive(ctx context.Context, claims Claims) error {
+	if err := s.CheckValid(claims); err != nil {
+		return err
+	}
+	if claims.Origin != (Origin{}) {
+		if err := s.cfg.CheckOrigin(ctx, claims.Origin); err != nil {
+			return err
+		}
+	}
+	return s.CheckUsesLeft(ctx, claims)
 }

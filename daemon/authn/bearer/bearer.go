@@ -75,8 +75,13 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	if claims.Subject != caller.Principal {
 		return caller, fmt.Errorf("%w: the token belongs to another caller", token.ErrNotBound)
 	}
-	caller.Method, caller.Scope = method, &tokenScope{claims, a.tokens}
+	caller.Method, caller.Scope = method, NewScope(claims, a.tokens)
 	return caller, nil
+}
+
+// NewScope returns the scope of a verified token.
+func NewScope(claims token.Claims, tokens *token.Service) access.Scope {
+	return &tokenScope{claims, tokens}
 }
 
 // tokenScope limits a caller to the grants of its token.

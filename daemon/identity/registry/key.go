@@ -18,6 +18,8 @@ type Key struct {
 	Ends   time.Time `json:"ends"`
 	// Authority is the generation of the CA that issued the certificate.
 	Authority uint64 `json:"authority,omitempty"`
+	// Public is the key's SubjectPublicKeyInfo in base64. It verifies OAuth client assertions, which come without a certificate.
+	Public string `json:"public,omitempty"`
 }
 
 // expiryPrecision is the accuracy of the expiry time that is stored for a key. A renewal that changes Ends by less is not stored.
