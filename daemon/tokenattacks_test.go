@@ -100,6 +100,7 @@ func TestAttacksOnTokens(t *testing.T) {
 		{"widened scope/renew a certificate", dpop, func(r call) {
 			r.calling("/warder.v1.IdentityService/RenewCertificate", requests(t, "default")["IdentityService/RenewCertificate"])
 		}, "TOKEN_SCOPE"},
+		{"widened scope/renew a lease", bearer, func(r call) { r.calling("/warder.v1.LeaseService/RenewLease", "{}") }, "TOKEN_SCOPE"},
 		{"widened scope/create a lease", dpop, func(r call) { r.calling("/warder.v1.LeaseService/CreateLease", credentialOne) }, "TOKEN_SCOPE"},
 
 		{"audience/assertion for another service", assertion, func(r call) { r.assertion.claims["aud"], r.host = otherService, "other.example" }, refusedAssertion},
