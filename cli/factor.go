@@ -22,7 +22,7 @@ func (a *app) newFactorCmd() *cobra.Command {
 		append(administration, a.newFactorAddCmd(), a.newFactorVerifyCmd())...)
 }
 
-// withOperator calls fn with a client and the principal that text names.
+// withOperator parses the argument text as a principal. It then calls fn with a client, the settings and that principal.
 func (a *app) withOperator(cmd *cobra.Command, text string, fn func(*client.Client, settings, *warderv1.Principal) error) error {
 	return a.withClient(cmd, func(c *client.Client, s settings) error {
 		operator, err := parsePrincipal(text, s.Namespace)

@@ -83,7 +83,8 @@ func (a *app) proveOwnFactor(ctx context.Context, c *client.Client, p factorProm
 		return err
 	}
 	if len(own.GetFactors()) == 0 {
-		return &refusalError{errorWithHint("to add a factor, see warder factor invite --help; policies also accept your identity provider's factor: warder login --fresh",
+		return &refusalError{errorWithHint("to add a factor, see warder factor invite --help; "+
+			"to satisfy a policy with your identity provider's second factor, run warder login --fresh",
 			"this needs a second factor, and you have no security key or authenticator app in Warder")}
 	}
 	hasKey := slices.ContainsFunc(own.GetFactors(), func(f *warderv1.Factor) bool { return f.GetKind() == warderv1.FactorKind_FACTOR_KIND_SECURITY_KEY })

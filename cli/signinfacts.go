@@ -10,7 +10,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 )
 
-// parseSignInFacts parses name=value pairs with the attributes of principal.sign_in. It returns nil if there are none.
+// parseSignInFacts parses name=value pairs. Each name is an attribute of principal.sign_in in policies.
+// It returns nil if there are no pairs.
 func parseSignInFacts(pairs []string) (*warderv1.SignInFacts, error) {
 	if len(pairs) == 0 {
 		return nil, nil

@@ -53,7 +53,8 @@ func (a *app) prepareWorkloadSession(ctx context.Context) error {
 	case issuer == "":
 		return nil
 	case a.flags.certificate != "" || a.flags.key != "":
-		return errorWithHint("leave out --certificate and --key-file, or --sign-in and $WARDER_SIGN_IN", "a command cannot both sign in and use a certificate file")
+		return errorWithHint("to sign in, leave out --certificate and --key-file; to use the file, leave out --sign-in and unset $WARDER_SIGN_IN",
+			"a command cannot both sign in and use a certificate file")
 	case proof == "" && a.env.Getenv(platformtoken.GitHubURLVariable) != "":
 		proof = "github"
 	}

@@ -6,7 +6,7 @@ import (
 	"warder/daemon/issuer"
 )
 
-// newIssuerStore returns the store of the issuers whose proofs callers can exchange for certificates.
+// newIssuerStore returns the store of trusted issuers. A caller can exchange such an issuer's token or SVID for a certificate.
 func (m *member) newIssuerStore(trustDomain string) *issuer.Store {
 	cfg := issuer.Config{DB: m.db, Sessions: m.sessions, Audience: "https://" + trustDomain, Leeway: m.cfg.ClockSkew, Clock: m.program.Clock}
 	for _, network := range m.cfg.Issuers.PrivateNetworks {

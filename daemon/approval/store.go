@@ -29,7 +29,7 @@ const (
 
 // Errors of this package.
 var (
-	ErrUnknown    = errors.New("no request that you may see has this hash")
+	ErrUnknown    = errors.New("no request has this hash, or you are not allowed to see the request")
 	ErrOwnRequest = errors.New("you cannot approve your own request")
 	ErrNotOwner   = errors.New("only the requester can use break-glass")
 	ErrClosed     = errors.New("the request is no longer open")

@@ -23,7 +23,7 @@ type account struct {
 	indexed []string // the hashes that were in the index when the record was read
 }
 
-// storedFactor has either Key or App.
+// storedFactor is the record of one factor. Key is set for a security key. App is set for an authenticator app.
 type storedFactor struct {
 	Info
 	Hash string    `json:"hash"`

@@ -25,7 +25,7 @@ func (c Condition) validate() error {
 	}
 	for _, value := range c.Values {
 		if prefix := strings.TrimSuffix(value, "*"); prefix == "" || strings.Contains(prefix, "*") {
-			return fmt.Errorf("condition on %q: a value needs text, and can have * only at its end", c.Claim)
+			return fmt.Errorf("condition on %q: a value must not be empty or just *; a * is allowed only as the last character", c.Claim)
 		}
 	}
 	return nil

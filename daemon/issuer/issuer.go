@@ -15,7 +15,7 @@ import (
 var (
 	// ErrRefused is the only error for a wrong proof, so that a stranger learns nothing about issuers and identities.
 	ErrRefused  = errors.New("the token or SVID was refused")
-	ErrBusy     = errors.New("too many requests wait for the keys of issuers")
+	ErrBusy     = errors.New("too many requests are waiting for this node to fetch an issuer's keys")
 	ErrInvalid  = errors.New("invalid issuer request")
 	ErrNotFound = errors.New("no such issuer")
 	ErrExists   = errors.New("an issuer with this name already exists")

@@ -23,7 +23,7 @@ const (
 // keySource says where keys come from. Issuers with the same source share their keys and fetches.
 type keySource struct{ url, ca, use string }
 
-// cachedKeys is what a node knows about one source.
+// cachedKeys holds the public keys that the node fetched from one keySource. It also records the state of the latest fetch.
 type cachedKeys struct {
 	keys      []jose.JSONWebKey
 	fetched   time.Time     // the last success

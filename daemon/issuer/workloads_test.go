@@ -55,7 +55,7 @@ func TestUnsafeRegistrationsAreRefused(t *testing.T) {
 		"must be one of":                func(i *issuer.Issuer) { i.Preset = "other" },
 		"other users of github-actions": func(i *issuer.Issuer) { i.URL = "https://token.actions.githubusercontent.com" },
 		"every workload":                func(i *issuer.Issuer) { i.Conditions = nil },
-		"needs text":                    func(i *issuer.Issuer) { i.Conditions[0].Values[0] = "*" },
+		"empty or just *":               func(i *issuer.Issuer) { i.Conditions[0].Values[0] = "*" },
 		"a workload or a device":        func(i *issuer.Issuer) { i.Identity = alice },
 		"identity's namespace":          func(i *issuer.Issuer) { i.ID.Namespace = identity.MustName("other") },
 		"private or symmetric":          func(i *issuer.Issuer) { i.Keys = fmt.Sprintf(`{"keys":[%s]}`, private) },

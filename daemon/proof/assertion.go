@@ -62,7 +62,7 @@ func (v *Verifier) checkAssertionClaims(claims jwt.Claims, audiences []string) e
 		return errors.New("iss and sub must both be the client's ID")
 	case claims.ID == "":
 		return errors.New("jti is missing")
-	// A second audience could send the assertion to Warder as its own.
+	// Warder must be the only audience. Otherwise another server in aud could forward the assertion to Warder and pose as the client.
 	case len(claims.Audience) != 1 || !slices.ContainsFunc(audiences, func(own string) bool { return SameURL(own, claims.Audience[0]) }):
 		return fmt.Errorf("aud must be %s, and nothing else", v.NodeURL)
 	case !now.Before(claims.Expiry.Time()) || claims.Expiry.Time().After(latest.Add(maxAssertionTTL)):

@@ -153,7 +153,8 @@ func (s *Store) isFull(ctx context.Context, p identity.Principal) bool {
 	return err == nil && count >= s.cfg.MaxPerIdentity
 }
 
-// normalizeFactors sorts and bounds the factors that an issuer has reported. It drops names that are not single words.
+// normalizeFactors sorts the factor names that an issuer has reported. It drops empty, overlong and repeated names.
+// It also drops names with characters other than ASCII letters, digits and "-_.:". It returns at most maxFactors names.
 func normalizeFactors(reported []string) []string {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:"
 	factors := slices.DeleteFunc(slices.Sorted(slices.Values(reported)), func(name string) bool {
