@@ -2,7 +2,11 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
@@ -18,7 +22,9 @@ const (
 	// docs/performance.md shows the effect on requests.
 	timeSlice   = 300 * time.Microsecond
 	pauseFactor = 15
-	maxPause    = 50 * time.Millisecond // a longer slice has waited for the network or the disk
+	// writePauseFactor is for steps that write to the disk. It is larger, because other threads do most of their work.
+	writePauseFactor = 60
+	maxPause         = 150 * time.Millisecond // a longer slice has waited for the network or the disk
 	// busyRate is the number of requests per second from which a job pauses.
 	busyRate = 10
 )
@@ -81,11 +87,38 @@ func (j *job) advance(ctx context.Context, amount int) error {
 	if time.Since(j.reported) >= reportInterval {
 		j.reportNow()
 	}
-	if j.load != nil && j.load.isBusy() {
-		time.Sleep(min(pauseFactor*worked, maxPause))
+	if j.load != nil && j.load.isBusy() && ctx.Err() == nil {
+		time.Sleep(j.pauseAfter(worked, amount))
 	}
 	j.resumed = time.Now()
 	return ctx.Err()
+}
+
+// pauseAfter returns how long the job pauses. Steps that only read count records, or nothing.
+func (j *job) pauseAfter(worked time.Duration, amount int) time.Duration {
+	if j.unit == recordsUnit || amount == 0 {
+		return min(pauseFactor*worked, maxPause)
+	}
+	return min(writePauseFactor*worked, maxPause)
+}
+
+// throttle returns a function that lets the job pause until ctx ends. It returns nil for a job that never pauses.
+func (j *job) throttle(ctx context.Context) func() {
+	if j.load == nil {
+		return nil
+	}
+	return func() { _ = j.advance(ctx, 0) } // the job's next step notices that ctx has ended
+}
+
+// removeAll deletes a folder file by file, because freeing many blocks at once stalls the disk.
+func (j *job) removeAll(ctx context.Context, dir string) error {
+	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // RemoveAll deletes what an error leaves
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		return errors.Join(os.Remove(path), j.advance(ctx, 0))
+	})
+	return os.RemoveAll(dir)
 }
 
 func (j *job) reportNow() {

@@ -230,7 +230,7 @@ func (r *Restorer) Apply(ctx context.Context, request *warderv1.ApplyRestoreRequ
 	if err != nil {
 		return err
 	}
-	b, err := openSandbox(r.stateDir())
+	b, err := openSandbox(r.stateDir(), nil)
 	if err != nil {
 		return err
 	}

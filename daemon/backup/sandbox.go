@@ -24,8 +24,8 @@ type sandbox struct {
 }
 
 // openSandbox opens the state in dir, or creates an empty one. The sandbox is sealed. The caller must close its store.
-func openSandbox(dir string) (*sandbox, error) {
-	store, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Reserve: DiskReserve})
+func openSandbox(dir string, throttle func()) (*sandbox, error) {
+	store, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Reserve: DiskReserve, Throttle: throttle})
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (s source) restoreInto(ctx context.Context, j *job, dir string) (*sandbox, 
 	if err := os.RemoveAll(dir); err != nil {
 		return nil, err
 	}
-	b, err := openSandbox(dir)
+	b, err := openSandbox(dir, j.throttle(ctx))
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func VerifyWithShares(ctx context.Context, store storage.Store, m *archive.Manif
 
 // verifyBackup restores a backup into a sandbox in dir, reads everything in it, and deletes the sandbox.
 func verifyBackup(ctx context.Context, j *job, dir string, store storage.Store, m *archive.Manifest, keys keys) (_ *warderv1.VerifiedBackup, err error) {
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, j.removeAll(ctx, dir)) }()
 	from := source{store: store, backup: m, keys: keys}
 	b, err := from.restoreInto(ctx, j, dir)
 	if err != nil {

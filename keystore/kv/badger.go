@@ -39,6 +39,23 @@ func badgerOptions(dir string, l *badgerLog) badger.Options {
 		WithMetricsEnabled(false)
 }
 
+// writeMode says when Badger writes to the disk.
+type writeMode int
+
+const (
+	syncedWrites    writeMode = iota // in each transaction
+	bulkWrites                       // when a file is full, or when the database is closed
+	smallBulkWrites                  // like bulkWrites, but with small files, whose sync does not delay other users of the disk
+)
+
+func (m writeMode) applyTo(opt badger.Options) badger.Options {
+	if m == smallBulkWrites {
+		const fileSize = 2 << 20
+		opt = opt.WithMemTableSize(fileSize).WithValueLogFileSize(fileSize)
+	}
+	return opt.WithSyncWrites(m == syncedWrites)
+}
+
 // badgerLog passes Badger's messages to slog and remembers the first error. Badger only logs an error if it cannot sync its
 // value log or write a table, and reports success to the caller. The store must not acknowledge anything after such an error.
 type badgerLog struct {

@@ -31,9 +31,8 @@ func generationDir(dir string, number uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("gen-%06d", number))
 }
 
-// openGeneration opens a generation, or creates an empty one. If sync is false, Badger may keep writes in memory until it is
-// closed.
-func openGeneration(dir string, number uint64, log *slog.Logger, sync bool) (*generation, error) {
+// openGeneration opens a generation, or creates an empty one.
+func openGeneration(dir string, number uint64, log *slog.Logger, mode writeMode) (*generation, error) {
 	g := &generation{number: number, dir: generationDir(dir, number), log: &badgerLog{log: log}, closed: make(chan error, 1)}
 	if err := os.MkdirAll(g.dir, 0o700); err != nil {
 		return nil, err
@@ -41,7 +40,7 @@ func openGeneration(dir string, number uint64, log *slog.Logger, sync bool) (*ge
 	if err := durable.Sync(dir); err != nil {
 		return nil, err
 	}
-	db, err := openBadger(badgerOptions(g.dir, g.log).WithSyncWrites(sync), g.log)
+	db, err := openBadger(mode.applyTo(badgerOptions(g.dir, g.log)), g.log)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +71,7 @@ func (g *generation) release() {
 }
 
 // scan reads all rows and returns the stored summary. It returns [ErrDamaged] if the rows do not match its row count and hash.
-func (g *generation) scan() (st storeSummary, err error) {
+func (g *generation) scan(throttle func()) (st storeSummary, err error) {
 	var found storeSummary
 	err = recoverAsDamaged(func() error {
 		txn := g.db.NewTransaction(false)
@@ -84,6 +83,9 @@ func (g *generation) scan() (st storeSummary, err error) {
 			t, err := parseRowKey(key)
 			if err != nil {
 				return fmt.Errorf("%w: a row has the invalid key %x", ErrDamaged, key)
+			}
+			if throttle != nil {
+				throttle()
 			}
 			found.rows++
 			found.sum.add(rowDigest(key, r))

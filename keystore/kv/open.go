@@ -14,7 +14,7 @@ import (
 // the number of rows and the mark file. It returns [ErrDamaged] if something was lost or changed. Changes after the last mark
 // may be missing after a crash; the Raft log still has them (see [Store.Applied]).
 func OpenStore(cfg StoreConfig) (*Store, error) {
-	s := &Store{dir: cfg.Dir, log: cfg.Logger, reserve: cfg.Reserve, free: cfg.Free, wake: make(chan struct{}, 1), observers: map[*observer]struct{}{}}
+	s := &Store{dir: cfg.Dir, log: cfg.Logger, reserve: cfg.Reserve, free: cfg.Free, throttle: cfg.Throttle, wake: make(chan struct{}, 1), observers: map[*observer]struct{}{}}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -107,11 +107,11 @@ func (s *Store) openMarkedGeneration(m markFile) (*generation, storeSummary, err
 			return nil, storeSummary{}, err
 		}
 	}
-	g, err := openGeneration(s.dir, m.generation, s.log, true)
+	g, err := openGeneration(s.dir, m.generation, s.log, syncedWrites)
 	if err != nil {
 		return nil, storeSummary{}, err
 	}
-	st, err := g.scan()
+	st, err := g.scan(s.throttle)
 	if err != nil {
 		return nil, storeSummary{}, errors.Join(err, g.db.Close())
 	}

@@ -79,11 +79,11 @@ func (s *Store) writeAndCheck(in *hashReader, st storeSummary, number uint64) (*
 	if err := syncFiles(generationDir(s.dir, number)); err != nil {
 		return nil, err
 	}
-	g, err := openGeneration(s.dir, number, s.log, true)
+	g, err := openGeneration(s.dir, number, s.log, syncedWrites)
 	if err != nil {
 		return nil, err
 	}
-	found, err := g.scan()
+	found, err := g.scan(s.throttle)
 	if err == nil && found != st {
 		err = fmt.Errorf("%w: %s does not contain what was written to it", ErrDamaged, g.dir)
 	}
@@ -95,7 +95,11 @@ func (s *Store) writeAndCheck(in *hashReader, st storeSummary, number uint64) (*
 
 // writeRows writes a snapshot's rows to a new Badger database and closes that database.
 func (s *Store) writeRows(in *hashReader, st storeSummary, number uint64) error {
-	g, err := openGeneration(s.dir, number, s.log, false)
+	mode := bulkWrites
+	if s.throttle != nil {
+		mode = smallBulkWrites
+	}
+	g, err := openGeneration(s.dir, number, s.log, mode)
 	if err != nil {
 		return err
 	}

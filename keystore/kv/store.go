@@ -35,16 +35,20 @@ type StoreConfig struct {
 	Reserve uint64
 	// Free returns the number of free bytes on the disk of dir. Nil asks the file system.
 	Free func(dir string) (uint64, error)
+	// Throttle is for a store that shares its machine with more urgent work. If it is set, the store restores snapshots into small
+	// files. It also calls Throttle, which may sleep, for each row that it reads back.
+	Throttle func()
 }
 
 // Store is the state machine: the rows, their running hash, and the index of the last applied log entry. It needs no keys. All
 // methods are safe for concurrent use.
 type Store struct {
-	dir     string
-	log     *slog.Logger
-	reserve uint64
-	free    func(dir string) (uint64, error)
-	lock    *os.File
+	dir      string
+	log      *slog.Logger
+	reserve  uint64
+	free     func(dir string) (uint64, error)
+	throttle func() // may be nil
+	lock     *os.File
 
 	// The mutexes are locked in this order: write, disk, mu.
 

@@ -3,7 +3,6 @@
 package speed_test
 
 import (
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"sync/atomic"
@@ -29,20 +28,25 @@ func TestBackup(t *testing.T) {
 	wait() // until the node has written its snapshot
 	readers, read := dial(t, node, bot.certificate, 16), readSecret.request(bot)
 
-	r := &table{title: "Backups with their verification, and 500 reads per second", columns: []string{
-		"backup", "records", "size", "time, s", "p50 ms without", "p50 ms with", "p99 ms without", "p99 ms with", "p99 rises by, %", "goal",
-	}}
-	for _, flag := range []string{"--full", "--full=false"} {
-		var out string
-		without, start := measureReadsDuring(t, node, readers, read, wait), time.Now()
-		with := measureReadsDuring(t, node, readers, read, func() { out = cluster.Run(t, "backup", "create", flag) })
-		result := regexp.MustCompile(`(?s)kind +(\w+)\nsize +(\S+ \S+).* (\S+) records decrypted`).FindStringSubmatch(out)
-		r.add(result[1], result[3], result[2], formatNumber(time.Since(start).Seconds()), formatNumber(without.p50), formatNumber(with.p50),
-			formatNumber(without.p99), formatNumber(with.p99), fmt.Sprintf("%.0f", 100*(with.p99/without.p99-1)), "50")
-		credentials += credentials / 100
-		writer.fill(t, dial(t, node, &operator, 64), credentials)
+	backups := &table{title: "Backups, including their verification", columns: []string{"backup", "node", "records", "size", "time, s"}}
+	backUp := func(load, flag string) {
+		start := time.Now()
+		result := regexp.MustCompile(`(?s)kind +(\w+)\nsize +(\S+ \S+).* (\S+) records decrypted`).FindStringSubmatch(cluster.Run(t, "backup", "create", flag))
+		backups.add(result[1], load, result[3], result[2], formatNumber(time.Since(start).Seconds()))
 	}
+	r := &table{title: "500 reads per second, and a full backup", columns: []string{"reads", "p50 ms", "p99 ms", "p99.9 ms"}}
+	readDuring := func(name string, work func()) {
+		reads := measureReadsDuring(t, node, readers, read, work)
+		r.add(name, formatNumber(reads.p50), formatNumber(reads.p99), formatNumber(reads.p999))
+	}
+	readDuring("before the backup", wait)
+	readDuring("during the backup", func() { backUp("500 reads per second", "--full") })
+	readDuring("after the backup", wait)
 	r.publish(t)
+	backUp("idle", "--full")
+	writer.fill(t, dial(t, node, &operator, 64), credentials+credentials/100)
+	backUp("idle", "--full=false")
+	backups.publish(t)
 
 	node.node.Kill()
 	empty, start := cluster.Add(t), time.Now()
