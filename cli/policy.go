@@ -54,7 +54,12 @@ A request is denied unless a policy permits it.`,
 					request.ExpectedRevision = &expected
 				}
 				reply, err := c.Policies.PutPolicy(cmd.Context(), request)
-				return a.showResponse(reply, err, func(t *table) { addPolicyRows(t, reply.GetPolicy()) })
+				return a.showResponse(reply, err, func(t *table) {
+					addPolicyRows(t, reply.GetPolicy())
+					for _, warning := range reply.GetWarnings() {
+						t.row("warning", warning)
+					}
+				})
 			})
 		},
 	}

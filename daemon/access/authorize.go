@@ -120,14 +120,22 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refu
 		control.Identity.Namespace == system && caller.Principal.Namespace != system {
 		return nil, ErrOverOperators
 	}
-	exceeding, required := policies.RightsBeyondCaller(
-		policy.Subject{Principal: caller.Principal, Groups: caller.Groups, SignIn: caller.signInFacts()},
-		policy.Subject{Principal: control.Identity, Groups: groups, AnySignIn: control.AddsSignIn},
-	)
+	actor := policy.Subject{Principal: caller.Principal, Groups: caller.Groups, SignIn: caller.signInFacts()}
+	controlled := policy.Subject{Principal: control.Identity, Groups: groups, AnySignIn: control.AddsSignIn}
+	exceeding, required := policies.RightsBeyondCaller(actor, controlled)
 	if len(exceeding) > 0 {
 		return exceeding, ErrRights
 	}
-	return nil, g.require(required.And(policies.RequirementsToControl(caller.Principal, policy.Subject{Principal: control.Identity, Groups: groups})))
+	return nil, g.require(required.And(requirementsToActAs(policies, g.operation.Action, actor, controlled)))
+}
+
+// requirementsToActAs returns the requirements that caller could avoid after a request that lets it act as target.
+func requirementsToActAs(policies *policy.Set, action policy.Action, caller, target policy.Subject) policy.Requirements {
+	required := policies.RequirementsToControl(caller.Principal, target).And(policies.RequirementsAvoidedAs(caller, target))
+	if action == policy.IssuerAdd && target.Principal.Kind == identity.Operator { // the caller chooses who reports target's second factor
+		required = required.And(policies.StrictestSecondFactor(caller.Principal.Namespace))
+	}
+	return required
 }
 
 // nodeReasons are the error reasons that do not depend on the resource, and so reveal nothing about it.

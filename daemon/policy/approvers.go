@@ -48,10 +48,7 @@ func (s *Set) countApprovers(demand Demand, operators []registry.Identity, reque
 
 // checkApproversExist returns [ErrInvalid] if a policy that tx has just stored demands more approvals than it has approvers.
 func (s *Store) checkApproversExist(tx *kv.Tx, document *compiledDocument) error {
-	var required Requirements
-	for _, statement := range document.statements {
-		required = required.And(statement.requirements)
-	}
+	required := document.requirements()
 	if len(required.Approvals) == 0 {
 		return nil
 	}

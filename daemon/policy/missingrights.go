@@ -127,9 +127,10 @@ func (s statement) givesMoreRights(target, caller []types.EntityUID) bool {
 
 // conditionReferences holds the entities and names that a statement's conditions refer to. They can make the statement treat two principals differently.
 type conditionReferences struct {
-	entities []types.EntityUID
-	names    []types.Pattern // all strings and patterns if a condition reads principal.name; otherwise none
-	signIn   bool            // a condition reads the sign-in
+	entities  []types.EntityUID
+	names     []types.Pattern // all strings and patterns if a condition reads principal.name; otherwise none
+	signIn    bool            // a condition reads the sign-in
+	principal bool            // a condition reads the principal
 }
 
 // findConditionReferences returns the entities and names in the conditions of a statement.
@@ -142,6 +143,8 @@ func findConditionReferences(tree *ast.Policy) (found conditionReferences) {
 			case ast.NodeTypeAccess:
 				variable, ok := n.Arg.(ast.NodeTypeVariable)
 				readsName = readsName || ok && variable.Name == "principal" && n.Value == "name"
+			case ast.NodeTypeVariable:
+				found.principal = found.principal || n.Name == "principal"
 			case ast.NodeTypeLike:
 				found.names = append(found.names, n.Value)
 			case ast.NodeValue:

@@ -170,7 +170,8 @@ func (s factorService) SignInWithFactor(ctx context.Context, request *warderv1.S
 
 func (s factorService) ProveFactor(ctx context.Context, _ *warderv1.ProveFactorRequest) (*warderv1.ProveFactorResponse, error) {
 	proved, key := authorizedObject[*factor.Proved](ctx), sha256.Sum256(callerOf(ctx).Certificate.RawSubjectPublicKeyInfo)
-	if err := s.Sessions.AddFactor(ctx, proved.Operator, key, string(proved.Kind), nil); err != nil {
+	stillExists := func(tx *kv.Tx) error { return factor.CheckExistsTx(tx, proved.Operator, proved.Name.String()) }
+	if err := s.Sessions.AddFactor(ctx, proved.Operator, key, string(proved.Kind), stillExists); err != nil {
 		return nil, err
 	}
 	return &warderv1.ProveFactorResponse{}, nil

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/access"
 	"warder/daemon/identity"
 	"warder/daemon/policy"
+	"warder/keystore/kv"
 )
 
 // policyService implements warder.v1.PolicyService.
@@ -37,7 +38,16 @@ func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolic
 	if err != nil {
 		return nil, err
 	}
-	return &warderv1.PutPolicyResponse{Policy: fromPolicy(stored)}, nil
+	bypassing, err := s.Policies.BypassingActions(ctx, document)
+	if err != nil {
+		return nil, kv.WrapPostCommitReadError(err)
+	}
+	answer := &warderv1.PutPolicyResponse{Policy: fromPolicy(stored)}
+	for _, action := range bypassing {
+		answer.Warnings = append(answer.Warnings,
+			fmt.Sprintf("an operator can use the action %s to avoid this policy's requirements: demand the same for that action", action))
+	}
+	return answer, nil
 }
 
 func (s policyService) GetPolicy(ctx context.Context, _ *warderv1.GetPolicyRequest) (*warderv1.GetPolicyResponse, error) {

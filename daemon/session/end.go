@@ -39,14 +39,38 @@ func (s *Store) EndOfIssuer(ctx context.Context, p identity.Principal, issuer st
 }
 
 // EndOfFactor ends an operator's sessions that began with the named security key or authenticator app. The zero name stands for all of them.
+// The operator's other sessions and certificates lose their recent second factor, because they do not record which one it was.
 func (s *Store) EndOfFactor(ctx context.Context, p identity.Principal, name identity.Name) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
 	}
-	return s.deleteAll(ctx, func(r record) bool {
+	err := s.deleteAll(ctx, func(r record) bool {
 		byFactor := r.SignIn.Method == identity.MethodSecurityKey || r.SignIn.Method == identity.MethodTOTP
 		return r.Principal == p && byFactor && (name.IsZero() || r.SignIn.Subject == name.String())
 	})
+	return errors.Join(err, s.clearSecondFactors(ctx, p), s.cfg.DB.DeleteIf(ctx, kv.K(factorPrefix, p.String()), func([]byte) bool { return true }))
+}
+
+// clearSecondFactors removes the time of the last second factor from each session of an operator.
+func (s *Store) clearSecondFactors(ctx context.Context, p identity.Principal) error {
+	keys, err := s.findAll(ctx, func(r record) bool { return r.Principal == p && !r.SignIn.SecondFactorTime.IsZero() })
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+			r, err := get(tx, key)
+			if err != nil || !r.exists() {
+				return err
+			}
+			r.SignIn.SecondFactorTime = time.Time{}
+			return put(tx, key, r)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Sweep deletes the records that have expired, and those of revoked or disabled identities.
@@ -62,8 +86,8 @@ func (s *Store) Sweep(ctx context.Context) error {
 	}))
 }
 
-// deleteAll deletes the sessions that match. It searches outside of the transactions, so that new sessions do not conflict with them.
-func (s *Store) deleteAll(ctx context.Context, matches func(record) bool) error {
+// findAll returns the keys of the sessions that match.
+func (s *Store) findAll(ctx context.Context, matches func(record) bool) ([]kv.Key, error) {
 	var keys []kv.Key
 	err := s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		for item, err := range tx.Scan(kv.K(sessionPrefix)) {
@@ -76,6 +100,12 @@ func (s *Store) deleteAll(ctx context.Context, matches func(record) bool) error 
 		}
 		return nil
 	})
+	return keys, err
+}
+
+// deleteAll deletes the sessions that match. It searches outside of the transactions, so that new sessions do not conflict with them.
+func (s *Store) deleteAll(ctx context.Context, matches func(record) bool) error {
+	keys, err := s.findAll(ctx, matches)
 	if err != nil {
 		return err
 	}
