@@ -31,7 +31,7 @@ type Subject struct {
 //   - a forbid that names caller or one of its groups, but not target in the same way
 //   - a policy with a condition that names only one of the two
 //   - a policy that permits something to a whole namespace or kind, if caller is in another namespace than target
-//   - a policy that reads target's sign-in, unless caller has an ordinary certificate and target can only get the same
+//   - a policy that reads target's sign-in, unless caller has an ordinary certificate and target can only get the same sign-in methods
 //
 // If no policy names one of target's groups yet, caller must be allowed to write a new policy in target's namespace: such a
 // policy could give the group rights later.
@@ -42,7 +42,9 @@ func (s *Set) RightsBeyondCaller(caller, target Subject) (missing []string, requ
 	newPolicy := documentKey{target.Principal.Namespace, identity.MustName(placeholderPolicyName)}
 	callerEntities, targetEntities := caller.entities(), target.entities()
 	named := map[types.EntityUID]bool{} // every entity that a policy names
-	otherSignIn := target.AnySignIn || caller.SignIn.method() != identity.MethodCertificate
+	// The key of a workload or device also works with the method oauth. An operator's key does not.
+	gainsOAuth := caller.Principal.Kind == identity.Operator && target.Principal.Kind != identity.Operator
+	otherSignIn := target.AnySignIn || gainsOAuth || caller.SignIn.method() != identity.MethodCertificate
 	for _, p := range []*partition{s.namespaces[target.Principal.Namespace], s.system} {
 		if p == nil {
 			continue

@@ -22,7 +22,7 @@ type SignIn = {
     issuer: String, // name of the registered issuer; empty if there is none
     subject: String, // the caller's name at that issuer
     factors: Set<String>, // such as security-key or totp, and those that the issuer reports
-    age: Long, // seconds since the sign-in; 9999999999 for the method certificate
+    age: Long, // seconds since the sign-in; 9999999999 if unknown, as for the method certificate
     second_factor_age: Long, // seconds since the last second factor; 9999999999 if there was none
 };
 

@@ -66,6 +66,16 @@ func TestAnotherSignInIsAnEscalation(t *testing.T) {
 	}
 }
 
+// TestWorkloadsKeyGivesAnOperatorAnotherSignIn covers the method oauth, which works with every registered key except an operator's.
+func TestWorkloadsKeyGivesAnOperatorAnotherSignIn(t *testing.T) {
+	set := compile(t, doc(t, "a/sso", `forbid (principal, action == Action::"credential.reveal", resource) when { principal.sign_in.method == "certificate" };`))
+	for kind, want := range map[identity.Kind]int{identity.Operator: 0, identity.Workload: 1, identity.Device: 1} {
+		if got, _ := set.RightsBeyondCaller(subject(t, identity.Operator, "a/alice"), subject(t, kind, "a/puppet")); len(got) != want {
+			t.Errorf("%s: got %v, want %d policies", kind, got, want)
+		}
+	}
+}
+
 func TestSignInsCannotLockOutAdministrators(t *testing.T) {
 	db, _ := keystoretest.Open(t)
 	s, ctx := policy.New(db, nil), t.Context()
