@@ -22,11 +22,8 @@ func (v *Verified) checkIDToken(now time.Time, leeway time.Duration) error {
 		return refusef("the nonce in the ID token of %q belongs to another key", v.SignIn.Subject)
 	}
 	v.SignIn.Method, v.SignIn.Factors = identity.MethodOIDC, standardMethods(v.claims.values("amr"))
-	authenticated := v.claims.time("auth_time")
-	if authenticated.IsZero() {
-		return nil // the person may have shown the second factor weeks ago
-	}
-	if authenticated.Before(v.SignIn.Time) { // the provider's clock may be ahead
+	// Without auth_time, the time becomes zero. The person may have signed in weeks ago, and a thief would not ask for this claim.
+	if authenticated := v.claims.time("auth_time"); authenticated.Before(v.SignIn.Time) { // the provider's clock may be ahead
 		v.SignIn.Time = authenticated
 	}
 	if isMultiFactor(v.SignIn.Factors) {

@@ -64,6 +64,14 @@ func TestStolenIDTokenIsRefused(t *testing.T) {
 	f.refuses(id, token, "already used")
 }
 
+// TestIDTokenWithoutAuthTimeIsNoRecentSignIn imitates the thief of an old browser cookie, who does not ask the provider for auth_time.
+func TestIDTokenWithoutAuthTimeIsNoRecentSignIn(t *testing.T) {
+	f := newFixture(t)
+	if got := f.accepts(f.addProvider(), f.idToken(claims{"auth_time": nil})).SignIn.Time; !got.IsZero() {
+		t.Errorf("the sign-in has the time %v; want none", got)
+	}
+}
+
 func TestSecondFactorNeedsAuthTimeAndTwoFactors(t *testing.T) {
 	f := newFixture(t)
 	id, earlier := f.addProvider(), f.now().Add(-time.Hour)

@@ -153,7 +153,8 @@ func (s factorService) ResetFactors(ctx context.Context, _ *warderv1.ResetFactor
 
 func (s factorService) SignInWithFactor(ctx context.Context, request *warderv1.SignInWithFactorRequest) (*warderv1.SignInWithFactorResponse, error) {
 	caller := callerOf(ctx)
-	caller.SignIn.SecondFactorTime = s.Clock().UTC() // each proof has two parts: a key and its PIN, or a password and a code
+	caller.SignIn.Time = s.Clock().UTC()
+	caller.SignIn.SecondFactorTime = caller.SignIn.Time // each proof has two parts: a key and its PIN, or a password and a code
 	certificate, err := s.Sessions.Start(ctx, session.Request{
 		Principal: caller.Principal, Epoch: caller.Epoch, CSR: request.GetCsr(), TTL: factorSessionTTL, SignIn: caller.SignIn,
 		Also: func(tx *kv.Tx) error { return factor.CheckExistsTx(tx, caller.Principal, caller.SignIn.Subject) },

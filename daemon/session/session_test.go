@@ -155,6 +155,13 @@ func (n *node) expect(connection *mtls.Connection, want error) identity.SignIn {
 	return caller.SignIn
 }
 
+func TestUnknownTimeOfASignInStaysUnknown(t *testing.T) {
+	n := newLeader(t)
+	if got := n.expect(n.connect(n.start(n.request("alice"))), nil).Time; !got.IsZero() {
+		t.Errorf("the sign-in has the time %v; want none", got)
+	}
+}
+
 func TestEndedSessionStaysEnded(t *testing.T) {
 	n, ctx := newLeader(t), t.Context()
 	other := n.connect(n.start(n.request("other")))

@@ -71,7 +71,7 @@ type Request struct {
 	Epoch     uint64        // of the identity, when the proof was verified
 	CSR       []byte        // PKCS #10 in DER
 	TTL       time.Duration // from one minute to MaxTTL
-	// SignIn describes the proof. A zero Time means now.
+	// SignIn describes the proof. A zero Time means that its age is unknown.
 	SignIn identity.SignIn
 	// Also, if set, runs in the transaction that stores the session, possibly several times. Its error prevents the session.
 	Also func(*kv.Tx) error
@@ -90,9 +90,6 @@ func (s *Store) Start(ctx context.Context, r Request) (pki.Certificate, error) {
 		return pki.Certificate{}, err
 	}
 	r.SignIn.Factors = normalizeFactors(r.SignIn.Factors)
-	if r.SignIn.Time.IsZero() {
-		r.SignIn.Time = s.cfg.Clock().UTC()
-	}
 	var certificate pki.Certificate
 	err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
 		if r.Also != nil {
@@ -113,7 +110,11 @@ func (s *Store) Start(ctx context.Context, r Request) (pki.Certificate, error) {
 }
 
 func (s *Store) startTx(tx *kv.Tx, r Request, key kv.Key) (pki.Certificate, error) {
-	if err := registry.RecordSignInTx(tx, r.Principal, r.Epoch, r.SignIn); err != nil {
+	last := r.SignIn
+	if last.Time.IsZero() { // the registry must still know that the identity is in use
+		last.Time = s.cfg.Clock().UTC()
+	}
+	if err := registry.RecordSignInTx(tx, r.Principal, r.Epoch, last); err != nil {
 		return pki.Certificate{}, err
 	}
 	old, err := get(tx, key)
