@@ -20,7 +20,7 @@ func (a *app) newIdentityCmd() *cobra.Command {
 		a.completeArg(a.newIdentityIssueCmd(), "identity.read", principalNames),
 		a.newIdentityStateCmd("disable", "Reject all requests of an identity until it is enabled again", "reject every request of %s", disableIdentity),
 		a.newIdentityStateCmd("enable", "Accept requests of a disabled identity again", "", enableIdentity),
-		a.newIdentityStateCmd("revoke", "Revoke all tokens and certificates of an identity; it can get new ones", "revoke every token and certificate of %s", revokeIdentity),
+		a.newIdentityRevokeCmd(),
 	)
 }
 
@@ -186,6 +186,18 @@ func enableIdentity(ctx context.Context, c *client.Client, p *warderv1.Principal
 func revokeIdentity(ctx context.Context, c *client.Client, p *warderv1.Principal) (*warderv1.Identity, error) {
 	reply, err := c.Identities.RevokeIdentity(ctx, &warderv1.RevokeIdentityRequest{Principal: p})
 	return reply.GetIdentity(), err
+}
+
+func (a *app) newIdentityRevokeCmd() *cobra.Command {
+	cmd := a.newIdentityStateCmd("revoke", "Revoke all tokens and certificates of an identity; it can get new ones", "revoke every token and certificate of %s", revokeIdentity)
+	cmd.Long = `Revoke all certificates, sessions, tokens, leases and second factors of an identity.
+
+Its issuers and linked accounts stay. Whoever has a token or an account there can sign in again at once, even a thief. To prevent
+that, run "warder identity disable", "warder issuer remove" or "warder issuer unlink".`
+	cmd.PostRun = func(_ *cobra.Command, args []string) {
+		a.printNoticef("if an issuer accepts this identity, it can sign in again; to prevent that, run: warder identity disable %s", args[0])
+	}
+	return cmd
 }
 
 // newIdentityStateCmd returns a command that changes the state of an identity. If warning is set, the command asks for

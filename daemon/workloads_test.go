@@ -246,7 +246,7 @@ func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 	writeToken("foreign")
 	awaitLog("could not be renewed")
 	f.warder(0, reveal, "^"+canarySecret+"$") // the command does not try to renew the certificate
-	f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN")
+	f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN", "can sign in again.*warder identity disable workload:trading/bot")
 	f.warder(2, reveal, "SESSION_ENDED")
 
 	writeToken("trading")
