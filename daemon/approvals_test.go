@@ -42,8 +42,8 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 	n.callJSON(t, "CredentialService/PutCredential", `{"namespace":"default","name":"kucoin","profile":"kucoin",
 		"fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"a2V5"},{"name":"passphrase","value":"a2V5"}]}`)
 	bodies["CredentialService/SignWithCredential"] = `{"namespace":"default","name":"kucoin","request":{"method":"HTTP_METHOD_GET","url":"https://api.kucoin.com/api/v1/accounts"}}`
-	all := append([]string{"LeaseService/RevokeLease"}, procedures(t, bodies)...)
-	bodies["LeaseService/RevokeLease"] = bodies["TokenService/RevokeToken"]
+	// A lease permits nothing by itself: policies decide about each request that uses it.
+	all := slices.DeleteFunc(procedures(t, bodies), func(procedure string) bool { return procedure == "LeaseService/CreateLease" })
 	call := func(procedure string) answer {
 		return n.post(t, n.operator, "/warder.v1."+procedure, bodies[procedure])
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
@@ -117,6 +118,11 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"TokenService/InspectToken": fmt.Sprintf(`{"token":%q}`, canarySecret),
 		"TokenService/RevokeToken":  `{"id":"0123456789abcdef0123456789abcdef"}`,
 
+		"LeaseService/CreateLease": fmt.Sprintf(`{%s,"ttl":"60s"}`, object),
+		"LeaseService/RenewLease":  fmt.Sprintf(`{"lease":%q,"ttl":"60s"}`, canarySecret),
+		"LeaseService/RevokeLease": `{"id":"fedcba9876543210fedcba9876543210"}`,
+		"LeaseService/ListBrokers": `{}`,
+
 		"AuditService/TailAudit": `{"limit":"1"}`, "AuditService/GetAuditCheckpoint": `{}`, "AuditService/ListAuditEntries": `{}`,
 		"AuditService/ListAuditAnchors": `{}`, "AuditService/SearchAudit": fmt.Sprintf(`{%s,"action":"key.read"}`, someone),
 		"AuditService/AcknowledgeAuditLoss": `{"origin":"warder/audit/one/0123456789abcdef","entries":"1","reason":"none"}`,
@@ -146,30 +152,13 @@ func procedures(t testing.TB, bodies map[string]string) []string {
 	}
 	exists := map[string]bool{}
 	var middle []string
-	for _, file := range []protoreflect.FileDescriptor{
-		warderv1.File_warder_v1_system_proto, warderv1.File_warder_v1_cluster_proto, warderv1.File_warder_v1_identity_proto, warderv1.File_warder_v1_quorum_proto,
-		warderv1.File_warder_v1_recovery_proto,
-		warderv1.File_warder_v1_factor_proto,
-		warderv1.File_warder_v1_diagnosis_proto,
-		warderv1.File_warder_v1_issuer_proto,
-		warderv1.File_warder_v1_approval_proto,
-		warderv1.File_warder_v1_upgrade_proto,
-		warderv1.File_warder_v1_policy_proto, warderv1.File_warder_v1_credential_proto, warderv1.File_warder_v1_key_proto,
-		warderv1.File_warder_v1_device_proto, warderv1.File_warder_v1_token_proto, warderv1.File_warder_v1_audit_proto,
-		warderv1.File_warder_v1_risk_proto, warderv1.File_warder_v1_backup_proto,
-	} {
-		for i := range file.Services().Len() {
-			service := file.Services().Get(i)
-			for j := range service.Methods().Len() {
-				name := string(service.Name()) + "/" + string(service.Methods().Get(j).Name())
-				exists[name] = true
-				if _, ok := bodies[name]; !ok {
-					t.Fatalf("no request for %s: add one", name)
-				}
-				if !slices.Contains(first, name) && !slices.Contains(last, name) {
-					middle = append(middle, name)
-				}
-			}
+	for _, name := range proceduresInSchema() {
+		exists[name] = true
+		if _, ok := bodies[name]; !ok {
+			t.Fatalf("no request for %s: add one", name)
+		}
+		if !slices.Contains(first, name) && !slices.Contains(last, name) {
+			middle = append(middle, name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(bodies)) {
@@ -178,6 +167,21 @@ func procedures(t testing.TB, bodies map[string]string) []string {
 		}
 	}
 	return slices.Concat(first, middle, last)
+}
+
+// proceduresInSchema returns every RPC of warder.v1, as "Service/Method". It sorts the services, but not their methods.
+func proceduresInSchema() (names []string) {
+	protoregistry.GlobalFiles.RangeFilesByPackage("warder.v1", func(file protoreflect.FileDescriptor) bool {
+		for i := range file.Services().Len() {
+			service := file.Services().Get(i)
+			for j := range service.Methods().Len() {
+				names = append(names, fmt.Sprintf("%s/%s", service.Name(), service.Methods().Get(j).Name()))
+			}
+		}
+		return true
+	})
+	slices.SortStableFunc(names, func(a, b string) int { return strings.Compare(filepath.Dir(a), filepath.Dir(b)) })
+	return names
 }
 
 func enrolmentRequest() *warderv1.CreateEnrolmentTokenRequest {
@@ -192,7 +196,7 @@ func withoutCertificate() []string {
 
 // TestEveryRequestIsRecordedOnce calls every RPC as callers of every kind. Each request of a known caller must leave exactly
 // one audit record, whether it succeeds or not. Each request of an unknown caller must be counted exactly once. A workload
-// without rights may only renew its own certificate.
+// without rights may only renew its own certificate and list the brokers.
 func TestEveryRequestIsRecordedOnce(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -226,8 +230,11 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 			if procedure == "FactorService/SignInWithFactor" && got.reason == "FACTOR_REFUSED" {
 				continue
 			}
-			renewsItself := procedure == "IdentityService/RenewCertificate" && c.name == "a workload without rights" && got.status == http.StatusOK
-			if !renewsItself && !slices.Contains(c.reasons, got.reason) {
+			if c.known && procedure == "LeaseService/RenewLease" && got.reason == "LEASE_INVALID" {
+				continue
+			}
+			needsNoRights := procedure == "IdentityService/RenewCertificate" || procedure == "LeaseService/ListBrokers"
+			if permitted := c.known && needsNoRights && got.status == http.StatusOK; !permitted && !slices.Contains(c.reasons, got.reason) {
 				t.Errorf("%s, %s: %d %s; want a refusal with one of %v", procedure, c.name, got.status, got.body, c.reasons)
 			}
 			if c.name == "no certificate" && slices.Contains(withoutCertificate(), procedure) && !bytes.Contains(got.body, []byte("token")) {
@@ -246,6 +253,7 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 
 // TestSecretsDoNotLeak calls every RPC with a known secret and a known name, as a permitted and as a refused caller. Afterwards, no
 // file, log line, metric, audit record or error may contain the secret. Only the audit log may contain the name.
+// Only RevealCredential may return the secret.
 func TestSecretsDoNotLeak(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -262,8 +270,8 @@ func TestSecretsDoNotLeak(t *testing.T) {
 		if got.reason == "INTERNAL" || got.reason == "AUDIT_UNAVAILABLE" {
 			t.Errorf("%s by an operator: %s", procedure, got.body)
 		}
-		if got.reason != "" {
-			noCanary(t, procedure+", an error", got.body, canarySecret)
+		if got.reason != "" || procedure != "CredentialService/RevealCredential" {
+			noCanary(t, procedure+", the response", got.body, canarySecret, base64.StdEncoding.EncodeToString([]byte(canarySecret)))
 		}
 		broken := n.post(t, n.operator, "/warder.v1."+procedure, `{"namespace":"`+canarySecret)
 		noCanary(t, procedure+", a broken body", broken.body, canarySecret)

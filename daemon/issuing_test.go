@@ -75,6 +75,32 @@ func (l *faultyLog) disarm() bool {
 	return happened
 }
 
+// requestOnlyLog can reject the changes that no request has caused. A new node makes three of them in the background, at unknown times:
+// it anchors its audit log, confirms its keyring and reports its certificate.
+type requestOnlyLog struct {
+	kv.Log
+	mu        sync.RWMutex // held for reading during a background change
+	rejecting bool         // guarded by mu
+}
+
+func (l *requestOnlyLog) Propose(ctx context.Context, entry []byte) ([]byte, error) {
+	if ctx.Value(http.ServerContextKey) == nil {
+		l.mu.RLock()
+		defer l.mu.RUnlock()
+		if l.rejecting {
+			return nil, cluster.ErrNoLeader
+		}
+	}
+	return l.Log.Propose(ctx, entry)
+}
+
+// rejectBackgroundChanges waits for the running background changes, and sets whether further ones are rejected.
+func (l *requestOnlyLog) rejectBackgroundChanges(reject bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.rejecting = reject
+}
+
 // logFaults returns the ways in which a change can fail, each with the reason that the caller must get.
 func logFaults() map[string]struct {
 	fault  logFault
@@ -185,7 +211,9 @@ func otherMethods() []string {
 		"RecoveryService/SetUpRecovery", "RecoveryService/GetRecovery", "RecoveryService/StartDrill", "RecoveryService/FinishDrill",
 		"FactorService/GetInvitation", "FactorService/ConfirmInvitation", "FactorService/ListFactors", "FactorService/ListOwnFactors",
 		"FactorService/RemoveFactor", "FactorService/ResetFactors", "FactorService/ProveFactor",
-		"FactorService/SignInWithFactor", // cannot be repeated, because it uses up its proof: see TestFailedFactorSignInIssuesNothing
+		"FactorService/SignInWithFactor",                      // cannot be repeated, because it uses up its proof: see TestFailedFactorSignInIssuesNothing
+		"LeaseService/CreateLease", "LeaseService/RenewLease", // they store nothing, so no change can fail
+		"LeaseService/RevokeLease", "LeaseService/ListBrokers",
 		"TokenService/InspectToken", "TokenService/RevokeToken",
 		"AuditService/TailAudit", "AuditService/SearchAudit", "AuditService/GetAuditCheckpoint", "AuditService/ListAuditEntries", "AuditService/ListAuditAnchors",
 		"AuditService/AcknowledgeAuditLoss",
@@ -204,10 +232,11 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 	t.Parallel()
 	log := &faultyLog{}
 	n := newTestNode(t, "one")
-	n.cfg.Audit.AnchorInterval = 10 * time.Minute // anchors would change the state
-	n.wrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return log }
+	filter := &requestOnlyLog{Log: log}
+	n.wrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
 	run := n.launch(t)
 	n.initCluster(t)
+	filter.rejectBackgroundChanges(true)
 	cases := issuingRequests(t, n)
 	for _, procedure := range procedures(t, requests(t, "default")) {
 		if _, issues := cases[procedure]; issues == slices.Contains(otherMethods(), procedure) {
@@ -275,6 +304,7 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 	if err := run.end(); err == nil {
 		t.Error("a node whose audit log failed stopped without an error")
 	}
+	filter.rejectBackgroundChanges(false)
 	run = n.launch(t)
 	n.awaitReady(t)
 	for procedure, ask := range prepared {

@@ -1,7 +1,6 @@
 package daemon_test
 
 import (
-	"cmp"
 	"crypto/tls"
 	"fmt"
 	"net/http"
@@ -9,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
@@ -144,28 +141,14 @@ func TestAssertionNeedsTheKeyOfAValidCertificate(t *testing.T) {
 	}
 }
 
-// proceduresInSchema returns every RPC of warder.v1, as "Service/Method".
-func proceduresInSchema() (names []string) {
-	protoregistry.GlobalFiles.RangeFilesByPackage("warder.v1", func(file protoreflect.FileDescriptor) bool {
-		for i := range file.Services().Len() {
-			service := file.Services().Get(i)
-			for j := range service.Methods().Len() {
-				names = append(names, fmt.Sprintf("%s/%s", service.Name(), service.Methods().Get(j).Name()))
-			}
-		}
-		return true
-	})
-	return names
-}
-
 // TestDPoPTokenReachesOnlyItsScope calls every RPC without a certificate, although the policies permit everything.
 func TestDPoPTokenReachesOnlyItsScope(t *testing.T) {
 	c, n := startOAuthClient(t)
 	n.permit(t, "system", "everything", `permit (principal == Workload::"default/`+c.name+`", action, resource);`)
 	issued := c.byAssertion().with("scope", scopeTwo+" token.issue=token:default/"+c.name).issued()
 	bodies := requests(t, "default")
-	for _, procedure := range proceduresInSchema() {
-		r := c.reveal(issued).calling("/warder.v1."+procedure, cmp.Or(bodies[procedure], "{}"))
+	for _, procedure := range procedures(t, bodies) {
+		r := c.reveal(issued).calling("/warder.v1."+procedure, bodies[procedure])
 		contentType := "application/json"
 		if rpc.IsStream(r.path) {
 			r.body, contentType = string(framed(0, []byte(r.body))), "application/connect+json"
