@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"warder/daemon/identity"
 	"warder/daemon/issuer"
 )
 
@@ -106,4 +107,32 @@ func TestSlowIssuerBlocksNobodyElse(t *testing.T) {
 	f.accepts(slow, token)
 	f.advance(50 * time.Minute)
 	f.refuses(slow, f.token(), "cannot fetch")
+}
+
+// TestSlowIssuersOfOneNamespaceCannotOccupyTheNode imitates an operator who adds many issuers at a server that never answers.
+func TestSlowIssuersOfOneNamespaceCannotOccupyTheNode(t *testing.T) {
+	const limit = 16
+	f := newFixture(t)
+	own, foreign := f.add(f.settings(issuer.JWT, "sub=job")), f.settings(issuer.JWT, "sub=job")
+	foreign.ID.Namespace, foreign.Identity.Namespace = identity.MustName("other"), identity.MustName("other")
+	_, err := f.registry.Create(t.Context(), foreign.Identity, nil)
+	wantError(t, err, nil)
+
+	arrived, release := make(chan struct{}, limit), make(chan struct{})
+	slow := f.withKeysAt(serve(t, func(http.ResponseWriter, *http.Request) { arrived <- struct{}{}; <-release }))
+	var adding sync.WaitGroup
+	finish := sync.OnceFunc(func() { close(release); adding.Wait() })
+	defer finish()
+	for range limit {
+		adding.Go(func() { f.invalid(slow, "") })
+		<-arrived
+	}
+	_, err = f.Add(t.Context(), f.settings(issuer.JWT, "sub=job"))
+	wantError(t, err, issuer.ErrBusy)
+	_, err = f.Verify(t.Context(), own, f.token(), f.csr)
+	wantError(t, err, issuer.ErrBusy)
+	f.accepts(f.add(foreign), f.token())
+
+	finish()
+	f.add(f.settings(issuer.JWT, "sub=job"))
 }

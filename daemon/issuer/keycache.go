@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"warder/daemon/identity"
 )
 
 const (
@@ -35,6 +37,7 @@ type cachedKeys struct {
 // keyCache fetches issuers' keys when a request needs them. It never holds its lock during a fetch.
 type keyCache struct {
 	fetcher fetcher
+	limit   fetchLimit
 	clock   func() time.Time
 	waiting chan struct{} // has one element for each waiting request
 
@@ -43,7 +46,10 @@ type keyCache struct {
 }
 
 func newKeyCache(f fetcher, clock func() time.Time) *keyCache {
-	return &keyCache{fetcher: f, clock: clock, waiting: make(chan struct{}, maxWaiting), sources: map[keySource]cachedKeys{}}
+	return &keyCache{
+		fetcher: f, limit: fetchLimit{running: map[identity.Name]int{}}, clock: clock,
+		waiting: make(chan struct{}, maxWaiting), sources: map[keySource]cachedKeys{},
+	}
 }
 
 // verifyWith calls verify with an issuer's keys. If that fails, it tries again with newer keys, because the issuer may have rotated them.
@@ -60,7 +66,7 @@ func (c *keyCache) verifyWith(ctx context.Context, issuer *Issuer, verify func([
 	if (c.age(known.fetched) < refreshAge || known.running != nil) && verify(known.keys) == nil {
 		return nil
 	}
-	if err := c.refresh(ctx, source); err != nil {
+	if err := c.refresh(ctx, issuer.ID.Namespace, source); err != nil {
 		return err
 	}
 	known = c.lookup(source)
@@ -86,11 +92,15 @@ func (c *keyCache) lookup(source keySource) cachedKeys {
 }
 
 // refresh fetches a source's keys, or waits for the running fetch. It does nothing shortly after a fetch.
-func (c *keyCache) refresh(ctx context.Context, source keySource) error {
-	known, mustFetch := c.beginFetch(source)
+func (c *keyCache) refresh(ctx context.Context, namespace identity.Name, source keySource) error {
+	known, mustFetch, err := c.beginFetch(namespace, source)
+	if err != nil {
+		return err
+	}
 	if !mustFetch {
 		return c.await(ctx, known.running)
 	}
+	defer c.limit.release(namespace)
 	defer c.endFetch(source, &known)
 	// Without WithoutCancel, a stranger could make every fetch fail by disconnecting.
 	text, err := c.fetcher.get(context.WithoutCancel(ctx), source.url, source.ca)
@@ -104,16 +114,19 @@ func (c *keyCache) refresh(ctx context.Context, source keySource) error {
 	return nil
 }
 
-func (c *keyCache) beginFetch(source keySource) (known cachedKeys, mustFetch bool) {
+func (c *keyCache) beginFetch(namespace identity.Name, source keySource) (known cachedKeys, mustFetch bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known = c.sources[source]
 	if known.running != nil || c.age(known.attempted) < fetchPause {
-		return known, false
+		return known, false, nil
+	}
+	if err := c.limit.acquire(namespace); err != nil {
+		return known, false, err
 	}
 	known.running = make(chan struct{})
 	c.sources[source] = known
-	return known, true
+	return known, true, nil
 }
 
 // endFetch stores the result of a fetch, and forgets sources that are no longer in use.

@@ -81,7 +81,7 @@ func (s *Store) Unlink(ctx context.Context, id ID, operator identity.Principal) 
 	if err != nil && !errors.Is(err, ErrNoLink) {
 		return err
 	}
-	return cmp.Or(s.cfg.Sessions.EndOfIssuer(ctx, operator, id.String()), err)
+	return cmp.Or(kv.WrapPostCommitReadError(s.cfg.Sessions.EndOfIssuer(ctx, operator, id.String())), err)
 }
 
 // Links returns an issuer's links, sorted by account.

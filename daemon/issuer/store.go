@@ -57,6 +57,10 @@ func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 	if err := issuer.validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
+	if err := s.keys.limit.acquire(issuer.ID.Namespace); err != nil {
+		return nil, err
+	}
+	defer s.keys.limit.release(issuer.ID.Namespace)
 	if err := s.keys.fetcher.probe(ctx, &issuer); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
@@ -125,6 +129,12 @@ func (s *Store) Remove(ctx context.Context, id ID) error {
 	if err != nil {
 		return err
 	}
+	return kv.WrapPostCommitReadError(s.finishRemoval(ctx, removed)) // the sign-ins have stopped, so an error must not say that nothing changed
+}
+
+// finishRemoval ends the sessions of an issuer that accepts no more proofs, and deletes it with its links.
+func (s *Store) finishRemoval(ctx context.Context, removed *Issuer) error {
+	id := removed.ID
 	if err := s.cfg.Sessions.EndAllOfIssuer(ctx, id.String()); err != nil {
 		return fmt.Errorf("end the issuer's sessions: %w", err)
 	}
