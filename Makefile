@@ -127,14 +127,14 @@ fuzz: ## run every fuzz target for a few seconds
 	deploy/fuzz $(FUZZTIME)
 
 e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests in their short form, and the demo
-	WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder go test -tags e2e -short -count 1 -parallel 3 -timeout 20m -v ./cli/e2e ./cli/e2e/speed
+	WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder go test -tags e2e -short -count 1 -parallel 3 -timeout 25m -v ./cli/e2e ./cli/e2e/speed
 	deploy/demo/demo
 
 faults: build deps deps-s3 deps-faults deps-clients ## run all end-to-end tests, as root, in up to an hour; RUN= selects tests, SEED= repeats one
 	$(ROOT) env WARDER_SEED=$(SEED) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
-		go test -tags e2e,root -count 1 -p 1 -parallel 1 -timeout 70m -v -run '$(RUN)' ./cli/e2e ./cli/agent
+		go test -tags e2e,root -count 1 -p 1 -parallel 1 -timeout 90m -v -run '$(RUN)' ./cli/e2e ./cli/agent
 
-bench: build deps ## measure the speed for docs/performance.md, in 30 minutes on an idle machine; RUN= selects tests
+bench: build deps ## measure the speed for docs/performance.md, in 45 minutes on an idle machine; RUN= selects tests
 	@rm -f $(BUILD)/performance.md
 	WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
 		go test -tags e2e -count 1 -timeout 90m -v -run '$(RUN)' ./cli/e2e/speed
