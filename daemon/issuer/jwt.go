@@ -51,7 +51,7 @@ func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, token string) (fo
 		return nil, "", refusef("the token has the type %q, so it is not an ID token", kind)
 	}
 	decoder := json.NewDecoder(bytes.NewReader(payload)) // unlike encoding/json, it refuses duplicate names
-	decoder.UseNumber()
+	decoder.SetNumberType(json.UnmarshalJSONNumber)
 	if err := decoder.Decode(&found); err != nil {
 		return nil, "", refusef("the token's claims are not a JSON object with unique names")
 	}
