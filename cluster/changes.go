@@ -15,8 +15,8 @@ type Change struct {
 	Batches [][]byte  // must not be modified
 }
 
-// Changes calls yield for each change whose index is above after and at most upTo, in order. Applying them to a copy of the state at
-// after results in the state at upTo. The indexes have gaps, because Raft's own entries are left out.
+// Changes calls yield, in order, for each change with after < index <= upTo. These changes turn the state at index after into the state at
+// index upTo. The indexes have gaps, because Raft's own entries are left out.
 //
 // This node must have applied upTo. Changes returns the first error of yield. It returns ErrCompacted if the log lacks an entry, possibly
 // after some calls of yield. See [Node.RetainAfter].
@@ -43,7 +43,7 @@ func (n *Node) Changes(after, upTo uint64, yield func(Change) error) error {
 	return nil
 }
 
-// readChange returns a change without batches if the entry is not for the machine.
+// readChange returns a change without batches if the entry is not for the state machine.
 func (n *Node) readChange(index uint64) (Change, error) {
 	var entry raft.Log
 	err := n.store.Log.GetLog(index, &entry)

@@ -51,8 +51,8 @@ func (n *Node) ConfirmLostQuorum(ctx context.Context) ([]MemberReport, error) {
 	return reports, nil
 }
 
-// termsPerGeneration divides Raft's terms into generations. Seed and Config.ContinueAlone start a new one. See DESIGN.md,
-// "A lost quorum".
+// termsPerGeneration divides Raft's terms into ranges called generations. Seed and Config.ContinueAlone start a new generation, and nodes
+// refuse Raft messages from earlier ones. See DESIGN.md, "A lost quorum".
 const termsPerGeneration = 1 << 32
 
 // nextGeneration returns the first term of a generation after that of term. The generation is at least the number of minutes since 1970,

@@ -127,8 +127,8 @@ func (c *trackedConn) SetDeadline(deadline time.Time) error {
 	return c.Conn.SetDeadline(deadline)
 }
 
-// Write postpones the deadline while a large message makes progress. Raft allows the same time for log entries of any size. On a slow
-// link, it would repeat the same message forever.
+// Write postpones the deadline while a large message makes progress. Raft sets the same deadline for log entries of any size. On a slow
+// link, a large message would otherwise time out and be resent forever.
 func (c *trackedConn) Write(data []byte) (written int, err error) {
 	for chunk := range slices.Chunk(data, raftChunkBytes) {
 		n, err := c.Conn.Write(chunk)

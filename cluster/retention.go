@@ -23,8 +23,8 @@ func (r *retention) retainAfter(index uint64) {
 	r.after = index
 }
 
-// recordProgress records which members lack the entry upToDate. It keeps the last report of a member that did not respond, because a
-// member can be too busy to respond while it receives a snapshot.
+// recordProgress records which members' logs end before the index upToDate. It keeps the last report of a member that did not respond,
+// because a member can be too busy to respond while it receives a snapshot.
 func (r *retention) recordProgress(states map[string]memberState, upToDate uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,7 +17,8 @@ type SeedConfig struct {
 	Machine   Machine
 }
 
-// Seed creates a new cluster in an empty directory. This node is its only voter, and the machine's current state is its state.
+// Seed creates a new cluster in an empty directory, with this node as the only voter. The cluster starts from the state machine's current
+// state.
 // [Open] then starts the node without Config.Bootstrap, and the log continues after the machine's last index.
 // An interrupted Seed can be repeated.
 func Seed(cfg SeedConfig) error {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// breakGlassShown is how long the status of every node warns of a use of break-glass.
+// breakGlassShown is how long every node's status shows a warning after somebody has used break-glass (emergency access).
 const breakGlassShown = 24 * time.Hour
 
 // breakGlassWarnings warns of a recent use of break-glass. The warning names nobody, because callers of all namespaces read it.

@@ -61,7 +61,8 @@ func (m *member) updateCertificates(ctx context.Context) error {
 	return errors.Join(err, m.updateOwnCertificate(ctx, trust))
 }
 
-// updateOwnCertificate renews the node's certificate if that is due. Then it tells the cluster what node.json contains.
+// updateOwnCertificate renews the node's certificate if that is due. Then it reports to the cluster which TLS key and certificates the
+// node has saved in node.json.
 func (m *member) updateOwnCertificate(ctx context.Context, trust pki.Trust) error {
 	leaf := m.identity.certificate.Load().Leaf
 	if renewalDue(leaf, trust.Issuer, m.program.Clock()) {

@@ -57,7 +57,7 @@ func (h *localHSM) takeOwnership(ctx context.Context) (hsm.Token, error) {
 	return h.login(ctx)
 }
 
-// takeBack keeps the open HSM of a stopped member for the next member.
+// takeBack keeps the HSM open after the node's member has stopped, so that the member can use it again when it restarts.
 func (h *localHSM) takeBack(token hsm.Token) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -22,7 +22,7 @@ func (m *member) proofVerifier() *proof.Verifier {
 	return &proof.Verifier{DB: m.db, NodeURL: m.apiURL(), Clock: m.program.Clock}
 }
 
-// checkTokenOrigin lets the token service reach the issuers, which are opened after it.
+// checkTokenOrigin looks up m.issuers on each call, because the token service is created before m.issuers is set.
 func (m *member) checkTokenOrigin(ctx context.Context, origin token.Origin) error {
 	return m.issuers.CheckOrigin(ctx, origin)
 }

@@ -33,7 +33,8 @@ import (
 	"warder/keystore/kv"
 )
 
-// newRestorer returns the restorer of a node without a cluster. A package that stores revocable rights needs a finder here.
+// newRestorer returns the restorer of a node without a cluster. Each package that stores revocable rights must have its
+// [backup.RevocationFinder] listed here.
 func newRestorer(env *environment) *backup.Restorer {
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,

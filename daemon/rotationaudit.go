@@ -29,7 +29,7 @@ func (m *member) auditDataKeyRotation(ctx context.Context) error {
 	return m.auditAutomaticStep(ctx, "RotateData", policy.ClusterRotateData)
 }
 
-// auditAutomaticStep records that this node is about to do by itself what an operator does with the given method.
+// auditAutomaticStep records a step that this node is about to take by itself. method is what an operator would call for the same step.
 func (m *member) auditAutomaticStep(ctx context.Context, method string, action policy.Action) error {
 	_, err := m.audit.Append(ctx, audit.Record{
 		Time: m.program.Clock(), RequestID: rand.Text(), Principal: fmt.Sprintf("%s:%s/%s", identity.Node, policy.System, m.cfg.Node), Authn: "none",

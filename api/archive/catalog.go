@@ -75,7 +75,7 @@ func IsUnusable(err error) bool {
 type Chain []*Manifest
 
 // LoadChain returns the backups that a restore of last needs. If until is not zero, the restore ends at that time, within last's
-// changes. It must then begin before last, even if last is a full backup.
+// changes. The chain must then begin before last, even if last is a full backup.
 func LoadChain(ctx context.Context, store storage.Store, last *Manifest, until time.Time) (Chain, error) {
 	chain := Chain{last}
 	for m := last; !m.IsFull() || m == last && !until.IsZero(); m = chain[0] {

@@ -9,11 +9,11 @@ import (
 	"warder/api/archive/storage"
 )
 
-// keptFullBackups is the number of full backups that never expire. A wrong clock can therefore not delete all backups.
+// keptFullBackups is how many of the newest full backups are kept at any age, so that a wrong clock cannot expire all backups.
 const keptFullBackups = 2
 
 // Expire deletes a cluster's backups from before a time, unless a later backup needs them. It keeps their audit records. key is the
-// cluster's current key: forged manifests must not count among the backups that remain.
+// cluster's current key. Only backups that it has signed count towards keptFullBackups, so forged ones cannot displace them.
 func Expire(ctx context.Context, store storage.Store, key *Key, clusterID string, before time.Time) error {
 	ids, err := IDs(ctx, store)
 	if err != nil {

@@ -48,7 +48,8 @@ type Manifest struct {
 
 	RecoveryKeyID string            `json:"recovery_key_id"` // identifies the shares that open the backup
 	PublicKey     ed25519.PublicKey `json:"public_key"`      // verifies the manifest and all files
-	// A member's HSM can open the backup without shares. It decrypts SealedKeyring, which decrypts WrappedKey, the backup's key.
+	// A member's HSM can open the backup without recovery shares: the HSM decrypts SealedKeyring, and that keyring decrypts WrappedKey, the
+	// backup's key.
 	SealedKeyring []byte `json:"sealed_keyring"`
 	WrappedKey    []byte `json:"wrapped_key"`
 	// KeyringBindings contains the signature with which each member's HSM has accepted the cluster's keyring, by node name.
@@ -105,8 +106,8 @@ var (
 // NewID returns the ID of a new backup. IDs sort by time.
 func NewID(now time.Time) string { return now.UTC().Format(idTimeLayout) + "-" + rand.Text()[:4] }
 
-// IsInFuture reports whether the time in an ID is clearly after now. A clock was or is wrong then, so the backup may be older than those
-// that sort before it.
+// IsInFuture reports whether the time in an ID is clearly after now. If so, a clock was or is wrong, and the backup may be older than
+// those that sort before it.
 func IsInFuture(id string, now time.Time) bool {
 	const tolerance = 5 * time.Minute
 	return id > now.Add(tolerance).UTC().Format(idTimeLayout)

@@ -13,7 +13,7 @@ import (
 // ParallelTransfers is the number of files that are read or written at the same time. It hides the latency of a distant S3 server.
 const ParallelTransfers = 8
 
-// Summary returns the manifest's facts that people need.
+// Summary returns the facts from the manifest that are shown to operators.
 func (m *Manifest) Summary() *warderv1.Backup {
 	return &warderv1.Backup{
 		Id: m.ID, Time: timestamppb.New(m.Time), Full: m.IsFull(), SizeBytes: uint64(m.Size()), StateIndex: m.Index, StateHash: m.StateHash,

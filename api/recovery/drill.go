@@ -8,7 +8,7 @@ import (
 	"fmt"
 )
 
-// Challenge is what a node asks the holders to decrypt in a drill.
+// Challenge is what a node asks the holders of the shares to decrypt in a drill, which tests that the shares work.
 type Challenge struct {
 	KeyID        string
 	Nonce        []byte // encrypted to the recovery key; differs in every drill
@@ -21,7 +21,8 @@ type Challenge struct {
 }
 
 // Prove answers a challenge. The proof contains the secret that opens the sealed keyring, encrypted with the backup key and the nonce.
-// A thief of a node's disk can impersonate the node, but has no backup key. So the proof does not open the stolen keyring for the thief.
+// Somebody who steals a node's disk can impersonate the node and obtain a proof. Without the backup key, the thief cannot decrypt that
+// proof, and so cannot open the stolen keyring.
 func (k Key) Prove(challenge Challenge) ([]byte, error) {
 	if challenge.KeyID != k.ID() {
 		return nil, fmt.Errorf("%w: the shares have key ID %s, but the cluster has key ID %s", ErrOtherSetup, k.ID(), challenge.KeyID)

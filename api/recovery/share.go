@@ -47,7 +47,8 @@ func CheckThreshold(threshold, count int) error {
 	return nil
 }
 
-// Split divides a key into count shares with Shamir's secret sharing. Any threshold of them yield the key. Fewer reveal only its ID.
+// Split divides a key into count shares with Shamir's secret sharing. Any set of threshold shares yields the key. Fewer shares reveal only
+// the key's ID.
 func Split(key Key, threshold, count int) ([]Share, error) {
 	if err := CheckThreshold(threshold, count); err != nil {
 		return nil, err

@@ -26,7 +26,8 @@ type TLS struct {
 	Admit       func(id string, cert *x509.Certificate) error // an additional check of a node whose certificate is valid, repeated every second; may be nil
 	Clock       func() time.Time                              // returns the time at which certificates must be valid; default: time.Now
 	// Pinned reports whether cert contains the known key of the member with this ID. The handshake proves that the peer has that key, so
-	// the certificate may be expired or from a CA that was replaced. A member that was switched off for long returns this way. Pinned may be nil.
+	// the certificate may be expired or from a CA that was replaced. A member can therefore reconnect after a long downtime. Pinned may be
+	// nil.
 	Pinned func(id string, cert *x509.Certificate) bool
 }
 

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// pageSize is the number of bytes of audit records after which a response ends. It fits into one file, also with its last record.
+	// pageSize is the number of bytes of audit records after which a response ends. The last record may exceed this limit, but the response
+	// still fits into one backup file.
 	pageSize = archive.ChunkSize * 3 / 4
 	// pageTimeout limits how long a member that hangs can delay a backup.
 	pageTimeout = 15 * time.Second

@@ -91,8 +91,8 @@ func (s *Service) takeSnapshot(ctx context.Context, d *draft) (*kv.Snapshot, err
 	}
 }
 
-// describeSnapshot sets the draft's manifest and keys. epoch is that of the node's open keyring before the snapshot. If the stored
-// keyring still has this epoch, the keys cannot have changed in between.
+// describeSnapshot sets the draft's manifest and keys. epoch is the version of the keyring that the node had open before the snapshot. If
+// the stored keyring still has this epoch, the keys cannot have changed in between.
 func (s *Service) describeSnapshot(ctx context.Context, d *draft, snapshot *kv.Snapshot, epoch uint64) (err error) {
 	now := s.cfg.Clock().UTC()
 	if d.keyring, err = s.cfg.Holder.Keyring(); err != nil {

@@ -131,7 +131,7 @@ func (s *Service) deliver(ctx context.Context, j *job, m *archive.Manifest, keys
 	return result, s.updateStatus(ctx, func(status *Status) { status.Verified, status.Gaps, status.Failure = referenceTo(m), m.Warnings, nil })
 }
 
-// upload moves the files that the destination lacks out of the spool. That frees the disk space for the sandbox.
+// upload moves files from the spool to the destination, unless the destination has them. Moving them frees disk space for the sandbox.
 func (s *Service) upload(ctx context.Context, j *job, m *archive.Manifest) error {
 	missing, err := m.MissingFiles(ctx, s.cfg.Destination)
 	if err != nil {

@@ -31,7 +31,8 @@ func (s *Service) Export(ctx context.Context, request *warderv1.ExportBackupRequ
 	return s.sendExport(ctx, j, d.Manifest, 0, send)
 }
 
-// sendExport sends the backup in the spool without its first files. If the caller goes away, the backup stays in the spool.
+// sendExport sends the spool's backup. skip is the number of files to leave out at the start. If the caller disconnects, the backup stays
+// in the spool.
 func (s *Service) sendExport(ctx context.Context, j *job, m *archive.Manifest, skip int, send func(*warderv1.ExportBackupResponse) error) error {
 	if err := send(&warderv1.ExportBackupResponse{Manifest: m.Bytes()}); err != nil {
 		return err

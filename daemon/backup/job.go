@@ -22,7 +22,8 @@ const (
 	// docs/performance.md shows the effect on requests.
 	timeSlice   = 300 * time.Microsecond
 	pauseFactor = 15
-	// writePauseFactor is for steps that write to the disk. It is larger, because other threads do most of their work.
+	// writePauseFactor replaces pauseFactor for steps that write to the disk. It is larger, because most of the writing happens on other
+	// threads, where the job does not measure it.
 	writePauseFactor = 60
 	maxPause         = 150 * time.Millisecond // a longer slice has waited for the network or the disk
 	// busyRate is the number of requests per second from which a job pauses.
@@ -49,7 +50,7 @@ type job struct {
 	reported, resumed time.Time
 }
 
-// newJob returns a job that gives way to the node's requests.
+// newJob returns a job that pauses while the node is busy with requests.
 func (s *Service) newJob(report ProgressFunc) *job {
 	return &job{report: report, load: &loadMeter{requests: s.cfg.Requests, counted: s.cfg.Requests(), since: time.Now()}}
 }
@@ -94,7 +95,7 @@ func (j *job) advance(ctx context.Context, amount int) error {
 	return ctx.Err()
 }
 
-// pauseAfter returns how long the job pauses. Steps that only read count records, or nothing.
+// pauseAfter returns how long the job pauses. A step that counts records, or advances by 0, only reads and gets the shorter pause.
 func (j *job) pauseAfter(worked time.Duration, amount int) time.Duration {
 	if j.unit == recordsUnit || amount == 0 {
 		return min(pauseFactor*worked, maxPause)

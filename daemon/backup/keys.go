@@ -12,7 +12,8 @@ import (
 	"warder/keystore/keyring"
 )
 
-// keys remove the two layers of encryption. The backup key decrypts the files. The keyring in these files decrypts the records.
+// keys holds the keys for a backup's two layers of encryption. The backup key decrypts the files. The keyring in these files decrypts the
+// records.
 type keys struct {
 	backup      *archive.Key
 	openKeyring func(ctx context.Context, sealed []byte) (*keyring.Keyring, error)
@@ -50,8 +51,8 @@ func keysFromHSM(ctx context.Context, token hsm.Token, m *archive.Manifest) (key
 	return keys{backupKey, open}, err
 }
 
-// checkKeyringBinding returns an error unless this HSM has once accepted the keyring. Root keys are public, so anybody could encrypt
-// the keyring of a forged backup to them.
+// checkKeyringBinding returns an error unless this HSM has accepted the keyring before. That the HSM can decrypt the keyring is not
+// enough: anybody could encrypt a forged backup's keyring to the HSM's public root key.
 func checkKeyringBinding(ctx context.Context, token hsm.Token, m *archive.Manifest, ring *keyring.Keyring) error {
 	nodeKey, err := token.NodeKey(ctx)
 	if err != nil {

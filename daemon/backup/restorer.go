@@ -23,8 +23,8 @@ import (
 	"warder/keystore/kv"
 )
 
-// RevocationFinder reports the changes between two states that took a right away or destroyed a key. Each package that stores such
-// things has one. object names the thing, and change says what happened to it, such as "was revoked".
+// RevocationFinder reports the changes between two states that took a right away or destroyed a key. Each package that stores rights or
+// keys has a finder. object names what changed, and change says how, such as "was revoked".
 type RevocationFinder func(earlier, later *kv.Tx, report func(object, change string)) error
 
 // RestorerConfig configures a Restorer. All fields are required.
@@ -90,7 +90,8 @@ func (r *Restorer) UploadFile(ctx context.Context, id, name string, file []byte)
 	return r.files.Put(ctx, name, file)
 }
 
-// Plan restores an uploaded backup into a sandbox. It passes to send the progress, each later revocation, and finally the plan.
+// Plan restores an uploaded backup into a sandbox. It calls send with the progress, with each later revocation that the restore would
+// undo, and finally with the plan.
 func (r *Restorer) Plan(ctx context.Context, request *warderv1.PlanRestoreRequest, token hsm.Token, send func(*warderv1.PlanRestoreResponse) error) error {
 	r.plan = nil
 	var sendErr error // the operator must not get a plan without the whole list of revocations
@@ -219,7 +220,8 @@ type Restored struct {
 	RecoveryKey *recovery.Key // nil if the node's HSM has opened the backup
 }
 
-// Apply lets adapt change the state of the last plan, and then moves that state to the folder stateDir. A plan works only once.
+// Apply calls adapt to change the state that the last Plan restored, and then moves that state to the folder stateDir. Each plan can be
+// applied only once.
 func (r *Restorer) Apply(ctx context.Context, request *warderv1.ApplyRestoreRequest, token hsm.Token, stateDir string, adapt func(Restored) error) error {
 	plan := r.plan
 	if plan == nil || plan.GetId() != request.GetPlanId() {

@@ -47,7 +47,7 @@ func (l localLog) Propose(_ context.Context, batch []byte) ([]byte, error) {
 
 func (localLog) Barrier(context.Context) error { return nil }
 
-// source is a state that backups contain.
+// source identifies the state to restore from backups.
 type source struct {
 	store  storage.Store
 	backup *archive.Manifest

@@ -75,7 +75,8 @@ func (s *Service) createIfDue(ctx context.Context, status Status) {
 	}
 }
 
-// isDue reports whether the schedule requires a backup. A last attempt in the future does not delay it, because the clock was wrong then.
+// isDue reports whether the schedule requires a backup. If the last attempt is dated in the future, the clock was wrong, and that attempt
+// does not delay the backup.
 func (s Status) isDue(now time.Time) bool {
 	last, interval := s.Verified.Time, s.Schedule.Every
 	if s.Failure != nil {

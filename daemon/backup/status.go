@@ -18,8 +18,8 @@ type Status struct {
 	Verified Reference `json:"verified,omitzero"` // the newest backup that was restored into a sandbox
 	Gaps     []string  `json:"gaps,omitempty"`    // the warnings in that backup's manifest
 	Failure  *Failure  `json:"failure,omitempty"` // nil if the last backup succeeded
-	// Uploaded and Exported are the latest backups that were made from this state, oldest first. Only these can get an incremental
-	// successor: after a restore or a lost quorum, the Raft log may have other entries at the same indexes.
+	// Uploaded and Exported are the latest backups that were made from this state, oldest first. An incremental backup may build only on one
+	// of these: after a restore or a lost quorum, the Raft log may have other entries at the same indexes.
 	Uploaded []Reference `json:"uploaded,omitempty"`
 	Exported []Reference `json:"exported,omitempty"`
 }

@@ -6,7 +6,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 )
 
-// Certificates are renewed at least a month before these limits, so a finding means that a renewal fails. The alerts have the same limits.
+// A certificate causes a warning when it has less than this time left. Renewal is due at least a month earlier, so a warning means that
+// renewal is failing. The alerts have the same limits.
 const (
 	nodeExpiryWarning      = 90 * 24 * time.Hour
 	authorityExpiryWarning = 900 * 24 * time.Hour

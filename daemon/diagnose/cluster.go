@@ -65,7 +65,7 @@ func NoCluster() Findings {
 	return r.findings
 }
 
-// maxClockDifference is how far two clocks may differ without a finding. A probe measures a clock to within half of it.
+// maxClockDifference is how far two clocks may differ without a finding. A probe's measurement error is at most half of this limit.
 const maxClockDifference = time.Second
 
 // Clock compares the node's clock with those of the members. distrust is why the node refuses requests because of its clock, or nil.

@@ -7,7 +7,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 )
 
-// FromWarnings converts warnings of the node's status, so that the diagnosis and the status agree. The remedy of each follows its last colon.
+// FromWarnings converts the warnings in the node's status to findings, so that the diagnosis and the status agree. The text after a
+// warning's last colon becomes the remedy.
 func FromWarnings(check warderv1.Check, warnings []string) Findings {
 	r := report{check: check}
 	r.addWarnings(warderv1.Severity_SEVERITY_WARNING, warnings)

@@ -49,8 +49,8 @@ type Rotation struct {
 	Phase   Phase     `json:"phase"`
 	Started time.Time `json:"started"`
 	Updated time.Time `json:"updated"` // when the phase began
-	// DropAfter is the earliest end of PhaseCallers. That all callers have renewed is not enough: a caller may have lost the response,
-	// or may still use a copy of its old certificate.
+	// DropAfter is the earliest end of PhaseCallers, even if all callers have renewed their certificates. A caller may have lost the response
+	// to its renewal, or may still use a copy of its old certificate.
 	DropAfter time.Time `json:"drop_after"`
 }
 
@@ -71,7 +71,7 @@ type RotationStatus struct {
 }
 
 // StartRotation replaces the CA and deletes the old CA's key. The old CA's certificate stays trusted. StartRotation returns [ErrRotating]
-// while the CA before that one is still trusted.
+// while the cluster still trusts the CA that the previous rotation replaced.
 func (a *Authority) StartRotation(ctx context.Context, callers Callers) error {
 	return a.update(ctx, func(tx *kv.Tx, s state) error { return s.startRotation(tx, callers, a.clock()) })
 }
@@ -225,7 +225,8 @@ func (s state) waitingNodes(tx *kv.Tx) (waiting []string, total int, err error) 
 	return waiting, len(members), err
 }
 
-// waitingCallers returns the identities with a key whose newest certificate is valid and from the old CA, and the number of all identities.
+// waitingCallers returns the identities that still depend on the old CA, and the number of all identities. An identity depends on the old
+// CA if the newest certificate of one of its keys is from that CA and still valid.
 func (s state) waitingCallers(callers Callers, now time.Time) (waiting []identity.Principal, total int) {
 	isOld := func(key registry.Key) bool { return key.Authority+1 == s.ca.generation && key.Ends.After(now) }
 	for caller := range callers.All() {

@@ -18,7 +18,8 @@ const maxCrossCertificates = 3
 func (c *CA) newSuccessor(now time.Time) (*CA, error) {
 	subject, generation := c.certificate.Subject, c.generation+1
 	subject.SerialNumber = strconv.FormatUint(generation, 10)
-	// NotBefore stays the same. If a clock that was years ahead caused the rotation, the successor is still valid after the correction.
+	// The successor keeps c's NotBefore. If a clock that was years ahead caused the rotation, the successor stays valid after that clock is
+	// corrected.
 	next, err := newRoot(c.trustDomain, subject, c.certificate.NotBefore, now.Add(RootTTL))
 	if err != nil {
 		return nil, err

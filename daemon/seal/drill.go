@@ -23,7 +23,7 @@ var (
 	ErrDrillOutdated = errors.New("the drill has expired, or the keyring changed or another drill passed meanwhile: run the drill again")
 )
 
-// Drill identifies a started drill. The cluster does not store it: the caller sends it back, to any node.
+// Drill identifies a started test of the recovery shares. The cluster does not store a Drill: the caller sends it back, to any node.
 // The drill's nonce depends on all fields, so changing one makes the proof invalid.
 type Drill struct {
 	Number  uint64 // one more than the number of drills that have passed, so that a proof works only once

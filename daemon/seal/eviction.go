@@ -62,7 +62,7 @@ func (k *Keeper) EvictOthers(ctx context.Context) error {
 	})
 }
 
-// evict deletes the records of at least one member, seals the keyring to the others, and requests a rotation of the data keys.
+// evict deletes the records of one or more members, seals the keyring to the remaining ones, and requests a rotation of the data keys.
 func (k *Keeper) evict(tx *kv.Tx, members []Member) error {
 	ring, err := k.cfg.Holder.Keyring()
 	if err != nil {

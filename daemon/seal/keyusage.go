@@ -12,8 +12,8 @@ import (
 // nodes lose when they stop.
 const DefaultEncryptionLimit = 1 << 30
 
-// reportsPerLimit is how often the counter is written until it reaches the limit. With the default limit, a node reports after
-// 16,384 encryptions.
+// reportsPerLimit is how many times the nodes update the cluster's encryption counter before it reaches the limit. With the default limit,
+// a node reports after 16,384 encryptions.
 const reportsPerLimit = 1 << 16
 
 // encryptionsKey names the counter of all members' encryptions since the active data key was activated.

@@ -14,7 +14,7 @@ import (
 )
 
 // OpenWithHSM decrypts a sealed keyring from a backup, and returns it with the root key that decrypted it. The error is
-// [keyring.ErrNotRecipient] if the HSM has none of its root keys. The caller must make sure that the backup is genuine.
+// [keyring.ErrNotRecipient] if the keyring is sealed to no root key in this HSM. The caller must make sure that the backup is genuine.
 func OpenWithHSM(ctx context.Context, token hsm.Token, sealed []byte) (*keyring.Keyring, RootKey, error) {
 	header, err := keyring.ParseHeader(sealed)
 	if err != nil {

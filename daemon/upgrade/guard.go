@@ -12,8 +12,9 @@ import (
 // GuardLog returns a log that refuses every change while the store uses a feature that build lacks. Without it, an old
 // node could rewrite a record in the moment before it stops, and drop the fields that it does not know.
 //
-// A feature is listed before its first record is written, and until its last record is converted back. So if a transaction has
-// read such a record, the guard sees the feature, or the record has changed and the transaction conflicts.
+// The cluster lists a feature as used before the first record in its format is written, and until the last one is converted back. So a
+// transaction that has read such a record cannot commit: either the guard sees the feature, or the record has changed and the transaction
+// conflicts.
 func GuardLog(log kv.Log, store *kv.Store, keys kv.Keys, build version.Build) kv.Log {
 	return guardedLog{Log: log, reader: kv.New(store, log, keys), supported: build.FeatureNames()}
 }

@@ -67,8 +67,8 @@ func (m *Manager) State(ctx context.Context) (state State, err error) {
 	return state, err
 }
 
-// SetHold keeps the features of releases after release off, and begins to switch off those that are on. If one of them is not
-// reversible, SetHold changes nothing and returns [ErrIrreversible]. An empty release ends the hold.
+// SetHold keeps the data readable for the given release: features of later releases stay off, or begin to switch off. If one that is on is
+// not reversible, SetHold changes nothing and returns [ErrIrreversible]. An empty release ends the hold.
 func (m *Manager) SetHold(ctx context.Context, release string) error {
 	return m.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		state, err := readState(tx)
@@ -115,7 +115,7 @@ func (m *Manager) Run(ctx context.Context) error {
 	logged := ""
 	for {
 		err := m.advance(ctx)
-		// An old state proves nothing: the feature may have been switched off while this node was down.
+		// Catch up with the leader before stopping: the feature may have been switched off while this node was down.
 		if isTooOld(err) && m.cfg.DB.Barrier(ctx) == nil {
 			if err = m.CheckCompatible(); isTooOld(err) {
 				return fmt.Errorf("release %s stops: %w", m.cfg.Build.Release, err)

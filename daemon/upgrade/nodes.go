@@ -54,8 +54,8 @@ func (m *Manager) Nodes(ctx context.Context) ([]Node, error) {
 
 // delays reports whether a feature must wait for the node.
 //
-// A voter must also be ready. If the new program cannot unseal it, the operator can then still install the old one. A non-voter
-// that is down delays nothing. One that runs an old program does, because the feature would stop it.
+// A voter must support the feature and be ready, so that the operator can still go back to the old program if the new one cannot unseal
+// the node. A non-voter that is down causes no delay. A non-voter that runs an old program does, because the feature would stop that node.
 func (n Node) delays(feature string) bool {
 	supports := slices.Contains(n.Features, feature)
 	if n.Voter {

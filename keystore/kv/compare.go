@@ -6,8 +6,8 @@ import (
 	"errors"
 )
 
-// EachChanged calls fn for each record below prefix that other lacks, or has with another value. The two transactions may belong to
-// different stores. otherValue is nil if other lacks the record.
+// EachChanged calls fn for each record below prefix that is missing or different in the transaction other. The two transactions may belong
+// to different stores. otherValue is nil for a missing record.
 func (tx *Tx) EachChanged(prefix Key, other *Tx, fn func(item Item, otherValue []byte) error) error {
 	for item, err := range tx.Scan(prefix) {
 		if err != nil {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// DeleteIf deletes the records below prefix whose value matches. It is not atomic: it searches in a view, so that new records do not
-// conflict with it, and deletes in several batches. It returns [ErrConflict] if a matching record has changed meanwhile.
+// DeleteIf deletes the records below prefix whose value matches. It is not atomic: it searches in a read-only view, so that new records
+// cause no conflict, and then deletes in several batches. It returns [ErrConflict] if a matching record has changed meanwhile.
 func (db *DB) DeleteIf(ctx context.Context, prefix Key, matches func(value []byte) bool) error {
 	const recordsPerBatch = 512
 	var found []Item
