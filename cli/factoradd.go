@@ -86,7 +86,7 @@ func (a *app) addFactor(ctx context.Context, source, name string, useApp bool) (
 	return a.addSecurityKey(ctx, e)
 }
 
-// addSecurityKey does not start the browser. Other users could read the URL in its arguments, and add their own key.
+// addSecurityKey does not start the browser. Other users could read the URL in the browser's arguments, and add their own key.
 func (a *app) addSecurityKey(ctx context.Context, e enrolment) (reply *warderv1.AddFactorResponse, err error) {
 	page := securitykey.Request{Title: "Add a security key for " + e.operator, Cluster: e.cluster, NewAccount: e.operator, Challenge: challenge.Enrolment(e.request.GetToken())}
 	show := func(url string) {

@@ -119,7 +119,7 @@ func (a *app) setUpRecovery(ctx context.Context, node *client.Client, setup reco
 	})
 }
 
-// confirmRecoveryReplacement asks the user if the cluster already has a recovery key. It returns that key's ID, or "".
+// confirmRecoveryReplacement asks for confirmation when a recovery key already exists. It returns that key's ID, or "".
 func (a *app) confirmRecoveryReplacement(ctx context.Context, node *client.Client, yes bool) (string, error) {
 	present, err := node.Recovery.GetRecovery(client.Linearizable(ctx), &warderv1.GetRecoveryRequest{})
 	if err != nil || present.GetRecovery() == nil {

@@ -97,7 +97,7 @@ func (a *app) signInWorkload(ctx context.Context, s settings) error {
 	if err != nil {
 		return err
 	}
-	config.Certificate = nil // the last one may have expired
+	config.Certificate = nil // the previous certificate may have expired
 	c, err := newClient(config)
 	if err != nil {
 		return err

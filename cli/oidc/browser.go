@@ -53,7 +53,7 @@ func (f Flow) WithBrowser(ctx context.Context, port uint16, open func(address st
 	}
 }
 
-// callback receives the provider's response. Every web page can send requests to loopback, so a request without the state changes nothing.
+// callback receives the provider's response. Every web page can send requests to loopback, so a request without the right OAuth state parameter is ignored.
 type callback struct {
 	state    string
 	received chan url.Values

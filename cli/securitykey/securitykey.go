@@ -118,7 +118,7 @@ func (p *page) handler() http.Handler {
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("Referrer-Policy", "same-origin")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		// The host prevents DNS rebinding, and the origin prevents posts from other pages.
+		// Checking Host prevents DNS rebinding. Checking Origin prevents posts from other pages.
 		if r.Host != p.host || r.Method == http.MethodPost && r.Header.Get("Origin") != "http://"+p.host {
 			http.Error(w, "Open the address that the terminal shows.", http.StatusForbidden)
 			return
