@@ -21,13 +21,14 @@ const (
 	// While the node serves requests, a job pauses after each timeSlice, for pauseFactor times as long as it has worked.
 	// docs/performance.md shows the effect on requests.
 	timeSlice   = 300 * time.Microsecond
-	pauseFactor = 15
+	pauseFactor = 20
 	// writePauseFactor replaces pauseFactor for steps that write to the disk. It is larger, because most of the writing happens on other
 	// threads, where the job does not measure it.
-	writePauseFactor = 60
+	writePauseFactor = 70
 	maxPause         = 150 * time.Millisecond // a longer slice has waited for the network or the disk
 	// busyRate is the number of requests per second from which a job pauses.
-	busyRate = 10
+	busyRate    = 10
+	ballastSize = 96 << 20
 )
 
 // unit says what a step counts.
@@ -43,6 +44,8 @@ const (
 type job struct {
 	report ProgressFunc
 	load   *loadMeter // nil if the job never pauses
+	// ballast is unused memory. A larger heap makes the garbage collector run less often, and each run delays requests.
+	ballast []byte
 
 	step              string
 	done, total       uint64
@@ -89,6 +92,9 @@ func (j *job) advance(ctx context.Context, amount int) error {
 		j.reportNow()
 	}
 	if j.load != nil && j.load.isBusy() && ctx.Err() == nil {
+		if j.ballast == nil {
+			j.ballast = make([]byte, ballastSize)
+		}
 		time.Sleep(j.pauseAfter(worked, amount))
 	}
 	j.resumed = time.Now()
