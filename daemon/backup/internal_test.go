@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
@@ -44,5 +45,30 @@ func TestIsDue(t *testing.T) {
 		if got := test.status.isDue(now); got != test.want {
 			t.Errorf("%s: due is %v", name, got)
 		}
+	}
+}
+
+func TestJobPausesOnlyWhileItKeepsUp(t *testing.T) {
+	for name, test := range map[string]struct {
+		requests, entries uint64
+		age               time.Duration
+		want              bool
+	}{
+		"idle node":   {1, 0, time.Second, false},
+		"reads":       {500, 1, time.Second, true},
+		"many writes": {5000, 5000, time.Second, false},
+		"long job":    {500, 1, time.Hour, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var requests, entries uint64
+			j := &job{load: newLoadMeter(func() uint64 { return requests }, func() uint64 { return entries })}
+			j.begin("work", 0, bytesUnit)
+			time.Sleep(test.age)
+			requests, entries = test.requests, test.entries
+			start := time.Now()
+			if err := j.advance(t.Context(), 1); err != nil || (time.Since(start) > 0) != test.want {
+				t.Errorf("%s: paused for %s: %v", name, time.Since(start), err)
+			}
+		})
 	}
 }

@@ -21,14 +21,17 @@ const (
 	// While the node serves requests, a job pauses after each timeSlice, for pauseFactor times as long as it has worked.
 	// docs/performance.md shows the effect on requests.
 	timeSlice   = 300 * time.Microsecond
-	pauseFactor = 20
+	pauseFactor = 15
 	// writePauseFactor replaces pauseFactor for steps that write to the disk. It is larger, because most of the writing happens on other
 	// threads, where the job does not measure it.
-	writePauseFactor = 70
+	writePauseFactor = 60
 	maxPause         = 150 * time.Millisecond // a longer slice has waited for the network or the disk
 	// busyRate is the number of requests per second from which a job pauses.
-	busyRate    = 10
-	ballastSize = 96 << 20
+	busyRate = 10
+	// A job stops pausing after maxSlowTime, or when the cluster has applied maxBacklog more Raft entries. Otherwise changes could arrive
+	// faster than backups save them, and each backup would take longer than the one before.
+	maxSlowTime = 10 * time.Minute
+	maxBacklog  = 1000
 )
 
 // unit says what a step counts.
@@ -44,8 +47,6 @@ const (
 type job struct {
 	report ProgressFunc
 	load   *loadMeter // nil if the job never pauses
-	// ballast is unused memory. A larger heap makes the garbage collector run less often, and each run delays requests.
-	ballast []byte
 
 	step              string
 	done, total       uint64
@@ -55,7 +56,7 @@ type job struct {
 
 // newJob returns a job that pauses while the node is busy with requests.
 func (s *Service) newJob(report ProgressFunc) *job {
-	return &job{report: report, load: &loadMeter{requests: s.cfg.Requests, counted: s.cfg.Requests(), since: time.Now()}}
+	return &job{report: report, load: newLoadMeter(s.cfg.Requests, s.cfg.DB.Store().Applied)}
 }
 
 // loadMeter counts the node's requests in windows of one second.
@@ -64,15 +65,24 @@ type loadMeter struct {
 	counted  uint64    // the result of requests at the start of this window
 	since    time.Time // the start of this window
 	wasBusy  bool      // in the previous window
+	isLate   func() bool
 }
 
-func (l *loadMeter) isBusy() bool {
+// newLoadMeter returns the meter of a job that starts now. applied returns the index of the node's last Raft entry.
+func newLoadMeter(requests, applied func() uint64) *loadMeter {
+	start, firstIndex := time.Now(), applied()
+	return &loadMeter{requests: requests, counted: requests(), since: start, isLate: func() bool {
+		return time.Since(start) >= maxSlowTime || applied() >= firstIndex+maxBacklog
+	}}
+}
+
+func (l *loadMeter) shouldPause() bool {
 	count := l.requests()
 	busy := count-l.counted >= busyRate
 	if time.Since(l.since) >= time.Second {
 		l.counted, l.since, l.wasBusy = count, time.Now(), busy
 	}
-	return busy || l.wasBusy
+	return (busy || l.wasBusy) && !l.isLate()
 }
 
 // begin starts the next step. total is 0 if it is not known.
@@ -91,10 +101,7 @@ func (j *job) advance(ctx context.Context, amount int) error {
 	if time.Since(j.reported) >= reportInterval {
 		j.reportNow()
 	}
-	if j.load != nil && j.load.isBusy() && ctx.Err() == nil {
-		if j.ballast == nil {
-			j.ballast = make([]byte, ballastSize)
-		}
+	if j.load != nil && j.load.shouldPause() && ctx.Err() == nil {
 		time.Sleep(j.pauseAfter(worked, amount))
 	}
 	j.resumed = time.Now()
