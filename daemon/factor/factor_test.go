@@ -199,9 +199,14 @@ func FuzzKeyResponse(fuzz *testing.F) {
 	f.want("add a key", f.register(f.invite(root, alice), key), nil)
 	nonce := f.sign(key).Nonce
 	fuzz.Add(key.Sign([]byte("another challenge")))
+	fuzz.Add([]byte{})
 	fuzz.Add(key.Register(challenge.Enrolment("unknown")))
 	fuzz.Fuzz(func(t *testing.T, response []byte) {
-		if _, err := f.Prove(t.Context(), factor.Proof{Nonce: nonce, Assertion: response}, purpose); !errors.Is(err, factor.ErrRefused) {
+		want := factor.ErrRefused
+		if len(response) == 0 {
+			want = factor.ErrNoProof
+		}
+		if _, err := f.Prove(t.Context(), factor.Proof{Nonce: nonce, Assertion: response}, purpose); !errors.Is(err, want) {
 			t.Errorf("Prove: %v", err)
 		}
 		if _, err := f.AddKey(t.Context(), "unknown", unnamed, response); !errors.Is(err, factor.ErrInvalid) && !errors.Is(err, factor.ErrInvitation) {
