@@ -45,13 +45,18 @@ func (s *Store) EndOfFactor(ctx context.Context, p identity.Principal, name iden
 		return err
 	}
 	err := s.deleteAll(ctx, func(r record) bool {
-		byFactor := r.SignIn.Method == identity.MethodSecurityKey || r.SignIn.Method == identity.MethodTOTP
-		return r.Principal == p && byFactor && (name.IsZero() || r.SignIn.Subject == name.String())
+		return r.Principal == p && isWarderFactor(r.SignIn.Method) && (name.IsZero() || r.SignIn.Subject == name.String())
 	})
 	return errors.Join(err, s.clearSecondFactors(ctx, p), s.cfg.DB.DeleteIf(ctx, kv.K(factorPrefix, p.String()), func([]byte) bool { return true }))
 }
 
+// isWarderFactor reports whether kind names a factor that Warder verifies itself. Issuers report all other factors.
+func isWarderFactor(kind string) bool {
+	return kind == identity.MethodSecurityKey || kind == identity.MethodTOTP
+}
+
 // clearSecondFactors removes the time of the last second factor from each session of an operator.
+// It also removes the factors that the operator presented after the sign-in.
 func (s *Store) clearSecondFactors(ctx context.Context, p identity.Principal) error {
 	keys, err := s.findAll(ctx, func(r record) bool { return r.Principal == p && !r.SignIn.SecondFactorTime.IsZero() })
 	if err != nil {
@@ -64,6 +69,7 @@ func (s *Store) clearSecondFactors(ctx context.Context, p identity.Principal) er
 				return err
 			}
 			r.SignIn.SecondFactorTime = time.Time{}
+			r.SignIn.Factors = slices.DeleteFunc(r.SignIn.Factors, func(kind string) bool { return isWarderFactor(kind) && kind != r.SignIn.Method })
 			return put(tx, key, r)
 		})
 		if err != nil {

@@ -333,3 +333,24 @@ func TestRotationOfTheAuthorityOutlastsSessions(t *testing.T) {
 		t.Errorf("dropping the old authority from a session: %v", err)
 	}
 }
+
+// A policy may test only sign_in.factors, so the removal of a factor must change that list too.
+func TestRemovedFactorNoLongerCounts(t *testing.T) {
+	n := newLeader(t)
+	withKey := n.request("alice")
+	withKey.SignIn = identity.SignIn{Method: identity.MethodSecurityKey, Subject: "spare", Factors: []string{"security-key"}}
+	for _, c := range []struct {
+		certificate pki.Certificate
+		want        []string
+	}{
+		{n.start(n.request("alice")), []string{"pwd"}},
+		{n.start(withKey), []string{"security-key"}},
+		{n.register(n.request("alice")), nil},
+	} {
+		n.check(n.AddFactor(t.Context(), withKey.Principal, c.certificate.Key, "totp", nil))
+		n.check(n.EndOfFactor(t.Context(), withKey.Principal, identity.MustName("phone")))
+		if got := n.expect(n.connect(c.certificate), nil); !got.SecondFactorTime.IsZero() || !slices.Equal(got.Factors, c.want) {
+			t.Errorf("got %+v, want the factors %v and no recent second factor", got, c.want)
+		}
+	}
+}
