@@ -30,21 +30,31 @@ type Refusal struct {
 // refusal of a genuine one.
 type refusalLog struct {
 	mu     sync.Mutex
-	latest map[ID]map[string]Refusal
+	latest map[ID]issuerRefusals
 }
 
-func (l *refusalLog) add(id ID, refused *refusedError, now time.Time) {
+// issuerRefusals belong to one registration. A later issuer with the same ID does not inherit them.
+type issuerRefusals struct {
+	registration string
+	byCheck      map[string]Refusal
+}
+
+func (l *refusalLog) add(issuer *Issuer, refused *refusedError, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.latest[id] == nil {
-		l.latest[id] = map[string]Refusal{}
+	if l.latest[issuer.ID].registration != issuer.Registration {
+		l.latest[issuer.ID] = issuerRefusals{issuer.Registration, map[string]Refusal{}}
 	}
-	l.latest[id][refused.check] = Refusal{now, refused.cause}
+	l.latest[issuer.ID].byCheck[refused.check] = Refusal{now, refused.cause}
 }
 
 // Refusals returns, for each check, the last proof of the issuer that failed it on this node. The newest comes first.
-func (s *Store) Refusals(id ID) []Refusal {
+func (s *Store) Refusals(issuer *Issuer) []Refusal {
 	s.refusals.mu.Lock()
 	defer s.refusals.mu.Unlock()
-	return slices.SortedFunc(maps.Values(s.refusals.latest[id]), func(a, b Refusal) int { return b.Time.Compare(a.Time) })
+	known := s.refusals.latest[issuer.ID]
+	if known.registration != issuer.Registration {
+		return nil
+	}
+	return slices.SortedFunc(maps.Values(known.byCheck), func(a, b Refusal) int { return b.Time.Compare(a.Time) })
 }

@@ -115,7 +115,7 @@ func (f *fixture) accepts(id issuer.ID, proof string) *issuer.Verified {
 	f.t.Helper()
 	verified, err := f.Verify(f.t.Context(), id, proof, f.csr)
 	if err != nil {
-		f.t.Fatalf("%v: %v", err, f.Refusals(id))
+		f.t.Fatalf("%v: %v", err, f.refusals(id))
 	}
 	return verified
 }
@@ -127,9 +127,18 @@ func (f *fixture) refuses(id issuer.ID, proof, cause string) {
 	verified, err := f.Verify(f.t.Context(), id, proof, f.csr)
 	if verified != nil || err == nil || err.Error() != issuer.ErrRefused.Error() {
 		f.t.Errorf("got %v; want a refusal because of %q", err, cause)
-	} else if got := f.Refusals(id)[0].Cause; !strings.Contains(got, cause) {
+	} else if got := f.refusals(id)[0].Cause; !strings.Contains(got, cause) {
 		f.t.Errorf("got the cause %q; want %q", got, cause)
 	}
+}
+
+// refusals returns nil for an unknown issuer.
+func (f *fixture) refusals(id issuer.ID) []issuer.Refusal {
+	registered, err := f.Get(context.Background(), id)
+	if err != nil {
+		return nil
+	}
+	return f.Refusals(registered)
 }
 
 func (f *fixture) redeem(v *issuer.Verified) error { return f.db.Update(f.t.Context(), v.Redeem) }

@@ -81,7 +81,7 @@ func (s *Store) verify(ctx context.Context, id ID, presented attempt) (*Verified
 		})
 	}
 	if refused, ok := errors.AsType[*refusedError](err); ok {
-		s.refusals.add(id, refused, s.cfg.Clock())
+		s.refusals.add(issuer, refused, s.cfg.Clock())
 	}
 	if err != nil {
 		return nil, err

@@ -195,7 +195,7 @@ func FuzzProof(fuzz *testing.F) {
 				wantError(t, err, issuer.ErrRefused)
 			}
 		}
-		if slices.ContainsFunc(f.Refusals(ids[1]), func(r issuer.Refusal) bool { return strings.HasPrefix(r.Cause, "this node cannot fetch") }) {
+		if slices.ContainsFunc(f.refusals(ids[1]), func(r issuer.Refusal) bool { return strings.HasPrefix(r.Cause, "this node cannot fetch") }) {
 			t.Fatal("the input has not reached the claims, because the stub serves no keys")
 		}
 		svids.Keys = input
@@ -203,4 +203,21 @@ func FuzzProof(fuzz *testing.F) {
 			wantError(t, err, issuer.ErrInvalid)
 		}
 	})
+}
+
+// Operators correct an issuer by removing it and adding it again. Old refusals would describe the old settings.
+func TestNewIssuerInheritsNoRefusals(t *testing.T) {
+	f := newFixture(t)
+	settings := f.settings(issuer.JWT, "sub=other")
+	id := f.add(settings)
+	f.refuses(id, f.token(), "the claim sub")
+	wantError(t, f.Remove(t.Context(), id), nil)
+	f.add(settings)
+	if got := f.refusals(id); len(got) != 0 {
+		t.Errorf("the new issuer has the refusals %v", got)
+	}
+	f.refuses(id, "malformed", "not a JWT")
+	if got := f.refusals(id); len(got) != 1 {
+		t.Errorf("got the refusals %v; want only the latest", got)
+	}
 }

@@ -107,7 +107,7 @@ func (s issuerService) GetIssuer(ctx context.Context, _ *warderv1.GetIssuerReque
 	for _, link := range links {
 		response.Links = append(response.Links, &warderv1.AccountLink{Account: link.Account, Principal: fromPrincipal(link.Operator)})
 	}
-	for _, refusal := range s.Issuers.Refusals(found.ID) {
+	for _, refusal := range s.Issuers.Refusals(found) {
 		response.Refusals = append(response.Refusals, &warderv1.RefusedProof{Time: timestamp(refusal.Time), NodeId: s.NodeIdentity.Node, Cause: refusal.Cause})
 	}
 	return response, nil
