@@ -109,11 +109,7 @@ func (a *app) dialWithKeyPair(path string) (*client.Client, settings, error) {
 		return nil, s, errorWithHint("give --endpoint https://HOST:PORT and --ca FILE; your administrator knows both", "no cluster is known yet")
 	}
 	s.Certificate, s.Key = path, path
-	config, err := a.configWithoutToken(s)
-	if err != nil {
-		return nil, s, err
-	}
-	c, err := newClient(config)
+	c, err := a.dialWithoutToken(s)
 	return c, s, err
 }
 

@@ -214,11 +214,7 @@ func (a *app) endWorkloadSession(ctx context.Context) {
 		return
 	}
 	s, _ := a.settings() // the command has read them before
-	config, err := a.configWithoutToken(s)
-	if err != nil {
-		return
-	}
-	c, err := newClient(config)
+	c, err := a.dialWithoutToken(s)
 	if err != nil {
 		return
 	}

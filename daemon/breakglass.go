@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// breakGlassShown is how long every node's status shows a warning after somebody has used break-glass (emergency access).
-const breakGlassShown = 24 * time.Hour
+// breakGlassWarningPeriod is how long every node's status shows a warning after somebody has used break-glass (emergency access).
+const breakGlassWarningPeriod = 24 * time.Hour
 
 // breakGlassWarnings warns of a recent use of break-glass. The warning names nobody, because callers of all namespaces read it.
 func (m *member) breakGlassWarnings() []string {
@@ -17,7 +17,7 @@ func (m *member) breakGlassWarnings() []string {
 	switch last, err := m.approvals.LastBreakGlass(context.Background()); {
 	case err != nil:
 		return []string{"cannot read when break-glass was last used: " + err.Error()}
-	case m.program.Clock().Sub(last) < breakGlassShown:
+	case m.program.Clock().Sub(last) < breakGlassWarningPeriod:
 		return []string{"break-glass: an operator skipped the approvals of a request at " + last.Format(time.RFC3339) +
 			"; see who and why with warder audit search --action approval.break-glass"}
 	}

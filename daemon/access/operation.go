@@ -37,8 +37,8 @@ type Operation struct {
 	Limit       ratelimit.Class
 	// LimitByAddress means that the rate of the caller's address is limited before authentication, because that is expensive.
 	LimitByAddress bool
-	// SingleUseToken returns the token in a request's message. It is required if Callers is Admitted.
-	SingleUseToken func(message any) Evidence
+	// EvidenceInMessage returns the token in a request's message. It is required if Callers is Admitted.
+	EvidenceInMessage func(message any) Evidence
 	// Resolve finds the resource that a request acts on. It runs before authorization and changes nothing.
 	Resolve func(ctx context.Context, caller Caller, message any) (Target, error)
 	// Approvals stores the requests for which policies demand approvals. If it is nil, such requests are denied.
@@ -49,7 +49,7 @@ type Operation struct {
 func (o *Operation) HasRequiredFields() bool {
 	needsAction := o.Callers&Registered != 0 && !o.Open
 	return o.Name != "" && o.Callers != 0 && o.Limit != 0 && o.Resolve != nil &&
-		needsAction == (o.Action != "") && (o.Callers == Admitted) == (o.SingleUseToken != nil)
+		needsAction == (o.Action != "") && (o.Callers == Admitted) == (o.EvidenceInMessage != nil)
 }
 
 // Lane returns the request's lane (its pool of concurrency slots). It runs before authentication; local means that the request uses the Unix socket.

@@ -227,7 +227,7 @@ func (p *Pipeline) authenticate(ctx context.Context, g *Grant) error {
 		if err := p.Limiter.AllowAddress(request.Remote.Addr(), ratelimit.Unauthenticated); err != nil {
 			return err
 		}
-		err := p.identifyCaller(ctx, g, operation.SingleUseToken(request.Message))
+		err := p.identifyCaller(ctx, g, operation.EvidenceInMessage(request.Message))
 		g.evidenceChecked = false // only the token was checked
 		return err
 	case operation.LimitByAddress:

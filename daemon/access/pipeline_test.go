@@ -92,7 +92,7 @@ func TestSingleUseTokensCannotBeGuessedQuickly(t *testing.T) {
 	p.Limiter = ratelimit.New(ratelimit.Rates{ratelimit.Read: {PerSecond: 1000, Burst: 1000}, ratelimit.Unauthenticated: {PerSecond: 0.001, Burst: 1}}, time.Now)
 	enrol := reveal()
 	enrol.Callers, enrol.Action, enrol.NeedsToken = access.Admitted, "", false
-	enrol.SingleUseToken = func(any) access.Evidence { return invitation{} }
+	enrol.EvidenceInMessage = func(any) access.Evidence { return invitation{} }
 	for _, want := range []error{nil, ratelimit.ErrLimited} {
 		_, err := p.Authorize(t.Context(), enrol, &access.Request{ID: "one", Remote: netip.MustParseAddrPort("192.0.2.1:1")})
 		expect(t, "an invitation", err, want)

@@ -21,9 +21,9 @@ import (
 // maxShownBinary is the longest binary value that approvers see in full, in bytes. They see the SHA-256 of a longer one.
 const maxShownBinary = 4096
 
-// freeze returns the text that approvers see, and a digest of everything that they approve. The digest covers secrets, so it must
+// describeRequest returns the text that approvers see, and a digest of everything that they approve. The digest covers secrets, so it must
 // not be stored or shown.
-func freeze(asked access.ApprovalRequest, message proto.Message) (text string, digest []byte) {
+func describeRequest(asked access.ApprovalRequest, message proto.Message) (text string, digest []byte) {
 	c := content{digest: sha256.New()}
 	c.addToDigest("request", fmt.Append(nil, asked.Caller.Principal, asked.Caller.Epoch, asked.Target.Resource, asked.Demands))
 	c.addToDigest("method", []byte(asked.Operation.Name))

@@ -4,13 +4,12 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
-	"fmt"
 	"time"
 
 	"warder/daemon/identity"
 	"warder/daemon/policy"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // State says whether a request may run.
@@ -73,7 +72,7 @@ func contentKey(hash string) kv.Key { return kv.K("approval-content", hash) }
 
 func lastBreakGlassKey() kv.Key { return kv.K("approval-break-glass") }
 
-// hashOf returns the hash for a digest from freeze: the first 128 bits of an HMAC-SHA-256 (RFC 2104, section 5).
+// hashOf returns the hash for a digest from describeRequest: the first 128 bits of an HMAC-SHA-256 (RFC 2104, section 5).
 func (r Request) hashOf(digest []byte) string {
 	mac := hmac.New(sha256.New, r.HashKey)
 	mac.Write(digest)
@@ -89,53 +88,15 @@ func (r Request) delete(tx *kv.Tx) {
 	tx.Delete(contentKey(r.Hash))
 }
 
-func decode[Record any](value []byte) (record Record, err error) {
-	if err := json.Unmarshal(value, &record); err != nil {
-		return record, fmt.Errorf("decode an approval record: %w", err)
-	}
-	return record, nil
-}
-
-func get[Record any](tx *kv.Tx, key kv.Key) (record Record, err error) {
-	value, _, err := tx.Get(key)
-	if err != nil {
-		return record, err
-	}
-	return decode[Record](value)
-}
-
-func put(tx *kv.Tx, key kv.Key, record any) error {
-	value, err := json.Marshal(record)
-	if err != nil {
-		return fmt.Errorf("encode an approval record: %w", err)
-	}
-	tx.Put(key, value)
-	return nil
-}
-
-func readRequests(tx *kv.Tx, prefix kv.Key) (all []Request, err error) {
-	for item, err := range tx.Scan(prefix) {
-		if err != nil {
-			return nil, err
-		}
-		request, err := decode[Request](item.Value)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, request)
-	}
-	return all, nil
-}
-
 // FindRevocations reports the requests that have ended between two states, and that could run again in the earlier state.
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
 	now := time.Now()
 	return earlier.EachChanged(kv.K(requestPrefix), later, func(item kv.Item, laterValue []byte) error {
-		before, err := decode[Request](item.Value)
+		before, err := kvjson.Decode[Request](item.Value)
 		if err != nil {
 			return err
 		}
-		after, _ := decode[Request](laterValue) // a deleted request is not open
+		after, _ := kvjson.Decode[Request](laterValue) // a deleted request is not open
 		if before.isOpen(now) && !after.isOpen(now) {
 			report("approval "+before.Hash, "was used or rejected")
 		}

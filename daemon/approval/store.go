@@ -16,6 +16,7 @@ import (
 	"warder/daemon/identity/registry"
 	"warder/daemon/policy"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 const (
@@ -70,13 +71,13 @@ func (s *Store) Redeem(ctx context.Context, asked access.ApprovalRequest) (acces
 	if !ok {
 		return access.ApprovalNotes{}, fmt.Errorf("cannot show a %T to approvers", asked.Message)
 	}
-	text, digest := freeze(asked, message)
+	text, digest := describeRequest(asked, message)
 	if len(text) > maxContent {
 		return access.ApprovalNotes{}, ErrTooLarge
 	}
 	var request Request
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		own, err := readRequests(tx, kv.K(requestPrefix, asked.Caller.Principal.String()))
+		own, err := kvjson.List[Request](tx, kv.K(requestPrefix, asked.Caller.Principal.String()))
 		if err != nil {
 			return err
 		}
@@ -89,7 +90,7 @@ func (s *Store) Redeem(ctx context.Context, asked access.ApprovalRequest) (acces
 			return nil
 		}
 		request.Used = true
-		return put(tx, request.key(), request)
+		return kvjson.Put(tx, request.key(), request)
 	})
 	if err != nil {
 		return access.ApprovalNotes{}, err
@@ -125,10 +126,10 @@ func (s *Store) add(tx *kv.Tx, own []Request, request Request, text string) erro
 		}
 		slices.MinFunc(closed, func(a, b Request) int { return a.Expires.Compare(b.Expires) }).delete(tx)
 	}
-	if err := put(tx, contentKey(request.Hash), contentRecord{Requester: request.Requester, Text: []byte(text)}); err != nil {
+	if err := kvjson.Put(tx, contentKey(request.Hash), contentRecord{Requester: request.Requester, Text: []byte(text)}); err != nil {
 		return err
 	}
-	return put(tx, request.key(), request)
+	return kvjson.Put(tx, request.key(), request)
 }
 
 // Get returns a request and the text of its fields. It returns ErrUnknown unless the caller is the requester or an approver.
@@ -137,12 +138,12 @@ func (s *Store) Get(ctx context.Context, caller access.Caller, hash string) (req
 		return Request{}, "", err
 	}
 	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		content, err := get[contentRecord](tx, contentKey(hash))
+		content, err := kvjson.Get[contentRecord](tx, contentKey(hash))
 		if err != nil {
 			return err
 		}
 		text = string(content.Text)
-		request, err = get[Request](tx, Request{Requester: content.Requester, Hash: hash}.key())
+		request, err = kvjson.Get[Request](tx, Request{Requester: content.Requester, Hash: hash}.key())
 		return err
 	})
 	if errors.Is(err, kv.ErrNotFound) || err == nil && !s.maySee(caller, request) {
@@ -162,7 +163,7 @@ func (s *Store) List(ctx context.Context, caller access.Caller) ([]Request, erro
 
 func (s *Store) all(ctx context.Context) (all []Request, err error) {
 	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		all, err = readRequests(tx, kv.K(requestPrefix))
+		all, err = kvjson.List[Request](tx, kv.K(requestPrefix))
 		return err
 	})
 	return all, err

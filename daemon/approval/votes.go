@@ -13,6 +13,7 @@ import (
 	"warder/daemon/identity/registry"
 	"warder/daemon/policy"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // State returns the request's state, according to the current identities and policies.
@@ -126,7 +127,7 @@ func (s *Store) BreakGlass(ctx context.Context, caller access.Caller, r Request,
 			return err
 		}
 		r.BreakGlass = s.newVote(caller, reason)
-		return put(tx, lastBreakGlassKey(), r.BreakGlass)
+		return kvjson.Put(tx, lastBreakGlassKey(), r.BreakGlass)
 	})
 }
 
@@ -134,7 +135,7 @@ func (s *Store) BreakGlass(ctx context.Context, caller access.Caller, r Request,
 func (s *Store) LastBreakGlass(ctx context.Context) (time.Time, error) {
 	var last Vote
 	err := s.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
-		last, err = get[Vote](tx, lastBreakGlassKey())
+		last, err = kvjson.Get[Vote](tx, lastBreakGlassKey())
 		return err
 	})
 	if errors.Is(err, kv.ErrNotFound) {
@@ -151,7 +152,7 @@ func (s *Store) newVote(caller access.Caller, reason string) *Vote {
 func (s *Store) change(ctx context.Context, r Request, modify func(*kv.Tx, *Request) error) (Request, error) {
 	key := r.key()
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
-		if r, err = get[Request](tx, key); err != nil {
+		if r, err = kvjson.Get[Request](tx, key); err != nil {
 			return err
 		}
 		if !r.isOpen(s.cfg.Clock()) {
@@ -160,7 +161,7 @@ func (s *Store) change(ctx context.Context, r Request, modify func(*kv.Tx, *Requ
 		if err := modify(tx, &r); err != nil {
 			return err
 		}
-		return put(tx, key, r)
+		return kvjson.Put(tx, key, r)
 	})
 	if err != nil {
 		return Request{}, err

@@ -89,8 +89,8 @@ func (c claims) values(name string) (texts []string) {
 	return texts
 }
 
-// checkTrustworthy refuses the claim "email" unless the issuer has verified it. Many issuers let their users enter any address.
-func (c claims) checkTrustworthy(name string) error {
+// checkEmailVerified refuses the claim "email" unless the issuer has verified it. Many issuers let their users enter any address.
+func (c claims) checkEmailVerified(name string) error {
 	if strings.TrimPrefix(name, "/") == "email" && !slices.Equal(c.values("email_verified"), []string{"true"}) {
 		return refusef("the issuer has not verified the e-mail address %q", c.text("email"))
 	}
@@ -99,7 +99,7 @@ func (c claims) checkTrustworthy(name string) error {
 
 func (c claims) checkConditions(conditions []Condition) error {
 	for _, condition := range conditions {
-		if err := c.checkTrustworthy(condition.Claim); err != nil {
+		if err := c.checkEmailVerified(condition.Claim); err != nil {
 			return err
 		}
 		if got := c.values(condition.Claim); !slices.ContainsFunc(got, condition.accepts) {

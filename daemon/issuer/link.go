@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/identity"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // maxLinks is the largest number of links of one issuer. One transaction must be able to delete them all.
@@ -44,7 +45,7 @@ func (s *Store) Link(ctx context.Context, id ID, account string, operator identi
 		if err := checkEnabled(tx, operator); err != nil {
 			return err
 		}
-		links, err := scan[Link](tx, linksKey(id))
+		links, err := kvjson.List[*Link](tx, linksKey(id))
 		if err != nil {
 			return err
 		}
@@ -56,7 +57,7 @@ func (s *Store) Link(ctx context.Context, id ID, account string, operator identi
 				return fmt.Errorf("%w: %s signs in as %s", ErrLinked, link.Account, link.Operator)
 			}
 		}
-		return put(tx, linkKey(id, account), Link{Account: account, Operator: operator})
+		return kvjson.Put(tx, linkKey(id, account), Link{Account: account, Operator: operator})
 	})
 }
 
@@ -67,7 +68,7 @@ func (s *Store) Unlink(ctx context.Context, id ID, operator identity.Principal) 
 		return err
 	}
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		links, err := scan[Link](tx, linksKey(id))
+		links, err := kvjson.List[*Link](tx, linksKey(id))
 		if err != nil {
 			return err
 		}
@@ -81,13 +82,13 @@ func (s *Store) Unlink(ctx context.Context, id ID, operator identity.Principal) 
 	if err != nil && !errors.Is(err, ErrNoLink) {
 		return err
 	}
-	return cmp.Or(kv.WrapPostCommitReadError(s.cfg.Sessions.EndOfIssuer(ctx, operator, id.String())), err)
+	return cmp.Or(kv.WrapPostCommitReadError(s.cfg.Sessions.EndByIssuer(ctx, operator, id.String())), err)
 }
 
 // Links returns an issuer's links, sorted by account.
 func (s *Store) Links(ctx context.Context, id ID) (links []*Link, err error) {
 	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		links, err = scan[Link](tx, linksKey(id))
+		links, err = kvjson.List[*Link](tx, linksKey(id))
 		return err
 	})
 	slices.SortFunc(links, func(a, b *Link) int { return strings.Compare(a.Account, b.Account) })
@@ -100,10 +101,10 @@ func (v *Verified) findLink(tx *kv.Tx) (*Link, error) {
 	if !isSubject(account) {
 		return nil, refusef("the ID token of %q has no usable claim %s", v.SignIn.Subject, v.issuer.AccountClaim)
 	}
-	if err := v.claims.checkTrustworthy(v.issuer.AccountClaim); err != nil {
+	if err := v.claims.checkEmailVerified(v.issuer.AccountClaim); err != nil {
 		return nil, err
 	}
-	link, err := get[Link](tx, linkKey(v.issuer.ID, account))
+	link, err := kvjson.Get[*Link](tx, linkKey(v.issuer.ID, account))
 	if errors.Is(err, kv.ErrNotFound) {
 		return nil, refusef("the account %q is not linked to an operator", account)
 	}
@@ -120,7 +121,7 @@ func (v *Verified) redeemLink(tx *kv.Tx) error {
 		return refusef("the link of %q has changed", link.Account)
 	case link.Subject == "":
 		link.Subject = v.SignIn.Subject
-		return put(tx, linkKey(v.issuer.ID, link.Account), link)
+		return kvjson.Put(tx, linkKey(v.issuer.ID, link.Account), link)
 	case link.Subject != v.SignIn.Subject:
 		return refusef("the account %q now has another subject; if it is the same person, unlink it and link it again", link.Account)
 	}

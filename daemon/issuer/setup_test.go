@@ -68,8 +68,8 @@ func (f *fixture) restart(privateNetwork string) {
 	})
 }
 
-func (f *fixture) EndAllOfIssuer(context.Context, string) error                  { return f.endError }
-func (f *fixture) EndOfIssuer(context.Context, identity.Principal, string) error { return f.endError }
+func (f *fixture) EndAllByIssuer(context.Context, string) error                  { return f.endError }
+func (f *fixture) EndByIssuer(context.Context, identity.Principal, string) error { return f.endError }
 func (f *fixture) now() time.Time                                                { return time.Unix(0, f.nanoseconds.Load()) }
 func (f *fixture) advance(d time.Duration)                                       { f.nanoseconds.Add(int64(d)) }
 

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // maxIssuers is the largest number of issuers in a namespace.
@@ -21,8 +22,8 @@ const maxIssuers = 256
 
 // Sessions ends the sessions that an issuer's proofs have started.
 type Sessions interface {
-	EndAllOfIssuer(ctx context.Context, issuer string) error
-	EndOfIssuer(ctx context.Context, principal identity.Principal, issuer string) error
+	EndAllByIssuer(ctx context.Context, issuer string) error
+	EndByIssuer(ctx context.Context, principal identity.Principal, issuer string) error
 }
 
 // Config configures a Store. DB, Sessions, Audience and Clock are required.
@@ -66,7 +67,7 @@ func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 	}
 	issuer.AddedAt, issuer.Registration = s.cfg.Clock().UTC(), rand.Text()
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		others, err := scan[Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
+		others, err := kvjson.List[*Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
 		switch {
 		case err != nil:
 			return err
@@ -79,7 +80,7 @@ func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 				return err
 			}
 		}
-		return put(tx, issuerKey(issuer.ID), issuer)
+		return kvjson.Put(tx, issuerKey(issuer.ID), issuer)
 	})
 	if err != nil {
 		return nil, err
@@ -99,7 +100,7 @@ func (s *Store) Get(ctx context.Context, id ID) (issuer *Issuer, err error) {
 // List returns the issuers of a namespace, sorted by name.
 func (s *Store) List(ctx context.Context, namespace identity.Name) (issuers []*Issuer, err error) {
 	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		issuers, err = scan[Issuer](tx, kv.K(issuerPrefix, namespace.String()))
+		issuers, err = kvjson.List[*Issuer](tx, kv.K(issuerPrefix, namespace.String()))
 		return err
 	})
 	slices.SortFunc(issuers, func(a, b *Issuer) int { return strings.Compare(a.ID.String(), b.ID.String()) })
@@ -124,7 +125,7 @@ func (s *Store) Remove(ctx context.Context, id ID) error {
 			return err
 		}
 		removed.Removing = true
-		return put(tx, issuerKey(id), removed)
+		return kvjson.Put(tx, issuerKey(id), removed)
 	})
 	if err != nil {
 		return err
@@ -135,14 +136,14 @@ func (s *Store) Remove(ctx context.Context, id ID) error {
 // finishRemoval ends the sessions of an issuer that accepts no more proofs, and deletes it with its links.
 func (s *Store) finishRemoval(ctx context.Context, removed *Issuer) error {
 	id := removed.ID
-	if err := s.cfg.Sessions.EndAllOfIssuer(ctx, id.String()); err != nil {
+	if err := s.cfg.Sessions.EndAllByIssuer(ctx, id.String()); err != nil {
 		return fmt.Errorf("end the issuer's sessions: %w", err)
 	}
 	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		if current, err := getIssuer(tx, id); err != nil || current.Registration != removed.Registration {
 			return err // a parallel call was faster
 		}
-		links, err := scan[Link](tx, linksKey(id))
+		links, err := kvjson.List[*Link](tx, linksKey(id))
 		for _, link := range links {
 			tx.Delete(linkKey(id, link.Account))
 		}
@@ -169,7 +170,7 @@ func checkEnabled(tx *kv.Tx, p identity.Principal) error {
 }
 
 func getIssuer(tx *kv.Tx, id ID) (*Issuer, error) {
-	issuer, err := get[Issuer](tx, issuerKey(id))
+	issuer, err := kvjson.Get[*Issuer](tx, issuerKey(id))
 	if errors.Is(err, kv.ErrNotFound) {
 		return nil, fmt.Errorf("%w: %s", ErrNotFound, id)
 	}

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // Limits of a proof and of a certificate request, in bytes. They apply before anything is parsed.
@@ -161,10 +162,10 @@ func (v *Verified) Redeem(tx *kv.Tx) error {
 		return err
 	}
 	key := kv.K(usedPrefix, v.tokenHash)
-	used, err := get[usedToken](tx, key)
+	used, err := kvjson.Get[*usedToken](tx, key)
 	switch {
 	case errors.Is(err, kv.ErrNotFound):
-		return put(tx, key, usedToken{v.key, v.claims.time("exp")})
+		return kvjson.Put(tx, key, usedToken{v.key, v.claims.time("exp")})
 	case err == nil && used.Key != v.key:
 		return refusef("the token of %q was already used with another key", v.SignIn.Subject)
 	}

@@ -66,13 +66,13 @@ func withCertificate(operator registry.Identity) []Subject {
 	return []Subject{{Principal: operator.Principal, Groups: operator.Groups}}
 }
 
-// signInRepeatable is the time after a sign-in during which its operator is assumed to be able to repeat it.
-const signInRepeatable = 30 * 24 * time.Hour
+// maxRecentSignInAge is the time after a sign-in during which its operator is assumed to be able to repeat it.
+const maxRecentSignInAge = 30 * 24 * time.Hour
 
 // withCertificateOrSignIn is like withCertificate, but also returns the operator as a caller who has just repeated a recent sign-in.
 func withCertificateOrSignIn(operator registry.Identity) []Subject {
 	callers := withCertificate(operator)
-	if last := operator.LastSignIn; last != nil && time.Since(last.Time) < signInRepeatable {
+	if last := operator.LastSignIn; last != nil && time.Since(last.Time) < maxRecentSignInAge {
 		callers = append(callers, Subject{Principal: operator.Principal, Groups: operator.Groups, SignIn: SignInAt(*last, last.Time)})
 	}
 	return callers

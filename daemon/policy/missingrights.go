@@ -57,7 +57,7 @@ func (s *Set) RightsBeyondCaller(caller, target Subject) (missing []string, requ
 			if onlyForTarget && statement.permits(targetEntities) || statement.givesMoreRights(targetEntities, callerEntities) {
 				policies[statement.document] = true
 			}
-			if otherSignIn && statement.dependsOnSignInOf(targetEntities) {
+			if otherSignIn && statement.mentions.signIn && statement.coversPrincipal(target) {
 				policies[statement.document] = true
 			}
 			named[statement.scope.entity] = true

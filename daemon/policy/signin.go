@@ -3,8 +3,6 @@ package policy
 import (
 	"cmp"
 	"encoding/binary"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/cedar-policy/cedar-go/types"
@@ -110,17 +108,4 @@ func isSignInTerm(n ast.IsNode) bool {
 		return n.Value == signInAttribute
 	}
 	return false
-}
-
-// dependsOnSignInOf reports whether the statement reads the sign-in and its scope can match a principal, which is given by its entities.
-func (s statement) dependsOnSignInOf(principal []types.EntityUID) bool {
-	switch {
-	case !s.mentions.signIn:
-		return false
-	case s.scope.entity == types.EntityUID{}:
-		return s.scope.kind == "" || s.scope.kind == principal[0].Type
-	case s.scope.entity.Type == "Namespace":
-		return strings.HasPrefix(string(principal[0].ID), string(s.scope.entity.ID)+"/")
-	}
-	return slices.Contains(principal, s.scope.entity)
 }

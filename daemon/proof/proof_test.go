@@ -49,25 +49,25 @@ func verifyDPoP(t *testing.T, v *proof.Verifier, text string) (string, proof.Use
 }
 
 func TestUsedProofIsRememberedUntilNoNodeAcceptsIt(t *testing.T) {
-	now := int64(1000)
-	v := newVerifier(t, &now)
-	key, use, err := verifyDPoP(t, v, sign(header, dpopClaims(now)))
+	unixSeconds := int64(1000)
+	v := newVerifier(t, &unixSeconds)
+	key, use, err := verifyDPoP(t, v, sign(header, dpopClaims(unixSeconds)))
 	if err != nil || key != thumbprint {
 		t.Fatalf("got the key %q and %v, want %q", key, err, thumbprint)
 	}
 	if err := v.Consume(t.Context(), use); err != nil {
 		t.Fatal(err)
 	}
-	for now = 1000; now <= 1151; now++ {
+	for unixSeconds = 1000; unixSeconds <= 1151; unixSeconds++ {
 		if err := v.DeleteExpired(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := verifyDPoP(t, v, sign(header, dpopClaims(now))); (err == nil) != (now == 1151) {
-			t.Fatalf("the same jti at %d: %v; want that it is remembered for 150 s", now, err)
+		if _, _, err := verifyDPoP(t, v, sign(header, dpopClaims(unixSeconds))); (err == nil) != (unixSeconds == 1151) {
+			t.Fatalf("the same jti at %d: %v; want that it is remembered for 150 s", unixSeconds, err)
 		}
-		behind := proof.Verifier{DB: v.DB, Clock: func() time.Time { return time.Unix(now-60, 0) }}
+		behind := proof.Verifier{DB: v.DB, Clock: func() time.Time { return time.Unix(unixSeconds-60, 0) }}
 		if err := behind.Consume(t.Context(), use); !errors.Is(err, proof.ErrDPoP) {
-			t.Fatalf("a slow replay at %d, on a node that is a minute behind: %v", now, err)
+			t.Fatalf("a slow replay at %d, on a node that is a minute behind: %v", unixSeconds, err)
 		}
 	}
 }

@@ -25,12 +25,12 @@ type Use struct {
 	invalid error     // ErrAssertion or ErrDPoP
 }
 
-func usedPrefix() kv.Key { return kv.K("proof-used") }
+const usedPrefix = "proof-used"
 
 // usedKey returns the store key for a JWT's ID. It includes the signer, so that nobody can use up the IDs of another client.
 func usedKey(signer, id string) kv.Key {
 	digest := sha256.Sum256([]byte(signer + " " + id))
-	return kv.K("proof-used", hex.EncodeToString(digest[:]))
+	return kv.K(usedPrefix, hex.EncodeToString(digest[:]))
 }
 
 func (u Use) checkUnused(tx *kv.Tx) error {
@@ -69,7 +69,7 @@ func (v *Verifier) Consume(ctx context.Context, uses ...Use) error {
 // DeleteExpired deletes the records of JWTs that no node accepts any more.
 func (v *Verifier) DeleteExpired(ctx context.Context) error {
 	limit := v.Clock().Add(-keepExpired)
-	return v.DB.DeleteIf(ctx, usedPrefix(), func(value []byte) bool {
+	return v.DB.DeleteIf(ctx, kv.K(usedPrefix), func(value []byte) bool {
 		expires, err := time.Parse(time.RFC3339, string(value))
 		return err == nil && expires.Before(limit)
 	})

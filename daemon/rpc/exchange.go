@@ -14,7 +14,7 @@ import (
 	"warder/daemon/session"
 )
 
-func readIssuerProof(message any) access.Evidence {
+func issuerEvidence(message any) access.Evidence {
 	request := message.(*warderv1.ExchangeProofRequest)
 	return federated.Evidence{Issuer: request.GetNamespace() + "/" + request.GetName(), Proof: request.GetProof(), CSR: request.GetCsr()}
 }
@@ -23,7 +23,7 @@ func readIssuerProof(message any) access.Evidence {
 func (s issuerService) ExchangeProof(ctx context.Context, request *warderv1.ExchangeProofRequest) (*warderv1.ExchangeProofResponse, error) {
 	proof := callerOf(ctx).Proof.(*issuer.Verified)
 	certificate, err := s.Sessions.Start(ctx, session.Request{
-		Principal: proof.Identity.Principal, Epoch: proof.Identity.Epoch, CSR: request.GetCsr(), TTL: proof.TTL, SignIn: proof.SignIn, Also: proof.Redeem,
+		Principal: proof.Identity.Principal, Epoch: proof.Identity.Epoch, CSR: request.GetCsr(), TTL: proof.TTL, SignIn: proof.SignIn, InTransaction: proof.Redeem,
 	})
 	if err != nil {
 		return nil, err

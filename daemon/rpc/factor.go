@@ -137,7 +137,7 @@ func (s factorService) RemoveFactor(ctx context.Context, request *warderv1.Remov
 	}
 	operator := authorizedObject[identity.Principal](ctx)
 	// The sessions end even if the factor is missing, so that the caller can repeat an interrupted removal.
-	if err := cmp.Or(s.Factors.Remove(ctx, operator, name), s.Sessions.EndOfFactor(ctx, operator, name)); err != nil {
+	if err := cmp.Or(s.Factors.Remove(ctx, operator, name), s.Sessions.EndByFactor(ctx, operator, name)); err != nil {
 		return nil, err
 	}
 	return &warderv1.RemoveFactorResponse{}, nil
@@ -145,7 +145,7 @@ func (s factorService) RemoveFactor(ctx context.Context, request *warderv1.Remov
 
 func (s factorService) ResetFactors(ctx context.Context, _ *warderv1.ResetFactorsRequest) (*warderv1.ResetFactorsResponse, error) {
 	operator := authorizedObject[identity.Principal](ctx)
-	if err := cmp.Or(s.Factors.Reset(ctx, operator), s.Sessions.EndOfFactor(ctx, operator, identity.Name{})); err != nil {
+	if err := cmp.Or(s.Factors.Reset(ctx, operator), s.Sessions.EndByFactor(ctx, operator, identity.Name{})); err != nil {
 		return nil, err
 	}
 	return &warderv1.ResetFactorsResponse{}, nil
@@ -157,7 +157,7 @@ func (s factorService) SignInWithFactor(ctx context.Context, request *warderv1.S
 	caller.SignIn.SecondFactorTime = caller.SignIn.Time // each proof has two parts: a key and its PIN, or a password and a code
 	certificate, err := s.Sessions.Start(ctx, session.Request{
 		Principal: caller.Principal, Epoch: caller.Epoch, CSR: request.GetCsr(), TTL: factorSessionTTL, SignIn: caller.SignIn,
-		Also: func(tx *kv.Tx) error { return factor.CheckExistsTx(tx, caller.Principal, caller.SignIn.Subject) },
+		InTransaction: func(tx *kv.Tx) error { return factor.CheckExistsTx(tx, caller.Principal, caller.SignIn.Subject) },
 	})
 	if err != nil {
 		return nil, err

@@ -37,7 +37,7 @@ func (s *Server) operationTable() map[string]*access.Operation {
 
 		warderv1connect.ClusterServiceListMembersProcedure:     {Action: policy.ClusterRead, Callers: registered, Limit: read, Resolve: clusterTarget},
 		warderv1connect.ClusterServiceCreateJoinTokenProcedure: {Action: policy.ClusterJoinToken, Callers: registered, Limit: admin, Resolve: clusterTarget},
-		warderv1connect.ClusterServiceJoinClusterProcedure:     {Callers: access.Admitted, SingleUseToken: singleUseTokenReader(identity.Node), Limit: ratelimit.Unauthenticated, Resolve: clusterTarget},
+		warderv1connect.ClusterServiceJoinClusterProcedure:     {Callers: access.Admitted, EvidenceInMessage: singleUseTokenReader(identity.Node), Limit: ratelimit.Unauthenticated, Resolve: clusterTarget},
 		warderv1connect.ClusterServiceRemoveMemberProcedure:    {Action: policy.ClusterRemove, Callers: registered, Limit: admin, Resolve: clusterTarget},
 		warderv1connect.ClusterServiceStepDownProcedure:        {Action: policy.ClusterStepDown, Callers: registered, Limit: admin, Resolve: clusterTarget},
 		warderv1connect.ClusterServiceRotateRootProcedure:      {Action: policy.ClusterRotateRoot, Callers: registered, Limit: admin, Resolve: clusterTarget},
@@ -73,7 +73,7 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.IssuerServiceRemoveIssuerProcedure:  {Action: policy.IssuerRemove, Callers: registered, Limit: admin, Resolve: targetByName(policy.Issuer)},
 		warderv1connect.IssuerServiceLinkAccountProcedure:   {Action: policy.IssuerAdd, Callers: registered, Limit: admin, Resolve: newLinkTarget},
 		warderv1connect.IssuerServiceUnlinkAccountProcedure: {Action: policy.IssuerRemove, Callers: registered, Limit: admin, Resolve: linkTarget},
-		warderv1connect.IssuerServiceExchangeProofProcedure: {Callers: access.Admitted, SingleUseToken: readIssuerProof, Limit: ratelimit.Unauthenticated, Resolve: targetByName(policy.Issuer)},
+		warderv1connect.IssuerServiceExchangeProofProcedure: {Callers: access.Admitted, EvidenceInMessage: issuerEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByName(policy.Issuer)},
 
 		warderv1connect.UpgradeServiceGetUpgradeStatusProcedure: {Action: policy.ClusterRead, Callers: registered, Limit: admin, Resolve: clusterTarget},
 		warderv1connect.UpgradeServiceSetUpgradeHoldProcedure:   {Action: policy.ClusterUpgrade, Callers: registered, Limit: admin, Resolve: clusterTarget},
@@ -123,12 +123,12 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.FactorServiceListOwnFactorsProcedure:    {Callers: registered, Open: true, Limit: admin, Resolve: ownFactorsTarget},
 		warderv1connect.FactorServiceProveFactorProcedure:       {Callers: registered, Open: true, Limit: admin, Resolve: s.factorProofTarget},
 		warderv1connect.FactorServiceConfirmInvitationProcedure: {Callers: registered, Open: true, Limit: admin, Resolve: s.factorProofTarget},
-		warderv1connect.FactorServiceGetInvitationProcedure:     {Callers: access.Admitted, SingleUseToken: invitationEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
-		warderv1connect.FactorServiceAddFactorProcedure:         {Callers: access.Admitted, SingleUseToken: invitationEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
-		warderv1connect.FactorServiceSignInWithFactorProcedure:  {Callers: access.Admitted, SingleUseToken: factorEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
+		warderv1connect.FactorServiceGetInvitationProcedure:     {Callers: access.Admitted, EvidenceInMessage: invitationEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
+		warderv1connect.FactorServiceAddFactorProcedure:         {Callers: access.Admitted, EvidenceInMessage: invitationEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
+		warderv1connect.FactorServiceSignInWithFactorProcedure:  {Callers: access.Admitted, EvidenceInMessage: factorEvidence, Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Identity)},
 
 		warderv1connect.DeviceServiceCreateEnrolmentTokenProcedure: {Action: policy.DeviceEnrolmentToken, Callers: registered, Limit: write, Resolve: enrolmentTarget},
-		warderv1connect.DeviceServiceEnrolDeviceProcedure:          {Callers: access.Admitted, SingleUseToken: singleUseTokenReader(identity.Device), Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Device)},
+		warderv1connect.DeviceServiceEnrolDeviceProcedure:          {Callers: access.Admitted, EvidenceInMessage: singleUseTokenReader(identity.Device), Limit: ratelimit.Unauthenticated, Resolve: targetByCaller(policy.Device)},
 
 		warderv1connect.TokenServiceIssueTokenProcedure:   {Action: policy.TokenIssue, Callers: registered, Limit: read, Resolve: issueTokenTarget},
 		warderv1connect.TokenServiceInspectTokenProcedure: {Action: policy.TokenInspect, Callers: registered, Limit: read, Resolve: s.inspectTokenTarget},

@@ -9,6 +9,7 @@ import (
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // SweepInterval is how often the leader should call [Store.Sweep].
@@ -22,25 +23,25 @@ func (s *Store) End(ctx context.Context, p identity.Principal, key registry.KeyH
 	return s.deleteBatch(ctx, []kv.Key{recordKey(sessionPrefix, p, key)}, func(record) bool { return true })
 }
 
-// EndAllOfIssuer ends the sessions that began with a proof from the issuer. After an error, some of them may remain: call it again.
-func (s *Store) EndAllOfIssuer(ctx context.Context, issuer string) error {
+// EndAllByIssuer ends the sessions that began with a proof from the issuer. After an error, some of them may remain: call it again.
+func (s *Store) EndAllByIssuer(ctx context.Context, issuer string) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
 	}
 	return s.deleteAll(ctx, func(r record) bool { return r.SignIn.Issuer == issuer })
 }
 
-// EndOfIssuer is like EndAllOfIssuer for the sessions of one identity.
-func (s *Store) EndOfIssuer(ctx context.Context, p identity.Principal, issuer string) error {
+// EndByIssuer is like EndAllByIssuer for the sessions of one identity.
+func (s *Store) EndByIssuer(ctx context.Context, p identity.Principal, issuer string) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
 	}
 	return s.deleteAll(ctx, func(r record) bool { return r.Principal == p && r.SignIn.Issuer == issuer })
 }
 
-// EndOfFactor ends an operator's sessions that began with the named security key or authenticator app. The zero name stands for all of them.
+// EndByFactor ends an operator's sessions that began with the named security key or authenticator app. The zero name stands for all of them.
 // The operator's other sessions and certificates lose their recent second factor, because they do not record which one it was.
-func (s *Store) EndOfFactor(ctx context.Context, p identity.Principal, name identity.Name) error {
+func (s *Store) EndByFactor(ctx context.Context, p identity.Principal, name identity.Name) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func (s *Store) clearSecondFactors(ctx context.Context, p identity.Principal) er
 			}
 			r.SignIn.SecondFactorTime = time.Time{}
 			r.SignIn.Factors = slices.DeleteFunc(r.SignIn.Factors, func(kind string) bool { return isWarderFactor(kind) && kind != r.SignIn.Method })
-			return put(tx, key, r)
+			return kvjson.Put(tx, key, r)
 		})
 		if err != nil {
 			return err
@@ -87,7 +88,7 @@ func (s *Store) Sweep(ctx context.Context) error {
 		return now.After(r.Ends) || r.Epoch < known.Epoch
 	}
 	return errors.Join(s.deleteAll(ctx, ended), s.cfg.DB.DeleteIf(ctx, kv.K(factorPrefix), func(value []byte) bool {
-		r, err := decode(value)
+		r, err := kvjson.Decode[record](value)
 		return err == nil && ended(r)
 	}))
 }
@@ -100,7 +101,7 @@ func (s *Store) findAll(ctx context.Context, matches func(record) bool) ([]kv.Ke
 			if err != nil {
 				return err
 			}
-			if r, err := decode(item.Value); err == nil && matches(r) { // an unreadable record authenticates nobody
+			if r, err := kvjson.Decode[record](item.Value); err == nil && matches(r) { // an unreadable record authenticates nobody
 				keys = append(keys, item.Key)
 			}
 		}
@@ -147,7 +148,7 @@ func (s *Store) deleteBatch(ctx context.Context, keys []kv.Key, matches func(rec
 // FindRevocations reports the sessions that were ended between two states, and whose certificates have not expired yet.
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
 	return earlier.EachChanged(kv.K(sessionPrefix), later, func(item kv.Item, _ []byte) error {
-		before, err := decode(item.Value)
+		before, err := kvjson.Decode[record](item.Value)
 		if err != nil {
 			return err
 		}

@@ -31,8 +31,8 @@ func (s *Store) Find(ctx context.Context, cache *Cache, p identity.Principal, ke
 	return found.SignIn, found.Epoch, nil
 }
 
-// OfRegisteredKey returns the sign-in of an ordinary certificate, with the second factor that [Store.AddFactor] has recorded for its key.
-func (s *Store) OfRegisteredKey(ctx context.Context, cache *Cache, p identity.Principal, key registry.KeyHash, epoch uint64) (identity.SignIn, error) {
+// FindForRegisteredKey returns the sign-in of an ordinary certificate, with the second factor that [Store.AddFactor] has recorded for its key.
+func (s *Store) FindForRegisteredKey(ctx context.Context, cache *Cache, p identity.Principal, key registry.KeyHash, epoch uint64) (identity.SignIn, error) {
 	found, err := s.read(ctx, cache, s.factors, func() kv.Key { return recordKey(factorPrefix, p, key) })
 	if err != nil {
 		return identity.SignIn{}, err

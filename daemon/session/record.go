@@ -1,14 +1,13 @@
 package session
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"time"
 
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // The first parts of this package's keys.
@@ -42,29 +41,9 @@ func (r *record) isValid(epoch uint64, now time.Time) bool {
 
 // get returns the zero record if there is none.
 func get(tx *kv.Tx, key kv.Key) (record, error) {
-	value, _, err := tx.Get(key)
+	r, err := kvjson.Get[record](tx, key)
 	if errors.Is(err, kv.ErrNotFound) {
 		return record{}, nil
 	}
-	if err != nil {
-		return record{}, err
-	}
-	return decode(value)
-}
-
-func decode(value []byte) (record, error) {
-	var r record
-	if err := json.Unmarshal(value, &r); err != nil {
-		return record{}, fmt.Errorf("decode a session: %w", err)
-	}
-	return r, nil
-}
-
-func put(tx *kv.Tx, key kv.Key, r record) error {
-	value, err := json.Marshal(r)
-	if err != nil {
-		return fmt.Errorf("encode a session: %w", err)
-	}
-	tx.Put(key, value)
-	return nil
+	return r, err
 }

@@ -167,7 +167,7 @@ func TestEndedSessionStaysEnded(t *testing.T) {
 	other := n.connect(n.start(n.request("other")))
 	for name, end := range map[string]func(identity.Principal, registry.KeyHash) error{
 		"signed-out": func(p identity.Principal, key registry.KeyHash) error { return n.End(ctx, p, key) },
-		"removed":    func(identity.Principal, registry.KeyHash) error { return n.EndAllOfIssuer(ctx, "issuer-of-removed") },
+		"removed":    func(identity.Principal, registry.KeyHash) error { return n.EndAllByIssuer(ctx, "issuer-of-removed") },
 		"revoked": func(p identity.Principal, _ registry.KeyHash) error {
 			_, err := n.Registry.Revoke(ctx, p)
 			return err
@@ -242,7 +242,7 @@ func TestInvalidSignInGetsNoCertificate(t *testing.T) {
 		pki.ErrRequest:      func(r *session.Request) { r.TTL = session.MaxTTL + time.Second },
 		session.ErrInvalid:  func(r *session.Request) { r.SignIn.Method = identity.MethodCertificate },
 		session.ErrKeyInUse: func(r *session.Request) { r.CSR, r.SignIn.Subject = owner.CSR, "mallory" },
-		used:                func(r *session.Request) { r.Also = func(*kv.Tx) error { return used } },
+		used:                func(r *session.Request) { r.InTransaction = func(*kv.Tx) error { return used } },
 	} {
 		r := n.request("alice")
 		change(&r)
@@ -348,7 +348,7 @@ func TestRemovedFactorNoLongerCounts(t *testing.T) {
 		{n.register(n.request("alice")), nil},
 	} {
 		n.check(n.AddFactor(t.Context(), withKey.Principal, c.certificate.Key, "totp", nil))
-		n.check(n.EndOfFactor(t.Context(), withKey.Principal, identity.MustName("phone")))
+		n.check(n.EndByFactor(t.Context(), withKey.Principal, identity.MustName("phone")))
 		if got := n.expect(n.connect(c.certificate), nil); !got.SecondFactorTime.IsZero() || !slices.Equal(got.Factors, c.want) {
 			t.Errorf("got %+v, want the factors %v and no recent second factor", got, c.want)
 		}

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/identity/registry"
 	"warder/daemon/pki"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // MaxTTL is the longest time for which one sign-in is valid.
@@ -73,14 +74,14 @@ type Request struct {
 	TTL       time.Duration // from one minute to MaxTTL
 	// SignIn describes the proof. A zero Time means that its age is unknown.
 	SignIn identity.SignIn
-	// Also, if set, runs in the transaction that stores the session, possibly several times. Its error prevents the session.
-	Also func(*kv.Tx) error
+	// InTransaction, if set, runs in the transaction that stores the session, possibly several times. Its error prevents the session.
+	InTransaction func(*kv.Tx) error
 }
 
 // Start stores a session and returns its certificate. If the same subject signs in again with the same key, its session continues, and
 // the earlier certificate stays valid until it expires.
 //
-// The errors are [ErrTooMany], [ErrKeyInUse], [ErrInvalid], [registry.ErrEpoch], [pki.ErrRequest], and those of Also and of the store.
+// The errors are [ErrTooMany], [ErrKeyInUse], [ErrInvalid], [registry.ErrEpoch], [pki.ErrRequest], and those of InTransaction and of the store.
 func (s *Store) Start(ctx context.Context, r Request) (pki.Certificate, error) {
 	if !r.SignIn.IsTemporary() || len(r.SignIn.Subject) > maxSubject || !utf8.ValidString(r.SignIn.Subject) {
 		return pki.Certificate{}, fmt.Errorf("%w: it needs a method, and a subject of at most %d bytes of UTF-8", ErrInvalid, maxSubject)
@@ -92,15 +93,15 @@ func (s *Store) Start(ctx context.Context, r Request) (pki.Certificate, error) {
 	r.SignIn.Factors = normalizeFactors(r.SignIn.Factors)
 	var certificate pki.Certificate
 	err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
-		if r.Also != nil {
-			if err := r.Also(tx); err != nil {
+		if r.InTransaction != nil {
+			if err := r.InTransaction(tx); err != nil {
 				return err
 			}
 		}
 		certificate, err = s.startTx(tx, r, recordKey(sessionPrefix, r.Principal, key))
 		return err
 	})
-	if errors.Is(err, kv.ErrLimit) && s.isFull(ctx, r.Principal) { // Also may have limits of its own
+	if errors.Is(err, kv.ErrLimit) && s.isFull(ctx, r.Principal) { // InTransaction may have limits of its own
 		err = ErrTooMany
 	}
 	if err != nil {
@@ -141,7 +142,7 @@ func (s *Store) startTx(tx *kv.Tx, r Request, key kv.Key) (pki.Certificate, erro
 	if certificate.NotAfter.After(next.Ends) {
 		next.Ends = certificate.NotAfter
 	}
-	return certificate, put(tx, key, next)
+	return certificate, kvjson.Put(tx, key, next)
 }
 
 // isFull reports whether an identity has reached its limit of sessions.
@@ -166,13 +167,13 @@ func normalizeFactors(reported []string) []string {
 }
 
 // AddFactor records that the holder of a key has just presented a second factor. A session keeps all its factors. A registered key keeps
-// only the last one, for MaxTTL. also is like [Request].Also.
+// only the last one, for MaxTTL. inTransaction works like [Request].InTransaction.
 //
 // AddFactor returns [ErrEnded] if the key is not registered and has no session.
-func (s *Store) AddFactor(ctx context.Context, p identity.Principal, key registry.KeyHash, factor string, also func(*kv.Tx) error) error {
+func (s *Store) AddFactor(ctx context.Context, p identity.Principal, key registry.KeyHash, factor string, inTransaction func(*kv.Tx) error) error {
 	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		if also != nil {
-			if err := also(tx); err != nil {
+		if inTransaction != nil {
+			if err := inTransaction(tx); err != nil {
 				return err
 			}
 		}
@@ -190,10 +191,10 @@ func (s *Store) AddFactor(ctx context.Context, p identity.Principal, key registr
 				session.SignIn.Factors = append(session.SignIn.Factors, factor)
 			}
 			session.SignIn.SecondFactorTime = now
-			return put(tx, sessionKey, session)
+			return kvjson.Put(tx, sessionKey, session)
 		case known.HasKey(key):
 			signIn := identity.SignIn{Method: identity.MethodCertificate, Factors: []string{factor}, SecondFactorTime: now}
-			return put(tx, recordKey(factorPrefix, p, key), record{Principal: p, Epoch: known.Epoch, Ends: now.Add(MaxTTL), SignIn: signIn})
+			return kvjson.Put(tx, recordKey(factorPrefix, p, key), record{Principal: p, Epoch: known.Epoch, Ends: now.Add(MaxTTL), SignIn: signIn})
 		}
 		return ErrEnded
 	})

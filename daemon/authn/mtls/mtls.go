@@ -130,7 +130,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	signIn := identity.SignIn{Method: identity.MethodCertificate}
 	if found.principal.Kind == identity.Operator && a.cfg.Sessions != nil { // only people have second factors
 		var err error
-		if signIn, err = a.cfg.Sessions.OfRegisteredKey(ctx, &found.cache, found.principal, found.key, known.Epoch); err != nil {
+		if signIn, err = a.cfg.Sessions.FindForRegisteredKey(ctx, &found.cache, found.principal, found.key, known.Epoch); err != nil {
 			return access.Caller{}, err
 		}
 	}

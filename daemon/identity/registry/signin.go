@@ -7,9 +7,9 @@ import (
 	"warder/keystore/kv"
 )
 
-// signInPrecision is how often an operator's sign-in is stored. Otherwise a caller that signs in again and again could delay its own
+// signInWriteInterval is how often an operator's sign-in is stored. Otherwise a caller that signs in again and again could delay its own
 // revocation, because each write would conflict with it.
-const signInPrecision = time.Hour
+const signInWriteInterval = time.Hour
 
 // EnabledTx reads an identity as part of a transaction. It returns ErrEpoch if the identity is disabled.
 func EnabledTx(tx *kv.Tx, p identity.Principal) (Identity, error) {
@@ -28,7 +28,7 @@ func RecordSignInTx(tx *kv.Tx, p identity.Principal, epoch uint64, signIn identi
 		return err
 	case found.Epoch != epoch:
 		return ErrEpoch
-	case p.Kind != identity.Operator, found.LastSignIn != nil && signIn.Time.Sub(found.LastSignIn.Time) < signInPrecision:
+	case p.Kind != identity.Operator, found.LastSignIn != nil && signIn.Time.Sub(found.LastSignIn.Time) < signInWriteInterval:
 		return nil
 	}
 	found.LastSignIn = &signIn
