@@ -56,7 +56,7 @@ func (a *app) keepSigningIn(ctx context.Context, s settings, dir string) error {
 	if err := a.writeWorkloadContext(s, dir); err != nil {
 		return err
 	}
-	written := a.workload.current.Load().Leaf // changes only after a successful write, so that a failed one is repeated
+	written := a.workload.current.Load().Leaf // changes only after a successful write, so that the renewer retries a failed write
 	return a.runRenewer(ctx, renewer{
 		current: func() (*x509.Certificate, error) { return written, nil },
 		renew: func(ctx context.Context) error {
@@ -73,7 +73,7 @@ func (a *app) keepSigningIn(ctx context.Context, s settings, dir string) error {
 	})
 }
 
-// writeWorkloadContext writes a context with the current certificate, unless dir is empty. The context file comes last, so that other
+// writeWorkloadContext writes a context with the current certificate, unless dir is empty. It writes the context file last, so that other
 // programs can wait for it.
 func (a *app) writeWorkloadContext(s settings, dir string) error {
 	if dir == "" {

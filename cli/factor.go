@@ -111,7 +111,7 @@ func factorKindName(f *warderv1.Factor) string { return enumDisplayName(f.GetKin
 const factorRemovalHelp = `
 
 Sessions that began with a removed factor end. If somebody else may have used a factor, run "warder identity revoke" instead.
-That ends all sessions, certificates and factors.`
+That command ends all sessions, certificates and factors. The operator's linked accounts can still sign in.`
 
 func (a *app) newFactorRemoveCmd() *cobra.Command {
 	return a.withConfirmation(&cobra.Command{

@@ -60,7 +60,7 @@ func (a *app) addFactor(ctx context.Context, source, name string, useApp bool) (
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // "warder login" will create the context file
 		return nil, err
 	}
-	s.Certificate = "" // it may be missing or expired
+	s.Certificate = "" // the invitation replaces the certificate, which may be missing or expired
 	c, err := a.dialWithoutToken(s)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,8 @@ func (a *app) addFactor(ctx context.Context, source, name string, useApp bool) (
 	return a.addSecurityKey(ctx, e)
 }
 
-// addSecurityKey does not start the browser. Other users could read the URL in the browser's arguments, and add their own key.
+// addSecurityKey prints the page's URL instead of starting a browser.
+// Other local users could read the URL in the browser's command line, and then add their own key.
 func (a *app) addSecurityKey(ctx context.Context, e enrolment) (reply *warderv1.AddFactorResponse, err error) {
 	page := securitykey.Request{Title: "Add a security key for " + e.operator, Cluster: e.cluster, NewAccount: e.operator, Challenge: challenge.Enrolment(e.request.GetToken())}
 	show := func(url string) {

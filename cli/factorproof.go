@@ -58,7 +58,7 @@ func (a *app) signInWithFactor(ctx context.Context, c *client.Client, csr []byte
 	if err != nil {
 		return nil, err
 	}
-	s, _ := a.settings() // at the first sign-in, there may be only flags
+	s, _ := a.settings() // at the first sign-in, the context file may not exist yet
 	p := factorPrompt{title: "Sign in", cluster: clusterLabel(s), useApp: o.totp, noBrowser: o.noBrowser, purpose: challenge.SignIn(request.RawSubjectPublicKeyInfo)}
 	p.submit = func(proof *warderv1.FactorProof) error {
 		reply, err := c.Factors.SignInWithFactor(ctx, &warderv1.SignInWithFactorRequest{Csr: csr, Proof: proof})
@@ -66,7 +66,7 @@ func (a *app) signInWithFactor(ctx context.Context, c *client.Client, csr []byte
 		return err
 	}
 	if !p.useApp {
-		err := p.submit(nil) // the refusal contains the nonce
+		err := p.submit(nil) // a node refuses a request without a proof, and sends the nonce in its error
 		refusal, _ := reason.Info(err)
 		if p.nonce = refusal.GetNonce(); p.nonce == nil {
 			return issued, err
@@ -85,7 +85,7 @@ func (a *app) proveOwnFactor(ctx context.Context, c *client.Client, p factorProm
 	if len(own.GetFactors()) == 0 {
 		return &refusalError{errorWithHint("to add a factor, see warder factor invite --help; "+
 			"to satisfy a policy with your identity provider's second factor, run warder login --fresh",
-			"this needs a second factor, and you have no security key or authenticator app in Warder")}
+			"this command needs a second factor, and you have no security key or authenticator app in Warder")}
 	}
 	hasKey := slices.ContainsFunc(own.GetFactors(), func(f *warderv1.Factor) bool { return f.GetKind() == warderv1.FactorKind_FACTOR_KIND_SECURITY_KEY })
 	p.nonce, p.useApp = own.GetNonce(), p.useApp || !hasKey

@@ -189,13 +189,16 @@ func revokeIdentity(ctx context.Context, c *client.Client, p *warderv1.Principal
 }
 
 func (a *app) newIdentityRevokeCmd() *cobra.Command {
-	cmd := a.newIdentityStateCmd("revoke", "Revoke all tokens and certificates of an identity; it can get new ones", "revoke every token and certificate of %s", revokeIdentity)
+	cmd := a.newIdentityStateCmd("revoke", "Revoke all tokens and certificates of an identity, without stopping new sign-ins", "revoke every token and certificate of %s", revokeIdentity)
 	cmd.Long = `Revoke all certificates, sessions, tokens, leases and second factors of an identity.
 
-Its issuers and linked accounts stay. Whoever has a token or an account there can sign in again at once, even a thief. To prevent
-that, run "warder identity disable", "warder issuer remove" or "warder issuer unlink".`
+This command does not stop new sign-ins, because it keeps the identity's issuers and linked accounts. A thief with an issuer's
+token or a linked account can sign in again at once.
+
+To stop all sign-ins, run "warder identity disable". To stop those through one issuer, run "warder issuer remove" or
+"warder issuer unlink".`
 	cmd.PostRun = func(_ *cobra.Command, args []string) {
-		a.printNoticef("if an issuer accepts this identity, it can sign in again; to prevent that, run: warder identity disable %s", args[0])
+		a.printNoticef("the identity can sign in again if it has an issuer or a linked account; to stop new sign-ins, run: warder identity disable %s", args[0])
 	}
 	return cmd
 }

@@ -19,7 +19,7 @@ func (a *app) newIssuerCmd() *cobra.Command {
 	return newGroupCmd("issuer", "Let workloads and people sign in with Kubernetes, CI, cloud, SPIFFE or OIDC identities",
 		a.newIssuerAddCmd(), a.newIssuerListCmd(), a.completeArg(a.newIssuerShowCmd(), "issuer.read", issuerNames),
 		a.withConfirmation(a.completeArg(a.newIssuerRemoveCmd(), "issuer.read", issuerNames), "remove issuer %s and end all its sessions"),
-		a.newIssuerLinkCmd(), a.withConfirmation(a.newIssuerUnlinkCmd(), "end the sign-ins at issuer %s of %s"),
+		a.newIssuerLinkCmd(), a.withConfirmation(a.newIssuerUnlinkCmd(), "unlink %[2]s from issuer %[1]s and end the sessions of that link"),
 	)
 }
 
@@ -47,8 +47,9 @@ func (a *app) newIssuerListCmd() *cobra.Command {
 
 func (a *app) newIssuerShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show NAME", Short: "Show an issuer, its people, and why tokens were refused",
-		Long: `Show an issuer, its people, and why tokens were refused. Each node remembers the last refusal of each kind until it restarts.
+		Use: "show NAME", Short: "Show an issuer, its linked accounts, and why tokens were refused",
+		Long: `Show an issuer, its linked accounts, and why tokens were refused.
+Each node remembers the last refusal of each kind until it restarts.
 The command asks all nodes of the context.`,
 		Example: "  warder issuer show shop/deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -100,12 +100,13 @@ func (a *app) addIssuer(cmd *cobra.Command, name string, o *issuerAddOptions) (e
 			reply, err = c.Issuers.AddIssuer(cmd.Context(), request)
 			return err
 		})
-		err = withHint(err, client.ErrNotFound, "register it first: warder identity create "+o.identity)
+		err = withHint(err, client.ErrNotFound, "register the identity first: warder identity create "+o.identity)
 		return a.showResponse(reply, withHint(err, client.ErrInvalidArgument, "see warder issuer add --help"), func(t *table) { addIssuerRows(t, reply.GetIssuer()) })
 	})
 }
 
-// readOptionalFile returns the text of a file, or "" if path is empty. It refuses an empty file, which would count as no file.
+// readOptionalFile returns the text of a file, or "" if path is empty.
+// It refuses an empty file, because the node would treat the setting as not given.
 func (a *app) readOptionalFile(flag, path string) (string, error) {
 	if path == "" {
 		return "", nil

@@ -45,7 +45,7 @@ administrator knows them, and must have linked your account with "warder issuer 
 Without an identity provider, give --security-key or --totp. First add the key or the app with "warder factor add".
 
 You get a certificate instead of a token, by default for 10 hours. All commands use it until you run "warder logout". It is
-stored with its key beside the context file, as context.login.pem. If the context has a certificate of its own, that stays
+stored with its key beside the context file, as context.login.pem. If the context has a certificate of its own, that certificate stays
 unchanged. "warder whoami" shows who you are.`,
 		Example: `  warder login --endpoint https://warder.example.com:8443 --ca ca.pem   # the first time
   warder login                                                          # every morning
@@ -96,7 +96,7 @@ func (a *app) exchangeIDToken(ctx context.Context, c *client.Client, csr []byte,
 		token, err = flow.WithBrowser(ctx, o.port, func(address string) { a.openBrowser(address, o.noBrowser) })
 	}
 	if err != nil {
-		return nil, errorWithHint("try again; see warder login --help for the other ways", "sign in at %s: %w", terminalSafe(provider.GetUrl()), err)
+		return nil, errorWithHint("try again; see warder login --help for other ways to sign in", "sign in at %s: %w", terminalSafe(provider.GetUrl()), err)
 	}
 	reply, err := c.Issuers.ExchangeProof(ctx, &warderv1.ExchangeProofRequest{Namespace: provider.GetNamespace(), Name: provider.GetName(), Proof: token, Csr: csr})
 	return reply.GetCertificate(), withHint(err, client.ErrUnauthenticated,
@@ -147,7 +147,7 @@ func (a *app) newLogoutCmd() *cobra.Command {
 		Short: "End your session, and delete its certificate and key",
 		Long: `End the session that "warder login" started, and delete its certificate and key. Copies of them stop working too.
 
-If the context has a certificate of its own, commands use that again. You stay signed in at your identity provider.`,
+If the context has a certificate of its own, commands use that certificate again. You stay signed in at your identity provider.`,
 		Example: "  warder logout",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.logOut(cmd.Context()) },
 	}

@@ -28,8 +28,9 @@ func (a *app) besideContext(extension string) string {
 	return strings.TrimSuffix(path, ".yaml") + extension
 }
 
-// readLogin returns the certificate of the last sign-in, or [fs.ErrNotExist]. It refuses any other certificate, so that no command
-// replaces or deletes a long-lived key.
+// readLogin returns the certificate of the last sign-in, or [fs.ErrNotExist].
+// It returns an error if the file holds a certificate without a session.
+// This check keeps login and logout from destroying a long-lived key.
 func (a *app) readLogin() (*x509.Certificate, error) {
 	certificate, err := readCertificate(a.loginPath())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -41,8 +42,8 @@ func (a *app) readLogin() (*x509.Certificate, error) {
 	return certificate, nil
 }
 
-// checkLoginNotExpired returns an error if s uses an expired sign-in. Commands do not fall back to the context's own certificate, because that
-// may belong to an identity with more rights.
+// checkLoginNotExpired returns an error if s uses an expired sign-in.
+// Commands do not fall back to the context's own certificate, which may belong to an identity with more rights.
 func (a *app) checkLoginNotExpired(s settings) error {
 	if s.Certificate != a.loginPath() {
 		return nil
@@ -57,7 +58,7 @@ func (a *app) checkLoginNotExpired(s settings) error {
 // loginFunc proves a person's identity, and returns the certificate for a certificate request. c has no certificate.
 type loginFunc func(ctx context.Context, c *client.Client, csr []byte) (*warderv1.Certificate, error)
 
-// logIn generates a key, gets its certificate from prove, and saves both. It ends the session that they replace.
+// logIn generates a key, gets its certificate from prove, and saves both. It also ends the previous session.
 func (a *app) logIn(ctx context.Context, prove loginFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()

@@ -178,8 +178,9 @@ func (a *app) fetchPlatformToken(ctx context.Context, s settings, source string)
 	return token, nil
 }
 
-// clusterTrustDomain returns the trust domain of the settings, or else that of the CA certificate. It does not ask a node: a node that
-// chooses the audience could get tokens for other services.
+// clusterTrustDomain returns the trust domain of the settings, or else that of the CA certificate.
+// It does not ask a node, because the trust domain becomes a token's audience.
+// A malicious node could otherwise get tokens for other services.
 func clusterTrustDomain(s settings) (string, error) {
 	if s.TrustDomain != "" {
 		return s.TrustDomain, nil
@@ -207,13 +208,13 @@ func readSVID(files string) (chain string, key crypto.Signer, err error) {
 	return chain, pair.PrivateKey.(crypto.Signer), nil
 }
 
-// endWorkloadSession signs out after a command, so that many short jobs do not use up their identity's sessions. It ignores errors: the
-// key disappears with the process, and the session expires.
+// endWorkloadSession signs out after a command, so that many short jobs do not reach their identity's session limit.
+// It ignores errors: the key disappears with the process, and the session expires.
 func (a *app) endWorkloadSession(ctx context.Context) {
 	if !a.workload.isSignedIn() || a.workload.shared {
 		return
 	}
-	s, _ := a.settings() // the command has read them before
+	s, _ := a.settings() // the command has already read the settings successfully
 	c, err := a.dialWithoutToken(s)
 	if err != nil {
 		return

@@ -109,7 +109,7 @@ func (d *jwtDraft) sign(t *testing.T) string {
 	return base64.RawURLEncoding.EncodeToString(header) + "." + base64.RawURLEncoding.EncodeToString(payload) + "."
 }
 
-// oauthCall is a request to an OAuth endpoint or to the API. Its JWTs are signed anew each time that it is sent, with the same IDs.
+// oauthCall is a request to an OAuth endpoint or to the API. Each attempt signs new JWTs with the same IDs.
 type oauthCall struct {
 	client                    *oauthClient
 	via                       caller

@@ -148,7 +148,7 @@ func (o *renewingOperator) tlsConfig() *tls.Config {
 	return &tls.Config{RootCAs: o.roots, Certificates: []tls.Certificate{*o.certificate}, Time: o.cluster.now}
 }
 
-// at returns a client that connects anew for each request, and the node's URL.
+// at returns a client that opens a new connection for each request, and the node's URL.
 func (o *renewingOperator) at(n *testNode) (*http.Client, string) {
 	transport := &http.Transport{TLSClientConfig: o.tlsConfig(), DisableKeepAlives: true}
 	return &http.Client{Transport: transport, Timeout: testTimeout}, "https://" + n.cfg.API.Advertise

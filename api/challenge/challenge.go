@@ -9,24 +9,25 @@ import (
 	"slices"
 )
 
-// RelyingParty is the WebAuthn relying party ID. Browsers do not trust the cluster's CA, so the client serves the page on localhost.
+// RelyingParty is the WebAuthn relying party ID.
+// Browsers do not trust the cluster's CA, so the client serves the WebAuthn page on localhost.
 const RelyingParty = "localhost"
 
 // Purpose identifies what a signature permits: SHA-256(label | 0 | subject).
 type Purpose [sha256.Size]byte
 
-// SignIn permits a certificate for a public key (DER SubjectPublicKeyInfo).
+// SignIn returns the purpose of getting a certificate for a public key (DER SubjectPublicKeyInfo).
 func SignIn(publicKey []byte) Purpose { return newPurpose("warder sign-in v1", publicKey) }
 
-// SecondFactor permits a fresh second factor for the certificate with a public key (DER SubjectPublicKeyInfo).
+// SecondFactor returns the purpose of presenting a second factor for the certificate with a public key (DER SubjectPublicKeyInfo).
 func SecondFactor(publicKey []byte) Purpose { return newPurpose("warder second factor v1", publicKey) }
 
-// Confirmation makes an invitation usable.
+// Confirmation returns the purpose of confirming an invitation to add a factor.
 func Confirmation(invitation string) Purpose {
 	return newPurpose("warder confirmation v1", []byte(invitation))
 }
 
-// Challenge returns SHA-256(purpose | nonce). Only the cluster that issued the nonce accepts it.
+// Challenge returns SHA-256(purpose | nonce). Only the cluster that issued the nonce accepts the challenge.
 func (p Purpose) Challenge(nonce []byte) []byte {
 	sum := sha256.Sum256(slices.Concat(p[:], nonce))
 	return sum[:]

@@ -22,7 +22,8 @@ const (
 // approvalWaiter is the interceptor that waits for the approvals of a call and then repeats it. See [Config].WaitForApproval.
 type approvalWaiter struct{ client *Client }
 
-// wait returns nil if err says that a request needs approvals, and the request gets them. Otherwise it returns an error.
+// wait returns err unchanged unless err says that a request needs approvals. In that case, wait polls the request's state.
+// It returns nil once the request is approved.
 func (w approvalWaiter) wait(ctx context.Context, err error) error {
 	var refusal *Error
 	if !errors.As(err, &refusal) || refusal.Approval == "" {
@@ -82,7 +83,8 @@ func (approvalWaiter) WrapStreamingHandler(next connect.StreamingHandlerFunc) co
 	return next
 }
 
-// waitingStream is a stream with one request message. If a node refuses that request and wait returns nil, it starts again.
+// waitingStream is a stream with one request message. If a node refuses that request, the stream calls wait.
+// If wait returns nil, the stream sends the request again.
 type waitingStream struct {
 	connect.StreamingClientConn
 	request any

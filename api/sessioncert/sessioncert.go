@@ -18,7 +18,7 @@ type Info struct {
 	Subject string `asn1:"utf8" json:"subject,omitempty"`
 }
 
-// extensionID is next to the identifier of the extension in the certificates of nodes.
+// extensionID returns the extension's object identifier. The extension in node certificates has the same prefix.
 func extensionID() asn1.ObjectIdentifier { return asn1.ObjectIdentifier{2, 25, 1978365042, 1, 2} }
 
 // Extension encodes the extension.

@@ -19,8 +19,8 @@ import (
 
 const callbackPath = "/callback"
 
-// WithBrowser calls open with the provider's address, and returns the ID token when the browser has come back to the loopback port. Port 0
-// chooses a free one. It uses an authorization code with PKCE (RFC 7636).
+// WithBrowser calls open with the provider's address, and returns the ID token when the browser has come back to the loopback port.
+// Port 0 selects a free port. WithBrowser uses an authorization code with PKCE (RFC 7636).
 func (f Flow) WithBrowser(ctx context.Context, port uint16, open func(address string)) (string, error) {
 	ctx, config, err := f.configure(ctx)
 	if err != nil {

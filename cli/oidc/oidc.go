@@ -36,7 +36,7 @@ func (f Flow) WithDeviceCode(ctx context.Context, show func(address, code string
 		return "", err
 	}
 	options := f.options()
-	if config.ClientSecret != "" { // DeviceAuth does not send it
+	if config.ClientSecret != "" { // DeviceAuth does not send the secret by itself
 		options = append(options, oauth2.SetAuthURLParam("client_secret", config.ClientSecret))
 	}
 	device, err := config.DeviceAuth(ctx, options...)
@@ -51,11 +51,11 @@ func (f Flow) WithDeviceCode(ctx context.Context, show func(address, code string
 // configure returns the client's settings, and a context with the HTTP client for package oauth2.
 func (f Flow) configure(ctx context.Context) (context.Context, *oauth2.Config, error) {
 	p := f.Provider
-	// The program that opens the browser would also open files and other applications.
+	// Accept only HTTPS URLs. With another scheme, a launcher such as xdg-open could open a file or start an application.
 	if !strings.HasPrefix(p.GetAuthorizationEndpoint(), "https://") || !strings.HasPrefix(p.GetTokenEndpoint(), "https://") {
 		return nil, nil, errors.New("the provider's endpoints do not use HTTPS")
 	}
-	var roots *x509.CertPool // nil means those of the system
+	var roots *x509.CertPool // nil selects the system's CA certificates
 	if p.GetCaCertificatePem() != "" {
 		roots = x509.NewCertPool()
 		roots.AppendCertsFromPEM([]byte(p.GetCaCertificatePem()))
@@ -73,7 +73,8 @@ func (f Flow) configure(ctx context.Context) (context.Context, *oauth2.Config, e
 	}, nil
 }
 
-// options always contains max_age, because the provider must then send the claim auth_time (OpenID Connect Core, section 3.1.2.1).
+// options returns the parameters of the authorization request.
+// They always include max_age, because the provider must then send the claim auth_time (OpenID Connect Core, section 3.1.2.1).
 func (f Flow) options() []oauth2.AuthCodeOption {
 	const secondsPerDay = "86400"
 	nonce := oauth2.SetAuthURLParam("nonce", f.Nonce)

@@ -75,7 +75,8 @@ func Ask(ctx context.Context, request Request, show func(url string), submit fun
 	}
 }
 
-// listenOnLocalhost listens on the same port of 127.0.0.1 and ::1. Browsers try both, so another user could otherwise receive the request.
+// listenOnLocalhost listens on the same port of 127.0.0.1 and ::1. Browsers try both addresses.
+// If one stayed free, another local user could listen there and receive the request.
 func listenOnLocalhost() (listeners []net.Listener, port string, err error) {
 	for range 10 {
 		v4, err := net.Listen("tcp4", "127.0.0.1:0")

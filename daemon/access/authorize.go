@@ -129,10 +129,11 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refu
 	return nil, g.require(required.And(requirementsToActAs(policies, g.operation.Action, actor, controlled)))
 }
 
-// requirementsToActAs returns the requirements that caller could avoid after a request that lets it act as target.
+// requirementsToActAs returns the requirements for a request that lets caller act as target.
+// They are the requirements that caller could avoid by acting as target.
 func requirementsToActAs(policies *policy.Set, action policy.Action, caller, target policy.Subject) policy.Requirements {
 	required := policies.RequirementsToControl(caller.Principal, target).And(policies.RequirementsAvoidedAs(caller, target))
-	if action == policy.IssuerAdd && target.Principal.Kind == identity.Operator { // the caller chooses who reports target's second factor
+	if action == policy.IssuerAdd && target.Principal.Kind == identity.Operator { // the caller's issuer could report a false second factor
 		required = required.And(policies.StrictestSecondFactor(caller.Principal.Namespace))
 	}
 	return required

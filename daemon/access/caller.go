@@ -49,7 +49,7 @@ type Caller struct {
 	SignIn identity.SignIn
 
 	kind          CallerKind
-	authenticated time.Time // the time to which the ages of SignIn refer; zero if SignIn has no times
+	authenticated time.Time // when the request was authenticated, to compute the ages of SignIn; zero if SignIn has no times
 }
 
 // Local reports whether the caller uses the node's Unix socket.

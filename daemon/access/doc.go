@@ -3,8 +3,11 @@
 //
 //	slot → node ready? → authenticate → limit rate → validate → node up to date? → find target → authorize → record → Grant
 //
-// A package that receives requests, such as rpc, has a table of its operations. For each request it calls [Pipeline.Authorize],
-// and it acts on what the returned [Grant] contains.
+// Some requests have further steps. Before validation, the pipeline marks single-use evidence as used: see [SingleUseAuthenticator].
+// During authorization, policies can demand a recent second factor or [Approvals].
+//
+// A package that receives requests, such as rpc, has a table of its operations.
+// For each request it calls [Pipeline.Authorize], and it acts on what the returned [Grant] contains.
 //
 // Each package below daemon/authn is an authentication method: it verifies one kind of [Evidence]. The pipeline uses the methods
 // in [Config.Authenticators].

@@ -35,9 +35,9 @@ type Operation struct {
 	// WhileSealed means that a sealed node serves the operation too.
 	WhileSealed bool
 	Limit       ratelimit.Class
-	// LimitByAddress means that the rate of the caller's address is limited before authentication, because that is expensive.
+	// LimitByAddress applies the rate limit of the caller's address before authentication. Set it if authentication is expensive.
 	LimitByAddress bool
-	// EvidenceInMessage returns the token in a request's message. It is required if Callers is Admitted.
+	// EvidenceInMessage returns the token or proof in a request's message. It is required if Callers is Admitted.
 	EvidenceInMessage func(message any) Evidence
 	// Resolve finds the resource that a request acts on. It runs before authorization and changes nothing.
 	Resolve func(ctx context.Context, caller Caller, message any) (Target, error)

@@ -81,7 +81,7 @@ type Grant struct {
 	lane      ratelimit.Lane // the lane in which the request holds a concurrency slot; 0 if none
 	// evidenceChecked means that the request's certificate or token was already checked, successfully or not.
 	evidenceChecked bool
-	running         bool                // Authorize has returned the grant, so the request has met all of required
+	running         bool                // Authorize has returned the grant, so the request has met its requirements
 	required        policy.Requirements // what the policies demand for the request
 }
 

@@ -20,7 +20,7 @@ var (
 // Approvals stores the requests that wait for approval by others.
 type Approvals interface {
 	// Redeem uses up the approvals of a request. If the request lacks approvals, Redeem stores it for the approvers, and the error wraps
-	// [ErrApprovals]. The notes are valid in both cases.
+	// [ErrApprovals]. Redeem returns the notes with that error too.
 	Redeem(ctx context.Context, request ApprovalRequest) (ApprovalNotes, error)
 }
 
@@ -58,7 +58,7 @@ func (n *ApprovalNotes) addTo(facts map[string]any) map[string]any {
 // require adds requirements to a request, and returns an error if the request cannot meet them. It does not use up approvals yet,
 // because another check may still refuse the request.
 func (g *Grant) require(required policy.Requirements) error {
-	if required.IsZero() || g.required.Includes(required) { // a stream continues with what it has met at its start
+	if required.IsZero() || g.required.Includes(required) { // a stream need not meet the same requirements again
 		return nil
 	}
 	if len(required.Approvals) > 0 && (g.operation.Approvals == nil || g.running) {
@@ -76,7 +76,9 @@ func (p *Pipeline) redeemApprovals(ctx context.Context, g *Grant) error {
 	if err := p.Audit.Healthy(); err != nil {
 		return errors.Join(ErrAudit, err)
 	}
-	// Even a read now changes the cluster's state. It gets a lower rate, and must not block the requests that need no other node.
+	// Storing or redeeming approvals writes to the cluster, even if the request only reads.
+	// So the lower rate limit of administrative requests applies.
+	// The request also moves to the cluster's lane, where it cannot block requests that need no other node.
 	if err := p.Limiter.Allow(g.caller.Principal, ratelimit.Admin); err != nil {
 		return err
 	}

@@ -23,7 +23,8 @@ func (c *Caller) addSignInNotes(facts map[string]any) map[string]any {
 		return facts
 	}
 	signIn := c.signInFacts()
-	// The short facts share one note, because the record of a batch of orders has room for only a few more attributes.
+	// The method, the ages and the factors share one attribute.
+	// An audit record has a limited number of attributes, and a batch of orders needs most of them.
 	summary := "method=" + signIn.Method
 	if signIn.Age.Known {
 		summary += " age=" + strconv.FormatInt(signIn.Age.Seconds, 10)

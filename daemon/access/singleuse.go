@@ -22,8 +22,8 @@ func (p *Pipeline) singleUseMethod(evidence Evidence) SingleUseAuthenticator {
 	return method
 }
 
-// consumeEvidence uses up single-use evidence. It runs before validation and authorization, so that nobody can attach the evidence of
-// a refused request to another message.
+// consumeEvidence uses up single-use evidence. It runs before validation and authorization, so a refused request uses up its evidence too.
+// Otherwise an attacker could replay that evidence with another message.
 func (p *Pipeline) consumeEvidence(ctx context.Context, g *Grant) error {
 	method := p.singleUseMethod(g.request.Evidence)
 	if method == nil || g.caller.kind != Registered {

@@ -96,7 +96,7 @@ func (c *content) addValue(path string, field protoreflect.FieldDescriptor, valu
 
 func (c *content) addBytes(path string, value []byte) {
 	if path == "csr" {
-		// The signature is left out, because it changes each time that a command creates the request for the same key.
+		// Leave out the CSR's signature. A repeated command creates a new signature, but must match the approved request.
 		if csr, err := x509.ParseCertificateRequest(value); err == nil {
 			c.add("csr.key", csr.RawTBSCertificateRequest, fmt.Sprintf("sha256:%x", sha256.Sum256(csr.RawSubjectPublicKeyInfo)))
 			return

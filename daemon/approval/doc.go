@@ -3,8 +3,11 @@
 //	first attempt ─► pending ─► enough approvals, or break-glass ─► approved ─► same request again ─► used
 //	                    └──────────────► rejected, or expired ◄────────┘
 //
-// The package never runs a request, and stores none of its secrets. The requester sends the request again, and it passes the whole
-// access pipeline again. So only the requester gets the response, and only with the rights that it has then.
+// The package never runs a request, and stores none of its secrets.
+// After the approval, the requester sends the request again, and package access authorizes it again.
+// So only the requester gets the response, and the requester's current rights apply.
+//
+// Break-glass is emergency access: a requester with a special permission skips the approvals, and an alert fires.
 //
 // The state "approved" is not stored. The package counts the approvals each time, with the current identities and policies.
 package approval

@@ -58,7 +58,8 @@ type Vote struct {
 	Reason string             `json:"reason,omitempty"`
 }
 
-// contentRecord holds the text that approvers see. Its key is approval-content/<hash>, so it also leads from a hash to the request.
+// contentRecord holds the text that approvers see.
+// Its key is approval-content/<hash>, and Requester lets the store find a request by its hash alone.
 type contentRecord struct {
 	Requester identity.Principal `json:"requester"`
 	Text      []byte             `json:"text"`
@@ -88,7 +89,8 @@ func (r Request) delete(tx *kv.Tx) {
 	tx.Delete(contentKey(r.Hash))
 }
 
-// FindRevocations reports the requests that have ended between two states, and that could run again in the earlier state.
+// FindRevocations reports the requests that are open in the earlier state, but closed in the later one.
+// They could run again after a restore of the earlier state.
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
 	now := time.Now()
 	return earlier.EachChanged(kv.K(requestPrefix), later, func(item kv.Item, laterValue []byte) error {

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// Lifetime is the time from the first attempt within which a request must be approved and sent again.
+	// Lifetime is how long a request stays open after its first attempt. The approvals and the second attempt must happen in this time.
 	Lifetime = 4 * time.Hour
 	// MaxPerRequester is how many requests the cluster stores for one identity.
 	MaxPerRequester = 16

@@ -45,7 +45,8 @@ func (s *Store) Approvers(r Request, demand policy.Demand) (approvers []identity
 	return approvers
 }
 
-// counts reports whether the voter still has the action, and had a recent enough second factor at the time of the vote.
+// counts reports whether a vote is still valid. The current policies must permit the action to the voter.
+// If they demand a second factor, its age at the time of the vote decides.
 func (s *Store) counts(vote Vote, action policy.Action, demand policy.Demand) bool {
 	known, ok := s.cfg.Registry.Lookup(vote.By)
 	if !ok || known.State != registry.Enabled || known.Epoch != vote.Epoch {
@@ -56,8 +57,8 @@ func (s *Store) counts(vote Vote, action policy.Action, demand policy.Demand) bo
 	return s.cfg.Policies.Current().Decide(asked).AllowsWith(signIn)
 }
 
-// PolicyFor returns the first of the request's policies on which the caller has the action. If there is none, ok is false and the
-// result is the request's first policy.
+// PolicyFor searches the policies that demand approvals for r. It returns the first one on which the caller may perform the action.
+// If there is none, ok is false and the result is the request's first policy.
 func (s *Store) PolicyFor(caller access.Caller, action policy.Action, r Request) (found policy.Resource, ok bool) {
 	for _, demand := range r.Demands {
 		if !s.cfg.Policies.Current().Decide(caller.PolicyRequest(action, demand.Policy(), nil)).Denied() {
@@ -77,8 +78,8 @@ func (s *Store) maySee(caller access.Caller, r Request) bool {
 	return isApprover && caller.InScope(policy.ApprovalApprove, on) && (namespace == r.Requester.Namespace || namespace.String() == policy.System)
 }
 
-// CheckVoter returns an error if the caller must not vote with the action, whatever the policies permit. Only others approve a
-// request, and only its requester uses break-glass.
+// CheckVoter returns an error if the caller must not vote with the action, whatever the policies permit. The requester must not approve.
+// Nobody except the requester may use break-glass.
 func (r Request) CheckVoter(caller identity.Principal, action policy.Action) error {
 	switch own := caller == r.Requester; {
 	case own && action == policy.ApprovalApprove:
@@ -119,7 +120,7 @@ func (s *Store) Reject(ctx context.Context, caller access.Caller, r Request, rea
 
 // BreakGlass skips the approvals of the caller's own request, for each policy on which the caller has [policy.ApprovalBreakGlass].
 func (s *Store) BreakGlass(ctx context.Context, caller access.Caller, r Request, reason string) (Request, error) {
-	// The line comes first, because the change may take effect although it returns an error.
+	// Log before the change, because the cluster may commit the change even if this node gets an error.
 	s.cfg.Logger.Error("break-glass: an operator skips the approvals of a request",
 		"operator", caller.Principal.String(), "approval", r.Hash, "method", r.Method, "reason", reason)
 	return s.change(ctx, r, func(tx *kv.Tx, r *Request) error {
@@ -148,7 +149,7 @@ func (s *Store) newVote(caller access.Caller, reason string) *Vote {
 	return &Vote{By: caller.Principal, Epoch: caller.Epoch, SignIn: caller.SignIn, Time: s.cfg.Clock().UTC(), Reason: reason}
 }
 
-// change modifies the stored version of a request. It returns ErrClosed if that is no longer open.
+// change modifies the stored version of a request. It returns ErrClosed if the request is no longer open.
 func (s *Store) change(ctx context.Context, r Request, modify func(*kv.Tx, *Request) error) (Request, error) {
 	key := r.key()
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {

@@ -39,7 +39,8 @@ func accountKey(p identity.Principal) kv.Key {
 
 func indexKey(hash string) kv.Key { return kv.K("factor-index", hash) }
 
-// The labels keep the three kinds of values apart. A fast hash is enough, because passwords and invitations have 130 random bits.
+// Each kind of value is hashed with its own label, so that an invitation cannot serve as a password, for example.
+// A fast hash is enough, because passwords and invitations have 130 random bits.
 func hashCredentialID(id []byte) string   { return labelledHash("credential", string(id)) }
 func hashPassword(password string) string { return labelledHash("password", password) }
 func hashInvitation(token string) string  { return labelledHash("invitation", token) }

@@ -26,9 +26,9 @@ type Proved struct {
 	Kind     Kind
 }
 
-// Prove verifies a proof and uses it up in the whole cluster. A security key must have signed the purpose.
+// Prove verifies a proof and uses it up in the whole cluster. A security key must have signed the challenge for purpose.
 //
-// If the password is right, the result identifies the factor even with an error, for the audit log.
+// For a right password with a wrong code, Prove returns both the factor and an error. The audit log can then name the operator.
 func (s *Store) Prove(ctx context.Context, proof Proof, purpose challenge.Purpose) (Proved, error) {
 	if len(proof.Assertion) > 0 {
 		return s.proveKey(ctx, proof, purpose)
@@ -39,7 +39,7 @@ func (s *Store) Prove(ctx context.Context, proof Proof, purpose challenge.Purpos
 	return s.useFactor(ctx, hashPassword(proof.Password), func(f *storedFactor) error { return f.useCode(proof.Code, s.clock()) })
 }
 
-// CheckExistsTx returns ErrRefused if a factor was removed after its proof.
+// CheckExistsTx returns ErrRefused unless the operator has the named factor. Callers use it to detect a removal since [Store.Prove].
 func CheckExistsTx(tx *kv.Tx, operator identity.Principal, name string) error {
 	found, err := loadAccount(tx, operator)
 	if err == nil && !slices.ContainsFunc(found.Factors, func(f storedFactor) bool { return f.Name.String() == name }) {

@@ -20,7 +20,7 @@ const (
 	maxUsedNonces = 16
 )
 
-// Settings of the WebAuthn library. A key must check its PIN or a fingerprint, because it is all that a person needs to sign in.
+// Settings of the WebAuthn library. A key must check its PIN or a fingerprint, because a stolen key would otherwise be enough to sign in.
 const (
 	allowCrossOrigin    = false
 	requireVerification = true
@@ -79,7 +79,7 @@ func (s *Store) proveKey(ctx context.Context, proof Proof, purpose challenge.Pur
 		return f.Key.recordUse(issued, parsed.Response.AuthenticatorData.Counter)
 	})
 	if err != nil {
-		return Proved{}, err // a credential ID is no secret, so the failure says nothing about its owner
+		return Proved{}, err // anybody can send a credential ID, so the audit log must not blame the key's owner
 	}
 	return proved, nil
 }
@@ -100,7 +100,7 @@ func (k *keyState) recordUse(nonceIssued int64, counter uint32) error {
 // allowedOrigins returns localhost with the port of the client's page. The client chooses a free port each time.
 func allowedOrigins(client protocol.CollectedClientData) []string {
 	const prefix = "http://" + challenge.RelyingParty + ":"
-	port, _ := strconv.ParseUint(strings.TrimPrefix(client.Origin, prefix), 10, 16) // any other origin then differs from the result
+	port, _ := strconv.ParseUint(strings.TrimPrefix(client.Origin, prefix), 10, 16) // a foreign origin never equals the result, so verification fails
 	return []string{prefix + strconv.FormatUint(port, 10)}
 }
 

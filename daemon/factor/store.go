@@ -43,7 +43,7 @@ type Info struct {
 	Kind        Kind          `json:"kind"`
 	Created     time.Time     `json:"created"`
 	LastUsed    time.Time     `json:"last_used,omitzero"`
-	WrongCodes  uint32        `json:"wrong_codes,omitempty"` // since the last right one
+	WrongCodes  uint32        `json:"wrong_codes,omitempty"` // since the last right code
 	LockedUntil time.Time     `json:"locked_until,omitzero"`
 }
 

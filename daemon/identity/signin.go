@@ -18,7 +18,8 @@ type SignIn struct {
 	Method  string `json:"method"`
 	Issuer  string `json:"issuer,omitempty"`  // the name of the registered issuer that signed the proof
 	Subject string `json:"subject,omitempty"` // the caller's name at that issuer
-	// Time is zero if it is unknown, as for MethodCertificate. Everybody may renew a certificate, so its date proves nothing.
+	// Time is when the caller signed in, or zero if that is unknown.
+	// It is zero for MethodCertificate: a holder can renew a certificate at any time, so its date proves nothing.
 	Time    time.Time `json:"time,omitzero"`
 	Factors []string  `json:"factors,omitempty"`
 	// SecondFactorTime is when the caller last presented a second factor. It is zero if the caller presented none.

@@ -8,12 +8,13 @@ import (
 	"warder/daemon/token"
 )
 
-// Origin returns what an access token must carry if it is issued for the verified token (RFC 8693).
+// Origin describes the verified token. An access token that is issued in exchange (RFC 8693) must carry this description.
 func (v *Verified) Origin() token.Origin {
 	return token.Origin{Issuer: v.SignIn.Issuer, Registration: v.issuer.Registration, Subject: v.SignIn.Subject, Time: v.SignIn.Time.Unix()}
 }
 
-// NotAfter returns the latest expiry time of such an access token: that of the verified token, or the end of the issuer's TTL.
+// NotAfter returns when an access token from such an exchange must expire.
+// That is the verified token's expiry or the end of the issuer's TTL, whichever comes first.
 func (v *Verified) NotAfter() time.Time {
 	return v.SignIn.Time.Add(min(v.TTL, v.claims.time("exp").Sub(v.SignIn.Time)))
 }

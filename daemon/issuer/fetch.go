@@ -32,7 +32,7 @@ const (
 // fetcher reads documents from issuers.
 type fetcher struct{ privateNetworks []netip.Prefix }
 
-// probe completes a new issuer by discovery, and checks that it has usable keys.
+// probe fills in a new issuer's missing addresses by OIDC discovery. It then checks that the issuer has usable keys.
 func (f fetcher) probe(ctx context.Context, issuer *Issuer) (err error) {
 	if _, err := parseRoots(issuer.CA); err != nil {
 		return err
@@ -120,7 +120,8 @@ func (f fetcher) get(ctx context.Context, address, ca string) ([]byte, error) {
 	return text, err
 }
 
-// checkAddress runs for each connection after DNS resolution, so a changed DNS answer cannot avoid it.
+// checkAddress refuses addresses that are neither public nor in privateNetworks.
+// It runs for each connection after DNS resolution, so DNS rebinding cannot bypass the check.
 func (f fetcher) checkAddress(network, address string, conn syscall.RawConn) error {
 	to, err := netip.ParseAddrPort(address)
 	if err == nil && slices.ContainsFunc(f.privateNetworks, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) }) {

@@ -11,7 +11,7 @@ import (
 // maxIDTokenAge is how long after its issue an ID token is accepted. A client presents the token at once.
 const maxIDTokenAge = 5 * time.Minute
 
-// checkIDToken applies the rules for people, and sets the facts about their sign-in.
+// checkIDToken checks the age and the nonce of a person's ID token. It copies the time and the factors of the sign-in to v.SignIn.
 //
 // The nonce binds a token to the caller's key even before its first use. The device flow has no nonce (RFC 8628).
 func (v *Verified) checkIDToken(now time.Time, leeway time.Duration) error {
@@ -22,7 +22,9 @@ func (v *Verified) checkIDToken(now time.Time, leeway time.Duration) error {
 		return refusef("the nonce in the ID token of %q belongs to another key", v.SignIn.Subject)
 	}
 	v.SignIn.Method, v.SignIn.Factors = identity.MethodOIDC, standardMethods(v.claims.values("amr"))
-	// Without auth_time, the time becomes zero. The person may have signed in weeks ago, and a thief would not ask for this claim.
+	// Without auth_time, the time of the sign-in is zero, which means unknown.
+	// The current time would be wrong, because the person may have signed in weeks ago.
+	// A thief could hide that age by requesting a token without auth_time.
 	if authenticated := v.claims.time("auth_time"); authenticated.Before(v.SignIn.Time) { // the provider's clock may be ahead
 		v.SignIn.Time = authenticated
 	}
@@ -32,8 +34,8 @@ func (v *Verified) checkIDToken(now time.Time, leeway time.Duration) error {
 	return nil
 }
 
-// standardMethods returns the authentication methods in amr that RFC 8176, section 2 defines. A provider therefore cannot claim one of
-// Warder's own factors.
+// standardMethods returns the authentication methods in the claim "amr" that RFC 8176, section 2 defines.
+// A provider therefore cannot claim one of Warder's own factors.
 func standardMethods(amr []string) []string {
 	standard := []string{
 		"face", "fpt", "geo", "hwk", "iris", "kba", "mca", "mfa", "otp", "pin", "pwd", "rba", "retina", "sc", "sms", "swk", "tel", "user", "vbm", "wia",

@@ -70,14 +70,14 @@ type Issuer struct {
 	Removing bool `json:"removing,omitempty"`
 }
 
-// Endpoints are the addresses at which people get an ID token. Only their clients connect to them.
+// Endpoints are the addresses at which people get an ID token. Only clients connect to these addresses; nodes never do.
 type Endpoints struct {
 	Authorization       string `json:"authorization_endpoint"`
 	Token               string `json:"token_endpoint"`
 	DeviceAuthorization string `json:"device_authorization_endpoint,omitempty"`
 }
 
-// Scopes returns the OAuth scopes with which an ID token contains the account claim.
+// Scopes returns the OAuth scopes that a client must request, so that the ID token contains the account claim.
 func (i *Issuer) Scopes() []string {
 	switch i.AccountClaim {
 	case "email":

@@ -15,7 +15,8 @@ import (
 	"github.com/go-jose/go-jose/v4/json"
 )
 
-// maxTokenLife is how far away a token's expiry may be. A token that lasts longer is a password. Azure's tokens last about a day.
+// maxTokenLife is the longest remaining lifetime of an accepted token. A long-lived token is as risky as a stored password.
+// Azure's tokens last about a day.
 const maxTokenLife = 48 * time.Hour
 
 // signatureAlgorithms returns the accepted algorithms. None of them is symmetric, because issuers' keys are public (RFC 8725, section 2.1).
@@ -58,8 +59,9 @@ func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, token string) (fo
 	return found, hash, cmp.Or(found.checkOrigin(issuer), found.checkAudience(issuer), found.checkTimes(s.cfg.Clock(), s.cfg.Leeway))
 }
 
-// hashToken identifies a token, whichever registration accepts it. It leaves out the signature, because anybody can turn an ECDSA signature
-// into a second valid one. It includes the key, so that one issuer cannot use up another's tokens.
+// hashToken returns the hash under which a used token is recorded. The hash is the same for all registered issuers that accept the token.
+// It leaves out the signature, because anybody can turn an ECDSA signature into a second valid one.
+// It includes the key, so that one issuer cannot use up another's tokens.
 func hashToken(key jose.JSONWebKey, payload []byte) (string, error) {
 	thumbprint, err := key.Thumbprint(crypto.SHA256)
 	hash := sha256.Sum256(slices.Concat(thumbprint, payload))
@@ -76,8 +78,8 @@ func (c claims) checkOrigin(issuer *Issuer) error {
 	return nil
 }
 
-// checkAudience also refuses a workload's token that has further audiences, because each of them could sign in with it. An ID token can
-// have them if it was issued to Warder's client (OpenID Connect Core, section 3.1.3.7).
+// checkAudience checks that Warder is the token's only audience. Any other audience also receives the token, and could sign in with it.
+// An ID token may have further audiences if it was issued to Warder's client (OpenID Connect Core, section 3.1.3.7).
 func (c claims) checkAudience(issuer *Issuer) error {
 	audiences := c.values("aud")
 	if client := c.text("azp"); issuer.Preset == OIDC && client != "" {

@@ -77,7 +77,7 @@ func (c *keyCache) verifyWith(ctx context.Context, issuer *Issuer, verify func([
 	return err
 }
 
-// age is also large if the clock was set back.
+// age returns the absolute distance from the current time, so that keys also expire if the clock was set back.
 func (c *keyCache) age(of time.Time) time.Duration { return c.clock().Sub(of).Abs() }
 
 // lookup returns a source's state, without keys that are too old.
@@ -91,7 +91,7 @@ func (c *keyCache) lookup(source keySource) cachedKeys {
 	return known
 }
 
-// refresh fetches a source's keys, or waits for the running fetch. It does nothing shortly after a fetch.
+// refresh fetches a source's keys, or waits for the running fetch. It does nothing within fetchPause of the last fetch.
 func (c *keyCache) refresh(ctx context.Context, namespace identity.Name, source keySource) error {
 	known, mustFetch, err := c.beginFetch(namespace, source)
 	if err != nil {

@@ -17,8 +17,9 @@ import (
 // maxKeys is the largest number of keys of one issuer. A token without a key ID is checked against each of them.
 const maxKeys = 64
 
-// parseKeys returns the keys for one use from a JWK set or a SPIFFE bundle. Authorities of X.509-SVIDs can also be in PEM. Each of
-// their keys has one certificate. Errors do not quote the text, because it may come from a server that the caller cannot reach.
+// parseKeys returns the keys for one use from a JWK set or a SPIFFE bundle. Authorities of X.509-SVIDs can also be in PEM.
+// The key of each authority comes with exactly one certificate.
+// Errors never quote text, which may come from a private server that the caller must not read.
 func parseKeys(text []byte, use string) (keys []jose.JSONWebKey, err error) {
 	if use == SPIFFEX509.keyUse() && !json.Valid(text) {
 		authorities, err := parseCertificates(text)

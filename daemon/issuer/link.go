@@ -21,7 +21,8 @@ type Link struct {
 	// Account is the value of the issuer's account claim. It is compared byte by byte.
 	Account  string             `json:"account"`
 	Operator identity.Principal `json:"operator"`
-	// Subject is the claim "sub" of the first sign-in. Somebody who later gets the same e-mail address has another one.
+	// Subject is the claim "sub" of the first sign-in.
+	// Somebody who later gets the same e-mail address has a different subject, and is refused.
 	Subject string `json:"subject,omitempty"`
 }
 
@@ -29,7 +30,8 @@ func linksKey(id ID) kv.Key { return kv.K(linkPrefix, id.Namespace.String(), id.
 
 func linkKey(id ID, account string) kv.Key { return kv.K(append(linksKey(id).Parts(), account)...) }
 
-// Link links an account to a registered operator. It returns [ErrLinked] if either has a link at this issuer, whatever the account's case.
+// Link links an account to a registered operator. It returns [ErrLinked] if the account or the operator already has a link at this issuer.
+// This check ignores the letter case of accounts.
 func (s *Store) Link(ctx context.Context, id ID, account string, operator identity.Principal) error {
 	if !isSubject(account) || strings.TrimSpace(account) != account {
 		return fmt.Errorf("%w: an account has 1 to %d printable ASCII characters, without spaces around them", ErrInvalid, maxSubject)
@@ -61,8 +63,8 @@ func (s *Store) Link(ctx context.Context, id ID, account string, operator identi
 	})
 }
 
-// Unlink removes an operator's link, and ends the operator's sessions from this issuer. It also ends them if it returns
-// [ErrNoLink], so that an interrupted call can be repeated.
+// Unlink removes an operator's link, and ends the operator's sessions from this issuer.
+// If the link is already gone, Unlink still ends the sessions, and returns [ErrNoLink]. So an interrupted call can be repeated.
 func (s *Store) Unlink(ctx context.Context, id ID, operator identity.Principal) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err

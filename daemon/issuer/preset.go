@@ -31,8 +31,8 @@ type presetRules struct {
 	ttl time.Duration
 	// singleUse is false if the platform gives a workload the same token again. A restarted process could otherwise not sign in.
 	singleUse bool
-	// tenantClaims distinguish the users of a shared issuer. A condition must pin one of them. Names of repositories do not count, because
-	// a stranger can register a name that its owner has given up.
+	// tenantClaims distinguish the users of a shared issuer. A condition must demand an exact value for one of these claims.
+	// Names of repositories do not count, because a stranger can register a name that its owner has given up.
 	tenantClaims []string
 	sharedHosts  []string // where the public service runs
 }
@@ -75,7 +75,8 @@ func (p Preset) keyUse() string {
 	return "sig"
 }
 
-// presetOfSharedURL returns the preset of a well-known public service, or JWT. Choosing another preset must not avoid its requirements.
+// presetOfSharedURL returns the preset of a well-known public service, or JWT.
+// The rules of that preset apply even if the operator registers the service with another preset.
 func presetOfSharedURL(issuerURL string) Preset {
 	host := issuerURL // some of Google's tokens have no scheme
 	if parsed, err := url.Parse(issuerURL); err == nil && parsed.Host != "" {

@@ -48,7 +48,7 @@ func (l *refusalLog) add(issuer *Issuer, refused *refusedError, now time.Time) {
 	l.latest[issuer.ID].byCheck[refused.check] = Refusal{now, refused.cause}
 }
 
-// Refusals returns, for each check, the last proof of the issuer that failed it on this node. The newest comes first.
+// Refusals returns this node's latest refusal of each kind for an issuer. The newest comes first.
 func (s *Store) Refusals(issuer *Issuer) []Refusal {
 	s.refusals.mu.Lock()
 	defer s.refusals.mu.Unlock()

@@ -75,7 +75,7 @@ func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 			return fmt.Errorf("%w: %s", ErrExists, issuer.ID)
 		case len(others) >= maxIssuers:
 			return fmt.Errorf("%w: a namespace can have %d issuers", ErrTooMany, maxIssuers)
-		case issuer.Preset != OIDC: // the identity must exist, or its later rights would escape the check of the caller's rights
+		case issuer.Preset != OIDC: // an identity that is created later could have more rights than the caller
 			if err := checkEnabled(tx, issuer.Identity); err != nil {
 				return err
 			}
@@ -141,7 +141,7 @@ func (s *Store) finishRemoval(ctx context.Context, removed *Issuer) error {
 	}
 	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		if current, err := getIssuer(tx, id); err != nil || current.Registration != removed.Registration {
-			return err // a parallel call was faster
+			return err // a parallel call may already have deleted the issuer
 		}
 		links, err := kvjson.List[*Link](tx, linksKey(id))
 		for _, link := range links {

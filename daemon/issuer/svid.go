@@ -15,7 +15,8 @@ const maxChain = 5
 
 // verifySVID checks an X.509-SVID (SPIFFE X.509-SVID, section 5), and returns its SPIFFE ID as the claim "sub".
 //
-// An SVID is public, so the certificate request must be for the SVID's key. Whoever replays both gets a certificate that they cannot use.
+// An SVID is public, so the certificate request must be for the SVID's key.
+// An attacker who replays the SVID and the request lacks that private key, and cannot use the certificate.
 func (s *Store) verifySVID(ctx context.Context, issuer *Issuer, presented attempt) (claims, error) {
 	chain, err := parseCertificates([]byte(presented.proof))
 	if err != nil || len(chain) > maxChain {

@@ -20,7 +20,7 @@ const (
 	maxCSR   = 8 << 10
 )
 
-// Verified is an accepted proof. Whoever grants something for it must commit [Verified.Redeem] first.
+// Verified is an accepted proof. Commit [Verified.Redeem] before returning a certificate or a token for the proof.
 type Verified struct {
 	// Identity is the enabled identity that the proof signs in as.
 	Identity registry.Identity
@@ -78,7 +78,7 @@ func (s *Store) verify(ctx context.Context, id ID, presented attempt) (*Verified
 			if err := v.findIdentity(tx); err != nil {
 				return err
 			}
-			return v.Redeem(tx) // only its checks count, because View discards changes
+			return v.Redeem(tx) // a dry run: View discards the changes
 		})
 	}
 	if refused, ok := errors.AsType[*refusedError](err); ok {
@@ -149,7 +149,7 @@ type usedToken struct {
 }
 
 // Redeem binds a single-use token to the caller's key, as part of tx. The same key can use the token again, because a response can get lost.
-// Redeem returns [ErrRefused] if another key was first, or if the issuer or the link is gone.
+// Redeem returns [ErrRefused] if another key has already used the token, or if the issuer or the link is gone.
 func (v *Verified) Redeem(tx *kv.Tx) error {
 	current, err := getIssuer(tx, v.issuer.ID)
 	if errors.Is(err, ErrNotFound) || err == nil && (current.Removing || current.Registration != v.issuer.Registration) {

@@ -39,7 +39,7 @@ func refuse(code, description string) error { return &parameterError{code, descr
 
 func (e *parameterError) Error() string { return e.description }
 
-// Unwrap gives the error its reason in the audit log.
+// Unwrap returns [token.ErrBadRequest], which determines the reason in the audit log.
 func (e *parameterError) Unwrap() error { return token.ErrBadRequest }
 
 // errorResponse is the response of RFC 6749, section 5.2, with Warder's own reason and the request's ID in the audit log.

@@ -57,7 +57,8 @@ func (s *Server) parseRequest(r *http.Request) (*request, error) {
 	return &request{form, client}, nil
 }
 
-// checkGrantType checks the parameters that select the kind of a token request. It returns the subject token if that is a registered issuer's.
+// checkGrantType checks the parameters that select the kind of a token request.
+// It returns the subject token if that token comes from a registered issuer.
 func checkGrantType(form url.Values) (issuerToken string, err error) {
 	grant, subject, subjectType := form.Get("grant_type"), form.Get("subject_token"), form.Get("subject_token_type")
 	switch wanted := form.Get("requested_token_type"); {

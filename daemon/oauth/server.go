@@ -63,7 +63,7 @@ func New(cfg Config) *Server {
 	}
 	for path, e := range s.endpoints {
 		e.operation.Name, e.operation.Callers = strings.TrimPrefix(path, "/"), access.Registered
-		// The lowest rate applies, because even a client without any rights makes the cluster store its assertions.
+		// Use the rate limit of unauthenticated callers. Each assertion causes a replicated write, even if its client has no rights.
 		e.operation.Limit, e.operation.LimitByAddress = ratelimit.Unauthenticated, true
 	}
 	return s
@@ -94,7 +94,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e *endpoint) {
 	s.cfg.Observe(r.URL.Path, reason, time.Since(began))
 }
 
-// authorizeAndHandle returns the response to a request. A malformed request passes the pipeline too, which limits and records it.
+// authorizeAndHandle returns the response to a request.
+// Malformed requests also go to the access pipeline, so that they are rate-limited and audited.
 func (s *Server) authorizeAndHandle(r *http.Request, e *endpoint) (any, error) {
 	parsed, malformed := s.parseRequest(r)
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // always valid for TCP

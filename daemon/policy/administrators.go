@@ -33,7 +33,8 @@ func (s *Store) preventAdminLockout(tx *kv.Tx, namespace identity.Name, change f
 	if namespace.String() != System { // no other namespace decides about the operators of System
 		return change()
 	}
-	// A sign-in depends on an issuer or a device that can disappear. So it counts only if no administrator has an ordinary certificate.
+	// A sign-in depends on an issuer or a device that can disappear.
+	// So sign-ins count as access only if no administrator has an ordinary certificate.
 	proof, asCaller := "a valid certificate", withCertificate
 	before, err := s.currentAdminCapabilities(tx, asCaller)
 	if err == nil && !before.canWritePolicies {
@@ -66,10 +67,11 @@ func withCertificate(operator registry.Identity) []Subject {
 	return []Subject{{Principal: operator.Principal, Groups: operator.Groups}}
 }
 
-// maxRecentSignInAge is the time after a sign-in during which its operator is assumed to be able to repeat it.
+// maxRecentSignInAge is how long a sign-in counts as evidence that its operator can still sign in.
 const maxRecentSignInAge = 30 * 24 * time.Hour
 
-// withCertificateOrSignIn is like withCertificate, but also returns the operator as a caller who has just repeated a recent sign-in.
+// withCertificateOrSignIn returns a Subject for each way in which the operator can authenticate.
+// The ways are an ordinary certificate, and a repetition of the operator's last sign-in if that was recent.
 func withCertificateOrSignIn(operator registry.Identity) []Subject {
 	callers := withCertificate(operator)
 	if last := operator.LastSignIn; last != nil && time.Since(last.Time) < maxRecentSignInAge {

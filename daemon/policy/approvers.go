@@ -19,7 +19,7 @@ func decidesBreakGlass(_ cedar.PolicyID, p *cedar.Policy) bool {
 	return p.Effect() == cedar.Forbid || !everyAction
 }
 
-// RequirementsToControl returns the approvals that caller needs for a request that lets it act as target. If target could approve for
+// RequirementsToControl returns the approvals for a request that lets caller act as target. If target could approve for
 // a policy, the request needs that policy's approvals. Otherwise a requester could create its own approvers, or impersonate them.
 func (s *Set) RequirementsToControl(caller identity.Principal, target Subject) (required Requirements) {
 	for _, p := range []*partition{s.system, s.namespaces[caller.Namespace]} {
@@ -66,7 +66,7 @@ func (s *Store) checkApproversExist(tx *kv.Tx, document *compiledDocument) error
 		return err
 	}
 	if found := Compile(s.Current(), stored).countApprovers(demand, operators, identity.Principal{}); found < demand.Count {
-		return fmt.Errorf("%w: it demands %d approvals, but has only %d approvers; each needs the action %s on it, and a certificate or a recent sign-in",
+		return fmt.Errorf("%w: it demands %d approvals, but has only %d approvers; each approver needs the action %s on this policy, and a certificate or a recent sign-in",
 			ErrInvalid, demand.Count, found, ApprovalApprove)
 	}
 	return nil

@@ -12,9 +12,11 @@ import (
 	"warder/keystore/kv"
 )
 
-// BypassingActions returns the actions with which an operator of a stored policy's namespace could avoid that policy's requirements.
+// BypassingActions returns the actions with which an operator could avoid the requirements of a stored policy.
+// It examines only the operators of the policy's namespace.
 //
-// The right to write any policy is enough, because another policy can name new approvers. A join token gives a new node every secret.
+// It checks two actions. With [PolicyWrite] on any policy, an operator can name new approvers.
+// With [ClusterJoinToken], an operator can add a node, which receives every secret.
 func (s *Store) BypassingActions(ctx context.Context, doc Document) (actions []Action, err error) {
 	set := s.Current()
 	compiled := set.documents[documentKey{doc.Namespace, doc.ID}]
@@ -54,12 +56,12 @@ func (d *compiledDocument) requirements() (required Requirements) {
 	return required
 }
 
-// lacksStepOf reports whether only other demands a second factor, or only other demands approvals.
+// lacksStepOf reports whether other demands a kind of step that r does not demand. The kinds are a second factor and approvals.
 func (r Requirements) lacksStepOf(other Requirements) bool {
 	return r.SecondFactorWithin == 0 && other.SecondFactorWithin != 0 || len(r.Approvals) == 0 && len(other.Approvals) > 0
 }
 
-// StrictestSecondFactor returns the most recent second factor that any policy of [System] or of the namespace demands.
+// StrictestSecondFactor returns the lowest maximum age of a second factor that any policy of [System] or of the namespace demands.
 func (s *Set) StrictestSecondFactor(namespace identity.Name) (required Requirements) {
 	for _, p := range []*partition{s.system, s.namespaces[namespace]} {
 		if p != nil {

@@ -18,8 +18,8 @@ const placeholderPolicyName = "new-policy"
 type Subject struct {
 	Principal identity.Principal
 	Groups    []identity.Name // the principal's groups, all in its own namespace
-	SignIn    SignIn          // of a caller
-	AnySignIn bool            // of a target: the caller could choose the facts of the target's sign-in
+	SignIn    SignIn          // set only for a caller
+	AnySignIn bool            // set only for a target: the caller could choose the facts of the target's sign-in
 }
 
 // RightsBeyondCaller returns the policies that give target more rights than caller and that caller may not write. If it returns none,
@@ -36,7 +36,8 @@ type Subject struct {
 // If no policy names one of target's groups yet, caller must be allowed to write a new policy in target's namespace: such a
 // policy could give the group rights later.
 //
-// If caller may write such a policy only after further steps, managing target requires the same steps.
+// If caller may write such a policy only with a second factor or approvals, required lists these steps.
+// They then apply to managing target too.
 func (s *Set) RightsBeyondCaller(caller, target Subject) (missing []string, required Requirements) {
 	policies := map[documentKey]bool{} // policies that give target more rights than caller
 	newPolicy := documentKey{target.Principal.Namespace, identity.MustName(placeholderPolicyName)}

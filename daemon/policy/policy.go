@@ -92,7 +92,8 @@ type Request struct {
 type Decision struct {
 	// Allow is false if there are Requirements. So code that does not check requirements denies the request.
 	Allow bool
-	// Requirements are zero unless the request is permitted to a caller who meets them. Policies then has the forbids and the permits.
+	// Requirements are the steps after which the request is permitted. They are zero if it is allowed or denied outright.
+	// If there are requirements, Policies lists both the matching forbids and the permits.
 	Requirements Requirements
 	// Policies are the ids of the statements that led to the decision, sorted: the forbids that match, or else the permits. An id is
 	// "namespace/policy/@id", or "namespace/policy#n" for the statement number n (from 0) without an @id. If no statement matches,

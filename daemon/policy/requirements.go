@@ -85,7 +85,8 @@ func (d Decision) AllowsWith(signIn SignIn) bool {
 // Denied reports whether the request is denied even to a caller who meets all requirements.
 func (d Decision) Denied() bool { return !d.Allow && d.Requirements.IsZero() }
 
-// requirements parses the statement's annotations. An unknown annotation is a mistake, because its author may rely on it.
+// requirements parses the statement's annotations.
+// It refuses unknown annotations, because a misspelled requirement would not work as its author expects.
 func (v *statementValidator) requirements() (found Requirements) {
 	annotations := v.policy.Annotations()
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
@@ -113,8 +114,9 @@ func (v *statementValidator) requirements() (found Requirements) {
 	return found
 }
 
-// RequirementsToStore returns the second factor that the author of a policy must show. A policy of [System] needs one if it demands one
-// for writing policies or for approving. Otherwise operators without any factor could lock themselves out.
+// RequirementsToStore returns the second factor that the author of a policy must show.
+// A policy of [System] may demand a second factor for writing policies or for approving. Its author must then meet that demand first.
+// Otherwise operators without any factor could lock themselves out.
 func RequirementsToStore(doc Document) (required Requirements) {
 	if doc.Namespace.String() != System || !strings.Contains(doc.Text, secondFactorAnnotation) {
 		return required
@@ -133,7 +135,9 @@ func RequirementsToStore(doc Document) (required Requirements) {
 	return required
 }
 
-// findRequirements examines a denial. If only forbid statements with requirements have caused it, the result has these requirements.
+// findRequirements checks whether a second factor or approvals could overcome a denial.
+// It decides again without the forbid statements that have requirements.
+// If the request is then allowed, the result lists those requirements.
 func (s *Set) findRequirements(q *cedarQuery, candidates cedar.PolicyIterator, denial Decision) Decision {
 	var required Requirements
 	for _, id := range denial.Policies {

@@ -44,7 +44,7 @@ type Age struct {
 	Known   bool
 }
 
-// unknownAge is what policies read for an event that has not happened. Unlike a missing attribute, it cannot pass a limit by mistake.
+// unknownAge is what policies read for an event that has not happened. The value is so large that a condition such as age <= 300 is false.
 const unknownAge = 9_999_999_999
 
 // SignInAt returns the facts of a sign-in at the given time.

@@ -42,13 +42,13 @@ func (v *Verifier) VerifyAssertion(ctx context.Context, a Assertion, keys []cryp
 	var claims jwt.Claims
 	signer = slices.IndexFunc(keys, func(key crypto.PublicKey) bool { return a.parsed.Claims(key, &claims) == nil })
 	if signer < 0 {
-		return 0, Use{}, fmt.Errorf("%w: sub must name an active identity, and the key of one of its valid certificates must sign", ErrAssertion)
+		return 0, Use{}, fmt.Errorf("%w: sub must name an active identity, and the JWT must be signed with the key of one of that identity's valid certificates", ErrAssertion)
 	}
 	if err := v.checkAssertionClaims(claims, audiences); err != nil {
 		return 0, Use{}, fmt.Errorf("%w: %w", ErrAssertion, err)
 	}
 	use = Use{usedKey(claims.Subject, claims.ID), claims.Expiry.Time(), ErrAssertion}
-	if err := v.DB.View(ctx, use.checkUnused); err != nil { // so that replays do not count against the client's rate limit
+	if err := v.DB.View(ctx, use.checkUnused); err != nil { // refuse a replay before it counts against the client's rate limit
 		return 0, Use{}, err
 	}
 	return signer, use, nil

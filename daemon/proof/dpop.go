@@ -46,7 +46,7 @@ func (v *Verifier) VerifyDPoP(ctx context.Context, presented DPoP, accessToken s
 		return "", Use{}, fmt.Errorf("%w: %w", ErrDPoP, err)
 	}
 	use = Use{usedKey(thumbprint, claims.ID), claims.IssuedAt.Time().Add(clientClockSkew), ErrDPoP}
-	if err := v.DB.View(ctx, use.checkUnused); err != nil { // so that replays do not count against the client's rate limit
+	if err := v.DB.View(ctx, use.checkUnused); err != nil { // refuse a replay before it counts against the client's rate limit
 		return "", Use{}, err
 	}
 	return thumbprint, use, nil

@@ -36,8 +36,8 @@ func Algorithms() []jose.SignatureAlgorithm {
 // Verifier verifies JWTs and remembers the used ones. Every field is required. It is safe for concurrent use.
 type Verifier struct {
 	DB *kv.DB
-	// NodeURL is this node's configured address. A request's Host header cannot replace it: with that header, an attacker could make
-	// a JWT for another server fit.
+	// NodeURL is this node's configured address. The verifier never uses a request's Host header instead.
+	// An attacker could set that header to replay a JWT that was meant for another server.
 	NodeURL string
 	Clock   func() time.Time
 }

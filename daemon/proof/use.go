@@ -18,7 +18,7 @@ const (
 	keepExpired = maxConsumeDelay + time.Minute
 )
 
-// Use is the one permitted use of a verified JWT.
+// Use identifies a verified JWT. Pass it to [Verifier.Consume] to mark the JWT as used.
 type Use struct {
 	key     kv.Key
 	expires time.Time // the JWT is refused after this time

@@ -45,7 +45,7 @@ func (s *Server) approvalTarget(ctx context.Context, caller access.Caller, messa
 	return target, err
 }
 
-// voteTarget returns a resolver for approving and for break-glass. Their resource is a policy that demands the approvals.
+// voteTarget returns a resolver for approving and for break-glass. The resource of both actions is a policy that demands the approvals.
 func (s *Server) voteTarget(action policy.Action) targetResolver {
 	return func(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 		target, err := s.approvalTarget(ctx, caller, message)
@@ -53,7 +53,7 @@ func (s *Server) voteTarget(action policy.Action) targetResolver {
 			return target, err
 		}
 		request := target.Object.(storedApproval).Request
-		if err := request.CheckVoter(caller.Principal, action); err != nil { // here too, so that the audit log shows a refusal
+		if err := request.CheckVoter(caller.Principal, action); err != nil { // the store checks this too, but only after the audit record is written
 			return target, err
 		}
 		target.Resource, _ = s.Approvals.PolicyFor(caller, action, request) // the pipeline refuses a caller who lacks the action

@@ -333,7 +333,7 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 	if pending := (*approval.PendingError)(nil); errors.As(err, &pending) {
 		info.Approval = pending.Hash
 	}
-	if errors.Is(err, factor.ErrNoProof) { // a successful request for a nonce would let strangers fill the audit log
+	if errors.Is(err, factor.ErrNoProof) { // nonces have no RPC of their own, because strangers could fill the audit log with it
 		info.Nonce, _ = s.Factors.Nonce() // fails only if the node was just sealed
 	}
 	level := slog.LevelInfo

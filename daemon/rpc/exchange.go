@@ -19,7 +19,7 @@ func issuerEvidence(message any) access.Evidence {
 	return federated.Evidence{Issuer: request.GetNamespace() + "/" + request.GetName(), Proof: request.GetProof(), CSR: request.GetCsr()}
 }
 
-// ExchangeProof starts a session. One transaction stores it and uses up the proof.
+// ExchangeProof starts a session. One transaction stores the session and uses up the proof.
 func (s issuerService) ExchangeProof(ctx context.Context, request *warderv1.ExchangeProofRequest) (*warderv1.ExchangeProofResponse, error) {
 	proof := callerOf(ctx).Proof.(*issuer.Verified)
 	certificate, err := s.Sessions.Start(ctx, session.Request{
@@ -35,7 +35,8 @@ func (s issuerService) ExchangeProof(ctx context.Context, request *warderv1.Exch
 	return &warderv1.ExchangeProofResponse{Certificate: message, Principal: fromPrincipal(proof.Identity.Principal)}, nil
 }
 
-// serveLoginProviders tells everybody where people sign in. It is not an RPC, because strangers could then fill the audit log.
+// serveLoginProviders lists the identity providers, without authentication.
+// It is not an RPC, because each successful RPC writes an audit record. Strangers could then fill the audit log.
 func (s *Server) serveLoginProviders(w http.ResponseWriter, r *http.Request) {
 	if err := s.Access.Limiter.AllowAddress(callFromContext(r.Context()).request.Remote.Addr(), ratelimit.Unauthenticated); err != nil {
 		http.Error(w, err.Error(), http.StatusTooManyRequests)

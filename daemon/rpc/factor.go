@@ -17,7 +17,7 @@ import (
 	"warder/keystore/kv"
 )
 
-// factorSessionTTL is a working day.
+// factorSessionTTL is how long a sign-in with a factor lasts: one working day.
 const factorSessionTTL = 10 * time.Hour
 
 // factorService implements warder.v1.FactorService.
@@ -50,8 +50,8 @@ func ownFactorsTarget(ctx context.Context, caller access.Caller, message any) (a
 	return targetByCaller(policy.Identity)(ctx, caller, message)
 }
 
-// factorProofTarget resolves a request that proves one of the caller's factors. The proof is part of the decision, so that the audit
-// log shows a wrong proof as a refusal.
+// factorProofTarget resolves a request that proves one of the caller's factors.
+// The proof is verified during authorization, so that the audit log shows a wrong proof as a refusal.
 func (s *Server) factorProofTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	found, err := ownFactorsTarget(ctx, caller, message)
 	if err != nil {

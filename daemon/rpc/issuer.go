@@ -19,9 +19,12 @@ var errOwnIssuer = errors.New("you have signed in at this issuer, so you would l
 // issuerService implements warder.v1.IssuerService.
 type issuerService struct{ *Server }
 
-// addIssuerTarget treats the caller as acting as the issuer's identity, because the caller chooses the keys.
+// addIssuerTarget resolves a request to add an issuer.
+// The caller chooses the issuer's keys, and could therefore sign in as the issuer's identity.
+// So the caller must hold all rights of that identity.
 //
-// An issuer for people can sign in as every operator who is ever linked to it. So its caller needs the rights of a new administrator.
+// An issuer for people can sign in as every operator who is ever linked to it.
+// So the caller needs the same rights as for creating an administrator.
 func addIssuerTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.AddIssuerRequest)
 	resource, err := namedResource(policy.Issuer, request)
@@ -44,8 +47,8 @@ func addIssuerTarget(_ context.Context, caller access.Caller, message any) (acce
 	return target, nil
 }
 
-// linkTarget resolves a request about an operator's link. The link is stored in the namespace system, but it must not give access to
-// an operator of a foreign namespace.
+// linkTarget resolves a request about an operator's link. All links are stored in the namespace system.
+// A caller of another namespace may manage only the links of that namespace's operators.
 func linkTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
 	operator, err := toPrincipal(message.(messageWithPrincipal).GetPrincipal())
 	if err != nil {
@@ -58,7 +61,8 @@ func linkTarget(_ context.Context, caller access.Caller, message any) (access.Ta
 	return access.Target{Resource: resource, Object: operator, Context: map[string]any{"identity": operator.String()}}, err
 }
 
-// newLinkTarget treats the caller as acting as the operator, because the caller chooses the account.
+// newLinkTarget resolves a request to link an account. The caller chooses the account, and could therefore sign in as the operator.
+// So the caller must hold all rights of that operator.
 func newLinkTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := linkTarget(ctx, caller, message)
 	if err != nil {
@@ -88,7 +92,7 @@ func (s issuerService) ListIssuers(ctx context.Context, _ *warderv1.ListIssuersR
 	}
 	response := &warderv1.ListIssuersResponse{}
 	for _, one := range issuers {
-		one.Keys, one.CA = "", "" // they are large
+		one.Keys, one.CA = "", "" // too large for a list; GetIssuer returns them
 		response.Issuers = append(response.Issuers, fromIssuer(one))
 	}
 	return response, nil

@@ -47,7 +47,7 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.QuorumServicePlanQuorumRecoveryProcedure: {Callers: local, Limit: admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
 		warderv1connect.QuorumServiceRecoverQuorumProcedure:      {Callers: local, Limit: admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
 
-		// Whoever chooses the holders of the recovery key can read every secret. So no policy can permit the set-up.
+		// The person who chooses the holders of the recovery key can read every secret. So no policy can permit the set-up.
 		warderv1connect.RecoveryServiceSetUpRecoveryProcedure: {Callers: local, Limit: admin, Resolve: clusterTarget},
 		warderv1connect.RecoveryServiceGetRecoveryProcedure:   {Action: policy.ClusterRead, Callers: registered | local, Limit: read, Resolve: clusterTarget},
 		warderv1connect.RecoveryServiceStartDrillProcedure:    {Action: policy.RecoveryChallenge, Callers: registered, Limit: admin, Resolve: clusterTarget},
@@ -85,7 +85,7 @@ func (s *Server) operationTable() map[string]*access.Operation {
 		warderv1connect.PolicyServiceTestPolicyProcedure:      {Action: policy.PolicyTest, Callers: registered | local, Limit: read, Resolve: policyTestTarget},
 		warderv1connect.PolicyServiceGetPolicySchemaProcedure: {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: ownNamespaceTarget},
 
-		// The open methods show a request only to its requester and its approvers.
+		// Methods with Open need no policy. They show a request only to its requester and its approvers.
 		warderv1connect.ApprovalServiceListApprovalsProcedure: {Callers: registered, Open: true, Limit: admin, Resolve: listApprovalsTarget},
 		warderv1connect.ApprovalServiceGetApprovalProcedure:   {Callers: registered, Open: true, Limit: write, Resolve: s.approvalTarget},
 		warderv1connect.ApprovalServiceRejectProcedure:        {Callers: registered, Open: true, Limit: write, Resolve: s.approvalTarget},

@@ -17,7 +17,8 @@ var (
 	errNoSession      = errors.New("your certificate does not come from a sign-in: an operator can revoke it with `warder identity revoke`")
 )
 
-// renewalTarget refuses callers that have signed in. A renewal registers the key, so they would keep their access for ever.
+// renewalTarget resolves a renewal, and refuses the certificate of a session.
+// A renewal registers the key, which would make temporary access permanent.
 func renewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	found, err := targetByCaller(policy.Identity)(ctx, caller, message)
 	if caller.SignIn.IsTemporary() {

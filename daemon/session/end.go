@@ -39,8 +39,8 @@ func (s *Store) EndByIssuer(ctx context.Context, p identity.Principal, issuer st
 	return s.deleteAll(ctx, func(r record) bool { return r.Principal == p && r.SignIn.Issuer == issuer })
 }
 
-// EndByFactor ends an operator's sessions that began with the named security key or authenticator app. The zero name stands for all of them.
-// The operator's other sessions and certificates lose their recent second factor, because they do not record which one it was.
+// EndByFactor ends an operator's sessions that began with the named security key or authenticator app. The zero name selects all factors.
+// The operator's other sessions and certificates lose their recent second factor, because they do not record which key or app was presented.
 func (s *Store) EndByFactor(ctx context.Context, p identity.Principal, name identity.Name) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
@@ -110,7 +110,8 @@ func (s *Store) findAll(ctx context.Context, matches func(record) bool) ([]kv.Ke
 	return keys, err
 }
 
-// deleteAll deletes the sessions that match. It searches outside of the transactions, so that new sessions do not conflict with them.
+// deleteAll deletes the sessions that match.
+// It searches in a separate read-only transaction, so that new sessions do not conflict with the deletions.
 func (s *Store) deleteAll(ctx context.Context, matches func(record) bool) error {
 	keys, err := s.findAll(ctx, matches)
 	if err != nil {

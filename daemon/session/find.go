@@ -10,7 +10,9 @@ import (
 	"warder/keystore/kv"
 )
 
-// Cache holds the record of one certificate until any record of that kind changes. The zero value is empty. It is safe for concurrent use.
+// Cache holds the session or the second factor of one certificate.
+// A change to any session makes all cached sessions stale, and likewise for second factors. The zero value is empty.
+// It is safe for concurrent use.
 type Cache struct{ last atomic.Pointer[cachedRecord] }
 
 type cachedRecord struct {
@@ -18,8 +20,8 @@ type cachedRecord struct {
 	changes uint64 // the watcher's count before the record was read
 }
 
-// Find returns the sign-in of the session with the given key and ID, and the identity's epoch at that time. It returns [ErrEnded] if this
-// node has no such session. The caller checks the epoch and the certificate's validity period.
+// Find returns the sign-in of the session with the given key and ID, and the identity's epoch at the sign-in.
+// It returns [ErrEnded] if this node has no such session. The caller checks the epoch and the certificate's validity period.
 func (s *Store) Find(ctx context.Context, cache *Cache, p identity.Principal, key registry.KeyHash, id string) (_ identity.SignIn, epoch uint64, _ error) {
 	found, err := s.read(ctx, cache, s.sessions, func() kv.Key { return recordKey(sessionPrefix, p, key) })
 	if err != nil {
@@ -50,7 +52,7 @@ func (s *Store) read(ctx context.Context, cache *Cache, watcher *kv.Watcher, key
 		return &last.record, nil
 	}
 	next := &cachedRecord{changes: changes}
-	// The audit log must also name a caller that has disconnected.
+	// Ignore cancellation, because the audit log must identify the caller even after a disconnect.
 	err := s.cfg.DB.View(context.WithoutCancel(ctx), func(tx *kv.Tx) (err error) {
 		next.record, err = get(tx, key())
 		return err

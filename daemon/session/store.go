@@ -50,7 +50,7 @@ type Config struct {
 // Store starts, finds and ends sessions. It is safe for concurrent use.
 type Store struct {
 	cfg Config
-	// The watchers count changes, for each [Cache].
+	// The watchers count changes to the records. A [Cache] is stale when the count has changed.
 	sessions, factors *kv.Watcher
 }
 
@@ -74,7 +74,8 @@ type Request struct {
 	TTL       time.Duration // from one minute to MaxTTL
 	// SignIn describes the proof. A zero Time means that its age is unknown.
 	SignIn identity.SignIn
-	// InTransaction, if set, runs in the transaction that stores the session, possibly several times. Its error prevents the session.
+	// InTransaction, if set, runs in the transaction that stores the session, possibly several times.
+	// If it returns an error, no session starts.
 	InTransaction func(*kv.Tx) error
 }
 
@@ -122,10 +123,10 @@ func (s *Store) startTx(tx *kv.Tx, r Request, key kv.Key) (pki.Certificate, erro
 	if err != nil {
 		return pki.Certificate{}, err
 	}
-	// The new ID keeps the certificates of an ended session invalid when their key signs in again.
+	// Each new session gets a random ID. So the certificates of an ended session stay invalid, even if the same key signs in again.
 	next := record{ID: rand.Text(), Principal: r.Principal, Epoch: r.Epoch, SignIn: r.SignIn}
 	if old.isValid(r.Epoch, s.cfg.Clock()) {
-		// A CSR is not secret. Somebody who copies it must not change the session of its owner.
+		// A CSR is not secret. Another caller who submits a copy must not overwrite the session of the key's owner.
 		if old.SignIn.Method != r.SignIn.Method || old.SignIn.Issuer != r.SignIn.Issuer || old.SignIn.Subject != r.SignIn.Subject {
 			return pki.Certificate{}, ErrKeyInUse
 		}

@@ -11,7 +11,7 @@ import (
 	"warder/api/archive/storage"
 )
 
-// Whoever can write to a shared folder must not make root overwrite a file elsewhere.
+// A user who can write to a shared folder must not make root overwrite a file elsewhere.
 func TestPutDoesNotWriteThroughALink(t *testing.T) {
 	folder, victim := storage.Folder{Path: t.TempDir()}, filepath.Join(t.TempDir(), "victim")
 	if err := os.Symlink(victim, filepath.Join(folder.Path, "file.new")); err != nil {

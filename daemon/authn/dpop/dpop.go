@@ -62,7 +62,8 @@ func (a *Authenticator) Method() string { return method }
 // Proves implements access.Authenticator.
 func (a *Authenticator) Proves() access.CallerKind { return access.Registered }
 
-// Authenticate implements access.Authenticator. It returns no caller with an error: a key that was once bound to a token identifies nobody.
+// Authenticate implements access.Authenticator.
+// On failure, it returns an empty caller, because a DPoP key identifies nobody without a valid token.
 func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Evidence) (access.Caller, error) {
 	presented, ok := evidence.(*Evidence)
 	if !ok {

@@ -10,7 +10,7 @@ import (
 
 const method = "federated"
 
-// Evidence is a proof, with the certificate request that it is exchanged for.
+// Evidence is an issuer's token or SVID, together with the caller's certificate request.
 type Evidence struct {
 	Issuer string // namespace/name
 	Proof  string

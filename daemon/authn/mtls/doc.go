@@ -4,5 +4,6 @@
 // sessions: the validity period, the trusted roots, whether the identity is enabled, and whether the certificate's key is
 // registered for it.
 //
-// The certificate of a sign-in needs a session instead of a registered key. Neither can replace the other.
+// The certificate of a sign-in needs a session instead of a registered key.
+// Such a certificate is refused after its session ends, even if its key is registered.
 package mtls

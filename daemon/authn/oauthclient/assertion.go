@@ -30,7 +30,7 @@ func (a *Authenticator) byAssertion(ctx context.Context, presented *Evidence) (c
 	if err != nil {
 		return client{}, err
 	}
-	// The decoy replaces missing keys, so that an unknown client takes as long as a wrong signature. Its private half is never used.
+	// If the client has no keys, verify with a random key. An unknown client then takes as long to refuse as a wrong signature.
 	decoy, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return client{}, err
@@ -58,8 +58,8 @@ func (a *Authenticator) byAssertion(ctx context.Context, presented *Evidence) (c
 	return found, nil
 }
 
-// assertionKeys returns the identity's newest keys whose certificates would be accepted now, and when each certificate expires. Operators
-// have none: with an assertion, a person could avoid a policy that forbids plain certificates.
+// assertionKeys returns the identity's newest keys whose certificates would be accepted now, and when each certificate expires.
+// It returns no keys for an operator. Otherwise an operator could use an assertion to avoid a policy that forbids ordinary certificates.
 func assertionKeys(known registry.Identity, oldestCA uint64, now time.Time) (keys []crypto.PublicKey, ends []time.Time) {
 	if known.State != registry.Enabled || known.Principal.Kind == identity.Operator {
 		return nil, nil

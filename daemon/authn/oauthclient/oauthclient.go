@@ -4,7 +4,8 @@
 //	client assertion (RFC 7523)              a DPoP key
 //	token of a registered issuer (RFC 8693)  a DPoP key
 //
-// A certificate never gets a DPoP token. That token would outlive the certificate's session, and hide its sign-in from policies.
+// A client that presents a certificate never gets a DPoP token.
+// Such a token would outlive the certificate's session, and policies could not see how the client signed in.
 package oauthclient
 
 import (
@@ -22,7 +23,7 @@ import (
 
 const method = "oauth-client"
 
-// Evidence is what a client presents. The first of IssuerToken, Assertion and Connection that is set authenticates it.
+// Evidence is what a client presents. Authenticate uses IssuerToken if that field is set, or else Assertion, or else Connection.
 type Evidence struct {
 	IssuerToken string
 	Assertion   string

@@ -25,7 +25,7 @@ func (Invitation) Method() string { return method }
 // Verified implements access.Evidence.
 func (Invitation) Verified() bool { return false }
 
-// SignIn is the proof of a factor for one certificate request. Authentication uses it up, so that every guess is counted.
+// SignIn is the proof of a factor for one certificate request. Authentication marks a right proof as used, and counts a wrong code.
 type SignIn struct {
 	Proof factor.Proof
 	CSR   []byte

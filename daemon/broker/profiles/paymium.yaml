@@ -62,5 +62,5 @@ endpoints:
       - /api/v1/merchant/get_payment/*
     class: read
 refusals: [{status: 422, body: '{"errors":["{message}"]}'}]
-redact: [channel_id] # whoever has it can listen to the user's orders
+redact: [channel_id] # anyone with this ID can listen to the user's orders
 test_fields: {paymium: {api_key: apiKey, secret: secret}}

@@ -7,8 +7,8 @@ import (
 	"warder/keystore/kv"
 )
 
-// signInWriteInterval is how often an operator's sign-in is stored. Otherwise a caller that signs in again and again could delay its own
-// revocation, because each write would conflict with it.
+// signInWriteInterval is the shortest time between two updates of an operator's LastSignIn.
+// Each update conflicts with a concurrent revocation. Without the interval, a thief could delay a revocation by signing in repeatedly.
 const signInWriteInterval = time.Hour
 
 // EnabledTx reads an identity as part of a transaction. It returns ErrEpoch if the identity is disabled.
