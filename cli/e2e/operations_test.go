@@ -277,6 +277,6 @@ func loseAuditLog(r *reader) {
 	r.awaitHealthy()
 	report := r.run("audit verify", expect{exit: 1, eventually: true})
 	r.values["--entries 6"] = regexp.MustCompile(`--entries \d+`).FindString(report)
-	r.run("audit acknowledge", expect{eventually: true}) // refused until the cluster has an anchor of the new log
+	r.finish()
 	r.workstation.Run(r.t, "warder audit verify --linearizable")
 }

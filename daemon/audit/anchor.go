@@ -39,11 +39,14 @@ type AnchorStore struct {
 	sizes map[verify.Origin][]uint64 // for each log, the number of entries in each stored anchor
 
 	lost atomic.Pointer[[]verify.Loss] // the lost logs that Run's last check found
+
+	anchored     chan struct{} // closed when Run has stored its first anchor
+	anchoredOnce sync.Once
 }
 
 // NewAnchorStore returns a store in the cluster's replicated state.
 func NewAnchorStore(db *kv.DB) *AnchorStore {
-	return &AnchorStore{db: db, sizes: map[verify.Origin][]uint64{}}
+	return &AnchorStore{db: db, sizes: map[verify.Origin][]uint64{}, anchored: make(chan struct{})}
 }
 
 func anchorKey(o verify.Origin, size uint64) kv.Key {

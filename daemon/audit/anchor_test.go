@@ -256,3 +256,36 @@ func TestLogOfAnotherNodeIsRefused(t *testing.T) {
 		t.Errorf("opening the log of n1 as n2: got %v, want %v", err, audit.ErrDamaged)
 	}
 }
+
+// The member that gets the acknowledgement has not received the first anchor of the node's new log yet.
+func TestLossCanBeAcknowledgedAtAnOutdatedMember(t *testing.T) {
+	db, log := keystoretest.Open(t)
+	lost, present := verify.Origin{Node: "n1", Log: [8]byte{1}}, verify.Origin{Node: "n1", Log: [8]byte{2}}
+	put := func(origin verify.Origin) {
+		must(t, audit.NewAnchorStore(db).Put(t.Context(), verify.Anchor{Origin: origin, Size: 5, Time: time.Unix(0, 0)}))
+	}
+	put(lost)
+	behind := kv.New(db.Store(), barrierLog{log, func() { put(present) }}, log.Keys())
+	must(t, audit.NewAnchorStore(behind).AcknowledgeLoss(t.Context(), verify.Acknowledgement{Origin: lost, Entries: 5}))
+}
+
+func TestLossCanBeAcknowledgedAfterAwaitFirstAnchor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, log := keystoretest.Open(t)
+		store, l := audit.NewAnchorStore(db), open(t, testConfig(keystoretest.TempDir(t)))
+		defer closeLog(t, l)
+		lost := verify.Origin{Node: "n1", Log: [8]byte{1}}
+		must(t, store.Put(t.Context(), verify.Anchor{Origin: lost, Size: 5, Time: time.Unix(0, 0)}))
+		store.AwaitFirstAnchor(t.Context()) // must return, although no anchor comes
+
+		log.FailBarriers(1) // the node has no leader at its start
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan error, 1)
+		go func() { ended <- store.Run(ctx, l, time.Hour, slog.New(slog.DiscardHandler)) }()
+		synctest.Wait()
+		store.AwaitFirstAnchor(t.Context())
+		err := store.AcknowledgeLoss(t.Context(), verify.Acknowledgement{Origin: lost, Entries: 5})
+		stop()
+		must(t, errors.Join(err, <-ended))
+	})
+}

@@ -34,6 +34,16 @@ func (s *AnchorStore) Run(ctx context.Context, log *Log, interval time.Duration,
 	return nil
 }
 
+// AwaitFirstAnchor waits until Run has stored an anchor, but at most two seconds. Until that anchor, the cluster does not know whether the
+// node has started a new log. So [AnchorStore.AcknowledgeLoss] refuses the loss of the previous one.
+func (s *AnchorStore) AwaitFirstAnchor(ctx context.Context) {
+	select {
+	case <-s.anchored:
+	case <-ctx.Done():
+	case <-time.After(2 * anchorRetry):
+	}
+}
+
 // anchorLoop is the state of Run for one log.
 type anchorLoop struct {
 	store    *AnchorStore
@@ -60,6 +70,7 @@ func (a *anchorLoop) anchorNow(ctx context.Context, sign func() (verify.Checkpoi
 		return err
 	}
 	a.store.lost.Store(&lost) // set after put, because operators can acknowledge a loss only after the current log has an anchor
+	a.store.anchoredOnce.Do(func() { close(a.store.anchored) })
 	return nil
 }
 

@@ -41,6 +41,9 @@ func (s *AnchorStore) AcknowledgeLoss(ctx context.Context, a verify.Acknowledgem
 	if err != nil {
 		return err
 	}
+	if err := s.db.Barrier(ctx); err != nil { // this member may not have the first anchor of the node's new log yet
+		return err
+	}
 	return s.db.Update(ctx, func(tx *kv.Tx) error {
 		if err := checkLogIsLost(tx, a); err != nil {
 			return err

@@ -100,6 +100,7 @@ func (s *Server) toQuery(request *warderv1.SearchAuditRequest) (audit.Query, err
 }
 
 func (s auditService) GetAuditCheckpoint(ctx context.Context, _ *warderv1.GetAuditCheckpointRequest) (*warderv1.GetAuditCheckpointResponse, error) {
+	s.Anchors.AwaitFirstAnchor(ctx) // if the checkpoint reveals a lost log, the caller must be able to acknowledge the loss
 	checkpoint, err := s.Audit.SignNow()
 	if err != nil {
 		return nil, err
