@@ -34,26 +34,39 @@ var errS3Location = errors.New("invalid S3 location: write s3://BUCKET/PREFIX, o
 
 func openBucket(cfg Config) (Store, error) {
 	location, err := url.Parse(cfg.Location)
-	if err != nil || location.Host == "" || location.User != nil {
+	if err != nil || location.Host == "" || location.User != nil || location.Fragment != "" {
 		return nil, errS3Location // the parser's error would quote the location, which may contain a password
 	}
-	query := location.Query()
-	for option := range query {
-		if option != "endpoint" && option != "region" {
-			return nil, errS3Location
-		}
-	}
-	endpoint, err := url.Parse(cmp.Or(query.Get("endpoint"), "https://s3.amazonaws.com"))
-	if err != nil || endpoint.User != nil || endpoint.Scheme != "https" && endpoint.Scheme != "http" {
+	endpoint, region, ok := parseS3Options(location.RawQuery)
+	if !ok {
 		return nil, errS3Location
 	}
 	client, err := minio.New(endpoint.Host, &minio.Options{
-		Creds: s3Credentials(cfg.CredentialsFile), Secure: endpoint.Scheme == "https", Region: query.Get("region"), MaxRetries: 5,
+		Creds: s3Credentials(cfg.CredentialsFile), Secure: endpoint.Scheme == "https", Region: region, MaxRetries: 5,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("S3 endpoint %s: %w", endpoint.Host, err)
 	}
 	return &bucket{client: client, name: location.Host, prefix: strings.TrimPrefix(strings.Trim(location.Path, "/")+"/", "/")}, nil
+}
+
+// parseS3Options parses the query of a location. It ignores no malformed option, because the backups would then go to the default endpoint.
+func parseS3Options(query string) (endpoint *url.URL, region string, ok bool) {
+	options, err := url.ParseQuery(query)
+	if err != nil {
+		return nil, "", false
+	}
+	for name, values := range options {
+		if name != "endpoint" && name != "region" || len(values) != 1 || values[0] == "" {
+			return nil, "", false
+		}
+	}
+	address := strings.TrimSuffix(cmp.Or(options.Get("endpoint"), "https://s3.amazonaws.com"), "/")
+	endpoint, err = url.Parse(address)
+	if err != nil || address != "https://"+endpoint.Host && address != "http://"+endpoint.Host {
+		return nil, "", false
+	}
+	return endpoint, options.Get("region"), true
 }
 
 func s3Credentials(file string) *credentials.Credentials {

@@ -39,10 +39,10 @@ type Config struct {
 // Open returns the store at a location. It does not access the store yet.
 func Open(cfg Config) (Store, error) {
 	switch scheme, _, isURL := strings.Cut(cfg.Location, "://"); {
+	case strings.HasPrefix(cfg.Location, "s3:"): // without the slashes, so that a mistyped location does not become a folder
+		return openBucket(cfg)
 	case !isURL:
 		return Folder{Path: cfg.Location, Reserve: cfg.Reserve}, nil
-	case scheme == "s3":
-		return openBucket(cfg)
 	default:
 		return nil, fmt.Errorf("unknown kind of backup storage %q: give the path of a folder, or s3://BUCKET/PREFIX", scheme)
 	}
