@@ -56,6 +56,17 @@ func messageJSON(message proto.Message) (json.RawMessage, error) {
 	return protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(message)
 }
 
+// messageListJSON encodes each message with [messageJSON]. The result is never nil, so an empty list is printed as [].
+func messageListJSON[Message proto.Message](messages []Message) (list []json.RawMessage, err error) {
+	list = make([]json.RawMessage, len(messages))
+	for i, message := range messages {
+		if list[i], err = messageJSON(message); err != nil {
+			return nil, err
+		}
+	}
+	return list, nil
+}
+
 // printText prints a line on stdout, unless --format json is set.
 func (a *app) printText(format string, args ...any) {
 	if a.flags.format != "json" {

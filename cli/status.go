@@ -228,7 +228,7 @@ func (a *app) newOperatorStatusCmd() *cobra.Command {
 				if cmd.Flags().Changed("socket") {
 					return a.showStatuses(getStatuses(cmd.Context(), c))
 				}
-				return a.showMembers(cmd.Context(), c)
+				return a.showMembersAndRotations(cmd.Context(), c)
 			})
 		},
 	}
@@ -236,32 +236,43 @@ func (a *app) newOperatorStatusCmd() *cobra.Command {
 	return cmd
 }
 
-func (a *app) showMembers(ctx context.Context, c *client.Client) error {
+func (a *app) showMembersAndRotations(ctx context.Context, c *client.Client) error {
 	reply, err := c.Cluster.ListMembers(ctx, &warderv1.ListMembersRequest{})
-	err = a.showResponse(reply, err, func(t *table) {
+	if err != nil {
+		return err
+	}
+	rotations, err := latestRotations(ctx, c)
+	if err != nil {
+		return err
+	}
+	membersJSON, membersErr := messageListJSON(reply.GetMembers())
+	rotationsJSON, rotationsErr := messageListJSON(rotations)
+	if err := errors.Join(membersErr, rotationsErr); err != nil {
+		return err
+	}
+	return a.show(map[string]any{"members": membersJSON, "rotations": rotationsJSON}, func(t *table) {
 		t.row("NODE", "ROLE", "VOTER", "CLUSTER ADDRESS", "API ADDRESS", "ROOT KEY", "JOINED")
 		for _, m := range reply.GetMembers() {
 			t.row(m.GetId(), enumDisplayName(m.GetRole(), "NODE_ROLE_"), yesNo(m.GetVoter()), m.GetClusterAddress(), m.GetApiAddress(), m.GetRootKeyFingerprint(), formatTime(m.GetJoinedAt()))
 		}
+		for _, rotation := range rotations {
+			t.appendText("\n")
+			addRotationRows(t, rotation)
+		}
 	})
-	if err != nil || a.flags.format == "json" {
-		return err
-	}
-	if err := a.showLatestRotation(ctx, c, warderv1.RotationKind_ROTATION_KIND_UNSPECIFIED); err != nil {
-		return err
-	}
-	return a.showLatestRotation(ctx, c, warderv1.RotationKind_ROTATION_KIND_AUTHORITY)
 }
 
-// showLatestRotation prints nothing if there has been no rotation of this kind.
-func (a *app) showLatestRotation(ctx context.Context, c *client.Client, kind warderv1.RotationKind) error {
-	rotation, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{Kind: kind})
-	if errors.Is(err, client.ErrNotFound) {
-		return nil
+// latestRotations returns the last rotation of the root or data keys, and the last one of the authority. Either may be missing.
+func latestRotations(ctx context.Context, c *client.Client) (rotations []*warderv1.RotationStatus, err error) {
+	for _, kind := range []warderv1.RotationKind{warderv1.RotationKind_ROTATION_KIND_UNSPECIFIED, warderv1.RotationKind_ROTATION_KIND_AUTHORITY} {
+		reply, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{Kind: kind})
+		if errors.Is(err, client.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		rotations = append(rotations, reply.GetRotation())
 	}
-	if err != nil {
-		return err
-	}
-	a.printText("")
-	return a.show(rotation.GetRotation(), func(t *table) { addRotationRows(t, rotation.GetRotation()) })
+	return rotations, nil
 }
