@@ -41,7 +41,7 @@ func (a *app) newBackupVerifyCmd() *cobra.Command {
 				})
 			}
 			if len(shares.shares) > 0 {
-				return errorWithHint("add --from, or leave out --share", "--share works only with --from: the shares are never sent to a running cluster")
+				return sharesNeedFromError()
 			}
 			return a.withStreamClient(cmd, func(c *client.Client) error { return a.showBackup(a.verifyInCluster(cmd.Context(), c, id)) })
 		},
@@ -49,6 +49,10 @@ func (a *app) newBackupVerifyCmd() *cobra.Command {
 	addFromFlag(cmd, &from)
 	shares.addFlags(cmd)
 	return cmd
+}
+
+func sharesNeedFromError() error {
+	return errorWithHint("add --from, or leave out --share", "--share works only with --from: the shares are never sent to a running cluster")
 }
 
 func (a *app) verifyInCluster(ctx context.Context, c *client.Client, id string) (result *warderv1.VerifiedBackup, err error) {
@@ -120,6 +124,9 @@ match the node's signed checkpoints. With --from, it needs the recovery shares i
 ` + sharesHelp + "\n\n" + locationHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if from == "" {
+				if len(shares.shares) > 0 {
+					return sharesNeedFromError()
+				}
 				return a.withStreamClient(cmd, func(c *client.Client) error {
 					stream, err := c.Backups.ReadBackupAudit(cmd.Context(), &warderv1.ReadBackupAuditRequest{NodeId: args[0]})
 					return receiveAll(stream, err, func(message *warderv1.ReadBackupAuditResponse) error { return a.printRecord(message.GetEntry()) })

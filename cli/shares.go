@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"filippo.io/age"
 	"filippo.io/age/plugin"
@@ -14,8 +15,8 @@ import (
 
 // sharesHelp explains [shareFlags] in a command's help.
 const sharesHelp = `Give each share with --share: a file with its words, an age file, or - for stdin. An age file needs its holder's --identity.
-At a terminal, the command asks for the words of missing shares and does not show them. Elsewhere, it reads stdin if there is
-no --share.`
+At a terminal, the command asks for the words of missing shares and does not show them. Without a terminal and without
+--share, it reads stdin.`
 
 // shareFlags are the flags of the commands that need the recovery key.
 type shareFlags struct{ shares, identities []string }
@@ -36,7 +37,7 @@ func (f *shareFlags) recoveryKey(a *app) (recovery.Key, error) {
 		return a.askForShares(shares)
 	}
 	if err != nil {
-		return recovery.Key{}, errorWithHint("give one --share for each of enough holders, all with the same key ID", "%w", err)
+		return recovery.Key{}, errorWithHint("repeat --share for each holder; all shares must have the same key ID", "%w", err)
 	}
 	return key, nil
 }
@@ -56,7 +57,7 @@ func (f *shareFlags) readShares(a *app) ([]recovery.Share, error) {
 		if path == "-" && terminal {
 			continue // askForShares reads from the terminal without showing the words
 		}
-		if _, err := recovery.ParseShare(path); err == nil {
+		if len(strings.Fields(path)) >= recovery.ShareWords/2 { // also catches mistyped words, which the error of readFile would repeat
 			return nil, errorWithHint("write the words to a file, or pipe them in", "a share cannot be given as an argument: other users of this machine could read it")
 		}
 		file, err := a.readFile("--share", path)
@@ -78,6 +79,9 @@ func (f *shareFlags) readShares(a *app) ([]recovery.Share, error) {
 func (f *shareFlags) readIdentities(a *app) ([]age.Identity, error) {
 	var identities []age.Identity
 	for _, path := range f.identities {
+		if strings.Contains(path, "AGE-SECRET-KEY-") {
+			return nil, errorWithHint("give the file that contains the key", "an age key cannot be given as an argument: other users of this machine could read it")
+		}
 		file, err := a.readFile("--identity", path)
 		if err != nil {
 			return nil, err
