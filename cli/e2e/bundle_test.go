@@ -44,7 +44,7 @@ func TestDebugBundleHasNoSecrets(t *testing.T) {
 	s3 := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
 	defer s3.Close()
 	f.cluster = testcluster.New(t, testcluster.Options{Nodes: 1, Config: func(t testing.TB, n *testcluster.Node) string {
-		return withLongTimeout(hsm)(t, n) + fmt.Sprintf("brokers:\n  proxy: %s\n  ca_file: %s\n", f.proxy, f.ca) +
+		return hsm.Config(t, n) + fmt.Sprintf("brokers:\n  proxy: %s\n  ca_file: %s\n", f.proxy, f.ca) +
 			"backup:\n  destination: s3://backups/prod?endpoint=" + s3.URL + "\n"
 	}})
 	n := f.cluster.Nodes[0]

@@ -99,17 +99,10 @@ func TestDiagnoseClusterFaults(t *testing.T) {
 	})
 }
 
-// withLongTimeout configures an HSM that has enough time to generate RSA keys on a busy machine.
-func withLongTimeout(hsm *testcluster.SoftHSM) func(testing.TB, *testcluster.Node) string {
-	return func(t testing.TB, n *testcluster.Node) string {
-		return strings.Replace(hsm.Config(t, n), "timeout: 3s", "timeout: 1m", 1)
-	}
-}
-
 func TestDiagnoseHSMFaults(t *testing.T) {
 	t.Parallel()
 	hsm := testcluster.NewSoftHSMWithoutProxy(t)
-	cluster := testcluster.New(t, testcluster.Options{Nodes: 1, Config: withLongTimeout(hsm)})
+	cluster := testcluster.New(t, testcluster.Options{Nodes: 1, Config: hsm.Config})
 	d, member, newNode := diagnoser{cluster: cluster}, cluster.Nodes[0], cluster.Add(t)
 	for _, n := range cluster.Nodes {
 		n.Stop()

@@ -94,7 +94,7 @@ func newDisaster(t *testing.T) *disaster {
 	d := &disaster{s3: s3, Cluster: testcluster.New(t, testcluster.Options{
 		SnapshotEntries: 64, // the nodes must keep their log entries for the backups
 		Config: func(t testing.TB, n *testcluster.Node) string {
-			return strings.Replace(tokens.Config(t, n), "timeout: 3s", "timeout: 1m", 1) + s3.Config()
+			return tokens.Config(t, n) + s3.Config()
 		},
 	})}
 	d.Env = []string{"AWS_SHARED_CREDENTIALS_FILE=" + s3.CredentialsFile, "AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_PROFILE="}

@@ -26,7 +26,7 @@ func TestRollingUpgrade(t *testing.T) {
 	c := testcluster.New(t, testcluster.Options{
 		RoundTrip: "150ms", SnapshotEntries: 512,
 		Config: func(t testing.TB, n *testcluster.Node) string {
-			if n.ID == "n4" { // it tries to join under load, when SoftHSM could exceed its time limit for generating keys
+			if n.ID == "n4" { // it tries to join under load, and SoftHSM would need much processor time to generate its keys
 				return "dev: true\n"
 			}
 			return softHSM.Config(t, n)
@@ -37,7 +37,7 @@ func TestRollingUpgrade(t *testing.T) {
 	u := rollingUpgrade{Cluster: c, old: old, next: next, load: startLimitLoad(t, c)}
 	defer u.load.stopAndReport()
 	for round := range shortOrLong(1, 5) {
-		plan := next.run(t, c, 0, "upgrade", "check")
+		plan := next.awaitCheckPasses(t, c)
 		t.Logf("the plan:\n%s", plan)
 		wantPhrases(t, plan, old.release+" -> "+next.release, "pkcs11-oaep-", "holds while one node restarts", "reversible) switches on")
 		u.installOnAll(t, next)
@@ -56,7 +56,7 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Log(next.run(t, c, 0, "upgrade", "hold", old.release))
 		refused.Start(t) // its own copy of the state still lists the feature
 		c.WaitReady(t, refused)
-		old.run(t, c, 0, "upgrade", "check")
+		old.awaitCheckPasses(t, c)
 		u.installOnAll(t, old)
 		if u.readOnEveryNode(t, "written-once", 7) == compressed {
 			t.Error("going back has not rewritten the limit, so it was never stored in the new format")

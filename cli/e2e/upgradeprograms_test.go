@@ -4,11 +4,13 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"warder/cli/e2e/testcluster"
 	"warder/internal/version"
@@ -75,14 +77,34 @@ func runBuildStep(t *testing.T, dir, name string, args ...string) {
 	}
 }
 
-// run runs a command of this program as the cluster's first operator, checks its exit code, and returns its output.
+// command returns a command of this program that runs as the cluster's first operator. Its timeout is enough for a busy machine.
+func (p releaseProgram) command(t *testing.T, c *testcluster.Cluster, args ...string) *exec.Cmd {
+	command := exec.CommandContext(t.Context(), p.path, append(args, "--timeout", "1m")...)
+	command.Env = append(os.Environ(), "WARDER_CONTEXT="+c.ContextFile())
+	return command
+}
+
+// run runs a command of this program, checks its exit code, and returns its output.
 func (p releaseProgram) run(t *testing.T, c *testcluster.Cluster, wantCode int, args ...string) string {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), p.path, args...)
-	command.Env = append(os.Environ(), "WARDER_CONTEXT="+c.ContextFile())
+	command := p.command(t, c, args...)
 	out, err := command.CombinedOutput()
 	if command.ProcessState.ExitCode() != wantCode {
 		t.Fatalf("warder %s %v: %v; want the exit code %d\n%s", p.release, args, err, wantCode, out)
 	}
 	return string(out)
+}
+
+// awaitCheckPasses repeats "upgrade check" until it finds no obstacle, and returns the plan. On a busy machine, a node can need more
+// than a second to answer another node. The check then reports that it does not answer.
+func (p releaseProgram) awaitCheckPasses(t *testing.T, c *testcluster.Cluster) string {
+	t.Helper()
+	var plan []byte
+	testcluster.Eventually(t, "the upgrade check of release "+p.release+" passes", time.Minute, func() (err error) {
+		if plan, err = p.command(t, c, "upgrade", "check").CombinedOutput(); err != nil {
+			return fmt.Errorf("%w\n%s", err, plan)
+		}
+		return nil
+	})
+	return string(plan)
 }
