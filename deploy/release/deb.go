@@ -57,7 +57,7 @@ func (r *release) debContents(generated []file) (files.Contents, error) {
 	add(filepath.Join(r.source, "deploy/systemd/warder.service"), "lib/systemd/system/warder.service", 0o644)
 	add(filepath.Join(r.source, "deploy/systemd/warder-agent.service"), "usr/share/doc/warder/examples/warder-agent.service", 0o644)
 	add(filepath.Join(r.source, "CHANGELOG.md"), "usr/share/doc/warder/CHANGELOG.md", 0o644)
-	for _, page := range []string{"install.md", "operations.md", "reasons.md"} {
+	for _, page := range []string{"backups.md", "install.md", "operations.md", "reasons.md", "recovery.md", "upgrades.md"} {
 		add(filepath.Join(r.source, "docs", page), "usr/share/doc/warder/"+page, 0o644)
 	}
 	for i, f := range generated {
