@@ -104,7 +104,7 @@ func (a *app) collectBundle(ctx context.Context, d *diagnosis) (files bundleFile
 	return files, incomplete, ctx.Err()
 }
 
-// collectNodeFiles returns as many files as the context's node sends.
+// collectNodeFiles returns the files of the node that ctx selects. If a request fails, errorsFile says why.
 func collectNodeFiles(ctx context.Context, c *client.Client) bundleFiles {
 	files := bundleFiles{}
 	data, dataErr := c.Diagnosis.GetDebugData(ctx, &warderv1.GetDebugDataRequest{})

@@ -25,7 +25,7 @@ The command changes nothing in the cluster, and needs no leader.
 
 It also checks members that the context does not list. With --endpoint, it checks only the given nodes.
 
-If a node is sealed or does not accept your certificate, it tells you only little. Then run the command as root on the node's
+If a node is sealed or does not accept your certificate, it gives few details. Then run the command as root on the node's
 machine, with --socket. That needs no certificate.
 
 Exit codes: 0 if there is no fault, even if there are warnings; 2 if there is a fault; 1 if no node can be reached.`,

@@ -41,17 +41,17 @@ func (a *app) askForRecoverySetup() (setup recoverySetup, wanted bool) {
 		lines.Scan() // at the end of the input, the answer is empty
 		return strings.TrimSpace(lines.Text())
 	}
-	answers := func(question, word string) bool {
+	askAndCompare := func(question, word string) bool {
 		answer := strings.ToLower(ask(question))
 		return answer == word || answer == word[:1]
 	}
-	if !answers("Set up recovery now? [y/N]", "yes") {
+	if !askAndCompare("Set up recovery now? [y/N]", "yes") {
 		return recoverySetup{}, false
 	}
 	a.logf("Each holder gets a share of the recovery key: NAME=age1… gets an encrypted file, and NAME alone gets words to print.")
 	setup.holders = strings.Fields(ask("Holders, separated by spaces:"))
 	setup.threshold, _ = strconv.Atoi(ask("Number of shares that a recovery needs:")) // setUpRecovery refuses 0
-	setup.excludeHSMKeys = answers("Should the shares also recover device keys with custody hsm? [Y/n]", "no")
+	setup.excludeHSMKeys = askAndCompare("Should the shares also recover device keys with custody hsm? [Y/n]", "no")
 	setup.dir = ask("Directory to create for the shares:")
 	return setup, true
 }

@@ -28,8 +28,8 @@ func (a *app) newBackupRestoreCmd() *cobra.Command {
 	return a.newRestoreCmd(nil, &cobra.Command{
 		Use:   "restore [BACKUP]",
 		Short: "Bring a cluster back from a backup, with the HSM of a former member",
-		Long: `Bring a cluster back from a backup. This node must have the HSM of one of the backup's members, with its root key of that time.
-Without such an HSM, use "warder recovery run".
+		Long: `Bring a cluster back from a backup. This node needs the HSM of a former member. That HSM must still have the root key
+that it had when the backup was made. Without such an HSM, use "warder recovery run".
 
 ` + restoreHelp,
 		Example: "  sudo warder backup restore --from s3://backups/prod --at 2026-01-31T09:30:00Z",
@@ -48,9 +48,9 @@ func (a *app) newRecoveryRunCmd() *cobra.Command {
 // restore is one run of "backup restore" or "recovery run".
 type restore struct {
 	*app
-	shares                         *shareFlags // nil if the node's HSM opens the backup
-	at                             string
-	dryRun, yes, acceptRevocations bool
+	shares                       *shareFlags // nil if the node's HSM opens the backup
+	at                           string
+	dryRun, yes, undoRevocations bool
 
 	node      *client.Client
 	store     storage.Store
@@ -78,7 +78,7 @@ func (a *app) newRestoreCmd(shares *shareFlags, cmd *cobra.Command) *cobra.Comma
 	_ = cmd.MarkFlagRequired("from") // the flag exists
 	cmd.Flags().StringVar(&r.at, "at", "", "restore the state at this `time`, such as 2026-01-31T09:30:00Z, or at an age such as 2h")
 	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the plan")
-	cmd.Flags().BoolVar(&r.acceptRevocations, "undo-revocations", false, "with --yes: continue even if the restore may undo later revocations")
+	cmd.Flags().BoolVar(&r.undoRevocations, "undo-revocations", false, "with --yes: continue even if the restore may undo later revocations")
 	if shares != nil {
 		shares.addFlags(cmd)
 	}
@@ -240,7 +240,7 @@ func (r *restore) confirmPlan(plan *warderv1.RestorePlan) error {
 	if len(plan.GetUndone()) == 0 && searchedAll {
 		return r.confirm(r.yes, "%s", effect)
 	}
-	if r.yes && !r.acceptRevocations {
+	if r.yes && !r.undoRevocations {
 		return errorWithHint("read the plan, and add --undo-revocations to accept it", "not done: the restore may bring back revoked rights or destroyed keys")
 	}
 	return r.confirm(r.yes, "%s, and undo the later revocations", effect)

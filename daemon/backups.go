@@ -16,7 +16,7 @@ import (
 	"warder/daemon/seal"
 )
 
-// openBackups returns the member's backup service. It deletes what a restore has left.
+// openBackups returns the member's backup service. It first deletes the temporary files of a restore.
 func (m *member) openBackups(saved seal.NodeIdentity) (*backup.Service, error) {
 	if err := os.RemoveAll(m.dataPath(restoreFolder)); err != nil {
 		return nil, fmt.Errorf("delete the files of a restore: %w", err)

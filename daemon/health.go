@@ -121,7 +121,7 @@ func (m *member) metricsHandler() http.Handler {
 	gauge("warder_data_key_encryptions", "Values that the cluster has encrypted with the active data key; 0 while the node is sealed.", func() float64 { return float64(m.dataKeyEncryptions()) })
 	m.registerBackupGauges(gauge)
 	gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(m.risk.Halts())) })
-	m.addRecoveryGauges(gauge)
+	m.registerRecoveryGauges(gauge)
 	gauge("warder_break_glass_timestamp_seconds", "When an operator last skipped approvals; 0 if nobody has; NaN while the node is sealed.", m.breakGlassGauge)
 	for _, kind := range []identity.Kind{identity.Operator, identity.Workload, identity.Device} {
 		register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{

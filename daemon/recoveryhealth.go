@@ -18,7 +18,7 @@ func (m *member) recoveryWarnings() []string {
 	case errors.Is(err, seal.ErrNoRecovery):
 		return []string{"recovery is not set up, so losing all HSMs or all disks loses all data: run warder recovery setup as root on a node"}
 	case err != nil:
-		return []string{"cannot read the recovery set-up: " + err.Error()}
+		return []string{"cannot read the recovery set-up (" + err.Error() + "): restart the node, and see its log"}
 	case record.DrillOverdue(m.program.Clock()):
 		return []string{"no recovery drill has passed for a year: check the holders' shares with warder recovery drill"}
 	}
@@ -40,7 +40,7 @@ func (m *member) recoveryGauge(value func(seal.Recovery) float64) func() float64
 	}
 }
 
-func (m *member) addRecoveryGauges(gauge func(name, help string, value func() float64)) {
+func (m *member) registerRecoveryGauges(gauge func(name, help string, value func() float64)) {
 	gauge("warder_recovery_configured", "1 if recovery is set up; NaN while the node is sealed.",
 		m.recoveryGauge(func(seal.Recovery) float64 { return 1 }))
 	gauge("warder_recovery_drill_timestamp_seconds", "When the last recovery drill passed; 0 if none has; NaN while the node is sealed.",

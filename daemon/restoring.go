@@ -39,8 +39,7 @@ func newRestorer(env *environment) *backup.Restorer {
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
 		Finders: []backup.RevocationFinder{
-			issuer.FindRevocations,
-			approval.FindRevocations,
+			issuer.FindRevocations, approval.FindRevocations,
 			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations, session.FindRevocations,
 			device.FindRevocations, factor.FindRevocations, risk.FindRevocations, pki.FindRevocations, backup.FindRevocations,
 		},
@@ -186,8 +185,8 @@ func (r *clusterRestore) discardNewRootKey(ctx context.Context) error {
 
 // replaceMembers makes this node the only member in the restored state, and sets r.identity.
 func (r *clusterRestore) replaceMembers(ctx context.Context) error {
-	of, commitment := r.restored.Cluster, r.restored.Keyring.Commitment()
-	r.identity = seal.NodeIdentity{ClusterID: of.ID, ClusterName: of.Name, TrustDomain: of.TrustDomain, Node: r.cfg.Node, Commitment: commitment[:]}
+	original, commitment := r.restored.Cluster, r.restored.Keyring.Commitment()
+	r.identity = seal.NodeIdentity{ClusterID: original.ID, ClusterName: original.Name, TrustDomain: original.TrustDomain, Node: r.cfg.Node, Commitment: commitment[:]}
 	err := r.restored.DB.Update(ctx, func(tx *kv.Tx) (err error) {
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
 		return err
@@ -199,7 +198,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	authority := pki.NewAuthority(r.restored.DB, of.TrustDomain, r.program.Clock)
+	authority := pki.NewAuthority(r.restored.DB, original.TrustDomain, r.program.Clock)
 	certificate, err := authority.IssueNode(ctx, r.keys.csr, r.cfg.Node, hosts, r.keys.hsmKey.Fingerprint())
 	if err != nil {
 		return err

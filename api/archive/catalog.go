@@ -97,7 +97,7 @@ func LoadChain(ctx context.Context, store storage.Store, last *Manifest, until t
 // Last returns the chain's newest backup.
 func (c Chain) Last() *Manifest { return c[len(c)-1] }
 
-// Part returns the part that a restore reads from the chain's backup number i.
+// Part returns the part that a restore reads from c[i]: the state of the first backup, or the changes of a later one.
 func (c Chain) Part(i int) Part {
 	if i == 0 {
 		return c[0].State

@@ -6,7 +6,7 @@
 //	data/ID/state-000000         the whole state; only in a full backup
 //	data/ID/changes-000000       the Raft entries since the previous backup
 //	audit/ID/NODE-000000         a node's audit records since the previous backup
-//	expired/ID.json              the manifest of a backup of which only the audit records are kept
+//	expired/ID.json              the manifest of an expired backup; only its audit records are kept
 //
 // Anybody can check that a backup is complete and undamaged. Reading it, and knowing who made it, requires its [Key].
 // docs/formats.md, "Backup", describes every byte.

@@ -123,18 +123,15 @@ func (a *Authority) DropOld(ctx context.Context, requester *x509.Certificate) er
 }
 
 // OldestTrustedGeneration returns the generation of the oldest CA whose certificates the cluster accepts.
-func (a *Authority) OldestTrustedGeneration(ctx context.Context) (generation uint64, err error) {
-	err = a.db.View(ctx, func(tx *kv.Tx) error {
-		s, err := a.read(tx)
-		if err != nil {
-			return err
-		}
-		if generation = s.ca.generation; s.old != nil {
-			generation--
-		}
-		return nil
-	})
-	return generation, err
+func (a *Authority) OldestTrustedGeneration(ctx context.Context) (uint64, error) {
+	s, err := a.load(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if s.old != nil {
+		return s.ca.generation - 1, nil
+	}
+	return s.ca.generation, nil
 }
 
 // AdvanceRotation starts the next phase if the present one is complete, or a rotation if the CA expires within RotateBefore. The leader

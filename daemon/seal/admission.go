@@ -101,7 +101,7 @@ func (k *Keeper) CreateJoinToken(ctx context.Context, creator identity.Creator, 
 
 // DeleteExpiredJoinTokens deletes the records of join tokens that have expired unused.
 func (k *Keeper) DeleteExpiredJoinTokens(ctx context.Context) error {
-	return k.cfg.DB.DeleteIf(ctx, kv.K("seal-join-token"), func(record []byte) bool {
+	return k.cfg.DB.DeleteIf(ctx, joinTokensPrefix(), func(record []byte) bool {
 		var token JoinToken
 		return json.Unmarshal(record, &token) == nil && k.cfg.Clock().After(token.Expires)
 	})

@@ -168,7 +168,7 @@ func (k *Keeper) Unseal(ctx context.Context) error {
 func (k *Keeper) Run(ctx context.Context) error {
 	rotations := k.cfg.DB.Watch(kv.K("seal"))
 	defer rotations.Close()
-	members := k.cfg.DB.Watch(membersPrefix())
+	members := k.cfg.DB.Watch(MemberRecordsPrefix())
 	defer members.Close()
 	keyrings := k.cfg.DB.WatchKeyring()
 	defer keyrings.Close()

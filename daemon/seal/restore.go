@@ -32,14 +32,6 @@ func OpenWithHSM(ctx context.Context, token hsm.Token, sealed []byte) (*keyring.
 	return ring, RootKey{Public: public, Hash: string(key.Hash())}, err
 }
 
-func storedKeyringHeader(tx *kv.Tx) (keyring.Header, error) {
-	sealed, _, err := tx.Keyring()
-	if err != nil {
-		return keyring.Header{}, err
-	}
-	return keyring.ParseHeader(sealed)
-}
-
 // CheckRecoverable returns an error unless the state's keyring is sealed to the recovery key with this ID.
 func CheckRecoverable(tx *kv.Tx, keyID string) error {
 	header, err := storedKeyringHeader(tx)
@@ -89,7 +81,7 @@ func ReplaceMembers(tx *kv.Tx, ring *keyring.Keyring, only Member) (evictions ma
 			return nil, err
 		}
 	}
-	for item, err := range tx.Scan(kv.K("seal-join-token")) {
+	for item, err := range tx.Scan(joinTokensPrefix()) {
 		if err != nil {
 			return nil, err
 		}

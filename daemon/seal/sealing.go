@@ -37,11 +37,7 @@ func (k *Keeper) resealForRotation(tx *kv.Tx, ring *keyring.Keyring, roots rootS
 // resealKeyring seals the keyring to all members and returns its new epoch. It returns [ErrKeyringOutdated] if this node has not
 // opened the present version: writing ring would then undo a change of another node.
 func (k *Keeper) resealKeyring(tx *kv.Tx, ring *keyring.Keyring, roots rootSelector) (epoch uint64, err error) {
-	present, _, err := tx.Keyring()
-	if err != nil {
-		return 0, err
-	}
-	header, err := keyring.ParseHeader(present)
+	header, err := storedKeyringHeader(tx)
 	if err != nil {
 		return 0, err
 	}
@@ -95,4 +91,12 @@ func sealKeyring(tx *kv.Tx, ring *keyring.Keyring, clusterID string, epoch uint6
 	}
 	tx.PutKeyring(sealed)
 	return nil
+}
+
+func storedKeyringHeader(tx *kv.Tx) (keyring.Header, error) {
+	sealed, _, err := tx.Keyring()
+	if err != nil {
+		return keyring.Header{}, err
+	}
+	return keyring.ParseHeader(sealed)
 }

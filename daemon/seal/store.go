@@ -43,12 +43,15 @@ func rotationKey() kv.Key                { return kv.K("seal", "rotation") }
 func pendingRotationKey() kv.Key         { return kv.K("seal", "pending-rotation") }
 func custodyKey() kv.Key                 { return kv.K("seal", "custody") }
 func recoveryRecordKey() kv.Key          { return kv.K("seal", "recovery") }
-func membersPrefix() kv.Key              { return kv.K("seal-member") }
 func memberKey(node string) kv.Key       { return kv.K("seal-member", node) }
 func confirmationKey(node string) kv.Key { return kv.K("seal-confirmation", node) }
 func evictedKey(node string) kv.Key      { return kv.K("seal-evicted", node) }
 func custodyShareKey(node string) kv.Key { return kv.K("seal-custody-share", node) }
+func joinTokensPrefix() kv.Key           { return kv.K("seal-join-token") }
 func joinTokenKey(id string) kv.Key      { return kv.K("seal-join-token", id) }
+
+// MemberRecordsPrefix returns the key prefix of the member records.
+func MemberRecordsPrefix() kv.Key { return kv.K("seal-member") }
 
 // get decodes the JSON record at key into value. found is false if there is no such record.
 func get(tx *kv.Tx, key kv.Key, value any) (found bool, err error) {
@@ -77,7 +80,7 @@ func put(tx *kv.Tx, key kv.Key, value any) error {
 // Members returns the records of all members, in no particular order.
 func Members(tx *kv.Tx) ([]Member, error) {
 	var members []Member
-	for item, err := range tx.Scan(membersPrefix()) {
+	for item, err := range tx.Scan(MemberRecordsPrefix()) {
 		if err != nil {
 			return nil, err
 		}

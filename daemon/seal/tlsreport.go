@@ -46,9 +46,6 @@ func (k *Keeper) TLSKeys(ctx context.Context) (map[string]string, error) {
 	return keys, err
 }
 
-// MemberRecordsPrefix returns the key prefix of the member records, for watchers.
-func MemberRecordsPrefix() kv.Key { return membersPrefix() }
-
 // SetPeerKeys replaces PeerKeys with the given keys. It leaves out the keys of nodes that are not in Peers.
 func (i *NodeIdentity) SetPeerKeys(keys map[string]string) {
 	kept := map[string]string{}
