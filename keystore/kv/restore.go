@@ -107,17 +107,29 @@ func (s *Store) writeRows(in *hashReader, st storeSummary, number uint64) error 
 	return errors.Join(err, g.db.Close(), g.log.err())
 }
 
+// maxRestoreBatch is the number of bytes after which a restore writes its rows. Badger's own limit ignores the size of large values, so
+// one of its batches could hold gigabytes in memory.
+const maxRestoreBatch = 8 << 20
+
 // copyRows copies a snapshot's rows and its state to db.
 func (s *Store) copyRows(db *badger.DB, in *hashReader, st storeSummary) error {
 	w := db.NewWriteBatch()
-	defer w.Cancel()
-	n := 0
+	defer func() { w.Cancel() }()
+	rows, batchSize := 0, 0
 	err := in.verify(st, func(key []byte, r row) error {
-		if n++; n%1024 == 0 {
+		batchIsFull := batchSize >= maxRestoreBatch
+		if rows++; rows%1024 == 0 || batchIsFull {
 			if err := s.checkSpace(); err != nil {
 				return err
 			}
 		}
+		if batchIsFull {
+			if err := w.Flush(); err != nil {
+				return err
+			}
+			w, batchSize = db.NewWriteBatch(), 0
+		}
+		batchSize += len(r)
 		return w.Set(key, r)
 	})
 	if err != nil {

@@ -8,7 +8,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -265,4 +268,24 @@ func TestRestoredStoreIsSynced(t *testing.T) {
 	}
 	must(t, pipe.Close())
 	_ = os.Remove(name) // exists only if the test has failed; closing the store would then block
+}
+
+func TestRestoreDoesNotKeepLargeValuesInMemory(t *testing.T) {
+	const mib = 96
+	from, s := newStore(t), newStore(t)
+	for i := range mib {
+		apply(t, from, uint64(i+1), put(record(strconv.Itoa(i)), strings.Repeat("x", 1<<20)))
+	}
+	heapMiB := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc >> 20)
+	}
+	snapshot := bytes.NewReader(snapshotOf(t, from))
+	before, atEnd := heapMiB(), 0
+	must(t, s.Restore(&callAtEOF{snapshot, func() { atEnd = heapMiB() }}))
+	if atEnd == 0 || atEnd-before >= mib {
+		t.Errorf("the heap grows from %d to %d MiB for a snapshot of %d MiB", before, atEnd, mib)
+	}
 }
