@@ -110,3 +110,20 @@ func TestLargeEntriesOnASlowLink(t *testing.T) {
 		c.StopAll()
 	})
 }
+
+func TestLargeStateIsSavedLessOften(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clustertest.New(t, 1, clustertest.WithTiming(cluster.Timing{SnapshotBytes: 1000, TrailingEntries: 1}))
+		causesSnapshot := func(key string, size int) bool {
+			before := c.Machine("n1").Applied()
+			put(t, c, "n1", "small", "x")
+			put(t, c, "n1", key, strings.Repeat("x", size))
+			time.Sleep(time.Second)
+			return errors.Is(c.Node("n1").Changes(before, before+1, func(cluster.Change) error { return nil }), cluster.ErrCompacted)
+		}
+		if !causesSnapshot("a", 100_000) || causesSnapshot("b", 5000) || !causesSnapshot("c", 50_000) {
+			t.Error("want a snapshot after each large change, and none after the small one")
+		}
+		c.StopAll()
+	})
+}

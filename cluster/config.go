@@ -101,6 +101,7 @@ type Timing struct {
 	// ClockSkew is the largest allowed difference to the clocks of a majority, see [Node.CheckClock]. The default is 30 s.
 	ClockSkew time.Duration
 	// A node saves a snapshot when its log has grown by SnapshotBytes or SnapshotEntries. The defaults are 64 MiB and 8192.
+	// A quarter of the last snapshot's size replaces SnapshotBytes if it is larger.
 	SnapshotBytes   uint64
 	SnapshotEntries uint64
 	// TrailingEntries is the number of entries that stay in the log after a snapshot. A follower that lacks older entries needs the

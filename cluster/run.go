@@ -184,7 +184,7 @@ func (n *Node) restoreEligibility() error {
 	return n.raft.ReloadConfig(settings)
 }
 
-// takeSnapshots saves a snapshot when the log has grown by Timing.SnapshotBytes. Raft itself counts only the entries, but an
+// takeSnapshots saves a snapshot when the log has grown by enough bytes. Raft itself counts only the entries, but an
 // entry can have 5 MiB.
 func (n *Node) takeSnapshots(ctx context.Context) {
 	sizeAtSnapshot := uint64(0)
@@ -194,13 +194,23 @@ func (n *Node) takeSnapshots(ctx context.Context) {
 			return
 		case <-time.After(pollInterval):
 		}
-		if size := n.store.Log.AppendedBytes(); size-sizeAtSnapshot > n.cfg.Timing.SnapshotBytes {
+		if size := n.store.Log.AppendedBytes(); n.isSnapshotDue(size - sizeAtSnapshot) {
 			sizeAtSnapshot = size
 			if err := n.raft.Snapshot().Error(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 				n.logger.Warn("cannot save a snapshot", "error", err)
 			}
 		}
 	}
+}
+
+// isSnapshotDue reports whether the log has grown by Timing.SnapshotBytes, and by a quarter of the last snapshot. With only the fixed limit, a
+// node would write gigabytes of state again for each 64 MiB of changes.
+func (n *Node) isSnapshotDue(growth uint64) bool {
+	if growth <= n.cfg.Timing.SnapshotBytes {
+		return false
+	}
+	saved, err := n.store.Snapshots.List()
+	return err != nil || len(saved) == 0 || growth > uint64(saved[0].Size)/4
 }
 
 // muteRaftIfStalled stops Raft's messages to other members while a write or the machine hangs. Otherwise Raft would continue to
