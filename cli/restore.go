@@ -17,7 +17,8 @@ import (
 )
 
 const restoreHelp = `Run the command as root on a running node with an empty data directory. Stop all nodes of the old cluster first. The node becomes the
-only member; add any number of others with "warder operator join". Callers keep their certificates.
+only member; add any number of others with "warder operator join". Callers keep their certificates, unless the plan warns of an
+expired authority.
 
 The command restores the newest backup, or BACKUP, or the state at the time --at. It first shows a plan. The plan lists each later
 revocation that the restore would undo, such as a revoked identity or a destroyed key. If the command is interrupted, run it again.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,6 +27,9 @@ type backupFixture struct {
 	dir  string
 	node *testNode // commands go to this node
 	run  *running
+
+	clockOffset     atomic.Int64 // of the nodes, in nanoseconds
+	destinationFull atomic.Bool  // see fillableStore
 }
 
 func newBackupFixture(t *testing.T) *backupFixture {
@@ -46,6 +50,8 @@ func (f *backupFixture) setUpRecovery(folder string) {
 func (f *backupFixture) startEmptyNode(name string) {
 	f.node = newTestNode(f.t, name)
 	f.node.cfg.Backup.Destination, f.node.cfg.Audit.AnchorInterval = filepath.Join(f.dir, "backups"), 10*time.Minute
+	f.node.clock = func() time.Time { return time.Now().Add(time.Duration(f.clockOffset.Load())) }
+	f.node.wrapDestination = func(store storage.Store) storage.Store { return fillableStore{store, &f.destinationFull} }
 	f.run = f.node.launch(f.t)
 	f.node.socketClient(f.t)
 }

@@ -31,6 +31,9 @@ func (m *member) openBackups(saved seal.NodeIdentity) (*backup.Service, error) {
 		if err != nil {
 			return nil, fmt.Errorf("backup.destination: %w", err)
 		}
+		if wrap := m.program.wrapDestination; wrap != nil {
+			cfg.Destination = wrap(cfg.Destination)
+		}
 	}
 	return backup.New(cfg), nil
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	archivestorage "warder/api/archive/storage"
 	"warder/daemon/config"
 	"warder/hsm/hsmtest"
 	"warder/keystore/kv"
@@ -25,4 +26,10 @@ func WithTestLog(program Program, wrap func(kv.Log) kv.Log) Program {
 func Hardware(cfg config.Config, program Program) (open func(context.Context) error, end func() error) {
 	h := newLocalHSM(cfg, program, slog.New(slog.DiscardHandler))
 	return func(ctx context.Context) error { _, err := h.open(ctx); return err }, h.close
+}
+
+// WithTestDestination returns a program whose node writes its backups to wrap(destination).
+func WithTestDestination(program Program, wrap func(archivestorage.Store) archivestorage.Store) Program {
+	program.wrapDestination = wrap
+	return program
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	archivestorage "warder/api/archive/storage"
 	"warder/keystore/kv"
 )
 
@@ -19,6 +20,8 @@ type Program struct {
 
 	// wrapLog wraps the connection to the replicated log, if it is not nil. Tests use it to make changes fail.
 	wrapLog func(kv.Log) kv.Log
+	// wrapDestination lets tests inject faults into the destination of backups.
+	wrapDestination func(archivestorage.Store) archivestorage.Store
 	// memberClockSkew replaces the allowed difference between the members' clocks, if it is not 0. Tests use it to advance all clocks
 	// at once. Each node would otherwise distrust its clock for seconds after each step.
 	memberClockSkew time.Duration

@@ -38,12 +38,26 @@ import (
 func newRestorer(env *environment) *backup.Restorer {
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
+		Warnings: env.expiredAuthorityWarnings,
 		Finders: []backup.RevocationFinder{
 			issuer.FindRevocations, approval.FindRevocations,
 			registry.FindRevocations, policy.FindRevocations, token.FindRevocations, keystore.FindRevocations, session.FindRevocations,
 			device.FindRevocations, factor.FindRevocations, risk.FindRevocations, pki.FindRevocations, backup.FindRevocations,
 		},
 	})
+}
+
+// expiredAuthorityWarnings warns if a restore of db would replace the CA. It shows the node's time, because the clock may be wrong.
+func (e *environment) expiredAuthorityWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
+	notAfter, expired, err := pki.NewAuthority(db, e.cfg.TrustDomain, e.program.Clock).Expiry(ctx)
+	if err != nil || !expired {
+		return nil, err
+	}
+	return []string{
+		fmt.Sprintf("the certificate authority expired on %s, and this node's clock shows %s: stop if that clock is wrong",
+			notAfter.Format(time.DateOnly), e.program.Clock().UTC().Format(time.DateOnly)),
+		"the restore creates a new authority, so all callers need new certificates: get yours with warder operator certificate",
+	}, nil
 }
 
 func (s *noCluster) planRestore(ctx context.Context, request *warderv1.PlanRestoreRequest, send func(*warderv1.PlanRestoreResponse) error) error {
@@ -119,6 +133,8 @@ type clusterRestore struct {
 	restored backup.Restored
 	keys     nodeKeys
 	identity seal.NodeIdentity
+
+	replacedAuthority bool // the CA in the backup had expired
 }
 
 // writeMember creates all files of a member.
@@ -183,7 +199,7 @@ func (r *clusterRestore) discardNewRootKey(ctx context.Context) error {
 	return nil
 }
 
-// replaceMembers makes this node the only member in the restored state, and sets r.identity.
+// replaceMembers makes this node the only member in the restored state, and sets r.identity. It also replaces an expired CA.
 func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	original, commitment := r.restored.Cluster, r.restored.Keyring.Commitment()
 	r.identity = seal.NodeIdentity{ClusterID: original.ID, ClusterName: original.Name, TrustDomain: original.TrustDomain, Node: r.cfg.Node, Commitment: commitment[:]}
@@ -199,6 +215,9 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 		return err
 	}
 	authority := pki.NewAuthority(r.restored.DB, original.TrustDomain, r.program.Clock)
+	if r.replacedAuthority, err = authority.ReplaceExpired(ctx); err != nil {
+		return fmt.Errorf("replace the expired certificate authority: %w", err)
+	}
 	certificate, err := authority.IssueNode(ctx, r.keys.csr, r.cfg.Node, hosts, r.keys.hsmKey.Fingerprint())
 	if err != nil {
 		return err
@@ -221,5 +240,8 @@ func (r *clusterRestore) recordInAuditLog(ctx context.Context) error {
 		Method:   strings.TrimPrefix(warderv1connect.RestoreServiceApplyRestoreProcedure, "/"),
 		Resource: verify.Resource{Type: "backup", Namespace: policy.System, Name: r.restored.Plan.GetBackup().GetId()},
 	})
+	if err == nil && r.replacedAuthority {
+		_, err = log.Append(ctx, r.automaticStepRecord("RotateAuthority", policy.ClusterRotateAuthority))
+	}
 	return errors.Join(err, log.Close())
 }

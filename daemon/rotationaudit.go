@@ -31,13 +31,16 @@ func (m *member) auditDataKeyRotation(ctx context.Context) error {
 
 // auditAutomaticStep records a step that this node is about to take by itself. method is what an operator would call for the same step.
 func (m *member) auditAutomaticStep(ctx context.Context, method string, action policy.Action) error {
-	_, err := m.audit.Append(ctx, audit.Record{
-		Time: m.program.Clock(), RequestID: rand.Text(), Principal: fmt.Sprintf("%s:%s/%s", identity.Node, policy.System, m.cfg.Node), Authn: "none",
-		Method: "automatic/" + method, Action: string(action), Decision: verify.Allow,
-		Resource: verify.Resource{Type: access.ResourceTypeName(policy.Cluster), Namespace: policy.System},
-	})
-	if err != nil {
+	if _, err := m.audit.Append(ctx, m.automaticStepRecord(method, action)); err != nil {
 		return fmt.Errorf("write the audit record of %s: %w", method, err)
 	}
 	return nil
+}
+
+func (e *environment) automaticStepRecord(method string, action policy.Action) audit.Record {
+	return audit.Record{
+		Time: e.program.Clock(), RequestID: rand.Text(), Principal: fmt.Sprintf("%s:%s/%s", identity.Node, policy.System, e.cfg.Node), Authn: "none",
+		Method: "automatic/" + method, Action: string(action), Decision: verify.Allow,
+		Resource: verify.Resource{Type: access.ResourceTypeName(policy.Cluster), Namespace: policy.System},
+	}
 }

@@ -23,6 +23,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/archive/storage"
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
@@ -43,6 +44,8 @@ type testNode struct {
 	client    *client.Client
 	wrapLog   func(kv.Log) kv.Log // see daemon.WithTestLog; may be nil
 	clock     func() time.Time    // may be nil
+
+	wrapDestination func(storage.Store) storage.Store // see daemon.WithTestDestination; may be nil
 }
 
 // caller is a client of the API.
@@ -122,7 +125,8 @@ func (n *testNode) launch(t testing.TB) *running {
 	run, finished := &running{stop: stop, ended: make(chan error, 1)}, make(chan struct{})
 	go func() {
 		defer close(finished)
-		run.ended <- daemon.Run(ctx, n.cfg, daemon.WithTestLog(daemon.Program{Stdout: n.output, Stderr: n.output, Clock: n.clock, Version: "test"}, n.wrapLog))
+		program := daemon.WithTestLog(daemon.Program{Stdout: n.output, Stderr: n.output, Clock: n.clock, Version: "test"}, n.wrapLog)
+		run.ended <- daemon.Run(ctx, n.cfg, daemon.WithTestDestination(program, n.wrapDestination))
 	}()
 	t.Cleanup(func() { // a failed test must not remove the files of a running node
 		stop()

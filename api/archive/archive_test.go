@@ -234,6 +234,25 @@ func TestExpire(t *testing.T) {
 	}
 }
 
+func TestExpireKeepsNamedBackups(t *testing.T) {
+	s := newSeries(t, "FiFiiFFF")
+	verified, unfinished := s.backups[3], s.backups[7]
+	must(t, s.store.Delete(t.Context(), unfinished.FileName()))
+	s.store.Reserve = 1 << 62 // the store stays full, so no manifest can move
+	if err := archive.Expire(t.Context(), s.store, s.key, "ours", hour(100), verified.ID, unfinished.ID); !storage.IsFull(err) {
+		t.Errorf("got %v; want a full store", err)
+	}
+	complete := ""
+	for _, m := range s.backups {
+		if missing, err := m.MissingFiles(t.Context(), s.store); err == nil && len(missing) == 0 {
+			complete += s.numbers(m.ID)
+		}
+	}
+	if records, err := s.auditRecords(t); complete != "23567" || records != "0123456" || err != nil {
+		t.Errorf("the backups %s and the audit records %s are left: %v", complete, records, err)
+	}
+}
+
 func TestAuditLogWithFaults(t *testing.T) {
 	s := newSeries(t, "Fii")
 	s.writePart(t, s.backups[1].AuditLogs[0].Part.Name, archive.AppendRecord(nil, []byte("x")))

@@ -14,12 +14,20 @@ const keptFullBackups = 2
 
 // Expire deletes a cluster's backups from before a time, unless a later backup needs them. It keeps their audit records. key is the
 // cluster's current key. Only backups that it has signed count towards keptFullBackups, so forged ones cannot displace them.
-func Expire(ctx context.Context, store storage.Store, key *Key, clusterID string, before time.Time) error {
+// The backups with the IDs in keep stay at any age, even if they are unfinished.
+//
+// A full store has no space for moving a manifest. Expire then deletes the data first. If it is interrupted, an expired backup stays listed
+// without its data until the next call.
+func Expire(ctx context.Context, store storage.Store, key *Key, clusterID string, before time.Time, keep ...string) error {
 	ids, err := IDs(ctx, store)
 	if err != nil {
 		return err
 	}
 	kept, needed, fullBackups := map[string]bool{}, map[string]bool{}, 0
+	for _, id := range keep {
+		kept[id], needed[id] = true, true
+	}
+	var expired []*Manifest
 	for _, id := range slices.Backward(ids) {
 		m, err := Load(ctx, store, id)
 		switch {
@@ -36,19 +44,29 @@ func Expire(ctx context.Context, store storage.Store, key *Key, clusterID string
 				fullBackups++
 			}
 		default:
-			if err := moveToExpired(ctx, store, m); err != nil {
-				return err
-			}
+			expired = append(expired, m)
 		}
 	}
-	return deleteUnusedData(ctx, store, kept, before)
-}
-
-func moveToExpired(ctx context.Context, store storage.Store, m *Manifest) error {
-	if err := store.Put(ctx, manifestName(expiredFolder, m.ID), m.Bytes()); err != nil {
+	notMoved := moveToExpired(ctx, store, expired)
+	if notMoved != nil && !storage.IsFull(notMoved) {
+		return notMoved
+	}
+	if err := deleteUnusedData(ctx, store, kept, before); err != nil || notMoved == nil {
 		return err
 	}
-	return store.Delete(ctx, m.FileName())
+	return moveToExpired(ctx, store, expired)
+}
+
+func moveToExpired(ctx context.Context, store storage.Store, manifests []*Manifest) error {
+	for _, m := range manifests {
+		if err := store.Put(ctx, manifestName(expiredFolder, m.ID), m.Bytes()); err != nil {
+			return err
+		}
+		if err := store.Delete(ctx, m.FileName()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // deleteUnusedData deletes the state and the changes of old backups that have expired or were never finished.

@@ -46,7 +46,7 @@ func (s *Service) destinationAndKey(ctx context.Context) (storage.Store, *archiv
 
 // create finishes an interrupted backup, makes a new one, and deletes expired ones. The caller has locked s.uploads.
 func (s *Service) create(ctx context.Context, j *job, full bool) (*warderv1.VerifiedBackup, error) {
-	destination, key, err := s.destinationAndKey(ctx)
+	_, key, err := s.destinationAndKey(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -64,12 +64,10 @@ func (s *Service) create(ctx context.Context, j *job, full bool) (*warderv1.Veri
 	if err != nil {
 		return nil, err
 	}
-	status, err := s.Status(ctx)
-	if err != nil || status.Schedule.Keep == 0 || !result.GetBackup().GetFull() {
-		return result, err
+	if !result.GetBackup().GetFull() {
+		return result, nil
 	}
-	j.begin("deleting expired backups", 0, filesUnit)
-	if err := archive.Expire(ctx, destination, key, s.cfg.NodeIdentity.ClusterID, s.cfg.Clock().Add(-status.Schedule.Keep)); err != nil {
+	if err := s.deleteExpired(ctx, j, key, nil); err != nil {
 		s.cfg.Logger.Warn("cannot delete expired backups; will retry after the next full backup", "error", err)
 	}
 	return result, nil
@@ -80,9 +78,15 @@ func (s *Service) writeAndDeliver(ctx context.Context, j *job, key *archive.Key,
 	if err != nil {
 		return nil, err
 	}
-	d, err := s.writeToSpool(ctx, j, s.uploads, previous, full)
+	var d *draft
+	err = s.retryIfFull(ctx, j, key, previous, func() (err error) {
+		if d, err = s.writeToSpool(ctx, j, s.uploads, previous, full); err != nil {
+			return errors.Join(err, s.uploads.clear())
+		}
+		return nil
+	})
 	if err != nil {
-		return nil, errors.Join(err, s.uploads.clear())
+		return nil, err
 	}
 	withoutHSM := func(context.Context, []byte) (*keyring.Keyring, error) { return d.keyring, nil } // a broken HSM must not stop backups
 	return s.deliver(ctx, j, d.Manifest, keys{d.key, withoutHSM})
@@ -107,9 +111,18 @@ func (s *Service) newestOwnBackup(ctx context.Context, key *archive.Key) (*archi
 	return nil, nil
 }
 
-// deliver uploads the backup in the spool, verifies it, and then writes its manifest. A damaged backup gets no manifest. If the
+// deliver moves the backup in the spool to the destination. If it needs the space, it deletes expired backups.
+func (s *Service) deliver(ctx context.Context, j *job, m *archive.Manifest, keys keys) (result *warderv1.VerifiedBackup, err error) {
+	err = s.retryIfFull(ctx, j, keys.backup, m, func() (err error) {
+		result, err = s.uploadAndVerify(ctx, j, m, keys)
+		return err
+	})
+	return result, err
+}
+
+// uploadAndVerify uploads the backup in the spool, verifies it, and then writes its manifest. A damaged backup gets no manifest. If the
 // verification cannot run, for example on a full disk, the manifest is still written: an unverified backup is better than none.
-func (s *Service) deliver(ctx context.Context, j *job, m *archive.Manifest, keys keys) (*warderv1.VerifiedBackup, error) {
+func (s *Service) uploadAndVerify(ctx context.Context, j *job, m *archive.Manifest, keys keys) (*warderv1.VerifiedBackup, error) {
 	if err := s.upload(ctx, j, m); err != nil {
 		return nil, err
 	}

@@ -35,6 +35,8 @@ type RestorerConfig struct {
 	Finders     []RevocationFinder
 	// CheckReadable returns an error if a state needs a newer version of the program.
 	CheckReadable func(*kv.Tx) error
+	// Warnings returns what else the operator must know before a state is restored.
+	Warnings func(context.Context, *kv.DB) ([]string, error)
 }
 
 // Restorer receives backups, and prepares a node's state from them. Uploads may run at the same time. Plan and Apply must not.
@@ -163,6 +165,9 @@ func (r *Restorer) keys(ctx context.Context, token hsm.Token, recoveryKey []byte
 // describe checks a restored state, and adds its facts to the plan.
 func (r *Restorer) describe(ctx context.Context, j *job, restored *sandbox, token hsm.Token, withShares bool, plan *warderv1.RestorePlan) (err error) {
 	if err := restored.db.View(ctx, r.cfg.CheckReadable); err != nil {
+		return err
+	}
+	if plan.Warnings, err = r.cfg.Warnings(ctx, restored.db); err != nil {
 		return err
 	}
 	index, hash := restored.store.StateHash()

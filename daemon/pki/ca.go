@@ -165,7 +165,7 @@ func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, no
 	if ttl < MinTTL || ttl > MaxTTL {
 		return Certificate{}, fmt.Errorf("%w: the validity period must be between %s and %s", ErrRequest, MinTTL, MaxTTL)
 	}
-	if now.Before(c.certificate.NotBefore) || !now.Add(MinTTL).Before(c.certificate.NotAfter) {
+	if now.Before(c.certificate.NotBefore) || c.hasExpired(now) {
 		return Certificate{}, fmt.Errorf("%w: the CA's own certificate is valid only from %s to %s; check this node's clock",
 			ErrAuthority, c.certificate.NotBefore, c.certificate.NotAfter)
 	}

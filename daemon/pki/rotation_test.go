@@ -161,3 +161,21 @@ func TestNoRotationWithoutAuditRecord(t *testing.T) {
 	_, err := r.RotationStatus(t.Context(), r)
 	r.check(err, pki.ErrNoRotation)
 }
+
+func TestOnlyAnExpiredCAIsReplaced(t *testing.T) {
+	r := newRotationTest(t)
+	first := r.issue()
+	r.check(r.StartRotation(t.Context(), r), nil)
+	second := r.issue()
+	for _, age := range []time.Duration{-pki.RootTTL, pki.RootTTL - time.Hour, pki.RootTTL} {
+		r.now = noon.Add(age)
+		if replaced, err := r.ReplaceExpired(t.Context()); err != nil || replaced != (age == pki.RootTTL) {
+			t.Fatalf("after %s: replaced is %t: %v", age, replaced, err)
+		}
+	}
+	r.advance(pki.PhaseDone, 0)
+	r.now = noon // an attacker sets the clock back
+	r.checkTrusted(first, r.roots(), false)
+	r.checkTrusted(second, r.roots(), false)
+	r.checkTrusted(r.issue(), r.roots(), true)
+}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -120,8 +121,11 @@ func (b *bucket) wrapError(operation, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+	switch response := minio.ToErrorResponse(err); {
+	case response.Code == minio.NoSuchKey:
 		err = fs.ErrNotExist
+	case response.StatusCode == http.StatusInsufficientStorage, strings.HasSuffix(response.Code, "QuotaExceeded"): // S3 has no standard code
+		err = fmt.Errorf("%w: %w", syscall.ENOSPC, err)
 	}
 	return fmt.Errorf("%s %s/%s: %w", operation, b, name, err)
 }

@@ -3,9 +3,11 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
+	"syscall"
 )
 
 // MaxFileSize is the size of the largest file that a Store reads completely, in bytes.
@@ -24,6 +26,9 @@ type Store interface {
 	// String names the store in messages. It contains no secret.
 	String() string
 }
+
+// IsFull reports whether err means that a store has no space left, or has reached its quota.
+func IsFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
 // Config says where backups are stored. Only Location is required.
 type Config struct {
