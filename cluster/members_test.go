@@ -162,6 +162,34 @@ func TestStoppingLeaderTransfersLeadership(t *testing.T) {
 	})
 }
 
+// Followers forward proposals to a stopping leader until they learn of the new term. None of these proposals may fail.
+func TestStoppingLeaderFailsNoForwardedProposal(t *testing.T) {
+	for seed := range uint64(20) {
+		synctest.Test(t, func(t *testing.T) {
+			c := clustertest.New(t, 3)
+			leader, followers := c.Leader(), c.Followers()
+			c.Network.Delay(15*time.Millisecond, seed)
+			end := time.Now().Add(400 * time.Millisecond)
+			var clients sync.WaitGroup
+			for _, id := range slices.Repeat(followers, 4) {
+				node := c.Node(id)
+				clients.Go(func() {
+					for time.Now().Before(end) {
+						if _, err := node.Propose(t.Context(), []byte("put a x")); err != nil {
+							t.Errorf("seed %d, node %s: %v", seed, id, err)
+							return
+						}
+					}
+				})
+			}
+			time.Sleep(100 * time.Millisecond)
+			c.Stop(leader)
+			clients.Wait()
+			c.StopAll()
+		})
+	}
+}
+
 // TestNodeRecoversFromALostDisk starts a member with an empty disk. The leader must demote it, bring it up to date and promote
 // it.
 func TestNodeRecoversFromALostDisk(t *testing.T) {

@@ -52,7 +52,7 @@ func (n *Node) Close() error {
 
 // stopWithTimeout calls stop. If a write hangs, it returns an error after a time limit; stop then continues when the write ends.
 func (n *Node) stopWithTimeout(stop func() error) error {
-	limit := stopTimeout + 2*n.cfg.Timing.electionTimeout() // a transfer of the leadership can take two election timeouts
+	limit := stopTimeout + 3*n.cfg.Timing.electionTimeout() // transferLeadership can take three election timeouts
 	stopped := make(chan error, 1)
 	go func() { stopped <- stop() }()
 	select {
@@ -79,8 +79,33 @@ func (n *Node) transferLeadership() {
 	if !n.IsLeader() || n.countVoters() < 2 {
 		return
 	}
+	term := n.raft.CurrentTerm()
 	if err := n.stepDownAsLeader(); err != nil {
 		n.logger.Warn("cannot transfer leadership before stopping", "error", err)
+		return
+	}
+	n.awaitMembersLeaveTerm(term)
+}
+
+// awaitMembersLeaveTerm waits until every member that responds has a later term, but at most one election timeout. Until then, members
+// forward proposals to this former leader. If it closed their streams, the outcome of these proposals could be unknown.
+func (n *Node) awaitMembersLeaveTerm(term uint64) {
+	ctx, cancel := context.WithTimeout(context.Background(), n.cfg.Timing.electionTimeout())
+	defer cancel()
+	var members sync.WaitGroup
+	for _, server := range n.servers() {
+		if id := string(server.ID); id != n.id {
+			members.Go(func() {
+				for ctx.Err() == nil && n.requestTerm(ctx, id) == term {
+					time.Sleep(n.cfg.Timing.CommitDelay)
+				}
+			})
+		}
+	}
+	members.Wait()
+	select {
+	case <-ctx.Done():
+	case <-time.After(n.cfg.Timing.RoundTrip): // for the proposals that are already on their way
 	}
 }
 
