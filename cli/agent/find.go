@@ -8,16 +8,19 @@ import (
 )
 
 var (
-	// leasePattern has no maximum length, because a bounded repetition makes matching several times slower.
-	leasePattern = regexp.MustCompile(`WARDERLEASE[A-Z2-7]{40,}`)
 	// encodedPattern matches text that may be a lease in standard or URL-safe base64.
 	encodedPattern = regexp.MustCompile(`[A-Za-z0-9+/_-]{68,}`)
 	// unescape removes JSON and form escaping from base64 text. It also converts URL-safe base64 to standard base64.
 	unescape = strings.NewReplacer(`\/`, "/", "%2B", "+", "%2b", "+", "%2F", "/", "%2f", "/", "-", "+", "_", "/")
 )
 
-// maxLease is the maximum length of a lease string in bytes.
-const maxLease = 611
+// A lease consists of a prefix and base32 digits.
+const (
+	leasePrefix    = "WARDERLEASE"
+	base32Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
+	minLeaseDigits = 40
+	maxLeaseDigits = 600
+)
 
 // findLease returns the lease with which a request is signed, or "" if it has none. Depending on the broker, the lease is in the URL, in a
 // header or in the body, and sometimes in text that is encoded in base64, for example in a JSON Web Token.
@@ -27,8 +30,8 @@ func findLease(url string, header http.Header, body []byte) string {
 		texts = append(texts, values...)
 	}
 	for _, text := range texts {
-		if lease := leasePattern.FindString(text); lease != "" {
-			return strings.Clone(lease[:min(len(lease), maxLease)]) // a copy, so that the stored lease does not keep the request in memory
+		if lease := findPlainLease(text); lease != "" {
+			return lease
 		}
 	}
 	for _, text := range texts {
@@ -37,6 +40,20 @@ func findLease(url string, header http.Header, body []byte) string {
 		}
 	}
 	return ""
+}
+
+// findPlainLease returns the first lease in a text, or "".
+func findPlainLease(text string) string {
+	for {
+		_, encoded, found := strings.Cut(text, leasePrefix)
+		if !found {
+			return ""
+		}
+		text = strings.TrimLeft(encoded, base32Alphabet)
+		if length := len(encoded) - len(text); length >= minLeaseDigits {
+			return leasePrefix + encoded[:min(length, maxLeaseDigits)]
+		}
+	}
 }
 
 func findEncodedLease(text string) string {
@@ -51,8 +68,8 @@ func findEncodedLease(text string) string {
 			if err != nil {
 				continue
 			}
-			if lease := leasePattern.Find(decoded); lease != nil {
-				return string(lease[:min(len(lease), maxLease)])
+			if lease := findPlainLease(string(decoded)); lease != "" {
+				return lease
 			}
 		}
 	}

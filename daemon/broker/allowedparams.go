@@ -228,7 +228,10 @@ func (p *Profile) placesChangedBySigning(r *parsedRequest) map[place]bool {
 		for _, at := range s.Strip {
 			add(at)
 		}
-		for _, a := range slices.Concat(s.Insert, s.Place) {
+		for _, a := range s.Insert {
+			add(a.At)
+		}
+		for _, a := range s.Place {
 			add(a.At)
 		}
 	}

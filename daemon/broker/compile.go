@@ -4,6 +4,7 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -186,9 +187,13 @@ func (op operation) compile(n exprNode, args []expression) (expression, error) {
 		if run, err = op.bind(literals); err != nil {
 			return expression{}, fmt.Errorf("%s: %w", n.name, err)
 		}
+		if len(literals) == len(args) {
+			args = nil // run has them already
+		}
 	}
 	return expression{result: op.result, evaluate: func(e *evaluation) (value, error) {
 		first := len(e.arguments)
+		e.arguments = slices.Grow(e.arguments, len(args))
 		defer func() { e.arguments = e.arguments[:first] }()
 		for i := range args {
 			v, err := args[i].evaluate(e)

@@ -97,17 +97,22 @@ func addInputOperations(ops map[string]operation) {
 		}
 		return textOrAbsent(o.onlyElement(string(a[0].bytes)))
 	}}
-	ops["param"] = operation{params: one, variadic: true, result: typeText, run: (*evaluation).firstParam}
-	ops["param_named"] = operation{params: []valueType{typeText}, result: typeText, run: func(e *evaluation, a []value) (value, error) {
-		return e.firstParam(a)
+	ops["param"] = operation{params: one, variadic: true, result: typeText, bind: func(names []string) (operationFunc, error) {
+		return func(e *evaluation, _ []value) (value, error) { return e.firstParam(names...) }, nil
 	}}
-	ops["is"] = operation{params: two, variadic: true, result: typeBool, run: paramMatcher(strings.EqualFold)}
-	ops["contains"] = operation{params: two, variadic: true, result: typeBool, run: paramMatcher(func(param, text string) bool {
+	ops["param_named"] = operation{params: []valueType{typeText}, result: typeText, run: func(e *evaluation, a []value) (value, error) {
+		return e.firstParam(string(a[0].bytes))
+	}}
+	ops["is"] = operation{params: two, variadic: true, result: typeBool, bind: paramMatcher(strings.EqualFold)}
+	ops["contains"] = operation{params: two, variadic: true, result: typeBool, bind: paramMatcher(func(param, text string) bool {
 		return strings.Contains(strings.ToLower(param), strings.ToLower(text))
 	})}
-	ops["on"] = operation{params: one, result: typeBool, run: func(e *evaluation, a []value) (value, error) {
-		off, err := paramMatcher(strings.EqualFold)(e, []value{a[0], textValue(""), textValue("false"), textValue("0"), textValue("no"), textValue("n"), textValue("off")})
-		return boolValue(!off.isTrue), err
+	ops["on"] = operation{params: one, result: typeBool, bind: func(name []string) (operationFunc, error) {
+		off := []string{"", "false", "0", "no", "n", "off"}
+		return func(e *evaluation, _ []value) (value, error) {
+			isOff, err := e.paramMatches(name[0], off, strings.EqualFold)
+			return boolValue(!isOff), err
+		}, nil
 	}}
 	ops["bit"] = operation{params: two, result: typeBool, check: checkBitMask, run: (*evaluation).paramHasBit}
 }
@@ -129,9 +134,9 @@ func (e *evaluation) param(name string) (string, error) {
 }
 
 // firstParam implements the operation param(name, …). It returns the first of the parameters that the request has.
-func (e *evaluation) firstParam(names []value) (value, error) {
+func (e *evaluation) firstParam(names ...string) (value, error) {
 	for _, name := range names {
-		if s, err := e.param(string(name.bytes)); !errors.Is(err, errAbsent) {
+		if s, err := e.param(name); !errors.Is(err, errAbsent) {
 			return textValue(s), err
 		}
 	}
@@ -139,15 +144,22 @@ func (e *evaluation) firstParam(names []value) (value, error) {
 }
 
 // paramMatcher builds an operation f(name, text, …). The operation reports whether the named parameter matches any of the texts.
-// A missing parameter counts as empty.
-func paramMatcher(matches func(param, text string) bool) func(*evaluation, []value) (value, error) {
-	return func(e *evaluation, a []value) (value, error) {
-		param, err := e.param(string(a[0].bytes))
-		if err != nil && !errors.Is(err, errAbsent) {
-			return value{}, err
-		}
-		return boolValue(slices.ContainsFunc(a[1:], func(v value) bool { return matches(param, string(v.bytes)) })), nil
+func paramMatcher(matches func(param, text string) bool) func([]string) (operationFunc, error) {
+	return func(literals []string) (operationFunc, error) {
+		return func(e *evaluation, _ []value) (value, error) {
+			found, err := e.paramMatches(literals[0], literals[1:], matches)
+			return boolValue(found), err
+		}, nil
 	}
+}
+
+// paramMatches reports whether the named parameter matches any of the texts. A missing parameter counts as empty.
+func (e *evaluation) paramMatches(name string, texts []string, matches func(param, text string) bool) (bool, error) {
+	param, err := e.param(name)
+	if err != nil && !errors.Is(err, errAbsent) {
+		return false, err
+	}
+	return slices.ContainsFunc(texts, func(text string) bool { return matches(param, text) }), nil
 }
 
 // paramHasBit implements the operation bit(name, mask). It reports whether any bit of mask is set in the named integer parameter.

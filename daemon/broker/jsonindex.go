@@ -41,6 +41,7 @@ type jsonNode struct {
 // exactly the bytes that were signed.
 type jsonIndex struct {
 	text      []byte
+	source    string     // the same as text; names and values share its memory
 	nodes     []jsonNode // each object or array comes before its contents
 	byPointer map[string]int
 }
@@ -52,7 +53,7 @@ func indexJSON(text []byte) (*jsonIndex, error) {
 		return nil, malformed("the JSON text is invalid")
 	}
 	expected := min(bytes.Count(text, []byte(","))+2, 64) // values
-	x := &jsonIndex{text: text, nodes: make([]jsonNode, 0, expected), byPointer: make(map[string]int, expected)}
+	x := &jsonIndex{text: text, source: string(text), nodes: make([]jsonNode, 0, expected), byPointer: make(map[string]int, expected)}
 	_, err := x.add(0, jsonNode{parent: -1})
 	return x, err
 }
@@ -85,7 +86,7 @@ func (x *jsonIndex) add(at int, node jsonNode) (end int, err error) {
 		if length := bytes.IndexAny(x.text[node.start:], " \t\r\n,]}"); length >= 0 {
 			end = node.start + length
 		}
-		x.nodes[i].value = string(x.text[node.start:end])
+		x.nodes[i].value = x.source[node.start:end]
 	}
 	x.nodes[i].end, x.nodes[i].after = end, len(x.nodes)
 	return end, nil
@@ -136,10 +137,11 @@ func (x *jsonIndex) readString(start int) (text string, end int) {
 	}
 	end++
 	if isEscaped {
-		_ = json.Unmarshal(x.text[start:end], &text) // cannot fail, because the text is valid
-		return text, end
+		var decoded string
+		_ = json.Unmarshal(x.text[start:end], &decoded) // cannot fail, because the text is valid
+		return decoded, end
 	}
-	return string(x.text[start+1 : end-1]), end
+	return x.source[start+1 : end-1], end
 }
 
 var escapePointer = strings.NewReplacer("~", "~0", "/", "~1") // RFC 6901 section 3

@@ -156,12 +156,14 @@ func keyedHash(_ *evaluation, a []value) (value, error) {
 
 // splitAndSelect implements the operation part(text, separator, index). It splits a text at the separator and returns the part with the index, from 0.
 func splitAndSelect(_ *evaluation, a []value) (value, error) {
-	parts := bytes.Split(a[0].bytes, a[1].bytes)
-	i := int(a[2].bytes[0] - '0')
-	if i >= len(parts) {
-		return value{}, errAbsent
+	skip := a[2].bytes[0] - '0'
+	for part := range bytes.SplitSeq(a[0].bytes, a[1].bytes) {
+		if skip == 0 {
+			return value{bytes: part}, nil
+		}
+		skip--
 	}
-	return value{bytes: parts[i]}, nil
+	return value{}, errAbsent
 }
 
 func checkSplitArgs(literals []string) error {

@@ -29,9 +29,11 @@ func parseParams(raw string) (paramList, error) {
 	if raw == "" {
 		return p, nil
 	}
-	if strings.Count(raw, "&") >= maxParams {
+	count := strings.Count(raw, "&") + 1
+	if count > maxParams {
 		return p, malformed("the request has more than %d parameters", maxParams)
 	}
+	p.pairs = make([]pair, 0, count)
 	for part := range strings.SplitSeq(raw, "&") {
 		rawName, rawValue, _ := strings.Cut(part, "=")
 		name, err := url.QueryUnescape(rawName)
@@ -107,17 +109,17 @@ func (p *paramList) set(name, value string) {
 
 // String returns the parameters as they were written.
 func (p *paramList) String() string {
-	var b strings.Builder
+	text := make([]byte, 0, 512) // on the stack, and long enough for most orders
 	for _, q := range p.pairs {
 		if q.removed {
 			continue
 		}
-		if b.Len() > 0 {
-			b.WriteByte('&')
+		if len(text) > 0 {
+			text = append(text, '&')
 		}
-		b.WriteString(q.raw)
+		text = append(text, q.raw...)
 	}
-	return b.String()
+	return string(text)
 }
 
 // sorted returns the parameters as they were written, sorted by name.

@@ -48,7 +48,7 @@ func (at place) String() string { return string(at.kind) + ":" + at.name }
 // paramLists returns the query, the form or both, depending on kind.
 // A parameter that was removed goes back into its original list. A new parameter goes into the last list.
 func (p *parsedRequest) paramLists(kind placeKind) []*paramList {
-	var lists []*paramList
+	lists := make([]*paramList, 0, 2)
 	if kind == placeQuery || kind == placeParam {
 		lists = append(lists, &p.query)
 	}

@@ -7,6 +7,7 @@ import (
 	"mime"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -115,7 +116,7 @@ func (p *parsedRequest) setURL(raw string, profile *Profile) error {
 		return malformed("the URL has no path")
 	}
 	p.scheme, p.host = scheme, rest[:slash]
-	if port := fmt.Sprint(":", profile.Port); profile.Port != 0 && strings.HasSuffix(p.host, port) {
+	if port := ":" + strconv.Itoa(int(profile.Port)); profile.Port != 0 && strings.HasSuffix(p.host, port) {
 		p.host, p.port = strings.TrimSuffix(p.host, port), port
 	}
 	if !validHost(p.host) {
@@ -382,11 +383,11 @@ func (p *parsedRequest) body() []byte {
 }
 
 func (p *parsedRequest) url() string {
-	u := p.scheme + "://" + p.host + p.port + p.path
-	if q := p.query.String(); q != "" || p.hasQuery {
-		u += "?" + q
+	query, separator := p.query.String(), ""
+	if query != "" || p.hasQuery {
+		separator = "?"
 	}
-	return u
+	return p.scheme + "://" + p.host + p.port + p.path + separator + query
 }
 
 // clone returns a copy that can be signed without changing p.

@@ -21,13 +21,17 @@ type Signed struct {
 // removed is the placeholder text that replaces a secret in a response.
 const removed = "removed-by-warder"
 
-// minHidden is the minimum length of a value that Clean redacts. Shorter values would also match harmless text.
+// minHidden is the minimum length of a value that RedactSecrets removes. Shorter values would also match harmless text.
 const minHidden = 8
 
 // newSigned returns a signed request. placed are the keys and signatures that signing has written into it.
 func newSigned(c *Call, r *parsedRequest, placed []string) Signed {
 	s := Signed{Request: r.toRequest(), Class: c.Class(), profile: c.profile}
 	for _, text := range placed {
+		if len(text) >= minHidden && isAlphanumeric(text) { // as most keys and signatures are; no encoding changes such a text
+			s.hidden = append(s.hidden, []byte(text))
+			continue
+		}
 		decoded, err := url.QueryUnescape(text)
 		if err != nil || strings.ContainsRune(text, '+') {
 			decoded = text
@@ -44,6 +48,10 @@ func newSigned(c *Call, r *parsedRequest, placed []string) Signed {
 		}
 	}
 	return s
+}
+
+func isAlphanumeric(text string) bool {
+	return strings.Trim(text, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") == ""
 }
 
 // longestAlphanumericRun returns the longest part of a secret without punctuation. A response can escape punctuation in many ways, such as \u002B, %2b or
@@ -64,7 +72,7 @@ func longestAlphanumericRun(secret string) string {
 	return withDigit
 }
 
-// addSecretToRedact adds a secret to those that Clean removes, in every form in which a response could contain it.
+// addSecretToRedact adds a secret to those that RedactSecrets removes, in every form in which a response could contain it.
 func (s *Signed) addSecretToRedact(secret string) {
 	if len(secret) < minHidden {
 		return
