@@ -14,10 +14,11 @@ const maxCached = 4096
 
 // signer contains the decoded fields of a credential's active version, with which the credential signs.
 type signer struct {
-	revision uint64 // the credential's revision when its fields were decoded
-	profile  string
-	version  uint32
-	fields   *broker.Fields
+	revision  uint64 // the credential's revision when its fields were decoded
+	checkedAt uint64 // the database's version when the revision was last read
+	profile   string
+	version   uint32
+	fields    *broker.Fields
 }
 
 // Sign signs call with the credential's active version. Pass the same call that the policies allowed.
@@ -44,11 +45,14 @@ func (s *Store) Resign(ctx context.Context, h Handle, call broker.LeasedCall, no
 	return signed, h.wrapError(err)
 }
 
-// activeSigner returns the signer of the active version. It always reads the credential's revision, so that a retired version never
-// signs again.
-func (s *Store) activeSigner(ctx context.Context, h Handle) (active signer, err error) {
-	err = s.read(ctx, h, func(tx *kv.Tx, entry keystore.Entry) (err error) {
-		var ok bool
+// activeSigner returns the signer of the active version. After any change of the database it reads the credential's revision again,
+// so that a retired version never signs.
+func (s *Store) activeSigner(ctx context.Context, h Handle) (signer, error) {
+	active, dbVersion, ok := s.cachedIfUnchanged(h)
+	if ok {
+		return active, nil
+	}
+	err := s.read(ctx, h, func(tx *kv.Tx, entry keystore.Entry) (err error) {
 		if active, ok = s.cached(h, entry.Revision); !ok {
 			active, err = s.newSigner(tx, entry)
 		}
@@ -58,6 +62,7 @@ func (s *Store) activeSigner(ctx context.Context, h Handle) (active signer, err 
 		s.removeFromCache(h)
 		return signer{}, err
 	}
+	active.checkedAt = dbVersion
 	s.addToCache(h, active)
 	return active, nil
 }
@@ -83,6 +88,9 @@ func (s *Store) newSigner(tx *kv.Tx, entry keystore.Entry) (signer, error) {
 
 // Profile returns the name of the credential's broker profile.
 func (s *Store) Profile(ctx context.Context, h Handle) (profile string, err error) {
+	if active, _, ok := s.cachedIfUnchanged(h); ok {
+		return active.profile, nil
+	}
 	err = s.read(ctx, h, func(_ *kv.Tx, entry keystore.Entry) (err error) {
 		if cached, ok := s.cached(h, entry.Revision); ok {
 			profile = cached.profile
@@ -92,6 +100,16 @@ func (s *Store) Profile(ctx context.Context, h Handle) (profile string, err erro
 		return err
 	})
 	return profile, err
+}
+
+// cachedIfUnchanged returns the credential's cached signer. ok is false if there is none, if the node is sealed, or if the database has
+// changed since the signer was checked.
+func (s *Store) cachedIfUnchanged(h Handle) (cached signer, dbVersion uint64, ok bool) {
+	dbVersion, err := s.db.Version()
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	cached, ok = s.cache[h]
+	return cached, dbVersion, ok && err == nil && cached.checkedAt == dbVersion
 }
 
 // cached returns the signer that is in memory for this revision of the credential.
@@ -104,14 +122,12 @@ func (s *Store) cached(h Handle, revision uint64) (signer, bool) {
 
 // addToCache keeps a signer in memory, and evicts an arbitrary signer if the cache is full.
 func (s *Store) addToCache(h Handle, active signer) {
-	if _, ok := s.cached(h, active.revision); ok {
-		return
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.cache[h].revision > active.revision {
 		return // another request has already cached a newer version
 	}
+	delete(s.cache, h)
 	for other := range s.cache {
 		if len(s.cache) < maxCached {
 			break

@@ -216,3 +216,23 @@ func FuzzVerify(f *testing.F) {
 		}
 	})
 }
+
+// A credential can be replaced by one of another broker. Its leases then need key pairs in that broker's form.
+func TestKeyPairsAreCachedByLeaseAndBroker(t *testing.T) {
+	c := newCluster(t)
+	secrets := func(text, brokerName string) *broker.Fields {
+		profile, _ := c.profiles.Get(brokerName)
+		fields, err := c.Secrets(text, profile)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fields
+	}
+	first := secrets("A", "binance")
+	if secrets("A", "binance") != first || secrets("B", "binance") == first || secrets("A", "kraken") == first {
+		t.Error("the cache must return a key pair only for the same lease and broker")
+	}
+	if c.ClearCache(); secrets("A", "binance") == first {
+		t.Error("a sealed node has kept a key pair")
+	}
+}

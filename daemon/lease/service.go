@@ -45,6 +45,7 @@ type Config struct {
 type Service struct {
 	cfg     Config
 	decoded token.ClaimsCache[Claims]
+	secrets token.ClaimsCache[*broker.Fields] // deriving a key pair takes longer than verifying a signature
 	misuses misuseLog
 }
 
@@ -170,9 +171,20 @@ func (s *Service) Secrets(text string, profile *broker.Profile) (*broker.Fields,
 	if err != nil {
 		return nil, err
 	}
+	digest := sha256.Sum256([]byte(profile.Name + " " + text))
+	if fields, ok := s.secrets.Find(digest); ok {
+		return fields, nil
+	}
 	values, err := profile.LeaseFields(text, k.deriveSecret(text))
 	if err != nil {
 		return nil, err
 	}
-	return profile.DecodeFields(values)
+	fields, err := profile.DecodeFields(values)
+	if err == nil {
+		s.secrets.Add(digest, fields)
+	}
+	return fields, err
 }
+
+// ClearCache removes the leases' key pairs from memory. The node calls it when it is sealed.
+func (s *Service) ClearCache() { s.secrets.Clear() }

@@ -43,6 +43,7 @@ func (s systemService) Seal(context.Context, *warderv1.SealRequest) (*warderv1.S
 	s.Keeper.Seal()
 	s.Keys.ClearCache()
 	s.Credentials.ClearCache()
+	s.Leases.ClearCache()
 	return &warderv1.SealResponse{Sealed: s.Keeper.Sealed()}, nil
 }
 

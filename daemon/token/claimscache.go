@@ -36,3 +36,10 @@ func (c *ClaimsCache[C]) Add(digest [sha256.Size]byte, claims C) {
 	}
 	c.recent[digest] = claims
 }
+
+// Clear empties the cache.
+func (c *ClaimsCache[C]) Clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.recent, c.older = nil, nil
+}

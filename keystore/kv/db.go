@@ -90,6 +90,20 @@ func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
 	return tx.err
 }
 
+// Version returns a number that grows with every change of the data. A cache can call Version, then read a value, and keep the value
+// until the number changes. Version fails if the node is sealed, or if the store is closed or has failed.
+func (db *DB) Version() (uint64, error) {
+	if _, err := db.keys.Keyring(); err != nil {
+		return 0, err
+	}
+	if err := db.store.checkUsable(); err != nil {
+		return 0, err
+	}
+	db.store.mu.RLock()
+	defer db.store.mu.RUnlock()
+	return db.store.state.revision, nil
+}
+
 // Update calls fn and proposes its changes, on condition that nothing that fn has read has changed. If something has changed,
 // Update calls fn again with a new view, up to 16 times, and then returns [ErrConflict]. It also calls fn again if the data key
 // that encrypted the change is being retired, as soon as the node has a new one; otherwise it returns [ErrStaleKey]. fn must
