@@ -52,6 +52,7 @@ type Log struct {
 	searching chan struct{} // capacity 1: only one search runs at a time
 
 	wake       chan struct{} // capacity 1: tells writeLoop that records wait
+	flushTimer *time.Timer   // tells writeLoop that a group has waited for relaxedInterval; set and stopped under mu
 	markBehind chan struct{} // capacity 1: tells markLoop that the mark is out of date
 	quit       chan struct{} // closed by Close
 	running    sync.WaitGroup
@@ -82,7 +83,7 @@ func Open(cfg Config) (*Log, error) {
 		return nil, fmt.Errorf("audit log: %w", err)
 	}
 	l := &Log{cfg: cfg, key: key, refusals: refusalCounter{byCause: map[refusalCause]*Record{}}, searching: make(chan struct{}, 1),
-		wake: make(chan struct{}, 1), markBehind: make(chan struct{}, 1), quit: make(chan struct{})}
+		flushTimer: time.NewTimer(relaxedInterval), wake: make(chan struct{}, 1), markBehind: make(chan struct{}, 1), quit: make(chan struct{})}
 	l.buffers.New = func() any { b := make([]byte, 0, 1024); return &b }
 	unchecked, err := l.openFiles()
 	if err != nil {
@@ -105,31 +106,14 @@ func Open(cfg Config) (*Log, error) {
 //   - [ErrUnavailable] or [ErrClosed]: the log accepts no records.
 //   - An error of the context: the record may still be written.
 func (l *Log) Append(ctx context.Context, r Record) (uint64, error) {
-	if err := ctx.Err(); err != nil {
-		return 0, fmt.Errorf("append to the audit log: %w", err)
+	g, index, err := l.add(ctx, &r, l.cfg.Mode)
+	if err != nil || l.cfg.Mode == Relaxed {
+		return index, err
 	}
-	if err := l.prepareRecord(&r); err != nil {
-		return 0, err
-	}
-	buffer := l.buffers.Get().(*[]byte)
-	defer l.buffers.Put(buffer)
-	prefixed, err := r.AppendBinary(append((*buffer)[:0], 0)) // 0 is the prefix of a leaf's hash (RFC 6962, section 2.1)
-	if err != nil {
-		return 0, err
-	}
-	*buffer = prefixed
-	g, index, err := l.enqueue(ctx, prefixed)
-	if err != nil {
-		return 0, err
-	}
-	if l.cfg.Mode == Durable && ctx.Done() == nil {
+	if ctx.Done() == nil {
 		l.writeNow()
 	} else {
 		l.wakeWriter()
-	}
-	l.appended.Add(1)
-	if l.cfg.Mode == Relaxed {
-		return index, nil
 	}
 	select {
 	case <-g.done:
@@ -137,6 +121,35 @@ func (l *Log) Append(ctx context.Context, r Record) (uint64, error) {
 	case <-ctx.Done():
 		return index, fmt.Errorf("append to the audit log: it is unknown whether record %d was written: %w", index, ctx.Err())
 	}
+}
+
+// AppendAsync adds a record like [Log.Append], but does not wait for the disk. The record shares the fsync of the next durable record.
+// If no such record follows within 5 ms, the log writes it alone.
+func (l *Log) AppendAsync(ctx context.Context, r Record) error {
+	_, _, err := l.add(ctx, &r, Relaxed)
+	return err
+}
+
+// add encodes a record and queues it for the disk. It returns the record's group and index.
+func (l *Log) add(ctx context.Context, r *Record, mode Mode) (*group, uint64, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, 0, fmt.Errorf("append to the audit log: %w", err)
+	}
+	if err := l.prepareRecord(r); err != nil {
+		return nil, 0, err
+	}
+	buffer := l.buffers.Get().(*[]byte)
+	defer l.buffers.Put(buffer)
+	prefixed, err := r.AppendBinary(append((*buffer)[:0], 0)) // 0 is the prefix of a leaf's hash (RFC 6962, section 2.1)
+	if err != nil {
+		return nil, 0, err
+	}
+	*buffer = prefixed
+	g, index, err := l.enqueue(ctx, prefixed, mode)
+	if err == nil {
+		l.appended.Add(1)
+	}
+	return g, index, err
 }
 
 // prepareRecord sets the record's node and time if they are missing. It also converts an IPv4 address in IPv6 form to IPv4, and removes
@@ -159,7 +172,7 @@ func (l *Log) prepareRecord(r *Record) error {
 
 // enqueue adds a record (a 0 byte, then its encoding) to the waiting group, and returns the group and the record's index. It blocks while
 // too many records wait for the disk.
-func (l *Log) enqueue(ctx context.Context, prefixed []byte) (*group, uint64, error) {
+func (l *Log) enqueue(ctx context.Context, prefixed []byte, mode Mode) (*group, uint64, error) {
 	leaf := prefixed[1:]
 	hash, sum := sha256.Sum256(prefixed), crc32.Checksum(leaf, castagnoli)
 	for {
@@ -173,6 +186,11 @@ func (l *Log) enqueue(ctx context.Context, prefixed []byte) (*group, uint64, err
 			index := l.next
 			l.next++
 			g.add(index, leaf, hash, sum)
+			if mode == Durable {
+				g.urgent = true
+			} else if index == g.first {
+				l.flushTimer.Reset(relaxedInterval)
+			}
 			l.mu.Unlock()
 			return g, index, nil
 		}

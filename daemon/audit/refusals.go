@@ -150,7 +150,7 @@ func (l *Log) writeRefusals() error {
 	for _, r := range l.refusals.take() {
 		prefixed, err := r.AppendBinary([]byte{0}) // 0 is the prefix of a leaf's hash (RFC 6962, section 2.1)
 		if err == nil {
-			last, _, err = l.enqueue(context.Background(), prefixed)
+			last, _, err = l.enqueue(context.Background(), prefixed, Durable)
 		}
 		if err != nil {
 			return err

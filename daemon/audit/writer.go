@@ -3,7 +3,6 @@ package audit
 import (
 	"fmt"
 	"os"
-	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -13,13 +12,14 @@ func (l *Log) writeLoop() {
 	for {
 		select {
 		case <-l.wake:
-			l.delayInRelaxedMode()
-			for l.hasWaitingRecords() {
-				l.write()
-			}
+		case <-l.flushTimer.C:
+			l.write()
 		case <-l.quit:
 			l.write()
 			return
+		}
+		for l.hasUrgentRecords() {
+			l.write()
 		}
 	}
 }
@@ -39,28 +39,15 @@ func (l *Log) writeNow() {
 	}
 	l.writeWaitingGroup()
 	l.writing.Unlock()
-	if l.hasWaitingRecords() {
+	if l.hasUrgentRecords() {
 		l.wakeWriter()
 	}
 }
 
-func (l *Log) hasWaitingRecords() bool {
+func (l *Log) hasUrgentRecords() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.waiting.leaves) > 0
-}
-
-// delayInRelaxedMode waits for relaxedInterval in Relaxed mode, so that more records share one fsync.
-func (l *Log) delayInRelaxedMode() {
-	if l.cfg.Mode != Relaxed {
-		return
-	}
-	timer := time.NewTimer(relaxedInterval)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-l.quit:
-	}
+	return l.waiting.urgent
 }
 
 // write waits until any write in progress has finished, and then writes the queued records to disk.
@@ -97,6 +84,7 @@ func (l *Log) takeWaitingGroup() *group {
 	if len(g.leaves) == 0 {
 		return nil
 	}
+	l.flushTimer.Stop()
 	l.waiting = newGroup(l.next)
 	l.waiting.frames, l.waiting.leaves, l.spare = l.spare.frames, l.spare.leaves, group{}
 	if g.taken != nil {
