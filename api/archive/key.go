@@ -63,8 +63,8 @@ func (k *Key) CheckAuthor(m *Manifest) error {
 //
 //	nonce 12 | AES-256-GCM of the S2 block | tag 16 | Ed25519 signature 64
 func (k *Key) sealFile(name string, chunk []byte) []byte {
-	compressed := s2.Encode(nil, chunk)
-	file := k.aead.Seal(make([]byte, 0, len(compressed)+k.aead.Overhead()+ed25519.SignatureSize), nil, compressed, []byte(name))
+	compressed := s2.Encode(make([]byte, s2.MaxEncodedLen(len(chunk))+k.aead.Overhead()+ed25519.SignatureSize), chunk)
+	file := k.aead.Seal(compressed[:0], nil, compressed, []byte(name))
 	return append(file, ed25519.Sign(k.signing, signedMessage(name, file))...)
 }
 

@@ -56,6 +56,7 @@ func AnswerQuery(log *audit.Log, node seal.NodeIdentity, request []byte) (respon
 	if query.Origin != log.Origin().String() {
 		return nil, errors.New("the node has started a new audit log")
 	}
+	response = make([]byte, 0, archive.ChunkSize)
 	for entry, err := range log.Range(query.From, query.To) {
 		if err != nil {
 			return nil, err

@@ -21,11 +21,8 @@ const (
 	// While the node serves requests, a job pauses after each timeSlice, for pauseFactor times as long as it has worked.
 	// docs/performance.md shows the effect on requests.
 	timeSlice   = 300 * time.Microsecond
-	pauseFactor = 15
-	// writePauseFactor replaces pauseFactor for steps that write to the disk. It is larger, because most of the writing happens on other
-	// threads, where the job does not measure it.
-	writePauseFactor = 60
-	maxPause         = 150 * time.Millisecond // a longer slice has waited for the network or the disk
+	pauseFactor = 24
+	maxPause    = 150 * time.Millisecond // a longer slice has waited for the network or the disk
 	// busyRate is the number of requests per second from which a job pauses.
 	busyRate = 10
 	// A job stops pausing after maxSlowTime, or when the cluster has applied maxBacklog more Raft entries. Otherwise changes could arrive
@@ -102,18 +99,10 @@ func (j *job) advance(ctx context.Context, amount int) error {
 		j.reportNow()
 	}
 	if j.load != nil && j.load.shouldPause() && ctx.Err() == nil {
-		time.Sleep(j.pauseAfter(worked, amount))
+		time.Sleep(min(pauseFactor*worked, maxPause))
 	}
 	j.resumed = time.Now()
 	return ctx.Err()
-}
-
-// pauseAfter returns how long the job pauses. A step that counts records, or advances by 0, only reads and gets the shorter pause.
-func (j *job) pauseAfter(worked time.Duration, amount int) time.Duration {
-	if j.unit == recordsUnit || amount == 0 {
-		return min(pauseFactor*worked, maxPause)
-	}
-	return min(writePauseFactor*worked, maxPause)
 }
 
 // throttle returns a function that lets the job pause until ctx ends. It returns nil for a job that never pauses.

@@ -50,10 +50,19 @@ const (
 
 func (m writeMode) applyTo(opt badger.Options) badger.Options {
 	if m == smallBulkWrites {
-		const fileSize = 2 << 20
+		const fileSize = 1 << 20
 		opt = opt.WithMemTableSize(fileSize).WithValueLogFileSize(fileSize)
 	}
 	return opt.WithSyncWrites(m == syncedWrites)
+}
+
+// maxBatch returns the number of bytes after which a restore writes its rows. Badger's own limit ignores the size of large values, so
+// one of its batches could hold gigabytes in memory.
+func (m writeMode) maxBatch() int {
+	if m == smallBulkWrites {
+		return 16 << 10 // Badger writes a batch without pausing
+	}
+	return 8 << 20
 }
 
 // badgerLog passes Badger's messages to slog and remembers the first error. Badger only logs an error if it cannot sync its

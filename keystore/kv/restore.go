@@ -103,21 +103,17 @@ func (s *Store) writeRows(in *hashReader, st storeSummary, number uint64) error 
 	if err != nil {
 		return err
 	}
-	err = recoverPanic(func() error { return s.copyRows(g.db, in, st) })
+	err = recoverPanic(func() error { return s.copyRows(g.db, in, st, mode.maxBatch()) })
 	return errors.Join(err, g.db.Close(), g.log.err())
 }
 
-// maxRestoreBatch is the number of bytes after which a restore writes its rows. Badger's own limit ignores the size of large values, so
-// one of its batches could hold gigabytes in memory.
-const maxRestoreBatch = 8 << 20
-
 // copyRows copies a snapshot's rows and its state to db.
-func (s *Store) copyRows(db *badger.DB, in *hashReader, st storeSummary) error {
+func (s *Store) copyRows(db *badger.DB, in *hashReader, st storeSummary, maxBatch int) error {
 	w := db.NewWriteBatch()
 	defer func() { w.Cancel() }()
 	rows, batchSize := 0, 0
 	err := in.verify(st, func(key []byte, r row) error {
-		batchIsFull := batchSize >= maxRestoreBatch
+		batchIsFull := batchSize >= maxBatch
 		if rows++; rows%1024 == 0 || batchIsFull {
 			if err := s.checkSpace(); err != nil {
 				return err
@@ -129,7 +125,7 @@ func (s *Store) copyRows(db *badger.DB, in *hashReader, st storeSummary) error {
 			}
 			w, batchSize = db.NewWriteBatch(), 0
 		}
-		batchSize += len(r)
+		batchSize += len(key) + len(r)
 		return w.Set(key, r)
 	})
 	if err != nil {

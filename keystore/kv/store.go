@@ -35,8 +35,8 @@ type StoreConfig struct {
 	Reserve uint64
 	// Free returns the number of free bytes on the disk of dir. Nil asks the file system.
 	Free func(dir string) (uint64, error)
-	// Throttle is for a store that shares its machine with more urgent work. If it is set, the store restores snapshots into small
-	// files. It also calls Throttle, which may sleep, for each row that it reads back.
+	// Throttle is for a store that shares its machine with more urgent work. If it is set, the store restores snapshots in small
+	// batches and files. It also calls Throttle, which may sleep, for each row that it reads back.
 	Throttle func()
 }
 

@@ -69,10 +69,14 @@ func (f Folder) Get(_ context.Context, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if info, err := file.Stat(); err == nil && !info.Mode().IsRegular() {
+	info, err := file.Stat()
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	if !info.Mode().IsRegular() {
 		return nil, errors.Join(fmt.Errorf("%w: %s is not a regular file", fs.ErrNotExist, path), file.Close())
 	}
-	return readLimited(file)
+	return readLimited(file, info.Size())
 }
 
 // List implements [Store]. It leaves out the temporary files of an interrupted Put.

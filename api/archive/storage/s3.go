@@ -90,9 +90,9 @@ func (b *bucket) Put(ctx context.Context, name string, data []byte) error {
 func (b *bucket) Get(ctx context.Context, name string) (data []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s3Timeout)
 	defer cancel()
-	object, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+	object, info, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
 	if err == nil {
-		data, err = readLimited(object)
+		data, err = readLimited(object, info.Size)
 	}
 	return data, b.wrapError("read", name, err)
 }

@@ -2,6 +2,7 @@
 package storage
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -53,7 +54,10 @@ func Open(cfg Config) (Store, error) {
 	}
 }
 
-func readLimited(file io.ReadCloser) ([]byte, error) {
+// readLimited reads up to MaxFileSize bytes, and closes the file. expectedSize only sizes the buffer.
+func readLimited(file io.ReadCloser, expectedSize int64) ([]byte, error) {
 	defer file.Close()
-	return io.ReadAll(io.LimitReader(file, MaxFileSize))
+	content := bytes.NewBuffer(make([]byte, 0, min(max(expectedSize, 0), MaxFileSize)+bytes.MinRead))
+	_, err := content.ReadFrom(io.LimitReader(file, MaxFileSize))
+	return content.Bytes(), err
 }

@@ -25,7 +25,9 @@ func TestBackup(t *testing.T) {
 	writer.fill(t, dial(t, node, &operator, 64), credentials)
 	bot := createFixtures(t, cluster)
 	wait := func() { testcluster.Sleep(t, time.Duration(shortOrLong(100, 30_000))*time.Millisecond) }
-	wait() // until the node has written its snapshot
+	for range 3 { // until Badger has merged its files and Raft has written its snapshot
+		wait()
+	}
 	readers, read := dial(t, node, bot.certificate, 16), readSecret.request(bot)
 
 	backups := &table{title: "Backups, including their verification", columns: []string{"backup", "node", "records", "size", "time, s"}}
