@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net/http"
-	"net/url"
 	"os"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -35,11 +34,7 @@ func (m *member) cancelOpenOrders(ctx context.Context, by *access.Request, of cr
 
 // connectToBrokers returns the node's connections to brokers.
 func (m *member) connectToBrokers(profiles *broker.Registry) (*rest.Connections, error) {
-	var proxy *url.URL
 	var roots *x509.CertPool
-	if m.cfg.Brokers.Proxy != "" {
-		proxy = &url.URL{Scheme: "http", Host: m.cfg.Brokers.Proxy}
-	}
 	if file := m.cfg.Brokers.CAFile; file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -50,7 +45,7 @@ func (m *member) connectToBrokers(profiles *broker.Registry) (*rest.Connections,
 			return nil, fmt.Errorf("brokers.ca_file: %s contains no certificate in PEM format", file)
 		}
 	}
-	return rest.NewConnections(proxy, roots, profiles), nil
+	return rest.NewConnections(m.cfg.Brokers.Proxy, roots, profiles), nil
 }
 
 // apiHandler serves the API, the OAuth endpoints and the gateway over TLS.

@@ -273,7 +273,6 @@ func (m *member) runServices(ctx context.Context) error {
 	})
 	m.logger.Info("the node runs", "cluster", m.identity.saved.Load().ClusterName, "api", fmt.Sprint(listeners.Addresses()), "cluster_address", m.cfg.Cluster.Advertise)
 	err = services.Wait()
-	m.brokers.Close()
 	m.connections.Close()
 	m.beginStop(err)
 	stopRaft()

@@ -85,6 +85,9 @@ func closeBody(response *http.Response) {
 // sendToNode makes one attempt. After a failure, Error.sent is true if the node may have received the whole request.
 func (c *Client) sendToNode(ctx context.Context, e *endpoint, r BrokerRequest) (*http.Response, *Error) {
 	ctx, a := withAttempt(ctx, e)
+	if e.socket != "" {
+		return nil, newError(errors.New("a node's Unix socket accepts no requests to brokers; use an https endpoint"), gateway.Path, a)
+	}
 	// The gateway identifies the caller by certificate and lease. The header Authorization belongs to the bot.
 	ctx = context.WithValue(ctx, withoutTokenKey{}, true)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://endpoint.invalid"+gateway.Path, bytes.NewReader(r.Body))
@@ -133,9 +136,6 @@ func endToEndHeaders(header http.Header) http.Header {
 	kept := http.Header{"User-Agent": nil} // nil: net/http adds none of its own
 	for name, values := range header {
 		canonical := http.CanonicalHeaderKey(name)
-		if strings.HasSuffix(canonical, "Idempotency-Key") {
-			name = strings.ToLower(name) // with the canonical name, net/http would repeat a request that the node may have received
-		}
 		if !slices.Contains(dropped, canonical) && !strings.HasPrefix(canonical, "Warder-") {
 			kept[name] = values
 		}

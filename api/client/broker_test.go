@@ -182,3 +182,14 @@ func TestARequestIsNotRepeatedOnAReusedConnection(t *testing.T) {
 		}
 	}
 }
+
+// The transport for Unix sockets would repeat an order with an Idempotency-Key.
+func TestOrdersAreNotSentOverUnixSockets(t *testing.T) {
+	c, err := client.Dial(client.Config{Endpoints: []string{"unix:///run/warder.sock"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.SendToBroker(t.Context(), order); err == nil || !strings.Contains(err.Error(), "use an https endpoint") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -13,13 +13,15 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"warder/internal/http1"
 )
 
 // transport sends each request to the endpoint in the request's context.
 type transport struct {
 	config  Config
 	network *http.Transport
-	brokers *http.Transport            // for requests to brokers, see newBrokerTransport
+	brokers *http1.Transport           // for requests to brokers, see newBrokerTransport
 	sockets map[string]*http.Transport // path of the unix socket -> transport; not changed after newTransport
 }
 
@@ -39,8 +41,10 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 	}}
 	t.brokers = newBrokerTransport(config)
 	if config.CAFile != "" {
-		useCAFile(t.network, config)
-		useCAFile(t.brokers, config)
+		// net/http cannot do the handshake itself, because the roots of its tls.Config must not change.
+		t.network.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+			return dialNode(ctx, dialer, config, address, "h2", "http/1.1")
+		}
 	}
 	for _, e := range endpoints {
 		if path := e.socket; path != "" {
@@ -55,22 +59,14 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 
 // newBrokerTransport returns the HTTP/1.1 transport for requests to brokers. With HTTP/1.1, each request has a connection of its own while it runs.
 // With HTTP/2, all requests would wait for the goroutines that read and write the same connection.
-func newBrokerTransport(config Config) *http.Transport {
+func newBrokerTransport(config Config) *http1.Transport {
 	dialer := &net.Dialer{
 		Timeout: config.DialTimeout, Control: setTCPUserTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: maxSilence / 2, Interval: maxSilence / 4, Count: 2},
 	}
-	t := &http.Transport{
-		DialContext:         dialer.DialContext,
-		TLSClientConfig:     tlsConfig(config),
-		TLSHandshakeTimeout: config.DialTimeout,
-		DisableCompression:  true,
-		MaxIdleConnsPerHost: 64,
-		IdleConnTimeout:     90 * time.Second,
-		Protocols:           new(http.Protocols),
-	}
-	t.Protocols.SetHTTP1(true)
-	return t
+	return &http1.Transport{IdleTimeout: 90 * time.Second, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+		return dialNode(ctx, dialer, config, address, "http/1.1")
+	}}
 }
 
 // maxSilence limits the wait for a node's TCP acknowledgement during broker requests. After this time, the connection counts as broken.
@@ -110,7 +106,7 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 }
 
 // send sends a request over the endpoint's unix socket if there is one, and otherwise over the given transport.
-func (t *transport) send(request *http.Request, network *http.Transport) (*http.Response, error) {
+func (t *transport) send(request *http.Request, network http.RoundTripper) (*http.Response, error) {
 	a, ok := request.Context().Value(attemptKey{}).(*attempt)
 	if !ok {
 		return nil, errors.New("the request's context has no endpoint")

@@ -133,7 +133,10 @@ func (p *Pipeline) Authorize(ctx context.Context, operation *Operation, request 
 	}
 	prepared := func() {}
 	if err == nil && grant.target.Prepare != nil {
-		prepared = inBackground(grant.target.Prepare)
+		prepared = grant.target.Prepare
+		if p.Audit.Mode() == audit.Durable { // only this mode waits for the disk
+			prepared = inBackground(prepared)
+		}
 	}
 	err = p.recordDecision(ctx, grant, err)
 	prepared()

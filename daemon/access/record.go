@@ -94,6 +94,7 @@ type Outcome struct {
 }
 
 // RecordOutcome writes a second audit record for a granted request, with the broker's result and the latencies.
+// It does not wait for the disk.
 func (g *Grant) RecordOutcome(ctx context.Context, o Outcome) error {
 	facts := map[string]any{"outcome": o.Outcome, "status": int64(o.Status), "node_us": o.BeforeSending.Microseconds(), "broker_us": o.AtBroker.Microseconds()}
 	if o.OrderID != "" && isRecordable(o.OrderID) {
@@ -111,8 +112,7 @@ func (g *Grant) RecordOutcome(ctx context.Context, o Outcome) error {
 	if g.caller.Scope != nil {
 		record.TokenID = g.caller.Scope.ID()
 	}
-	_, err = g.pipeline.Audit.Append(context.WithoutCancel(ctx), record)
-	return err
+	return g.pipeline.Audit.AppendAsync(context.WithoutCancel(ctx), record)
 }
 
 // outcomeAttributeKinds returns the names and types of the attributes in the audit record of an [Outcome].

@@ -4,18 +4,19 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 )
 
 // A broker's DNS can return any address, also one of the node's own machine.
 func TestPrivateAddressesAreRefused(t *testing.T) {
-	local := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the node has connected to %s", r.Host) }))
+	local := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the node has connected to %s", r.Host) }))
 	defer local.Close()
 	_, port, _ := net.SplitHostPort(local.Listener.Addr().String())
-	client := &http.Client{Transport: newTransport(nil, nil)}
+	client := &http.Client{Transport: newTransport("", nil)}
 	for _, host := range []string{"localhost", "127.0.0.1", "::ffff:127.0.0.1"} {
-		if _, err := client.Get("http://" + net.JoinHostPort(host, port)); err == nil {
-			t.Errorf("%s: no error", host)
+		if _, err := client.Get("https://" + net.JoinHostPort(host, port)); err == nil || !strings.Contains(err.Error(), "not a public address") {
+			t.Errorf("%s: got %v", host, err)
 		}
 	}
 }

@@ -1,24 +1,30 @@
 package rest
 
 import (
+	"compress/gzip"
 	"context"
+	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
-	"net/url"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
 	"warder/daemon/broker"
 	"warder/daemon/credential"
+	"warder/internal/http1"
+	"warder/internal/publicip"
 )
 
 // Connections are a node's connections to brokers, with what is left of the brokers' rate limits. They are safe for concurrent use.
 type Connections struct {
-	transport *http.Transport
+	transport *http1.Transport
 	budgets   *rateLimitTracker
 	profiles  *broker.Registry
 
@@ -26,9 +32,45 @@ type Connections struct {
 	lastUsed map[string]time.Time // guarded by mu; when each host last answered a signed request
 }
 
-// NewConnections returns a connection pool for brokers. proxy is optional. roots verify the brokers' certificates; nil selects the system's roots.
-func NewConnections(proxy *url.URL, roots *x509.CertPool, profiles *broker.Registry) *Connections {
+// NewConnections returns a connection pool for brokers. proxy is the host:port of an HTTP proxy, or empty.
+// roots verify the brokers' certificates; nil selects the system's roots.
+func NewConnections(proxy string, roots *x509.CertPool, profiles *broker.Registry) *Connections {
 	return &Connections{transport: newTransport(proxy, roots), budgets: newBudgets(), profiles: profiles, lastUsed: map[string]time.Time{}}
+}
+
+func newTransport(proxy string, roots *x509.CertPool) *http1.Transport {
+	dialer := &net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}
+	if proxy == "" { // a configured proxy may have a private address
+		dialer.Control = publicip.DialControl // a broker's DNS could lead the node into its own network
+	}
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, ClientSessionCache: tls.NewLRUClientSessionCache(0)}
+	return &http1.Transport{IdleTimeout: idleTimeout, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+		return http1.DialTLS(ctx, dialer, proxy, address, config)
+	}}
+}
+
+// roundTrip sends a request once. It allows the broker to compress the response with gzip, and decompresses it.
+func (c *Connections) roundTrip(request *http.Request) (*http.Response, error) {
+	if request.Method != http.MethodHead { // some versions of nginx would send a body (nginx ticket 358)
+		request.Header.Set("Accept-Encoding", "gzip")
+	}
+	response, err := c.transport.RoundTrip(request)
+	if err != nil || !strings.EqualFold(response.Header.Get("Content-Encoding"), "gzip") {
+		return response, err
+	}
+	response.Header.Del("Content-Encoding")
+	decompressed, err := gzip.NewReader(response.Body)
+	if errors.Is(err, io.EOF) { // the body is empty
+		return response, nil
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("decompress the response: %w", err), response.Body.Close())
+	}
+	response.Body = struct {
+		io.Reader
+		io.Closer
+	}{decompressed, response.Body}
+	return response, nil
 }
 
 // Close closes the connections that are not in use.
@@ -71,7 +113,7 @@ func (c *Connections) sendPublic(ctx context.Context, method, address string) (*
 	if err := c.budgets.spend(&demand, time.Now()); err != nil {
 		return nil, err
 	}
-	response, err := c.transport.RoundTrip(request)
+	response, err := c.roundTrip(request)
 	if err != nil {
 		return nil, err
 	}

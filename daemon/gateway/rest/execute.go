@@ -41,7 +41,7 @@ func grantedCredential(grant *access.Grant) credential.Handle {
 func (g *Gateway) refuseAuthorizedRequest(ctx context.Context, asked *botRequest, grant *access.Grant, err error) answer {
 	g.releaseUnsent(asked)
 	result := g.refuse(asked, err)
-	g.outcomes.record(ctx, asked.id, grant, access.Outcome{Outcome: string(result.outcome), Status: result.status}, func() {})
+	g.recordOutcome(ctx, asked, grant, access.Outcome{Outcome: string(result.outcome), Status: result.status})
 	return result
 }
 
@@ -49,13 +49,13 @@ func (g *Gateway) sendSigned(ctx context.Context, asked *botRequest, grant *acce
 	if asked.invalid != nil {
 		return g.refuseAuthorizedRequest(ctx, asked, grant, asked.invalid)
 	}
+	defer g.releaseInFlight(asked)
 	signed, sent := &asked.signed, time.Now()
 	result := g.send(ctx, asked, signed)
 	if result.outcome == gateway.Unsent {
 		asked.used.Release()
 	}
 	if signed.Class == broker.ClassRead {
-		g.releaseInFlight(asked)
 		return result
 	}
 	outcome := access.Outcome{
@@ -67,6 +67,13 @@ func (g *Gateway) sendSigned(ctx context.Context, asked *botRequest, grant *acce
 	if result.outcome != gateway.Unsent {
 		asked.used.MarkSent(g.Clock(), outcome.OrderID != "")
 	}
-	g.outcomes.record(ctx, asked.id, grant, outcome, func() { g.releaseInFlight(asked) })
+	g.recordOutcome(ctx, asked, grant, outcome)
 	return result
+}
+
+// recordOutcome adds a request's outcome to the audit log. If that fails, the bot must still get the broker's response.
+func (g *Gateway) recordOutcome(ctx context.Context, asked *botRequest, grant *access.Grant, outcome access.Outcome) {
+	if err := grant.RecordOutcome(ctx, outcome); err != nil {
+		g.Logger.Error("cannot write the outcome of a broker request to the audit log", "request", asked.id, "error", err)
+	}
 }

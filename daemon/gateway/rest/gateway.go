@@ -48,10 +48,9 @@ const operationName = "gateway/rest"
 type Gateway struct {
 	Config
 	operation access.Operation
-	own       access.Operation // for the requests of an brokerClient
+	own       access.Operation // for the requests of a brokerClient
 	inFlight  *ratelimit.Pool
 	responses *ratelimit.Pool // bytes
-	outcomes  outcomeRecorder
 	sequences nonceSequencer
 }
 
@@ -64,7 +63,7 @@ const (
 // New returns a gateway.
 func New(cfg Config) *Gateway {
 	g := &Gateway{
-		Config: cfg, outcomes: outcomeRecorder{logger: cfg.Logger},
+		Config:    cfg,
 		sequences: nonceSequencer{isLeader: cfg.IsLeader, clock: cfg.Clock, all: map[nonceQueueKey]*nonceQueue{}},
 		inFlight:  ratelimit.NewPool("room for requests to brokers", maxInFlight, maxInFlightPerNetwork),
 		responses: ratelimit.NewPool("room for responses of brokers", maxResponses, maxResponsesToOneNetwork),
@@ -75,9 +74,6 @@ func New(cfg Config) *Gateway {
 	g.own.Callers, g.own.Resolve = access.Registered|access.Local, g.resolveNodeRequest
 	return g
 }
-
-// Close waits until the audit log has the outcomes of all requests. The gateway must not be used afterwards.
-func (g *Gateway) Close() { g.outcomes.close() }
 
 // botRequest holds a bot's request and the state that the gateway collects while handling it.
 type botRequest struct {

@@ -32,10 +32,10 @@ func TestRareOrdersNeedNoNewConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		g := New(Config{Brokers: NewConnections(nil, nil, profiles)})
+		g := New(Config{Brokers: NewConnections("", nil, profiles)})
 		defer g.Brokers.Close()
 		var connections atomic.Int32
-		g.Brokers.transport.DialTLSContext = func(context.Context, string, string) (net.Conn, error) {
+		g.Brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {
 			connections.Add(1)
 			node, exchange := net.Pipe()
 			go answerUntilIdle(exchange)

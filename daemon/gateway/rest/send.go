@@ -3,32 +3,26 @@ package rest
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
-	"net"
+	"maps"
 	"net/http"
-	"net/http/httptrace"
 	"net/netip"
-	"net/url"
 	"strings"
-	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
 	"warder/api/gateway"
 	"warder/daemon/broker"
 	"warder/daemon/ratelimit"
-	"warder/internal/publicip"
+	"warder/internal/http1"
 )
 
 // The limits for a broker's response.
 const (
 	maxResponse = 8 << 20          // bytes, after decompression
 	maxWait     = 30 * time.Second // for requests without a deadline
-	dialTimeout = 5 * time.Second
 )
 
 // Responses longer than freeResponse share a memory budget, in total and per client network. Shorter ones, such as order confirmations, are exempt.
@@ -43,26 +37,6 @@ var (
 	errCompressed = errors.New("cannot remove secrets from the broker's response: it is compressed with an encoding that Warder did not request")
 )
 
-// newTransport returns the HTTP transport to brokers. It uses HTTP/1.1, with which the gateway can tell whether a request was sent.
-func newTransport(proxy *url.URL, roots *x509.CertPool) *http.Transport {
-	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: 15 * time.Second, Control: publicip.DialControl} // a broker's DNS could lead the node into its own network
-	t := &http.Transport{
-		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, ClientSessionCache: tls.NewLRUClientSessionCache(0)},
-		TLSHandshakeTimeout:    dialTimeout,
-		MaxIdleConnsPerHost:    64,
-		IdleConnTimeout:        idleTimeout,
-		MaxResponseHeaderBytes: 64 << 10,
-		Protocols:              new(http.Protocols),
-	}
-	t.Protocols.SetHTTP1(true)
-	if proxy != nil {
-		t.Proxy = http.ProxyURL(proxy)
-		dialer.Control = nil // the node's own configuration names the proxy, which then connects to the broker
-	}
-	t.DialContext = dialer.DialContext
-	return t
-}
-
 // send sends a signed request to the broker, once. It does not stop when the caller disconnects, because the broker would still execute the
 // request.
 func (g *Gateway) send(ctx context.Context, asked *botRequest, signed *broker.Signed) answer {
@@ -72,8 +46,6 @@ func (g *Gateway) send(ctx context.Context, asked *botRequest, signed *broker.Si
 	}
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
 	defer cancel()
-	var written atomic.Bool // at least the headers were written
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { written.Store(true) }})
 	request, err := newRequest(ctx, &signed.Request)
 	if err != nil {
 		return unsentAnswer("broker_unreachable", fmt.Sprintf("Warder: cannot build the request to the broker (request %s)", asked.id), 0)
@@ -91,8 +63,9 @@ func (g *Gateway) send(ctx context.Context, asked *botRequest, signed *broker.Si
 	}
 	memory.release()
 	host := request.URL.Host
-	g.Logger.Warn("a broker did not answer", "request", asked.id, "host", host, "sent", written.Load(), "error", err)
-	if !written.Load() {
+	_, notSent := errors.AsType[*http1.NotSentError](err)
+	g.Logger.Warn("a broker did not answer", "request", asked.id, "host", host, "sent", !notSent, "error", err)
+	if notSent {
 		return unsentAnswer("broker_unreachable", fmt.Sprintf("Warder: cannot connect to %s, so the request was not sent (request %s)", host, asked.id), time.Second)
 	}
 	message := fmt.Sprintf("Warder: %s got the request, but its response did not arrive; check whether the request was executed before you repeat it (request %s)", host, asked.id)
@@ -100,7 +73,7 @@ func (g *Gateway) send(ctx context.Context, asked *botRequest, signed *broker.Si
 }
 
 func (g *Gateway) roundTrip(request *http.Request, memory *meteredResponseReader) (*http.Response, []byte, error) {
-	response, err := g.Brokers.transport.RoundTrip(request)
+	response, err := g.Brokers.roundTrip(request)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -143,36 +116,28 @@ func (m *meteredResponseReader) release() { m.pool.Release(m.network, m.used) }
 
 // redactedAnswer returns the broker's response without anything secret.
 func redactedAnswer(signed *broker.Signed, response *http.Response, body []byte) answer {
-	header := make(http.Header, len(response.Header))
-	for name, values := range response.Header {
+	header := response.Header
+	for name, values := range header {
 		if isConnectionHeader(name) || strings.HasPrefix(name, ownPrefix) {
+			delete(header, name)
 			continue
 		}
-		for _, value := range values {
-			header.Add(name, string(signed.RedactSecrets([]byte(value))))
+		for i, value := range values {
+			values[i] = string(signed.RedactSecrets([]byte(value)))
 		}
 	}
 	return answer{outcome: gateway.Answered, reason: "unspecified", status: response.StatusCode, header: header, body: signed.RedactBody(body)}
 }
 
-// newRequest returns a request that http.Transport sends at most once. After some errors the transport repeats requests that it takes for
-// idempotent, but some brokers accept orders with GET.
+// newRequest converts a signed request to an HTTP request.
 func newRequest(ctx context.Context, signed *broker.Request) (*http.Request, error) {
 	r, err := http.NewRequestWithContext(ctx, signed.Method, signed.URL, bytes.NewReader(signed.Body))
 	if err != nil {
 		return nil, err
 	}
-	if signed.Method == http.MethodGet { // the transport does not repeat a request whose body it cannot read again
-		r.Body, r.GetBody = io.NopCloser(bytes.NewReader(signed.Body)), nil
-		// A server that ignores the body could take it for the beginning of the next request on the connection, which can be another bot's.
-		r.Close = len(signed.Body) > 0
-	}
-	for name, values := range signed.Header {
-		if name == "Idempotency-Key" || name == "X-Idempotency-Key" {
-			name = strings.ToLower(name) // the transport looks for the canonical names
-		}
-		r.Header[name] = values
-	}
+	// A server that ignores the body of a GET request reads it as the start of the next request. That request can be another bot's.
+	r.Close = signed.Method == http.MethodGet && len(signed.Body) > 0
+	maps.Copy(r.Header, signed.Header)
 	if r.Header.Get("User-Agent") == "" {
 		r.Header.Set("User-Agent", "warder")
 	}

@@ -43,16 +43,15 @@ func TestLongResponsesShareTheirMemory(t *testing.T) {
 // another bot. So no other request may follow on the connection.
 func TestNothingFollowsTheBodyOfAGetRequest(t *testing.T) {
 	requests := make(chan string, 2)
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { requests <- r.RemoteAddr }))
+	server := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { requests <- r.RemoteAddr }))
 	defer server.Close()
-	transport := &http.Transport{}
-	defer transport.CloseIdleConnections()
+	connections := connectionsTo(t, server)
 	for _, body := range []string{"a=DELETE /v2/positions?a=", ""} {
 		request, err := newRequest(t.Context(), &broker.Request{Method: http.MethodGet, URL: server.URL, Body: []byte(body)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		response, err := transport.RoundTrip(request)
+		response, err := connections.roundTrip(request)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,0 +1,150 @@
+package http1
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Transport is an [http.RoundTripper] that sends each request at most once. It is safe for concurrent use.
+type Transport struct {
+	// Dial connects to a host:port, and completes the TLS handshake. It must limit its own duration, because ctx is never cancelled.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// IdleTimeout is how long an unused connection stays open.
+	IdleTimeout time.Duration
+
+	mu    sync.Mutex
+	pools map[string]*pool // by the URL's host; guarded by mu
+}
+
+// NotSentError means that the server has received no byte of a request. After any other error, it may have executed the request.
+type NotSentError struct{ Cause error }
+
+func (e *NotSentError) Error() string { return e.Cause.Error() }
+func (e *NotSentError) Unwrap() error { return e.Cause }
+
+// RoundTrip implements [http.RoundTripper]. It calls the GotConn hook of the request's [httptrace.ClientTrace].
+// The response's body is not safe for concurrent use. Cancel the request's context to interrupt a read.
+func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
+	ctx, idle := request.Context(), t.poolFor(request.URL.Host)
+	conn, err := t.connectionFor(request, idle)
+	if err != nil {
+		if request.Body != nil {
+			_ = request.Body.Close() // http.RoundTripper requires it
+		}
+		return nil, &NotSentError{err}
+	}
+	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GotConn != nil {
+		trace.GotConn(httptrace.GotConnInfo{Conn: conn.stream})
+	}
+	stopWatching := context.AfterFunc(ctx, conn.close)
+	response, err := conn.roundTrip(request)
+	if err != nil {
+		stopWatching()
+		conn.close()
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	staysOpen := !request.Close && !response.Close
+	body := &responseBody{Reader: response.Body, contextErr: ctx.Err, release: func(complete bool) {
+		if stopWatching() && complete && staysOpen {
+			idle.put(conn)
+		} else {
+			conn.close()
+		}
+	}}
+	if response.Body == http.NoBody {
+		body.release(true)
+	} else {
+		response.Body = body
+	}
+	return response, nil
+}
+
+func (t *Transport) poolFor(host string) *pool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.pools == nil {
+		t.pools = map[string]*pool{}
+	}
+	if t.pools[host] == nil {
+		t.pools[host] = &pool{idleTimeout: t.IdleTimeout, freed: make(chan *connection)}
+	}
+	return t.pools[host]
+}
+
+// connectionFor returns a connection to the request's host, or the reason why the request cannot be sent.
+func (t *Transport) connectionFor(request *http.Request, idle *pool) (*connection, error) {
+	if err := cmp.Or(request.Context().Err(), checkHeader(request.Header)); err != nil {
+		return nil, err
+	}
+	for conn := idle.take(); conn != nil; conn = idle.take() {
+		if conn.isReusable() {
+			return conn, nil
+		}
+		conn.close()
+	}
+	return t.waitForConnection(request.Context(), net.JoinHostPort(request.URL.Hostname(), cmp.Or(request.URL.Port(), "443")), idle)
+}
+
+// waitForConnection returns a new connection, or one that another request frees first. If the caller no longer needs the new
+// connection, it goes into the pool. So requests with short deadlines can reach a host whose handshake is slow.
+func (t *Transport) waitForConnection(ctx context.Context, address string, idle *pool) (*connection, error) {
+	dialed, failed, returned := make(chan *connection), make(chan error, 1), make(chan struct{})
+	defer close(returned)
+	go func() {
+		stream, err := t.Dial(context.WithoutCancel(ctx), address)
+		if err != nil {
+			failed <- err
+			return
+		}
+		conn := newConnection(stream)
+		select {
+		case dialed <- conn:
+		case <-returned:
+			idle.put(conn)
+		}
+	}()
+	for {
+		select {
+		case conn := <-dialed:
+			return conn, nil
+		case conn := <-idle.freed:
+			if conn.isReusable() {
+				return conn, nil
+			}
+			conn.close()
+		case err := <-failed:
+			return nil, err
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// checkHeader refuses the characters that RFC 9110, section 5.5, forbids in header values.
+func checkHeader(header http.Header) error {
+	for name, values := range header {
+		for _, value := range values {
+			if strings.ContainsAny(value, "\r\n\x00") {
+				return fmt.Errorf("the header %q contains a line break or a zero byte", name)
+			}
+		}
+	}
+	return nil
+}
+
+// CloseIdleConnections closes all unused connections now, and the others when their requests end. Later requests open new connections.
+func (t *Transport) CloseIdleConnections() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, idle := range t.pools {
+		idle.close()
+	}
+	clear(t.pools)
+}
