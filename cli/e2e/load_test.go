@@ -35,7 +35,7 @@ const requestTimeout = 5 * time.Second
 // TestIdleAndSlowClients opens connections that send nothing or very little, under load.
 func TestIdleAndSlowClients(t *testing.T) {
 	t.Parallel()
-	cluster := testcluster.New(t, testcluster.Options{Config: manyConnections("  idle_timeout: 30m\n  request_timeout: " + requestTimeout.String() + "\n")})
+	cluster := testcluster.New(t, testcluster.Options{Prepare: disableGCTuning, Config: manyConnections("  idle_timeout: 30m\n  request_timeout: " + requestTimeout.String() + "\n")})
 	bots := createBots(t, cluster, 1)
 	load := workload.Start(t, cluster)
 	load.WaitForWrites(t, 20)
@@ -43,6 +43,9 @@ func TestIdleAndSlowClients(t *testing.T) {
 	t.Run("slow", func(t *testing.T) { testSlowClients(t, cluster, cluster.Nodes[0], load, bots[0]) })
 	load.Finish(t)
 }
+
+// disableGCTuning keeps a node's garbage small, so that the test measures the memory of the connections.
+func disableGCTuning(_ testing.TB, _ int, n *testcluster.Node) { n.Env = append(n.Env, "GOGC=100") }
 
 // idleBytes is the maximum memory for an idle connection, in bytes. docs/operations.md promises it.
 const idleBytes = 100 << 10

@@ -10,10 +10,14 @@ import (
 	"syscall"
 
 	"warder/cli"
+	"warder/internal/gctuning"
 	"warder/internal/version"
 )
 
 func main() {
+	if os.Getenv("GOGC") == "" {
+		gctuning.Start()
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := cli.Run(ctx, withDaemon(cli.Env{
 		Args: os.Args[1:], Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Version: version.Release,
