@@ -33,8 +33,8 @@ const exchangeHost = "api.binance.com"
 // apiKey signs requests as Binance requires it.
 type apiKey struct{ id, secret string }
 
-// realKey returns the API key that is registered at the exchange.
-func realKey() apiKey { return apiKey{"the ID of the real API key", "the secret of the real API key"} }
+// realKey returns the API key that is registered at the exchange. Like Binance's keys, both parts have 64 letters and digits.
+func realKey() apiKey { return apiKey{strings.Repeat("Key1", 16), strings.Repeat("Secret12", 8)} }
 
 func (k apiKey) sign(query string) string {
 	mac := hmac.New(sha256.New, []byte(k.secret))

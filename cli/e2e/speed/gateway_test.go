@@ -13,17 +13,19 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/e2e/rawhttp"
 	"warder/cli/e2e/testcluster"
+	"warder/keystore/keystoretest"
 )
 
-// TestGateway measures how much longer requests to an exchange take through an agent and a node than without them. One of the two nodes
-// sends requests to the exchange while their audit records are not on disk yet: the difference is the sync of the disk.
+// TestGateway measures how much longer requests to an exchange take through an agent and a node than without them. The goals do not count
+// the sync of the disk. So one node does not wait for it, and another keeps its files in memory.
 func TestGateway(t *testing.T) {
 	certificate := filepath.Join(t.TempDir(), "exchange.pem")
 	exchange := startServer(t, exchangeEnv, certificate)
 	routes := []*route{
 		{name: "to the exchange", server: exchange, key: realKey()},
-		newRoute(t, "through Warder, `audit.mode: relaxed`", "audit:\n  mode: relaxed\n", exchange, certificate),
-		newRoute(t, "through Warder", "", exchange, certificate),
+		newRoute(t, "through Warder, `audit.mode: relaxed`", "audit:\n  mode: relaxed\n", t.TempDir(), exchange, certificate),
+		newRoute(t, "through Warder, files in memory", "", keystoretest.TempDir(t), exchange, certificate),
+		newRoute(t, "through Warder", "", t.TempDir(), exchange, certificate),
 		newProxyRoute(t, exchange),
 	}
 	for _, route := range routes { // now, because the agent closes new connections that send no request for ten seconds
@@ -33,6 +35,7 @@ func TestGateway(t *testing.T) {
 			route.conns = dialPlain(t, route.agent.address, gatewayConnections, func(conn net.Conn) (net.Conn, error) { return conn, nil })
 		}
 	}
+	routes = append(routes, newRelayRoute(t, exchange, certificate))
 	requests := []exchangeRequest{
 		{"order", "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.001&price=50000&"},
 		{"read", "GET", "/api/v3/account", ""},
@@ -55,10 +58,12 @@ type route struct {
 	agent  *server // nil for the direct way
 }
 
-// newRoute starts a node, and an agent for one bot. lines are added to the node's configuration.
-func newRoute(t *testing.T, name, lines string, exchange *server, certificate string) *route {
+// newRoute starts a node, and an agent for one bot. lines are added to the node's configuration. The node keeps its data in dir.
+func newRoute(t *testing.T, name, lines, dir string, exchange *server, certificate string) *route {
 	t.Helper()
-	cluster := newCluster(t, 1, lines+fmt.Sprintf("brokers:\n  proxy: %s\n  ca_file: %s\n", exchange.address, certificate))
+	cluster := newCluster(t, 1, lines+fmt.Sprintf("brokers:\n  proxy: %s\n  ca_file: %s\n", exchange.address, certificate), func(n *testcluster.Node) {
+		n.Data = filepath.Join(dir, "data")
+	})
 	ctx, key := client.Linearizable(t.Context()), realKey()
 	_, err := cluster.Client.Credentials.PutCredential(ctx, &warderv1.PutCredentialRequest{
 		Namespace: namespace, Name: "binance", Profile: "binance", Fields: []*warderv1.SecretField{{Name: "api_key", Value: []byte(key.id)}, {Name: "secret", Value: []byte(key.secret)}},
@@ -108,7 +113,7 @@ func measureLatency(t testing.TB, routes []*route, requests []exchangeRequest, r
 		r.add(request.name, routes[0].name, spread(all[0].values(p50)), "", "", spread(all[0].values(p99)), "", "", "", "")
 		for i, route := range routes[1:] {
 			m, goals := all[i+1], []string{"", ""}
-			if i == 0 && rate == 1000 {
+			if i < 2 && rate == 1000 {
 				goals = []string{"300", "1000"} // they do not count the sync of the disk
 			}
 			r.add("", route.name, spread(m.values(p50)), spread(added(m.values(p50), all[0].values(p50))), goals[0], spread(m.values(p99)), spread(added(m.values(p99), all[0].values(p99))), goals[1],

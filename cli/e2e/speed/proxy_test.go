@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// proxyEnv is the environment variable that makes this program run a plain proxy. Its value is "agent" or "node", a space, and the address
+// proxyEnv is the environment variable that makes this program run a plain proxy. Its value is "agent", "node" or "relay", a space, and the address
 // of the next server.
 const proxyEnv = "WARDER_E2E_PROXY"
 
@@ -24,6 +24,34 @@ func newProxyRoute(t testing.TB, exchange *server) *route {
 	return &route{name: "through two plain proxies", key: realKey(), server: node, agent: startServer(t, proxyEnv, "agent "+node.address)}
 }
 
+// newRelayRoute returns the lower bound for any gateway: two processes that copy the client's encrypted bytes without reading them.
+func newRelayRoute(t testing.TB, exchange *server, certificate string) *route {
+	second := startServer(t, proxyEnv, "relay "+exchange.address)
+	first := startServer(t, proxyEnv, "relay "+second.address)
+	return &route{name: "through two TCP relays", key: realKey(), server: second, agent: first, conns: dialExchange(t, first, certificate, gatewayConnections)}
+}
+
+// relayListener connects each client to the next server. Its Accept returns only errors.
+type relayListener struct {
+	net.Listener
+	next string
+}
+
+func (l relayListener) Accept() (net.Conn, error) {
+	for {
+		client, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		server, err := net.Dial("tcp", l.next)
+		if err != nil {
+			return nil, err
+		}
+		go io.Copy(server, client)
+		go io.Copy(client, server)
+	}
+}
+
 func runProxy(in io.Reader, out io.Writer) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -31,6 +59,9 @@ func runProxy(in io.Reader, out io.Writer) error {
 	}
 	transport := &http.Transport{MaxIdleConnsPerHost: gatewayConnections, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	role, next, _ := strings.Cut(os.Getenv(proxyEnv), " ")
+	if role == "relay" {
+		listener = relayListener{listener, next}
+	}
 	if role == "node" {
 		certificate, err := selfSigned()
 		if err != nil {
