@@ -134,7 +134,7 @@ faults: build deps deps-s3 deps-faults deps-clients ## run all end-to-end tests,
 	$(ROOT) env WARDER_SEED=$(SEED) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
 		go test -tags e2e,root -count 1 -p 1 -parallel 1 -timeout 90m -v -run '$(RUN)' ./cli/e2e ./cli/agent
 
-bench: build deps ## measure the speed for docs/performance.md, in 45 minutes on an idle machine; RUN= selects tests
+bench: build deps ## measure the speed for docs/performance.md, in about an hour on an idle machine; RUN= selects tests
 	@rm -f $(BUILD)/performance.md
 	WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
 		go test -tags e2e -count 1 -timeout 90m -v -run '$(RUN)' ./cli/e2e/speed
