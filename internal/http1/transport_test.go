@@ -32,6 +32,10 @@ func newFixture(t *testing.T, answer func(conn net.Conn, number int32)) *fixture
 	f := &fixture{}
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		conn, buffered, err := http.NewResponseController(w).Hijack()
+		if err != nil {
+			t.Error(err)
+			return
+		}
 		defer conn.Close()
 		for ; err == nil; _, err = http.ReadRequest(buffered.Reader) {
 			answer(conn, f.requests.Add(1))
