@@ -4,9 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"connectrpc.com/connect"
 
@@ -58,7 +56,7 @@ func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 		s.cfg.Logger.Error("request failed with an internal error", "request", id, "method", r.URL.Path, "error", err)
 	}
 	if wait, limited := ratelimit.RetryAfter(err); limited {
-		w.Header().Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
+		w.Header().Set("Retry-After", ratelimit.FormatRetryAfter(wait))
 	}
 	writeJSON(w, status, errorResponse{Code: code, Description: strings.Map(descriptionRune, message), Reason: why.String(), Incident: id})
 }

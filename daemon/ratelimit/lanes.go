@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"sync/atomic"
 	"time"
 )
@@ -134,4 +135,9 @@ func RetryAfter(err error) (wait time.Duration, ok bool) {
 		return full.RetryAfter, true
 	}
 	return 0, false
+}
+
+// FormatRetryAfter returns the value of the HTTP header Retry-After: whole seconds, rounded up.
+func FormatRetryAfter(wait time.Duration) string {
+	return strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10)
 }

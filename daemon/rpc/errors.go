@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -357,7 +355,7 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 	}
 	refused := reason.With(info, message)
 	if limited { // for clients that ignore Connect's error details (RFC 9110, section 10.2.3)
-		refused.Meta().Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
+		refused.Meta().Set("Retry-After", ratelimit.FormatRetryAfter(wait))
 	}
 	if _, isDPoP := call.request.Evidence.(*dpop.Evidence); isDPoP && refused.Code() == connect.CodeUnauthenticated {
 		refused.Meta().Set("WWW-Authenticate", dpop.Challenge(err))

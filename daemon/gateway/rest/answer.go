@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"warder/api/gateway"
@@ -45,7 +44,7 @@ func refusedAnswer(reason string, profile *broker.Profile, r broker.Request, mes
 func unsentAnswer(reason, message string, wait time.Duration) answer {
 	a := warderErrorAnswer(gateway.Unsent, reason, http.StatusServiceUnavailable, message)
 	if wait > 0 {
-		a.header.Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
+		a.header.Set("Retry-After", ratelimit.FormatRetryAfter(wait))
 	}
 	return a
 }
