@@ -41,7 +41,7 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 	}}
 	t.brokers = newBrokerTransport(config)
 	if config.CAFile != "" {
-		// net/http cannot do the handshake itself, because the roots of its tls.Config must not change.
+		// The CA file can change, but net/http's TLS settings cannot. So dialNode does the handshake.
 		t.network.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
 			return dialNode(ctx, dialer, config, address, "h2", "http/1.1")
 		}

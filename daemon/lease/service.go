@@ -186,5 +186,5 @@ func (s *Service) Secrets(text string, profile *broker.Profile) (*broker.Fields,
 	return fields, err
 }
 
-// ClearCache removes the leases' key pairs from memory. The node calls it when it is sealed.
+// ClearCache removes the leases' key pairs from memory. Sealing the node must call it.
 func (s *Service) ClearCache() { s.secrets.Clear() }

@@ -33,7 +33,7 @@ func NewSoftHSM(t testing.TB) *SoftHSM {
 }
 
 // NewSoftHSMWithoutProxy gives the nodes SoftHSM tokens without the fault-injecting proxy module, which would distort measurements.
-// These tokens never hang, so their timeout is long enough to generate RSA keys on a busy machine.
+// The HSM timeout is one minute, because generating RSA keys is slow on a busy machine.
 func NewSoftHSMWithoutProxy(t testing.TB) *SoftHSM {
 	t.Helper()
 	module := findSoftHSM(t)
