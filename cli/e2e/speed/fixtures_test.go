@@ -141,10 +141,11 @@ var secretValue = base64.StdEncoding.EncodeToString([]byte(strings.Repeat("x", 1
 // fill stores credentials until their number is the given one. The connections must belong to the operator.
 func (w *credentialWriter) fill(t testing.TB, conns []*rawhttp.Conn, total int) {
 	t.Helper()
+	const perSecond = 4500 // a node accepts 5,000 changes per second from one caller
 	var all sync.WaitGroup
 	for _, conn := range conns {
 		all.Go(func() {
-			for w.count.Load() < int64(total) {
+			for tick := time.Tick(time.Duration(len(conns)) * time.Second / perSecond); w.count.Load() < int64(total); <-tick {
 				conn.Request = w.request(0)
 				if err := send(conn); err != nil {
 					t.Errorf("store a credential: %v", err)
