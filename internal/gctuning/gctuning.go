@@ -31,7 +31,8 @@ const (
 func Start() { time.AfterFunc(startupTime, func() { adjustAfterNextCollection(defaultPercent) }) }
 
 func adjustAfterNextCollection(percent uint64) {
-	// The next collection frees this object. It contains a pointer, because Go allocates tiny objects without pointers in shared blocks.
+	// Nothing refers to this object, so its cleanup runs after the next collection.
+	// It must contain a pointer: Go may delay the cleanup of a tiny object without pointers.
 	runtime.AddCleanup(new(*byte), func(previous time.Time) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		metrics.Read(live)

@@ -68,7 +68,7 @@ func (c *connection) roundTrip(request *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// write sends a request. If that fails, it limits the wait for a response, which may explain the failure.
+// write sends a request. After a failed write, the server may still have sent an error response. So write allows five seconds to read one.
 func (c *connection) write(request *http.Request) error {
 	err := request.Write(c.writer)
 	if err == nil {
