@@ -155,7 +155,7 @@ func (r *restore) uploadBackups(ctx context.Context, m *archive.Manifest, report
 		}
 		later, err := archive.Load(ctx, r.store, id)
 		if err == nil && !later.PublicKey.Equal(m.PublicKey) {
-			err = fmt.Errorf("%w: it has the recovery key %q; the restore makes the old shares valid again", archive.ErrWrongKey, later.RecoveryKeyID)
+			err = fmt.Errorf("%w: this later backup has the recovery key %q; the restore makes the earlier key's shares valid again", archive.ErrWrongKey, later.RecoveryKeyID)
 		}
 		if err == nil {
 			err = r.uploadChain(ctx, later, time.Time{}, report)

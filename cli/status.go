@@ -262,7 +262,7 @@ func (a *app) showMembersAndRotations(ctx context.Context, c *client.Client) err
 	})
 }
 
-// latestRotations returns the last rotation of the root or data keys, and the last one of the authority. Either may be missing.
+// latestRotations returns the last rotation of the root or data keys, and the last rotation of the CA. Either may be missing.
 func latestRotations(ctx context.Context, c *client.Client) (rotations []*warderv1.RotationStatus, err error) {
 	for _, kind := range []warderv1.RotationKind{warderv1.RotationKind_ROTATION_KIND_UNSPECIFIED, warderv1.RotationKind_ROTATION_KIND_AUTHORITY} {
 		reply, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{Kind: kind})

@@ -91,7 +91,7 @@ func (a *app) awaitHold(ctx context.Context, c *client.Client, release string) (
 			reported = name
 		}
 		if err := sleep(ctx, pollInterval); err != nil {
-			return nil, errorWithHint("the conversion continues; repeat the command to wait for it", "stopped waiting: %w", err)
+			return nil, errorWithHint("the cluster continues to convert its records; repeat the command to wait for it", "stopped waiting: %w", err)
 		}
 	}
 }

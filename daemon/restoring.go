@@ -216,7 +216,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	}
 	authority := pki.NewAuthority(r.restored.DB, original.TrustDomain, r.program.Clock)
 	if r.replacedAuthority, err = authority.ReplaceExpired(ctx); err != nil {
-		return fmt.Errorf("replace the expired certificate authority: %w", err)
+		return fmt.Errorf("cannot replace the expired certificate authority: %w", err)
 	}
 	certificate, err := authority.IssueNode(ctx, r.keys.csr, r.cfg.Node, hosts, r.keys.hsmKey.Fingerprint())
 	if err != nil {

@@ -81,7 +81,7 @@ func (m *Manifest) ReadFile(ctx context.Context, store storage.Store, name strin
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%w: the file %s is missing", ErrDamaged, name)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF): // not wrapped: a reader would take it for the end of the part
-		return nil, fmt.Errorf("the connection to %s broke while the file %s was read", store, name)
+		return nil, fmt.Errorf("the connection to %s broke while the file %s was being read", store, name)
 	case err != nil:
 		return nil, err
 	}

@@ -86,7 +86,7 @@ func closeBody(response *http.Response) {
 func (c *Client) sendToNode(ctx context.Context, e *endpoint, r BrokerRequest) (*http.Response, *Error) {
 	ctx, a := withAttempt(ctx, e)
 	if e.socket != "" {
-		return nil, newError(errors.New("a node's Unix socket accepts no requests to brokers; use an https endpoint"), gateway.Path, a)
+		return nil, newError(errors.New("cannot reach a broker through a node's Unix socket; use an https endpoint of the node"), gateway.Path, a)
 	}
 	// The gateway identifies the caller by certificate and lease. The header Authorization belongs to the bot.
 	ctx = context.WithValue(ctx, withoutTokenKey{}, true)

@@ -84,7 +84,7 @@ func checkScope(caller *Caller, action policy.Action, resource policy.Resource) 
 }
 
 // Permits reports whether a caller may perform an action that needs no policy context. It writes no audit record.
-// The result is false if the action needs approvals or a newer second factor.
+// The result is false if the action needs approvals or a more recent check of a second factor.
 func (p *Pipeline) Permits(caller Caller, action policy.Action, resource policy.Resource) bool {
 	asked := caller.PolicyRequest(action, resource, nil)
 	return caller.Local() || checkScope(&caller, action, resource) == nil && p.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)

@@ -37,7 +37,7 @@ type Operation struct {
 	Limit       ratelimit.Class
 	// LimitByAddress applies the rate limit of the caller's address before authentication. Set it if authentication is expensive.
 	LimitByAddress bool
-	// EvidenceInMessage returns the token or proof in a request's message. It is required if Callers is Admitted.
+	// EvidenceInMessage returns the token or proof in a request's message. Set this field if Callers == Admitted.
 	EvidenceInMessage func(message any) Evidence
 	// Resolve finds the resource that a request acts on. It runs before authorization and changes nothing.
 	Resolve func(ctx context.Context, caller Caller, message any) (Target, error)
@@ -102,6 +102,6 @@ type IdentityControl struct {
 	Identity   identity.Principal // the identity that the caller could act as
 	Groups     []identity.Name    // the groups that the request sets
 	SetsGroups bool               // false if the identity keeps its groups
-	// AddsSignIn means that the request adds a way to sign in as the identity, such as an issuer.
+	// AddsSignIn means that the request gives the identity a new way to sign in, for example by adding an issuer.
 	AddsSignIn bool
 }

@@ -123,8 +123,8 @@ func (l *Log) Append(ctx context.Context, r Record) (uint64, error) {
 	}
 }
 
-// AppendAsync adds a record like [Log.Append], but does not wait for the disk. The record shares the fsync of the next durable record.
-// If no such record follows within 5 ms, the log writes it alone.
+// AppendAsync adds a record like [Log.Append], but does not wait for the disk. The record shares the write and fsync of the next Append.
+// If no Append follows within 5 ms, the log writes the record anyway.
 func (l *Log) AppendAsync(ctx context.Context, r Record) error {
 	_, _, err := l.add(ctx, &r, Relaxed)
 	return err

@@ -23,9 +23,9 @@ func (s *Service) retryIfFull(ctx context.Context, j *job, key *archive.Key, inU
 		return err
 	case notDeleted != nil && !storage.IsFull(notDeleted):
 		// The cause is not wrapped, because callers would take it for damage in the new backup.
-		return fmt.Errorf("add space to the full destination, because the node cannot delete old backups (%s): %w", notDeleted.Error(), err)
+		return fmt.Errorf("the destination has no space left, and the node cannot delete old backups (%s); add space: %w", notDeleted.Error(), err)
 	default:
-		return fmt.Errorf("the destination is full, and all its backups must be kept; add space, or shorten warder backup schedule --keep: %w", err)
+		return fmt.Errorf("the destination is full, and all its backups must be kept; add space, or keep backups for less time with `warder backup schedule --keep`: %w", err)
 	}
 }
 

@@ -54,7 +54,7 @@ func (s *Store) preventAdminLockout(tx *kv.Tx, namespace identity.Name, change f
 	case before.canWritePolicies && !after.canWritePolicies:
 		return fmt.Errorf("%w: no active operator of %s with %s could write every policy of %s", ErrLastAdministrator, System, proof, System)
 	case before.canManageOperators && !after.canManageOperators:
-		return fmt.Errorf("%w: no active operator of %s with %s could register other operators and issue their certificates", ErrLastAdministrator, System, proof)
+		return fmt.Errorf("%w: no active operator of %s with %s would remain able to register other operators and issue their certificates", ErrLastAdministrator, System, proof)
 	}
 	return nil
 }

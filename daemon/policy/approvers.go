@@ -66,7 +66,7 @@ func (s *Store) checkApproversExist(tx *kv.Tx, document *compiledDocument) error
 		return err
 	}
 	if found := Compile(s.Current(), stored).countApprovers(demand, operators, identity.Principal{}); found < demand.Count {
-		return fmt.Errorf("%w: it demands %d approvals, but has only %d approvers; each approver needs the action %s on this policy, and a certificate or a recent sign-in",
+		return fmt.Errorf("%w: it demands %d approvals, but has only %d approvers; each approver needs permission for %s on this policy, and a certificate or a recent sign-in",
 			ErrInvalid, demand.Count, found, ApprovalApprove)
 	}
 	return nil

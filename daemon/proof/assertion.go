@@ -42,7 +42,7 @@ func (v *Verifier) VerifyAssertion(ctx context.Context, a Assertion, keys []cryp
 	var claims jwt.Claims
 	signer = slices.IndexFunc(keys, func(key crypto.PublicKey) bool { return a.parsed.Claims(key, &claims) == nil })
 	if signer < 0 {
-		return 0, Use{}, fmt.Errorf("%w: sub must name an active identity, and the JWT must be signed with the key of one of that identity's valid certificates", ErrAssertion)
+		return 0, Use{}, fmt.Errorf("%w: the claim sub must name an active identity, and the JWT's signing key must match a valid certificate of that identity", ErrAssertion)
 	}
 	if err := v.checkAssertionClaims(claims, audiences); err != nil {
 		return 0, Use{}, fmt.Errorf("%w: %w", ErrAssertion, err)

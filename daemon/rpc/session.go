@@ -14,7 +14,7 @@ import (
 
 var (
 	errSessionRenewal = errors.New("the certificate of a sign-in cannot be renewed: sign in again")
-	errNoSession      = errors.New("your certificate does not come from a sign-in: an operator can revoke it with `warder identity revoke`")
+	errNoSession      = errors.New("your certificate does not come from a sign-in, so there is no session to end: an operator can revoke the certificate with `warder identity revoke`")
 )
 
 // renewalTarget resolves a renewal, and refuses the certificate of a session.

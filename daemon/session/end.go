@@ -31,7 +31,7 @@ func (s *Store) EndAllByIssuer(ctx context.Context, issuer string) error {
 	return s.deleteAll(ctx, func(r record) bool { return r.SignIn.Issuer == issuer })
 }
 
-// EndByIssuer is like EndAllByIssuer for the sessions of one identity.
+// EndByIssuer ends the sessions that one identity started through an issuer.
 func (s *Store) EndByIssuer(ctx context.Context, p identity.Principal, issuer string) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err

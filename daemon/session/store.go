@@ -33,7 +33,7 @@ const (
 var (
 	ErrEnded    = errors.New("the session of the client certificate has ended")
 	ErrTooMany  = errors.New("the identity has too many sessions: wait until some expire, or revoke the identity to end them all")
-	ErrKeyInUse = errors.New("the key belongs to the session of another sign-in: generate a new key")
+	ErrKeyInUse = errors.New("another session already uses this key: generate a new key")
 	ErrInvalid  = errors.New("invalid sign-in")
 )
 

@@ -23,7 +23,7 @@ const (
 	// The range of GOGC.
 	defaultPercent = 100
 	maxPercent     = 800
-	// maxHeap is the size up to which a raised GOGC lets the heap grow, in bytes.
+	// A raised GOGC must not let the heap grow beyond maxHeap bytes.
 	maxHeap = 256 << 20
 )
 

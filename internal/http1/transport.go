@@ -92,8 +92,8 @@ func (t *Transport) connectionFor(request *http.Request, idle *pool) (*connectio
 	return t.waitForConnection(request.Context(), net.JoinHostPort(request.URL.Hostname(), cmp.Or(request.URL.Port(), "443")), idle)
 }
 
-// waitForConnection returns a new connection, or one that another request frees first. If the caller no longer needs the new
-// connection, it goes into the pool. So requests with short deadlines can reach a host whose handshake is slow.
+// waitForConnection returns a new connection, or one that another request frees first. Dialing continues even if the caller
+// gives up. The new connection then goes into the pool, so a later request need not wait for a slow handshake.
 func (t *Transport) waitForConnection(ctx context.Context, address string, idle *pool) (*connection, error) {
 	dialed, failed, returned := make(chan *connection), make(chan error, 1), make(chan struct{})
 	defer close(returned)

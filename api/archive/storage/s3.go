@@ -51,7 +51,7 @@ func openBucket(cfg Config) (Store, error) {
 	return &bucket{client: client, name: location.Host, prefix: strings.TrimPrefix(strings.Trim(location.Path, "/")+"/", "/")}, nil
 }
 
-// parseS3Options parses the query of a location. It ignores no malformed option, because the backups would then go to the default endpoint.
+// parseS3Options parses the query of an S3 URL. It rejects malformed options, because ignoring one could send the backups to the default endpoint.
 func parseS3Options(query string) (endpoint *url.URL, region string, ok bool) {
 	options, err := url.ParseQuery(query)
 	if err != nil {
