@@ -112,16 +112,22 @@ func repeated(request []byte) requestFunc { return func(int64) []byte { return r
 // If it is 0, each connection sends its next request as soon as it has a response.
 func measure(t testing.TB, s *server, conns []*rawhttp.Conn, rate int, duration time.Duration, next requestFunc) measurement {
 	t.Helper()
-	sent := atomic.Int64{}
+	sent, timers := atomic.Int64{}, make([]preciseTimer, len(conns))
+	for i := range timers {
+		timers[i] = newPreciseTimer(t)
+		defer timers[i].file.Close()
+	}
 	return measureCalls(t, s, len(conns), func(i int, start time.Time) (dueAt time.Time, more bool, err error) {
 		number := sent.Add(1) - 1
 		dueAt = time.Now()
 		if rate > 0 {
 			dueAt = start.Add(time.Duration(number) * time.Second / time.Duration(rate))
-			time.Sleep(time.Until(dueAt))
 		}
 		if dueAt.Sub(start) >= duration {
 			return dueAt, false, nil
+		}
+		if err := timers[i].sleepUntil(dueAt); err != nil {
+			return dueAt, false, err
 		}
 		conns[i].Request = next(number)
 		return dueAt, true, send(conns[i])
