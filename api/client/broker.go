@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
 	"warder/api/gateway"
+	"warder/internal/http1"
 )
 
 // BrokerRequest is a bot's request to a broker. The bot has signed it with a lease.
@@ -84,17 +86,18 @@ func closeBody(response *http.Response) {
 
 // sendToNode makes one attempt. After a failure, Error.sent is true if the node may have received the whole request.
 func (c *Client) sendToNode(ctx context.Context, e *endpoint, r BrokerRequest) (*http.Response, *Error) {
-	ctx, a := withAttempt(ctx, e)
+	a := &attempt{endpoint: e}
 	if e.socket != "" {
 		return nil, newError(errors.New("cannot reach a broker through a node's Unix socket; use an https endpoint of the node"), gateway.Path, a)
 	}
-	// The gateway identifies the caller by certificate and lease. The header Authorization belongs to the bot.
-	ctx = context.WithValue(ctx, withoutTokenKey{}, true)
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://endpoint.invalid"+gateway.Path, bytes.NewReader(r.Body))
-	if err != nil {
-		return nil, newError(err, gateway.Path, a)
+	// The client adds no token: the gateway identifies the caller by certificate and lease. The header Authorization belongs to the bot.
+	request := (&http.Request{
+		Method: http.MethodPost, URL: &url.URL{Scheme: e.base.Scheme, Host: e.base.Host, Path: gateway.Path},
+		Header: endToEndHeaders(r.Header), ContentLength: int64(len(r.Body)),
+	}).WithContext(ctx)
+	if len(r.Body) > 0 {
+		request.Body = io.NopCloser(bytes.NewReader(r.Body))
 	}
-	request.Header = endToEndHeaders(r.Header)
 	request.Header[gateway.MethodHeader] = []string{r.Method}
 	request.Header[gateway.URLHeader] = []string{r.URL}
 	request.Header[gateway.LeaseHeader] = []string{r.Lease}
@@ -104,7 +107,7 @@ func (c *Client) sendToNode(ctx context.Context, e *endpoint, r BrokerRequest) (
 	if r.Renewal != "" {
 		request.Header[gateway.RenewalHeader] = []string{r.Renewal}
 	}
-	response, err := c.transport.send(request, c.transport.brokers)
+	response, err := c.transport.brokers.RoundTrip(request)
 	if err == nil && response.Header.Get(gateway.OutcomeHeader) == "" {
 		closeBody(response)
 		err = fmt.Errorf("status %d without the header %s; the answer does not come from a node's gateway", response.StatusCode, gateway.OutcomeHeader)
@@ -112,6 +115,8 @@ func (c *Client) sendToNode(ctx context.Context, e *endpoint, r BrokerRequest) (
 	if err == nil {
 		return response, nil
 	}
+	_, notSent := errors.AsType[*http1.NotSentError](err)
+	a.sent.Store(!notSent)
 	failure := newError(err, gateway.Path, a)
 	switch {
 	case reasonOfTLSAlert(err) != 0:
@@ -133,7 +138,7 @@ func endToEndHeaders(header http.Header) http.Header {
 			dropped = append(dropped, http.CanonicalHeaderKey(strings.TrimSpace(name)))
 		}
 	}
-	kept := http.Header{"User-Agent": nil} // nil: net/http adds none of its own
+	kept := make(http.Header, len(header)+4) // with room for the gateway's headers
 	for name, values := range header {
 		canonical := http.CanonicalHeaderKey(name)
 		if !slices.Contains(dropped, canonical) && !strings.HasPrefix(canonical, "Warder-") {

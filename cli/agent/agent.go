@@ -21,6 +21,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/http1"
 )
 
 // Config configures an [Agent]. Every field is required unless its comment says otherwise.
@@ -158,10 +159,10 @@ func (a *Agent) Serve(ctx context.Context, listener net.Listener) error {
 		return fmt.Errorf("HTTPS_PROXY names the agent itself (%s); set it only for the bot", proxy.Host)
 	}
 	a.accepted = newHandoffListener(listener.Addr())
-	server := &http.Server{
+	server := http1.NewServer(&http.Server{
 		Handler: a, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader,
 		ConnContext: withProxiedHost, ErrorLog: a.httpLog(),
-	}
+	}, func(*http.Request) bool { return true })
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var tasks sync.WaitGroup

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/daemon/ratelimit"
+	"warder/internal/http1"
 )
 
 // Limits bound the connections, memory and time that callers can use. Zero fields get the defaults.
@@ -54,6 +55,8 @@ type Config struct {
 	// Stream reports whether a request is a stream. Streams have no deadline after their body was read, and end when the server
 	// stops. It is optional.
 	Stream func(*http.Request) bool
+	// FastPath reports whether a request may use the fast path of [http1.Server]. It is optional.
+	FastPath func(*http.Request) bool
 	// ConnContext can add values to the context of each TLS connection, as in http.Server. It is optional.
 	ConnContext func(context.Context, net.Conn) context.Context
 	// Untrusted reports whether a client's certificate is from an authority that is not trusted. The server then closes the connection after
@@ -80,6 +83,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Stream == nil {
 		c.Stream = func(*http.Request) bool { return false }
+	}
+	if c.FastPath == nil {
+		c.FastPath = func(*http.Request) bool { return false }
 	}
 	if c.ConnContext == nil {
 		c.ConnContext = func(ctx context.Context, _ net.Conn) context.Context { return ctx }
@@ -123,7 +129,7 @@ type Server struct {
 type listener struct {
 	net.Listener
 	name   string // "api", "socket" or "metrics"
-	server *http.Server
+	server *http1.Server
 }
 
 // Open opens the listeners. From now on the kernel queues connections; Run serves them.
@@ -155,14 +161,14 @@ func (s *Server) open() error {
 			MinVersion: s.cfg.MinVersion, GetCertificate: s.cfg.Certificate, NextProtos: []string{"h2", "http/1.1"},
 			ClientAuth: tls.RequestClientCert, // the certificate is verified for each request, also on resumed sessions
 		}
-		s.listeners = append(s.listeners, listener{&limitedListener{inner, connections, s.cfg.Logger}, "api", server})
+		s.add("api", &limitedListener{inner, connections, s.cfg.Logger}, server)
 	}
 	if s.cfg.Socket != "" {
 		inner, err := listenSocket(s.cfg.Socket, s.cfg.Logger)
 		if err != nil {
 			return err
 		}
-		s.listeners = append(s.listeners, listener{inner, "socket", s.newHTTPServer(s.cfg.SocketHandler, s.newMemoryPool())})
+		s.add("socket", inner, s.newHTTPServer(s.cfg.SocketHandler, s.newMemoryPool()))
 	}
 	if s.cfg.MetricsAddress != "" {
 		inner, err := net.Listen("tcp", s.cfg.MetricsAddress)
@@ -170,12 +176,16 @@ func (s *Server) open() error {
 			return fmt.Errorf("listen for metrics requests on %s: %w", s.cfg.MetricsAddress, err)
 		}
 		limited := &limitedListener{inner, s.newConnectionPool(), s.cfg.Logger}
-		s.listeners = append(s.listeners, listener{limited, "metrics", s.newHTTPServer(s.cfg.MetricsHandler, s.newMemoryPool())})
+		s.add("metrics", limited, s.newHTTPServer(s.cfg.MetricsHandler, s.newMemoryPool()))
 	}
 	if len(s.listeners) == 0 {
 		return errors.New("no address to listen on is configured")
 	}
 	return nil
+}
+
+func (s *Server) add(name string, inner net.Listener, server *http.Server) {
+	s.listeners = append(s.listeners, listener{inner, name, http1.NewServer(server, s.cfg.FastPath)})
 }
 
 func (s *Server) newConnectionPool() *ratelimit.Pool {

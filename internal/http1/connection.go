@@ -17,6 +17,9 @@ import (
 // maxHeaderBytes limits the headers of a response, together with all interim responses (status 1xx) before it.
 const maxHeaderBytes = 64 << 10
 
+// maxShortBody is the longest body of a simple request, in bytes.
+const maxShortBody = 16 << 10
+
 var (
 	errHeaderTooLong    = fmt.Errorf("the response's headers are longer than %d KiB", maxHeaderBytes>>10)
 	errUnexpectedStatus = errors.New("the server answered with an unexpected status")
@@ -33,12 +36,17 @@ type connection struct {
 }
 
 func newConnection(stream net.Conn) *connection {
-	c := &connection{stream: stream, socket: stream, limited: io.LimitedReader{R: stream, N: math.MaxInt64}, writer: bufio.NewWriter(stream)}
-	if secure, ok := stream.(*tls.Conn); ok {
-		c.socket = secure.NetConn()
-	}
+	c := &connection{stream: stream, socket: socketOf(stream), limited: io.LimitedReader{R: stream, N: math.MaxInt64}, writer: bufio.NewWriter(stream)}
 	c.reader = bufio.NewReader(&c.limited)
 	return c
+}
+
+// socketOf returns the connection below TLS, or conn itself if it does not use TLS.
+func socketOf(conn net.Conn) net.Conn {
+	if secure, ok := conn.(*tls.Conn); ok {
+		return secure.NetConn()
+	}
+	return conn
 }
 
 // close closes the socket. It sends no TLS alert, because that write can block.
@@ -46,15 +54,18 @@ func (c *connection) close() { _ = c.socket.Close() }
 
 // roundTrip writes a request, and reads the headers of its response.
 func (c *connection) roundTrip(request *http.Request) (*http.Response, error) {
+	head, err := appendRequestHead(c.writer.AvailableBuffer(), request)
+	if err != nil {
+		return nil, notSent(request, err)
+	}
 	// A server may refuse a long request and stop reading it. The write then blocks, so it needs a goroutine of its own.
-	const maxShortBody = 16 << 10
 	written := make(chan error, 1)
 	if request.ContentLength > maxShortBody {
-		go func() { written <- c.write(request) }()
+		go func() { written <- c.write(head, request) }()
 	} else {
-		written <- c.write(request)
+		written <- c.write(head, request)
 	}
-	response, err := c.readResponse(request)
+	response, err := c.readFinalResponse(request)
 	if err != nil {
 		c.close() // ends a blocked write
 		if writeErr := <-written; writeErr != nil {
@@ -69,22 +80,19 @@ func (c *connection) roundTrip(request *http.Request) (*http.Response, error) {
 }
 
 // write sends a request. After a failed write, the server may still have sent an error response. So write allows five seconds to read one.
-func (c *connection) write(request *http.Request) error {
-	err := request.Write(c.writer)
-	if err == nil {
-		err = c.writer.Flush()
-	}
+func (c *connection) write(head []byte, request *http.Request) error {
+	err := writeRequest(c.writer, head, request)
 	if err != nil {
 		_ = c.stream.SetReadDeadline(time.Now().Add(5 * time.Second)) // fails only on a closed connection, where reads fail too
 	}
 	return err
 }
 
-// readResponse reads the headers of the final response. It skips interim responses, such as 100 Continue.
-func (c *connection) readResponse(request *http.Request) (*http.Response, error) {
+// readFinalResponse reads the headers of the final response. It skips interim responses, such as 100 Continue.
+func (c *connection) readFinalResponse(request *http.Request) (*http.Response, error) {
 	c.limited.N = maxHeaderBytes
 	for {
-		response, err := http.ReadResponse(c.reader, request)
+		response, err := readResponse(c.reader, request)
 		switch {
 		case err != nil && c.limited.N == 0:
 			return nil, errHeaderTooLong

@@ -3,11 +3,9 @@ package http1
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptrace"
-	"strings"
 	"sync"
 	"time"
 )
@@ -29,16 +27,21 @@ type NotSentError struct{ Cause error }
 func (e *NotSentError) Error() string { return e.Cause.Error() }
 func (e *NotSentError) Unwrap() error { return e.Cause }
 
+// notSent returns a [NotSentError]. It closes the request's body, as [http.RoundTripper] requires.
+func notSent(request *http.Request, cause error) error {
+	if request.Body != nil {
+		_ = request.Body.Close() // nothing was read from it
+	}
+	return &NotSentError{cause}
+}
+
 // RoundTrip implements [http.RoundTripper]. It calls the GotConn hook of the request's [httptrace.ClientTrace].
 // The response's body is not safe for concurrent use. Cancel the request's context to interrupt a read.
 func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	ctx, idle := request.Context(), t.poolFor(request.URL.Host)
 	conn, err := t.connectionFor(request, idle)
 	if err != nil {
-		if request.Body != nil {
-			_ = request.Body.Close() // http.RoundTripper requires it
-		}
-		return nil, &NotSentError{err}
+		return nil, notSent(request, err)
 	}
 	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GotConn != nil {
 		trace.GotConn(httptrace.GotConnInfo{Conn: conn.stream})
@@ -80,7 +83,7 @@ func (t *Transport) poolFor(host string) *pool {
 
 // connectionFor returns a connection to the request's host, or the reason why the request cannot be sent.
 func (t *Transport) connectionFor(request *http.Request, idle *pool) (*connection, error) {
-	if err := cmp.Or(request.Context().Err(), checkHeader(request.Header)); err != nil {
+	if err := request.Context().Err(); err != nil {
 		return nil, err
 	}
 	for conn := idle.take(); conn != nil; conn = idle.take() {
@@ -125,18 +128,6 @@ func (t *Transport) waitForConnection(ctx context.Context, address string, idle 
 			return nil, ctx.Err()
 		}
 	}
-}
-
-// checkHeader refuses the characters that RFC 9110, section 5.5, forbids in header values.
-func checkHeader(header http.Header) error {
-	for name, values := range header {
-		for _, value := range values {
-			if strings.ContainsAny(value, "\r\n\x00") {
-				return fmt.Errorf("the header %q contains a line break or a zero byte", name)
-			}
-		}
-	}
-	return nil
 }
 
 // CloseIdleConnections closes all unused connections now, and the others when their requests end. Later requests open new connections.

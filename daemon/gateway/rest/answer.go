@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"warder/api/gateway"
@@ -27,6 +28,7 @@ func (a *answer) write(w http.ResponseWriter) {
 	for name, values := range a.header {
 		header[name] = values
 	}
+	header["Content-Length"] = []string{strconv.Itoa(len(a.body))}
 	w.WriteHeader(a.status)
 	_, _ = w.Write(a.body) // an error means that the agent has disconnected
 }

@@ -1,0 +1,153 @@
+package http1
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+)
+
+// fastConn serves the requests of one connection on the fast path.
+type fastConn struct {
+	server *Server
+	conn   *hijackedConn
+	reader *bufio.Reader
+	writer *bufio.Writer
+	ctx    context.Context //nolint:containedctx // the context of all requests on the connection
+	cancel context.CancelFunc
+
+	mu      sync.Mutex
+	state   connState  // guarded by mu
+	watched chan error // receives the result of watchForDisconnect's read; nil if there is no such read; guarded by mu
+}
+
+type connState uint8
+
+const (
+	reading  connState = iota // a request is arriving
+	handling                  // the handler runs, so nothing else needs the reader
+	idle                      // the connection waits for the next request
+)
+
+func newFastConn(server *Server, conn *hijackedConn) *fastConn {
+	c := &fastConn{server: server, conn: conn, reader: bufio.NewReader(conn), writer: bufio.NewWriter(conn)}
+	c.ctx, c.cancel = context.WithCancel(conn.template.Context())
+	return c
+}
+
+// serve answers the first request and all simple ones that follow. It then closes the connection, or returns it to net/http.
+func (c *fastConn) serve(first *http.Request) {
+	returned := false
+	defer func() { // also if the handler panics; net/http recovers
+		c.cancel()
+		if !returned {
+			_ = c.conn.Close() // the client may have closed it already
+		}
+	}()
+	r, header := first.WithContext(c.ctx), http.Header{}
+	for c.readBody(r) == nil && c.handle(r, header) && c.waitForRequest() == nil {
+		r = c.conn.template.WithContext(c.ctx)
+		size := peekRequest(c.reader, r)
+		if size == 0 || !c.server.eligible(r) {
+			c.conn.keepUnread(c.reader)
+			returned = c.conn.returnTo(c.server.Server)
+			return
+		}
+		_, _ = c.reader.Discard(size) // cannot fail for buffered bytes
+		clear(header)
+	}
+}
+
+// readBody reads the whole body into memory. A simple request's body is short, so it gets as much time as the headers.
+func (c *fastConn) readBody(r *http.Request) error {
+	r.Body = http.NoBody
+	if r.ContentLength == 0 {
+		return nil
+	}
+	body := make([]byte, r.ContentLength)
+	if c.reader.Buffered() < len(body) {
+		c.setReadDeadline(time.Now().Add(c.server.ReadHeaderTimeout))
+	}
+	_, err := io.ReadFull(c.reader, body)
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	return err
+}
+
+// handle calls the handler and sends its response. It reports whether the connection can serve another request.
+func (c *fastConn) handle(r *http.Request, header http.Header) (reusable bool) {
+	c.enter(handling)
+	c.server.scheduleWatch()
+	w := &responseWriter{conn: c.conn, out: c.writer, header: header, isStopping: c.server.stopping.Load}
+	c.server.handler.ServeHTTP(w, r)
+	return w.finish()
+}
+
+// waitForRequest waits for the first byte of the next request. It skips empty lines, which some clients send after a body.
+func (c *fastConn) waitForRequest() error {
+	watched := c.enter(idle)
+	defer c.enter(reading)
+	c.setReadDeadline(time.Now().Add(c.server.IdleTimeout))
+	if c.server.stopping.Load() { // the new deadline may have replaced that of interruptIfIdle
+		return http.ErrServerClosed
+	}
+	if watched != nil {
+		if err := <-watched; err != nil {
+			return err
+		}
+	}
+	for range len("\r\n\r\n") {
+		if next, err := c.reader.Peek(1); err != nil || next[0] != '\r' && next[0] != '\n' {
+			return err
+		}
+		_, _ = c.reader.Discard(1) // cannot fail for a buffered byte
+	}
+	return nil
+}
+
+// enter changes the connection's state. If the result is not nil, the caller must receive from it before it uses the reader.
+func (c *fastConn) enter(state connState) (watched <-chan error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	watched, c.watched, c.state = c.watched, nil, state
+	return watched
+}
+
+// watchForDisconnect starts a read in the background if a handler runs. If the read fails, the request's context ends.
+func (c *fastConn) watchForDisconnect() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.state != handling || c.watched != nil {
+		return
+	}
+	c.setReadDeadline(time.Time{})
+	c.watched = make(chan error, 1)
+	go func(result chan<- error) {
+		_, err := c.reader.Peek(1)
+		if err != nil {
+			c.cancel()
+		}
+		result <- err
+	}(c.watched)
+}
+
+// interruptIfIdle makes waitForRequest fail.
+func (c *fastConn) interruptIfIdle() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.state == idle {
+		c.setReadDeadline(time.Now())
+	}
+}
+
+// abort ends the current request and closes the connection.
+func (c *fastConn) abort() {
+	c.cancel()
+	_ = socketOf(c.conn.Conn).Close() // the client may have closed it already
+}
+
+func (c *fastConn) setReadDeadline(deadline time.Time) {
+	_ = c.conn.SetReadDeadline(deadline) // fails only on a closed connection, where reads fail too
+}

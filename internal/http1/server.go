@@ -1,0 +1,141 @@
+package http1
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Server is an [http.Server] with a fast path for simple requests.
+//
+// net/http accepts each connection. At the first simple request, the fast path takes the connection over. At any other request, it returns
+// the connection to net/http. The same handler serves both paths. On the fast path, handlers see these differences:
+//
+//   - The body has arrived before the handler starts.
+//   - The request's context ends with the connection, and not when the handler returns. It ends up to 100 ms after the client disconnects.
+//   - The server sends no interim responses and no trailers, and does not guess a missing Content-Type.
+//   - Handlers cannot hijack the connection.
+type Server struct {
+	*http.Server
+	handler  http.Handler
+	eligible func(*http.Request) bool
+
+	stopping       atomic.Bool // set under mu
+	watchScheduled atomic.Bool
+	running        sync.WaitGroup // counts conns
+
+	mu    sync.Mutex
+	conns map[*fastConn]struct{} // guarded by mu
+}
+
+// NewServer adds a fast path to a server that has not started yet. The server's ReadHeaderTimeout and IdleTimeout must be set.
+// Only requests for which eligible returns true can use the fast path. eligible must not read the body.
+func NewServer(standard *http.Server, eligible func(*http.Request) bool) *Server {
+	s := &Server{Server: standard, handler: standard.Handler, eligible: eligible, conns: map[*fastConn]struct{}{}}
+	standard.Handler = http.HandlerFunc(s.choosePath)
+	connContext := standard.ConnContext
+	standard.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		if returned, ok := conn.(*hijackedConn); ok {
+			return returned.template.Context()
+		}
+		if connContext == nil {
+			return ctx
+		}
+		return connContext(ctx, conn)
+	}
+	return s
+}
+
+// choosePath serves a request that net/http has parsed.
+func (s *Server) choosePath(w http.ResponseWriter, r *http.Request) {
+	restoreTLSState(r)
+	if !s.eligible(r) || !isSimpleRequest(r) || !s.admit() {
+		s.handler.ServeHTTP(w, r)
+		return
+	}
+	defer s.running.Done()
+	conn, err := hijack(w, r)
+	if err != nil {
+		panic(http.ErrAbortHandler) // Hijack fails only on a broken connection
+	}
+	c := newFastConn(s, conn)
+	defer s.track(c)()
+	c.serve(r)
+}
+
+// admit counts a new connection on the fast path. It returns false if the server shuts down.
+func (s *Server) admit() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stopping.Load() {
+		return false
+	}
+	s.running.Add(1)
+	return true
+}
+
+func (s *Server) track(c *fastConn) (untrack func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.conns[c] = struct{}{}
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.conns, c)
+	}
+}
+
+// watchDelay is the longest time that a handler runs before the server watches for its client's disconnect.
+const watchDelay = 100 * time.Millisecond
+
+// scheduleWatch makes the server soon watch the connections of all running handlers. All requests share one timer,
+// because a short timer or a goroutine for each request would wake another thread.
+func (s *Server) scheduleWatch() {
+	if s.watchScheduled.Swap(true) {
+		return
+	}
+	time.AfterFunc(watchDelay, func() {
+		s.watchScheduled.Store(false)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for c := range s.conns {
+			c.watchForDisconnect()
+		}
+	})
+}
+
+// Shutdown is like [http.Server.Shutdown]. It also waits for the requests on the fast path.
+func (s *Server) Shutdown(ctx context.Context) error {
+	s.stop((*fastConn).interruptIfIdle)
+	err := s.Server.Shutdown(ctx)
+	finished := make(chan struct{})
+	go func() {
+		s.running.Wait()
+		close(finished)
+	}()
+	select {
+	case <-finished:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Close is like [http.Server.Close]. It also closes the connections on the fast path.
+func (s *Server) Close() error {
+	s.stop((*fastConn).abort)
+	return s.Server.Close()
+}
+
+// stop closes the fast path for new connections, and calls end for each of its current ones.
+func (s *Server) stop(end func(*fastConn)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stopping.Store(true)
+	for c := range s.conns {
+		end(c)
+	}
+}
