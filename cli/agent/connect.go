@@ -23,7 +23,7 @@ import (
 // serveConnect answers a request to the HTTPS proxy. The agent decrypts connections to brokers, because it must find the lease in each
 // request. It tunnels all other connections, such as the bot's chat notifications, without decrypting them.
 func (a *Agent) serveConnect(w http.ResponseWriter, r *http.Request) {
-	if !hostPattern.MatchString(r.Host) && !isIPAndPort(r.Host) {
+	if !isHostAndPort(r.Host) && !isIPAndPort(r.Host) {
 		a.fail(w, http.StatusBadRequest, "invalid CONNECT target; write HOST:PORT")
 		return
 	}

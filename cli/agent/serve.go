@@ -53,7 +53,7 @@ func (a *Agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func fromBrowser(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site") // "none" if the user has entered the address
 	host := hostOf(r.Host)
-	ownName := net.ParseIP(strings.Trim(host, "[]")) != nil || host == "localhost" || strings.HasPrefix(r.RequestURI, "https://") || host == ""
+	ownName := host == "localhost" || net.ParseIP(strings.Trim(host, "[]")) != nil || strings.HasPrefix(r.RequestURI, "https://") || host == ""
 	return site != "" && site != "none" || !ownName && r.TLS == nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
 )
 
@@ -17,8 +16,15 @@ type brokerTarget struct {
 
 var errTarget = errors.New("the path does not contain a broker's host; write /https://HOST/PATH or /x/HOST/PATH, for example /x/api.binance.com/api/v3/account")
 
-// hostPattern matches a host name with an optional port.
-var hostPattern = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?(:[0-9]{1,5})?$`)
+// isHostAndPort reports whether authority is a host name with an optional port.
+func isHostAndPort(authority string) bool {
+	const digits, letters = "0123456789", "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	host, port, hasPort := strings.Cut(authority, ":")
+	if hasPort && (port == "" || len(port) > 5 || strings.Trim(port, digits) != "") {
+		return false
+	}
+	return host != "" && len(host) <= 253 && strings.Trim(host, ".-") == host && strings.Trim(host, letters+digits+".-") == ""
+}
 
 // parseTarget parses the target of a request to the agent itself: /https://HOST/PATH, which may be percent-encoded as a whole, or
 // /x/HOST/PATH. An HTTP client that uses the agent as a proxy may also send https://HOST/PATH.
@@ -46,7 +52,7 @@ func newTarget(text string) (brokerTarget, error) {
 		authority = text[:end]
 	}
 	invalid := func(r rune) bool { return r <= ' ' || r == 0x7f || r == '#' }
-	if !hostPattern.MatchString(authority) || strings.ContainsFunc(text, invalid) {
+	if !isHostAndPort(authority) || strings.ContainsFunc(text, invalid) {
 		return brokerTarget{}, errTarget
 	}
 	return brokerTarget{host: hostOf(authority), url: "https://" + text}, nil

@@ -157,7 +157,7 @@ func (p *Profile) checkParams(r *parsedRequest, row *endpoint) error {
 }
 
 // checkQueryAndForm checks the parameters in the query and the form. If the request has a body, only the parameters in queryParams may be in its query.
-func (row *endpoint) checkQueryAndForm(r *parsedRequest, signed map[place]bool, queryParams []string) error {
+func (row *endpoint) checkQueryAndForm(r *parsedRequest, signed []place, queryParams []string) error {
 	hasBodyParams := r.json != nil && r.json.nodes[0].members > 0 || len(r.form.pairs) > 0
 	seen := map[string]bool{}
 	for _, list := range []*paramList{&r.query, &r.form} {
@@ -165,14 +165,14 @@ func (row *endpoint) checkQueryAndForm(r *parsedRequest, signed map[place]bool, 
 			if pair.raw == "" { // "a=1&&b=2" has an empty part, which every server ignores
 				continue
 			}
-			if list == &r.query && hasBodyParams && !signed[place{placeQuery, pair.name}] && !row.queryRepeatsBodyParam(r, pair.name) && !slices.Contains(queryParams, pair.name) {
+			if list == &r.query && hasBodyParams && !slices.Contains(signed, place{placeQuery, pair.name}) && !row.queryRepeatsBodyParam(r, pair.name) && !slices.Contains(queryParams, pair.name) {
 				return malformed("the request has parameters both in its query and in its body; put all of them in one place")
 			}
 			if seen[pair.name] && row.Class != ClassRead && !row.params.isScalarList(pair.name) && !strings.HasSuffix(pair.name, "[]") {
 				return malformed("the parameter %s is given twice", nameForError(pair.name))
 			}
 			seen[pair.name] = true
-			if row.params == nil || signed[place{placeQuery, pair.name}] || signed[place{placeForm, pair.name}] {
+			if row.params == nil || slices.Contains(signed, place{placeQuery, pair.name}) || slices.Contains(signed, place{placeForm, pair.name}) {
 				continue
 			}
 			if strings.Contains(pair.raw, ";") { // some servers treat a semicolon as a separator, like &
@@ -210,15 +210,17 @@ func (p *allowedParam) isScalarList(name string) bool {
 }
 
 // placesChangedBySigning returns the headers, parameters and JSON fields that signing can set or remove in this request.
-func (p *Profile) placesChangedBySigning(r *parsedRequest) map[place]bool {
-	places := map[place]bool{}
+func (p *Profile) placesChangedBySigning(r *parsedRequest) []place {
+	places := make([]place, 0, 4)
 	add := func(at place) {
 		if at.kind == placeParam && r.content == contentForm {
 			at.kind = placeForm
 		} else if at.kind == placeParam {
 			at.kind = placeQuery
 		}
-		places[at] = true
+		if !slices.Contains(places, at) {
+			places = append(places, at)
+		}
 	}
 	for i := range p.Schemes {
 		s := &p.Schemes[i]
@@ -312,7 +314,7 @@ func (s *paramSet) checkExclusive(has func(name string) bool) error {
 }
 
 // checkJSON checks every value of a JSON text against the allowed parameters.
-func (p allowedParam) checkJSON(x *jsonIndex, signed map[place]bool) error {
+func (p allowedParam) checkJSON(x *jsonIndex, signed []place) error {
 	allowed := make([]allowedParam, len(x.nodes)) // what is allowed for each value; an object or list comes before its contents
 	for i, node := range x.nodes {
 		want, err := p, error(nil)
@@ -349,7 +351,7 @@ func (p allowedParam) checkJSON(x *jsonIndex, signed map[place]bool) error {
 }
 
 // ruleForMember returns the rule for JSON node i. p is the rule for the enclosing object or list.
-func (p allowedParam) ruleForMember(x *jsonIndex, i int, signed map[place]bool) (allowedParam, error) {
+func (p allowedParam) ruleForMember(x *jsonIndex, i int, signed []place) (allowedParam, error) {
 	node := x.nodes[i]
 	isElement := x.nodes[node.parent].kind == jsonArray
 	switch {
@@ -361,7 +363,7 @@ func (p allowedParam) ruleForMember(x *jsonIndex, i int, signed map[place]bool) 
 		return allowedParam{}, nil
 	case isElement:
 		return allowedParam{set: p.set}, nil
-	case signed[place{placeJSON, node.pointer}]:
+	case slices.Contains(signed, place{placeJSON, node.pointer}):
 		return allowedParam{}, nil
 	}
 	allowed, ok := p.set.find(node.name)

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 )
@@ -17,7 +16,7 @@ type Call struct {
 	endpoint *endpoint
 	order    Order
 	orders   []OrderFacts
-	context  map[string]any
+	common   OrderFacts // the facts that all orders share
 }
 
 // Parse parses a request, classifies its endpoint and reads the attributes that policies see. Its errors are [ErrMalformed],
@@ -30,12 +29,9 @@ func (p *Profile) Parse(r Request) (*Call, error) {
 	if err := p.checkParams(c.request, c.endpoint); err != nil {
 		return nil, err
 	}
-	order, seen, all, err := p.readOrders(c.request, c.endpoint)
-	if err != nil {
+	if c.order, c.common, c.orders, err = p.readOrders(c.request, c.endpoint); err != nil {
 		return nil, err
 	}
-	seen.addToContext(c.context)
-	c.order, c.orders = order, all
 	return c, nil
 }
 
@@ -53,9 +49,7 @@ func (p *Profile) parseAndClassify(r Request) (*Call, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Call{profile: p, request: request, endpoint: row, context: map[string]any{
-		"broker": p.Name, "class": string(row.Class), "host": request.host, "method": request.method,
-	}}, nil
+	return &Call{profile: p, request: request, endpoint: row}, nil
 }
 
 // parseRequest parses a request in the way that the broker reads it.
@@ -103,7 +97,12 @@ func (c *Call) Orders() []OrderFacts { return c.orders }
 
 // PolicyContext returns the policy context of the action credential.sign. It always contains broker, class, host and method. It contains
 // symbol, side, qty, price, quote_qty and notional only if the request states them.
-func (c *Call) PolicyContext() map[string]any { return maps.Clone(c.context) }
+func (c *Call) PolicyContext() map[string]any {
+	context := make(map[string]any, 10) // with room for the order's facts
+	context["broker"], context["class"], context["host"], context["method"] = c.profile.Name, string(c.Class()), c.Host(), c.Method()
+	c.common.addToContext(context)
+	return context
+}
 
 // BatchPolicyContexts returns a policy context for each order of a batch, or nil if the request does not have several orders.
 func (c *Call) BatchPolicyContexts() (contexts []map[string]any) {
@@ -183,8 +182,7 @@ func (c *Call) sign(f *Fields, now time.Time, purpose signingPurpose, written *h
 	if err != nil {
 		return nil, nil, err
 	}
-	e := &evaluation{profile: c.profile, request: c.request.clone(), stripped: map[string]string{},
-		fields: f, now: now, purpose: purpose, written: written, vars: map[string]value{}}
+	e := &evaluation{profile: c.profile, request: c.request.clone(), fields: f, now: now, purpose: purpose, written: written}
 	if err := s.sign(e); errors.Is(err, errAbsent) {
 		return nil, nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	} else if err != nil {

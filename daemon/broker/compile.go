@@ -4,7 +4,6 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 )
 
@@ -60,15 +59,20 @@ type evaluation struct {
 	now     time.Time
 	purpose signingPurpose
 	written *hostAndPath // the host and path that the client signed; nil if they are the broker's
-	// stripped holds the values that signing has removed from the request, keyed by their location, such as "header:X-Key".
-	stripped map[string]string
-	vars     map[string]value
+	// stripped holds the values that signing has removed from the request.
+	stripped []strippedValue
+	vars     []value // in the order of their definitions
 	// placed are the keys and signatures that the scheme has written into the request.
 	placed []string
 	// callerSignature is the signature that the caller made with a lease. It is set only while a lease is verified.
 	callerSignature []byte
 
 	arguments []value // a stack with the arguments of the running operations
+}
+
+type strippedValue struct {
+	from place
+	text string
 }
 
 // expression is an expression in a profile. It is compiled when the profile is loaded.
@@ -101,8 +105,14 @@ type operationFunc func(e *evaluation, args []value) (value, error)
 type scope struct {
 	profile    *Profile
 	operations map[string]operation
-	vars       map[string]valueType
+	vars       map[string]expression
 	noSecrets  bool // the expression must not read the credential, because policies see its value
+}
+
+// addVariable gives a name to the next value in evaluation.vars.
+func (s *scope) addVariable(name string, t valueType) {
+	i := len(s.vars)
+	s.vars[name] = expression{result: t, evaluate: func(e *evaluation) (value, error) { return e.vars[i], nil }}
 }
 
 // compile parses and type-checks an expression.
@@ -135,8 +145,8 @@ func (s *scope) compileNode(n exprNode) (expression, error) {
 		literal := textValue(n.text)
 		return expression{result: typeText, evaluate: func(*evaluation) (value, error) { return literal, nil }}, nil
 	}
-	if t, ok := s.vars[n.name]; ok && !n.isCall {
-		return expression{result: t, evaluate: func(e *evaluation) (value, error) { return e.vars[n.name], nil }}, nil
+	if variable, ok := s.vars[n.name]; ok && !n.isCall {
+		return variable, nil
 	}
 	args := make([]expression, len(n.args))
 	for i := range n.args {
@@ -191,9 +201,14 @@ func (op operation) compile(n exprNode, args []expression) (expression, error) {
 			args = nil // run has them already
 		}
 	}
+	if len(args) == 0 {
+		return expression{result: op.result, evaluate: func(e *evaluation) (value, error) { return run(e, nil) }}, nil
+	}
 	return expression{result: op.result, evaluate: func(e *evaluation) (value, error) {
 		first := len(e.arguments)
-		e.arguments = slices.Grow(e.arguments, len(args))
+		if e.arguments == nil {
+			e.arguments = make([]value, 0, 6) // enough for most expressions
+		}
 		defer func() { e.arguments = e.arguments[:first] }()
 		for i := range args {
 			v, err := args[i].evaluate(e)

@@ -2,7 +2,6 @@ package broker
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -138,7 +137,7 @@ func (c *Call) CrossHostPolicyContexts() []map[string]any {
 		if host == c.request.host || err != nil {
 			continue // the same host, or one without this endpoint
 		}
-		context := maps.Clone(c.context)
+		context := c.PolicyContext()
 		context["host"], context["class"] = host, string(row.Class)
 		others = append(others, context)
 	}

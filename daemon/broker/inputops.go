@@ -40,10 +40,7 @@ func addInputOperations(ops map[string]operation) {
 		v := e.request.header.Get(string(a[0].bytes))
 		return textOrAbsent(v, v != "")
 	}}
-	ops["stripped"] = operation{params: one, result: typeText, check: checkPlace, run: func(e *evaluation, a []value) (value, error) {
-		v, ok := e.stripped[string(a[0].bytes)]
-		return textOrAbsent(v, ok)
-	}}
+	ops["stripped"] = operation{params: one, result: typeText, bind: compileStripped}
 	ops["json"] = operation{params: one, result: typeText, check: checkJSONPointers, run: func(e *evaluation, a []value) (value, error) {
 		if e.request.json == nil {
 			return value{}, errAbsent
@@ -195,9 +192,9 @@ func checkJSONPointers(literals []string) error {
 	return nil
 }
 
-func checkPlace(literals []string) error { return new(place).UnmarshalText([]byte(literals[0])) }
-
-func checkParamName(literals []string) error { return checkPlace([]string{"query:" + literals[0]}) }
+func checkParamName(literals []string) error {
+	return new(place).UnmarshalText([]byte("query:" + literals[0]))
+}
 
 func randomBytes() []byte {
 	b := make([]byte, 16)
@@ -210,4 +207,18 @@ func newUUID() string {
 	b := randomBytes()
 	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+}
+
+// compileStripped implements the operation stripped(place). It returns the value that signing has removed from that place.
+func compileStripped(literals []string) (operationFunc, error) {
+	var from place
+	err := from.UnmarshalText([]byte(literals[0]))
+	return func(e *evaluation, _ []value) (value, error) {
+		for _, removed := range e.stripped {
+			if removed.from == from {
+				return textValue(removed.text), nil
+			}
+		}
+		return value{}, errAbsent
+	}, err
 }

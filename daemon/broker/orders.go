@@ -234,15 +234,18 @@ func (o Order) facts(valueIsPriceTimesQty bool) (OrderFacts, error) {
 
 // addToContext adds the facts that the request states to a policy context.
 func (f OrderFacts) addToContext(context map[string]any) {
-	for name, text := range map[string]string{"symbol": f.Symbol, "side": f.Side} {
-		if text != "" {
-			context[name] = text
-		}
-	}
-	for name, number := range map[string]int64{"qty": f.Qty, "price": f.Price, "quote_qty": f.QuoteQty, "notional": f.Notional} {
-		if number != 0 {
-			context[name] = number
-		}
+	setUnlessZero(context, "symbol", f.Symbol)
+	setUnlessZero(context, "side", f.Side)
+	setUnlessZero(context, "qty", f.Qty)
+	setUnlessZero(context, "price", f.Price)
+	setUnlessZero(context, "quote_qty", f.QuoteQty)
+	setUnlessZero(context, "notional", f.Notional)
+}
+
+func setUnlessZero[T string | int64](context map[string]any, name string, value T) {
+	var zero T
+	if value != zero {
+		context[name] = value
 	}
 }
 

@@ -32,6 +32,7 @@ func (at *place) UnmarshalText(text []byte) error {
 	switch at.kind {
 	case placeHeader:
 		valid = validHeader(name, nil) && !isRefusedHeader(name)
+		at.name = http.CanonicalHeaderKey(name)
 	case placeQuery, placeForm, placeParam:
 		valid = name != "" && strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") == ""
 	case placeJSON:
@@ -141,7 +142,7 @@ func (p *parsedRequest) put(at place, value string) error {
 	if len(lists) == 0 {
 		return malformed("the request must have a form body")
 	}
-	if strings.ContainsFunc(value, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune("&#?=\"", r) }) {
+	if strings.ContainsAny(value, `&#?="`) || strings.ContainsFunc(value, func(r rune) bool { return r <= ' ' || r >= 0x7f }) {
 		return malformed("a value for the parameter %s is not percent-encoded", at.name)
 	}
 	list := lists[len(lists)-1]

@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"mime"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 // bodyKind is the type of a request's body.
@@ -108,7 +111,11 @@ func (p *parsedRequest) setURL(raw string, profile *Profile) error {
 		return malformed("the URL must be UTF-8 without control characters, backslashes and a fragment")
 	}
 	scheme, rest, ok := strings.Cut(raw, "://")
-	if want := map[bool]string{false: "https", true: "wss"}[p.method == "WS"]; !ok || scheme != want {
+	want := "https"
+	if p.method == "WS" {
+		want = "wss"
+	}
+	if !ok || scheme != want {
 		return malformed("the URL must begin with %s://", want)
 	}
 	slash := strings.IndexByte(rest, '/')
@@ -220,10 +227,8 @@ func (p *parsedRequest) setHeader(given http.Header) error {
 	return nil
 }
 
-const tokenBytes = "!#$%&'*+-.^_`|~0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" // RFC 9110 section 5.6.2
-
 func validHeader(name string, values []string) bool {
-	if name == "" || len(name) > 128 || strings.Trim(name, tokenBytes) != "" {
+	if len(name) > 128 || !httpguts.ValidHeaderFieldName(name) {
 		return false
 	}
 	for _, v := range values {
@@ -390,10 +395,10 @@ func (p *parsedRequest) url() string {
 	return p.scheme + "://" + p.host + p.port + p.path + separator + query
 }
 
-// clone returns a copy that can be signed without changing p.
+// clone returns a copy that can be signed without changing p. Both share the header values, because signing only replaces them.
 func (p *parsedRequest) clone() *parsedRequest {
 	c := *p
-	c.query.pairs, c.form.pairs, c.header = slices.Clone(p.query.pairs), slices.Clone(p.form.pairs), p.header.Clone()
+	c.query.pairs, c.form.pairs, c.header = slices.Clone(p.query.pairs), slices.Clone(p.form.pairs), maps.Clone(p.header)
 	return &c
 }
 

@@ -63,7 +63,7 @@ func (s *scheme) compile(p *Profile) error {
 	if err := errors.Join(s.Match.check(p), p.checkFieldNames(s.Needs)); err != nil {
 		return err
 	}
-	sc := &scope{profile: p, operations: operations(), vars: map[string]valueType{}}
+	sc := &scope{profile: p, operations: operations(), vars: map[string]expression{}}
 	var errs []error
 	for i := range s.Insert {
 		errs = append(errs, sc.compile(&s.Insert[i].Value, typeText))
@@ -77,7 +77,7 @@ func (s *scheme) compile(p *Profile) error {
 	errs = append(errs, sc.compileOptional(&s.Time, typeText), sc.compileOptional(&s.Expires, typeText), sc.compileOptional(&s.Window, typeText),
 		sc.compileOptional(&s.CallerSignature, typeBytes), sc.compileOptional(&s.Sign, typeBytes))
 	if s.Sign.evaluate != nil {
-		sc.vars["signature"] = s.Sign.result
+		sc.addVariable("signature", s.Sign.result)
 	}
 	for i := range s.Place {
 		errs = append(errs, sc.compile(&s.Place[i].Value, typeText))
@@ -131,7 +131,7 @@ func (s *scope) define(v *variable) error {
 	if err := s.compile(&v.Is, typeAny); err != nil {
 		return err
 	}
-	s.vars[v.Name] = v.Is.result
+	s.addVariable(v.Name, v.Is.result)
 	return nil
 }
 
@@ -148,21 +148,21 @@ func (p *Profile) schemeFor(r *parsedRequest, f *Fields) (*scheme, error) {
 
 // sign signs e.request in place.
 func (s *scheme) sign(e *evaluation) error {
+	e.stripped = make([]strippedValue, 0, len(s.Strip))
 	for _, at := range s.Strip {
 		v, ok, err := e.request.remove(at)
 		if err != nil {
 			return err
 		}
 		if ok && e.purpose != signing {
-			e.stripped[at.String()] = v
+			e.stripped = append(e.stripped, strippedValue{at, v})
 		}
 	}
 	if err := e.assign(s.Insert); err != nil {
 		return err
 	}
 	for _, v := range s.Let {
-		var err error
-		if e.vars[v.Name], err = v.Is.evaluate(e); err != nil {
+		if err := e.setNextVariable(v.Is); err != nil {
 			return err
 		}
 	}
@@ -170,12 +170,17 @@ func (s *scheme) sign(e *evaluation) error {
 		return err
 	}
 	if s.Sign.evaluate != nil {
-		var err error
-		if e.vars["signature"], err = s.Sign.evaluate(e); err != nil {
+		if err := e.setNextVariable(s.Sign); err != nil {
 			return err
 		}
 	}
 	return e.assign(s.Place)
+}
+
+func (e *evaluation) setNextVariable(x expression) error {
+	v, err := x.evaluate(e)
+	e.vars = append(e.vars, v)
+	return err
 }
 
 // check refuses a request that does not meet the scheme's conditions, or that the broker would accept for too long.
@@ -230,18 +235,19 @@ func (s *scheme) check(e *evaluation) error {
 // assign writes each value to its place in the request.
 func (e *evaluation) assign(list []assignment) error {
 	for _, a := range list {
-		if has := e.request.has(a.At); a.IfAbsent && has || a.IfPresent && !has {
+		if a.IfAbsent && e.request.has(a.At) || a.IfPresent && !e.request.has(a.At) {
 			continue
 		}
 		v, err := a.Value.evaluate(e)
 		if err != nil {
 			return err
 		}
-		if err := e.request.put(a.At, string(v.bytes)); err != nil {
+		text := string(v.bytes)
+		if err := e.request.put(a.At, text); err != nil {
 			return err
 		}
 		if a.isSecret {
-			e.placed = append(e.placed, string(v.bytes))
+			e.placed = append(e.placed, text)
 		}
 	}
 	return nil

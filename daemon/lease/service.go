@@ -45,6 +45,7 @@ type Config struct {
 type Service struct {
 	cfg     Config
 	decoded token.ClaimsCache[Claims]
+	renewed token.ClaimsCache[int64]          // the expiry times in renewals
 	secrets token.ClaimsCache[*broker.Fields] // deriving a key pair takes longer than verifying a signature
 	misuses misuseLog
 }
@@ -126,7 +127,7 @@ func (s *Service) Verify(subject identity.Principal, presented Presented) (*Clai
 		return nil, ErrForeign
 	}
 	if presented.Renewal != "" {
-		renewed, err := k.decodeRenewal(claims.ID, presented.Renewal)
+		renewed, err := s.decodeRenewal(k, claims.ID, presented.Renewal)
 		if err != nil {
 			return nil, err
 		}
@@ -145,6 +146,19 @@ func (s *Service) Verify(subject identity.Principal, presented Presented) (*Clai
 		return nil, err
 	}
 	return claims, nil
+}
+
+// decodeRenewal returns the expiry time in a renewal of the lease.
+func (s *Service) decodeRenewal(k *keys, id ID, text string) (int64, error) {
+	digest := sha256.Sum256(append(id[:], text...))
+	if expires, ok := s.renewed.Find(digest); ok {
+		return expires, nil
+	}
+	expires, err := k.decodeRenewal(id, text)
+	if err == nil {
+		s.renewed.Add(digest, expires)
+	}
+	return expires, err
 }
 
 // decode returns the claims of a lease that this cluster has issued.
