@@ -63,11 +63,15 @@ func TestBackup(t *testing.T) {
 func measureReadsDuring(t testing.TB, node *server, conns []*rawhttp.Conn, request []byte, work func()) (result measurement) {
 	var sent atomic.Int64
 	var finished atomic.Bool
+	timers, closeTimers := newPreciseTimers(t, len(conns))
+	defer closeTimers()
 	measured := make(chan measurement)
 	go func() {
 		measured <- measureCalls(t, node, len(conns), func(i int, start time.Time) (time.Time, bool, error) {
 			dueAt := start.Add(time.Duration(sent.Add(1)) * time.Second / 500)
-			time.Sleep(time.Until(dueAt))
+			if err := timers[i].sleepUntil(dueAt); err != nil {
+				return dueAt, false, err
+			}
 			conns[i].Request = request
 			return dueAt, !finished.Load(), send(conns[i])
 		})

@@ -97,14 +97,14 @@ func (r *route) measure(t testing.TB, rate int, duration time.Duration, request 
 // measureLatency sends requests on each route in turn. rate is their number per second.
 func measureLatency(t testing.TB, routes []*route, requests []exchangeRequest, rate int) {
 	t.Helper()
-	duration := time.Duration(shortOrLong(100, 2000)) * time.Millisecond
+	duration := time.Duration(shortOrLong(100, 1000)) * time.Millisecond
 	r := &table{title: fmt.Sprintf("Requests to an exchange, %d per second", rate), columns: []string{"request", "route", "p50 ms", "added, µs", "goal", "p99 ms", "added, µs", "goal", "CPU of the node, µs", "CPU of the agent, µs"}}
 	for _, request := range requests {
 		all, agentCPU := make([]rounds, len(routes)), make([][]float64, len(routes))
 		for _, route := range routes {
-			route.measure(t, 0, duration/4, request) // opens the connections to the node and to the exchange
+			route.measure(t, 0, duration/2, request) // opens the connections to the node and to the exchange
 		}
-		for range shortOrLong(1, 5) {
+		for range shortOrLong(1, 11) { // many short rounds, because the speed of a virtual machine changes within seconds
 			for i, route := range routes {
 				m, cpu := route.measure(t, rate, duration, request)
 				all[i], agentCPU[i] = append(all[i], m), append(agentCPU[i], cpu)

@@ -112,11 +112,9 @@ func repeated(request []byte) requestFunc { return func(int64) []byte { return r
 // If it is 0, each connection sends its next request as soon as it has a response.
 func measure(t testing.TB, s *server, conns []*rawhttp.Conn, rate int, duration time.Duration, next requestFunc) measurement {
 	t.Helper()
-	sent, timers := atomic.Int64{}, make([]preciseTimer, len(conns))
-	for i := range timers {
-		timers[i] = newPreciseTimer(t)
-		defer timers[i].file.Close()
-	}
+	var sent atomic.Int64
+	timers, closeTimers := newPreciseTimers(t, len(conns))
+	defer closeTimers()
 	return measureCalls(t, s, len(conns), func(i int, start time.Time) (dueAt time.Time, more bool, err error) {
 		number := sent.Add(1) - 1
 		dueAt = time.Now()

@@ -3,28 +3,32 @@
 package speed_test
 
 import (
+	"context"
 	"crypto/tls"
 	"io"
 	"maps"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"strings"
 	"testing"
+	"time"
+
+	"warder/internal/http1"
 )
 
 // proxyEnv is the environment variable that makes this program run a plain proxy. Its value is "agent", "node" or "relay", a space, and the address
 // of the next server.
 const proxyEnv = "WARDER_E2E_PROXY"
 
-// newProxyRoute returns the baseline for the gateway: two processes with the same connections as agent and node, which only pass requests on.
+// newProxyRoute returns the baseline for the gateway: two processes that only pass requests on.
+// They have the same connections and the same HTTP code as agent and node.
 func newProxyRoute(t testing.TB, exchange *server) *route {
 	node := startServer(t, proxyEnv, "node "+exchange.address)
 	return &route{name: "through two plain proxies", key: realKey(), server: node, agent: startServer(t, proxyEnv, "agent "+node.address)}
 }
 
-// newRelayRoute returns the lower bound for any gateway: two processes that copy the client's encrypted bytes without reading them.
+// newRelayRoute returns the cost of the two extra hops: two processes that copy the client's encrypted bytes without reading them.
 func newRelayRoute(t testing.TB, exchange *server, certificate string) *route {
 	second := startServer(t, proxyEnv, "relay "+exchange.address)
 	first := startServer(t, proxyEnv, "relay "+second.address)
@@ -57,7 +61,10 @@ func runProxy(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	transport := &http.Transport{MaxIdleConnsPerHost: gatewayConnections, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	tunnel := ""
+	transport := &http1.Transport{IdleTimeout: time.Hour, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+		return http1.DialTLS(ctx, &net.Dialer{Timeout: time.Minute}, tunnel, address, &tls.Config{InsecureSkipVerify: true})
+	}}
 	role, next, _ := strings.Cut(os.Getenv(proxyEnv), " ")
 	if role == "relay" {
 		listener = relayListener{listener, next}
@@ -68,9 +75,9 @@ func runProxy(in io.Reader, out io.Writer) error {
 			return err
 		}
 		listener = tls.NewListener(listener, &tls.Config{Certificates: []tls.Certificate{certificate}})
-		transport.Proxy = http.ProxyURL(&url.URL{Scheme: "http", Host: next})
+		tunnel = next
 	}
-	return serveUntilClosed(&http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := http1.NewServer(&http.Server{ReadHeaderTimeout: time.Hour, IdleTimeout: time.Hour, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.URL.Scheme, r.URL.Host = "https", next
 		response, err := transport.RoundTrip(&http.Request{Method: r.Method, URL: r.URL, Header: r.Header})
 		if err != nil {
@@ -81,5 +88,6 @@ func runProxy(in io.Reader, out io.Writer) error {
 		maps.Copy(w.Header(), response.Header)
 		w.WriteHeader(response.StatusCode)
 		_, _ = io.Copy(w, response.Body) // the client may have disconnected
-	})}, listener, in, out)
+	})}, func(*http.Request) bool { return true })
+	return serveUntilClosed(server.Server, listener, in, out)
 }

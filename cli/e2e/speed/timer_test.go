@@ -17,11 +17,18 @@ type preciseTimer struct {
 	file       *os.File
 }
 
-func newPreciseTimer(t testing.TB) preciseTimer {
+func newPreciseTimers(t testing.TB, count int) (timers []preciseTimer, closeAll func()) {
 	t.Helper()
-	descriptor, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
-	expectNoError(t, err)
-	return preciseTimer{descriptor, os.NewFile(uintptr(descriptor), "timer")}
+	for range count {
+		descriptor, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
+		expectNoError(t, err)
+		timers = append(timers, preciseTimer{descriptor, os.NewFile(uintptr(descriptor), "timer")})
+	}
+	return timers, func() {
+		for _, timer := range timers {
+			expectNoError(t, timer.file.Close())
+		}
+	}
 }
 
 func (p preciseTimer) sleepUntil(due time.Time) error {
