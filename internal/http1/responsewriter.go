@@ -2,7 +2,6 @@ package http1
 
 import (
 	"bufio"
-	"cmp"
 	"io"
 	"net"
 	"net/http"
@@ -22,6 +21,7 @@ type responseWriter struct {
 
 	wroteHeader bool
 	hasDeadline bool
+	hasNoBody   bool
 	isLast      bool           // the connection closes after this response
 	remaining   int64          // bytes of the declared Content-Length that the handler has not written yet
 	chunks      io.WriteCloser // nil unless the body is sent in chunks
@@ -40,6 +40,7 @@ func (w *responseWriter) WriteHeader(status int) {
 	b := appendLine(w.out.AvailableBuffer(), "HTTP/1.1 ", strconv.Itoa(status), " ", http.StatusText(status))
 	switch length := parseContentLength(w.header["Content-Length"]); {
 	case status == http.StatusNoContent || status == http.StatusNotModified: // these have no body (RFC 9112, section 6.3)
+		w.hasNoBody = true
 	case length >= 0:
 		w.remaining = length
 		b = appendLine(b, "Content-Length: ", strconv.FormatInt(length, 10))
@@ -64,10 +65,13 @@ func (w *responseWriter) Write(p []byte) (int, error) {
 	switch {
 	case w.err != nil:
 		return 0, w.err
+	case w.hasNoBody:
+		return 0, http.ErrBodyNotAllowed
 	case w.chunks != nil:
 		return w.chunks.Write(p)
 	case int64(len(p)) > w.remaining:
-		return 0, http.ErrContentLength
+		w.err = http.ErrContentLength
+		return 0, w.err
 	}
 	w.remaining -= int64(len(p))
 	return w.out.Write(p)
@@ -86,7 +90,10 @@ func (w *responseWriter) ReadFrom(body io.Reader) (int64, error) {
 // FlushError sends the buffered part of the response. [http.ResponseController] calls it.
 func (w *responseWriter) FlushError() error {
 	w.WriteHeader(http.StatusOK)
-	return cmp.Or(w.err, w.out.Flush())
+	if w.err != nil {
+		return w.err
+	}
+	return w.out.Flush()
 }
 
 // SetReadDeadline has no effect, because the server has already read the request's body.
