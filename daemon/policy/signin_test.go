@@ -76,6 +76,17 @@ func TestWorkloadsKeyGivesAnOperatorAnotherSignIn(t *testing.T) {
 	}
 }
 
+// An operator must not escape a requirement for operators by acting as a workload of the same namespace.
+func TestRequirementForOneKindInANamespace(t *testing.T) {
+	for scope, isAvoided := range map[string]bool{`is Operator in Namespace::"a"`: true, `is Workload in Namespace::"a"`: false, `in Namespace::"a"`: false} {
+		set := compile(t, doc(t, "a/reveal", `permit (principal, action == Action::"credential.reveal", resource);
+			@second_factor("5m") forbid (principal `+scope+`, action == Action::"credential.reveal", resource);`))
+		if got := set.RequirementsAvoidedAs(subject(t, identity.Operator, "a/alice"), subject(t, identity.Workload, "a/bot")); got.IsZero() == isAvoided {
+			t.Errorf("principal %s: the avoided requirements are %+v", scope, got)
+		}
+	}
+}
+
 func TestSignInsCannotLockOutAdministrators(t *testing.T) {
 	db, _ := keystoretest.Open(t)
 	s, ctx := policy.New(db, nil), t.Context()
