@@ -87,7 +87,7 @@ type Target struct {
 	Control *IdentityControl
 	// Check, if set, can refuse a request that the policies permit, or that needs no policy.
 	Check func(Caller) error
-	// Prepare, if set, runs while the record of a permitted request is written to the audit log. It must have no effect outside of the node,
+	// Prepare, if set, runs for a permitted request. On a slow disk, it runs while the audit record is written. It must have no effect outside of the node,
 	// because the request is still refused if the record cannot be written.
 	Prepare func()
 	// MayKnowError, if set, reports whether Resolve's error may be shown to a caller without read permission on the resource.

@@ -109,6 +109,7 @@ func TestAnInvalidLeaseIsRefused(t *testing.T) {
 		{"longer", bot.Principal, lease.Presented{Text: text + "A"}, lease.ErrInvalid},
 		{"empty", bot.Principal, lease.Presented{}, lease.ErrInvalid},
 		{"by another identity", thief.Principal, presented, lease.ErrForeign},
+		{"with its own renewal, which is then cached", bot.Principal, lease.Presented{Text: other.Text, Renewal: renewal}, nil},
 		{"with the renewal of another lease", bot.Principal, lease.Presented{Text: text, Renewal: renewal}, lease.ErrInvalid},
 	} {
 		if _, err := c.Verify(test.by, test.presented); !errors.Is(err, test.want) || err != nil && strings.Contains(err.Error(), text[20:40]) {
