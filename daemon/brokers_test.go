@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/sha512"
+	"crypto/tls"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
@@ -70,6 +71,7 @@ func startTradingNodeWith(t testing.TB, key stubexchange.Key) (*testNode, *stube
 // bot is a workload with a lease.
 type bot struct {
 	*client.Client
+	certificate     *tls.Certificate
 	id, key, secret string
 	text            string            // the part of the key that begins with WARDERLEASE
 	fields          map[string][]byte // all fields of the lease
@@ -84,7 +86,7 @@ func (n *testNode) bot(t testing.TB, name string) *bot {
 func (n *testNode) botWith(t testing.TB, name, credential string) *bot {
 	t.Helper()
 	who := n.workload(t, "default", name)
-	b := &bot{Client: n.dial(t, who), fields: map[string][]byte{}}
+	b := &bot{Client: n.dial(t, who), certificate: who.certificate, fields: map[string][]byte{}}
 	created, err := b.Leases.CreateLease(t.Context(), &warderv1.CreateLeaseRequest{Namespace: "default", Name: credential, Ttl: durationpb.New(time.Hour)})
 	if err != nil {
 		t.Fatal(err)

@@ -145,6 +145,9 @@ func endToEndHeaders(header http.Header) http.Header {
 			kept[name] = values
 		}
 	}
+	if agents := kept["User-Agent"]; len(agents) > 1 { // a bot and its HTTP library may each add one, but nodes refuse repeated headers
+		kept["User-Agent"] = agents[:1]
+	}
 	return kept
 }
 

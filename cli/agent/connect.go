@@ -85,6 +85,9 @@ type bufferedConn struct {
 	host string // from CONNECT, with the port, in lower case; empty for other connections
 }
 
+// NetConn returns the wrapped connection, so that the server can check its socket for a disconnect.
+func (c *bufferedConn) NetConn() net.Conn { return c.Conn }
+
 func (c *bufferedConn) Read(p []byte) (int, error) { return c.rest.Read(p) }
 
 type proxiedHostKey struct{}

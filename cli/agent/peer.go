@@ -62,6 +62,9 @@ type limitedConn struct {
 	release func()
 }
 
+// NetConn returns the wrapped connection, so that the server can check its socket for a disconnect.
+func (c *limitedConn) NetConn() net.Conn { return c.Conn }
+
 func (c *limitedConn) Close() error {
 	defer c.release()
 	return c.Conn.Close()

@@ -13,6 +13,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -172,17 +173,25 @@ func (a *Agent) fail(w http.ResponseWriter, status int, message string) {
 }
 
 func (a *Agent) failWithOutcome(w http.ResponseWriter, status int, outcome gateway.Outcome, message string) {
-	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set(gateway.OutcomeHeader, string(outcome))
-	w.WriteHeader(status)
-	writeJSON(w, "", map[string]string{"error": "warder agent: " + message, "outcome": string(outcome)}) // on one line, as libraries print it
+	respondJSON(w, status, "", map[string]string{"error": "warder agent: " + message, "outcome": string(outcome)}) // on one line, as libraries print it
 }
 
-func writeJSON(w io.Writer, indent string, value any) {
-	encoder := json.NewEncoder(w)
+func respondJSON(w http.ResponseWriter, status int, indent string, value any) {
+	var body bytes.Buffer
+	encoder := json.NewEncoder(&body)
 	encoder.SetIndent("", indent)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(value) // an error means that the bot has closed the connection
+	_ = encoder.Encode(value) // cannot fail for the agent's own types
+	respond(w, status, "application/json", body.Bytes())
+}
+
+// respond sends a response with a Content-Length, because some bots cannot read chunked responses.
+func respond(w http.ResponseWriter, status int, contentType string, body []byte) {
+	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // an error means that the bot has closed the connection
 }
 
 // The status page. It has no secrets, because every program of the user can read it.
@@ -214,6 +223,5 @@ func (a *Agent) serveStatus(w http.ResponseWriter) {
 		s.Nodes = append(s.Nodes, nodeStatus{endpoint, a.nodes[endpoint] == "", a.nodes[endpoint]})
 	}
 	a.mu.Unlock()
-	w.Header().Set("Content-Type", "application/json")
-	writeJSON(w, "  ", s)
+	respondJSON(w, http.StatusOK, "  ", s)
 }

@@ -24,8 +24,6 @@ func unknownOutcomeResponsesOf(brokers []*warderv1.Broker) unknownOutcomeRespons
 // failOutcomeUnknown tells the bot that its request may or may not have been executed. It uses the error format of the broker at host.
 func (a *Agent) failOutcomeUnknown(w http.ResponseWriter, host, message string) {
 	status, contentType, body := a.forms[host].Response("warder agent: " + message)
-	w.Header().Set("Content-Type", contentType)
 	w.Header().Set(gateway.OutcomeHeader, string(gateway.Unknown))
-	w.WriteHeader(status)
-	_, _ = w.Write(body) // an error means that the bot has closed the connection
+	respond(w, status, contentType, body)
 }

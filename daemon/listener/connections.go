@@ -47,6 +47,9 @@ type countedConn struct {
 	release func()
 }
 
+// NetConn returns the wrapped connection, so that the server can check its socket for a disconnect.
+func (c *countedConn) NetConn() net.Conn { return c.Conn }
+
 // Close implements net.Conn.
 func (c *countedConn) Close() error {
 	c.release()

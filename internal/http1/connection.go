@@ -3,7 +3,6 @@ package http1
 import (
 	"bufio"
 	"cmp"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -41,10 +40,10 @@ func newConnection(stream net.Conn) *connection {
 	return c
 }
 
-// socketOf returns the connection below TLS, or conn itself if it does not use TLS.
+// socketOf returns the connection below TLS and all other wrappers.
 func socketOf(conn net.Conn) net.Conn {
-	if secure, ok := conn.(*tls.Conn); ok {
-		return secure.NetConn()
+	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		return socketOf(wrapper.NetConn())
 	}
 	return conn
 }

@@ -40,7 +40,8 @@ func DialTLS(ctx context.Context, dialer *net.Dialer, proxy, address string, con
 // openTunnel asks an HTTP proxy to connect to a host:port (RFC 9110, section 9.3.6).
 func openTunnel(ctx context.Context, proxy *connection, address string) error {
 	defer context.AfterFunc(ctx, proxy.close)()
-	response, err := proxy.roundTrip(&http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address}) //nolint:bodyclose // the tunnel takes the body's place
+	request := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address, Header: http.Header{"User-Agent": {"warder"}}}
+	response, err := proxy.roundTrip(request) //nolint:bodyclose // the tunnel takes the body's place
 	if err != nil {
 		return fmt.Errorf("connect to %s through the proxy %s: %w", address, proxy.socket.RemoteAddr(), cmp.Or(ctx.Err(), err))
 	}

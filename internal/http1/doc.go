@@ -1,8 +1,9 @@
-// Package http1 is an HTTP/1.1 client transport for orders. It differs from [net/http.Transport] in two ways:
+// Package http1 carries orders over HTTP/1.1, with less delay than net/http. One goroutine receives a request, passes it on and answers it.
+// net/http involves three more goroutines, and each of them can wake a thread. docs/performance.md has the measurements.
 //
-//   - This transport never repeats a request. net/http repeats requests that look idempotent, but some brokers accept orders with GET.
-//   - The caller's goroutine writes the request and reads the response. net/http passes both through two more goroutines, which
-//     delays each order. docs/performance.md has the measurements.
+//   - [Transport] is the client. It never repeats a request. net/http repeats requests that look idempotent, but some brokers accept orders with GET.
+//   - [Server] adds a fast path to net/http's server.
 //
-// net/http still encodes the requests and parses the responses. This package only manages connections.
+// This package parses only simple messages. A simple message uses HTTP/1.1, has short and well-formed headers, and states the length of its body.
+// net/http parses all other messages, including every invalid one. Fuzz tests check that both parsers agree.
 package http1

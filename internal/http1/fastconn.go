@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -19,22 +20,13 @@ type fastConn struct {
 	ctx    context.Context //nolint:containedctx // the context of all requests on the connection
 	cancel context.CancelFunc
 
-	mu      sync.Mutex
-	state   connState  // guarded by mu
-	watched chan error // receives the result of watchForDisconnect's read; nil if there is no such read; guarded by mu
+	mu   sync.Mutex  // makes sure that interruptIfIdle never interrupts a request that has begun to arrive
+	idle atomic.Bool // the connection waits for the next request; set under mu
 }
-
-type connState uint8
-
-const (
-	reading  connState = iota // a request is arriving
-	handling                  // the handler runs, so nothing else needs the reader
-	idle                      // the connection waits for the next request
-)
 
 func newFastConn(server *Server, conn *hijackedConn) *fastConn {
 	c := &fastConn{server: server, conn: conn, reader: bufio.NewReader(conn), writer: bufio.NewWriter(conn)}
-	c.ctx, c.cancel = context.WithCancel(conn.template.Context())
+	c.ctx, c.cancel = context.WithCancel(context.WithValue(conn.template.Context(), fastConnKey{}, c))
 	return c
 }
 
@@ -57,7 +49,6 @@ func (c *fastConn) serve(first *http.Request) {
 			return
 		}
 		_, _ = c.reader.Discard(size) // cannot fail for buffered bytes
-		clear(header)
 	}
 }
 
@@ -78,8 +69,8 @@ func (c *fastConn) readBody(r *http.Request) error {
 
 // handle calls the handler and sends its response. It reports whether the connection can serve another request.
 func (c *fastConn) handle(r *http.Request, header http.Header) (reusable bool) {
-	c.enter(handling)
-	c.server.scheduleWatch()
+	defer clear(header) // the next response reuses the map
+	c.server.scheduleDisconnectCheck()
 	w := &responseWriter{conn: c.conn, out: c.writer, header: header, isStopping: c.server.stopping.Load}
 	c.server.handler.ServeHTTP(w, r)
 	return w.finish()
@@ -87,16 +78,11 @@ func (c *fastConn) handle(r *http.Request, header http.Header) (reusable bool) {
 
 // waitForRequest waits for the first byte of the next request. It skips empty lines, which some clients send after a body.
 func (c *fastConn) waitForRequest() error {
-	watched := c.enter(idle)
-	defer c.enter(reading)
+	c.setIdle(true)
+	defer c.setIdle(false)
 	c.setReadDeadline(time.Now().Add(c.server.IdleTimeout))
 	if c.server.stopping.Load() { // the new deadline may have replaced that of interruptIfIdle
 		return http.ErrServerClosed
-	}
-	if watched != nil {
-		if err := <-watched; err != nil {
-			return err
-		}
 	}
 	for range len("\r\n\r\n") {
 		if next, err := c.reader.Peek(1); err != nil || next[0] != '\r' && next[0] != '\n' {
@@ -107,37 +93,17 @@ func (c *fastConn) waitForRequest() error {
 	return nil
 }
 
-// enter changes the connection's state. If the result is not nil, the caller must receive from it before it uses the reader.
-func (c *fastConn) enter(state connState) (watched <-chan error) {
+func (c *fastConn) setIdle(idle bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	watched, c.watched, c.state = c.watched, nil, state
-	return watched
-}
-
-// watchForDisconnect starts a read in the background if a handler runs. If the read fails, the request's context ends.
-func (c *fastConn) watchForDisconnect() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.state != handling || c.watched != nil {
-		return
-	}
-	c.setReadDeadline(time.Time{})
-	c.watched = make(chan error, 1)
-	go func(result chan<- error) {
-		_, err := c.reader.Peek(1)
-		if err != nil {
-			c.cancel()
-		}
-		result <- err
-	}(c.watched)
+	c.idle.Store(idle)
 }
 
 // interruptIfIdle makes waitForRequest fail.
 func (c *fastConn) interruptIfIdle() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.state == idle {
+	if c.idle.Load() {
 		c.setReadDeadline(time.Now())
 	}
 }
@@ -145,7 +111,7 @@ func (c *fastConn) interruptIfIdle() {
 // abort ends the current request and closes the connection.
 func (c *fastConn) abort() {
 	c.cancel()
-	_ = socketOf(c.conn.Conn).Close() // the client may have closed it already
+	_ = socketOf(c.conn).Close() // the client may have closed it already
 }
 
 func (c *fastConn) setReadDeadline(deadline time.Time) {

@@ -16,6 +16,9 @@ type hijackedConn struct {
 	template *http.Request // has the context, remote address and TLS state that all requests on the connection share
 }
 
+// NetConn returns the wrapped connection, so that the server can check its socket for a disconnect.
+func (c *hijackedConn) NetConn() net.Conn { return c.Conn }
+
 type tlsStateKey struct{}
 
 // hijack takes a request's connection from net/http. The request's body is the next thing to read.

@@ -13,6 +13,12 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
+// The limits for the head of a simple message. They bound the memory of an idle connection, because net/http keeps a hijacked request.
+const (
+	maxSimpleHead    = 4 << 10 // bytes; also the size of the connections' read buffers
+	maxSimpleHeaders = 64
+)
+
 // head is the start line and the headers of a request or response.
 type head struct {
 	startLine     string
@@ -25,12 +31,13 @@ type head struct {
 // The caller must then let net/http parse it.
 func peekHead(reader *bufio.Reader) (h head, ok bool) {
 	text, _, complete := bytes.Cut(buffered(reader), []byte("\r\n\r\n"))
-	if !complete {
+	count := bytes.Count(text, []byte("\n"))
+	if !complete || count > maxSimpleHeaders {
 		return head{}, false
 	}
 	startLine, lines, _ := strings.Cut(string(text), "\r\n")
-	values := make([]string, 0, strings.Count(lines, "\n")+1) // one allocation for all headers
-	h = head{startLine: startLine, header: make(http.Header, cap(values)), size: len(text) + len("\r\n\r\n")}
+	values := make([]string, 0, count) // one allocation for all headers
+	h = head{startLine: startLine, header: make(http.Header, count), size: len(text) + len("\r\n\r\n")}
 	for line := range strings.SplitSeq(lines, "\r\n") {
 		name, value, found := strings.Cut(line, ":")
 		if !found || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
@@ -101,14 +108,16 @@ func peekRequest(reader *bufio.Reader, r *http.Request) (size int) {
 
 // isSimpleRequest reports whether a request that net/http has parsed is simple.
 func isSimpleRequest(r *http.Request) bool {
+	count, size := 0, len(r.RequestURI)+len(r.Host)
 	for name, values := range r.Header {
 		for _, value := range values {
 			if !isSimpleHeader(name, value) {
 				return false
 			}
+			count, size = count+1, size+len(name)+len(value)
 		}
 	}
-	return hasSimpleForm(r)
+	return count <= maxSimpleHeaders && size <= maxSimpleHead && hasSimpleForm(r)
 }
 
 // hasSimpleForm checks a request's method, target, version and body length.

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
 // Server is an [http.Server] with a fast path for simple requests.
@@ -14,8 +13,9 @@ import (
 // net/http accepts each connection. At the first simple request, the fast path takes the connection over. At any other request, it returns
 // the connection to net/http. The same handler serves both paths. On the fast path, handlers see these differences:
 //
-//   - The body has arrived before the handler starts.
-//   - The request's context ends with the connection, and not when the handler returns. It ends up to 100 ms after the client disconnects.
+//   - The body has arrived before the handler starts. If the body is late or incomplete, the server closes the connection without a response.
+//   - The request's context ends with the connection, and not when the handler returns.
+//   - The server notices a disconnect after up to 100 ms. [ContextErr] notices it at once.
 //   - The server sends no interim responses and no trailers, and does not guess a missing Content-Type.
 //   - Handlers cannot hijack the connection.
 type Server struct {
@@ -24,7 +24,8 @@ type Server struct {
 	eligible func(*http.Request) bool
 
 	stopping       atomic.Bool // set under mu
-	watchScheduled atomic.Bool
+	closed         atomic.Bool
+	checkScheduled atomic.Bool
 	running        sync.WaitGroup // counts conns
 
 	mu    sync.Mutex
@@ -33,6 +34,7 @@ type Server struct {
 
 // NewServer adds a fast path to a server that has not started yet. The server's ReadHeaderTimeout and IdleTimeout must be set.
 // Only requests for which eligible returns true can use the fast path. eligible must not read the body.
+// If a listener wraps its sockets, the wrappers need a method NetConn, as [crypto/tls.Conn] has.
 func NewServer(standard *http.Server, eligible func(*http.Request) bool) *Server {
 	s := &Server{Server: standard, handler: standard.Handler, eligible: eligible, conns: map[*fastConn]struct{}{}}
 	standard.Handler = http.HandlerFunc(s.choosePath)
@@ -66,7 +68,7 @@ func (s *Server) choosePath(w http.ResponseWriter, r *http.Request) {
 	c.serve(r)
 }
 
-// admit counts a new connection on the fast path. It returns false if the server shuts down.
+// admit counts a new connection on the fast path. It returns false if the server is shutting down.
 func (s *Server) admit() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,34 +79,19 @@ func (s *Server) admit() bool {
 	return true
 }
 
+// track registers a connection, so that Shutdown, Close and the check for disconnects find it.
 func (s *Server) track(c *fastConn) (untrack func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.conns[c] = struct{}{}
+	if s.closed.Load() {
+		c.abort()
+	}
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.conns, c)
 	}
-}
-
-// watchDelay is the longest time that a handler runs before the server watches for its client's disconnect.
-const watchDelay = 100 * time.Millisecond
-
-// scheduleWatch makes the server soon watch the connections of all running handlers. All requests share one timer,
-// because a short timer or a goroutine for each request would wake another thread.
-func (s *Server) scheduleWatch() {
-	if s.watchScheduled.Swap(true) {
-		return
-	}
-	time.AfterFunc(watchDelay, func() {
-		s.watchScheduled.Store(false)
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		for c := range s.conns {
-			c.watchForDisconnect()
-		}
-	})
 }
 
 // Shutdown is like [http.Server.Shutdown]. It also waits for the requests on the fast path.
@@ -126,6 +113,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 
 // Close is like [http.Server.Close]. It also closes the connections on the fast path.
 func (s *Server) Close() error {
+	s.closed.Store(true)
 	s.stop((*fastConn).abort)
 	return s.Server.Close()
 }

@@ -129,7 +129,9 @@ func TestEachRequestIsServedOnce(t *testing.T) {
 		{"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n", "200 standard ab"},
 		{post("", "before an empty line") + "\r\n", "200 fast before an empty line"},
 		{post("", long), "200 standard " + long},
-		{post("A: "+long+"\r\n", "long header"), "200 fast long header"},
+		{post("A: "+long+"\r\n", "long header"), "200 standard long header"},
+		{post("", "short"), "200 fast short"},
+		{post(strings.Repeat("A:\r\n", 65), "many headers"), "200 standard many headers"},
 		{post("Expect: 100-continue\r\n", "expected"), "200 standard expected"},
 		{post("", long[:9000]), "200 fast " + long[:9000]},
 		{"GET /ineligible HTTP/1.1\r\nHost: a\r\n\r\n", "200 standard"},
@@ -139,17 +141,15 @@ func TestEachRequestIsServedOnce(t *testing.T) {
 		stream, responses = stream+c[0], append(responses, c[1])
 	}
 	for _, size := range []int{1, 7, 100, 4096, len(stream)} {
-		for _, delay := range []time.Duration{0, time.Second} { // during a slow request, the server reads in the background
-			synctest.Test(t, func(t *testing.T) {
-				_, client := connect(t, func(w http.ResponseWriter, r *http.Request) { time.Sleep(delay); echo(w, r) })
-				var parts []string
-				for i := 0; i < len(stream); i += size {
-					parts = append(parts, stream[i:min(i+size, len(stream))])
-				}
-				client.send(parts...)
-				client.expect(append(responses, "closed")...)
-			})
-		}
+		synctest.Test(t, func(t *testing.T) {
+			_, client := connect(t, echo)
+			var parts []string
+			for i := 0; i < len(stream); i += size {
+				parts = append(parts, stream[i:min(i+size, len(stream))])
+			}
+			client.send(parts...)
+			client.expect(append(responses, "closed")...)
+		})
 	}
 }
 
@@ -234,28 +234,37 @@ func TestSilentClientIsDisconnected(t *testing.T) {
 	}
 }
 
-// An order that waits for its turn must end when its bot gives up, and only then.
+// An order that waits for its turn must end when its bot gives up, even if the bot has sent more bytes.
 func TestContextEndsWhenTheClientDisconnects(t *testing.T) {
-	for _, wait := range []time.Duration{0, 2 * idleTimeout} {
-		synctest.Test(t, func(t *testing.T) {
-			ended := make(chan time.Time, 1)
-			_, client := connect(t, func(_ http.ResponseWriter, r *http.Request) {
-				if r.Method == http.MethodPost {
-					<-r.Context().Done()
-					ended <- time.Now()
-				}
-			})
-			client.send(simpleRequest)
-			client.expect("200")
-			time.Sleep(time.Second)
-			io.WriteString(client, post("", "order"))
-			time.Sleep(wait)
-			closed := time.Now()
-			client.Close()
-			if delay := (<-ended).Sub(closed); delay < 0 || delay > 100*time.Millisecond {
-				t.Errorf("the context ended %s after the disconnect", delay)
-			}
-		})
+	contexts := make(chan context.Context)
+	server := newServer(func(_ http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			contexts <- r.Context()
+			<-r.Context().Done()
+		}
+	})
+	defer server.Close()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	go server.Serve(listener)
+	waiting := map[net.Conn]context.Context{}
+	for _, surplus := range []string{"", "\r\n", simpleRequest} {
+		conn, err := net.Dial("tcp", listener.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		io.WriteString(conn, post("", "order"))
+		waiting[conn] = <-contexts
+		io.WriteString(conn, surplus)
+	}
+	for conn, ctx := range waiting {
+		if err := http1.ContextErr(ctx); err != nil {
+			t.Errorf("the context of a connected client has ended: %v", err)
+		}
+		conn.Close()
+		<-ctx.Done()
 	}
 }
 

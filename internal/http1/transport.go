@@ -43,6 +43,10 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, notSent(request, err)
 	}
+	if err := ContextErr(ctx); err != nil {
+		idle.put(conn)
+		return nil, notSent(request, err)
+	}
 	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GotConn != nil {
 		trace.GotConn(httptrace.GotConnInfo{Conn: conn.stream})
 	}

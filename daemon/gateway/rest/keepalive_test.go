@@ -19,7 +19,8 @@ func answerUntilIdle(conn net.Conn) {
 	defer conn.Close()
 	for reader := bufio.NewReader(conn); ; {
 		conn.SetDeadline(time.Now().Add(time.Minute))
-		if _, err := http.ReadRequest(reader); err != nil {
+		request, err := http.ReadRequest(reader)
+		if err != nil || request.Method == http.MethodHead && request.Header.Get("Accept-Encoding") != "" { // breaks some versions of nginx
 			return
 		}
 		io.WriteString(conn, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")

@@ -3,13 +3,24 @@ package rest
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
 
 	"warder/daemon/broker"
+	"warder/internal/http1"
 )
+
+// recordedConn keeps all written bytes instead of sending them.
+type recordedConn struct {
+	net.Conn
+	sent *bytes.Buffer
+}
+
+func (c recordedConn) Write(p []byte) (int, error) { return c.sent.Write(p) }
 
 // FuzzSentRequest checks that the broker receives exactly the request that Warder has parsed and signed.
 func FuzzSentRequest(f *testing.F) {
@@ -39,8 +50,11 @@ func FuzzSentRequest(f *testing.F) {
 			return // nothing is sent
 		}
 		var sent bytes.Buffer
-		if err := request.Write(&sent); err != nil {
-			return
+		node, exchange := net.Pipe()
+		exchange.Close() // the request gets no response
+		transport := http1.Transport{Dial: func(context.Context, string) (net.Conn, error) { return recordedConn{node, &sent}, nil }}
+		if _, err := transport.RoundTrip(request); sent.Len() == 0 {
+			t.Fatalf("nothing was sent: %v", err)
 		}
 		line, _, _ := strings.Cut(sent.String(), "\r\n")
 		if line != method+" "+target+" HTTP/1.1" {

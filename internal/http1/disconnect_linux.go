@@ -1,0 +1,25 @@
+package http1
+
+import (
+	"net"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// isClosedByPeer reports whether the other side has closed the socket, even if unread data remains. It does not block.
+func isClosedByPeer(conn net.Conn) (closed bool) {
+	socket, ok := conn.(syscall.Conn)
+	if !ok {
+		return false
+	}
+	raw, err := socket.SyscallConn()
+	if err == nil {
+		err = raw.Control(func(fd uintptr) {
+			events := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}} //nolint:gosec // descriptors are small
+			_, _ = unix.Poll(events, 0)                                      // after an error, Revents stays 0
+			closed = events[0].Revents != 0
+		})
+	}
+	return closed || err != nil
+}

@@ -1,0 +1,8 @@
+//go:build !linux
+
+package http1
+
+import "net"
+
+// isClosedByPeer always returns false. Only [Server] needs it, and agents and nodes run only on Linux.
+func isClosedByPeer(net.Conn) bool { return false }
