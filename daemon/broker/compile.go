@@ -59,7 +59,7 @@ type evaluation struct {
 	now     time.Time
 	purpose signingPurpose
 	written *hostAndPath // the host and path that the client signed; nil if they are the broker's
-	// stripped holds the values that signing has removed from the request.
+	// stripped holds the caller's own key and signature, which were removed from the request before signing.
 	stripped []strippedValue
 	vars     []value // in the order of their definitions
 	// placed are the keys and signatures that the scheme has written into the request.
@@ -109,7 +109,7 @@ type scope struct {
 	noSecrets  bool // the expression must not read the credential, because policies see its value
 }
 
-// addVariable gives a name to the next value in evaluation.vars.
+// addVariable declares a variable, and assigns it the next free index in evaluation.vars.
 func (s *scope) addVariable(name string, t valueType) {
 	i := len(s.vars)
 	s.vars[name] = expression{result: t, evaluate: func(e *evaluation) (value, error) { return e.vars[i], nil }}

@@ -52,7 +52,7 @@ func (c *fastConn) serve(first *http.Request) {
 	}
 }
 
-// readBody reads the whole body into memory. A simple request's body is short, so it gets as much time as the headers.
+// readBody reads the whole body into memory. It waits at most ReadHeaderTimeout for the body.
 func (c *fastConn) readBody(r *http.Request) error {
 	r.Body = http.NoBody
 	if r.ContentLength == 0 {

@@ -21,7 +21,7 @@ func (c *hijackedConn) NetConn() net.Conn { return c.Conn }
 
 type tlsStateKey struct{}
 
-// hijack takes a request's connection from net/http. The request's body is the next thing to read.
+// hijack takes a request's connection from net/http. The first bytes that the result reads are the request's body.
 func hijack(w http.ResponseWriter, r *http.Request) (*hijackedConn, error) {
 	conn, buffers, err := http.NewResponseController(w).Hijack()
 	if err != nil {
@@ -36,7 +36,8 @@ func hijack(w http.ResponseWriter, r *http.Request) (*hijackedConn, error) {
 	return hijacked, nil
 }
 
-// restoreTLSState sets r.TLS if the connection has returned from the fast path. net/http does not see the TLS inside a hijackedConn.
+// restoreTLSState sets r.TLS for a connection that was handed back to net/http.
+// net/http leaves the field nil, because a hijackedConn is not a *tls.Conn.
 func restoreTLSState(r *http.Request) {
 	if r.TLS == nil {
 		r.TLS, _ = r.Context().Value(tlsStateKey{}).(*tls.ConnectionState)

@@ -118,12 +118,12 @@ func (s *Server) Close() error {
 	return s.Server.Close()
 }
 
-// stop closes the fast path for new connections, and calls end for each of its current ones.
-func (s *Server) stop(end func(*fastConn)) {
+// stop makes the fast path refuse new connections. It passes each open connection to endConn.
+func (s *Server) stop(endConn func(*fastConn)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stopping.Store(true)
 	for c := range s.conns {
-		end(c)
+		endConn(c)
 	}
 }
