@@ -42,8 +42,9 @@ func TestBackup(t *testing.T) {
 		r.add(name, formatNumber(reads.p50), formatNumber(reads.p99), formatNumber(reads.p999))
 	}
 	readDuring("before the backup", wait)
+	began := time.Now()
 	readDuring("during the backup", func() { backUp("500 reads per second", "--full") })
-	readDuring("after the backup", wait)
+	readDuring("after the backup", func() { testcluster.Sleep(t, time.Since(began)) }) // equally long, because a short period can miss rare stalls
 	r.publish(t)
 	backUp("idle", "--full")
 	writer.fill(t, dial(t, node, &operator, 64), credentials+credentials/100)
