@@ -87,9 +87,12 @@ type Target struct {
 	Control *IdentityControl
 	// Check, if set, can refuse a request that the policies permit, or that needs no policy.
 	Check func(Caller) error
-	// Prepare, if set, runs for a permitted request. On a slow disk, it runs while the audit record is written. It must have no effect outside of the node,
+	// Prepare, if set, runs for a permitted request before Authorize returns. It must have no effect outside of the node,
 	// because the request is still refused if the record cannot be written.
 	Prepare func()
+	// PrepareIsSlow makes Prepare run on another goroutine, while the disk syncs the audit record.
+	// Leave it false if Prepare takes only microseconds, because a goroutine costs more than that.
+	PrepareIsSlow bool
 	// MayKnowError, if set, reports whether Resolve's error may be shown to a caller without read permission on the resource.
 	MayKnowError func(Caller) bool
 	// BrokerMethod and BrokerPath describe a broker request in the audit log.

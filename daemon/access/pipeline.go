@@ -134,7 +134,7 @@ func (p *Pipeline) Authorize(ctx context.Context, operation *Operation, request 
 	prepared := func() {}
 	if err == nil && grant.target.Prepare != nil {
 		prepared = grant.target.Prepare
-		if p.Audit.ExpectedWait() > goroutineCost {
+		if grant.target.PrepareIsSlow && p.Audit.Mode() == audit.Durable { // only this mode waits for the disk
 			prepared = inBackground(prepared)
 		}
 	}
@@ -146,9 +146,6 @@ func (p *Pipeline) Authorize(ctx context.Context, operation *Operation, request 
 	grant.running = true
 	return grant, nil
 }
-
-// goroutineCost is about how long it takes to pass work to another thread and get the result back. Some disks sync faster than that.
-const goroutineCost = 50 * time.Microsecond
 
 // inBackground calls run in a goroutine; wait blocks until run returns. If run panics, wait does too, so that the
 // node answers the request as after any other panic.

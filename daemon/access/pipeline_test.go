@@ -3,14 +3,11 @@ package access_test
 import (
 	"bytes"
 	"context"
-	"crypto/ed25519"
 	"errors"
 	"log/slog"
 	"net/netip"
-	"runtime/debug"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,7 +15,6 @@ import (
 	"warder/cluster"
 	"warder/daemon/access"
 	"warder/daemon/access/accesstest"
-	"warder/daemon/audit"
 	"warder/daemon/authn/mtls"
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
@@ -401,35 +397,17 @@ func TestAHiddenFaultIsLogged(t *testing.T) {
 
 // TestPreparation checks when an operation's preparation runs, and that a panic in it does not end the node.
 func TestPreparation(t *testing.T) {
-	t.Run("fast disk", func(t *testing.T) { testPreparation(t, 0) })
-	t.Run("slow disk", func(t *testing.T) { testPreparation(t, time.Millisecond) })
+	t.Run("quick", func(t *testing.T) { testPreparation(t, false) })
+	t.Run("slow", func(t *testing.T) { testPreparation(t, true) })
 }
 
-// openAuditLog opens a log whose clock advances by step each time that it is read. So each sync seems to take at least that long.
-func openAuditLog(t *testing.T, step time.Duration) *audit.Log {
-	start, elapsed := time.Now(), new(atomic.Int64)
-	log, err := audit.Open(audit.Config{
-		Dir: t.TempDir(), Node: "one", Key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), Inputs: access.AuditAttributeKinds(),
-		Clock: func() time.Time { return start.Add(time.Duration(elapsed.Add(int64(step)))) },
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { log.Close() })
-	return log
-}
-
-func testPreparation(t *testing.T, syncTime time.Duration) {
+func testPreparation(t *testing.T, isSlow bool) {
 	v := newVisitor(t, identity.Workload, 0)
-	v.Audit = openAuditLog(t, syncTime)
 	prepared, cause := 0, any(nil)
 	operation := reveal()
 	operation.Resolve = func(context.Context, access.Caller, any) (access.Target, error) {
-		return access.Target{Resource: credential, Prepare: func() {
+		return access.Target{Resource: credential, PrepareIsSlow: isSlow, Prepare: func() {
 			prepared++
-			if inline := bytes.Contains(debug.Stack(), []byte("testing.tRunner")); inline != (syncTime == 0) {
-				t.Errorf("the preparation ran on the request's goroutine: %t", inline)
-			}
 			if cause != nil {
 				panic(cause)
 			}

@@ -40,7 +40,6 @@ type Log struct {
 	added     []verify.Hash            // buffer for new tree hashes, reused by commit
 	spare     group                    // buffers of the last group, reused by the next one
 	committed atomic.Pointer[treeHead] // size and root hash of the log on disk; can be read without the lock
-	lastSync  atomic.Int64             // how long the latest sync of a group took, in nanoseconds
 	busySince atomic.Int64             // when the current write began, in Unix nanoseconds; 0 if there is none
 
 	marking sync.Mutex // guards mark after Open has returned
@@ -261,14 +260,6 @@ func (l *Log) notifyReaders() {
 
 // Mode returns the mode in which the log was opened.
 func (l *Log) Mode() Mode { return l.cfg.Mode }
-
-// ExpectedWait estimates how long [Log.Append] waits for the disk, from the duration of the latest sync.
-func (l *Log) ExpectedWait() time.Duration {
-	if l.cfg.Mode == Relaxed {
-		return 0
-	}
-	return time.Duration(l.lastSync.Load())
-}
 
 // Origin returns the log's name, which is the first line of its checkpoints.
 func (l *Log) Origin() verify.Origin { return l.origin }

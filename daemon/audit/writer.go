@@ -143,11 +143,9 @@ func (l *Log) writeFrames(file *os.File, frames []byte, start int64) error {
 	if err := l.cfg.probe("sync segment"); err != nil {
 		return err
 	}
-	began := l.cfg.Clock()
 	if err := syncData(file); err != nil {
 		return err
 	}
-	l.lastSync.Store(int64(l.cfg.Clock().Sub(began)))
 	if err := checkNotDeleted(l.mark.file); err != nil {
 		return err
 	}

@@ -60,6 +60,16 @@ type Fields struct {
 	values  map[string]value
 }
 
+// HasPrivateKey reports whether one of the fields is an RSA, Ed25519 or P-256 key.
+func (f *Fields) HasPrivateKey() bool {
+	for _, v := range f.values {
+		if v.key != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // Format prints a placeholder instead of the fields, so that they never appear in logs or errors.
 func (f *Fields) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "[credential fields]") }
 

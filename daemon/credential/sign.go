@@ -35,6 +35,15 @@ func (s *Store) Sign(ctx context.Context, h Handle, call *broker.Call, now time.
 	return Signed{Request: signed, Version: active.version}, nil
 }
 
+// SignsQuickly reports whether the next signature will probably take only microseconds.
+// That requires a cached credential without a private key, such as an HMAC secret.
+func (s *Store) SignsQuickly(h Handle) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	active, cached := s.cache[h]
+	return cached && !active.fields.HasPrivateKey()
+}
+
 // Resign replaces a request's lease signature with a signature from the credential's active version.
 func (s *Store) Resign(ctx context.Context, h Handle, call broker.LeasedCall, now time.Time) (broker.Signed, error) {
 	active, err := s.activeSigner(ctx, h)

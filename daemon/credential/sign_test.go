@@ -139,6 +139,19 @@ func TestChangesOnOtherNodesRemoveSecretsFromMemory(t *testing.T) {
 	}
 }
 
+func TestOnlyCachedSecretsSignQuickly(t *testing.T) {
+	for field, value := range map[string]string{"secret": secret, "ed25519_key": ed25519Key} {
+		f, h := open(t), newHandle("trading", "binance")
+		if _, err := f.Create(t.Context(), h, "binance", values("api_key", apiKey, field, value), now()); err != nil {
+			t.Fatal(err)
+		}
+		before := f.SignsQuickly(h)
+		if _, err := f.sign(t, h); err != nil || before || f.SignsQuickly(h) != (field == "secret") {
+			t.Errorf("%s: quick before the first signature: %t, after it: %t, error: %v", field, before, f.SignsQuickly(h), err)
+		}
+	}
+}
+
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for end := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {

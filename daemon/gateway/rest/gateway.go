@@ -167,6 +167,7 @@ func (g *Gateway) fillAccessTarget(ctx context.Context, asked *botRequest, targe
 	}
 	if _, isOrdered := verified.Nonce(); !isOrdered { // requests with nonces are signed when it is their turn
 		target.Prepare = func() { g.sign(ctx, asked, of, verified) }
+		target.PrepareIsSlow = !g.Credentials.SignsQuickly(of)
 	}
 	target.Check = func(caller access.Caller) error {
 		if err := cmp.Or(g.sequences.checkLeader(verified), g.Brokers.budgets.check(&asked.demand, g.Clock())); err != nil {
