@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -14,8 +15,8 @@ import (
 	"warder/api/gateway"
 )
 
-// sendAndDisconnect sends a request and the end of the connection in one packet. It waits until the node has closed the connection too.
-func (b *bot) sendAndDisconnect(t *testing.T, n *testNode, r client.BrokerRequest) {
+// sendAndDisconnect sends a request and the end of the connection in one packet. It returns the node's response.
+func (b *bot) sendAndDisconnect(t *testing.T, n *testNode, r client.BrokerRequest) string {
 	t.Helper()
 	conn, err := tls.Dial("tcp", n.cfg.API.Advertise, &tls.Config{Certificates: []tls.Certificate{*b.certificate}, InsecureSkipVerify: true})
 	if err != nil {
@@ -33,7 +34,8 @@ func (b *bot) sendAndDisconnect(t *testing.T, n *testNode, r client.BrokerReques
 	if err := errors.Join(err, socket.CloseWrite()); err != nil {
 		t.Fatal(err)
 	}
-	io.Copy(io.Discard, conn)
+	response, _ := io.ReadAll(conn)
+	return string(response)
 }
 
 // A node that has stalled finds orders whose agents have disconnected long ago.
@@ -42,9 +44,8 @@ func TestAbandonedOrderIsNotSent(t *testing.T) {
 	n, exchange := startTradingNode(t)
 	n.permit(t, "default", "bots", `permit (principal, action == Action::"credential.use", resource);`)
 	b := n.bot(t, "bot")
-	before := n.auditRecords(t)
-	b.sendAndDisconnect(t, n, b.sign("POST", "/api/v3/order", limitOrder))
-	if sent, recorded := len(exchange.Requests()), n.auditRecords(t)-before; sent != 0 || recorded == 0 {
-		t.Errorf("the exchange got %d requests, and the audit log got %d records", sent, recorded)
+	response := b.sendAndDisconnect(t, n, b.sign("POST", "/api/v3/order", limitOrder))
+	if sent := len(exchange.Requests()); sent != 0 || !strings.Contains(response, "canceled") {
+		t.Errorf("the exchange got %d requests, and the node answered %q", sent, response)
 	}
 }

@@ -12,6 +12,11 @@ import (
 
 // An agent that has stalled finds orders whose bots have disconnected long ago.
 func TestAbandonedOrderIsNotForwarded(t *testing.T) {
+	t.Run("fast path", func(t *testing.T) { testAbandonedOrder(t, "keep-alive") })
+	t.Run("net/http", func(t *testing.T) { testAbandonedOrder(t, "close") })
+}
+
+func testAbandonedOrder(t *testing.T, connection string) {
 	ca := newAuthority(t)
 	node := newNode(t, ca, answerWith("answered", http.StatusOK, "filled"))
 	conn, err := net.Dial("tcp", strings.TrimPrefix(start(t, ca, nil, node).url, "http://"))
@@ -26,7 +31,7 @@ func TestAbandonedOrderIsNotForwarded(t *testing.T) {
 	must(t, socket.Control(func(fd uintptr) { // the order and the end of the connection then arrive in one packet
 		must(t, unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_CORK, 1))
 	}))
-	io.WriteString(conn, "POST /x/"+brokerHost+"/order HTTP/1.1\r\nHost: localhost\r\nX-Api-Key: "+lease+"\r\n\r\n")
+	io.WriteString(conn, "POST /x/"+brokerHost+"/order HTTP/1.1\r\nHost: localhost\r\nConnection: "+connection+"\r\nX-Api-Key: "+lease+"\r\n\r\n")
 	must(t, conn.(*net.TCPConn).CloseWrite())
 	response, err := http.ReadResponse(newReader(conn), nil)
 	must(t, err)

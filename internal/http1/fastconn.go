@@ -26,7 +26,7 @@ type fastConn struct {
 
 func newFastConn(server *Server, conn *hijackedConn) *fastConn {
 	c := &fastConn{server: server, conn: conn, reader: bufio.NewReader(conn), writer: bufio.NewWriter(conn)}
-	c.ctx, c.cancel = context.WithCancel(context.WithValue(conn.template.Context(), fastConnKey{}, c))
+	c.ctx, c.cancel = withDisconnectCheck(conn.template.Context())
 	return c
 }
 

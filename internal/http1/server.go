@@ -33,7 +33,7 @@ type Server struct {
 }
 
 // NewServer adds a fast path to a server that has not started yet. The server's ReadHeaderTimeout and IdleTimeout must be set.
-// Only requests for which eligible returns true can use the fast path. eligible must not read the body.
+// The callback eligible selects the requests that may use the fast path. It must not read the body.
 // If a listener wraps its sockets, the wrappers need a method NetConn, as [crypto/tls.Conn] has.
 func NewServer(standard *http.Server, eligible func(*http.Request) bool) *Server {
 	s := &Server{Server: standard, handler: standard.Handler, eligible: eligible, conns: map[*fastConn]struct{}{}}
@@ -43,6 +43,7 @@ func NewServer(standard *http.Server, eligible func(*http.Request) bool) *Server
 		if returned, ok := conn.(*hijackedConn); ok {
 			return returned.template.Context()
 		}
+		ctx = context.WithValue(ctx, socketKey{}, socketOf(conn))
 		if connContext == nil {
 			return ctx
 		}
@@ -54,10 +55,20 @@ func NewServer(standard *http.Server, eligible func(*http.Request) bool) *Server
 // choosePath serves a request that net/http has parsed.
 func (s *Server) choosePath(w http.ResponseWriter, r *http.Request) {
 	restoreTLSState(r)
-	if !s.eligible(r) || !isSimpleRequest(r) || !s.admit() {
+	switch {
+	case !s.eligible(r):
 		s.handler.ServeHTTP(w, r)
-		return
+	case isSimpleRequest(r) && s.admit():
+		s.serveFast(w, r)
+	default:
+		ctx, cancel := withDisconnectCheck(r.Context())
+		defer cancel()
+		s.handler.ServeHTTP(w, r.WithContext(ctx))
 	}
+}
+
+// serveFast moves an admitted request's connection to the fast path, and serves it there.
+func (s *Server) serveFast(w http.ResponseWriter, r *http.Request) {
 	defer s.running.Done()
 	conn, err := hijack(w, r)
 	if err != nil {

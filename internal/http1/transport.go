@@ -36,6 +36,7 @@ func notSent(request *http.Request, cause error) error {
 }
 
 // RoundTrip implements [http.RoundTripper]. It calls the GotConn hook of the request's [httptrace.ClientTrace].
+// If the hook cancels the request's context, nothing is sent.
 // The response's body is not safe for concurrent use. Cancel the request's context to interrupt a read.
 func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	ctx, idle := request.Context(), t.poolFor(request.URL.Host)
@@ -43,12 +44,12 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, notSent(request, err)
 	}
+	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GotConn != nil {
+		trace.GotConn(httptrace.GotConnInfo{Conn: conn.stream})
+	}
 	if err := ContextErr(ctx); err != nil {
 		idle.put(conn)
 		return nil, notSent(request, err)
-	}
-	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GotConn != nil {
-		trace.GotConn(httptrace.GotConnInfo{Conn: conn.stream})
 	}
 	stopWatching := context.AfterFunc(ctx, conn.close)
 	response, err := conn.roundTrip(request)

@@ -8,7 +8,6 @@ import (
 	"warder/daemon/access"
 	"warder/daemon/broker"
 	"warder/daemon/credential"
-	"warder/internal/http1"
 )
 
 // execute sends an authorized request to the broker, signed with the credential.
@@ -49,10 +48,6 @@ func (g *Gateway) refuseAuthorizedRequest(ctx context.Context, asked *botRequest
 func (g *Gateway) sendSigned(ctx context.Context, asked *botRequest, grant *access.Grant) answer {
 	if asked.invalid != nil {
 		return g.refuseAuthorizedRequest(ctx, asked, grant, asked.invalid)
-	}
-	// A bot that has given up would not learn about its order. A cancellation is still useful.
-	if err := http1.ContextErr(ctx); err != nil && asked.signed.Class != broker.ClassCancel {
-		return g.refuseAuthorizedRequest(ctx, asked, grant, err)
 	}
 	defer g.releaseInFlight(asked)
 	signed, sent := &asked.signed, time.Now()

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/http/httptrace"
 	"net/netip"
 	"strings"
 	"time"
@@ -37,14 +38,24 @@ var (
 	errCompressed = errors.New("cannot remove secrets from the broker's response: it is compressed with an encoding that Warder did not request")
 )
 
-// send sends a signed request to the broker, once. It does not stop when the caller disconnects, because the broker would still execute the
-// request.
-func (g *Gateway) send(ctx context.Context, asked *botRequest, signed *broker.Signed) answer {
-	deadline, limited := ctx.Deadline()
+// sendingContext returns the context for a request to a broker. If the caller disconnects before the request leaves, the request is dropped,
+// unless it cancels orders. A later disconnect has no effect, because the broker would still execute the request.
+func sendingContext(caller context.Context, class broker.Class) (context.Context, context.CancelFunc) {
+	deadline, limited := caller.Deadline()
 	if !limited {
 		deadline = time.Now().Add(maxWait)
 	}
-	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
+	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) {
+		if class != broker.ClassCancel && http1.ContextErr(caller) != nil {
+			cancel()
+		}
+	}}), cancel
+}
+
+// send sends a signed request to the broker, once.
+func (g *Gateway) send(ctx context.Context, asked *botRequest, signed *broker.Signed) answer {
+	ctx, cancel := sendingContext(ctx, signed.Class)
 	defer cancel()
 	request, err := newRequest(ctx, &signed.Request)
 	if err != nil {
@@ -64,6 +75,9 @@ func (g *Gateway) send(ctx context.Context, asked *botRequest, signed *broker.Si
 	memory.release()
 	host := request.URL.Host
 	_, notSent := errors.AsType[*http1.NotSentError](err)
+	if notSent && errors.Is(err, context.Canceled) {
+		return unsentAnswer("canceled", fmt.Sprintf("Warder: the caller canceled the request before it was sent (request %s)", asked.id), 0)
+	}
 	g.Logger.Warn("a broker did not answer", "request", asked.id, "host", host, "sent", !notSent, "error", err)
 	if notSent {
 		return unsentAnswer("broker_unreachable", fmt.Sprintf("Warder: cannot connect to %s, so the request was not sent (request %s)", host, asked.id), time.Second)

@@ -5,11 +5,14 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	"warder/api/gateway"
 	"warder/daemon/broker"
 	"warder/internal/http1"
 )
@@ -69,4 +72,23 @@ func FuzzSentRequest(f *testing.F) {
 			t.Errorf("%s: host %s, body %q, and %d bytes more", line, got.Host, received, sent.Len())
 		}
 	})
+}
+
+func TestCallerDisconnectsWhileTheNodeConnects(t *testing.T) {
+	for class, wantSent := range map[broker.Class]bool{broker.ClassTrade: false, broker.ClassCancel: true} {
+		ctx, disconnect := context.WithCancel(t.Context())
+		g := New(Config{Brokers: NewConnections("", nil, nil), Clock: time.Now, Logger: slog.New(slog.DiscardHandler)})
+		var sent bytes.Buffer
+		g.Brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {
+			disconnect()
+			node, exchange := net.Pipe()
+			return recordedConn{node, &sent}, exchange.Close()
+		}
+		signed := &broker.Signed{Class: class, Request: broker.Request{Method: "POST", URL: "https://exchange.test/"}}
+		got := g.send(ctx, &botRequest{profile: &broker.Profile{}}, signed)
+		if (sent.Len() > 0) != wantSent || (got.outcome == gateway.Unsent) == wantSent {
+			t.Errorf("%s: %d bytes were sent, and the outcome is %s", class, sent.Len(), got.outcome)
+		}
+		g.Brokers.Close()
+	}
 }
