@@ -10,6 +10,7 @@ linters:
     - copyloopvar
     - errcheck
     - errorlint
+    - forbidigo
     - govet
     - ineffassign
     - makezero
@@ -33,6 +34,10 @@ linters:
         - (hash.Hash).Write
         - (*bufio.Writer).Write
         - (*warder/keystore/kv.hashWriter).Write
+    forbidigo:
+      forbid:
+        - pattern: ^synctest\.Test$
+          msg: synctest.Test can crash the race detector of Go 1.26; call virtualtime.Test
     staticcheck:
       # Quick fixes are only about style.
       checks: ["all", "-QF*", "-ST1000", "-ST1003", "-ST1005", "-ST1016", "-ST1020", "-ST1021", "-ST1022"]
@@ -44,6 +49,9 @@ linters:
       # Tests may ignore errors of their clean-up.
       - path: _test\.go
         linters: [errcheck, containedctx, unparam, bodyclose, misspell]
+      # This package wraps synctest.Test.
+      - path: internal/virtualtime/
+        linters: [forbidigo]
       # Closing a file that was only read loses no data.
       - source: "defer .*\\.Close\\(\\)"
         linters: [errcheck]

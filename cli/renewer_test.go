@@ -5,8 +5,9 @@ import (
 	"crypto/x509"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"warder/internal/virtualtime"
 )
 
 // renewals simulates a certificate in virtual time and records its renewals.
@@ -43,7 +44,7 @@ func (r *renewals) renewer() *renewer {
 // minute.
 func TestCertificatesAreRenewedInTime(t *testing.T) {
 	for _, life := range []time.Duration{30 * 24 * time.Hour, time.Hour, time.Minute} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			r := &renewals{life: life}
 			ctx, cancel := context.WithTimeout(t.Context(), 20*life)
 			defer cancel()
@@ -65,7 +66,7 @@ func TestCertificatesAreRenewedInTime(t *testing.T) {
 // TestRenewalSucceedsAfterAnOutage makes the cluster unreachable until one day before the certificate expires. The renewer must keep
 // trying and renew it then.
 func TestRenewalSucceedsAfterAnOutage(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		r := &renewals{life: 30 * 24 * time.Hour}
 		back := time.Now().Add(29 * 24 * time.Hour)
 		r.down = func() bool { return time.Now().Before(back) }
@@ -81,7 +82,7 @@ func TestRenewalSucceedsAfterAnOutage(t *testing.T) {
 }
 
 func TestTheRenewerStopsWhenTheCertificateExpires(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		r := &renewals{life: time.Hour, down: func() bool { return true }}
 		began := time.Now()
 		if err := r.renewer().run(t.Context()); err == nil || time.Since(began) > time.Hour+5*time.Minute {
@@ -91,7 +92,7 @@ func TestTheRenewerStopsWhenTheCertificateExpires(t *testing.T) {
 }
 
 func TestAgentSignsInAgainAfterALongOutage(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		start := time.Now()
 		simulated := renewals{life: time.Hour, down: func() bool { return time.Since(start) < 3*time.Hour }}
 		r := simulated.renewer()

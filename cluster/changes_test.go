@@ -5,18 +5,18 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
+	"warder/internal/virtualtime"
 )
 
 // shortLog makes the nodes compact their logs after about 16 entries.
 func shortLog() cluster.Timing { return cluster.Timing{SnapshotEntries: 16} }
 
 func TestChangesReproduceTheState(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		start := time.Now()
 		c := clustertest.New(t, 3)
 		replica := clustertest.NewMachine()
@@ -54,7 +54,7 @@ func TestRetainAfter(t *testing.T) {
 		"above the limit": {retain: true, limit: 1000, want: cluster.ErrCompacted},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
 				timing := shortLog()
 				timing.RetainedBytes = test.limit
 				c := clustertest.New(t, 1, clustertest.WithTiming(timing))
@@ -82,7 +82,7 @@ func TestRetainAfter(t *testing.T) {
 
 // The snapshot takes 8 s to arrive. Meanwhile the leader saves two newer snapshots.
 func TestCatchUpOnASlowLink(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1, clustertest.WithTiming(shortLog()), clustertest.WithNonVoting("n2"))
 		put(t, c, "n1", "large", strings.Repeat("x", 1<<20))
 		c.Network.LimitRate("n2", 128<<10)
@@ -101,7 +101,7 @@ func TestCatchUpOnASlowLink(t *testing.T) {
 }
 
 func TestLargeEntriesOnASlowLink(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1)
 		put(t, c, "n1", "large", strings.Repeat("x", 1<<20))
 		c.Network.LimitRate("n2", 128<<10)
@@ -112,7 +112,7 @@ func TestLargeEntriesOnASlowLink(t *testing.T) {
 }
 
 func TestLargeStateIsSavedLessOften(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1, clustertest.WithTiming(cluster.Timing{SnapshotBytes: 1000, TrailingEntries: 1}))
 		causesSnapshot := func(key string, size int) bool {
 			before := c.Machine("n1").Applied()

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
+	"warder/internal/virtualtime"
 )
 
 // skewedClocks sets how far each node's clock is ahead of the real time.
@@ -32,7 +32,7 @@ func (s *skewedClocks) set(id string, ahead time.Duration) {
 
 func runWithClocks(t *testing.T, n int, test func(t *testing.T, c *clustertest.Cluster, s *skewedClocks)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		s := &skewedClocks{ahead: map[string]time.Duration{}}
 		c := clustertest.New(t, n, clustertest.WithClocks(s.clock))
 		for _, id := range c.IDs() {

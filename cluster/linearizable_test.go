@@ -10,13 +10,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
+	"warder/internal/virtualtime"
 )
 
 var seeds = flag.Int("seeds", 8, "number of histories that TestLinearizable checks")
@@ -156,7 +156,7 @@ func history(t *testing.T, seed uint64, barrier bool) []porcupine.Operation {
 func TestLinearizable(t *testing.T) {
 	total := 0
 	for seed := range uint64(*seeds) {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			events := history(t, seed, true)
 			total += len(events)
 			if !porcupine.CheckOperations(registers, events) {
@@ -171,7 +171,7 @@ func TestLinearizable(t *testing.T) {
 func TestCheckerDetectsStaleReads(t *testing.T) {
 	for seed := range uint64(20) {
 		stale := false
-		synctest.Test(t, func(t *testing.T) { stale = !porcupine.CheckOperations(registers, history(t, seed, false)) })
+		virtualtime.Test(t, func(t *testing.T) { stale = !porcupine.CheckOperations(registers, history(t, seed, false)) })
 		if stale {
 			return
 		}

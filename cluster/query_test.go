@@ -11,6 +11,7 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
+	"warder/internal/virtualtime"
 )
 
 func handleTestQuery(ctx context.Context, id string, request []byte) ([]byte, error) {
@@ -28,7 +29,7 @@ func handleTestQuery(ctx context.Context, id string, request []byte) ([]byte, er
 }
 
 func TestQuery(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 2, clustertest.WithQueryHandler(handleTestQuery))
 		node := c.Node("n1")
 		for _, id := range c.IDs() {
@@ -54,7 +55,7 @@ func TestQuery(t *testing.T) {
 }
 
 func TestQueryDoesNotDelayOtherRequests(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 2, clustertest.WithQueryHandler(handleTestQuery))
 		c.Network.LimitRate("n2", 1<<20)
 		var querying sync.WaitGroup

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -14,6 +13,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/virtualtime"
 )
 
 func TestTokenSource(t *testing.T) {
@@ -83,7 +83,7 @@ func (i *issuer) IssueToken(context.Context, *warderv1.IssueTokenRequest) (*ward
 }
 
 func TestATokenIsUsedUntilItExpires(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		tokens := &issuer{}
 		source := client.NewTokenSource(&client.Client{Tokens: tokens}, nil, time.Minute)
 		if _, err := source.Token(t.Context()); err != nil {

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/virtualtime"
 )
 
 func FuzzParseTarget(f *testing.F) {
@@ -63,7 +64,7 @@ func FuzzFindLease(f *testing.F) {
 
 // TestLeasesInUseAreRenewed lets a bot use one lease daily, and another one only once.
 func TestLeasesInUseAreRenewed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		const ttl = 72 * time.Hour
 		renewals := map[string][]time.Duration{} // how long the lease was still valid
 		expires := map[string]time.Time{}

@@ -14,6 +14,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/audit"
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -124,7 +125,7 @@ func TestRewrittenLogIsDetected(t *testing.T) {
 func TestLastRecordsAreAnchoredWhenNodeStops(t *testing.T) {
 	for name, failingBarriers := range map[string]int{"with a leader": 0, "without a leader until now": 1} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
 				db, log := keystoretest.Open(t)
 				log.FailBarriers(failingBarriers)
 				store, l := audit.NewAnchorStore(db), open(t, testConfig(keystoretest.TempDir(t)))
@@ -270,7 +271,7 @@ func TestLossCanBeAcknowledgedAtAnOutdatedMember(t *testing.T) {
 }
 
 func TestLossCanBeAcknowledgedAfterAwaitFirstAnchor(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		db, log := keystoretest.Open(t)
 		store, l := audit.NewAnchorStore(db), open(t, testConfig(keystoretest.TempDir(t)))
 		defer closeLog(t, l)

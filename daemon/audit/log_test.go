@@ -18,6 +18,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/audit"
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -282,7 +283,7 @@ func TestTailWaitsForNewRecords(t *testing.T) {
 
 func TestCheckpointIsSignedEverySecondIfLogHasGrown(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		l := open(t, testConfig(dir))
 		fill(t, l, 3)
 		time.Sleep(1100 * time.Millisecond) // virtual time
@@ -374,7 +375,7 @@ func flipBit(t testing.TB, path string, offset int64) {
 // TestHangingDiskIsReported blocks a sync. Append must return when its context ends, and Healthy must return an error.
 func TestHangingDiskIsReported(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cfg := testConfig(dir)
 		release := make(chan struct{})
 		cfg.SetProbe(func(step string) error {

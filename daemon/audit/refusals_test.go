@@ -14,6 +14,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/audit"
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -46,7 +47,7 @@ func records(t testing.TB, l *audit.Log) (all []audit.Record) {
 }
 
 func TestRefusalsShareRecords(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		dir := keystoretest.TempDir(t)
 		l := open(t, testConfig(dir))
 		began := time.Now()
@@ -100,7 +101,7 @@ func TestRefusalsShareRecords(t *testing.T) {
 // TestManyRefusalsUseLittleSpace refuses requests from many addresses for many reasons during an hour. The log must grow only a
 // little, and its records must count every refusal.
 func TestManyRefusalsUseLittleSpace(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		dir := keystoretest.TempDir(t)
 		cfg := testConfig(dir)
 		cfg.CheckpointEvery = 24 * time.Hour
@@ -142,7 +143,7 @@ func TestManyRefusalsUseLittleSpace(t *testing.T) {
 // TestRefusalsAreNotWrittenToAlmostFullDisk checks that an almost full disk still gets the records of known callers. Refusals
 // of unknown callers must stay in memory until there is space again.
 func TestRefusalsAreNotWrittenToAlmostFullDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cfg, free := testConfig(keystoretest.TempDir(t)), uint64(500<<20)
 		cfg.SetFree(func() uint64 { return free })
 		l := open(t, cfg)

@@ -11,6 +11,7 @@ import (
 
 	"warder/daemon/broker"
 	"warder/daemon/risk"
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -52,7 +53,7 @@ func TestCancelRatio(t *testing.T) {
 
 // A bot cannot hide its cancellations by sending them to another node.
 func TestCancelRatioCountsAllNodes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		one, two := newNamedNode(t, db, "one"), newNamedNode(t, db, "two")
 		limitCancelRatio(t, two)

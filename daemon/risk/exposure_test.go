@@ -17,6 +17,7 @@ import (
 	"warder/daemon/broker"
 	"warder/daemon/identity"
 	"warder/daemon/risk"
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -208,7 +209,7 @@ func TestHugeOpenOrderDoesNotDamageTheLimit(t *testing.T) {
 
 // Orders that wait for a listing occupy the node, and each listing uses the broker's rate limit. Cancellations need both.
 func TestFloodOfOrdersCausesOneListing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		n, _ := exposureNodes(t)
 		var sending sync.WaitGroup
 		var busy atomic.Int32

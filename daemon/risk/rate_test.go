@@ -14,6 +14,7 @@ import (
 	"warder/daemon/broker"
 	"warder/daemon/identity"
 	"warder/daemon/risk"
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -379,7 +380,7 @@ func TestReleaseAfterTheLimitWasReplaced(t *testing.T) {
 
 // TestIdleNodeReturnsItsPart checks that a running node reserves more before it needs it, and returns what it does not use.
 func TestIdleNodeReturnsItsPart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		db, log := keystoretest.Open(t)
 		one, two := newNode(t, db), newNamedNode(t, db, "two")
 		limitRates(t, one, map[risk.Rate]risk.Amount{risk.ValuePerDay: 100e8})

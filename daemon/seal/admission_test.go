@@ -12,11 +12,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"warder/daemon/identity"
 	"warder/daemon/seal"
+	"warder/internal/virtualtime"
 	"warder/keystore/kv"
 )
 
@@ -109,7 +109,7 @@ func TestShortRootKeyIsRefused(t *testing.T) {
 
 // TestExpiredJoinTokenIsRefused checks a token at its expiry time and 1 ns later.
 func TestExpiredJoinTokenIsRefused(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n1.waitUnsealed(t)
 		request, expires := cluster.newNode(t, "n2").joinRequestThrough(t, n1, time.Minute)

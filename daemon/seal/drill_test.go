@@ -5,13 +5,13 @@ import (
 	"crypto/rsa"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"warder/api/recovery"
 	"warder/daemon/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
+	"warder/internal/virtualtime"
 	"warder/keystore/kv"
 )
 
@@ -61,7 +61,7 @@ func (s separateCustody) ExportKEK(ctx context.Context, id hsm.KEKID, to *rsa.Pu
 }
 
 func TestDrillProofWorksOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		n1.setUpRecovery(t, setup)

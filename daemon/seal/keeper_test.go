@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/seal"
 	"warder/hsm"
+	"warder/internal/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -147,7 +148,7 @@ func TestNodeStaysSealedIfSealedDuringUnseal(t *testing.T) {
 	for _, step := range []string{"login", "decryption"} {
 		for _, who := range []string{"operator", "keeper"} {
 			t.Run(step+" by the "+who, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) { sealDuring(t, step, who) })
+				virtualtime.Test(t, func(t *testing.T) { sealDuring(t, step, who) })
 			})
 		}
 	}
@@ -194,7 +195,7 @@ func sealDuring(t *testing.T, step, who string) {
 // TestSealNotifiesWatchers checks that sealing a node notifies the components that keep decrypted records in memory. They must drop
 // these records.
 func TestSealNotifiesWatchers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		n1.waitUnsealed(t)
 		pause()
@@ -264,7 +265,7 @@ func TestRefusedPINIsTriedOnce(t *testing.T) {
 // TestRefusedPINIsNotTriedLater checks that the keeper does not send a refused PIN again, even after hours. An HSM locks its PIN
 // after about three wrong attempts, however much time passes between them.
 func TestRefusedPINIsNotTriedLater(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		n1.stop()
 		for _, refused := range []error{hsm.ErrPINRefused, hsm.ErrPINLocked} {

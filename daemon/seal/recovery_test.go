@@ -11,13 +11,13 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"testing/synctest"
 
 	"warder/api/recovery"
 	"warder/daemon/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
 	"warder/hsm/pkcs11"
+	"warder/internal/virtualtime"
 	"warder/keystore/keyring"
 )
 
@@ -74,7 +74,7 @@ func (c *testCluster) openWith(t *testing.T, key recovery.Key) (*keyring.Keyring
 }
 
 func TestRecoveryKeyOpensEveryLaterKeyring(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		checkAfter := func(event string) {
@@ -104,7 +104,7 @@ func TestRecoveryKeyOpensEveryLaterKeyring(t *testing.T) {
 
 // The key is replaced while a root rotation runs. The rotation of the data keys must follow that rotation.
 func TestReplacedRecoveryKeyKnowsNoDataKey(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		oldKey, setup := newRecoverySetup(t)
 		n1.setUpRecovery(t, setup)

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
+	"warder/internal/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -201,7 +202,7 @@ func (m *testMember) members(t *testing.T) map[string]seal.Member {
 // TestOldRootKeysRemainUntilRotationIsDone blocks a root rotation in each phase. The old root keys must open the keyring until every
 // member has opened it with its new key. No HSM may destroy its old key before the rotation is complete.
 func TestOldRootKeysRemainUntilRotationIsDone(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2, n3 := cluster.join(t, n1, "n2"), cluster.joinBlocking(t, n1, "n3")
 		all := []*testMember{n1, n2, n3.testMember}
@@ -246,7 +247,7 @@ func TestOldRootKeysRemainUntilRotationIsDone(t *testing.T) {
 
 // TestRotationOfOneRootKeyKeepsTheOthers checks that a rotation of one node's root key does not replace the other members' keys.
 func TestRotationOfOneRootKeyKeepsTheOthers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		kept, replaced := n1.keeper.RootFingerprint(), n2.keeper.RootFingerprint()
@@ -267,7 +268,7 @@ func TestRotationOfOneRootKeyKeepsTheOthers(t *testing.T) {
 // TestRotationWaitsUntilNewRootKeyWorks lets a member open the keyring with its old root key, because its HSM does not
 // find the new one yet. The rotation must wait until the member has opened the keyring with the new key.
 func TestRotationWaitsUntilNewRootKeyWorks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		old := n1.members(t)["n2"].Root.Fingerprint()
@@ -299,7 +300,7 @@ func TestRotationWaitsUntilNewRootKeyWorks(t *testing.T) {
 // until the new one is active everywhere. Later writes must be refused, because they would become unreadable when the old key
 // is destroyed.
 func TestOldDataKeysRemainUntilNoRecordUsesThem(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.joinBlocking(t, n1, "n2")
 		n1.writeRecord(t, "early", "value")

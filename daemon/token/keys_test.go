@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/token"
+	"warder/internal/virtualtime"
 	"warder/keystore/keyring"
 )
 
@@ -124,7 +125,7 @@ func TestSealedNodeRefusesTokens(t *testing.T) {
 
 // TestOtherNodesSeeRevocationsAndNewKeys uses two services, like two nodes.
 func TestOtherNodesSeeRevocationsAndNewKeys(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		other := c.serve(t, "cluster-a", 0)
 		var running sync.WaitGroup

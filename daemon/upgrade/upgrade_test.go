@@ -6,13 +6,13 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/daemon/upgrade"
 	"warder/internal/format"
 	"warder/internal/version"
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -48,7 +48,7 @@ func (f *fixture) Descriptions(context.Context) map[string][]byte {
 }
 
 func withFixture(t *testing.T, test func(*fixture)) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		db, log := keystoretest.Open(t)
 		test(&fixture{T: t, db: db, log: log, voter: true, answer: describe(newBuild(true), true)})
 	})

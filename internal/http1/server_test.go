@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"warder/internal/http1"
+	"warder/internal/virtualtime"
 )
 
 const (
@@ -141,7 +142,7 @@ func TestEachRequestIsServedOnce(t *testing.T) {
 		stream, responses = stream+c[0], append(responses, c[1])
 	}
 	for _, size := range []int{1, 7, 100, 4096, len(stream)} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			_, client := connect(t, echo)
 			var parts []string
 			for i := 0; i < len(stream); i += size {
@@ -222,7 +223,7 @@ func TestSilentClientIsDisconnected(t *testing.T) {
 	for sent, want := range map[string]time.Duration{
 		"": idleTimeout, "\r\n": idleTimeout, "GET / HT": headerTimeout, strings.TrimSuffix(post("", "body"), "y"): headerTimeout,
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			_, client := connect(t, echo)
 			start := time.Now()
 			client.send(simpleRequest + sent)
@@ -269,7 +270,7 @@ func TestContextEndsWhenTheClientDisconnects(t *testing.T) {
 }
 
 func TestWriteDeadlineAppliesToOneResponse(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		_, client := connect(t, func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPost {
 				http.NewResponseController(w).SetWriteDeadline(time.Now().Add(time.Second))
@@ -286,7 +287,7 @@ func TestWriteDeadlineAppliesToOneResponse(t *testing.T) {
 func TestShutdown(t *testing.T) {
 	const patience = 10 * time.Second
 	for duration, want := range map[time.Duration]string{0: "200", 3 * time.Second: "200", time.Hour: "closed"} {
-		synctest.Test(t, func(t *testing.T) {
+		virtualtime.Test(t, func(t *testing.T) {
 			server, client := connect(t, func(_ http.ResponseWriter, r *http.Request) {
 				select {
 				case <-time.After(duration):

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"warder/internal/http1"
+	"warder/internal/virtualtime"
 )
 
 const okResponse = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
@@ -200,7 +201,7 @@ func answerAll(conn net.Conn, delay time.Duration) {
 }
 
 func TestIdleConnectionIsClosed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		closed := make(chan time.Time)
 		transport := pipeTransport(func(conn net.Conn) {
 			answerAll(conn, 0)
@@ -217,7 +218,7 @@ func TestIdleConnectionIsClosed(t *testing.T) {
 }
 
 func TestRefusalOfALongRequestArrives(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		transport := pipeTransport(func(conn net.Conn) {
 			http.ReadRequest(bufio.NewReader(conn))
 			io.WriteString(conn, "HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
@@ -231,7 +232,7 @@ func TestRefusalOfALongRequestArrives(t *testing.T) {
 }
 
 func TestSlowHandshakes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		const handshake = 10 * time.Second
 		transport := pipeTransport(func(conn net.Conn) { answerAll(conn, time.Second) })
 		defer transport.CloseIdleConnections()

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -203,7 +204,7 @@ func keyringBatch(sealed string) kv.Batch {
 // TestKeyringIsOnDiskBeforeItIsVisible changes the keyring while another change waits in the write buffer.
 func TestKeyringIsOnDiskBeforeItIsVisible(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		var s *kv.Store
 		writing := false
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {
@@ -237,7 +238,7 @@ func TestKeyringIsOnDiskBeforeItIsVisible(t *testing.T) {
 // immediately. That change must fail too.
 func TestNoChangeIsWrittenWithoutEarlierOnes(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		full := false
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {
 			if full {
@@ -267,7 +268,7 @@ func TestNoChangeIsWrittenWithoutEarlierOnes(t *testing.T) {
 // must wait for the disk.
 func TestChangeDuringTheLastFlushIsWritten(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		var s *kv.Store
 		var ending atomic.Bool
 		var late sync.WaitGroup
@@ -303,7 +304,7 @@ func TestChangeDuringTheLastFlushIsWritten(t *testing.T) {
 // the first change would go unnoticed.
 func TestMarkCountsOnlyWrittenChanges(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		var duringWrite func()
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {
 			if change := duringWrite; change != nil {
@@ -334,7 +335,7 @@ func TestMarkCountsOnlyWrittenChanges(t *testing.T) {
 // version, and an older view the previous one.
 func TestViewsDuringFlush(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		var duringWrite func()
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {
 			if check := duringWrite; check != nil {
@@ -380,7 +381,7 @@ func TestViewsDuringFlush(t *testing.T) {
 // TestWriteBufferIsLimited blocks the disk. After some megabytes, Apply must wait for it.
 func TestWriteBufferIsLimited(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		var blocked atomic.Bool
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {

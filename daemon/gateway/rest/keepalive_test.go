@@ -8,10 +8,10 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"warder/daemon/broker"
+	"warder/internal/virtualtime"
 )
 
 // answerUntilIdle answers requests like a broker that closes a connection after a minute without any.
@@ -32,7 +32,7 @@ func TestRareOrdersNeedNoNewConnection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		g := New(Config{Brokers: NewConnections("", nil, profiles)})
 		defer g.Brokers.Close()
 		var connections atomic.Int32

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/credential"
 	"warder/daemon/identity"
 	"warder/daemon/policy"
+	"warder/internal/virtualtime"
 )
 
 // krakenCalls returns requests to Kraken that are signed with a lease.
@@ -58,7 +59,7 @@ func krakenCalls(t *testing.T, count int) (calls []broker.LeasedCall) {
 // One bot sends many requests at once to an exchange that answers slowly. Another bot waits for one of them at most.
 func TestABotCannotFillTheQueue(t *testing.T) {
 	calls := krakenCalls(t, 11) // in real time, because Kraken's nonces are the time
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		s := nonceSequencer{clock: time.Now, all: map[nonceQueueKey]*nonceQueue{}}
 		of := credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName("kraken")}
 		send := func(name string, call broker.LeasedCall) {

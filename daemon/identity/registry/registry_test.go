@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
+	"warder/internal/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -207,7 +208,7 @@ func TestConcurrentChanges(t *testing.T) {
 
 // TestOtherNodesSeeChanges uses two registries, like two nodes. While a node is sealed, its registry must be empty.
 func TestOtherNodesSeeChanges(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		r, db, log := open(t)
 		other := registry.New(db, func() time.Time { return noon }, nil)
 		ctx, stop := context.WithCancel(t.Context())
