@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"warder/api/gateway"
-	"warder/internal/http1"
 )
 
 // BrokerRequest is a bot's request to a broker. The bot has signed it with a lease.
@@ -115,8 +114,7 @@ func (c *Client) sendToNode(ctx context.Context, e *endpoint, r BrokerRequest) (
 	if err == nil {
 		return response, nil
 	}
-	_, notSent := errors.AsType[*http1.NotSentError](err)
-	a.sent.Store(!notSent)
+	a.recordFailure(err)
 	failure := newError(err, gateway.Path, a)
 	switch {
 	case reasonOfTLSAlert(err) != 0:
@@ -167,6 +165,9 @@ func (c *Client) CheckReady(ctx context.Context, endpoint string) error {
 	}
 	response, err := c.transport.send(request, c.transport.brokers)
 	if err != nil {
+		if a.endpoint.socket == "" { // requests to a Unix socket use net/http, which updates the attempt itself
+			a.recordFailure(err)
+		}
 		return newError(err, "/readyz", a)
 	}
 	defer response.Body.Close()

@@ -43,7 +43,7 @@ func breakAfterReading(_ http.ResponseWriter, r *http.Request) {
 var order = client.BrokerRequest{
 	Method: "POST", URL: "https://api.binance.com//api/v3/order?a=%2f%2F&b=c+d", Body: []byte("quantity=1"), Lease: "WARDERLEASEAAAA", Renewal: "R",
 	Header: http.Header{
-		"Idempotency-Key": {"1"}, "Authorization": {"Bearer of-the-bot"}, "Content-Type": {"text/x"},
+		"Idempotency-Key": {"1"}, "Authorization": {"Bearer of-the-bot"}, "Content-Type": {"text/x"}, "User-Agent": {"bot", "library"},
 		"Host": {"x"}, "Connection": {"close, X-Hop"}, "X-Hop": {"x"}, "Warder-Lease": {"forged"}, "Transfer-Encoding": {"chunked"}, "Content-Length": {"99"},
 	},
 }
@@ -69,7 +69,7 @@ func TestANodeGetsTheBotsRequest(t *testing.T) {
 	body, _ := io.ReadAll(got.Body)
 	want := http.Header{
 		"Warder-Method": {"POST"}, "Warder-Url": {order.URL}, "Warder-Lease": {order.Lease}, "Warder-Renewal": {"R"},
-		"Idempotency-Key": {"1"}, "Authorization": {"Bearer of-the-bot"}, "Content-Type": {"text/x"}, "Content-Length": {"10"},
+		"Idempotency-Key": {"1"}, "Authorization": {"Bearer of-the-bot"}, "Content-Type": {"text/x"}, "Content-Length": {"10"}, "User-Agent": {"bot"},
 	}
 	if !maps.EqualFunc(got.Header, want, slices.Equal) || got.RequestURI != "/gateway/rest" || string(body) != "quantity=1" {
 		t.Errorf("the node got %s with %v and %q", got.RequestURI, got.Header, body)
@@ -141,6 +141,19 @@ func TestCheckReady(t *testing.T) {
 	}
 	if err := c.CheckReady(t.Context(), sealed.server.URL); err == nil || err.Error() != "the node is sealed" {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestCheckReadyTellsABrokenConnectionFromAnUnreachableNode(t *testing.T) {
+	ca := newAuthority(t)
+	n := newGateway(t, ca, breakAfterReading)
+	c := dial(t, ca, func(config *client.Config) { config.AttemptTimeout = time.Minute }, n)
+	if err := c.CheckReady(t.Context(), n.server.URL); err == nil || errors.Is(err, client.ErrUnreachable) {
+		t.Errorf("the node got the request and broke the connection, but the error is: %v", err)
+	}
+	n.server.Close()
+	if err := c.CheckReady(t.Context(), n.server.URL); !errors.Is(err, client.ErrUnreachable) {
+		t.Errorf("the node has stopped, but the error is: %v", err)
 	}
 }
 

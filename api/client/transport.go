@@ -86,6 +86,12 @@ type attempt struct {
 	sent     atomic.Bool // the request's headers were sent, so the server may have processed it
 }
 
+// recordFailure records whether a failed request of an [http1.Transport] may have reached the server.
+func (a *attempt) recordFailure(err error) {
+	_, notSent := errors.AsType[*http1.NotSentError](err)
+	a.sent.Store(!notSent)
+}
+
 type attemptKey struct{}
 
 // withAttempt returns a context that routes a request to e. The returned attempt records whether the request was sent.
