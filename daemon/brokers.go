@@ -73,7 +73,7 @@ func (m *member) brokerStatuses() []*warderv1.BrokerStatus {
 	return list
 }
 
-// isFromAgent reports whether a request is for the gateway and has a client certificate. The certificate is not verified yet.
-func isFromAgent(r *http.Request) bool {
+// mayUseFastPath reports whether a request is for the gateway and has a client certificate. The certificate is not verified yet.
+func mayUseFastPath(r *http.Request) bool {
 	return r.URL.Path == gateway.Path && r.TLS != nil && len(r.TLS.PeerCertificates) > 0
 }

@@ -231,7 +231,7 @@ func (m *member) runServices(ctx context.Context) error {
 	defer m.holder.Clear()
 	defer m.sessions.Close()
 	listeners, err := listener.Open(listener.Config{
-		Addresses: m.cfg.API.Listen, Handler: m.apiHandler(), ConnContext: mtls.ConnContext, FastPath: isFromAgent, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.program.Clock,
+		Addresses: m.cfg.API.Listen, Handler: m.apiHandler(), ConnContext: mtls.ConnContext, FastPath: mayUseFastPath, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.program.Clock,
 		Certificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return m.identity.certificate.Load(), nil },
 		MinVersion:  minTLSVersion(m.cfg.TLS.MinVersion), MetricsAddress: m.cfg.Metrics.Listen, MetricsHandler: m.metricsHandler(),
 		Live: m.audit.Healthy, Ready: m.ready, Stream: isStream, Limits: m.listenerLimits(), Logger: m.logger,

@@ -159,13 +159,16 @@ func (p *Profile) checkParams(r *parsedRequest, row *endpoint) error {
 // checkQueryAndForm checks the parameters in the query and the form. If the request has a body, only the parameters in queryParams may be in its query.
 func (row *endpoint) checkQueryAndForm(r *parsedRequest, signed []place, queryParams []string) error {
 	hasBodyParams := r.json != nil && r.json.nodes[0].members > 0 || len(r.form.pairs) > 0
+	mayBeInQuery := func(name string) bool {
+		return slices.Contains(signed, place{placeQuery, name}) || row.queryRepeatsBodyParam(r, name) || slices.Contains(queryParams, name)
+	}
 	seen := map[string]bool{}
 	for _, list := range []*paramList{&r.query, &r.form} {
 		for _, pair := range list.pairs {
 			if pair.raw == "" { // "a=1&&b=2" has an empty part, which every server ignores
 				continue
 			}
-			if list == &r.query && hasBodyParams && !slices.Contains(signed, place{placeQuery, pair.name}) && !row.queryRepeatsBodyParam(r, pair.name) && !slices.Contains(queryParams, pair.name) {
+			if list == &r.query && hasBodyParams && !mayBeInQuery(pair.name) {
 				return malformed("the request has parameters both in its query and in its body; put all of them in one place")
 			}
 			if seen[pair.name] && row.Class != ClassRead && !row.params.isScalarList(pair.name) && !strings.HasSuffix(pair.name, "[]") {

@@ -36,7 +36,7 @@ type connection struct {
 
 func newConnection(stream net.Conn) *connection {
 	c := &connection{stream: stream, socket: socketOf(stream), limited: io.LimitedReader{R: stream, N: math.MaxInt64}, writer: bufio.NewWriter(stream)}
-	c.reader = bufio.NewReader(&c.limited)
+	c.reader = bufio.NewReaderSize(&c.limited, maxSimpleHead)
 	return c
 }
 

@@ -25,7 +25,7 @@ type fastConn struct {
 }
 
 func newFastConn(server *Server, conn *hijackedConn) *fastConn {
-	c := &fastConn{server: server, conn: conn, reader: bufio.NewReader(conn), writer: bufio.NewWriter(conn)}
+	c := &fastConn{server: server, conn: conn, reader: bufio.NewReaderSize(conn, maxSimpleHead), writer: bufio.NewWriter(conn)}
 	c.ctx, c.cancel = withDisconnectCheck(conn.template.Context())
 	return c
 }

@@ -282,3 +282,17 @@ func TestDialTLSErrors(t *testing.T) {
 		}
 	}
 }
+
+// A proxy may refuse requests without a User-Agent.
+func TestRequestToAProxyHasAUserAgent(t *testing.T) {
+	var userAgent string
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		userAgent = r.UserAgent()
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	_, err := http1.DialTLS(t.Context(), &net.Dialer{Timeout: time.Minute}, proxy.Listener.Addr().String(), "broker.test:443", &tls.Config{})
+	proxy.Close() // waits for the handler
+	if userAgent != "warder" {
+		t.Errorf("the proxy got the User-Agent %q, and DialTLS returned %v", userAgent, err)
+	}
+}
