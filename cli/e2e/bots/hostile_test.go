@@ -103,7 +103,11 @@ const requestsPerSession = 80
 func (b *hostileBot) attack(name string, limit func() *warderv1.TradingLimit) {
 	b.generated, b.outcomes = map[string]bool{}, map[string]int{}
 	unknown := len(b.stubs[b.name].UnknownRequests())
-	for plans := b.plans(b.random); len(plans) > 0; {
+	plans := b.plans(b.random)
+	if b.hasFaults { // a lost order holds up the rest of its session, so it takes more sessions for as many orders
+		plans = append(plans, b.plans(b.random)...)
+	}
+	for len(plans) > 0 {
 		isHedged := plans[0].template.Mode == hedgeMode || b.Hedge && plans[0].template.Mode == "" && b.random.IntN(4) == 0
 		var chosen []plan
 		plans = slices.DeleteFunc(plans, func(p plan) bool {
