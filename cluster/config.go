@@ -77,6 +77,9 @@ type Config struct {
 	// that is a voter already stays one.
 	NonVoting bool
 
+	// Moved returns the host:port to which an operator has moved a member, or "". The node tries it besides the address in the member list. If
+	// it returns Advertise for this node, the node replaces its own address in the list. It may be nil.
+	Moved func(id string) string
 	// Clock is the wall clock, which the node compares with those of the other members. The default is time.Now. Raft does not
 	// use it.
 	Clock func() time.Time
@@ -173,6 +176,9 @@ func (c Config) prepare() (Config, error) {
 	c.TLS.Clock = c.Clock
 	if c.Describe == nil {
 		c.Describe = func() []byte { return nil }
+	}
+	if c.Moved == nil {
+		c.Moved = func(string) string { return "" }
 	}
 	if c.Observer == nil {
 		c.Observer = noObserver{}

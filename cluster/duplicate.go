@@ -11,8 +11,8 @@ import (
 
 const duplicateCheckInterval = 5 * time.Second
 
-// ErrDuplicate means that another process has this node's name and address, or that this node's address has changed. The node
-// stops.
+// ErrDuplicate means that another process has this node's name and address, or that this node's address has changed without
+// Config.Moved. The node stops.
 var ErrDuplicate = errors.New("this node is a copy of another node, or was moved")
 
 // errDuplicateUnchecked prevents a node from starting an election before it has checked for a duplicate process.
@@ -22,7 +22,7 @@ var errDuplicateUnchecked = errors.New("this node has not checked yet whether an
 // The real node is the one that answers at the address in the member list.
 type duplicateNodeDetector struct {
 	processID [16]byte    // random ID of this process
-	done      atomic.Bool // whether the first check has ended
+	done      atomic.Bool // whether the first check has passed
 }
 
 func newDuplicateNodeDetector() *duplicateNodeDetector {
@@ -34,13 +34,14 @@ func newDuplicateNodeDetector() *duplicateNodeDetector {
 // checkNoDuplicateNode connects to this node's own address, as the other members would, and compares the process IDs. It returns
 // ErrDuplicate if another process responds. If nothing responds, the other members do not reach a duplicate either.
 func (n *Node) checkNoDuplicateNode(ctx context.Context) error {
-	defer n.duplicateCheck.done.Store(true)
 	known, ok := n.addressOf(n.id)
 	if !ok || n.countVoters() < 2 {
 		return nil
 	}
-	if known != n.cfg.Advertise {
-		return fmt.Errorf("the members know node %s at %s, but its configured address is %s: %w: restore the address in the configuration, or remove the node and let it join again",
+	// An ineligible node cannot vote, and reads its former addresses while it replays the log.
+	if known != n.cfg.Advertise && !n.mayMove() && !n.eligibility.ineligible.Load() {
+		return fmt.Errorf("the members know node %s at %s, but its configured address is %s: %w: restore the address in the configuration; "+
+			"if the node has moved and its old process has ended for good, set cluster.moved to [%[1]s=%[3]s] on all nodes",
 			n.id, known, n.cfg.Advertise, ErrDuplicate)
 	}
 	body, err := n.peers.callWithTimeout(ctx, n.id, opProcessID, nil)
@@ -58,6 +59,7 @@ func (n *Node) watchForDuplicateNode(ctx context.Context) {
 			n.fail(err)
 			return
 		}
+		n.duplicateCheck.done.Store(true)
 		if !sleep(ctx, duplicateCheckInterval) {
 			return
 		}

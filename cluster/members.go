@@ -80,9 +80,10 @@ func (n *Node) Admit(ctx context.Context, id, addr string) error {
 	if _, _, err := net.SplitHostPort(addr); err != nil {
 		return fmt.Errorf("admit node %s: invalid address %q: want host:port: %w", id, addr, err)
 	}
-	body := append([]byte{byte(len(id))}, id+addr...)
-	return n.runOnLeader(ctx, opAdmit, body, func() error { return n.admitAsLeader(id, addr) })
+	return n.runOnLeader(ctx, opAdmit, encodeAdmit(id, addr), func() error { return n.admitAsLeader(id, addr) })
 }
+
+func encodeAdmit(id, hostPort string) []byte { return append([]byte{byte(len(id))}, id+hostPort...) }
 
 func decodeAdmit(body []byte) (id, hostPort string, err error) {
 	rest, name := cryptobyte.String(body), cryptobyte.String(nil)

@@ -78,6 +78,7 @@ func Open(cfg Config) (*Node, error) {
 			return nil, errors.Join(err, cfg.Listener.Close())
 		}
 	}
+	n.network = &movingNetwork{Network: n.network, self: n.id, moved: cfg.Moved}
 	if err := n.open(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open node %s: %w", n.id, err), n.network.Close())
 	}

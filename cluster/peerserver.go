@@ -150,6 +150,9 @@ func (n *Node) handle(ctx context.Context, peer string, request frame) ([]byte, 
 		if err != nil {
 			return nil, err
 		}
+		if _, isMember := n.findServer(id); id == peer && !isMember { // a moved node must not undo its removal
+			return nil, ErrNotMember
+		}
 		return nil, n.admitAsLeader(id, hostPort)
 	case opRemove:
 		return nil, n.removeMemberOnLeader(ctx, string(request.body))

@@ -24,7 +24,7 @@ func (n *Node) Run(ctx context.Context) error {
 	tasksCtx, stopTasks := context.WithCancel(context.Background())
 	defer stopTasks()
 	for _, task := range []func(context.Context){
-		n.watchForDuplicateNode, n.watchLeader, n.pollState, n.takeSnapshots, n.reconcileMembers, n.runPeriodicBarriers, n.watchClocks,
+		n.watchForDuplicateNode, n.storeOwnAddress, n.watchLeader, n.pollState, n.takeSnapshots, n.reconcileMembers, n.runPeriodicBarriers, n.watchClocks,
 	} {
 		n.tasks.Go(func() { task(tasksCtx) })
 	}

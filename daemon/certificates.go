@@ -6,11 +6,11 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"warder/daemon/pki"
-	"warder/daemon/rpc"
 	"warder/daemon/seal"
 )
 
@@ -54,17 +54,35 @@ func (m *member) updateCertificates(ctx context.Context) error {
 	return errors.Join(err, m.updateOwnCertificate(ctx, trust))
 }
 
-// updateOwnCertificate renews the node's certificate if that is due. Then it reports to the cluster which TLS key and certificates the
-// node has saved in node.json.
+// updateOwnCertificate renews the node's certificate if that is due, or if the configured hosts have changed. Then it reports to the cluster
+// the node's addresses, and which TLS key and certificates it has saved in node.json.
 func (m *member) updateOwnCertificate(ctx context.Context, trust pki.Trust) error {
 	leaf := m.identity.certificate.Load().Leaf
-	if renewalDue(leaf, trust.Issuer, m.program.Clock()) {
+	if renewalDue(leaf, trust.Issuer, m.program.Clock()) || !slices.Equal(hostsOf(leaf), m.certificateHosts()) {
 		if err := m.renewCertificate(ctx); err != nil {
 			return fmt.Errorf("renew the node's certificate: %w", err)
 		}
-		m.logger.Info("the node's certificate was renewed", "until", m.identity.certificateExpiry())
+		m.logger.Info("the node's certificate was renewed", "until", m.identity.certificateExpiry(), "hosts", strings.Join(m.certificateHosts(), " "))
+	}
+	if err := m.keeper.ReportAddresses(ctx, m.cfg.Cluster.Advertise, m.apiURL()); err != nil {
+		return err
 	}
 	return m.keeper.ReportTLS(ctx, seal.TLSReport{Key: publicKeyHash(leaf), Authority: trust.Generation, TrustsOld: trust.IncludesOld})
+}
+
+// certificateHosts returns the sorted names and addresses of the configuration that the node's certificate must contain.
+func (e *environment) certificateHosts() []string {
+	return pki.NodeHosts(append([]string{e.cfg.Cluster.Advertise, e.cfg.API.Advertise}, e.cfg.API.Listen...))
+}
+
+// hostsOf returns a certificate's names and addresses, sorted.
+func hostsOf(certificate *x509.Certificate) []string {
+	hosts := slices.Clone(certificate.DNSNames)
+	for _, ip := range certificate.IPAddresses {
+		hosts = append(hosts, ip.String())
+	}
+	slices.Sort(hosts)
+	return hosts
 }
 
 // renewalDue reports whether a certificate is from an earlier CA, is not valid yet, or has less than a third of its lifetime left.
@@ -79,19 +97,14 @@ func (m *member) renewCertificate(ctx context.Context) error {
 	if !ok {
 		return errors.New("the node's certificate contains no HSM key fingerprint")
 	}
-	self, known, err := m.keeper.Member(ctx, m.cfg.Node)
-	if err != nil || !known {
+	if _, known, err := m.keeper.Member(ctx, m.cfg.Node); err != nil || !known {
 		return errors.Join(err, errNotMember)
-	}
-	hosts, err := rpc.CertificateHosts(self.Address, self.Endpoint)
-	if err != nil {
-		return err
 	}
 	csr, err := newCSR(current.PrivateKey)
 	if err != nil {
 		return err
 	}
-	renewed, err := m.shared.Authority.IssueNode(ctx, csr, m.cfg.Node, hosts, fingerprint)
+	renewed, err := m.shared.Authority.IssueNode(ctx, csr, m.cfg.Node, m.certificateHosts(), fingerprint)
 	if err != nil {
 		return err
 	}

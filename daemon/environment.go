@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"warder/daemon/config"
@@ -22,6 +23,8 @@ type environment struct {
 	// stopNode makes the running node stop with an error. It is for errors after which only a restart of the process can help.
 	stopNode context.CancelCauseFunc
 
+	reloaded  atomic.Pointer[config.Config] // see settings
+	logLevel  *slog.LevelVar
 	recentLog *diagnose.RecentLog // the newest lines of logger, for debug bundles
 }
 
@@ -29,8 +32,8 @@ func newEnvironment(cfg config.Config, program Program) (*environment, error) {
 	if err := checkFeatures(features(program)); err != nil {
 		return nil, err
 	}
-	recentLog := &diagnose.RecentLog{}
-	logger, err := newLogger(cfg.Log, io.MultiWriter(recentLog, program.Stderr))
+	recentLog, level := &diagnose.RecentLog{}, &slog.LevelVar{}
+	logger, err := newLogger(cfg.Log, level, io.MultiWriter(recentLog, program.Stderr))
 	if err != nil {
 		return nil, err
 	}
@@ -38,14 +41,15 @@ func newEnvironment(cfg config.Config, program Program) (*environment, error) {
 	if program.Clock == nil {
 		program.Clock = time.Now
 	}
-	return &environment{
-		cfg: cfg, program: program, logger: logger, started: time.Now(), hsm: newLocalHSM(cfg, program, logger), recentLog: recentLog,
-	}, nil
+	e := &environment{
+		cfg: cfg, program: program, logger: logger, started: time.Now(), hsm: newLocalHSM(cfg, program, logger), logLevel: level, recentLog: recentLog,
+	}
+	e.reloaded.Store(&cfg)
+	return e, nil
 }
 
 // newLogger returns a logger that writes text or JSON lines of the configured level.
-func newLogger(cfg config.Log, to io.Writer) (*slog.Logger, error) {
-	var level slog.Level
+func newLogger(cfg config.Log, level *slog.LevelVar, to io.Writer) (*slog.Logger, error) {
 	if err := level.UnmarshalText([]byte(cfg.Level)); err != nil {
 		return nil, fmt.Errorf("log level: %w", err)
 	}

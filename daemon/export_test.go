@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"log/slog"
+	"os"
 	"time"
 
 	archivestorage "warder/api/archive/storage"
@@ -32,6 +33,12 @@ func Hardware(cfg config.Config, program Program) (open func(context.Context) er
 // WithTestDestination returns a program whose node writes its backups to wrap(destination).
 func WithTestDestination(program Program, wrap func(archivestorage.Store) archivestorage.Store) Program {
 	program.wrapDestination = wrap
+	return program
+}
+
+// WithConfigFile returns a program whose node reads the file after each signal on hangups.
+func WithConfigFile(program Program, path string, hangups <-chan os.Signal) Program {
+	program.configFile, program.hangups = path, hangups
 	return program
 }
 

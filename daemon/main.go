@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/pflag"
 
@@ -13,6 +16,7 @@ import (
 )
 
 const usage = `Run a node of a Warder cluster until it is told to stop.
+After SIGHUP, it reloads its configuration.
 
 Usage:
   warder server --config FILE     run the node that FILE describes
@@ -60,6 +64,10 @@ func Main(ctx context.Context, args []string, program Program) int {
 func runCommand(ctx context.Context, args []string, program Program) error {
 	var f serverFlags
 	flags := f.flags()
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	program.hangups = hangups
 	flags.Usage = func() { fmt.Fprint(program.Stdout, Help()) }
 	switch err := flags.Parse(withTwoDashes(flags, args)); {
 	case err != nil:
@@ -76,6 +84,7 @@ func runCommand(ctx context.Context, args []string, program Program) error {
 	if err != nil || f.check {
 		return err
 	}
+	program.configFile = f.config
 	return Run(ctx, cfg, program)
 }
 

@@ -100,7 +100,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 func (m *member) openShared(saved seal.NodeIdentity) (n *feature.Node, err error) {
 	clock, audience := m.program.Clock, "https://"+saved.TrustDomain
 	n = &feature.Node{
-		Config: m.cfg, Self: saved, Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
+		Config: m.cfg, Settings: m.settings, Self: saved, Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
 		Cluster: m.raft, DB: m.db, Holder: m.holder, Keeper: m.keeper, Audit: m.audit, Anchors: audit.NewAnchorStore(m.db),
 		Policies: policy.New(m.db, m.logger), Authority: pki.NewAuthority(m.db, saved.TrustDomain, clock),
 	}

@@ -79,6 +79,7 @@ func (n *node) run(ctx context.Context, started func(context.Context) error) err
 	group, groupCtx := errgroup.WithContext(running)
 	group.Go(func() error { return socket.Run(groupCtx) })
 	group.Go(func() error { return n.runLifecycle(groupCtx, first) })
+	group.Go(func() error { return n.reloadOnRequest(groupCtx) })
 	if started != nil {
 		group.Go(func() error { return started(groupCtx) })
 	}

@@ -3,6 +3,7 @@ package daemon
 import (
 	"crypto/rsa"
 	"io"
+	"os"
 	"time"
 
 	archivestorage "warder/api/archive/storage"
@@ -19,6 +20,9 @@ type Program struct {
 	// Clock is the node's wall clock. The default is time.Now. End-to-end tests use it to make the clock wrong.
 	Clock func() time.Time
 
+	// configFile is read again after each signal on hangups. Main sets both.
+	configFile string
+	hangups    <-chan os.Signal
 	// moreFeatures are added to the list of features, by tests.
 	moreFeatures []feature.Feature
 	// wrapLog wraps the connection to the replicated log, if it is not nil. Tests use it to make changes fail.

@@ -48,6 +48,7 @@ type testNode struct {
 
 	wrapDestination func(storage.Store) storage.Store // see daemon.WithTestDestination; may be nil
 	features        []feature.Feature                 // in addition to the real ones
+	hangups         chan os.Signal                    // see reload
 }
 
 // caller is a client of the API.
@@ -117,7 +118,7 @@ func newTestNode(t testing.TB, name string) *testNode {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &testNode{cfg: cfg, output: &lockedBuffer{}, roots: x509.NewCertPool()}
+	return &testNode{cfg: cfg, output: &lockedBuffer{}, roots: x509.NewCertPool(), hangups: make(chan os.Signal)}
 }
 
 // running is a daemon that launch has started.
@@ -131,10 +132,12 @@ func (n *testNode) launch(t testing.TB) *running {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
 	run, finished := &running{stop: stop, ended: make(chan error, 1)}, make(chan struct{})
+	cfg := n.cfg
 	go func() {
 		defer close(finished)
 		program := daemon.WithTestLog(daemon.Program{Stdout: n.output, Stderr: n.output, Clock: n.clock, Version: "test"}, n.wrapLog)
-		run.ended <- daemon.Run(ctx, n.cfg, daemon.WithTestDestination(daemon.WithFeatures(program, n.features...), n.wrapDestination))
+		program = daemon.WithConfigFile(program, filepath.Join(cfg.DataDir, "warder.yaml"), n.hangups)
+		run.ended <- daemon.Run(ctx, cfg, daemon.WithTestDestination(daemon.WithFeatures(program, n.features...), n.wrapDestination))
 	}()
 	t.Cleanup(func() { // a failed test must not remove the files of a running node
 		stop()

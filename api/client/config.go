@@ -17,7 +17,7 @@ import (
 // Config configures a [Client]. Endpoints is required, and CA or CAFile for https endpoints. All other fields are optional.
 type Config struct {
 	// Endpoints are the URLs of the nodes, at most 64: https://host:port, or unix:///path for a node's local socket. The
-	// client starts with the first endpoint.
+	// client starts with the first endpoint. https://host:port#NODE reaches only that node, see [NodeEndpoint].
 	Endpoints []string
 	// CA contains the cluster's CA certificate. The system's CA certificates are not used.
 	CA *x509.CertPool
@@ -116,8 +116,12 @@ func (c Config) endpoints() ([]*endpoint, error) {
 type endpoint struct {
 	text   string
 	base   *url.URL
+	node   string // the only node that may answer; empty for any
 	socket string // path of the unix socket; empty for an https endpoint
 }
+
+// nodeLetters are the characters of a node's name.
+const nodeLetters = "abcdefghijklmnopqrstuvwxyz0123456789-"
 
 // parseEndpoint returns nil if the text is not a valid endpoint.
 func parseEndpoint(text string) *endpoint {
@@ -125,12 +129,12 @@ func parseEndpoint(text string) *endpoint {
 	if err != nil {
 		return nil
 	}
-	onlyHost := parsed.Host != "" && parsed.User == nil && (parsed.Path == "" || parsed.Path == "/") && parsed.RawQuery == "" && parsed.Fragment == ""
+	onlyHost := parsed.Host != "" && parsed.User == nil && (parsed.Path == "" || parsed.Path == "/") && parsed.RawQuery == "" && strings.Trim(parsed.Fragment, nodeLetters) == ""
 	switch {
 	case strings.HasPrefix(text, "unix:///") && parsed.Host == "" && len(parsed.Path) > 1:
 		return &endpoint{text: text, socket: parsed.Path, base: &url.URL{Scheme: "http", Host: "warder.local"}}
 	case strings.HasPrefix(text, "https://") && onlyHost:
-		return &endpoint{text: text, base: &url.URL{Scheme: "https", Host: parsed.Host}}
+		return &endpoint{text: text, node: parsed.Fragment, base: &url.URL{Scheme: "https", Host: parsed.Host}}
 	}
 	return nil
 }

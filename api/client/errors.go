@@ -123,6 +123,8 @@ func newError(err error, method string, a *attempt) *Error {
 	switch {
 	case isUntrustedServer(err):
 		e.Hint = "check that the endpoint, the CA certificate and the trust domain belong to the same cluster"
+	case errors.Is(err, errOtherNode):
+		e.Hint = "check that the node is running; if a load balancer does not send connections to it, add the node's own address to the endpoints"
 	case !e.sent && e.isLocal():
 		e.Message = "cannot connect: " + e.Message
 		e.Hint = "check that the node is running and that the endpoint is correct"
@@ -157,6 +159,8 @@ func (e *Error) retryRule() reason.Retry {
 	switch {
 	case isUntrustedServer(e.cause):
 		return reason.Never
+	case errors.Is(e.cause, errOtherNode):
+		return reason.Elsewhere
 	case e.Reason != 0 && e.Reason != warderv1.Reason_REASON_DEADLINE_EXCEEDED:
 		return reason.Lookup(e.Reason).Retry
 	case !e.sent:

@@ -21,13 +21,13 @@ import (
 type transport struct {
 	config  Config
 	network *http.Transport
-	brokers *http1.Transport           // for requests to brokers, see newBrokerTransport
-	sockets map[string]*http.Transport // path of the unix socket -> transport; not changed after newTransport
+	brokers *http1.Transport              // for requests to brokers, see newBrokerTransport
+	own     map[*endpoint]*http.Transport // for unix sockets, and endpoints that name a node; not changed after newTransport
 }
 
 func newTransport(config Config, endpoints []*endpoint) *transport {
 	dialer := &net.Dialer{Timeout: config.DialTimeout, KeepAlive: 15 * time.Second}
-	t := &transport{config: config, sockets: map[string]*http.Transport{}, network: &http.Transport{
+	t := &transport{config: config, own: map[*endpoint]*http.Transport{}, network: &http.Transport{
 		DialContext:           dialer.DialContext,
 		TLSClientConfig:       tlsConfig(config),
 		TLSHandshakeTimeout:   config.DialTimeout,
@@ -47,8 +47,14 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 		}
 	}
 	for _, e := range endpoints {
+		if e.node != "" {
+			t.own[e] = t.network.Clone()
+			t.own[e].DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+				return dialNamedNode(ctx, dialer, config, address, e.node)
+			}
+		}
 		if path := e.socket; path != "" {
-			t.sockets[path] = &http.Transport{
+			t.own[e] = &http.Transport{
 				DialContext:        func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.DialContext(ctx, "unix", path) },
 				DisableCompression: true,
 			}
@@ -75,8 +81,8 @@ const maxSilence = 4 * time.Second
 func (t *transport) close() {
 	t.network.CloseIdleConnections()
 	t.brokers.CloseIdleConnections()
-	for _, socket := range t.sockets {
-		socket.CloseIdleConnections()
+	for _, own := range t.own {
+		own.CloseIdleConnections()
 	}
 }
 
@@ -111,7 +117,7 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	return t.send(request, t.network)
 }
 
-// send sends a request over the endpoint's unix socket if there is one, and otherwise over the given transport.
+// send sends a request over the endpoint's own transport if it has one, and otherwise over the given transport.
 func (t *transport) send(request *http.Request, network http.RoundTripper) (*http.Response, error) {
 	a, ok := request.Context().Value(attemptKey{}).(*attempt)
 	if !ok {
@@ -127,8 +133,8 @@ func (t *transport) send(request *http.Request, network http.RoundTripper) (*htt
 		return nil, err
 	}
 	// RoundTrip does not follow redirects. Nodes send none.
-	if a.endpoint.socket != "" {
-		return t.sockets[a.endpoint.socket].RoundTrip(request)
+	if own := t.own[a.endpoint]; own != nil {
+		return own.RoundTrip(request)
 	}
 	return network.RoundTrip(request)
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"warder/daemon/problem"
@@ -54,8 +55,20 @@ type Cluster struct {
 	Advertise string        `yaml:"advertise"`  // host:port to which the other nodes connect; default: listen, if it names a host
 	RoundTrip time.Duration `yaml:"round_trip"` // longest round trip to another node, 30ms to 1s; a new leader is elected after 11 round trips; default 30ms
 	NonVoting bool          `yaml:"non_voting"` // the node never votes, so the cluster does not need it; set it before the node joins
+	// Moved lists the nodes whose advertised address has changed, each as NODE=HOST:PORT with its new address; default: none.
+	Moved []string `yaml:"moved"`
 	// SnapshotEntries is the number of log entries between two snapshots of the replicated state, 64 to 1048576; default 8192.
 	SnapshotEntries int `yaml:"snapshot_entries"`
+}
+
+// MovedTo returns the new address that Moved has for a node, or "".
+func (c Cluster) MovedTo(node string) string {
+	for _, entry := range c.Moved {
+		if address, found := strings.CutPrefix(entry, node+"="); found {
+			return address
+		}
+	}
+	return ""
 }
 
 // HSM is the PKCS#11 token that unseals this node. It is found by its label or serial number, not by its slot.
@@ -207,6 +220,7 @@ func (c *Config) setDefaults() {
 		c.API.Advertise = c.API.Listen[0]
 	}
 	c.Issuers.PrivateNetworks = append([]string(nil), c.Issuers.PrivateNetworks...) // an empty list becomes nil
+	c.Cluster.Moved = append([]string(nil), c.Cluster.Moved...)
 	setDefault(&c.DataDir, "/var/lib/warder")
 	setDefault(&c.Cluster.Listen, "127.0.0.1:8444")
 	if c.Cluster.Advertise == "" && hasSpecificHost(c.Cluster.Listen) {

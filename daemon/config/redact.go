@@ -38,7 +38,7 @@ func redact(value *yaml.Node, key string) {
 func isPublic(key string) bool {
 	switch key {
 	case "node", "data_dir", "trust_domain", "staleness_bound", "clock_skew_bound",
-		"api.listen", "api.advertise", "cluster.listen", "cluster.advertise", "cluster.round_trip", "metrics.listen",
+		"api.listen", "api.advertise", "cluster.listen", "cluster.advertise", "cluster.round_trip", "cluster.moved", "metrics.listen",
 		"hsm.module", "hsm.label", "hsm.serial", "hsm.timeout", "tls.min_version", "brokers.ca_file", "issuers.private_networks",
 		"limits.header_timeout", "limits.request_timeout", "limits.idle_timeout", "limits.shutdown_timeout",
 		"audit.mode", "audit.anchor_interval", "log.level", "log.format":

@@ -42,6 +42,7 @@ func (v *validator) checkConfig(c *Config) {
 		"must be the host:port to which the other nodes connect, such as 10.0.0.1:8444; nobody can connect to 0.0.0.0 or [::]")
 	v.checkDuration("cluster.round_trip", c.Cluster.RoundTrip, 30*time.Millisecond, time.Second)
 	v.checkNumber("cluster.snapshot_entries", int64(c.Cluster.SnapshotEntries), 64, 1<<20)
+	v.checkMoved(c)
 	v.checkHSMOrDev(c)
 	v.checkOneOf("tls.min_version", c.TLS.MinVersion, "1.2", "1.3")
 	for _, network := range c.Issuers.PrivateNetworks {
@@ -64,6 +65,18 @@ func (v *validator) checkConfig(c *Config) {
 	v.checkOneOf("log.format", c.Log.Format, "text", "json")
 	if c.Metrics.Listen != "" {
 		v.checkAddress("metrics.listen", c.Metrics.Listen)
+	}
+}
+
+func (v *validator) checkMoved(c *Config) {
+	for i, entry := range c.Cluster.Moved {
+		path := fmt.Sprintf("cluster.moved[%d]", i)
+		node, address, _ := strings.Cut(entry, "=")
+		if !nodeName.MatchString(node) || !validAddress(address) || !hasSpecificHost(address) {
+			v.check(false, path, "must be a node's name with its new cluster.advertise, such as node-2=10.1.0.2:8444")
+			continue
+		}
+		v.check(c.Cluster.MovedTo(node) == address, path, "names a node a second time: keep only its newest address")
 	}
 }
 

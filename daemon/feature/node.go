@@ -25,12 +25,14 @@ import (
 // Node is the state that all features of a member share: its storage, and what it needs to authorize a request. Pass each constructor
 // only the fields that it uses.
 type Node struct {
-	Config  config.Config
-	Self    seal.NodeIdentity
-	Version string
-	URL     string // where callers reach this node
-	Clock   func() time.Time
-	Logger  *slog.Logger
+	Config config.Config
+	// Settings returns Config with the changes that SIGHUP has applied, see [config.Reloadable].
+	Settings func() config.Config
+	Self     seal.NodeIdentity
+	Version  string
+	URL      string // where callers reach this node
+	Clock    func() time.Time
+	Logger   *slog.Logger
 	// Observe counts a finished request in the metrics. reason is "unspecified" if the request succeeded.
 	Observe func(method, reason string, took time.Duration)
 

@@ -11,11 +11,18 @@ import (
 // maxIDTokenAge is how long after its issue an ID token is accepted. A client presents the token at once.
 const maxIDTokenAge = 5 * time.Minute
 
+// entraBackdating is how long before its issue Microsoft Entra ID dates a token. Its tokens name their tenant in the claim "tid".
+const entraBackdating = 5 * time.Minute
+
 // checkIDToken checks the age and the nonce of a person's ID token. It copies the time and the factors of the sign-in to v.SignIn.
 //
 // The nonce binds a token to the caller's key even before its first use. The device flow has no nonce (RFC 8628).
 func (v *Verified) checkIDToken(now time.Time, leeway time.Duration) error {
-	if now.Sub(v.claims.time("iat")) > maxIDTokenAge+leeway {
+	issued := v.claims.time("iat")
+	if v.claims["tid"] != nil {
+		issued = issued.Add(entraBackdating)
+	}
+	if now.Sub(issued) > maxIDTokenAge+leeway {
 		return refusef("the ID token is older than %s", maxIDTokenAge)
 	}
 	if v.claims["nonce"] != nil && v.claims.text("nonce") != hex.EncodeToString(v.key[:]) {

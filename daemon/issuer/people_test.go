@@ -55,6 +55,8 @@ func TestStolenIDTokenIsRefused(t *testing.T) {
 	id, token := f.addProvider(), f.idToken(nil)
 	f.refuses(id, f.idToken(claims{"nonce": "of the victim's key"}), "nonce")
 	f.refuses(id, f.idToken(claims{"iat": f.at(-6 * time.Minute)}), "older")
+	f.accepts(id, f.idToken(claims{"iat": f.at(-9 * time.Minute), "tid": "a tenant of Microsoft Entra ID"}))
+	f.refuses(id, f.idToken(claims{"iat": f.at(-11 * time.Minute), "tid": "a tenant of Microsoft Entra ID"}), "older")
 	f.refuses(id, f.idToken(claims{"azp": "other"}), "client")
 	f.refuses(id, stubissuer.Sign(t, f.stub.Key(), map[jose.HeaderKey]any{"typ": "at+jwt"}, []byte("{}")), "not an ID token")
 	_, err := f.VerifyToken(t.Context(), id, token, registry.KeyHash{})

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"warder/daemon/identity/registry"
@@ -83,6 +84,21 @@ func splitHosts(hosts []string) (names []string, addresses []net.IP, err error) 
 		}
 	}
 	return names, addresses, nil
+}
+
+// NodeHosts returns the sorted hosts of addresses in the form host:port. It leaves out those that a node's certificate cannot contain.
+func NodeHosts(addresses []string) (hosts []string) {
+	for _, address := range addresses {
+		host, _, _ := net.SplitHostPort(strings.ToLower(address))
+		if ip := net.ParseIP(host); ip != nil {
+			host = ip.String()
+		}
+		if _, _, err := splitHosts([]string{host}); err == nil && len(hosts) < maxHosts && !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	slices.Sort(hosts)
+	return hosts
 }
 
 // isHostName reports whether the text is a DNS name in lower case (RFC 1123, section 2.1).

@@ -35,6 +35,19 @@ func (k *Keeper) ReportTLS(ctx context.Context, report TLSReport) error {
 	})
 }
 
+// ReportAddresses stores the node's address for other members, and the URL of its API, in its member record. It does nothing if the record
+// has them, or if the node was evicted.
+func (k *Keeper) ReportAddresses(ctx context.Context, address, endpoint string) error {
+	return k.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		member, found, err := k.ownMemberRecord(tx)
+		if err != nil || !found || member.Address == address && member.Endpoint == endpoint {
+			return err
+		}
+		member.Address, member.Endpoint = address, endpoint
+		return kvjson.Put(tx, memberKey(member.Node), member)
+	})
+}
+
 // TLSKeys returns the TLS keys that the members have reported, by node id.
 func (k *Keeper) TLSKeys(ctx context.Context) (map[string]string, error) {
 	members, err := kvread.View(ctx, k.cfg.DB, Members)

@@ -139,6 +139,12 @@ func (c *Cluster) Upgrade(t testing.TB, n *Node) {
 	n.Program = c.program
 }
 
+// Reconfigure writes a node's configuration file again, after a change of its addresses.
+func (c *Cluster) Reconfigure(t testing.TB, n *Node) {
+	t.Helper()
+	c.configure(t, n, c.options.Config(t, n))
+}
+
 // configure writes the node's configuration file.
 func (c *Cluster) configure(t testing.TB, n *Node, lines string) {
 	t.Helper()
@@ -146,9 +152,12 @@ func (c *Cluster) configure(t testing.TB, n *Node, lines string) {
 	if !strings.Contains("\n"+lines, "\nbrokers:") && !isFormat0 {
 		lines = unreachableBrokers(t) + lines
 	}
-	snapshots := "" // programs before release 0.1.0 do not know the key
+	newKeys := "" // programs before release 0.1.0 do not know them
 	if c.options.SnapshotEntries != 0 {
-		snapshots = fmt.Sprintf("\n  snapshot_entries: %d", c.options.SnapshotEntries)
+		newKeys = fmt.Sprintf("\n  snapshot_entries: %d", c.options.SnapshotEntries)
+	}
+	if len(n.Moved) > 0 {
+		newKeys += "\n  moved: [" + strings.Join(n.Moved, ", ") + "]"
 	}
 	text := fmt.Sprintf(`node: %s
 data_dir: %s
@@ -162,7 +171,7 @@ metrics:
   listen: %s
 log:
   level: info
-%s`, n.ID, n.Data, TrustDomain, n.API, n.Peer, c.options.RoundTrip, snapshots, n.Metrics, lines)
+%s`, n.ID, n.Data, TrustDomain, n.API, n.Peer, c.options.RoundTrip, newKeys, n.Metrics, lines)
 	if err := os.WriteFile(filepath.Join(n.Dir, "warder.yaml"), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

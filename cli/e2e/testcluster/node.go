@@ -21,6 +21,8 @@ type Node struct {
 	Dir, Data string
 	// API, Peer and Metrics are the addresses that the node listens on.
 	API, Peer, Metrics string
+	// Moved is the setting cluster.moved.
+	Moved []string
 	// Program is the warder program that Launch starts. Wrapper is a command that runs it, such as strace. Env is added to the
 	// environment. A change takes effect at the next start.
 	Program string
@@ -124,6 +126,9 @@ func (n *Node) Kill() { n.signal(syscall.SIGKILL, true) }
 
 // Stop asks the process to exit (SIGTERM), and waits until it has.
 func (n *Node) Stop() { n.signal(syscall.SIGTERM, true) }
+
+// Reload makes the process read its configuration (SIGHUP).
+func (n *Node) Reload() { n.signal(syscall.SIGHUP, false) }
 
 // Pause suspends the process (SIGSTOP).
 func (n *Node) Pause() { n.signal(syscall.SIGSTOP, false) }

@@ -61,8 +61,8 @@ The command asks all nodes of the context.`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			request := &warderv1.GetIssuerRequest{Namespace: namespace, Name: name}
 			reply, err := c.Issuers.GetIssuer(c.Context(), request)
-			if err == nil && len(c.Endpoints()) > 1 {
-				reply.Refusals = refusalsOfAllNodes(c.Context(), c, request)
+			if err == nil {
+				err = addRefusalsOfAllNodes(c.Context(), c, request, reply)
 			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				addIssuerRows(t, reply.GetIssuer())
@@ -77,8 +77,17 @@ The command asks all nodes of the context.`,
 	}
 }
 
-// refusalsOfAllNodes returns the refusals that the context's nodes remember, the newest first.
-func refusalsOfAllNodes(ctx context.Context, c *session.Client, request *warderv1.GetIssuerRequest) (all []*warderv1.RefusedProof) {
+// addRefusalsOfAllNodes replaces the refusals in one node's reply with those that the context's nodes remember, the newest first.
+func addRefusalsOfAllNodes(ctx context.Context, first *session.Client, request *warderv1.GetIssuerRequest, into *warderv1.GetIssuerResponse) error {
+	c, err := first.DialBehindBalancers(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if len(c.Endpoints()) == 1 {
+		return nil
+	}
+	var all []*warderv1.RefusedProof
 	for _, endpoint := range c.Endpoints() {
 		reply, err := c.Issuers.GetIssuer(client.At(ctx, endpoint), request)
 		if err != nil {
@@ -87,7 +96,8 @@ func refusalsOfAllNodes(ctx context.Context, c *session.Client, request *warderv
 		all = append(all, reply.GetRefusals()...)
 	}
 	slices.SortFunc(all, func(x, y *warderv1.RefusedProof) int { return y.GetTime().AsTime().Compare(x.GetTime().AsTime()) })
-	return all
+	into.Refusals = all
+	return nil
 }
 
 func newIssuerRemoveCmd(sess *session.Session) *cobra.Command {

@@ -10,9 +10,11 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -87,6 +89,7 @@ expires. The key stays in memory, unless --out asks for a context that other pro
 			if o.once {
 				return signInOnce(sess, o.out)
 			}
+			defer ignoreHangups(sess)()
 			running, err := startAgent(cmd.Context(), sess, o)
 			if err != nil {
 				return err
@@ -101,6 +104,19 @@ expires. The key stays in memory, unless --out asks for a context that other pro
 	cmd.Flags().BoolVar(&o.once, "once", false, "with --out: write the context and exit, for example in an init container")
 	cmd.AddCommand(newAgentRunCmd(sess), command.Uses(secretFlags, newAgentSecretsCmd(sess)))
 	return cmd
+}
+
+// ignoreHangups keeps the program running after SIGHUP, which log rotation sends, until stop is called.
+func ignoreHangups(sess *session.Session) (stop func()) {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	var logging sync.WaitGroup
+	logging.Go(func() {
+		for range hangups {
+			sess.Notice("SIGHUP changes nothing: new connections use the current certificate files, and other changes need a restart")
+		}
+	})
+	return func() { signal.Stop(hangups); close(hangups); logging.Wait() }
 }
 
 // runningAgent is an agent that serves requests.

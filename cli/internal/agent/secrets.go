@@ -46,6 +46,7 @@ your user, and send the token from --vault-token-file.`,
       --vault-token-file ~/.vault-token`,
 		RunE: func(*cobra.Command, []string) error {
 			lockStderr(sess)
+			defer ignoreHangups(sess)()
 			return sess.WithClient(func(c *session.Client) error { return keepSecrets(c, o) })
 		},
 	}

@@ -43,12 +43,13 @@ func newAuditTailCmd(sess *session.Session) *cobra.Command {
 		Long: "Print the audit log of one node. Each node keeps its own log. Without --at, the command reads the log of the first endpoint's node.\n\n" +
 			"With -f, the command ends with an error if the node stops, or if you may no longer read the log.",
 		Example: `  warder audit tail -f
-  warder audit tail --at https://node-2.example.org:8443 --from 1000 --limit 50`,
-		RunE: sess.Call(func(c *session.Client) error {
-			endpoint := cmp.Or(at, c.Endpoints()[0])
-			if err := input.CheckOneOf("--at", endpoint, c.Endpoints()...); err != nil {
+  warder audit tail --at node-2 --from 1000 --limit 50`,
+		RunE: sess.Call(func(first *session.Client) error {
+			c, endpoint, err := dialNodeToTail(first, at)
+			if err != nil {
 				return err
 			}
+			defer c.Close()
 			ctx := client.At(c.Context(), endpoint)
 			stream, err := c.Audit.TailAudit(ctx, &warderv1.TailAuditRequest{FromIndex: from, Follow: follow, Limit: limit})
 			if err != nil {
@@ -75,8 +76,31 @@ func newAuditTailCmd(sess *session.Session) *cobra.Command {
 	cmd.Flags().Uint64Var(&from, "from", 0, "index of the first record to print")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "stop after this many records (default: no limit)")
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new records")
-	cmd.Flags().StringVar(&at, "at", "", "endpoint of the node whose log to print, as it is in the context file (default: the first one)")
+	cmd.Flags().StringVar(&at, "at", "", "node whose log to print: its name, or its endpoint in the context file (default: the first endpoint)")
 	return cmd
+}
+
+// dialNodeToTail returns a new client, and its endpoint for the value of --at.
+func dialNodeToTail(first *session.Client, at string) (*session.Client, string, error) {
+	if at = cmp.Or(at, first.Endpoints()[0]); strings.Contains(at, ":") {
+		if err := input.CheckOneOf("--at", at, first.Endpoints()...); err != nil {
+			return nil, "", err
+		}
+		c, err := first.NewClient(first.Settings, first.Config)
+		return c, at, err
+	}
+	c, nodes, err := first.DialNodes(first.Context())
+	if err != nil {
+		return nil, "", err
+	}
+	var names []string
+	for _, node := range nodes {
+		if names = append(names, node.ID); node.ID == at {
+			return c, node.Endpoint, nil
+		}
+	}
+	c.Close()
+	return nil, "", input.CheckOneOf("--at", at, append(names, first.Endpoints()...)...)
 }
 
 // RecordPrinter returns a function that prints an audit record as one line.

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -91,12 +90,12 @@ func HasEmptyRange(query *warderv1.SearchAuditRequest) bool {
 // Search calls found for each matching record of all nodes, ordered by time. If nodes do not answer, it still returns
 // the records of the others, and then an error that names the missing nodes.
 func Search(ctx context.Context, first *session.Client, query *warderv1.SearchAuditRequest, found func(*warderv1.TailAuditResponse) error) error {
-	c, members, err := DialMembers(ctx, first)
+	c, nodes, err := first.DialNodes(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	searches, unanswered := StartNodeSearches(ctx, c, query, members)
+	searches, unanswered := startNodeSearches(ctx, c, query, nodes), []string(nil)
 	for {
 		searches = slices.DeleteFunc(searches, func(s *NodeSearch) bool { return s.Err == nil && len(s.Entries) == 0 })
 		if len(searches) == 0 {
@@ -104,7 +103,7 @@ func Search(ctx context.Context, first *session.Client, query *warderv1.SearchAu
 		}
 		next := slices.MinFunc(searches, func(x, y *NodeSearch) int { return x.nextRecordTime().Compare(y.nextRecordTime()) })
 		if next.Err != nil {
-			unanswered = append(unanswered, fmt.Sprintf("node %s: %s", next.Node, failure.Summary(next.Err)))
+			unanswered = append(unanswered, fmt.Sprintf("node %s (%s): %s", next.ID, next.Address(), failure.Summary(next.Err)))
 			next.Err = nil
 			continue
 		}
@@ -121,29 +120,13 @@ func Search(ctx context.Context, first *session.Client, query *warderv1.SearchAu
 	return nil
 }
 
-// DialMembers returns the cluster's members, and a client that uses the endpoints of the context file and those of all members.
-func DialMembers(ctx context.Context, c *session.Client) (*session.Client, []*warderv1.Member, error) {
-	reply, err := c.Cluster.ListMembers(ctx, &warderv1.ListMembersRequest{})
-	if err != nil {
-		return nil, nil, err
-	}
-	config := c.Config
-	for _, m := range reply.GetMembers() {
-		if address := m.GetApiAddress(); address != "" && !slices.Contains(config.Endpoints, address) {
-			config.Endpoints = append(config.Endpoints, address)
-		}
-	}
-	all, err := c.NewClient(c.Settings, config)
-	return all, reply.GetMembers(), err
-}
-
 // NodeSearch holds the state of a search in one node's audit log.
 type NodeSearch struct {
-	Endpoint, Node string
-	Query          *warderv1.SearchAuditRequest // for the next page
-	Entries        []*warderv1.TailAuditResponse
-	More           bool
-	Err            error
+	session.Node
+	Query   *warderv1.SearchAuditRequest // for the next page
+	Entries []*warderv1.TailAuditResponse
+	More    bool
+	Err     error
 }
 
 // FetchEntries requests pages until one contains a record or the log ends.
@@ -154,7 +137,7 @@ func (s *NodeSearch) FetchEntries(ctx context.Context, c *session.Client) {
 			s.Err = err
 			return
 		}
-		s.Node, s.Entries, s.More, s.Query.FromIndex = reply.GetNodeId(), reply.GetEntries(), reply.GetMore(), reply.GetNextIndex()
+		s.Entries, s.More, s.Query.FromIndex = reply.GetEntries(), reply.GetMore(), reply.GetNextIndex()
 	}
 }
 
@@ -166,33 +149,14 @@ func (s *NodeSearch) nextRecordTime() time.Time {
 	return s.Entries[0].GetRecord().GetTime().AsTime()
 }
 
-// StartNodeSearches starts the search at every endpoint concurrently. It returns one search for each node that answered, and an
-// error text for each member that did not.
-func StartNodeSearches(ctx context.Context, c *session.Client, query *warderv1.SearchAuditRequest, members []*warderv1.Member) (searches []*NodeSearch, unanswered []string) {
+// startNodeSearches starts the search at all nodes concurrently.
+func startNodeSearches(ctx context.Context, c *session.Client, query *warderv1.SearchAuditRequest, nodes []session.Node) []*NodeSearch {
 	var asking sync.WaitGroup
-	all := make([]*NodeSearch, len(c.Endpoints()))
-	for i, endpoint := range c.Endpoints() {
-		all[i] = &NodeSearch{Endpoint: endpoint, Query: proto.CloneOf(query)}
-		asking.Go(func() { all[i].FetchEntries(ctx, c) })
+	searches := make([]*NodeSearch, len(nodes))
+	for i, node := range nodes {
+		searches[i] = &NodeSearch{Node: node, Query: proto.CloneOf(query)}
+		asking.Go(func() { searches[i].FetchEntries(ctx, c) })
 	}
 	asking.Wait()
-	for _, s := range all {
-		known := slices.ContainsFunc(searches, func(other *NodeSearch) bool { return other.Node == s.Node })
-		if s.Node != "" && !known {
-			searches = append(searches, s)
-		}
-	}
-	for _, m := range members {
-		if slices.ContainsFunc(searches, func(s *NodeSearch) bool { return s.Node == m.GetId() }) {
-			continue
-		}
-		why := "the cluster does not know its API address"
-		for _, s := range all {
-			if s.Endpoint == m.GetApiAddress() {
-				why = failure.Summary(s.Err)
-			}
-		}
-		unanswered = append(unanswered, fmt.Sprintf("node %s (%s): %s", m.GetId(), cmp.Or(m.GetApiAddress(), "no address"), why))
-	}
-	return searches, unanswered
+	return searches
 }

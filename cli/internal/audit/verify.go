@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,12 +26,12 @@ func newAuditVerifyCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify",
 		Short: "Check on this machine that no node's audit log was changed or truncated",
-		Long: `Check the audit log of each node that the context lists. The command trusts no single node: it reads every entry, hashes it on
+		Long: `Check the audit log of every node of the cluster. The command trusts no single node: it reads every entry, hashes it on
 this machine, and compares the result with two things.
 
 - The node's signed checkpoint. The signature must match the audit key that the cluster has for this node.
 
-- The anchors: earlier states of the log that the whole cluster stores. The command reads them from every listed node.
+- The anchors: earlier states of the log that the whole cluster stores. The command reads them from every node.
 
 A log fails if it is shorter than its last anchor or was started again. If you know why the earlier log is gone, record the
 reason with "warder audit acknowledge". The loss no longer fails the check then, but is still shown.
@@ -86,19 +87,24 @@ type auditTrustData struct {
 	acknowledged map[string][]verify.Acknowledgement
 }
 
-func verifyAllLogs(c *session.Client) error {
-	known, err := fetchAuditTrustData(c.Context(), c)
+func verifyAllLogs(first *session.Client) error {
+	c, nodes, err := first.DialNodes(first.Context())
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	known, err := fetchAuditTrustData(c.Context(), c, nodes)
 	if err != nil {
 		return err
 	}
 	var verdicts []auditLogResult
 	var faults []string
 	next, unanswered := "do not change the node's files; compare them with its backups and with the anchors", true
-	for _, endpoint := range c.Endpoints() {
-		v := verifyNodeLog(client.At(c.Context(), endpoint), c, endpoint, known)
+	for _, node := range nodes {
+		v := verifyNodeLog(client.At(c.Context(), node.Endpoint), c, node, known)
 		if v.err != nil {
 			v.Detail = failure.Summary(v.err)
-			faults = append(faults, fmt.Sprintf("%s: %s", endpoint, v.Detail))
+			faults = append(faults, fmt.Sprintf("node %s at %s: %s", node.ID, node.Address(), v.Detail))
 			_, isRemote := errors.AsType[*client.Error](v.err)
 			unanswered = unanswered && isRemote
 		}
@@ -132,11 +138,12 @@ func acknowledgeHint(lost []lostAuditLog) string {
 // fetchAuditTrustData reads the members' audit keys, the anchors and the acknowledged losses from every endpoint. The reads are
 // linearizable, because a lagging node may lack the newest anchor. Without that anchor, a truncated log could go unnoticed.
 // fetchAuditTrustData skips endpoints that do not answer; verifyNodeLog reports them.
-func fetchAuditTrustData(ctx context.Context, c *session.Client) (known auditTrustData, err error) {
+func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session.Node) (known auditTrustData, err error) {
 	known = auditTrustData{map[string][]ed25519.PublicKey{}, map[string][]verify.Anchor{}, map[string][]verify.Acknowledgement{}}
 	reported := map[verify.Acknowledgement]int{}
 	answered := 0
-	for _, endpoint := range c.Endpoints() {
+	for _, node := range nodes {
+		endpoint := node.Endpoint
 		at, cancel := context.WithTimeout(client.Linearizable(client.At(ctx, endpoint)), 5*time.Second)
 		members, membersErr := c.Cluster.ListMembers(at, &warderv1.ListMembersRequest{})
 		kept, anchorsErr := c.Audit.ListAuditAnchors(at, &warderv1.ListAuditAnchorsRequest{})
@@ -163,7 +170,12 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client) (known auditTru
 		}
 	}
 	if answered == 0 {
-		return auditTrustData{}, err
+		return auditTrustData{}, cmp.Or(err, errors.New("the cluster lists no members"))
+	}
+	for member := range known.keys { // one node could have left a member out of its list
+		if !slices.ContainsFunc(nodes, func(node session.Node) bool { return node.ID == member }) {
+			return auditTrustData{}, failure.Refusal("verify again; if nobody has added or removed a node, run warder diagnose", "the nodes disagree whether %s is a member", member)
+		}
 	}
 	for a, times := range reported {
 		if times == answered { // every endpoint must report the acknowledgement, so that no node can excuse its own loss
@@ -197,14 +209,13 @@ func addAnchors(anchors map[string][]verify.Anchor, kept []*warderv1.AuditAnchor
 	return nil
 }
 
-func verifyNodeLog(ctx context.Context, c *session.Client, endpoint string, known auditTrustData) auditLogResult {
-	v := auditLogResult{Endpoint: endpoint}
+func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, known auditTrustData) auditLogResult {
+	v := auditLogResult{Endpoint: node.Address(), Node: node.ID}
 	reply, err := c.Audit.GetAuditCheckpoint(ctx, &warderv1.GetAuditCheckpointRequest{})
 	if err != nil {
 		v.err = err
 		return v
 	}
-	v.Node = reply.GetNodeId()
 	trusted, err := verifierKeys(v.Node, known.keys[v.Node])
 	if err != nil {
 		v.err = err

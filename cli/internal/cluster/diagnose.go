@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -90,6 +91,13 @@ func diagnose(c *session.Client) (*diagnosis, error) {
 	if err := diagnoseNodes(c.Context(), c, d, config.Endpoints); err != nil {
 		return nil, err
 	}
+	if split := c.SplitBalancers(c.Context(), d.members()); !slices.Equal(split, config.Endpoints) {
+		config.Endpoints = split
+		d = &diagnosis{config: config}
+		if err := diagnoseNodes(c.Context(), c, d, split); err != nil {
+			return nil, err
+		}
+	}
 	if unlisted := d.unlistedEndpoints(); len(unlisted) > 0 && !isLocal && len(c.Flags.Endpoints) == 0 {
 		d.config.Endpoints = slices.Concat(config.Endpoints, unlisted)
 		if err := diagnoseNodes(c.Context(), c, d, unlisted); err != nil {
@@ -98,7 +106,7 @@ func diagnose(c *session.Client) (*diagnosis, error) {
 	}
 	ids := d.memberIDs()
 	for _, node := range d.nodes {
-		node.id, node.findings = cmp.Or(node.response.GetNodeId(), ids[node.endpoint]), node.response.GetFindings()
+		node.id, node.findings = cmp.Or(node.response.GetNodeId(), node.namedNode(), ids[node.endpoint]), node.response.GetFindings()
 		if node.err != nil {
 			node.findings = explainFailure(node)
 		}
@@ -155,24 +163,46 @@ func askEach[T any](ctx context.Context, c *session.Client, endpoints []string, 
 	return results
 }
 
-// memberIDs returns the IDs of all members that any node knows, by endpoint.
-func (d *diagnosis) memberIDs() map[string]string {
-	ids := map[string]string{}
+// members returns all members that any node knows.
+func (d *diagnosis) members() (members []*warderv1.Member) {
 	for _, node := range d.nodes {
 		for _, member := range node.response.GetMembers() {
-			if member.GetApiAddress() != "" {
-				ids[member.GetApiAddress()] = member.GetId()
+			if !slices.ContainsFunc(members, func(known *warderv1.Member) bool { return known.GetId() == member.GetId() }) {
+				members = append(members, member)
 			}
 		}
 	}
+	return members
+}
+
+// memberIDs returns the IDs of all members by their advertised endpoints. An endpoint that several members share names each of them.
+func (d *diagnosis) memberIDs() map[string]string {
+	ids, members := map[string]string{}, d.members()
+	for _, member := range members {
+		endpoint := member.GetApiAddress()
+		if slices.ContainsFunc(members, func(other *warderv1.Member) bool { return other != member && other.GetApiAddress() == endpoint }) {
+			endpoint = client.NodeEndpoint(endpoint, member.GetId())
+		}
+		if endpoint != "" {
+			ids[endpoint] = member.GetId()
+		}
+	}
 	return ids
+}
+
+// namedNode returns the node that the endpoint names, or "".
+func (n *nodeDiagnosis) namedNode() string {
+	_, node, _ := strings.Cut(n.endpoint, "#")
+	return node
 }
 
 // unlistedEndpoints returns the endpoints of the members that were not asked yet.
 func (d *diagnosis) unlistedEndpoints() []string {
 	ids := d.memberIDs()
 	for _, node := range d.nodes {
-		maps.DeleteFunc(ids, func(endpoint, id string) bool { return endpoint == node.endpoint || id == node.response.GetNodeId() })
+		maps.DeleteFunc(ids, func(endpoint, id string) bool {
+			return endpoint == node.endpoint || id == cmp.Or(node.response.GetNodeId(), node.namedNode())
+		})
 	}
 	return slices.Sorted(maps.Keys(ids))
 }

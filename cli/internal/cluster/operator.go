@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -275,6 +276,9 @@ The command seals the node on this machine, through its local socket. With --end
 requires a policy that permits system.seal.`,
 		Example: "  warder operator seal --endpoint https://node-2.example.org:8443",
 		RunE: session.Run(sess.DialNodeToSeal, func(c *session.Client) error {
+			if err := refuseBalancer(c); err != nil {
+				return err
+			}
 			if err := c.Confirm(yes, "seal the node at %s; it rejects requests until it is unsealed", c.Endpoints()[0]); err != nil {
 				return err
 			}
@@ -284,6 +288,22 @@ requires a policy that permits system.seal.`,
 	}
 	command.AddYesFlag(cmd, &yes)
 	return command.WithSocket(cmd)
+}
+
+// refuseBalancer returns an error if the client's only endpoint is a load balancer, which would choose the node.
+func refuseBalancer(c *session.Client) error {
+	if !strings.HasPrefix(c.Endpoints()[0], "https:") {
+		return nil
+	}
+	split, err := c.DialBehindBalancers(c.Context())
+	if err != nil {
+		return err
+	}
+	defer split.Close()
+	if nodes := split.Endpoints(); len(nodes) > 1 {
+		return failure.New("name one node, as in --endpoint "+nodes[0], "%s is a load balancer for %d nodes", c.Endpoints()[0], len(nodes))
+	}
+	return nil
 }
 
 func newOperatorUnsealCmd(sess *session.Session) *cobra.Command {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -27,6 +28,7 @@ func newStatusCmd(sess *session.Session) *cobra.Command {
 		Use:   "status",
 		Short: "Show the status of each node",
 		Long: `Show the status of each node that the context lists or, with --socket, of the node on this machine.
+A load balancer stands for all nodes.
 
 Exit codes: 0 if every node answers and none is sealed; 2 if a node is sealed or refuses the request; 1 if a node cannot be
 reached.`,
@@ -60,10 +62,27 @@ func getStatuses(ctx context.Context, c *session.Client) []nodeStatus {
 	return all
 }
 
+// mayHideNodes reports whether a node knows more members than there are endpoints. An endpoint may then be a load balancer.
+func mayHideNodes(all []nodeStatus) bool {
+	return slices.ContainsFunc(all, func(one nodeStatus) bool {
+		return strings.HasPrefix(one.endpoint, "https:") && !one.status.GetSealed() && int(one.status.GetMembers()) > len(all)
+	})
+}
+
 // showStatuses prints the nodes' statuses. It prints nothing if there is only one node and its request failed.
 // It returns the first node error. Errors of sealed or refusing nodes take priority over those of unreachable nodes.
 func showStatuses(c *session.Client) error {
 	all := getStatuses(c.Context(), c)
+	if mayHideNodes(all) {
+		split, err := c.DialBehindBalancers(c.Context())
+		if err != nil {
+			return err
+		}
+		defer split.Close()
+		if !slices.Equal(split.Endpoints(), c.Endpoints()) {
+			all = getStatuses(c.Context(), split)
+		}
+	}
 	answered := false
 	var refused, unreached error
 	for _, one := range all {

@@ -32,32 +32,24 @@ type orderTail struct {
 	query   *warderv1.SearchAuditRequest
 	stop    context.CancelCauseFunc
 	running sync.WaitGroup
+	nodes   map[string]context.CancelFunc // ends the goroutine of a node, by ID; only followMembers uses it
 
 	mu       sync.Mutex // guards the fields below, and the output
 	orders   *orderPrinter
-	nodes    map[string]context.CancelFunc // ends the goroutine of a node, by ID
-	answered time.Time                     // when any node has last answered
+	answered time.Time // when any node has last answered
 }
 
 // followOrders prints orders until ctx ends. It returns an error if the cluster refuses the caller, or if no node answers for --timeout.
-func followOrders(ctx context.Context, first *session.Client, query *warderv1.SearchAuditRequest, orders *orderPrinter) error {
-	c, members, err := audit.DialMembers(ctx, first)
+func followOrders(ctx context.Context, c *session.Client, query *warderv1.SearchAuditRequest, orders *orderPrinter) error {
+	reply, err := c.Cluster.ListMembers(ctx, &warderv1.ListMembersRequest{})
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	halts.Warn(ctx, c)
 	following, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	tail := &orderTail{client: c, query: query, stop: stop, orders: orders, nodes: map[string]context.CancelFunc{}}
-	searches, _ := audit.StartNodeSearches(ctx, c, query, members) // finds the endpoint at which each node answers
-	tail.mu.Lock()
-	tail.answered = time.Now()
-	for _, s := range searches {
-		tail.start(following, s.Node, s.Endpoint)
-	}
-	tail.mu.Unlock()
-	tail.running.Go(func() { tail.followMembers(following, members) })
+	tail := &orderTail{client: c, query: query, stop: stop, orders: orders, nodes: map[string]context.CancelFunc{}, answered: time.Now()}
+	tail.running.Go(func() { tail.followMembers(following, reply.GetMembers()) })
 	for session.Sleep(following, followInterval) == nil {
 		if err := tail.printOverdue(); err != nil {
 			stop(err)
@@ -79,10 +71,14 @@ func (t *orderTail) printOverdue() error {
 // followMembers starts to follow the nodes that join, and stops following those that are removed.
 func (t *orderTail) followMembers(ctx context.Context, members []*warderv1.Member) {
 	for {
+		var nodes []session.Node
+		if slices.ContainsFunc(members, func(m *warderv1.Member) bool { return t.nodes[m.GetId()] == nil }) {
+			nodes = t.client.FindNodes(ctx, members)
+		}
 		t.mu.Lock()
-		for _, m := range members {
-			if t.nodes[m.GetId()] == nil {
-				t.start(ctx, m.GetId(), m.GetApiAddress())
+		for _, node := range nodes {
+			if t.nodes[node.ID] == nil {
+				t.start(ctx, node)
 			}
 		}
 		for node, cancel := range t.nodes {
@@ -103,30 +99,26 @@ func (t *orderTail) followMembers(ctx context.Context, members []*warderv1.Membe
 }
 
 // start starts the goroutine of a node. The caller holds mu.
-func (t *orderTail) start(ctx context.Context, node, endpoint string) {
-	if endpoint == "" {
-		t.stop(failure.New("add its endpoint to the context file, or start it", "cannot follow node %s, because the cluster does not know its API address", node))
-		return
-	}
+func (t *orderTail) start(ctx context.Context, node session.Node) {
 	config := t.client.Config
-	config.Endpoints, config.Retry.Attempts = []string{endpoint}, 1 // followNode reports each failed attempt
+	config.Endpoints, config.Retry.Attempts = []string{node.Endpoint}, 1 // followNode reports each failed attempt
 	c, err := t.client.NewClient(t.client.Settings, config)
 	if err != nil {
 		t.stop(err)
 		return
 	}
-	ctx, t.nodes[node] = context.WithCancel(ctx)
+	ctx, t.nodes[node.ID] = context.WithCancel(ctx)
 	t.running.Go(func() {
 		defer c.Close()
-		if err := t.followNode(ctx, c, node, endpoint); err != nil && ctx.Err() == nil {
+		if err := t.followNode(ctx, c, node); err != nil && ctx.Err() == nil {
 			t.stop(err)
 		}
 	})
 }
 
 // followNode prints the orders of one node until ctx ends.
-func (t *orderTail) followNode(ctx context.Context, c *session.Client, node, endpoint string) error {
-	log := followedLog{NodeSearch: audit.NodeSearch{Endpoint: endpoint, Query: proto.CloneOf(t.query)}, seen: map[recordKey]time.Time{}}
+func (t *orderTail) followNode(ctx context.Context, c *session.Client, node session.Node) error {
+	log := followedLog{NodeSearch: audit.NodeSearch{Node: node, Query: proto.CloneOf(t.query)}, seen: map[recordKey]time.Time{}}
 	var reported time.Time // when the node's failure was last reported; zero while it answers
 	for {
 		entries, err := log.readNew(ctx, c)
@@ -139,10 +131,10 @@ func (t *orderTail) followNode(ctx context.Context, c *session.Client, node, end
 		t.mu.Lock()
 		switch {
 		case err != nil && time.Since(reported) > reminderInterval:
-			t.client.Logf("node %s does not answer; its orders follow when it is back: %s", output.Safe(node), output.Safe(failure.Summary(err)))
+			t.client.Logf("node %s does not answer; its orders follow when it is back: %s", output.Safe(node.ID), output.Safe(failure.Summary(err)))
 			reported = time.Now()
 		case err == nil && !reported.IsZero():
-			t.client.Logf("node %s answers again", output.Safe(node))
+			t.client.Logf("node %s answers again", output.Safe(node.ID))
 			reported = time.Time{}
 		}
 		t.mu.Unlock()

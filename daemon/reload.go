@@ -1,0 +1,43 @@
+package daemon
+
+import (
+	"context"
+	"strings"
+
+	"warder/daemon/config"
+)
+
+// reloadOnRequest reads the configuration file again after each SIGHUP, until ctx ends.
+func (e *environment) reloadOnRequest(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-e.program.hangups:
+			e.reload()
+		}
+	}
+}
+
+// reload applies the settings that can change while the node runs, and logs those that cannot. An invalid file changes nothing.
+func (e *environment) reload() {
+	if e.program.configFile == "" {
+		e.logger.Warn("SIGHUP changes nothing, because this node has no configuration file")
+		return
+	}
+	next, err := config.Load(e.program.configFile)
+	if err != nil {
+		e.logger.Error("cannot reload the configuration; the node keeps its settings", "error", err)
+		return
+	}
+	settings, applied, ignored := e.settings().Reloaded(next)
+	e.reloaded.Store(&settings)
+	_ = e.logLevel.UnmarshalText([]byte(settings.Log.Level)) // the configuration is validated
+	e.logger.Info("the configuration was reloaded", "changed", strings.Join(applied, " "))
+	if len(ignored) > 0 {
+		e.logger.Warn("some changed settings take effect only after a restart", "keys", strings.Join(ignored, " "))
+	}
+}
+
+// settings returns the configuration with the changes that reload has applied.
+func (e *environment) settings() config.Config { return *e.reloaded.Load() }
