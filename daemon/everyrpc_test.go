@@ -137,7 +137,8 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"RiskService/GetAccount": fmt.Sprintf(`{%s}`, object), "RiskService/AssignCoins": fmt.Sprintf(`{%s,%s,"symbol":"BTCUSDT","quantity":"0"}`, object, strings.Replace(someone, "principal", "identity", 1)),
 
 		"BackupService/CreateBackup": `{}`, "BackupService/ExportBackup": `{}`, "BackupService/VerifyBackup": `{}`, "BackupService/ListBackups": `{"limit":1}`,
-		"BackupService/ReadBackupAudit": `{"nodeId":"one"}`, "BackupService/SetBackupSchedule": `{}`, "BackupService/GetBackupStatus": `{}`,
+		"BackupService/SearchBackupAudit": `{"origin":"warder/audit/one/0123456789abcdef","entries":1}`,
+		"BackupService/ReadBackupAudit":   `{"nodeId":"one"}`, "BackupService/SetBackupSchedule": `{}`, "BackupService/GetBackupStatus": `{}`,
 		"RestoreService/UploadManifest": `{}`, "RestoreService/UploadFile": `{}`, "RestoreService/ApplyRestore": `{}`,
 		"RestoreService/PlanRestore": fmt.Sprintf(`{"backupId":"x","recoveryKey":%q}`, secret),
 

@@ -7,7 +7,7 @@ import (
 
 // features returns everything that a node can do for its callers. A member opens the features in this order, and shows their warnings in it.
 func features(program Program) []feature.Feature {
-	trading := new(builtin.Trading)
+	trading, backups := new(builtin.Trading), &builtin.Backups{Wrap: program.wrapDestination}
 	return append([]feature.Feature{
 		builtin.Identities(),
 		builtin.Issuers(),
@@ -15,9 +15,9 @@ func features(program Program) []feature.Feature {
 		builtin.Tokens(),
 		builtin.Devices(),
 		builtin.Recovery(),
-		builtin.Backups(program.wrapDestination),
+		backups.Feature(),
 		builtin.Approvals(),
-		builtin.AuditLog(),
+		builtin.AuditLog(backups),
 		trading.Feature(),
 		builtin.Policies(trading),
 	}, program.moreFeatures...)

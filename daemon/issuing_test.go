@@ -200,7 +200,7 @@ func issuingRequests(t testing.TB, n *testNode) map[string]func(number int) (who
 func otherMethods() []string {
 	return []string{
 		"BackupService/CreateBackup", "BackupService/ExportBackup", "BackupService/VerifyBackup", "BackupService/ListBackups", "BackupService/ReadBackupAudit",
-		"BackupService/SetBackupSchedule", "BackupService/GetBackupStatus", "DiagnosisService/Diagnose", "DiagnosisService/GetDebugData",
+		"BackupService/SearchBackupAudit", "BackupService/SetBackupSchedule", "BackupService/GetBackupStatus", "DiagnosisService/Diagnose", "DiagnosisService/GetDebugData",
 		"RestoreService/UploadManifest", "RestoreService/UploadFile", "RestoreService/PlanRestore", "RestoreService/ApplyRestore",
 		"QuorumService/PlanQuorumRecovery", "QuorumService/RecoverQuorum",
 		"SystemService/InitCluster", "SystemService/JoinCluster", "SystemService/Unseal", "SystemService/Seal", "SystemService/GetStatus",

@@ -142,7 +142,7 @@ func readAuditLog(ctx context.Context, store storage.Store, key *Key, sections [
 	var fault error // the first one
 	for _, section := range sections {
 		if section.First > next {
-			fault = cmp.Or(fault, fmt.Errorf("%w: no backup has the audit records %d to %d", ErrDamaged, next, section.First-1))
+			fault = cmp.Or(fault, fmt.Errorf("%w: no backup has the audit records %d to %d; backups of an earlier recovery key or destination may have them", ErrDamaged, next, section.First-1))
 		}
 		for entry, err := range section.backup.AuditRecords(ctx, store, key, section.AuditLog) {
 			if fault = cmp.Or(fault, err); err != nil || entry.Index < next {

@@ -198,3 +198,11 @@ func Inputs(context map[string]any) ([]Input, error) {
 
 // ErrBadRecord means that a record or an encoded record is invalid. The message names the field and the rule, never the value.
 var ErrBadRecord = errors.New("invalid audit record")
+
+// The inputs in the record of a deletion by a node's retention.
+const (
+	NoteDeletedFrom = "deleted_from" // the index of the first deleted entry
+	NoteDeletedTo   = "deleted_to"   // the index of the last
+	NoteRetention   = "retention"    // the node's settings
+	NoteArchived    = "archived"     // whether the node has verified a copy in the backups
+)

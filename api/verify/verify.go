@@ -16,6 +16,7 @@ var (
 	ErrChanged   = errors.New("entries were changed: they do not match the signed checkpoint")
 	ErrRewritten = errors.New("history was rewritten: entries do not match an anchor that the cluster stores")
 	ErrTruncated = errors.New("entries are missing at the end of the log")
+	ErrBeginning = errors.New("entries are missing at the beginning of the log, and the cluster has no record of their deletion")
 	ErrLost      = errors.New("log was started again: this node has lost an earlier log, and no operator has acknowledged that")
 )
 
@@ -41,6 +42,11 @@ type Evidence struct {
 	Keys         []string          // the node's current and earlier audit keys, as [VerifierKey] returns them
 	Anchors      []Anchor          // the node's anchors, in any order; those of another origin belong to lost logs
 	Acknowledged []Acknowledgement // the losses that operators have acknowledged
+
+	// First is the index of the log's first entry, and StartHashes stand for the entries before it, as in [ResumeTree]. The node reports both.
+	First       uint64
+	StartHashes []Hash
+	Deleted     uint64 // the number of entries whose deletion the cluster has recorded; First must not be larger
 }
 
 // Size returns how many entries the log must have at least, according to the checkpoint and the anchors of the same log. It returns 0
@@ -57,7 +63,7 @@ func (e Evidence) Size() uint64 {
 // Report is the result of [Log].
 type Report struct {
 	Checkpoint Checkpoint
-	Entries    uint64    // number of entries
+	Entries    uint64    // number of entries, without deleted ones
 	Unsigned   uint64    // number of entries after the checkpoint, which the node has not signed yet
 	Anchors    int       // number of anchors that match
 	Lost       []Loss    // earlier logs that the node no longer has
@@ -93,7 +99,7 @@ func (f *Fault) Error() string {
 // Unwrap returns the kind of fault.
 func (f *Fault) Unwrap() error { return f.Kind }
 
-// Log checks a complete log, from entry 0. It hashes the entries and compares the result with the checkpoint and the anchors. It stops at the
+// Log checks a complete log, from entry Evidence.First. It hashes the entries and compares the result with the checkpoint and the anchors. It stops at the
 // first fault, and the report then covers the entries before it. If the log has no fault, but an earlier log of the node is lost
 // and no operator has acknowledged the loss, Log returns [ErrLost].
 func Log(entries iter.Seq2[Entry, error], evidence Evidence) (Report, error) {
@@ -107,6 +113,9 @@ func Log(entries iter.Seq2[Entry, error], evidence Evidence) (Report, error) {
 	report.Lost = Losses(checkpoint.Origin, evidence.Anchors, evidence.Acknowledged)
 	for _, loss := range report.Lost {
 		report.Earlier = append(report.Earlier, loss.Last)
+	}
+	if err := v.skipDeleted(evidence); err != nil {
+		return report, err
 	}
 	if err := v.compareRoot(); err != nil {
 		return report, err
@@ -152,6 +161,23 @@ type verifier struct {
 	proved   uint64         // entries below this index match an anchor
 	suspect  uint64         // index+1 of the first entry whose stored hash differs, or 0
 	hashes   []Hash         // reused by add
+}
+
+// skipDeleted starts the tree after the deleted entries. Their hashes are not trusted: the later anchors must match them.
+func (v *verifier) skipDeleted(e Evidence) error {
+	if e.First == 0 {
+		return nil
+	}
+	if e.First > e.Deleted {
+		return &Fault{Kind: ErrBeginning, From: e.Deleted, To: e.First}
+	}
+	v.expected = slices.DeleteFunc(v.expected, func(root expectedRoot) bool { return root.size < e.First })
+	isAnchored := slices.ContainsFunc(v.expected, func(root expectedRoot) bool { return errors.Is(root.kind, ErrRewritten) })
+	if !isAnchored || e.First > v.report.Checkpoint.Size || len(e.StartHashes) != len(EdgeIndexes(e.First)) {
+		return &Fault{Kind: ErrChanged, To: e.First, Detail: "the hashes of the deleted entries are malformed, or no anchor covers them"}
+	}
+	v.tree = ResumeTree(e.First, e.StartHashes)
+	return nil
 }
 
 func (v *verifier) add(entry Entry) error {

@@ -91,6 +91,8 @@ type Target struct {
 	Check func(Caller) error
 	// MayKnowError, if set, reports whether Resolve's error may be shown to a caller without read permission on the resource.
 	MayKnowError func(Caller) bool
+	// MayExit means that the request cancels orders or may reduce a position. The node never throttles it.
+	MayExit bool
 	// BrokerMethod and BrokerPath describe a broker request in the audit log.
 	BrokerMethod, BrokerPath string
 }

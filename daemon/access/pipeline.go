@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"warder/daemon/audit"
@@ -46,11 +47,14 @@ type Pipeline struct {
 	Config
 	methods map[string]Authenticator
 	caches  cacheFreshness
+
+	throttled      *ratelimit.Limiter // see throttle
+	throttleLogged atomic.Int64       // the minute of the last log line about it
 }
 
 // New returns a pipeline. Call Register and Reload before the first request.
 func New(cfg Config) *Pipeline {
-	return &Pipeline{Config: cfg, methods: map[string]Authenticator{}, caches: cacheFreshness{started: time.Now()}}
+	return &Pipeline{Config: cfg, methods: map[string]Authenticator{}, caches: cacheFreshness{started: time.Now()}, throttled: ratelimit.New(throttledRates(), cfg.Clock)}
 }
 
 // Register adds a method of authentication. Call it before the first request.

@@ -34,6 +34,9 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 		(evidence.Verified() || !errors.Is(refused, ratelimit.ErrOverloaded)) { // an overloaded node does not verify new certificates
 		_ = p.identifyCaller(ctx, g, evidence) // only for the record, because the request is refused in any case
 	}
+	if throttled := p.throttle(g, refused); throttled != nil {
+		g.caller, g.target, g.policies, refused = Caller{}, Target{}, nil, throttled // counted like an unknown caller's refusal
+	}
 	known := refused == nil || g.caller.Principal != nobody
 	policies := g.policies
 	if len(policies) > maxPolicies {
@@ -190,6 +193,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		"outcome": verify.Text, "status": verify.Number, "order_id": verify.Text, "node_us": verify.Number, "broker_us": verify.Number,
 		verify.NoteSignIn: verify.Text, verify.NoteSignInIssuer: verify.Text, verify.NoteSignInSubject: verify.Text,
 		verify.NoteApproval: verify.Text, verify.NoteLimits: verify.Text, verify.NoteBatchSize: verify.Number,
+		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}
 	for _, note := range []string{verify.NoteRejection, verify.NoteBreakGlass} {
 		for _, name := range verify.FreeTextNames(note) {

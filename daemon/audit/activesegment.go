@@ -24,7 +24,7 @@ func (l *Log) segmentFor(g *group) (*os.File, *segment, error) {
 	var last *segment
 	if n := len(l.segments); n > 0 {
 		last = l.segments[n-1]
-		if length := last.length.Load(); length == segmentHeader || length+int64(len(g.frames)) <= l.cfg.SegmentBytes {
+		if length := last.length.Load(); length == segmentHeader || length+int64(len(g.frames)) <= l.segmentBytes.Load() {
 			return l.active, last, nil
 		}
 	}
@@ -42,7 +42,10 @@ func (l *Log) startSegment(first uint64, previous *segment) error {
 			return err
 		}
 	}
-	if err := l.sync("sync hashes", l.hashes.file); err != nil {
+	if err := l.cfg.probe("sync hashes"); err != nil {
+		return err
+	}
+	if err := l.hashes.sync(); err != nil {
 		return err
 	}
 	if err := l.cfg.probe("create segment"); err != nil {
@@ -91,7 +94,7 @@ func (l *Log) allocate(file *os.File, need int64) error {
 	if err := l.cfg.probe("allocate segment"); err != nil {
 		return err
 	}
-	for to := max(need, min(l.allocated+allocateAhead, l.cfg.SegmentBytes)); l.allocated < to; {
+	for to := max(need, min(l.allocated+allocateAhead, l.segmentBytes.Load())); l.allocated < to; {
 		n, err := file.WriteAt(zeros[:min(int64(len(zeros)), to-l.allocated)], l.allocated)
 		l.allocated += int64(n)
 		if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {

@@ -23,6 +23,7 @@ const (
 	anchorKind       = "audit-anchor"       // the stored anchors
 	latestKind       = "audit-latest"       // watermarks: the latest anchor of each log; the members refuse to lower or delete one
 	presentKind      = "audit-present"      // the origin of the log that each node writes now, as text
+	deletedKind      = "audit-deleted"      // watermarks: the latest Deletion in each log
 	acknowledgedKind = "audit-acknowledged" // the lost logs that an operator has acknowledged
 )
 

@@ -170,5 +170,5 @@ func (l *Log) rebuildHashes(segments []*segment, tree verify.Tree) error {
 		}
 	}
 	l.tree = c.tree
-	return syncData(l.hashes.file)
+	return l.hashes.sync()
 }

@@ -45,6 +45,7 @@ func (l *Log) checkFilesAndSign() error {
 	if err := l.checkFilesNotReplaced(); err != nil {
 		return l.fail(err)
 	}
+	_, _, _ = l.FreeDiskSpace() // for IsDiskAlmostFull; the node's status reports an error
 	_, err := l.SignNow()
 	return err
 }
@@ -104,11 +105,11 @@ func (l *Log) Checkpoint() (verify.Checkpoint, error) {
 }
 
 // CheckAnchors compares the log with the cluster's anchors. If the log contradicts one, it returns verify.ErrTruncated or
-// verify.ErrRewritten, and the log refuses all further records. Check ignores anchors of other logs.
+// verify.ErrRewritten, and the log refuses all further records. It ignores anchors of other logs and of deleted entries.
 func (l *Log) CheckAnchors(anchors []verify.Anchor) error {
 	size := l.Size()
 	for _, a := range anchors {
-		if a.Origin != l.origin {
+		if a.Origin != l.origin || a.Size < l.Start().Index {
 			continue
 		}
 		if a.Size > size {

@@ -28,6 +28,8 @@ var (
 	ErrLocked = problem.Internal("audit log is open in another process")
 	// ErrClosed means that the log is closed.
 	ErrClosed = problem.Internal("audit log is closed")
+	// ErrDeleted means that the node's retention has deleted the requested entries.
+	ErrDeleted = problem.Public(problem.Conflict, "the node's retention has deleted these audit records", problem.Hint("run the command again; warder audit search also reads the backups"))
 	// ErrRange means that the log does not have the requested entries.
 	ErrRange = problem.Internal("audit log has no such entry")
 )
@@ -103,8 +105,9 @@ type Config struct {
 	MarkEvery       time.Duration // how long the mark may lag behind the records; 50 ms if 0
 	VerifySegments  int           // number of segments that Open checks before it returns; 2 if 0
 
-	statfs func(dir string, stat *unix.Statfs_t) error
-	probe  func(step string) error // called before each disk operation; if it returns an error, the operation fails with that error
+	Statfs func(dir string, stat *unix.Statfs_t) error // unix.Statfs if nil
+
+	probe func(step string) error // called before each disk operation; if it returns an error, the operation fails with that error
 }
 
 const (
@@ -130,8 +133,8 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Clock == nil {
 		c.Clock = time.Now
 	}
-	if c.statfs == nil {
-		c.statfs = unix.Statfs
+	if c.Statfs == nil {
+		c.Statfs = unix.Statfs
 	}
 	if c.probe == nil {
 		c.probe = func(string) error { return nil }

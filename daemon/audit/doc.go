@@ -9,6 +9,7 @@
 //	<first index, 20 digits>.seg   the records, in segments of at most 64 MiB
 //	mark                           how many records were acknowledged at least, and their root hash
 //	hashes                         the tree's hashes; they can be rebuilt from the segments
+//	start                          where the log begins, after a retention has deleted segments
 //	checkpoint                     the latest signed checkpoint
 //
 // Records are written in groups. A group ends with a footer, which shows that the group is complete, so one fsync makes the

@@ -8,8 +8,11 @@ func (c *Config) SetProbe(probe func(step string) error) { c.probe = probe }
 
 // SetFree simulates a disk of 100 GiB with the given number of free bytes.
 func (c *Config) SetFree(free func() uint64) {
-	c.statfs = func(_ string, stat *unix.Statfs_t) error {
+	c.Statfs = func(_ string, stat *unix.Statfs_t) error {
 		stat.Bsize, stat.Blocks, stat.Bavail = 1, 100<<30, free()
 		return nil
 	}
 }
+
+// DecodeStart parses the file "start".
+var DecodeStart = decodeStart

@@ -21,7 +21,12 @@ type Log struct {
 	cfg    Config
 	origin verify.Origin
 	key    string // the public key of cfg.Key, in text form
-	hashes hashFile
+	hashes hashFiles
+
+	start        atomic.Pointer[Start]
+	segmentBytes atomic.Int64 // the size at which a segment ends; a retention can make it smaller than cfg.SegmentBytes
+	checkedAll   atomic.Bool  // the older segments were checked too
+	almostFull   atomic.Bool
 
 	mu      sync.Mutex // guards the fields of this block
 	next    uint64     // index of the next record
@@ -85,6 +90,7 @@ func Open(cfg Config) (*Log, error) {
 	l := &Log{cfg: cfg, key: key, refusals: refusalCounter{byCause: map[refusalCause]*Record{}}, searching: make(chan struct{}, 1),
 		flushTimer: time.NewTimer(relaxedInterval), wake: make(chan struct{}, 1), markBehind: make(chan struct{}, 1), quit: make(chan struct{})}
 	l.buffers.New = func() any { b := make([]byte, 0, 1024); return &b }
+	l.segmentBytes.Store(cfg.SegmentBytes)
 	unchecked, err := l.openFiles()
 	if err != nil {
 		return nil, errors.Join(err, l.closeFiles())
@@ -93,6 +99,7 @@ func Open(cfg Config) (*Log, error) {
 	l.running.Go(l.markLoop)
 	l.running.Go(func() { l.repeat(cfg.CheckpointEvery, l.checkFilesAndSign) })
 	l.running.Go(func() { l.repeat(refusalsEvery, l.writeRefusalsIfSpace) })
+	l.checkedAll.Store(len(unchecked) == 0)
 	if len(unchecked) > 0 {
 		l.running.Go(func() { l.failIfSegmentsDamaged(unchecked) })
 	}
@@ -290,7 +297,7 @@ func (l *Log) RequestCounts() (own, shared uint64) {
 	return l.appended.Load(), l.refusals.counted
 }
 
-// Size returns the number of records on disk.
+// Size returns the number of records that were written, including deleted ones.
 func (l *Log) Size() uint64 { return l.committed.Load().size }
 
 // Close writes all waiting records, signs a last checkpoint and unlocks the directory. If the log has failed before, Close
@@ -333,9 +340,7 @@ func (l *Log) closeFiles() error {
 	if l.active != nil {
 		err = errors.Join(err, l.active.Close())
 	}
-	if l.hashes.file != nil {
-		err = errors.Join(err, l.hashes.file.Close())
-	}
+	err = errors.Join(err, l.hashes.close())
 	if l.mark != nil {
 		err = errors.Join(err, l.mark.close())
 	}

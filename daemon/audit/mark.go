@@ -14,16 +14,19 @@ import (
 )
 
 const (
-	markMagic    = "WARDMRK1"
-	markSlotSize = 72   // magic 8 | log ID 8 | sequence 8 | size 8 | root 32 | reserved 4 | crc 4
-	markSlotGap  = 4096 // distance between the slots, so that each has its own disk block
-	markSize     = 2 * markSlotGap
+	markMagic = "WARDMRK1"
+	// shortenedMagic replaces markMagic in a log that has deleted segments. Release 0.1.0 then refuses the log, and does not call it damaged.
+	shortenedMagic = "WARDMRKS"
+	markSlotSize   = 72   // magic 8 | log ID 8 | sequence 8 | size 8 | root 32 | reserved 4 | crc 4
+	markSlotGap    = 4096 // distance between the slots, so that each has its own disk block
+	markSize       = 2 * markSlotGap
 )
 
 // durableSizeMark is the file that stores a lower bound on the number of durable entries. Two slots are written in turn, so that one is always
 // complete. The mark file is written after the segments, so its count never exceeds the number of entries in them.
 type durableSizeMark struct {
 	file     *os.File
+	magic    string
 	logID    [8]byte
 	sequence uint64
 	head     treeHead
@@ -32,7 +35,7 @@ type durableSizeMark struct {
 
 func (m *durableSizeMark) encode() []byte {
 	b := make([]byte, 0, markSlotSize)
-	b = append(b, markMagic...)
+	b = append(b, m.magic...)
 	b = append(b, m.logID[:]...)
 	b = binary.BigEndian.AppendUint64(b, m.sequence)
 	b = binary.BigEndian.AppendUint64(b, m.head.size)
@@ -42,10 +45,11 @@ func (m *durableSizeMark) encode() []byte {
 }
 
 func decodeMarkSlot(b []byte) (m durableSizeMark, ok bool) {
-	if len(b) != markSlotSize || string(b[:8]) != markMagic ||
+	if len(b) != markSlotSize || string(b[:8]) != markMagic && string(b[:8]) != shortenedMagic ||
 		crc32.Checksum(b[:markSlotSize-4], castagnoli) != binary.BigEndian.Uint32(b[markSlotSize-4:]) {
 		return durableSizeMark{}, false
 	}
+	m.magic = string(b[:8])
 	copy(m.logID[:], b[8:16])
 	m.sequence = binary.BigEndian.Uint64(b[16:24])
 	m.head.size = binary.BigEndian.Uint64(b[24:32])
@@ -56,7 +60,7 @@ func decodeMarkSlot(b []byte) (m durableSizeMark, ok bool) {
 // createMark writes the mark file of a new, empty log.
 func createMark(path string, logID [8]byte) error {
 	var empty verify.Tree
-	m := durableSizeMark{logID: logID, head: treeHead{root: empty.Root()}}
+	m := durableSizeMark{magic: markMagic, logID: logID, head: treeHead{root: empty.Root()}}
 	content := make([]byte, markSize)
 	for range 2 {
 		copy(content[int(m.sequence%2)*markSlotGap:], m.encode())
@@ -76,7 +80,7 @@ func readMark(file *os.File) (*durableSizeMark, error) {
 		return nil, &Damage{"mark", int64(n), 0, "the file is truncated"}
 	}
 	for _, at := range []int{0, markSlotGap} {
-		if err := checkVersion(file.Name(), content[at:at+markSlotSize], markMagic); err != nil {
+		if err := checkVersion(file.Name(), content[at:at+markSlotSize], markMagic, shortenedMagic); err != nil {
 			return nil, err
 		}
 	}
@@ -97,7 +101,7 @@ func readMark(file *os.File) (*durableSizeMark, error) {
 
 // write stores head in the older of the mark file's two slots. It does not sync the file.
 func (m *durableSizeMark) write(head treeHead) error {
-	next := durableSizeMark{logID: m.logID, sequence: m.sequence + 1, head: head}
+	next := durableSizeMark{magic: m.magic, logID: m.logID, sequence: m.sequence + 1, head: head}
 	if _, err := m.file.WriteAt(next.encode(), int64(next.sequence%2)*markSlotGap); err != nil {
 		return err
 	}
@@ -151,6 +155,20 @@ func (l *Log) updateMark() error {
 		return err
 	}
 	if err := l.mark.write(head); err != nil {
+		return err
+	}
+	return l.sync("sync mark", l.mark.file)
+}
+
+// markAsShortened stores shortenedMagic in the mark file.
+func (l *Log) markAsShortened() error {
+	l.marking.Lock()
+	defer l.marking.Unlock()
+	if l.mark.magic == shortenedMagic {
+		return nil
+	}
+	l.mark.magic = shortenedMagic
+	if err := l.mark.write(l.mark.head); err != nil {
 		return err
 	}
 	return l.sync("sync mark", l.mark.file)

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -24,7 +25,10 @@ func (l *Log) openFiles() (unchecked []*segment, err error) {
 		return nil, err
 	}
 	l.origin = verify.Origin{Node: l.cfg.Node, Log: l.mark.logID}
-	if l.hashes.file, err = os.OpenFile(filepath.Join(l.cfg.Dir, "hashes"), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+	if err := l.readStart(); err != nil {
+		return nil, err
+	}
+	if err := l.hashes.open(l.cfg.Dir, tlog.StoredHashCount(int64(l.Start().Index))); err != nil {
 		return nil, fmt.Errorf("audit log: %w", err)
 	}
 	if err := l.openSegments(); err != nil {
@@ -90,13 +94,21 @@ func (l *Log) create(path string) error {
 }
 
 // openSegments lists the segments, checks their headers, and opens the last one for writing. It removes a last segment whose
-// creation was interrupted.
+// creation was interrupted, and the first segments if their deletion was.
 func (l *Log) openSegments() error {
 	segments, err := listSegments(l.cfg.Dir, l.mark.logID)
 	if err != nil {
 		return err
 	}
-	complete, err := checkHeaders(segments, l.mark.head.size)
+	start, deleted := l.Start(), segments
+	if first := slices.IndexFunc(segments, func(s *segment) bool { return s.first >= start.Index }); first >= 0 {
+		deleted = segments[:first]
+	}
+	segments = segments[len(deleted):]
+	complete, err := checkHeaders(segments, start, l.mark.head.size)
+	if err == nil && complete > 0 {
+		err = l.removeSegments(deleted)
+	}
 	if err != nil {
 		return err
 	}
@@ -108,7 +120,7 @@ func (l *Log) openSegments() error {
 	}
 	if complete == 0 {
 		if n := l.mark.head.size; n > 0 {
-			return &Damage{segmentName(0), 0, 0, fmt.Sprintf("the file is missing, but %d entries were acknowledged", n)}
+			return &Damage{segmentName(start.Index), 0, start.Index, fmt.Sprintf("the file is missing, but %d entries were acknowledged", n)}
 		}
 		return nil
 	}
@@ -124,7 +136,7 @@ func (l *Log) checkNewestSegments() (first int, err error) {
 	for first > 0 && l.segments[first].first > l.mark.head.size {
 		first--
 	}
-	if first > 0 {
+	if first > 0 && !l.hashes.isNew {
 		tree, err := l.treeAt(l.segments[first].first)
 		if err == nil {
 			err = l.checkSegmentsFrom(first, tree)
@@ -134,12 +146,12 @@ func (l *Log) checkNewestSegments() (first int, err error) {
 		}
 		l.cfg.Logger.Warn("the newest audit segments do not match the stored hashes; checking the whole log", "error", err)
 	}
-	return 0, l.checkSegmentsFrom(0, verify.Tree{})
+	return 0, l.checkSegmentsFrom(0, l.Start().tree())
 }
 
 // treeAt returns the Merkle tree of the entries [0, size), from the stored hashes.
 func (l *Log) treeAt(size uint64) (verify.Tree, error) {
-	edge, err := l.hashes.ReadHashes(verify.EdgeIndexes(size))
+	edge, err := l.edgeAt(size)
 	if err != nil {
 		return verify.Tree{}, err
 	}
@@ -200,8 +212,7 @@ func (l *Log) checkWrittenByThisNode() error {
 // repair repairs the files after a crash. It removes an incomplete group at the end, makes the mark count all complete groups,
 // and writes the mark twice if one of its two slots is unreadable.
 func (l *Log) repair() error {
-	hashes := tlog.StoredHashCount(int64(l.tree.Size())) * tlog.HashSize
-	if err := l.hashes.file.Truncate(hashes); err != nil {
+	if err := l.hashes.truncate(tlog.StoredHashCount(int64(l.tree.Size()))); err != nil {
 		return err
 	}
 	if err := l.repairLastSegment(); err != nil {

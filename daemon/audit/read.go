@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"iter"
 	"slices"
+	"cmp"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -37,7 +39,7 @@ func (l *Log) Entries(from uint64, n int) ([]verify.Entry, error) {
 }
 
 // Range yields the entries with an index in [from, to), up to the log's current size. If an entry cannot be read any more, the
-// log fails with a [*Damage].
+// log fails with a [*Damage]. The error is [ErrDeleted] if the log has deleted it.
 func (l *Log) Range(from, to uint64) iter.Seq2[verify.Entry, error] {
 	to = min(to, l.Size())
 	return func(yield func(verify.Entry, error) bool) {
@@ -68,6 +70,9 @@ func (l *Log) Range(from, to uint64) iter.Seq2[verify.Entry, error] {
 // readFrames calls fn for the entries of one segment with an index in [from, to). It stops at fn's first error and returns it.
 // After the last entry before to, it returns errStop.
 func (l *Log) readFrames(s *segment, from, to uint64, fn func(frame) error) error {
+	if err := l.checkNotDeleted(from); err != nil {
+		return err
+	}
 	start, err := s.nearestOffset(from)
 	found := false
 	if err == nil {
@@ -89,6 +94,8 @@ func (l *Log) readFrames(s *segment, from, to uint64, fn func(frame) error) erro
 	switch {
 	case errors.As(err, &invalid):
 		return l.fail(invalid.damage(s))
+	case errors.Is(err, fs.ErrNotExist):
+		return cmp.Or(l.checkNotDeleted(from), err)
 	case err == nil && !found:
 		return l.fail(&Damage{s.name(), s.length.Load(), from, "the entry is missing"})
 	}
@@ -128,13 +135,15 @@ func (l *Log) Tail(ctx context.Context, from uint64) iter.Seq2[verify.Entry, err
 
 // failIfSegmentsDamaged checks the segments that Open has skipped. If they are damaged, the log fails.
 func (l *Log) failIfSegmentsDamaged(older []*segment) {
-	if err := l.checkOlderSegments(older); err != nil && !errors.Is(err, errStop) {
+	err := l.checkOlderSegments(older)
+	if err != nil && !errors.Is(err, errStop) {
 		_ = l.fail(err) // callers of Append and Healthy get the error
 	}
+	l.checkedAll.Store(err == nil)
 }
 
 func (l *Log) checkOlderSegments(older []*segment) error {
-	var tree verify.Tree
+	tree := l.Start().tree()
 	for _, s := range older {
 		times := emptyTimeRange()
 		err := s.scan(entryOffset{tree.Size(), segmentHeader}, s.length.Load(), func(f frame) error {

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"warder/daemon/ratelimit"
 )
 
@@ -148,20 +146,4 @@ func (l *Log) closeRefusals() {
 		return
 	}
 	_ = l.writeRefusals() // Close returns the error
-}
-
-// keptSpace is the free disk space, in bytes, that is reserved for other records than refusals of unknown callers. On a disk
-// smaller than 10 GiB, a tenth of the disk is reserved instead.
-const keptSpace = 1 << 30
-
-// FreeDiskSpace returns the free bytes on the log's disk. low is true if there are so few that refusals of unknown callers are no
-// longer written.
-func (l *Log) FreeDiskSpace() (free uint64, low bool, err error) {
-	var stat unix.Statfs_t
-	if err := l.cfg.statfs(l.cfg.Dir, &stat); err != nil {
-		return 0, false, err
-	}
-	block := uint64(stat.Bsize)
-	free = stat.Bavail * block
-	return free, free < min(keptSpace, stat.Blocks*block/10), nil
 }

@@ -53,6 +53,9 @@ func (l *Log) Search(ctx context.Context, q Query, from uint64, limit int) (Sear
 	found, room := SearchPage{Next: min(from, end)}, maxFoundBytes
 	for examined := 0; found.Next < end; {
 		s, next := l.segmentAt(found.Next)
+		if err := l.checkNotDeleted(found.Next); err != nil {
+			return SearchPage{}, err
+		}
 		if s.isOutsideTimeRange(m.since, m.until) {
 			found.Next = min(next, end)
 			continue
@@ -98,6 +101,17 @@ func (l *Log) segmentAt(index uint64) (s *segment, next uint64) {
 		next = s.first
 	}
 	return l.segments[0], next
+}
+
+// Filter returns a function that passes the entries that match the query to visit.
+func (q Query) Filter(visit func(verify.Entry) error) func(verify.Entry) error {
+	m := newMatcher(q)
+	return func(entry verify.Entry) error {
+		if matches, err := m.matches(entry.Leaf); err != nil || !matches {
+			return err
+		}
+		return visit(entry)
+	}
 }
 
 // matcher is a query in a form that is fast to compare with many records.

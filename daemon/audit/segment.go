@@ -82,12 +82,18 @@ func (s *segment) setTimes(times timeRange) {
 	s.times, s.hasTimes = times, true
 }
 
+// timeRange returns the time range of the entries. known is false as long as the segment was not read completely.
+func (s *segment) timeRange() (times timeRange, known bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.times, s.hasTimes
+}
+
 // isOutsideTimeRange reports whether the segment certainly has no entry with a time in [since, until), in nanoseconds since 1970. It
 // returns false as long as the segment was not read completely.
 func (s *segment) isOutsideTimeRange(since, until int64) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.hasTimes && (s.times.latest < since || s.times.earliest >= until)
+	times, known := s.timeRange()
+	return known && (times.latest < since || times.earliest >= until)
 }
 
 // nearestOffset returns the nearest known offset at or before an entry. The first call may read the whole segment to collect the
@@ -156,11 +162,11 @@ func (s *segment) checkHeader(previous *segment) error {
 	return nil
 }
 
-// checkVersion returns format.ErrUnknown if block ends with its correct CRC, but does not begin with magic.
-func checkVersion(path string, block []byte, magic string) error {
+// checkVersion returns format.ErrUnknown if block ends with its correct CRC, but does not begin with one of the known texts.
+func checkVersion(path string, block []byte, known ...string) error {
 	end := len(block) - crc32.Size
 	intact := crc32.Checksum(block[:end], castagnoli) == binary.BigEndian.Uint32(block[end:])
-	if found := string(block[:len(magic)]); intact && found != magic {
+	if found := string(block[:len(known[0])]); intact && !slices.Contains(known, found) {
 		return format.Unknown(path, found)
 	}
 	return nil
@@ -207,11 +213,11 @@ func listSegments(dir string, logID [8]byte) ([]*segment, error) {
 
 // checkHeaders checks that each segment follows the previous one, and returns how many are complete: all, or all except a last
 // one whose creation a crash has interrupted. acknowledged is the number of entries that must exist.
-func checkHeaders(segments []*segment, acknowledged uint64) (int, error) {
-	var previous *segment
+func checkHeaders(segments []*segment, start Start, acknowledged uint64) (int, error) {
+	previous := start.previous()
 	for i, s := range segments {
-		if previous == nil && s.first != 0 {
-			return i, &Damage{segmentName(0), 0, 0, "the file is missing"}
+		if i == 0 && s.first != start.Index {
+			return i, &Damage{segmentName(start.Index), 0, start.Index, "the file is missing"}
 		}
 		err := s.checkHeader(previous)
 		if errors.Is(err, ErrDamaged) && i == len(segments)-1 && s.first >= acknowledged {

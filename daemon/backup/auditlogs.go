@@ -38,6 +38,7 @@ type logSummary struct {
 	Checkpoint     []byte            `json:"checkpoint"`
 	PublicKey      ed25519.PublicKey `json:"public_key"`
 	KeyringBinding []byte            `json:"keyring_binding"`
+	First          uint64            `json:"first,omitempty"` // the node has deleted the earlier entries
 }
 
 // AnswerQuery returns a part of this node's audit log to the member that makes a backup. Records have the encoding of [archive.AppendRecord].
@@ -51,7 +52,7 @@ func AnswerQuery(log *audit.Log, node seal.NodeIdentity, request []byte) (respon
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(logSummary{Checkpoint: checkpoint.Note, PublicKey: node.AuditPublicKey(), KeyringBinding: node.KeyringBinding})
+		return json.Marshal(logSummary{Checkpoint: checkpoint.Note, PublicKey: node.AuditPublicKey(), KeyringBinding: node.KeyringBinding, First: log.Start().Index})
 	}
 	if query.Origin != log.Origin().String() {
 		return nil, errors.New("the node has started a new audit log")
@@ -104,6 +105,11 @@ func (s *Service) copyAuditLog(ctx context.Context, d *draft, log *archive.Audit
 	if checkpoint.Size < log.End {
 		return errors.New("its log is shorter than in the previous backup")
 	}
+	if from := d.job.copyOwnLogFrom; from != nil && log.Node == s.cfg.NodeIdentity.Node {
+		log.End = min(log.End, *from)
+	}
+	log.End = max(log.End, min(summary.First, checkpoint.Size))
+	log.First = log.End
 	d.job.begin("saving the audit log of node "+log.Node, int(checkpoint.Size-log.End), recordsUnit)
 	files := archive.NewPartWriter(ctx, d.spool, d.key, archive.AuditPart(d.ID, log.Node))
 	for log.End < checkpoint.Size {
@@ -150,13 +156,4 @@ func (s *Service) query(ctx context.Context, node string, query logQuery) ([]byt
 		return nil, err
 	}
 	return s.cfg.Cluster.Query(ctx, node, request)
-}
-
-// ReadAuditLogs calls visit for each audit record of a node in the destination's backups. See [archive.ReadAuditLogs].
-func (s *Service) ReadAuditLogs(ctx context.Context, node string, visit func(verify.Entry) error) error {
-	destination, key, err := s.destinationAndKey(ctx)
-	if err != nil {
-		return err
-	}
-	return archive.ReadAuditLogs(ctx, destination, key, node, visit)
 }

@@ -20,10 +20,13 @@ import (
 // Create writes a backup to the destination and verifies it. The backup includes every change that was acknowledged before the call.
 // Unless full is set, it is incremental where possible.
 func (s *Service) Create(ctx context.Context, full bool, report ProgressFunc) (*warderv1.VerifiedBackup, error) {
+	return s.createNow(ctx, s.newJob(report), full)
+}
+
+func (s *Service) createNow(ctx context.Context, j *job, full bool) (*warderv1.VerifiedBackup, error) {
 	if _, _, err := s.destinationAndKey(ctx); err != nil {
 		return nil, err
 	}
-	j := s.newJob(report)
 	if err := s.uploads.lock(ctx, j); err != nil {
 		return nil, err
 	}

@@ -42,6 +42,8 @@ const (
 
 // job reports the progress of one operation. On a node that serves requests, it also throttles the operation.
 type job struct {
+	copyOwnLogFrom *uint64 // see Service.ArchiveAuditLog; usually nil
+
 	report ProgressFunc
 	load   *loadMeter // nil if the job never pauses
 

@@ -121,6 +121,23 @@ func (l *Limits) maxRequestMemory() int64 { return l.BodyBytes + 32*int64(l.Head
 type Audit struct {
 	Mode           string        `yaml:"mode"`            // durable, or relaxed: responses are sent up to 5 ms before their record is on disk; default durable
 	AnchorInterval time.Duration `yaml:"anchor_interval"` // how often the log's checkpoint is stored in the replicated state; default 5s
+	Retention      Retention     `yaml:"retention"`
+	Ship           Ship          `yaml:"ship"`
+}
+
+// Retention says which audit records the node deletes. With backup.destination, it deletes only those of which it has verified a copy there.
+type Retention struct {
+	MaxAge   time.Duration `yaml:"max_age"`   // older records are deleted; at least 1h, such as 90d; default: no limit
+	MaxBytes int64         `yaml:"max_bytes"` // the oldest records of a larger log are deleted; at least 1MiB; needs backup.destination; default: no limit
+}
+
+// Ship names the receivers to which the node sends each audit record.
+type Ship struct {
+	File            string `yaml:"file"`              // absolute path of a file outside data_dir, for lines of JSON
+	Syslog          string `yaml:"syslog"`            // tcp://HOST:PORT or tls://HOST:PORT of a syslog server
+	OTLP            string `yaml:"otlp"`              // URL of an OTLP/HTTP collector, such as https://HOST:4318/v1/logs
+	OTLPHeadersFile string `yaml:"otlp_headers_file"` // absolute path of a file with HTTP headers for the collector, one "Name: value" on each line
+	CAFile          string `yaml:"ca_file"`           // absolute path of a PEM file with the authorities of the receivers' certificates; default: the system's
 }
 
 // Backup says where the node writes backups.

@@ -112,12 +112,19 @@ func (d *decoder) decodeValue(n *yaml.Node, path string, into reflect.Value) {
 
 func (d *decoder) decodeDuration(n *yaml.Node, path string, into reflect.Value) {
 	v, err := time.ParseDuration(n.Value)
+	if number, found := strings.CutSuffix(n.Value, "d"); found {
+		var days uint64
+		days, err = strconv.ParseUint(number, 10, 16)
+		v = time.Duration(days) * 24 * time.Hour
+	}
 	if n.Kind != yaml.ScalarNode || err != nil || n.Value == "0" {
 		d.addProblem(n, path, "must be a duration with a unit, such as 500ms, 5s or 2m")
 		return
 	}
 	into.SetInt(int64(v))
 }
+
+var byteSize = regexp.MustCompile(`^([0-9]{1,6}) ?([KMGT])iB$`)
 
 func (d *decoder) decodeScalar(n *yaml.Node, path string, into reflect.Value) {
 	switch into.Kind() {
@@ -135,7 +142,13 @@ func (d *decoder) decodeScalar(n *yaml.Node, path string, into reflect.Value) {
 		into.SetBool(strings.EqualFold(n.Value, "true"))
 	default:
 		v, err := strconv.ParseInt(n.Value, 10, into.Type().Bits())
-		if n.Tag != "!!int" || err != nil {
+		if size := byteSize.FindStringSubmatch(n.Value); size != nil && into.Kind() == reflect.Int64 { // only sizes have this type
+			v, _ = strconv.ParseInt(size[1], 10, 64)
+			v <<= 10 * (1 + strings.Index("KMGT", size[2]))
+		} else if into.Kind() == reflect.Int64 && (n.Tag != "!!int" || err != nil) {
+			d.addProblem(n, path, "must be a whole number of bytes, or of KiB, MiB, GiB or TiB")
+			return
+		} else if n.Tag != "!!int" || err != nil {
 			d.addProblem(n, path, "must be a whole number")
 			return
 		}

@@ -89,6 +89,18 @@ audit:
   mode: durable
   # How often the node stores a checkpoint of its audit log in the replicated state.
   anchor_interval: 5s
+  # Which records the node deletes, such as max_age: 90d and max_bytes: 10GiB. 0: none. See docs/operate/audit.md.
+  retention:
+    max_age: 0s
+    max_bytes: 0
+  # Receivers of every record: a file's path, tls://HOST:PORT or tcp://HOST:PORT, and https://HOST:4318/v1/logs.
+  ship:
+    file: ""
+    syslog: ""
+    otlp: ""
+    # A file with HTTP headers for the collector, and a PEM file with the authorities of the receivers' certificates.
+    otlp_headers_file: ""
+    ca_file: ""
 
 backup:
   # Where the node writes backups; use the same on all nodes. A shared folder, or s3://BUCKET/PREFIX. For other servers than

@@ -7,7 +7,7 @@ import (
 )
 
 // Reloadable lists the keys, and sections of keys, whose changes a running node applies after SIGHUP.
-var Reloadable = []string{"cluster.moved", "log.level"}
+var Reloadable = []string{"audit.retention", "cluster.moved", "log.level"}
 
 // Reloaded returns c with the reloadable settings of next. applied and ignored name the keys that differ, without their values.
 func (c Config) Reloaded(next Config) (result Config, applied, ignored []string) {
@@ -25,6 +25,9 @@ func (c Config) Reloaded(next Config) (result Config, applied, ignored []string)
 		default:
 			ignored = append(ignored, key)
 		}
+	}
+	if next.Backup != c.Backup && next.Audit.Retention != c.Audit.Retention { // it must not delete what the new destination should get first
+		next.Audit.Retention, ignored = c.Audit.Retention, []string{"audit.retention"}
 	}
 	compare("", reflect.ValueOf(&c).Elem(), reflect.ValueOf(next))
 	return c, applied, ignored

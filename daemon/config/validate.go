@@ -57,8 +57,7 @@ func (v *validator) checkConfig(c *Config) {
 	}
 	v.checkLimits(&c.Limits)
 	v.checkBackup(c)
-	v.checkOneOf("audit.mode", c.Audit.Mode, "durable", "relaxed")
-	v.checkDuration("audit.anchor_interval", c.Audit.AnchorInterval, time.Second, 10*time.Minute)
+	v.checkAudit(c)
 	v.checkDuration("staleness_bound", c.Staleness, 100*time.Millisecond, time.Hour)
 	v.checkDuration("clock_skew_bound", c.ClockSkew, time.Second, 30*time.Second)
 	v.checkOneOf("log.level", c.Log.Level, "debug", "info", "warn", "error")

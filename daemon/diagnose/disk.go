@@ -2,6 +2,8 @@ package diagnose
 
 import (
 	"errors"
+	"fmt"
+	"math"
 	"os"
 	"slices"
 	"time"
@@ -9,6 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/audit"
+	"warder/daemon/config"
 )
 
 const (
@@ -27,7 +31,7 @@ func Disk(dir string) Findings {
 	r := report{check: warderv1.Check_CHECK_DISK}
 	const (
 		repair    = "check the directory's permissions, the free space and the kernel's log (dmesg), then restart the node"
-		freeSpace = "enlarge the disk, or delete other files from it; never delete raft, state or audit in the data directory"
+		freeSpace = "enlarge the disk, set audit.retention, or delete other files from it; never delete raft, state or audit in the data directory"
 		speedUp   = "stop other programs that write to this disk, or move the data directory to a local SSD"
 	)
 	switch free, err := freeBytes(dir); {
@@ -49,6 +53,39 @@ func Disk(dir string) Findings {
 		r.warn(speedUp, "the disk is slow: a durable write takes %s", took.Round(time.Millisecond))
 	default:
 		r.ok("a durable write takes %s", took.Round(time.Microsecond))
+	}
+	return r.findings
+}
+
+// AuditSegments reports the missing segments of the audit log.
+func AuditSegments(missing []string) Findings {
+	r := report{check: warderv1.Check_CHECK_DISK}
+	if len(missing) > 0 {
+		r.fault("put the files back, or the node will not start again; exclude audit/ from log rotation, and use audit.retention",
+			"%d segments of the audit log were renamed or deleted, such as %s", len(missing), missing[0])
+	}
+	return r.findings
+}
+
+// AuditGrowth says when the audit log will have filled the disk. free is in bytes.
+func AuditGrowth(log audit.Usage, rule config.Retention, free uint64) Findings {
+	const mib, warningDays = 1 << 20, 30
+	r := report{check: warderv1.Check_CHECK_DISK}
+	limit := math.Inf(1)
+	if rule.MaxAge != 0 {
+		limit = log.BytesPerDay * rule.MaxAge.Hours() / 24
+	}
+	if rule.MaxBytes != 0 {
+		limit = min(limit, float64(rule.MaxBytes))
+	}
+	growth := fmt.Sprintf("the audit log has %.1f MiB and grows by %.1f MiB a day", float64(log.Bytes)/mib, log.BytesPerDay/mib)
+	switch days := float64(free) / max(log.BytesPerDay, 1); {
+	case limit*1.25-float64(log.Bytes) < float64(free): // see docs/operate/audit.md for the factor
+		r.ok("%s; its retention keeps about %.0f MiB, so it will not fill the disk", growth, math.Ceil(limit/mib))
+	case days < 1 || days < warningDays && log.Observed >= time.Hour: // a short burst says little about weeks
+		r.warn("set or lower audit.retention, or enlarge the disk", "%s: the disk will be full in %.1f days", growth, days)
+	default:
+		r.ok("%s: the disk will be full in %.0f days", growth, days)
 	}
 	return r.findings
 }

@@ -22,7 +22,13 @@ func addFacts(target *access.Target, call *broker.Call) {
 	target.Context, target.Orders = call.PolicyContext(), describeBatch(call.Orders())
 	if class := call.Class(); class == broker.ClassTrade || class == broker.ClassCancel {
 		target.Parts = call.BatchPolicyContexts()
+		target.MayExit = class == broker.ClassCancel || call.Effect() == broker.Stops || slices.ContainsFunc(call.Orders(), mayExit)
 	}
+}
+
+// mayExit reports whether the trading limits could accept an order as an exit.
+func mayExit(o broker.OrderFacts) bool {
+	return o.Effect == broker.Reduces || o.ReducesInMode != "" || o.Side == "sell"
 }
 
 // describeBatch returns a text such as "buy 0.001 BTCUSDT at 50000" for each order, or nil for a single order.

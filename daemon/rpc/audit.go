@@ -44,9 +44,10 @@ func NewAuditService(log *audit.Log, anchors *audit.AnchorStore, self seal.NodeI
 
 func (s auditService) TailAudit(ctx context.Context, request *warderv1.TailAuditRequest, stream *connect.ServerStream[warderv1.TailAuditResponse]) error {
 	sent, send := uint64(0), VisitAsMessages(stream.Send)
-	entries := s.log.Range(request.GetFromIndex(), s.log.Size())
+	from := cmp.Or(request.GetFromIndex(), s.log.Start().Index)
+	entries := s.log.Range(from, s.log.Size())
 	if request.GetFollow() {
-		entries = s.tailWhilePermitted(ctx, request.GetFromIndex())
+		entries = s.tailWhilePermitted(ctx, from)
 	}
 	for entry, err := range entries {
 		if err != nil {
@@ -90,15 +91,23 @@ func (s auditService) tailWhilePermitted(ctx context.Context, from uint64) iter.
 }
 
 func (s auditService) SearchAudit(ctx context.Context, request *warderv1.SearchAuditRequest) (*warderv1.SearchAuditResponse, error) {
-	query, err := s.toQuery(request)
+	query, err := toAuditQuery(request)
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.log.Search(ctx, query, request.GetFromIndex(), int(request.GetLimit()))
+	start := s.log.Start()
+	found, err := s.log.Search(ctx, query, cmp.Or(request.GetFromIndex(), start.Index), int(request.GetLimit()))
 	if err != nil {
 		return nil, err
 	}
-	answer := &warderv1.SearchAuditResponse{NodeId: s.self.Node, NextIndex: found.Next, More: found.More}
+	answer := &warderv1.SearchAuditResponse{NodeId: s.self.Node, NextIndex: found.Next, More: found.More, Origin: s.log.Origin().String(), FirstIndex: start.Index, DeletedUntil: Timestamp(start.Until)}
+	if request.GetFromIndex() == 0 {
+		logs, err := s.anchors.Latest(ctx)
+		if err != nil {
+			return nil, err
+		}
+		answer.Logs = convertAll(logs, fromAnchor)
+	}
 	for _, entry := range found.Entries {
 		message, err := fromEntry(entry)
 		if err != nil {
@@ -109,8 +118,8 @@ func (s auditService) SearchAudit(ctx context.Context, request *warderv1.SearchA
 	return answer, nil
 }
 
-func (s auditService) toQuery(request *warderv1.SearchAuditRequest) (audit.Query, error) {
-	if action := request.GetAction(); action != "" && !policy.Action(action).Exists() {
+func toAuditQuery(request *warderv1.SearchAuditRequest) (audit.Query, error) {
+	if action := request.GetAction(); action != "" && action != audit.DeleteAction && !policy.Action(action).Exists() {
 		return audit.Query{}, fmt.Errorf("%w: unknown action %q", ErrField, action)
 	}
 	wanted := request.GetResource()
@@ -142,6 +151,7 @@ func (s auditService) toQuery(request *warderv1.SearchAuditRequest) (audit.Query
 
 func (s auditService) GetAuditCheckpoint(ctx context.Context, _ *warderv1.GetAuditCheckpointRequest) (*warderv1.GetAuditCheckpointResponse, error) {
 	s.anchors.AwaitFirstAnchor(ctx) // if the checkpoint reveals a lost log, the caller must be able to acknowledge the loss
+	start := s.log.Start()
 	checkpoint, err := s.log.SignNow()
 	if err != nil {
 		return nil, err
@@ -152,6 +162,7 @@ func (s auditService) GetAuditCheckpoint(ctx context.Context, _ *warderv1.GetAud
 	}
 	return &warderv1.GetAuditCheckpointResponse{
 		NodeId: s.self.Node, Checkpoint: checkpoint.Note, PublicKey: s.self.AuditPublicKey(), Anchors: convertAll(anchors, fromAnchor),
+		FirstIndex: start.Index, StartHashes: convertAll(start.Hashes, func(hash verify.Hash) []byte { return hash[:] }),
 	}, nil
 }
 
@@ -176,7 +187,17 @@ func (s auditService) ListAuditAnchors(ctx context.Context, request *warderv1.Li
 		return nil, err
 	}
 	acknowledged, err := s.anchors.AcknowledgedLosses(ctx, request.GetNodeId())
-	return &warderv1.ListAuditAnchorsResponse{Anchors: convertAll(anchors, fromAnchor), Acknowledgements: convertAll(acknowledged, fromAcknowledgement)}, err
+	if err != nil {
+		return nil, err
+	}
+	deletions, err := s.anchors.Deletions(ctx, request.GetNodeId())
+	return &warderv1.ListAuditAnchorsResponse{
+		Anchors: convertAll(anchors, fromAnchor), Acknowledgements: convertAll(acknowledged, fromAcknowledgement), Deletions: convertAll(deletions, fromDeletion),
+	}, err
+}
+
+func fromDeletion(d audit.Deletion) *warderv1.AuditDeletion {
+	return &warderv1.AuditDeletion{Origin: d.Origin, Entries: d.Entries, Until: Timestamp(d.Until), DeletedAt: Timestamp(d.Time), Retention: d.Retention, Archived: d.Archived}
 }
 
 func (s auditService) AcknowledgeAuditLoss(ctx context.Context, request *warderv1.AcknowledgeAuditLossRequest) (*warderv1.AcknowledgeAuditLossResponse, error) {

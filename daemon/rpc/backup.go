@@ -2,6 +2,8 @@ package rpc
 
 import (
 	"context"
+	"fmt"
+	"math"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -27,6 +29,7 @@ func NewBackupService(backups *backup.Service) *Service {
 		"ListBackups":       {Action: policy.BackupRead, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
 		"GetBackupStatus":   {Action: policy.BackupRead, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
 		"SetBackupSchedule": {Action: policy.BackupSchedule, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
+		"SearchBackupAudit": {Action: policy.AuditRead, Callers: registered, Limit: admin, Resolve: auditLogTarget},
 		"ReadBackupAudit":   {Action: policy.AuditRead, Callers: registered, Limit: admin, Resolve: auditLogTarget},
 	})
 }
@@ -67,6 +70,26 @@ func (s backupService) ReadBackupAudit(ctx context.Context, request *warderv1.Re
 	return s.backups.ReadAuditLogs(ctx, request.GetNodeId(), VisitAsMessages(func(entry *warderv1.TailAuditResponse) error {
 		return stream.Send(&warderv1.ReadBackupAuditResponse{Entry: entry})
 	}))
+}
+
+func (s backupService) SearchBackupAudit(ctx context.Context, request *warderv1.SearchBackupAuditRequest, stream *connect.ServerStream[warderv1.SearchBackupAuditResponse]) error {
+	query, err := toAuditQuery(request.GetQuery())
+	if err != nil {
+		return err
+	}
+	wanted := archive.AuditRange{From: request.GetQuery().GetFromIndex(), To: math.MaxUint64, Since: query.Since, Until: query.Until}
+	if wanted.Origin, err = verify.ParseOrigin(request.GetOrigin()); err != nil {
+		return fmt.Errorf("%w: origin: %w", ErrField, err)
+	}
+	if request.GetOnlyEntries() {
+		wanted.To = request.GetEntries()
+	}
+	send := VisitAsMessages(func(entry *warderv1.TailAuditResponse) error {
+		return stream.Send(&warderv1.SearchBackupAuditResponse{Entry: entry})
+	})
+	return s.backups.SearchAuditRange(ctx, wanted, request.GetEntries(), query.Filter(send), func(from, to uint64) error {
+		return stream.Send(&warderv1.SearchBackupAuditResponse{GapStart: from, GapEnd: to})
+	})
 }
 
 // VisitAsMessages returns a function that converts an audit entry to its API message, and passes the message to visit.

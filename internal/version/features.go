@@ -9,9 +9,14 @@ const AccountLimits = "account-limits"
 // in all. Earlier releases cannot read them, so the feature is not reversible.
 const LargeCredentials = "large-credentials"
 
+// AuditRetention is the feature for audit logs that begin after their first entry. Earlier releases cannot open or back up such a log, so the
+// feature is not reversible.
+const AuditRetention = "audit-retention"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
 	{Name: AccountLimits, Release: "0.2.0"},
 	{Name: LargeCredentials, Release: "0.2.0"},
+	{Name: AuditRetention, Release: "0.2.0"},
 }

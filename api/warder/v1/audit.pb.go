@@ -224,8 +224,9 @@ func (x *AuditRecord) GetFirstTime() *timestamppb.Timestamp {
 }
 
 type TailAuditRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	FromIndex uint64                 `protobuf:"varint,1,opt,name=from_index,json=fromIndex,proto3" json:"from_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index of the first record; 0 means the first one that the node still has.
+	FromIndex uint64 `protobuf:"varint,1,opt,name=from_index,json=fromIndex,proto3" json:"from_index,omitempty"`
 	// Keep the stream open, and send new records as they are written.
 	Follow bool `protobuf:"varint,2,opt,name=follow,proto3" json:"follow,omitempty"`
 	// The largest number of records to return; 0 means no limit.
@@ -461,7 +462,16 @@ type SearchAuditResponse struct {
 	// Pass this as from_index to get the next page.
 	NextIndex uint64 `protobuf:"varint,3,opt,name=next_index,json=nextIndex,proto3" json:"next_index,omitempty"`
 	// Whether the node has more records to search. If so, request the next page even if this one is empty.
-	More          bool `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"`
+	More bool `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"`
+	// The log's name, as in AuditAnchor.
+	Origin string `protobuf:"bytes,5,opt,name=origin,proto3" json:"origin,omitempty"`
+	// The index of the log's first entry. The node's retention has deleted the earlier ones, and the search has left them out.
+	FirstIndex uint64 `protobuf:"varint,6,opt,name=first_index,json=firstIndex,proto3" json:"first_index,omitempty"`
+	// The latest time of a deleted entry.
+	DeletedUntil *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=deleted_until,json=deletedUntil,proto3" json:"deleted_until,omitempty"`
+	// On the first page: the latest anchor of each log that any node has ever written. BackupService.SearchBackupAudit finds the records of
+	// those that no node has any more.
+	Logs          []*AuditAnchor `protobuf:"bytes,8,rep,name=logs,proto3" json:"logs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -522,6 +532,34 @@ func (x *SearchAuditResponse) GetMore() bool {
 		return x.More
 	}
 	return false
+}
+
+func (x *SearchAuditResponse) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *SearchAuditResponse) GetFirstIndex() uint64 {
+	if x != nil {
+		return x.FirstIndex
+	}
+	return 0
+}
+
+func (x *SearchAuditResponse) GetDeletedUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.DeletedUntil
+	}
+	return nil
+}
+
+func (x *SearchAuditResponse) GetLogs() []*AuditAnchor {
+	if x != nil {
+		return x.Logs
+	}
+	return nil
 }
 
 type AuditAnchor struct {
@@ -655,7 +693,11 @@ type GetAuditCheckpointResponse struct {
 	// The Ed25519 key that verifies the checkpoint, 32 bytes. Compare it with Member.audit_public_key.
 	PublicKey []byte `protobuf:"bytes,3,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
 	// This node's anchors in the replicated state, the newest last.
-	Anchors       []*AuditAnchor `protobuf:"bytes,4,rep,name=anchors,proto3" json:"anchors,omitempty"`
+	Anchors []*AuditAnchor `protobuf:"bytes,4,rep,name=anchors,proto3" json:"anchors,omitempty"`
+	// The index of the log's first entry. The node's retention has deleted the earlier ones.
+	FirstIndex uint64 `protobuf:"varint,5,opt,name=first_index,json=firstIndex,proto3" json:"first_index,omitempty"`
+	// The hashes of the complete subtrees that cover the deleted entries, the largest first.
+	StartHashes   [][]byte `protobuf:"bytes,6,rep,name=start_hashes,json=startHashes,proto3" json:"start_hashes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -714,6 +756,20 @@ func (x *GetAuditCheckpointResponse) GetPublicKey() []byte {
 func (x *GetAuditCheckpointResponse) GetAnchors() []*AuditAnchor {
 	if x != nil {
 		return x.Anchors
+	}
+	return nil
+}
+
+func (x *GetAuditCheckpointResponse) GetFirstIndex() uint64 {
+	if x != nil {
+		return x.FirstIndex
+	}
+	return 0
+}
+
+func (x *GetAuditCheckpointResponse) GetStartHashes() [][]byte {
+	if x != nil {
+		return x.StartHashes
 	}
 	return nil
 }
@@ -883,8 +939,10 @@ type ListAuditAnchorsResponse struct {
 	Anchors []*AuditAnchor         `protobuf:"bytes,1,rep,name=anchors,proto3" json:"anchors,omitempty"`
 	// The lost logs that operators have acknowledged.
 	Acknowledgements []*AuditAcknowledgement `protobuf:"bytes,2,rep,name=acknowledgements,proto3" json:"acknowledgements,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The latest deletion in each log.
+	Deletions     []*AuditDeletion `protobuf:"bytes,3,rep,name=deletions,proto3" json:"deletions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListAuditAnchorsResponse) Reset() {
@@ -931,6 +989,103 @@ func (x *ListAuditAnchorsResponse) GetAcknowledgements() []*AuditAcknowledgement
 	return nil
 }
 
+func (x *ListAuditAnchorsResponse) GetDeletions() []*AuditDeletion {
+	if x != nil {
+		return x.Deletions
+	}
+	return nil
+}
+
+// AuditDeletion records that a node's retention has deleted the beginning of its log.
+type AuditDeletion struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The log's origin, as in AuditAnchor.
+	Origin string `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
+	// The number of deleted entries, including those of earlier deletions.
+	Entries uint64 `protobuf:"varint,2,opt,name=entries,proto3" json:"entries,omitempty"`
+	// The latest time of a deleted entry.
+	Until     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=until,proto3" json:"until,omitempty"`
+	DeletedAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=deleted_at,json=deletedAt,proto3" json:"deleted_at,omitempty"`
+	// The node's settings, such as "max_age 90d".
+	Retention string `protobuf:"bytes,5,opt,name=retention,proto3" json:"retention,omitempty"`
+	// Whether the node had verified a copy of the last deleted entries in the backups.
+	Archived      bool `protobuf:"varint,6,opt,name=archived,proto3" json:"archived,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditDeletion) Reset() {
+	*x = AuditDeletion{}
+	mi := &file_warder_v1_audit_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditDeletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditDeletion) ProtoMessage() {}
+
+func (x *AuditDeletion) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_audit_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditDeletion.ProtoReflect.Descriptor instead.
+func (*AuditDeletion) Descriptor() ([]byte, []int) {
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *AuditDeletion) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *AuditDeletion) GetEntries() uint64 {
+	if x != nil {
+		return x.Entries
+	}
+	return 0
+}
+
+func (x *AuditDeletion) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
+}
+
+func (x *AuditDeletion) GetDeletedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.DeletedAt
+	}
+	return nil
+}
+
+func (x *AuditDeletion) GetRetention() string {
+	if x != nil {
+		return x.Retention
+	}
+	return ""
+}
+
+func (x *AuditDeletion) GetArchived() bool {
+	if x != nil {
+		return x.Archived
+	}
+	return false
+}
+
 // AuditAcknowledgement records that an operator knows about a lost audit log.
 type AuditAcknowledgement struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -948,7 +1103,7 @@ type AuditAcknowledgement struct {
 
 func (x *AuditAcknowledgement) Reset() {
 	*x = AuditAcknowledgement{}
-	mi := &file_warder_v1_audit_proto_msgTypes[12]
+	mi := &file_warder_v1_audit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1115,7 @@ func (x *AuditAcknowledgement) String() string {
 func (*AuditAcknowledgement) ProtoMessage() {}
 
 func (x *AuditAcknowledgement) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[12]
+	mi := &file_warder_v1_audit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1128,7 @@ func (x *AuditAcknowledgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditAcknowledgement.ProtoReflect.Descriptor instead.
 func (*AuditAcknowledgement) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AuditAcknowledgement) GetNodeId() string {
@@ -1032,7 +1187,7 @@ type AcknowledgeAuditLossRequest struct {
 
 func (x *AcknowledgeAuditLossRequest) Reset() {
 	*x = AcknowledgeAuditLossRequest{}
-	mi := &file_warder_v1_audit_proto_msgTypes[13]
+	mi := &file_warder_v1_audit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1199,7 @@ func (x *AcknowledgeAuditLossRequest) String() string {
 func (*AcknowledgeAuditLossRequest) ProtoMessage() {}
 
 func (x *AcknowledgeAuditLossRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[13]
+	mi := &file_warder_v1_audit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1212,7 @@ func (x *AcknowledgeAuditLossRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeAuditLossRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeAuditLossRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AcknowledgeAuditLossRequest) GetOrigin() string {
@@ -1090,7 +1245,7 @@ type AcknowledgeAuditLossResponse struct {
 
 func (x *AcknowledgeAuditLossResponse) Reset() {
 	*x = AcknowledgeAuditLossResponse{}
-	mi := &file_warder_v1_audit_proto_msgTypes[14]
+	mi := &file_warder_v1_audit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1257,7 @@ func (x *AcknowledgeAuditLossResponse) String() string {
 func (*AcknowledgeAuditLossResponse) ProtoMessage() {}
 
 func (x *AcknowledgeAuditLossResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_audit_proto_msgTypes[14]
+	mi := &file_warder_v1_audit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1270,7 @@ func (x *AcknowledgeAuditLossResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeAuditLossResponse.ProtoReflect.Descriptor instead.
 func (*AcknowledgeAuditLossResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_audit_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_audit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AcknowledgeAuditLossResponse) GetAcknowledgement() *AuditAcknowledgement {
@@ -1173,13 +1328,18 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"request_id\x18\a \x01(\tB\x1c\xbaH\x19\xd8\x01\x01r\x14\x18@2\x10^[A-Za-z0-9_-]+$R\trequestId\x12\x1d\n" +
 	"\n" +
 	"from_index\x18\b \x01(\x04R\tfromIndex\x12\x1e\n" +
-	"\x05limit\x18\t \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\x05limit\"\x99\x01\n" +
+	"\x05limit\x18\t \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\x05limit\"\xbf\x02\n" +
 	"\x13SearchAuditResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x126\n" +
 	"\aentries\x18\x02 \x03(\v2\x1c.warder.v1.TailAuditResponseR\aentries\x12\x1d\n" +
 	"\n" +
 	"next_index\x18\x03 \x01(\x04R\tnextIndex\x12\x12\n" +
-	"\x04more\x18\x04 \x01(\bR\x04more\"\xcc\x01\n" +
+	"\x04more\x18\x04 \x01(\bR\x04more\x12\x16\n" +
+	"\x06origin\x18\x05 \x01(\tR\x06origin\x12\x1f\n" +
+	"\vfirst_index\x18\x06 \x01(\x04R\n" +
+	"firstIndex\x12?\n" +
+	"\rdeleted_until\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\fdeletedUntil\x12*\n" +
+	"\x04logs\x18\b \x03(\v2\x16.warder.v1.AuditAnchorR\x04logs\"\xcc\x01\n" +
 	"\vAuditAnchor\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x1b\n" +
@@ -1190,7 +1350,7 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"checkpoint\x18\x05 \x01(\fR\n" +
 	"checkpoint\x12\x16\n" +
 	"\x06origin\x18\x06 \x01(\tR\x06origin\"\x1b\n" +
-	"\x19GetAuditCheckpointRequest\"\xa6\x01\n" +
+	"\x19GetAuditCheckpointRequest\"\xea\x01\n" +
 	"\x1aGetAuditCheckpointResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1e\n" +
 	"\n" +
@@ -1198,7 +1358,10 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"checkpoint\x12\x1d\n" +
 	"\n" +
 	"public_key\x18\x03 \x01(\fR\tpublicKey\x120\n" +
-	"\aanchors\x18\x04 \x03(\v2\x16.warder.v1.AuditAnchorR\aanchors\"O\n" +
+	"\aanchors\x18\x04 \x03(\v2\x16.warder.v1.AuditAnchorR\aanchors\x12\x1f\n" +
+	"\vfirst_index\x18\x05 \x01(\x04R\n" +
+	"firstIndex\x12!\n" +
+	"\fstart_hashes\x18\x06 \x03(\fR\vstartHashes\"O\n" +
 	"\x17ListAuditEntriesRequest\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\x04R\x05start\x12\x1e\n" +
 	"\x05count\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\x90NR\x05count\"\\\n" +
@@ -1207,10 +1370,19 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"\x06leaves\x18\x02 \x03(\fR\x06leaves\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\x04R\x04size\"X\n" +
 	"\x17ListAuditAnchorsRequest\x12=\n" +
-	"\anode_id\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"\x99\x01\n" +
+	"\anode_id\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"\xd1\x01\n" +
 	"\x18ListAuditAnchorsResponse\x120\n" +
 	"\aanchors\x18\x01 \x03(\v2\x16.warder.v1.AuditAnchorR\aanchors\x12K\n" +
-	"\x10acknowledgements\x18\x02 \x03(\v2\x1f.warder.v1.AuditAcknowledgementR\x10acknowledgements\"\xfd\x01\n" +
+	"\x10acknowledgements\x18\x02 \x03(\v2\x1f.warder.v1.AuditAcknowledgementR\x10acknowledgements\x126\n" +
+	"\tdeletions\x18\x03 \x03(\v2\x18.warder.v1.AuditDeletionR\tdeletions\"\xe8\x01\n" +
+	"\rAuditDeletion\x12\x16\n" +
+	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x18\n" +
+	"\aentries\x18\x02 \x01(\x04R\aentries\x120\n" +
+	"\x05until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x129\n" +
+	"\n" +
+	"deleted_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tdeletedAt\x12\x1c\n" +
+	"\tretention\x18\x05 \x01(\tR\tretention\x12\x1a\n" +
+	"\barchived\x18\x06 \x01(\bR\barchived\"\xfd\x01\n" +
 	"\x14AuditAcknowledgement\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
 	"\x06origin\x18\x02 \x01(\tR\x06origin\x12\x18\n" +
@@ -1245,7 +1417,7 @@ func file_warder_v1_audit_proto_rawDescGZIP() []byte {
 	return file_warder_v1_audit_proto_rawDescData
 }
 
-var file_warder_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_warder_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_warder_v1_audit_proto_goTypes = []any{
 	(*AuditRecord)(nil),                  // 0: warder.v1.AuditRecord
 	(*TailAuditRequest)(nil),             // 1: warder.v1.TailAuditRequest
@@ -1259,55 +1431,61 @@ var file_warder_v1_audit_proto_goTypes = []any{
 	(*ListAuditEntriesResponse)(nil),     // 9: warder.v1.ListAuditEntriesResponse
 	(*ListAuditAnchorsRequest)(nil),      // 10: warder.v1.ListAuditAnchorsRequest
 	(*ListAuditAnchorsResponse)(nil),     // 11: warder.v1.ListAuditAnchorsResponse
-	(*AuditAcknowledgement)(nil),         // 12: warder.v1.AuditAcknowledgement
-	(*AcknowledgeAuditLossRequest)(nil),  // 13: warder.v1.AcknowledgeAuditLossRequest
-	(*AcknowledgeAuditLossResponse)(nil), // 14: warder.v1.AcknowledgeAuditLossResponse
-	(*timestamppb.Timestamp)(nil),        // 15: google.protobuf.Timestamp
-	(*Principal)(nil),                    // 16: warder.v1.Principal
-	(*Resource)(nil),                     // 17: warder.v1.Resource
-	(Decision)(0),                        // 18: warder.v1.Decision
-	(Reason)(0),                          // 19: warder.v1.Reason
-	(*ContextAttribute)(nil),             // 20: warder.v1.ContextAttribute
+	(*AuditDeletion)(nil),                // 12: warder.v1.AuditDeletion
+	(*AuditAcknowledgement)(nil),         // 13: warder.v1.AuditAcknowledgement
+	(*AcknowledgeAuditLossRequest)(nil),  // 14: warder.v1.AcknowledgeAuditLossRequest
+	(*AcknowledgeAuditLossResponse)(nil), // 15: warder.v1.AcknowledgeAuditLossResponse
+	(*timestamppb.Timestamp)(nil),        // 16: google.protobuf.Timestamp
+	(*Principal)(nil),                    // 17: warder.v1.Principal
+	(*Resource)(nil),                     // 18: warder.v1.Resource
+	(Decision)(0),                        // 19: warder.v1.Decision
+	(Reason)(0),                          // 20: warder.v1.Reason
+	(*ContextAttribute)(nil),             // 21: warder.v1.ContextAttribute
 }
 var file_warder_v1_audit_proto_depIdxs = []int32{
-	15, // 0: warder.v1.AuditRecord.time:type_name -> google.protobuf.Timestamp
-	16, // 1: warder.v1.AuditRecord.principal:type_name -> warder.v1.Principal
-	17, // 2: warder.v1.AuditRecord.resource:type_name -> warder.v1.Resource
-	18, // 3: warder.v1.AuditRecord.decision:type_name -> warder.v1.Decision
-	19, // 4: warder.v1.AuditRecord.reason:type_name -> warder.v1.Reason
-	20, // 5: warder.v1.AuditRecord.context:type_name -> warder.v1.ContextAttribute
-	15, // 6: warder.v1.AuditRecord.first_time:type_name -> google.protobuf.Timestamp
+	16, // 0: warder.v1.AuditRecord.time:type_name -> google.protobuf.Timestamp
+	17, // 1: warder.v1.AuditRecord.principal:type_name -> warder.v1.Principal
+	18, // 2: warder.v1.AuditRecord.resource:type_name -> warder.v1.Resource
+	19, // 3: warder.v1.AuditRecord.decision:type_name -> warder.v1.Decision
+	20, // 4: warder.v1.AuditRecord.reason:type_name -> warder.v1.Reason
+	21, // 5: warder.v1.AuditRecord.context:type_name -> warder.v1.ContextAttribute
+	16, // 6: warder.v1.AuditRecord.first_time:type_name -> google.protobuf.Timestamp
 	0,  // 7: warder.v1.TailAuditResponse.record:type_name -> warder.v1.AuditRecord
-	15, // 8: warder.v1.SearchAuditRequest.since:type_name -> google.protobuf.Timestamp
-	15, // 9: warder.v1.SearchAuditRequest.until:type_name -> google.protobuf.Timestamp
-	16, // 10: warder.v1.SearchAuditRequest.principal:type_name -> warder.v1.Principal
-	17, // 11: warder.v1.SearchAuditRequest.resource:type_name -> warder.v1.Resource
-	18, // 12: warder.v1.SearchAuditRequest.decision:type_name -> warder.v1.Decision
+	16, // 8: warder.v1.SearchAuditRequest.since:type_name -> google.protobuf.Timestamp
+	16, // 9: warder.v1.SearchAuditRequest.until:type_name -> google.protobuf.Timestamp
+	17, // 10: warder.v1.SearchAuditRequest.principal:type_name -> warder.v1.Principal
+	18, // 11: warder.v1.SearchAuditRequest.resource:type_name -> warder.v1.Resource
+	19, // 12: warder.v1.SearchAuditRequest.decision:type_name -> warder.v1.Decision
 	2,  // 13: warder.v1.SearchAuditResponse.entries:type_name -> warder.v1.TailAuditResponse
-	15, // 14: warder.v1.AuditAnchor.anchored_at:type_name -> google.protobuf.Timestamp
-	5,  // 15: warder.v1.GetAuditCheckpointResponse.anchors:type_name -> warder.v1.AuditAnchor
-	5,  // 16: warder.v1.ListAuditAnchorsResponse.anchors:type_name -> warder.v1.AuditAnchor
-	12, // 17: warder.v1.ListAuditAnchorsResponse.acknowledgements:type_name -> warder.v1.AuditAcknowledgement
-	15, // 18: warder.v1.AuditAcknowledgement.acknowledged_at:type_name -> google.protobuf.Timestamp
-	16, // 19: warder.v1.AuditAcknowledgement.acknowledged_by:type_name -> warder.v1.Principal
-	12, // 20: warder.v1.AcknowledgeAuditLossResponse.acknowledgement:type_name -> warder.v1.AuditAcknowledgement
-	1,  // 21: warder.v1.AuditService.TailAudit:input_type -> warder.v1.TailAuditRequest
-	3,  // 22: warder.v1.AuditService.SearchAudit:input_type -> warder.v1.SearchAuditRequest
-	6,  // 23: warder.v1.AuditService.GetAuditCheckpoint:input_type -> warder.v1.GetAuditCheckpointRequest
-	8,  // 24: warder.v1.AuditService.ListAuditEntries:input_type -> warder.v1.ListAuditEntriesRequest
-	10, // 25: warder.v1.AuditService.ListAuditAnchors:input_type -> warder.v1.ListAuditAnchorsRequest
-	13, // 26: warder.v1.AuditService.AcknowledgeAuditLoss:input_type -> warder.v1.AcknowledgeAuditLossRequest
-	2,  // 27: warder.v1.AuditService.TailAudit:output_type -> warder.v1.TailAuditResponse
-	4,  // 28: warder.v1.AuditService.SearchAudit:output_type -> warder.v1.SearchAuditResponse
-	7,  // 29: warder.v1.AuditService.GetAuditCheckpoint:output_type -> warder.v1.GetAuditCheckpointResponse
-	9,  // 30: warder.v1.AuditService.ListAuditEntries:output_type -> warder.v1.ListAuditEntriesResponse
-	11, // 31: warder.v1.AuditService.ListAuditAnchors:output_type -> warder.v1.ListAuditAnchorsResponse
-	14, // 32: warder.v1.AuditService.AcknowledgeAuditLoss:output_type -> warder.v1.AcknowledgeAuditLossResponse
-	27, // [27:33] is the sub-list for method output_type
-	21, // [21:27] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	16, // 14: warder.v1.SearchAuditResponse.deleted_until:type_name -> google.protobuf.Timestamp
+	5,  // 15: warder.v1.SearchAuditResponse.logs:type_name -> warder.v1.AuditAnchor
+	16, // 16: warder.v1.AuditAnchor.anchored_at:type_name -> google.protobuf.Timestamp
+	5,  // 17: warder.v1.GetAuditCheckpointResponse.anchors:type_name -> warder.v1.AuditAnchor
+	5,  // 18: warder.v1.ListAuditAnchorsResponse.anchors:type_name -> warder.v1.AuditAnchor
+	13, // 19: warder.v1.ListAuditAnchorsResponse.acknowledgements:type_name -> warder.v1.AuditAcknowledgement
+	12, // 20: warder.v1.ListAuditAnchorsResponse.deletions:type_name -> warder.v1.AuditDeletion
+	16, // 21: warder.v1.AuditDeletion.until:type_name -> google.protobuf.Timestamp
+	16, // 22: warder.v1.AuditDeletion.deleted_at:type_name -> google.protobuf.Timestamp
+	16, // 23: warder.v1.AuditAcknowledgement.acknowledged_at:type_name -> google.protobuf.Timestamp
+	17, // 24: warder.v1.AuditAcknowledgement.acknowledged_by:type_name -> warder.v1.Principal
+	13, // 25: warder.v1.AcknowledgeAuditLossResponse.acknowledgement:type_name -> warder.v1.AuditAcknowledgement
+	1,  // 26: warder.v1.AuditService.TailAudit:input_type -> warder.v1.TailAuditRequest
+	3,  // 27: warder.v1.AuditService.SearchAudit:input_type -> warder.v1.SearchAuditRequest
+	6,  // 28: warder.v1.AuditService.GetAuditCheckpoint:input_type -> warder.v1.GetAuditCheckpointRequest
+	8,  // 29: warder.v1.AuditService.ListAuditEntries:input_type -> warder.v1.ListAuditEntriesRequest
+	10, // 30: warder.v1.AuditService.ListAuditAnchors:input_type -> warder.v1.ListAuditAnchorsRequest
+	14, // 31: warder.v1.AuditService.AcknowledgeAuditLoss:input_type -> warder.v1.AcknowledgeAuditLossRequest
+	2,  // 32: warder.v1.AuditService.TailAudit:output_type -> warder.v1.TailAuditResponse
+	4,  // 33: warder.v1.AuditService.SearchAudit:output_type -> warder.v1.SearchAuditResponse
+	7,  // 34: warder.v1.AuditService.GetAuditCheckpoint:output_type -> warder.v1.GetAuditCheckpointResponse
+	9,  // 35: warder.v1.AuditService.ListAuditEntries:output_type -> warder.v1.ListAuditEntriesResponse
+	11, // 36: warder.v1.AuditService.ListAuditAnchors:output_type -> warder.v1.ListAuditAnchorsResponse
+	15, // 37: warder.v1.AuditService.AcknowledgeAuditLoss:output_type -> warder.v1.AcknowledgeAuditLossResponse
+	32, // [32:38] is the sub-list for method output_type
+	26, // [26:32] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_audit_proto_init() }
@@ -1324,7 +1502,7 @@ func file_warder_v1_audit_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_audit_proto_rawDesc), len(file_warder_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -794,6 +794,140 @@ func (x *ReadBackupAuditResponse) GetEntry() *TailAuditResponse {
 	return nil
 }
 
+type SearchBackupAuditRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The log's origin, as in AuditAnchor.
+	Origin string `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
+	// The number of entries that the log is known to have had. Those that no backup has are reported as gaps.
+	Entries uint64 `protobuf:"varint,2,opt,name=entries,proto3" json:"entries,omitempty"`
+	// Leave out later entries.
+	OnlyEntries bool `protobuf:"varint,3,opt,name=only_entries,json=onlyEntries,proto3" json:"only_entries,omitempty"`
+	// Selects the records. Its limit is ignored.
+	Query         *SearchAuditRequest `protobuf:"bytes,4,opt,name=query,proto3" json:"query,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchBackupAuditRequest) Reset() {
+	*x = SearchBackupAuditRequest{}
+	mi := &file_warder_v1_backup_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchBackupAuditRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchBackupAuditRequest) ProtoMessage() {}
+
+func (x *SearchBackupAuditRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_backup_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchBackupAuditRequest.ProtoReflect.Descriptor instead.
+func (*SearchBackupAuditRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SearchBackupAuditRequest) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *SearchBackupAuditRequest) GetEntries() uint64 {
+	if x != nil {
+		return x.Entries
+	}
+	return 0
+}
+
+func (x *SearchBackupAuditRequest) GetOnlyEntries() bool {
+	if x != nil {
+		return x.OnlyEntries
+	}
+	return false
+}
+
+func (x *SearchBackupAuditRequest) GetQuery() *SearchAuditRequest {
+	if x != nil {
+		return x.Query
+	}
+	return nil
+}
+
+// SearchBackupAuditResponse has a record, or else a gap.
+type SearchBackupAuditResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Entry *TailAuditResponse     `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
+	// The backups that the current recovery key opens lack the entries from gap_start up to, but not including, gap_end.
+	GapStart      uint64 `protobuf:"varint,2,opt,name=gap_start,json=gapStart,proto3" json:"gap_start,omitempty"`
+	GapEnd        uint64 `protobuf:"varint,3,opt,name=gap_end,json=gapEnd,proto3" json:"gap_end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchBackupAuditResponse) Reset() {
+	*x = SearchBackupAuditResponse{}
+	mi := &file_warder_v1_backup_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchBackupAuditResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchBackupAuditResponse) ProtoMessage() {}
+
+func (x *SearchBackupAuditResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_backup_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchBackupAuditResponse.ProtoReflect.Descriptor instead.
+func (*SearchBackupAuditResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *SearchBackupAuditResponse) GetEntry() *TailAuditResponse {
+	if x != nil {
+		return x.Entry
+	}
+	return nil
+}
+
+func (x *SearchBackupAuditResponse) GetGapStart() uint64 {
+	if x != nil {
+		return x.GapStart
+	}
+	return 0
+}
+
+func (x *SearchBackupAuditResponse) GetGapEnd() uint64 {
+	if x != nil {
+		return x.GapEnd
+	}
+	return 0
+}
+
 type BackupSchedule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The time between two backups: one minute to 30 days.
@@ -806,7 +940,7 @@ type BackupSchedule struct {
 
 func (x *BackupSchedule) Reset() {
 	*x = BackupSchedule{}
-	mi := &file_warder_v1_backup_proto_msgTypes[13]
+	mi := &file_warder_v1_backup_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +952,7 @@ func (x *BackupSchedule) String() string {
 func (*BackupSchedule) ProtoMessage() {}
 
 func (x *BackupSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[13]
+	mi := &file_warder_v1_backup_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +965,7 @@ func (x *BackupSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupSchedule.ProtoReflect.Descriptor instead.
 func (*BackupSchedule) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BackupSchedule) GetEvery() *durationpb.Duration {
@@ -858,7 +992,7 @@ type SetBackupScheduleRequest struct {
 
 func (x *SetBackupScheduleRequest) Reset() {
 	*x = SetBackupScheduleRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[14]
+	mi := &file_warder_v1_backup_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +1004,7 @@ func (x *SetBackupScheduleRequest) String() string {
 func (*SetBackupScheduleRequest) ProtoMessage() {}
 
 func (x *SetBackupScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[14]
+	mi := &file_warder_v1_backup_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +1017,7 @@ func (x *SetBackupScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackupScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetBackupScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetBackupScheduleRequest) GetSchedule() *BackupSchedule {
@@ -901,7 +1035,7 @@ type SetBackupScheduleResponse struct {
 
 func (x *SetBackupScheduleResponse) Reset() {
 	*x = SetBackupScheduleResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[15]
+	mi := &file_warder_v1_backup_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -913,7 +1047,7 @@ func (x *SetBackupScheduleResponse) String() string {
 func (*SetBackupScheduleResponse) ProtoMessage() {}
 
 func (x *SetBackupScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[15]
+	mi := &file_warder_v1_backup_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,7 +1060,7 @@ func (x *SetBackupScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackupScheduleResponse.ProtoReflect.Descriptor instead.
 func (*SetBackupScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{17}
 }
 
 type GetBackupStatusRequest struct {
@@ -937,7 +1071,7 @@ type GetBackupStatusRequest struct {
 
 func (x *GetBackupStatusRequest) Reset() {
 	*x = GetBackupStatusRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[16]
+	mi := &file_warder_v1_backup_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -949,7 +1083,7 @@ func (x *GetBackupStatusRequest) String() string {
 func (*GetBackupStatusRequest) ProtoMessage() {}
 
 func (x *GetBackupStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[16]
+	mi := &file_warder_v1_backup_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -962,7 +1096,7 @@ func (x *GetBackupStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBackupStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetBackupStatusRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{18}
 }
 
 type GetBackupStatusResponse struct {
@@ -981,7 +1115,7 @@ type GetBackupStatusResponse struct {
 
 func (x *GetBackupStatusResponse) Reset() {
 	*x = GetBackupStatusResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[17]
+	mi := &file_warder_v1_backup_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -993,7 +1127,7 @@ func (x *GetBackupStatusResponse) String() string {
 func (*GetBackupStatusResponse) ProtoMessage() {}
 
 func (x *GetBackupStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[17]
+	mi := &file_warder_v1_backup_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1006,7 +1140,7 @@ func (x *GetBackupStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBackupStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetBackupStatusResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetBackupStatusResponse) GetSchedule() *BackupSchedule {
@@ -1053,7 +1187,7 @@ type UploadManifestRequest struct {
 
 func (x *UploadManifestRequest) Reset() {
 	*x = UploadManifestRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[18]
+	mi := &file_warder_v1_backup_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1065,7 +1199,7 @@ func (x *UploadManifestRequest) String() string {
 func (*UploadManifestRequest) ProtoMessage() {}
 
 func (x *UploadManifestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[18]
+	mi := &file_warder_v1_backup_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1078,7 +1212,7 @@ func (x *UploadManifestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadManifestRequest.ProtoReflect.Descriptor instead.
 func (*UploadManifestRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UploadManifestRequest) GetManifest() []byte {
@@ -1097,7 +1231,7 @@ type UploadManifestResponse struct {
 
 func (x *UploadManifestResponse) Reset() {
 	*x = UploadManifestResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[19]
+	mi := &file_warder_v1_backup_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1109,7 +1243,7 @@ func (x *UploadManifestResponse) String() string {
 func (*UploadManifestResponse) ProtoMessage() {}
 
 func (x *UploadManifestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[19]
+	mi := &file_warder_v1_backup_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1122,7 +1256,7 @@ func (x *UploadManifestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadManifestResponse.ProtoReflect.Descriptor instead.
 func (*UploadManifestResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UploadManifestResponse) GetMissingFiles() []string {
@@ -1144,7 +1278,7 @@ type UploadFileRequest struct {
 
 func (x *UploadFileRequest) Reset() {
 	*x = UploadFileRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[20]
+	mi := &file_warder_v1_backup_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1156,7 +1290,7 @@ func (x *UploadFileRequest) String() string {
 func (*UploadFileRequest) ProtoMessage() {}
 
 func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[20]
+	mi := &file_warder_v1_backup_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1169,7 +1303,7 @@ func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadFileRequest.ProtoReflect.Descriptor instead.
 func (*UploadFileRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UploadFileRequest) GetBackupId() string {
@@ -1201,7 +1335,7 @@ type UploadFileResponse struct {
 
 func (x *UploadFileResponse) Reset() {
 	*x = UploadFileResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[21]
+	mi := &file_warder_v1_backup_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1213,7 +1347,7 @@ func (x *UploadFileResponse) String() string {
 func (*UploadFileResponse) ProtoMessage() {}
 
 func (x *UploadFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[21]
+	mi := &file_warder_v1_backup_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1226,7 +1360,7 @@ func (x *UploadFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadFileResponse.ProtoReflect.Descriptor instead.
 func (*UploadFileResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{23}
 }
 
 type PlanRestoreRequest struct {
@@ -1244,7 +1378,7 @@ type PlanRestoreRequest struct {
 
 func (x *PlanRestoreRequest) Reset() {
 	*x = PlanRestoreRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[22]
+	mi := &file_warder_v1_backup_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1256,7 +1390,7 @@ func (x *PlanRestoreRequest) String() string {
 func (*PlanRestoreRequest) ProtoMessage() {}
 
 func (x *PlanRestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[22]
+	mi := &file_warder_v1_backup_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1269,7 +1403,7 @@ func (x *PlanRestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRestoreRequest.ProtoReflect.Descriptor instead.
 func (*PlanRestoreRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{22}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PlanRestoreRequest) GetBackupId() string {
@@ -1312,7 +1446,7 @@ type PlanRestoreResponse struct {
 
 func (x *PlanRestoreResponse) Reset() {
 	*x = PlanRestoreResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[23]
+	mi := &file_warder_v1_backup_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1458,7 @@ func (x *PlanRestoreResponse) String() string {
 func (*PlanRestoreResponse) ProtoMessage() {}
 
 func (x *PlanRestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[23]
+	mi := &file_warder_v1_backup_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1471,7 @@ func (x *PlanRestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRestoreResponse.ProtoReflect.Descriptor instead.
 func (*PlanRestoreResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{23}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PlanRestoreResponse) GetProgress() *Progress {
@@ -1374,7 +1508,7 @@ type UndoneRevocation struct {
 
 func (x *UndoneRevocation) Reset() {
 	*x = UndoneRevocation{}
-	mi := &file_warder_v1_backup_proto_msgTypes[24]
+	mi := &file_warder_v1_backup_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1386,7 +1520,7 @@ func (x *UndoneRevocation) String() string {
 func (*UndoneRevocation) ProtoMessage() {}
 
 func (x *UndoneRevocation) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[24]
+	mi := &file_warder_v1_backup_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +1533,7 @@ func (x *UndoneRevocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoneRevocation.ProtoReflect.Descriptor instead.
 func (*UndoneRevocation) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UndoneRevocation) GetObject() string {
@@ -1439,7 +1573,7 @@ type RestorePlan struct {
 
 func (x *RestorePlan) Reset() {
 	*x = RestorePlan{}
-	mi := &file_warder_v1_backup_proto_msgTypes[25]
+	mi := &file_warder_v1_backup_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1585,7 @@ func (x *RestorePlan) String() string {
 func (*RestorePlan) ProtoMessage() {}
 
 func (x *RestorePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[25]
+	mi := &file_warder_v1_backup_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1598,7 @@ func (x *RestorePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestorePlan.ProtoReflect.Descriptor instead.
 func (*RestorePlan) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RestorePlan) GetId() string {
@@ -1555,7 +1689,7 @@ type ApplyRestoreRequest struct {
 
 func (x *ApplyRestoreRequest) Reset() {
 	*x = ApplyRestoreRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[26]
+	mi := &file_warder_v1_backup_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1567,7 +1701,7 @@ func (x *ApplyRestoreRequest) String() string {
 func (*ApplyRestoreRequest) ProtoMessage() {}
 
 func (x *ApplyRestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[26]
+	mi := &file_warder_v1_backup_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1580,7 +1714,7 @@ func (x *ApplyRestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRestoreRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRestoreRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ApplyRestoreRequest) GetPlanId() string {
@@ -1608,7 +1742,7 @@ type ApplyRestoreResponse struct {
 
 func (x *ApplyRestoreResponse) Reset() {
 	*x = ApplyRestoreResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[27]
+	mi := &file_warder_v1_backup_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1620,7 +1754,7 @@ func (x *ApplyRestoreResponse) String() string {
 func (*ApplyRestoreResponse) ProtoMessage() {}
 
 func (x *ApplyRestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[27]
+	mi := &file_warder_v1_backup_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1633,7 +1767,7 @@ func (x *ApplyRestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRestoreResponse.ProtoReflect.Descriptor instead.
 func (*ApplyRestoreResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{27}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ApplyRestoreResponse) GetProgress() *Progress {
@@ -1708,7 +1842,17 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\x16ReadBackupAuditRequest\x12:\n" +
 	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"M\n" +
 	"\x17ReadBackupAuditResponse\x122\n" +
-	"\x05entry\x18\x01 \x01(\v2\x1c.warder.v1.TailAuditResponseR\x05entry\"\x9f\x01\n" +
+	"\x05entry\x18\x01 \x01(\v2\x1c.warder.v1.TailAuditResponseR\x05entry\"\xb0\x01\n" +
+	"\x18SearchBackupAuditRequest\x12\"\n" +
+	"\x06origin\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06origin\x12\x18\n" +
+	"\aentries\x18\x02 \x01(\x04R\aentries\x12!\n" +
+	"\fonly_entries\x18\x03 \x01(\bR\vonlyEntries\x123\n" +
+	"\x05query\x18\x04 \x01(\v2\x1d.warder.v1.SearchAuditRequestR\x05query\"\x85\x01\n" +
+	"\x19SearchBackupAuditResponse\x122\n" +
+	"\x05entry\x18\x01 \x01(\v2\x1c.warder.v1.TailAuditResponseR\x05entry\x12\x1b\n" +
+	"\tgap_start\x18\x02 \x01(\x04R\bgapStart\x12\x17\n" +
+	"\agap_end\x18\x03 \x01(\x04R\x06gapEnd\"\x9f\x01\n" +
 	"\x0eBackupSchedule\x12E\n" +
 	"\x05every\x18\x01 \x01(\v2\x19.google.protobuf.DurationB\x14\xbaH\x11\xc8\x01\x01\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b<R\x05every\x12F\n" +
 	"\x04keep\x18\x02 \x01(\v2\x19.google.protobuf.DurationB\x17\xbaH\x14\xc8\x01\x01\xaa\x01\x0e\"\x06\b\x80\xbc\xe0\xdf\v2\x04\b\x80\xa3\x05R\x04keep\"Q\n" +
@@ -1766,13 +1910,14 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\xbaH\x04z\x02\x18 \x80\x01\x01R\vrecoveryKey\"c\n" +
 	"\x14ApplyRestoreResponse\x12/\n" +
 	"\bprogress\x18\x01 \x01(\v2\x13.warder.v1.ProgressR\bprogress\x12\x1a\n" +
-	"\bendpoint\x18\x02 \x01(\tR\bendpoint2\xfb\x04\n" +
+	"\bendpoint\x18\x02 \x01(\tR\bendpoint2\xdd\x05\n" +
 	"\rBackupService\x12Q\n" +
 	"\fCreateBackup\x12\x1e.warder.v1.CreateBackupRequest\x1a\x1f.warder.v1.CreateBackupResponse0\x01\x12Q\n" +
 	"\fExportBackup\x12\x1e.warder.v1.ExportBackupRequest\x1a\x1f.warder.v1.ExportBackupResponse0\x01\x12Q\n" +
 	"\fVerifyBackup\x12\x1e.warder.v1.VerifyBackupRequest\x1a\x1f.warder.v1.VerifyBackupResponse0\x01\x12Q\n" +
 	"\vListBackups\x12\x1d.warder.v1.ListBackupsRequest\x1a\x1e.warder.v1.ListBackupsResponse\"\x03\x90\x02\x02\x12Z\n" +
-	"\x0fReadBackupAudit\x12!.warder.v1.ReadBackupAuditRequest\x1a\".warder.v1.ReadBackupAuditResponse0\x01\x12c\n" +
+	"\x0fReadBackupAudit\x12!.warder.v1.ReadBackupAuditRequest\x1a\".warder.v1.ReadBackupAuditResponse0\x01\x12`\n" +
+	"\x11SearchBackupAudit\x12#.warder.v1.SearchBackupAuditRequest\x1a$.warder.v1.SearchBackupAuditResponse0\x01\x12c\n" +
 	"\x11SetBackupSchedule\x12#.warder.v1.SetBackupScheduleRequest\x1a$.warder.v1.SetBackupScheduleResponse\"\x03\x90\x02\x02\x12]\n" +
 	"\x0fGetBackupStatus\x12!.warder.v1.GetBackupStatusRequest\x1a\".warder.v1.GetBackupStatusResponse\"\x03\x90\x02\x022\xdf\x02\n" +
 	"\x0eRestoreService\x12Z\n" +
@@ -1794,7 +1939,7 @@ func file_warder_v1_backup_proto_rawDescGZIP() []byte {
 	return file_warder_v1_backup_proto_rawDescData
 }
 
-var file_warder_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_warder_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_warder_v1_backup_proto_goTypes = []any{
 	(*Backup)(nil),                    // 0: warder.v1.Backup
 	(*Progress)(nil),                  // 1: warder.v1.Progress
@@ -1809,27 +1954,30 @@ var file_warder_v1_backup_proto_goTypes = []any{
 	(*ListBackupsResponse)(nil),       // 10: warder.v1.ListBackupsResponse
 	(*ReadBackupAuditRequest)(nil),    // 11: warder.v1.ReadBackupAuditRequest
 	(*ReadBackupAuditResponse)(nil),   // 12: warder.v1.ReadBackupAuditResponse
-	(*BackupSchedule)(nil),            // 13: warder.v1.BackupSchedule
-	(*SetBackupScheduleRequest)(nil),  // 14: warder.v1.SetBackupScheduleRequest
-	(*SetBackupScheduleResponse)(nil), // 15: warder.v1.SetBackupScheduleResponse
-	(*GetBackupStatusRequest)(nil),    // 16: warder.v1.GetBackupStatusRequest
-	(*GetBackupStatusResponse)(nil),   // 17: warder.v1.GetBackupStatusResponse
-	(*UploadManifestRequest)(nil),     // 18: warder.v1.UploadManifestRequest
-	(*UploadManifestResponse)(nil),    // 19: warder.v1.UploadManifestResponse
-	(*UploadFileRequest)(nil),         // 20: warder.v1.UploadFileRequest
-	(*UploadFileResponse)(nil),        // 21: warder.v1.UploadFileResponse
-	(*PlanRestoreRequest)(nil),        // 22: warder.v1.PlanRestoreRequest
-	(*PlanRestoreResponse)(nil),       // 23: warder.v1.PlanRestoreResponse
-	(*UndoneRevocation)(nil),          // 24: warder.v1.UndoneRevocation
-	(*RestorePlan)(nil),               // 25: warder.v1.RestorePlan
-	(*ApplyRestoreRequest)(nil),       // 26: warder.v1.ApplyRestoreRequest
-	(*ApplyRestoreResponse)(nil),      // 27: warder.v1.ApplyRestoreResponse
-	(*timestamppb.Timestamp)(nil),     // 28: google.protobuf.Timestamp
-	(*TailAuditResponse)(nil),         // 29: warder.v1.TailAuditResponse
-	(*durationpb.Duration)(nil),       // 30: google.protobuf.Duration
+	(*SearchBackupAuditRequest)(nil),  // 13: warder.v1.SearchBackupAuditRequest
+	(*SearchBackupAuditResponse)(nil), // 14: warder.v1.SearchBackupAuditResponse
+	(*BackupSchedule)(nil),            // 15: warder.v1.BackupSchedule
+	(*SetBackupScheduleRequest)(nil),  // 16: warder.v1.SetBackupScheduleRequest
+	(*SetBackupScheduleResponse)(nil), // 17: warder.v1.SetBackupScheduleResponse
+	(*GetBackupStatusRequest)(nil),    // 18: warder.v1.GetBackupStatusRequest
+	(*GetBackupStatusResponse)(nil),   // 19: warder.v1.GetBackupStatusResponse
+	(*UploadManifestRequest)(nil),     // 20: warder.v1.UploadManifestRequest
+	(*UploadManifestResponse)(nil),    // 21: warder.v1.UploadManifestResponse
+	(*UploadFileRequest)(nil),         // 22: warder.v1.UploadFileRequest
+	(*UploadFileResponse)(nil),        // 23: warder.v1.UploadFileResponse
+	(*PlanRestoreRequest)(nil),        // 24: warder.v1.PlanRestoreRequest
+	(*PlanRestoreResponse)(nil),       // 25: warder.v1.PlanRestoreResponse
+	(*UndoneRevocation)(nil),          // 26: warder.v1.UndoneRevocation
+	(*RestorePlan)(nil),               // 27: warder.v1.RestorePlan
+	(*ApplyRestoreRequest)(nil),       // 28: warder.v1.ApplyRestoreRequest
+	(*ApplyRestoreResponse)(nil),      // 29: warder.v1.ApplyRestoreResponse
+	(*timestamppb.Timestamp)(nil),     // 30: google.protobuf.Timestamp
+	(*TailAuditResponse)(nil),         // 31: warder.v1.TailAuditResponse
+	(*SearchAuditRequest)(nil),        // 32: warder.v1.SearchAuditRequest
+	(*durationpb.Duration)(nil),       // 33: google.protobuf.Duration
 }
 var file_warder_v1_backup_proto_depIdxs = []int32{
-	28, // 0: warder.v1.Backup.time:type_name -> google.protobuf.Timestamp
+	30, // 0: warder.v1.Backup.time:type_name -> google.protobuf.Timestamp
 	0,  // 1: warder.v1.VerifiedBackup.backup:type_name -> warder.v1.Backup
 	1,  // 2: warder.v1.CreateBackupResponse.progress:type_name -> warder.v1.Progress
 	2,  // 3: warder.v1.CreateBackupResponse.result:type_name -> warder.v1.VerifiedBackup
@@ -1837,48 +1985,52 @@ var file_warder_v1_backup_proto_depIdxs = []int32{
 	1,  // 5: warder.v1.VerifyBackupResponse.progress:type_name -> warder.v1.Progress
 	2,  // 6: warder.v1.VerifyBackupResponse.result:type_name -> warder.v1.VerifiedBackup
 	0,  // 7: warder.v1.ListBackupsResponse.backups:type_name -> warder.v1.Backup
-	29, // 8: warder.v1.ReadBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
-	30, // 9: warder.v1.BackupSchedule.every:type_name -> google.protobuf.Duration
-	30, // 10: warder.v1.BackupSchedule.keep:type_name -> google.protobuf.Duration
-	13, // 11: warder.v1.SetBackupScheduleRequest.schedule:type_name -> warder.v1.BackupSchedule
-	13, // 12: warder.v1.GetBackupStatusResponse.schedule:type_name -> warder.v1.BackupSchedule
-	28, // 13: warder.v1.GetBackupStatusResponse.verified_time:type_name -> google.protobuf.Timestamp
-	28, // 14: warder.v1.PlanRestoreRequest.until:type_name -> google.protobuf.Timestamp
-	1,  // 15: warder.v1.PlanRestoreResponse.progress:type_name -> warder.v1.Progress
-	24, // 16: warder.v1.PlanRestoreResponse.undone:type_name -> warder.v1.UndoneRevocation
-	25, // 17: warder.v1.PlanRestoreResponse.plan:type_name -> warder.v1.RestorePlan
-	0,  // 18: warder.v1.RestorePlan.backup:type_name -> warder.v1.Backup
-	28, // 19: warder.v1.RestorePlan.time:type_name -> google.protobuf.Timestamp
-	28, // 20: warder.v1.RestorePlan.compared_until:type_name -> google.protobuf.Timestamp
-	24, // 21: warder.v1.RestorePlan.undone:type_name -> warder.v1.UndoneRevocation
-	1,  // 22: warder.v1.ApplyRestoreResponse.progress:type_name -> warder.v1.Progress
-	3,  // 23: warder.v1.BackupService.CreateBackup:input_type -> warder.v1.CreateBackupRequest
-	5,  // 24: warder.v1.BackupService.ExportBackup:input_type -> warder.v1.ExportBackupRequest
-	7,  // 25: warder.v1.BackupService.VerifyBackup:input_type -> warder.v1.VerifyBackupRequest
-	9,  // 26: warder.v1.BackupService.ListBackups:input_type -> warder.v1.ListBackupsRequest
-	11, // 27: warder.v1.BackupService.ReadBackupAudit:input_type -> warder.v1.ReadBackupAuditRequest
-	14, // 28: warder.v1.BackupService.SetBackupSchedule:input_type -> warder.v1.SetBackupScheduleRequest
-	16, // 29: warder.v1.BackupService.GetBackupStatus:input_type -> warder.v1.GetBackupStatusRequest
-	18, // 30: warder.v1.RestoreService.UploadManifest:input_type -> warder.v1.UploadManifestRequest
-	20, // 31: warder.v1.RestoreService.UploadFile:input_type -> warder.v1.UploadFileRequest
-	22, // 32: warder.v1.RestoreService.PlanRestore:input_type -> warder.v1.PlanRestoreRequest
-	26, // 33: warder.v1.RestoreService.ApplyRestore:input_type -> warder.v1.ApplyRestoreRequest
-	4,  // 34: warder.v1.BackupService.CreateBackup:output_type -> warder.v1.CreateBackupResponse
-	6,  // 35: warder.v1.BackupService.ExportBackup:output_type -> warder.v1.ExportBackupResponse
-	8,  // 36: warder.v1.BackupService.VerifyBackup:output_type -> warder.v1.VerifyBackupResponse
-	10, // 37: warder.v1.BackupService.ListBackups:output_type -> warder.v1.ListBackupsResponse
-	12, // 38: warder.v1.BackupService.ReadBackupAudit:output_type -> warder.v1.ReadBackupAuditResponse
-	15, // 39: warder.v1.BackupService.SetBackupSchedule:output_type -> warder.v1.SetBackupScheduleResponse
-	17, // 40: warder.v1.BackupService.GetBackupStatus:output_type -> warder.v1.GetBackupStatusResponse
-	19, // 41: warder.v1.RestoreService.UploadManifest:output_type -> warder.v1.UploadManifestResponse
-	21, // 42: warder.v1.RestoreService.UploadFile:output_type -> warder.v1.UploadFileResponse
-	23, // 43: warder.v1.RestoreService.PlanRestore:output_type -> warder.v1.PlanRestoreResponse
-	27, // 44: warder.v1.RestoreService.ApplyRestore:output_type -> warder.v1.ApplyRestoreResponse
-	34, // [34:45] is the sub-list for method output_type
-	23, // [23:34] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	31, // 8: warder.v1.ReadBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
+	32, // 9: warder.v1.SearchBackupAuditRequest.query:type_name -> warder.v1.SearchAuditRequest
+	31, // 10: warder.v1.SearchBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
+	33, // 11: warder.v1.BackupSchedule.every:type_name -> google.protobuf.Duration
+	33, // 12: warder.v1.BackupSchedule.keep:type_name -> google.protobuf.Duration
+	15, // 13: warder.v1.SetBackupScheduleRequest.schedule:type_name -> warder.v1.BackupSchedule
+	15, // 14: warder.v1.GetBackupStatusResponse.schedule:type_name -> warder.v1.BackupSchedule
+	30, // 15: warder.v1.GetBackupStatusResponse.verified_time:type_name -> google.protobuf.Timestamp
+	30, // 16: warder.v1.PlanRestoreRequest.until:type_name -> google.protobuf.Timestamp
+	1,  // 17: warder.v1.PlanRestoreResponse.progress:type_name -> warder.v1.Progress
+	26, // 18: warder.v1.PlanRestoreResponse.undone:type_name -> warder.v1.UndoneRevocation
+	27, // 19: warder.v1.PlanRestoreResponse.plan:type_name -> warder.v1.RestorePlan
+	0,  // 20: warder.v1.RestorePlan.backup:type_name -> warder.v1.Backup
+	30, // 21: warder.v1.RestorePlan.time:type_name -> google.protobuf.Timestamp
+	30, // 22: warder.v1.RestorePlan.compared_until:type_name -> google.protobuf.Timestamp
+	26, // 23: warder.v1.RestorePlan.undone:type_name -> warder.v1.UndoneRevocation
+	1,  // 24: warder.v1.ApplyRestoreResponse.progress:type_name -> warder.v1.Progress
+	3,  // 25: warder.v1.BackupService.CreateBackup:input_type -> warder.v1.CreateBackupRequest
+	5,  // 26: warder.v1.BackupService.ExportBackup:input_type -> warder.v1.ExportBackupRequest
+	7,  // 27: warder.v1.BackupService.VerifyBackup:input_type -> warder.v1.VerifyBackupRequest
+	9,  // 28: warder.v1.BackupService.ListBackups:input_type -> warder.v1.ListBackupsRequest
+	11, // 29: warder.v1.BackupService.ReadBackupAudit:input_type -> warder.v1.ReadBackupAuditRequest
+	13, // 30: warder.v1.BackupService.SearchBackupAudit:input_type -> warder.v1.SearchBackupAuditRequest
+	16, // 31: warder.v1.BackupService.SetBackupSchedule:input_type -> warder.v1.SetBackupScheduleRequest
+	18, // 32: warder.v1.BackupService.GetBackupStatus:input_type -> warder.v1.GetBackupStatusRequest
+	20, // 33: warder.v1.RestoreService.UploadManifest:input_type -> warder.v1.UploadManifestRequest
+	22, // 34: warder.v1.RestoreService.UploadFile:input_type -> warder.v1.UploadFileRequest
+	24, // 35: warder.v1.RestoreService.PlanRestore:input_type -> warder.v1.PlanRestoreRequest
+	28, // 36: warder.v1.RestoreService.ApplyRestore:input_type -> warder.v1.ApplyRestoreRequest
+	4,  // 37: warder.v1.BackupService.CreateBackup:output_type -> warder.v1.CreateBackupResponse
+	6,  // 38: warder.v1.BackupService.ExportBackup:output_type -> warder.v1.ExportBackupResponse
+	8,  // 39: warder.v1.BackupService.VerifyBackup:output_type -> warder.v1.VerifyBackupResponse
+	10, // 40: warder.v1.BackupService.ListBackups:output_type -> warder.v1.ListBackupsResponse
+	12, // 41: warder.v1.BackupService.ReadBackupAudit:output_type -> warder.v1.ReadBackupAuditResponse
+	14, // 42: warder.v1.BackupService.SearchBackupAudit:output_type -> warder.v1.SearchBackupAuditResponse
+	17, // 43: warder.v1.BackupService.SetBackupSchedule:output_type -> warder.v1.SetBackupScheduleResponse
+	19, // 44: warder.v1.BackupService.GetBackupStatus:output_type -> warder.v1.GetBackupStatusResponse
+	21, // 45: warder.v1.RestoreService.UploadManifest:output_type -> warder.v1.UploadManifestResponse
+	23, // 46: warder.v1.RestoreService.UploadFile:output_type -> warder.v1.UploadFileResponse
+	25, // 47: warder.v1.RestoreService.PlanRestore:output_type -> warder.v1.PlanRestoreResponse
+	29, // 48: warder.v1.RestoreService.ApplyRestore:output_type -> warder.v1.ApplyRestoreResponse
+	37, // [37:49] is the sub-list for method output_type
+	25, // [25:37] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_backup_proto_init() }
@@ -1893,7 +2045,7 @@ func file_warder_v1_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_backup_proto_rawDesc), len(file_warder_v1_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -222,14 +222,18 @@ the current policies and groups, and show what would have to change for another 
 
 func explainIncident(c *session.Client, incident string) error {
 	var record *warderv1.AuditRecord
-	err := audit.Search(c.Context(), c, &warderv1.SearchAuditRequest{RequestId: incident}, func(found *warderv1.TailAuditResponse) error {
+	query, keep := &warderv1.SearchAuditRequest{RequestId: incident}, func(found *warderv1.TailAuditResponse) error {
 		if !strings.HasSuffix(found.GetRecord().GetMethod(), audit.OutcomeMethod) { // an order has a second record
 			record = found.GetRecord()
 		}
 		return nil
-	})
+	}
+	err := audit.SearchNodes(c.Context(), c, query, keep)
+	if record == nil && err == nil {
+		err = audit.Search(c.Context(), c, query, keep)
+	}
 	if record == nil {
-		return cmp.Or(err, failure.Refusal("check the ID; lost logs and logs of removed nodes are not searched", "no node has a record of incident %s", incident))
+		return cmp.Or(err, failure.Refusal("check the ID", "no node has a record of incident %s", incident))
 	}
 	// Test the policies only if they made the decision. They may permit a request that was refused for another reason.
 	explanation := &warderv1.TestPolicyResponse{}

@@ -125,6 +125,9 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 		if r.GetCount() > 0 {
 			parts = append(parts, fmt.Sprintf("%d times since %s from %s", r.GetCount(), output.Time(r.GetFirstTime()), cmp.Or(r.GetRemoteAddress(), "several addresses")))
 		}
+		if rule := Attribute(r, verify.NoteRetention); rule != "" {
+			parts = append(parts, fmt.Sprintf("entries %s to %s (%s)", Attribute(r, verify.NoteDeletedFrom), Attribute(r, verify.NoteDeletedTo), rule))
+		}
 		if len(r.GetPolicies()) > 0 {
 			parts = append(parts, "policies "+strings.Join(r.GetPolicies(), " "))
 		}

@@ -40,7 +40,7 @@ func Attribute(r *warderv1.AuditRecord, name string) string {
 			}
 			return value.StringValue
 		case *warderv1.ContextAttribute_IntValue:
-			if name == "status" || name == verify.NoteBatchSize {
+			if name == "status" || name == verify.NoteBatchSize || name == verify.NoteDeletedFrom || name == verify.NoteDeletedTo {
 				return fmt.Sprint(value.IntValue)
 			}
 			return formatFixedPoint(value.IntValue)

@@ -1,12 +1,11 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -26,6 +25,7 @@ func newAuditSearchCmd(sess *session.Session) *cobra.Command {
 		Short: "Search the audit logs of all nodes",
 		Long: `Search the audit logs of all nodes and print the matching records, oldest first. A record must match all flags that you give.
 With --format json, each record is one line of JSON.
+Records that a retention has deleted, or that are from before a restore, come from the backups. --since makes that faster.
 
 If a node does not answer, its records are missing from the output. The command then names the node at the end and exits with
 code 2.`,
@@ -87,37 +87,91 @@ func HasEmptyRange(query *warderv1.SearchAuditRequest) bool {
 	return query.GetUntil() != nil && !query.GetUntil().AsTime().After(query.GetSince().AsTime())
 }
 
-// Search calls found for each matching record of all nodes, ordered by time. If nodes do not answer, it still returns
-// the records of the others, and then an error that names the missing nodes.
-func Search(ctx context.Context, first *session.Client, query *warderv1.SearchAuditRequest, found func(*warderv1.TailAuditResponse) error) error {
+// Search calls found for each matching record of all nodes, ordered by time. It reads the records that no node has any more from the backups.
+// If nodes do not answer, it still returns the records of the others, and then an error that names the missing nodes.
+func Search(ctx context.Context, c *session.Client, query *warderv1.SearchAuditRequest, found func(*warderv1.TailAuditResponse) error) error {
+	return search(ctx, c, query, true, found)
+}
+
+// SearchNodes is like [Search], but does not read the backups, which can take long.
+func SearchNodes(ctx context.Context, c *session.Client, query *warderv1.SearchAuditRequest, found func(*warderv1.TailAuditResponse) error) error {
+	return search(ctx, c, query, false, found)
+}
+
+// source has the matching records of one log.
+type source interface {
+	name() string
+	// next returns the next record, or nil after the last.
+	next(ctx context.Context) (*warderv1.TailAuditResponse, error)
+}
+
+func search(ctx context.Context, first *session.Client, query *warderv1.SearchAuditRequest, withBackups bool, found func(*warderv1.TailAuditResponse) error) error {
+	ctx, cancel := context.WithCancel(ctx) // ends the streams
+	defer cancel()
 	c, nodes, err := first.DialNodes(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	searches, unanswered := startNodeSearches(ctx, c, query, nodes), []string(nil)
-	for {
-		searches = slices.DeleteFunc(searches, func(s *NodeSearch) bool { return s.Err == nil && len(s.Entries) == 0 })
-		if len(searches) == 0 {
-			break
+	live := startNodeSearches(ctx, c, query, nodes)
+	var sources []source
+	if withBackups {
+		sources = archivedSearches(c, query, live)
+	}
+	for _, s := range live {
+		sources = append(sources, liveSearch{s, c})
+	}
+	var unanswered []string
+	heads := make([]*warderv1.TailAuditResponse, len(sources))
+	advance := func(i int) {
+		if heads[i], err = sources[i].next(ctx); err != nil {
+			unanswered = append(unanswered, sources[i].name()+": "+failure.Summary(err))
 		}
-		next := slices.MinFunc(searches, func(x, y *NodeSearch) int { return x.nextRecordTime().Compare(y.nextRecordTime()) })
-		if next.Err != nil {
-			unanswered = append(unanswered, fmt.Sprintf("node %s (%s): %s", next.ID, next.Address(), failure.Summary(next.Err)))
-			next.Err = nil
-			continue
-		}
-		if err := found(next.Entries[0]); err != nil {
+	}
+	for i := range sources {
+		advance(i)
+	}
+	for i := indexOfOldest(heads); i >= 0; i = indexOfOldest(heads) {
+		if err := found(heads[i]); err != nil {
 			return err
 		}
-		if next.Entries = next.Entries[1:]; len(next.Entries) == 0 && next.More {
-			next.FetchEntries(ctx, c)
-		}
+		advance(i)
 	}
 	if len(unanswered) > 0 {
 		return failure.Refusal("search again when these nodes answer", "records are missing, because not every node answered: %s", strings.Join(unanswered, "; "))
 	}
 	return nil
+}
+
+// indexOfOldest returns the index of the oldest record, or -1 if all are nil.
+func indexOfOldest(records []*warderv1.TailAuditResponse) int {
+	oldest := -1
+	for i, r := range records {
+		if r != nil && (oldest < 0 || r.GetRecord().GetTime().AsTime().Before(records[oldest].GetRecord().GetTime().AsTime())) {
+			oldest = i
+		}
+	}
+	return oldest
+}
+
+// liveSearch is the source for a node's own log.
+type liveSearch struct {
+	*NodeSearch
+	client *session.Client
+}
+
+func (s liveSearch) name() string { return fmt.Sprintf("node %s (%s)", s.ID, s.Address()) }
+
+func (s liveSearch) next(ctx context.Context) (*warderv1.TailAuditResponse, error) {
+	if len(s.Entries) == 0 && s.More && s.Err == nil {
+		s.FetchEntries(ctx, s.client)
+	}
+	if len(s.Entries) == 0 {
+		return nil, s.Err
+	}
+	entry := s.Entries[0]
+	s.Entries = s.Entries[1:]
+	return entry, nil
 }
 
 // NodeSearch holds the state of a search in one node's audit log.
@@ -127,6 +181,7 @@ type NodeSearch struct {
 	Entries []*warderv1.TailAuditResponse
 	More    bool
 	Err     error
+	first   *warderv1.SearchAuditResponse // the first page, which describes the log
 }
 
 // FetchEntries requests pages until one contains a record or the log ends.
@@ -137,16 +192,9 @@ func (s *NodeSearch) FetchEntries(ctx context.Context, c *session.Client) {
 			s.Err = err
 			return
 		}
+		s.first = cmp.Or(s.first, reply)
 		s.Entries, s.More, s.Query.FromIndex = reply.GetEntries(), reply.GetMore(), reply.GetNextIndex()
 	}
-}
-
-// nextRecordTime returns the timestamp of the first buffered record. If s has failed, it returns the zero time, which makes Search pick s first.
-func (s *NodeSearch) nextRecordTime() time.Time {
-	if s.Err != nil {
-		return time.Time{}
-	}
-	return s.Entries[0].GetRecord().GetTime().AsTime()
 }
 
 // startNodeSearches starts the search at all nodes concurrently.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/ed25519"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
@@ -33,6 +34,7 @@ this machine, and compares the result with two things.
 
 - The anchors: earlier states of the log that the whole cluster stores. The command reads them from every node.
 
+Entries that a retention has deleted are left out, if every node has the record of their deletion.
 A log fails if it is shorter than its last anchor or was started again. If you know why the earlier log is gone, record the
 reason with "warder audit acknowledge". The loss no longer fails the check then, but is still shown.
 
@@ -54,7 +56,11 @@ type auditLogResult struct {
 	Detail   string `json:"detail,omitempty"`
 	// Lost lists the earlier audit logs that the node no longer has.
 	Lost []lostAuditLog `json:"lost,omitempty"`
-	err  error
+	// Deleted is the number of entries that the node's retention has deleted, and Deletion the cluster's record of that.
+	Deleted  uint64         `json:"deleted,omitempty"`
+	Deletion json.Marshaler `json:"deletion,omitempty"`
+	deletion *warderv1.AuditDeletion
+	err      error
 }
 
 // lostAuditLog describes an earlier audit log that the node no longer has.
@@ -85,6 +91,7 @@ type auditTrustData struct {
 	keys         map[string][]ed25519.PublicKey
 	anchors      map[string][]verify.Anchor
 	acknowledged map[string][]verify.Acknowledgement
+	deletions    map[string]*warderv1.AuditDeletion // by origin
 }
 
 func verifyAllLogs(first *session.Client) error {
@@ -102,6 +109,12 @@ func verifyAllLogs(first *session.Client) error {
 	next, unanswered := "do not change the node's files; compare them with its backups and with the anchors", true
 	for _, node := range nodes {
 		v := verifyNodeLog(client.At(c.Context(), node.Endpoint), c, node, known)
+		for again := 0; again < 3 && (errors.Is(v.err, verify.ErrBeginning) || errors.Is(v.err, client.ErrConflict)); again++ { // a retention may have deleted entries meanwhile
+			if known, err = fetchAuditTrustData(c.Context(), c, nodes); err != nil {
+				return err
+			}
+			v = verifyNodeLog(client.At(c.Context(), node.Endpoint), c, node, known)
+		}
 		if v.err != nil {
 			v.Detail = failure.Summary(v.err)
 			faults = append(faults, fmt.Sprintf("node %s at %s: %s", node.ID, node.Address(), v.Detail))
@@ -139,7 +152,7 @@ func acknowledgeHint(lost []lostAuditLog) string {
 // linearizable, because a lagging node may lack the newest anchor. Without that anchor, a truncated log could go unnoticed.
 // fetchAuditTrustData skips endpoints that do not answer; verifyNodeLog reports them.
 func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session.Node) (known auditTrustData, err error) {
-	known = auditTrustData{map[string][]ed25519.PublicKey{}, map[string][]verify.Anchor{}, map[string][]verify.Acknowledgement{}}
+	known = auditTrustData{map[string][]ed25519.PublicKey{}, map[string][]verify.Anchor{}, map[string][]verify.Acknowledgement{}, nil}
 	reported := map[verify.Acknowledgement]int{}
 	answered := 0
 	for _, node := range nodes {
@@ -152,7 +165,15 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session
 			err = failed
 			continue
 		}
-		answered++
+		if answered++; answered == 1 {
+			known.deletions = deletionsByOrigin(kept)
+		}
+		reportedHere := deletionsByOrigin(kept)
+		for origin, d := range known.deletions { // the smallest counts, so that no node can excuse its own loss
+			if reportedHere[origin].GetEntries() < d.GetEntries() {
+				known.deletions[origin] = reportedHere[origin]
+			}
+		}
 		for _, m := range members.GetMembers() {
 			if key := m.GetAuditPublicKey(); len(key) == ed25519.PublicKeySize { // else the member has not reported its key yet
 				known.keys[m.GetId()] = append(known.keys[m.GetId()], key)
@@ -183,6 +204,14 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session
 		}
 	}
 	return known, nil
+}
+
+func deletionsByOrigin(kept *warderv1.ListAuditAnchorsResponse) map[string]*warderv1.AuditDeletion {
+	deletions := map[string]*warderv1.AuditDeletion{}
+	for _, d := range kept.GetDeletions() {
+		deletions[d.GetOrigin()] = d
+	}
+	return deletions
 }
 
 func toAcknowledgement(one *warderv1.AuditAcknowledgement) (verify.Acknowledgement, error) {
@@ -222,7 +251,19 @@ func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, kn
 		return v
 	}
 	held := verify.Evidence{Checkpoint: reply.GetCheckpoint(), Keys: trusted, Anchors: known.anchors[v.Node], Acknowledged: known.acknowledged[v.Node]}
-	report, err := verify.Log(auditEntries(ctx, c, v.Node, held.Size()), held)
+	if checkpoint, err := verify.OpenCheckpoint(held.Checkpoint, trusted...); err == nil && reply.GetFirstIndex() > 0 { // verify.Log reports the error
+		v.Deleted, v.deletion = reply.GetFirstIndex(), known.deletions[checkpoint.Origin.String()]
+		held.First, held.Deleted = v.Deleted, v.deletion.GetEntries()
+		for _, hash := range reply.GetStartHashes() {
+			if len(hash) == len(verify.Hash{}) {
+				held.StartHashes = append(held.StartHashes, verify.Hash(hash))
+			}
+		}
+	}
+	if v.deletion != nil {
+		v.Deletion = output.MessageJSON(v.deletion)
+	}
+	report, err := verify.Log(auditEntries(ctx, c, v.Node, held.First, held.Size()), held)
 	v.Lost = lostAuditLogs(report.Lost)
 	v.Entries, v.Signed, v.Anchors, v.Denied = report.Entries, report.Checkpoint.Size, report.Anchors, report.Denied
 	v.Proved, v.err = err == nil, err
@@ -249,10 +290,10 @@ const entriesPerPage = 1000
 
 // auditEntries reads a log from its start. Each read adds a record to the log, so the log never ends. The iterator therefore stops at the
 // size that the log had at the first read, or after the required number of entries if that is larger.
-func auditEntries(ctx context.Context, c *session.Client, node string, required uint64) iter.Seq2[verify.Entry, error] {
+func auditEntries(ctx context.Context, c *session.Client, node string, start, required uint64) iter.Seq2[verify.Entry, error] {
 	return func(yield func(verify.Entry, error) bool) {
 		end := required
-		for next, first := uint64(0), true; first || next < end; first = false {
+		for next, first := start, true; first || next < end; first = false {
 			reply, err := c.Audit.ListAuditEntries(ctx, &warderv1.ListAuditEntriesRequest{Start: next, Count: entriesPerPage})
 			if err != nil {
 				yield(verify.Entry{}, err)
@@ -288,6 +329,10 @@ func showAuditLogResults(c *session.Client, verdicts []auditLogResult) error {
 			t.Row(v.Endpoint, v.Node, word, v.Entries, v.Signed, v.Anchors, v.Denied, v.Detail)
 		}
 		for _, v := range verdicts {
+			if d := v.deletion; d != nil {
+				t.AppendText(output.Safe(fmt.Sprintf("deleted: %s, %d entries until %s, by its retention (%s); archived: %s",
+					d.GetOrigin(), d.GetEntries(), output.Time(d.GetUntil()), d.GetRetention(), output.YesNo(d.GetArchived()))) + "\n")
+			}
 			for _, one := range v.Lost {
 				why := "not acknowledged"
 				if one.AcknowledgedBy != "" {

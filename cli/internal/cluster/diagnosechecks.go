@@ -52,7 +52,7 @@ func explainFailure(node *nodeDiagnosis) []*warderv1.Finding {
 	case reason == warderv1.Reason_REASON_SEALED:
 		found.Remedy = "for the exact cause and its remedy, " + diagnoseLocally
 	case reason == warderv1.Reason_REASON_AUDIT_UNAVAILABLE:
-		found.Check, found.Remedy = warderv1.Check_CHECK_DISK, "check whether the node's disk is full, read-only or damaged (df, dmesg), then restart the node"
+		found.Check, found.Remedy = warderv1.Check_CHECK_DISK, "check whether the node's disk is full, read-only or damaged (df, dmesg), or a file in audit/ was renamed; then restart the node"
 	default:
 		return explainRefusal(node, failure)
 	}

@@ -86,7 +86,7 @@ func namespacesWithLimits(ctx context.Context, c *session.Client) (namespaces []
 	ctx, cancel := context.WithTimeout(ctx, c.Flags.Timeout)
 	defer cancel()
 	query := &warderv1.SearchAuditRequest{Action: "limit.write", Decision: warderv1.Decision_DECISION_ALLOW}
-	err = audit.Search(ctx, c, query, func(found *warderv1.TailAuditResponse) error {
+	err = audit.SearchNodes(ctx, c, query, func(found *warderv1.TailAuditResponse) error {
 		if namespace := found.GetRecord().GetResource().GetNamespace(); namespace != "" && !slices.Contains(namespaces, namespace) {
 			namespaces = append(namespaces, namespace)
 		}

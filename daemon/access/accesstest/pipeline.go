@@ -5,8 +5,11 @@ import (
 	"context"
 	"crypto/ed25519"
 	"log/slog"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"warder/daemon/access"
 	"warder/daemon/audit"
@@ -27,6 +30,8 @@ type Pipeline struct {
 	Log    *keystoretest.FaultyLog
 	Tokens *token.Service
 	Node   *NodeState
+
+	isDiskFull atomic.Bool
 }
 
 // NodeState is the simulated state of the node. The zero value is a healthy node.
@@ -66,7 +71,7 @@ func New(t testing.TB, reason func(error) string, methods ...func(*registry.Regi
 	if err != nil {
 		t.Fatal(err)
 	}
-	records, err := audit.Open(audit.Config{Dir: t.TempDir(), Node: "one", Key: key, Inputs: access.AuditAttributeKinds()})
+	records, err := audit.Open(audit.Config{Dir: t.TempDir(), Node: "one", Key: key, Inputs: access.AuditAttributeKinds(), Statfs: p.statfs})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,6 +109,22 @@ func (p *Pipeline) PutPolicy(t testing.TB, namespace, text string) {
 	if _, err := p.Policies.Put(t.Context(), document, nil); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// FillDisk makes the audit log's disk seem almost full.
+func (p *Pipeline) FillDisk(t testing.TB) {
+	t.Helper()
+	p.isDiskFull.Store(true)
+	if _, low, err := p.Audit.FreeDiskSpace(); !low {
+		t.Fatalf("the disk is not full: %v", err)
+	}
+}
+
+func (p *Pipeline) statfs(_ string, stat *unix.Statfs_t) error {
+	if stat.Bsize, stat.Blocks, stat.Bavail = 4096, 1<<30, 1<<29; p.isDiskFull.Load() {
+		stat.Bavail = 1
+	}
+	return nil
 }
 
 // AuditRecords returns the audit log's records. The log writes refusals of unknown callers up to a minute later.

@@ -15,8 +15,14 @@ import (
 	"warder/daemon/rpc"
 )
 
-// Backups makes, schedules and verifies backups. If wrap is not nil, it wraps their destination.
-func Backups(wrap func(archivestorage.Store) archivestorage.Store) feature.Feature {
+// Backups makes, schedules and verifies backups.
+type Backups struct {
+	Wrap    func(archivestorage.Store) archivestorage.Store // wraps their destination; may be nil
+	service *backup.Service                                 // set when the feature is opened
+}
+
+// Feature returns the feature.
+func (b *Backups) Feature() feature.Feature {
 	return feature.New("backups", func(n *feature.Node) (parts feature.Parts, err error) {
 		cfg := backup.Config{
 			Dir: filepath.Join(n.Config.DataDir, "backup-spool"), NodeIdentity: n.Self, Version: n.Version,
@@ -27,11 +33,12 @@ func Backups(wrap func(archivestorage.Store) archivestorage.Store) feature.Featu
 			if err != nil {
 				return parts, fmt.Errorf("backup.destination: %w", err)
 			}
-			if wrap != nil {
-				cfg.Destination = wrap(cfg.Destination)
+			if b.Wrap != nil {
+				cfg.Destination = b.Wrap(cfg.Destination)
 			}
 		}
-		return backupParts(n, backup.New(cfg)), nil
+		b.service = backup.New(cfg)
+		return backupParts(n, b.service), nil
 	}, backup.FindRevocations)
 }
 

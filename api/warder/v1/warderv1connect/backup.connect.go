@@ -52,6 +52,9 @@ const (
 	// BackupServiceReadBackupAuditProcedure is the fully-qualified name of the BackupService's
 	// ReadBackupAudit RPC.
 	BackupServiceReadBackupAuditProcedure = "/warder.v1.BackupService/ReadBackupAudit"
+	// BackupServiceSearchBackupAuditProcedure is the fully-qualified name of the BackupService's
+	// SearchBackupAudit RPC.
+	BackupServiceSearchBackupAuditProcedure = "/warder.v1.BackupService/SearchBackupAudit"
 	// BackupServiceSetBackupScheduleProcedure is the fully-qualified name of the BackupService's
 	// SetBackupSchedule RPC.
 	BackupServiceSetBackupScheduleProcedure = "/warder.v1.BackupService/SetBackupSchedule"
@@ -84,6 +87,8 @@ type BackupServiceClient interface {
 	ListBackups(context.Context, *v1.ListBackupsRequest) (*v1.ListBackupsResponse, error)
 	// ReadBackupAudit sends a node's audit records from the backups in the destination.
 	ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest) (*connect.ServerStreamForClient[v1.ReadBackupAuditResponse], error)
+	// SearchBackupAudit sends the matching records of one audit log from the backups in the destination.
+	SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest) (*connect.ServerStreamForClient[v1.SearchBackupAuditResponse], error)
 	// SetBackupSchedule makes the cluster's leader create backups regularly.
 	SetBackupSchedule(context.Context, *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error)
 	// GetBackupStatus returns the schedule and the result of the last backup.
@@ -132,6 +137,12 @@ func NewBackupServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(backupServiceMethods.ByName("ReadBackupAudit")),
 			connect.WithClientOptions(opts...),
 		),
+		searchBackupAudit: connect.NewClient[v1.SearchBackupAuditRequest, v1.SearchBackupAuditResponse](
+			httpClient,
+			baseURL+BackupServiceSearchBackupAuditProcedure,
+			connect.WithSchema(backupServiceMethods.ByName("SearchBackupAudit")),
+			connect.WithClientOptions(opts...),
+		),
 		setBackupSchedule: connect.NewClient[v1.SetBackupScheduleRequest, v1.SetBackupScheduleResponse](
 			httpClient,
 			baseURL+BackupServiceSetBackupScheduleProcedure,
@@ -156,6 +167,7 @@ type backupServiceClient struct {
 	verifyBackup      *connect.Client[v1.VerifyBackupRequest, v1.VerifyBackupResponse]
 	listBackups       *connect.Client[v1.ListBackupsRequest, v1.ListBackupsResponse]
 	readBackupAudit   *connect.Client[v1.ReadBackupAuditRequest, v1.ReadBackupAuditResponse]
+	searchBackupAudit *connect.Client[v1.SearchBackupAuditRequest, v1.SearchBackupAuditResponse]
 	setBackupSchedule *connect.Client[v1.SetBackupScheduleRequest, v1.SetBackupScheduleResponse]
 	getBackupStatus   *connect.Client[v1.GetBackupStatusRequest, v1.GetBackupStatusResponse]
 }
@@ -189,6 +201,11 @@ func (c *backupServiceClient) ReadBackupAudit(ctx context.Context, req *v1.ReadB
 	return c.readBackupAudit.CallServerStream(ctx, connect.NewRequest(req))
 }
 
+// SearchBackupAudit calls warder.v1.BackupService.SearchBackupAudit.
+func (c *backupServiceClient) SearchBackupAudit(ctx context.Context, req *v1.SearchBackupAuditRequest) (*connect.ServerStreamForClient[v1.SearchBackupAuditResponse], error) {
+	return c.searchBackupAudit.CallServerStream(ctx, connect.NewRequest(req))
+}
+
 // SetBackupSchedule calls warder.v1.BackupService.SetBackupSchedule.
 func (c *backupServiceClient) SetBackupSchedule(ctx context.Context, req *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error) {
 	response, err := c.setBackupSchedule.CallUnary(ctx, connect.NewRequest(req))
@@ -219,6 +236,8 @@ type BackupServiceHandler interface {
 	ListBackups(context.Context, *v1.ListBackupsRequest) (*v1.ListBackupsResponse, error)
 	// ReadBackupAudit sends a node's audit records from the backups in the destination.
 	ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest, *connect.ServerStream[v1.ReadBackupAuditResponse]) error
+	// SearchBackupAudit sends the matching records of one audit log from the backups in the destination.
+	SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest, *connect.ServerStream[v1.SearchBackupAuditResponse]) error
 	// SetBackupSchedule makes the cluster's leader create backups regularly.
 	SetBackupSchedule(context.Context, *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error)
 	// GetBackupStatus returns the schedule and the result of the last backup.
@@ -263,6 +282,12 @@ func NewBackupServiceHandler(svc BackupServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(backupServiceMethods.ByName("ReadBackupAudit")),
 		connect.WithHandlerOptions(opts...),
 	)
+	backupServiceSearchBackupAuditHandler := connect.NewServerStreamHandlerSimple(
+		BackupServiceSearchBackupAuditProcedure,
+		svc.SearchBackupAudit,
+		connect.WithSchema(backupServiceMethods.ByName("SearchBackupAudit")),
+		connect.WithHandlerOptions(opts...),
+	)
 	backupServiceSetBackupScheduleHandler := connect.NewUnaryHandlerSimple(
 		BackupServiceSetBackupScheduleProcedure,
 		svc.SetBackupSchedule,
@@ -289,6 +314,8 @@ func NewBackupServiceHandler(svc BackupServiceHandler, opts ...connect.HandlerOp
 			backupServiceListBackupsHandler.ServeHTTP(w, r)
 		case BackupServiceReadBackupAuditProcedure:
 			backupServiceReadBackupAuditHandler.ServeHTTP(w, r)
+		case BackupServiceSearchBackupAuditProcedure:
+			backupServiceSearchBackupAuditHandler.ServeHTTP(w, r)
 		case BackupServiceSetBackupScheduleProcedure:
 			backupServiceSetBackupScheduleHandler.ServeHTTP(w, r)
 		case BackupServiceGetBackupStatusProcedure:
@@ -320,6 +347,10 @@ func (UnimplementedBackupServiceHandler) ListBackups(context.Context, *v1.ListBa
 
 func (UnimplementedBackupServiceHandler) ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest, *connect.ServerStream[v1.ReadBackupAuditResponse]) error {
 	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.ReadBackupAudit is not implemented"))
+}
+
+func (UnimplementedBackupServiceHandler) SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest, *connect.ServerStream[v1.SearchBackupAuditResponse]) error {
+	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.SearchBackupAudit is not implemented"))
 }
 
 func (UnimplementedBackupServiceHandler) SetBackupSchedule(context.Context, *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error) {

@@ -1,0 +1,79 @@
+package audit
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// anchorMargin bounds how much later than its last anchor a log can have ended.
+const anchorMargin = time.Hour
+
+// archivedSearches returns a search of the backups for each part of a log that no node has: the entries that a retention has deleted, and the
+// logs from before a restore, a removal or the loss of a disk. It leaves out those that ended before the query's time.
+func archivedSearches(c *session.Client, query *warderv1.SearchAuditRequest, live []*NodeSearch) (searches []source) {
+	since := query.GetSince().AsTime()
+	add := func(origin string, end uint64, isDeleted bool) {
+		request := &warderv1.SearchBackupAuditRequest{Origin: origin, Entries: end, OnlyEntries: isDeleted, Query: proto.CloneOf(query)}
+		if !slices.ContainsFunc(searches, func(other source) bool { return other.(*archivedSearch).request.GetOrigin() == origin }) {
+			c.Noticef("searching the backups for earlier records of %s", origin)
+			searches = append(searches, &archivedSearch{client: c, request: request})
+		}
+	}
+	for _, node := range live {
+		if first := node.first; first.GetFirstIndex() > 0 && !first.GetDeletedUntil().AsTime().Before(since) {
+			add(first.GetOrigin(), first.GetFirstIndex(), true)
+		}
+		for _, log := range node.first.GetLogs() {
+			mayBeLive := slices.ContainsFunc(live, func(s *NodeSearch) bool {
+				return s.first.GetOrigin() == log.GetOrigin() || s.first.GetOrigin() == "" && s.ID == log.GetNodeId()
+			})
+			if !mayBeLive && !log.GetAnchoredAt().AsTime().Add(anchorMargin).Before(since) {
+				add(log.GetOrigin(), log.GetSize(), false)
+			}
+		}
+	}
+	return searches
+}
+
+// archivedSearch reads the records of one log from the backups.
+type archivedSearch struct {
+	client  *session.Client
+	request *warderv1.SearchBackupAuditRequest
+	stream  *connect.ServerStreamForClient[warderv1.SearchBackupAuditResponse]
+}
+
+func (s *archivedSearch) name() string { return "the backups of " + s.request.GetOrigin() }
+
+// next opens the stream again if it breaks after some records. A node ends a stream that waits while other logs are printed.
+func (s *archivedSearch) next(ctx context.Context) (_ *warderv1.TailAuditResponse, err error) {
+	isNew := s.stream == nil
+	if isNew {
+		if s.stream, err = s.client.Backups.SearchBackupAudit(ctx, s.request); err != nil {
+			return nil, err
+		}
+	}
+	for s.stream.Receive() {
+		message := s.stream.Msg()
+		if entry := message.GetEntry(); entry != nil {
+			s.request.Query.FromIndex = entry.GetIndex() + 1
+			return entry, nil
+		}
+		s.request.Query.FromIndex = message.GetGapEnd()
+		s.client.Logf("warning: entries %d to %d of %s were not searched: no node has them, and no backup that the current recovery key opens",
+			message.GetGapStart(), message.GetGapEnd()-1, output.Safe(s.request.GetOrigin()))
+	}
+	err = s.stream.Err()
+	_ = s.stream.Close()
+	if s.stream = nil; err != nil && !isNew {
+		return s.next(ctx)
+	}
+	return nil, err
+}
