@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"warder/daemon/approval"
 	"warder/daemon/audit"
 	"warder/daemon/authn/mtls"
+	"warder/daemon/config"
 	"warder/daemon/feature"
 	"warder/daemon/identity/registry"
 	"warder/daemon/issuer"
@@ -193,7 +195,7 @@ func (m *member) runServices(ctx context.Context) error {
 		Addresses: m.cfg.API.Listen, ConnContext: mtls.ConnContext, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.program.Clock,
 		Certificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return m.identity.certificate.Load(), nil },
 		MinVersion:  minTLSVersion(m.cfg.TLS.MinVersion), MetricsAddress: m.cfg.Metrics.Listen, MetricsHandler: m.metrics.handler(),
-		Live: m.audit.Healthy, Ready: m.ready, Limits: m.cfg.Limits, Logger: m.logger,
+		Live: m.audit.Healthy, Ready: m.ready, Limits: withinMemoryLimit(m.cfg.Limits), Logger: m.logger,
 		Handler: http.HandlerFunc(m.serveTLS), Stream: isStream,
 	})
 	if err != nil {
@@ -236,6 +238,12 @@ func (m *member) runServices(ctx context.Context) error {
 	m.stop(errors.Join(errStopping, err))
 	stopRaft()
 	return errors.Join(err, <-raftEnd, m.closeFiles()) // Raft's Run has closed the Raft log
+}
+
+// withinMemoryLimit gives requests at most a quarter of the process's memory limit, but as much as one address may use.
+func withinMemoryLimit(limits config.Limits) config.Limits {
+	limits.Memory = max(min(limits.Memory, debug.SetMemoryLimit(-1)/4), limits.MemoryPerAddress)
+	return limits
 }
 
 // ignoreContextError returns nil if err only reports that ctx has ended, and err otherwise.

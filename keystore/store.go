@@ -99,28 +99,35 @@ func Get(tx *kv.Tx, ref Ref) (Entry, error) {
 
 // List yields the entries of a kind in a namespace, in no particular order. The sequence ends after an error.
 func List(tx *kv.Tx, kind, namespace string) iter.Seq2[Entry, error] {
-	return list(tx, kind, kv.K("entry", kind, namespace))
+	return list(tx, kv.K("entry", kind, namespace))
 }
 
 // ListAll yields the entries of a kind in all namespaces, like [List].
 func ListAll(tx *kv.Tx, kind string) iter.Seq2[Entry, error] {
-	return list(tx, kind, kv.K("entry", kind))
+	return list(tx, kv.K("entry", kind))
 }
 
-func list(tx *kv.Tx, kind string, prefix kv.Key) iter.Seq2[Entry, error] {
+func list(tx *kv.Tx, prefix kv.Key) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		for item, err := range tx.Scan(prefix) {
 			var entry Entry
 			if err == nil {
-				parts := item.Key.Parts()
-				ref := Ref{Kind: kind, Namespace: parts[len(parts)-2], Name: parts[len(parts)-1]}
-				entry, err = decode(ref, item.Value, item.Rev)
+				entry, err = EntryOf(item)
 			}
 			if !yield(entry, err) || err != nil {
 				return
 			}
 		}
 	}
+}
+
+// EntryOf decodes a record below [Prefix].
+func EntryOf(item kv.Item) (Entry, error) {
+	parts := item.Key.Parts()
+	if len(parts) != 4 {
+		return Entry{}, fmt.Errorf("%w: %v is not the key of an entry", kv.ErrBadKey, item.Key)
+	}
+	return decode(Ref{Kind: parts[1], Namespace: parts[2], Name: parts[3]}, item.Value, item.Rev)
 }
 
 // Destroy destroys a version in any state. It deletes the version's key and material, and keeps the public part. The error is

@@ -15,8 +15,9 @@ import (
 )
 
 func main() {
+	gctuning.RespectContainerLimit()
 	if os.Getenv("GOGC") == "" {
-		gctuning.Start()
+		gctuning.Start(heapBudget())
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := cli.Run(ctx, withDaemon(cli.Env{
@@ -24,4 +25,12 @@ func main() {
 	}))
 	stop()
 	os.Exit(code)
+}
+
+// heapBudget returns the size in bytes to which the heap may grow under load. docs/reference/performance.md has the resulting memory.
+func heapBudget() uint64 {
+	if len(os.Args) > 1 && os.Args[1] == "server" {
+		return 64 << 20
+	}
+	return 12 << 20
 }

@@ -1,13 +1,13 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"iter"
 	"slices"
-	"cmp"
 
 	"golang.org/x/mod/sumdb/tlog"
 

@@ -12,12 +12,11 @@ import (
 // WithSameKey returns the other credentials of the same broker whose active version has this API key, in all namespaces. Limits and halts
 // apply to a credential's name, so they do not cover the orders of its duplicates.
 func (s *Store) WithSameKey(ctx context.Context, stored Credential, values Values) ([]Handle, error) {
-	const field = "api_key"
 	profile, err := s.profiles.Get(stored.Profile)
 	if err != nil || !profile.SupportsTrading() {
 		return nil, err
 	}
-	all, err := s.ListAll(ctx)
+	all, err := s.withSimilarKey(ctx, values[apiKeyField].Reveal())
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +32,7 @@ func (s *Store) WithSameKey(ctx context.Context, stored Credential, values Value
 		if err != nil {
 			return nil, err
 		}
-		if subtle.ConstantTimeCompare(fields[field].Reveal(), values[field].Reveal()) == 1 {
+		if subtle.ConstantTimeCompare(fields[apiKeyField].Reveal(), values[apiKeyField].Reveal()) == 1 {
 			same = append(same, other.Handle)
 		}
 		fields.Wipe()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"iter"
 	"maps"
 	"slices"
@@ -23,6 +24,7 @@ import (
 type Store struct {
 	db       *kv.DB
 	profiles *broker.Registry
+	index    index
 
 	mu    sync.RWMutex
 	cache map[Handle]signer // guarded by mu
@@ -30,7 +32,7 @@ type Store struct {
 
 // New returns a store for the credentials in db. Call [Store.Run] to keep its cache up to date.
 func New(db *kv.DB, profiles *broker.Registry) *Store {
-	return &Store{db: db, profiles: profiles, cache: map[Handle]signer{}}
+	return &Store{db: db, profiles: profiles, index: index{records: db.Follow(keystore.Prefix(Kind)), seed: maphash.MakeSeed()}, cache: map[Handle]signer{}}
 }
 
 // Create stores a new credential, whose first version is active. Its errors include [ErrExists], [ErrInvalid],
@@ -249,12 +251,7 @@ func (s *Store) list(ctx context.Context, entries func(*kv.Tx) iter.Seq2[keystor
 			if err != nil {
 				return err
 			}
-			namespace, err1 := identity.ParseName(entry.Ref.Namespace)
-			name, err2 := identity.ParseName(entry.Ref.Name)
-			if err := errors.Join(err1, err2); err != nil {
-				return err
-			}
-			c, err := fromEntry(Handle{namespace, name}, entry)
+			c, err := fromListedEntry(entry)
 			if err != nil {
 				return err
 			}
@@ -264,6 +261,15 @@ func (s *Store) list(ctx context.Context, entries func(*kv.Tx) iter.Seq2[keystor
 	})
 	slices.SortFunc(out, func(a, b Credential) int { return strings.Compare(a.Handle.String(), b.Handle.String()) })
 	return out, err
+}
+
+func fromListedEntry(entry keystore.Entry) (Credential, error) {
+	namespace, err1 := identity.ParseName(entry.Ref.Namespace)
+	name, err2 := identity.ParseName(entry.Ref.Name)
+	if err := errors.Join(err1, err2); err != nil {
+		return Credential{}, err
+	}
+	return fromEntry(Handle{namespace, name}, entry)
 }
 
 // Reveal returns the secret fields of a version, or of the active version if number is 0. The caller must have checked the action

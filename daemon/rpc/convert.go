@@ -2,10 +2,8 @@ package rpc
 
 import (
 	"cmp"
-	"encoding/base64"
 	"fmt"
 	"slices"
-	"strings"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/access"
@@ -19,37 +17,6 @@ import (
 
 // ErrField means that a field of the request has an invalid or unknown value.
 var ErrField = problem.Public(problem.InvalidArgument, "invalid request field")
-
-// The number of items on a page of a list.
-const (
-	defaultPage = 100
-	maxPage     = 1000
-)
-
-// Paginate sorts items by name and returns the page that begins after token. next is the token of the page after it, or empty.
-func Paginate[T any](items []T, size uint32, token string, name func(T) string) (some []T, next string, err error) {
-	slices.SortFunc(items, func(a, b T) int { return strings.Compare(name(a), name(b)) })
-	if token != "" {
-		after, err := base64.RawURLEncoding.DecodeString(token)
-		if err != nil {
-			return nil, "", fmt.Errorf("%w: page_token must come from an earlier response of the same method", ErrField)
-		}
-		from, found := slices.BinarySearchFunc(items, string(after), func(item T, after string) int { return strings.Compare(name(item), after) })
-		if found {
-			from++
-		}
-		items = items[from:]
-	}
-	count := int(size)
-	if count == 0 || count > maxPage {
-		count = defaultPage
-	}
-	if len(items) > count {
-		next = base64.RawURLEncoding.EncodeToString([]byte(name(items[count-1])))
-		items = items[:count]
-	}
-	return items, next, nil
-}
 
 var principalKindPairs = []enumPair[warderv1.PrincipalKind, identity.Kind]{
 	{warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR, identity.Operator},

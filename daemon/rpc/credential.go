@@ -39,11 +39,12 @@ type credentialService struct {
 	policies    *policy.Store
 	tokens      *token.Service
 	clock       func() time.Time
+	listings    *listings
 }
 
 // NewCredentialService returns warder.v1.CredentialService.
 func NewCredentialService(credentials *credential.Store, controls *risk.Controls, policies *policy.Store, tokens *token.Service, clock func() time.Time) *Service {
-	s := credentialService{credentials, controls, policies, tokens, clock}
+	s := credentialService{credentials, controls, policies, tokens, clock, newListings()}
 	return NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, Rows{
 		"PutCredential":            {Action: policy.CredentialWrite, Callers: registered, Limit: write, Resolve: TargetByName(policy.Credential)},
 		"ListCredentials":          {Action: policy.CredentialRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: NamespaceTarget},
@@ -77,19 +78,27 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 }
 
 func (s credentialService) ListCredentials(ctx context.Context, request *warderv1.ListCredentialsRequest) (*warderv1.ListCredentialsResponse, error) {
-	all, err := s.credentials.List(ctx, AuthorizedResource(ctx).Namespace)
+	namespace := AuthorizedResource(ctx).Namespace
+	names, more, err := s.listings.page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return s.credentials.Names(ctx, namespace) })
 	if err != nil {
 		return nil, err
 	}
-	name := func(c credential.Credential) string { return c.Handle.Name.String() }
-	some, next, err := Paginate(all, request.GetPageSize(), request.GetPageToken(), name)
-	for i, size := 0, 0; i < len(some); i++ { // the names of one credential's fields can have 1 MiB in all its versions
-		if size += proto.Size(fromCredential(some[i])); size > maxPageBytes && i > 0 {
-			some, next, err = Paginate(some, uint32(i), "", name)
+	response, size := &warderv1.ListCredentialsResponse{}, 0
+	for i, name := range names {
+		stored, err := s.credentials.Get(ctx, credential.Handle{Namespace: namespace, Name: identity.MustName(name)})
+		if errors.Is(err, credential.ErrNotFound) { // deleted since the first page
+			continue
+		} else if err != nil {
+			return nil, err
 		}
+		message := fromCredential(stored)
+		if size += proto.Size(message); size > maxPageBytes && i > 0 { // the names of one credential's fields can have 1 MiB in all its versions
+			names, more = names[:i], true
+			break
+		}
+		response.Credentials = append(response.Credentials, message)
 	}
-	response := &warderv1.ListCredentialsResponse{Credentials: convertAll(some, fromCredential), NextPageToken: next}
-	if err == nil && next == "" && request.GetWithOtherNamespaces() {
+	if response.NextPageToken = s.listings.token(names, more); !more && request.GetWithOtherNamespaces() {
 		response.OtherNamespaces, err = s.otherNamespaces(ctx)
 	}
 	return response, err
@@ -100,17 +109,11 @@ func (s credentialService) otherNamespaces(ctx context.Context) (names []string,
 	if CallerOf(ctx).Principal.Namespace != systemNamespace() { // the others cannot leave their namespace
 		return nil, nil
 	}
-	all, err := s.credentials.ListAll(ctx)
-	seen := map[identity.Name]bool{AuthorizedResource(ctx).Namespace: true}
-	for _, c := range all {
-		namespace := c.Handle.Namespace
-		if !seen[namespace] && Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Namespace, Namespace: namespace}) {
-			names = append(names, namespace.String())
-		}
-		seen[namespace] = true
-	}
-	slices.Sort(names)
-	return names, err
+	names, err = s.credentials.Namespaces(ctx)
+	return slices.DeleteFunc(names, func(name string) bool {
+		namespace := identity.MustName(name)
+		return namespace == AuthorizedResource(ctx).Namespace || !Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Namespace, Namespace: namespace})
+	}), err
 }
 
 func (s credentialService) GetCredential(ctx context.Context, _ *warderv1.GetCredentialRequest) (*warderv1.GetCredentialResponse, error) {

@@ -1,7 +1,9 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -20,11 +22,12 @@ type identityService struct {
 	authority   *pki.Authority
 	sessions    *session.Store
 	trustDomain string
+	listings    *listings
 }
 
 // NewIdentityService returns warder.v1.IdentityService.
 func NewIdentityService(identities *registry.Registry, authority *pki.Authority, sessions *session.Store, trustDomain string) *Service {
-	s := identityService{identities, authority, sessions, trustDomain}
+	s := identityService{identities, authority, sessions, trustDomain, newListings()}
 	return NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, Rows{
 		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: registered, Limit: admin, Resolve: identityTargetWithGroups},
 		"GetIdentity":       {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: identityTarget},
@@ -76,10 +79,28 @@ func (s identityService) ListIdentities(ctx context.Context, request *warderv1.L
 			return nil, err
 		}
 	}
-	all := s.identities.List(AuthorizedResource(ctx).Namespace, kind)
-	some, next, err := Paginate(all, request.GetPageSize(), request.GetPageToken(), func(i registry.Identity) string { return i.Principal.String() })
-	listed := convertAll(some, func(i registry.Identity) *warderv1.Identity { return fromIdentity(s.trustDomain, i) })
-	return &warderv1.ListIdentitiesResponse{Identities: listed, NextPageToken: next}, err
+	namespace := AuthorizedResource(ctx).Namespace
+	names, more, err := s.listings.page(fmt.Sprint(namespace, " ", kind), request.GetPageSize(), request.GetPageToken(), func() (names []string, _ error) {
+		for one := range s.identities.All() {
+			if p := one.Principal; p.Namespace == namespace && (kind == 0 || p.Kind == kind) {
+				names = append(names, p.String())
+			}
+		}
+		return names, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListIdentitiesResponse{NextPageToken: s.listings.token(names, more)}
+	for _, name := range names {
+		principal, _ := identity.ParsePrincipal(name) // the name of a registered identity
+		one, err := s.identities.Get(principal)
+		if err != nil {
+			return nil, cmp.Or(s.identities.Problem(), err)
+		}
+		response.Identities = append(response.Identities, fromIdentity(s.trustDomain, one))
+	}
+	return response, nil
 }
 
 func (s identityService) SetIdentityGroups(ctx context.Context, request *warderv1.SetIdentityGroupsRequest) (*warderv1.SetIdentityGroupsResponse, error) {

@@ -8,14 +8,18 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/access"
 	"warder/daemon/device"
+	"warder/daemon/identity"
 	"warder/daemon/policy"
 )
 
-type keyService struct{ keys *device.Keys }
+type keyService struct {
+	keys     *device.Keys
+	listings *listings
+}
 
 // NewKeyService returns warder.v1.KeyService.
 func NewKeyService(keys *device.Keys) *Service {
-	s := keyService{keys}
+	s := keyService{keys, newListings()}
 	return NewService[warderv1connect.KeyServiceHandler](warderv1connect.NewKeyServiceHandler, s, Rows{
 		"CreateKey":         {Action: policy.KeyCreate, Callers: registered, Limit: write, Resolve: createKeyTarget},
 		"ListKeys":          {Action: policy.KeyRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: NamespaceTarget},
@@ -33,12 +37,23 @@ func (s keyService) CreateKey(ctx context.Context, _ *warderv1.CreateKeyRequest)
 }
 
 func (s keyService) ListKeys(ctx context.Context, request *warderv1.ListKeysRequest) (*warderv1.ListKeysResponse, error) {
-	all, err := s.keys.List(ctx, AuthorizedResource(ctx).Namespace)
+	namespace := AuthorizedResource(ctx).Namespace
+	names, more, err := s.listings.page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
+		all, err := s.keys.List(ctx, namespace)
+		return convertAll(all, func(k device.Key) string { return k.Name.String() }), err
+	})
 	if err != nil {
 		return nil, err
 	}
-	some, next, err := Paginate(all, request.GetPageSize(), request.GetPageToken(), func(k device.Key) string { return k.Name.String() })
-	return &warderv1.ListKeysResponse{Keys: convertAll(some, fromKey), NextPageToken: next}, err
+	response := &warderv1.ListKeysResponse{NextPageToken: s.listings.token(names, more)}
+	for _, name := range names {
+		key, err := s.keys.Get(ctx, namespace, identity.MustName(name))
+		if err != nil {
+			return nil, err
+		}
+		response.Keys = append(response.Keys, fromKey(key))
+	}
+	return response, nil
 }
 
 func (s keyService) GetKey(ctx context.Context, _ *warderv1.GetKeyRequest) (*warderv1.GetKeyResponse, error) {

@@ -46,7 +46,7 @@ func (s riskService) resolveScope(ctx context.Context, scope risk.Scope) (found 
 	if !scope.Credential.IsZero() {
 		return s.resolveCredential(ctx, credential.Handle{Namespace: scope.Namespace, Name: scope.Credential}, scope.Broker)
 	}
-	all, err := s.credentials.ListAll(ctx)
+	all, err := s.credentials.ListWithHosts(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -54,8 +54,8 @@ func (s riskService) resolveScope(ctx context.Context, scope risk.Scope) (found 
 	noMatch := errNoMatch
 	for _, c := range all {
 		profile, err := s.profiles.Get(c.Profile)
-		if err != nil || len(profile.Hosts) == 0 { // no request can be sent with it
-			continue
+		if err != nil {
+			return nil, err
 		}
 		if maySuggest(CallerOf(ctx), c.Handle.Namespace) {
 			namespaces = append(namespaces, c.Handle.Namespace.String())

@@ -1,57 +1,65 @@
-// Package gctuning makes garbage collections rare while a process is busy.
+// Package gctuning sizes a process's heap.
 //
-// Warder's heap is small. With Go's default setting, a node with 1,000 orders per second collects garbage every second.
-// Each collection delays about ten orders. So this package raises GOGC under load, and lowers it when the load ends.
-// GOMEMLIMIT still applies.
+// Each garbage collection delays about ten orders. So this package raises GOGC under load, as far as a budget for the heap allows, and lowers
+// it when the load ends. It also keeps the heap within a container's memory limit.
 package gctuning
 
 import (
+	"math"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 const (
-	// startupTime delays the tuning, so that short commands and starting nodes need no extra memory.
-	startupTime = 10 * time.Second
-
 	// The intended time between two collections. Go collects at least every two minutes.
 	minInterval = 10 * time.Second
 	maxInterval = time.Minute
 
-	// The range of GOGC.
+	// The range of GOGC. It is below the default only if the heap would exceed its budget.
+	minPercent     = 50
 	defaultPercent = 100
 	maxPercent     = 800
-	// A raised GOGC must not let the heap grow beyond maxHeap bytes.
-	maxHeap = 256 << 20
 )
 
-// Start adjusts GOGC after each collection, for the rest of the process's life. Only package main calls it.
-func Start() { time.AfterFunc(startupTime, func() { adjustAfterNextCollection(defaultPercent) }) }
+// RespectContainerLimit sets Go's memory limit to three quarters of the limit of the process's control group, unless GOMEMLIMIT is set. The
+// rest is for mapped files, and for the process with the HSM's library. Only package main calls it.
+func RespectContainerLimit() {
+	if limit, err := memlimit.FromCgroup(); err == nil && limit < math.MaxInt64 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(limit / 4 * 3))
+	}
+}
 
-func adjustAfterNextCollection(percent uint64) {
+// Start adjusts GOGC after each collection, for the rest of the process's life. The heap stays within budget bytes, unless the live objects
+// take more than two thirds of that. Only package main calls it.
+func Start(budget uint64) { adjustAfterNextCollection(defaultPercent, budget) }
+
+func adjustAfterNextCollection(percent, budget uint64) {
 	// Nothing refers to this object, so its cleanup runs after the next collection.
 	// It must contain a pointer: Go may delay the cleanup of a tiny object without pointers.
 	runtime.AddCleanup(new(*byte), func(previous time.Time) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		metrics.Read(live)
-		next := nextPercent(percent, time.Since(previous), live[0].Value.Uint64())
+		next := nextPercent(percent, time.Since(previous), live[0].Value.Uint64(), budget)
 		if next != percent {
 			debug.SetGCPercent(int(next))
 		}
-		adjustAfterNextCollection(next)
+		adjustAfterNextCollection(next, budget)
 	}, time.Now())
 }
 
 // nextPercent returns the new GOGC. interval is the time between the last two collections.
-func nextPercent(percent uint64, interval time.Duration, liveBytes uint64) uint64 {
+func nextPercent(percent uint64, interval time.Duration, liveBytes, budget uint64) uint64 {
 	switch {
 	case interval < minInterval:
 		percent *= 2
 	case interval > maxInterval:
 		percent /= 2
 	}
-	maxGarbage := maxHeap - min(liveBytes, maxHeap)
-	return max(defaultPercent, min(percent, maxPercent, 100*maxGarbage/max(liveBytes, 1)))
+	maxGarbage := budget - min(liveBytes, budget)
+	return max(minPercent, min(max(percent, defaultPercent), maxPercent, 100*maxGarbage/max(liveBytes, 1)))
 }

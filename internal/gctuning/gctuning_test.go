@@ -19,16 +19,17 @@ func TestNextPercent(t *testing.T) {
 		{"idle", 2 * time.Minute, 100, 32, 100},
 		{"busy with a tiny heap", time.Second, 800, 0, 800},
 		{"busy with a growing heap", time.Second, 800, 64, 300},
-		{"busy with a large heap", time.Second, 800, 1024, 100},
+		{"busy with a large heap", time.Second, 800, 1024, 50},
+		{"after the heap has shrunk", 30 * time.Second, 50, 32, 100},
 	} {
-		if got := nextPercent(c.percent, c.interval, c.liveMiB<<20); got != c.want {
+		if got := nextPercent(c.percent, c.interval, c.liveMiB<<20, 256<<20); got != c.want {
 			t.Errorf("%s: GOGC is %d, want %d", c.name, got, c.want)
 		}
 	}
 }
 
 func TestFrequentCollectionsRaiseGOGC(t *testing.T) {
-	adjustAfterNextCollection(defaultPercent)
+	Start(256 << 20)
 	gogc := []metrics.Sample{{Name: "/gc/gogc:percent"}}
 	for range 10_000 {
 		runtime.GC()

@@ -146,7 +146,7 @@ func (db *DB) tryUpdate(ctx context.Context, fn func(*Tx) error) (again bool, er
 // awaitNewKey waits until the node's active data key differs from used.Active(). It then returns (true, stale).
 // After newKeyWait, it gives up and returns (false, stale).
 func (db *DB) awaitNewKey(ctx context.Context, used *keyring.Keyring, stale error) (again bool, err error) {
-	keyringChanged := db.watch(func([]Target) bool { return false }) // only Wake signals this watcher
+	keyringChanged := db.watch(func([]Target) bool { return false }, nil) // only Wake signals this watcher
 	defer keyringChanged.Close()
 	timeout := time.NewTimer(newKeyWait)
 	defer timeout.Stop()

@@ -9,9 +9,10 @@ import (
 
 // Watcher signals that records may have changed. The user must close it.
 type Watcher struct {
-	c     chan struct{}
-	wants func([]Target) bool // reports whether a change of these targets is signalled
-	stop  func()
+	c      chan struct{}
+	wants  func([]Target) bool // reports whether a change of these targets is signalled
+	record func([]Target)      // if it is not nil, it gets each change before the signal
+	stop   func()
 
 	changes atomic.Uint64 // number of signals, including those that the channel has merged
 	seen    atomic.Uint64 // how many signals the caller's cache of the records reflects
@@ -39,6 +40,9 @@ func (w *Watcher) notify(touched []Target) {
 	if touched != nil && !w.wants(touched) {
 		return
 	}
+	if w.record != nil {
+		w.record(touched)
+	}
 	w.changes.Add(1)
 	select {
 	case w.c <- struct{}{}:
@@ -48,9 +52,12 @@ func (w *Watcher) notify(touched []Target) {
 
 // Watch watches the records and counters at or below the prefixes. The zero Key stands for everything, the keyring included. A
 // sealed node signals every change, because it cannot blind the prefixes.
-func (db *DB) Watch(prefixes ...Key) *Watcher {
+func (db *DB) Watch(prefixes ...Key) *Watcher { return db.watch(db.below(prefixes...), nil) }
+
+// below returns a function that reports whether one of some rows may be at or below the prefixes.
+func (db *DB) below(prefixes ...Key) func([]Target) bool {
 	var blinded atomic.Pointer[[]string] // the prefixes' paths; nil as long as the node has been sealed
-	return db.watch(func(touched []Target) bool {
+	return func(touched []Target) bool {
 		if slices.ContainsFunc(prefixes, func(prefix Key) bool { return prefix.parts == 0 }) {
 			return true
 		}
@@ -69,16 +76,16 @@ func (db *DB) Watch(prefixes ...Key) *Watcher {
 		return slices.ContainsFunc(touched, func(t Target) bool {
 			return !t.Space.hasSingleRow() && slices.ContainsFunc(*paths, func(path string) bool { return strings.HasPrefix(t.Path, path) })
 		})
-	})
+	}
 }
 
 // WatchKeyring watches the sealed keyring. It also works on a sealed node.
 func (db *DB) WatchKeyring() *Watcher {
-	return db.watch(func(touched []Target) bool { return slices.Contains(touched, Target{Space: SpaceKeyring}) })
+	return db.watch(func(touched []Target) bool { return slices.Contains(touched, Target{Space: SpaceKeyring}) }, nil)
 }
 
-func (db *DB) watch(wants func([]Target) bool) *Watcher {
-	w := &Watcher{c: make(chan struct{}, 1), wants: wants}
+func (db *DB) watch(wants func([]Target) bool, record func([]Target)) *Watcher {
+	w := &Watcher{c: make(chan struct{}, 1), wants: wants, record: record}
 	stopObserving := db.store.observe(w.notify)
 	db.mu.Lock()
 	defer db.mu.Unlock()

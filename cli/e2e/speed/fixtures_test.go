@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -136,14 +137,20 @@ var secretValue = base64.StdEncoding.EncodeToString([]byte(strings.Repeat("x", 1
 // fill stores credentials until their number is the given one. The connections must belong to the operator.
 func (w *credentialWriter) fill(t testing.TB, conns []*rawhttp.Conn, total int) {
 	t.Helper()
-	const perSecond = 4500 // a node accepts 5,000 changes per second from one caller
+	fill(t, conns, total-int(w.count.Load()), 4500, w.request) // a node accepts 5,000 changes per second from one caller
+}
+
+// fill sends a number of requests, at most perSecond of them in a second.
+func fill(t testing.TB, conns []*rawhttp.Conn, count, perSecond int, request requestFunc) {
+	t.Helper()
+	var sent atomic.Int64
 	var all sync.WaitGroup
 	for _, conn := range conns {
 		all.Go(func() {
-			for tick := time.Tick(time.Duration(len(conns)) * time.Second / perSecond); w.count.Load() < int64(total); <-tick {
-				conn.Request = w.request(0)
+			for tick := time.Tick(time.Duration(len(conns)) * time.Second / time.Duration(perSecond)); sent.Add(1) <= int64(count); <-tick {
+				conn.Request = request(0)
 				if err := send(conn); err != nil {
-					t.Errorf("store a credential: %v", err)
+					t.Errorf("fill the node: %v", err)
 					return
 				}
 			}
@@ -153,4 +160,12 @@ func (w *credentialWriter) fill(t testing.TB, conns []*rawhttp.Conn, total int) 
 	if t.Failed() {
 		t.FailNow()
 	}
+}
+
+// loadCertificate reads the certificate in a folder that "warder identity create --out" has written.
+func loadCertificate(t testing.TB, dir string) *tls.Certificate {
+	t.Helper()
+	certificate, err := tls.LoadX509KeyPair(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem"))
+	expectNoError(t, err)
+	return &certificate
 }

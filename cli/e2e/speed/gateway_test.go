@@ -29,11 +29,11 @@ func TestGateway(t *testing.T) {
 		if route.agent == nil {
 			route.conns = dialExchange(t, exchange, certificate, gatewayConnections)
 		} else {
-			route.conns = dialPlain(t, route.agent.address, gatewayConnections, func(conn net.Conn) (net.Conn, error) { return conn, nil })
+			route.dialAgent(t)
 		}
 	}
 	requests := []exchangeRequest{
-		{"order", "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.001&price=50000&"},
+		limitOrder,
 		{"read", "GET", "/api/v3/account", ""},
 	}
 	measureLatency(t, routes, requests, 1000)
@@ -41,6 +41,8 @@ func TestGateway(t *testing.T) {
 }
 
 const gatewayConnections = 64
+
+var limitOrder = exchangeRequest{"order", "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.001&price=50000&"}
 
 // route is a way to the exchange.
 type route struct {
@@ -50,6 +52,8 @@ type route struct {
 	base   string  // what comes before the path
 	server *server // the node, or the exchange itself
 	agent  *server // nil for the direct way
+
+	contextFile string // of the agent
 }
 
 // newRoute starts a node, and an agent for one bot. lines are added to the node's configuration.
@@ -76,8 +80,13 @@ func leaseRoute(t *testing.T, name string, cluster *testcluster.Cluster, context
 	agent := testcluster.StartAgent(t, contextFile)
 	return &route{
 		name: name, key: apiKey{lease["api_key"], lease["secret"]}, base: "/https://" + exchangeHost,
-		server: nodeServer(cluster.Nodes[0]), agent: &server{address: agent.Address, pid: agent.PID},
+		server: nodeServer(cluster.Nodes[0]), agent: &server{address: agent.Address, pid: agent.PID}, contextFile: contextFile,
 	}
+}
+
+func (r *route) dialAgent(t testing.TB) {
+	t.Helper()
+	r.conns = dialPlain(t, r.agent.address, gatewayConnections, func(conn net.Conn) (net.Conn, error) { return conn, nil })
 }
 
 // measure sends requests, and also returns the agent's CPU time for each in µs.

@@ -36,16 +36,16 @@ func (n *Node) Metric(t testing.TB, name string) float64 {
 }
 
 // ResidentMemory returns the memory of the process (VmRSS), in bytes. It includes pages of mapped files.
-func (n *Node) ResidentMemory(t testing.TB) int64 { return n.readMemoryStat(t, "VmRSS:") }
+func (n *Node) ResidentMemory(t testing.TB) int64 { return readMemoryStat(t, n.PID(), "VmRSS:") }
 
 // AnonymousMemory returns the memory of the process without mapped files (RssAnon), in bytes. The kernel can free pages of
 // mapped files at any time.
-func (n *Node) AnonymousMemory(t testing.TB) int64 { return n.readMemoryStat(t, "RssAnon:") }
+func (n *Node) AnonymousMemory(t testing.TB) int64 { return readMemoryStat(t, n.PID(), "RssAnon:") }
 
 // readMemoryStat reads a field of /proc/PID/status, which is in KiB.
-func (n *Node) readMemoryStat(t testing.TB, field string) int64 {
+func readMemoryStat(t testing.TB, pid int, field string) int64 {
 	t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID()))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,4 +59,9 @@ func (n *Node) readMemoryStat(t testing.TB, field string) int64 {
 		t.Fatal(err)
 	}
 	return kib << 10
+}
+
+// Memory returns the highest resident memory that a process has had (VmHWM), and its present memory without mapped files, in bytes.
+func Memory(t testing.TB, pid int) (highest, anonymous int64) {
+	return readMemoryStat(t, pid, "VmHWM:"), readMemoryStat(t, pid, "RssAnon:")
 }

@@ -10,16 +10,17 @@ import (
 	"warder/cli/internal/failure"
 )
 
-// maxPages limits how many pages of a list are read. A page has 100 items by default.
-const maxPages = 1000
+// maxPages limits how many pages of a list are read, and pageSize is the largest number of items that a node puts on a page.
+const maxPages, pageSize = 1000, 1000
 
 type pagedResponse interface {
 	proto.Message
 	GetNextPageToken() string
 }
 
-// FetchAllPages requests all pages of a list and merges them into one response. It sets the request's field page_token.
+// FetchAllPages requests all pages of a list and merges them into one response. It sets the request's fields page_size and page_token.
 func FetchAllPages[Request proto.Message, Page pagedResponse](ctx context.Context, list func(context.Context, Request) (Page, error), request Request) (Page, error) {
+	setField(request, "page_size", uint32(pageSize))
 	all, err := list(ctx, request)
 	for pages := 0; err == nil && all.GetNextPageToken() != ""; pages++ {
 		if pages == maxPages {
@@ -34,9 +35,9 @@ func FetchAllPages[Request proto.Message, Page pagedResponse](ctx context.Contex
 	return all, err
 }
 
-func setField(message proto.Message, name protoreflect.Name, value string) {
+func setField(message proto.Message, name protoreflect.Name, value any) {
 	reflected := message.ProtoReflect()
-	reflected.Set(reflected.Descriptor().Fields().ByName(name), protoreflect.ValueOfString(value))
+	reflected.Set(reflected.Descriptor().Fields().ByName(name), protoreflect.ValueOf(value))
 }
 
 // ReceiveAll calls handle for each message of a stream, and closes the stream. err is the error of the call that opened it.

@@ -64,7 +64,7 @@ func (k Key) expiresSoon(now time.Time) bool {
 
 // ExpiringSoon returns the enabled identities whose newest certificate expires soon or has expired recently, sorted by expiry.
 func (r *Registry) ExpiringSoon(now time.Time) (found []Identity) {
-	for _, one := range *r.Current() {
+	for one := range r.All() {
 		if newest, ok := one.NewestKey(); ok && one.State == Enabled && newest.expiresSoon(now) {
 			found = append(found, one)
 		}
@@ -111,7 +111,7 @@ const recoveryShown = 30 * 24 * time.Hour
 // RecentlyRecovered returns the identities that got a certificate over a node's local socket in the last 30 days, the latest first. It
 // includes identities that were revoked or disabled since.
 func (r *Registry) RecentlyRecovered(now time.Time) (found []Identity) {
-	for _, one := range *r.Current() {
+	for one := range r.All() {
 		if one.Recovered != nil && now.Sub(one.Recovered.At) < recoveryShown {
 			found = append(found, one)
 		}

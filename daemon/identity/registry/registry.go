@@ -6,15 +6,12 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"iter"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"warder/daemon/cache"
 	"warder/daemon/identity"
-	"warder/daemon/kvread"
 	"warder/daemon/problem"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -105,8 +102,6 @@ type Registry struct {
 	guard ChangeGuard
 }
 
-type byPrincipal map[identity.Principal]Identity
-
 // New returns the registry that is stored in db. It is empty until Run, Reload or a change has loaded it. A nil guard allows
 // every change.
 func New(db *kv.DB, clock func() time.Time, guard ChangeGuard) *Registry {
@@ -114,29 +109,15 @@ func New(db *kv.DB, clock func() time.Time, guard ChangeGuard) *Registry {
 		guard = func(_ *kv.Tx, _ identity.Principal, change func() error) error { return change() }
 	}
 	r := &Registry{db: db, clock: clock, guard: guard}
-	r.View = cache.NewView(db.Watch(recordPrefix()), r.readAll, errors.New("the identities have not been loaded yet"))
+	l := &loader{records: db.Follow(recordPrefix())}
+	r.View = cache.NewView(l.records.Watcher, l.read, errors.New("the identities have not been loaded yet"))
 	return r
-}
-
-func (r *Registry) readAll(ctx context.Context) (*byPrincipal, error) {
-	found, err := kvread.View(ctx, r.db, func(tx *kv.Tx) ([]Identity, error) { return scanTx(tx, recordPrefix()) })
-	all := make(byPrincipal, len(found))
-	for _, one := range found {
-		all[one.Principal] = one
-	}
-	return &all, err
 }
 
 func recordPrefix() kv.Key { return kv.K("identity") }
 
 func recordKey(p identity.Principal) kv.Key {
 	return kv.K("identity", p.Namespace.String(), p.Kind.String(), p.Name.String())
-}
-
-// Lookup returns an identity from memory. ok is false if the principal is not registered.
-func (r *Registry) Lookup(p identity.Principal) (found Identity, ok bool) {
-	found, ok = (*r.Current())[p]
-	return found, ok
 }
 
 // Get returns an identity from memory, or ErrNotFound if the principal is not registered.
@@ -150,17 +131,14 @@ func (r *Registry) Get(p identity.Principal) (Identity, error) {
 
 // List returns the identities of a namespace, sorted by principal. If kind is not 0, it returns only those of that kind.
 func (r *Registry) List(namespace identity.Name, kind identity.Kind) (found []Identity) {
-	for p, one := range *r.Current() {
-		if p.Namespace == namespace && (kind == 0 || p.Kind == kind) {
+	for one := range r.All() {
+		if p := one.Principal; p.Namespace == namespace && (kind == 0 || p.Kind == kind) {
 			found = append(found, one)
 		}
 	}
 	slices.SortFunc(found, func(a, b Identity) int { return strings.Compare(a.Principal.String(), b.Principal.String()) })
 	return found
 }
-
-// All returns the identities of all namespaces, in no particular order.
-func (r *Registry) All() iter.Seq[Identity] { return maps.Values(*r.Current()) }
 
 // ListTx returns a namespace's identities of one kind as part of a transaction. The transaction commits only if no such
 // identity was changed, added or removed since.
@@ -174,14 +152,13 @@ func ListOperatorsTx(tx *kv.Tx) ([]Identity, error) {
 	return slices.DeleteFunc(all, func(i Identity) bool { return i.Principal.Kind != identity.Operator }), err
 }
 
-// scanTx leaves out records that it cannot decode, because they are damaged or in a newer format.
-// Such an identity is refused, and all others can still authenticate.
+// scanTx leaves out the records that decodeItem refuses.
 func scanTx(tx *kv.Tx, prefix kv.Key) (found []Identity, err error) {
 	for item, err := range tx.Scan(prefix) {
 		if err != nil {
 			return nil, err
 		}
-		if one, err := decode(item.Value, item.Rev); err == nil && recordKey(one.Principal) == item.Key {
+		if one, ok := decodeItem(&item); ok {
 			found = append(found, one)
 		}
 	}
