@@ -18,7 +18,11 @@ func TestThrottlingNearAFullDisk(t *testing.T) {
 	ask := func(change func(*access.Operation)) error {
 		operation := reveal()
 		change(operation)
-		grant, err := v.ask(t, operation, v.header)
+		headers := []string{v.header}
+		if !operation.NeedsToken {
+			headers = nil
+		}
+		grant, err := v.ask(t, operation, headers...)
 		if err == nil {
 			grant.Release()
 		}
@@ -41,7 +45,7 @@ func TestThrottlingNearAFullDisk(t *testing.T) {
 			return access.Target{Resource: credential, MayExit: true}, nil
 		}
 	}
-	if count := throttled(exit) + throttled(func(o *access.Operation) { o.Action = policy.TradingHalt }); count > 0 {
+	if count := throttled(exit) + throttled(func(o *access.Operation) { o.Action, o.NeedsToken = policy.TradingHalt, false }); count > 0 {
 		t.Errorf("%d exits and halts were throttled", count)
 	}
 	expect(t, "another class", ask(func(o *access.Operation) { o.Limit = ratelimit.Write }), nil)

@@ -20,7 +20,7 @@ import (
 // disk, because they can be computed from the segments. A log that deletes segments splits them into two files, so that it can delete the older.
 type hashFiles struct {
 	dir   string
-	isNew bool // open has created the first file
+	isNew bool         // open has created the first file
 	mu    sync.RWMutex // guards parts
 	parts []hashPart   // ascending; never empty after open
 }

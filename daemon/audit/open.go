@@ -160,7 +160,7 @@ func (l *Log) treeAt(size uint64) (verify.Tree, error) {
 
 // checkSegmentsFrom checks l.segments[first:]. tree is the Merkle tree of all earlier entries.
 func (l *Log) checkSegmentsFrom(first int, tree verify.Tree) error {
-	c := checker{log: l, tree: tree, expected: []expectedRoot{{l.mark.head, "mark"}}}
+	c := checker{log: l, tree: tree.Clone(), expected: []expectedRoot{{l.mark.head, "mark"}}}
 	if signed := l.signed.Load(); signed != nil {
 		c.expected = append(c.expected, expectedRoot{treeHead{signed.Size, signed.Root}, "checkpoint"})
 	}

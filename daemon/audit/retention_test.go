@@ -10,12 +10,13 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
+
 	"time"
 
 	"warder/api/verify"
 	"warder/daemon/audit"
 	"warder/daemon/config"
+	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -223,7 +224,7 @@ func TestDeletionCannotHideALoss(t *testing.T) {
 }
 
 func TestCrashDuringDeletion(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		r := newRetained(t)
 		var copies []string
 		closeLog(t, r.Log)
