@@ -124,6 +124,7 @@ func (e *engine) checkProtection(s *session, what string, key p11.ObjectHandle, 
 func isTrue(value []byte) bool { return len(value) > 0 && value[0] != 0 }
 
 func (e *engine) destroyObjects(s *session, objects ...p11.ObjectHandle) error {
+	e.markTPMForReload()
 	var errs []error
 	for _, o := range objects {
 		errs = append(errs, e.ctx.DestroyObject(s.handle, o))

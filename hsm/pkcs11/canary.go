@@ -21,11 +21,12 @@ const canaryBits = 2048
 // canary is a ciphertext that the token must be able to decrypt. The health check uses it, because C_GetSessionInfo succeeds on
 // some tokens that no longer work.
 type canary struct {
-	mu      sync.Mutex // guards the fields below; held while the session is in use
-	session *session
-	key     p11.ObjectHandle
-	plain   []byte
-	sealed  []byte
+	mu              sync.Mutex // guards the fields below; held while the session is in use
+	session         *session
+	key             p11.ObjectHandle // 0 if the token has neither a root key nor temporary keys
+	noTemporaryKeys bool
+	plain           []byte
+	sealed          []byte
 }
 
 var errCanary = errors.New("the HSM returned the wrong plaintext for the health check's test ciphertext")
@@ -38,14 +39,34 @@ func (e *engine) initCanary() error {
 	if err != nil {
 		return e.startupError("finding or generating an RSA key for the health check", err)
 	}
-	var last error
+	switch s := e.canary.session; {
+	case public != nil:
+		err = e.detectOAEP(&e.canary, public)
+	case e.isCloudKMS():
+		e.info.OAEP = hsm.SHA256 // it is part of the key's algorithm, and a trial would leave a key's name behind
+	default:
+		err = e.withTrialKey(s, p11.CKK_RSA, func(pair keyPair) error {
+			public, err := e.rsaPublic(s, pair.public)
+			if err != nil {
+				return err
+			}
+			return e.detectOAEP(&canary{session: s, key: pair.private}, public)
+		})
+	}
+	if err != nil {
+		return e.startupError("generating an RSA-3072 key", err)
+	}
+	return nil
+}
+
+func (e *engine) detectOAEP(c *canary, public *rsa.PublicKey) (err error) {
 	for _, h := range []hsm.Hash{hsm.SHA256, hsm.SHA1} {
-		if last = e.encryptCanary(public, h); last == nil {
+		if err = c.encrypt(e, public, h); err == nil {
 			e.info.OAEP = h
 			return nil
 		}
 	}
-	return e.startupError("decrypting with RSA-OAEP (tried SHA-256 and SHA-1)", last)
+	return e.startupError("decrypting with RSA-OAEP (tried SHA-256 and SHA-1)", err)
 }
 
 // startupError converts a PKCS#11 error to an error of package hsm during startup, when the health check cannot run yet.
@@ -68,8 +89,8 @@ func (e *engine) resetCanary() error {
 		e.canary.session = nil
 	}
 	public, err := e.chooseCanaryKey()
-	if err == nil {
-		err = e.encryptCanary(public, e.info.OAEP)
+	if err == nil && public != nil {
+		err = e.canary.encrypt(e, public, e.info.OAEP)
 	}
 	if err != nil {
 		return e.errorf(hsm.ErrUnavailable, "the token does not decrypt after logging in again (%s)", codeName(err))
@@ -78,7 +99,7 @@ func (e *engine) resetCanary() error {
 }
 
 // chooseCanaryKey selects a root key, so that the health check shows that root keys work. If there is none, it generates a key
-// that ends with the session. The caller holds canary.mu.
+// that ends with the session. If the token has no such keys, the result is nil. The caller holds canary.mu.
 func (e *engine) chooseCanaryKey() (*rsa.PublicKey, error) {
 	if e.canary.session == nil {
 		s, err := e.acquireSession()
@@ -98,34 +119,49 @@ func (e *engine) chooseCanaryKey() (*rsa.PublicKey, error) {
 			return public, nil
 		}
 	}
-	publicKey, private, err := e.generateRSA(s, canaryBits, "warder-canary", p11.CKA_DECRYPT, false)
-	if err != nil {
+	e.canary.key = 0
+	if e.canary.noTemporaryKeys {
+		return nil, nil
+	}
+	pair, err := e.generateRSA(s, canaryBits, trialLabel, p11.CKA_DECRYPT, false)
+	if classify(err) == classMechanism {
+		e.canary.noTemporaryKeys = true
+		return nil, nil
+	}
+	if err == nil {
+		e.canary.noTemporaryKeys, err = e.destroyIfOnToken(s, pair.private, pair.public)
+	}
+	if err != nil || e.canary.noTemporaryKeys {
 		return nil, err
 	}
-	e.canary.key = private
-	public, err := e.rsaPublic(s, publicKey)
-	return public, errors.Join(err, e.destroyObjects(s, publicKey))
+	e.canary.key = pair.private
+	public, err := e.rsaPublic(s, pair.public)
+	return public, errors.Join(err, e.destroyObjects(s, pair.public))
 }
 
-// encryptCanary encrypts a new secret and checks that the token decrypts it. The caller holds canary.mu.
-func (e *engine) encryptCanary(public *rsa.PublicKey, h hsm.Hash) error {
+// encrypt encrypts a new secret and checks that the token decrypts it. The caller holds mu.
+func (c *canary) encrypt(e *engine, public *rsa.PublicKey, h hsm.Hash) error {
 	plain := make([]byte, canarySize)
 	rand.Read(plain)
 	sealed, err := hsm.EncryptOAEP(public, h, plain)
 	if err != nil {
 		return err
 	}
-	e.canary.plain, e.canary.sealed = plain, sealed
-	return e.decryptCanary(h)
+	c.plain, c.sealed = plain, sealed
+	return c.decrypt(e, h)
 }
 
-// decryptCanary decrypts the canary and compares the result. The caller holds canary.mu.
-func (e *engine) decryptCanary(h hsm.Hash) error {
-	plain, err := e.decryptOAEP(e.canary.session, e.canary.key, h, e.canary.sealed)
+// decrypt decrypts the canary and compares the result. Without a key, it asks the token for random bytes. The caller holds mu.
+func (c *canary) decrypt(e *engine, h hsm.Hash) error {
+	if c.key == 0 {
+		_, err := e.ctx.GenerateRandom(c.session.handle, canarySize)
+		return err
+	}
+	plain, err := e.decryptOAEP(c.session, c.key, h, c.sealed)
 	if err != nil {
 		return err
 	}
-	if subtle.ConstantTimeCompare(plain, e.canary.plain) != 1 {
+	if subtle.ConstantTimeCompare(plain, c.plain) != 1 {
 		return errCanary
 	}
 	return nil
@@ -133,7 +169,7 @@ func (e *engine) decryptCanary(h hsm.Hash) error {
 
 // checkCanary checks that the token decrypts the test ciphertext.
 func (e *engine) checkCanary() error {
-	return e.useCanarySession("the health check", func(*session) error { return e.decryptCanary(e.info.OAEP) })
+	return e.useCanarySession("the health check", func(*session) error { return e.canary.decrypt(e, e.info.OAEP) })
 }
 
 // useCanarySession runs a check on the canary's session. If the sessions were lost, it logs in again and repeats the check.
@@ -168,8 +204,8 @@ func (e *engine) refreshCanary() {
 		return
 	}
 	public, err := e.chooseCanaryKey()
-	if err == nil {
-		err = e.encryptCanary(public, e.info.OAEP)
+	if err == nil && public != nil {
+		err = e.canary.encrypt(e, public, e.info.OAEP)
 	}
 	if err != nil {
 		e.closeSession(e.canary.session)

@@ -63,19 +63,25 @@ func serve(conn io.ReadWriter) error {
 	if err != nil {
 		return err
 	}
-	if n, _ := opOpen.requestFieldCount(); operation(first.code) != opOpen || len(first.fields) != n {
+	if n, _ := opOpen.requestFieldCount(); operation(first.code) != opOpen && operation(first.code) != opCreateToken || len(first.fields) != n {
 		return errFrame
 	}
-	e, config, err := openEngineFromFrame(first)
+	e, err := engineFromFrame(first)
 	if err != nil {
+		return writeReply(conn, first.id, nil, err)
+	}
+	if operation(first.code) == opCreateToken {
+		return writeReply(conn, first.id, nil, e.createToken())
+	}
+	defer e.close()
+	if err := e.open(); err != nil {
 		return writeReply(conn, first.id, nil, err)
 	}
 	if err := writeReply(conn, first.id, e.encodeInfo(), nil); err != nil {
 		return err
 	}
-	defer e.close()
 	var writing sync.Mutex
-	running := make(chan struct{}, config.Sessions+reservedSessions)
+	running := make(chan struct{}, e.config.Sessions+reservedSessions)
 	for {
 		request, err := readFrame(in)
 		if err != nil {
@@ -111,9 +117,17 @@ func drain(running chan struct{}) {
 
 // close finalizes the library, so that the HSM frees its sessions. It waits at most closeGrace, because the library may hang.
 func (e *engine) close() {
+	if e.ctx == nil {
+		return
+	}
 	closed := make(chan struct{})
 	go func() {
 		defer close(closed)
+		if e.tpm != nil {
+			e.tpm.mu.Lock()
+			defer e.tpm.mu.Unlock()
+			_ = e.ctx.Logout(e.login) // unloads the keys
+		}
 		_ = e.ctx.Finalize()
 	}()
 	select {
@@ -122,19 +136,16 @@ func (e *engine) close() {
 	}
 }
 
-func openEngineFromFrame(f frame) (*engine, Config, error) {
+// engineFromFrame decodes the result of openRequest.
+func engineFromFrame(f frame) (*engine, error) {
 	config := Config{Module: string(f.fields[0]), Label: string(f.fields[1]), Serial: string(f.fields[2]), Init: string(f.fields[3])}
 	if n := f.fields[5]; len(n) == 1 && n[0] >= 1 && n[0] <= maxSessions {
 		config.Sessions = int(n[0])
 	} else {
-		return nil, config, errFrame
+		return nil, errFrame
 	}
 	known, err := decodeKeySet(f.fields[6])
-	if err != nil {
-		return nil, config, err
-	}
-	e, err := openEngine(config, f.fields[4], known)
-	return e, config, err
+	return newEngine(config, f.fields[4], known), err
 }
 
 // writeReply sends the result of the request with this id to the parent.
@@ -181,6 +192,13 @@ func (e *engine) handle(r frame) (out [][]byte, err error) {
 	if n, ok := op.requestFieldCount(); !ok || n != len(r.fields) {
 		return nil, e.errorf(hsm.ErrBadInput, "unknown operation %d with %d fields", r.code, len(r.fields))
 	}
+	if e.tpm != nil {
+		e.tpm.mu.Lock()
+		defer e.tpm.mu.Unlock()
+		if err := e.reloadTPM(); err != nil {
+			return nil, err
+		}
+	}
 	return e.perform(op, r.fields)
 }
 
@@ -194,6 +212,10 @@ func (e *engine) perform(op operation, in [][]byte) ([][]byte, error) {
 		return e.performRootKeyOp(op, in)
 	case opNodeKey:
 		return e.findOrCreateNodeKey()
+	case opTryRootKey:
+		return e.tryRootKey()
+	case opTryNodeKey:
+		return e.tryNodeKey()
 	case opSign:
 		return e.sign(in[0])
 	case opTransport:

@@ -56,16 +56,16 @@ type wrappedKey struct {
 
 // createWrappedKey generates a device key and wraps it. No object stays on the token.
 func (e *engine) createWrappedKey(s *session, kek p11.ObjectHandle) (wrappedKey, error) {
-	publicKey, private, err := e.generateEC(s, "", false, true)
+	pair, err := e.generateEC(s, "", false, true)
 	if err != nil {
 		return wrappedKey{}, err
 	}
-	public, err := e.p256Public(s, publicKey)
+	public, err := e.p256Public(s, pair.public)
 	var blob []byte
 	if err == nil {
-		blob, err = e.ctx.WrapKey(s.handle, e.wrap.mechanisms(), kek, private)
+		blob, err = e.ctx.WrapKey(s.handle, e.wrap.mechanisms(), kek, pair.private)
 	}
-	if err := errors.Join(err, e.destroyObjects(s, publicKey, private)); err != nil {
+	if err := errors.Join(err, e.destroyObjects(s, pair.public, pair.private)); err != nil {
 		return wrappedKey{}, err
 	}
 	return wrappedKey{public: public, blob: blob}, nil

@@ -26,6 +26,7 @@ type engine struct {
 	token  p11.TokenInfo // read before the login
 	wrap   keyWrapMethod
 	unwrap unwrapTemplateKind
+	tpm    *tpm // nil for any other module
 
 	pool sessionPool
 	// generation counts how often rebuildSessions has replaced all sessions. Sessions and handles of an earlier generation are invalid.
@@ -49,17 +50,20 @@ type engine struct {
 	canary canary
 }
 
-// openEngine loads the module, finds the token, logs in, and finds out what the token can do. It fails if the token lacks one of
+func newEngine(config Config, pin []byte, expected keySet) *engine {
+	return &engine{config: config, pin: pin, handles: map[string]p11.ObjectHandle{}, expected: expected, destroyed: map[string]bool{}}
+}
+
+// open loads the module, finds the token, logs in, and finds out what the token can do. It fails if the token lacks one of
 // the expected keys.
-func openEngine(config Config, pin []byte, expected keySet) (*engine, error) {
-	e := &engine{config: config, pin: pin, handles: map[string]p11.ObjectHandle{}, expected: expected, destroyed: map[string]bool{}}
+func (e *engine) open() error {
 	steps := []func() error{e.loadModule, e.findToken, e.checkBeforeLogin, e.firstLogin, e.initCanary, e.checkHealth, e.probeKeyWrapping}
 	for _, step := range steps {
 		if err := step(); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return e, nil
+	return nil
 }
 
 func (e *engine) loadModule() error {
@@ -76,6 +80,9 @@ func (e *engine) loadModule() error {
 	}
 	if err := e.ctx.Initialize(options...); err != nil {
 		return e.errorf(hsm.ErrUnavailable, "the module does not initialise (%s): check its configuration, and that its service runs", codeName(err))
+	}
+	if e.isTPM() {
+		e.tpm = &tpm{}
 	}
 	return nil
 }
@@ -142,8 +149,8 @@ func (e *engine) firstLogin() error {
 	return e.logIn()
 }
 
-// logIn opens the session that keeps the login, and logs in. If the PIN is refused, logIn wipes it and returns the same error
-// from then on. The caller holds mu.
+// logIn opens the session that keeps the login, and logs in. If the PIN is refused, logIn returns the same error from then on.
+// The caller holds mu.
 func (e *engine) logIn() error {
 	if e.refused != nil {
 		return e.refused
@@ -152,17 +159,28 @@ func (e *engine) logIn() error {
 	if err != nil {
 		return e.errorf(hsm.ErrUnavailable, "opening a session failed (%s): check that the HSM is connected and has free sessions", codeName(err))
 	}
-	err = e.ctx.Login(handle, p11.CKU_USER, string(e.pin))
-	if err != nil && !errors.Is(err, p11.Error(p11.CKR_USER_ALREADY_LOGGED_IN)) {
-		err = e.loginError(err)
-		if !errors.Is(err, hsm.ErrUnavailable) {
-			e.refused = err
-			clear(e.pin)
+	if err := e.sendPIN(handle); err != nil {
+		if !isTokenError(err) {
+			err = e.loginError(err)
 		}
 		return errors.Join(err, e.ctx.CloseSession(handle))
 	}
 	e.login = handle
 	return nil
+}
+
+// sendPIN logs in. If the PIN is refused, it wipes it and sets e.refused.
+func (e *engine) sendPIN(session p11.SessionHandle) error {
+	err := e.ctx.Login(session, p11.CKU_USER, string(e.pin))
+	if errors.Is(err, p11.Error(p11.CKR_USER_ALREADY_LOGGED_IN)) {
+		return nil
+	}
+	if c := classify(err); c == classPIN || c == classLocked {
+		e.refused = e.loginError(err)
+		clear(e.pin)
+		return e.refused
+	}
+	return err
 }
 
 // rebuildSessions replaces all sessions and handles and logs in again. It does nothing if another caller has done so since the given

@@ -127,8 +127,7 @@ func startChild(ctx context.Context, c Config, pin, known []byte) (*process, hsm
 	if err != nil {
 		return nil, hsm.Info{}, err
 	}
-	in := [][]byte{[]byte(c.Module), []byte(c.Label), []byte(c.Serial), []byte(c.Init), pin, {byte(c.Sessions)}, known}
-	out, err := p.call(ctx, opOpen, in, slowFactor*c.Timeout, func() {})
+	out, err := p.call(ctx, opOpen, openRequest(c, pin, known), slowFactor*c.Timeout, func() {})
 	if err == nil && len(out) != 7 {
 		err = fmt.Errorf("%w: %s: the module process runs another version of Warder: restart the node", hsm.ErrUnavailable, c.tokenName())
 	}
@@ -140,6 +139,11 @@ func startChild(ctx context.Context, c Config, pin, known []byte) (*process, hsm
 		Module: c.Module, Label: string(out[0]), Serial: string(out[1]), Manufacturer: string(out[5]), Model: string(out[6]),
 		OAEP: hsm.Hash(out[2]), CustodyCapable: len(out[3]) == 1 && out[3][0] == 1, Detail: string(out[4]),
 	}, nil
+}
+
+// openRequest returns the fields of the first frame.
+func openRequest(c Config, pin, known []byte) [][]byte {
+	return [][]byte{[]byte(c.Module), []byte(c.Label), []byte(c.Serial), []byte(c.Init), pin, {byte(c.Sessions)}, known}
 }
 
 // backOff records a failure and delays the next start. The delay doubles with each failure. The caller holds mu.

@@ -2,7 +2,6 @@ package pkcs11
 
 import (
 	"crypto/ecdsa"
-	"crypto/rand"
 	"encoding/asn1"
 	"errors"
 
@@ -21,33 +20,6 @@ const (
 func p256OID() []byte { return []byte{asn1.TagOID, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7} }
 
 func isNotFound(err error) bool { return errors.Is(err, hsm.ErrKeyNotFound) }
-
-// generateEC generates a P-256 key pair for signatures only. If token is false, the HSM deletes the pair when the session closes.
-func (e *engine) generateEC(s *session, label string, token, extractable bool) (public, private p11.ObjectHandle, err error) {
-	id := make([]byte, 16)
-	rand.Read(id)
-	publicTemplate := []*p11.Attribute{
-		attr(p11.CKA_CLASS, p11.CKO_PUBLIC_KEY), attr(p11.CKA_KEY_TYPE, p11.CKK_EC), attr(p11.CKA_TOKEN, token),
-		attr(p11.CKA_LABEL, label), attr(p11.CKA_ID, id), attr(p11.CKA_EC_PARAMS, p256OID()), attr(p11.CKA_VERIFY, true),
-	}
-	privateTemplate := []*p11.Attribute{
-		attr(p11.CKA_CLASS, p11.CKO_PRIVATE_KEY), attr(p11.CKA_KEY_TYPE, p11.CKK_EC), attr(p11.CKA_TOKEN, token),
-		attr(p11.CKA_PRIVATE, true), attr(p11.CKA_LABEL, label), attr(p11.CKA_ID, id),
-		attr(p11.CKA_SENSITIVE, true), attr(p11.CKA_EXTRACTABLE, extractable),
-		attr(p11.CKA_SIGN, true), attr(p11.CKA_DERIVE, false),
-	}
-	mechanism := []*p11.Mechanism{p11.NewMechanism(p11.CKM_EC_KEY_PAIR_GEN, nil)}
-	defer e.lockObjects(token)()
-	public, private, err = e.ctx.GenerateKeyPair(s.handle, mechanism, publicTemplate, privateTemplate)
-	if err != nil {
-		return 0, 0, err
-	}
-	if err := e.checkProtection(s, "private EC key", private, extractable); err != nil {
-		_ = e.destroyObjects(s, public) // useless without the private key
-		return 0, 0, err
-	}
-	return public, private, nil
-}
 
 func nodeKeySearchTemplate(class uint) []*p11.Attribute {
 	return []*p11.Attribute{
@@ -116,7 +88,7 @@ func (e *engine) ensureNodeKey(s *session) error {
 	if len(halves) > 0 {
 		return err
 	}
-	_, _, err = e.generateEC(s, nodeLabel, true, false)
+	_, err = e.generateEC(s, nodeLabel, true, false)
 	return err
 }
 
@@ -143,6 +115,9 @@ func (e *engine) checkDigest(digest []byte) error {
 
 // signECDSA signs a precomputed digest with CKM_ECDSA, because some modules cannot hash the message themselves.
 func (e *engine) signECDSA(s *session, key p11.ObjectHandle, digest []byte) ([]byte, error) {
+	if err := e.makeRoomFor(key); err != nil {
+		return nil, err
+	}
 	if err := e.ctx.SignInit(s.handle, []*p11.Mechanism{p11.NewMechanism(p11.CKM_ECDSA, nil)}, key); err != nil {
 		return nil, err
 	}

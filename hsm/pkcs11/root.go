@@ -2,7 +2,6 @@ package pkcs11
 
 import (
 	"crypto"
-	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
 	"fmt"
@@ -21,47 +20,16 @@ func rootKeySearchTemplate() []*p11.Attribute {
 	}
 }
 
-// generateRSA generates an RSA key pair. use is the only permitted use of the private key: CKA_DECRYPT or CKA_UNWRAP. The
-// templates set every use, because modules differ in their defaults. If token is false, the pair ends with the session.
-func (e *engine) generateRSA(s *session, bits int, label string, use uint, token bool) (public, private p11.ObjectHandle, err error) {
-	id := make([]byte, 16)
-	rand.Read(id)
-	decrypt := use == p11.CKA_DECRYPT
-	publicTemplate := []*p11.Attribute{
-		attr(p11.CKA_CLASS, p11.CKO_PUBLIC_KEY), attr(p11.CKA_KEY_TYPE, p11.CKK_RSA), attr(p11.CKA_TOKEN, token),
-		attr(p11.CKA_LABEL, label), attr(p11.CKA_ID, id), attr(p11.CKA_MODULUS_BITS, bits),
-		attr(p11.CKA_PUBLIC_EXPONENT, []byte{1, 0, 1}),
-		attr(p11.CKA_ENCRYPT, decrypt), attr(p11.CKA_WRAP, !decrypt), attr(p11.CKA_VERIFY, false),
-	}
-	privateTemplate := []*p11.Attribute{
-		attr(p11.CKA_CLASS, p11.CKO_PRIVATE_KEY), attr(p11.CKA_KEY_TYPE, p11.CKK_RSA), attr(p11.CKA_TOKEN, token),
-		attr(p11.CKA_PRIVATE, true), attr(p11.CKA_LABEL, label), attr(p11.CKA_ID, id),
-		attr(p11.CKA_SENSITIVE, true), attr(p11.CKA_EXTRACTABLE, false),
-		attr(p11.CKA_DECRYPT, decrypt), attr(p11.CKA_UNWRAP, !decrypt), attr(p11.CKA_SIGN, false),
-	}
-	mechanism := []*p11.Mechanism{p11.NewMechanism(p11.CKM_RSA_PKCS_KEY_PAIR_GEN, nil)}
-	defer e.lockObjects(token)()
-	public, private, err = e.ctx.GenerateKeyPair(s.handle, mechanism, publicTemplate, privateTemplate)
-	if err != nil {
-		return 0, 0, err
-	}
-	if err := e.checkProtection(s, "private RSA key", private, false); err != nil {
-		_ = e.destroyObjects(s, public) // useless without the private key
-		return 0, 0, err
-	}
-	return public, private, nil
-}
-
 func (e *engine) createRoot(label string) ([][]byte, error) {
 	out, err := e.runWithRetry("generating a root key", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
 		if err := e.checkExpectedKeys(s); err != nil {
 			return nil, err
 		}
-		publicKey, _, err := e.generateRSA(s, hsm.RSABits, label, p11.CKA_DECRYPT, true)
+		pair, err := e.generateRSA(s, hsm.RSABits, label, p11.CKA_DECRYPT, true)
 		if err != nil {
 			return nil, err
 		}
-		public, err := e.rsaPublic(s, publicKey)
+		public, err := e.rsaPublic(s, pair.public)
 		if err != nil {
 			return nil, err
 		}
@@ -145,8 +113,7 @@ func (e *engine) destroyRoot(fp hsm.Fingerprint) ([][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer e.lockObjects(true)()
-		return nil, e.destroyObjects(s, append([]p11.ObjectHandle{key}, publics...)...)
+		return nil, e.destroyKey(s, key, publics...)
 	})
 	if err == nil {
 		e.refreshCanary()
@@ -170,11 +137,15 @@ func (e *engine) decrypt(fp hsm.Fingerprint, ciphertext []byte) ([][]byte, error
 }
 
 func (e *engine) decryptOAEP(s *session, key p11.ObjectHandle, h hsm.Hash, ciphertext []byte) ([]byte, error) {
+	if err := e.makeRoomFor(key); err != nil {
+		return nil, err
+	}
 	if err := e.ctx.DecryptInit(s.handle, []*p11.Mechanism{oaepMechanism(h)}, key); err != nil {
 		return nil, fmt.Errorf("C_DecryptInit: %w", err)
 	}
 	plain, err := e.ctx.Decrypt(s.handle, ciphertext)
 	if err != nil {
+		e.markTPMForReload()
 		return nil, fmt.Errorf("C_Decrypt: %w", err)
 	}
 	return plain, nil
@@ -203,8 +174,8 @@ func (e *engine) transportKeyHandle(s *session) (p11.ObjectHandle, error) {
 	if !isNotFound(err) {
 		return key, err
 	}
-	_, key, err = e.generateRSA(s, hsm.RSABits, transportLabel, p11.CKA_UNWRAP, true)
-	return key, err
+	pair, err := e.generateRSA(s, hsm.RSABits, transportLabel, p11.CKA_UNWRAP, true)
+	return pair.private, err
 }
 
 // findTransportKey searches for the transport key by its label, and returns its handle and fingerprint.

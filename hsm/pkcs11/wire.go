@@ -40,14 +40,17 @@ const (
 	opImportKEK                        // id, wrapped -> nothing
 	opGenerate                         // id, algorithm -> SPKI, blob
 	opSignWrapped                      // id, algorithm, SPKI, blob, digest -> signature
+	opTryRootKey                       // -> nothing
+	opTryNodeKey                       // -> nothing
+	opCreateToken                      // as opOpen, and in its place -> nothing
 )
 
 // requestFieldCount returns the number of fields in a request. known is false for an unknown operation.
 func (op operation) requestFieldCount() (n int, known bool) {
 	switch op {
-	case opOpen:
+	case opOpen, opCreateToken:
 		return 7, true
-	case opCheck, opNodeKey, opTransport:
+	case opCheck, opNodeKey, opTransport, opTryRootKey, opTryNodeKey:
 		return 0, true
 	case opCreateRoot, opFindRoot, opDestroyRoot, opSign, opCreateKEK, opHasKEK:
 		return 1, true
@@ -62,7 +65,7 @@ func (op operation) requestFieldCount() (n int, known bool) {
 // isSlow reports whether the operation generates keys or starts the module. It then gets a longer time limit.
 func (op operation) isSlow() bool {
 	switch op {
-	case opOpen, opCreateRoot, opNodeKey, opTransport, opCreateKEK, opGenerate:
+	case opOpen, opCreateRoot, opNodeKey, opTransport, opCreateKEK, opGenerate, opTryRootKey, opTryNodeKey:
 		return true
 	}
 	return false

@@ -1,6 +1,7 @@
 package pkcs11
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -95,6 +96,9 @@ func (e *engine) findWrapMechanism(s *session) error {
 	kek, err := e.generateKEK(s, []byte("probe"), false)
 	if err != nil {
 		return err
+	}
+	if stored, err := e.destroyIfOnToken(s, kek); stored || err != nil {
+		return cmp.Or(err, errors.New("it stores temporary keys on the token"))
 	}
 	var failed error
 	for _, mechanism := range []uint{ckmKeyWrapKWP, p11.CKM_AES_KEY_WRAP_PAD} {

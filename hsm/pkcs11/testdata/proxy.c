@@ -3,6 +3,7 @@
  *
  * PROXY_MODULE  the other module
  * PROXY_CALLS   a file to which each call appends the name of its function
+ * PROXY_IMITATE a product whose documented refusals the module adds: yubihsm, kms, cloudhsm, luna or opensc
  * PROXY_FAULTS  a file with one fault on each line. It is read at each call, so it may change while the module runs:
  *
  *   FUNCTION rv 0x30            the function returns this code and does nothing
@@ -18,6 +19,7 @@
  *
  * If FUNCTION begins with '!', the fault occurs once. The call that has the fault removes the file.
  */
+#include <ctype.h>
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -115,6 +117,56 @@ static int fault(const char *name, CK_MECHANISM_TYPE mechanism, struct lie *lie,
 	return strcmp(kind, "rv") == 0 || strcmp(kind, "mech") == 0;
 }
 
+static int imitates(const char *product)
+{
+	const char *name = getenv("PROXY_IMITATE");
+	return name && strcmp(name, product) == 0;
+}
+
+static CK_ATTRIBUTE_PTR find(CK_ATTRIBUTE_TYPE type, CK_ATTRIBUTE_PTR t, CK_ULONG n)
+{
+	for (; n > 0; n--, t++)
+		if (t->type == type)
+			return t;
+	return NULL;
+}
+
+/* place applies the imitated product's rule for keys that are to end with their session. */
+static CK_RV place(CK_ATTRIBUTE_PTR t, CK_ULONG n)
+{
+	CK_ATTRIBUTE_PTR token = find(CKA_TOKEN, t, n);
+	if (token && imitates("kms"))
+		return CKR_TEMPLATE_INCONSISTENT;
+	if (token && imitates("opensc"))
+		*(CK_BBOOL *)token->pValue = CK_TRUE;
+	return token && !*(CK_BBOOL *)token->pValue && imitates("yubihsm") ? CKR_ATTRIBUTE_VALUE_INVALID : CKR_OK;
+}
+
+/* kms_generate accepts what Cloud KMS accepts: no public template, an algorithm, and a valid name that no key has. */
+static CK_RV kms_generate(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q)
+{
+	static CK_BBOOL yes = CK_TRUE, no = CK_FALSE;
+	static CK_ULONG bits = 3072;
+	static CK_BYTE exponent[] = {1, 0, 1}, p256[] = {6, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7};
+	CK_ATTRIBUTE_PTR label = find(CKA_LABEL, b, o), algorithm = find(0x8001E101, b, o);
+	CK_ULONG i, taken = 0, rsa = m->mechanism == CKM_RSA_PKCS_KEY_PAIR_GEN;
+	if (n != 0 || o != 2 || !label || !algorithm || *(CK_ULONG *)algorithm->pValue != (rsa ? 9 : 12))
+		return CKR_TEMPLATE_INCONSISTENT;
+	for (i = 0; i < label->ulValueLen; i++)
+		if (i == 63 || !(isalnum(((CK_BYTE_PTR)label->pValue)[i]) || strchr("_-", ((char *)label->pValue)[i])))
+			return CKR_ATTRIBUTE_VALUE_INVALID;
+	real->C_FindObjectsInit(s, label, 1);
+	real->C_FindObjects(s, p, 1, &taken);
+	real->C_FindObjectsFinal(s);
+	if (taken)
+		return CKR_ARGUMENTS_BAD;
+	CK_ATTRIBUTE id = {CKA_ID, label->pValue, label->ulValueLen}, token = {CKA_TOKEN, &yes, 1};
+	CK_ATTRIBUTE size = {CKA_MODULUS_BITS, &bits, sizeof bits}, curve = {CKA_EC_PARAMS, p256, sizeof p256};
+	CK_ATTRIBUTE public[] = {*label, id, token, rsa ? size : curve, {CKA_PUBLIC_EXPONENT, exponent, 3}};
+	CK_ATTRIBUTE private[] = {*label, id, token, {CKA_SENSITIVE, &yes, 1}, {CKA_EXTRACTABLE, &no, 1}, {CKA_DECRYPT, rsa ? &yes : &no, 1}, {CKA_SIGN, rsa ? &no : &yes, 1}};
+	return real->C_GenerateKeyPair(s, m, public, rsa ? 5 : 4, private, 7, p, q);
+}
+
 #define PASS(name, arguments)                                          \
 	{                                                              \
 		CK_RV result;                                          \
@@ -137,6 +189,8 @@ static int fault(const char *name, CK_MECHANISM_TYPE mechanism, struct lie *lie,
 		if (fault(#name, mechanism, &lie, &rv))                \
 			return rv;                                     \
 		spoil(lie, template, count);                           \
+		if ((rv = place(template, count)) != CKR_OK)           \
+			return rv;                                     \
 		PASS(name, arguments)                                  \
 	}
 #define NONE ((CK_MECHANISM_TYPE)-1)
@@ -155,9 +209,26 @@ static CK_RV p_Decrypt(CK_SESSION_HANDLE s, CK_BYTE_PTR c, CK_ULONG n, CK_BYTE_P
 static CK_RV p_SignInit(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE k) CALL(C_SignInit, m->mechanism, (s, m, k))
 static CK_RV p_Sign(CK_SESSION_HANDLE s, CK_BYTE_PTR d, CK_ULONG n, CK_BYTE_PTR g, CK_ULONG_PTR o) CALL(C_Sign, NONE, (s, d, n, g, o))
 static CK_RV p_GenerateKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR t, CK_ULONG n, CK_OBJECT_HANDLE_PTR k) MAKE(C_GenerateKey, m->mechanism, t, n, (s, m, t, n, k))
-static CK_RV p_GenerateKeyPair(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR a, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q) MAKE(C_GenerateKeyPair, m->mechanism, b, o, (s, m, a, n, b, o, p, q))
-static CK_RV p_WrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_OBJECT_HANDLE k, CK_BYTE_PTR o, CK_ULONG_PTR n) CALL(C_WrapKey, m->mechanism, (s, m, w, k, o, n))
+static CK_RV generate_pair(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR a, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q) MAKE(C_GenerateKeyPair, m->mechanism, b, o, (s, m, a, n, b, o, p, q))
+static CK_RV wrap(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_OBJECT_HANDLE k, CK_BYTE_PTR o, CK_ULONG_PTR n) CALL(C_WrapKey, m->mechanism, (s, m, w, k, o, n))
 static CK_RV p_UnwrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_BYTE_PTR b, CK_ULONG n, CK_ATTRIBUTE_PTR t, CK_ULONG c, CK_OBJECT_HANDLE_PTR k) MAKE(C_UnwrapKey, m->mechanism, t, c, (s, m, w, b, n, t, c, k))
+
+static CK_RV p_GenerateKeyPair(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR a, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q)
+{
+	place(a, n);
+	return imitates("kms") ? kms_generate(s, m, n, b, o, p, q) : generate_pair(s, m, a, n, b, o, p, q);
+}
+
+static CK_RV p_WrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_OBJECT_HANDLE k, CK_BYTE_PTR o, CK_ULONG_PTR n)
+{
+	CK_OBJECT_CLASS class = CKO_SECRET_KEY;
+	CK_ATTRIBUTE t = {CKA_CLASS, &class, sizeof class};
+	if (imitates("cloudhsm") && m->mechanism == CKM_AES_KEY_WRAP_PAD)
+		return CKR_MECHANISM_INVALID;
+	if (imitates("luna") && real->C_GetAttributeValue(s, k, &t, 1) == CKR_OK && class == CKO_PRIVATE_KEY)
+		return CKR_KEY_NOT_WRAPPABLE;
+	return wrap(s, m, w, k, o, n);
+}
 
 static CK_RV p_OpenSession(CK_SLOT_ID i, CK_FLAGS f, CK_VOID_PTR a, CK_NOTIFY n, CK_SESSION_HANDLE_PTR s)
 {
@@ -176,6 +247,10 @@ static CK_RV p_GetTokenInfo(CK_SLOT_ID i, CK_TOKEN_INFO_PTR t)
 		return rv;
 	rv = real->C_GetTokenInfo(i, t);
 	t->flags |= lie.flags;
+	if (imitates("kms")) {
+		memcpy(t->manufacturerID, "Google                          ", 32);
+		memcpy(t->model, "Cloud KMS Token ", 16);
+	}
 	if (lie.swap == 1)
 		t->serialNumber[0] ^= 1;
 	if (lie.swap == 2)

@@ -1,0 +1,121 @@
+package pkcs11
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	p11 "github.com/miekg/pkcs11"
+
+	"warder/hsm"
+)
+
+// Report says what works on a token.
+type Report struct {
+	Info    hsm.Info
+	RootKey error // from generating an RSA-3072 key on the token, decrypting with it, and destroying it
+	NodeKey error // from generating a P-256 key on the token, signing with it, and destroying it
+}
+
+// Check tries everything that a node needs from a token, with keys that it destroys again. It changes no other key. Its errors are those of
+// [Open]. When ctx ends, Check still waits until the keys are destroyed.
+func Check(ctx context.Context, config Config) (Report, error) {
+	opened, err := Open(ctx, config)
+	if err != nil {
+		return Report{}, err
+	}
+	t := opened.(*token)
+	defer t.host.close()
+	report := Report{Info: t.Info()}
+	report.RootKey = t.run(context.WithoutCancel(ctx), opTryRootKey)
+	report.NodeKey = t.run(context.WithoutCancel(ctx), opTryNodeKey)
+	return report, ctx.Err()
+}
+
+func (e *engine) tryRootKey() ([][]byte, error) {
+	return e.runWithRetry("generating an RSA-3072 key and decrypting with it", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
+		return nil, e.withTrialKey(s, p11.CKK_RSA, func(pair keyPair) error {
+			public, err := e.rsaPublic(s, pair.private)
+			if err != nil {
+				return err
+			}
+			return (&canary{session: s, key: pair.private}).encrypt(e, public, e.info.OAEP)
+		})
+	})
+}
+
+func (e *engine) tryNodeKey() ([][]byte, error) {
+	return e.runWithRetry("generating a P-256 key and signing with it", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
+		return nil, e.withTrialKey(s, p11.CKK_EC, func(pair keyPair) error {
+			public, err := e.p256Public(s, pair.public)
+			if err == nil {
+				_, err = e.signAndVerify(s, pair.private, public, make([]byte, sha256.Size))
+			}
+			return err
+		})
+	})
+}
+
+// CreateToken initializes a new token with config's label and PIN, in the first slot that has none. It never erases a token, and refuses
+// a label that a token has. The same PIN becomes that of the security officer.
+func CreateToken(ctx context.Context, config Config) error {
+	config = config.withDefaults()
+	if err := config.validate(); err != nil {
+		return err
+	}
+	pin, err := config.PIN(ctx)
+	if err != nil {
+		return fmt.Errorf("PIN of %s: %w", config.tokenName(), err)
+	}
+	defer clear(pin)
+	p, err := startProcess(config)
+	if err != nil {
+		return err
+	}
+	defer p.stopGracefully()
+	_, err = p.call(ctx, opCreateToken, openRequest(config, pin, nil), slowFactor*config.Timeout, func() {})
+	return err
+}
+
+func (e *engine) createToken() error {
+	if err := e.loadModule(); err != nil {
+		return err
+	}
+	defer e.close()
+	if e.findToken() == nil {
+		return e.errorf(hsm.ErrBadInput, "exists already: choose another label")
+	}
+	slot, err := e.freeSlot()
+	if err == nil {
+		err = e.ctx.InitToken(slot, string(e.pin), e.config.Label)
+	}
+	if err == nil {
+		err = e.findToken() // SoftHSM moves a new token to another slot
+	}
+	if err == nil {
+		e.login, err = e.openSession()
+	}
+	if err == nil {
+		err = e.ctx.Login(e.login, p11.CKU_SO, string(e.pin))
+	}
+	if err == nil {
+		err = e.ctx.InitPIN(e.login, string(e.pin))
+	}
+	if err != nil {
+		return e.startupError("creating the token", err)
+	}
+	return nil
+}
+
+func (e *engine) freeSlot() (uint, error) {
+	slots, err := e.ctx.GetSlotList(true)
+	if err != nil {
+		return 0, err
+	}
+	for _, slot := range slots {
+		if t, err := e.ctx.GetTokenInfo(slot); err == nil && t.Flags&p11.CKF_TOKEN_INITIALIZED == 0 {
+			return slot, nil
+		}
+	}
+	return 0, e.errorf(hsm.ErrTokenFull, "the module has no free slot for a new token")
+}

@@ -1,0 +1,168 @@
+package pkcs11
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"regexp"
+
+	p11 "github.com/miekg/pkcs11"
+
+	"warder/hsm"
+)
+
+// keyPair contains the handles of a key pair's two objects.
+type keyPair struct{ public, private p11.ObjectHandle }
+
+// pairSpec describes a key pair to generate.
+type pairSpec struct {
+	what                 string // in messages
+	mechanism, keyType   uint
+	label                string
+	onToken, extractable bool
+	public, private      []*p11.Attribute // besides those that the fields above determine
+	kmsAlgorithm         uint             // for Google's Cloud KMS
+}
+
+// Google's Cloud KMS takes a key's properties from one attribute of its own (kmsp11.h), whose values are those of CryptoKeyVersionAlgorithm.
+const (
+	kmsAlgorithm   = 0x8001E101
+	kmsRSAOAEP3072 = 9
+	kmsP256        = 12
+)
+
+var notInKMSName = regexp.MustCompile(`[^a-zA-Z0-9_-]`)
+
+func (e *engine) isCloudKMS() bool {
+	return e.info.Manufacturer == "Google" && e.info.Model == "Cloud KMS Token"
+}
+
+// generateRSA generates an RSA key pair. use is the only permitted use of the private key: CKA_DECRYPT or CKA_UNWRAP. The template sets every
+// use of the private key, because modules differ in their defaults. It leaves out CKA_ENCRYPT and CKA_VERIFY, which tpm2-pkcs11 would
+// apply to the private key. If onToken is false, the pair ends with the session.
+func (e *engine) generateRSA(s *session, bits int, label string, use uint, onToken bool) (keyPair, error) {
+	decrypt := use == p11.CKA_DECRYPT
+	return e.generatePair(s, pairSpec{
+		what: "private RSA key", mechanism: p11.CKM_RSA_PKCS_KEY_PAIR_GEN, keyType: p11.CKK_RSA, label: label, onToken: onToken, kmsAlgorithm: kmsRSAOAEP3072,
+		public:  []*p11.Attribute{attr(p11.CKA_MODULUS_BITS, bits), attr(p11.CKA_PUBLIC_EXPONENT, []byte{1, 0, 1}), attr(p11.CKA_WRAP, !decrypt)},
+		private: []*p11.Attribute{attr(p11.CKA_DECRYPT, decrypt), attr(p11.CKA_UNWRAP, !decrypt), attr(p11.CKA_SIGN, false)},
+	})
+}
+
+// generateEC generates a P-256 key pair for signatures only. If onToken is false, the pair ends with the session.
+func (e *engine) generateEC(s *session, label string, onToken, extractable bool) (keyPair, error) {
+	return e.generatePair(s, pairSpec{
+		what: "private EC key", mechanism: p11.CKM_EC_KEY_PAIR_GEN, keyType: p11.CKK_EC, label: label, onToken: onToken, extractable: extractable, kmsAlgorithm: kmsP256,
+		public:  []*p11.Attribute{attr(p11.CKA_EC_PARAMS, p256OID()), attr(p11.CKA_VERIFY, true)},
+		private: []*p11.Attribute{attr(p11.CKA_SIGN, true), attr(p11.CKA_DERIVE, false)},
+	})
+}
+
+func (e *engine) generatePair(s *session, spec pairSpec) (pair keyPair, err error) {
+	public, private := spec.templates()
+	if e.isCloudKMS() {
+		if !spec.onToken {
+			return pair, p11.Error(p11.CKR_TEMPLATE_INCONSISTENT)
+		}
+		public, private = nil, spec.kmsTemplate()
+	}
+	if err := e.makeRoomFor(0); err != nil {
+		return pair, err
+	}
+	defer e.lockObjects(spec.onToken)()
+	pair.public, pair.private, err = e.ctx.GenerateKeyPair(s.handle, []*p11.Mechanism{p11.NewMechanism(spec.mechanism, nil)}, public, private)
+	if e.tpm != nil {
+		e.tpm.loaded = pair.public // no request asks for this handle, so the next one unloads both objects
+	}
+	if err != nil {
+		return keyPair{}, err
+	}
+	if err := e.checkProtection(s, spec.what, pair.private, spec.extractable); err != nil {
+		_ = e.destroyObjects(s, pair.public) // useless without the private key
+		return keyPair{}, err
+	}
+	return pair, nil
+}
+
+func (spec pairSpec) templates() (public, private []*p11.Attribute) {
+	id := make([]byte, 16)
+	rand.Read(id)
+	shared := func(class uint) []*p11.Attribute {
+		return []*p11.Attribute{
+			attr(p11.CKA_CLASS, class), attr(p11.CKA_KEY_TYPE, spec.keyType), attr(p11.CKA_TOKEN, spec.onToken), attr(p11.CKA_LABEL, spec.label), attr(p11.CKA_ID, id),
+		}
+	}
+	private = append(shared(p11.CKO_PRIVATE_KEY), attr(p11.CKA_PRIVATE, true), attr(p11.CKA_SENSITIVE, true), attr(p11.CKA_EXTRACTABLE, spec.extractable))
+	return append(shared(p11.CKO_PUBLIC_KEY), spec.public...), append(private, spec.private...)
+}
+
+// kmsTemplate returns the only template that Cloud KMS accepts. There the label is the key's name, which can never be used again. So it gets a
+// random suffix, unless the key is found by its label.
+func (spec pairSpec) kmsTemplate() []*p11.Attribute {
+	name := spec.label
+	if name != nodeLabel {
+		suffix := make([]byte, 6)
+		rand.Read(suffix)
+		name = notInKMSName.ReplaceAllString(name, "-")
+		name = name[:min(len(name), 50)] + "-" + hex.EncodeToString(suffix)
+	}
+	return []*p11.Attribute{attr(p11.CKA_LABEL, name), attr(kmsAlgorithm, spec.kmsAlgorithm)}
+}
+
+// destroyKey destroys a private key that is on the token, and then its public objects. Some modules destroy those with it.
+func (e *engine) destroyKey(s *session, private p11.ObjectHandle, publics ...p11.ObjectHandle) error {
+	if err := e.makeRoomFor(0); err != nil {
+		return err
+	}
+	defer e.lockObjects(true)()
+	if err := e.destroyObjects(s, private); err != nil {
+		return err
+	}
+	for _, public := range publics {
+		if err := e.destroyObjects(s, public); err != nil && !errors.Is(err, p11.Error(p11.CKR_OBJECT_HANDLE_INVALID)) {
+			return err
+		}
+	}
+	return nil
+}
+
+// trialLabel is the label of keys that exist only to try the module.
+const trialLabel = "warder-trial"
+
+// withTrialKey generates an RSA or EC key pair on the token, calls use, and destroys the pair.
+func (e *engine) withTrialKey(s *session, keyType uint, use func(keyPair) error) (err error) {
+	var pair keyPair
+	if keyType == p11.CKK_RSA {
+		pair, err = e.generateRSA(s, hsm.RSABits, trialLabel, p11.CKA_DECRYPT, true)
+	} else {
+		pair, err = e.generateEC(s, trialLabel, true, false)
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(use(pair), e.destroyKey(s, pair.private, pair.public), e.destroyTrialKeys(s))
+}
+
+// destroyTrialKeys destroys the keys that a killed process has left.
+func (e *engine) destroyTrialKeys(s *session) error {
+	for _, class := range []uint{p11.CKO_PRIVATE_KEY, p11.CKO_PUBLIC_KEY} {
+		found, err := e.findObjects(s, attr(p11.CKA_CLASS, class), attr(p11.CKA_TOKEN, true), attr(p11.CKA_LABEL, trialLabel))
+		for _, key := range found {
+			err = errors.Join(err, e.destroyKey(s, key))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// destroyIfOnToken destroys a key that was meant to end with its session, if the module has stored it on the token. OpenSC does that. It
+// reports whether the key was there.
+func (e *engine) destroyIfOnToken(s *session, key p11.ObjectHandle, publics ...p11.ObjectHandle) (bool, error) {
+	values, err := e.ctx.GetAttributeValue(s.handle, key, []*p11.Attribute{attr(p11.CKA_TOKEN, nil)})
+	if err != nil || !isTrue(values[0].Value) {
+		return false, err
+	}
+	return true, e.destroyKey(s, key, publics...)
+}
