@@ -38,6 +38,8 @@ type Config struct {
 	KeptKey string
 	// AnyUser lets every user of this machine use the agent, and not only the user that runs it.
 	AnyUser bool
+	// RequireToken makes bots send the token in [Agent.TokenFile]. It must be set for an address that [NeedsToken].
+	RequireToken bool
 	// SystemCAs is the file with the system's CA certificates, which bots need for other hosts. Empty means the distribution's file.
 	SystemCAs string
 	// Proxy returns the proxy for a request that goes to the internet directly. It has the form of [http.ProxyFromEnvironment].
@@ -65,6 +67,7 @@ type Agent struct {
 	config Config
 	store  *store
 	hosts  []string // of all brokers, sorted
+	token  string   // empty if bots need none
 	forms  unknownOutcomeResponses
 	leases *leaseRenewer
 	tls    *tls.Config
@@ -84,6 +87,11 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 		return nil, err
 	}
 	a := &Agent{config: config, store: s, nodes: map[string]string{}}
+	if config.RequireToken {
+		if a.token, err = s.readOrCreateToken(); err != nil {
+			return nil, err
+		}
+	}
 	reply, unreachable := config.Client.Leases.ListBrokers(ctx, &warderv1.ListBrokersRequest{})
 	stored, err := s.update(func(content *persistedState) error {
 		if unreachable == nil {
@@ -110,7 +118,7 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 		return nil, fmt.Errorf("cannot write the file with the CA certificates for bots: %w", err)
 	}
 	if !found {
-		config.Log("this machine has no file with CA certificates; install the package ca-certificates, or bots with %s can open TLS connections to exchanges only", s.path(bundleFile))
+		config.Log("this machine has no file with CA certificates; install the package ca-certificates or name a file in SSL_CERT_FILE, or bots with %s can open TLS connections to exchanges only", s.path(bundleFile))
 	}
 	a.tls = &tls.Config{
 		MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{certificate}, NextProtos: []string{"http/1.1"}, GetConfigForClient: a.requireBrokerSNI,
@@ -161,6 +169,10 @@ func (a *Agent) Serve(ctx context.Context, listener net.Listener) error {
 		_ = listener.Close()
 		return fmt.Errorf("HTTPS_PROXY names the agent itself (%s); set it only for the bot", proxy.Host)
 	}
+	if a.token == "" && NeedsToken(listener.Addr().String()) {
+		_ = listener.Close()
+		return fmt.Errorf("without a token, every user of this machine could use %s", listener.Addr())
+	}
 	a.accepted = newHandoffListener(listener.Addr())
 	server := a.newHTTPServer()
 	ctx, cancel := context.WithCancel(ctx)
@@ -177,7 +189,7 @@ func (a *Agent) Serve(ctx context.Context, listener net.Listener) error {
 		_ = server.Close()
 	})
 	err = server.Serve(dispatchingListener{
-		Listener: newLimitedListener(listener, a.config.AnyUser, a.config.Log),
+		Listener: newLimitedListener(listener, a.config.AnyUser || !ChecksUsers, a.config.Log),
 		dispatch: func(conn net.Conn) { tasks.Go(func() { a.detectTLS(ctx, conn) }) },
 	})
 	cancel()

@@ -24,12 +24,17 @@ import (
 
 // ServeHTTP implements http.Handler. It must be called without an http.ServeMux, which would change paths such as /https://HOST/PATH.
 func (a *Agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Method == http.MethodConnect && r.TLS == nil {
+	prefix, hasToken := a.takeToken(r)
+	if r.Method == http.MethodConnect && r.TLS == nil && hasToken {
 		a.serveConnect(w, r)
 		return
 	}
 	// net/http reads the body of a refused request too. Every connection here supports deadlines.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
+	if !hasToken {
+		a.refuseWithoutToken(w, r)
+		return
+	}
 	if fromBrowser(r) {
 		a.fail(w, http.StatusForbidden, "the agent refuses requests that may come from web pages; bots must call 127.0.0.1 or localhost")
 		return
@@ -48,7 +53,7 @@ func (a *Agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !a.isBrokerHost(wanted.host):
 		a.fail(w, http.StatusForbidden, wanted.host+" belongs to no exchange that Warder knows; see warder exchange list")
 	default:
-		a.serveBroker(w, r, wanted)
+		a.serveBroker(w, r, wanted, prefix)
 	}
 }
 
@@ -61,7 +66,7 @@ func fromBrowser(r *http.Request) bool {
 	return site != "" && site != "none" || !ownName && r.TLS == nil
 }
 
-func (a *Agent) serveBroker(w http.ResponseWriter, r *http.Request, wanted brokerTarget) {
+func (a *Agent) serveBroker(w http.ResponseWriter, r *http.Request, wanted brokerTarget, tokenPrefix string) {
 	r.Header.Del("Origin") // ccxt sends a random one if the agent's address is its proxyUrl
 	const tooLong = "the body is longer than 8 MiB"
 	if r.ContentLength > 2*maxBody { // a shorter body is read first, because a bot that still sends can miss the answer
@@ -87,7 +92,7 @@ func (a *Agent) serveBroker(w http.ResponseWriter, r *http.Request, wanted broke
 	default:
 		request := client.BrokerRequest{Method: r.Method, URL: wanted.url, Header: r.Header, Body: body, Lease: lease, Renewal: a.leases.markUsed(lease)}
 		if wanted.base {
-			request.Base = "http://" + r.Host + "/x/"
+			request.Base = "http://" + r.Host + tokenPrefix + "/x/"
 		}
 		a.forwardToNode(w, r, wanted, request)
 	}

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/gofrs/flock"
 
 	"warder/internal/durable"
 	"warder/internal/format"
@@ -25,6 +25,7 @@ const (
 	keyFile       = "ca.key"
 	authorityFile = "ca.pem"
 	bundleFile    = "ca-bundle.pem"
+	tokenFile     = "token"
 )
 
 // stateFormat is the version of the state file.
@@ -70,14 +71,11 @@ func (s *store) path(name string) string { return filepath.Join(s.dir, name) }
 
 // withLock calls fn while no other agent uses the directory.
 func (s *store) withLock(fn func() error) error {
-	lock, err := os.OpenFile(s.path(lockFile), os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return err
+	lock := flock.New(s.path(lockFile))
+	if err := lock.Lock(); err != nil {
+		return fmt.Errorf("lock %s: %w", lock.Path(), err)
 	}
 	defer lock.Close() // releases the lock
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
-		return fmt.Errorf("lock %s: %w", lock.Name(), err)
-	}
 	return fn()
 }
 

@@ -35,7 +35,7 @@ func (v *Vault) Serve(ctx context.Context, listener net.Listener) error {
 		ErrorLog: log.New(logWriter(v.Log), "", 0),
 	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-	limited := newLimitedListener(listener, false, v.Log)
+	limited := newLimitedListener(listener, !ChecksUsers, v.Log) // each request needs the token anyway
 	limited.otherUserHint = "run the agent as the program's user"
 	if err := server.Serve(limited); !errors.Is(err, http.ErrServerClosed) {
 		return err

@@ -9,8 +9,9 @@ import (
 // Most such clients still sign the broker's URL, but some sign the agent's URL.
 type hostAndPath struct{ host, path string }
 
-// agentURL matches the agent's base URL, which clients write before the broker's host. A broker's own URL never matches.
-var agentURL = regexp.MustCompile(`^http://[a-z0-9.:\[\]-]{1,64}/x/$`)
+// agentURL matches the agent's base URL, which clients write before the broker's host. It may contain the agent's token.
+// A broker's own URL never matches.
+var agentURL = regexp.MustCompile(`^http://[a-z0-9.:\[\]-]{1,64}(/[A-Z2-7]{26})?/x/$`)
 
 // agentHostsAndPaths returns the two host and path pairs that a client may have signed if it sent the request through its local agent (a proxy).
 func (p *parsedRequest) agentHostsAndPaths() []hostAndPath {

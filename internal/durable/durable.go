@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 )
 
 // WriteFile creates or replaces the file at path, and returns when the change is on disk. The file gets exactly the given mode,
@@ -16,7 +15,7 @@ import (
 // not write the same path at the same time.
 func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	temporary := path + ".new"
-	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW, mode)
+	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|noFollow, mode)
 	if err != nil {
 		return err
 	}
@@ -43,8 +42,8 @@ func Rename(from, to string) error {
 // Sync flushes a file or a directory to disk. For a directory, this covers which files it has and their names, but not their
 // content.
 func Sync(path string) error {
-	file, err := os.Open(path)
-	if err != nil {
+	file, err := openToSync(path)
+	if file == nil {
 		return err
 	}
 	return errors.Join(file.Sync(), file.Close())

@@ -30,11 +30,11 @@ func (f Folder) Put(_ context.Context, name string, data []byte) error {
 	if err := createFolder(filepath.Dir(path)); err != nil {
 		return err
 	}
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(f.Path, &disk); err != nil {
+	free, err := freeBytes(f.Path)
+	if err != nil {
 		return fmt.Errorf("read the free space of %s: %w", f.Path, err)
 	}
-	if free := disk.Bavail * uint64(disk.Bsize); free < f.Reserve {
+	if free < f.Reserve {
 		return fmt.Errorf("%w: the disk of %s has %d MiB free, and backups must leave %d MiB free", syscall.ENOSPC, f.Path, free>>20, f.Reserve>>20)
 	}
 	if f.Temporary {

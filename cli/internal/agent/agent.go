@@ -41,11 +41,12 @@ const secretFlags = session.CertificateFlags + " sign-in proof token namespace"
 
 // agentOptions are the flags of "warder agent" and "warder agent run".
 type agentOptions struct {
-	listen, dir string
-	leaseTTL    time.Duration
-	anyUser     bool
-	out         string
-	once        bool
+	listen, dir  string
+	leaseTTL     time.Duration
+	anyUser      bool
+	requireToken bool
+	out          string
+	once         bool
 }
 
 func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string) {
@@ -53,6 +54,7 @@ func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string)
 	f.StringVar(&o.listen, "listen", address, addressHelp)
 	f.StringVar(&o.dir, "dir", "", "directory for the agent's CA and for renewed leases (default $STATE_DIRECTORY, else one for your identity in ~/.local/state/warder/agent)")
 	command.DurationVar(f, &o.leaseTTL, "lease-ttl", 3*output.Day, "how long a lease stays valid after its last use, 10m to 30d")
+	f.BoolVar(&o.requireToken, "require-token", false, "let only bots with the agent's random token in; automatic on macOS and Windows")
 	_ = cmd.MarkFlagDirname("dir") // the flag exists
 }
 
@@ -75,7 +77,8 @@ Point the bot to the agent in one of four ways:
 
 Requests without a lease, for example for candles, go to the exchange directly. The agent renews the leases that bots use, and your
 certificate. http://127.0.0.1:8450/ shows which nodes are ready and how long the leases are valid. Only your own programs may use the
-agent.
+agent. On macOS and Windows they prove that with a token: write http://127.0.0.1:8450/TOKEN/ in the first two ways, and
+http://bot:TOKEN@127.0.0.1:8450 in the third.
 
 With --sign-in, the agent needs no certificate. It exchanges its platform's token or SVID for one, and does so again before that
 expires. The key stays in memory, unless --out asks for a context that other programs can use. See docs/guides/workloads.md.`,
@@ -95,6 +98,9 @@ expires. The key stays in memory, unless --out asks for a context that other pro
 				return err
 			}
 			sess.Notice("the agent listens on " + running.address + "; its CA certificate is " + running.agent.CAFile())
+			if running.agent.Token() != "" {
+				sess.Notice("bots must call http://" + running.address + "/TOKEN/…, with the token in " + running.agent.TokenFile())
+			}
 			return running.wait()
 		},
 	}
@@ -165,6 +171,7 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 	served, err := agent.New(ctx, agent.Config{
 		Client: c.Client, Identity: id.String(), Dir: cmp.Or(o.dir, sess.Getenv("STATE_DIRECTORY"), agentDirectory(sess, id.Host+id.Path)),
 		LeaseTTL: o.leaseTTL, KeptKey: bot.LeaseKey, AnyUser: o.anyUser, SystemCAs: sess.Getenv("SSL_CERT_FILE"), Proxy: http.ProxyFromEnvironment, Log: sess.Noticef,
+		RequireToken: o.requireToken || agent.NeedsToken(strings.TrimPrefix(o.listen, "unix://")),
 	})
 	if err != nil {
 		c.Close()
@@ -195,7 +202,7 @@ func keepCertificate(ctx context.Context, sess *session.Session, s settings.Cont
 
 // agentDirectory returns the default directory of an identity's agent.
 func agentDirectory(sess *session.Session, identity string) string {
-	state := cmp.Or(sess.Getenv("XDG_STATE_HOME"), filepath.Join(sess.Getenv("HOME"), ".local", "state"))
+	state := cmp.Or(sess.Getenv("XDG_STATE_HOME"), filepath.Join(sess.Home(), ".local", "state"))
 	return filepath.Join(state, "warder", "agent", identity)
 }
 
@@ -221,7 +228,7 @@ func listenLocally(ctx context.Context, flag, address string) (net.Listener, err
 	if err != nil {
 		return nil, failure.New(hint, "listen: %w", err)
 	}
-	if network == "unix" { // the agent checks each connection's user itself
+	if network == "unix" { // the agent keeps other users out itself
 		if err := os.Chmod(address, 0o666); err != nil { //nolint:gosec // see above
 			return nil, errors.Join(failure.New(hint, "listen: %w", err), listener.Close())
 		}

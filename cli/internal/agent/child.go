@@ -23,7 +23,7 @@ type childRunner struct {
 // newChildRunner takes over the signals until close is called. So no signal is lost between two programs.
 func newChildRunner() *childRunner {
 	r := &childRunner{signals: make(chan os.Signal, 8)}
-	signal.Notify(r.signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2)
+	signal.Notify(r.signals, forwardedSignals...)
 	return r
 }
 
@@ -36,13 +36,7 @@ func (r *childRunner) close() { signal.Stop(r.signals) }
 // its own would keep the program from reading its input.
 func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time.Duration) (code int, wasStopped bool, err error) {
 	terminal := input.IsTerminal(program.Stdin)
-	program.SysProcAttr = &syscall.SysProcAttr{Setpgid: stop != nil && !terminal}
-	signalAll := func(signal syscall.Signal) error {
-		if program.SysProcAttr.Setpgid {
-			return syscall.Kill(-program.Process.Pid, signal)
-		}
-		return program.Process.Signal(signal)
-	}
+	signalAll := prepareSignals(program, stop != nil && !terminal)
 	if err := program.Start(); err != nil {
 		return 0, false, failure.New("check the command after --", "start the program: %w", err)
 	}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"text/template"
@@ -129,7 +130,7 @@ func (f secretFile) content(w *watcher) ([]byte, error) {
 
 // has reports whether the file exists with this content and mode.
 func (f secretFile) has(content []byte, mode fs.FileMode) bool {
-	if info, err := os.Stat(f.path); err != nil || info.Mode().Perm() != mode || info.Size() != int64(len(content)) {
+	if info, err := os.Stat(f.path); err != nil || info.Mode().Perm() != mode && runtime.GOOS != "windows" || info.Size() != int64(len(content)) {
 		return false
 	}
 	old, err := os.ReadFile(f.path)

@@ -46,7 +46,7 @@ the bot's configuration. All other variables that begin with WARDER_ are removed
 			defer func() { stop(); <-failed }()
 			bot := exec.Command(args[0], args[1:]...) //nolint:gosec // the user's own command
 			bot.Stdin, bot.Stdout, bot.Stderr = stdin, stdout, stderr
-			bot.Env = botEnvironment(os.Environ(), "http://"+running.address, running.agent.CAFile(), running.agent.BundleFile())
+			bot.Env = botEnvironment(os.Environ(), running.address, running.agent.Token(), running.agent.CAFile(), running.agent.BundleFile())
 			runner := newChildRunner()
 			defer runner.close()
 			sess.ExitCode, _, err = runner.run(bot, nil, 0)
@@ -59,15 +59,19 @@ the bot's configuration. All other variables that begin with WARDER_ are removed
 }
 
 // botEnvironment returns the parent's environment with the agent as HTTPS proxy, and without the parent's own WARDER_ variables.
-func botEnvironment(parent []string, address, ca, bundle string) []string {
+func botEnvironment(parent []string, address, token, ca, bundle string) []string {
+	prefix, proxy := "http://"+address, "http://"+address
+	if token != "" {
+		prefix, proxy = prefix+"/"+token, "http://bot:"+token+"@"+address
+	}
 	set := []string{
-		"WARDER_AGENT=" + address,
+		"WARDER_AGENT=" + prefix,
 		"NODE_USE_ENV_PROXY=1", "NODE_EXTRA_CA_CERTS=" + ca, // adds to the roots; the others replace them
 		"SSL_CERT_FILE=" + bundle, "REQUESTS_CA_BUNDLE=" + bundle, "CURL_CA_BUNDLE=" + bundle,
 	}
-	for _, proxy := range []string{"HTTPS_PROXY=" + address, "WSS_PROXY=" + address, "NO_PROXY=localhost,127.0.0.1,::1"} {
-		name, value, _ := strings.Cut(proxy, "=")
-		set = append(set, proxy, strings.ToLower(name)+"="+value)
+	for _, variable := range []string{"HTTPS_PROXY=" + proxy, "WSS_PROXY=" + proxy, "NO_PROXY=localhost,127.0.0.1,::1"} {
+		name, value, _ := strings.Cut(variable, "=")
+		set = append(set, variable, strings.ToLower(name)+"="+value)
 	}
 	kept := slices.DeleteFunc(slices.Clone(parent), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"syscall"
 
 	"warder/cli/internal/failure"
 	"warder/internal/usertext"
@@ -66,8 +65,7 @@ func CheckKeyPermissions(path string) error {
 	if err != nil {
 		return failure.New("check key in the context file, or --key-file", "private key: %w", err)
 	}
-	owner, known := info.Sys().(*syscall.Stat_t)
-	if mode := info.Mode().Perm(); known && int(owner.Uid) == os.Getuid() && mode&0o077 != 0 {
+	if mode := info.Mode().Perm(); isOwn(info) && mode&0o077 != 0 {
 		return failure.New("run chmod 600 "+path+"; if others may have read the key, get a certificate for a new one",
 			"other users can access private key %s (mode %04o)", path, mode)
 	}

@@ -3,13 +3,11 @@ package input
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
 
-	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
 	"warder/cli/internal/failure"
@@ -65,18 +63,6 @@ func isCompleteKey(text []byte) bool {
 	}
 	endsWithParameters := bytes.HasSuffix(usertext.Trim(text), []byte("PARAMETERS-----")) // openssl writes them before the key
 	return bytes.Count(text, []byte("-----END ")) >= bytes.Count(text, []byte("-----BEGIN ")) && !endsWithParameters
-}
-
-// hasInput reports whether another line arrives at once, and so is a part of the same paste.
-func hasInput(terminal int) bool {
-	const milliseconds = 100
-	watched := []unix.PollFd{{Fd: int32(terminal), Events: unix.POLLIN}}
-	for {
-		if ready, err := unix.Poll(watched, milliseconds); !errors.Is(err, unix.EINTR) {
-			size, _ := unix.IoctlGetInt(terminal, unix.TIOCINQ) // 0 if the input is only a Ctrl-D
-			return ready > 0 && size > 0
-		}
-	}
 }
 
 // Confirm asks the user before an action that has serious effects. format completes the sentence "This will …". Without a

@@ -119,11 +119,16 @@ func (sess *Session) OpenBrowser(address string, printOnly bool) {
 	if printOnly {
 		return
 	}
-	program := "xdg-open"
-	if runtime.GOOS == "darwin" {
-		program = "open"
+	command := []string{"xdg-open"}
+	switch {
+	case sess.Getenv("BROWSER") != "":
+		command = []string{sess.Getenv("BROWSER")}
+	case runtime.GOOS == "darwin":
+		command = []string{"open"}
+	case runtime.GOOS == "windows":
+		command = []string{"rundll32", "url.dll,FileProtocolHandler"}
 	}
-	browser := exec.Command(cmp.Or(sess.Getenv("BROWSER"), program), address) //nolint:gosec // the user's own program
+	browser := exec.Command(command[0], append(command[1:], address)...) //nolint:gosec // the user's own program
 	if err := browser.Start(); err != nil {
 		sess.Noticef("open the address yourself, because the browser did not start: %v", err)
 		return

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"warder/api/sessioncert"
@@ -117,6 +118,9 @@ func (sess *Session) RunShell(ctx context.Context, line string) error {
 	ctx, cancel := context.WithTimeout(ctx, hookTimeout)
 	defer cancel()
 	command := exec.CommandContext(ctx, "/bin/sh", "-c", line) //nolint:gosec // the user's own command
+	if runtime.GOOS == "windows" {
+		command = exec.CommandContext(ctx, "powershell", "-NoProfile", "-NonInteractive", "-Command", line)
+	}
 	command.Stdout, command.Stderr, command.WaitDelay = sess.Stderr, sess.Stderr, time.Second
 	if err := command.Run(); !errors.Is(err, exec.ErrWaitDelay) { // the command may have started a daemon that keeps its output open
 		return err

@@ -47,9 +47,12 @@ func (sess *Session) ContextPath() (path string, named bool) {
 	if path := cmp.Or(sess.Flags.Context, sess.Getenv("WARDER_CONTEXT")); path != "" {
 		return path, true
 	}
-	dir := cmp.Or(sess.Getenv("XDG_CONFIG_HOME"), filepath.Join(sess.Getenv("HOME"), ".config"))
+	dir := cmp.Or(sess.Getenv("XDG_CONFIG_HOME"), filepath.Join(sess.Home(), ".config"))
 	return filepath.Join(dir, "warder", "context.yaml"), false
 }
+
+// Home returns the user's home directory.
+func (sess *Session) Home() string { return cmp.Or(sess.Getenv("HOME"), sess.Getenv("USERPROFILE")) }
 
 // ReadSettings reads the context file. Flags override it. WARDER_ENDPOINT overrides its endpoints, unless --context names the file.
 // After "warder login", the certificate and the key are those of the sign-in.

@@ -18,6 +18,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/agent"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
@@ -137,6 +138,9 @@ func connectBot(ctx context.Context, sess *session.Session, dir string, result *
 	result.Libraries = libraryLines(file, result.Lease.Fields)
 	result.Agent = "warder agent --context " + shellWord(result.Context)
 	result.Next = []string{"start the agent, and enter the lines below in the bot's configuration; the secret is shown only once"}
+	if !agent.ChecksUsers {
+		result.Next = append(result.Next, "replace TOKEN by the content of the file that the agent names when it starts")
+	}
 	if file.Address != "" {
 		result.Next = append(result.Next, fmt.Sprintf("set the bot's library to the environment %s (%s); Warder refuses requests to others", file.Environment, file.Address))
 	}
@@ -172,6 +176,9 @@ func libraryLines(file settings.BotFile, lease map[string]string) map[string]str
 		settings = append(settings, fmt.Sprintf("%q: %s", cmp.Or(ccxtNames[name], name), strconv.Quote(lease[name])))
 	}
 	proxy := fmt.Sprintf(`"proxyUrl": %q`, agentURL)
+	if !agent.ChecksUsers {
+		proxy = fmt.Sprintf(`"proxyUrl": %q`, agentURL+"TOKEN/")
+	}
 	ccxt := append(slices.Clone(settings), proxy)
 	if hasOnlyFutures {
 		ccxt = append(ccxt, `"options": {"defaultType": "swap"}`)

@@ -1,0 +1,20 @@
+package agent
+
+import (
+	"os"
+	"os/exec"
+	"syscall"
+)
+
+// The console sends these to the program too.
+var forwardedSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+
+// prepareSignals returns the function that signals the program once it runs. Windows can only kill it.
+func prepareSignals(program *exec.Cmd, _ bool) func(syscall.Signal) error {
+	return func(signal syscall.Signal) error {
+		if signal == 0 {
+			return os.ErrProcessDone // it has no group to ask about
+		}
+		return program.Process.Kill()
+	}
+}

@@ -1,0 +1,3 @@
+package input
+
+const countInput = 0x4004667f // FIONREAD

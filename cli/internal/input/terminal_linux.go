@@ -1,0 +1,5 @@
+package input
+
+import "golang.org/x/sys/unix"
+
+const countInput = unix.TIOCINQ

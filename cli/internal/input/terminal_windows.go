@@ -1,0 +1,15 @@
+package input
+
+import (
+	"time"
+
+	"golang.org/x/sys/windows"
+)
+
+// hasInput reports whether another line arrives at once, and so is a part of the same paste.
+func hasInput(terminal int) bool {
+	time.Sleep(100 * time.Millisecond)
+	var events uint32
+	err := windows.GetNumberOfConsoleInputEvents(windows.Handle(terminal), &events)
+	return err == nil && events > 1 // releasing the Enter key is an event too
+}
