@@ -30,7 +30,7 @@ deps: ## install what Warder needs to run: SoftHSM 2, openssl, curl, jq
 	@deploy/install-packages softhsm2 openssl curl jq
 
 deps-test: deps ## install what the tests need
-	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2
+	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2 libtpm2-pkcs11-1 swtpm tpm2-tools
 
 deps-faults: deps ## install what `make faults` needs
 	@deploy/install-packages strace iproute2 iptables e2fsprogs xfsprogs nbdkit libnbd-bin fuse3
@@ -176,11 +176,14 @@ deps-release: ## install what `make release` needs, and download the image's Deb
 	@deploy/install-packages gcc-aarch64-linux-gnu libc6-dev-arm64-cross openssh-client
 	deploy/release/download-packages $(BUILD)/debian $(IMAGE_PACKAGES)
 
-release: deps-release ## build a release in .build/release; KEY= names the SSH key that signs it
+# The clients, and the package and the program for this machine, need neither a cross compiler nor the image's packages.
+SIMPLE_FILES := warder-client_% %_$(shell go env GOARCH).deb %_$(shell go env GOARCH).tar.gz
+
+release: $(if $(filter $(SIMPLE_FILES),$(FILE)),,deps-release) ## build a release in .build/release; FILE= builds one file, KEY= names the SSH key that signs
 	@if [ -n "$(KEY)" ] && [ -e .git ] && git status --short | grep .; then echo "commit these changes before you sign a release" >&2; exit 1; fi
-	rm -rf $(BUILD)/release
+	rm -rf $(BUILD)/release && mkdir -p $(BUILD)
 	go run -C deploy/release . -source $(CURDIR) -debian $(CURDIR)/$(BUILD)/debian -out $(CURDIR)/$(BUILD)/release \
-		-time "$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct)}" $(if $(KEY),-key $(KEY))
+		-time "$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct)}" $(if $(KEY),-key $(KEY)) -file '$(FILE)'
 
 release-test: deps deps-release ## build a release twice, install it and run it, as root; RUN= selects tests, SHORT=1 uses the build cache
 	@deploy/install-packages mmdebstrap systemd-container skopeo umoci runc iproute2 socat qemu-user-static
@@ -190,8 +193,14 @@ deploy-check: ## check the Kubernetes manifests, the systemd unit and the manual
 	@deploy/install-packages systemd
 	go test -C deploy/release -count 1 ./...
 
+.PHONY: clients-check
+clients-check: $(BIN)/.golangci-$(lastword $(subst @, ,$(GOLANGCI))) ## compile and vet the command line for macOS, Windows and 32-bit ARM
+	for target in darwin/arm64 windows/amd64 linux/arm; do export CGO_ENABLED=0 GOOS=$${target%/*} GOARCH=$${target#*/} && \
+		go build -o /dev/null ./cli/warder && \
+		$(BIN)/golangci-lint run --tests=false --enable-only govet $$(go list -deps ./cli/warder | sed -n 's|^warder/|./|p') || exit 1; done
+
 .PHONY: checks
-checks: deploy-check lint alerts generated-check breaking race fuzz e2e ## run what CI runs after `make test`
+checks: deploy-check clients-check lint alerts generated-check breaking race fuzz e2e ## run what CI runs after `make test`
 
 ci: test checks ## run what CI runs
 	@echo "ci: all passed"

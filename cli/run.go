@@ -21,6 +21,12 @@ import (
 // Env contains the inputs and outputs of a command: arguments, streams, environment variables and the entry points of the daemon.
 type Env = session.Env
 
+// These types describe the PKCS#11 support in [Env].
+type (
+	HSMToken  = session.HSMToken
+	HSMReport = session.HSMReport
+)
+
 // hsmChildCommand is the argument with which the daemon starts the process that loads a PKCS#11 module. It is not a command for
 // users, so it is not in the help.
 const hsmChildCommand = "hsm-module"

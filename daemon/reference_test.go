@@ -50,7 +50,7 @@ func TestReferenceOfConfiguration(t *testing.T) {
 	}
 	var page strings.Builder
 	page.WriteString("# Configuration\n\n" +
-		"A node reads its YAML file when it starts. `warder server --example-config` prints an example. `node`, `trust_domain` and `hsm` are required.\n" +
+		"A node reads its YAML file when it starts, and [some keys](../operate/set-up.md#restart-nodes) at SIGHUP. `warder server --example-config` prints an example. `node`, `trust_domain` and `hsm` are required.\n" +
 		"In a text value, `${NAME}` stands for that environment variable.\n\n| key | meaning |\n| --- | --- |\n")
 	var writeKeys func(prefix string, fields *ast.StructType)
 	writeKeys = func(prefix string, fields *ast.StructType) {

@@ -19,6 +19,7 @@ func withDaemon(env cli.Env) cli.Env {
 	env.Server = func(ctx context.Context, args []string) int { return daemon.Main(ctx, args, program) }
 	env.ServerHelp = daemon.Help()
 	env.HSMChild = pkcs11.ServeChild
+	env.HSM = tokens{child: program.HSMChild}
 	env.CheckBrokers = daemon.CheckBrokerProfiles
 	env.OfflineBackups = daemon.OfflineBackups{}
 	env.OldRules = diagnose.OldRules{}

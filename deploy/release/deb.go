@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"debug/elf"
 	"fmt"
 	"io/fs"
@@ -19,33 +20,40 @@ Warder checks each order, signs it with the real API key, and sends it to
 the exchange. It also stores other secrets. It runs as a cluster, and each
 node decrypts the data with its own hardware security module.`
 
-// writeDeb writes the Debian package. Its scripts in debian/ create the user and the directories.
-func (r *release) writeDeb(p platform, manuals []file) error {
-	glibc, err := requiredGlibc(p.full)
+// deb returns the Debian package. Its scripts in debian/ create the user and the directories.
+func (r *release) deb(ctx context.Context, arch string) ([]byte, error) {
+	p, err := r.compile(ctx, fullTarget(arch))
 	if err != nil {
-		return err
+		return nil, err
+	}
+	glibc, err := requiredGlibc(p)
+	if err != nil {
+		return nil, err
+	}
+	manuals, err := r.manuals(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("generate the manuals: %w", err)
 	}
 	contents, err := r.debContents(append([]file{
-		{path: "usr/bin/warder", mode: 0o755, data: p.full.data}, textFile("usr/share/doc/warder/copyright", p.licences),
+		{path: "usr/bin/warder", mode: 0o755, data: p.data}, textFile("usr/share/doc/warder/copyright", p.licences),
 	}, manuals...))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	script := func(name string) string { return filepath.Join(r.source, "deploy/release/debian", name) }
 	info := nfpm.WithDefaults(&nfpm.Info{
-		Name: "warder", Version: r.version, Arch: p.arch, Section: "admin", Description: description, MTime: r.time, DisableGlobbing: true,
+		Name: "warder", Version: r.version, Arch: arch, Section: "admin", Description: description, MTime: r.time, DisableGlobbing: true,
 		Maintainer: "Warder maintainers <maintainers@warder.invalid>",
 		Overridables: nfpm.Overridables{
-			Depends:  []string{"libc6 (>= " + glibc + ")", "ca-certificates", "passwd"},
-			Contents: contents,
-			Scripts:  nfpm.Scripts{PostInstall: script("postinst"), PreRemove: script("prerm"), PostRemove: script("postrm")},
+			Depends:    []string{"libc6 (>= " + glibc + ")", "ca-certificates", "passwd"},
+			Recommends: []string{"softhsm2", "libtpm2-pkcs11-1"}, // for warder setup
+			Contents:   contents,
+			Scripts:    nfpm.Scripts{PostInstall: script("postinst"), PreRemove: script("prerm"), PostRemove: script("postrm")},
 		},
 	})
 	var packed bytes.Buffer
-	if err := deb.Default.Package(info, &packed); err != nil {
-		return err
-	}
-	return r.write("warder", p.arch+".deb", packed.Bytes())
+	err = deb.Default.Package(info, &packed)
+	return packed.Bytes(), err
 }
 
 // debContents lists the package's files: some from the source, and the generated ones. It writes the latter to disk, where nfpm reads them.

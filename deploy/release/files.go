@@ -2,6 +2,7 @@ package main
 
 import (
 	"archive/tar"
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
 	"fmt"
@@ -43,6 +44,23 @@ func writeTar(files []file, modified time.Time) ([]byte, error) {
 		err := w.WriteHeader(&tar.Header{Name: f.path, Mode: int64(f.mode), Uid: f.owner, Gid: f.owner, Size: int64(len(f.data)), ModTime: modified})
 		if err == nil {
 			_, err = w.Write(f.data)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("archive %s: %w", f.path, err)
+		}
+	}
+	err := w.Close()
+	return archive.Bytes(), err
+}
+
+// writeZip returns a zip archive of the files.
+func writeZip(files []file, modified time.Time) ([]byte, error) {
+	var archive bytes.Buffer
+	w := zip.NewWriter(&archive)
+	for _, f := range files {
+		entry, err := w.CreateHeader(&zip.FileHeader{Name: f.path, Method: zip.Deflate, Modified: modified})
+		if err == nil {
+			_, err = entry.Write(f.data)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("archive %s: %w", f.path, err)

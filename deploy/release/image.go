@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -17,34 +18,34 @@ import (
 // imageUser is the user ID and group ID of the image's process. deploy/kubernetes/warder.yaml uses the same number.
 const imageUser = 65532
 
-// writeImage writes one OCI archive with an image for each platform.
-func (r *release) writeImage(platforms []platform) error {
+// imageArchive returns one OCI archive with an image for each platform.
+func (r *release) imageArchive(ctx context.Context) ([]byte, error) {
 	var index v1.ImageIndex = empty.Index
-	for _, p := range platforms {
+	for _, arch := range serverArchitectures {
+		p, err := r.platform(ctx, arch)
+		if err != nil {
+			return nil, err
+		}
 		image, err := r.image(p)
 		if err != nil {
-			return fmt.Errorf("%s: %w", p.arch, err)
+			return nil, fmt.Errorf("%s: %w", arch, err)
 		}
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
-			Add: image, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: p.arch}},
+			Add: image, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
 		})
 	}
 	dir, err := layout.Write(filepath.Join(r.work, "image"), empty.Index)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := dir.AppendIndex(index, layout.WithAnnotations(map[string]string{"org.opencontainers.image.ref.name": r.version})); err != nil {
-		return err
+		return nil, err
 	}
 	files, err := readTree(string(dir))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	archive, err := writeTar(files, r.time)
-	if err != nil {
-		return err
-	}
-	return r.write("warder", "image.tar", archive)
+	return writeTar(files, r.time)
 }
 
 // image returns a platform's image. It has one layer for each Debian package, and one for Warder.
@@ -92,7 +93,7 @@ func (r *release) warderLayer(p platform) ([]byte, error) {
 		{path: "etc/warder/", mode: 0o755},
 		{path: "usr/bin/warder", mode: 0o755, data: p.full.data},
 		{path: "usr/share/doc/warder/", mode: 0o755},
-		textFile("usr/share/doc/warder/copyright", p.licences),
+		textFile("usr/share/doc/warder/copyright", p.full.licences),
 		{path: "var/lib/warder/", mode: 0o700, owner: imageUser},
 		{path: "var/lib/dpkg/status.d/", mode: 0o755},
 	}

@@ -25,11 +25,12 @@ func main() {
 }
 
 func run() error {
-	var r release
+	r := release{programs: map[string]program{}}
 	flag.StringVar(&r.source, "source", "", "directory with Warder's source")
 	flag.StringVar(&r.debian, "debian", "", "directory with the Debian packages for the image, as download-packages writes it")
 	flag.StringVar(&r.out, "out", "", "new directory for the release")
 	flag.StringVar(&r.key, "key", "", "file with the SSH key that signs the checksums (default: no signature)")
+	flag.StringVar(&r.only, "file", "", "name of the only file to build (default: all)")
 	seconds := flag.Int64("time", 0, "time of all files, in seconds since 1970")
 	flag.Parse()
 	if !filepath.IsAbs(r.source) || !filepath.IsAbs(r.debian) || !filepath.IsAbs(r.out) || *seconds <= 0 {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -22,38 +23,66 @@ type release struct {
 	work   string    // directory for temporary files
 	key    string    // file with the SSH key that signs; empty for no signature
 	time   time.Time // time of all files
+	only   string    // name of the only file to build; empty for all
 
-	version string // as the compiled program prints it; set by build
+	version  string             // set by build
+	programs map[string]program // those that were compiled
 }
 
-// build writes all files of the release.
-func (r *release) build(ctx context.Context) error {
-	platforms, err := r.buildPlatforms(ctx)
-	if err != nil {
-		return err
+// artifact is a file of the release.
+type artifact struct {
+	name  string
+	build func(context.Context) ([]byte, error)
+}
+
+// serverArchitectures are those of the daemon. Go, Debian and OCI use the same names for them.
+var serverArchitectures = []string{"amd64", "arm64"}
+
+func (r *release) artifacts() (all []artifact) {
+	add := func(name, suffix string, build func(context.Context) ([]byte, error)) {
+		all = append(all, artifact{name + "_" + r.version + "_" + suffix, build})
 	}
+	addArchive := func(t target) {
+		suffix := t.os + "_" + t.arch + ".tar.gz"
+		if t.os == "windows" {
+			suffix = t.os + "_" + t.arch + ".zip"
+		}
+		add(t.name, suffix, func(ctx context.Context) ([]byte, error) { return r.archive(ctx, t) })
+	}
+	for _, arch := range serverArchitectures {
+		add("warder", arch+".deb", func(ctx context.Context) ([]byte, error) { return r.deb(ctx, arch) })
+		add("warder", arch+".cdx.json", func(ctx context.Context) ([]byte, error) { return r.billOfMaterials(ctx, arch) })
+		addArchive(fullTarget(arch))
+		addArchive(clientTarget("linux", arch))
+	}
+	for _, t := range []target{clientTarget("linux", "arm"), clientTarget("darwin", "amd64"), clientTarget("darwin", "arm64"), clientTarget("windows", "amd64")} {
+		addArchive(t)
+	}
+	add("warder", "image.tar", r.imageArchive)
+	return all
+}
+
+// build writes the files of the release.
+func (r *release) build(ctx context.Context) (err error) {
 	if r.version, err = r.readVersion(ctx); err != nil {
 		return fmt.Errorf("read the version: %w", err)
 	}
-	manuals, err := r.manuals(ctx)
-	if err != nil {
-		return fmt.Errorf("generate the manuals: %w", err)
-	}
-	for _, p := range platforms {
-		fmt.Println("packing for", p.arch)
-		if err := r.writeArchives(p); err != nil {
-			return fmt.Errorf("write the archives for %s: %w", p.arch, err)
+	var names []string
+	for _, a := range r.artifacts() {
+		if names = append(names, a.name); r.only != "" && r.only != a.name {
+			continue
 		}
-		if err := r.writeDeb(p, manuals); err != nil {
-			return fmt.Errorf("write the Debian package for %s: %w", p.arch, err)
+		fmt.Println("building", a.name)
+		data, err := a.build(ctx)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(r.out, a.name), data, 0o644)
 		}
-		if err := r.writeSBOM(p); err != nil {
-			return fmt.Errorf("write the bill of materials for %s: %w", p.arch, err)
+		if err != nil {
+			return fmt.Errorf("build %s: %w", a.name, err)
 		}
 	}
-	fmt.Println("building the image")
-	if err := r.writeImage(platforms); err != nil {
-		return fmt.Errorf("write the image: %w", err)
+	if r.only != "" && !slices.Contains(names, r.only) {
+		return fmt.Errorf("a release has no file %q; choose one of:\n  %s", r.only, strings.Join(names, "\n  "))
 	}
 	if err := r.writeChecksums(); err != nil {
 		return fmt.Errorf("write the checksums: %w", err)
@@ -69,23 +98,17 @@ func (r *release) build(ctx context.Context) error {
 	return nil
 }
 
-// write writes the file NAME_VERSION_SUFFIX of the release.
-func (r *release) write(name, suffix string, data []byte) error {
-	return os.WriteFile(filepath.Join(r.out, name+"_"+r.version+"_"+suffix), data, 0o644)
-}
-
-// writeArchives writes a tar.gz file for each of the platform's programs.
-func (r *release) writeArchives(p platform) error {
-	for _, program := range []program{p.full, p.client} {
-		archive, err := writeTar([]file{{path: "warder", mode: 0o755, data: program.data}, textFile("LICENSES", p.licences)}, r.time)
-		if err != nil {
-			return err
-		}
-		if err := r.write(program.name, "linux_"+p.arch+".tar.gz", compress(archive)); err != nil {
-			return err
-		}
+// archive returns a program with its licences: as zip for Windows, and otherwise as tar.gz.
+func (r *release) archive(ctx context.Context, t target) ([]byte, error) {
+	p, err := r.compile(ctx, t)
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	if t.os == "windows" {
+		return writeZip([]file{{path: "warder.exe", mode: 0o755, data: p.data}, textFile("LICENSES", p.licences)}, r.time)
+	}
+	archive, err := writeTar([]file{{path: "warder", mode: 0o755, data: p.data}, textFile("LICENSES", p.licences)}, r.time)
+	return compress(archive), err
 }
 
 const checksumsFile = "SHA256SUMS"

@@ -2,8 +2,10 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -14,21 +16,28 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// writeSBOM writes a platform's software bill of materials in the format CycloneDX 1.6. Its dependency graph says what each program
+// billOfMaterials returns a platform's software bill of materials in the format CycloneDX 1.6. Its dependency graph says what each program
 // and the image contain.
-func (r *release) writeSBOM(p platform) error {
+func (r *release) billOfMaterials(ctx context.Context, arch string) ([]byte, error) {
+	p, err1 := r.platform(ctx, arch)
+	static, err2 := r.compile(ctx, clientTarget("linux", arch))
+	banner, err3 := r.output(ctx, nil, fullTarget(arch).cc, "--version")
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return nil, err
+	}
+	compiler, _, _ := strings.Cut(string(banner), "\n")
 	part := func(kind cdx.ComponentType, name string, hashes *[]cdx.Hash) cdx.Component {
 		return cdx.Component{Type: kind, BOMRef: name, Name: name, Version: r.version, Hashes: hashes}
 	}
 	root := part(cdx.ComponentTypeApplication, "warder-release-"+p.arch, nil)
 	full := part(cdx.ComponentTypeApplication, p.full.name, hashList(sha256.Sum256(p.full.data)))
-	client := part(cdx.ComponentTypeApplication, p.client.name, hashList(sha256.Sum256(p.client.data)))
+	client := part(cdx.ComponentTypeApplication, static.name, hashList(sha256.Sum256(static.data)))
 	image := part(cdx.ComponentTypeContainer, "warder-image", nil)
 
 	graph := componentGraph{components: map[string]cdx.Component{}}
 	graph.add(root, full, client, image)
 	graph.add(full, goComponents(p.full)...)
-	graph.add(client, goComponents(p.client)...)
+	graph.add(client, goComponents(static)...)
 	graph.add(image, append(debianComponents(p.base), full)...)
 	components := slices.SortedFunc(maps.Values(graph.components), func(a, b cdx.Component) int { return strings.Compare(a.BOMRef, b.BOMRef) })
 
@@ -38,14 +47,12 @@ func (r *release) writeSBOM(p platform) error {
 		Timestamp: r.time.Format(time.RFC3339), Component: &root,
 		Tools: &cdx.ToolsChoice{Components: &[]cdx.Component{
 			{Type: cdx.ComponentTypeApplication, Name: "go", Version: p.full.info.GoVersion},
-			{Type: cdx.ComponentTypeApplication, Name: "gcc", Version: p.compiler},
+			{Type: cdx.ComponentTypeApplication, Name: "gcc", Version: compiler},
 		}},
 	}
 	var text bytes.Buffer
-	if err := cdx.NewBOMEncoder(&text, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_6); err != nil {
-		return err
-	}
-	return r.write("warder", p.arch+".cdx.json", text.Bytes())
+	err := cdx.NewBOMEncoder(&text, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_6)
+	return text.Bytes(), err
 }
 
 // componentGraph collects components. It lists a component once, even if several others contain it.

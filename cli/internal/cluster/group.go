@@ -4,17 +4,20 @@ package cluster
 import (
 	"warder/cli/internal/command"
 	"warder/cli/internal/session"
+	"warder/cli/internal/setup"
 )
 
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Cluster", "run, set up, upgrade and examine the nodes",
+		command.Uses("format", setup.NewCmd(sess)),
 		command.Uses("", newServerCmd(sess)),
 		command.Uses(session.ClusterFlags, newStatusCmd(sess)),
 		command.Uses(session.ClusterFlags, newOperatorCmd(sess)),
 		command.Uses(session.ClusterFlags, newUpgradeCmd(sess)),
 		command.Uses(session.ClusterFlags, newDiagnoseCmd(sess)),
 		command.Uses(session.ClusterFlags, newDebugCmd(sess)),
+		command.Uses("format timeout", newHSMCmd(sess)),
 		newBenchCmd(sess),
 	)
 }

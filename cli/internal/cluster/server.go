@@ -18,7 +18,7 @@ func newServerCmd(sess *session.Session) *cobra.Command {
 		Args:               cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if sess.Env.Server == nil {
-				return failure.New("install the complete program instead of the static client, or build with CGO_ENABLED=1", "this build of warder has no server")
+				return failure.NoServer()
 			}
 			sess.ExitCode = sess.Env.Server(cmd.Context(), args)
 			return nil

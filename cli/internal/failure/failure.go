@@ -28,6 +28,11 @@ func New(hint, format string, args ...any) error {
 	return &Local{message: wrapped.Error(), hint: hint, cause: errors.Unwrap(wrapped)}
 }
 
+// NoServer returns the error of a command that a build without the daemon cannot run.
+func NoServer() error {
+	return New("install the complete program instead of the static client, or build with CGO_ENABLED=1", "this build of warder has no server")
+}
+
 // refusalError gives a client-side error the exit code 2, as if a node had refused the request.
 type refusalError struct{ error }
 

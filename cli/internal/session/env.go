@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"io"
+	"time"
 
 	"warder/api/archive"
 	"warder/api/archive/storage"
@@ -14,6 +15,31 @@ import (
 type OfflineBackups interface {
 	Verify(ctx context.Context, store storage.Store, m *archive.Manifest, key recovery.Key, report func(*warderv1.Progress)) (*warderv1.VerifiedBackup, error)
 	ReadAudit(ctx context.Context, store storage.Store, key recovery.Key, node string, visit func(*warderv1.TailAuditResponse) error) error
+}
+
+// HSM works on PKCS#11 tokens. It needs a C library, which this package does not import.
+type HSM interface {
+	// CreateToken initializes a new token.
+	CreateToken(ctx context.Context, token HSMToken) error
+	// CheckToken tries what a node needs. An error means that the token cannot be opened.
+	CheckToken(ctx context.Context, token HSMToken) (HSMReport, error)
+}
+
+// HSMToken says where a token is. The fields are those of the section "hsm" in a node's configuration.
+type HSMToken struct {
+	Module, Label, Serial, InitArgs string
+	Timeout                         time.Duration
+	PINSource                       string
+	PIN                             string   // if it is set, PINSource is not read
+	Env                             []string // additional variables for the library
+}
+
+// HSMReport says what works on a token.
+type HSMReport struct {
+	Manufacturer, Model, Serial, OAEPHash string
+	RootKey, NodeKey                      error
+	KeepsDeviceKeys                       bool
+	Detail                                string // about device keys
 }
 
 // Env contains the inputs and outputs of a command: arguments, streams, environment variables and the entry points of the daemon.
@@ -28,6 +54,8 @@ type Env struct {
 	Server func(ctx context.Context, args []string) int
 	// HSMChild runs the process that loads a PKCS#11 module and returns its exit code. It is nil in a build without PKCS#11 support.
 	HSMChild func(ctx context.Context) int
+	// HSM is nil in a build without PKCS#11 support.
+	HSM HSM
 	// CheckBrokers tests the broker profiles with test vectors. It is nil in a build without the daemon.
 	CheckBrokers func(vectors []byte) (total int, failures []error, err error)
 	// OfflineBackups reads backups with the recovery shares. It is nil in a build without the daemon.

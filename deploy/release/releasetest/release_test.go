@@ -35,9 +35,11 @@ func TestRelease(t *testing.T) {
 	t.Run("DebianPackage", func(t *testing.T) {
 		readme := shellBlocks(t, "README.md", "Install")
 		r.runScript(t, "debian.sh", map[string]string{
-			"terminal-1.sh": readme[0], "terminal-2.sh": readme[1], "softhsm.sh": shellBlocks(t, "docs/operate/install.md", "Let the service use your HSM")[0],
+			"terminal-1.sh": readme[1], "terminal-2.sh": readme[2], "softhsm.sh": shellBlocks(t, "docs/operate/install.md", "Let the service use your HSM")[0],
+			"guest.sh": readFile(t, "testdata/debian-guest.sh"),
 		})
 	})
+	t.Run("OneFile", r.testOneFile)
 	t.Run("Pods", func(t *testing.T) {
 		objects, err := json.Marshal(parseManifests(t, readFile(t, manifests)))
 		must(t, err)
@@ -48,6 +50,30 @@ func TestRelease(t *testing.T) {
 	t.Run("Arm64", func(t *testing.T) { r.runScript(t, "arm64.sh", nil) })
 }
 
+// TestOneMachine builds the package alone as the README says, and follows the page for one machine on a new system.
+func TestOneMachine(t *testing.T) {
+	const page = "docs/operate/one-machine.md"
+	build, _, _ := strings.Cut(shellBlocks(t, "README.md", "Install")[0], "\n")
+	run(t, "env", "--chdir", source, "sh", "-c", build)
+	release{dir: absolute(t, source+"/.build/release")}.runScript(t, "debian.sh", map[string]string{
+		"guest.sh": readFile(t, "testdata/setup-guest.sh"), "install.sh": shellBlocks(t, page, "Set it up")[0],
+		"program.sh": strings.Join(shellBlocks(t, page, "Run a program with its secrets"), ""),
+	})
+}
+
+// testOneFile checks that a file that is built alone is the same as in the whole release.
+func (r release) testOneFile(t *testing.T) {
+	name, out := "warder-client_"+version(t)+"_windows_amd64.zip", t.TempDir()+"/release"
+	run(t, "go", "run", "-C", "..", ".", "-source", absolute(t, source), "-debian", "/none", "-out", out, "-time", releaseTime, "-file", name)
+	run(t, "cmp", r.dir+"/"+name, out+"/"+name)
+	if files, err := os.ReadDir(out); err != nil || len(files) != 2 {
+		t.Errorf("got %v, %v; want the file and its checksum", files, err)
+	}
+}
+
+// releaseTime is the last second of 2026 in UTC, so that another time zone has another date.
+const releaseTime = "1798761599"
+
 // build builds a release from the source in dir, with a umask and additional environment variables.
 func build(t *testing.T, dir, key, umask string, env ...string) release {
 	t.Helper()
@@ -55,7 +81,7 @@ func build(t *testing.T, dir, key, umask string, env ...string) release {
 	command := append([]string{"sh", "-c", `umask "$0" && exec env "$@"`, umask}, env...)
 	run(t, append(command, "go", "run", "-C", dir+"/deploy/release", ".",
 		"-source", absolute(t, dir), "-debian", absolute(t, source+"/.build/debian"), "-out", r.dir, "-key", key,
-		"-time", "1798761599")...) // the last second of 2026 in UTC, so that another time zone has another date
+		"-time", releaseTime)...)
 	return r
 }
 

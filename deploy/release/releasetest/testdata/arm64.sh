@@ -1,9 +1,10 @@
-# The image for arm64 runs a node with a PKCS#11 library, and the static client for arm64 uses that node.
+# The image for arm64 runs a node with a PKCS#11 library, and the static clients for arm64 and 32-bit ARM use that node.
 . "$TESTDATA/common.sh"
 root=image-arm64/rootfs
 
 if [ $# = 0 ]; then
   unpack_archive warder-client arm64
+  unpack_archive warder-client arm
   unpack_image arm64
   add_softhsm arm64
   create_token $root/hsm warder-node-1 123456
@@ -31,3 +32,4 @@ eventually test -S $root/var/lib/warder/warder.sock
 warder operator init --socket $root/var/lib/warder/warder.sock --timeout 5m
 printf 'stored on arm64' | warder credential put example --profile static --field password=-
 prints '^stored on arm64$' warder credential show example --reveal --field password
+prints '^stored on arm64$' qemu-arm-static warder-client-arm/warder exec --env P=default/example:password -- printenv P

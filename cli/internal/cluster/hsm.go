@@ -1,0 +1,83 @@
+package cluster
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+func newHSMCmd(sess *session.Session) *cobra.Command {
+	var token session.HSMToken
+	check := &cobra.Command{
+		Use:   "check",
+		Short: "Try a PKCS#11 token before you configure a node for it",
+		Long: `Log in to a token, and try everything that a node needs from it. The command generates its own keys and destroys them again. It
+changes no other key, and tries the PIN once. The flags mean the same as the keys under "hsm" in a node's configuration.
+
+Run it as the user that will run the node. It exits with 1 if a node cannot use the token.`,
+		Example: "  warder hsm check --module /usr/lib/softhsm/libsofthsm2.so --label warder-node-1",
+		RunE: func(*cobra.Command, []string) error {
+			token.Timeout = sess.Flags.Timeout
+			return checkHSM(sess, token)
+		},
+	}
+	f := check.Flags()
+	f.StringVar(&token.Module, "module", "", "absolute path of the vendor's PKCS#11 library")
+	f.StringVar(&token.Label, "label", "", "label of the token")
+	f.StringVar(&token.Serial, "serial", "", "serial number of the token")
+	f.StringVar(&token.PINSource, "pin", "prompt", "source of the PIN: prompt, file:/path, env:NAME or fd:N")
+	f.StringVar(&token.InitArgs, "init-args", "", "arguments of C_Initialize, which some libraries need")
+	_ = check.MarkFlagRequired("module") // the flag exists
+	check.MarkFlagsOneRequired("label", "serial")
+	return command.Parent("hsm", "Try a hardware security module", check)
+}
+
+// hsmAbility is one result of "hsm check".
+type hsmAbility struct {
+	Name   string `json:"name"`
+	Works  bool   `json:"works"`
+	Detail string `json:"detail"`
+}
+
+func newHSMAbility(name, detail string, err error) hsmAbility {
+	if err != nil {
+		detail = err.Error()
+	}
+	return hsmAbility{name, err == nil, detail}
+}
+
+func checkHSM(sess *session.Session, token session.HSMToken) error {
+	if sess.Env.HSM == nil {
+		return failure.NoServer()
+	}
+	sess.Notice("trying the token; generating keys can take a minute")
+	report, err := sess.Env.HSM.CheckToken(sess.Context(), token)
+	if err != nil {
+		return failure.New("correct this, and run the command again", "%w", err)
+	}
+	usable := errors.Join(report.RootKey, report.NodeKey) == nil
+	abilities := []hsmAbility{
+		newHSMAbility("sealing", "RSA-3072, OAEP with "+report.OAEPHash, report.RootKey),
+		newHSMAbility("node identity", "ECDSA P-256", report.NodeKey),
+		{"device keys in custody hsm", report.KeepsDeviceKeys, report.Detail},
+	}
+	result := map[string]any{"manufacturer": report.Manufacturer, "model": report.Model, "serial": report.Serial, "usable": usable, "abilities": abilities}
+	err = sess.Show(result, func(t *output.Table) {
+		t.Row("token", report.Manufacturer+", "+report.Model, "serial "+report.Serial)
+		for _, a := range abilities {
+			t.Row(a.Name, map[bool]string{true: "works", false: "does not work"}[a.Works], a.Detail)
+		}
+		if usable {
+			t.AppendText("\nA node can use this token.\n")
+		}
+	})
+	if err == nil && !usable {
+		return failure.New("see the requirements in docs/operate/hsm.md", "a node cannot use this token")
+	}
+	return err
+}

@@ -1,0 +1,155 @@
+// Package setup is the command that takes one machine from an installed package to a running cluster.
+package setup
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// installer is one run of the command.
+type installer struct {
+	*session.Session
+	hsm, node, address, shares string
+	toJoin                     bool
+}
+
+// result is what the command prints.
+type result struct {
+	HSM         string `json:"hsm"`
+	Protection  string `json:"protection"`
+	Config      string `json:"config"`
+	Fingerprint string `json:"nodeKeyFingerprint"`
+	Context     string `json:"context,omitempty"`
+	Shares      string `json:"shares,omitempty"` // only while they are on this machine
+	Backups     string `json:"backups,omitempty"`
+}
+
+// NewCmd returns "warder setup".
+func NewCmd(sess *session.Session) *cobra.Command {
+	in := &installer{Session: sess}
+	cmd := &cobra.Command{
+		Use:   "setup",
+		Short: "Set up this machine as a cluster of one node, with recovery and backups",
+		Long: `Set up this machine as a cluster of one node. It needs the Debian package, systemd and root.
+
+The command creates a token in the machine's TPM. Without a TPM that can serve, it uses SoftHSM. It then starts the service, creates
+the cluster, writes three recovery shares, and schedules hourly backups. The user who ran sudo becomes the first operator.
+
+If the command is interrupted, run it again. It never replaces a configuration, a token or a recovery key.`,
+		Example: "  sudo warder setup\n  sudo warder setup --to-join --node node-2 --address 10.0.0.2",
+		RunE:    func(*cobra.Command, []string) error { return in.run() },
+	}
+	f := cmd.Flags()
+	f.StringVar(&in.hsm, "hsm", "auto", "where the node keeps its keys: tpm, softhsm, or auto")
+	f.StringVar(&in.node, "node", "node-1", "this node's name in the cluster")
+	f.StringVar(&in.address, "address", "", "IP address of this machine at which others reach the node (default: only this machine can)")
+	f.StringVar(&in.shares, "shares", "", "directory to create for the recovery shares (default ~/warder-recovery)")
+	f.BoolVar(&in.toJoin, "to-join", false, "only start the node, so that it can join a cluster; needs --node and --address")
+	f.String("socket", command.DefaultSocket, "")
+	_ = f.MarkHidden("socket") // the flag exists
+	command.CompleteFlagValues(cmd, "hsm", "auto", "tpm", "softhsm")
+	cmd.MarkFlagsMutuallyExclusive("to-join", "shares")
+	return cmd
+}
+
+func (in *installer) run() error {
+	if err := cmp.Or(in.checkFlags(), input.CheckOneOf("--hsm", in.hsm, "auto", "tpm", "softhsm")); err != nil {
+		return err
+	}
+	if err := in.checkMachine(); err != nil {
+		return err
+	}
+	kind, err := in.configure()
+	if err != nil {
+		return err
+	}
+	c, status, err := in.startService()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	r := result{HSM: kind.name, Protection: kind.protection, Config: configFile, Fingerprint: status.GetHsm().GetNodeKeyFingerprint()}
+	if !in.toJoin {
+		if err := in.createCluster(c, status, &r); err != nil {
+			return err
+		}
+	}
+	return in.Show(r, func(t *output.Table) { in.describe(t, r, status.GetNodeId()) })
+}
+
+func (in *installer) checkMachine() error {
+	switch {
+	case in.Env.HSM == nil:
+		return failure.NoServer()
+	case os.Geteuid() != 0:
+		return failure.New("run sudo warder setup", "this command needs root")
+	case !exists("/run/systemd/system"):
+		return failure.New("follow docs/operate/set-up.md, or try warder server --dev", "this machine does not run systemd")
+	}
+	if _, err := in.execute("", "systemctl", "cat", "warder.service"); err != nil {
+		return failure.New("install the Debian package: see docs/operate/install.md", "the service warder is not installed")
+	}
+	return nil
+}
+
+func (in *installer) describe(t *output.Table, r result, node string) {
+	t.Row("keys", r.HSM)
+	t.Row("configuration", r.Config)
+	t.RowIfSet("your context", r.Context)
+	t.RowIfSet("recovery shares", r.Shares)
+	t.RowIfSet("backups", r.Backups)
+	t.AppendText("\n" + r.Protection + "\n\n")
+	if in.toJoin {
+		t.AppendText("As an operator, create a token for this node:\n  warder operator join-token " + output.Safe(node+" "+r.Fingerprint) + " >join-token\n" +
+			"Copy it and your ca.pem to this machine, and run here:\n" +
+			"  sudo warder operator join --join-token @join-token --ca ca.pem --endpoint https://ADDRESS:8443\n")
+		return
+	}
+	if r.Shares != "" {
+		t.AppendText("Any two recovery shares open your backups. Move the three to separate places, and delete them here.\n")
+	}
+	t.AppendText("Copy " + backupDir + " to another machine regularly. Otherwise the backups are lost with this disk.\n\n" +
+		"Next, let a bot trade: warder bot add\n")
+}
+
+// execute runs a program, and returns its output. The error contains what the program has printed on stderr.
+func (in *installer) execute(stdin string, args ...string) (string, error) {
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(in.Context(), args[0], args[1:]...) //nolint:gosec // this package names the programs
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), &stdout, &stderr
+	for _, variable := range os.Environ() { // these could lead a command to another cluster
+		if !strings.HasPrefix(variable, "WARDER_") {
+			cmd.Env = append(cmd.Env, variable)
+		}
+	}
+	if err := cmd.Run(); err != nil {
+		return "", failure.New("correct this, and run warder setup again", "%s: %w: %s", args[0], err, strings.Join(strings.Fields(stderr.String()), " "))
+	}
+	return stdout.String(), nil
+}
+
+// exists also returns true if it cannot tell.
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+func fileError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return failure.New("correct this, and run warder setup again", "write the node's files: %w", err)
+}

@@ -1,0 +1,102 @@
+package setup
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"warder/cli/internal/failure"
+	"warder/cli/internal/session"
+)
+
+const (
+	tokenLabel = "warder"
+	tpmDevice  = "/dev/tpmrm0"
+	// tctiVariable tells tpm2-pkcs11 how to reach the TPM.
+	tctiVariable = "TPM2_PKCS11_TCTI"
+	// hsmTimeout is the setting hsm.timeout. Generating a key may take six times as long, and a TPM can need minutes.
+	hsmTimeout = time.Minute
+)
+
+// tokenKind is a kind of token that the command can create.
+type tokenKind struct {
+	name, debianPackage, protection string
+	modules                         string // a pattern for the library's path
+}
+
+var (
+	tpm = tokenKind{
+		name: "TPM", debianPackage: "libtpm2-pkcs11-1", modules: "/usr/lib/*/libtpm2_pkcs11.so.1",
+		protection: "The TPM keeps your secrets from someone who has a copy of this disk. Bots and other users\n" +
+			"cannot read the node's files. Nothing keeps them from root, or from someone who has the\nwhole machine.",
+	}
+	softHSM = tokenKind{
+		name: "SoftHSM", debianPackage: "softhsm2", modules: "/usr/lib/softhsm/libsofthsm2.so",
+		protection: "SoftHSM keeps its keys in files on this disk. Bots and other users cannot read them. Nothing\n" +
+			"keeps your secrets from root, or from someone who has a copy of this disk, such as your\nhosting provider.",
+	}
+)
+
+// token is a token that works.
+type token struct {
+	tokenKind
+	module string
+}
+
+// createToken creates a token in the new directory dir.
+func (in *installer) createToken(dir, pin string) (token, error) {
+	hasTPM := in.Getenv(tctiVariable) != "" || exists(tpmDevice)
+	switch {
+	case in.hsm == "tpm" && !hasTPM:
+		return token{}, failure.New("turn the TPM on in the machine's firmware, or leave out --hsm", "this machine has no TPM 2.0: %s does not exist", tpmDevice)
+	case in.hsm == "softhsm":
+	case !hasTPM:
+		in.Notice("this machine has no TPM 2.0")
+	default:
+		created, err := in.tryToken(tpm, dir, pin)
+		if err == nil || in.hsm == "tpm" || !errors.Is(err, errUnusable) || in.Context().Err() != nil {
+			return created, err
+		}
+		in.Noticef("not using the TPM: %v", err)
+	}
+	return in.tryToken(softHSM, dir, pin)
+}
+
+var errUnusable = errors.New("a node cannot use the token")
+
+func (in *installer) tryToken(kind tokenKind, dir, pin string) (token, error) {
+	modules, _ := filepath.Glob(kind.modules) // the pattern is valid
+	if len(modules) == 0 {
+		return token{}, failure.New("run sudo apt install "+kind.debianPackage+", or choose another --hsm", "the PKCS#11 library for %s is not installed", kind.name)
+	}
+	if kind == tpm && in.Getenv(tctiVariable) == "" {
+		if _, err := in.execute("", "runuser", "-u", "warder", "-g", "warder", "-G", "tss", "--", "test", "-w", tpmDevice); err != nil {
+			return token{}, failure.New("restart the machine, so that the group tss gets the device, or give --hsm softhsm", "the service may not use %s", tpmDevice)
+		}
+	}
+	in.Noticef("creating a token in %s, and trying it", kind.name)
+	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(filepath.Join(dir, "tokens"), 0o700), writeSoftHSMConfig(dir, dir)); err != nil {
+		return token{}, fileError(err)
+	}
+	spec := session.HSMToken{Module: modules[0], Label: tokenLabel, PIN: pin, Env: in.moduleEnv(kind, dir), Timeout: hsmTimeout}
+	err := in.Env.HSM.CreateToken(in.Context(), spec)
+	if err == nil {
+		var report session.HSMReport
+		report, err = in.Env.HSM.CheckToken(in.Context(), spec)
+		err = cmp.Or(err, report.RootKey, report.NodeKey)
+	}
+	if err != nil {
+		return token{}, failure.New("choose another --hsm, or see docs/operate/hsm.md", "%w: %v", errUnusable, err) //nolint:errorlint // only the kind is tested
+	}
+	return token{kind, modules[0]}, nil
+}
+
+// moduleEnv returns the variables that lead a module to the token in dir.
+func (in *installer) moduleEnv(kind tokenKind, dir string) []string {
+	if kind == tpm {
+		return []string{"TPM2_PKCS11_STORE=" + filepath.Join(dir, "tokens"), tctiVariable + "=" + cmp.Or(in.Getenv(tctiVariable), "device:"+tpmDevice)}
+	}
+	return []string{"SOFTHSM2_CONF=" + filepath.Join(dir, "softhsm2.conf")}
+}
