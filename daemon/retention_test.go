@@ -118,6 +118,13 @@ func TestRetentionByAgeWithoutBackups(t *testing.T) {
 	f.await("audit search --action credential.write", "shop/db")
 	f.node.cfg.Audit.Retention.MaxAge = 24 * time.Hour
 	f.node.reload(t, f.node.cfg, "changed=audit.retention.max_age")
+	eventually(t, "the log has ended its old segment", func() error {
+		if segments, err := filepath.Glob(filepath.Join(f.node.cfg.DataDir, "audit", "*.seg")); len(segments) < 2 {
+			return fmt.Errorf("%v: %w", segments, err)
+		}
+		return nil
+	})
+	f.clockOffset.Add(int64(25 * time.Hour)) // that segment ends with today's records
 	f.await("audit verify", `(?s)one +proved.*\(max_age 1d\); archived: no`)
 	f.warder("audit search --action credential.write", `\A\z`)
 }
@@ -136,6 +143,7 @@ func TestSearchAfterARecovery(t *testing.T) {
 
 func TestDiagnoseNamesARenamedSegment(t *testing.T) {
 	f := newOperatorFixture(t)
+	f.putSecret("shop/db")
 	segment := filepath.Join(f.node.cfg.DataDir, "audit", "00000000000000000000.seg")
 	f.check(os.Rename(segment, segment+".1"))
 	eventually(t, "the log has failed", func() error {

@@ -15,7 +15,7 @@ import (
 	"warder/daemon"
 )
 
-// readOperatorPages returns the sections of all pages in docs/operate, except for install.md, which the release's tests follow.
+// readOperatorPages returns the sections of all pages in docs/operate, except for the two that the release's tests follow.
 func readOperatorPages(t *testing.T) (sections []*runbook.Section) {
 	t.Helper()
 	paths, err := filepath.Glob("../../docs/operate/*.md")
@@ -23,7 +23,7 @@ func readOperatorPages(t *testing.T) (sections []*runbook.Section) {
 		t.Fatalf("found no pages: %v", err)
 	}
 	for _, path := range paths {
-		if filepath.Base(path) == "install.md" {
+		if filepath.Base(path) == "install.md" || filepath.Base(path) == "one-machine.md" {
 			continue
 		}
 		text, err := os.ReadFile(path)

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"filippo.io/age"
+
+	"warder/cli/e2e/testcluster"
 )
 
 const (
@@ -58,6 +60,7 @@ func scenarios() map[string]func(*reader) {
 	return map[string]func(*reader){
 		"Set up recovery":                       handOutShares,
 		"Set up backups":                        func(r *reader) { handOutShares(r.open("Set up recovery")) },
+		"Try a token":                           tryToken,
 		"Restore a backup":                      undoMistake,
 		"All HSMs are lost":                     loseEverything,
 		"Replace a node":                        replaceNode,
@@ -109,6 +112,11 @@ func (s *site) addNode(number int) {
 // awaitLeaderWithout waits until the other nodes have a leader. An operator would not be faster than the election.
 func (s *site) awaitLeaderWithout(number int) {
 	s.await(s.nodes[1], "warder operator status --socket /var/lib/warder/warder.sock", fmt.Sprintf(`leader +node-[^%d]`, number))
+}
+
+func tryToken(r *reader) {
+	r.nodes[1].Run(r.t, "systemctl stop warder")
+	r.values["/usr/lib/vendor/libpkcs11.so"] = testcluster.NewSoftHSMWithoutProxy(r.t).Module() + ` --pin "file:$MACHINE/credentials/warder-pin"`
 }
 
 func handOutShares(r *reader) {

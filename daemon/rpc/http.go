@@ -35,6 +35,8 @@ type callState struct {
 	method   string        // the path of the RPC, or unknownMethod
 	grant    *access.Grant // nil until the request is authorized
 	recorded bool          // the decision about the request is in the audit log
+	// auditFailed means that the response is the error AUDIT_UNAVAILABLE, which needs no record.
+	auditFailed bool
 	// unread is the error from reading the request body, or nil.
 	unread error
 	// reason is why the request was refused; unspecified if it was not.
@@ -119,7 +121,8 @@ func (s *Server) authorize(ctx context.Context, procedure string, header http.He
 	}
 	var err error
 	call.grant, err = s.Access.Authorize(ctx, operation, request)
-	call.recorded = !errors.Is(err, access.ErrAudit)
+	call.auditFailed = errors.Is(err, access.ErrAudit)
+	call.recorded = !call.auditFailed
 	return err
 }
 
@@ -174,7 +177,7 @@ func (a *auditedResponse) ensureAudited() bool {
 	a.begun = true
 	cause := cmp.Or(a.call.unread, errMethodUnknown)
 	err := a.server.Access.Refuse(context.WithoutCancel(a.ctx), unknownMethod, &a.call.request, cause)
-	a.blocked = errors.Is(err, access.ErrAudit)
+	a.blocked = errors.Is(err, access.ErrAudit) && !a.call.auditFailed
 	a.call.reason = reasonOf(err)
 	if a.blocked {
 		http.Error(a.ResponseWriter, access.ErrAudit.Error(), http.StatusServiceUnavailable)

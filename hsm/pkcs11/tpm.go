@@ -1,9 +1,9 @@
 package pkcs11
 
 import (
+	"errors"
 	"strings"
 	"sync"
-	"errors"
 
 	p11 "github.com/miekg/pkcs11"
 )

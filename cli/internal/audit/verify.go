@@ -126,6 +126,9 @@ func verifyAllLogs(first *session.Client) error {
 		}
 		verdicts = append(verdicts, v)
 	}
+	for _, v := range silentEndpoints(first, nodes) {
+		verdicts, faults = append(verdicts, v), append(faults, v.Endpoint+": "+v.Detail)
+	}
 	if err := showAuditLogResults(c, verdicts); err != nil {
 		return err
 	}
@@ -136,6 +139,20 @@ func verifyAllLogs(first *session.Client) error {
 		return failure.Refusal("verify again when every node answers", "not proved: %s", strings.Join(faults, "; "))
 	}
 	return failure.New(next, "not proved: %s", strings.Join(faults, "; "))
+}
+
+// silentEndpoints returns a result for each endpoint that belongs to no known node and does not answer. The other nodes may have left its
+// node out of the member list.
+func silentEndpoints(c *session.Client, nodes []session.Node) (results []auditLogResult) {
+	for _, endpoint := range c.Endpoints() {
+		if slices.ContainsFunc(nodes, func(n session.Node) bool { return n.Address() == endpoint }) {
+			continue
+		}
+		if _, err := c.NodeAt(client.At(c.Context(), endpoint)); err != nil {
+			results = append(results, auditLogResult{Endpoint: endpoint, Detail: failure.Summary(err)})
+		}
+	}
+	return results
 }
 
 // acknowledgeHint returns the command with which an operator acknowledges the next lost audit log.

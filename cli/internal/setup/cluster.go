@@ -92,8 +92,7 @@ func (in *installer) initCluster(owner *user.User, context string) error {
 	if _, err := in.execute("", "runuser", "-u", owner.Username, "--", "mkdir", "-p", "-m", "0700", filepath.Dir(context)); err != nil {
 		return err
 	}
-	_, err := in.warder("operator", "init", "--context", context, "--timeout", startTimeout.String())
-	return err
+	return in.warder("operator", "init", "--context", context, "--timeout", startTimeout.String())
 }
 
 func (in *installer) setUpRecovery(c *session.Client, owner *user.User, r *result) error {
@@ -110,7 +109,7 @@ func (in *installer) setUpRecovery(c *session.Client, owner *user.User, r *resul
 			return failure.New("move it away, or name a new directory with --shares", "%s exists, but this cluster has no recovery key yet", dir)
 		}
 		in.Notice("setting up recovery")
-		_, err := in.warder("recovery", "setup", "--threshold", "2", "--holder", "share-1", "--holder", "share-2", "--holder", "share-3", "--out", dir)
+		err := in.warder("recovery", "setup", "--threshold", "2", "--holder", "share-1", "--holder", "share-2", "--holder", "share-3", "--out", dir)
 		if err != nil {
 			return err
 		}
@@ -140,23 +139,24 @@ func (in *installer) setUpBackups(r *result) error {
 	r.Backups = status.GetDestination()
 	if status.GetVerifiedId() == "" {
 		in.Notice("making the first backup")
-		if _, err := in.warder("backup", "create", "--context", r.Context); err != nil {
+		if err := in.warder("backup", "create", "--context", r.Context); err != nil {
 			return err
 		}
 	}
 	if status.GetSchedule() == nil {
-		_, err = in.warder("backup", "schedule", "--every", "1h", "--keep", "30d", "--context", r.Context)
+		err = in.warder("backup", "schedule", "--every", "1h", "--keep", "30d", "--context", r.Context)
 	}
 	return err
 }
 
 // warder runs another command of this program.
-func (in *installer) warder(args ...string) (string, error) {
+func (in *installer) warder(args ...string) error {
 	self, err := os.Executable()
 	if err != nil {
-		return "", fileError(err)
+		return fileError(err)
 	}
-	return in.execute("", append([]string{self}, args...)...)
+	_, err = in.execute("", append([]string{self}, args...)...)
+	return err
 }
 
 func (in *installer) giveTo(owner *user.User, dir string) error {

@@ -65,8 +65,8 @@ func (in *installer) configure() (tokenKind, error) {
 	if err := cmp.Or(checkNoNode(), in.checkPorts()); err != nil {
 		return tokenKind{}, err
 	}
-	const newDir = tokenDir + ".new" // no node has ever used it
-	defer os.RemoveAll(newDir)
+	const newDir = tokenDir + ".new"            // no node has ever used it
+	defer func() { _ = os.RemoveAll(newDir) }() // the next run removes it too
 	pin := rand.Text()
 	created, err := in.createToken(newDir, pin)
 	if err != nil {

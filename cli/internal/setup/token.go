@@ -76,7 +76,7 @@ func (in *installer) tryToken(kind tokenKind, dir, pin string) (token, error) {
 			return token{}, failure.New("restart the machine, so that the group tss gets the device, or give --hsm softhsm", "the service may not use %s", tpmDevice)
 		}
 	}
-	in.Noticef("creating a token in %s, and trying it", kind.name)
+	in.Noticef("creating and trying a %s token", kind.name)
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(filepath.Join(dir, "tokens"), 0o700), writeSoftHSMConfig(dir, dir)); err != nil {
 		return token{}, fileError(err)
 	}
@@ -88,7 +88,7 @@ func (in *installer) tryToken(kind tokenKind, dir, pin string) (token, error) {
 		err = cmp.Or(err, report.RootKey, report.NodeKey)
 	}
 	if err != nil {
-		return token{}, failure.New("choose another --hsm, or see docs/operate/hsm.md", "%w: %v", errUnusable, err) //nolint:errorlint // only the kind is tested
+		return token{}, failure.New("choose another --hsm, or see docs/operate/hsm.md", "%w: %v", errUnusable, err)
 	}
 	return token{kind, modules[0]}, nil
 }

@@ -18,7 +18,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -27,6 +26,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/audit"
 	"warder/daemon/audit/ship"
+	"warder/internal/virtualtime"
 )
 
 func must(t *testing.T, err error) {
@@ -48,7 +48,7 @@ func twoRecords() []ship.Record {
 }
 
 func TestOutagesAndRestartsLoseNothing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		_, key, _ := ed25519.GenerateKey(nil)
 		cursors, folder := t.TempDir(), filepath.Join(t.TempDir(), "receiver")
 		path := filepath.Join(folder, "audit.jsonl")

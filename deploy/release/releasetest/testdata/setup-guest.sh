@@ -9,11 +9,12 @@ cp warder_*.deb /home/alice
 # remove_node makes the machine new again.
 remove_node() {
   systemctl disable --now warder
-  rm -r /etc/warder/* /etc/systemd/system/warder.service.d /var/lib/warder/* /var/lib/warder-hsm
-  rm -rf /var/backups/warder/* /home/alice/*/ /home/alice/.config
+  rm -r /etc/warder/* /etc/systemd/system/warder.service.d /var/lib/warder-hsm
+  rm -rf /var/lib/warder/* /var/backups/warder/* /home/alice/*/ /home/alice/.config
 }
 
 # The page works without a TPM. This system's apt ignores recommended packages, so they are installed first.
+prints '^softhsm2, libtpm2-pkcs11-1$' dpkg-deb --field warder_*.deb Recommends
 apt-get install softhsm2 libtpm2-pkcs11-1 swtpm
 as_alice bash -e /test/install.sh | tee setup.log
 grep 'SoftHSM keeps its keys in files' setup.log
