@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -129,6 +130,17 @@ func TestPagesOfCredentialsHaveALimitedSize(t *testing.T) {
 	for range versions {
 		f.pipe(text.String(), "credential import - --type yaml --existing replace")
 	}
+	ann := dialAdministrator(t, f)
+	first, err := ann.Credentials.ListCredentials(t.Context(), &warderv1.ListCredentialsRequest{Namespace: "default"})
+	if err != nil || proto.Size(first) > 2<<20 || first.GetNextPageToken() == "" {
+		t.Errorf("the first page has %d bytes; %v", proto.Size(first), err)
+	}
+	if got := strings.Count(f.warder("credential list"), "default/c"); got != credentials {
+		t.Errorf("the list has %d credentials, want %d", got, credentials)
+	}
+}
+
+func dialAdministrator(t *testing.T, f *backupFixture) *client.Client {
 	dir := filepath.Join(f.dir, "ann")
 	f.warder("identity create operator:system/ann --group admins --out " + dir)
 	ann, err := client.Dial(client.Config{
@@ -136,12 +148,38 @@ func TestPagesOfCredentialsHaveALimitedSize(t *testing.T) {
 		AttemptTimeout: testTimeout, Certificate: client.CertificateFiles(filepath.Join(dir, "certificate.pem"), filepath.Join(dir, "key.pem")),
 	})
 	failOn(t, err)
-	defer ann.Close()
-	first, err := ann.Credentials.ListCredentials(t.Context(), &warderv1.ListCredentialsRequest{Namespace: "default"})
-	if err != nil || proto.Size(first) > 2<<20 || first.GetNextPageToken() == "" {
-		t.Errorf("the first page has %d bytes; %v", proto.Size(first), err)
+	t.Cleanup(ann.Close)
+	return ann
+}
+
+// TestPagesWhileTheListChanges deletes and adds credentials between two pages, while another caller lists them too.
+func TestPagesWhileTheListChanges(t *testing.T) {
+	f := newOperatorFixture(t)
+	var text strings.Builder
+	var want, got []string
+	for i := range 150 {
+		fmt.Fprintf(&text, "c%03d: x\n", i)
+		want = append(want, fmt.Sprintf("c%03d", i))
 	}
-	if got := strings.Count(f.warder("credential list"), "default/c"); got != credentials {
-		t.Errorf("the list has %d credentials, want %d", got, credentials)
+	f.pipe(text.String(), "credential import - --type yaml")
+	ann, request := dialAdministrator(t, f), &warderv1.ListCredentialsRequest{Namespace: "default", PageSize: 40}
+	for page := 0; page == 0 || request.PageToken != ""; page++ {
+		reply, err := ann.Credentials.ListCredentials(t.Context(), request)
+		failOn(t, err)
+		for _, c := range reply.GetCredentials() {
+			got = append(got, c.GetName())
+		}
+		request.PageToken = reply.GetNextPageToken()
+		switch page {
+		case 0:
+			f.warder("credential delete c039 --yes") // the page token names it
+			f.warder("credential delete c040 --yes")
+		case 1:
+			f.putSecret("default/a")
+			f.warder("credential list", "default/a", "!c040", "c149")
+		}
+	}
+	if want = slices.Delete(want, 40, 41); !slices.Equal(got, want) {
+		t.Errorf("got %v", got)
 	}
 }
