@@ -27,6 +27,9 @@ type (
 	HSMReport = session.HSMReport
 )
 
+// ErrWrongPIN is for the PKCS#11 support in [Env].
+var ErrWrongPIN = session.ErrWrongPIN
+
 // hsmChildCommand is the argument with which the daemon starts the process that loads a PKCS#11 module. It is not a command for
 // users, so it is not in the help.
 const hsmChildCommand = "hsm-module"

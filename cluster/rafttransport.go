@@ -79,7 +79,7 @@ func (a raftAddr) String() string { return string(a) }
 
 func (s *raftStreams) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	if s.isMuted() {
-		return nil, errors.New("this node sends no Raft messages while its disk hangs")
+		return nil, errors.New("this node sends no Raft messages while it stops, or while its disk hangs")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()

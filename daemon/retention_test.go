@@ -155,3 +155,15 @@ func TestDiagnoseNamesARenamedSegment(t *testing.T) {
 	f.fails("diagnose", "audit log", "renamed", "!check the network")
 	f.fails("diagnose --socket $SOCKET", "audit log", "!check the network")
 }
+
+func TestLostDestinationIsNoticed(t *testing.T) {
+	f := newBackupFixture(t)
+	f.warder("backup create")
+	f.check(os.Rename(filepath.Join(f.dir, "backups"), filepath.Join(f.dir, "unmounted")))
+	if stdout, _, _ := f.try("diagnose", ""); !strings.Contains(stdout, "the last verified backup is not in") {
+		t.Errorf("diagnose: %s", stdout)
+	}
+	f.fails("audit search --action credential.reval", "unknown action", "!not every node answered")
+	f.warder("backup create")
+	f.warder("diagnose", "!is not in")
+}

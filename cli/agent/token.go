@@ -61,6 +61,9 @@ func (a *Agent) takeToken(r *http.Request) (prefix string, ok bool) {
 	isToken := func(text string) bool { return subtle.ConstantTimeCompare([]byte(text), []byte(a.token)) == 1 }
 	_, password, _ := (&http.Request{Header: http.Header{"Authorization": r.Header["Proxy-Authorization"]}}).BasicAuth()
 	r.Header.Del("Proxy-Authorization")
+	if strings.Contains(r.Referer(), a.token) {
+		r.Header.Del("Referer")
+	}
 	if r.TLS != nil { // the CONNECT request had the token; after a redirect there was none
 		host, _ := r.Context().Value(proxiedHostKey{}).(string)
 		return "", host != ""

@@ -3,6 +3,7 @@ package agent_test
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -19,7 +20,7 @@ func TestToken(t *testing.T) {
 	a := start(t, ca, configure, n)
 	token, err := os.ReadFile(a.TokenFile())
 	must(t, err)
-	own, signed := "/"+string(token), http.Header{"X-Api-Key": {lease}}
+	own, signed := "/"+string(token), http.Header{"X-Api-Key": {lease}, "Referer": {a.url + "/" + string(token) + "/"}}
 	for target, want := range map[string]int{
 		own + "/https://api.broker.test/order": http.StatusTeapot, own + "/x/api.broker.test/order": http.StatusTeapot, own + "/": http.StatusOK,
 		"/https://api.broker.test/order": http.StatusForbidden, "/x/api.broker.test" + own: http.StatusForbidden, "/": http.StatusForbidden,
@@ -28,8 +29,12 @@ func TestToken(t *testing.T) {
 		if response, body := a.send(t, "POST", target, "", signed); response.StatusCode != want || strings.Contains(body, string(token)) {
 			t.Errorf("%s: %d %s", target, response.StatusCode, body)
 		}
-		if want == http.StatusTeapot && n.take(t).Header.Get("Warder-Url") != "https://api.broker.test/order" {
-			t.Errorf("%s: the node got another URL", target)
+		if want != http.StatusTeapot {
+			continue
+		}
+		got := n.take(t).Header
+		if got.Del("Warder-Base"); got.Get("Warder-Url") != "https://api.broker.test/order" || strings.Contains(fmt.Sprint(got), string(token)) {
+			t.Errorf("%s: the node got %v", target, got)
 		}
 	}
 	order := func(c *http.Client) int {

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"warder/cli"
 	"warder/hsm"
@@ -37,6 +38,9 @@ func (t tokens) CreateToken(ctx context.Context, token cli.HSMToken) error {
 
 func (t tokens) CheckToken(ctx context.Context, token cli.HSMToken) (cli.HSMReport, error) {
 	r, err := pkcs11.Check(ctx, t.config(token))
+	if errors.Is(err, hsm.ErrPINRefused) { // its advice is for a node
+		err = cli.ErrWrongPIN
+	}
 	return cli.HSMReport{
 		Manufacturer: r.Info.Manufacturer, Model: r.Info.Model, Serial: r.Info.Serial, OAEPHash: string(r.Info.OAEP),
 		RootKey: r.RootKey, NodeKey: r.NodeKey, KeepsDeviceKeys: r.Info.CustodyCapable, Detail: r.Info.Detail,

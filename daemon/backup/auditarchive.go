@@ -46,8 +46,11 @@ func (s *Service) ReadAuditRange(ctx context.Context, log verify.Origin, from, t
 }
 
 // ArchiveAuditLog implements audit.Archive. It makes a backup that has this node's log from the entry from on, even if an earlier backup
-// claims to have these entries.
+// claims to have these entries. It refuses a destination that has lost the cluster's backups, such as a folder that is not mounted.
 func (s *Service) ArchiveAuditLog(ctx context.Context, from uint64) error {
+	if err := s.CheckDestination(ctx); err != nil {
+		return err
+	}
 	j := s.newJob(nil)
 	j.copyOwnLogFrom = &from
 	if _, err := s.createNow(ctx, j, false); err != nil {

@@ -97,6 +97,19 @@ func (s *Service) needsOldShares(ctx context.Context, backup Reference) bool {
 	return err == nil && backup.RecoveryKeyID != "" && backup.RecoveryKeyID != recovery.KeyID
 }
 
+// CheckDestination returns an error if the node's destination lacks the cluster's last verified backup.
+func (s *Service) CheckDestination(ctx context.Context) error {
+	status, err := s.Status(ctx)
+	if err != nil || status.Verified.ID == "" || s.cfg.Destination == nil {
+		return err
+	}
+	ids, err := archive.IDs(ctx, s.cfg.Destination)
+	if err == nil && !slices.Contains(ids, status.Verified.ID) {
+		return fmt.Errorf("the last verified backup is not in %s: mount the destination that all nodes share, or begin anew with warder backup create", s.cfg.Destination)
+	}
+	return err
+}
+
 // maxUnscheduledAge is the age at which the last backup counts as old if there is no schedule.
 const maxUnscheduledAge = 48 * time.Hour
 

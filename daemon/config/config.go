@@ -55,7 +55,7 @@ type Cluster struct {
 	Advertise string        `yaml:"advertise"`  // host:port to which the other nodes connect; default: listen, if it names a host
 	RoundTrip time.Duration `yaml:"round_trip"` // longest round trip to another node, 30ms to 1s; a new leader is elected after 11 round trips; default 30ms
 	NonVoting bool          `yaml:"non_voting"` // the node never votes, so the cluster does not need it; set it before the node joins
-	// Moved lists the nodes whose advertised address has changed, each as NODE=HOST:PORT with its new address; default: none.
+	// Moved is the list of nodes whose advertised address has changed, each as NODE=HOST:PORT with its new address; default: none.
 	Moved []string `yaml:"moved"`
 	// SnapshotEntries is the number of log entries between two snapshots of the replicated state, 64 to 1048576; default 8192.
 	SnapshotEntries int `yaml:"snapshot_entries"`

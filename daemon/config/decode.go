@@ -118,7 +118,7 @@ func (d *decoder) decodeDuration(n *yaml.Node, path string, into reflect.Value) 
 		v = time.Duration(days) * 24 * time.Hour
 	}
 	if n.Kind != yaml.ScalarNode || err != nil || n.Value == "0" {
-		d.addProblem(n, path, "must be a duration with a unit, such as 500ms, 5s or 2m")
+		d.addProblem(n, path, "must be a duration with a unit, such as 500ms, 5s, 2m or 90d")
 		return
 	}
 	into.SetInt(int64(v))

@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
@@ -20,23 +21,23 @@ const anchorMargin = time.Hour
 // logs from before a restore, a removal or the loss of a disk. It leaves out those that ended before the query's time.
 func archivedSearches(c *session.Client, query *warderv1.SearchAuditRequest, live []*NodeSearch) (searches []source) {
 	since := query.GetSince().AsTime()
-	add := func(origin string, end uint64, isDeleted bool) {
-		request := &warderv1.SearchBackupAuditRequest{Origin: origin, Entries: end, OnlyEntries: isDeleted, Query: proto.CloneOf(query)}
+	add := func(origin string, end uint64, owner string) {
+		request := &warderv1.SearchBackupAuditRequest{Origin: origin, Entries: end, OnlyEntries: owner != "", Query: proto.CloneOf(query)}
 		if !slices.ContainsFunc(searches, func(other source) bool { return other.(*archivedSearch).request.GetOrigin() == origin }) {
 			c.Noticef("searching the backups for earlier records of %s", origin)
-			searches = append(searches, &archivedSearch{client: c, request: request})
+			searches = append(searches, &archivedSearch{client: c, request: request, owner: owner})
 		}
 	}
 	for _, node := range live {
 		if first := node.first; first.GetFirstIndex() > 0 && !first.GetDeletedUntil().AsTime().Before(since) {
-			add(first.GetOrigin(), first.GetFirstIndex(), true)
+			add(first.GetOrigin(), first.GetFirstIndex(), node.Endpoint)
 		}
 		for _, log := range node.first.GetLogs() {
 			mayBeLive := slices.ContainsFunc(live, func(s *NodeSearch) bool {
 				return s.first.GetOrigin() == log.GetOrigin() || s.first.GetOrigin() == "" && s.ID == log.GetNodeId()
 			})
 			if !mayBeLive && !log.GetAnchoredAt().AsTime().Add(anchorMargin).Before(since) {
-				add(log.GetOrigin(), log.GetSize(), false)
+				add(log.GetOrigin(), log.GetSize(), "")
 			}
 		}
 	}
@@ -47,6 +48,7 @@ func archivedSearches(c *session.Client, query *warderv1.SearchAuditRequest, liv
 type archivedSearch struct {
 	client  *session.Client
 	request *warderv1.SearchBackupAuditRequest
+	owner   string // the endpoint of the node that has deleted the entries, and so knows their copy; empty for a lost log
 	stream  *connect.ServerStreamForClient[warderv1.SearchBackupAuditResponse]
 }
 
@@ -55,6 +57,9 @@ func (s *archivedSearch) name() string { return "the backups of " + s.request.Ge
 // next opens the stream again if it breaks after some records. A node ends a stream that waits while other logs are printed.
 func (s *archivedSearch) next(ctx context.Context) (_ *warderv1.TailAuditResponse, err error) {
 	isNew := s.stream == nil
+	if s.owner != "" {
+		ctx = client.At(ctx, s.owner)
+	}
 	if isNew {
 		if s.stream, err = s.client.Backups.SearchBackupAudit(ctx, s.request); err != nil {
 			return nil, err
@@ -67,7 +72,7 @@ func (s *archivedSearch) next(ctx context.Context) (_ *warderv1.TailAuditRespons
 			return entry, nil
 		}
 		s.request.Query.FromIndex = message.GetGapEnd()
-		s.client.Logf("warning: entries %d to %d of %s were not searched: no node has them, and no backup that the current recovery key opens",
+		s.client.Logf("warning: entries %d to %d of %s were not searched: no node has them, and backup.destination has no copy that the current recovery key opens",
 			message.GetGapStart(), message.GetGapEnd()-1, output.Safe(s.request.GetOrigin()))
 	}
 	err = s.stream.Err()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -17,6 +18,9 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/session"
 )
+
+// incidentLength is the length of the IDs that nodes give to requests. They are in upper case.
+const incidentLength = 26
 
 func newAuditSearchCmd(sess *session.Session) *cobra.Command {
 	var since, until, principal, action, resource, decision, incident string
@@ -34,6 +38,9 @@ code 2.`,
   warder audit search --since 2026-01-31T00:00:00Z --resource credential:trading/binance \
       --format json > january.jsonl`,
 		RunE: sess.Call(func(c *session.Client) (err error) {
+			if incident = strings.TrimSpace(incident); len(incident) == incidentLength {
+				incident = strings.ToUpper(incident)
+			}
 			query := &warderv1.SearchAuditRequest{Action: action, RequestId: incident}
 			if err := ParseFilter(query, since, until, principal, c.Settings.Namespace); err != nil {
 				return err
@@ -114,6 +121,9 @@ func search(ctx context.Context, first *session.Client, query *warderv1.SearchAu
 	}
 	defer c.Close()
 	live := startNodeSearches(ctx, c, query, nodes)
+	if len(live) > 0 && !slices.ContainsFunc(live, func(s *NodeSearch) bool { return client.Reason(s.Err) != warderv1.Reason_REASON_INVALID_ARGUMENT }) {
+		return live[0].Err // all nodes have refused the query itself
+	}
 	var sources []source
 	if withBackups {
 		sources = archivedSearches(c, query, live)

@@ -119,7 +119,7 @@ func verifyAllLogs(first *session.Client) error {
 			v.Detail = failure.Summary(v.err)
 			faults = append(faults, fmt.Sprintf("node %s at %s: %s", node.ID, node.Address(), v.Detail))
 			_, isRemote := errors.AsType[*client.Error](v.err)
-			unanswered = unanswered && isRemote
+			unanswered = unanswered && isRemote && client.Reason(v.err) != warderv1.Reason_REASON_INTERNAL // the node cannot read its log
 		}
 		if errors.Is(v.err, verify.ErrLost) {
 			next = acknowledgeHint(v.Lost)

@@ -57,7 +57,12 @@ func checkHSM(sess *session.Session, token session.HSMToken) error {
 	}
 	sess.Notice("trying the token; generating keys can take a minute")
 	report, err := sess.Env.HSM.CheckToken(sess.Context(), token)
-	if err != nil {
+	switch {
+	case sess.Context().Err() != nil:
+		return failure.New("run the command again", "interrupted")
+	case errors.Is(err, session.ErrWrongPIN):
+		return failure.New("check the PIN before you try again, because many tokens lock after three attempts", "%w", err)
+	case err != nil:
 		return failure.New("correct this, and run the command again", "%w", err)
 	}
 	usable := errors.Join(report.RootKey, report.NodeKey) == nil

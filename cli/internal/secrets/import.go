@@ -65,6 +65,9 @@ The command checks the whole file first, and stores nothing if two keys would ge
 			if err := input.CheckOneOf("--existing", existing, "refuse", "skip", "replace", "update"); err != nil {
 				return err
 			}
+			if len(args) > 1 && args[1] == "" {
+				return failure.New("name a credential, or leave the argument out", "the argument NAME is empty")
+			}
 			if suggestion := suggestName(args[len(args)-1]); len(args) > 1 && suggestion != "" {
 				return failure.New("try "+suggestion, "invalid name %q: a name has lower-case letters, digits and single hyphens", args[1])
 			}

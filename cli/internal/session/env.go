@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 
@@ -24,6 +25,9 @@ type HSM interface {
 	// CheckToken tries what a node needs. An error means that the token cannot be opened.
 	CheckToken(ctx context.Context, token HSMToken) (HSMReport, error)
 }
+
+// ErrWrongPIN is an error of [HSM].
+var ErrWrongPIN = errors.New("the token refuses the PIN, or has only one attempt left")
 
 // HSMToken says where a token is. The fields are those of the section "hsm" in a node's configuration.
 type HSMToken struct {

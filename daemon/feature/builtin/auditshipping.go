@@ -58,7 +58,7 @@ func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
 func encodeForShipping(entry verify.Entry) (record ship.Record, err error) {
 	err = rpc.VisitAsMessages(func(message *warderv1.TailAuditResponse) error {
 		var line bytes.Buffer
-		text, err := protojson.Marshal(message)
+		text, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(message) // as the command line does
 		if err == nil {
 			err = json.Compact(&line, text) // protojson adds spaces at random
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -78,7 +79,13 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 				return nil
 			}
 			status, err := backups.Status(ctx)
-			return diagnose.Backups(diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.Failure != nil, Warnings: warnings()})
+			state := diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.Failure != nil, Warnings: warnings()}
+			ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // the other findings must not wait for a destination that is down
+			defer cancel()
+			if missing := backups.CheckDestination(ctx); missing != nil && err == nil {
+				state.Warnings = append(state.Warnings, missing.Error())
+			}
+			return diagnose.Backups(state)
 		},
 	}
 }

@@ -11,6 +11,7 @@ remove_node() {
   systemctl disable --now warder
   rm -r /etc/warder/* /etc/systemd/system/warder.service.d /var/lib/warder-hsm
   rm -rf /var/lib/warder/* /var/backups/warder/* /home/alice/*/ /home/alice/.config
+  ! id web || userdel --remove web
 }
 
 # The page works without a TPM. This system's apt ignores recommended packages, so they are installed first.
