@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"crypto/tls"
 
 	"warder/cli/e2e/rawhttp"
 	"warder/cli/e2e/testcluster"
@@ -91,13 +92,17 @@ func newScaledNode(t *testing.T, size int) *scaledNode {
 	n := &scaledNode{cluster: newCluster(t, 1, ""), size: size}
 	n.server = nodeServer(n.cluster.Nodes[0])
 	// A node accepts 200 new identities per second from one operator, so several create them.
-	var conns []*rawhttp.Conn
-	for i := range 16 {
+	var certificates []*tls.Certificate
+	for i := range shortOrLong(4, 16) {
 		dir := filepath.Join(n.cluster.Dir, fmt.Sprint("operator-", i))
 		n.cluster.Run(t, "identity", "create", fmt.Sprint("operator:system/filler-", i), "--group", "admins", "--out", dir)
-		conns = append(conns, dial(t, n.server, loadCertificate(t, dir), 4)...)
+		certificates = append(certificates, loadCertificate(t, dir))
 	}
-	fill(t, conns, size, 2500, n.identity)
+	var conns []*rawhttp.Conn
+	for _, certificate := range certificates { // only now, because a node closes a new connection that stays silent
+		conns = append(conns, dial(t, n.server, certificate, 4)...)
+	}
+	fill(t, conns, size, 150*len(certificates), n.identity)
 	fill(t, conns, size, 4500, n.secret)
 	closeAll(conns)
 	return n
