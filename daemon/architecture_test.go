@@ -17,7 +17,7 @@ const module = "warder"
 
 // The patterns match the paths of packages within the module.
 const (
-	testPackages    = `.*test|.*/testcluster|cli/e2e(/.*)?|hsm/wycheproof|internal/(stub.*|virtualtime)`
+	testPackages    = `.*test|.*/testcluster|cli/e2e(/.*)?|hsm/wycheproof|internal/(stub.*|softtpm|virtualtime)`
 	programs        = `cli/(warder|manpages|e2e)(/.*)?|deploy/.*` // they put the parts together
 	frontEnds       = `daemon/(rpc|oauth|gateway/rest|feature)`
 	featurePackages = `daemon/(feature|feature/builtin|.+/plugin)` // they connect domain packages and front ends to a node

@@ -2,7 +2,6 @@ package approval
 
 import (
 	"crypto/sha256"
-	"crypto/x509"
 	"fmt"
 	"hash"
 	"maps"
@@ -16,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"warder/daemon/access"
+	"warder/internal/pkcs10"
 )
 
 // maxShownBinary is the longest binary value that approvers see in full, in bytes. They see the SHA-256 of a longer one.
@@ -97,7 +97,7 @@ func (c *content) addValue(path string, field protoreflect.FieldDescriptor, valu
 func (c *content) addBytes(path string, value []byte) {
 	if path == "csr" {
 		// Leave out the CSR's signature. A repeated command creates a new signature, but must match the approved request.
-		if csr, err := x509.ParseCertificateRequest(value); err == nil {
+		if csr, err := pkcs10.Parse(value); err == nil {
 			c.add("csr.key", csr.RawTBSCertificateRequest, fmt.Sprintf("sha256:%x", sha256.Sum256(csr.RawSubjectPublicKeyInfo)))
 			return
 		}

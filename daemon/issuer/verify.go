@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
+	"warder/internal/pkcs10"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -47,7 +48,7 @@ func (s *Store) Verify(ctx context.Context, id ID, proof string, csr []byte) (*V
 	if len(csr) > maxCSR {
 		return nil, ErrRefused
 	}
-	request, err := x509.ParseCertificateRequest(csr)
+	request, err := pkcs10.Parse(csr)
 	if err != nil {
 		return nil, ErrRefused
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"warder/daemon/identity/registry"
+	"warder/internal/pkcs10"
 )
 
 const (
@@ -33,9 +34,9 @@ func verifyCSR(der []byte) (public crypto.PublicKey, hash registry.KeyHash, err 
 	if len(der) > maxCSR {
 		return nil, hash, fmt.Errorf("%w: the CSR is longer than %d bytes", ErrRequest, maxCSR)
 	}
-	request, err := x509.ParseCertificateRequest(der)
+	request, err := pkcs10.Parse(der)
 	if err != nil {
-		return nil, hash, fmt.Errorf("%w: the CSR is not a PKCS #10 request in DER", ErrRequest)
+		return nil, hash, fmt.Errorf("%w: %w", ErrRequest, err)
 	}
 	if err := checkKey(request.PublicKey); err != nil {
 		return nil, hash, err

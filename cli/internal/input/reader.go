@@ -14,6 +14,7 @@ import (
 	"unicode"
 
 	"warder/cli/internal/failure"
+	"warder/internal/pkcs10"
 	"warder/internal/usertext"
 )
 
@@ -157,7 +158,7 @@ func (r *Reader) ReadCSR(path string) (*x509.CertificateRequest, error) {
 	if block, _ := pem.Decode(usertext.Normalize(data)); block != nil {
 		data = block.Bytes
 	}
-	csr, err := x509.ParseCertificateRequest(data)
+	csr, err := pkcs10.Parse(data)
 	if err != nil {
 		return nil, failure.New("create one with: openssl req -new -key key.pem -subj /CN=name", "certificate request %s: %w", path, err)
 	}

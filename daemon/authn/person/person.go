@@ -3,12 +3,12 @@ package person
 
 import (
 	"context"
-	"crypto/x509"
 
 	"warder/api/challenge"
 	"warder/daemon/access"
 	"warder/daemon/factor"
 	"warder/daemon/identity"
+	"warder/internal/pkcs10"
 )
 
 const (
@@ -49,7 +49,7 @@ func New(factors *factor.Store) access.Authenticator {
 			if len(presented.CSR) > maxCSR {
 				return caller, factor.ErrRefused
 			}
-			request, err := x509.ParseCertificateRequest(presented.CSR)
+			request, err := pkcs10.Parse(presented.CSR)
 			if err != nil {
 				return caller, factor.ErrRefused
 			}
