@@ -40,6 +40,7 @@ deps-browser: ## install the browser that the end-to-end tests run
 	@deploy/install-packages chromium-headless-shell bsdutils
 
 deps-clients: deps-browser cli/e2e/clients/node_modules/.package-lock.json ## install the client libraries that the end-to-end tests run
+	@deploy/install-packages libmbedtls-dev
 
 cli/e2e/clients/node_modules/.package-lock.json: cli/e2e/clients/package-lock.json
 	@command -v npm >/dev/null || deploy/install-packages nodejs npm

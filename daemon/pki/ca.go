@@ -63,6 +63,7 @@ func NewCA(trustDomain, cluster string, now time.Time) (*CA, error) {
 }
 
 // newRoot creates a key and a self-signed certificate. Its path length leaves room for the cross-certificates of its successors.
+// Its name constraints are not marked as critical, because mbed TLS would refuse the certificate. Go and OpenSSL enforce them anyway.
 func newRoot(trustDomain string, subject pkix.Name, notBefore, notAfter time.Time) (*CA, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -72,8 +73,7 @@ func newRoot(trustDomain string, subject pkix.Name, notBefore, notAfter time.Tim
 		SerialNumber: newSerial(), Subject: subject,
 		NotBefore: notBefore, NotAfter: notAfter, IsCA: true, BasicConstraintsValid: true, MaxPathLen: maxCrossCertificates,
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, PermittedURIDomains: []string{trustDomain},
-		PermittedDNSDomainsCritical: true,
-		URIs:                        []*url.URL{{Scheme: "spiffe", Host: trustDomain}},
+		URIs: []*url.URL{{Scheme: "spiffe", Host: trustDomain}},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {

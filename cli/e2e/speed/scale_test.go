@@ -3,6 +3,7 @@
 package speed_test
 
 import (
+	"crypto/tls"
 	"encoding/base64"
 	"fmt"
 	"os/exec"
@@ -11,7 +12,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-	"crypto/tls"
 
 	"warder/cli/e2e/rawhttp"
 	"warder/cli/e2e/testcluster"
