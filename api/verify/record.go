@@ -162,6 +162,12 @@ const (
 	NoteOrder     = NotePrefix + "order_"     // followed by two digits: one of the first orders of a batch
 )
 
+// The notes about a signature with a key.
+const (
+	NoteDigest     = NotePrefix + "digest"      // the SHA-256 digest that is signed, or that of the message, in hexadecimal
+	NoteKeyVersion = NotePrefix + "key_version" // the version that signs
+)
+
 // The notes that say how the caller signed in.
 const (
 	NoteSignIn        = NotePrefix + "sign_in" // method, ages and factors, as name=value pairs with spaces between them

@@ -40,6 +40,9 @@ func (g *Grant) auditAttributes() map[string]any {
 			}
 		}
 	}
+	for name, text := range g.target.Notes {
+		note(name, text)
+	}
 	note(verify.NoteLimits, EscapeNonASCII(g.limits))
 	if orders := g.target.Orders; len(orders) > 0 { // last, because the orders fill the remaining room
 		all[verify.NoteBatchSize] = int64(len(orders))

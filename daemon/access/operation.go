@@ -78,6 +78,8 @@ type Target struct {
 	Parts []map[string]any
 	// Orders describes each order of a batch to those who read the audit log. Policies do not see it.
 	Orders []string
+	// Notes are further texts for the audit log, by the names that [AuditAttributeKinds] lists. Policies do not see them.
+	Notes map[string]string
 	// Approval, if set, names the request for approval that the audit record is about.
 	Approval *ApprovalNotes
 	// Object is what Resolve parsed or read. The handler uses it instead of reading again, so that it acts on exactly what was

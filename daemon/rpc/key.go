@@ -2,14 +2,18 @@ package rpc
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 
+	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/access"
 	"warder/daemon/device"
 	"warder/daemon/identity"
 	"warder/daemon/policy"
+	"warder/hsm"
 )
 
 type keyService struct {
@@ -25,7 +29,7 @@ func NewKeyService(keys *device.Keys) *Service {
 		"ListKeys":          {Action: policy.KeyRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: NamespaceTarget},
 		"GetKey":            {Action: policy.KeyRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: TargetByName(policy.Key)},
 		"RotateKey":         {Action: policy.KeyRotate, Callers: registered, Limit: write, Resolve: s.storedKeyTarget},
-		"SignWithKey":       {Action: policy.KeySign, Callers: registered, Limit: read, NeedsToken: true, Resolve: s.storedKeyTarget},
+		"SignWithKey":       {Action: policy.KeySign, Callers: registered, Limit: read, NeedsToken: true, Resolve: s.signingTarget},
 		"DestroyKeyVersion": {Action: policy.KeyDestroy, Callers: registered, Limit: write, Resolve: TargetByName(policy.Key)},
 	}).withFastPaths(newFastPath("SignWithKey", s.SignWithKey))
 }
@@ -73,11 +77,7 @@ func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithK
 	if err != nil {
 		return nil, err
 	}
-	input := request.GetDigest()
-	if input == nil {
-		input = request.GetMessage()
-	}
-	signature, err := s.keys.Sign(ctx, AuthorizedObject[device.Key](ctx), algorithm, input)
+	signature, err := s.keys.Sign(ctx, AuthorizedObject[device.Key](ctx), algorithm, signingInput(request))
 	if err != nil {
 		return nil, err
 	}
@@ -143,4 +143,30 @@ func (s keyService) storedKeyTarget(ctx context.Context, _ access.Caller, messag
 		return access.Target{Resource: resource}, fmt.Errorf("key %s/%s: %w", resource.Namespace, resource.Name, err)
 	}
 	return access.Target{Resource: resource, Object: key, Context: keyPolicyContext(key.Spec)}, nil
+}
+
+// signingTarget adds to a key's target what will be signed, and with which version.
+func (s keyService) signingTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := s.storedKeyTarget(ctx, caller, message)
+	if err != nil {
+		return target, err
+	}
+	request, key := message.(*warderv1.SignWithKeyRequest), target.Object.(device.Key)
+	digest := signingInput(request)
+	if key.Spec.Algorithm == hsm.Ed25519 || len(digest) != sha256.Size { // the key signs a whole message, or will refuse the input
+		sum := sha256.Sum256(digest)
+		digest = sum[:]
+	}
+	target.Notes = map[string]string{verify.NoteDigest: hex.EncodeToString(digest)}
+	if version, ok := key.Active(); ok {
+		target.Notes[verify.NoteKeyVersion] = fmt.Sprint(version.Number)
+	}
+	return target, nil
+}
+
+func signingInput(request *warderv1.SignWithKeyRequest) []byte {
+	if digest := request.GetDigest(); digest != nil {
+		return digest
+	}
+	return request.GetMessage()
 }

@@ -128,6 +128,9 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 		if rule := Attribute(r, verify.NoteRetention); rule != "" {
 			parts = append(parts, fmt.Sprintf("entries %s to %s (%s)", Attribute(r, verify.NoteDeletedFrom), Attribute(r, verify.NoteDeletedTo), rule))
 		}
+		if digest := Attribute(r, verify.NoteDigest); digest != "" {
+			parts = append(parts, "sha256 "+digest, "version "+cmp.Or(Attribute(r, verify.NoteKeyVersion), "none"))
+		}
 		if len(r.GetPolicies()) > 0 {
 			parts = append(parts, "policies "+strings.Join(r.GetPolicies(), " "))
 		}
