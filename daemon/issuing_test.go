@@ -304,7 +304,7 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 	breakAudit(t, filepath.Join(n.cfg.DataDir, "audit"))
 	for procedure, ask := range prepared {
 		got := ask()
-		n.checkFailure(t, procedure+", without an audit log", got, "", nil)
+		n.checkFailure(t, procedure+", without an audit log", got, "AUDIT_UNAVAILABLE", nil)
 		if got.status != http.StatusServiceUnavailable {
 			t.Errorf("%s, without an audit log: %d %s", procedure, got.status, got.body)
 		}
