@@ -210,10 +210,11 @@ func TestStolenCertificateGetsNoSecondFactor(t *testing.T) {
 func TestFailedFactorSignInIssuesNothing(t *testing.T) {
 	t.Parallel()
 	n, log := newTestNode(t, "one"), &faultyLog{}
-	n.cfg.Audit.AnchorInterval = 10 * time.Minute // an anchor would get the fault
-	n.wrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return log }
+	filter := &requestOnlyLog{Log: log}
+	n.wrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return filter }
 	n.launch(t)
 	n.initCluster(t)
+	filter.rejectBackgroundChanges(true) // one of them would get the fault
 	sign, stranger := n.addSecurityKey(t, "alice"), n.personClient(t, &tls.Certificate{})
 	for name, failure := range logFaults() {
 		for step := range 2 { // use up the proof, store the session

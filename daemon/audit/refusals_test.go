@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -144,20 +145,21 @@ func TestManyRefusalsUseLittleSpace(t *testing.T) {
 // of unknown callers must stay in memory until there is space again.
 func TestRefusalsAreNotWrittenToAlmostFullDisk(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
-		cfg, free := testConfig(keystoretest.TempDir(t)), uint64(500<<20)
-		cfg.SetFree(func() uint64 { return free })
+		cfg, free := testConfig(keystoretest.TempDir(t)), &atomic.Uint64{} // the log reads it in the background
+		free.Store(500 << 20)
+		cfg.SetFree(free.Load)
 		l := open(t, cfg)
 		refuse(t, l, refusal("10.0.0.7", "unauthenticated"))
 		time.Sleep(5 * time.Minute)
 		synctest.Wait()
-		if left, low, err := l.FreeDiskSpace(); left != free || !low || err != nil {
-			t.Errorf("Space returns %d free bytes, low %t, error %v; want %d, low true", left, low, err, free)
+		if left, low, err := l.FreeDiskSpace(); left != free.Load() || !low || err != nil {
+			t.Errorf("Space returns %d free bytes, low %t, error %v; want %d, low true", left, low, err, free.Load())
 		}
 		fill(t, l, 1)
 		if size := l.Size(); size != 1 {
 			t.Errorf("the log has %d records, want only that of the known caller", size)
 		}
-		free = 50 << 30
+		free.Store(50 << 30)
 		refuse(t, l, refusal("10.0.0.7", "unauthenticated"))
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
