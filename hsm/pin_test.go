@@ -55,14 +55,20 @@ func TestPINFromFile(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			got, err := readPIN(t, "file:"+writePINFile(t, c.content, c.mode))
+			path := writePINFile(t, c.content, c.mode)
+			got, err := readPIN(t, "file:"+path)
 			if c.contains == "" {
 				if err != nil || got != c.want {
 					t.Errorf("got %q, error %v", got, err)
 				}
 				return
 			}
-			if !errors.Is(err, hsm.ErrPINSource) || !strings.Contains(err.Error(), c.contains) || strings.Contains(err.Error(), "1234") {
+			if !errors.Is(err, hsm.ErrPINSource) {
+				t.Fatalf("got %v, want %v", err, hsm.ErrPINSource)
+			}
+			// The path has the case's name in it, and random digits that can equal the PIN.
+			message := strings.ReplaceAll(err.Error(), path, "PATH")
+			if !strings.Contains(message, c.contains) || strings.Contains(message, "1234") {
 				t.Errorf("got %v", err)
 			}
 		})
