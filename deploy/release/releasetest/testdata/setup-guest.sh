@@ -2,7 +2,7 @@
 . ./common.sh
 trap 'journalctl --no-pager --lines 20 --unit warder' EXIT
 useradd --create-home alice
-echo 'alice ALL=NOPASSWD: ALL' >/etc/sudoers.d/alice
+echo 'alice ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/alice
 as_alice() { runuser -u alice -- env --chdir /home/alice "$@"; }
 cp warder_*.deb /home/alice
 
