@@ -7,10 +7,10 @@ import (
 	"encoding/hex"
 )
 
-// RSABits is the size of all RSA keys that Warder generates: root keys and transport keys.
+// RSABits is the size of root keys and transport keys.
 const RSABits = 3072
 
-// DigestSize is the size in bytes of the SHA-256 digests that [Signer.Sign] and [Token.SignWrapped] accept.
+// DigestSize is the size in bytes of the SHA-256 digests that [Signer.Sign] accepts.
 const DigestSize = 32
 
 // Info describes a token for status reports. It contains no secrets.
@@ -31,8 +31,15 @@ type SigningAlgorithm string
 
 // The algorithms of device keys.
 const (
-	ECDSAP256SHA256 SigningAlgorithm = "ecdsa-p256-sha256" // FIPS 186-5, signatures in ASN.1 DER
-	Ed25519         SigningAlgorithm = "ed25519"           // RFC 8032; no known module can wrap such keys
+	ECDSAP256SHA256    SigningAlgorithm = "ecdsa-p256-sha256" // FIPS 186-5, signatures in ASN.1 DER
+	Ed25519            SigningAlgorithm = "ed25519"           // RFC 8032; no known module can wrap such keys
+	ECDSAP384SHA384    SigningAlgorithm = "ecdsa-p384-sha384"
+	RSA2048PKCS1SHA256 SigningAlgorithm = "rsa-2048-pkcs1-sha256" // RFC 8017, section 8.2
+	RSA3072PKCS1SHA256 SigningAlgorithm = "rsa-3072-pkcs1-sha256"
+	RSA4096PKCS1SHA256 SigningAlgorithm = "rsa-4096-pkcs1-sha256"
+	RSA2048PSSSHA256   SigningAlgorithm = "rsa-2048-pss-sha256" // RFC 8017, section 8.1, with MGF1 and a salt of 32 bytes
+	RSA3072PSSSHA256   SigningAlgorithm = "rsa-3072-pss-sha256"
+	RSA4096PSSSHA256   SigningAlgorithm = "rsa-4096-pss-sha256"
 )
 
 // KEKID identifies a key-encryption key (KEK). The HSMs of all nodes have the same KEK with the same id, which is its CKA_ID.
@@ -73,12 +80,18 @@ type Token interface {
 	// GenerateWrapped generates a device key and returns it wrapped under the KEK. The token does not keep the key. It returns
 	// ErrMechanism if the token cannot wrap such keys.
 	GenerateWrapped(ctx context.Context, id KEKID, alg SigningAlgorithm) (WrappedKey, error)
-	// SignWrapped unwraps a device key in the token and signs a SHA-256 digest with it. The signature is in ASN.1 DER. It returns
+	// SignWrapped unwraps a device key in the token and signs a digest of the key's algorithm with it. ECDSA signatures are in ASN.1 DER. It returns
 	// ErrBadInput if the key was not wrapped under this KEK, or does not belong to key.Public.
 	SignWrapped(ctx context.Context, id KEKID, key WrappedKey, digest []byte) ([]byte, error)
 
 	// Close logs out. Later calls return ErrUnavailable.
 	Close() error
+}
+
+// KeyImporter is a [Token] that accepts device keys from elsewhere.
+type KeyImporter interface {
+	// ImportWrapped is like [Token.GenerateWrapped] for a private key in PKCS #8. It returns ErrBadInput if the key does not fit the algorithm.
+	ImportWrapped(ctx context.Context, id KEKID, alg SigningAlgorithm, pkcs8 []byte) (WrappedKey, error)
 }
 
 // RootKey is an RSA key in a token that can only decrypt.

@@ -2,11 +2,13 @@ package hsmtest
 
 import (
 	"bytes"
+	"crypto"
 	"crypto/rand"
 	"crypto/x509"
 	"testing"
 
 	"warder/hsm"
+	"warder/internal/signing"
 )
 
 // testCustody creates a KEK and a device key on one token, transfers the KEK to another token, and signs with the device key on
@@ -43,6 +45,35 @@ func testCustody(t *testing.T, token, other hsm.Token) {
 	wantError(t, "generating an Ed25519 device key", err, hsm.ErrMechanism)
 	testInvalidWrappedKeys(t, token, id, key)
 	testKEKTransfer(t, token, other, id, key)
+	if importer, ok := token.(hsm.KeyImporter); ok {
+		testFirmwareKeys(t, token, importer, other, id)
+	}
+}
+
+// testFirmwareKeys generates and imports keys of the further algorithms on one token, and signs with them on another.
+func testFirmwareKeys(t *testing.T, token hsm.Token, importer hsm.KeyImporter, other hsm.Token, id hsm.KEKID) {
+	for _, name := range []hsm.SigningAlgorithm{hsm.ECDSAP256SHA256, hsm.ECDSAP384SHA384, hsm.RSA3072PKCS1SHA256, hsm.RSA3072PSSSHA256} {
+		algorithm, _ := signing.ByName(name)
+		private, err := algorithm.Generate()
+		if err != nil {
+			t.Fatal(err)
+		}
+		pkcs8, _ := x509.MarshalPKCS8PrivateKey(private) // an error makes the import fail
+		imported, importErr := importer.ImportWrapped(t.Context(), id, name, pkcs8)
+		generated, err := token.GenerateWrapped(t.Context(), id, name)
+		if importErr != nil || err != nil {
+			t.Fatalf("%s: importing: %v; generating: %v", name, importErr, err)
+		}
+		public, _ := x509.ParsePKIXPublicKey(generated.Public) // an error makes the verification fail
+		for key, public := range map[*hsm.WrappedKey]crypto.PublicKey{&imported: private.Public(), &generated: public} {
+			input := algorithm.Input([]byte("firmware"))
+			if signature, err := other.SignWrapped(t.Context(), id, *key, input); err != nil || !algorithm.Verify(public, input, signature) {
+				t.Errorf("%s: no valid signature (%v)", name, err)
+			}
+		}
+		_, err = importer.ImportWrapped(t.Context(), id, hsm.RSA4096PSSSHA256, pkcs8)
+		wantError(t, "importing a key of another algorithm", err, hsm.ErrBadInput)
+	}
 }
 
 func testInvalidWrappedKeys(t *testing.T, token hsm.Token, id hsm.KEKID, key hsm.WrappedKey) {

@@ -176,6 +176,13 @@ func (f *Fake) GenerateWrapped(ctx context.Context, id hsm.KEKID, alg hsm.Signin
 	return callWithFault(ctx, f, "GenerateWrapped", func() (hsm.WrappedKey, error) { return f.token.GenerateWrapped(ctx, id, alg) })
 }
 
+// ImportWrapped implements [hsm.KeyImporter].
+func (f *Fake) ImportWrapped(ctx context.Context, id hsm.KEKID, alg hsm.SigningAlgorithm, pkcs8 []byte) (hsm.WrappedKey, error) {
+	return callWithFault(ctx, f, "ImportWrapped", func() (hsm.WrappedKey, error) {
+		return f.token.(hsm.KeyImporter).ImportWrapped(ctx, id, alg, pkcs8)
+	})
+}
+
 func (f *Fake) SignWrapped(ctx context.Context, id hsm.KEKID, key hsm.WrappedKey, digest []byte) ([]byte, error) {
 	return callWithFault(ctx, f, "SignWrapped", func() ([]byte, error) { return f.token.SignWrapped(ctx, id, key, digest) })
 }

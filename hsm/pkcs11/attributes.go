@@ -8,7 +8,6 @@ import (
 	"crypto/sha256"
 	"encoding/asn1"
 	"errors"
-	"fmt"
 	"math/big"
 
 	p11 "github.com/miekg/pkcs11"
@@ -147,9 +146,9 @@ func (e *engine) rsaPublic(s *session, key p11.ObjectHandle) (*rsa.PublicKey, er
 	return public, nil
 }
 
-// p256Public returns the public key from CKA_EC_POINT. The standard wraps the point in a DER OCTET STRING; some modules return
+// ecPublic returns the public key from CKA_EC_POINT. The standard wraps the point in a DER OCTET STRING; some modules return
 // the bare point.
-func (e *engine) p256Public(s *session, key p11.ObjectHandle) (*ecdsa.PublicKey, error) {
+func (e *engine) ecPublic(s *session, key p11.ObjectHandle, curve elliptic.Curve) (*ecdsa.PublicKey, error) {
 	values, err := e.ctx.GetAttributeValue(s.handle, key, []*p11.Attribute{attr(p11.CKA_EC_POINT, nil)})
 	if err != nil {
 		return nil, err
@@ -159,9 +158,9 @@ func (e *engine) p256Public(s *session, key p11.ObjectHandle) (*ecdsa.PublicKey,
 	if rest, err := asn1.Unmarshal(point, &inner); err == nil && len(rest) == 0 {
 		point = inner
 	}
-	public, err := ecdsa.ParseUncompressedPublicKey(elliptic.P256(), point)
+	public, err := ecdsa.ParseUncompressedPublicKey(curve, point)
 	if err != nil {
-		return nil, e.errorf(hsm.ErrMechanism, "returned an EC key that is not on the curve P-256: use another module")
+		return nil, e.errorf(hsm.ErrMechanism, "returned an EC key that is not on the curve %s: use another module", curve.Params().Name)
 	}
 	return public, nil
 }
@@ -190,12 +189,3 @@ func (e *engine) encodeAndTrackKey(name string, public crypto.PublicKey) ([][]by
 
 // rootName is a placeholder for a root key's name. The real name is the key's fingerprint, which is known only later.
 const rootName = "root key"
-
-// derSignature converts an ECDSA signature to ASN.1 DER (RFC 3279, section 2.2.3). raw is r followed by s, with equal lengths.
-func derSignature(raw []byte) ([]byte, error) {
-	if len(raw) == 0 || len(raw)%2 != 0 {
-		return nil, fmt.Errorf("invalid signature length: %d bytes", len(raw))
-	}
-	half := len(raw) / 2
-	return asn1.Marshal(struct{ R, S *big.Int }{new(big.Int).SetBytes(raw[:half]), new(big.Int).SetBytes(raw[half:])})
-}

@@ -47,9 +47,9 @@ func (e *engine) tryRootKey() ([][]byte, error) {
 func (e *engine) tryNodeKey() ([][]byte, error) {
 	return e.runWithRetry("generating a P-256 key and signing with it", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
 		return nil, e.withTrialKey(s, p11.CKK_EC, func(pair keyPair) error {
-			public, err := e.p256Public(s, pair.public)
+			public, err := e.ecPublic(s, pair.public, p256.Curve)
 			if err == nil {
-				_, err = e.signAndVerify(s, pair.private, public, make([]byte, sha256.Size))
+				_, err = e.signAndVerify(s, pair.private, wrappedKey{algorithm: p256, public: public}, make([]byte, sha256.Size))
 			}
 			return err
 		})

@@ -223,7 +223,7 @@ func (e *engine) perform(op operation, in [][]byte) ([][]byte, error) {
 			return nil, err
 		}
 		return e.findOrCreateTransportKey()
-	case opCreateKEK, opHasKEK, opExportKEK, opImportKEK, opGenerate, opSignWrapped:
+	case opCreateKEK, opHasKEK, opExportKEK, opImportKEK, opGenerate, opImportKey, opSignWrapped:
 		return e.performKEKOp(op, in)
 	}
 	return nil, e.errorf(hsm.ErrBadInput, "the module process does not support operation %d", op)
@@ -259,7 +259,10 @@ func (e *engine) performKEKOp(op operation, in [][]byte) ([][]byte, error) {
 	case opImportKEK:
 		return e.importKEK(id, in[1])
 	case opGenerate:
-		return e.generateWrapped(id, hsm.SigningAlgorithm(in[1]))
+		return e.newWrapped(id, hsm.SigningAlgorithm(in[1]), nil)
+	case opImportKey:
+		defer clear(in[2])
+		return e.newWrapped(id, hsm.SigningAlgorithm(in[1]), in[2])
 	}
 	return e.signWrapped(id, hsm.WrappedKey{Algorithm: hsm.SigningAlgorithm(in[1]), Public: in[2], Blob: in[3]}, in[4])
 }

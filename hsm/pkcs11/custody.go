@@ -1,8 +1,7 @@
 package pkcs11
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
+	"cmp"
 	"crypto/rsa"
 	"crypto/sha256"
 	"crypto/x509"
@@ -12,14 +11,15 @@ import (
 	p11 "github.com/miekg/pkcs11"
 
 	"warder/hsm"
+	"warder/internal/signing"
 )
 
 const (
 	kekBytes = 32 // AES-256
-	// maxBlob and maxPublic are the largest sizes of a device key in bytes. A wrapped P-256 key in PKCS #8 has about 150 bytes, and
-	// its public key 91.
-	maxBlob   = 512
-	maxPublic = 256
+	// maxBlob and maxPublic are the largest sizes of a device key in bytes. A wrapped RSA-4096 key in PKCS #8 has about 2,400 bytes, and
+	// its public key 550.
+	maxBlob   = 4096
+	maxPublic = 1024
 )
 
 // kekTemplate returns the attributes of a KEK. It is extractable, so that it can be wrapped for another member's HSM.
@@ -46,62 +46,6 @@ func (e *engine) generateKEK(s *session, id []byte, token bool) (p11.ObjectHandl
 		return 0, err
 	}
 	return kek, e.checkProtection(s, "KEK", kek, true)
-}
-
-// wrappedKey is a device key: its public key, and its private key wrapped under a KEK.
-type wrappedKey struct {
-	public *ecdsa.PublicKey
-	blob   []byte
-}
-
-// createWrappedKey generates a device key and wraps it. No object stays on the token.
-func (e *engine) createWrappedKey(s *session, kek p11.ObjectHandle) (wrappedKey, error) {
-	pair, err := e.generateEC(s, "", false, true)
-	if err != nil {
-		return wrappedKey{}, err
-	}
-	public, err := e.p256Public(s, pair.public)
-	var blob []byte
-	if err == nil {
-		blob, err = e.ctx.WrapKey(s.handle, e.wrap.mechanisms(), kek, pair.private)
-	}
-	if err := errors.Join(err, e.destroyObjects(s, pair.public, pair.private)); err != nil {
-		return wrappedKey{}, err
-	}
-	return wrappedKey{public: public, blob: blob}, nil
-}
-
-// unwrapKey decrypts a device key inside the HSM. The resulting key is not extractable and exists only until the session closes.
-func (e *engine) unwrapKey(s *session, kek p11.ObjectHandle, key wrappedKey) (p11.ObjectHandle, error) {
-	template := []*p11.Attribute{
-		attr(p11.CKA_CLASS, p11.CKO_PRIVATE_KEY), attr(p11.CKA_KEY_TYPE, p11.CKK_EC), attr(p11.CKA_TOKEN, false),
-		attr(p11.CKA_PRIVATE, true), attr(p11.CKA_SENSITIVE, true), attr(p11.CKA_EXTRACTABLE, false), attr(p11.CKA_SIGN, true),
-	}
-	if e.unwrap == unwrapWithPoint {
-		point, err := key.public.Bytes()
-		if err != nil {
-			return 0, err
-		}
-		template = append(template, attr(netscapeDB, point))
-	}
-	handle, err := e.ctx.UnwrapKey(s.handle, e.wrap.mechanisms(), kek, key.blob, template)
-	if err != nil {
-		return 0, err
-	}
-	return handle, e.checkProtection(s, "device key", handle, false)
-}
-
-// signAndVerify signs with a key that was just unwrapped, and verifies the signature. This shows that the wrapped private key
-// belongs to the public key.
-func (e *engine) signAndVerify(s *session, handle p11.ObjectHandle, public *ecdsa.PublicKey, digest []byte) ([]byte, error) {
-	signature, err := e.signECDSA(s, handle, digest)
-	if err != nil {
-		return nil, err
-	}
-	if !ecdsa.VerifyASN1(public, digest, signature) {
-		return nil, e.errorf(hsm.ErrBadInput, "the wrapped private key does not belong to the device's public key: restore the record from a backup")
-	}
-	return signature, nil
 }
 
 func (e *engine) requireKeyWrapping() error {
@@ -231,19 +175,31 @@ func (e *engine) checkAES256(s *session, kek p11.ObjectHandle) error {
 	return errors.Join(err, e.destroyObjects(s, kek))
 }
 
-func (e *engine) generateWrapped(id []byte, alg hsm.SigningAlgorithm) ([][]byte, error) {
-	if err := e.requireKeyWrapping(); err != nil {
+// newWrapped returns a new device key. If pkcs8 is nil, it generates the key.
+func (e *engine) newWrapped(id []byte, name hsm.SigningAlgorithm, pkcs8 []byte) ([][]byte, error) {
+	algorithm, err := e.wrappable(name)
+	if err := cmp.Or(e.requireKeyWrapping(), err); err != nil {
 		return nil, err
 	}
-	if alg != hsm.ECDSAP256SHA256 {
-		return nil, e.errorf(hsm.ErrMechanism, "cannot wrap %.40q keys: use %q, or custody level sealed", alg, hsm.ECDSAP256SHA256)
+	what, create := "generating a device key", e.createWrappedKey
+	if pkcs8 != nil {
+		private, err := algorithm.ParsePrivateKey(pkcs8)
+		if err != nil {
+			return nil, e.errorf(hsm.ErrBadInput, "importing a device key: %v", err)
+		}
+		what, create = "importing a device key", func(s *session, kek p11.ObjectHandle, algorithm signing.Algorithm) (wrappedKey, error) {
+			return e.wrapForeignKey(s, kek, algorithm, private)
+		}
 	}
-	return e.runWithRetry("generating a device key", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
+	return e.runWithRetry(what, hsm.ErrMechanism, func(s *session) ([][]byte, error) {
 		kek, err := e.findKEK(s, id)
 		if err != nil {
 			return nil, err
 		}
-		key, err := e.createWrappedKey(s, kek)
+		key, err := create(s, kek, algorithm)
+		if err == nil && (pkcs8 != nil || name != hsm.ECDSAP256SHA256) { // probeKeyWrapping has not tried such a key
+			err = e.tryUnwrap(s, kek, key)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -253,14 +209,12 @@ func (e *engine) generateWrapped(id []byte, alg hsm.SigningAlgorithm) ([][]byte,
 }
 
 func (e *engine) signWrapped(id []byte, key hsm.WrappedKey, digest []byte) ([][]byte, error) {
-	if err := e.requireKeyWrapping(); err != nil {
+	algorithm, err := e.wrappable(key.Algorithm)
+	if err := cmp.Or(e.requireKeyWrapping(), err); err != nil {
 		return nil, err
 	}
-	if err := e.checkDigest(digest); err != nil {
+	if err := e.checkDigest(digest, algorithm); err != nil {
 		return nil, err
-	}
-	if key.Algorithm != hsm.ECDSAP256SHA256 {
-		return nil, e.errorf(hsm.ErrMechanism, "cannot sign with wrapped %.40q keys", key.Algorithm)
 	}
 	blob, err := e.parseWrappedKey(key)
 	if err != nil {
@@ -272,7 +226,7 @@ func (e *engine) signWrapped(id []byte, key hsm.WrappedKey, digest []byte) ([][]
 		if err != nil {
 			return nil, err
 		}
-		signature, err := e.signWithDeviceKey(s, kek, cacheKey, key.Public, blob, digest)
+		signature, err := e.signWithDeviceKey(s, kek, cacheKey, key.Public, wrappedKey{algorithm: algorithm, blob: blob}, digest)
 		return [][]byte{signature}, err
 	})
 }
@@ -281,7 +235,7 @@ func (e *engine) signWrapped(id []byte, key hsm.WrappedKey, digest []byte) ([][]
 func (e *engine) parseWrappedKey(key hsm.WrappedKey) ([]byte, error) {
 	// The result of RFC 5649 and RFC 3394 has a multiple of 8 bytes, and at least 16.
 	if n := len(key.Blob) - 1; n > maxBlob || n < 16 || n%8 != 0 || len(key.Public) > maxPublic {
-		return nil, e.errorf(hsm.ErrBadInput, "signing: the record does not contain a wrapped P-256 key: restore it from a backup")
+		return nil, e.errorf(hsm.ErrBadInput, "signing: the record does not contain a wrapped key: restore it from a backup")
 	}
 	switch wrapFormat(key.Blob[0]) {
 	case e.wrap.form:
@@ -293,20 +247,18 @@ func (e *engine) parseWrappedKey(key hsm.WrappedKey) ([]byte, error) {
 }
 
 // signWithDeviceKey signs with a device key. It unwraps the key unless the session has it in its cache. cacheKey identifies it there.
-func (e *engine) signWithDeviceKey(s *session, kek p11.ObjectHandle, cacheKey [sha256.Size]byte, spki, blob, digest []byte) ([]byte, error) {
+func (e *engine) signWithDeviceKey(s *session, kek p11.ObjectHandle, cacheKey [sha256.Size]byte, spki []byte, key wrappedKey, digest []byte) ([]byte, error) {
 	if handle, ok := s.cachedDeviceKey(cacheKey); ok {
-		return e.signECDSA(s, handle, digest)
+		return e.signDigest(s, handle, key.algorithm, digest)
 	}
-	parsed, err := x509.ParsePKIXPublicKey(spki)
-	public, ok := parsed.(*ecdsa.PublicKey)
-	if err != nil || !ok || public.Curve != elliptic.P256() {
-		return nil, e.errorf(hsm.ErrBadInput, "signing: the device's public key is not a P-256 key: restore the record from a backup")
+	if key.public, _ = x509.ParsePKIXPublicKey(spki); !key.algorithm.Fits(key.public) {
+		return nil, e.errorf(hsm.ErrBadInput, "signing: the device's public key is not one of %s: restore the record from a backup", key.algorithm.Name)
 	}
-	handle, err := e.unwrapKey(s, kek, wrappedKey{public: public, blob: blob})
+	handle, err := e.unwrapKey(s, kek, key)
 	if err != nil {
 		return nil, err
 	}
-	signature, err := e.signAndVerify(s, handle, public, digest)
+	signature, err := e.signAndVerify(s, handle, key, digest)
 	if err != nil {
 		return nil, errors.Join(err, e.destroyObjects(s, handle))
 	}
@@ -316,13 +268,14 @@ func (e *engine) signWithDeviceKey(s *session, kek p11.ObjectHandle, cacheKey [s
 	return signature, nil
 }
 
-// deviceCacheKey returns the cache key of a device key. It covers the KEK, the public key and the wrapped private key.
+// deviceCacheKey returns the cache key of a device key. It covers the KEK and every field of the key.
 func deviceCacheKey(id []byte, key hsm.WrappedKey) [sha256.Size]byte {
 	public, blob := sha256.Sum256(key.Public), sha256.Sum256(key.Blob)
 	h := sha256.New()
 	h.Write(id)
 	h.Write(public[:])
 	h.Write(blob[:])
+	h.Write([]byte(key.Algorithm))
 	return [sha256.Size]byte(h.Sum(nil))
 }
 

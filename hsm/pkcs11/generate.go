@@ -9,6 +9,7 @@ import (
 	p11 "github.com/miekg/pkcs11"
 
 	"warder/hsm"
+	"warder/internal/signing"
 )
 
 // keyPair contains the handles of a key pair's two objects.
@@ -49,13 +50,19 @@ func (e *engine) generateRSA(s *session, bits int, label string, use uint, onTok
 	})
 }
 
-// generateEC generates a P-256 key pair for signatures only. If onToken is false, the pair ends with the session.
-func (e *engine) generateEC(s *session, label string, onToken, extractable bool) (keyPair, error) {
-	return e.generatePair(s, pairSpec{
-		what: "private EC key", mechanism: p11.CKM_EC_KEY_PAIR_GEN, keyType: p11.CKK_EC, label: label, onToken: onToken, extractable: extractable, kmsAlgorithm: kmsP256,
-		public:  []*p11.Attribute{attr(p11.CKA_EC_PARAMS, p256OID()), attr(p11.CKA_VERIFY, true)},
+// generateEC generates a P-256 key pair on the token, for signatures only.
+func (e *engine) generateEC(s *session, label string) (keyPair, error) {
+	spec := ecPairSpec(p256)
+	spec.label, spec.onToken = label, true
+	return e.generatePair(s, spec)
+}
+
+func ecPairSpec(algorithm signing.Algorithm) pairSpec {
+	return pairSpec{
+		what: "private EC key", mechanism: p11.CKM_EC_KEY_PAIR_GEN, keyType: p11.CKK_EC, kmsAlgorithm: kmsP256,
+		public:  []*p11.Attribute{attr(p11.CKA_EC_PARAMS, algorithm.CurveOID()), attr(p11.CKA_VERIFY, true)},
 		private: []*p11.Attribute{attr(p11.CKA_SIGN, true), attr(p11.CKA_DERIVE, false)},
-	})
+	}
 }
 
 func (e *engine) generatePair(s *session, spec pairSpec) (pair keyPair, err error) {
@@ -135,7 +142,7 @@ func (e *engine) withTrialKey(s *session, keyType uint, use func(keyPair) error)
 	if keyType == p11.CKK_RSA {
 		pair, err = e.generateRSA(s, hsm.RSABits, trialLabel, p11.CKA_DECRYPT, true)
 	} else {
-		pair, err = e.generateEC(s, trialLabel, true, false)
+		pair, err = e.generateEC(s, trialLabel)
 	}
 	if err != nil {
 		return err

@@ -2,12 +2,12 @@ package pkcs11
 
 import (
 	"crypto/ecdsa"
-	"encoding/asn1"
 	"errors"
 
 	p11 "github.com/miekg/pkcs11"
 
 	"warder/hsm"
+	"warder/internal/signing"
 )
 
 const (
@@ -15,9 +15,6 @@ const (
 	transportLabel = "warder-transport"
 	kekLabel       = "warder-kek"
 )
-
-// p256OID is the value of CKA_EC_PARAMS for P-256: the OID 1.2.840.10045.3.1.7 (RFC 5480, section 2.1.1.1) in DER.
-func p256OID() []byte { return []byte{asn1.TagOID, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7} }
 
 func isNotFound(err error) bool { return errors.Is(err, hsm.ErrKeyNotFound) }
 
@@ -51,7 +48,7 @@ func (e *engine) nodePublicKey(s *session) (*ecdsa.PublicKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	return e.p256Public(s, half)
+	return e.ecPublic(s, half, p256.Curve)
 }
 
 // nodeKeyHandle returns the handle of the node's private key.
@@ -88,12 +85,12 @@ func (e *engine) ensureNodeKey(s *session) error {
 	if len(halves) > 0 {
 		return err
 	}
-	_, err = e.generateEC(s, nodeLabel, true, false)
+	_, err = e.generateEC(s, nodeLabel)
 	return err
 }
 
 func (e *engine) sign(digest []byte) ([][]byte, error) {
-	if err := e.checkDigest(digest); err != nil {
+	if err := e.checkDigest(digest, p256); err != nil {
 		return nil, err
 	}
 	return e.runWithRetry("signing", hsm.ErrBadInput, func(s *session) ([][]byte, error) {
@@ -106,9 +103,9 @@ func (e *engine) sign(digest []byte) ([][]byte, error) {
 	})
 }
 
-func (e *engine) checkDigest(digest []byte) error {
-	if len(digest) != hsm.DigestSize {
-		return e.errorf(hsm.ErrBadInput, "signing: the digest must have %d bytes, not %d", hsm.DigestSize, len(digest))
+func (e *engine) checkDigest(digest []byte, algorithm signing.Algorithm) error {
+	if len(digest) != algorithm.Hash.Size() {
+		return e.errorf(hsm.ErrBadInput, "signing: the digest must have %d bytes, not %d", algorithm.Hash.Size(), len(digest))
 	}
 	return nil
 }
@@ -125,5 +122,5 @@ func (e *engine) signECDSA(s *session, key p11.ObjectHandle, digest []byte) ([]b
 	if err != nil {
 		return nil, err
 	}
-	return derSignature(raw)
+	return signing.ECDSAToDER(raw)
 }

@@ -177,7 +177,16 @@ func (t *token) ImportKEK(ctx context.Context, id hsm.KEKID, wrapped []byte) err
 }
 
 func (t *token) GenerateWrapped(ctx context.Context, id hsm.KEKID, alg hsm.SigningAlgorithm) (hsm.WrappedKey, error) {
-	out, err := t.do(ctx, opGenerate, id[:], []byte(alg))
+	return t.newWrapped(ctx, opGenerate, id, alg)
+}
+
+// ImportWrapped implements [hsm.KeyImporter].
+func (t *token) ImportWrapped(ctx context.Context, id hsm.KEKID, alg hsm.SigningAlgorithm, pkcs8 []byte) (hsm.WrappedKey, error) {
+	return t.newWrapped(ctx, opImportKey, id, alg, pkcs8)
+}
+
+func (t *token) newWrapped(ctx context.Context, op operation, id hsm.KEKID, alg hsm.SigningAlgorithm, more ...[]byte) (hsm.WrappedKey, error) {
+	out, err := t.do(ctx, op, append([][]byte{id[:], []byte(alg)}, more...)...)
 	if err == nil && len(out) != 2 {
 		err = errUnexpectedFieldCount()
 	}

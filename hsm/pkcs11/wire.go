@@ -43,6 +43,7 @@ const (
 	opTryRootKey                       // -> nothing
 	opTryNodeKey                       // -> nothing
 	opCreateToken                      // as opOpen, and in its place -> nothing
+	opImportKey                        // id, algorithm, PKCS #8 -> SPKI, blob
 )
 
 // requestFieldCount returns the number of fields in a request. known is false for an unknown operation.
@@ -56,6 +57,8 @@ func (op operation) requestFieldCount() (n int, known bool) {
 		return 1, true
 	case opDecrypt, opExportKEK, opImportKEK, opGenerate:
 		return 2, true
+	case opImportKey:
+		return 3, true
 	case opSignWrapped:
 		return 5, true
 	}

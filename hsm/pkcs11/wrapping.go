@@ -2,7 +2,6 @@ package pkcs11
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 
@@ -123,7 +122,7 @@ func (e *engine) tryWrapping(s *session, kek p11.ObjectHandle, mechanism uint) e
 	if form != wrapRFC5649 {
 		e.info.Detail = "wraps device keys in a format of its own: the HSMs of all nodes must be of this make"
 	}
-	key, err := e.createWrappedKey(s, kek)
+	key, err := e.createWrappedKey(s, kek, p256)
 	if err != nil {
 		return err
 	}
@@ -135,14 +134,4 @@ func (e *engine) tryWrapping(s *session, kek p11.ObjectHandle, mechanism uint) e
 		}
 	}
 	return failed
-}
-
-func (e *engine) tryUnwrap(s *session, kek p11.ObjectHandle, key wrappedKey) error {
-	handle, err := e.unwrapKey(s, kek, key)
-	if err != nil {
-		return err
-	}
-	digest := sha256.Sum256([]byte("probe"))
-	_, err = e.signAndVerify(s, handle, key.public, digest[:])
-	return err
 }

@@ -2,11 +2,10 @@ package softtoken
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
@@ -14,6 +13,7 @@ import (
 	"fmt"
 
 	"warder/hsm"
+	"warder/internal/signing"
 )
 
 const kekSize = 32 // AES-256
@@ -104,69 +104,76 @@ func (t *token) ImportKEK(ctx context.Context, id hsm.KEKID, wrapped []byte) err
 }
 
 func (t *token) GenerateWrapped(ctx context.Context, id hsm.KEKID, alg hsm.SigningAlgorithm) (hsm.WrappedKey, error) {
-	if err := t.checkOpen(ctx); err != nil {
+	algorithm, err := wrappable(alg)
+	if err := cmp.Or(t.checkOpen(ctx), err); err != nil {
 		return hsm.WrappedKey{}, err
 	}
-	// No known HSM can wrap Ed25519 keys. What fails in production must also fail in development.
-	if alg != hsm.ECDSAP256SHA256 {
-		return hsm.WrappedKey{}, fmt.Errorf("%w: like real HSMs, the software token cannot wrap %.40q keys: use %q, or custody level sealed",
-			hsm.ErrMechanism, alg, hsm.ECDSAP256SHA256)
-	}
-	aead, err := t.kekCipher(id)
-	if err != nil {
-		return hsm.WrappedKey{}, err
-	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, err := algorithm.Generate()
 	if err != nil {
 		return hsm.WrappedKey{}, fmt.Errorf("%w: generating a device key: %w", hsm.ErrUnavailable, err)
-	}
-	public, err := x509.MarshalPKIXPublicKey(&key.PublicKey)
-	if err != nil {
-		return hsm.WrappedKey{}, fmt.Errorf("%w: encoding a device key: %w", hsm.ErrUnavailable, err)
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return hsm.WrappedKey{}, fmt.Errorf("%w: encoding a device key: %w", hsm.ErrUnavailable, err)
 	}
 	defer clear(der)
-	return hsm.WrappedKey{Algorithm: alg, Public: public, Blob: aead.Seal(nil, nil, der, id[:])}, nil
+	return t.ImportWrapped(ctx, id, alg, der)
+}
+
+// ImportWrapped implements [hsm.KeyImporter].
+func (t *token) ImportWrapped(ctx context.Context, id hsm.KEKID, alg hsm.SigningAlgorithm, pkcs8 []byte) (hsm.WrappedKey, error) {
+	algorithm, err := wrappable(alg)
+	if err := cmp.Or(t.checkOpen(ctx), err); err != nil {
+		return hsm.WrappedKey{}, err
+	}
+	aead, err := t.kekCipher(id)
+	if err != nil {
+		return hsm.WrappedKey{}, err
+	}
+	key, err := algorithm.ParsePrivateKey(pkcs8)
+	if err != nil {
+		return hsm.WrappedKey{}, fmt.Errorf("%w: %w", hsm.ErrBadInput, err)
+	}
+	public, err := x509.MarshalPKIXPublicKey(key.Public())
+	if err != nil {
+		return hsm.WrappedKey{}, fmt.Errorf("%w: encoding a device key: %w", hsm.ErrUnavailable, err)
+	}
+	return hsm.WrappedKey{Algorithm: alg, Public: public, Blob: aead.Seal(nil, nil, pkcs8, id[:])}, nil
+}
+
+// wrappable refuses Ed25519, because no known HSM can wrap such keys. What fails in production must also fail in development.
+func wrappable(name hsm.SigningAlgorithm) (signing.Algorithm, error) {
+	algorithm, ok := signing.ByName(name)
+	if !ok || name == hsm.Ed25519 {
+		return algorithm, fmt.Errorf("%w: like real HSMs, the software token cannot wrap %.40q keys: use %q, or custody level sealed",
+			hsm.ErrMechanism, name, hsm.ECDSAP256SHA256)
+	}
+	return algorithm, nil
 }
 
 func (t *token) SignWrapped(ctx context.Context, id hsm.KEKID, key hsm.WrappedKey, digest []byte) ([]byte, error) {
-	if err := t.checkOpen(ctx); err != nil {
+	algorithm, err := wrappable(key.Algorithm)
+	if err := cmp.Or(t.checkOpen(ctx), err); err != nil {
 		return nil, err
 	}
 	aead, err := t.kekCipher(id)
 	if err != nil {
 		return nil, err
 	}
-	private, err := unwrap(aead, id, key)
-	if err != nil {
-		return nil, err
-	}
-	return signDigest(private, digest)
-}
-
-func unwrap(aead cipher.AEAD, id hsm.KEKID, key hsm.WrappedKey) (*ecdsa.PrivateKey, error) {
 	refused := fmt.Errorf("%w: the device key was not wrapped under the KEK %s, or is damaged", hsm.ErrBadInput, id)
-	if key.Algorithm != hsm.ECDSAP256SHA256 {
-		return nil, fmt.Errorf("%w: cannot sign with wrapped %.40q keys", hsm.ErrMechanism, key.Algorithm)
-	}
 	der, err := aead.Open(nil, nil, key.Blob, id[:])
 	if err != nil {
 		return nil, refused
 	}
 	defer clear(der)
-	parsed, err := x509.ParsePKCS8PrivateKey(der)
-	private, ok := parsed.(*ecdsa.PrivateKey)
-	if err != nil || !ok {
+	private, err := algorithm.ParsePrivateKey(der)
+	if err != nil {
 		return nil, refused
 	}
-	public, err := x509.MarshalPKIXPublicKey(&private.PublicKey)
-	if err != nil || !bytes.Equal(public, key.Public) {
+	if public, err := x509.MarshalPKIXPublicKey(private.Public()); err != nil || !bytes.Equal(public, key.Public) {
 		return nil, refused
 	}
-	return private, nil
+	return signDigest(private, algorithm.Options(), digest)
 }
 
 // kekCipher returns the cipher that wraps device keys with this KEK.

@@ -66,14 +66,14 @@ func (s *signer) Sign(ctx context.Context, digest []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return signDigest(key, digest)
+	return signDigest(key, crypto.SHA256, digest)
 }
 
-func signDigest(key *ecdsa.PrivateKey, digest []byte) ([]byte, error) {
-	if len(digest) != hsm.DigestSize {
-		return nil, fmt.Errorf("%w: the digest must have %d bytes, not %d", hsm.ErrBadInput, hsm.DigestSize, len(digest))
+func signDigest(key crypto.Signer, options crypto.SignerOpts, digest []byte) ([]byte, error) {
+	if size := options.HashFunc().Size(); len(digest) != size {
+		return nil, fmt.Errorf("%w: the digest must have %d bytes, not %d", hsm.ErrBadInput, size, len(digest))
 	}
-	signature, err := ecdsa.SignASN1(rand.Reader, key, digest)
+	signature, err := key.Sign(rand.Reader, digest, options)
 	if err != nil {
 		return nil, fmt.Errorf("%w: sign with a software key: %w", hsm.ErrUnavailable, err)
 	}
