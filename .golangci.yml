@@ -40,6 +40,8 @@ linters:
     staticcheck:
       # Quick fixes are only about style.
       checks: ["all", "-QF*", "-ST1000", "-ST1003", "-ST1005", "-ST1016", "-ST1020", "-ST1021", "-ST1022"]
+    misspell:
+      ignore-rules: [mosquitto] # the MQTT broker
     nolintlint:
       require-explanation: true
   exclusions:

@@ -30,7 +30,7 @@ deps: ## install what Warder needs to run: SoftHSM 2, openssl, curl, jq
 	@deploy/install-packages softhsm2 openssl curl jq
 
 deps-test: deps ## install what the tests need
-	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2 libtpm2-pkcs11-1 swtpm tpm2-tools
+	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2 libtpm2-pkcs11-1 swtpm tpm2-tools libengine-pkcs11-openssl
 
 deps-faults: deps ## install what `make faults` needs
 	@deploy/install-packages strace iproute2 iptables e2fsprogs xfsprogs nbdkit libnbd-bin fuse3
@@ -40,7 +40,8 @@ deps-browser: ## install the browser that the end-to-end tests run
 	@deploy/install-packages chromium-headless-shell bsdutils
 
 deps-clients: deps-browser cli/e2e/clients/node_modules/.package-lock.json ## install the client libraries that the end-to-end tests run
-	@deploy/install-packages libmbedtls-dev
+	@deploy/install-packages libmbedtls-dev mosquitto mosquitto-clients strongswan-pki libstrongswan-standard-plugins libstrongswan-extra-plugins \
+		rauc squashfs-tools osslsigncode swtpm-tools python3-cbor2 python3-cryptography
 
 cli/e2e/clients/node_modules/.package-lock.json: cli/e2e/clients/package-lock.json
 	@command -v npm >/dev/null || deploy/install-packages nodejs npm

@@ -88,8 +88,12 @@ func (f *backupFixture) try(command, stdin string) (stdout, stderr string, code 
 	}
 	getenv := func(name string) string { return variables[name] }
 	var out, errs bytes.Buffer
+	own, program, hasProgram := strings.Cut(command, " -- ")
+	if command = own + " --timeout 1m"; hasProgram {
+		command += " -- " + program
+	}
 	code = cli.Run(f.t.Context(), cli.Env{
-		Args: strings.Fields(os.Expand(command+" --timeout 1m", getenv)), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Getenv: getenv,
+		Args: strings.Fields(os.Expand(command, getenv)), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Getenv: getenv,
 		OfflineBackups: daemon.OfflineBackups{},
 	})
 	return out.String(), errs.String(), code

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -183,6 +184,24 @@ func writeBaseline(t *testing.T) {
 	runTar(t, "--sparse", "--numeric-owner", "-czf", baselineArchive(version.Release), "-C", n.cfg.DataDir, ".")
 }
 
+// createBaselineDevices stores a device CA, a profile, a revoked device, a series of delegated tokens, and the history of the key "wrapped".
+func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string) (calls []recordedCall) {
+	for _, method := range []string{"FirmwareService/SignImage", "FirmwareService/ListSignatures", "FirmwareService/CertifyKey"} {
+		bodies[method] = strings.Replace(bodies[method], canaryName, "wrapped", 1)
+	}
+	for _, method := range []string{"DeviceCAService/CreateDeviceCA", "DeviceCAService/PutDeviceProfile", "FleetService/ImportDevices", "FleetService/SetDeviceState",
+		"DelegationService/IssueDelegatedToken", "FirmwareService/SignImage", "FirmwareService/CertifyKey"} {
+		n.callJSON(t, method, bodies[method])
+	}
+	for _, method := range []string{"DeviceCAService/ListDeviceCAs", "FleetService/GetDevice"} {
+		calls = append(calls, recordedCall{method, bodies[method], n.callJSON(t, method, bodies[method])})
+	}
+	for _, method := range []string{"FirmwareService/ListSignatures", "FirmwareService/SignImage", "DelegationService/IssueDelegatedToken"} {
+		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
+	}
+	return calls
+}
+
 // createBaselineRecords stores records of many kinds, and returns calls that read and change them. Add each new kind here.
 func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	account := n.createBaselineAccount(t)
@@ -204,7 +223,7 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	})
 	failOn(t, err)
 	const wrapped = `"namespace":"default","name":"wrapped","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256"`
-	n.callJSON(t, "KeyService/CreateKey", `{`+wrapped+`,"custody":"KEY_CUSTODY_HSM","purpose":"KEY_PURPOSE_TELEMETRY",
+	n.callJSON(t, "KeyService/CreateKey", `{`+wrapped+`,"custody":"KEY_CUSTODY_HSM","purpose":"KEY_PURPOSE_FIRMWARE",
 		"owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"meter"}}`)
 	token := n.callJSON(t, "TokenService/IssueToken", fmt.Sprintf(`{"ttl":"600s","grants":[{"actions":["key.read"],"resource":{"type":"key","namespace":"default","name":%q}}]}`, canaryName))
 	bodies["TokenService/InspectToken"] = fmt.Sprintf(`{"token":%q}`, token["token"])
@@ -224,6 +243,7 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	const large = `"namespace":"default","name":"large"`
 	n.callJSON(t, "CredentialService/PutCredential", `{`+large+`,"profile":"static","fields":[{"name":"empty"},{"name":"key","value":"a2V5"}]}`)
 	calls = append(calls, recordedCall{"CredentialService/RevealCredential", `{` + large + `}`, n.callJSON(t, "CredentialService/RevealCredential", `{`+large+`}`)})
+	calls = append(calls, n.createBaselineDevices(t, bodies)...)
 	calls = append(calls, n.createBaselineApproval(t))
 	calls = append(calls, account...)
 	for _, method := range []string{"IdentityService/IssueCertificate", "CredentialService/RotateCredential", "RiskService/ResumeTrading", "ClusterService/RotateData"} {

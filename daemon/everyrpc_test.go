@@ -82,7 +82,7 @@ func requests(t testing.TB, namespace string) map[string]string {
 		"CredentialService/DestroyCredentialVersion": fmt.Sprintf(`{%s,"version":1}`, object),
 		"CredentialService/DeleteCredential":         fmt.Sprintf(`{%s}`, object),
 
-		"KeyService/CreateKey": fmt.Sprintf(`{%s,"algorithm":"KEY_ALGORITHM_ED25519","custody":"KEY_CUSTODY_SEALED","purpose":"KEY_PURPOSE_TELEMETRY","owner":{"kind":"PRINCIPAL_KIND_DEVICE",%s}}`, object, object),
+		"KeyService/CreateKey": fmt.Sprintf(`{%s,"algorithm":"KEY_ALGORITHM_ED25519","custody":"KEY_CUSTODY_SEALED","purpose":"KEY_PURPOSE_TELEMETRY","shared":true,"owner":{"kind":"PRINCIPAL_KIND_DEVICE",%s}}`, object, object),
 		"KeyService/ListKeys":  fmt.Sprintf(`{"namespace":%q}`, namespace), "KeyService/GetKey": fmt.Sprintf(`{%s}`, object),
 		"KeyService/RotateKey":         fmt.Sprintf(`{%s}`, object),
 		"KeyService/SignWithKey":       fmt.Sprintf(`{%s,"algorithm":"KEY_ALGORITHM_ED25519","message":%q}`, object, secret),
@@ -228,7 +228,7 @@ func enrolmentRequest() *warderv1.CreateEnrolmentTokenRequest {
 // withoutCertificate returns the methods that accept callers without a certificate of this cluster. Their requests must contain a
 // single-use token.
 func withoutCertificate() []string {
-	return []string{"ClusterService/JoinCluster", "DeviceService/EnrolDevice", "FactorService/GetInvitation", "FactorService/AddFactor", "IssuerService/ExchangeProof"}
+	return []string{"ClusterService/JoinCluster", "DeviceService/EnrolDevice", "DeviceService/ChallengeTPM", "FactorService/GetInvitation", "FactorService/AddFactor", "IssuerService/ExchangeProof"}
 }
 
 // TestEveryRequestIsRecordedOnce calls every RPC as callers of every kind. Each request of a known caller must leave exactly

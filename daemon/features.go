@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	devices "warder/daemon/device/plugin"
 	"warder/daemon/feature"
 	"warder/daemon/feature/builtin"
 )
@@ -13,7 +14,7 @@ func features(program Program) []feature.Feature {
 		builtin.Issuers(),
 		builtin.Factors(),
 		builtin.Tokens(),
-		builtin.Devices(),
+		devices.Feature(),
 		builtin.Recovery(),
 		backups.Feature(),
 		builtin.Approvals(),

@@ -83,9 +83,10 @@ func (i *identityFile) authorityExpiry() time.Time {
 }
 
 // hasUntrustedIssuer reports whether a certificate names an issuer that the node does not trust. It verifies no signature.
+// Certificates with a subject do not count: they are from a device CA or a manufacturer, which no rotation replaces.
 func (i *identityFile) hasUntrustedIssuer(certificate *x509.Certificate) bool {
 	isIssuer := func(root *x509.Certificate) bool { return bytes.Equal(root.SubjectKeyId, certificate.AuthorityKeyId) }
-	return len(certificate.AuthorityKeyId) > 0 && !slices.ContainsFunc(*i.rootList.Load(), isIssuer)
+	return len(certificate.Subject.Names) == 0 && len(certificate.AuthorityKeyId) > 0 && !slices.ContainsFunc(*i.rootList.Load(), isIssuer)
 }
 
 // isPinned reports whether a certificate contains the TLS key of the member with this id.

@@ -176,7 +176,7 @@ func TestWorkloadCannotUseOtherNamespaces(t *testing.T) {
 	n.checkReason(t, "another namespace's missing credential", own, revealRPC, `{"namespace":"default","name":"nothing"}`, "NAMESPACE_FOREIGN")
 }
 
-// TestEnrolmentTokenWorksOnce uses one enrolment token 200 times in parallel.
+// TestEnrolmentTokenWorksOnce uses one enrolment token 200 times in parallel, each time with another key.
 func TestEnrolmentTokenWorksOnce(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -184,12 +184,12 @@ func TestEnrolmentTokenWorksOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, csr := newRequest(t)
 	stranger := n.caller(t, nil)
-	body := fmt.Sprintf(`{"token":%q,"csr":%q}`, made.GetToken(), base64.StdEncoding.EncodeToString(csr))
 	var enrolled atomic.Int32
 	var attempts sync.WaitGroup
 	for range 200 {
+		_, csr := newRequest(t)
+		body := fmt.Sprintf(`{"token":%q,"csr":%q}`, made.GetToken(), base64.StdEncoding.EncodeToString(csr))
 		attempts.Go(func() {
 			got := n.post(t, stranger, "/warder.v1.DeviceService/EnrolDevice", body)
 			switch {

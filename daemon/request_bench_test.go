@@ -31,7 +31,7 @@ func benchNode(b testing.TB) (*testNode, caller) {
 	}
 	for _, custody := range []string{"HSM", "SEALED"} {
 		n.mustPost(b, n.operator, "/warder.v1.KeyService/CreateKey", fmt.Sprintf(
-			`{"namespace":"default","name":"key-%d","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_%s","purpose":"KEY_PURPOSE_TELEMETRY","owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"x"}}`,
+			`{"namespace":"default","name":"key-%d","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_%s","shared":true,"purpose":"KEY_PURPOSE_TELEMETRY","owner":{"kind":"PRINCIPAL_KIND_DEVICE","namespace":"default","name":"x"}}`,
 			len(custody), custody))
 	}
 	bot := n.workload(b, "default", "bot")

@@ -164,7 +164,7 @@ const (
 
 // The notes about a signature with a key.
 const (
-	NoteDigest     = NotePrefix + "digest"      // the SHA-256 digest that is signed, or that of the message, in hexadecimal
+	NoteDigest     = NotePrefix + "digest"      // the digest that is signed, or the SHA-256 of the message, in hexadecimal
 	NoteKeyVersion = NotePrefix + "key_version" // the version that signs
 )
 

@@ -32,7 +32,7 @@ func newHSMCluster(t *testing.T) *hsmCluster {
 	c.Cluster = testcluster.New(t, testcluster.Options{Config: c.hsm.Config})
 	created, err := c.Client.Keys.CreateKey(t.Context(), &warderv1.CreateKeyRequest{
 		Namespace: "plant", Name: "meter", Algorithm: warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256, Custody: warderv1.KeyCustody_KEY_CUSTODY_HSM,
-		Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY, Owner: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: "plant", Name: "meter"},
+		Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY, Shared: true, Owner: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: "plant", Name: "meter"},
 	})
 	if err != nil {
 		t.Fatal(err)

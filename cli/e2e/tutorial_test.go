@@ -19,9 +19,21 @@ import (
 // TestTutorial enters the commands of the tutorial, and of the guides to secrets and policies, in the shell of "make tutorial".
 func TestTutorial(t *testing.T) {
 	t.Parallel()
+	followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"}, tutorialPage{"guides/policies.md", "bots.cedar"})
+}
+
+func TestPagesAboutDevices(t *testing.T) {
+	t.Parallel()
+	followPages(t, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
+}
+
+// tutorialPage is a page with the file name of its policy.
+type tutorialPage struct{ file, policy string }
+
+func followPages(t *testing.T, pages ...tutorialPage) {
 	enter := startTutorial(t)
 	lease := regexp.MustCompile(`"apiKey": "(\w+)",\s+"secret": "(\S+)",`)
-	for _, page := range []struct{ file, policy string }{{"tutorial.md", ""}, {"guides/secrets.md", "web.cedar"}, {"guides/policies.md", "bots.cedar"}} {
+	for _, page := range pages {
 		text, err := os.ReadFile("../../docs/" + page.file)
 		if err != nil {
 			t.Fatal(err)

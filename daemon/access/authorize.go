@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -30,6 +31,12 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 	if g.target.Check != nil {
 		if err := g.target.Check(g.caller); err != nil {
 			return p.attributeRefusal(g, err)
+		}
+	}
+	if also := g.target.Also; also != nil {
+		if refusing, err := g.checkPermission(p.Policies.Current(), *also); err != nil {
+			g.policies = refusing
+			return fmt.Errorf("%w: it also needs %s", err, also.Action)
 		}
 	}
 	if g.target.Control != nil {
@@ -112,15 +119,9 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refu
 		groups = known.Groups
 	} else if len(groups) > 0 {
 		target := policy.Resource{Type: policy.Identity, Namespace: control.Identity.Namespace, Name: control.Identity.Name}
-		if !caller.InScope(policy.IdentitySetGroups, target) {
-			return nil, ErrTokenScope
-		}
-		decision := policies.Decide(caller.PolicyRequest(policy.IdentitySetGroups, target, map[string]any{"kind": control.Identity.Kind.String()}))
-		if decision.Denied() {
-			return decision.Policies, ErrDenied
-		}
-		if err := g.require(decision.Requirements); err != nil {
-			return decision.Policies, err
+		setGroups := Permission{policy.IdentitySetGroups, target, map[string]any{"kind": control.Identity.Kind.String()}}
+		if refusing, err := g.checkPermission(policies, setGroups); err != nil {
+			return refusing, err
 		}
 	}
 	system := systemNamespace()
@@ -135,6 +136,18 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refu
 		return exceeding, ErrRights
 	}
 	return nil, g.require(required.And(requirementsToActAs(policies, g.operation.Action, actor, controlled)))
+}
+
+// checkPermission checks a further action that a request needs, and adds its requirements to the request.
+func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusing []string, err error) {
+	if !g.caller.InScope(needed.Action, needed.Resource) {
+		return nil, ErrTokenScope
+	}
+	decision := policies.Decide(g.caller.PolicyRequest(needed.Action, needed.Resource, needed.Context))
+	if decision.Denied() {
+		return decision.Policies, ErrDenied
+	}
+	return decision.Policies, g.require(decision.Requirements)
 }
 
 // requirementsToActAs returns the requirements for a request that lets caller act as target.

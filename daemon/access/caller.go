@@ -65,7 +65,7 @@ type Caller struct {
 	CertificateHash [sha256.Size]byte // of the certificate's DER encoding
 	// Scope is nil if the caller may do everything that the policies permit.
 	Scope Scope
-	// Proof is what the authenticator of an [Admitted] caller has verified, for the handler. It may be nil.
+	// Proof is what else the authenticator has verified, for the handler. It may be nil.
 	Proof any
 	// SignIn says how and when the caller proved its identity. Its Factors must not be modified.
 	SignIn identity.SignIn

@@ -87,6 +87,8 @@ type Target struct {
 	Object any
 	// Control is set if the request would let its caller act as another identity.
 	Control *IdentityControl
+	// Also, if set, is a second action that the policies must permit.
+	Also *Permission
 	// Renewal means that the caller renews its own certificate. The operation is open, but policies can restrict a device's renewal.
 	Renewal bool
 	// Check, if set, can refuse a request that the policies permit, or that needs no policy. It changes nothing.
@@ -97,6 +99,13 @@ type Target struct {
 	MayExit bool
 	// BrokerMethod and BrokerPath describe a broker request in the audit log.
 	BrokerMethod, BrokerPath string
+}
+
+// Permission is an action on a resource.
+type Permission struct {
+	Action   policy.Action
+	Resource policy.Resource
+	Context  map[string]any
 }
 
 // IdentityControl describes a request that would let its caller act as another identity, and so use its rights. Such requests create an

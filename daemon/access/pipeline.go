@@ -104,6 +104,14 @@ func (g *Grant) Resource() policy.Resource { return g.target.Resource }
 // Object returns the value, such as a key or principal, that [Operation.Resolve] parsed or loaded.
 func (g *Grant) Object() any { return g.target.Object }
 
+// Approval returns the hash of the approved request that this request has used, or "".
+func (g *Grant) Approval() string {
+	if g.target.Approval == nil {
+		return ""
+	}
+	return g.target.Approval.Hash
+}
+
 // Release frees the request's concurrency slot. Call it before the response is sent, so that a caller that reads slowly does not
 // occupy a slot. Further calls have no effect.
 func (g *Grant) Release() {

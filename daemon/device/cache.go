@@ -18,7 +18,7 @@ type signerCacheKey struct {
 	revision        uint64
 }
 
-// signerCache keeps decrypted private keys in memory. When it is full, it evicts an arbitrary key.
+// signerCache keeps decrypted private keys in memory. When it is full, it evicts an arbitrary key. Its zero value keeps nothing.
 type signerCache struct {
 	mu      sync.RWMutex
 	signers map[signerCacheKey]crypto.Signer // guarded by mu
@@ -34,6 +34,9 @@ func (c *signerCache) get(key signerCacheKey) (crypto.Signer, bool) {
 func (c *signerCache) put(key signerCacheKey, signer crypto.Signer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.signers == nil {
+		return
+	}
 	for other := range c.signers {
 		if len(c.signers) < cachedSigners {
 			break

@@ -276,18 +276,19 @@ func TestHSMKeysAreNeverUsedOutsideTheHSM(t *testing.T) {
 	}
 }
 
+func noChange(*kv.Tx) error { return nil }
+
 // Expired, used, unknown and malformed enrolment tokens must all return the same error.
 func TestInvalidEnrolmentTokensAreRefused(t *testing.T) {
 	db, _ := keystoretest.Open(t)
 	now := time.Unix(1_700_000_000, 0)
 	enrolment := device.NewEnrolmentTokens(db, func() time.Time { return now })
-	token, expires, err := enrolment.Create(t.Context(), identity.Creator{}, name("plant"), name("meter"), nil, time.Minute)
+	token, expires, err := enrolment.Create(t.Context(), identity.Creator{}, device.EnrolmentToken{}, time.Minute, noChange)
 	if err != nil || !expires.Equal(now.Add(time.Minute)) {
 		t.Fatalf("%v, %v", expires, err)
 	}
 	redeem := func(text string) error {
-		_, err := enrolment.Redeem(t.Context(), text, func(*kv.Tx, device.EnrolmentToken) error { return nil })
-		return err
+		return enrolment.Redeem(t.Context(), text, func(*kv.Tx, *device.EnrolmentToken) error { return nil })
 	}
 	guessed := token[:strings.LastIndex(token, ".")+1] + base64.RawURLEncoding.EncodeToString(make([]byte, 32))
 	for _, bad := range []string{"", "wet1", guessed, token + "A", "wet2" + token[4:], token[:len(token)-2] + "AA"} {
@@ -306,7 +307,7 @@ func TestInvalidEnrolmentTokensAreRefused(t *testing.T) {
 	if err := redeem(token); !errors.Is(err, device.ErrEnrolmentRefused) {
 		t.Errorf("redeeming the token again: got %v, want %v", err, device.ErrEnrolmentRefused)
 	}
-	if _, _, err := enrolment.Create(t.Context(), identity.Creator{}, name("plant"), name("meter"), nil, device.MaxEnrolmentTTL+1); err == nil {
+	if _, _, err := enrolment.Create(t.Context(), identity.Creator{}, device.EnrolmentToken{}, device.MaxEnrolmentTTL+1, noChange); err == nil {
 		t.Error("Create accepted a validity period that is longer than MaxEnrolmentTTL")
 	}
 }
@@ -346,7 +347,7 @@ func TestExpiredEnrolmentTokensAreDeleted(t *testing.T) {
 		return device.NewEnrolmentTokens(db, func() time.Time { return created.Add(age) })
 	}
 	for ttl, want := range map[time.Duration]error{time.Minute: device.ErrEnrolmentRefused, time.Hour: nil} {
-		token, _, err := at(0).Create(t.Context(), identity.Creator{}, name("plant"), name("meter"), nil, ttl)
+		token, _, err := at(0).Create(t.Context(), identity.Creator{}, device.EnrolmentToken{}, ttl, noChange)
 		if err := errors.Join(err, at(2*time.Minute).DeleteExpired(t.Context())); err != nil {
 			t.Fatal(err)
 		}

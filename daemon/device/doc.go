@@ -1,6 +1,5 @@
-// Package device enrols devices, and keeps signing keys for them.
-//
-// A device enrols once, with an enrolment token from an operator, and gets a client certificate.
+// Package device keeps signing keys and enrolment tokens. The packages below it build on them: ca issues the certificates of devices, fleet
+// enrols and lists devices, est speaks their protocol, delegation lets them sign offline, and firmware signs their images.
 //
 // A signing key has one algorithm, one custody level and one purpose, which never change. It has versions, of which the newest signs.
 // There are two custody levels:

@@ -1,24 +1,28 @@
 package device
 
 import (
-	"crypto"
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"time"
 
 	"warder/daemon/identity"
 	"warder/daemon/problem"
+	"warder/daemon/upgrade"
 	"warder/hsm"
+	"warder/internal/signing"
+	"warder/internal/version"
 	"warder/keystore"
+	"warder/keystore/kv"
 )
 
-// keyKind is the kind of signing keys in the keystore.
-const keyKind = "device-key"
+// The kinds of keys in the keystore. Callers can sign only with those of the first.
+const (
+	keyKind        = "device-key"
+	KindCA         = "device-ca-key"
+	KindDelegation = "delegation-key"
+)
 
 // Custody says where a private key can be used: only inside an HSM, or also in the memory of this process.
 type Custody string
@@ -46,7 +50,20 @@ var (
 	ErrCustodyUnsupported = problem.Public(problem.CustodyUnsupported, "the HSM does not support keys of this type")
 	ErrOwner              = problem.Public(problem.NamespaceForeign, "a key and its owner must be in the same namespace",
 		problem.Hint("create the key in its owner's namespace"))
+	ErrNotOwner = problem.Public(problem.PermissionDenied, "the key belongs to another identity",
+		problem.Hint("sign as the key's owner; for several signers, create a key with --shared"))
+	ErrOldCluster = problem.Public(problem.IllegalState, "the cluster does not use the feature "+version.Devices+" yet",
+		problem.Hint("warder upgrade check says what it waits for"))
 )
+
+// RequireFeature returns [ErrOldCluster] unless all nodes know the records of [version.Devices].
+func RequireFeature(tx *kv.Tx) error {
+	isEnabled, err := upgrade.Enabled(tx, version.Devices)
+	if err == nil && !isEnabled {
+		return ErrOldCluster
+	}
+	return err
+}
 
 // Spec describes a key. It never changes.
 type Spec struct {
@@ -54,6 +71,25 @@ type Spec struct {
 	Custody   Custody              `json:"custody"`
 	Purpose   Purpose              `json:"purpose"`
 	Owner     identity.Principal   `json:"owner"`
+	// These fields are false for a key from before the feature [version.Devices].
+	OwnerEnforced bool `json:"owner_enforced,omitempty"` // see CheckSigner
+	Published     bool `json:"published,omitempty"`      // anyone may read the public keys
+	FullHistory   bool `json:"full_history,omitempty"`   // each signature of a firmware key has its record
+}
+
+// CheckSigner returns [ErrNotOwner] unless the principal may sign. An enforced owner is the only signer of telemetry, and the only device
+// that signs anything. People and build jobs share firmware keys, as the policies permit.
+func (s Spec) CheckSigner(signer identity.Principal) error {
+	if s.OwnerEnforced && signer != s.Owner && (s.Purpose == PurposeTelemetry || signer.Kind == identity.Device) {
+		return fmt.Errorf("%w: %s", ErrNotOwner, s.Owner)
+	}
+	return nil
+}
+
+// Scheme returns the details of the key's algorithm.
+func (s Spec) Scheme() signing.Algorithm {
+	algorithm, _ := signing.ByName(s.Algorithm) // no key with an unknown algorithm is stored
+	return algorithm
 }
 
 // Key is a signing key without its private part.
@@ -66,11 +102,12 @@ type Key struct {
 
 // KeyVersion is one version of a key. Public is its public key as DER SubjectPublicKeyInfo (RFC 5280, section 4.1.2.7).
 type KeyVersion struct {
-	Number  uint32
-	State   keystore.State
-	Public  []byte
-	Created time.Time
-	Retired time.Time
+	Number   uint32
+	State    keystore.State
+	Public   []byte
+	Created  time.Time
+	Retired  time.Time
+	Imported bool
 }
 
 // Active returns the key version that is used for new signatures. ok is false if there is none.
@@ -85,11 +122,17 @@ func (k Key) Active() (version KeyVersion, ok bool) {
 
 // versionInfo is the public data of a key version, stored as JSON.
 type versionInfo struct {
-	Public []byte `json:"public"`
+	Public   []byte `json:"public"`
+	Imported bool   `json:"imported,omitempty"`
 }
 
-func keystoreRef(namespace, name identity.Name) keystore.Ref {
-	return keystore.Ref{Kind: keyKind, Namespace: namespace.String(), Name: name.String()}
+// Digest returns what records say about an input to sign, in hexadecimal: the digest itself, or the SHA-256 of any other input.
+func (k Key) Digest(input []byte) string {
+	if hash := k.Spec.Scheme().Hash; hash != 0 && len(input) == hash.Size() {
+		return hex.EncodeToString(input)
+	}
+	sum := sha256.Sum256(input)
+	return hex.EncodeToString(sum[:])
 }
 
 // fromEntry decodes a key's stored entry.
@@ -112,33 +155,8 @@ func fromEntry(entry keystore.Entry) (Key, error) {
 			return Key{}, fmt.Errorf("decode version %d of key %s/%s: %w", stored.Number, namespace, name, err)
 		}
 		key.Versions = append(key.Versions, KeyVersion{
-			Number: stored.Number, State: stored.State, Public: info.Public, Created: stored.Created, Retired: stored.Retired,
+			Number: stored.Number, State: stored.State, Public: info.Public, Created: stored.Created, Retired: stored.Retired, Imported: info.Imported,
 		})
 	}
 	return key, nil
-}
-
-// generateSealedKey creates a key pair in this process. It returns the public key as DER SubjectPublicKeyInfo and the private key in PKCS #8.
-func generateSealedKey(algorithm hsm.SigningAlgorithm) (public []byte, private keystore.Secret, err error) {
-	var signer crypto.Signer
-	switch algorithm {
-	case hsm.ECDSAP256SHA256:
-		signer, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	case hsm.Ed25519:
-		_, signer, err = ed25519.GenerateKey(rand.Reader)
-	default:
-		err = fmt.Errorf("%w: unknown algorithm %q", ErrAlgorithm, algorithm)
-	}
-	if err != nil {
-		return nil, keystore.Secret{}, err
-	}
-	public, err = x509.MarshalPKIXPublicKey(signer.Public())
-	if err != nil {
-		return nil, keystore.Secret{}, fmt.Errorf("encode a public key: %w", err)
-	}
-	der, err := x509.MarshalPKCS8PrivateKey(signer)
-	if err != nil {
-		return nil, keystore.Secret{}, fmt.Errorf("encode a private key: %w", err)
-	}
-	return public, keystore.NewSecret(der), nil
 }

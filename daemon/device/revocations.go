@@ -9,7 +9,7 @@ import (
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
 	return earlier.EachChanged(kv.K(enrolmentTokens.Records), later, func(item kv.Item, _ []byte) error {
 		token, err := kvjson.Decode[EnrolmentToken](item.Value)
-		if err != nil {
+		if err != nil || token.Answer != "" {
 			return err
 		}
 		report("enrolment token of "+token.Device.String(), "was used or has expired")

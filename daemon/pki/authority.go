@@ -128,7 +128,7 @@ func (a *Authority) Trust(ctx context.Context) (Trust, error) {
 	}
 	trust := Trust{Issuer: s.ca.certificate, Generation: s.ca.generation, IncludesOld: s.old != nil, RootsPEM: s.ca.PEM()}
 	if s.old != nil {
-		trust.RootsPEM = append(trust.RootsPEM, encodePEM(s.old.Raw)...)
+		trust.RootsPEM = append(trust.RootsPEM, EncodePEM(s.old.Raw)...)
 	}
 	return trust, nil
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"warder/daemon/identity"
+	"warder/daemon/identity/registry"
 	"warder/daemon/problem"
 )
 
@@ -27,9 +28,9 @@ const (
 	DefaultTTL = 30 * 24 * time.Hour // for operators, workloads and devices
 	MaxTTL     = 366 * 24 * time.Hour
 	MinTTL     = time.Minute
-	// backdate is the time by which NotBefore is earlier than the time of issue. Machines whose clocks are slow accept the
+	// Backdate is the time by which NotBefore is earlier than the time of issue. Machines whose clocks are slow accept the
 	// certificate.
-	backdate = time.Minute
+	Backdate = time.Minute
 )
 
 var (
@@ -59,7 +60,7 @@ func NewCA(trustDomain, cluster string, now time.Time) (*CA, error) {
 	if err := identity.CheckTrustDomain(trustDomain); err != nil {
 		return nil, err
 	}
-	return newRoot(trustDomain, pkix.Name{CommonName: "Warder CA " + cluster}, now.Add(-backdate), now.Add(RootTTL))
+	return newRoot(trustDomain, pkix.Name{CommonName: "Warder CA " + cluster}, now.Add(-Backdate), now.Add(RootTTL))
 }
 
 // newRoot creates a key and a self-signed certificate. Its path length leaves room for the cross-certificates of its successors.
@@ -91,15 +92,20 @@ func parseCA(der []byte, key crypto.Signer, trustDomain string) (*CA, error) {
 }
 
 // PEM returns the CA's certificate.
-func (c *CA) PEM() []byte { return encodePEM(c.certificate.Raw) }
+func (c *CA) PEM() []byte { return EncodePEM(c.certificate.Raw) }
 
-func encodePEM(der []byte) []byte {
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+// EncodePEM converts certificates from DER.
+func EncodePEM(certificates ...[]byte) (text []byte) {
+	for _, der := range certificates {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	return text
 }
 
 // Certificate is an issued certificate.
 type Certificate struct {
-	PEM       []byte // the certificate, followed by the CA's cross-certificates
+	PEM       []byte   // the certificate, followed by the CA's cross-certificates
+	Chain     [][]byte // the same in DER
 	DER       []byte
 	Issued    time.Time // a minute after NotBefore
 	NotBefore time.Time
@@ -154,7 +160,7 @@ func (c *CA) IssueNode(csr []byte, node string, hosts []string, hsmFingerprint [
 
 // issue completes the template and signs it.
 func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, now time.Time) (Certificate, error) {
-	public, keyHash, err := verifyCSR(csr)
+	public, keyHash, err := VerifyCSR(csr)
 	if err != nil {
 		return Certificate{}, err
 	}
@@ -167,7 +173,7 @@ func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, no
 	}
 	template.SubjectKeyId = keyHash[:20] // RFC 7093, section 2, method 4
 	template.SerialNumber, template.BasicConstraintsValid = newSerial(), true
-	template.NotBefore, template.NotAfter = now.Add(-backdate), now.Add(ttl)
+	template.NotBefore, template.NotAfter = now.Add(-Backdate), now.Add(ttl)
 	if template.NotAfter.After(c.certificate.NotAfter) {
 		template.NotAfter = c.certificate.NotAfter
 	}
@@ -176,19 +182,27 @@ func (c *CA) issue(csr []byte, template *x509.Certificate, ttl time.Duration, no
 	if err != nil {
 		return Certificate{}, fmt.Errorf("issue a certificate: %w", err)
 	}
-	issued, err := x509.ParseCertificate(der)
+	issued, err := ParseIssued(append([][]byte{der}, c.cross...))
+	issued.Authority = c.generation
+	return issued, err
+}
+
+// ParseIssued describes a certificate that this cluster has issued. chain has it in DER, followed by what its holder sends with it.
+func ParseIssued(chain [][]byte) (Certificate, error) {
+	issued, err := x509.ParseCertificate(chain[0])
 	if err != nil {
 		return Certificate{}, fmt.Errorf("parse an issued certificate: %w", err)
 	}
-	chain := encodePEM(der)
-	for _, cross := range c.cross {
-		chain = append(chain, encodePEM(cross)...)
-	}
 	return Certificate{
-		PEM: chain, Authority: c.generation, DER: der, Issued: IssuedAt(issued), NotBefore: issued.NotBefore, NotAfter: issued.NotAfter,
+		PEM: EncodePEM(chain...), Chain: chain, DER: chain[0], Issued: IssuedAt(issued), NotBefore: issued.NotBefore, NotAfter: issued.NotAfter,
 		Serial: issued.SerialNumber.Text(16), SPIFFE: issued.URIs[0].String(), Key: sha256.Sum256(issued.RawSubjectPublicKeyInfo),
 		PublicKey: base64.StdEncoding.EncodeToString(issued.RawSubjectPublicKeyInfo),
 	}, nil
+}
+
+// RegistryKey returns the certificate's key as the registry stores it.
+func (c Certificate) RegistryKey() registry.Key {
+	return registry.Key{Hash: c.Key, Issued: c.Issued, Ends: c.NotAfter, Authority: c.Authority, Public: c.PublicKey}
 }
 
 // HSMFingerprint returns the fingerprint of the node's HSM key that a node's certificate contains. ok is false if there is none.
@@ -208,7 +222,7 @@ func HSMFingerprint(certificate *x509.Certificate) (fingerprint [32]byte, ok boo
 }
 
 // IssuedAt returns the time at which this package issued the certificate, to the second.
-func IssuedAt(certificate *x509.Certificate) time.Time { return certificate.NotBefore.Add(backdate) }
+func IssuedAt(certificate *x509.Certificate) time.Time { return certificate.NotBefore.Add(Backdate) }
 
 // Lifetime returns the validity period of a certificate that this package issued. It begins at IssuedAt.
 func Lifetime(certificate *x509.Certificate) time.Duration {

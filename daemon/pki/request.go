@@ -28,9 +28,9 @@ const (
 	maxHosts = 16
 )
 
-// verifyCSR returns the public key of a CSR, and the hash that the key will have in a certificate. The CSR's signature proves that the
+// VerifyCSR returns the public key of a CSR, and the hash that the key will have in a certificate. The CSR's signature proves that the
 // caller has the private key (RFC 2986, section 3).
-func verifyCSR(der []byte) (public crypto.PublicKey, hash registry.KeyHash, err error) {
+func VerifyCSR(der []byte) (public crypto.PublicKey, hash registry.KeyHash, err error) {
 	if len(der) > maxCSR {
 		return nil, hash, fmt.Errorf("%w: the CSR is longer than %d bytes", ErrRequest, maxCSR)
 	}
@@ -78,7 +78,7 @@ func splitHosts(hosts []string) (names []string, addresses []net.IP, err error) 
 	for _, host := range hosts {
 		if address, err := netip.ParseAddr(host); err == nil && address.Zone() == "" && !address.IsUnspecified() {
 			addresses = append(addresses, address.AsSlice())
-		} else if isHostName(host) {
+		} else if IsHostName(host) {
 			names = append(names, host)
 		} else {
 			return nil, nil, fmt.Errorf("%w: %q is neither an IP address of a node nor a DNS name in lower case", ErrRequest, host)
@@ -102,8 +102,8 @@ func NodeHosts(addresses []string) (hosts []string) {
 	return hosts
 }
 
-// isHostName reports whether the text is a DNS name in lower case (RFC 1123, section 2.1).
-func isHostName(text string) bool {
+// IsHostName reports whether the text is a DNS name in lower case (RFC 1123, section 2.1).
+func IsHostName(text string) bool {
 	labels := strings.Split(text, ".")
 	for _, label := range labels {
 		invalid := strings.IndexFunc(label, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-' })

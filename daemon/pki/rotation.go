@@ -225,7 +225,9 @@ func (s state) waitingNodes(tx *kv.Tx) (waiting []string, total int, err error) 
 // waitingCallers returns the identities that still depend on the old CA, and the number of all identities. An identity depends on the old
 // CA if the newest certificate of one of its keys is from that CA and still valid.
 func (s state) waitingCallers(callers Callers, now time.Time) (waiting []identity.Principal, total int) {
-	isOld := func(key registry.Key) bool { return key.Authority+1 == s.ca.generation && key.Ends.After(now) }
+	isOld := func(key registry.Key) bool {
+		return !key.DeviceCA && key.Authority+1 == s.ca.generation && key.Ends.After(now)
+	}
 	for caller := range callers.All() {
 		total++
 		if s.old != nil && slices.ContainsFunc(caller.Keys, isOld) {

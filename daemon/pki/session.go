@@ -16,7 +16,7 @@ const MaxSessionTTL = dropDelay
 
 // RequestedKey verifies a CSR and returns the hash that its key will have in a certificate.
 func RequestedKey(csr []byte) (registry.KeyHash, error) {
-	_, hash, err := verifyCSR(csr)
+	_, hash, err := VerifyCSR(csr)
 	return hash, err
 }
 

@@ -52,7 +52,7 @@ var (
 	KeyCreate                = declare("key.create", on(Key), operators(), keyContext(), "create a key")
 	KeyRead                  = declare("key.read", on(Key, Namespace), allExceptNodes(), nil, "read or list keys, without their private parts")
 	KeyRotate                = declare("key.rotate", on(Key), operators(), keyContext(), "replace the private key of a key")
-	KeySign                  = declare("key.sign", on(Key), allExceptNodes(), keyContext(), "sign a digest or message")
+	KeySign                  = declare("key.sign", on(Key), allExceptNodes(), signingContext(), "sign a digest or message")
 	KeyDestroy               = declare("key.destroy", on(Key), operators(), nil, "destroy one version of a key")
 	DeviceEnrolmentToken     = declare("device.enrolment-token", on(Device), operators(), nil, "create a token with which one device can enrol")
 	DeviceRenew              = Declare(ActionSpec{Name: "device.renew", Resources: on(Device), Principals: []identity.Kind{identity.Device}, Feature: version.AccountLimits, Doc: "deprecated: renew a device's own certificate; needed only where a policy names this action"})
@@ -81,12 +81,13 @@ const (
 	TypeBool   ContextType = "Bool"
 )
 
-// ContextAttribute is an attribute in an action's context. A request must have every attribute that is not Optional, and no attribute that
+// ContextAttribute is an attribute in an action's context. A request must have every attribute that has no Default and is not Optional, and no attribute that
 // the action does not declare.
 type ContextAttribute struct {
 	Name     string
 	Type     ContextType
 	Optional bool
+	Default  any // if set, a request may lack the attribute, and policies then read this value
 	Doc      string
 }
 
@@ -182,7 +183,17 @@ func keyContext() []ContextAttribute {
 		{Name: "purpose", Type: TypeString, Doc: "telemetry, firmware or order"},
 		{Name: "custody", Type: TypeString, Doc: "hsm or sealed"},
 		{Name: "algorithm", Type: TypeString, Doc: "such as ecdsa-p256-sha256"},
+		{Name: "owner", Type: TypeString, Default: "", Doc: "the key's owner in the key's namespace, such as device:meter-7"},
+		{Name: "by_owner", Type: TypeBool, Default: false, Doc: "whether the caller is the owner"},
 	}
+}
+
+func signingContext() []ContextAttribute {
+	return append(keyContext(), []ContextAttribute{
+		{Name: "level", Type: TypeString, Default: "digest", Doc: "exact if the cluster reads the image that it signs, grant for a build tool, otherwise digest"},
+		{Name: "image_version", Type: TypeString, Optional: true, Doc: "for the level exact, such as 1.2.0+0"},
+		{Name: "security_counter", Type: TypeLong, Optional: true, Doc: "for the level exact; 0 if the image has none"},
+	}...)
 }
 
 func signContext() []ContextAttribute {

@@ -3,8 +3,8 @@ package policy
 import "encoding/binary"
 
 const (
-	// maxCachedAttributes is the most context attributes that a cached request can have. Requests with more attributes are
-	// orders, which are hardly ever the same.
+	// maxCachedAttributes is the most context attributes that a cached request can have, apart from signatures with a key.
+	// Other requests with more attributes are orders, which are hardly ever the same.
 	maxCachedAttributes = 4
 	// maxCacheKey is the largest size of a cache key, in bytes.
 	maxCacheKey = 512
@@ -15,7 +15,7 @@ const (
 // request does not match the action table.
 func cacheKey(buffer []byte, r Request) []byte {
 	spec, ok := actionSpecs()[r.Action]
-	if !ok || len(r.Context) > maxCachedAttributes || r.Action == CredentialWrite { // each credential is usually written once
+	if !ok || len(r.Context) > maxCachedAttributes && r.Action != KeySign || r.Action == CredentialWrite { // each credential is usually written once
 		return nil
 	}
 	key := append(buffer, byte(r.Principal.Kind))

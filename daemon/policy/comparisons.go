@@ -11,6 +11,7 @@ import (
 
 	"warder/daemon/identity"
 	"warder/daemon/spelling"
+	"warder/internal/signing"
 )
 
 // values returns all values that an attribute can have, or nil if they are not a closed set.
@@ -26,7 +27,9 @@ func (r *Reviewer) values(attribute string) []string {
 		"context.kind":      {"operator", "workload", "device", "node"},
 		"context.purpose":   {"telemetry", "firmware", "order"},
 		"context.custody":   {"hsm", "sealed"},
-		"context.algorithm": {"ecdsa-p256-sha256", "ed25519"},
+		"context.algorithm": signing.Names(signing.All()),
+		"context.level":     {"digest", "grant", "exact"},
+		"context.state":     {"active", "suspended", "revoked", "pending"},
 		"principal.sign_in.method": {
 			identity.MethodCertificate, identity.MethodOIDC, identity.MethodJWT, identity.MethodX509SVID, identity.MethodSecurityKey, identity.MethodTOTP, identity.MethodOAuth,
 		},

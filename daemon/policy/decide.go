@@ -210,9 +210,12 @@ func (s ActionSpec) checkRequest(r Request) error {
 func (s ActionSpec) toCedarContext(context map[string]any) (types.Record, error) {
 	m := make(types.RecordMap, len(context))
 	var missing []string
+	defaults := 0
 	for _, a := range s.Context {
 		v, ok := context[a.Name]
-		if !ok {
+		if !ok && a.Default != nil {
+			v, defaults = a.Default, defaults+1
+		} else if !ok {
 			if !a.Optional {
 				missing = append(missing, fmt.Sprintf("%s (%s)", a.Name, a.Type))
 			}
@@ -227,7 +230,7 @@ func (s ActionSpec) toCedarContext(context map[string]any) (types.Record, error)
 	if len(missing) > 0 {
 		return types.Record{}, fmt.Errorf("missing attributes for %s: %s", s.Name, strings.Join(missing, ", "))
 	}
-	if len(m) != len(context) {
+	if len(m) != len(context)+defaults {
 		return types.Record{}, fmt.Errorf("the context of %s has an attribute that the action does not declare", s.Name)
 	}
 	return types.NewRecord(m), nil

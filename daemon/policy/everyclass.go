@@ -113,8 +113,11 @@ func readsBeyondBrokerAndClass(n ast.IsNode) bool {
 func (s *Set) HasHostCondition() bool { return s.readsHost }
 
 func hasHostCondition(p *cedar.Policy) bool {
-	if effectAttributeIn(p) != "" { // a broker can read the same request as a spot order at one host, and as a futures order at another
-		return true
+	for term := range terms((*ast.Policy)(p.AST()).Conditions) {
+		// A broker can read the same request as a spot order at one host, and as a futures order at another.
+		if slices.Contains([]string{"effect", "market", "borrows", "leverage"}, mentionedAttribute(term)) {
+			return true
+		}
 	}
 	for _, c := range (*ast.Policy)(p.AST()).Conditions {
 		if readsContext(c.Body, func(n ast.IsNode) bool {

@@ -3,6 +3,7 @@ package policy
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cedar-policy/cedar-go"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
@@ -30,8 +31,15 @@ func (d *compiledDocument) checkFeatures(tx *kv.Tx) error {
 
 // newTerms yields the statement's terms that release 0.1.0 does not know, each with the feature that introduced it.
 func (s statement) newTerms(yield func(term, feature string) bool) {
-	if attribute := effectAttributeIn(s.policy); attribute != "" && !yield("context."+attribute, version.AccountLimits) {
-		return
+	for term := range terms((*ast.Policy)(s.policy.AST()).Conditions) {
+		if name := mentionedAttribute(term); newAttributes[name] != "" && !yield("context."+name, newAttributes[name]) {
+			return
+		}
+	}
+	for _, name := range newTypesIn(s.policy) {
+		if !yield("the type "+name, version.Devices) {
+			return
+		}
 	}
 	for spec := range Actions() {
 		if spec.Feature != "" && s.namesAction(spec.Name) && !yield("the action "+string(spec.Name), spec.Feature) {
@@ -43,14 +51,16 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 	}
 }
 
-// effectAttributeIn returns one of the attributes about the effect of a broker request that a statement mentions, or "".
-func effectAttributeIn(p *cedar.Policy) string {
-	for term := range terms((*ast.Policy)(p.AST()).Conditions) {
-		if name := mentionedAttribute(term); slices.Contains([]string{"effect", "market", "borrows", "leverage"}, name) {
-			return name
-		}
-	}
-	return ""
+// newAttributes has the feature of each attribute that release 0.1.0 does not know.
+var newAttributes = map[string]string{
+	"effect": version.AccountLimits, "market": version.AccountLimits, "borrows": version.AccountLimits, "leverage": version.AccountLimits,
+	"owner": version.Devices, "by_owner": version.Devices, "level": version.Devices, "image_version": version.Devices, "security_counter": version.Devices,
+}
+
+// newTypesIn returns the types of resources in a statement that release 0.1.0 does not know.
+func newTypesIn(p *cedar.Policy) []string {
+	text := string(p.MarshalCedar())
+	return slices.DeleteFunc([]string{string(DeviceCA), string(DeviceProfile)}, func(name string) bool { return !strings.Contains(text, name) })
 }
 
 // mentionedAttribute returns the name of the attribute that a term reads or tests in any value, or "".

@@ -55,6 +55,9 @@ const (
 	Issuer     ResourceType = "Issuer"
 	Audit      ResourceType = "Audit"
 	Namespace  ResourceType = "Namespace"
+
+	DeviceCA      ResourceType = "DeviceCA"
+	DeviceProfile ResourceType = "DeviceProfile"
 )
 
 // Resource is what an action applies to. Resources of the types Cluster, Audit and Namespace have no Name, all others must have one.

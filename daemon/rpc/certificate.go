@@ -6,6 +6,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/access"
+	"warder/daemon/device/fleet"
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/daemon/pki"
@@ -19,7 +20,7 @@ func issueCertificate(ctx context.Context, authority *pki.Authority, csr []byte,
 		return nil, registry.Key{}, err
 	}
 	message, err := FromCertificate(ctx, authority, c)
-	return message, registry.Key{Hash: c.Key, Issued: c.Issued, Ends: c.NotAfter, Authority: c.Authority, Public: c.PublicKey}, err
+	return message, c.RegistryKey(), err
 }
 
 // issueAndBindCertificate issues a certificate to an identity and binds the certificate's key to it. It fails if the identity was revoked or
@@ -40,6 +41,14 @@ func (s identityService) issueAndBindCertificate(ctx context.Context, known regi
 // one, so that nobody can turn access for an hour into access for a year.
 func (s identityService) RenewCertificate(ctx context.Context, request *warderv1.RenewCertificateRequest) (*warderv1.RenewCertificateResponse, error) {
 	caller := CallerOf(ctx)
+	if issuer, ok := caller.Proof.(*fleet.Store); ok { // a device CA has issued the certificate
+		renewed, err := issuer.Renew(ctx, caller.Principal, caller.Certificate, request.GetCsr())
+		if err != nil {
+			return nil, err
+		}
+		message, err := FromCertificate(ctx, s.authority, renewed)
+		return &warderv1.RenewCertificateResponse{Certificate: message}, err
+	}
 	message, err := s.issueAndBindCertificate(ctx, caller.Identity, request.GetCsr(), pki.Lifetime(caller.Certificate))
 	return &warderv1.RenewCertificateResponse{Certificate: message}, err
 }

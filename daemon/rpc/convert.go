@@ -103,6 +103,13 @@ func toWire[W, D comparable](pairs []enumPair[W, D], domain D) W {
 var algorithmPairs = []enumPair[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
 	{warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256, hsm.ECDSAP256SHA256},
 	{warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519, hsm.Ed25519},
+	{warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P384_SHA384, hsm.ECDSAP384SHA384},
+	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PKCS1_SHA256, hsm.RSA2048PKCS1SHA256},
+	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PKCS1_SHA256, hsm.RSA3072PKCS1SHA256},
+	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PKCS1_SHA256, hsm.RSA4096PKCS1SHA256},
+	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PSS_SHA256, hsm.RSA2048PSSSHA256},
+	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PSS_SHA256, hsm.RSA3072PSSSHA256},
+	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256, hsm.RSA4096PSSSHA256},
 }
 
 var keyCustodyPairs = []enumPair[warderv1.KeyCustody, device.Custody]{
@@ -116,15 +123,25 @@ var keyPurposePairs = []enumPair[warderv1.KeyPurpose, device.Purpose]{
 	{warderv1.KeyPurpose_KEY_PURPOSE_ORDER, device.PurposeOrder},
 }
 
-func toKeySpec(request *warderv1.CreateKeyRequest, owner identity.Principal) (device.Spec, error) {
+// ToKeySpec converts the properties of a key. The result has no owner.
+func ToKeySpec(request interface {
+	GetAlgorithm() warderv1.KeyAlgorithm
+	GetCustody() warderv1.KeyCustody
+}) (device.Spec, error) {
 	algorithm, err := toDomain(algorithmPairs, request.GetAlgorithm())
 	if err != nil {
 		return device.Spec{}, err
 	}
 	custody, err := toDomain(keyCustodyPairs, request.GetCustody())
-	if err != nil {
-		return device.Spec{}, err
-	}
-	purpose, err := toDomain(keyPurposePairs, request.GetPurpose())
-	return device.Spec{Algorithm: algorithm, Custody: custody, Purpose: purpose, Owner: owner}, err
+	return device.Spec{Algorithm: algorithm, Custody: custody}, err
+}
+
+// FromKeySpec is the inverse of [ToKeySpec].
+func FromKeySpec(spec device.Spec) (warderv1.KeyAlgorithm, warderv1.KeyCustody) {
+	return toWire(algorithmPairs, spec.Algorithm), toWire(keyCustodyPairs, spec.Custody)
+}
+
+// ToPurpose converts the purpose of a key.
+func ToPurpose(purpose warderv1.KeyPurpose) (device.Purpose, error) {
+	return toDomain(keyPurposePairs, purpose)
 }

@@ -55,7 +55,7 @@ func NewCredentialService(credentials *credential.Store, controls *risk.Controls
 		"SignWithCredential":       {Action: policy.CredentialSign, Callers: registered, Limit: read, NeedsToken: true, Resolve: s.brokerRequestTarget},
 		"DestroyCredentialVersion": {Action: policy.CredentialDelete, Callers: registered, Limit: write, Resolve: TargetByName(policy.Credential)},
 		"DeleteCredential":         {Action: policy.CredentialDelete, Callers: registered, Limit: write, Resolve: TargetByName(policy.Credential)},
-	}).withLargeRequests("PutCredential", "RotateCredential").withFastPaths(newFastPath("RevealCredential", s.RevealCredential), newFastPath("PutCredential", s.PutCredential), newFastPath("SignWithCredential", s.SignWithCredential))
+	}).WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").withFastPaths(newFastPath("RevealCredential", s.RevealCredential), newFastPath("PutCredential", s.PutCredential), newFastPath("SignWithCredential", s.SignWithCredential))
 }
 
 // authorizedCredential returns the credential that the request may use.

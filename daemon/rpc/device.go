@@ -7,6 +7,8 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/access"
 	"warder/daemon/device"
+	"warder/daemon/device/attestation"
+	"warder/daemon/device/fleet"
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/daemon/pki"
@@ -15,60 +17,75 @@ import (
 )
 
 type deviceService struct {
-	enrolment  *device.EnrolmentTokens
+	fleet      *fleet.Store
 	identities *registry.Registry
 	authority  *pki.Authority
 }
 
 // NewDeviceService returns warder.v1.DeviceService.
-func NewDeviceService(enrolment *device.EnrolmentTokens, identities *registry.Registry, authority *pki.Authority) *Service {
-	s := deviceService{enrolment, identities, authority}
+func NewDeviceService(devices *fleet.Store, identities *registry.Registry, authority *pki.Authority) *Service {
+	s, token := deviceService{devices, identities, authority}, singleUseTokenReader(identity.Device)
 	return NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, Rows{
-		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: registered, Limit: write, Resolve: enrolmentTarget},
+		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: registered, Limit: write, Resolve: s.invitationTarget},
 		"RenewDevice":          {Callers: registered, Open: true, Limit: write, Resolve: deviceRenewalTarget},
-		"EnrolDevice":          {Callers: admitted, EvidenceInMessage: singleUseTokenReader(identity.Device), Limit: unauthenticated, Resolve: TargetByCaller(policy.Device)},
+		"EnrolDevice":          {Callers: admitted, EvidenceInMessage: token, Limit: unauthenticated, Resolve: s.enrolmentTarget},
+		"ChallengeTPM":         {Callers: admitted, EvidenceInMessage: token, Limit: unauthenticated, Resolve: TargetByCaller(policy.Device)},
 	})
 }
 
 func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warderv1.CreateEnrolmentTokenRequest) (*warderv1.CreateEnrolmentTokenResponse, error) {
-	at := AuthorizedResource(ctx)
-	text, expires, err := s.enrolment.Create(ctx, callerAsTokenCreator(ctx), at.Namespace, at.Name, AuthorizedObject[[]identity.Name](ctx), request.GetTtl().AsDuration())
-	if err != nil {
-		return nil, err
-	}
-	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: Timestamp(expires)}, nil
+	text, expires, err := s.fleet.Invite(ctx, callerAsTokenCreator(ctx), AuthorizedObject[device.EnrolmentToken](ctx), request.GetTtl().AsDuration())
+	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: Timestamp(expires)}, err
 }
 
-// EnrolDevice issues the device's certificate. Then one transaction uses up the token and registers the device
-// with its key. In this order, a failure to issue the certificate does not use up the token.
-func (s deviceService) EnrolDevice(ctx context.Context, request *warderv1.EnrolDeviceRequest) (*warderv1.EnrolDeviceResponse, error) {
-	message, key, err := issueCertificate(ctx, s.authority, request.GetCsr(), CallerOf(ctx).Principal, pki.DefaultTTL)
-	if err != nil {
-		return nil, err
-	}
-	admission, err := s.enrolment.Redeem(ctx, request.GetToken(), func(tx *kv.Tx, admitted device.EnrolmentToken) error {
-		if admitted.Device != CallerOf(ctx).Principal {
-			return device.ErrEnrolmentRefused
-		}
-		_, err := s.identities.CreateTx(tx, admitted.Device, admitted.Groups, key)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	_ = s.identities.Reload(ctx) // so that this node knows the device at once; after an error, the registry reloads by itself
-	return &warderv1.EnrolDeviceResponse{Certificate: message, Principal: FromPrincipal(admission.Device)}, nil
-}
-
-// enrolmentTarget resolves a request for a new device's enrolment token, which sets the device's groups.
-func enrolmentTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
-	resource, err := namedResource(policy.Device, message.(namedMessage))
+// invitationTarget resolves a request for an enrolment token, which sets the device's groups. A token for a registered device lets its holder
+// take that device's place, so it also needs the right to issue certificates for the device.
+func (s deviceService) invitationTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.CreateEnrolmentTokenRequest)
+	resource, err := namedResource(policy.Device, request)
 	if err != nil {
 		return access.Target{}, err
 	}
-	groups, err := toNames(message.(messageWithGroups).GetGroups())
-	device := identity.Principal{Kind: identity.Device, Namespace: resource.Namespace, Name: resource.Name}
-	return access.Target{Resource: resource, Object: groups, Control: &access.IdentityControl{Identity: device, Groups: groups, SetsGroups: true}}, err
+	token := device.EnrolmentToken{Device: fleet.Principal(resource.Namespace, resource.Name)}
+	if token.Groups, err = ToNames(request.GetGroups()); err != nil {
+		return access.Target{}, err
+	}
+	if err := token.Profile.UnmarshalText([]byte(request.GetProfile())); err != nil {
+		return access.Target{}, err
+	}
+	refusal := s.fleet.PlanInvitation(ctx, &token, request.GetReEnrol()) // only a permitted caller learns it
+	control := &access.IdentityControl{Identity: token.Device, Groups: token.Groups, SetsGroups: true}
+	target := access.Target{Resource: resource, Object: token, Control: control, Check: func(access.Caller) error { return refusal }}
+	if token.Registered {
+		resource.Type = policy.Identity
+		target.Also = &access.Permission{Action: policy.IdentityIssueCertificate, Resource: resource, Context: map[string]any{"kind": identity.Device.String()}}
+	}
+	return target, nil
+}
+
+func (s deviceService) EnrolDevice(ctx context.Context, _ *warderv1.EnrolDeviceRequest) (*warderv1.EnrolDeviceResponse, error) {
+	issued, err := s.fleet.Enrol(ctx, AuthorizedObject[fleet.Application](ctx))
+	if err != nil {
+		return nil, err
+	}
+	message, err := FromCertificate(ctx, s.authority, issued)
+	return &warderv1.EnrolDeviceResponse{Certificate: message, Principal: FromPrincipal(CallerOf(ctx).Principal)}, kv.WrapPostCommitReadError(err)
+}
+
+func (s deviceService) enrolmentTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.EnrolDeviceRequest)
+	return s.fleet.EnrolmentTarget(ctx, fleet.Application{
+		Device: caller.Principal, Token: request.GetToken(), CSR: request.GetCsr(), TPM: toTPMKeys(request.GetTpm()), TPMSecret: request.GetTpmSecret(),
+	})
+}
+
+func (s deviceService) ChallengeTPM(ctx context.Context, request *warderv1.ChallengeTPMRequest) (*warderv1.ChallengeTPMResponse, error) {
+	blob, secret, err := s.fleet.ChallengeTPM(ctx, request.GetToken(), toTPMKeys(request.GetTpm()))
+	return &warderv1.ChallengeTPMResponse{CredentialBlob: blob, EncryptedSecret: secret}, err
+}
+
+func toTPMKeys(message *warderv1.TPMKeys) attestation.Keys {
+	return attestation.Keys{Endorsement: message.GetEndorsementCertificate(), Key: message.GetKey()}
 }
 
 // deviceRenewalTarget resolves a renewal that only a device may request.

@@ -44,7 +44,7 @@ func NewIdentityService(identities *registry.Registry, authority *pki.Authority,
 
 func (s identityService) CreateIdentity(ctx context.Context, request *warderv1.CreateIdentityRequest) (*warderv1.CreateIdentityResponse, error) {
 	principal := AuthorizedObject[identity.Principal](ctx)
-	groups, err := toNames(request.GetGroups())
+	groups, err := ToNames(request.GetGroups())
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (s identityService) ListIdentities(ctx context.Context, request *warderv1.L
 }
 
 func (s identityService) SetIdentityGroups(ctx context.Context, request *warderv1.SetIdentityGroupsRequest) (*warderv1.SetIdentityGroupsResponse, error) {
-	groups, err := toNames(request.GetGroups())
+	groups, err := ToNames(request.GetGroups())
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +145,8 @@ func certificateTTL(requested *durationpb.Duration) time.Duration {
 	return requested.AsDuration()
 }
 
-func toNames(texts []string) ([]identity.Name, error) {
+// ToNames parses names.
+func ToNames(texts []string) ([]identity.Name, error) {
 	names := make([]identity.Name, 0, len(texts))
 	for _, text := range texts {
 		name, err := identity.ParseName(text)

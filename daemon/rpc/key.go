@@ -2,8 +2,6 @@ package rpc
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 
 	"warder/api/verify"
@@ -13,7 +11,6 @@ import (
 	"warder/daemon/device"
 	"warder/daemon/identity"
 	"warder/daemon/policy"
-	"warder/hsm"
 )
 
 type keyService struct {
@@ -34,10 +31,13 @@ func NewKeyService(keys *device.Keys) *Service {
 	}).withFastPaths(newFastPath("SignWithKey", s.SignWithKey))
 }
 
-func (s keyService) CreateKey(ctx context.Context, _ *warderv1.CreateKeyRequest) (*warderv1.CreateKeyResponse, error) {
-	at := AuthorizedResource(ctx)
-	key, err := s.keys.Create(ctx, at.Namespace, at.Name, AuthorizedObject[device.Spec](ctx))
-	return &warderv1.CreateKeyResponse{Key: fromKey(key)}, err
+func (s keyService) CreateKey(ctx context.Context, request *warderv1.CreateKeyRequest) (*warderv1.CreateKeyResponse, error) {
+	defer clear(request.GetPrivateKey())
+	at, spec := AuthorizedResource(ctx), AuthorizedObject[device.Spec](ctx)
+	key, err := s.keys.Import(ctx, at.Namespace, at.Name, spec, request.GetPrivateKey())
+	_, registered := pipelineOf(ctx).Registry.Lookup(spec.Owner)
+	mayKnow := Permits(ctx, policy.IdentityRead, policy.Resource{Type: policy.Namespace, Namespace: at.Namespace})
+	return &warderv1.CreateKeyResponse{Key: fromKey(key), OwnerUnknown: mayKnow && !registered}, err
 }
 
 func (s keyService) ListKeys(ctx context.Context, request *warderv1.ListKeysRequest) (*warderv1.ListKeysResponse, error) {
@@ -63,7 +63,13 @@ func (s keyService) ListKeys(ctx context.Context, request *warderv1.ListKeysRequ
 func (s keyService) GetKey(ctx context.Context, _ *warderv1.GetKeyRequest) (*warderv1.GetKeyResponse, error) {
 	at := AuthorizedResource(ctx)
 	key, err := s.keys.Get(ctx, at.Namespace, at.Name)
-	return &warderv1.GetKeyResponse{Key: fromKey(key)}, err
+	message := fromKey(key)
+	for _, version := range message.GetVersions() {
+		if err == nil && key.Spec.Purpose == device.PurposeFirmware {
+			version.CertificatePem, err = s.keys.Certificate(ctx, key, version.GetNumber())
+		}
+	}
+	return &warderv1.GetKeyResponse{Key: message}, err
 }
 
 func (s keyService) RotateKey(ctx context.Context, _ *warderv1.RotateKeyRequest) (*warderv1.RotateKeyResponse, error) {
@@ -77,7 +83,8 @@ func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithK
 	if err != nil {
 		return nil, err
 	}
-	signature, err := s.keys.Sign(ctx, AuthorizedObject[device.Key](ctx), algorithm, signingInput(request))
+	record := &device.Signed{Level: device.LevelDigest, Signer: CallerOf(ctx).Principal, Approval: ApprovalOf(ctx)}
+	signature, err := s.keys.SignAndRecord(ctx, AuthorizedObject[device.Key](ctx), algorithm, signingInput(request), record, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -98,6 +105,7 @@ func fromKey(key device.Key) *warderv1.Key {
 		Namespace: key.Namespace.String(), Name: key.Name.String(), Revision: key.Revision,
 		Algorithm: toWire(algorithmPairs, key.Spec.Algorithm), Custody: toWire(keyCustodyPairs, key.Spec.Custody),
 		Purpose: toWire(keyPurposePairs, key.Spec.Purpose), Owner: FromPrincipal(key.Spec.Owner),
+		OwnerEnforced: key.Spec.OwnerEnforced, Published: key.Spec.Published,
 	}
 	if active, ok := key.Active(); ok {
 		message.ActiveVersion = active.Number
@@ -108,60 +116,70 @@ func fromKey(key device.Key) *warderv1.Key {
 		}
 		message.Versions = append(message.Versions, &warderv1.KeyVersion{
 			Number: version.Number, State: toWire(versionStatePairs, version.State), PublicKey: version.Public,
-			CreatedAt: Timestamp(version.Created), RetiredAt: Timestamp(version.Retired),
+			CreatedAt: Timestamp(version.Created), RetiredAt: Timestamp(version.Retired), Imported: version.Imported,
 		})
 	}
 	return message
 }
 
-func createKeyTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+func createKeyTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.CreateKeyRequest)
 	resource, err := namedResource(policy.Key, request)
 	if err != nil {
 		return access.Target{}, err
 	}
-	owner, err := ToPrincipal(request.GetOwner())
-	if err != nil {
-		return access.Target{}, err
+	spec, err := ToKeySpec(request)
+	if err == nil {
+		spec.Owner, err = ToPrincipal(request.GetOwner())
 	}
-	spec, err := toKeySpec(request, owner)
-	return access.Target{Resource: resource, Object: spec, Context: keyPolicyContext(spec)}, err
+	if err == nil {
+		spec.Purpose, err = ToPurpose(request.GetPurpose())
+	}
+	spec.OwnerEnforced = !request.GetShared()
+	return access.Target{Resource: resource, Object: spec, Context: keyPolicyContext(spec, caller)}, err
 }
 
-func keyPolicyContext(spec device.Spec) map[string]any {
-	return map[string]any{"purpose": string(spec.Purpose), "custody": string(spec.Custody), "algorithm": string(spec.Algorithm)}
+func keyPolicyContext(spec device.Spec, caller access.Caller) map[string]any {
+	return map[string]any{
+		"purpose": string(spec.Purpose), "custody": string(spec.Custody), "algorithm": string(spec.Algorithm),
+		"owner": spec.Owner.Kind.String() + ":" + spec.Owner.Name.String(), "by_owner": spec.Owner == caller.Principal,
+	}
 }
 
-// storedKeyTarget returns the authorization target of an existing key. It loads the key, because policies can test its purpose, custody and algorithm.
-func (s keyService) storedKeyTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
+func (s keyService) storedKeyTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	return KeyTarget(ctx, s.keys, caller, message)
+}
+
+// KeyTarget returns the authorization target of an existing key, whose Object is the key. Policies can test the key's properties.
+func KeyTarget(ctx context.Context, keys *device.Keys, caller access.Caller, message any) (access.Target, error) {
 	resource, err := namedResource(policy.Key, message.(namedMessage))
 	if err != nil {
 		return access.Target{}, err
 	}
-	key, err := s.keys.Get(ctx, resource.Namespace, resource.Name)
+	key, err := keys.Get(ctx, resource.Namespace, resource.Name)
 	if err != nil {
 		return access.Target{Resource: resource}, fmt.Errorf("key %s/%s: %w", resource.Namespace, resource.Name, err)
 	}
-	return access.Target{Resource: resource, Object: key, Context: keyPolicyContext(key.Spec)}, nil
+	return access.Target{Resource: resource, Object: key, Context: keyPolicyContext(key.Spec, caller)}, nil
 }
 
-// signingTarget adds to a key's target what will be signed, and with which version.
 func (s keyService) signingTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := s.storedKeyTarget(ctx, caller, message)
-	if err != nil {
-		return target, err
+	if err == nil {
+		AddSigning(&target, device.LevelDigest)
+		target.Notes[verify.NoteDigest] = target.Object.(device.Key).Digest(signingInput(message.(*warderv1.SignWithKeyRequest)))
 	}
-	request, key := message.(*warderv1.SignWithKeyRequest), target.Object.(device.Key)
-	digest := signingInput(request)
-	if key.Spec.Algorithm == hsm.Ed25519 || len(digest) != sha256.Size { // the key signs a whole message, or will refuse the input
-		sum := sha256.Sum256(digest)
-		digest = sum[:]
-	}
-	target.Notes = map[string]string{verify.NoteDigest: hex.EncodeToString(digest)}
+	return target, err
+}
+
+// AddSigning adds to the result of [KeyTarget] the level and the version that signs, and enforces the key's owner.
+func AddSigning(target *access.Target, level device.Level) {
+	key := target.Object.(device.Key)
+	target.Context["level"], target.Notes = string(level), map[string]string{}
+	target.Check = func(caller access.Caller) error { return key.Spec.CheckSigner(caller.Principal) }
 	if version, ok := key.Active(); ok {
 		target.Notes[verify.NoteKeyVersion] = fmt.Sprint(version.Number)
 	}
-	return target, nil
 }
 
 func signingInput(request *warderv1.SignWithKeyRequest) []byte {

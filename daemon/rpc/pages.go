@@ -112,3 +112,15 @@ func (l *listings) token(names []string, more bool) string {
 	}
 	return base64.RawURLEncoding.EncodeToString([]byte(names[len(names)-1] + "\x00" + l.id))
 }
+
+// Lister returns one page of a long list, and the token of the next. scope identifies the list, and read returns all its names.
+type Lister func(scope string, size uint32, token string, read func() ([]string, error)) (names []string, next string, err error)
+
+// NewLister returns a lister for which a whole list costs time in proportion to its length.
+func NewLister() Lister {
+	l := newListings()
+	return func(scope string, size uint32, token string, read func() ([]string, error)) ([]string, string, error) {
+		names, more, err := l.page(scope, size, token, read)
+		return names, l.token(names, more), err
+	}
+}

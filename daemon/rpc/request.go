@@ -27,6 +27,9 @@ func callerAsTokenCreator(ctx context.Context) identity.Creator {
 	return identity.Creator{Principal: caller.Principal, Epoch: caller.Epoch}
 }
 
+// ApprovalOf returns the hash under which others have approved the request, or "".
+func ApprovalOf(ctx context.Context) string { return callFromContext(ctx).grant.Approval() }
+
 // Release frees the request's concurrency slot. Call it before waiting for something slow, such as another host.
 func Release(ctx context.Context) { callFromContext(ctx).grant.Release() }
 

@@ -93,7 +93,7 @@ func identityTargetWithGroups(ctx context.Context, caller access.Caller, message
 	if err != nil {
 		return access.Target{}, err
 	}
-	groups, err := toNames(message.(messageWithGroups).GetGroups())
+	groups, err := ToNames(message.(messageWithGroups).GetGroups())
 	found.Control = &access.IdentityControl{Identity: found.Object.(identity.Principal), Groups: groups, SetsGroups: true}
 	return found, err
 }

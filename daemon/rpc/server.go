@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -79,13 +80,13 @@ func (s *Server) register(service *Service) (string, error) {
 		if s.operations[path+method] != nil {
 			return "", fmt.Errorf("%s is registered twice", path+method)
 		}
-		row.Name, row.Approvals = path[1:]+method, s.Approvals
+		row.Name, row.Approvals = path[1:]+method, cmp.Or(row.Approvals, s.Approvals)
 		s.operations[path+method] = &row
 	}
 	s.mux.Handle(path, handler)
 	byMethod := map[string]http.Handler{}
-	for _, method := range service.largeMethods {
-		_, byMethod[method] = withLimit(maxLargeMessage)
+	for method, size := range service.sizeLimits {
+		_, byMethod[method] = withLimit(size)
 	}
 	for _, fast := range service.fastPaths {
 		slow := byMethod[fast.method]

@@ -9,7 +9,7 @@ import (
 	"warder/daemon/ratelimit"
 )
 
-// Rows contains the rules for each RPC of a service, by the name of its method. The server sets their fields Name and Approvals.
+// Rows contains the rules for each RPC of a service, by the name of its method. The server sets their field Name, and Approvals if that is nil.
 type Rows map[string]access.Operation
 
 // Short names for the rows of this package.
@@ -20,18 +20,18 @@ const (
 
 // Service is the handler of a Connect service with its rows.
 type Service struct {
-	handler      func(...connect.HandlerOption) (path string, handler http.Handler)
-	rows         Rows
-	fastPaths    []fastPath
-	largeMethods []string // accept requests up to maxLargeMessage
-	routes       map[string]http.HandlerFunc
+	handler    func(...connect.HandlerOption) (path string, handler http.Handler)
+	rows       Rows
+	fastPaths  []fastPath
+	sizeLimits map[string]int // in bytes, for methods that accept more than MaxMessage
+	routes     map[string]http.HandlerFunc
 }
 
 // NewService returns a service. newHandler is the generated constructor, and Methods its interface, which the call must name.
 // The server authorizes and audits each request by its row, before a method runs. If a method returns an error, the server discards its response.
 func NewService[Methods any](newHandler func(Methods, ...connect.HandlerOption) (string, http.Handler), methods Methods, rows Rows) *Service {
 	handler := func(options ...connect.HandlerOption) (string, http.Handler) { return newHandler(methods, options...) }
-	return &Service{handler: handler, rows: rows, routes: map[string]http.HandlerFunc{}}
+	return &Service{handler: handler, rows: rows, sizeLimits: map[string]int{}, routes: map[string]http.HandlerFunc{}}
 }
 
 // WithRoute adds a public document, under a pattern of [http.ServeMux]. Its requests are neither authorized nor audited.
@@ -40,8 +40,11 @@ func (s *Service) WithRoute(pattern string, handler http.HandlerFunc) *Service {
 	return s
 }
 
-func (s *Service) withLargeRequests(methods ...string) *Service {
-	s.largeMethods = methods
+// WithLargeRequests lets methods accept requests of up to size bytes. The node's limits.body_bytes applies too.
+func (s *Service) WithLargeRequests(size int, methods ...string) *Service {
+	for _, method := range methods {
+		s.sizeLimits[method] = size
+	}
 	return s
 }
 

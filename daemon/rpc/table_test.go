@@ -50,7 +50,7 @@ func TestFewMethodsNeedNoCertificate(t *testing.T) {
 		}
 	}
 	slices.Sort(open)
-	if want := []string{warderv1connect.ClusterServiceJoinClusterProcedure, warderv1connect.DeviceServiceEnrolDeviceProcedure,
+	if want := []string{warderv1connect.ClusterServiceJoinClusterProcedure, warderv1connect.DeviceServiceChallengeTPMProcedure, warderv1connect.DeviceServiceEnrolDeviceProcedure,
 		warderv1connect.FactorServiceAddFactorProcedure, warderv1connect.FactorServiceGetInvitationProcedure, warderv1connect.FactorServiceSignInWithFactorProcedure,
 		warderv1connect.IssuerServiceExchangeProofProcedure}; !slices.Equal(open, want) {
 		t.Errorf("a single-use token is enough for %v; want %v", open, want)

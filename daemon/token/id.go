@@ -34,6 +34,11 @@ func ownerHash(random []byte, owner identity.Principal) []byte {
 	return hash[:16-randomIDBytes]
 }
 
+func isIDOf(id string, owner identity.Principal) bool {
+	raw, err := hex.DecodeString(id)
+	return err == nil && len(raw) == 16 && bytes.Equal(raw[randomIDBytes:], ownerHash(raw[:randomIDBytes], owner))
+}
+
 // Coverage says what a revocation covers.
 type Coverage struct {
 	// Owner is zero if the ID names no identity: it is mistyped, or release 0.1.0 has issued it.

@@ -99,6 +99,17 @@ func (s *Service) CheckRevoked(subject identity.Principal, id string) error {
 	return nil
 }
 
+// RevokedIDs returns the revoked IDs that can belong to tokens of a namespace's identities.
+func (s *Service) RevokedIDs(namespace identity.Name) (ids []string) {
+	for revoked := range s.Current().revoked {
+		owner, err := identity.ParsePrincipal(revoked.scope)
+		if revoked.scope == system || revoked.scope == namespace.String() || err == nil && owner.Namespace == namespace && isIDOf(revoked.id, owner) {
+			ids = append(ids, revoked.id)
+		}
+	}
+	return ids
+}
+
 // system is the namespace whose operators can revoke the tokens of every namespace.
 const system = "system"
 

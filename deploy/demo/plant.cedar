@@ -1,11 +1,11 @@
-// A meter may sign readings with the key that has the same name as the meter.
+// A meter may sign readings with the key that it owns.
 @id("meters-sign-telemetry")
 permit (
     principal in Group::"plant/meters",
     action == Action::"key.sign",
     resource is Key
 ) when {
-    context.purpose == "telemetry" && resource.name == principal.name
+    context.purpose == "telemetry" && context.by_owner
 };
 
 @id("meters-get-tokens")
@@ -14,3 +14,13 @@ permit (
     action == Action::"token.issue",
     resource is Token
 );
+
+// It may also sign readings by itself, for up to a week.
+@id("meters-sign-offline")
+permit (
+    principal in Group::"plant/meters",
+    action == Action::"token.delegate",
+    resource is Token
+) when {
+    context.purpose == "telemetry" && context.ttl <= 604800
+};

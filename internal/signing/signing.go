@@ -44,6 +44,14 @@ func All() []Algorithm {
 
 var all = All()
 
+// Names returns the names of algorithms.
+func Names(algorithms []Algorithm) (names []string) {
+	for _, a := range algorithms {
+		names = append(names, a.Name)
+	}
+	return names
+}
+
 // ByName returns the algorithm with a name. ok is false if there is none.
 func ByName[Name ~string](name Name) (_ Algorithm, ok bool) {
 	if at := slices.IndexFunc(all, func(a Algorithm) bool { return a.Name == string(name) }); at >= 0 {

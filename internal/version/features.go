@@ -13,10 +13,15 @@ const LargeCredentials = "large-credentials"
 // feature is not reversible.
 const AuditRetention = "audit-retention"
 
+// Devices is the feature for device CAs, the inventory, delegated tokens and firmware, and for keys with an enforced owner or a further
+// algorithm. Earlier releases would ignore owners and revocation lists, so the feature is not reversible.
+const Devices = "devices"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
 	{Name: AccountLimits, Release: "0.2.0"},
 	{Name: LargeCredentials, Release: "0.2.0"},
 	{Name: AuditRetention, Release: "0.2.0"},
+	{Name: Devices, Release: "0.2.0"},
 }

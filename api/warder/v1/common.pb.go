@@ -210,7 +210,7 @@ func (x *Principal) GetName() string {
 // Resource is the object of an action.
 type Resource struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The type: "credential", "key", "device", "identity", "policy", "token",
+	// The type: "credential", "key", "device", "deviceca", "deviceprofile", "identity", "policy", "token",
 	// "audit" or "cluster".
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	// Empty for objects that belong to the whole cluster.

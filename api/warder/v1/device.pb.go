@@ -27,11 +27,15 @@ const (
 )
 
 type CreateEnrolmentTokenRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Ttl           *durationpb.Duration   `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	Groups        []string               `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Ttl       *durationpb.Duration   `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	Groups    []string               `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
+	// The profile of the device's certificate. The default is the one in the inventory. Without any, the cluster's own CA issues it.
+	Profile string `protobuf:"bytes,5,opt,name=profile,proto3" json:"profile,omitempty"`
+	// Also accept a device that has a valid certificate. Its certificates are revoked when the token is used.
+	ReEnrol       bool `protobuf:"varint,6,opt,name=re_enrol,json=reEnrol,proto3" json:"re_enrol,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -94,6 +98,20 @@ func (x *CreateEnrolmentTokenRequest) GetGroups() []string {
 	return nil
 }
 
+func (x *CreateEnrolmentTokenRequest) GetProfile() string {
+	if x != nil {
+		return x.Profile
+	}
+	return ""
+}
+
+func (x *CreateEnrolmentTokenRequest) GetReEnrol() bool {
+	if x != nil {
+		return x.ReEnrol
+	}
+	return false
+}
+
 type CreateEnrolmentTokenResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
@@ -150,7 +168,11 @@ type EnrolDeviceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
 	// A certificate request (PKCS#10, DER). Its signature proves that the device has the private key.
-	Csr           []byte `protobuf:"bytes,2,opt,name=csr,proto3" json:"csr,omitempty"`
+	Csr []byte `protobuf:"bytes,2,opt,name=csr,proto3" json:"csr,omitempty"`
+	// Needed if the device's profile demands a TPM.
+	Tpm *TPMKeys `protobuf:"bytes,3,opt,name=tpm,proto3" json:"tpm,omitempty"`
+	// The result of TPM2_ActivateCredential for the response of ChallengeTPM.
+	TpmSecret     []byte `protobuf:"bytes,4,opt,name=tpm_secret,json=tpmSecret,proto3" json:"tpm_secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -199,6 +221,180 @@ func (x *EnrolDeviceRequest) GetCsr() []byte {
 	return nil
 }
 
+func (x *EnrolDeviceRequest) GetTpm() *TPMKeys {
+	if x != nil {
+		return x.Tpm
+	}
+	return nil
+}
+
+func (x *EnrolDeviceRequest) GetTpmSecret() []byte {
+	if x != nil {
+		return x.TpmSecret
+	}
+	return nil
+}
+
+// TPMKeys names a TPM 2.0 and a device's key in it.
+type TPMKeys struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The certificate of the RSA-2048 endorsement key, in DER.
+	EndorsementCertificate []byte `protobuf:"bytes,1,opt,name=endorsement_certificate,json=endorsementCertificate,proto3" json:"endorsement_certificate,omitempty"`
+	// The device's key as a TPMT_PUBLIC.
+	Key           []byte `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TPMKeys) Reset() {
+	*x = TPMKeys{}
+	mi := &file_warder_v1_device_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TPMKeys) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TPMKeys) ProtoMessage() {}
+
+func (x *TPMKeys) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_device_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TPMKeys.ProtoReflect.Descriptor instead.
+func (*TPMKeys) Descriptor() ([]byte, []int) {
+	return file_warder_v1_device_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TPMKeys) GetEndorsementCertificate() []byte {
+	if x != nil {
+		return x.EndorsementCertificate
+	}
+	return nil
+}
+
+func (x *TPMKeys) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+type ChallengeTPMRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Tpm           *TPMKeys               `protobuf:"bytes,2,opt,name=tpm,proto3" json:"tpm,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChallengeTPMRequest) Reset() {
+	*x = ChallengeTPMRequest{}
+	mi := &file_warder_v1_device_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChallengeTPMRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChallengeTPMRequest) ProtoMessage() {}
+
+func (x *ChallengeTPMRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_device_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChallengeTPMRequest.ProtoReflect.Descriptor instead.
+func (*ChallengeTPMRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_device_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ChallengeTPMRequest) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *ChallengeTPMRequest) GetTpm() *TPMKeys {
+	if x != nil {
+		return x.Tpm
+	}
+	return nil
+}
+
+// The arguments of TPM2_ActivateCredential, without their sizes.
+type ChallengeTPMResponse struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	CredentialBlob  []byte                 `protobuf:"bytes,1,opt,name=credential_blob,json=credentialBlob,proto3" json:"credential_blob,omitempty"`
+	EncryptedSecret []byte                 `protobuf:"bytes,2,opt,name=encrypted_secret,json=encryptedSecret,proto3" json:"encrypted_secret,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *ChallengeTPMResponse) Reset() {
+	*x = ChallengeTPMResponse{}
+	mi := &file_warder_v1_device_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChallengeTPMResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChallengeTPMResponse) ProtoMessage() {}
+
+func (x *ChallengeTPMResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_device_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChallengeTPMResponse.ProtoReflect.Descriptor instead.
+func (*ChallengeTPMResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_device_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ChallengeTPMResponse) GetCredentialBlob() []byte {
+	if x != nil {
+		return x.CredentialBlob
+	}
+	return nil
+}
+
+func (x *ChallengeTPMResponse) GetEncryptedSecret() []byte {
+	if x != nil {
+		return x.EncryptedSecret
+	}
+	return nil
+}
+
 type EnrolDeviceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Certificate   *Certificate           `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`
@@ -209,7 +405,7 @@ type EnrolDeviceResponse struct {
 
 func (x *EnrolDeviceResponse) Reset() {
 	*x = EnrolDeviceResponse{}
-	mi := &file_warder_v1_device_proto_msgTypes[3]
+	mi := &file_warder_v1_device_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -221,7 +417,7 @@ func (x *EnrolDeviceResponse) String() string {
 func (*EnrolDeviceResponse) ProtoMessage() {}
 
 func (x *EnrolDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_device_proto_msgTypes[3]
+	mi := &file_warder_v1_device_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -234,7 +430,7 @@ func (x *EnrolDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolDeviceResponse.ProtoReflect.Descriptor instead.
 func (*EnrolDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_device_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_device_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EnrolDeviceResponse) GetCertificate() *Certificate {
@@ -261,7 +457,7 @@ type RenewDeviceRequest struct {
 
 func (x *RenewDeviceRequest) Reset() {
 	*x = RenewDeviceRequest{}
-	mi := &file_warder_v1_device_proto_msgTypes[4]
+	mi := &file_warder_v1_device_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -273,7 +469,7 @@ func (x *RenewDeviceRequest) String() string {
 func (*RenewDeviceRequest) ProtoMessage() {}
 
 func (x *RenewDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_device_proto_msgTypes[4]
+	mi := &file_warder_v1_device_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -286,7 +482,7 @@ func (x *RenewDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RenewDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_device_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_device_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RenewDeviceRequest) GetCsr() []byte {
@@ -305,7 +501,7 @@ type RenewDeviceResponse struct {
 
 func (x *RenewDeviceResponse) Reset() {
 	*x = RenewDeviceResponse{}
-	mi := &file_warder_v1_device_proto_msgTypes[5]
+	mi := &file_warder_v1_device_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +513,7 @@ func (x *RenewDeviceResponse) String() string {
 func (*RenewDeviceResponse) ProtoMessage() {}
 
 func (x *RenewDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_device_proto_msgTypes[5]
+	mi := &file_warder_v1_device_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +526,7 @@ func (x *RenewDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RenewDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_device_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_device_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RenewDeviceResponse) GetCertificate() *Certificate {
@@ -344,21 +540,36 @@ var File_warder_v1_device_proto protoreflect.FileDescriptor
 
 const file_warder_v1_device_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/device.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\"\x9c\x02\n" +
+	"\x16warder/v1/device.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\"\xf7\x02\n" +
 	"\x1bCreateEnrolmentTokenRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
 	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x14\xbaH\x11\xc8\x01\x01\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\n" +
 	"R\x03ttl\x12B\n" +
-	"\x06groups\x18\x04 \x03(\tB*\xbaH'\x92\x01$\x10@\x18\x01\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06groups\"t\n" +
+	"\x06groups\x18\x04 \x03(\tB*\xbaH'\x92\x01$\x10@\x18\x01\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06groups\x12>\n" +
+	"\aprofile\x18\x05 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\aprofile\x12\x19\n" +
+	"\bre_enrol\x18\x06 \x01(\bR\areEnrol\"t\n" +
 	"\x1cCreateEnrolmentTokenResponse\x12\x19\n" +
 	"\x05token\x18\x01 \x01(\tB\x03\x80\x01\x01R\x05token\x129\n" +
 	"\n" +
-	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"W\n" +
+	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"\xa8\x01\n" +
 	"\x12EnrolDeviceRequest\x12#\n" +
 	"\x05token\x18\x01 \x01(\tB\r\xbaH\ar\x05\x10\x10(\x80 \x80\x01\x01R\x05token\x12\x1c\n" +
 	"\x03csr\x18\x02 \x01(\fB\n" +
-	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"\x83\x01\n" +
+	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\x12$\n" +
+	"\x03tpm\x18\x03 \x01(\v2\x12.warder.v1.TPMKeysR\x03tpm\x12)\n" +
+	"\n" +
+	"tpm_secret\x18\x04 \x01(\fB\n" +
+	"\xbaH\x04z\x02\x18@\x80\x01\x01R\ttpmSecret\"h\n" +
+	"\aTPMKeys\x12A\n" +
+	"\x17endorsement_certificate\x18\x01 \x01(\fB\b\xbaH\x05z\x03\x18\x80 R\x16endorsementCertificate\x12\x1a\n" +
+	"\x03key\x18\x02 \x01(\fB\b\xbaH\x05z\x03\x18\x80\bR\x03key\"h\n" +
+	"\x13ChallengeTPMRequest\x12#\n" +
+	"\x05token\x18\x01 \x01(\tB\r\xbaH\ar\x05\x10\x10(\x80 \x80\x01\x01R\x05token\x12,\n" +
+	"\x03tpm\x18\x02 \x01(\v2\x12.warder.v1.TPMKeysB\x06\xbaH\x03\xc8\x01\x01R\x03tpm\"j\n" +
+	"\x14ChallengeTPMResponse\x12'\n" +
+	"\x0fcredential_blob\x18\x01 \x01(\fR\x0ecredentialBlob\x12)\n" +
+	"\x10encrypted_secret\x18\x02 \x01(\fR\x0fencryptedSecret\"\x83\x01\n" +
 	"\x13EnrolDeviceResponse\x128\n" +
 	"\vcertificate\x18\x01 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x122\n" +
 	"\tprincipal\x18\x02 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\"2\n" +
@@ -366,10 +577,11 @@ const file_warder_v1_device_proto_rawDesc = "" +
 	"\x03csr\x18\x01 \x01(\fB\n" +
 	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"O\n" +
 	"\x13RenewDeviceResponse\x128\n" +
-	"\vcertificate\x18\x01 \x01(\v2\x16.warder.v1.CertificateR\vcertificate2\x99\x02\n" +
+	"\vcertificate\x18\x01 \x01(\v2\x16.warder.v1.CertificateR\vcertificate2\xef\x02\n" +
 	"\rDeviceService\x12g\n" +
 	"\x14CreateEnrolmentToken\x12&.warder.v1.CreateEnrolmentTokenRequest\x1a'.warder.v1.CreateEnrolmentTokenResponse\x12L\n" +
-	"\vEnrolDevice\x12\x1d.warder.v1.EnrolDeviceRequest\x1a\x1e.warder.v1.EnrolDeviceResponse\x12Q\n" +
+	"\vEnrolDevice\x12\x1d.warder.v1.EnrolDeviceRequest\x1a\x1e.warder.v1.EnrolDeviceResponse\x12T\n" +
+	"\fChallengeTPM\x12\x1e.warder.v1.ChallengeTPMRequest\x1a\x1f.warder.v1.ChallengeTPMResponse\"\x03\x90\x02\x02\x12Q\n" +
 	"\vRenewDevice\x12\x1d.warder.v1.RenewDeviceRequest\x1a\x1e.warder.v1.RenewDeviceResponse\"\x03\x88\x02\x01B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
@@ -384,36 +596,43 @@ func file_warder_v1_device_proto_rawDescGZIP() []byte {
 	return file_warder_v1_device_proto_rawDescData
 }
 
-var file_warder_v1_device_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_warder_v1_device_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_warder_v1_device_proto_goTypes = []any{
 	(*CreateEnrolmentTokenRequest)(nil),  // 0: warder.v1.CreateEnrolmentTokenRequest
 	(*CreateEnrolmentTokenResponse)(nil), // 1: warder.v1.CreateEnrolmentTokenResponse
 	(*EnrolDeviceRequest)(nil),           // 2: warder.v1.EnrolDeviceRequest
-	(*EnrolDeviceResponse)(nil),          // 3: warder.v1.EnrolDeviceResponse
-	(*RenewDeviceRequest)(nil),           // 4: warder.v1.RenewDeviceRequest
-	(*RenewDeviceResponse)(nil),          // 5: warder.v1.RenewDeviceResponse
-	(*durationpb.Duration)(nil),          // 6: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),        // 7: google.protobuf.Timestamp
-	(*Certificate)(nil),                  // 8: warder.v1.Certificate
-	(*Principal)(nil),                    // 9: warder.v1.Principal
+	(*TPMKeys)(nil),                      // 3: warder.v1.TPMKeys
+	(*ChallengeTPMRequest)(nil),          // 4: warder.v1.ChallengeTPMRequest
+	(*ChallengeTPMResponse)(nil),         // 5: warder.v1.ChallengeTPMResponse
+	(*EnrolDeviceResponse)(nil),          // 6: warder.v1.EnrolDeviceResponse
+	(*RenewDeviceRequest)(nil),           // 7: warder.v1.RenewDeviceRequest
+	(*RenewDeviceResponse)(nil),          // 8: warder.v1.RenewDeviceResponse
+	(*durationpb.Duration)(nil),          // 9: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),        // 10: google.protobuf.Timestamp
+	(*Certificate)(nil),                  // 11: warder.v1.Certificate
+	(*Principal)(nil),                    // 12: warder.v1.Principal
 }
 var file_warder_v1_device_proto_depIdxs = []int32{
-	6, // 0: warder.v1.CreateEnrolmentTokenRequest.ttl:type_name -> google.protobuf.Duration
-	7, // 1: warder.v1.CreateEnrolmentTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
-	8, // 2: warder.v1.EnrolDeviceResponse.certificate:type_name -> warder.v1.Certificate
-	9, // 3: warder.v1.EnrolDeviceResponse.principal:type_name -> warder.v1.Principal
-	8, // 4: warder.v1.RenewDeviceResponse.certificate:type_name -> warder.v1.Certificate
-	0, // 5: warder.v1.DeviceService.CreateEnrolmentToken:input_type -> warder.v1.CreateEnrolmentTokenRequest
-	2, // 6: warder.v1.DeviceService.EnrolDevice:input_type -> warder.v1.EnrolDeviceRequest
-	4, // 7: warder.v1.DeviceService.RenewDevice:input_type -> warder.v1.RenewDeviceRequest
-	1, // 8: warder.v1.DeviceService.CreateEnrolmentToken:output_type -> warder.v1.CreateEnrolmentTokenResponse
-	3, // 9: warder.v1.DeviceService.EnrolDevice:output_type -> warder.v1.EnrolDeviceResponse
-	5, // 10: warder.v1.DeviceService.RenewDevice:output_type -> warder.v1.RenewDeviceResponse
-	8, // [8:11] is the sub-list for method output_type
-	5, // [5:8] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	9,  // 0: warder.v1.CreateEnrolmentTokenRequest.ttl:type_name -> google.protobuf.Duration
+	10, // 1: warder.v1.CreateEnrolmentTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
+	3,  // 2: warder.v1.EnrolDeviceRequest.tpm:type_name -> warder.v1.TPMKeys
+	3,  // 3: warder.v1.ChallengeTPMRequest.tpm:type_name -> warder.v1.TPMKeys
+	11, // 4: warder.v1.EnrolDeviceResponse.certificate:type_name -> warder.v1.Certificate
+	12, // 5: warder.v1.EnrolDeviceResponse.principal:type_name -> warder.v1.Principal
+	11, // 6: warder.v1.RenewDeviceResponse.certificate:type_name -> warder.v1.Certificate
+	0,  // 7: warder.v1.DeviceService.CreateEnrolmentToken:input_type -> warder.v1.CreateEnrolmentTokenRequest
+	2,  // 8: warder.v1.DeviceService.EnrolDevice:input_type -> warder.v1.EnrolDeviceRequest
+	4,  // 9: warder.v1.DeviceService.ChallengeTPM:input_type -> warder.v1.ChallengeTPMRequest
+	7,  // 10: warder.v1.DeviceService.RenewDevice:input_type -> warder.v1.RenewDeviceRequest
+	1,  // 11: warder.v1.DeviceService.CreateEnrolmentToken:output_type -> warder.v1.CreateEnrolmentTokenResponse
+	6,  // 12: warder.v1.DeviceService.EnrolDevice:output_type -> warder.v1.EnrolDeviceResponse
+	5,  // 13: warder.v1.DeviceService.ChallengeTPM:output_type -> warder.v1.ChallengeTPMResponse
+	8,  // 14: warder.v1.DeviceService.RenewDevice:output_type -> warder.v1.RenewDeviceResponse
+	11, // [11:15] is the sub-list for method output_type
+	7,  // [7:11] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_device_proto_init() }
@@ -429,7 +648,7 @@ func file_warder_v1_device_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_device_proto_rawDesc), len(file_warder_v1_device_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -33,6 +33,16 @@ const (
 	KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256 KeyAlgorithm = 1
 	// Ed25519 over the message; signatures are 64 bytes (RFC 8032).
 	KeyAlgorithm_KEY_ALGORITHM_ED25519 KeyAlgorithm = 2
+	// ECDSA on P-384 over a SHA-384 digest; signatures are ASN.1 DER.
+	KeyAlgorithm_KEY_ALGORITHM_ECDSA_P384_SHA384 KeyAlgorithm = 3
+	// RSASSA-PKCS1-v1_5 over a SHA-256 digest (RFC 8017, section 8.2).
+	KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PKCS1_SHA256 KeyAlgorithm = 4
+	KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PKCS1_SHA256 KeyAlgorithm = 5
+	KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PKCS1_SHA256 KeyAlgorithm = 6
+	// RSASSA-PSS over a SHA-256 digest, with MGF1 and a salt of 32 bytes (RFC 8017, section 8.1).
+	KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PSS_SHA256 KeyAlgorithm = 7
+	KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PSS_SHA256 KeyAlgorithm = 8
+	KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256 KeyAlgorithm = 9
 )
 
 // Enum value maps for KeyAlgorithm.
@@ -41,11 +51,25 @@ var (
 		0: "KEY_ALGORITHM_UNSPECIFIED",
 		1: "KEY_ALGORITHM_ECDSA_P256_SHA256",
 		2: "KEY_ALGORITHM_ED25519",
+		3: "KEY_ALGORITHM_ECDSA_P384_SHA384",
+		4: "KEY_ALGORITHM_RSA_2048_PKCS1_SHA256",
+		5: "KEY_ALGORITHM_RSA_3072_PKCS1_SHA256",
+		6: "KEY_ALGORITHM_RSA_4096_PKCS1_SHA256",
+		7: "KEY_ALGORITHM_RSA_2048_PSS_SHA256",
+		8: "KEY_ALGORITHM_RSA_3072_PSS_SHA256",
+		9: "KEY_ALGORITHM_RSA_4096_PSS_SHA256",
 	}
 	KeyAlgorithm_value = map[string]int32{
-		"KEY_ALGORITHM_UNSPECIFIED":       0,
-		"KEY_ALGORITHM_ECDSA_P256_SHA256": 1,
-		"KEY_ALGORITHM_ED25519":           2,
+		"KEY_ALGORITHM_UNSPECIFIED":           0,
+		"KEY_ALGORITHM_ECDSA_P256_SHA256":     1,
+		"KEY_ALGORITHM_ED25519":               2,
+		"KEY_ALGORITHM_ECDSA_P384_SHA384":     3,
+		"KEY_ALGORITHM_RSA_2048_PKCS1_SHA256": 4,
+		"KEY_ALGORITHM_RSA_3072_PKCS1_SHA256": 5,
+		"KEY_ALGORITHM_RSA_4096_PKCS1_SHA256": 6,
+		"KEY_ALGORITHM_RSA_2048_PSS_SHA256":   7,
+		"KEY_ALGORITHM_RSA_3072_PSS_SHA256":   8,
+		"KEY_ALGORITHM_RSA_4096_PSS_SHA256":   9,
 	}
 )
 
@@ -184,11 +208,15 @@ type KeyVersion struct {
 	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	State  VersionState           `protobuf:"varint,2,opt,name=state,proto3,enum=warder.v1.VersionState" json:"state,omitempty"`
 	// DER SubjectPublicKeyInfo.
-	PublicKey     []byte                 `protobuf:"bytes,3,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
-	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
-	RetiredAt     *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=retired_at,json=retiredAt,proto3" json:"retired_at,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	PublicKey []byte                 `protobuf:"bytes,3,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
+	CreatedAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	RetiredAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=retired_at,json=retiredAt,proto3" json:"retired_at,omitempty"`
+	// The private key was generated outside the cluster, so copies may exist.
+	Imported bool `protobuf:"varint,6,opt,name=imported,proto3" json:"imported,omitempty"`
+	// The key's code-signing certificate, followed by its issuers; see FirmwareService.CertifyKey.
+	CertificatePem string `protobuf:"bytes,7,opt,name=certificate_pem,json=certificatePem,proto3" json:"certificate_pem,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *KeyVersion) Reset() {
@@ -256,6 +284,20 @@ func (x *KeyVersion) GetRetiredAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *KeyVersion) GetImported() bool {
+	if x != nil {
+		return x.Imported
+	}
+	return false
+}
+
+func (x *KeyVersion) GetCertificatePem() string {
+	if x != nil {
+		return x.CertificatePem
+	}
+	return ""
+}
+
 type Key struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -269,6 +311,10 @@ type Key struct {
 	ActiveVersion uint32                 `protobuf:"varint,8,opt,name=active_version,json=activeVersion,proto3" json:"active_version,omitempty"`
 	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	Revision      uint64                 `protobuf:"varint,10,opt,name=revision,proto3" json:"revision,omitempty"`
+	// Whatever the policies permit, only the owner signs with a key for telemetry, and no other device signs with any key.
+	OwnerEnforced bool `protobuf:"varint,11,opt,name=owner_enforced,json=ownerEnforced,proto3" json:"owner_enforced,omitempty"`
+	// Anyone can read the public keys at /keys/NAMESPACE/NAME.
+	Published     bool `protobuf:"varint,12,opt,name=published,proto3" json:"published,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -373,6 +419,20 @@ func (x *Key) GetRevision() uint64 {
 	return 0
 }
 
+func (x *Key) GetOwnerEnforced() bool {
+	if x != nil {
+		return x.OwnerEnforced
+	}
+	return false
+}
+
+func (x *Key) GetPublished() bool {
+	if x != nil {
+		return x.Published
+	}
+	return false
+}
+
 type CreateKeyRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -381,7 +441,11 @@ type CreateKeyRequest struct {
 	Custody   KeyCustody             `protobuf:"varint,4,opt,name=custody,proto3,enum=warder.v1.KeyCustody" json:"custody,omitempty"`
 	Purpose   KeyPurpose             `protobuf:"varint,5,opt,name=purpose,proto3,enum=warder.v1.KeyPurpose" json:"purpose,omitempty"`
 	// Must be in the key's namespace.
-	Owner         *Principal `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
+	Owner *Principal `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
+	// Do not enforce the owner: the policies alone decide who signs.
+	Shared bool `protobuf:"varint,7,opt,name=shared,proto3" json:"shared,omitempty"`
+	// An existing private key to import, in PKCS #8 and DER. Without it, the cluster generates the key.
+	PrivateKey    []byte `protobuf:"bytes,8,opt,name=private_key,json=privateKey,proto3" json:"private_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -458,9 +522,25 @@ func (x *CreateKeyRequest) GetOwner() *Principal {
 	return nil
 }
 
+func (x *CreateKeyRequest) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
+func (x *CreateKeyRequest) GetPrivateKey() []byte {
+	if x != nil {
+		return x.PrivateKey
+	}
+	return nil
+}
+
 type CreateKeyResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Key           *Key                   `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Key   *Key                   `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// No identity has the owner's name yet.
+	OwnerUnknown  bool `protobuf:"varint,2,opt,name=owner_unknown,json=ownerUnknown,proto3" json:"owner_unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -500,6 +580,13 @@ func (x *CreateKeyResponse) GetKey() *Key {
 		return x.Key
 	}
 	return nil
+}
+
+func (x *CreateKeyResponse) GetOwnerUnknown() bool {
+	if x != nil {
+		return x.OwnerUnknown
+	}
+	return false
 }
 
 type ListKeysRequest struct {
@@ -902,7 +989,7 @@ type isSignWithKeyRequest_Input interface {
 }
 
 type SignWithKeyRequest_Digest struct {
-	// For ECDSA: the SHA-256 digest, 32 bytes.
+	// For ECDSA and RSA: the digest. It has 32 bytes, or 48 for SHA-384.
 	Digest []byte `protobuf:"bytes,4,opt,name=digest,proto3,oneof"`
 }
 
@@ -1091,7 +1178,7 @@ var File_warder_v1_key_proto protoreflect.FileDescriptor
 
 const file_warder_v1_key_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/key.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xe8\x01\n" +
+	"\x13warder/v1/key.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xad\x02\n" +
 	"\n" +
 	"KeyVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12-\n" +
@@ -1101,7 +1188,9 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\n" +
 	"created_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x129\n" +
 	"\n" +
-	"retired_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tretiredAt\"\xad\x03\n" +
+	"retired_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tretiredAt\x12\x1a\n" +
+	"\bimported\x18\x06 \x01(\bR\bimported\x12'\n" +
+	"\x0fcertificate_pem\x18\a \x01(\tR\x0ecertificatePem\"\xf2\x03\n" +
 	"\x03Key\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x125\n" +
@@ -1114,7 +1203,9 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\n" +
 	"created_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x12\x1a\n" +
 	"\brevision\x18\n" +
-	" \x01(\x04R\brevision\"\xfb\x02\n" +
+	" \x01(\x04R\brevision\x12%\n" +
+	"\x0eowner_enforced\x18\v \x01(\bR\rownerEnforced\x12\x1c\n" +
+	"\tpublished\x18\f \x01(\bR\tpublished\"\xc1\x03\n" +
 	"\x10CreateKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
@@ -1124,9 +1215,13 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\acustody\x12;\n" +
 	"\apurpose\x18\x05 \x01(\x0e2\x15.warder.v1.KeyPurposeB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\apurpose\x122\n" +
-	"\x05owner\x18\x06 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\x05owner\"5\n" +
+	"\x05owner\x18\x06 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\x05owner\x12\x16\n" +
+	"\x06shared\x18\a \x01(\bR\x06shared\x12,\n" +
+	"\vprivate_key\x18\b \x01(\fB\v\xbaH\x05z\x03\x18\x80 \x80\x01\x01R\n" +
+	"privateKey\"Z\n" +
 	"\x11CreateKeyResponse\x12 \n" +
-	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xa2\x01\n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\x12#\n" +
+	"\rowner_unknown\x18\x02 \x01(\bR\fownerUnknown\"\xa2\x01\n" +
 	"\x0fListKeysRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
@@ -1144,13 +1239,13 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"5\n" +
 	"\x11RotateKeyResponse\x12 \n" +
-	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xab\x02\n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xad\x02\n" +
 	"\x12SignWithKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
 	"\talgorithm\x18\x03 \x01(\x0e2\x17.warder.v1.KeyAlgorithmB\n" +
-	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\talgorithm\x12!\n" +
-	"\x06digest\x18\x04 \x01(\fB\a\xbaH\x04z\x02h H\x00R\x06digest\x12'\n" +
+	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\talgorithm\x12#\n" +
+	"\x06digest\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x10 \x180H\x00R\x06digest\x12'\n" +
 	"\amessage\x18\x05 \x01(\fB\v\xbaH\bz\x06\x10\x01\x18\x80\x80\x04H\x00R\amessageB\x0e\n" +
 	"\x05input\x12\x05\xbaH\x02\b\x01\"\xb5\x01\n" +
 	"\x13SignWithKeyResponse\x12\x1c\n" +
@@ -1163,11 +1258,18 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
 	"\aversion\x18\x03 \x01(\rB\a\xbaH\x04*\x02(\x01R\aversion\"=\n" +
 	"\x19DestroyKeyVersionResponse\x12 \n" +
-	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key*m\n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key*\x82\x03\n" +
 	"\fKeyAlgorithm\x12\x1d\n" +
 	"\x19KEY_ALGORITHM_UNSPECIFIED\x10\x00\x12#\n" +
 	"\x1fKEY_ALGORITHM_ECDSA_P256_SHA256\x10\x01\x12\x19\n" +
-	"\x15KEY_ALGORITHM_ED25519\x10\x02*V\n" +
+	"\x15KEY_ALGORITHM_ED25519\x10\x02\x12#\n" +
+	"\x1fKEY_ALGORITHM_ECDSA_P384_SHA384\x10\x03\x12'\n" +
+	"#KEY_ALGORITHM_RSA_2048_PKCS1_SHA256\x10\x04\x12'\n" +
+	"#KEY_ALGORITHM_RSA_3072_PKCS1_SHA256\x10\x05\x12'\n" +
+	"#KEY_ALGORITHM_RSA_4096_PKCS1_SHA256\x10\x06\x12%\n" +
+	"!KEY_ALGORITHM_RSA_2048_PSS_SHA256\x10\a\x12%\n" +
+	"!KEY_ALGORITHM_RSA_3072_PSS_SHA256\x10\b\x12%\n" +
+	"!KEY_ALGORITHM_RSA_4096_PSS_SHA256\x10\t*V\n" +
 	"\n" +
 	"KeyCustody\x12\x1b\n" +
 	"\x17KEY_CUSTODY_UNSPECIFIED\x10\x00\x12\x13\n" +

@@ -97,8 +97,8 @@ func createFixtures(t testing.TB, cluster *testcluster.Cluster) *bot {
 	for name, custody := range map[string]warderv1.KeyCustody{"hsm": warderv1.KeyCustody_KEY_CUSTODY_HSM, "sealed": warderv1.KeyCustody_KEY_CUSTODY_SEALED} {
 		_, err := cluster.Client.Keys.CreateKey(ctx, &warderv1.CreateKeyRequest{
 			Namespace: namespace, Name: name, Algorithm: warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256, Custody: custody,
-			Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY,
-			Owner:   &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: namespace, Name: "meter"},
+			Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY, Shared: true,
+			Owner: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: namespace, Name: "meter"},
 		})
 		expectNoError(t, err)
 	}

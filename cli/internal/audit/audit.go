@@ -129,7 +129,10 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 			parts = append(parts, fmt.Sprintf("entries %s to %s (%s)", Attribute(r, verify.NoteDeletedFrom), Attribute(r, verify.NoteDeletedTo), rule))
 		}
 		if digest := Attribute(r, verify.NoteDigest); digest != "" {
-			parts = append(parts, "sha256 "+digest, "version "+cmp.Or(Attribute(r, verify.NoteKeyVersion), "none"))
+			parts = append(parts, fmt.Sprintf("sha%d %s", 4*len(digest), digest), "version "+cmp.Or(Attribute(r, verify.NoteKeyVersion), "none"))
+		}
+		if level := Attribute(r, "level"); level != "" {
+			parts = append(parts, "level "+level)
 		}
 		if len(r.GetPolicies()) > 0 {
 			parts = append(parts, "policies "+strings.Join(r.GetPolicies(), " "))

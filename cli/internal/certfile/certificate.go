@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"warder/api/client"
+	"warder/cli/internal/devicekey"
 	"warder/cli/internal/failure"
 	"warder/internal/durable"
 	"warder/internal/usertext"
@@ -19,12 +20,12 @@ import (
 
 // Replace writes the certificate chain to a temporary file, checks that it matches the key, and renames the file
 // to path.
-func Replace(file *os.File, path, key, chain string) error {
+func Replace(file *os.File, path, key, tpm, chain string) error {
 	_, err := file.WriteString(chain)
 	if err := errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close()); err != nil {
 		return failure.New("check the disk; the old certificate is still in place", "write the new certificate: %w", err)
 	}
-	if _, err := ReadPair(file.Name(), key); err != nil {
+	if _, err := devicekey.Pair(file.Name(), key, tpm); err != nil {
 		return failure.New("report this as a bug of the server; the old certificate is still in place", "the new certificate does not match the key: %w", err)
 	}
 	if err := durable.Rename(file.Name(), path); err != nil {

@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 
+	"warder/cli/internal/devicekey"
 	"warder/cli/internal/failure"
 	"warder/internal/usertext"
 )
@@ -61,6 +62,9 @@ func LoadOrCreateKey(path string) (crypto.Signer, error) {
 // CheckKeyPermissions returns an error if other users can access the private key. Like ssh, it checks only files that the caller
 // owns: a key that a service manager provides may belong to root and be readable for the caller's group.
 func CheckKeyPermissions(path string) error {
+	if devicekey.IsURI(path) {
+		return nil
+	}
 	info, err := os.Stat(path)
 	if err != nil {
 		return failure.New("check key in the context file, or --key-file", "private key: %w", err)
@@ -76,7 +80,7 @@ func CheckKeyPermissions(path string) error {
 func CreateCSR(key crypto.Signer, name string) (*x509.CertificateRequest, error) {
 	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: name}}, key)
 	if err != nil {
-		return nil, failure.New("try again", "create a certificate request: %w", err)
+		return nil, failure.New("check the key", "create a certificate request: %w", err)
 	}
 	return x509.ParseCertificateRequest(der)
 }

@@ -80,7 +80,7 @@ func (r *Reader) ReadText(what, path string) ([]byte, error) {
 
 // ReadLongText is ReadText for a file of up to limit bytes.
 func (r *Reader) ReadLongText(what, path string, limit int) ([]byte, error) {
-	data, err := r.readFile(what, path, limit)
+	data, err := r.ReadLongFile(what, path, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -97,10 +97,11 @@ func decode(what string, data []byte) ([]byte, error) {
 
 // ReadFile returns the bytes of a file, or of stdin if the path is "-".
 func (r *Reader) ReadFile(what, path string) ([]byte, error) {
-	return r.readFile(what, path, usertext.MaxFile)
+	return r.ReadLongFile(what, path, usertext.MaxFile)
 }
 
-func (r *Reader) readFile(what, path string, limit int) ([]byte, error) {
+// ReadLongFile is ReadFile for a file of up to limit bytes.
+func (r *Reader) ReadLongFile(what, path string, limit int) ([]byte, error) {
 	file, err := r.open(what, path)
 	if err != nil {
 		return nil, err

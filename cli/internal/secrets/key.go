@@ -3,6 +3,7 @@ package secrets
 import (
 	"cmp"
 	"context"
+	"crypto"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
@@ -19,11 +20,13 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/signing"
 )
 
 func newKeyCmd(sess *session.Session) *cobra.Command {
 	return command.Parent("key", "Create signing keys that never leave the cluster, and sign with them",
 		newKeyCreateCmd(sess),
+		newKeyImportCmd(sess),
 		newKeyListCmd(sess),
 		sess.CompleteArg(newKeyShowCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newKeyRotateCmd(sess), "key.read", keyNames),
@@ -32,51 +35,21 @@ func newKeyCmd(sess *session.Session) *cobra.Command {
 	)
 }
 
-func newKeyCreateCmd(sess *session.Session) *cobra.Command {
-	var algorithm, custody, purpose, owner string
-	cmd := &cobra.Command{
-		Use:     "create NAME",
-		Short:   "Create a signing key",
-		Example: "  warder key create plant/meter-7 --custody hsm --owner device:plant/meter-7",
-		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
-			request := &warderv1.CreateKeyRequest{Namespace: namespace, Name: name}
-			if request.Algorithm, err = input.ParseEnum[warderv1.KeyAlgorithm]("--algorithm", algorithm); err != nil {
-				return err
-			}
-			if request.Custody, err = input.ParseEnum[warderv1.KeyCustody]("--custody", custody); err != nil {
-				return err
-			}
-			if request.Purpose, err = input.ParseEnum[warderv1.KeyPurpose]("--purpose", purpose); err != nil {
-				return err
-			}
-			if request.Owner, err = input.ParsePrincipal(owner, namespace); err != nil {
-				return err
-			}
-			reply, err := c.Keys.CreateKey(c.Context(), request)
-			return c.ShowResponse(reply, err, func(t *output.Table) { addKeyRows(t, reply.GetKey()) })
-		}),
-	}
-	cmd.Flags().StringVar(&algorithm, "algorithm", "ecdsa-p256-sha256", "ecdsa-p256-sha256 or ed25519")
-	cmd.Flags().StringVar(&custody, "custody", "hsm", "where the private key is used; hsm: only inside the HSM; sealed: in the daemon's memory, and stored encrypted")
-	cmd.Flags().StringVar(&purpose, "purpose", "telemetry", "what the key signs, for use in policies: telemetry, firmware or order")
-	cmd.Flags().StringVar(&owner, "owner", "", "identity that owns the key, for example device:plant/meter-7")
-	_ = cmd.MarkFlagRequired("owner") // the flag exists
-	command.CompleteFlagValues(cmd, "algorithm", "ecdsa-p256-sha256", "ed25519")
-	command.CompleteFlagValues(cmd, "custody", "hsm", "sealed")
-	command.CompleteFlagValues(cmd, "purpose", "telemetry", "firmware", "order")
-	return cmd
-}
-
 func addKeyRows(t *output.Table, k *warderv1.Key) {
 	t.Row("key", output.FullName(k.GetNamespace(), k.GetName()))
 	t.Row("algorithm", output.Enum(k.GetAlgorithm()))
 	t.Row("custody", output.Enum(k.GetCustody()))
 	t.Row("purpose", output.Enum(k.GetPurpose()))
 	t.Row("owner", output.Principal(k.GetOwner()))
+	t.Row("owner enforced", output.YesNo(k.GetOwnerEnforced()))
 	t.Row("active version", k.GetActiveVersion())
 	for _, v := range k.GetVersions() {
-		t.Row(fmt.Sprintf("version %d", v.GetNumber()), fmt.Sprintf("%s, created %s, public key sha256:%x",
-			output.Enum(v.GetState()), output.Time(v.GetCreatedAt()), sha256.Sum256(v.GetPublicKey())))
+		origin := "created"
+		if v.GetImported() {
+			origin = "imported"
+		}
+		t.Row(fmt.Sprintf("version %d", v.GetNumber()), fmt.Sprintf("%s, %s %s, public key sha256:%x",
+			output.Enum(v.GetState()), origin, output.Time(v.GetCreatedAt()), sha256.Sum256(v.GetPublicKey())))
 	}
 }
 
@@ -100,7 +73,7 @@ func newKeyListCmd(sess *session.Session) *cobra.Command {
 }
 
 func newKeyShowCmd(sess *session.Session) *cobra.Command {
-	var publicKeyOnly bool
+	var publicKeyOnly, certificateOnly bool
 	var version uint32
 	cmd := &cobra.Command{
 		Use: "show NAME", Short: "Show a key, or print its public key",
@@ -111,23 +84,31 @@ func newKeyShowCmd(sess *session.Session) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if publicKeyOnly {
-					return printPublicKey(sess, reply.GetKey(), version)
+				if publicKeyOnly || certificateOnly {
+					return printPublicKey(sess, reply.GetKey(), version, certificateOnly)
 				}
 				return c.Show(reply, func(t *output.Table) { addKeyRows(t, reply.GetKey()) })
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&publicKeyOnly, "public", false, "print the public key in PEM and nothing else")
-	cmd.Flags().Uint32Var(&version, "version", 0, "with --public: print this version (default: the active one)")
+	cmd.Flags().BoolVar(&certificateOnly, "pem", false, "print the key's code-signing certificate and nothing else")
+	cmd.MarkFlagsMutuallyExclusive("public", "pem")
+	cmd.Flags().Uint32Var(&version, "version", 0, "with --public or --pem: print this version (default: the active one)")
 	return cmd
 }
 
-func printPublicKey(sess *session.Session, key *warderv1.Key, version uint32) error {
+func printPublicKey(sess *session.Session, key *warderv1.Key, version uint32, asCertificate bool) error {
 	version = cmp.Or(version, key.GetActiveVersion())
 	for _, v := range key.GetVersions() {
-		if v.GetNumber() == version {
+		switch {
+		case v.GetNumber() != version:
+		case !asCertificate:
 			return pem.Encode(sess.Stdout, &pem.Block{Type: "PUBLIC KEY", Bytes: v.GetPublicKey()})
+		case v.GetCertificatePem() == "":
+			return failure.New("give it one with: warder firmware certify", "version %d of the key has no certificate", version)
+		default:
+			return sess.Show(v, func(t *output.Table) { t.AppendPEM(v.GetCertificatePem()) })
 		}
 	}
 	return failure.New("list the versions with: warder key show", "key %s has no version %d", output.FullName(key.GetNamespace(), key.GetName()), version)
@@ -168,8 +149,8 @@ func newKeySignCmd(sess *session.Session) *cobra.Command {
 		Short: "Sign a file or a digest; prints the signature in base64, or writes it raw with --out",
 		Long: `Sign a file (- for stdin) or a digest.
 
-With ecdsa-p256-sha256 the file may have any size. Only its SHA-256 leaves this machine, and the signature is ASN.1 DER, as
-"openssl dgst -sha256 -verify" expects it. With ed25519 the file itself is sent, at most 64 KiB.`,
+With ECDSA and RSA the file may have any size. Only its digest leaves this machine, and the signature has the form that
+"openssl dgst -verify" expects. With ed25519 the file itself is sent, at most 64 KiB.`,
 		Example: "  warder key sign plant/meter-7 reading.json --out reading.sig",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request, err := buildSignRequest(sess, algorithm, digest, args[1:])
@@ -189,9 +170,9 @@ With ecdsa-p256-sha256 the file may have any size. Only its SHA-256 leaves this 
 			})
 		},
 	}
-	cmd.Flags().StringVar(&digest, "digest", "", "the SHA-256 digest in hex, instead of a file")
+	cmd.Flags().StringVar(&digest, "digest", "", "the digest in hex, instead of a file")
 	cmd.Flags().StringVar(&out, "out", "", "file to write the raw signature to")
-	cmd.Flags().StringVar(&algorithm, "algorithm", "ecdsa-p256-sha256", "the key's algorithm: ecdsa-p256-sha256 or ed25519")
+	cmd.Flags().StringVar(&algorithm, "algorithm", "ecdsa-p256-sha256", "the key's algorithm, as for warder key create")
 	return cmd
 }
 
@@ -201,13 +182,15 @@ func buildSignRequest(sess *session.Session, algorithm, digest string, files []s
 		return nil, err
 	}
 	request := &warderv1.SignWithKeyRequest{Algorithm: parsed}
+	scheme, _ := signing.ByName(output.Enum(parsed))
+	hashKind := cmp.Or(scheme.Hash, crypto.SHA256)
 	if (digest == "") == (len(files) == 0) {
 		return nil, failure.New("give one of them, and not both", "give either a file or --digest")
 	}
 	if digest != "" {
 		sum, err := hex.DecodeString(strings.TrimSpace(digest))
-		if err != nil || len(sum) != sha256.Size {
-			return nil, failure.New("make it with: sha256sum FILE", "--digest is not 64 hexadecimal digits")
+		if err != nil || len(sum) != hashKind.Size() {
+			return nil, failure.New(fmt.Sprintf("make it with: sha%dsum FILE", 8*hashKind.Size()), "--digest is not %d hexadecimal digits", 2*hashKind.Size())
 		}
 		request.Input = &warderv1.SignWithKeyRequest_Digest{Digest: sum}
 		return request, nil
@@ -217,7 +200,7 @@ func buildSignRequest(sess *session.Session, algorithm, digest string, files []s
 		request.Input = &warderv1.SignWithKeyRequest_Message{Message: data}
 		return request, err
 	}
-	hash := sha256.New()
+	hash := hashKind.New()
 	err = sess.WithProgress(func(report output.ReportFunc) error {
 		return sess.Stream(sess.Context(), hash, "file to sign", files[0], func(done int64) {
 			report(&warderv1.Progress{Step: "hashing", Done: uint64(done >> 20), Unit: "MiB"})

@@ -4,14 +4,19 @@ import (
 	"cmp"
 	"crypto"
 	"crypto/x509"
+	"errors"
+	"io/fs"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
+	"warder/cli/internal/devicekey"
+	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
+	"warder/internal/usertext"
 )
 
 // CertificateFiles says where a command finds the certificate request, and where it writes the certificate.
@@ -19,6 +24,43 @@ type CertificateFiles struct {
 	CsrFile string // empty: generate a key, and write it to dir
 	Dir     string // empty: write no files
 	Context string // path of the context file; empty: context.yaml in dir
+	KeyURI  string // a key in a PKCS#11 token, instead of a new one
+	TPM     string // path of the TPM in which to generate the key
+}
+
+// TPMKey returns the TPM's key in the directory. If there is none, it generates one.
+func (f *CertificateFiles) TPMKey() (*devicekey.TPMKey, error) {
+	path := filepath.Join(f.Dir, "key.pem")
+	text, err := usertext.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		if text, err = devicekey.NewTPMKey(f.TPM); err == nil {
+			err = certfile.WriteNew(path, text, 0o600)
+		}
+	}
+	var key *devicekey.TPMKey
+	if err == nil {
+		key, err = devicekey.ParseTPMKey(f.TPM, text)
+	}
+	if err != nil {
+		return nil, failure.New("check that this user may use the TPM, and that --out has no other key", "%w", err)
+	}
+	return key, nil
+}
+
+// key returns the key for a new certificate, and its name in the context file.
+func (f *CertificateFiles) key() (key crypto.Signer, name string, err error) {
+	switch {
+	case f.KeyURI != "":
+		if key, err = devicekey.OpenURI(f.KeyURI); err != nil {
+			err = failure.New("check --key", "%w", err)
+		}
+		return key, f.KeyURI, err
+	case f.TPM != "":
+		key, err = f.TPMKey()
+	default:
+		key, err = certfile.LoadOrCreateKey(filepath.Join(f.Dir, "key.pem"))
+	}
+	return key, "key.pem", err
 }
 
 func (f *CertificateFiles) AddFlags(cmd *cobra.Command) {
@@ -30,7 +72,7 @@ func (f *CertificateFiles) AddFlags(cmd *cobra.Command) {
 // The CSR is nil if f names neither a CSR file nor a directory. issue also returns the settings for the context file.
 // keyName becomes the CSR's common name, which the server ignores.
 func (sess *Session) ObtainCertificate(f CertificateFiles, keyName string, issue func(csr []byte) (*warderv1.Certificate, settings.Context, error)) error {
-	certificatePath, caPath, keyPath := filepath.Join(f.Dir, "certificate.pem"), filepath.Join(f.Dir, "ca.pem"), filepath.Join(f.Dir, "key.pem")
+	certificatePath, caPath := filepath.Join(f.Dir, "certificate.pem"), filepath.Join(f.Dir, "ca.pem")
 	contextPath := cmp.Or(f.Context, filepath.Join(f.Dir, "context.yaml"))
 	if f.Dir != "" {
 		if err := certfile.CheckNotExist(certificatePath, caPath, contextPath); err != nil {
@@ -38,13 +80,14 @@ func (sess *Session) ObtainCertificate(f CertificateFiles, keyName string, issue
 		}
 	}
 	csr := &x509.CertificateRequest{}
+	var keyFile string
 	var err error
 	switch {
 	case f.CsrFile != "":
 		csr, err = sess.ReadCSR(f.CsrFile)
 	case f.Dir != "":
 		var key crypto.Signer
-		if key, err = certfile.LoadOrCreateKey(keyPath); err == nil {
+		if key, keyFile, err = f.key(); err == nil {
 			csr, err = certfile.CreateCSR(key, keyName)
 		}
 	}
@@ -64,7 +107,10 @@ func (sess *Session) ObtainCertificate(f CertificateFiles, keyName string, issue
 	if f.CsrFile != "" {
 		return nil // the key is elsewhere, so there is no context file that could name it
 	}
-	s.CA, s.Certificate, s.Key = "ca.pem", "certificate.pem", "key.pem"
+	s.CA, s.Certificate, s.Key = "ca.pem", "certificate.pem", keyFile
+	if s.TPM = f.TPM; s.TPM != "" {
+		s.TPM, _ = filepath.Abs(s.TPM) // the TPM was found at this path
+	}
 	return certfile.WriteNew(contextPath, s.YAML(), 0o600)
 }
 

@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"path/filepath"
 	"sync"
 
@@ -11,6 +12,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
+	"warder/cli/internal/devicekey"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
@@ -145,7 +147,7 @@ func (sess *Session) ConfigWithoutToken(s settings.Context) (client.Config, erro
 	if err := cmp.Or(certfile.CheckKeyPermissions(s.Key), sess.checkLoginNotExpired(s)); err != nil {
 		return config, err
 	}
-	config.Certificate = client.CertificateFiles(s.Certificate, s.Key)
+	config.Certificate = func(context.Context) (*tls.Certificate, error) { return devicekey.Pair(s.Certificate, s.Key, s.TPM) }
 	if _, err := config.Certificate(context.Background()); err != nil {
 		return config, failure.New("check certificate and key in the context file, or --certificate and --key-file", "certificate %s with key %s: %w", s.Certificate, s.Key, err)
 	}

@@ -1,8 +1,13 @@
 package session
 
 import (
+	"bytes"
 	"context"
 	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/pem"
 	"errors"
 	"os"
 	"os/exec"
@@ -10,9 +15,13 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/smallstep/pkcs7"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"warder/api/sessioncert"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
+	"warder/cli/internal/devicekey"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"
@@ -26,7 +35,7 @@ func (sess *Session) Renew(ctx context.Context, s settings.Context) (*warderv1.R
 	if err != nil {
 		return nil, failure.New("check the context file", "certificate: %w", err)
 	}
-	pair, err := certfile.ReadPair(path, s.Key)
+	pair, err := devicekey.Pair(path, s.Key, s.TPM)
 	if err != nil {
 		return nil, failure.New("check certificate and key in the context file", "certificate %s: %w", path, err)
 	}
@@ -49,6 +58,13 @@ func (sess *Session) Renew(ctx context.Context, s settings.Context) (*warderv1.R
 		return nil, err
 	}
 	defer c.Close()
+	if time.Now().After(pair.Leaf.NotAfter) && isFromDeviceCA(pair.Leaf) {
+		renewed, err := c.renewExpired(ctx, pair, csr.Raw)
+		if err != nil {
+			return nil, err
+		}
+		return &warderv1.RenewCertificateResponse{Certificate: renewed}, certfile.Replace(file, path, s.Key, s.TPM, renewed.GetChainPem())
+	}
 	reply, err := c.Identities.RenewCertificate(ctx, &warderv1.RenewCertificateRequest{Csr: csr.Raw})
 	if err != nil {
 		return nil, err
@@ -57,7 +73,33 @@ func (sess *Session) Renew(ctx context.Context, s settings.Context) (*warderv1.R
 	if err := certfile.UpdateCAFile(s.CA, []byte(reply.GetCertificate().GetCaCertificatePem())); err != nil {
 		sess.Noticef("CA file %s was not updated: %v; make its directory writable, or copy the file of another caller", s.CA, err)
 	}
-	return reply, certfile.Replace(file, path, s.Key, reply.GetCertificate().GetChainPem())
+	return reply, certfile.Replace(file, path, s.Key, s.TPM, reply.GetCertificate().GetChainPem())
+}
+
+// isFromDeviceCA reports whether a certificate has a subject. Those of the cluster's own CA have none.
+func isFromDeviceCA(certificate *x509.Certificate) bool { return len(certificate.Subject.Names) > 0 }
+
+// renewExpired renews a device's certificate over EST. Only there can a profile accept one that has expired.
+func (c *Client) renewExpired(ctx context.Context, old *tls.Certificate, csr []byte) (*warderv1.Certificate, error) {
+	answer, err := c.Fetch(ctx, "/.well-known/est/simplereenroll", base64.StdEncoding.AppendEncode(nil, csr))
+	if err != nil {
+		return nil, failure.Refusal("ask an operator for a new enrolment token", "renew the expired certificate: %w", err)
+	}
+	der, _ := base64.StdEncoding.AppendDecode(nil, answer) // the parser refuses what remains after an error
+	message, err := pkcs7.Parse(der)
+	if err != nil || len(message.Certificates) == 0 {
+		return nil, failure.New("report this as a bug of the server", "the answer has no certificate")
+	}
+	leaf := message.Certificates[0]
+	renewed := &warderv1.Certificate{Serial: leaf.SerialNumber.Text(16), NotBefore: timestamppb.New(leaf.NotBefore), NotAfter: timestamppb.New(leaf.NotAfter)}
+	chain := [][]byte{leaf.Raw}
+	if bytes.Equal(leaf.AuthorityKeyId, old.Leaf.AuthorityKeyId) {
+		chain = append(chain, old.Certificate[1:]...)
+	}
+	for _, der := range chain {
+		renewed.ChainPem += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+	}
+	return renewed, nil
 }
 
 const (

@@ -39,7 +39,7 @@ func (r *Renewer) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !time.Now().Before(own.NotAfter) && !r.AfterExpiry {
+		if !time.Now().Before(own.NotAfter) && !r.AfterExpiry && !isFromDeviceCA(own) { // a device's profile may still allow it
 			return failure.New("ask an operator to issue a new one: warder identity issue", "the certificate expired at %s", own.NotAfter.UTC().Format(time.RFC3339))
 		}
 		due := certfile.RenewalDueAt(own).Add(-time.Duration(early * float64(certfile.ValidityPeriod(own)/12)))

@@ -20,7 +20,8 @@ type Context struct {
 	TrustDomain string   `yaml:"trust_domain,omitempty"`
 	CA          string   `yaml:"ca"`
 	Certificate string   `yaml:"certificate,omitempty"`
-	Key         string   `yaml:"key,omitempty"`
+	Key         string   `yaml:"key,omitempty"` // a file, or a PKCS#11 URI
+	TPM         string   `yaml:"tpm,omitempty"` // the TPM that a TSS2 key file belongs to; default /dev/tpmrm0
 	Namespace   string   `yaml:"namespace,omitempty"`
 }
 
@@ -41,7 +42,7 @@ func Read(path string) (Context, error) {
 		return Context{}, err
 	}
 	for _, file := range []*string{&s.CA, &s.Certificate, &s.Key} {
-		if *file != "" && !filepath.IsAbs(*file) {
+		if *file != "" && !filepath.IsAbs(*file) && !strings.HasPrefix(*file, "pkcs11:") {
 			*file = filepath.Join(filepath.Dir(path), *file)
 		}
 	}

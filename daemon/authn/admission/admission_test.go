@@ -13,6 +13,7 @@ import (
 	"warder/daemon/seal"
 	"warder/hsm"
 	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
 )
 
 // TestTokensEndWithTheirCreator revokes an operator who has created tokens for a new device and a new node. Nobody can list these tokens,
@@ -44,7 +45,7 @@ func TestTokensEndWithTheirCreator(t *testing.T) {
 				t.Fatal(err)
 			}
 			creator := identity.Creator{Principal: alice.Principal, Epoch: alice.Epoch}
-			forDevice, _, err := enrolment.Create(t.Context(), creator, meter.Namespace, meter.Name, nil, time.Hour)
+			forDevice, _, err := enrolment.Create(t.Context(), creator, device.EnrolmentToken{Device: meter}, time.Hour, func(*kv.Tx) error { return nil })
 			if err != nil {
 				t.Fatal(err)
 			}

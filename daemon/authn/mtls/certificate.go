@@ -1,6 +1,7 @@
 package mtls
 
 import (
+	"context"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -28,6 +29,7 @@ type verifiedCertificate struct {
 	hash          [sha256.Size]byte // of the DER encoding (RFC 8705, section 3.1)
 	key           registry.KeyHash
 	roots         atomic.Pointer[x509.CertPool] // the CA certificates with which the chain was last verified
+	deviceIssuer  DeviceIssuer                  // nil unless a device CA has issued the certificate
 
 	session  *sessioncert.Info // nil for an ordinary certificate
 	cache    session.Cache
@@ -36,7 +38,7 @@ type verifiedCertificate struct {
 
 // verify checks the certificates of a handshake: a leaf for client authentication from one of the cluster's authorities, with one
 // URI that names a principal of the trust domain (X.509-SVID, sections 2 to 5).
-func (a *Authenticator) verify(state tls.ConnectionState, now time.Time) (*verifiedCertificate, error) {
+func (a *Authenticator) verify(ctx context.Context, state tls.ConnectionState, now time.Time) (*verifiedCertificate, error) {
 	chain := state.PeerCertificates
 	if len(chain) == 0 {
 		return nil, ErrNoCertificate
@@ -54,12 +56,30 @@ func (a *Authenticator) verify(state tls.ConnectionState, now time.Time) (*verif
 		return nil, err
 	}
 	if err := found.checkChain(a.cfg.Roots(), now); err != nil {
-		return nil, err
+		return found, a.verifyDevice(ctx, found, err)
 	}
 	found.session = sessioncert.Read(found.leaf)
 	var err error
 	found.principal, err = principalOf(found.leaf, a.cfg.TrustDomain)
 	return found, err
+}
+
+// verifyDevice checks a certificate that is not from the cluster's CA. It returns notOurs unless it is from a device CA.
+func (a *Authenticator) verifyDevice(ctx context.Context, found *verifiedCertificate, notOurs error) error {
+	device, err := principalOf(found.leaf, a.cfg.TrustDomain)
+	if err != nil || device.Kind != identity.Device || a.devices == nil {
+		return notOurs
+	}
+	switch issued, revoked, err := a.devices.Recognize(ctx, device, found.leaf); {
+	case err != nil:
+		return err
+	case !issued:
+		return notOurs
+	case revoked:
+		return ErrWrongKey
+	}
+	found.principal, found.deviceIssuer = device, a.devices
+	return nil
 }
 
 // checkValidityPeriod checks the validity period, which includes both ends (RFC 5280, section 4.1.2.5).
@@ -91,7 +111,7 @@ func (c *verifiedCertificate) checkChain(roots *x509.CertPool, now time.Time) er
 	return nil
 }
 
-// principalOf returns the principal that a verified certificate names (X.509-SVID, sections 2 and 4).
+// principalOf returns the principal that a certificate names (X.509-SVID, sections 2 and 4). It does not verify the certificate.
 func principalOf(leaf *x509.Certificate, trustDomain string) (identity.Principal, error) {
 	signs := leaf.KeyUsage&x509.KeyUsageDigitalSignature != 0 && leaf.KeyUsage&(x509.KeyUsageCertSign|x509.KeyUsageCRLSign) == 0
 	if leaf.IsCA || !signs || !slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageClientAuth) {

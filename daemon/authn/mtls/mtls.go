@@ -46,7 +46,21 @@ type Config struct {
 }
 
 // Authenticator verifies client certificates. It is safe for concurrent use.
-type Authenticator struct{ cfg Config }
+type Authenticator struct {
+	cfg     Config
+	devices DeviceIssuer // may be nil
+}
+
+// DeviceIssuer knows the certificates of the device CAs. It becomes the [access.Caller.Proof] of their holders.
+type DeviceIssuer interface {
+	// Recognize reports whether a device CA has issued the certificate to the device, and whether that certificate was revoked.
+	Recognize(ctx context.Context, device identity.Principal, leaf *x509.Certificate) (issued, revoked bool, err error)
+	// NoteContact is called for each request of any device.
+	NoteContact(device identity.Principal)
+}
+
+// AcceptDevicesOf makes the authenticator accept the certificates of device CAs. Call it before the first request.
+func (a *Authenticator) AcceptDevicesOf(issuer DeviceIssuer) { a.devices = issuer }
 
 // New returns an authenticator.
 func New(cfg Config) *Authenticator { return &Authenticator{cfg: cfg} }
@@ -101,7 +115,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	now, found := a.cfg.Clock(), connection.verified.Load()
 	if found == nil {
 		var err error
-		if found, err = a.verify(connection.state(), now); err != nil {
+		if found, err = a.verify(ctx, connection.state(), now); err != nil {
 			return access.Caller{}, err
 		}
 		connection.verified.Store(found)
@@ -109,7 +123,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	if err := found.checkValidityPeriod(now); err != nil {
 		return access.Caller{}, err
 	}
-	if roots := a.cfg.Roots(); roots != found.roots.Load() {
+	if roots := a.cfg.Roots(); roots != found.roots.Load() && found.deviceIssuer == nil {
 		if err := found.checkChain(roots, now); err != nil {
 			return access.Caller{}, err
 		}
@@ -127,6 +141,9 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	case !registered:
 		return access.Caller{}, ErrWrongKey
 	}
+	if found.principal.Kind == identity.Device && a.devices != nil {
+		a.devices.NoteContact(found.principal)
+	}
 	signIn := identity.SignIn{Method: identity.MethodCertificate}
 	if found.principal.Kind == identity.Operator && a.cfg.Sessions != nil { // only people have second factors
 		var err error
@@ -134,5 +151,5 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 			return access.Caller{}, err
 		}
 	}
-	return access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash, SignIn: signIn}, nil
+	return access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash, SignIn: signIn, Proof: found.deviceIssuer}, nil
 }

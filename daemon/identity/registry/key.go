@@ -20,6 +20,8 @@ type Key struct {
 	Estimated bool `json:"estimated,omitempty"`
 	// Authority is the generation of the CA that issued the certificate.
 	Authority uint64 `json:"authority,omitempty"`
+	// DeviceCA means that a device CA issued the certificate, so that a rotation of the cluster's CA does not concern it.
+	DeviceCA bool `json:"device_ca,omitempty"`
 	// Public is the key's SubjectPublicKeyInfo in base64. It verifies OAuth client assertions, which come without a certificate.
 	Public string `json:"public,omitempty"`
 }
@@ -28,9 +30,9 @@ type Key struct {
 // Otherwise a caller that renews in a loop could delay its own revocation, because each write would conflict with it.
 const expiryPrecision = time.Minute
 
-// bindKey adds a key, or updates its dates if it is already bound, and reports whether anything changed. It removes keys whose
+// BindKey adds a key, or updates its dates if it is already bound, and reports whether anything changed. It removes keys whose
 // certificates have all expired. Otherwise an identity that uses a new key for each renewal would reach MaxKeys.
-func (i *Identity) bindKey(key Key, now time.Time) bool {
+func (i *Identity) BindKey(key Key, now time.Time) bool {
 	at := slices.IndexFunc(i.Keys, func(k Key) bool { return k.Hash == key.Hash })
 	if at >= 0 && !i.Keys[at].Estimated && key.Ends.Sub(i.Keys[at].Ends) < expiryPrecision {
 		newerAuthority := key.Authority > i.Keys[at].Authority
@@ -88,7 +90,7 @@ type Recovery struct {
 // Recover returns ErrDisabled.
 func (r *Registry) RecoverOperator(ctx context.Context, p identity.Principal, groups []identity.Name, bound Key, node string) (Identity, error) {
 	err := r.db.Update(ctx, func(tx *kv.Tx) error {
-		found, err := getTx(tx, p)
+		found, err := GetTx(tx, p)
 		switch {
 		case errors.Is(err, ErrNotFound):
 			found, err = r.CreateTx(tx, p, groups, bound)
@@ -98,7 +100,7 @@ func (r *Registry) RecoverOperator(ctx context.Context, p identity.Principal, gr
 		if err != nil {
 			return err
 		}
-		found.bindKey(bound, r.clock())
+		found.BindKey(bound, r.clock())
 		found.Recovered = &Recovery{At: r.clock().UTC(), Node: node}
 		return put(tx, found)
 	})

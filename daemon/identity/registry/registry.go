@@ -92,6 +92,12 @@ func (i Identity) HasKey(key KeyHash) bool {
 // because the change would remove the last administrator.
 type ChangeGuard func(tx *kv.Tx, p identity.Principal, change func() error) error
 
+// Observer keeps other records in step with an identity that was revoked, disabled or enabled. It runs as part of that change.
+type Observer func(tx *kv.Tx, before, after Identity) error
+
+// Observe adds an observer. Call it before the first request.
+func (r *Registry) Observe(observer Observer) { r.observers = append(r.observers, observer) }
+
 // Registry stores all registered identities. It is safe for concurrent use.
 type Registry struct {
 	// View has the identities in memory. While it is empty, for example because the node is sealed, the node authenticates nobody.
@@ -100,6 +106,8 @@ type Registry struct {
 	db    *kv.DB
 	clock func() time.Time
 	guard ChangeGuard
+
+	observers []Observer
 }
 
 // New returns the registry that is stored in db. It is empty until Run, Reload or a change has loaded it. A nil guard allows
@@ -198,7 +206,7 @@ func (r *Registry) SetGroups(ctx context.Context, p identity.Principal, groups [
 
 // CheckCreatorTx returns ErrEpoch if the creator of a token was revoked or disabled after creating the token.
 func CheckCreatorTx(tx *kv.Tx, creator identity.Creator) error {
-	found, err := getTx(tx, creator.Principal)
+	found, err := GetTx(tx, creator.Principal)
 	if err == nil && found.Epoch != creator.Epoch {
 		err = ErrEpoch
 	}
@@ -209,13 +217,13 @@ func CheckCreatorTx(tx *kv.Tx, creator identity.Creator) error {
 // the epoch has changed since, Bind returns ErrEpoch, so that a certificate issued during a revocation is useless.
 func (r *Registry) BindKey(ctx context.Context, p identity.Principal, epoch uint64, bound Key) (Identity, error) {
 	err := r.db.Update(ctx, func(tx *kv.Tx) error {
-		found, err := getTx(tx, p)
+		found, err := GetTx(tx, p)
 		switch {
 		case err != nil:
 			return err
 		case found.Epoch != epoch:
 			return ErrEpoch
-		case !found.bindKey(bound, r.clock()):
+		case !found.BindKey(bound, r.clock()):
 			return nil
 		}
 		return put(tx, found)
@@ -229,32 +237,46 @@ func (r *Registry) SetState(ctx context.Context, p identity.Principal, state Sta
 	if state != Enabled && state != Disabled {
 		return Identity{}, ErrState
 	}
-	return r.change(ctx, p, func(i *Identity) {
-		if state == Disabled && i.State != Disabled {
-			i.Epoch++
-		}
-		i.State = state
-	})
+	return r.change(ctx, p, func(i *Identity) { i.SetState(state) })
+}
+
+// SetState is [Registry.SetState] for [Registry.ChangeTx].
+func (i *Identity) SetState(state State) {
+	if state == Disabled && i.State != Disabled {
+		i.Epoch++
+	}
+	i.State = state
 }
 
 // Revoke invalidates all tokens and certificates of an identity: it starts a new epoch and removes all bound keys.
 func (r *Registry) Revoke(ctx context.Context, p identity.Principal) (Identity, error) {
-	return r.change(ctx, p, func(i *Identity) { i.Epoch, i.Keys, i.LastSignIn = i.Epoch+1, nil, nil })
+	return r.change(ctx, p, (*Identity).Revoke)
 }
 
-// change modifies an identity and stores it, if the guard allows the change.
+// Revoke is [Registry.Revoke] for [Registry.ChangeTx].
+func (i *Identity) Revoke() { i.Epoch, i.Keys, i.LastSignIn = i.Epoch+1, nil, nil }
+
 func (r *Registry) change(ctx context.Context, p identity.Principal, change func(*Identity)) (Identity, error) {
-	err := r.db.Update(ctx, func(tx *kv.Tx) error {
-		return r.guard(tx, p, func() error {
-			found, err := getTx(tx, p)
-			if err != nil {
-				return err
+	return r.reloadAfterUpdate(ctx, p, r.db.Update(ctx, func(tx *kv.Tx) error { return r.ChangeTx(tx, p, change) }))
+}
+
+// ChangeTx modifies an identity and stores it, if the guard allows the change.
+func (r *Registry) ChangeTx(tx *kv.Tx, p identity.Principal, change func(*Identity)) error {
+	return r.guard(tx, p, func() error {
+		before, err := GetTx(tx, p)
+		if err != nil {
+			return err
+		}
+		after := before
+		if change(&after); after.Epoch != before.Epoch || after.State != before.State {
+			for _, observe := range r.observers {
+				if err := observe(tx, before, after); err != nil {
+					return err
+				}
 			}
-			change(&found)
-			return put(tx, found)
-		})
+		}
+		return put(tx, after)
 	})
-	return r.reloadAfterUpdate(ctx, p, err)
 }
 
 // reloadAfterUpdate returns the changed identity, or err if the change failed. It first reloads the registry, so that Lookup shows the
@@ -269,8 +291,8 @@ func (r *Registry) reloadAfterUpdate(ctx context.Context, p identity.Principal, 
 	return r.Get(p)
 }
 
-// getTx reads an identity as part of a transaction.
-func getTx(tx *kv.Tx, p identity.Principal) (Identity, error) {
+// GetTx reads an identity as part of a transaction.
+func GetTx(tx *kv.Tx, p identity.Principal) (Identity, error) {
 	text, revision, err := tx.Get(recordKey(p))
 	if errors.Is(err, kv.ErrNotFound) {
 		return Identity{}, fmt.Errorf("%w: %s", ErrNotFound, p)

@@ -13,7 +13,7 @@ const signInWriteInterval = time.Hour
 
 // EnabledTx reads an identity as part of a transaction. It returns ErrEpoch if the identity is disabled.
 func EnabledTx(tx *kv.Tx, p identity.Principal) (Identity, error) {
-	found, err := getTx(tx, p)
+	found, err := GetTx(tx, p)
 	if err == nil && found.State != Enabled {
 		return Identity{}, ErrEpoch
 	}

@@ -41,6 +41,9 @@ const (
 	// DeviceServiceEnrolDeviceProcedure is the fully-qualified name of the DeviceService's EnrolDevice
 	// RPC.
 	DeviceServiceEnrolDeviceProcedure = "/warder.v1.DeviceService/EnrolDevice"
+	// DeviceServiceChallengeTPMProcedure is the fully-qualified name of the DeviceService's
+	// ChallengeTPM RPC.
+	DeviceServiceChallengeTPMProcedure = "/warder.v1.DeviceService/ChallengeTPM"
 	// DeviceServiceRenewDeviceProcedure is the fully-qualified name of the DeviceService's RenewDevice
 	// RPC.
 	DeviceServiceRenewDeviceProcedure = "/warder.v1.DeviceService/RenewDevice"
@@ -52,7 +55,10 @@ type DeviceServiceClient interface {
 	CreateEnrolmentToken(context.Context, *v1.CreateEnrolmentTokenRequest) (*v1.CreateEnrolmentTokenResponse, error)
 	// EnrolDevice registers the calling device and issues its certificate. The device has no certificate yet, so the
 	// enrolment token authenticates it; the signature of its certificate request proves that it holds the key.
+	// A repeated request with the same token and key gets the same answer.
 	EnrolDevice(context.Context, *v1.EnrolDeviceRequest) (*v1.EnrolDeviceResponse, error)
+	// ChallengeTPM returns a credential that only the TPM with the given keys can activate. It leaves the enrolment token valid.
+	ChallengeTPM(context.Context, *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error)
 	// RenewDevice is IdentityService.RenewCertificate for devices only. Use that method.
 	//
 	// Deprecated: do not use.
@@ -82,6 +88,13 @@ func NewDeviceServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(deviceServiceMethods.ByName("EnrolDevice")),
 			connect.WithClientOptions(opts...),
 		),
+		challengeTPM: connect.NewClient[v1.ChallengeTPMRequest, v1.ChallengeTPMResponse](
+			httpClient,
+			baseURL+DeviceServiceChallengeTPMProcedure,
+			connect.WithSchema(deviceServiceMethods.ByName("ChallengeTPM")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
 		renewDevice: connect.NewClient[v1.RenewDeviceRequest, v1.RenewDeviceResponse](
 			httpClient,
 			baseURL+DeviceServiceRenewDeviceProcedure,
@@ -95,6 +108,7 @@ func NewDeviceServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 type deviceServiceClient struct {
 	createEnrolmentToken *connect.Client[v1.CreateEnrolmentTokenRequest, v1.CreateEnrolmentTokenResponse]
 	enrolDevice          *connect.Client[v1.EnrolDeviceRequest, v1.EnrolDeviceResponse]
+	challengeTPM         *connect.Client[v1.ChallengeTPMRequest, v1.ChallengeTPMResponse]
 	renewDevice          *connect.Client[v1.RenewDeviceRequest, v1.RenewDeviceResponse]
 }
 
@@ -110,6 +124,15 @@ func (c *deviceServiceClient) CreateEnrolmentToken(ctx context.Context, req *v1.
 // EnrolDevice calls warder.v1.DeviceService.EnrolDevice.
 func (c *deviceServiceClient) EnrolDevice(ctx context.Context, req *v1.EnrolDeviceRequest) (*v1.EnrolDeviceResponse, error) {
 	response, err := c.enrolDevice.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ChallengeTPM calls warder.v1.DeviceService.ChallengeTPM.
+func (c *deviceServiceClient) ChallengeTPM(ctx context.Context, req *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error) {
+	response, err := c.challengeTPM.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -133,7 +156,10 @@ type DeviceServiceHandler interface {
 	CreateEnrolmentToken(context.Context, *v1.CreateEnrolmentTokenRequest) (*v1.CreateEnrolmentTokenResponse, error)
 	// EnrolDevice registers the calling device and issues its certificate. The device has no certificate yet, so the
 	// enrolment token authenticates it; the signature of its certificate request proves that it holds the key.
+	// A repeated request with the same token and key gets the same answer.
 	EnrolDevice(context.Context, *v1.EnrolDeviceRequest) (*v1.EnrolDeviceResponse, error)
+	// ChallengeTPM returns a credential that only the TPM with the given keys can activate. It leaves the enrolment token valid.
+	ChallengeTPM(context.Context, *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error)
 	// RenewDevice is IdentityService.RenewCertificate for devices only. Use that method.
 	//
 	// Deprecated: do not use.
@@ -159,6 +185,13 @@ func NewDeviceServiceHandler(svc DeviceServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(deviceServiceMethods.ByName("EnrolDevice")),
 		connect.WithHandlerOptions(opts...),
 	)
+	deviceServiceChallengeTPMHandler := connect.NewUnaryHandlerSimple(
+		DeviceServiceChallengeTPMProcedure,
+		svc.ChallengeTPM,
+		connect.WithSchema(deviceServiceMethods.ByName("ChallengeTPM")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
 	deviceServiceRenewDeviceHandler := connect.NewUnaryHandlerSimple(
 		DeviceServiceRenewDeviceProcedure,
 		svc.RenewDevice,
@@ -171,6 +204,8 @@ func NewDeviceServiceHandler(svc DeviceServiceHandler, opts ...connect.HandlerOp
 			deviceServiceCreateEnrolmentTokenHandler.ServeHTTP(w, r)
 		case DeviceServiceEnrolDeviceProcedure:
 			deviceServiceEnrolDeviceHandler.ServeHTTP(w, r)
+		case DeviceServiceChallengeTPMProcedure:
+			deviceServiceChallengeTPMHandler.ServeHTTP(w, r)
 		case DeviceServiceRenewDeviceProcedure:
 			deviceServiceRenewDeviceHandler.ServeHTTP(w, r)
 		default:
@@ -188,6 +223,10 @@ func (UnimplementedDeviceServiceHandler) CreateEnrolmentToken(context.Context, *
 
 func (UnimplementedDeviceServiceHandler) EnrolDevice(context.Context, *v1.EnrolDeviceRequest) (*v1.EnrolDeviceResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceService.EnrolDevice is not implemented"))
+}
+
+func (UnimplementedDeviceServiceHandler) ChallengeTPM(context.Context, *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceService.ChallengeTPM is not implemented"))
 }
 
 func (UnimplementedDeviceServiceHandler) RenewDevice(context.Context, *v1.RenewDeviceRequest) (*v1.RenewDeviceResponse, error) {

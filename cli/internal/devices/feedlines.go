@@ -1,0 +1,184 @@
+package devices
+
+import (
+	"bufio"
+	"cmp"
+	"crypto"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/gofrs/flock"
+	"github.com/spf13/cobra"
+
+	"warder/api/feed"
+	"warder/cli/internal/certfile"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// fileOrStdin returns a command's optional argument.
+func fileOrStdin(args []string) string { return append(args, "-")[0] }
+
+func newFeedSignCmd(sess *session.Session) *cobra.Command {
+	var path string
+	cmd := &cobra.Command{
+		Use: "sign [FILE]", Short: "Sign each line of a file or of stdin as a reading; needs no network",
+		Long: `Sign each line that is not empty, and print the feed. A line can have 64 KiB of UTF-8.
+
+The readings are numbered across runs and tokens. The last number is in a file beside the token's, with .position added to its name.
+The command notices a new token by itself.`,
+		Example: "  read-meter | warder feed sign --token-file feed.json | mosquitto_pub -l -t meters/7",
+		RunE:    func(_ *cobra.Command, args []string) error { return signFeed(sess, path, fileOrStdin(args)) },
+	}
+	cmd.Flags().StringVar(&path, "token-file", "", `the file from "warder feed token"`)
+	_ = cmd.MarkFlagRequired("token-file") // the flag exists
+	return cmd
+}
+
+func signFeed(sess *session.Session, tokenPath, source string) error {
+	positionPath, token := tokenPath+".position", changedFile{path: tokenPath}
+	if _, err := loadSigner(tokenPath, feed.Position{}); err != nil { // before the first reading, which may come much later
+		return err
+	}
+	lock := flock.New(tokenPath + ".lock")
+	if locked, err := lock.TryLock(); !locked {
+		return failure.New("give each feed a token file of its own, in a writable directory", "%w", cmp.Or(err, errors.New("another command signs with "+tokenPath)))
+	}
+	defer lock.Close()
+	var position feed.Position
+	if text, err := os.ReadFile(positionPath); !errors.Is(err, fs.ErrNotExist) && cmp.Or(err, json.Unmarshal(text, &position)) != nil {
+		return failure.New("delete the file to start a new stream", "cannot read %s", positionPath)
+	}
+	var signer *feed.Signer
+	return sess.EachLines(sess.Context(), "readings", source, feed.MaxData, func(lines []input.Line) (err error) {
+		if token.hasChanged() {
+			if signer, err = loadSigner(tokenPath, position); err != nil {
+				return err
+			}
+		}
+		var out []byte
+		for _, line := range lines {
+			if out, err = signer.Append(out, string(line.Text), time.Now()); err != nil {
+				err = failure.Refusal("check the reading and the clock, or get a new token: warder feed token", "line %d: %w", line.Number, err)
+				break
+			}
+		}
+		position = signer.Position
+		text, _ := json.Marshal(position) // cannot fail for these types
+		if err := certfile.WriteShared(positionPath, text, 0o600); err != nil {
+			return failure.New("check the disk", "store the position: %w", err)
+		}
+		_, writeErr := sess.Stdout.Write(out)
+		return cmp.Or(err, writeErr)
+	})
+}
+
+func loadSigner(path string, at feed.Position) (signer *feed.Signer, err error) {
+	file, err := readTokenFile(path)
+	if err == nil {
+		block, _ := pem.Decode([]byte(file.Key))
+		parsed, _ := x509.ParsePKCS8PrivateKey(cmp.Or(block, &pem.Block{}).Bytes)
+		if key, ok := parsed.(crypto.Signer); ok {
+			signer, err = feed.NewSigner(file.Token, key, at)
+		} else {
+			err = errors.New("it has no private key")
+		}
+	}
+	if err != nil {
+		return nil, failure.New("get a token with: warder feed token --out "+path, "--token-file: %w", err)
+	}
+	return signer, certfile.CheckKeyPermissions(path)
+}
+
+func newFeedVerifyCmd(sess *session.Session) *cobra.Command {
+	var o feed.Options
+	var trust changedFile
+	cmd := &cobra.Command{
+		Use: "verify [FILE]", Short: "Verify a feed from a file or from stdin, and print its valid readings; needs no network",
+		Long: `Print the valid readings of a feed. Report the other lines on stderr: wrong signatures, tokens and purposes, revoked tokens, and repeated
+or stale readings. Also report gaps. If there was a problem or no reading, the exit code is 2.
+
+The command notices a new trust file by itself. With --format json, each reading is one line of JSON.`,
+		Example: "  mosquitto_sub -t 'meters/#' | warder feed verify --trust trust.json",
+		PreRunE: func(*cobra.Command, []string) error {
+			if o.MaxAge < 0 || o.MaxTrustAge < 0 {
+				return failure.New("give a duration, or 0 for any age", "an age cannot be negative")
+			}
+			o.MaxAge, o.MaxTrustAge = cmp.Or(o.MaxAge, feed.Forever), cmp.Or(o.MaxTrustAge, feed.Forever)
+			return input.CheckOneOf("--purpose", o.Purpose, "telemetry", "firmware", "order")
+		},
+		RunE: func(_ *cobra.Command, args []string) error { return verifyFeed(sess, &trust, o, fileOrStdin(args)) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&trust.path, "trust", "", `the file from "warder feed trust"`)
+	f.StringVar(&o.Purpose, "purpose", "telemetry", "what the tokens must be for")
+	f.StringArrayVar(&o.Subjects, "from", nil, "accept only this signer, such as device:plant/meter-7; may be repeated")
+	command.DurationVar(f, &o.MaxAge, "max-age", 5*time.Minute, "a reading that is older is stale; 0 accepts any age, for an archive")
+	command.DurationVar(f, &o.MaxTrustAge, "max-trust-age", output.Day, "refuse everything if the trust is older; 0 accepts any age")
+	f.BoolVar(&o.FromStart, "from-start", false, "report a gap if a stream does not begin with its first reading")
+	_ = cmd.MarkFlagRequired("trust") // the flag exists
+	return cmd
+}
+
+// maxTrust is the largest trust file. It has about 20 bytes for each revocation.
+const maxTrust = 64 << 20
+
+func readTrust(sess *session.Session, path string) (*feed.Trust, error) {
+	text, err := sess.ReadLongText("--trust", path, maxTrust)
+	if err != nil {
+		return nil, err
+	}
+	trust, err := feed.ParseTrust(text)
+	if err != nil {
+		return nil, failure.New("fetch it with: warder feed trust --out FILE", "--trust %s: %w", path, err)
+	}
+	return trust, nil
+}
+
+func verifyFeed(sess *session.Session, file *changedFile, o feed.Options, source string) error {
+	file.hasChanged()
+	trust, err := readTrust(sess, file.path)
+	if err != nil {
+		return err
+	}
+	verifier, out := feed.NewVerifier(trust, o), bufio.NewWriter(sess.Stdout)
+	valid, problems := 0, 0
+	err = sess.EachLines(sess.Context(), "feed", source, feed.MaxLine, func(lines []input.Line) error {
+		if file.hasChanged() {
+			if trust, err := readTrust(sess, file.path); err != nil {
+				sess.Noticef("the earlier trust stays in use: %v", err)
+			} else {
+				verifier.SetTrust(trust)
+			}
+		}
+		for _, line := range lines {
+			reading, err := verifier.Verify(line.Text)
+			if err != nil {
+				problems++
+				sess.Noticef("line %d: %v", line.Number, err)
+			}
+			if reading == nil {
+				continue
+			}
+			if valid++; sess.JSON() {
+				_ = json.NewEncoder(out).Encode(reading) // Flush returns the error
+			} else {
+				fmt.Fprintf(out, "%s %d %s %s\n", reading.Subject, reading.Sequence, reading.Time.Format(time.RFC3339), output.Safe(reading.Data))
+			}
+		}
+		return out.Flush()
+	})
+	if err == nil && (problems > 0 || valid == 0) {
+		return failure.Refusal("trust only the readings that were printed", "valid readings: %d, problems: %d", valid, problems)
+	}
+	return err
+}

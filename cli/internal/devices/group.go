@@ -1,0 +1,36 @@
+// Package devices is the group of commands for devices: their certificates, their inventory, their signed readings and their firmware.
+package devices
+
+import (
+	"github.com/spf13/cobra"
+
+	"warder/cli/internal/command"
+	"warder/cli/internal/session"
+)
+
+// Group returns the commands of this package.
+func Group(sess *session.Session) command.Group {
+	return command.NewGroup("Devices", "enrol devices, verify their readings, and sign their firmware",
+		newDeviceCmd(sess),
+		newFeedCmd(sess),
+		newFirmwareCmd(sess),
+	)
+}
+
+func newDeviceCmd(sess *session.Session) *cobra.Command {
+	return command.Parent("device", "Give devices their certificates, and keep their inventory",
+		newCACmd(sess),
+		newProfileCmd(sess),
+		newDeviceImportCmd(sess),
+		newDeviceListCmd(sess),
+		newDeviceShowCmd(sess),
+		newDeviceTokenCmd(sess),
+		newDeviceSuspendCmd(sess),
+		newDeviceResumeCmd(sess),
+		newDeviceRevokeCmd(sess),
+		newDeviceReplaceCmd(sess),
+		command.Uses(session.AnonymousFlags, newDeviceEnrolCmd(sess)),
+		command.Uses(session.AnonymousFlags, newDeviceTimeCmd(sess)),
+		newDeviceRenewCmd(sess),
+	)
+}

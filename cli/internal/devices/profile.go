@@ -1,0 +1,143 @@
+package devices
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+func newProfileCmd(sess *session.Session) *cobra.Command {
+	return command.Parent("profile", "Set who may enrol, and what a device's certificate contains",
+		newProfilePutCmd(sess), newProfileListCmd(sess), newProfileShowCmd(sess), newProfileDeleteCmd(sess))
+}
+
+// nameIn returns the name in a flag that is NAME or NAMESPACE/NAME. It refuses another namespace.
+func nameIn(namespace, flag, text string) (string, error) {
+	given, name := input.SplitName(text, namespace)
+	if given != namespace {
+		return "", failure.New("devices, profiles and CAs work together only within a namespace", "%s %s is not in the namespace %s", flag, text, namespace)
+	}
+	return name, nil
+}
+
+func newProfilePutCmd(sess *session.Session) *cobra.Command {
+	p := &warderv1.DeviceProfile{}
+	var manufacturers, tpmMakers []string
+	var lifetime, grace time.Duration
+	cmd := &cobra.Command{
+		Use: "put NAME", Short: "Create a profile, or replace all its settings",
+		Long: `Create a profile, or replace all its settings. Devices get a change when they renew. Only the key comes from a device's request.
+
+The subject can contain {name}, {namespace}, {id} and {model}, from the inventory. A DNS name can contain the first two.`,
+		Example: "  warder device profile put plant/meters --issuer devices --subject 'CN={name},O=Acme'",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
+			p.Namespace, p.Name, p.Lifetime, p.RenewAfterExpiry = namespace, name, durationpb.New(lifetime), durationpb.New(grace)
+			if p.Ca, err = nameIn(namespace, "--issuer", p.GetCa()); err != nil {
+				return err
+			}
+			if p.ManufacturersPem, err = c.ReadCertificates(manufacturers...); err != nil {
+				return err
+			}
+			if p.TpmMakersPem, err = c.ReadCertificates(tpmMakers...); err != nil {
+				return err
+			}
+			reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p})
+			return c.ShowResponse(reply, err, func(t *output.Table) { addProfileRows(t, reply.GetProfile()) })
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&p.Ca, "issuer", "", "the device CA that signs")
+	f.StringVar(&p.Subject, "subject", "CN={name}", "the device's name in its certificate")
+	f.StringSliceVar(&p.DnsNames, "dns", nil, "DNS name in the certificate; may be repeated")
+	f.BoolVar(&p.Server, "server", false, "the certificate is for TLS servers too, and not only for clients")
+	command.DurationVar(f, &lifetime, "lifetime", 365*output.Day, "of a certificate")
+	command.DurationVar(f, &grace, "renew-after-expiry", 0, "how long a device can still renew its latest certificate after that has expired")
+	f.StringSliceVar(&p.Groups, "group", nil, "group that each device joins, for use in policies; may be repeated")
+	f.StringArrayVar(&manufacturers, "manufacturer", nil, "file with a CA whose certificates let a device enrol without a token; may be repeated")
+	f.BoolVar(&p.ListedOnly, "listed-only", false, "with --manufacturer: admit only devices that the inventory lists with this profile")
+	f.StringArrayVar(&tpmMakers, "tpm-maker", nil, "file with a CA of TPMs; the device's key must be in such a TPM; may be repeated")
+	f.StringVar(&p.CrlUrl, "crl-url", "", "address of the revocation list, for the certificates")
+	_ = cmd.MarkFlagRequired("issuer") // the flag exists
+	return cmd
+}
+
+func addProfileRows(t *output.Table, p *warderv1.DeviceProfile) {
+	t.Row("profile", output.FullName(p.GetNamespace(), p.GetName()))
+	t.Row("issuer", p.GetCa())
+	t.Row("subject", p.GetSubject())
+	t.Rows("DNS name", p.GetDnsNames())
+	t.Row("for servers", output.YesNo(p.GetServer()))
+	t.Row("lifetime", output.Duration(p.GetLifetime().AsDuration()))
+	if grace := p.GetRenewAfterExpiry().AsDuration(); grace > 0 {
+		t.Row("renew after expiry", output.Duration(grace))
+	}
+	t.RowIfSet("groups", strings.Join(p.GetGroups(), " "))
+	if t.Rows("manufacturer", subjects(p.GetManufacturersPem())); p.GetManufacturersPem() != "" {
+		t.Row("listed only", output.YesNo(p.GetListedOnly()))
+	}
+	t.Rows("TPM maker", subjects(p.GetTpmMakersPem()))
+	t.RowIfSet("CRL URL", p.GetCrlUrl())
+	t.Row("EST path", "/.well-known/est/"+p.GetNamespace()+"."+p.GetName())
+}
+
+func subjects(text string) (all []string) {
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
+			all = append(all, certificate.Subject.String())
+		}
+	}
+	return all
+}
+
+func newProfileListCmd(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List the namespace's profiles",
+		Example: "  warder device profile list --namespace plant",
+		RunE: sess.Call(func(c *session.Client) error {
+			reply, err := listCAs(c, c.Settings.Namespace)
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				t.Row("PROFILE", "ISSUER", "SUBJECT", "LIFETIME")
+				for _, p := range reply.GetProfiles() {
+					t.Row(output.FullName(p.GetNamespace(), p.GetName()), p.GetCa(), p.GetSubject(), output.Duration(p.GetLifetime().AsDuration()))
+				}
+			})
+		}),
+	}
+}
+
+func newProfileShowCmd(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: "show NAME", Short: "Show a profile",
+		Example: "  warder device profile show plant/meters",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			reply, err := listCAs(c, namespace)
+			if err != nil {
+				return err
+			}
+			profile, err := findByName(reply.GetProfiles(), "profile", name)
+			return c.ShowResponse(profile, err, func(t *output.Table) { addProfileRows(t, profile) })
+		}),
+	}
+}
+
+func newProfileDeleteCmd(sess *session.Session) *cobra.Command {
+	return sess.WithConfirmation(&cobra.Command{
+		Use: "delete NAME", Short: "Delete a profile that only revoked devices have",
+		Example: "  warder device profile delete plant/prototypes",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			reply, err := caService(c).DeleteDeviceProfile(c.Context(), &warderv1.DeleteDeviceProfileRequest{Namespace: namespace, Name: name})
+			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("deleted", output.FullName(namespace, name)) })
+		}),
+	}, "delete the profile %s")
+}

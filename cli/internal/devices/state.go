@@ -1,0 +1,174 @@
+package devices
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+const (
+	pending   = warderv1.DeviceState_DEVICE_STATE_PENDING
+	active    = warderv1.DeviceState_DEVICE_STATE_ACTIVE
+	expired   = warderv1.DeviceState_DEVICE_STATE_EXPIRED
+	suspended = warderv1.DeviceState_DEVICE_STATE_SUSPENDED
+	revoked   = warderv1.DeviceState_DEVICE_STATE_REVOKED
+)
+
+// tokenOptions are the flags about an enrolment token.
+type tokenOptions struct {
+	ttl     time.Duration
+	groups  []string
+	profile string
+	reEnrol bool
+}
+
+func (o tokenOptions) create(c *session.Client, d *warderv1.Device) (*warderv1.CreateEnrolmentTokenResponse, error) {
+	profile, err := nameIn(d.GetNamespace(), "--profile", o.profile)
+	if err != nil {
+		return nil, err
+	}
+	return c.Devices.CreateEnrolmentToken(c.Context(), &warderv1.CreateEnrolmentTokenRequest{
+		Namespace: d.GetNamespace(), Name: d.GetName(), Ttl: durationpb.New(o.ttl), Groups: o.groups, Profile: profile, ReEnrol: o.reEnrol,
+	})
+}
+
+func newDeviceTokenCmd(sess *session.Session) *cobra.Command {
+	var o tokenOptions
+	var selected labels
+	cmd := &cobra.Command{
+		Use: "token [NAME]", Short: "Create a single-use token with which one device can enrol",
+		Long: `Create a token for a new, expired or revoked device. With --label, create one for each such device that is pending or expired.
+
+The profile decides which device CA issues the certificate. Without any, the cluster's own CA does, and only Warder accepts the certificate.`,
+		Example: "  warder device token plant/meter-7 --profile meters --ttl 1h",
+		RunE: sess.Call(func(c *session.Client) error {
+			states := []warderv1.DeviceState{pending, expired}
+			if o.reEnrol {
+				states = append(states, active)
+			}
+			if c.Cmd.Flags().Changed("profile") && o.profile == "" {
+				return failure.New("name a profile, or leave the flag out", "--profile is empty")
+			}
+			devices, err := selected.selectDevices(c, states...)
+			if err != nil {
+				return err
+			}
+			if len(selected) == 0 {
+				reply, err := o.create(c, devices[0])
+				return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(reply.GetToken()) })
+			}
+			return forEach(c, devices, func(d *warderv1.Device, r *result) error {
+				reply, err := o.create(c, d)
+				r.Token = reply.GetToken()
+				return err
+			})
+		}),
+	}
+	selected.addFlag(cmd)
+	command.DurationVar(cmd.Flags(), &o.ttl, "ttl", time.Hour, "lifetime of the token, at most 30d")
+	cmd.Flags().StringSliceVar(&o.groups, "group", nil, "group to put the device into, for use in policies; may be repeated")
+	cmd.Flags().StringVar(&o.profile, "profile", "", "profile of the certificate (default: the device's in the inventory)")
+	cmd.Flags().BoolVar(&o.reEnrol, "re-enrol", false, "also for an active device; its certificates are revoked when the token is used")
+	return cmd
+}
+
+func setState(c *session.Client, d *warderv1.Device, state warderv1.DeviceState, id string, r *result) error {
+	reply, err := fleetService(c).SetDeviceState(c.Context(), &warderv1.SetDeviceStateRequest{Namespace: d.GetNamespace(), Name: d.GetName(), State: state, Id: id})
+	r.ID, r.State = cmp.Or(reply.GetDevice().GetId(), r.ID), output.Enum(reply.GetDevice().GetState())
+	return err
+}
+
+// withDevices completes a command that acts on one device, or on those with a label that are in one of the states. If effect is not
+// empty, the command asks for confirmation.
+func withDevices(sess *session.Session, cmd *cobra.Command, effect string, states []warderv1.DeviceState, do func(*session.Client, *warderv1.Device, *result) error) *cobra.Command {
+	var selected labels
+	yes := effect == ""
+	if selected.addFlag(cmd); !yes {
+		command.AddYesFlag(cmd, &yes)
+	}
+	cmd.RunE = sess.Call(func(c *session.Client) error {
+		devices, err := selected.selectDevices(c, states...)
+		if err != nil {
+			return err
+		}
+		which := fmt.Sprintf("%d devices", len(devices))
+		if len(devices) == 1 {
+			which = output.FullName(devices[0].GetNamespace(), devices[0].GetName())
+		}
+		if err := c.Confirm(yes, "%s %s", effect, which); err != nil {
+			return err
+		}
+		return forEach(c, devices, func(d *warderv1.Device, r *result) error { return do(c, d, r) })
+	})
+	return cmd
+}
+
+func changeTo(state warderv1.DeviceState) func(*session.Client, *warderv1.Device, *result) error {
+	return func(c *session.Client, d *warderv1.Device, r *result) error { return setState(c, d, state, "", r) }
+}
+
+func newDeviceSuspendCmd(sess *session.Session) *cobra.Command {
+	return withDevices(sess, &cobra.Command{
+		Use: "suspend [NAME]", Short: "Refuse devices until they are resumed, and put their certificates on hold",
+		Example: "  warder device suspend --namespace plant --label batch=7",
+	}, "", []warderv1.DeviceState{pending, active, expired, suspended}, changeTo(suspended))
+}
+
+func newDeviceResumeCmd(sess *session.Session) *cobra.Command {
+	return withDevices(sess, &cobra.Command{
+		Use: "resume [NAME]", Short: "Accept suspended devices again; they need new tokens",
+		Example: "  warder device resume plant/meter-7",
+	}, "", []warderv1.DeviceState{suspended}, changeTo(active))
+}
+
+func newDeviceRevokeCmd(sess *session.Session) *cobra.Command {
+	return withDevices(sess, &cobra.Command{
+		Use: "revoke [NAME]", Short: "Revoke the certificates and tokens of devices for good",
+		Example: "  warder device revoke plant/meter-7",
+	}, "revoke all certificates and tokens of", nil, changeTo(revoked))
+}
+
+func newDeviceReplaceCmd(sess *session.Session) *cobra.Command {
+	var o tokenOptions
+	var id string
+	cmd := &cobra.Command{
+		Use: "replace [NAME]", Short: "Revoke devices, and create the tokens with which others take their names",
+		Long: `Revoke a device, and create an enrolment token for its replacement. The name, labels, groups and keys in custody stay.
+
+With --id, the device gets that ID, and hardware with a manufacturer's certificate for it can enrol without the token.`,
+		Example: "  warder device replace plant/meter-7 --id SN-0108",
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("id") && id == "" || o.ttl < 10*time.Second || o.ttl > 30*output.Day { // before anything is revoked
+				return failure.New("give the new hardware's ID, and a --ttl of 10s to 30d", "--id is empty, or --ttl is out of range")
+			}
+			return nil
+		},
+	}
+	command.DurationVar(cmd.Flags(), &o.ttl, "ttl", 7*output.Day, "lifetime of the token, at most 30d")
+	cmd.Flags().StringVar(&id, "id", "", "the maker's ID of the new hardware")
+	withDevices(sess, cmd, "revoke and replace", []warderv1.DeviceState{pending, active, expired, suspended, revoked}, func(c *session.Client, d *warderv1.Device, r *result) error {
+		state := revoked
+		if id != "" {
+			state = pending
+		}
+		if err := setState(c, d, state, id, r); err != nil {
+			return err
+		}
+		reply, err := o.create(c, d)
+		if r.Token = reply.GetToken(); err != nil {
+			return fmt.Errorf("the device is revoked, but has no new token: %w", err)
+		}
+		return nil
+	})
+	cmd.MarkFlagsMutuallyExclusive("id", "label")
+	return cmd
+}

@@ -1,0 +1,72 @@
+package input
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/x509"
+	"encoding/pem"
+	"strings"
+
+	"warder/cli/internal/failure"
+	"warder/internal/usertext"
+)
+
+// readBlocks returns the PEM blocks of a file. A file without any counts as one block of DER without a type.
+func (r *Reader) readBlocks(what, path string) (blocks []*pem.Block, err error) {
+	data, err := r.ReadFile(what, path)
+	for block, rest := pem.Decode(usertext.Normalize(bytes.Clone(data))); block != nil; block, rest = pem.Decode(rest) {
+		blocks = append(blocks, block)
+	}
+	if len(blocks) == 0 {
+		blocks = []*pem.Block{{Bytes: data}}
+	}
+	return blocks, err
+}
+
+// ReadCertificates reads files with certificates in PEM or DER, and returns them all in PEM. It leaves out other blocks, such as a private key.
+func (r *Reader) ReadCertificates(paths ...string) (text string, err error) {
+	for _, path := range paths {
+		blocks, err := r.readBlocks("certificate", path)
+		if err != nil {
+			return "", err
+		}
+		before := text
+		for _, block := range blocks {
+			if _, err := x509.ParseCertificate(block.Bytes); err == nil {
+				text += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: block.Bytes}))
+			} else if block.Type == "CERTIFICATE" {
+				return "", failure.New("check the file", "certificate %s: %w", path, err)
+			}
+		}
+		if text == before {
+			return "", failure.New("give a certificate in PEM or DER", "%s has no certificate", path)
+		}
+	}
+	return text, nil
+}
+
+// ReadPrivateKey reads a key in PKCS #8, PKCS #1 or SEC 1, as PEM or DER.
+func (r *Reader) ReadPrivateKey(path string) (crypto.Signer, error) {
+	blocks, err := r.readBlocks("private key", path)
+	if err != nil {
+		return nil, err
+	}
+	var keys []crypto.Signer
+	for _, block := range blocks {
+		if strings.Contains(block.Type+block.Headers["Proc-Type"], "ENCRYPTED") {
+			return nil, failure.New("pipe it in, and give - as the file: openssl pkey -in "+path, "private key %s is encrypted", path)
+		}
+		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes)
+		if key, ok := parsed.(crypto.Signer); ok {
+			keys = append(keys, key)
+		} else if key, err := x509.ParsePKCS1PrivateKey(block.Bytes); err == nil {
+			keys = append(keys, key)
+		} else if key, err := x509.ParseECPrivateKey(block.Bytes); err == nil {
+			keys = append(keys, key)
+		}
+	}
+	if len(keys) != 1 {
+		return nil, failure.New("give one private key for ECDSA, Ed25519 or RSA, in PEM or DER", "%s has %d such keys", path, len(keys))
+	}
+	return keys[0], nil
+}

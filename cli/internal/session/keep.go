@@ -1,0 +1,85 @@
+package session
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"warder/cli/internal/certfile"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+)
+
+// DialAnonymously returns a client without a certificate, for what the nodes publish.
+func (sess *Session) DialAnonymously() (*Client, error) {
+	s, err := sess.ReadSettings()
+	if err != nil {
+		return nil, err
+	}
+	s.Certificate, s.Key = "", ""
+	config, err := sess.ConfigWithoutToken(s)
+	if err != nil {
+		return nil, err
+	}
+	config.CAFile = s.CA // it may change while a command keeps running
+	return sess.NewClient(s, config)
+}
+
+// FetchPublic returns a document that the nodes publish.
+func (c *Client) FetchPublic(ctx context.Context, path string) ([]byte, error) {
+	document, err := c.Fetch(ctx, path, nil)
+	if err != nil {
+		return nil, failure.New("check the name, and that a node is ready", "%w", err)
+	}
+	return document, nil
+}
+
+// KeptFile is a copy of a public document that a command keeps up to date.
+type KeptFile struct {
+	Path, Hook string
+	Refresh    time.Duration
+	Once       bool
+}
+
+// AddFlags adds --exec and --refresh.
+func (k *KeptFile) AddFlags(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&k.Hook, "exec", "", "shell command to run after each change of the file")
+	command.DurationVar(cmd.Flags(), &k.Refresh, "refresh", time.Minute, "time between two requests, at least 1s")
+}
+
+// Keep replaces the file in one step whenever fetch returns another content, until the command ends. fetch gets the current content.
+// After an error, the file stays as it is. That ends the command only if there is no file yet.
+func (sess *Session) Keep(k KeptFile, fetch func(ctx context.Context, old []byte) ([]byte, error)) error {
+	if k.Refresh < time.Second {
+		return failure.New("give at least 1s", "--refresh %s is too short", k.Refresh)
+	}
+	ctx, mustRunHook := sess.Context(), true // also at the start, because an earlier run may have ended between the two steps
+	for {
+		old, missing := os.ReadFile(k.Path)
+		content, err := fetch(ctx, old)
+		if err == nil && !bytes.Equal(content, old) {
+			err, mustRunHook = certfile.WriteShared(k.Path, content, 0o644), true
+		}
+		if err != nil && (k.Once || missing != nil) {
+			return err
+		}
+		if err == nil && mustRunHook {
+			if err = sess.RunShell(ctx, k.Hook); err != nil {
+				err = failure.New("correct the --exec command", "%s is up to date, but the --exec command failed: %w", k.Path, err)
+			}
+			mustRunHook = err != nil
+		}
+		if k.Once {
+			return err
+		} else if err != nil && ctx.Err() == nil {
+			sess.Noticef("%s; next attempt in %s", failure.Summary(err), k.Refresh)
+		}
+		sess.notifySystemd("READY=1")
+		if Sleep(ctx, k.Refresh) != nil {
+			return nil //nolint:nilerr // a signal is the normal end
+		}
+	}
+}

@@ -1,0 +1,77 @@
+package device
+
+import (
+	"context"
+	"crypto"
+	"crypto/rand"
+	"fmt"
+
+	"warder/hsm"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// maxMessage is the largest message that an Ed25519 key signs, in bytes.
+const maxMessage = 64 << 10
+
+// Signature is a signature, with the version and custody of the key that made it.
+type Signature struct {
+	Bytes     []byte
+	Algorithm hsm.SigningAlgorithm
+	Version   uint32
+	Custody   Custody
+}
+
+// Sign signs with the active version. An Ed25519 key signs the message itself, and the others its digest. algorithm must be the key's algorithm.
+func (k *Keys) Sign(ctx context.Context, key Key, algorithm hsm.SigningAlgorithm, input []byte) (Signature, error) {
+	switch hash := key.Spec.Scheme().Hash; {
+	case key.Spec.Algorithm != algorithm:
+		return Signature{}, fmt.Errorf("%w: the key uses %s, not %s", ErrAlgorithm, key.Spec.Algorithm, algorithm)
+	case hash != 0 && len(input) != hash.Size():
+		return Signature{}, fmt.Errorf("%w: the key signs a %s digest of %d bytes", ErrInput, hash, hash.Size())
+	case len(input) == 0 || len(input) > maxMessage:
+		return Signature{}, fmt.Errorf("%w: an Ed25519 key signs a message of 1 to %d bytes", ErrInput, maxMessage)
+	}
+	version, ok := key.Active()
+	if !ok {
+		return Signature{}, keystore.ErrNoActiveVersion
+	}
+	signature, err := k.signWithVersion(ctx, key, version, input)
+	return Signature{Bytes: signature, Algorithm: algorithm, Version: version.Number, Custody: key.Spec.Custody}, err
+}
+
+func (k *Keys) signWithVersion(ctx context.Context, key Key, version KeyVersion, input []byte) ([]byte, error) {
+	at := signerCacheKey{namespace: key.Namespace, name: key.Name, version: version.Number, revision: key.Revision}
+	private, cached := k.cache.get(at)
+	if !cached {
+		pair := Pair{keys: k, spec: key.Spec, public: version.Public}
+		err := k.db.View(ctx, func(tx *kv.Tx) (err error) {
+			pair.material, _, err = keystore.Material(tx, k.ref(key.Namespace, key.Name), version.Number)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		defer pair.Wipe()
+		if key.Spec.Custody == CustodyHSM {
+			return pair.sign(ctx, input)
+		}
+		if private, err = pair.parse(); err != nil {
+			return nil, fmt.Errorf("version %d of key %s/%s: %w", version.Number, key.Namespace, key.Name, err)
+		}
+		k.cache.put(at, private)
+	}
+	return private.Sign(rand.Reader, input, key.Spec.Scheme().Options())
+}
+
+// Signer returns the key's active version as a signer that works until ctx ends. If record is not nil, see [Keys.SignAndRecord].
+func (k *Keys) Signer(ctx context.Context, key Key, record *Signed) (crypto.Signer, error) {
+	version, ok := key.Active()
+	if !ok {
+		return nil, keystore.ErrNoActiveVersion
+	}
+	return newSigner(version.Public, func(input []byte) ([]byte, error) {
+		signature, err := k.SignAndRecord(ctx, key, key.Spec.Algorithm, input, record, nil)
+		return signature.Bytes, err
+	})
+}
