@@ -80,7 +80,7 @@ func TestSignedImagesVerify(t *testing.T) {
 }
 
 func TestRollbackIsRefused(t *testing.T) {
-	f := newBackupFixture(t)
+	f := newOperatorFixture(t)
 	f.warder("key create boot --purpose firmware --owner workload:default/build")
 	f.warder("firmware sign boot " + olderImage + " --out $DIR/1")
 	f.warder("firmware sign boot " + newerImage + " --out $DIR/2")
@@ -92,6 +92,24 @@ func TestRollbackIsRefused(t *testing.T) {
 	f.pipe("text", "key sign boot -")
 	f.warder("firmware list boot", `(?s)1 +exact .*1\.1\.0.*1 +exact .*1\.2\.0.* reset .*2 +exact .*1\.1\.0.*2 +digest +- +982d9e3e`)
 	f.warder("audit search --action key.sign", "allow.*level exact", "allow.*level digest", "deny.*illegal-state.*level exact")
+}
+
+func TestRestoreListsWhatDevicesWouldRegain(t *testing.T) {
+	f := setUpFleet(newBackupFixture(t), "")
+	asDevice := f.enrol("a")
+	f.warder("feed token --out $DIR/feed" + asDevice)
+	f.warder("key create boot --purpose firmware --owner workload:default/build")
+	old := f.backUp("", "full")
+	f.warder("device revoke plant/a --yes")
+	f.warder("device profile put plant/meters --issuer devices")
+	f.warder("firmware sign boot " + newerImage + " --out $DIR/signed")
+	f.backUp("", "incremental")
+	f.loseDisk()
+	restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
+	f.fails(restore, "device plant/a was revoked", "profile plant/meters was changed", "delegated tokens of series", "default/boot has signed version 1.2.0")
+	f.warder(restore + " --undo-revocations")
+	f.wantRevoked()
+	f.warder("identity renew" + asDevice)
 }
 
 // TestApprovalsOfBothLevels runs a CI job that has no stored secret.
@@ -171,6 +189,9 @@ func TestFeedsFollowRevocations(t *testing.T) {
 	fetch()
 	f.warder(verify, "device:plant/a 3 .* one\n.* 4 .* two", "!\x1b")
 	f.fails(verify+" --from device:plant/b", "wrong purpose or subject")
+	if signed, _, code := f.try("feed sign --token-file $DIR/a.json", "21 \xb0C\n22 C\n"); code != 2 || !strings.Contains(signed, `"seq":5`) || !strings.Contains(signed, "22 C") {
+		t.Errorf("after a line that is not UTF-8: exit code %d: %s", code, signed)
+	}
 	f.warder("feed rotate-key --yes")
 	fetch()
 	f.warder(verify)

@@ -221,7 +221,7 @@ func TestRenewalAfterExpiry(t *testing.T) {
 		t.Error("a repeated renewal has got another certificate")
 	}
 	f.refuses(latest, renewPath, "", key.csr, "^401 .*not its latest")
-	f.fails("device token plant/a", "its certificate is valid")
+	f.fails("device token plant/a", "has enrolled already")
 	f.skip(26 * time.Hour)
 	f.refuses(renewed, renewPath, "", next.csr, "^401 .*this late")
 	f.obtain(nil, enrolPath, f.token("a"), key)
@@ -261,7 +261,9 @@ func TestDeviceWithoutProfileIsNotStranded(t *testing.T) {
 	}
 	f.warder("identity create operator:plant/clerk --out $DIR/clerk")
 	f.pipe(`permit (principal is Operator, action in [Action::"device.enrolment-token", Action::"identity.set-groups", Action::"policy.write"], resource);`, "policy put plant/clerk -")
-	f.warder("device token plant/b --context $DIR/clerk/context.yaml")
+	if _, notice, code := f.try("device token plant/b --context $DIR/clerk/context.yaml", ""); code != 0 || !strings.Contains(notice, "without a profile") {
+		t.Errorf("exit code %d: %s", code, notice)
+	}
 	f.fails("device token plant/a --re-enrol --context $DIR/clerk/context.yaml", "also needs identity.issue-certificate")
 	token, spare := f.warder("device token plant/a --re-enrol --profile meters"), f.warder("device token plant/a --re-enrol")
 	f.warder("feed token --out $DIR/feed --context $DIR/a/context.yaml")
@@ -348,6 +350,42 @@ func TestManufacturerCertificates(t *testing.T) {
 	f.obtain(genuine("SN-3"), enrolPath, "", key)
 }
 
+func TestRevokedHardwareDoesNotReturn(t *testing.T) {
+	base := newOperatorFixture(t)
+	genuine, key := base.manufacturer("maker"), newDeviceKey(t)
+	f := setUpFleet(base, "--manufacturer $DIR/maker --lifetime 1m")
+	importing := func(rows string) string {
+		f.writeFile("file", []byte("name,id\n"+rows))
+		return "device import $DIR/file -n plant --profile meters"
+	}
+	f.warder(importing("lost,A\nstolen,B\n"))
+	f.warder("device replace plant/lost --id C --yes")
+	f.warder("device revoke plant/stolen --yes")
+	f.fails(importing("lost,A\nstolen,X\n"), "0 updated, 0 unchanged, 2 refused", "device replace")
+	f.fails(importing("new,A\nnewer,B\n"), "0 created, 0 updated, 0 unchanged, 2 refused")
+
+	f.obtain(genuine("C"), enrolPath, "", key)
+	f.obtain(genuine("D"), enrolPath, "", key)
+	f.obtain(nil, enrolPath, f.token("by-token"), key)
+	f.warder(importing("by-token,E\n"), "1 updated")
+	f.obtain(nil, enrolPath, regexp.MustCompile(`wet1\.\S+`).FindString(f.warder("device replace plant/lost --yes")), newDeviceKey(t))
+	f.skip(2 * time.Minute)
+	for _, id := range []string{"A", "B", "C", "E"} {
+		f.refuses(genuine(id), enrolPath, "", key.csr, "^403 ")
+	}
+	f.obtain(genuine("D"), enrolPath, "", key)
+	f.warder("device replace plant/lost --id A --yes")
+	f.obtain(genuine("A"), enrolPath, "", key)
+}
+
+func TestProfileForTPMsRenewsOnlyAttestedKeys(t *testing.T) {
+	f, key := newFleetFixture(t, ""), newDeviceKey(t)
+	certificate := f.obtain(nil, enrolPath, f.token("a"), key)
+	f.manufacturer("maker")
+	f.warder("device profile put plant/meters --issuer devices --tpm-maker $DIR/maker")
+	f.refuses(certificate, renewPath, "", key.csr, "^403 .*TPM")
+}
+
 func TestInventoryAsSpreadsheetsSaveIt(t *testing.T) {
 	f := newFleetFixture(t, "")
 	want := "2 created, 0 updated, 0 unchanged, 0 refused"
@@ -358,9 +396,9 @@ func TestInventoryAsSpreadsheetsSaveIt(t *testing.T) {
 		want = "0 created, 0 updated, 2 unchanged"
 	}
 	f.warder("device list -n plant", `plant/007 +007 +M;3 +pending +- +site-name=Köln`, `plant/00-1a-2b +00:1A:2B +M4`)
-	f.writeFile("file", []byte("name\tmac\tlabels\tprofile\n\t00:1a:2b\tbatch=7\t\nx\t007\t\t\nBad Name\t\t\t\n\t1,23457E+14\t\t\n\ta\t\tnone\n\tb\t\t\n\tB\t\t\n\tc\x1b\t\t\n"))
-	f.fails("device import $DIR/file -n plant", "1 created, 1 updated, 0 unchanged, 6 refused", "line 3 .*has this ID", "line 4 .*a name must", "line 5 .*rounded",
-		"line 6 .*no such device profile", "line 8 .*line 7 has the same", "line 9 .*one line", "!\x1b")
+	f.writeFile("file", []byte("name\tmac\tlabels\tprofile\n\t00:1a:2b\tbatch=7\t\nx\t007\t\t\nBad Name\t\t\t\n\t1,23457E+14\t\t\n\ta\t\tnone\n\tb\t\t\n\tB\t\t\n\tc\x1b\t\t\n\t#N/A\t\t\n"))
+	f.fails("device import $DIR/file -n plant", "1 created, 1 updated, 0 unchanged, 7 refused", "line 3 .*has this ID", "line 4 .*a name must", "line 5 .*rounded",
+		"line 6 .*no such device profile", "line 8 .*line 7 has the same", "line 9 .*one line", "line 10 .*error #N/A", "!\x1b")
 	f.warder("device list -n plant --label batch=7", "00-1a-2b", "!007")
 	f.fails("device revoke -n plant --label batch=8 --yes", "applies to none")
 	f.fails("device revoke -n plant --label batch= --yes", "lacks its key or its value")

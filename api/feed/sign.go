@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -40,8 +41,13 @@ type line struct {
 }
 
 func (l *line) check() error {
-	if l.Stream == "" || len(l.Stream) > maxStream || strings.Contains(l.Stream, "\n") || l.Sequence == 0 || len(l.Data) > MaxData || !utf8.ValidString(l.Data) {
-		return fmt.Errorf("%w: a reading needs a stream of at most %d bytes, a number from 1, and at most %d bytes of UTF-8", ErrMalformed, maxStream, MaxData)
+	switch {
+	case l.Stream == "" || len(l.Stream) > maxStream || strings.Contains(l.Stream, "\n") || l.Sequence == 0:
+		return fmt.Errorf("%w: a reading needs a stream of at most %d bytes, and a number from 1", ErrMalformed, maxStream)
+	case len(l.Data) > MaxData:
+		return fmt.Errorf("%w: the reading has more than %d KiB", ErrMalformed, MaxData>>10)
+	case !utf8.ValidString(l.Data):
+		return fmt.Errorf("%w: the reading is not text in UTF-8", ErrMalformed)
 	}
 	return nil
 }
@@ -106,7 +112,7 @@ func NewSigner(token string, key crypto.Signer, at Position) (*Signer, error) {
 // Append signs a reading, and appends its line to out. Now and then, the token's line comes first. After an error, out is unchanged.
 func (s *Signer) Append(out []byte, data string, at time.Time) ([]byte, error) {
 	reading := line{TokenID: s.TokenID, Stream: s.Stream, Sequence: s.Sequence + 1, Time: at.UnixMilli(), Data: data}
-	err := errors.Join(reading.check(), s.token.checkUse(at, s.Uses))
+	err := cmp.Or(s.token.checkUse(at, s.Uses), reading.check())
 	if err == nil {
 		input, hash := reading.input(s.token.Key)
 		reading.Signature, err = s.key.Sign(rand.Reader, input, hash)

@@ -120,7 +120,7 @@ func (v *Verifier) Verify(text []byte) (*Reading, error) {
 	case err != nil:
 		return nil, err
 	case token == nil:
-		return nil, fmt.Errorf("%w: no valid token with this reading's ID has come before it", ErrToken)
+		return nil, fmt.Errorf("%w: no valid token with this reading's ID has come yet; signers repeat theirs every %d readings", ErrToken, repeatAfterReadings)
 	case token.refusal != nil:
 		return nil, token.refusal
 	case !l.hasSignatureOf(token.Key):

@@ -97,6 +97,8 @@ func TestDeviceClients(t *testing.T) {
 			pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in first.csr --userpass d:$(warder device token plant/swan --profile meters) --outform pem >first.pem
 			pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in second.csr --cert first.pem --key first.key --outform pem >second.pem
 			openssl verify -CAfile devices.pem first.pem second.pem
+			openssl req -new -newkey rsa:3072 -noenc -keyout large.key -subj /CN=any -outform DER -out large.csr; token=$(warder device token plant/large --profile meters)
+			for _ in {1..20}; do pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in large.csr --userpass d:$token >large.der; done
 			diff <(openssl x509 -in second.pem -noout -pubkey) <(openssl pkey -in second.key -pubout)`)
 	})
 	t.Run("mbed TLS", func(t *testing.T) {
@@ -182,7 +184,8 @@ func checkBuildTools(t *testing.T, s deviceShell) {
 			warder firmware certify $key --subject CN=releases >releases.pem
 			sign rauc bundle --cert pkcs11:token=warder --key pkcs11:token=warder bundle $algorithm.raucb
 			rauc info --keyring releases.pem $algorithm.raucb
-			warder firmware certify $key --subject CN=releases --code-signing-only >releases.pem
+			refused warder firmware certify $key --subject CN=releases
+			warder firmware certify $key --subject CN=releases --code-signing-only --replace >releases.pem
 			sign sh -c 'osslsigncode sign -pkcs11module "$PKCS11_MODULE_PATH" -certs releases.pem -key pkcs11:token=warder -in script.ps1 -out $0' $algorithm.ps1
 			osslsigncode verify -CAfile releases.pem $algorithm.ps1
 		done`)
@@ -193,5 +196,5 @@ func checkBuildTools(t *testing.T, s deviceShell) {
 		key=plant/ecdsa-p256-sha256; refused sign sh -c "$dgst; $dgst; true"
 		sign sh -c "$dgst"; warder agent sign $key --input bundle -- $dgst
 		warder firmware list $key | grep "sha256:$(cd bundle; find . -type f | LC_ALL=C sort | xargs sha256sum | sha256sum | cut -c1-64) openssl"`,
-		"another padding", "without signing anything", "its signatures are used up")
+		"another mechanism", "without signing anything", "its signatures are used up")
 }

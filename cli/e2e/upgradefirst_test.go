@@ -50,14 +50,21 @@ func upgradeFromFirstRelease(t *testing.T) {
 	wantPhrases(t, next.run(t, c, 2, positionLimit...), version.AccountLimits)
 	emptyField := []string{"credential", "put", "shop/app", "--profile", "static", "--field", "empty=@" + os.DevNull}
 	wantPhrases(t, next.run(t, c, 2, emptyField...), version.LargeCredentials)
+	deviceCA := []string{"device", "ca", "create", "plant/devices"}
+	wantPhrases(t, next.run(t, c, 2, deviceCA...), "feature "+version.Devices)
+	next.run(t, c, 0, "device", "token", "plant/meter")
+	next.run(t, c, 0, "key", "create", "plant/boot", "--purpose", "firmware", "--owner", "device:plant/meter")
+	next.run(t, c, 0, "key", "sign", "plant/boot", os.DevNull, "--linearizable")
 	old.awaitCheckPasses(t, c)
 	u.installOnAll(t, old)
+	old.run(t, c, 0, "key", "sign", "plant/boot", os.DevNull)
 	wantOldRulesDecide(t, bots)
 
 	u.installOnAll(t, next)
 	next.run(t, c, 0, "upgrade", "finish", "--yes")
 	u.awaitFeatures(t, version.Current().FeatureNames())
 	next.run(t, c, 0, emptyField...)
+	next.run(t, c, 0, deviceCA...)
 	u.finish(t, next)
 	wantOldRulesDecide(t, bots)
 	wantPhrases(t, next.run(t, c, 2, "upgrade", "hold", old.release), "cannot be switched off")

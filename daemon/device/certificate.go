@@ -1,6 +1,7 @@
 package device
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/x509"
@@ -9,10 +10,14 @@ import (
 
 	"warder/daemon/kvread"
 	"warder/daemon/pki"
+	"warder/daemon/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
+
+var errCertified = problem.Public(problem.AlreadyExists, "the key has a certificate, and verifiers that trust it would refuse another",
+	problem.Hint("print it with warder key show KEY --pem, or give --replace"))
 
 func certificateKey(key Key, version uint32) kv.Key {
 	return kv.K("key-certificate", key.Namespace.String(), key.Name.String(), fmt.Sprint(version))
@@ -40,7 +45,7 @@ func (k *Keys) SelfSign(ctx context.Context, key Key, template *x509.Certificate
 }
 
 // StoreCertificate stores the active version's certificate with its issuers, and returns them in that order.
-func (k *Keys) StoreCertificate(ctx context.Context, key Key, text string) (string, error) {
+func (k *Keys) StoreCertificate(ctx context.Context, key Key, text string, replace bool) (string, error) {
 	version, ok := key.Active()
 	if !ok {
 		return "", keystore.ErrNoActiveVersion
@@ -53,6 +58,10 @@ func (k *Keys) StoreCertificate(ctx context.Context, key Key, text string) (stri
 	return text, k.db.Update(ctx, func(tx *kv.Tx) error {
 		if err := RequireFeature(tx); err != nil {
 			return err
+		}
+		var old string
+		if found, err := kvjson.Find(tx, certificateKey(key, version.Number), &old); err != nil || found && old != text && !replace {
+			return cmp.Or(err, errCertified)
 		}
 		return kvjson.Put(tx, certificateKey(key, version.Number), text)
 	})

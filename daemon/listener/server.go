@@ -124,7 +124,8 @@ func (s *Server) open() error {
 		}
 		server.TLSConfig = &tls.Config{
 			MinVersion: s.cfg.MinVersion, GetCertificate: s.cfg.Certificate, NextProtos: []string{"h2", "http/1.1"},
-			ClientAuth: tls.RequestClientCert, // the certificate is verified for each request, also on resumed sessions
+			ClientAuth:                  tls.RequestClientCert, // the certificate is verified for each request, also on resumed sessions
+			DynamicRecordSizingDisabled: true,                  // strongSwan's EST client fails if a response arrives in two records
 		}
 		s.add("api", &limitedListener{inner, connections, s.cfg.Logger}, server)
 	}

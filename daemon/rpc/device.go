@@ -34,8 +34,10 @@ func NewDeviceService(devices *fleet.Store, identities *registry.Registry, autho
 }
 
 func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warderv1.CreateEnrolmentTokenRequest) (*warderv1.CreateEnrolmentTokenResponse, error) {
-	text, expires, err := s.fleet.Invite(ctx, callerAsTokenCreator(ctx), AuthorizedObject[device.EnrolmentToken](ctx), request.GetTtl().AsDuration())
-	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: Timestamp(expires)}, err
+	token := AuthorizedObject[device.EnrolmentToken](ctx)
+	lacksProfile := token.Profile.IsZero() && s.fleet.HasProfiles(ctx, token.Device.Namespace)
+	text, expires, err := s.fleet.Invite(ctx, callerAsTokenCreator(ctx), token, request.GetTtl().AsDuration())
+	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: Timestamp(expires), LacksProfile: lacksProfile}, err
 }
 
 // invitationTarget resolves a request for an enrolment token, which sets the device's groups. A token for a registered device lets its holder

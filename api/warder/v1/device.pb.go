@@ -113,9 +113,11 @@ func (x *CreateEnrolmentTokenRequest) GetReEnrol() bool {
 }
 
 type CreateEnrolmentTokenResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
-	ExpiresAt     *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Token     string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	ExpiresAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	// The token has no profile, although its namespace has some. The cluster's own CA will issue the certificate.
+	LacksProfile  bool `protobuf:"varint,3,opt,name=lacks_profile,json=lacksProfile,proto3" json:"lacks_profile,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -162,6 +164,13 @@ func (x *CreateEnrolmentTokenResponse) GetExpiresAt() *timestamppb.Timestamp {
 		return x.ExpiresAt
 	}
 	return nil
+}
+
+func (x *CreateEnrolmentTokenResponse) GetLacksProfile() bool {
+	if x != nil {
+		return x.LacksProfile
+	}
+	return false
 }
 
 type EnrolDeviceRequest struct {
@@ -548,11 +557,12 @@ const file_warder_v1_device_proto_rawDesc = "" +
 	"R\x03ttl\x12B\n" +
 	"\x06groups\x18\x04 \x03(\tB*\xbaH'\x92\x01$\x10@\x18\x01\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06groups\x12>\n" +
 	"\aprofile\x18\x05 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\aprofile\x12\x19\n" +
-	"\bre_enrol\x18\x06 \x01(\bR\areEnrol\"t\n" +
+	"\bre_enrol\x18\x06 \x01(\bR\areEnrol\"\x99\x01\n" +
 	"\x1cCreateEnrolmentTokenResponse\x12\x19\n" +
 	"\x05token\x18\x01 \x01(\tB\x03\x80\x01\x01R\x05token\x129\n" +
 	"\n" +
-	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"\xa8\x01\n" +
+	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12#\n" +
+	"\rlacks_profile\x18\x03 \x01(\bR\flacksProfile\"\xa8\x01\n" +
 	"\x12EnrolDeviceRequest\x12#\n" +
 	"\x05token\x18\x01 \x01(\tB\r\xbaH\ar\x05\x10\x10(\x80 \x80\x01\x01R\x05token\x12\x1c\n" +
 	"\x03csr\x18\x02 \x01(\fB\n" +

@@ -761,7 +761,9 @@ type CertifyKeyRequest struct {
 	// Store nothing, and return a certificate request for another CA.
 	Request bool `protobuf:"varint,7,opt,name=request,proto3" json:"request,omitempty"`
 	// Store this certificate of another CA, with its issuers, instead of a self-signed one.
-	ChainPem      string `protobuf:"bytes,8,opt,name=chain_pem,json=chainPem,proto3" json:"chain_pem,omitempty"`
+	ChainPem string `protobuf:"bytes,8,opt,name=chain_pem,json=chainPem,proto3" json:"chain_pem,omitempty"`
+	// Replace a certificate that the version has already.
+	Replace       bool `protobuf:"varint,9,opt,name=replace,proto3" json:"replace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -850,6 +852,13 @@ func (x *CertifyKeyRequest) GetChainPem() string {
 		return x.ChainPem
 	}
 	return ""
+}
+
+func (x *CertifyKeyRequest) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
 }
 
 type CertifyKeyResponse struct {
@@ -961,7 +970,7 @@ const file_warder_v1_firmware_proto_rawDesc = "" +
 	"\x18ResetImageVersionRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x1b\n" +
-	"\x19ResetImageVersionResponse\"\x91\x03\n" +
+	"\x19ResetImageVersionResponse\"\xab\x03\n" +
 	"\x11CertifyKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\"\n" +
@@ -971,7 +980,8 @@ const file_warder_v1_firmware_proto_rawDesc = "" +
 	"\tnot_after\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\bnotAfter\x12*\n" +
 	"\x11code_signing_only\x18\x06 \x01(\bR\x0fcodeSigningOnly\x12\x18\n" +
 	"\arequest\x18\a \x01(\bR\arequest\x12&\n" +
-	"\tchain_pem\x18\b \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\bchainPem\"&\n" +
+	"\tchain_pem\x18\b \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\bchainPem\x12\x18\n" +
+	"\areplace\x18\t \x01(\bR\areplace\"&\n" +
 	"\x12CertifyKeyResponse\x12\x10\n" +
 	"\x03pem\x18\x01 \x01(\tR\x03pem2\x97\x04\n" +
 	"\x0fFirmwareService\x12F\n" +

@@ -172,7 +172,7 @@ func (t *token) checkMechanism(r *request) uint64 {
 	}
 	r.take(len(r.String) - tail)
 	if mechanism != t.key.mechanism() || mechanism == ckmRSAPSS && (r.ulong() != ckmSHA256 || r.ulong() != ckgMGF1SHA256 || r.ulong() != sha256.Size) {
-		t.key.Refused(fmt.Errorf("the key signs only with %s, and the tool has asked for another padding, hash or salt length", t.key.Algorithm.Name))
+		t.key.Refused(fmt.Errorf("the tool has asked for another mechanism, hash or salt length than that of the key's %s", t.key.Algorithm.Name))
 		return ckrMechanismInvalid
 	}
 	if r.ulong() != privateHandle {
@@ -221,7 +221,7 @@ func digestOf(algorithm signing.Algorithm, data []byte) ([]byte, error) {
 		data, hasPrefix = bytes.CutPrefix(data, []byte(signing.SHA256DigestInfo))
 	}
 	if !hasPrefix || len(data) != size {
-		return nil, errors.New("the tool has not sent a SHA-256 digest")
+		return nil, errors.New("the tool has not sent a SHA-256 digest, which for CKM_RSA_PKCS must be in a DigestInfo")
 	}
 	return data, nil
 }

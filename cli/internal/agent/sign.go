@@ -47,6 +47,7 @@ func newAgentSignCmd(sess *session.Session) *cobra.Command {
 		Short: "Run a build tool that signs with a firmware key over PKCS#11",
 		Long: `Run a build tool that signs with a key in the cluster. The tool loads p11-kit's client module, and uses the key pkcs11:token=warder.
 The module's path is in PKCS11_MODULE_PATH and RAUC_PKCS11_MODULE. The token has the key's certificate too, and needs no PIN.
+It signs digests that the tool has computed: with CKM_ECDSA, with CKM_RSA_PKCS, or with CKM_RSA_PKCS_PSS and a salt of 32 bytes.
 
 The command first asks for a grant: so many signatures with this key, for this input and this tool, within this time. If a policy demands
 approvals, they apply to the grant. Approvers and "warder firmware list" see the tool's command line, so keep secrets out of it. The
@@ -63,6 +64,9 @@ The exit code is the tool's. It is not 0 if a signature has failed, or if the to
 	command.DurationVar(f, &o.ttl, "ttl", 10*time.Minute, "how long the tool may sign, 1m to 4h")
 	f.StringVar(&o.module, "module", "", "path of p11-kit-client.so (default: search for it)")
 	_ = cmd.MarkFlagRequired("input") // the flag exists
+	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+		return failure.New("write -- before the tool's command", "%w", err)
+	})
 	return cmd
 }
 

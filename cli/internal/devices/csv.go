@@ -2,7 +2,6 @@ package devices
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -28,6 +27,8 @@ var (
 	// idHeadings are the headings of the column with the maker's ID, the most specific first.
 	idHeadings = []string{"id", "device-id", "serial", "serial-number", "serialnumber", "serial-no", "sn", "s-n", "mac", "mac-address", "imei"}
 	notInKey   = regexp.MustCompile(`[^\pL\pN]+`)
+	// failed matches what a spreadsheet writes for a formula that has failed.
+	failed = regexp.MustCompile(`^#(N/A|NV|[A-Z/0]+[!?]|#+)$`)
 	// rounded matches what a spreadsheet makes of a long number.
 	rounded = regexp.MustCompile(`^\d([.,]\d+)?[Ee]\+\d+$`)
 )
@@ -37,7 +38,7 @@ func toKey(heading string) string {
 }
 
 // parseInventory parses CSV with commas, semicolons or tabs. Its first line has the headings. idColumn may name the one of the ID.
-func parseInventory(text []byte, idColumn string) (rows []row, err error) {
+func parseInventory(text []byte, idColumn string) (rows []row, idHeading string, err error) {
 	first, rest, _ := bytes.Cut(bytes.TrimLeft(text, "\n"), []byte("\n"))
 	if bytes.HasPrefix(bytes.ToLower(bytes.Trim(first, `"`)), []byte("sep=")) { // Excel's own line
 		text = slices.Concat(bytes.Repeat([]byte("\n"), bytes.Count(text, []byte("\n"))-bytes.Count(rest, []byte("\n"))), rest)
@@ -49,10 +50,15 @@ func parseInventory(text []byte, idColumn string) (rows []row, err error) {
 		return bytes.Count(unquoted, []byte(string(a))) - bytes.Count(unquoted, []byte(string(b)))
 	})
 	headings, err := reader.Read()
-	if err != nil {
-		return nil, fmt.Errorf("read the headings: %w", err)
+	if errors.Is(err, io.EOF) {
+		return nil, "", errors.New("it is empty")
+	} else if err != nil {
+		return nil, "", err
 	}
 	keys, err := toKeys(headings, idColumn)
+	if at := slices.Index(keys, idKey); at >= 0 {
+		idHeading = headings[at]
+	}
 	seen := map[string]int{}
 	for err == nil {
 		var cells []string
@@ -64,11 +70,11 @@ func parseInventory(text []byte, idColumn string) (rows []row, err error) {
 		}
 	}
 	if !errors.Is(err, io.EOF) {
-		return nil, err
+		return nil, "", err
 	} else if len(rows) == 0 {
-		return nil, errors.New("it has headings, but no device")
+		return nil, "", errors.New("it has headings, but no device")
 	}
-	return rows, nil
+	return rows, idHeading, nil
 }
 
 // toKeys returns the field or the label for each column.
@@ -91,7 +97,7 @@ func toKeys(headings []string, idColumn string) (keys []string, err error) {
 		}
 	}
 	if idColumn != "" || !slices.Contains(keys, "name") {
-		return nil, fmt.Errorf("its first line has no column %q, but %.200q", cmp.Or(idColumn, "name or id"), strings.Join(headings, ", "))
+		return nil, fmt.Errorf("name the column of the IDs with --id-column; the headings are %.200q", strings.Join(headings, ", "))
 	}
 	return keys, nil
 }
@@ -113,6 +119,8 @@ func toRow(keys, cells []string) row {
 			r.problem = fmt.Sprintf("column %d has a value, but no heading", i+1)
 		case len(keys[i])+len(cell) >= maxCell:
 			r.problem = fmt.Sprintf("column %d is too long", i+1)
+		case failed.MatchString(cell):
+			r.problem = fmt.Sprintf("column %d has the spreadsheet's error %s", i+1, cell)
 		case fields[keys[i]] != nil:
 			*fields[keys[i]] = cell
 		case keys[i] == "labels":

@@ -32,7 +32,7 @@ func newFeedSignCmd(sess *session.Session) *cobra.Command {
 	var path string
 	cmd := &cobra.Command{
 		Use: "sign [FILE]", Short: "Sign each line of a file or of stdin as a reading; needs no network",
-		Long: `Sign each line that is not empty, and print the feed. A line can have 64 KiB of UTF-8.
+		Long: `Sign each line that is not empty, and print the feed. A line can have 64 KiB of UTF-8. Others are reported and left out.
 
 The readings are numbered across runs and tokens. The last number is in a file beside the token's, with .position added to its name.
 The command notices a new token by itself.`,
@@ -59,7 +59,8 @@ func signFeed(sess *session.Session, tokenPath, source string) error {
 		return failure.New("delete the file to start a new stream", "cannot read %s", positionPath)
 	}
 	var signer *feed.Signer
-	return sess.EachLines(sess.Context(), "readings", source, feed.MaxData, func(lines []input.Line) (err error) {
+	skipped := 0
+	err := sess.EachLines(sess.Context(), "readings", source, feed.MaxData, func(lines []input.Line) (err error) {
 		if token.hasChanged() {
 			if signer, err = loadSigner(tokenPath, position); err != nil {
 				return err
@@ -67,8 +68,11 @@ func signFeed(sess *session.Session, tokenPath, source string) error {
 		}
 		var out []byte
 		for _, line := range lines {
-			if out, err = signer.Append(out, string(line.Text), time.Now()); err != nil {
-				err = failure.Refusal("check the reading and the clock, or get a new token: warder feed token", "line %d: %w", line.Number, err)
+			if out, err = signer.Append(out, string(line.Text), time.Now()); errors.Is(err, feed.ErrMalformed) { // a live feed must go on
+				sess.Noticef("line %d is not signed: %v", line.Number, err)
+				skipped, err = skipped+1, nil
+			} else if err != nil {
+				err = failure.Refusal("check the clock, or get a new token: warder feed token", "line %d: %w", line.Number, err)
 				break
 			}
 		}
@@ -80,6 +84,10 @@ func signFeed(sess *session.Session, tokenPath, source string) error {
 		_, writeErr := sess.Stdout.Write(out)
 		return cmp.Or(err, writeErr)
 	})
+	if err == nil && skipped > 0 {
+		return failure.Refusal("encode such readings, for example in base64", "lines that are not signed: %d", skipped)
+	}
+	return err
 }
 
 func loadSigner(path string, at feed.Position) (signer *feed.Signer, err error) {
@@ -112,6 +120,11 @@ The command notices a new trust file by itself. With --format json, each reading
 		PreRunE: func(*cobra.Command, []string) error {
 			if o.MaxAge < 0 || o.MaxTrustAge < 0 {
 				return failure.New("give a duration, or 0 for any age", "an age cannot be negative")
+			}
+			for _, subject := range o.Subjects {
+				if p, err := input.ParsePrincipal(subject, ""); err != nil || output.Principal(p) != subject || p.GetNamespace() == "" {
+					return failure.New("write it as in device:plant/meter-7", "--from %q lacks its kind or its namespace", subject)
+				}
 			}
 			o.MaxAge, o.MaxTrustAge = cmp.Or(o.MaxAge, feed.Forever), cmp.Or(o.MaxTrustAge, feed.Forever)
 			return input.CheckOneOf("--purpose", o.Purpose, "telemetry", "firmware", "order")
@@ -177,7 +190,9 @@ func verifyFeed(sess *session.Session, file *changedFile, o feed.Options, source
 		}
 		return out.Flush()
 	})
-	if err == nil && (problems > 0 || valid == 0) {
+	if err == nil && problems+valid == 0 {
+		return failure.Refusal("give the output of warder feed sign", "the input has no reading")
+	} else if err == nil && problems > 0 {
 		return failure.Refusal("trust only the readings that were printed", "valid readings: %d, problems: %d", valid, problems)
 	}
 	return err

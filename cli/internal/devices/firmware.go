@@ -159,6 +159,7 @@ For a certificate from another CA, get a request with --request, and store the a
 	f.BoolVar(&request.CodeSigningOnly, "code-signing-only", false, "add the extended usage codeSigning, for Authenticode")
 	f.BoolVar(&request.Request, "request", false, "print a certificate request for another CA, and store nothing")
 	f.StringArrayVar(&chain, "install", nil, "file with another CA's certificate for the key, or with its issuers; may be repeated")
+	f.BoolVar(&request.Replace, "replace", false, "replace the key's certificate; verifiers that trust the old one refuse what is signed with the new")
 	cmd.MarkFlagsOneRequired("subject", "install")
 	cmd.MarkFlagsMutuallyExclusive("subject", "install")
 	for _, own := range []string{"not-before", "not-after", "code-signing-only"} {

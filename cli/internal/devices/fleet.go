@@ -54,7 +54,7 @@ func (l labels) selectDevices(c *session.Client, states ...warderv1.DeviceState)
 	chosen := slices.DeleteFunc(reply.GetDevices(), func(d *warderv1.Device) bool { return len(states) > 0 && !slices.Contains(states, d.GetState()) })
 	if err == nil && len(chosen) == 0 {
 		err = failure.Refusal("see the labels and states with: warder device list --namespace NAMESPACE",
-			"%d devices of the namespace %s have these labels, and the command applies to none", count, c.Settings.Namespace)
+			"the command applies to none of the %d devices with these labels in the namespace %s", count, c.Settings.Namespace)
 	}
 	return chosen, err
 }
@@ -112,6 +112,9 @@ func newDeviceListCmd(sess *session.Session) *cobra.Command {
 		Example: "  warder device list --namespace plant --label site=berlin --state expired",
 		RunE: sess.Call(func(c *session.Client) (err error) {
 			request := &warderv1.ListDevicesRequest{Id: id}
+			if c.Cmd.Flags().Changed("id") && id == "" {
+				return failure.New("give an ID, or leave the flag out", "--id is empty")
+			}
 			if c.Cmd.Flags().Changed("state") {
 				if request.State, err = input.ParseEnum[warderv1.DeviceState]("--state", state); err != nil {
 					return err

@@ -10,7 +10,7 @@ import (
 func FuzzInventory(f *testing.F) {
 	f.Add("sep=;\nSerial;Name;labels;Site\n\"=\"\"007\"\"\";a;b=c d=e;\"x\ny\"\n1E+14;;;;z\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		rows, _ := parseInventory([]byte(text), "")
+		rows, _, _ := parseInventory([]byte(text), "")
 		ids := map[string]bool{}
 		for _, r := range rows {
 			id := strings.ToLower(r.entry.GetId())

@@ -12,6 +12,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/usertext"
 )
 
 // The limits of an inventory file and of one request.
@@ -30,9 +31,10 @@ type importOptions struct {
 
 // importReport is the output of "warder device import".
 type importReport struct {
-	DryRun bool           `json:"dryRun"`
-	Counts map[string]int `json:"counts"`
-	Rows   []importedRow  `json:"rows"`
+	DryRun   bool           `json:"dryRun"`
+	IDColumn string         `json:"idColumn,omitempty"`
+	Counts   map[string]int `json:"counts"`
+	Rows     []importedRow  `json:"rows"`
 }
 
 type importedRow struct {
@@ -53,7 +55,7 @@ func newDeviceImportCmd(sess *session.Session) *cobra.Command {
   name                                the name in Warder; the default is made from the ID
   model, profile                      the device's model, and the profile of its certificate
   labels                              key=value, with spaces between them; "key=" removes one
-  any other                           a label with this key
+  any other                           a label: "Install date" becomes the key install-date
 
 Commas, semicolons or tabs can separate the columns. An empty cell changes nothing. The command applies the valid lines and lists the others.
 You can repeat it. With --format json, it reports every line.`,
@@ -72,15 +74,19 @@ func importDevices(c *session.Client, o importOptions) error {
 	if err != nil {
 		return err
 	}
-	text, err := c.ReadLongText("inventory", c.Args[0], maxInventory)
+	text, err := c.ReadLongFile("inventory", c.Args[0], maxInventory)
 	if err != nil {
 		return err
 	}
-	rows, err := parseInventory(text, o.idColumn)
+	text = usertext.Normalize(text)
+	if err := usertext.Check(text); err != nil {
+		return failure.New(`save it from the spreadsheet as "CSV UTF-8"`, "inventory %s: %w", c.Args[0], err)
+	}
+	rows, idHeading, err := parseInventory(text, o.idColumn)
 	if err != nil {
 		return failure.New("see warder device import --help; nothing was imported", "inventory %s: %w", c.Args[0], err)
 	}
-	report := importReport{DryRun: o.dryRun, Counts: map[string]int{"created": 0, "updated": 0, "unchanged": 0, "refused": 0}}
+	report := importReport{DryRun: o.dryRun, IDColumn: idHeading, Counts: map[string]int{"created": 0, "updated": 0, "unchanged": 0, "refused": 0}}
 	var valid []int
 	for i, r := range rows {
 		r.entry.Profile, r.entry.Labels = cmp.Or(r.entry.GetProfile(), profile), slices.Concat(o.labels, r.entry.GetLabels())
@@ -128,6 +134,9 @@ func (report importReport) show(c *session.Client) error {
 		}
 		n := report.Counts
 		t.AppendText(fmt.Sprintf("%d created, %d updated, %d unchanged, %d refused\n", n["created"], n["updated"], n["unchanged"], n["refused"]))
+		if report.IDColumn != "" {
+			t.AppendText(fmt.Sprintf("the IDs are from the column %q\n", report.IDColumn))
+		}
 		if report.DryRun {
 			t.AppendText("this was a dry run: nothing has changed\n")
 		}

@@ -3,6 +3,7 @@ package devices
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,6 +23,8 @@ const (
 	suspended = warderv1.DeviceState_DEVICE_STATE_SUSPENDED
 	revoked   = warderv1.DeviceState_DEVICE_STATE_REVOKED
 )
+
+const noProfile = "a device without a profile gets its certificate from the cluster's own CA: check its name, or give --profile"
 
 // tokenOptions are the flags about an enrolment token.
 type tokenOptions struct {
@@ -64,7 +67,13 @@ The profile decides which device CA issues the certificate. Without any, the clu
 			}
 			if len(selected) == 0 {
 				reply, err := o.create(c, devices[0])
+				if reply.GetLacksProfile() {
+					c.Notice(noProfile)
+				}
 				return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(reply.GetToken()) })
+			}
+			if o.profile == "" && slices.ContainsFunc(devices, func(d *warderv1.Device) bool { return d.GetProfile() == "" }) {
+				c.Notice(noProfile)
 			}
 			return forEach(c, devices, func(d *warderv1.Device, r *result) error {
 				reply, err := o.create(c, d)
@@ -125,14 +134,14 @@ func newDeviceSuspendCmd(sess *session.Session) *cobra.Command {
 
 func newDeviceResumeCmd(sess *session.Session) *cobra.Command {
 	return withDevices(sess, &cobra.Command{
-		Use: "resume [NAME]", Short: "Accept suspended devices again; they need new tokens",
+		Use: "resume [NAME]", Short: "Accept suspended devices again; their signing tokens stay revoked",
 		Example: "  warder device resume plant/meter-7",
 	}, "", []warderv1.DeviceState{suspended}, changeTo(active))
 }
 
 func newDeviceRevokeCmd(sess *session.Session) *cobra.Command {
 	return withDevices(sess, &cobra.Command{
-		Use: "revoke [NAME]", Short: "Revoke the certificates and tokens of devices for good",
+		Use: "revoke [NAME]", Short: "Revoke the certificates and tokens of devices; only a new enrolment readmits them",
 		Example: "  warder device revoke plant/meter-7",
 	}, "revoke all certificates and tokens of", nil, changeTo(revoked))
 }
@@ -165,7 +174,7 @@ With --id, the device gets that ID, and hardware with a manufacturer's certifica
 		}
 		reply, err := o.create(c, d)
 		if r.Token = reply.GetToken(); err != nil {
-			return fmt.Errorf("the device is revoked, but has no new token: %w", err)
+			return fmt.Errorf("the device is revoked, and still needs a token from \"warder device token\": %w", err)
 		}
 		return nil
 	})

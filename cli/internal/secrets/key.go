@@ -41,7 +41,11 @@ func addKeyRows(t *output.Table, k *warderv1.Key) {
 	t.Row("custody", output.Enum(k.GetCustody()))
 	t.Row("purpose", output.Enum(k.GetPurpose()))
 	t.Row("owner", output.Principal(k.GetOwner()))
-	t.Row("owner enforced", output.YesNo(k.GetOwnerEnforced()))
+	enforced := output.YesNo(k.GetOwnerEnforced())
+	if k.GetOwnerEnforced() && k.GetPurpose() != warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY {
+		enforced = "against other devices"
+	}
+	t.Row("owner enforced", enforced)
 	t.Row("active version", k.GetActiveVersion())
 	for _, v := range k.GetVersions() {
 		origin := "created"

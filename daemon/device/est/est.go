@@ -32,7 +32,7 @@ import (
 )
 
 var (
-	errPath    = problem.Public(problem.NotFound, "no such EST operation: this server has cacerts and csrattrs (GET), and simpleenroll and simplereenroll (POST)")
+	errPath    = problem.Public(problem.NotFound, "no such EST path: below /.well-known/est/NAMESPACE.PROFILE/, GET cacerts or csrattrs, or POST simpleenroll or simplereenroll")
 	errProfile = problem.Public(problem.NotFound, "the path must name a profile, as in /.well-known/est/NAMESPACE.PROFILE/cacerts")
 )
 

@@ -103,8 +103,8 @@ func (s *Store) planRenewal(tx *kv.Tx, of identity.Principal, presented *x509.Ce
 		return p, nil
 	case late > 0 && serial != p.Latest.Serial:
 		return p, fmt.Errorf("%w, and is not its latest one", ErrExpired)
-	case len(p.profile.TPMMakers) > 0 && key != p.Latest.Key:
-		return p, fmt.Errorf("%w: the profile demands a TPM, so a renewal must keep the key", ErrNotAdmitted)
+	case len(p.profile.TPMMakers) > 0 && key != p.AttestedKey:
+		return p, fmt.Errorf("%w: the profile demands a TPM, so a renewal must keep the key that a TPM attested at enrolment", ErrNotAdmitted)
 	case mustWait:
 		return p, ErrTooOften
 	}

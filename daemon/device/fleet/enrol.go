@@ -61,6 +61,12 @@ func (s *Store) PlanInvitation(ctx context.Context, token *device.EnrolmentToken
 	})
 }
 
+// HasProfiles reports whether a namespace is known to have a profile.
+func (s *Store) HasProfiles(ctx context.Context, namespace identity.Name) bool {
+	profiles, _ := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]ca.Profile, error) { return ca.ListProfiles(tx, namespace) })
+	return len(profiles) > 0
+}
+
 // Invite stores a planned enrolment token, and returns its text and expiry time. A new device with a profile joins the inventory.
 func (s *Store) Invite(ctx context.Context, creator identity.Creator, token device.EnrolmentToken, ttl time.Duration) (string, time.Time, error) {
 	return s.cfg.Tokens.Create(ctx, creator, token, ttl, func(tx *kv.Tx) error {
@@ -142,7 +148,7 @@ func (s *Store) planByToken(tx *kv.Tx, a Application, token *device.EnrolmentTok
 	case p.isRepeat:
 		return nil
 	case p.registered && !token.Registered:
-		return fmt.Errorf("%w: %s", registry.ErrExists, a.Device)
+		return fmt.Errorf("%s: %w", a.Device, ErrEnrolled)
 	case token.Generation != p.Generation:
 		return fmt.Errorf("%w; the device has enrolled or was revoked since", device.ErrEnrolmentRefused)
 	case token.Profile.IsZero() && a.NeedsProfile:
@@ -215,7 +221,7 @@ func (s *Store) Enrol(ctx context.Context, a Application) (issued pki.Certificat
 
 // register stores the result of an enrolment.
 func (s *Store) register(tx *kv.Tx, p plan, issued pki.Certificate, token *device.EnrolmentToken) (err error) {
-	id, key := p.ID, registryKey(p.profile, issued)
+	id, needsToken, key := p.ID, p.NeedsToken, registryKey(p.profile, issued)
 	if !p.registered {
 		_, err = s.cfg.Identities.CreateTx(tx, p.Principal, p.groups, key)
 	} else if err = s.revoke(tx, &p.record); err == nil {
@@ -229,7 +235,10 @@ func (s *Store) register(tx *kv.Tx, p plan, issued pki.Certificate, token *devic
 	} else if err := setID(tx, &p.Entry, id); err != nil {
 		return err
 	}
-	p.Profile, p.Revoked, p.Generation = p.profile.Name, false, p.Generation+1
+	p.Profile, p.Revoked, p.NeedsToken, p.Generation = p.profile.Name, false, needsToken, p.Generation+1
+	if p.AttestedKey = (registry.KeyHash{}); len(p.profile.TPMMakers) > 0 {
+		p.AttestedKey = issued.Key
+	}
 	p.add(p.profile, issued, "")
 	return p.put(tx)
 }
@@ -264,6 +273,8 @@ func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error)
 		return fmt.Errorf("%w: the inventory does not list the ID %q with the profile %s", ErrNotAdmitted, a.ID, a.Profile)
 	case p.listed && !strings.EqualFold(p.ID, a.ID), state == Revoked:
 		return fmt.Errorf("%w: the device with the ID %q was revoked or replaced", ErrNotAdmitted, a.ID)
+	case p.NeedsToken:
+		return fmt.Errorf("%w: the device with the ID %q needs an enrolment token", ErrNotAdmitted, a.ID)
 	case state == Active:
 		if p.isRepeat = p.Latest.Key == a.key; !p.isRepeat {
 			return fmt.Errorf("%s: %w", a.Device, ErrEnrolled)

@@ -35,8 +35,8 @@ const (
 // Errors of this package.
 var (
 	ErrNotFound = problem.Public(problem.NotFound, "no such device", problem.Hint("list them with: warder device list"))
-	ErrEnrolled = problem.Public(problem.AlreadyExists, "the device is enrolled, and its certificate is valid",
-		problem.Hint("let it renew that certificate, or create a token with: warder device token NAME --re-enrol"))
+	ErrEnrolled = problem.Public(problem.AlreadyExists, "the device has enrolled already",
+		problem.Hint("let it renew its certificate, or create a token with: warder device token NAME --re-enrol"))
 	ErrNotAdmitted = problem.Public(problem.PermissionDenied, "the device may not enrol or renew", problem.Hint("an operator can see its state with: warder device show NAME"))
 	ErrChanged     = problem.Public(problem.Conflict, "the device has changed during the request", problem.Hint("repeat the request"))
 )
@@ -74,6 +74,10 @@ type Entry struct {
 	Profile   identity.Name      `json:"profile,omitzero"`
 	Suspended bool               `json:"suspended,omitempty"`
 	Revoked   bool               `json:"revoked,omitempty"`
+	// NeedsToken means that a manufacturer's certificate with the ID does not admit the device. Only a replacement by ID ends that.
+	NeedsToken bool `json:"needs_token,omitempty"`
+	// AttestedKey is the key of the latest enrolment, if a TPM has attested it.
+	AttestedKey registry.KeyHash `json:"attested_key,omitzero"`
 	// Generation grows with each enrolment and revocation, which end the device's other enrolment tokens.
 	Generation uint64 `json:"generation,omitempty"`
 	// Certificates are those from device CAs that are not revoked, the oldest first. Expired ones stay until the next renewal.
@@ -149,10 +153,10 @@ const (
 func (r *record) state(now time.Time) State {
 	newest, hasKey := r.known.NewestKey()
 	switch {
-	case r.Revoked && !hasKey:
-		return Revoked
 	case r.isSuspended():
 		return Suspended
+	case r.Revoked && !hasKey:
+		return Revoked
 	case !hasKey:
 		return Pending
 	case now.After(newest.Ends):
@@ -175,7 +179,7 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, state State,
 		switch {
 		case err != nil:
 			return err
-		case state == Active && r.state(s.cfg.Clock()) == Revoked && !r.isSuspended():
+		case state == Active && r.state(s.cfg.Clock()) == Revoked:
 			return fmt.Errorf("%w: %s is revoked, and needs a new enrolment token", device.ErrInput, p)
 		case state == Active || state == Suspended:
 			return s.suspend(tx, r, state == Suspended)
@@ -186,7 +190,7 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, state State,
 		if err := setID(tx, &r.Entry, id); err != nil {
 			return err
 		}
-		r.Revoked = false
+		r.Revoked, r.NeedsToken = false, false
 		return r.put(tx)
 	})
 	if err != nil {
@@ -218,7 +222,7 @@ func (s *Store) suspend(tx *kv.Tx, r record, suspended bool) error {
 // revoke revokes a device's certificates and tokens, and updates r. That ends a suspension, so that a replacement can enrol.
 func (s *Store) revoke(tx *kv.Tx, r *record) (err error) {
 	if !r.registered {
-		r.Revoked, r.Suspended, r.Generation = true, false, r.Generation+1
+		r.Revoked, r.NeedsToken, r.Suspended, r.Generation = true, true, false, r.Generation+1
 		return r.put(tx)
 	}
 	if err = s.cfg.Identities.ChangeTx(tx, r.Principal, (*registry.Identity).Revoke); err == nil && r.isSuspended() {
@@ -242,7 +246,8 @@ func (s *Store) FollowIdentity(tx *kv.Tx, before, after registry.Identity) error
 	concerned, reason := r.Certificates, ca.Released
 	switch r.Suspended = after.State == registry.Disabled; {
 	case after.State == before.State:
-		r.Revoked, r.Generation, r.Certificates, r.Latest, reason = true, r.Generation+1, nil, answer{}, ca.Unspecified
+		r.Revoked, r.NeedsToken, r.Generation = true, true, r.Generation+1
+		r.Certificates, r.Latest, reason = nil, answer{}, ca.Unspecified
 	case r.Suspended:
 		reason = ca.OnHold
 	}

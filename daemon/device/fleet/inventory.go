@@ -149,10 +149,7 @@ func importRow(tx *kv.Tx, namespace identity.Name, row Row, outcome *Outcome) (e
 		return err
 	}
 	if row.ID != "" && !strings.EqualFold(row.ID, r.ID) {
-		if r.ID != "" && (r.registered || row.Name == "") {
-			return fmt.Errorf("%w: %s has the ID %q; change it with warder device replace", device.ErrInput, r.Principal, r.ID)
-		}
-		if err := setID(tx, &r.Entry, row.ID); err != nil {
+		if err := r.setFirstID(tx, row.ID); err != nil {
 			return err
 		}
 	}
@@ -199,6 +196,20 @@ func (e *Entry) setProfile(tx *kv.Tx, text string) (err error) {
 	}
 	_, err = ca.GetProfile(tx, e.Principal.Namespace, e.Profile)
 	return err
+}
+
+// setFirstID gives a device without an ID one that no device has had. So an import cannot undo a revocation or a replacement, and cannot let
+// other hardware act as an enrolled device.
+func (r *record) setFirstID(tx *kv.Tx, id string) error {
+	if r.ID != "" {
+		return fmt.Errorf("%w: %s has the ID %q; change it with warder device replace", device.ErrInput, r.Principal, r.ID)
+	}
+	var holder identity.Name
+	if found, err := kvjson.Find(tx, idKey(r.Principal.Namespace, id), &holder); found || err != nil {
+		return cmp.Or(err, fmt.Errorf("%w: %s has this ID, or had it", device.ErrInput, Principal(r.Principal.Namespace, holder)))
+	}
+	r.NeedsToken = r.NeedsToken || r.registered
+	return setID(tx, &r.Entry, id)
 }
 
 // setID gives a device an ID that no other device of its namespace has. The caller stores the entry.

@@ -169,7 +169,7 @@ func (s firmwareService) CertifyKey(ctx context.Context, request *warderv1.Certi
 		text, err = s.selfSign(ctx, key, request)
 	}
 	if err == nil && (!request.GetRequest() || request.GetChainPem() != "") {
-		text, err = s.keys.StoreCertificate(ctx, key, text)
+		text, err = s.keys.StoreCertificate(ctx, key, text, request.GetReplace())
 	}
 	return &warderv1.CertifyKeyResponse{Pem: text}, err
 }
