@@ -39,8 +39,9 @@ func TestEnrolment(t *testing.T) {
 	node, file := nodeServer(cluster.Nodes[0]), filepath.Join(t.TempDir(), "batch.csv")
 	_, csr, err := testcluster.NewKey()
 	expectNoError(t, err)
-	r := &table{title: "Enrolment of devices over EST", columns: []string{"devices", "CPU of the node for each, µs", "of the first batch", "per second", "highest resident memory, MiB"}}
+	r := &table{title: "Enrolment of devices over EST", columns: []string{"devices", "CPU of the node for each, µs", "of the first batch", "per second", "highest resident memory, MiB", "without mapped files"}}
 	var first float64
+	var highestOwn int64
 	for batch := range batches {
 		text := "id,model\n"
 		for i := range size {
@@ -55,8 +56,10 @@ func TestEnrolment(t *testing.T) {
 		if batch == 0 {
 			first = cost
 		}
-		if highest, _ := testcluster.Memory(t, node.pid); batch == 0 || batch == 9 || batch == batches-1 {
-			r.add(fmt.Sprint((batch+1)*size), formatNumber(cost), formatNumber(cost/first), formatNumber(float64(size)/time.Since(began).Seconds()), fmt.Sprint(highest>>20))
+		highest, own := testcluster.Memory(t, node.pid)
+		if highestOwn = max(highestOwn, own); batch == 0 || batch == 9 || batch == batches-1 {
+			r.add(fmt.Sprint((batch+1)*size), formatNumber(cost), formatNumber(cost/first), formatNumber(float64(size)/time.Since(began).Seconds()),
+				fmt.Sprint(highest>>20), fmt.Sprint(highestOwn>>20))
 		}
 	}
 	r.publish(t)
