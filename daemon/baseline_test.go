@@ -206,6 +206,8 @@ func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string)
 func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	account := n.createBaselineAccount(t)
 	bodies := requests(t, "default")
+	const trading = `"scope":{"namespace":"trading","credential":"binance"}` // only a credential that can trade can be halted
+	bodies["RiskService/HaltTrading"], bodies["RiskService/ResumeTrading"] = `{`+trading+`,"reason":"none"}`, `{`+trading+`}`
 	for _, method := range []string{
 		"IdentityService/CreateIdentity", "IdentityService/SetIdentityGroups", "PolicyService/PutPolicy", "CredentialService/PutCredential",
 		"CredentialService/RotateCredential", "KeyService/CreateKey", "KeyService/RotateKey", "KeyService/DestroyKeyVersion", "RiskService/SetLimit",
