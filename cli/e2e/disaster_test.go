@@ -107,7 +107,7 @@ func newDisaster(t *testing.T) *disaster {
 		args = append(args, "--holder", holder+"="+key.Recipient().String())
 	}
 	d.Run(t, args...)
-	d.Run(t, "key", "create", "plant/press", "--custody", "hsm", "--owner", "device:plant/press", "--purpose", "telemetry")
+	d.Run(t, "key", "create", "plant/press", "--custody", "hsm", "--owner", "device:plant/press", "--purpose", "telemetry", "--shared")
 	return d
 }
 

@@ -69,6 +69,12 @@ func (e *EnrolmentTokens) Inspect(ctx context.Context, text string) (EnrolmentTo
 	return enrolmentTokens.Inspect(ctx, e.db, text, e.clock())
 }
 
+// Find is [EnrolmentTokens.Inspect] within a transaction.
+func (e *EnrolmentTokens) Find(tx *kv.Tx, text string) (EnrolmentToken, error) {
+	token, _, err := enrolmentTokens.Find(tx, text, e.clock())
+	return token, err
+}
+
 // Redeem runs enrol and uses up the token, in one transaction. If several callers redeem the same token at the same time, on any
 // nodes, exactly one sees it unused. If enrol sets the token's Answer, the record stays for a repeated request. Otherwise it is deleted.
 func (e *EnrolmentTokens) Redeem(ctx context.Context, text string, enrol func(*kv.Tx, *EnrolmentToken) error) error {

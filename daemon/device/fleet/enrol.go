@@ -111,15 +111,16 @@ func (s *Store) EnrolmentTarget(ctx context.Context, a Application) (target acce
 	if a.public, a.key, err = pki.VerifyCSR(a.CSR); err != nil {
 		return target, err
 	}
-	var token *device.EnrolmentToken
-	if a.Token != "" {
-		found, err := s.cfg.Tokens.Inspect(ctx, a.Token)
-		if err != nil {
-			return target, err
+	a.planned, err = kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (plan, error) {
+		if a.Token == "" {
+			return s.plan(tx, a, nil)
 		}
-		token = &found
-	}
-	a.planned, err = kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (plan, error) { return s.plan(tx, a, token) })
+		token, err := s.cfg.Tokens.Find(tx, a.Token) // in the same transaction, because a parallel request may use the token
+		if err != nil {
+			return plan{}, err
+		}
+		return s.plan(tx, a, &token)
+	})
 	target.Object = a
 	return target, err
 }
