@@ -86,7 +86,7 @@ EXHAUSTIVE := $(EXHAUSTIVE)|TestSimilarParameterNames|TestSignatureCoverage|Test
 # The race detector makes nodes several times slower. With more packages at once than processors, their leaders miss heartbeats.
 # By default, it also lets each child process sleep for a second before it exits.
 race: deps-test ## run the tests of the packages with concurrency under the race detector
-	GORACE=atexit_sleep_ms=0 go test $(TAGS) -race -short -timeout 30m -skip '$(EXHAUSTIVE)' $(CONCURRENT)
+	GORACE=atexit_sleep_ms=0 go test $(TAGS) -race -vet=off -short -timeout 30m -skip '$(EXHAUSTIVE)' $(CONCURRENT)
 
 # A stamp's name contains the tool's version, so a tool is built again when its version changes.
 tools: $(BIN)/.buf-$(lastword $(subst @, ,$(BUF))) $(BIN)/.gen-$(lastword $(subst @, ,$(PROTOC_CONNECT))) ## build the tools
