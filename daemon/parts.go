@@ -55,7 +55,9 @@ func (m *member) openFeatures() (err error) {
 			reverts[name] = revert
 		}
 	}
-	migration := migrate.NewRecords(migrate.Config{Dir: m.cfg.DataDir, Migrated: m.identity.saved.Load().Migrated, DB: m.db, Clock: m.program.Clock, Logger: m.logger})
+	migration := migrate.NewRecords(migrate.Config{
+		Dir: m.cfg.DataDir, Migrated: m.identity.saved.Load().Migrated, DB: m.db, Clock: m.program.Clock, Logger: m.logger, Reload: m.shared.Access.Reload,
+	})
 	m.parts = append(m.parts, namedParts{"migration", feature.Parts{Loops: []func(context.Context) error{migration.Run}}})
 	m.upgrades, err = upgrade.New(upgrade.Config{DB: m.db, Cluster: m.raft, Build: version.Current(), Reverts: reverts, CheckMigrated: migration.Check, Logger: m.logger})
 	if err != nil {

@@ -28,13 +28,15 @@ var (
 	errConverted = errors.New("another node has finished the migration")
 )
 
-// Config configures [Records]. Every field is required.
+// Config configures [Records]. Every field except Reload is required.
 type Config struct {
 	Dir      string // the node's data directory
 	Migrated bool   // [Files] has converted the directory; if false, Records does nothing
 	DB       *kv.DB
 	Clock    func() time.Time
 	Logger   *slog.Logger
+	// Reload brings the node's copies of records in memory up to date. Until then, they lack the converted identities and policies.
+	Reload func(context.Context) error
 }
 
 // Records converts the cluster's records. Every unsealed node does this work, so a sealed leader does not delay it. Each step is safe to
@@ -59,6 +61,11 @@ func (r *Records) Check() error {
 	}
 	switch err := r.cfg.DB.View(context.Background(), checkPending); {
 	case errors.Is(err, errConverted):
+		if r.cfg.Reload != nil {
+			if err := r.cfg.Reload(context.Background()); err != nil {
+				return fmt.Errorf("load the migrated records: %w", err)
+			}
+		}
 		r.done.Store(true)
 		return nil
 	case errors.Is(err, keyring.ErrSealed):
