@@ -123,7 +123,7 @@ func (f *fakeRisk) GetAccount(context.Context, *warderv1.GetAccountRequest) (*wa
 	bot := &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: "trading", Name: "bot"}
 	return &warderv1.GetAccountResponse{
 		ReadAt: timestamppb.New(time.Unix(60, 0)), ReadingIntervalSeconds: 10, Loss: "12.5", LossSince: timestamppb.New(time.Unix(0, 0)),
-		Positions: []*warderv1.AccountPosition{{Symbol: "ETHUSDT", Market: "futures", Side: "sell", Value: "900"}},
+		Positions: []*warderv1.AccountPosition{{Symbol: "ETHUSDT", Market: "futures", Side: "sell", Value: "900", UnknownOutcomeValue: "300"}},
 		Coins:     []*warderv1.OwnCoins{{Identity: bot, Symbol: "BTCUSDT", Quantity: "0.5", InOpenSales: "0.1", UnconfirmedValue: "40"}},
 	}, nil
 }

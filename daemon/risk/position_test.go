@@ -220,6 +220,33 @@ func TestPurchaseAfterACrashIsUnconfirmed(t *testing.T) {
 	e.trade(n, spot("buy", 100))
 }
 
+// The status tells a position from what may not exist: an order without an answer, and the part of the limit that a dead node had reserved.
+func TestStatusNamesUnknownOutcomes(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	want := func(when string, isUnknown func(value int64) bool) {
+		t.Helper()
+		status := e.status(n)
+		for _, got := range [][]ledger.Position{status.Positions, status.OfBots} {
+			if len(got) != 1 || got[0].Value-got[0].UnknownOutcome != 100e8 || !isUnknown(got[0].UnknownOutcome) {
+				t.Errorf("%s: got %+v", when, got)
+			}
+		}
+	}
+	e.trade(n, spot("buy", 10))
+	want("after a purchase", func(value int64) bool { return value == 0 })
+	e.reserve(n, bot("one"), spot("buy", 5), "").Settle(e.now(), risk.Settlement{IsSent: true})
+	e.reserve(n, bot("one"), spot("sell", 2), "").Settle(e.now(), risk.Settlement{IsSent: true})
+	want("after lost answers", func(value int64) bool { return value == 50e8 })
+	e.reserve(n, bot("one"), spot("buy", 1), "")
+	n = e.node()
+	e.wait(15 * time.Second)
+	want("after a crash", func(value int64) bool { return value > 60e8 })
+	e.wait(3 * time.Minute)
+	want("later", func(value int64) bool { return value == 0 })
+}
+
 // A lost purchase for an amount of money has no quantity by which Warder could recognize it.
 func TestLostPurchaseIsFoundByItsAmountOfMoney(t *testing.T) {
 	for money, want := range map[int64]string{100e8: "it has 1 of BTCUSDT", 99e8: "it has 0 of BTCUSDT", 0: "it has 0 of BTCUSDT"} {

@@ -35,7 +35,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	if !status.LossSince.IsZero() {
 		response.Loss, response.LossSince = risk.Amount(status.Loss).String(), Timestamp(status.LossSince)
 	}
-	response.Positions, response.SpotPositionsOfBots = convertAll(status.Positions, fromExposure), convertAll(status.OfBots, fromExposure)
+	response.Positions, response.SpotPositionsOfBots = convertAll(status.Positions, fromPosition), convertAll(status.OfBots, fromPosition)
 	response.Coins = convertAll(status.Coins, fromCoins)
 	return response, nil
 }
@@ -56,10 +56,13 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	return &warderv1.AssignCoinsResponse{Coins: fromCoins(coins), PreviousQuantity: risk.Amount(before).String()}, err
 }
 
-func fromExposure(e ledger.Exposure) *warderv1.AccountPosition {
-	position := &warderv1.AccountPosition{Symbol: e.Symbol, Market: string(e.Kind), Side: e.Side, Value: risk.Amount(e.Value).String()}
-	if e.Owner != (identity.Principal{}) {
-		position.Identity = FromPrincipal(e.Owner)
+func fromPosition(p ledger.Position) *warderv1.AccountPosition {
+	position := &warderv1.AccountPosition{
+		Symbol: p.Symbol, Market: string(p.Kind), Side: p.Side,
+		Value: risk.Amount(p.Value).String(), UnknownOutcomeValue: fromAmount(risk.Amount(p.UnknownOutcome)),
+	}
+	if p.Owner != (identity.Principal{}) {
+		position.Identity = FromPrincipal(p.Owner)
 	}
 	return position
 }

@@ -1813,9 +1813,11 @@ type AccountPosition struct {
 	// The value of the position and of the orders that can increase it, in the symbol's quote currency.
 	Value string `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
 	// Set only in spot_positions_of_bots.
-	Identity      *Principal `protobuf:"bytes,5,opt,name=identity,proto3" json:"identity,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Identity *Principal `protobuf:"bytes,5,opt,name=identity,proto3" json:"identity,omitempty"`
+	// The part of value for orders that may or may not have reached the exchange. It includes what a failed node had reserved for orders.
+	UnknownOutcomeValue string `protobuf:"bytes,6,opt,name=unknown_outcome_value,json=unknownOutcomeValue,proto3" json:"unknown_outcome_value,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *AccountPosition) Reset() {
@@ -1881,6 +1883,13 @@ func (x *AccountPosition) GetIdentity() *Principal {
 		return x.Identity
 	}
 	return nil
+}
+
+func (x *AccountPosition) GetUnknownOutcomeValue() string {
+	if x != nil {
+		return x.UnknownOutcomeValue
+	}
+	return ""
 }
 
 // OwnCoins are the coins of a spot symbol that a bot has bought, or that an operator has assigned to it.
@@ -2223,13 +2232,14 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04loss\x18\x06 \x01(\tR\x04loss\x129\n" +
 	"\n" +
 	"loss_since\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tlossSince\x12O\n" +
-	"\x16spot_positions_of_bots\x18\b \x03(\v2\x1a.warder.v1.AccountPositionR\x13spotPositionsOfBots\"\x9d\x01\n" +
+	"\x16spot_positions_of_bots\x18\b \x03(\v2\x1a.warder.v1.AccountPositionR\x13spotPositionsOfBots\"\xd1\x01\n" +
 	"\x0fAccountPosition\x12\x16\n" +
 	"\x06symbol\x18\x01 \x01(\tR\x06symbol\x12\x16\n" +
 	"\x06market\x18\x02 \x01(\tR\x06market\x12\x12\n" +
 	"\x04side\x18\x03 \x01(\tR\x04side\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\tR\x05value\x120\n" +
-	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\"\xc1\x01\n" +
+	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x122\n" +
+	"\x15unknown_outcome_value\x18\x06 \x01(\tR\x13unknownOutcomeValue\"\xc1\x01\n" +
 	"\bOwnCoins\x120\n" +
 	"\bidentity\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12\x16\n" +
 	"\x06symbol\x18\x02 \x01(\tR\x06symbol\x12\x1a\n" +

@@ -156,7 +156,9 @@ function positions(bot, { readAt, positions: held, coins }) {
   if (!readAt) return empty("The account was not read yet. Warder reads it while bots trade under a limit on position or loss.");
   return [
     !held.length ? empty("No positions.") : table(["Symbol", "Side", "#Value, with open orders"],
-      held.map(({ symbol, market, side, value }) => [[symbol, detail(market)], side === "buy" ? "long" : "short", amount(value)])),
+      held.map(({ symbol, market, side, value, unknownOutcomeValue: unknown }) => [
+        [symbol, detail(market)], side === "buy" ? "long" : "short", [amount(value), unknown && detail(`${amount(unknown)} of it has an unknown outcome`)],
+      ])),
     note(own.length > 0 && `The bot's own coins: ${own.map(({ quantity, symbol }) => `${amount(quantity)} of ${symbol}`).join(", ")}. `, "Read ", when(readAt), "."),
   ];
 }

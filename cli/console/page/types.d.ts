@@ -28,7 +28,7 @@ export interface Limit extends Named, Partial<Record<Bound, string>> {
 }
 export interface Account {
   readAt?: string; loss: string; lossSince?: string;
-  positions: { symbol: string; market: string; side: string; value: string }[];
+  positions: { symbol: string; market: string; side: string; value: string; unknownOutcomeValue: string }[];
   spotPositionsOfBots: (Account["positions"][number] & { identity: Principal })[];
   coins: { identity: Principal; symbol: string; quantity: string; inOpenSales: string }[];
 }

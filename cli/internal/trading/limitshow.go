@@ -93,6 +93,9 @@ func addAccountRows(t *output.Table, account *warderv1.GetAccountResponse, ident
 			side = "short"
 		}
 		t.Row("position", fmt.Sprintf("%s %s %s, worth %s with open orders", p.GetSymbol(), p.GetMarket(), side, p.GetValue()))
+		if value := p.GetUnknownOutcomeValue(); value != "" {
+			t.Row("unknown outcome", value+" of that is for orders that the exchange has not confirmed, or that a failed node may have sent")
+		}
 	}
 	if gain, isGain := strings.CutPrefix(account.GetLoss(), "-"); isGain {
 		t.Row("loss", "none, a gain of "+gain+" since "+output.Time(account.GetLossSince()))

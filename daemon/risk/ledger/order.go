@@ -71,6 +71,14 @@ type fills struct {
 	QuoteFee int64 `json:"quote_fee,omitempty"`
 }
 
+// exposure returns how much the order can still add to a position.
+func (o *order) exposure() int64 {
+	if o.Kind == broker.Spot && o.Side != buy {
+		return 0
+	}
+	return max(0, o.Value-o.Cost)
+}
+
 // lastArrival returns the time after which the broker would no longer accept the order.
 func (o *order) lastArrival() time.Time {
 	if o.LastSent.IsZero() {

@@ -157,9 +157,7 @@ func (r *record) spotOrdersOf(owner identity.Principal, name string) []*order {
 func (r *record) exposures() []Exposure {
 	all := slices.Clone(r.Reading.Exposures)
 	for _, o := range r.Orders {
-		if o.Kind != broker.Spot || o.Side == buy {
-			all = append(all, Exposure{o.Slot, max(0, o.Value-o.Cost)})
-		}
+		all = append(all, Exposure{o.Slot, o.exposure()})
 	}
 	for _, c := range r.Coins {
 		all = append(all, Exposure{Slot{c.Owner, c.Symbol, broker.Spot, buy}, add(c.Value, c.Unconfirmed)})

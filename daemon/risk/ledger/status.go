@@ -22,11 +22,37 @@ import (
 type Status struct {
 	ReadAt    time.Time  // zero if the account was never read
 	Unread    error      // why a refresh has failed
-	Positions []Exposure // of all bots together, sorted
-	OfBots    []Exposure // each bot's part of the spot positions, sorted
+	Positions []Position // of all bots together, sorted
+	OfBots    []Position // each bot's part of the spot positions, sorted
 	Coins     []Coins    // sorted
 	Loss      int64
 	LossSince time.Time // zero without a loss limit
+}
+
+// Position is what counts against position limits in one slot.
+type Position struct {
+	Exposure
+	UnknownOutcome int64 // the part of Value for orders without an ID, and for those that a dead node may have sent
+}
+
+// positions sums up the record for each slot, in a fixed order. group returns the slot for which a value counts, or false to leave it out.
+func (r *record) positions(group func(Slot) (Slot, bool)) []Position {
+	sums := map[Slot]Position{}
+	count := func(e Exposure, unknown int64) {
+		if slot, counts := group(e.Slot); counts && (e.Value != 0 || unknown != 0) {
+			sum := sums[slot]
+			sums[slot] = Position{Exposure{slot, add(sum.Value, e.Value)}, add(sum.UnknownOutcome, unknown)}
+		}
+	}
+	for _, e := range r.exposures() {
+		count(e, 0)
+	}
+	for _, o := range r.Orders {
+		if o.ID == "" {
+			count(Exposure{Slot: o.Slot}, o.exposure())
+		}
+	}
+	return slices.SortedFunc(maps.Values(sums), func(a, b Position) int { return cmp.Compare(fmt.Sprint(a.Slot), fmt.Sprint(b.Slot)) })
 }
 
 // Coins are a bot's own coins of a spot symbol.
@@ -52,16 +78,11 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 		s.Unread = b.read(ctx)
 	}
 	r := b.current()
-	var sums, ofBots reading
-	for _, e := range r.exposures() {
-		if e.Kind == broker.Spot && e.Owner != (identity.Principal{}) && e.Value != 0 {
-			ofBots.addExposure(e)
-		}
-		if e.Owner = (identity.Principal{}); e.Value != 0 {
-			sums.addExposure(e)
-		}
-	}
-	s.ReadAt, s.Positions, s.OfBots = r.Reading.Began, sums.Exposures, ofBots.Exposures
+	s.ReadAt = r.Reading.Began
+	s.Positions = r.positions(func(slot Slot) (Slot, bool) { return Slot{Symbol: slot.Symbol, Kind: slot.Kind, Side: slot.Side}, true })
+	s.OfBots = r.positions(func(slot Slot) (Slot, bool) {
+		return slot, slot.Kind == broker.Spot && slot.Owner != identity.Principal{}
+	})
 	if needs != nil && needs.MaxLoss != 0 {
 		s.Loss, s.LossSince = r.Day.Loss, r.Day.Began
 	}
@@ -70,9 +91,6 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 			s.Coins = append(s.Coins, r.describe(c))
 		}
 	}
-	bySlot := func(a, b Exposure) int { return cmp.Compare(fmt.Sprint(a.Slot), fmt.Sprint(b.Slot)) }
-	slices.SortFunc(s.Positions, bySlot)
-	slices.SortFunc(s.OfBots, bySlot)
 	slices.SortFunc(s.Coins, func(a, b Coins) int { return cmp.Compare(a.Symbol+" "+a.Owner.String(), b.Symbol+" "+b.Owner.String()) })
 	return s, nil
 }

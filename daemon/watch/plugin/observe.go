@@ -177,6 +177,6 @@ func (w *Watching) holdsPosition(ctx context.Context, bot, name string) bool {
 		return false
 	}
 	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
-	return err == nil && (slices.ContainsFunc(status.Positions, func(e ledger.Exposure) bool { return e.Kind != broker.Spot }) ||
+	return err == nil && (slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != broker.Spot }) ||
 		slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty > 0 && c.Owner.String() == bot }))
 }
