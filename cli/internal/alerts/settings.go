@@ -106,7 +106,8 @@ func newDecoyCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "decoy CREDENTIAL", Short: "Raise an alert whenever somebody tries to use a credential",
 		Long: `Make a credential a decoy. Each attempt to reveal it or to sign with it raises an alert, even if
-a policy refuses it. Give it a tempting name and a made-up value. It looks like any other.`,
+a policy refuses it. Give it a tempting name and a made-up value. It looks like any other.
+Do not choose one that your programs use: they would raise the alert, and get its response.`,
 		Example: "  openssl rand -hex 16 | warder credential put trading/vault --profile static --field password=-\n  warder alert decoy trading/vault",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			reply, err := alertsOf(c).SetDecoy(c.Context(), &warderv1.SetDecoyRequest{Namespace: namespace, Name: name, Decoy: !remove})
