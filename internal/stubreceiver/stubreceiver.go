@@ -39,8 +39,8 @@ type Message struct {
 
 // Server has a receiver of each type.
 type Server struct {
-	web  *httptest.Server
-	mail net.Listener
+	web         *httptest.Server
+	smtp, smtps string // the addresses of the mail servers
 
 	mu       sync.Mutex
 	messages []Message
@@ -54,19 +54,34 @@ func New(t testing.TB) *Server {
 	s.web.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.web.StartTLS()
 	t.Cleanup(s.web.Close)
-	var err error
-	if s.mail, err = new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"); err != nil {
+	s.smtp = s.listenForMail(t, func(conn net.Conn) net.Conn { return conn })
+	s.smtps = s.listenForMail(t, s.secure)
+	return s
+}
+
+// listenForMail starts a mail server, and returns its address.
+func (s *Server) listenForMail(t testing.TB, wrap func(net.Conn) net.Conn) string {
+	t.Helper()
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
 		t.Fatal(err)
 	}
 	var sessions sync.WaitGroup
 	sessions.Go(func() {
-		for conn, err := s.mail.Accept(); err == nil; conn, err = s.mail.Accept() {
-			sessions.Go(func() { s.serveMail(conn) })
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			sessions.Go(func() { s.serveMail(wrap(conn)) })
 		}
 	})
-	t.Cleanup(func() { _ = s.mail.Close(); sessions.Wait() })
-	return s
+	t.Cleanup(func() { _ = listener.Close(); sessions.Wait() })
+	return listener.Addr().String()
 }
+
+func (s *Server) secure(conn net.Conn) net.Conn {
+	return tls.Server(conn, &tls.Config{Certificates: s.web.TLS.Certificates, MinVersion: tls.VersionTLS12})
+}
+
+// SMTPS returns the field server for a mail server that begins with TLS.
+func (s *Server) SMTPS() string { return "smtps://" + s.smtps }
 
 // Fields returns the fields of a credential for a type of receiver.
 func (s *Server) Fields(kind string) map[string]string {
@@ -74,7 +89,7 @@ func (s *Server) Fields(kind string) map[string]string {
 		"webhook":  {"url": s.web.URL + "/hook/" + Secret, "secret": "whsec_" + Secret},
 		"slack":    {"url": s.web.URL + "/services/" + Secret},
 		"telegram": {"api_url": s.web.URL, "token": "123:" + Secret, "chat_id": "-42"},
-		"email":    {"server": "smtp://" + s.mail.Addr().String(), "from": "Warder <w@example.com>", "to": "a@example.com, b@example.com", "username": "w", "password": Secret},
+		"email":    {"server": "smtp://" + s.smtp, "from": "Warder <w@example.com>", "to": "a@example.com, b@example.com", "username": "w", "password": Secret},
 	}[kind]
 	fields["ca"] = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.web.Certificate().Raw}))
 	return fields
@@ -130,10 +145,11 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	s.accept(m)
 }
 
-// serveMail demands STARTTLS and a password.
+// serveMail demands TLS and a password.
 func (s *Server) serveMail(conn net.Conn) {
 	defer conn.Close()
-	text, isSecure, isKnown := textproto.NewConn(conn), false, false
+	_, isSecure := conn.(*tls.Conn)
+	text, isKnown := textproto.NewConn(conn), false
 	for answer := "220 stub"; text.PrintfLine("%s", answer) == nil; {
 		line, err := text.ReadLine()
 		switch verb, _, _ := strings.Cut(line, " "); {
@@ -143,7 +159,7 @@ func (s *Server) serveMail(conn net.Conn) {
 			answer = "250-stub\r\n250-STARTTLS\r\n250 AUTH PLAIN"
 		case verb == "STARTTLS":
 			_ = text.PrintfLine("220 go on")
-			text, isSecure = textproto.NewConn(tls.Server(conn, &tls.Config{Certificates: s.web.TLS.Certificates, MinVersion: tls.VersionTLS12})), true
+			text, isSecure = textproto.NewConn(s.secure(conn)), true
 			_, _ = text.ReadLine() // the second EHLO
 			answer = "250-stub\r\n250 AUTH PLAIN"
 		case isSecure && line == "AUTH PLAIN "+base64.StdEncoding.EncodeToString([]byte("\x00w\x00"+Secret)):

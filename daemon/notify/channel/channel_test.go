@@ -67,6 +67,20 @@ func TestFailuresShowNoSecret(t *testing.T) {
 	}
 }
 
+func TestMailServerThatBeginsWithTLS(t *testing.T) {
+	receivers := stubreceiver.New(t)
+	fields := receivers.Fields("email")
+	fields["server"] = receivers.SMTPS()
+	if err := send(t, toLoopback, "email", fields, channel.Message{Title: "title", Text: "text"}); err != nil {
+		t.Error(err)
+	}
+	delete(fields, "ca")
+	wantError(t, send(t, toLoopback, "email", fields, channel.Message{}), "certificate is not valid")
+	if got := receivers.Messages("email", ""); len(got) != 1 || got[0].Text != "title\ntext" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestRedirectsAreNotFollowed(t *testing.T) {
 	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
