@@ -24,6 +24,9 @@ import (
 // hostile is markup and a spreadsheet's formula. It goes into every field whose text users choose.
 const hostile = `=1+1;@A1"><img src=x onerror=alert(1)>`
 
+// hostileLabel is markup that fits into the label of an HSM's token.
+const hostileLabel = `<img src onerror=alert(1)>`
+
 const accepted = "orderId" // in the exchange's answer
 
 const reviewPolicy = `
@@ -125,7 +128,7 @@ func (s scene) useOverview() {
 	s.Run(s.t, "recovery", "setup", "--socket", s.Nodes[0].Socket(), "--threshold", "2", "--holder", "a", "--holder", "b", "--out", filepath.Join(s.t.TempDir(), "shares"))
 	s.run("backup create")
 	s.run("backup schedule --every 1h --keep 30d")
-	s.browser("seePanel", "Nodes and HSMs", "n1", "n2", "n3", "leader", "files, no HSM")
+	s.browser("seePanel", "Nodes and HSMs", "n1", "n2", "n3", "leader", "files, no HSM", "healthy", hostileLabel)
 	s.browser("seePanel", "Backups", "every 1 h, kept for 30 days", hostile)
 	s.browser("seeBackup")
 	s.browser("seePanel", "Expires soon", "trading/hedge", "in 3 days", "trading/devices", "in 60 days")

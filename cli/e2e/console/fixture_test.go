@@ -49,8 +49,14 @@ func newFixture(t *testing.T) *fixture {
 	authority := writeFile(t, string(exchange.CA()))
 	backups := filepath.Join(t.TempDir(), hostile)
 	check(t, os.Mkdir(backups, 0o700))
-	cluster := testcluster.New(t, testcluster.Options{RoundTrip: "200ms", Config: func(testing.TB, *testcluster.Node) string {
-		return fmt.Sprintf("dev: true\nbrokers:\n  proxy: %s\n  ca_file: %s\nbackup:\n  destination: %q\n", proxy.Listener.Addr(), authority, backups)
+	hsm := testcluster.NewSoftHSMWithoutProxy(t)
+	hsm.LabelSuffix = hostileLabel
+	cluster := testcluster.New(t, testcluster.Options{RoundTrip: "200ms", Config: func(t testing.TB, n *testcluster.Node) string {
+		token := "dev: true\n"
+		if n.ID == "n3" {
+			token = hsm.Config(t, n)
+		}
+		return token + fmt.Sprintf("brokers:\n  proxy: %s\n  ca_file: %s\nbackup:\n  destination: %q\n", proxy.Listener.Addr(), authority, backups)
 	}})
 	cluster.Env = []string{"API_KEY=" + canary + "-id", "SECRET=" + canary}
 	return &fixture{cluster, t, exchange}

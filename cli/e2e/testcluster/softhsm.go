@@ -17,6 +17,8 @@ type SoftHSM struct {
 	loaded string // the module that the nodes load
 	// Timeout is the setting hsm.timeout. It starts as one minute, because generating RSA keys is slow on a busy machine.
 	Timeout time.Duration
+	// LabelSuffix is added to the label of each token. A label has at most 32 bytes.
+	LabelSuffix string
 }
 
 // The user PIN of every token, and a PIN that the tokens refuse.
@@ -99,11 +101,11 @@ func (h *SoftHSM) configLines(t testing.TB, n *Node) string {
 	}
 	n.Env = append(n.Env, "SOFTHSM2_CONF="+config, "PROXY_MODULE="+h.module, "PROXY_FAULTS="+h.faultFile(n), "PROXY_CALLS="+h.callLogPath(n))
 	h.SetPIN(t, n, pin)
-	return fmt.Sprintf("hsm:\n  module: %s\n  label: %s\n  pin: file:%s\n  timeout: %s\n", h.loaded, h.Label(n), filepath.Join(n.Dir, "pin"), h.Timeout)
+	return fmt.Sprintf("hsm:\n  module: %s\n  label: %q\n  pin: file:%s\n  timeout: %s\n", h.loaded, h.Label(n), filepath.Join(n.Dir, "pin"), h.Timeout)
 }
 
 // Label returns the label of a node's token.
-func (h *SoftHSM) Label(n *Node) string { return "e2e-" + n.ID }
+func (h *SoftHSM) Label(n *Node) string { return "e2e-" + n.ID + h.LabelSuffix }
 
 // TokenDir returns the folder with a node's token.
 func (h *SoftHSM) TokenDir(n *Node) string { return filepath.Join(n.Dir, "tokens") }
