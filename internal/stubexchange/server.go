@@ -164,7 +164,7 @@ func (s *Server) Requests() []Request {
 	return slices.Clone(s.requests)
 }
 
-// UnknownRequests returns the requests for endpoints that the stub does not imitate.
+// UnknownRequests returns the requests for endpoints that the stub does not imitate. "HEAD /", which keeps a connection open, is not among them.
 func (s *Server) UnknownRequests() []Request {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -313,7 +313,8 @@ func (s *Server) serve(r *Request) Response {
 		}
 	}
 	answer := e.serve(s, s.keyFor(e, r), r)
-	if _, isUnknown := answer.Body.(unknownRequest); isUnknown {
+	isKeepAlive := r.Method == http.MethodHead && r.Path == "/"
+	if _, isUnknown := answer.Body.(unknownRequest); isUnknown && !isKeepAlive {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.unknown = append(s.unknown, *r)
