@@ -257,8 +257,12 @@ func (b *hostileBot) checkCoverage(name string) {
 		summary += fmt.Sprintf("\n%5d %s", b.outcomes[outcome], outcome)
 	}
 	b.t.Logf("%s:%s", name, summary)
-	if b.outcomes[accepted]*20 < b.outcomes[templated] || b.outcomes[accepted] == 0 {
-		b.t.Errorf("%s: fewer than 5 %% of the requests from templates became orders", name)
+	wanted := max(1, b.outcomes[templated]/20)
+	if b.hasFaults { // each plan was used twice, to get as many orders as without faults
+		wanted = max(1, wanted/2)
+	}
+	if b.outcomes[accepted] < wanted {
+		b.t.Errorf("%s: fewer than %d requests from templates became orders", name, wanted)
 	}
 }
 
