@@ -2,6 +2,7 @@ package risk_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -69,6 +70,41 @@ func TestLossIsCountedForOneDay(t *testing.T) {
 	e.limit(n, risk.Limit{MaxDailyLoss: 200e8, Symbols: []string{"BTCUSDT"}})
 	lose(0, time.Minute, 100e8) // a change of the limit forgets nothing
 	lose(-250e8, time.Minute, -150e8)
+}
+
+// Every node has the day's losses, also one that has not read the account.
+func TestHistoryOfTheLoss(t *testing.T) {
+	e, _ := openExchange(t)
+	n, other := e.node(), e.node()
+	e.setTime(start.Add(23*time.Hour + 56*time.Minute))
+	e.limit(n, risk.Limit{MaxDailyLoss: 200e8})
+	loseEvery30Seconds := func(times int, want ...int64) {
+		t.Helper()
+		if err := other.Reload(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		var got []int64
+		for range times {
+			e.status(n)
+			status, err := other.Ledger().Status(t.Context(), binance, false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = nil
+			for _, sample := range status.LossHistory {
+				got = append(got, sample.Loss/1e8)
+			}
+			e.equity -= 1e8
+			e.wait(30 * time.Second)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("at %s, the history is %v, want %v", e.now(), got, want)
+		}
+	}
+	loseEvery30Seconds(8, 0, 2, 4, 6)
+	loseEvery30Seconds(3, 1, 3) // a new day
+	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	loseEvery30Seconds(1)
 }
 
 // An account becomes readable if the key gets a right, or if a node finds another environment. Its money is no gain, and no loss when it goes.

@@ -35,6 +35,9 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	if !status.LossSince.IsZero() {
 		response.Loss, response.LossSince = risk.Amount(status.Loss).String(), Timestamp(status.LossSince)
 	}
+	if request.GetWithLossHistory() {
+		response.LossHistory = convertAll(status.LossHistory, fromSample)
+	}
 	response.Positions, response.SpotPositionsOfBots = convertAll(status.Positions, fromPosition), convertAll(status.OfBots, fromPosition)
 	response.Coins = convertAll(status.Coins, fromCoins)
 	return response, nil
@@ -54,6 +57,10 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	}
 	coins, before, err := s.controls.Ledger().Assign(ctx, authorizedCredential(ctx), owner, request.GetSymbol(), int64(quantity))
 	return &warderv1.AssignCoinsResponse{Coins: fromCoins(coins), PreviousQuantity: risk.Amount(before).String()}, err
+}
+
+func fromSample(s ledger.Sample) *warderv1.LossSample {
+	return &warderv1.LossSample{ReadAt: Timestamp(s.At), Loss: risk.Amount(s.Loss).String()}
 }
 
 func fromPosition(p ledger.Position) *warderv1.AccountPosition {

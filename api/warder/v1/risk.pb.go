@@ -1641,9 +1641,11 @@ type GetAccountRequest struct {
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// True if the node shall read the account from the broker first, unless the last reading is only seconds old.
-	Refresh       bool `protobuf:"varint,3,opt,name=refresh,proto3" json:"refresh,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Refresh bool `protobuf:"varint,3,opt,name=refresh,proto3" json:"refresh,omitempty"`
+	// True if the response shall have loss_history.
+	WithLossHistory bool `protobuf:"varint,4,opt,name=with_loss_history,json=withLossHistory,proto3" json:"with_loss_history,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetAccountRequest) Reset() {
@@ -1697,6 +1699,13 @@ func (x *GetAccountRequest) GetRefresh() bool {
 	return false
 }
 
+func (x *GetAccountRequest) GetWithLossHistory() bool {
+	if x != nil {
+		return x.WithLossHistory
+	}
+	return false
+}
+
 type GetAccountResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the last reading of the account began. Absent if there was none.
@@ -1713,8 +1722,10 @@ type GetAccountResponse struct {
 	LossSince *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=loss_since,json=lossSince,proto3" json:"loss_since,omitempty"`
 	// Each bot's part of the spot positions. A limit for one identity counts these, and all positions in other markets.
 	SpotPositionsOfBots []*AccountPosition `protobuf:"bytes,8,rep,name=spot_positions_of_bots,json=spotPositionsOfBots,proto3" json:"spot_positions_of_bots,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The first reading of each minute since loss_since, the oldest first. Each node keeps its own in memory, so it lacks the time before its start.
+	LossHistory   []*LossSample `protobuf:"bytes,9,rep,name=loss_history,json=lossHistory,proto3" json:"loss_history,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetAccountResponse) Reset() {
@@ -1803,6 +1814,66 @@ func (x *GetAccountResponse) GetSpotPositionsOfBots() []*AccountPosition {
 	return nil
 }
 
+func (x *GetAccountResponse) GetLossHistory() []*LossSample {
+	if x != nil {
+		return x.LossHistory
+	}
+	return nil
+}
+
+type LossSample struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	ReadAt *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
+	// Negative for a gain.
+	Loss          string `protobuf:"bytes,2,opt,name=loss,proto3" json:"loss,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LossSample) Reset() {
+	*x = LossSample{}
+	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LossSample) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LossSample) ProtoMessage() {}
+
+func (x *LossSample) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LossSample.ProtoReflect.Descriptor instead.
+func (*LossSample) Descriptor() ([]byte, []int) {
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *LossSample) GetReadAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ReadAt
+	}
+	return nil
+}
+
+func (x *LossSample) GetLoss() string {
+	if x != nil {
+		return x.Loss
+	}
+	return ""
+}
+
 type AccountPosition struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Symbol string                 `protobuf:"bytes,1,opt,name=symbol,proto3" json:"symbol,omitempty"`
@@ -1822,7 +1893,7 @@ type AccountPosition struct {
 
 func (x *AccountPosition) Reset() {
 	*x = AccountPosition{}
-	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	mi := &file_warder_v1_risk_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1834,7 +1905,7 @@ func (x *AccountPosition) String() string {
 func (*AccountPosition) ProtoMessage() {}
 
 func (x *AccountPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[24]
+	mi := &file_warder_v1_risk_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1847,7 +1918,7 @@ func (x *AccountPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountPosition.ProtoReflect.Descriptor instead.
 func (*AccountPosition) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AccountPosition) GetSymbol() string {
@@ -1908,7 +1979,7 @@ type OwnCoins struct {
 
 func (x *OwnCoins) Reset() {
 	*x = OwnCoins{}
-	mi := &file_warder_v1_risk_proto_msgTypes[25]
+	mi := &file_warder_v1_risk_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +1991,7 @@ func (x *OwnCoins) String() string {
 func (*OwnCoins) ProtoMessage() {}
 
 func (x *OwnCoins) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[25]
+	mi := &file_warder_v1_risk_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +2004,7 @@ func (x *OwnCoins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnCoins.ProtoReflect.Descriptor instead.
 func (*OwnCoins) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OwnCoins) GetIdentity() *Principal {
@@ -1987,7 +2058,7 @@ type AssignCoinsRequest struct {
 
 func (x *AssignCoinsRequest) Reset() {
 	*x = AssignCoinsRequest{}
-	mi := &file_warder_v1_risk_proto_msgTypes[26]
+	mi := &file_warder_v1_risk_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1999,7 +2070,7 @@ func (x *AssignCoinsRequest) String() string {
 func (*AssignCoinsRequest) ProtoMessage() {}
 
 func (x *AssignCoinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[26]
+	mi := &file_warder_v1_risk_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2012,7 +2083,7 @@ func (x *AssignCoinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCoinsRequest.ProtoReflect.Descriptor instead.
 func (*AssignCoinsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AssignCoinsRequest) GetNamespace() string {
@@ -2061,7 +2132,7 @@ type AssignCoinsResponse struct {
 
 func (x *AssignCoinsResponse) Reset() {
 	*x = AssignCoinsResponse{}
-	mi := &file_warder_v1_risk_proto_msgTypes[27]
+	mi := &file_warder_v1_risk_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2144,7 @@ func (x *AssignCoinsResponse) String() string {
 func (*AssignCoinsResponse) ProtoMessage() {}
 
 func (x *AssignCoinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_risk_proto_msgTypes[27]
+	mi := &file_warder_v1_risk_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2157,7 @@ func (x *AssignCoinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCoinsResponse.ProtoReflect.Descriptor instead.
 func (*AssignCoinsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_risk_proto_rawDescGZIP(), []int{27}
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AssignCoinsResponse) GetCoins() *OwnCoins {
@@ -2218,11 +2289,12 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
 	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\"L\n" +
 	"\x13DeleteLimitResponse\x125\n" +
-	"\tremaining\x18\x01 \x03(\v2\x17.warder.v1.TradingLimitR\tremaining\"\xa5\x01\n" +
+	"\tremaining\x18\x01 \x03(\v2\x17.warder.v1.TradingLimitR\tremaining\"\xd1\x01\n" +
 	"\x11GetAccountRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
-	"\arefresh\x18\x03 \x01(\bR\arefresh\"\xad\x03\n" +
+	"\arefresh\x18\x03 \x01(\bR\arefresh\x12*\n" +
+	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\"\xe7\x03\n" +
 	"\x12GetAccountResponse\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x128\n" +
 	"\x18reading_interval_seconds\x18\x02 \x01(\x03R\x16readingIntervalSeconds\x12#\n" +
@@ -2232,7 +2304,12 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04loss\x18\x06 \x01(\tR\x04loss\x129\n" +
 	"\n" +
 	"loss_since\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tlossSince\x12O\n" +
-	"\x16spot_positions_of_bots\x18\b \x03(\v2\x1a.warder.v1.AccountPositionR\x13spotPositionsOfBots\"\xd1\x01\n" +
+	"\x16spot_positions_of_bots\x18\b \x03(\v2\x1a.warder.v1.AccountPositionR\x13spotPositionsOfBots\x128\n" +
+	"\floss_history\x18\t \x03(\v2\x15.warder.v1.LossSampleR\vlossHistory\"U\n" +
+	"\n" +
+	"LossSample\x123\n" +
+	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x12\x12\n" +
+	"\x04loss\x18\x02 \x01(\tR\x04loss\"\xd1\x01\n" +
 	"\x0fAccountPosition\x12\x16\n" +
 	"\x06symbol\x18\x01 \x01(\tR\x06symbol\x12\x16\n" +
 	"\x06market\x18\x02 \x01(\tR\x06market\x12\x12\n" +
@@ -2297,7 +2374,7 @@ func file_warder_v1_risk_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_risk_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_warder_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_warder_v1_risk_proto_goTypes = []any{
 	(OpenOrdersOutcome)(0),           // 0: warder.v1.OpenOrdersOutcome
 	(TradingRateKind)(0),             // 1: warder.v1.TradingRateKind
@@ -2325,19 +2402,20 @@ var file_warder_v1_risk_proto_goTypes = []any{
 	(*DeleteLimitResponse)(nil),      // 23: warder.v1.DeleteLimitResponse
 	(*GetAccountRequest)(nil),        // 24: warder.v1.GetAccountRequest
 	(*GetAccountResponse)(nil),       // 25: warder.v1.GetAccountResponse
-	(*AccountPosition)(nil),          // 26: warder.v1.AccountPosition
-	(*OwnCoins)(nil),                 // 27: warder.v1.OwnCoins
-	(*AssignCoinsRequest)(nil),       // 28: warder.v1.AssignCoinsRequest
-	(*AssignCoinsResponse)(nil),      // 29: warder.v1.AssignCoinsResponse
-	(*Principal)(nil),                // 30: warder.v1.Principal
-	(*timestamppb.Timestamp)(nil),    // 31: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 32: google.protobuf.Duration
+	(*LossSample)(nil),               // 26: warder.v1.LossSample
+	(*AccountPosition)(nil),          // 27: warder.v1.AccountPosition
+	(*OwnCoins)(nil),                 // 28: warder.v1.OwnCoins
+	(*AssignCoinsRequest)(nil),       // 29: warder.v1.AssignCoinsRequest
+	(*AssignCoinsResponse)(nil),      // 30: warder.v1.AssignCoinsResponse
+	(*Principal)(nil),                // 31: warder.v1.Principal
+	(*timestamppb.Timestamp)(nil),    // 32: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 33: google.protobuf.Duration
 }
 var file_warder_v1_risk_proto_depIdxs = []int32{
-	30, // 0: warder.v1.HaltScope.identity:type_name -> warder.v1.Principal
+	31, // 0: warder.v1.HaltScope.identity:type_name -> warder.v1.Principal
 	2,  // 1: warder.v1.Halt.scope:type_name -> warder.v1.HaltScope
-	30, // 2: warder.v1.Halt.halted_by:type_name -> warder.v1.Principal
-	31, // 3: warder.v1.Halt.halted_at:type_name -> google.protobuf.Timestamp
+	31, // 2: warder.v1.Halt.halted_by:type_name -> warder.v1.Principal
+	32, // 3: warder.v1.Halt.halted_at:type_name -> google.protobuf.Timestamp
 	2,  // 4: warder.v1.HaltTradingRequest.scope:type_name -> warder.v1.HaltScope
 	3,  // 5: warder.v1.HaltTradingResponse.halt:type_name -> warder.v1.Halt
 	2,  // 6: warder.v1.CancelOpenOrdersRequest.scope:type_name -> warder.v1.HaltScope
@@ -2347,52 +2425,54 @@ var file_warder_v1_risk_proto_depIdxs = []int32{
 	3,  // 10: warder.v1.ResumeTradingResponse.halt:type_name -> warder.v1.Halt
 	3,  // 11: warder.v1.ResumeTradingResponse.remaining:type_name -> warder.v1.Halt
 	3,  // 12: warder.v1.ListHaltsResponse.halts:type_name -> warder.v1.Halt
-	30, // 13: warder.v1.TradingLimit.identity:type_name -> warder.v1.Principal
+	31, // 13: warder.v1.TradingLimit.identity:type_name -> warder.v1.Principal
 	14, // 14: warder.v1.TradingLimit.symbol_limits:type_name -> warder.v1.SymbolLimit
 	15, // 15: warder.v1.TradingLimit.rates:type_name -> warder.v1.TradingRate
-	32, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
+	33, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
 	1,  // 17: warder.v1.TradingRate.kind:type_name -> warder.v1.TradingRateKind
 	13, // 18: warder.v1.SetLimitRequest.limit:type_name -> warder.v1.TradingLimit
 	13, // 19: warder.v1.SetLimitResponse.limit:type_name -> warder.v1.TradingLimit
 	13, // 20: warder.v1.ListLimitsResponse.limits:type_name -> warder.v1.TradingLimit
-	30, // 21: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
+	31, // 21: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
 	13, // 22: warder.v1.GetLimitResponse.limit:type_name -> warder.v1.TradingLimit
-	30, // 23: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
+	31, // 23: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
 	13, // 24: warder.v1.DeleteLimitResponse.remaining:type_name -> warder.v1.TradingLimit
-	31, // 25: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
-	26, // 26: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
-	27, // 27: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
-	31, // 28: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
-	26, // 29: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
-	30, // 30: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
-	30, // 31: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
-	30, // 32: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
-	27, // 33: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
-	4,  // 34: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
-	6,  // 35: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
-	9,  // 36: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
-	11, // 37: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
-	16, // 38: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
-	18, // 39: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
-	20, // 40: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
-	22, // 41: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
-	24, // 42: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
-	28, // 43: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
-	5,  // 44: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
-	7,  // 45: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
-	10, // 46: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
-	12, // 47: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
-	17, // 48: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
-	19, // 49: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
-	21, // 50: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
-	23, // 51: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
-	25, // 52: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
-	29, // 53: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
-	44, // [44:54] is the sub-list for method output_type
-	34, // [34:44] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	32, // 25: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
+	27, // 26: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
+	28, // 27: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
+	32, // 28: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
+	27, // 29: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
+	26, // 30: warder.v1.GetAccountResponse.loss_history:type_name -> warder.v1.LossSample
+	32, // 31: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
+	31, // 32: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
+	31, // 33: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
+	31, // 34: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
+	28, // 35: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
+	4,  // 36: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
+	6,  // 37: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
+	9,  // 38: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
+	11, // 39: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
+	16, // 40: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
+	18, // 41: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
+	20, // 42: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
+	22, // 43: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
+	24, // 44: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
+	29, // 45: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
+	5,  // 46: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
+	7,  // 47: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
+	10, // 48: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
+	12, // 49: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
+	17, // 50: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
+	19, // 51: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
+	21, // 52: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
+	23, // 53: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
+	25, // 54: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
+	30, // 55: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
+	46, // [46:56] is the sub-list for method output_type
+	36, // [36:46] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_risk_proto_init() }
@@ -2408,7 +2488,7 @@ func file_warder_v1_risk_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_risk_proto_rawDesc), len(file_warder_v1_risk_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

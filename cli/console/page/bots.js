@@ -81,7 +81,7 @@ function botDetails(bot) {
           note(h("span", { class: "legend allowed" }, "allowed"), h("span", { class: "legend refused" }, "refused")),
         ];
       }),
-      panel("Change of equity today", async (body) => equity(body, fullName(bot.credential), await account()))),
+      panel("Change of equity today", async (body) => equity(body, await read("GetAccount", { namespace, name, withLossHistory: true })))),
     h("div", { class: "pair" },
       h("div", { class: "stack" },
         panel("Limits", async () => limits(bot, await account())),
@@ -121,33 +121,18 @@ async function limits(bot, account) {
   }).concat(all.length ? [h("div", { class: "note" }, "The gauges include what nodes have reserved for the next orders.")] : []);
 }
 
-/**
- * The API has only the latest reading of an account, so the page collects them, by credential.
- * @type {Map<string, {since: string, x: number[], y: number[]}>}
- */
-const readings = new Map();
-const maxReadings = 2000;
-const maxGap = 3; // minutes; the line has a gap where the page has missed readings
+const maxGap = 3; // minutes; the line has a gap where there is no reading
 
-/** @param {HTMLElement} body @param {string} credential @param {Account} account */
-async function equity(body, credential, { readAt, loss, lossSince }) {
-  if (!readAt || !lossSince) return empty("Warder follows the equity of accounts that have a daily loss limit, while bots trade.");
-  const known = readings.get(credential);
-  const series = known?.since === lossSince ? known : { since: lossSince, x: [], y: [] };
-  const [minute, gain] = [Date.parse(readAt) / 60_000, -Number(loss) || 0];
-  readings.set(credential, series);
-  if (minute > (series.x.at(-1) ?? 0)) {
-    series.x = [...series.x.slice(-maxReadings), minute];
-    series.y = [...series.y.slice(-maxReadings), gain];
-  }
-  const starts = series.x.flatMap((time, i) => (i === 0 || time - series.x[i - 1] > maxGap ? i : []));
-  const lines = starts.map((start, i) => ({ class: "line", x: series.x.slice(start, starts[i + 1]), y: series.y.slice(start, starts[i + 1]) }))
+/** @param {HTMLElement} body @param {Account} account */
+async function equity(body, { readAt, loss, lossSince, lossHistory }) {
+  if (!readAt || !lossSince) return empty("Warder follows the equity of accounts that have a daily loss limit.");
+  const readings = [...lossHistory.filter((one) => one.readAt !== readAt), { readAt, loss }];
+  const [times, gains] = [readings.map((one) => Date.parse(one.readAt) / 60_000), readings.map((one) => -Number(one.loss) || 0)];
+  const starts = times.flatMap((time, i) => (i === 0 || time - times[i - 1] > maxGap ? i : []));
+  const lines = starts.map((start, i) => ({ class: "line", x: times.slice(start, starts[i + 1]), y: gains.slice(start, starts[i + 1]) }))
     .filter(({ x }) => x.length > 1);
-  const text = `${gain < 0 ? "A loss" : "A gain"} of ${amount(Math.abs(gain))} since ${clock(lossSince)}`;
-  return [
-    lines.length ? await chart(body, text, lines) : empty("The chart begins with the next reading of the account."),
-    note(h("strong", {}, text), ". Warder stores no history of it, so the chart has only the times at which this page was open."),
-  ];
+  const text = `${Number(loss) > 0 ? "A loss" : "A gain"} of ${amount(Math.abs(Number(loss)))} since ${clock(lossSince)}`;
+  return [lines.length ? await chart(body, text, lines) : empty("The chart begins with the next reading of the account."), note(h("strong", {}, text))];
 }
 
 /** @param {Bot} bot @param {Account} account */

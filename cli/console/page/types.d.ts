@@ -27,7 +27,7 @@ export interface Limit extends Named, Partial<Record<Bound, string>> {
   ordersSent?: string; cancelsSent?: string;
 }
 export interface Account {
-  readAt?: string; loss: string; lossSince?: string;
+  readAt?: string; loss: string; lossSince?: string; lossHistory: { readAt: string; loss: string }[];
   positions: { symbol: string; market: string; side: string; value: string; unknownOutcomeValue: string }[];
   spotPositionsOfBots: (Account["positions"][number] & { identity: Principal })[];
   coins: { identity: Principal; symbol: string; quantity: string; inOpenSales: string }[];

@@ -152,7 +152,8 @@ const steps = {
   async seeCharts() {
     await page.getByRole("img", { name: "Orders in each minute" }).waitFor();
     await page.getByRole("img", { name: "A loss of" }).waitFor();
-    await see("Warder stores no history");
+    await page.reload(); // the nodes have the earlier readings
+    await page.getByRole("img", { name: "A loss of" }).waitFor();
     await picture("charts", true);
   },
 

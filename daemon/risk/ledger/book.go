@@ -36,6 +36,7 @@ type book struct {
 	mu         sync.Mutex // guards the fields below
 	copy       *record    // immutable
 	revision   uint64     // of copy
+	history    lossHistory
 	allowances map[place]*allowance
 	renewed    time.Time    // when the record last got this node's allowances
 	settled    []settlement // not yet published, the oldest first
@@ -90,6 +91,7 @@ func (b *book) setCopy(r *record, revision uint64) {
 		return
 	}
 	b.copy, b.revision = r, revision
+	b.history.add(r)
 	for _, a := range b.allowances {
 		if slices.ContainsFunc(a.bounds, func(bound Bound) bool { return r.used(bound) > bound.Max }) {
 			a.left = 0

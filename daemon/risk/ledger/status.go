@@ -20,13 +20,14 @@ import (
 
 // Status is what Warder knows about an account.
 type Status struct {
-	ReadAt    time.Time  // zero if the account was never read
-	Unread    error      // why a refresh has failed
-	Positions []Position // of all bots together, sorted
-	OfBots    []Position // each bot's part of the spot positions, sorted
-	Coins     []Coins    // sorted
-	Loss      int64
-	LossSince time.Time // zero without a loss limit
+	ReadAt      time.Time  // zero if the account was never read
+	Unread      error      // why a refresh has failed
+	Positions   []Position // of all bots together, sorted
+	OfBots      []Position // each bot's part of the spot positions, sorted
+	Coins       []Coins    // sorted
+	Loss        int64
+	LossSince   time.Time // zero without a loss limit
+	LossHistory []Sample  // since LossSince, as far as this node has seen it; the caller must not change it
 }
 
 // Position is what counts against position limits in one slot.
@@ -77,14 +78,16 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 	if refresh && (b.mayHaveChanged() || needs != nil && needs.Scope != b.current().Reading.Scope) {
 		s.Unread = b.read(ctx)
 	}
-	r := b.current()
+	b.mu.Lock()
+	r, samples := b.copy, b.history.samples
+	b.mu.Unlock()
 	s.ReadAt = r.Reading.Began
 	s.Positions = r.positions(func(slot Slot) (Slot, bool) { return Slot{Symbol: slot.Symbol, Kind: slot.Kind, Side: slot.Side}, true })
 	s.OfBots = r.positions(func(slot Slot) (Slot, bool) {
 		return slot, slot.Kind == broker.Spot && slot.Owner != identity.Principal{}
 	})
 	if needs != nil && needs.MaxLoss != 0 {
-		s.Loss, s.LossSince = r.Day.Loss, r.Day.Began
+		s.Loss, s.LossSince, s.LossHistory = r.Day.Loss, r.Day.Began, samples
 	}
 	for _, c := range r.Coins {
 		if c.Qty != 0 || c.Unconfirmed != 0 {

@@ -1,0 +1,31 @@
+package ledger
+
+import "time"
+
+// maxSamples is the number of minutes in a day.
+const maxSamples = 24 * 60
+
+// Sample is the day's loss at one reading.
+type Sample struct {
+	At   time.Time
+	Loss int64
+}
+
+// lossHistory has the first reading of each minute that this node has seen since the count of the loss began. It is not stored, because
+// every order would then replicate a far larger record.
+type lossHistory struct {
+	since   time.Time
+	samples []Sample // the oldest first; never changed in place
+}
+
+// add notes the reading of a record.
+func (h *lossHistory) add(r *record) {
+	if !h.since.Equal(r.Day.Began) {
+		*h = lossHistory{since: r.Day.Began}
+	}
+	count, at := len(h.samples), r.Reading.Began
+	if h.since.IsZero() || count > 0 && !at.Truncate(time.Minute).After(h.samples[count-1].At) {
+		return
+	}
+	h.samples = append(h.samples[max(0, count+1-maxSamples):], Sample{at, r.Day.Loss})
+}
