@@ -6,12 +6,14 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"time"
+
+	"github.com/adshao/go-binance/v2"
 )
 
 // fee is the share of a purchase that the exchange keeps.
 const fee = 0.001
 
-// tradeAtRandom buys and sells until stop ends. It continues after a refusal, so that it trades again when a halt ends.
+// tradeAtRandom buys and sells at the market's price until stop ends. It continues after a refusal, so that it trades again when a halt ends.
 // One order in 20 is far too large, so that there are refusals to look at.
 func (b bot) tradeAtRandom(stop context.Context, pause time.Duration) error {
 	largest, err := strconv.ParseFloat(b.quantity, 64)
@@ -24,13 +26,13 @@ func (b bot) tradeAtRandom(stop context.Context, pause time.Duration) error {
 		if rand.N(20) == 0 {
 			quantity *= 10_000
 		}
-		b.side, b.quantity = "BUY", strconv.FormatFloat(quantity, 'f', 5, 64)
-		change := quantity
+		side, change, amount := binance.SideTypeBuy, quantity, strconv.FormatFloat(quantity, 'f', 5, 64)
 		if held > 2*largest && rand.N(2) == 0 || held > 20*largest {
-			b.side, change = "SELL", -quantity
+			side, change = binance.SideTypeSell, -quantity
 		}
-		if _, err := b.newOrder().Do(stop); err != nil {
-			fmt.Println(b.side, b.quantity, b.symbol+":", err)
+		order := b.client.NewCreateOrderService().Symbol(b.symbol).Side(side).Type(binance.OrderTypeMarket).Quantity(amount)
+		if _, err := order.Do(stop); err != nil {
+			fmt.Println(side, amount, b.symbol+":", err)
 		} else {
 			held += change - fee*max(change, 0)
 		}

@@ -10,9 +10,11 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
+	"strconv"
 	"time"
 
 	"warder/internal/stubexchange"
@@ -24,14 +26,15 @@ func main() {
 	caFile := flag.String("ca-file", "exchanges.pem", "`file` to write the exchanges' certificate authority to")
 	keyFile := flag.String("key-file", "exchange-key.json", "`file` with the API key for all exchanges; a missing file is created with a new key")
 	walletFile := flag.String("wallet-file", "", "`file` to write the account's address (api_key) and the API wallet (private_key) for Hyperliquid to")
+	isMoving := flag.Bool("moving-price", false, "move the price of Bitcoin at random between 48500 and 50000, instead of keeping it at 50000")
 	flag.Parse()
-	if err := run(*listen, *caFile, *keyFile, *walletFile); err != nil {
+	if err := run(*listen, *caFile, *keyFile, *walletFile, *isMoving); err != nil {
 		fmt.Fprintln(os.Stderr, "stubexchange:", err)
 		os.Exit(1)
 	}
 }
 
-func run(listen, caFile, keyFile, walletFile string) error {
+func run(listen, caFile, keyFile, walletFile string, isMoving bool) error {
 	key, err := readOrCreateKey(keyFile)
 	if err != nil {
 		return err
@@ -46,11 +49,12 @@ func run(listen, caFile, keyFile, walletFile string) error {
 	if err != nil {
 		return err
 	}
-	for _, symbol := range []string{"BTCUSDT", "BTC-USDT", "BTC_USDT", "XBTUSDT", "btcusdt", "BTC/USDC:USDC"} { // the same pair, as each exchange spells it
-		exchanges.SetPrice(symbol, "50000")
-	}
+	setPrice(exchanges, 50000)
 	output := json.NewEncoder(os.Stdout)
 	exchanges.Executed = func(o stubexchange.Order) { _ = output.Encode(o) } // the order is executed, even if nobody reads the line
+	if isMoving {
+		go movePrice(exchanges)
+	}
 	listener, err := net.Listen("tcp", listen)
 	if err != nil {
 		return err
@@ -61,6 +65,20 @@ func run(listen, caFile, keyFile, walletFile string) error {
 	fmt.Fprintln(os.Stderr, "stubexchange: listening on", listener.Addr())
 	server := &http.Server{Handler: fixexchange.New(exchanges), ReadHeaderTimeout: 10 * time.Second}
 	return server.Serve(listener)
+}
+
+func setPrice(exchanges *stubexchange.Server, price int) {
+	for _, symbol := range []string{"BTCUSDT", "BTC-USDT", "BTC_USDT", "XBTUSDT", "btcusdt", "BTC/USDC:USDC"} { // the same pair, as each exchange spells it
+		exchanges.SetPrice(symbol, strconv.Itoa(price))
+	}
+}
+
+// movePrice changes the price once a second, for ever. A purchase with the limit price 50000 is always filled.
+func movePrice(exchanges *stubexchange.Server) {
+	for price := 49250; ; price = min(max(price+rand.N(41)-20, 48500), 50000) {
+		setPrice(exchanges, price)
+		time.Sleep(time.Second)
+	}
 }
 
 // readOrCreateKey returns the key in the file. If there is no file, it creates one with a new key.
