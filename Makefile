@@ -150,6 +150,7 @@ e2e-nodes:
 e2e-bots:
 	$(E2E) -run 'TestHonestBot|TestDerivClient' ./cli/e2e/bots
 	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXGarbled|TestHostileBotOverFIX' ./cli/e2e/bots
+	$(E2E) -run TestReplay ./daemon/watch/detect
 
 e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests in their short form, and the demo
 	$(MAKE) --jobs 2 --output-sync e2e-nodes e2e-bots

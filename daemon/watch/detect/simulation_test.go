@@ -84,7 +84,10 @@ func (s *simulation) plantIncidents() {
 	}
 	s.Shuffle(len(slots), func(i, j int) { slots[i], slots[j] = slots[j], slots[i] })
 	for _, d := range detect.Kinds() {
-		for n := 0; n < 3 && d.Kind != detect.Decoy; n++ { // a decoy needs no detector
+		if d.Kind == detect.Decoy || d.Kind == detect.ForeignTransfer || d.Kind == detect.KeyChange {
+			continue // no detector finds these, and the simulation has no events for them
+		}
+		for n := range 3 {
 			i := &incident{kind: d.Kind, by: bots[n], strength: s.Float64(), start: slots[len(s.incidents)].Add(time.Duration(s.IntN(360)) * tick)}
 			length := time.Duration(10+s.IntN(20)) * time.Minute
 			switch d.Kind { //nolint:exhaustive // the others are done by a bot in working hours
