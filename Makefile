@@ -159,7 +159,7 @@ e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests in
 
 # The tests get their own mount namespace. Otherwise a container that starts meanwhile would inherit their mounts.
 # A test could then not mount its disk again after a simulated power cut.
-faults: demo-programs deps-test deps-s3 deps-faults deps-clients ## run all end-to-end tests, as root, in over an hour; RUN= selects tests, SEED= repeats one
+faults: demo-programs deps-test deps-s3 deps-faults deps-clients ## run all end-to-end tests, as root, in about two hours; RUN= selects tests, SEED= repeats one
 	$(ROOT) unshare --mount env WARDER_SEED=$(SEED) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
 		go test -tags e2e,root -count 1 -p 1 -parallel 1 -timeout 150m -v -run '$(RUN)' ./cli/e2e ./cli/e2e/bots ./cli/e2e/console ./cli/agent ./daemon/watch/detect
 
