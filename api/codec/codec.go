@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"encoding/json"
 	"fmt"
 
 	"connectrpc.com/connect"
@@ -101,6 +102,8 @@ func (c jsonCodec) Unmarshal(data []byte, message any) error {
 	options := protojson.UnmarshalOptions{DiscardUnknown: false, RecursionLimit: maxDepth}
 	if err := options.Unmarshal(data, m); err != nil {
 		storeJSONError(m, err)
+	} else if !json.Valid(data) { // protojson accepts a number such as 1e
+		storeDecodeError(m, malformed, "")
 	}
 	return nil
 }

@@ -209,13 +209,13 @@ func FuzzCheck(f *testing.F) {
 	})
 }
 
-// FuzzJSON checks that the codec never fails, and that every JSON request it accepts has no duplicate field and survives
+// FuzzJSON checks that the codec never fails, and that every request it accepts is JSON, has no duplicate field and survives
 // being encoded and decoded again.
 func FuzzJSON(f *testing.F) {
 	for _, text := range []string{
 		`{"grants":[{"actions":["credential.sign"],"resource":{"type":"credential","name":"x"}},{}],"ttl":"60s","maxUses":7}`,
 		`{"grants":[],"grants":[]}`, `{"maxUses":1,"max_uses":1}`, `{"grants":[{"actions":["a"],"actions":["b"]}]}`, `{"ttl":null}`, `{"maxUses":"1"}`,
-		`{"maxUses":1e1}`, `{"maxUses":-1}`, `{"ttl":"1.5s"}`, `{"grants":[{}{}]}`, `{}{}`, `{"gr\u0061nts":[]}`, `{"unknown":1}`, `[]`, ``,
+		`{"maxUses":1e1}`, `{"maxUses":0e}`, `{"maxUses":-1}`, `{"ttl":"1.5s"}`, `{"grants":[{}{}]}`, `{}{}`, `{"gr\u0061nts":[]}`, `{"unknown":1}`, `[]`, ``,
 	} {
 		f.Add([]byte(text))
 	}
@@ -227,6 +227,9 @@ func FuzzJSON(f *testing.F) {
 		}
 		if len(request.ProtoReflect().GetUnknown()) > 0 || len(data) == 0 {
 			return // refused by Check
+		}
+		if !json.Valid(data) {
+			t.Fatalf("%s is accepted, but it is not JSON", data)
 		}
 		if name, found := duplicateName(json.NewDecoder(bytes.NewReader(data))); found {
 			t.Errorf("%s is accepted, but it has two fields %q", data, name)
