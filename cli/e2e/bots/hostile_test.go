@@ -157,6 +157,10 @@ func (b *hostileBot) runSession(name string, limit *warderv1.TradingLimit, isHed
 			s.used() // returns when there is a leader
 			a, isAccepted = j.sendAndJudge(r)
 		}
+		if b.hasFaults && strings.Contains(a.body, "no fresh reading of the account") { // so would a lost reading
+			testcluster.Sleep(b.t, time.Second) // a node waits that long before it reads again
+			a, isAccepted = j.sendAndJudge(r)
+		}
 		b.record(p, r, a, isAccepted)
 		s.disturb()
 		j.judgeFills()
@@ -257,12 +261,8 @@ func (b *hostileBot) checkCoverage(name string) {
 		summary += fmt.Sprintf("\n%5d %s", b.outcomes[outcome], outcome)
 	}
 	b.t.Logf("%s:%s", name, summary)
-	wanted := max(1, b.outcomes[templated]/20)
-	if b.hasFaults { // each plan was used twice, to get as many orders as without faults
-		wanted = max(1, wanted/2)
-	}
-	if b.outcomes[accepted] < wanted {
-		b.t.Errorf("%s: fewer than %d requests from templates became orders", name, wanted)
+	if b.outcomes[accepted]*20 < b.outcomes[templated] || b.outcomes[accepted] == 0 {
+		b.t.Errorf("%s: fewer than 5 %% of the requests from templates became orders", name)
 	}
 }
 
