@@ -37,6 +37,8 @@ linters:
       forbid:
         - pattern: ^synctest\.Test$
           msg: synctest.Test can crash the race detector of Go 1.26; call virtualtime.Test
+        - pattern: ^rapid\.(Check|MakeCheck)$
+          msg: rapid chooses a new seed for each run; call seedtest.Check
     staticcheck:
       # Quick fixes are only about style.
       checks: ["all", "-QF*", "-ST1000", "-ST1003", "-ST1005", "-ST1016", "-ST1020", "-ST1021", "-ST1022"]
@@ -53,8 +55,8 @@ linters:
       # These tests use deprecated names on purpose.
       - path: deprecated_test\.go
         text: SA1019
-      # This package wraps synctest.Test.
-      - path: internal/virtualtime/
+      # These packages wrap synctest.Test and rapid.Check.
+      - path: internal/(virtualtime|seedtest)/
         linters: [forbidigo]
       # Closing a file that was only read loses no data.
       - source: "defer .*\\.Close\\(\\)"

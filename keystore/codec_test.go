@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/internal/format"
+	"warder/internal/seedtest"
 	"warder/keystore"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -142,7 +143,7 @@ func encodeAgain(t *testing.T, db *kv.DB, record []byte, e keystore.Entry) {
 // TestRandomOperations compares an entry with a simple model, which has only the versions' states.
 func TestRandomOperations(t *testing.T) {
 	db, _ := keystoretest.Open(t)
-	rapid.Check(t, func(rt *rapid.T) {
+	seedtest.Check(t, func(rt *rapid.T) {
 		mustUpdate(t, db, func(tx *kv.Tx) error {
 			if err := keystore.Delete(tx, ref); err != nil && !errors.Is(err, keystore.ErrNotFound) {
 				return err

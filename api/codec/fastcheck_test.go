@@ -15,6 +15,7 @@ import (
 
 	"warder/api/codec"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/seedtest"
 )
 
 func validIssueToken() *warderv1.IssueTokenRequest {
@@ -142,7 +143,7 @@ func almostValidSign(r *rapid.T) *warderv1.SignWithCredentialRequest {
 func TestFastCheckAcceptsOnlyValidRequests(t *testing.T) {
 	checker := newChecker(t)
 	requests := rapid.Custom(func(r *rapid.T) []proto.Message { return []proto.Message{almostValidIssueToken(r), almostValidSign(r)} })
-	rapid.Check(t, func(r *rapid.T) {
+	seedtest.Check(t, func(r *rapid.T) {
 		for _, m := range requests.Draw(r, "requests") {
 			fastCheckAgrees(r, checker, m)
 		}

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/api/recovery"
+	"warder/internal/seedtest"
 )
 
 // vectors is testdata/vectors.json. An independent implementation computed the backup key and the shares.
@@ -71,7 +72,7 @@ func TestVectors(t *testing.T) {
 }
 
 func TestAnyThresholdOfSharesYieldsTheKey(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seedtest.Check(t, func(t *rapid.T) {
 		count := rapid.IntRange(1, recovery.MaxShares).Draw(t, "count")
 		threshold := rapid.IntRange(1, count).Draw(t, "threshold")
 		key := recovery.NewKey()

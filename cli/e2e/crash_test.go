@@ -14,6 +14,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/e2e/testcluster"
 	"warder/cli/e2e/workload"
+	"warder/internal/seedtest"
 )
 
 // TestNoRequestFailsWithoutFaults runs the workload without faults. Tests that run at the same time could
@@ -63,7 +64,7 @@ func TestCrash(t *testing.T) {
 		{"while a node is removed", shortOrLong(1, 2), killDuringRemoval},
 	} {
 		passed := t.Run(test.name, func(t *testing.T) {
-			random := testcluster.SeededRand(t)
+			random := seedtest.Rand(t)
 			for range test.count {
 				testcluster.Sleep(t, time.Duration(random.IntN(500))*time.Millisecond) // kill at a random moment
 				killed := test.kill(t, cluster, random)

@@ -11,6 +11,7 @@ import (
 
 	"warder/cli/e2e/testcluster"
 	"warder/cli/e2e/workload"
+	"warder/internal/seedtest"
 )
 
 // diskCluster is a cluster whose nodes each have their own disk. It contains the data folder and the software token.
@@ -49,7 +50,7 @@ func TestPowerCut(t *testing.T) {
 	for _, kind := range []string{"ext4", "xfs"} {
 		t.Run(kind, func(t *testing.T) {
 			cluster := newDiskCluster(t, func() *testcluster.Disk { return testcluster.NewDisk(t, kind, 400) })
-			random := testcluster.SeededRand(t)
+			random := seedtest.Rand(t)
 			load := workload.Start(t, cluster.Cluster)
 			for round := range 12 {
 				load.WaitForWrites(t, 10)

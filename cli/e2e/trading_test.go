@@ -26,6 +26,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/e2e/testcluster"
+	"warder/internal/seedtest"
 	"warder/internal/stubexchange"
 )
 
@@ -151,8 +152,9 @@ func TestTradingLimitHoldsWhileNodesDie(t *testing.T) {
 // have gone on without it, and each node is killed once. The exchange must never get more orders than the limit allows, and none twice. Then
 // trading is halted at one node, and the others must refuse orders too. cutOff also gets one of the leader's bots.
 func tradeDuringFaults(t *testing.T, cluster *testcluster.Cluster, exchange *stubexchange.Server, cutOff func(*testcluster.Node, *trader) (repair func())) {
+	random := seedtest.Rand(t)
 	exchange.Intercept = func(*stubexchange.Request) bool {
-		time.Sleep(time.Duration(rand.IntN(50)) * time.Millisecond) // the exchange is slow
+		time.Sleep(time.Duration(random.IntN(50)) * time.Millisecond) // the exchange is slow
 		return true
 	}
 	const most = 1000 // orders, each with a value of 50

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/daemon/identity"
+	"warder/internal/seedtest"
 )
 
 const domain = "example.org"
@@ -67,7 +68,7 @@ func similarTexts(text string) []string {
 // TestSimilarTextsAreRefused checks that each principal can be written in only one way. In CVE-2025-6004, other
 // spellings of a user name bypassed a lockout.
 func TestSimilarTextsAreRefused(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seedtest.Check(t, func(t *rapid.T) {
 		principal := drawPrincipal(t)
 		text, uri := principal.String(), principal.SPIFFE(domain).String()
 		if back, err := identity.ParsePrincipal(text); err != nil || back != principal {

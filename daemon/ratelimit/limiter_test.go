@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/identity"
 	"warder/daemon/ratelimit"
+	"warder/internal/seedtest"
 )
 
 func principal(name string) identity.Principal {
@@ -100,7 +101,7 @@ func TestManyCallersDoNotResetALimit(t *testing.T) {
 // TestRateIsExact sends requests with random pauses. The caller must get its burst and its rate, and no more, and must be allowed after
 // the wait that an error asks for.
 func TestRateIsExact(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seedtest.Check(t, func(t *rapid.T) {
 		rate := ratelimit.Rate{PerSecond: float64(rapid.IntRange(1, 1000).Draw(t, "rate")), Burst: rapid.IntRange(1, 50).Draw(t, "burst")}
 		start := time.Unix(1000, 0)
 		now := start

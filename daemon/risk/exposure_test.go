@@ -19,6 +19,7 @@ import (
 	"warder/daemon/identity"
 	"warder/daemon/risk"
 	"warder/daemon/risk/ledger"
+	"warder/internal/seedtest"
 	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
 )
@@ -158,7 +159,7 @@ func TestOrdersThatTheBrokerDoesNotList(t *testing.T) {
 // TestOpenExposureIsNeverExceeded sends random orders through nodes that restart. Orders reach the broker's list late, and end at any time.
 func TestOpenExposureIsNeverExceeded(t *testing.T) {
 	db, _ := keystoretest.Open(t)
-	rapid.Check(t, func(r *rapid.T) {
+	seedtest.Check(t, func(r *rapid.T) {
 		nodes := []*node{newNamedNode(t, db, "0"), newNamedNode(t, db, "1")}
 		limitRates(t, nodes[0], map[risk.Rate]risk.Amount{risk.OpenExposure: 10e8})
 		defer nodes[0].DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{})

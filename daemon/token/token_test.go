@@ -16,6 +16,7 @@ import (
 	"warder/daemon/identity"
 	"warder/daemon/identity/registry"
 	"warder/daemon/token"
+	"warder/internal/seedtest"
 )
 
 func TestIssueAndVerify(t *testing.T) {
@@ -178,7 +179,7 @@ func TestValidityPeriod(t *testing.T) {
 	for _, leeway := range []time.Duration{0, time.Second, 30 * time.Second} {
 		services[leeway] = c.serve(t, "cluster-a", leeway)
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	seedtest.Check(t, func(t *rapid.T) {
 		leeway := rapid.SampledFrom([]time.Duration{0, time.Second, 30 * time.Second}).Draw(t, "leeway")
 		edge := rapid.SampledFrom([]time.Duration{0, -leeway, 5 * time.Minute, 5*time.Minute + leeway}).Draw(t, "edge")
 		offset := edge + time.Duration(rapid.Int64Range(-2e9, 2e9).Draw(t, "ns"))

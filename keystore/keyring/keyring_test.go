@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/internal/format"
+	"warder/internal/seedtest"
 	"warder/keystore/keyring"
 )
 
@@ -41,7 +42,7 @@ func must[T any](t testing.TB) func(T, error) T {
 
 func TestOpenReturnsWhatWasSealed(t *testing.T) {
 	k := newRing(t)
-	rapid.Check(t, func(t *rapid.T) {
+	seedtest.Check(t, func(t *rapid.T) {
 		additionalData := rapid.SliceOfN(rapid.Byte(), 0, 200).Draw(t, "additional")
 		plaintext := rapid.SliceOfN(rapid.Byte(), 0, 2000).Draw(t, "plaintext")
 		sealed := k.Seal(additionalData, plaintext)
@@ -142,7 +143,7 @@ func TestInvalidStateChangesAreRefused(t *testing.T) {
 // TestRandomChanges makes random changes. IDs must not be used twice, exactly one key must be active, and all values must be
 // readable until their key is dropped.
 func TestRandomChanges(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	seedtest.Check(t, func(rt *rapid.T) {
 		k := newRing(t)
 		used := map[uint32]bool{1: true}
 		values := map[uint32][]byte{}

@@ -14,6 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"warder/internal/seedtest"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -133,7 +134,7 @@ func TestApplyMatchesModel(t *testing.T) {
 	}
 	root := keystoretest.TempDir(t)
 	round := 0
-	rapid.Check(t, func(rt *rapid.T) {
+	seedtest.Check(t, func(rt *rapid.T) {
 		round++
 		dir := filepath.Join(root, fmt.Sprint(round))
 		grouped, single, m := open(rt, dir+"grouped"), open(rt, dir+"single"), newModel()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/cli/e2e/testcluster"
+	"warder/internal/seedtest"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
@@ -35,7 +36,7 @@ func (f *fixture) startCluster(t *testing.T, nodes int) *testcluster.Cluster {
 // TestHostileBotDuringFaults attacks three nodes for five minutes, or for one round with -short. Requests and answers are lost, and the
 // leader is killed again and again.
 func TestHostileBotDuringFaults(t *testing.T) {
-	random := testcluster.SeededRand(t)
+	random := seedtest.Rand(t)
 	seed := random.Uint64()
 	f := newFixture(t)
 	f.hasFaults = true

@@ -22,6 +22,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent"
+	"warder/internal/seedtest"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 	"warder/internal/stubexchange/fixexchange"
@@ -83,7 +84,7 @@ func (f *fixture) newFIXSession(t *testing.T, e *fixExchange) *fixSession {
 	must(t, err)
 	e.books.ReplaceKey(key)
 	s := &fixSession{fixExchange: e, session: &session{
-		fixture: f, exchange: e.rest, t: t, random: rand.New(rand.NewPCG(testSeed(t), 1)), stub: e.books, account: e.books.Account(e.profileName),
+		fixture: f, exchange: e.rest, t: t, random: rand.New(rand.NewPCG(seedtest.Seed(t), 1)), stub: e.books, account: e.books.Account(e.profileName),
 		key: key, credential: fmt.Sprintf("%s-%d", e.profileName, sequence.Add(1)),
 	}}
 	s.account.SetStrict()

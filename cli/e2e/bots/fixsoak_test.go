@@ -19,6 +19,7 @@ import (
 	"warder/api/gateway"
 	"warder/cli/e2e/testcluster"
 	"warder/daemon/broker"
+	"warder/internal/seedtest"
 	"warder/internal/stubexchange/engine"
 	"warder/internal/stubexchange/fixexchange"
 )
@@ -29,7 +30,7 @@ const soakEnv = "WARDER_SOAK"
 // TestFIXSoak trades with quickfixgo through an agent and three nodes for 10 minutes, or for 2 with -short. On both sides of Warder,
 // connections end, messages are lost and engines ask for resends. The nodes are killed in turn.
 func TestFIXSoak(t *testing.T) {
-	random, f := testcluster.SeededRand(t), newFixture(t)
+	random, f := seedtest.Rand(t), newFixture(t)
 	f.hasFaults = true
 	exchanges := f.addFIX(t, binanceVenue(), coinbaseExchangeVenue(), coinbasePrimeVenue(), krakenVenue(), genericVenue("4.4", "FIX.4.4"))
 	cluster := f.startCluster(t, 3)

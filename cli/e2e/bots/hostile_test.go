@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,13 +17,14 @@ import (
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/e2e/testcluster"
+	"warder/internal/seedtest"
 	"warder/internal/stubexchange/engine"
 )
 
 // TestHostileBot sends every trading endpoint and parameter to one node, under each of two limits. WARDER_SEED chooses other requests.
 func TestHostileBot(t *testing.T) {
 	t.Parallel()
-	seed := testSeed(t)
+	seed := seedtest.Seed(t)
 	f := newFixture(t)
 	f.startNode(t)
 	t.Run("the judge notices broken limits", f.testJudge)
@@ -36,15 +36,6 @@ func TestHostileBot(t *testing.T) {
 		b.rush(2)
 		b.lose(pick(b.random, engine.Spot, engine.Linear))
 	})
-}
-
-func testSeed(t *testing.T) uint64 {
-	seed := uint64(1)
-	if text := os.Getenv(testcluster.SeedEnv); text != "" {
-		_, err := fmt.Sscan(text, &seed)
-		must(t, err)
-	}
-	return seed
 }
 
 // testJudge gives Warder a limit that allows nearly everything, and judges by the defaults of "warder bot add".

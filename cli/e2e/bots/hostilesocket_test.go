@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/internal/seedtest"
 	"warder/internal/stubexchange/engine"
 )
 
@@ -26,7 +27,7 @@ func TestHostileBotOverWebSocket(t *testing.T) {
 	if testing.Short() {
 		rounds = 3
 	}
-	f.forEach(t, f.withSockets, func(t *testing.T, e *exchange) { newHostileBot(t, f, e, testSeed(t)).attackOverSockets(rounds) })
+	f.forEach(t, f.withSockets, func(t *testing.T, e *exchange) { newHostileBot(t, f, e, seedtest.Seed(t)).attackOverSockets(rounds) })
 }
 
 // startOverSocket returns a session with the default limit, whose messages go over a socket.

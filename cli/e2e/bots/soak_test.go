@@ -18,6 +18,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/e2e/testcluster"
 	"warder/daemon/broker"
+	"warder/internal/seedtest"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
@@ -25,7 +26,7 @@ import (
 // TestWebSocketSoak trades through an agent and three nodes for 20 minutes, or for 2 with -short. The exchange drops connections and loses
 // answers, the leader is killed again and again, and one bot stops reading.
 func TestWebSocketSoak(t *testing.T) {
-	random, f := testcluster.SeededRand(t), newFixture(t)
+	random, f := seedtest.Rand(t), newFixture(t)
 	f.hasFaults = true
 	isLost := sometimes(random.Uint64(), 300)
 	f.stubs["bybit"].LoseAnswer = func(r *stubexchange.Request) bool { return r.Method == "WS" && isLost() }

@@ -3,7 +3,6 @@ package workload
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -19,8 +18,8 @@ const (
 // startLimitedUseTokens starts a client that issues tokens with a use limit, and then tries to exceed that limit.
 func (w *Workload) startLimitedUseTokens(ctx context.Context) {
 	w.repeat(ctx, counterInterval, func(int) {
-		uses := 1 + rand.IntN(mostUses)
-		issuer, err := w.dialNode(w.nodes[rand.IntN(len(w.nodes))], w.tokenUser, "")
+		uses := 1 + w.random.IntN(mostUses)
+		issuer, err := w.dialNode(w.nodes[w.random.IntN(len(w.nodes))], w.tokenUser, "")
 		if err != nil {
 			w.reportViolation(err)
 			return

@@ -3,7 +3,6 @@ package workload
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
@@ -31,7 +30,7 @@ func (w *Workload) startDeleteClient(ctx context.Context) {
 		if len(deleted) > recentDeletes {
 			deleted = deleted[1:]
 		}
-		w.read(w.randomOperator(), deleted[rand.IntN(len(deleted))], true)
-		w.read(w.randomOperator(), deleted[rand.IntN(len(deleted))], false)
+		w.read(w.randomOperator(), deleted[w.random.IntN(len(deleted))], true)
+		w.read(w.randomOperator(), deleted[w.random.IntN(len(deleted))], false)
 	})
 }

@@ -153,7 +153,6 @@ func saveHistory(t testing.TB, ops []history.Op) {
 
 // logSummary logs how many requests of each kind were sent.
 func (w *Workload) logSummary(t testing.TB) {
-	t.Helper()
 	counts := map[string]int{}
 	for _, op := range w.history.Ops() {
 		counts[string(op.Kind)+" "+string(op.Outcome)]++

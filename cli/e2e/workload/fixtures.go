@@ -3,7 +3,6 @@ package workload
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -116,4 +115,4 @@ func (w *Workload) enrolTestDevice(t testing.TB) {
 }
 
 // randomOperator returns the operator's client for a random node.
-func (w *Workload) randomOperator() *nodeClient { return w.operators[rand.IntN(len(w.operators))] }
+func (w *Workload) randomOperator() *nodeClient { return w.operators[w.random.IntN(len(w.operators))] }

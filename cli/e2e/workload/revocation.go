@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
@@ -154,7 +153,7 @@ func revocationReasons() []warderv1.Reason {
 // revokeAccess tries to revoke the rights through one of the nodes, and reports whether a node acknowledged it.
 func (temp *tempWorkload) revokeAccess(ctx context.Context, through []*nodeClient) bool {
 	for start := temp.history.Elapsed(); temp.history.Elapsed() < start+revokeTimeout; {
-		node := through[rand.IntN(len(through))]
+		node := through[temp.random.IntN(len(through))]
 		op := history.Op{Node: node.node, Call: temp.history.Elapsed(), Return: temp.history.Elapsed(), Outcome: history.Done}
 		if !temp.simulateViolations {
 			op = temp.revoke(temp, node)

@@ -12,6 +12,7 @@ import (
 
 	"warder/cli/e2e/testcluster"
 	"warder/cli/e2e/workload/history"
+	"warder/internal/seedtest"
 )
 
 // namespace is the namespace of everything that the workload creates.
@@ -21,6 +22,7 @@ const namespace = "work"
 type Workload struct {
 	cluster *testcluster.Cluster
 	history *history.Log
+	random  *rand.Rand
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	// The next three fields do not change after Start.
@@ -57,7 +59,7 @@ func start(t testing.TB, cluster *testcluster.Cluster, simulateViolations bool) 
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &Workload{
-		cluster: cluster, history: history.NewLog(), cancel: cancel, simulateViolations: simulateViolations,
+		cluster: cluster, history: history.NewLog(), random: seedtest.Rand(t), cancel: cancel, simulateViolations: simulateViolations,
 		answered: map[string][]string{}, failures: map[string]int{},
 	}
 	for i := range w.registers {
@@ -79,7 +81,7 @@ func start(t testing.TB, cluster *testcluster.Cluster, simulateViolations bool) 
 // repeat calls f until ctx ends, in its own goroutine. It waits between the calls, for interval on average.
 func (w *Workload) repeat(ctx context.Context, interval time.Duration, f func(count int)) {
 	w.running.Go(func() {
-		for count := 0; sleep(ctx, interval/2+rand.N(interval)); count++ {
+		for count := 0; sleep(ctx, interval/2+time.Duration(w.random.Int64N(int64(interval)))); count++ {
 			f(count)
 		}
 	})
