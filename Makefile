@@ -20,8 +20,13 @@ ROOT := $(if $(filter 0,$(shell id -u)),,sudo -E env "PATH=$$PATH")
 
 # Some tests act as another user, which only root can.
 TAGS := $(if $(filter 0,$(shell id -u)),-tags root)
+# The seed of property tests, hostile bots and faults.
+SEED := $(or $(WARDER_SEED),1)
+export WARDER_SEED := $(SEED)
+# Runs `go test`, and ends with a summary of the failures. `make lint` runs go vet.
+GOTEST := go run ./deploy/gotest -vet=off
 
-.PHONY: help deps deps-test deps-faults deps-clients deps-s3 build man demo-programs run demo tutorial test race tools lint alerts generate generated-check breaking fuzz e2e faults bench benchmarks ci clean
+.PHONY: help deps deps-test deps-faults deps-clients deps-s3 build man demo-programs run demo tutorial test race tools lint alerts generate generated-check breaking fuzz e2e bench benchmarks ci clean
 
 help: ## show this list
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -70,8 +75,13 @@ demo: deps demo-programs ## like run, but exit at the end
 tutorial: demo-programs ## start a node and a simulated exchange, and open a shell for docs/tutorial.md
 	@deploy/demo/tutorial
 
-test: deps-test ## run the unit and integration tests
-	go test $(TAGS) -short -timeout 20m ./...
+# Many tests mostly wait, so more of them run at once than there are processors. The slowest packages start first.
+test: deps-test ## run the unit and integration tests; SEED= chooses other random cases
+	$(GOTEST) $(TAGS) -short -timeout 20m -p 3 -parallel 6 ./daemon ./cli/e2e/bots ./hsm/pkcs11 ./cli ./...
+
+.PHONY: test-long race-long
+test-long: deps-test ## run the unit and integration tests in their long form
+	$(GOTEST) $(TAGS) -count 1 -timeout 60m ./...
 
 # The packages that start goroutines or share data between them. Package cli has the tests of the packages below cli/internal.
 CONCURRENT = $(sort ./cli/ $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=deploy \
@@ -85,8 +95,13 @@ EXHAUSTIVE := $(EXHAUSTIVE)|TestSimilarParameterNames|TestSignatureCoverage|Test
 
 # The race detector makes nodes several times slower. With more packages at once than processors, their leaders miss heartbeats.
 # By default, it also lets each child process sleep for a second before it exits.
-race: deps-test ## run the tests of the packages with concurrency under the race detector
-	GORACE=atexit_sleep_ms=0 go test $(TAGS) -race -vet=off -short -timeout 30m -skip '$(EXHAUSTIVE)' $(CONCURRENT)
+RACE := GORACE=atexit_sleep_ms=0 $(GOTEST) $(TAGS) -race -short -timeout 30m
+
+race: deps-test ## run the race detector on replication, the audit log and the path of an order
+	$(RACE) ./cluster ./cluster/transport ./daemon/audit ./daemon/gateway/... ./daemon/risk/... ./daemon/lease ./daemon/ratelimit ./cli/agent
+
+race-long: deps-test ## run the race detector on all packages with concurrency
+	$(RACE) -count 1 -skip '$(EXHAUSTIVE)' $(CONCURRENT)
 
 # A stamp's name contains the tool's version, so a tool is built again when its version changes.
 tools: $(BIN)/.buf-$(lastword $(subst @, ,$(BUF))) $(BIN)/.gen-$(lastword $(subst @, ,$(PROTOC_CONNECT))) ## build the tools
@@ -142,31 +157,29 @@ alerts: deps $(BIN)/promtool ## test the alert rules, and check the dashboard's 
 fuzz: ## run every fuzz target for a few seconds
 	deploy/fuzz $(FUZZTIME)
 
-# The end-to-end tests mostly wait for timeouts and rate limits, so two groups run side by side. The measurements use all processors, and run alone.
-E2E := WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder go test -tags e2e -count 1 -timeout 25m
-.PHONY: e2e-nodes e2e-bots
-e2e-nodes:
-	$(E2E) -short -parallel 3 ./cli/e2e
-e2e-bots:
-	$(E2E) -run 'TestHonestBot|TestDerivClient' ./cli/e2e/bots
-	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXGarbled|TestHostileBotOverFIX' ./cli/e2e/bots
-	$(E2E) -run TestReplay ./daemon/watch/detect
+E2E := WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) -tags e2e -count 1 -timeout 25m
+# With a crash of the leader, these tests cover signin, secrets, trading and exchange, devices, alerts, and the console.
+SMOKE := TestPeopleSignInWithFactors|TestProgramsGetTheirSecrets|TestTutorial|TestFIXWithQuickFIXGo
+SMOKE := $(SMOKE)|TestPagesAboutDevices|TestAReachedLossLimitSendsANotification|TestConsole
 
-e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests in their short form, and the demo
-	$(MAKE) --jobs 2 --output-sync e2e-nodes e2e-bots
+.PHONY: smoke
+smoke: demo-programs deps-test deps-clients ## run one short end-to-end test of each product
+	$(E2E) -short -p 3 -parallel 3 -run '^TestCrash$$/^leader$$|^($(SMOKE))$$' ./cli/e2e/console ./cli/e2e ./cli/e2e/bots
+
+# The measurements use all processors, and run alone.
+e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests and the measurements in their short form, and the demo
+	$(E2E) -short -parallel 3 ./cli/e2e
+	$(E2E) -run 'TestHonestBot|TestDerivClient|TestReplay' ./cli/e2e/bots ./daemon/watch/detect
+	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXGarbled|TestHostileBotOverFIX' ./cli/e2e/bots
 	$(E2E) -short ./cli/e2e/speed
 	deploy/demo/demo
 
-# The tests get their own mount namespace. Otherwise a container that starts meanwhile would inherit their mounts.
-# A test could then not mount its disk again after a simulated power cut.
-faults: demo-programs deps-test deps-s3 deps-faults deps-clients ## run all end-to-end tests, as root, in about two hours; RUN= selects tests, SEED= repeats one
-	$(ROOT) unshare --mount env WARDER_SEED=$(SEED) WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
-		go test -tags e2e,root -count 1 -p 1 -parallel 1 -timeout 150m -v -run '$(RUN)' ./cli/e2e ./cli/e2e/bots ./cli/e2e/console ./cli/agent ./daemon/watch/detect
+include deploy/faults.mk
 
 bench: build deps ## measure the speed for docs/reference/performance.md, in up to an hour on an idle machine; RUN= selects tests
 	@rm -f $(BUILD)/performance.md
 	WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
-		go test -tags e2e -count 1 -timeout 90m -v -run '$(RUN)' ./cli/e2e/speed
+		$(GOTEST) -tags e2e -count 1 -timeout 90m -v -run '$(RUN)' ./cli/e2e/speed
 	@echo "the tables are in $(BUILD)/performance.md"
 
 benchmarks: ## run the benchmarks of all packages
@@ -213,11 +226,18 @@ console-check: cli/console/node_modules/.package-lock.json cli/e2e/clients/node_
 	cli/console/node_modules/.bin/tsc --project cli/console
 	cli/console/node_modules/.bin/eslint --max-warnings 0 --config cli/console/eslint.config.js cli/console/page cli/e2e/clients/console.mjs
 
-.PHONY: checks
-checks: deploy-check clients-check lint console-check alerts generated-check breaking race fuzz e2e ## run what CI runs after `make test`
+.PHONY: linters checks nightly
+linters: lint console-check generated-check alerts deploy-check ## check code, scripts, generated files, alert rules and manifests
 
-ci: test checks ## run what CI runs
+checks: linters breaking race smoke ## run what CI runs besides `make test`
+
+ci: linters test breaking race smoke ## run what CI runs
 	@echo "ci: all passed"
+
+nightly: ## run what is too slow or too random for CI, with a random seed; SEED= repeats a run
+	@seed=$(if $(filter command,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
+		$(MAKE) --no-print-directory SEED=$$seed clients-check test-long fuzz race-long e2e benchmarks
+	@echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files
 	rm -rf $(BUILD) .demo cli/e2e/clients/node_modules cli/console/node_modules

@@ -2,7 +2,8 @@
 // processes, their disks, networks, clocks and HSMs, and check the recorded responses. docs/security/reliability.md lists the promises and
 // the tests that check them.
 //
-// make faults runs all tests. make ci runs a shorter form of those that need no root. To run a single test:
+// make faults runs all tests. make e2e runs a shorter form of those that need no root, and make ci a few of these.
+// To run a single test:
 //
 //	go test -tags e2e -short -v -run TestCrash ./cli/e2e
 //	WARDER_SEED=42 go test -tags e2e -v -run TestCrash/leader ./cli/e2e

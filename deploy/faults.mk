@@ -1,0 +1,32 @@
+# The parts of `make faults`. A part has the tests whose names match its pattern. Part "rest" has all others, so no test is left out.
+FAULTS.crash    := Crash|NoRequestFails|Pause|ChecksFind
+FAULTS.disk     := PowerCut|UnwritableDisk|SyncErrors|ReadErrors|DamagedFiles|CopiedNode|RestoredOldDisk
+FAULTS.network  := NetworkPartitions|SlowNetwork|TradingLimitHolds|IdleAndSlowClients|Overload
+FAULTS.machine  := WrongClock|ExpiredOperators|HSMFaults|Diagnose
+FAULTS.state    := CatchUpWithLargeState|DisasterRecovery|RecoverQuorum
+FAULTS.upgrade  := Migration|RollingUpgrade|MovesUnderLoad|RotateAuthority
+FAULTS.socket   := WebSocketSoak
+FAULTS.fix      := FIX|HostileBotOverFIX|LeaseOfOpenWebSocket
+FAULTS.hostile  := HostileBot$$|HostileBotDuringFaults|HostileBotOverWebSocket|DeadManSwitch|Relay
+FAULTS.honest   := HonestBot|CCXTPro|BotAt|Hyperliquid
+FAULTS.manual   := OperationsPage|Tutorial|PagesAbout|OAuthPage|Console|DeviceClients|TradingClients|MbedTLS|TPM|Replay
+FAULT_PARTS     := crash disk network machine state upgrade socket fix hostile honest manual
+FAULT_PACKAGES  := ./cli/e2e ./cli/e2e/bots ./cli/e2e/console ./cli/agent ./daemon/watch/detect
+
+# The tests get their own mount namespace. Otherwise a container that starts meanwhile would inherit their mounts.
+# A test could then not mount its disk again after a simulated power cut.
+FAULTS = $(ROOT) unshare --mount env WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder $(GOTEST) -tags e2e,root -count 1 -p 1 -parallel 1 -v
+FAULT_TARGETS := $(addprefix faults-,$(FAULT_PARTS))
+space := $() $()
+
+.PHONY: faults faults-setup faults-rest $(FAULT_TARGETS)
+faults-setup: demo-programs deps-test deps-s3 deps-faults deps-clients
+
+faults: faults-setup $(if $(RUN),,$(FAULT_TARGETS) faults-rest) ## run all end-to-end tests, as root; faults-PART runs a part, RUN= selects tests, SEED= other faults
+	$(if $(RUN),$(FAULTS) -timeout 150m -run '$(RUN)' $(FAULT_PACKAGES))
+
+$(FAULT_TARGETS): faults-%: faults-setup
+	$(FAULTS) -timeout 30m -run '^Test($(FAULTS.$*))' $(FAULT_PACKAGES)
+
+faults-rest: faults-setup
+	$(FAULTS) -timeout 30m -skip '^Test($(subst $(space),|,$(foreach part,$(FAULT_PARTS),$(FAULTS.$(part)))))' $(FAULT_PACKAGES)

@@ -1,0 +1,101 @@
+package main
+
+import (
+	"go/build/constraint"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// testFunction is a test or fuzz target of this repository.
+type testFunction struct {
+	name, dir string
+	needs     constraint.Expr // nil without a build constraint
+}
+
+// TestEveryTestHasATarget also finds a name in the Makefile that selects no test.
+func TestEveryTestHasATarget(t *testing.T) {
+	t.Parallel()
+	// Root runs the tests with the tag root.
+	dryRun := exec.CommandContext(t.Context(), "make", "-C", "../..", "--dry-run", "TAGS=-tags root", "ci", "nightly", "faults", "bench", "release-test")
+	dryRun.Env = append(os.Environ(), "MAKEFLAGS=")
+	recipes, err := dryRun.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	script, err := os.ReadFile("../check-breaking")
+	if err != nil {
+		t.Fatal(err)
+	}
+	tests, selected := testFunctions(t), map[testFunction]bool{}
+	for _, command := range regexp.MustCompile(`(go test|deploy/gotest) .*`).FindAllString(string(recipes)+string(script), -1) {
+		words := strings.Fields(strings.ReplaceAll(strings.ReplaceAll(command, "-run ''", ""), "'", ""))
+		flag := func(name string) string {
+			if i := slices.Index(words, name); i >= 0 {
+				return words[i+1]
+			}
+			return ""
+		}
+		if flag("-bench") != "" {
+			continue
+		}
+		tags := strings.Split(flag("-tags"), ",")
+		built := slices.DeleteFunc(slices.Clone(tests), func(f testFunction) bool {
+			return !inPackages(f.dir, flag("-C"), words) || f.needs != nil && !f.needs.Eval(func(tag string) bool { return slices.Contains(tags, tag) })
+		})
+		run, skip := regexp.MustCompile(flag("-run")), regexp.MustCompile(flag("-skip"))
+		for _, f := range built {
+			selected[f] = selected[f] || run.MatchString(f.name) && (flag("-skip") == "" || !skip.MatchString(f.name))
+		}
+		for _, name := range regexp.MustCompile(`[A-Z]\w+`).FindAllString(flag("-run")+" "+flag("-skip"), -1) {
+			if !slices.ContainsFunc(built, func(f testFunction) bool { return strings.Contains(f.name, name) }) {
+				t.Errorf("%s selects no test in: %s", name, command)
+			}
+		}
+	}
+	for _, f := range tests {
+		if !selected[f] {
+			t.Errorf("no target runs %s in %s", f.name, f.dir)
+		}
+	}
+}
+
+// inPackages reports whether a package pattern among the words matches dir. The patterns are relative to the module in moduleDir.
+func inPackages(dir, moduleDir string, words []string) bool {
+	for inner := dir; inner != path.Clean(moduleDir) && inner != "."; inner = path.Dir(inner) {
+		if _, err := os.Stat(path.Join("../..", inner, "go.mod")); err == nil {
+			return false
+		}
+	}
+	return slices.ContainsFunc(words, func(word string) bool {
+		parent, recursive := strings.CutSuffix(path.Join(moduleDir, word), "...")
+		return strings.HasPrefix(word, "./") && (dir == parent || recursive && strings.HasPrefix(dir+"/", parent))
+	})
+}
+
+func testFunctions(t *testing.T) (tests []testFunction) {
+	root, definition := os.DirFS("../.."), regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(\w+ \*testing\.[TF]\)`)
+	err := fs.WalkDir(root, ".", func(file string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && file != "." && (entry.Name()[0] == '.' || entry.Name() == "testdata" || entry.Name() == "node_modules") {
+			return fs.SkipDir
+		}
+		if err != nil || !strings.HasSuffix(file, "_test.go") {
+			return err
+		}
+		source, err := fs.ReadFile(root, file)
+		needs, _ := constraint.Parse(regexp.MustCompile(`(?m)^//go:build .*`).FindString(string(source)))
+		for _, match := range definition.FindAllSubmatch(source, -1) {
+			tests = append(tests, testFunction{string(match[1]), path.Dir(file), needs})
+		}
+		return err
+	})
+	if err != nil || len(tests) == 0 {
+		t.Fatalf("found no tests: %v", err)
+	}
+	return tests
+}
