@@ -4,13 +4,16 @@ package e2e_test
 
 import (
 	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
 	"errors"
 	"slices"
 	"strings"
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/certfile"
 	"warder/cli/internal/devicekey"
 )
 
@@ -49,7 +52,7 @@ func checkReplayedAttestation(t *testing.T, s deviceShell) {
 	}
 	keys, secret, err := activate(genuine)
 	must(err)
-	software, _, err := certfile.NewKey()
+	software, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(err)
 	for _, c := range []struct {
 		token string
@@ -60,9 +63,9 @@ func checkReplayedAttestation(t *testing.T, s deviceShell) {
 		{second, keys, genuine, "not that of this token's challenge"}, {first, foreignKeys, foreign, "not that of this token's challenge"},
 		{first, keys, software, "not for the key in the TPM"}, {first, keys, genuine, ""},
 	} {
-		csr, err := certfile.CreateCSR(c.key, "any")
+		csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, c.key)
 		must(err)
-		_, err = devices.EnrolDevice(t.Context(), &warderv1.EnrolDeviceRequest{Token: c.token, Csr: csr.Raw, Tpm: c.keys, TpmSecret: secret})
+		_, err = devices.EnrolDevice(t.Context(), &warderv1.EnrolDeviceRequest{Token: c.token, Csr: csr, Tpm: c.keys, TpmSecret: secret})
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v, want %q", err, c.want)
 		}
