@@ -1,6 +1,56 @@
 package daemon_test
 
-import "testing"
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"warder/daemon/feature"
+	"warder/daemon/profile"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+func TestStoredProfileWithMistakeIsNamed(t *testing.T) {
+	var db atomic.Pointer[kv.DB]
+	f := newBackupFixture(t, feature.New("database", func(n *feature.Node) (feature.Parts, error) {
+		db.Store(n.DB)
+		return feature.Parts{}, nil
+	}, func(_, _ *kv.Tx, _ func(object, change string)) error { return nil }))
+	const correct = `{name: shop, title: Shop, hosts: [shop.example.com], secret_fields: {api_key: utf8}, clock: {unit: s, window: 30s},
+ schemes: [{name: key, signature_covers: [], place: [{at: "header:Key", value: "cred('api_key')"}]}],
+ attributes: {order: {refuse: [{if: "on('margin')", because: no margin}]}}, refusals: [{status: 403, body: '"{message}"'}],
+ endpoints: [{methods: [POST], paths: [/order], class: trade, effect: increases, value: none, attributes: order, params: margin}]}`
+	mistaken := strings.Replace(correct, "on('margin')", "on('margn')", 1)
+	f.writeFile("shop.yaml", []byte(mistaken))
+	f.fails("exchange put $DIR/shop.yaml", "attributes: order: refuse 1: if", "did you mean margin")
+	if _, stderr, code := f.try("exchange check $DIR/shop.yaml", ""); code == 0 || !strings.Contains(stderr, "did you mean margin") {
+		t.Errorf("exchange check has the exit code %d, and says: %s", code, stderr)
+	}
+
+	// These are the records with which release 0.2.0 stores the file.
+	f.check(db.Load().Update(t.Context(), func(tx *kv.Tx) error {
+		if err := kvjson.Put(tx, kv.K("exchange-profile-file", "shop", "1"), map[string]string{"text": mistaken}); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, kv.K("exchange-profile", "shop"), profile.History{Name: "shop", Last: 1, Versions: []profile.Version{{Number: 1, Digest: profile.Digest(mistaken)}}})
+	}))
+	f.warder("credential put shop --profile shop@1 --field api_key=env:KEY")
+	f.warder("exchange show shop@1", "problem .*did you mean margin")
+	names := func(patterns ...string) {
+		t.Helper()
+		for _, command := range []string{"diagnose", "upgrade check"} {
+			stdout, stderr, _ := f.try(command, "") // other findings decide the exit code
+			f.match(command, stdout+stderr, patterns)
+		}
+	}
+	names("profile shop@1", "warder exchange show shop@1", "warder credential set-profile")
+
+	f.pipe(correct, "exchange put -")
+	f.warder("credential set-profile shop shop@2")
+	f.warder("exchange delete shop@1 --yes")
+	names("!shop@")
+}
 
 func TestRestoreKeepsStoredProfilesAndPins(t *testing.T) {
 	f := newBackupFixture(t)

@@ -53,6 +53,7 @@ func (c *cancelSpec) compile(sc *scope) error {
 	if err := c.requestTemplate.compile(sc.profile, ClassCancel, "symbol", "symbol_id", "id", "field", "orders"); err != nil {
 		return err
 	}
+	markGuards(&c.If)
 	return errors.Join(checkPlaceholders(c.Order, []string{"symbol", "symbol_id", "id", "field"}), c.check(c.Order), sc.compileAll(typeBool, &c.If))
 }
 

@@ -34,6 +34,7 @@ type KeyRights struct {
 const maxKeyText = 1000
 
 func (s *KeySpec) compile(sc *scope) error {
+	markGuards(&s.MayWithdraw)
 	return errors.Join(sc.compileAll(typeBool, &s.MayWithdraw), sc.compileAll(typeText, &s.Permissions, &s.Addresses, &s.Expires))
 }
 

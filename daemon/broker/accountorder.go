@@ -89,6 +89,7 @@ func (x *orderExpressions) conditions() []*expression {
 // compile compiles the expressions, and checks the names that they can yield.
 func (x *orderExpressions) compile(sc *scope) error {
 	p := sc.profile
+	markGuards(&x.NoValue, &x.AtMarket, &x.Trigger)
 	isMarket := func(name string) bool { _, exists := p.Markets[name]; return exists }
 	return errors.Join(sc.compileAll(typeText, x.texts()...), sc.compileAll(typeBool, x.conditions()...),
 		x.Market.checkTexts("market", isMarket),

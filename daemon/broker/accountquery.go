@@ -95,6 +95,7 @@ func (q *Query) compile(sc *scope, expects answerShape, placeholders ...string) 
 	if err := q.requestTemplate.compile(sc.profile, ClassRead, placeholders...); err != nil {
 		return err
 	}
+	markGuards(&next.More)
 	return errors.Join(q.check(""), sc.compileAll(typeBool, &q.OK, &q.NoAccess, &q.NotFound, &next.More), sc.compileAll(typeText, &next.Cursor))
 }
 

@@ -91,6 +91,9 @@ func (x *attributeExpressions) compile(p *Profile) error {
 	if len(p.SymbolIDs) > 0 {
 		sc.operations["symbol_of"] = operation{params: []valueType{typeText}, result: typeText, run: symbolOf}
 	}
+	// Without the other values, limits refuse an order or assume the worst.
+	markGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
+		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.Currency)
 	var errs []error
 	for _, text := range []*expression{
 		&x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage, &x.MarginMode,
@@ -106,16 +109,16 @@ func (x *attributeExpressions) compile(p *Profile) error {
 		if value == nil {
 			return fmt.Errorf("derived: %s has no expression", name)
 		}
+		markGuards(value)
 		errs = append(errs, sc.compile(value, typeText))
 	}
-	if symbol, err := parseExpr(x.Symbol.source); err == nil {
-		x.symbolIsInPath = symbol.mentions(map[string]bool{"path": true})
-	}
+	x.symbolIsInPath = x.Symbol.tree.mentions(map[string]bool{"path": true})
 	for i := range x.Refuse {
 		rule := &x.Refuse[i]
 		if rule.If.source == "" || rule.Because == "" {
 			return errors.New("each entry of refuse needs if and because")
 		}
+		markGuards(&rule.If)
 		errs = append(errs, sc.compile(&rule.If, typeBool))
 	}
 	for i := range x.Parts {
@@ -123,6 +126,7 @@ func (x *attributeExpressions) compile(p *Profile) error {
 		if part.Role != roleAttached && part.Role != roleAlternative && part.Role != roleAdditional || part.Attributes.name == "" {
 			return errors.New("each entry of parts needs attributes, and the role attached, alternative or additional")
 		}
+		markGuards(&part.If)
 		errs = append(errs, sc.compileOptional(&part.If, typeBool), part.Attributes.resolve(p))
 	}
 	for i := range x.Groups {

@@ -81,6 +81,8 @@ type strippedValue struct {
 // expression is an expression in a profile. It is compiled when the profile is loaded.
 type expression struct {
 	source   string
+	tree     exprNode
+	isGuard  bool // see absence.go
 	result   valueType
 	evaluate func(*evaluation) (value, error) // nil if the profile does not have this expression
 }
@@ -112,6 +114,7 @@ type scope struct {
 	login       *Login // whose tokens the expressions have used
 	noSecrets   bool   // the expression must not read the credential, because policies see its value
 	readsOrders bool
+	inGuard     bool
 }
 
 // addVariable declares a variable, and assigns it the next free index in evaluation.vars.
@@ -126,6 +129,7 @@ func (s *scope) compile(x *expression, want valueType) error {
 	if err != nil {
 		return err
 	}
+	x.tree, s.inGuard = n, x.isGuard
 	compiled, err := s.compileNode(n)
 	if err == nil && !want.accepts(compiled.result) {
 		err = fmt.Errorf("%s is required, not %s", want, compiled.result)
@@ -180,7 +184,11 @@ func (s *scope) compileNode(n exprNode) (expression, error) {
 	if !ok || n.isCall == (op.params == nil) {
 		return expression{}, fmt.Errorf("unknown operation or input %q", n.name)
 	}
-	return op.compile(n, args)
+	compiled, err := op.compile(n, args)
+	if s.inGuard && (n.name == "any" || n.name == "all") {
+		compiled.evaluate = decideDespiteAbsence(args, n.name == "any")
+	}
+	return compiled, err
 }
 
 // compile type-checks a call of the operation.

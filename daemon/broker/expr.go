@@ -2,6 +2,7 @@ package broker
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 )
@@ -16,11 +17,21 @@ import (
 
 // exprNode is a parsed expression: a string, or a name with arguments.
 type exprNode struct {
+	source   string // the node as it is written
 	name     string
 	text     string // the content, if the node is a string
 	isString bool
 	isCall   bool // the name is followed by parentheses
 	args     []exprNode
+}
+
+// all returns the node and all nodes below it.
+func (n exprNode) all() iter.Seq[exprNode] {
+	return func(yield func(exprNode) bool) {
+		for nodes := []exprNode{n}; len(nodes) > 0 && yield(nodes[0]); {
+			nodes = append(nodes[1:], nodes[0].args...)
+		}
+	}
 }
 
 // mentions reports whether the expression contains one of the names.
@@ -67,16 +78,17 @@ func (p *exprParser) accept(c byte) bool {
 }
 
 // parseNode parses a string, or a name with its arguments.
-func (p *exprParser) parseNode() (exprNode, error) {
+func (p *exprParser) parseNode() (n exprNode, err error) {
 	if p.depth++; p.depth > maxExprDepth {
 		return exprNode{}, fmt.Errorf("expressions are nested deeper than %d", maxExprDepth)
 	}
-	defer func() { p.depth-- }()
+	start := p.skipSpace()
+	defer func() { p.depth, n.source = p.depth-1, strings.TrimSpace(p.text[start:p.at]) }()
 	if p.accept('\'') {
 		return p.parseString()
 	}
 	rest := p.text[p.at:]
-	n := exprNode{name: rest[:len(rest)-len(strings.TrimLeft(rest, "abcdefghijklmnopqrstuvwxyz0123456789_"))]}
+	n = exprNode{name: rest[:len(rest)-len(strings.TrimLeft(rest, "abcdefghijklmnopqrstuvwxyz0123456789_"))]}
 	if n.name == "" {
 		return exprNode{}, fmt.Errorf("expected a name or a string")
 	}

@@ -44,6 +44,7 @@ func (a *fixAnswers) compile(p *Profile) error {
 		a.Repeats = []int{55, 54, 38, 44}
 	}
 	sc := newRowScope(p)
+	markGuards(&a.Unknown, &a.Fill)
 	return cmp.Or(sc.compileAll(typeText, &a.ID, &a.IDOfChange, &a.OrderID), sc.compileAll(typeBool, &a.Rejected, &a.Unknown, &a.Fill, &p.Account.Rejected))
 }
 

@@ -19,6 +19,7 @@ func (g *orderGroup) compile(sc *scope) error {
 	if g.If.source == "" || !g.Attributes.isList || len(g.Attributes.path) == 0 || g.Attributes.name == "" {
 		return errors.New("each entry of groups needs if, and attributes such as orders[order]")
 	}
+	markGuards(&g.If)
 	return errors.Join(sc.compile(&g.If, typeBool), sc.compileOptional(&g.OneFills, typeBool), g.Attributes.resolve(sc.profile))
 }
 

@@ -108,11 +108,9 @@ func (s *scheme) compile(p *Profile) error {
 	} else if len(s.Place) == 0 {
 		errs = append(errs, fmt.Errorf("place is required: it says where the signature goes"))
 	}
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
 	s.login = sc.login
-	return s.markSecretAssignments()
+	s.markSecretAssignments()
+	return errors.Join(errs...)
 }
 
 func (a *assignment) compile(sc *scope) error {
@@ -120,33 +118,21 @@ func (a *assignment) compile(sc *scope) error {
 }
 
 // markSecretAssignments sets isSecret on each assignment whose value depends on the credential.
-func (s *scheme) markSecretAssignments() error {
+func (s *scheme) markSecretAssignments() {
 	secret := map[string]bool{"cred": true, "signature": true}
-	mentionsSecret := func(x expression) (bool, error) {
-		n, err := parseExpr(x.source)
-		return n.mentions(secret), err
-	}
-	mark := func(list []assignment) (err error) {
+	mark := func(list []assignment) {
 		for i := range list {
-			if list[i].isSecret, err = mentionsSecret(list[i].Value); err != nil {
-				return err
-			}
+			list[i].isSecret = list[i].Value.tree.mentions(secret)
 			if kind := list[i].At.kind; list[i].isSecret && (kind == placeJSON || kind == placeForm) {
 				secret["body"] = true
 			}
 		}
-		return nil
 	}
-	if err := mark(s.Insert); err != nil {
-		return err
-	}
+	mark(s.Insert)
 	for _, v := range s.Let {
-		var err error
-		if secret[v.Name], err = mentionsSecret(v.Is); err != nil {
-			return err
-		}
+		secret[v.Name] = v.Is.tree.mentions(secret)
 	}
-	return mark(s.Place)
+	mark(s.Place)
 }
 
 // define compiles a variable, which later expressions can use.

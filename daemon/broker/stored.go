@@ -42,7 +42,7 @@ func (p *Profile) ID() string {
 // ExtendsBuiltin reports whether the profile is a built-in one with stored additions.
 func (p *Profile) ExtendsBuiltin() bool { return p.Version > 0 && !p.isOwn }
 
-// Misfits returns why parts of the profile's additions do not apply. They did when they were stored, but the built-in profile has changed.
+// Misfits returns why this release would not store the profile again: its [Profile.Mistakes], and the additions that no longer fit the built-in profile.
 func (p *Profile) Misfits() []string { return p.misfits }
 
 // Source returns the YAML of a built-in profile.
@@ -120,6 +120,9 @@ func (r *Registry) LoadStored(text []byte, version uint32) (*Profile, error) {
 	}
 	if p == nil {
 		return nil, errors.New("the file is empty; it needs \"name:\" for a new profile, or \"extends:\" for an addition")
+	}
+	if p.isOwn {
+		p.misfits = append(p.misfits, p.Mistakes()...)
 	}
 	return p, nil
 }

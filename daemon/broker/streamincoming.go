@@ -35,6 +35,7 @@ type incomingSpec struct {
 // compile compiles the expressions, and lets the socket's profile read answers with them.
 func (s *incomingSpec) compile(p *Profile) error {
 	sc := newRowScope(p)
+	markGuards(&s.Fill, &s.Login.Refused)
 	errs := []error{
 		sc.compileAll(typeText, &s.ID, &s.Status), sc.compileAll(typeBool, &s.OK, &s.Rejected, &s.Greeting, &s.Fill), checkJSONPointers(slices.Concat(s.Body, s.OrderID)),
 	}

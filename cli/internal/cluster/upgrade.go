@@ -32,8 +32,8 @@ func newUpgradeCheckCmd(sess *session.Session) *cobra.Command {
 It shows the order in which to restart the nodes, whether the quorum holds, which features switch on, and how to go back.
 It also checks that this program supports each node's seal type and can read the cluster's data.
 
-Notices name the stored limits and halts that this program treats differently. Release 0.1.0 cannot list its namespaces, so
-there the command checks those in which the audit logs show a limit, and that of --namespace.
+Notices name the stored limits and halts that this program treats differently, and the stored profiles that it would not store again.
+Release 0.1.0 cannot list its namespaces, so there the command checks those in which the audit logs show a limit, and that of --namespace.
 
 The exit code is 2 if there is an obstacle.`,
 		Example: "  ./new/warder upgrade check\n  ./new/warder upgrade check --format json",
@@ -47,7 +47,13 @@ The exit code is 2 if there is an obstacle.`,
 					return err
 				}
 				plan := planUpgrade(version.Current(), status)
-				if slices.ContainsFunc(status.GetFeatures(), func(f *warderv1.ClusterFeature) bool { return f.GetName() == version.AccountLimits }) {
+				isOn := func(name string) bool {
+					return slices.ContainsFunc(status.GetFeatures(), func(f *warderv1.ClusterFeature) bool { return f.GetName() == name })
+				}
+				if isOn(version.OwnProfiles) && sess.Env.CheckProfile != nil {
+					plan.addStoredProfiles(c.Context(), c)
+				}
+				if isOn(version.AccountLimits) {
 					plan.addDiagnosedRules(c.Context(), c)
 				} else {
 					addOldRules(c.Context(), c, &plan, c.Settings.Namespace)

@@ -43,6 +43,23 @@ func (p *upgradePlan) addDiagnosedRules(ctx context.Context, c *session.Client) 
 	p.addUnchecked("the policies, limits and halts", err)
 }
 
+// addStoredProfiles checks each stored profile with this program, because the nodes may lack its checks.
+func (p *upgradePlan) addStoredProfiles(ctx context.Context, c *session.Client) {
+	stored, err := c.Exchanges.ListExchangeProfiles(ctx, &warderv1.ListExchangeProfilesRequest{})
+	p.addUnchecked("the stored profiles", err)
+	for _, version := range stored.GetProfiles() {
+		pin := fmt.Sprintf("%s@%d", version.GetName(), version.GetVersion())
+		reply, err := c.Exchanges.GetExchangeProfile(ctx, &warderv1.GetExchangeProfileRequest{Profile: pin})
+		if err != nil {
+			p.addUnchecked("the stored profile "+pin, err)
+		} else if _, _, err := c.Env.CheckProfile([]byte(reply.GetFile()), nil, nil); err != nil {
+			first, _, _ := strings.Cut(err.Error(), "\n")
+			p.Notices = append(p.Notices, upgradeNotice{fmt.Sprintf("this program would not store the profile %s again: %s", pin, first),
+				"correct the file that warder exchange show " + pin + " --file prints, store it with warder exchange put, and move its credentials with warder credential set-profile"})
+		}
+	}
+}
+
 // addOldRules checks the stored limits and halts with requests that release 0.1.0 knows.
 func addOldRules(ctx context.Context, c *session.Client, p *upgradePlan, ownNamespace string) {
 	halts, err := c.Risk.ListHalts(ctx, &warderv1.ListHaltsRequest{})

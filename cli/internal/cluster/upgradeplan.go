@@ -22,7 +22,7 @@ type upgradePlan struct {
 	GoingBack string           `json:"goingBack"` // how
 	Obstacles []string         `json:"obstacles"` // reasons not to begin
 
-	Notices []upgradeNotice `json:"notices"` // about stored limits, halts and policies
+	Notices []upgradeNotice `json:"notices"` // about stored limits, halts, policies and profiles
 	// CheckedNamespaces are those whose limits were read. It is absent if a node has checked all.
 	CheckedNamespaces []string `json:"checkedNamespaces,omitempty"`
 }

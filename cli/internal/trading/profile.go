@@ -57,7 +57,7 @@ func addVersionRows(t *output.Table, p *warderv1.ExchangeProfile) {
 		t.Row("stored", output.Time(p.GetStoredAt())+" by "+p.GetStoredBy())
 		t.Row("digest", p.GetDigest())
 		t.RowIfSet("credentials", strings.Join(p.GetCredentials(), " "))
-		t.Rows("does not apply", p.GetProblems())
+		t.Rows("problem", p.GetProblems())
 	}
 }
 

@@ -63,7 +63,7 @@ attributes:
     quote_qty: param('quoteQuantity')
     price: if(is('orderType', 'Limit'), param('price'), '')
     qty_in_coins: not(any(on('stopLossTriggerPrice'), on('takeProfitTriggerPrice')))
-    kind: if(ends_with(param('symbol'), '_PERP'), 'futures', 'spot')
+    kind: opt(if(ends_with(param('symbol'), '_PERP'), 'futures', 'spot'))
     reduce_only: all(ends_with(param('symbol'), '_PERP'), is('reduceOnly', 'true'))
     borrows: on('autoBorrow')
     at_market: is('orderType', 'Market')

@@ -44,7 +44,7 @@ attributes:
     leverage: param('leverage')
     borrows: any(on('margin_mode'), on('leverage'))
   # The amount of an instant order is in quote currency when it buys, and in coins when it sells without amount_in_counter.
-  instant: {symbol: "part(path, '/', '5')", side: "part(path, '/', '3')", qty: param('amount'), qty_in_quote: "any(eq(part(path, '/', '3'), 'buy'), on('amount_in_counter'))"}
+  instant: {symbol: "part(path, '/', '5')", side: "part(path, '/', '3')", qty: param('amount'), qty_in_quote: "any(eq(opt(part(path, '/', '3')), 'buy'), on('amount_in_counter'))"}
   replace: {qty: param('amount'), price: param('price'), amends: yes}
   path: {symbol: "if(eq(part(path, '/', '4'), 'all'), '', part(path, '/', '4'))"}
   fee: {symbol: "part(path, '/', '5')"}

@@ -147,7 +147,7 @@ attributes:
     kind: "'futures'"
     leverage: if(positive(minus(opt(param('sellLeverage')), opt(param('buyLeverage')))), param('sellLeverage'), param('buyLeverage'))
     removes_margin: not(single(opt(param('margin')), '^[0-9.]*$'))
-    margin_mode: "lookup(param('tradeMode'), 'cross', '1', 'isolated')"
+    margin_mode: "opt(lookup(param('tradeMode'), 'cross', '1', 'isolated'))"
   margin_mode:
     kind: "'futures'"
     margin_mode: "if(is('setMarginMode', 'ISOLATED_MARGIN'), 'isolated', 'cross')"

@@ -65,7 +65,7 @@ attributes:
     symbol: param('market')
     kind: "'futures'"
     leverage: param('leverage')
-    margin_mode: lookup(param('margin_mode', 'position_type'), 'unknown', 'isolated', 'isolated', '1', 'isolated', 'cross', 'cross', '2', 'cross')
+    margin_mode: opt(lookup(param('margin_mode', 'position_type'), 'unknown', 'isolated', 'isolated', '1', 'isolated', 'cross', 'cross', '2', 'cross'))
 params:
   order: market market_type side type ccy amount price client_id is_hide stp_mode trigger_price trigger_price_type
   modify: market market_type order_id stop_id amount price trigger_price

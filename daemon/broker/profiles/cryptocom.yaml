@@ -37,7 +37,7 @@ attributes:
     trigger: if(is('type', 'STOP_LOSS', 'STOP_LIMIT', 'TAKE_PROFIT', 'TAKE_PROFIT_LIMIT'), param('ref_price', 'trigger_price'), '')
     trigger_when: if(contains('type', 'STOP'), if(is('side', 'SELL'), 'falls', 'rises'), if(is('side', 'SELL'), 'rises', 'falls'))
     refuse:
-      - {if: "not(eq(param('ref_price'), param('trigger_price')))", because: ref_price and trigger_price must not differ}
+      - {if: "not(eq(opt(param('ref_price', 'trigger_price')), opt(param('trigger_price', 'ref_price'))))", because: ref_price and trigger_price must not differ}
   amend: {qty: param('new_quantity'), price: param('new_price'), amends: yes}
   close: {symbol: param('instrument_name'), price: "if(is('type', 'LIMIT'), param('price'), '')", market: "'all'", kind: "'futures'"}
   symbol: {symbol: "param('instrument_name', 'currency')"}

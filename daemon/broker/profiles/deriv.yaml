@@ -35,11 +35,11 @@ attributes:
   proposed:
     <<: *purchase
     symbol: recall(cat('proposal ', param('buy')), 'symbol')
-    currency: recall(cat('proposal ', param('buy')), 'currency')
+    currency: opt(recall(cat('proposal ', param('buy')), 'currency'))
     quote_qty: >-
-      if(eq(recall(cat('proposal ', param('buy')), 'is_fixed'), 'yes'),
+      opt(if(eq(recall(cat('proposal ', param('buy')), 'is_fixed'), 'yes'),
         recall(cat('proposal ', param('buy')), 'cost'),
-        if(positive(param('price')), max(param('price'), recall(cat('proposal ', param('buy')), 'cost')), ''))
+        if(positive(param('price')), max(param('price'), recall(cat('proposal ', param('buy')), 'cost')), '')))
     refuse:
       - if: empty(opt(recall(cat('proposal ', param('buy')), 'symbol')))
         because: Warder has not seen this proposal on the connection since its login; request a new proposal, and buy that

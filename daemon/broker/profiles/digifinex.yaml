@@ -36,8 +36,8 @@ attributes:
     qty_in_quote: is('type', 'buy_market')
     price: if(is('type', 'buy', 'sell'), param('price'), '')
     qty_in_coins: yes
-    kind: if(any(eq(part(path, '/', '2'), 'margin'), is('market', 'margin')), 'margin', 'spot')
-    borrows: any(eq(part(path, '/', '2'), 'margin'), is('market', 'margin'))
+    kind: if(any(eq(opt(part(path, '/', '2')), 'margin'), is('market', 'margin')), 'margin', 'spot')
+    borrows: any(eq(opt(part(path, '/', '2')), 'margin'), is('market', 'margin'))
   # type is 1 to open a long position, 2 to open a short one, 3 to close a long one, and 4 to close a short one. The order types 0, 4 and 9 have a
   # limit price. The size counts contracts.
   swap:

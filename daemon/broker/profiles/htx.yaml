@@ -90,7 +90,7 @@ attributes:
     trigger: if(ends_with(path, 'trigger_order'), param('trigger_price'), '')
     trigger_when: lookup(param('trigger_type'), 'unknown', 'ge', 'rises', 'le', 'falls')
     refuse:
-      - {if: "not(eq(param('price'), param('order_price')))", because: price and order_price must not differ}
+      - {if: "not(eq(opt(param('price', 'order_price')), opt(param('order_price', 'price'))))", because: price and order_price must not differ}
     parts:
       - {role: attached, attributes: take_profit}
       - {role: attached, attributes: stop_loss}

@@ -20,7 +20,7 @@ attributes:
     quote_qty: param('amount')
     account: *account
     refuse:
-      - if: not(starts_with(param('instrument_id'), cat('do', param('asset_id'), 'A')))
+      - if: not(starts_with(opt(param('instrument_id')), opt(cat('do', param('asset_id'), 'A'))))
         because: asset_id must be the asset in instrument_id
   closing: {account: "'real'"} # the message names no balance
 params:

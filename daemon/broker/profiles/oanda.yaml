@@ -51,7 +51,7 @@ attributes:
   stop_loss: {trigger: param('price'), at_market: yes}
   position: {symbol: "part(path, '/', '5')", market: "'cfd'"}
   trade: {market: "'cfd'", by_id: yes}
-  configuration: {leverage: "if(positive(param('marginRate')), divided('1', param('marginRate')), '0')"}
+  configuration: {leverage: "opt(if(positive(param('marginRate')), divided('1', param('marginRate')), '0'))"}
 params:
   order: >-
     type instrument units price|distance priceBound timeInForce gtdTime positionFill triggerCondition tradeID|clientTradeID guaranteed

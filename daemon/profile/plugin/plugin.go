@@ -12,6 +12,7 @@ import (
 	"warder/daemon/access"
 	"warder/daemon/broker"
 	"warder/daemon/credential"
+	"warder/daemon/diagnose"
 	"warder/daemon/feature"
 	"warder/daemon/feature/builtin"
 	"warder/daemon/identity"
@@ -34,6 +35,9 @@ func Feature(trading *builtin.Trading) feature.Feature {
 				"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: moveTarget},
 			})},
 			Warnings: s.warnings,
+			Diagnose: func(context.Context) diagnose.Findings {
+				return diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, s.warnings())
+			},
 		}, nil
 	}, func(earlier, later *kv.Tx, report func(object, change string)) error {
 		return errors.Join(profile.FindRevocations(earlier, later, report), credential.FindMoves(earlier, later, report))
@@ -75,13 +79,14 @@ func wantedPin(request *warderv1.SetCredentialProfileRequest) profile.Pin {
 	return profile.Pin{Name: request.GetProfile(), Version: request.GetVersion()}
 }
 
-// warnings names the versions that do not fit this release.
+// warnings names the versions that this release would not store.
 func (s service) warnings() (warnings []string) {
 	all, _ := s.profiles.List(context.Background()) // a sealed node has a warning of its own
 	for _, history := range all {
 		for _, v := range history.Versions {
 			if pin := (profile.Pin{Name: history.Name, Version: v.Number}); len(s.describe(context.Background(), pin, v).GetProblems()) > 0 {
-				warnings = append(warnings, fmt.Sprintf("the stored profile %s does not fit this release: see warder exchange show %[1]s, store a corrected version, and delete this one", pin))
+				warnings = append(warnings, fmt.Sprintf("the stored profile %s has mistakes or does not fit this release: see warder exchange show %[1]s, "+
+					"store a corrected version, move its credentials with warder credential set-profile, and delete this one", pin))
 			}
 		}
 	}

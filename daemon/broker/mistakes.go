@@ -1,0 +1,238 @@
+package broker
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Mistakes returns the rules of the profile that do less than they seem to: guards that an absent value turns off, and names that refer to
+// nothing. They do not keep a profile from loading, because earlier releases have stored such profiles. [Registry.CheckFile] refuses them.
+func (p *Profile) Mistakes() []string {
+	r := &review{profile: p, objects: map[*attributeExpressions][]*objectRule{}, readers: map[string][]*objectRule{}, foundParts: map[string]bool{}}
+	r.addEndpoints(p.Endpoints, "endpoints")
+	for i := range p.Sockets {
+		r.addEndpoints(p.Sockets[i].profile.Endpoints, fmt.Sprintf("sockets %d: messages", i+1))
+		for _, rule := range p.Sockets[i].Incoming.Remember {
+			r.remembered = slices.AppendSeq(r.remembered, maps.Keys(rule.Values))
+		}
+	}
+	for i := range p.FIX {
+		r.addEndpoints(p.FIX[i].profile.Endpoints, fmt.Sprintf("fix %d: messages", i+1))
+	}
+	walk(reflect.ValueOf(p), "", func(part any, _ string) {
+		if s, isScheme := part.(*scheme); isScheme {
+			for _, a := range slices.Concat(s.Insert, s.Place) {
+				r.signed = append(r.signed, a.At)
+			}
+			r.signed = append(r.signed, s.Strip...)
+		}
+	})
+	if r.visits > maxReviewedObjects {
+		return []string{fmt.Sprintf("attributes: the endpoints have more than %d orders and parts together, so Warder cannot check them; remove some", maxReviewedObjects)}
+	}
+	walk(reflect.ValueOf(p), "", r.check)
+	return r.mistakes
+}
+
+// review holds what the names in a profile can refer to.
+type review struct {
+	profile    *Profile
+	endpoints  []endpoint // also those of sockets and FIX
+	remembered []string
+	signed     []place
+	objects    map[*attributeExpressions][]*objectRule // the objects that each set of attributes reads
+	// readers has the same by the text of each expression. Sets share expressions through YAML anchors, and a name need not occur in all of them.
+	readers    map[string][]*objectRule
+	foundParts map[string]bool // the parts and groups that some request can have
+	visits     int
+	mistakes   []string
+}
+
+func (r *review) addf(at, format string, args ...any) {
+	if mistake := fmt.Sprintf("%.600s", at+": "+fmt.Sprintf(format, args...)); !slices.Contains(r.mistakes, mistake) && len(r.mistakes) < 20 {
+		r.mistakes = append(r.mistakes, mistake)
+	}
+}
+
+// walk calls visit with a pointer to each struct in a profile, and with the keys that lead to it.
+func walk(v reflect.Value, at string, visit func(part any, at string)) {
+	below := func(key string) string { return strings.TrimPrefix(at+": "+key, ": ") }
+	switch v = reflect.Indirect(v); v.Kind() {
+	case reflect.Slice:
+		for i := range v.Len() {
+			walk(v.Index(i), fmt.Sprint(at, " ", i+1), visit)
+		}
+	case reflect.Map:
+		for _, key := range slices.SortedFunc(v.Seq(), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }) {
+			walk(v.MapIndex(key), below(key.String()), visit)
+		}
+	case reflect.Struct:
+		if v.CanAddr() && v.CanInterface() {
+			visit(v.Addr().Interface(), at)
+		}
+		for field, value := range v.Fields() {
+			if key := field.Tag.Get("yaml"); key != "" && key != "-" && !field.Anonymous {
+				walk(value, below(key), visit)
+			}
+		}
+	}
+}
+
+// check checks one part of the profile.
+func (r *review) check(part any, at string) {
+	switch part := part.(type) {
+	case *Profile:
+		r.checkNames("no_exits", "kind of market", asTexts(part.NoExits), asTexts(MarketKinds()))
+		if err := checkJSONPointers(part.OrderID); err != nil {
+			r.addf("order_id", "%v; begin it with a slash", err)
+		}
+	case *expression:
+		r.checkExpression(part, at)
+	case *attributeExpressions:
+		r.checkAttributes(part, at)
+	case *Query:
+		r.checkModes(at+": in_mode", part.InMode)
+	case *RateLimit:
+		r.checkMatch(&part.match, at)
+	case *scheme:
+		r.checkScheme(part, at)
+	}
+}
+
+func asTexts[T ~string](values []T) (texts []string) {
+	for _, v := range values {
+		texts = append(texts, string(v))
+	}
+	return texts
+}
+
+// checkNames reports each name that is neither empty nor known.
+func (r *review) checkNames(at, what string, names, known []string) {
+	for _, name := range names {
+		if name != "" && !slices.Contains(known, name) {
+			r.addf(at, "there is no %s %.64q; use one of: %s", what, name, strings.Join(slices.Compact(slices.Sorted(slices.Values(known))), ", "))
+		}
+	}
+}
+
+func (r *review) checkModes(at string, names ...string) {
+	var known []string
+	for i := range r.profile.Account.Modes {
+		modes, isComplete := r.profile.Account.Modes[i].Mode.possibleTexts()
+		if known = append(known, modes...); !isComplete {
+			return
+		}
+	}
+	known = slices.DeleteFunc(known, func(mode string) bool { return mode == "" })
+	for _, list := range names {
+		r.checkNames(at, "mode in account.modes named", strings.Split(list, ","), known)
+	}
+}
+
+// checkMatch reports the paths and methods that select no request.
+func (r *review) checkMatch(m *match, at string) {
+	r.checkPaths(at, m.Paths...)
+	var known []string
+	for i := range r.endpoints {
+		if row := &r.endpoints[i]; len(row.RPCMethods) > 0 {
+			known = append(known, row.RPCMethods...)
+		} else if slices.ContainsFunc(m.Paths, row.hasPath) {
+			return
+		}
+	}
+	r.checkNames(at, "endpoint with the RPC method", m.RPCMethods, known)
+}
+
+func (row *endpoint) hasPath(path pathPattern) bool {
+	return slices.ContainsFunc(row.Paths, path.overlaps)
+}
+
+func (r *review) checkPaths(at string, paths ...pathPattern) {
+	if len(paths) > 0 && !slices.ContainsFunc(r.endpoints, func(row endpoint) bool { return slices.ContainsFunc(paths, row.hasPath) }) {
+		r.addf(at, "no endpoint has the path %s; correct it, or add the endpoint", paths[0])
+	}
+}
+
+func (r *review) checkExpression(x *expression, at string) {
+	if x.evaluate == nil {
+		return
+	}
+	if x.isGuard {
+		if read := x.tree.disablingRead(); read != "" {
+			r.addf(at, "the whole expression is false or empty while %.200s is absent, so it does not apply; write opt(%.200[1]s) to read it as empty, or use is or on", read)
+		}
+	}
+	for n := range x.tree.all() {
+		if n.name == "recall" {
+			r.checkNames(at, "value in incoming.remember named", []string{n.args[1].text}, r.remembered)
+		}
+		for _, arg := range n.args {
+			compared := n.comparedWith(arg)
+			switch arg.name {
+			case "method":
+				r.checkNames(at, "method", compared, strings.Fields("GET HEAD POST PUT PATCH DELETE WS FIX"))
+			case "host":
+				r.checkNames(at, "host", compared, r.profile.Hosts)
+			case "path":
+				for _, path := range compared {
+					r.checkPaths(at, strings.Split(strings.TrimPrefix(path, "/"), "/"))
+				}
+			}
+		}
+	}
+}
+
+// comparedWith returns the literal texts with which eq or lookup compares an argument.
+func (n exprNode) comparedWith(arg exprNode) (texts []string) {
+	for i, other := range n.args {
+		if other.isString && arg.name != "" && (n.name == "eq" || n.name == "lookup" && i%2 == 0 && i > 0) {
+			texts = append(texts, other.text)
+		}
+	}
+	return texts
+}
+
+func (r *review) checkScheme(s *scheme, at string) {
+	r.checkMatch(&s.Match, at+": match")
+	var requests []*objectRule
+	for i := range r.endpoints {
+		requests = append(requests, requestRule(&r.endpoints[i]))
+	}
+	walk(reflect.ValueOf(s), at, func(part any, at string) {
+		x, isExpression := part.(*expression)
+		if !isExpression {
+			return
+		}
+		r.checkParamNames(x, at, requests)
+		for n := range x.tree.all() {
+			if from := new(place); n.name == "stripped" && from.UnmarshalText([]byte(n.args[0].text)) == nil && !slices.Contains(s.Strip, *from) {
+				r.addf(at, "%s is always absent; add the place to strip", n.source)
+			}
+		}
+	})
+}
+
+func (r *review) checkAttributes(x *attributeExpressions, at string) {
+	texts := func(x *expression) []string { texts, _ := x.possibleTexts(); return texts }
+	r.checkNames(at+": market", "market", texts(&x.Market), slices.Collect(maps.Keys(r.profile.Markets)))
+	r.checkNames(at+": kind", "kind of market", texts(&x.Kind), asTexts(MarketKinds()))
+	r.checkNames(at+": margin_mode", "margin mode", strings.Fields(strings.ToLower(strings.Join(texts(&x.MarginMode), " "))), []string{"cross", "isolated", "unknown"})
+	r.checkModes(at+": reduces_in_mode", texts(&x.ReducesInMode)...)
+	r.checkModes(at+": exits_in_mode", texts(&x.ExitsInMode)...)
+	if len(x.Refuse) > 0 && len(r.readers[x.Refuse[0].If.source]) == 0 {
+		r.addf(at+": refuse", "no endpoint uses these attributes, so they refuse nothing; name them in the attributes of an endpoint")
+	}
+	walk(reflect.ValueOf(x), at, func(part any, at string) {
+		switch part := part.(type) {
+		case *expression:
+			r.checkParamNames(part, at, r.readers[part.source])
+		case *attributeSource:
+			if slices.ContainsFunc(r.objects[x], func(o *objectRule) bool { return o.param != nil }) && !r.foundParts[strings.Join(part.path, "/")+" "+part.name] {
+				r.addf(at, "no endpoint with these attributes has the object %s; correct the name, or add it to params", strings.Join(part.path, "/"))
+			}
+		}
+	})
+}
