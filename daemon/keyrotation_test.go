@@ -2,10 +2,12 @@ package daemon_test
 
 import (
 	"errors"
+	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,10 +15,13 @@ import (
 )
 
 // newRotationFixture starts a node with an adjustable clock and simulated exchanges. The files key, secret and wrong are for --field.
-func newRotationFixture(t *testing.T) (*backupFixture, *stubexchange.Server) {
+func newRotationFixture(t *testing.T, setUp ...func(*stubexchange.Server)) (*backupFixture, *stubexchange.Server) {
 	t.Parallel()
 	exchange, err := stubexchange.New(realKey)
 	failOn(t, err)
+	for _, change := range setUp {
+		change(exchange)
+	}
 	proxy := httptest.NewServer(exchange)
 	t.Cleanup(proxy.Close)
 	f := &backupFixture{t: t, dir: t.TempDir(), node: newTestNode(t, "one")}
@@ -84,6 +89,81 @@ func TestRotationKeepsTheOldKeyUnlessTheNewOneWorks(t *testing.T) {
 	f.says("credential put bad --profile bybit --field api_key=@$DIR/key --field secret=@$DIR/wrong", `active version +1`, "has failed its check")
 	f.warder("credential put luno --profile luno --field api_key=@$DIR/key --field secret=@$DIR/secret")
 	f.says("credential update luno --field secret=@$DIR/wrong", `active version +2`, "the new key was not tried")
+}
+
+func TestRotationWithoutAClearAnswer(t *testing.T) {
+	answers := map[string]*stubexchange.Response{
+		"no connection": nil,
+		"no answer":     nil,
+		"server error":  {Status: http.StatusBadGateway, Body: map[string]any{"retCode": 10003}},
+		"rate limit":    {Status: http.StatusOK, Body: map[string]any{"retCode": 10006}},
+	}
+	for name, answer := range answers {
+		t.Run(name, func(t *testing.T) {
+			if name == "no answer" && testing.Short() {
+				t.Skip("the node waits 8 seconds for each check")
+			}
+			var isDown atomic.Bool
+			f, _ := newRotationFixture(t, func(exchange *stubexchange.Server) {
+				exchange.Intercept = func(*stubexchange.Request) bool {
+					if isDown.Load() && name == "no answer" {
+						<-t.Context().Done()
+					}
+					return !isDown.Load() || answer != nil
+				}
+				exchange.Answer = func(*stubexchange.Request) *stubexchange.Response {
+					return map[bool]*stubexchange.Response{true: answer}[isDown.Load()]
+				}
+			})
+			f.warder("credential put main --profile bybit --field api_key=@$DIR/key --field secret=@$DIR/secret")
+			isDown.Store(true)
+			rotate := "credential rotate main --field api_key=@$DIR/key --field secret=@$DIR/wrong --grace 0s"
+			f.fails(rotate+" --require-check", "the old one stays active")
+			stdout, stderr, code := f.try(rotate+" --format json", "")
+			if code != 0 {
+				t.Fatalf("the rotation has failed: %s", stderr)
+			}
+			f.match(rotate, stdout, []string{`"keyUnproven": true`, `"activeVersion": 2`})
+			f.match(rotate, stderr, []string{"active but unproven", "warder credential update default/main --from-version 1"})
+
+			isDown.Store(false)
+			f.clockOffset.Store(int64(6 * 24 * time.Hour))
+			f.warder("credential update default/main --from-version 1 --no-check", `active version +3`)
+			f.warder("credential show main --reveal", realKey.Secret)
+			f.clockOffset.Store(int64(8 * 24 * time.Hour))
+			f.fails("credential update default/main --from-version 1 --no-check", "destroyed")
+		})
+	}
+}
+
+func TestRotationFailsOnlyIfTheKeysEnvironmentRejectsIt(t *testing.T) {
+	var isDemoDown atomic.Bool
+	f, _ := newRotationFixture(t, func(exchange *stubexchange.Server) {
+		exchange.SetEnvironment("bybit", "demo")
+		exchange.Intercept = func(r *stubexchange.Request) bool { return !isDemoDown.Load() || r.Host != "api-demo.bybit.com" }
+	})
+	for name, flag := range map[string]string{"checked": "", "unchecked": " --no-check"} {
+		isDemoDown.Store(name == "unchecked")
+		f.warder("credential put " + name + " --profile bybit --field api_key=@$DIR/key --field secret=@$DIR/secret" + flag)
+		isDemoDown.Store(false)
+		f.fails("credential update "+name+" --field secret=@$DIR/wrong", "has rejected the key")
+		isDemoDown.Store(true)
+		f.warder("credential update "+name+" --field secret=@$DIR/secret --format json", `"keyUnproven": true`)
+	}
+}
+
+func TestRequiredCheckNeedsAnExchangeThatAccepts(t *testing.T) {
+	f, _ := newRotationFixture(t)
+	for _, profile := range []string{"bybit", "luno", "static"} {
+		f.warder("credential put " + profile + " --profile " + profile + " --field api_key=@$DIR/key --field secret=@$DIR/secret")
+	}
+	update := " --field secret=@$DIR/secret --format json"
+	f.warder("credential update bybit --require-check --grace 0s"+update, `!"keyUnproven": true`, "DESTROYED")
+	f.fails("credential update bybit --require-check --no-check"+update, "no-check")
+	f.fails("credential update luno --require-check"+update, "no harmless request")
+	f.fails("credential update static --require-check"+update, "no harmless request")
+	f.warder("credential update luno"+update, `"keyUnproven": true`)
+	f.warder("credential update static"+update, `!"keyUnproven": true`)
 }
 
 func TestKeysAreCheckedAndRotatedAsTimePasses(t *testing.T) {

@@ -76,7 +76,7 @@ func TestCheckKey(t *testing.T) {
 	}
 	c, _ := newClient(t, answers{"/read/rights": {"401 {\"code\":1,\n\"text\":\"invalid key\"}"}})
 	_, err := c.CheckKey(t.Context())
-	wantError(t, err, `api.example.com/read/rights: the exchange has refused the request (status 401): {"code":1, "text":"invalid key"}`)
+	wantError(t, err, `api.example.com/read/rights: the exchange has rejected the key (status 401): {"code":1, "text":"invalid key"}`)
 }
 
 func TestRequestsAndPricesStayInTheEnvironment(t *testing.T) {

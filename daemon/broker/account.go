@@ -16,6 +16,8 @@ type AccountSpec struct {
 	OK       expression `yaml:"ok"`        // an answer reports success; the default is the status 200
 	NoAccess expression `yaml:"no_access"` // the key or the account has no such market
 	Rejected expression `yaml:"rejected"`  // the broker has certainly not placed a bot's single order
+	// KeyRejected means that a request of Key has failed because of the key. The default is the status 401.
+	KeyRejected expression `yaml:"key_rejected"`
 
 	// Headers are added to each of Warder's own requests.
 	Headers map[string]string `yaml:"headers"`
@@ -72,8 +74,9 @@ func (p *Profile) compileAccount() error {
 		return errors.New("interval must not be negative")
 	}
 	sc := newRowScope(p)
-	errs := []error{sc.compileAll(typeBool, &a.OK, &a.NoAccess, &a.Rejected), p.compileTimers(sc)}
+	errs := []error{sc.compileAll(typeBool, &a.OK, &a.NoAccess, &a.Rejected, &a.KeyRejected), p.compileTimers(sc)}
 	for i := range a.Key {
+		a.Key[i].Request.keyRejected = &a.KeyRejected
 		errs = append(errs, within("key", a.Key[i].Request.compile(sc, listOrObject), a.Key[i].compile(sc)))
 	}
 	for i := range a.Modes {

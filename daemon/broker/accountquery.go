@@ -18,6 +18,8 @@ var (
 	ErrNoAccess = problem.Internal("the credential has no access to this market")
 	// ErrNotFound means that the broker says that it does not know an order.
 	ErrNotFound = problem.Internal("the exchange does not know the order")
+	// ErrKeyRejected means that the broker says that a key is invalid, or not valid from this address.
+	ErrKeyRejected = problem.Internal("the exchange has rejected the key")
 )
 
 // Query is a request that reads a part of an account, with the rules for reading its answer.
@@ -57,6 +59,8 @@ type Query struct {
 	expects answerShape
 	// timeOfRow is set if the broker lists the newest rows first, and Warder needs only those since some time.
 	timeOfRow *expression
+	// keyRejected is set if the query checks a key.
+	keyRejected *expression
 }
 
 // answerShape says whether an object at the top of an answer can be a row.
@@ -110,6 +114,8 @@ func (q *Query) Parse(e *Environment, a Arguments, status int, body []byte) (Pag
 		return Page{}, fmt.Errorf("the exchange has answered with the status %d", status)
 	case q.Optional && status == http.StatusNotFound:
 		return Page{}, ErrNoAccess
+	case q.rejectsKey(whole.reader(), status):
+		return Page{}, fmt.Errorf("%w (status %d)", ErrKeyRejected, status)
 	case root == nil:
 		return Page{}, fmt.Errorf("the answer is not valid JSON (status %d)", status)
 	case r.isTrue(&q.NotFound):
@@ -140,6 +146,14 @@ func (q *Query) Parse(e *Environment, a Arguments, status int, body []byte) (Pag
 		}
 	}
 	return page, r.err
+}
+
+// rejectsKey reports whether the answer to a check blames the key, and not the clock, a rate limit or the broker itself.
+func (q *Query) rejectsKey(r *rowReader, status int) bool {
+	if q.keyRejected == nil || r.isSuccess(&q.OK, status) {
+		return false
+	}
+	return q.keyRejected.source == "" && status == http.StatusUnauthorized || r.isTrue(q.keyRejected)
 }
 
 // stopAtOlderRows makes a query that cannot name a time end at the first page with an older row. Such lists begin with the newest row.

@@ -75,9 +75,9 @@ func (s *Store) Rotate(ctx context.Context, h Handle, values Values, grace time.
 	return s.AddVersion(ctx, h, Change{Values: values, Grace: grace}, now)
 }
 
-// keptFields returns the fields of the active version, except those in remove. None of those may be among the new values.
-func keptFields(tx *kv.Tx, h Handle, values Values, remove []string) (Values, error) {
-	material, _, err := keystore.Material(tx, h.ref(), 0)
+// keptFields returns the fields that a change keeps. None of those that it removes may be among its values.
+func keptFields(tx *kv.Tx, h Handle, change Change, now time.Time) (Values, error) {
+	material, _, err := usableMaterial(tx, h, change.From, now)
 	if err != nil {
 		return nil, err
 	}
@@ -85,8 +85,8 @@ func keptFields(tx *kv.Tx, h Handle, values Values, remove []string) (Values, er
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range remove {
-		if _, isSet := values[name]; isSet {
+	for _, name := range change.Remove {
+		if _, isSet := change.Values[name]; isSet {
 			err = fmt.Errorf("%w: the field %q is both set and removed", ErrInvalid, name)
 		} else if _, exists := kept[name]; !exists {
 			err = fmt.Errorf("%w: the active version has no field %q to remove", ErrInvalid, name)
@@ -291,13 +291,9 @@ func fromListedEntry(entry keystore.Entry) (Credential, error) {
 // Sweep has not destroyed the version yet.
 func (s *Store) Reveal(ctx context.Context, h Handle, number uint32, now time.Time) (values Values, version keystore.Version, err error) {
 	err = s.db.View(ctx, func(tx *kv.Tx) error {
-		material, found, err := keystore.Material(tx, h.ref(), number)
+		material, found, err := usableMaterial(tx, h, number, now)
 		if err != nil {
 			return err
-		}
-		if gracePeriodEnded(found, now) {
-			material.Wipe()
-			return fmt.Errorf("%w: version %d", keystore.ErrDestroyed, found.Number)
 		}
 		version = found
 		values, err = decode(material)

@@ -78,6 +78,14 @@ func (s *nonceQueues) checkLeader(call broker.LeasedCall) error {
 	return nil
 }
 
+// checkLeader is like [nonceQueues.checkLeader], but lets any node try a key that is not stored yet: no bot uses its nonces.
+func (o *order) checkLeader(call broker.LeasedCall) error {
+	if o.unstoredKey != nil {
+		return nil
+	}
+	return o.nonces.checkLeader(call)
+}
+
 // waitForTurn waits until it is the request's turn, and returns the request with a nonce that the broker accepts. End the turn after the
 // broker's response. A broker would execute each of a bot's nonces only once, so waitForTurn refuses to send a bot's request again.
 func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by nonceUser, p priority, call broker.LeasedCall) (broker.LeasedCall, *nonceTurn, error) {

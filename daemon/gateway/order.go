@@ -180,7 +180,7 @@ func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() err
 		return o.refused(err)
 	}
 	defer func() { turn.end(o.settlement.IsSent) }()
-	if err := cmp.Or(recheck(), o.nonces.checkLeader(call), o.acquireSlot()); err != nil {
+	if err := cmp.Or(recheck(), o.checkLeader(call), o.acquireSlot()); err != nil {
 		return o.refused(err)
 	}
 	o.sign(ctx, call)

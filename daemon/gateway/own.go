@@ -10,6 +10,7 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/access"
 	"warder/daemon/broker"
+	"warder/daemon/brokerlogin"
 	"warder/daemon/credential"
 	"warder/daemon/ratelimit"
 )
@@ -96,7 +97,7 @@ func resolveOwnRequest(_ context.Context, _ access.Caller, message any) (access.
 // waitForRateLimit waits until the broker's rate limit has room for the request, and counts it. It returns an error at once if that takes
 // too long, or if this node may not send the request.
 func (o *order) waitForRateLimit(ctx context.Context, longest time.Duration) error {
-	if err := o.nonces.checkLeader(o.call); err != nil {
+	if err := o.checkLeader(o.call); err != nil {
 		return err
 	}
 	end := time.Now().Add(longest)
@@ -129,5 +130,8 @@ func (o *order) ownResponse(result Result) (status int, body []byte, err error) 
 	}
 	o.cfg.Logger.Warn("cannot send the node's own request to an exchange", "request", o.request.ID, "credential", o.credential, "error", result.Err)
 	_, message := o.cfg.Explain(result.Err)
+	if o.unstoredKey != nil && errors.Is(result.Err, brokerlogin.ErrRefused) {
+		return 0, nil, fmt.Errorf("%w: %s", broker.ErrKeyRejected, message)
+	}
 	return 0, nil, errors.New(message)
 }

@@ -21,7 +21,7 @@ func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() 
 		return o.refused(err)
 	}
 	turn.end(true)
-	if err := cmp.Or(recheck(), o.nonces.checkLeader(call), o.acquireSlot()); err != nil {
+	if err := cmp.Or(recheck(), o.checkLeader(call), o.acquireSlot()); err != nil {
 		return o.refused(err)
 	}
 	o.sign(ctx, call)

@@ -150,31 +150,36 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		return nil, err
 	}
 	defer values.Wipe()
-	change := credential.Change{Values: values, Keep: request.GetKeepOtherFields(), Remove: request.GetRemoveFields(), Grace: defaultGrace}
+	change := credential.Change{
+		Values: values, Keep: request.GetKeepOtherFields(), Remove: request.GetRemoveFields(), From: request.GetKeepFromVersion(),
+		Grace: defaultGrace, NeedsProof: request.GetRequireCheck(),
+	}
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()
 	}
-	var stored credential.Credential
-	var warnings []string
+	var rotated rotation.Rotation
 	switch {
-	case len(values)+len(change.Remove) == 0:
+	case len(values)+len(change.Remove) == 0 && change.From == 0:
 		err = fmt.Errorf("%w: fields must not be empty", ErrField)
 	case len(change.Remove) > 0 && !change.Keep:
 		err = fmt.Errorf("%w: remove_fields needs keep_other_fields", ErrField)
-	case request.GetCheckKey():
-		stored, warnings, err = s.checks.Rotate(ctx, authorizedCredential(ctx), change)
+	case change.From != 0 && !change.Keep:
+		err = fmt.Errorf("%w: keep_from_version needs keep_other_fields", ErrField)
+	case request.GetCheckKey() || change.NeedsProof:
+		rotated, err = s.checks.Rotate(ctx, authorizedCredential(ctx), change)
 	default:
-		stored, err = s.credentials.AddVersion(ctx, authorizedCredential(ctx), change, s.clock())
+		rotated.Credential, err = s.credentials.AddVersion(ctx, authorizedCredential(ctx), change, s.clock())
 	}
 	if err != nil {
 		return nil, err
 	}
+	stored, warnings := rotated.Credential, rotated.Warnings
 	warnings = append(warnings, duplicateKeyWarnings(ctx, s.credentials, stored, values)...)
 	warnings = append(warnings, loginWarnings(ctx, s.credentials, stored)...)
 	if dropped := stored.DroppedFields(); len(dropped) > 0 && !request.GetKeepOtherFields() {
 		warnings = append(warnings, fmt.Sprintf(`the new version lacks the fields %s; "warder credential update" keeps the fields that you do not give`, strings.Join(dropped, ", ")))
 	}
-	return &warderv1.RotateCredentialResponse{Credential: s.fromCredential(ctx, stored), Warnings: warnings}, nil
+	return &warderv1.RotateCredentialResponse{Credential: s.fromCredential(ctx, stored), Warnings: warnings, KeyUnproven: rotated.IsUnproven}, nil
 }
 
 func (s credentialService) SetCredentialEnvironment(ctx context.Context, request *warderv1.SetCredentialEnvironmentRequest) (*warderv1.SetCredentialEnvironmentResponse, error) {

@@ -903,7 +903,7 @@ type RotateCredentialRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// May be empty only together with remove_fields.
+	// May be empty only together with remove_fields or keep_from_version.
 	Fields []*SecretField `protobuf:"bytes,3,rep,name=fields,proto3" json:"fields,omitempty"`
 	// How long the previous version's secret is kept. 0 destroys it at once; absent means the server's default.
 	Grace *durationpb.Duration `protobuf:"bytes,4,opt,name=grace,proto3" json:"grace,omitempty"`
@@ -911,10 +911,15 @@ type RotateCredentialRequest struct {
 	KeepOtherFields bool `protobuf:"varint,5,opt,name=keep_other_fields,json=keepOtherFields,proto3" json:"keep_other_fields,omitempty"`
 	// With keep_other_fields: the fields that the new version does not get.
 	RemoveFields []string `protobuf:"bytes,6,rep,name=remove_fields,json=removeFields,proto3" json:"remove_fields,omitempty"`
-	// First try the new key with a harmless request, if the profile has one. If that fails, nothing is stored.
-	CheckKey      bool `protobuf:"varint,7,opt,name=check_key,json=checkKey,proto3" json:"check_key,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// First try the new key with a harmless request, if the profile has one. If the exchange rejects the key, nothing is
+	// stored. If it gives no clear answer, the key is stored as unproven, and the grace period is at least 7 days.
+	CheckKey bool `protobuf:"varint,7,opt,name=check_key,json=checkKey,proto3" json:"check_key,omitempty"`
+	// Like check_key, but store the key only if the exchange accepts it.
+	RequireCheck bool `protobuf:"varint,8,opt,name=require_check,json=requireCheck,proto3" json:"require_check,omitempty"`
+	// With keep_other_fields: take the other fields from this version, which may be retired. 0 means the active version.
+	KeepFromVersion uint32 `protobuf:"varint,9,opt,name=keep_from_version,json=keepFromVersion,proto3" json:"keep_from_version,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RotateCredentialRequest) Reset() {
@@ -996,11 +1001,27 @@ func (x *RotateCredentialRequest) GetCheckKey() bool {
 	return false
 }
 
+func (x *RotateCredentialRequest) GetRequireCheck() bool {
+	if x != nil {
+		return x.RequireCheck
+	}
+	return false
+}
+
+func (x *RotateCredentialRequest) GetKeepFromVersion() uint32 {
+	if x != nil {
+		return x.KeepFromVersion
+	}
+	return 0
+}
+
 type RotateCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	// For people. One warning is that another credential has the same API key, so that its limits and halts can be avoided.
-	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// With check_key: the exchange has neither accepted nor rejected the new key. The warnings say why.
+	KeyUnproven   bool `protobuf:"varint,3,opt,name=key_unproven,json=keyUnproven,proto3" json:"key_unproven,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1047,6 +1068,13 @@ func (x *RotateCredentialResponse) GetWarnings() []string {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *RotateCredentialResponse) GetKeyUnproven() bool {
+	if x != nil {
+		return x.KeyUnproven
+	}
+	return false
 }
 
 type SetCredentialEnvironmentRequest struct {
@@ -1658,7 +1686,7 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x18RevealCredentialResponse\x12.\n" +
 	"\x06fields\x18\x01 \x03(\v2\x16.warder.v1.SecretFieldR\x06fields\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12-\n" +
-	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\"\x8d\x03\n" +
+	"\x05state\x18\x03 \x01(\x0e2\x17.warder.v1.VersionStateR\x05state\"\xde\x03\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -1666,12 +1694,15 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x05grace\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\x9a\x9e\x012\x00R\x05grace\x12*\n" +
 	"\x11keep_other_fields\x18\x05 \x01(\bR\x0fkeepOtherFields\x124\n" +
 	"\rremove_fields\x18\x06 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02\x18?R\fremoveFields\x12\x1b\n" +
-	"\tcheck_key\x18\a \x01(\bR\bcheckKey\"m\n" +
+	"\tcheck_key\x18\a \x01(\bR\bcheckKey\x12#\n" +
+	"\rrequire_check\x18\b \x01(\bR\frequireCheck\x12*\n" +
+	"\x11keep_from_version\x18\t \x01(\rR\x0fkeepFromVersion\"\x90\x01\n" +
 	"\x18RotateCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\xc4\x01\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12!\n" +
+	"\fkey_unproven\x18\x03 \x01(\bR\vkeyUnproven\"\xc4\x01\n" +
 	"\x1fSetCredentialEnvironmentRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12)\n" +

@@ -21,7 +21,9 @@ func newCredentialRotateCmd(sess *session.Session) *cobra.Command {
 		Long: `Store a new version of a credential and make it active. The new version has only the fields that you give here. To keep the
 others, use "warder credential update".
 
-A node first tries an exchange's new key with a harmless request. If that fails, the old key stays active.
+A node first tries an exchange's new key with a harmless request. If the exchange rejects it, the command fails, and the old key
+stays active. If the exchange gives no clear answer, the command stores the key and warns. The grace period is then at least
+7 days, whatever --grace says. With --require-check, the command fails unless the exchange accepts the key.
 
 The old version is destroyed when its grace period ends. Later rotations do not change that time. With --grace 0s, the old
 version is destroyed immediately. To destroy a version before its grace period ends, use "warder credential destroy".`,
@@ -39,9 +41,11 @@ need only the action credential.rotate, and changes by others at the same time a
 
 The new key is tried, and the old version is kept for a grace period, as with "warder credential rotate".`,
 		Example: `  warder credential update shop/db --field password=-
-  warder credential update shop/app --remove OLD_API_KEY`,
+  warder credential update shop/app --remove OLD_API_KEY
+  warder credential update shop/db --from-version 3   # return to an old version`,
 	})
 	cmd.Flags().StringSliceVar(&request.RemoveFields, "remove", nil, "`name` of a field that the new version does not get; may be repeated")
+	cmd.Flags().Uint32Var(&request.KeepFromVersion, "from-version", 0, "keep the fields of the version with this `number` (default: the active one)")
 	return cmd
 }
 
@@ -51,7 +55,7 @@ func withNewVersion(sess *session.Session, request *warderv1.RotateCredentialReq
 	var grace time.Duration
 	var allowsEmpty, skipsCheck bool
 	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
-		if len(fields) > 0 || len(request.GetRemoveFields()) == 0 {
+		if len(fields) > 0 || len(request.GetRemoveFields()) == 0 && request.GetKeepFromVersion() == 0 {
 			if request.Fields, err = ReadFields(sess, fields); err != nil {
 				return err
 			}
@@ -67,7 +71,7 @@ func withNewVersion(sess *session.Session, request *warderv1.RotateCredentialReq
 		return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name, request.CheckKey = namespace, name, !skipsCheck
 			reply, err := c.Credentials.RotateCredential(c.Context(), request)
-			if !skipsCheck && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD {
+			if !skipsCheck && !request.GetRequireCheck() && request.GetKeepFromVersion() == 0 && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD {
 				c.Notice("the node is too old to try a key, so this one is stored without a check")
 				request.CheckKey = false
 				reply, err = c.Credentials.RotateCredential(c.Context(), request)
@@ -79,6 +83,8 @@ func withNewVersion(sess *session.Session, request *warderv1.RotateCredentialReq
 	cmd.Flags().StringArrayVar(&fields, "field", nil, FieldHelp)
 	cmd.Flags().BoolVar(&allowsEmpty, "allow-empty", false, "accept an empty value")
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "store an exchange's key without trying it")
+	cmd.Flags().BoolVar(&request.RequireCheck, "require-check", false, "fail unless the exchange accepts the new key")
+	cmd.MarkFlagsMutuallyExclusive("no-check", "require-check")
 	command.DurationVar(cmd.Flags(), &grace, "grace", 0, "grace period of the old version (default: chosen by the server)")
 	return cmd
 }

@@ -105,6 +105,7 @@ environments:
 account:
   interval: 5s
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '422'), eq(status, '429'))
+  key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/message')))
   key: {request: {url: "https://api.alpaca.markets/v2/account"}}
   orders:
     - name: orders

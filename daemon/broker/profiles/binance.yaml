@@ -1068,6 +1068,7 @@ account:
       markets: [um, um-btc]
       arm: {method: POST, url: "https://fapi.binance.com/fapi/v1/countdownCancelAll?symbol={symbol}&countdownTime={timeout_ms}"}
       check: {url: "https://fapi.binance.com/fapi/v1/openOrders?symbol={symbol}"}
+  key_rejected: is('/code', '-1002', '-1022', '-2008', '-2014', '-2015')
   key:
     - request: {url: "https://api.binance.com/sapi/v1/account/apiRestrictions"}
       may_withdraw: on('/enableWithdrawals')

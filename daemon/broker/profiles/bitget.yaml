@@ -572,6 +572,7 @@ account:
       longest: 60s
       arm: {method: POST, url: "https://api.bitget.com/api/v3/trade/countdown-cancel-all", body: '{"countdown":"{timeout_s}"}'}
       check: {url: "https://api.bitget.com/api/v3/account/settings", row: /data}
+  key_rejected: is('/code', '40006', '40009', '40012', '40018', '40036', '40037', '40099')
   key:
     - {request: {url: "https://api.bitget.com/api/v2/spot/account/info", row: /data}, may_withdraw: "contains('/authorities', 'wwow')",
        permissions: "list('/authorities')", addresses: "list('/ips')"}

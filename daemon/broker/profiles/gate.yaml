@@ -290,6 +290,7 @@ account:
       markets: [usdt]
       arm: {method: POST, url: "https://api.gateio.ws/api/v4/futures/usdt/countdown_cancel_all", body: *countdown}
       check: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}
+  key_rejected: is('/label', 'INVALID_KEY', 'INVALID_SIGNATURE', 'INVALID_CREDENTIALS', 'IP_FORBIDDEN')
   key: # no request says whether the key may withdraw
     - {request: {url: "https://api.gateio.ws/api/v4/account/detail"}, addresses: "list('/ip_whitelist')"}
     - request: {url: "https://api.gateio.ws/api/v4/spot/accounts?currency=USDT"}

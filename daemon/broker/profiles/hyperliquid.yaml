@@ -137,6 +137,7 @@ account:
   ok: not(is('/status', 'err'))
   rejected: any(is('/status', 'err'), has('/response/data/statuses/0/error'))
   # The key must be that of an API wallet of this account. The account's own key could withdraw.
+  key_rejected: has('/role')
   key:
     request: {method: POST, url: *info, body: '{"type":"userRole"}', ok: "all(is('/role', 'agent'), is('/data/user', 'removed-by-warder'))"}
   modes: # with portfolio margin or an unknown mode, the reading fails

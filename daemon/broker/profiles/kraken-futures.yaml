@@ -109,6 +109,7 @@ account: # docs.kraken.com/api-reference/account-information
     'iocWouldNotExecute', 'wouldCauseLiquidation', 'wouldNotReducePosition'))
   timers:
     - {name: orders, markets: [futures, inverse], arm: {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelallordersafter?timeout={timeout_s}"}}
+  key_rejected: is('/error', 'authenticationError')
   key: {request: {url: "https://futures.kraken.com/derivatives/api/v3/accounts"}} # Kraken does not say which rights a key has
   orders:
     - name: orders # with stop orders

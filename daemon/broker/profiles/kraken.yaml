@@ -274,6 +274,7 @@ account: # docs.kraken.com/api-reference/account-data
       markets: [spot, margin]
       longest: 86399s
       arm: {method: POST, url: "https://api.kraken.com/0/private/CancelAllOrdersAfter", body: "nonce={nonce}&timeout={timeout_s}"}
+  key_rejected: is('/error/0', 'EAPI:Invalid key', 'EAPI:Invalid signature', 'EGeneral:Permission denied')
   key:
     request: {method: POST, url: "https://api.kraken.com/0/private/GetApiKeyInfo", body: "nonce={nonce}", row: /result}
     may_withdraw: contains('/permissions', 'withdraw-funds')

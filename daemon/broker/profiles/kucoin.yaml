@@ -329,6 +329,7 @@ account:
       arm: {method: POST, url: &dcp "https://api.kucoin.com/api/v1/hf/orders/dead-cancel-all", body: '{"timeout":{timeout_s}}'}
       disarm: {method: POST, url: *dcp, body: '{"timeout":-1}'}
       check: {url: "https://api.kucoin.com/api/v1/hf/orders/active/symbols", row: /data, in_mode: classic}
+  key_rejected: is('/code', '400003', '400004', '400005', '400006')
   key: # the permission Transfer allows withdrawals
     request: {url: "https://api.kucoin.com/api/v1/user/api-key", row: /data}
     may_withdraw: any(single(field('/permission'), '(^|,)Transfer(,|$)'), contains('/permission', 'withdraw'))

@@ -376,6 +376,7 @@ account:
       shortest: 10s
       longest: 120s
       arm: {method: POST, url: "https://www.okx.com/api/v5/trade/cancel-all-after", body: '{"timeOut":"{timeout_s}"}'}
+  key_rejected: is('/code', '50101', '50105', '50110', '50111', '50113', '50119')
   key:
     request: &config {url: "https://www.okx.com/api/v5/account/config", rows: /data}
     may_withdraw: contains('/perm', 'withdraw')
