@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"warder/daemon/cache"
 )
 
 // fixAnswers says how to find and read the answer to an order. Its expressions read a broker's message as an object with the first value of
@@ -88,12 +90,12 @@ const (
 
 // fixPending has the requests of a session that wait for answers.
 type fixPending struct {
-	mu           sync.Mutex
-	byID         map[string]*FIXRequest // guarded by mu, like the fields below and those of the requests
-	bySeq        map[int]*FIXRequest
-	seed         maphash.Seed
-	newer, older map[uint64]struct{} // the hashes of recent IDs
-	newerSince   time.Time
+	mu         sync.Mutex
+	byID       map[string]*FIXRequest // guarded by mu, like the fields below and those of the requests
+	bySeq      map[int]*FIXRequest
+	seed       maphash.Seed
+	recent     cache.Generations[uint64, struct{}] // the hashes of IDs
+	newerSince time.Time
 }
 
 // Expect notes an application message that the node sends with the number seq. Call it for each one, before it is written.
@@ -121,19 +123,20 @@ func (p *fixPending) add(r *FIXRequest, needsAnswer bool, now time.Time) *FIXReq
 		p.byID, p.bySeq, p.seed = map[string]*FIXRequest{}, map[int]*FIXRequest{}, maphash.MakeSeed()
 	}
 	if now.Sub(p.newerSince) > idLife {
-		p.older, p.newer, p.newerSince = p.newer, map[uint64]struct{}{}, now
+		p.recent.Rotate()
+		p.newerSince = now
 	}
 	for _, id := range r.ids {
 		hash := maphash.String(p.seed, id)
-		_, isNewer := p.newer[hash]
-		_, isOlder := p.older[hash]
+		_, isRepeated := p.recent.Get(hash)
 		if other := p.byID[id]; other != nil {
-			other.isUncertain, isNewer = true, true
+			other.isUncertain, isRepeated = true, true
 		} else if needsAnswer {
 			p.byID[id] = r
 		}
-		if r.isUncertain = r.isUncertain || isNewer || isOlder; len(p.newer) < maxRecentIDs {
-			p.newer[hash] = struct{}{}
+		r.isUncertain = r.isUncertain || isRepeated
+		if newer, _ := p.recent.Sizes(); newer < maxRecentIDs {
+			p.recent.Set(hash, struct{}{})
 		}
 	}
 	if !needsAnswer {
@@ -189,7 +192,7 @@ func (s *FIXSession) Read(m FIXMessage) FIXIncoming {
 	if r == nil {
 		return in
 	}
-	mayHaveForgotten := max(len(p.newer), len(p.older)) >= maxRecentIDs
+	mayHaveForgotten := max(p.recent.Sizes()) >= maxRecentIDs
 	r.isUncertain = r.isUncertain || reader.isTrue(&spec.Unknown) || reader.err != nil || mayHaveForgotten && r.rejected > 0
 	if r.answered >= len(r.orders) {
 		p.remove(r)

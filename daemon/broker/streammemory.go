@@ -3,6 +3,8 @@ package broker
 import (
 	"errors"
 	"sync"
+
+	"warder/daemon/cache"
 )
 
 // memoryRule stores values from a broker's frames, because later messages of the bot only refer to them.
@@ -53,28 +55,22 @@ const maxRemembered = 512
 
 // streamMemory has the values that a connection remembers. It forgets those first that were neither stored nor read for the longest time.
 type streamMemory struct {
-	mu                 sync.Mutex
-	kept, newer, older map[string]map[string]string // guarded by mu
+	mu     sync.Mutex // guards the fields below
+	kept   map[string]map[string]string
+	recent cache.Generations[string, map[string]string]
 }
 
 func (m *streamMemory) put(key string, values map[string]string, keep bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.kept[key] == nil && (!keep || len(m.kept) == maxRemembered) {
-		m.putLocked(key, values)
+		m.recent.Put(key, values, maxRemembered)
 		return
 	}
 	if m.kept == nil {
 		m.kept = map[string]map[string]string{}
 	}
 	m.kept[key] = values
-}
-
-func (m *streamMemory) putLocked(key string, values map[string]string) {
-	if m.newer == nil || m.newer[key] == nil && len(m.newer) == maxRemembered {
-		m.older, m.newer = m.newer, map[string]map[string]string{}
-	}
-	m.newer[key] = values
 }
 
 // recall implements the operation recall(key, 'name'). The value is absent if the connection has not stored it.
@@ -87,10 +83,9 @@ func (e *evaluation) recall(a []value) (value, error) {
 	defer m.mu.Unlock()
 	values := m.kept[key]
 	if values == nil {
-		if m.newer[key] == nil && m.older[key] != nil {
-			m.putLocked(key, m.older[key])
+		if values, _ = m.recent.Get(key); values != nil {
+			m.recent.Put(key, values, maxRemembered)
 		}
-		values = m.newer[key]
 	}
 	text, ok := values[string(a[1].bytes)]
 	return textOrAbsent(text, ok)

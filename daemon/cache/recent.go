@@ -8,17 +8,16 @@ const generationSize = 4096
 // Recent remembers the values that were added last. Use it only for values that never become invalid. The zero value is empty.
 // It is safe for concurrent use.
 type Recent[Value any] struct {
-	mu sync.RWMutex
-	// When the newer map is full, it replaces the older map. Both are guarded by mu.
-	newer, older map[string]Value
+	mu     sync.RWMutex
+	values Generations[string, Value] // guarded by mu
 }
 
 // Find returns the value of a key. It allocates no memory.
 func (c *Recent[Value]) Find(key []byte) (value Value, ok bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if value, ok = c.newer[string(key)]; !ok {
-		value, ok = c.older[string(key)]
+	if value, ok = c.values.newer[string(key)]; !ok { // a call of Get would copy the key
+		value, ok = c.values.older[string(key)]
 	}
 	return value, ok
 }
@@ -27,10 +26,7 @@ func (c *Recent[Value]) Find(key []byte) (value Value, ok bool) {
 func (c *Recent[Value]) Add(key []byte, value Value) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.newer == nil || len(c.newer) >= generationSize {
-		c.older, c.newer = c.newer, map[string]Value{}
-	}
-	c.newer[string(key)] = value
+	c.values.Put(string(key), value, generationSize)
 }
 
 // FindOrCompute returns the value of a key. If there is none, it returns the result of compute, and remembers it unless it is an error.
@@ -49,5 +45,5 @@ func (c *Recent[Value]) FindOrCompute(key []byte, compute func() (Value, error))
 func (c *Recent[Value]) Clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.newer, c.older = nil, nil
+	c.values = Generations[string, Value]{}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/cache"
 	"warder/daemon/identity"
 	"warder/daemon/problem"
 )
@@ -92,20 +93,15 @@ type callerID struct {
 	class     Class
 }
 
-// shard stores a part of the callers in two generations. When the current one is full, the previous one is forgotten. So memory is
-// bounded, and the callers that are forgotten are those whose last request is the oldest.
+// shard stores a part of the callers in bounded memory. It forgets those whose last request is the oldest.
 type shard struct {
-	mu                sync.Mutex
-	current, previous map[callerID]time.Time // when the next request is due; guarded by mu
+	mu  sync.Mutex
+	due cache.Generations[callerID, time.Time] // when the next request is due; guarded by mu
 }
 
 // New returns a limiter. It refuses every request of a class that has no rate.
 func New(rates Rates, clock func() time.Time) *Limiter {
-	l := &Limiter{rates: rates, clock: clock, seed: maphash.MakeSeed()}
-	for i := range l.shards {
-		l.shards[i].current = map[callerID]time.Time{}
-	}
-	return l
+	return &Limiter{rates: rates, clock: clock, seed: maphash.MakeSeed()}
 }
 
 // Allow counts a request of a principal, or returns a [LimitedError].
@@ -139,19 +135,13 @@ func (l *Limiter) allowCaller(c callerID) error {
 	now, s := l.clock(), &l.shards[maphash.Comparable(l.seed, c)%shardCount]
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	due, known := s.current[c]
-	if !known {
-		due = s.previous[c]
-	}
+	due, _ := s.due.Get(c)
 	if due.Before(now) {
 		due = now
 	}
 	if wait := due.Sub(now) - tolerance; wait > 0 {
 		return &LimitedError{Class: c.class, RetryAfter: wait}
 	}
-	if !known && len(s.current) >= maxCallers {
-		s.previous, s.current = s.current, map[callerID]time.Time{}
-	}
-	s.current[c] = due.Add(interval)
+	s.due.Put(c, due.Add(interval), maxCallers)
 	return nil
 }

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"sync"
+
+	"warder/daemon/cache"
 )
 
 // The node's IDs have 15 digits, so that brokers accept them as numbers and as texts. The first digits are the same within a connection.
@@ -16,11 +18,11 @@ const (
 
 // answers finds the messages that a broker's frames answer. It is safe for concurrent use.
 type answers struct {
-	mu           sync.Mutex // guards the fields below
-	prefix       []byte
-	waiting      map[string]*message // by the node's ID
-	newer, older map[string]string   // the bot's IDs by the node's
-	unfinished   int                 // messages whose answers the bot has not got
+	mu         sync.Mutex // guards the fields below
+	prefix     []byte
+	waiting    map[string]*message               // by the node's ID
+	botIDs     cache.Generations[string, string] // by the node's ID
+	unfinished int                               // messages whose answers the bot has not got
 }
 
 // newID returns an ID that the bot cannot guess. The generator is ChaCha8 with a random seed.
@@ -40,10 +42,8 @@ func (a *answers) expect(m *message) {
 	if a.waiting == nil {
 		a.waiting = map[string]*message{}
 	}
-	if a.newer == nil || len(a.newer) >= keptIDs {
-		a.older, a.newer = a.newer, map[string]string{}
-	}
-	a.waiting[m.id], a.newer[m.id] = m, m.botID
+	a.waiting[m.id] = m
+	a.botIDs.Put(m.id, m.botID, keptIDs)
 	a.unfinished++
 }
 
@@ -54,7 +54,7 @@ func (a *answers) take(id string) *message {
 	m := a.waiting[id]
 	delete(a.waiting, id)
 	if m != nil {
-		a.newer[id] = m.botID // many later messages may have displaced it
+		a.botIDs.Set(id, m.botID) // many later messages may have displaced it
 	}
 	return m
 }
@@ -98,8 +98,5 @@ func (a *answers) botID(id string) (botID string, isOwn bool) {
 	if m := a.waiting[id]; m != nil {
 		return m.botID, true
 	}
-	if botID, isOwn = a.newer[id]; !isOwn {
-		botID, isOwn = a.older[id]
-	}
-	return botID, isOwn
+	return a.botIDs.Get(id)
 }
