@@ -3,6 +3,7 @@ package fix
 import (
 	"context"
 	"log/slog"
+	"net"
 	"net/http"
 	"time"
 
@@ -17,10 +18,15 @@ const Name = "gateway/fix"
 // maxPerIdentity is how many sessions one identity may have on a node.
 const maxPerIdentity = 32
 
+// Dialer connects to exchanges. [gateway.Connections] implements it.
+type Dialer interface {
+	DialStream(ctx context.Context, address string) (net.Conn, error)
+}
+
 // Config configures a Relay. Every field is required.
 type Config struct {
 	Path    *gateway.Path
-	Brokers *gateway.Connections
+	Brokers Dialer
 	// Connection returns the client certificate that a request came with.
 	Connection func(*http.Request) access.Evidence
 	// Explain returns the reason for an error, and what the caller may know about it.

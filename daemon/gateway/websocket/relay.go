@@ -3,8 +3,10 @@ package websocket
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"github.com/coder/websocket"
@@ -14,6 +16,7 @@ import (
 	"warder/daemon/access"
 	"warder/daemon/broker"
 	"warder/daemon/gateway"
+	"warder/internal/wsconn"
 )
 
 // Name names WebSocket messages in the audit log and in metrics.
@@ -26,10 +29,17 @@ const (
 	maxPerIdentity = 128
 )
 
+// Dialer connects to exchanges, and reads their frames. [gateway.Connections] implements it.
+type Dialer interface {
+	DialSocket(ctx context.Context, url string, header http.Header) (wsconn.Conn, gateway.Response, error)
+	DialEvents(ctx context.Context, url string, header http.Header) (wsconn.Conn, gateway.Response, error)
+	ReadFrame(r io.Reader, caller netip.Prefix) (gateway.Response, error)
+}
+
 // Config configures a Relay. Every field is required.
 type Config struct {
 	Path     *gateway.Path
-	Brokers  *gateway.Connections
+	Brokers  Dialer
 	Profiles *broker.Registry
 	// Connection returns the client certificate that a request came with.
 	Connection func(*http.Request) access.Evidence
