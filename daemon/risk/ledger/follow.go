@@ -93,11 +93,15 @@ func appendNew[T comparable](list []T, v T) []T {
 
 // lookUp reads the state of the spot orders that the list of open orders does not describe fully. After an error, the report has what was read.
 func (p *orderReport) lookUp(ctx context.Context, reader Account, orders []*order) error {
-	described := map[string]bool{}
+	described := map[string][]string{} // the symbols for each ID, because some brokers number the orders of each symbol separately
 	for i := range p.open {
-		described[p.open[i].ID] = !p.open[i].FeesUnknown || p.open[i].Filled == 0
+		if o := &p.open[i]; o.Kind == broker.Spot && o.ID != "" && (!o.FeesUnknown || o.Filled == 0) {
+			described[o.ID] = append(described[o.ID], o.Symbol)
+		}
 	}
-	orders = slices.DeleteFunc(slices.Clone(orders), func(o *order) bool { return o.Kind != broker.Spot || o.ID != "" && described[o.ID] })
+	orders = slices.DeleteFunc(slices.Clone(orders), func(o *order) bool {
+		return o.Kind != broker.Spot || slices.ContainsFunc(described[o.ID], func(name string) bool { return isSamePair(name, o.Symbol) })
+	})
 	slices.SortStableFunc(orders, func(a, b *order) int { return a.Asked.Compare(b.Asked) })
 	p.searches = map[string]search{}
 	var (
