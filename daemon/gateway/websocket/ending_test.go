@@ -122,7 +122,19 @@ func TestTheNodeGivesUpOnAnAnswerAfterTheBotHasLeft(t *testing.T) {
 }
 
 // A refusal would make the bot repeat an order that the exchange may have placed.
-func TestTheBotGetsNoRefusalIfTheExchangeLeavesWithoutAnAnswer(t *testing.T) {
+func TestTheBotGetsNoRefusalIfTheExchangeDoesNotAnswer(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		c := n.logIn(n.Issue(time.Hour))
+		c.bot.send(order("a"))
+		c.exchange.expect("order.create")
+		time.Sleep(time.Minute)
+		n.expectOutcomes("order.create", "unknown")
+		c.trade()
+	})
+}
+
+func TestTheBotsSideEndsIfTheExchangeLeavesWithoutAnAnswer(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		c := n.logIn(n.Issue(time.Hour))
