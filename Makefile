@@ -44,13 +44,13 @@ deps-faults: deps ## install what `make faults` needs
 deps-browser: ## install the browser that the end-to-end tests run
 	@deploy/install-packages chromium-headless-shell bsdutils
 
-deps-clients: deps-browser cli/e2e/clients/node_modules/.package-lock.json ## install the client libraries that the end-to-end tests run
+deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json ## install the client libraries that the end-to-end tests run
 	@deploy/install-packages libmbedtls-dev mosquitto mosquitto-clients strongswan-pki libstrongswan-standard-plugins libstrongswan-extra-plugins \
 		rauc squashfs-tools osslsigncode swtpm-tools python3-cbor2 python3-cryptography
 
-cli/e2e/clients/node_modules/.package-lock.json: cli/e2e/clients/package-lock.json
+internal/e2e/clients/node_modules/.package-lock.json: internal/e2e/clients/package-lock.json
 	@command -v npm >/dev/null || deploy/install-packages nodejs npm
-	npm ci --prefix cli/e2e/clients --ignore-scripts --no-audit --no-fund
+	npm ci --prefix internal/e2e/clients --ignore-scripts --no-audit --no-fund
 	@touch $@
 
 build: ## build .build/warder
@@ -77,7 +77,7 @@ tutorial: demo-programs ## start a node and a simulated exchange, and open a she
 
 # Many tests mostly wait, so more of them run at once than there are processors. The slowest packages start first.
 test: deps-test ## run the unit and integration tests; SEED= chooses other random cases
-	$(GOTEST) $(TAGS) -short -timeout 20m -p 3 -parallel 6 ./daemon ./cli/e2e/bots ./hsm/pkcs11 ./cli ./...
+	$(GOTEST) $(TAGS) -short -timeout 20m -p 3 -parallel 6 ./daemon ./internal/e2e/bots ./hsm/pkcs11 ./cli ./...
 
 .PHONY: test-long race-long
 test-long: deps-test ## run the unit and integration tests in their long form
@@ -98,7 +98,7 @@ EXHAUSTIVE := $(EXHAUSTIVE)|TestSimilarParameterNames|TestSignatureCoverage|Test
 RACE := GORACE=atexit_sleep_ms=0 $(GOTEST) $(TAGS) -race -short -timeout 30m
 
 race: deps-test ## run the race detector on replication, the audit log and the path of an order
-	$(RACE) ./cluster ./cluster/transport ./daemon/audit ./daemon/gateway/... ./daemon/risk/... ./daemon/lease ./daemon/ratelimit ./cli/agent
+	$(RACE) ./cluster ./cluster/transport ./daemon/core/audit ./daemon/trading/gateway/... ./daemon/trading/risk/... ./daemon/trading/lease ./daemon/core/ratelimit ./cli/agent
 
 race-long: deps-test ## run the race detector on all packages with concurrency
 	$(RACE) -count 1 -skip '$(EXHAUSTIVE)' $(CONCURRENT)
@@ -164,14 +164,14 @@ SMOKE := $(SMOKE)|TestPagesAboutDevices|TestAReachedLossLimitSendsANotification|
 
 .PHONY: smoke
 smoke: demo-programs deps-test deps-clients ## run one short end-to-end test of each product
-	$(E2E) -short -p 3 -parallel 3 -run '^TestCrash$$/^leader$$|^($(SMOKE))$$' ./cli/e2e/console ./cli/e2e ./cli/e2e/bots
+	$(E2E) -short -p 3 -parallel 3 -run '^TestCrash$$/^leader$$|^($(SMOKE))$$' ./internal/e2e/console ./internal/e2e ./internal/e2e/bots
 
 # The measurements use all processors, and run alone.
 e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests and the measurements in their short form, and the demo
-	$(E2E) -short -parallel 3 ./cli/e2e
-	$(E2E) -run 'TestHonestBot|TestDerivClient|TestReplay' ./cli/e2e/bots ./daemon/watch/detect
-	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXGarbled|TestHostileBotOverFIX' ./cli/e2e/bots
-	$(E2E) -short ./cli/e2e/speed
+	$(E2E) -short -parallel 3 ./internal/e2e
+	$(E2E) -run 'TestHonestBot|TestDerivClient|TestReplay' ./internal/e2e/bots ./daemon/alerts/watch/detect
+	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXGarbled|TestHostileBotOverFIX' ./internal/e2e/bots
+	$(E2E) -short ./internal/e2e/speed
 	deploy/demo/demo
 
 include deploy/faults.mk
@@ -179,7 +179,7 @@ include deploy/faults.mk
 bench: build deps ## measure the speed for docs/reference/performance.md, in up to an hour on an idle machine; RUN= selects tests
 	@rm -f $(BUILD)/performance.md
 	WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
-		$(GOTEST) -tags e2e -count 1 -timeout 90m -v -run '$(RUN)' ./cli/e2e/speed
+		$(GOTEST) -tags e2e -count 1 -timeout 90m -v -run '$(RUN)' ./internal/e2e/speed
 	@echo "the tables are in $(BUILD)/performance.md"
 
 benchmarks: ## run the benchmarks of all packages
@@ -222,9 +222,9 @@ cli/console/node_modules/.package-lock.json: cli/console/package-lock.json
 	@touch $@
 
 .PHONY: console-check
-console-check: cli/console/node_modules/.package-lock.json cli/e2e/clients/node_modules/.package-lock.json ## check the types of the console's scripts, and lint them
+console-check: cli/console/node_modules/.package-lock.json internal/e2e/clients/node_modules/.package-lock.json ## check the types of the console's scripts, and lint them
 	cli/console/node_modules/.bin/tsc --project cli/console
-	cli/console/node_modules/.bin/eslint --max-warnings 0 --config cli/console/eslint.config.js cli/console/page cli/e2e/clients/console.mjs
+	cli/console/node_modules/.bin/eslint --max-warnings 0 --config cli/console/eslint.config.js cli/console/page internal/e2e/clients/console.mjs
 
 .PHONY: linters checks nightly
 linters: lint console-check generated-check alerts deploy-check ## check code, scripts, generated files, alert rules and manifests
@@ -240,4 +240,4 @@ nightly: ## run what is too slow or too random for CI, with a random seed; SEED=
 	@echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files
-	rm -rf $(BUILD) .demo cli/e2e/clients/node_modules cli/console/node_modules
+	rm -rf $(BUILD) .demo internal/e2e/clients/node_modules cli/console/node_modules

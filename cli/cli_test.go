@@ -15,7 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"warder/cli"
-	"warder/daemon/diagnose"
+	"warder/daemon/core/diagnose"
 )
 
 func TestMain(m *testing.M) {

@@ -17,10 +17,10 @@ const module = "warder"
 
 // The patterns match the paths of packages within the module.
 const (
-	testPackages    = `.*test|.*/testcluster|cli/e2e(/.*)?|hsm/wycheproof|internal/(stub.*|softtpm|virtualtime)`
-	programs        = `cli/(warder|manpages|e2e)(/.*)?|deploy/.*` // they put the parts together
-	frontEnds       = `daemon/(rpc|oauth|gateway/rest|gateway/websocket|gateway/fix|feature)`
-	featurePackages = `daemon/(feature|feature/builtin|.+/plugin)` // they connect domain packages and front ends to a node
+	testPackages    = `.*test|.*/testcluster|internal/e2e(/.*)?|hsm/wycheproof|internal/(stub.*|softtpm|virtualtime)`
+	programs        = `cli/(warder|manpages)(/.*)?|deploy/.*` // they put the parts together
+	frontEnds       = `daemon/(core/(rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
+	featurePackages = `daemon/(core/feature|core/feature/builtin|.+/plugin)` // they connect domain packages and front ends to a node
 )
 
 // layeringRules restrict the imports of production code. An import breaks a rule if the importer matches from but not exceptFrom, and the
@@ -30,7 +30,7 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "keystore imports no other part", from: `keystore(/.*)?`, to: `.*`, exceptTo: `(keystore|internal)(/.*)?`},
 	{rule: "cluster imports no other part", from: `cluster(/.*)?`, to: `.*`, exceptTo: `(cluster|internal)(/.*)?`},
 	{rule: "api imports no other part", from: `api(/.*)?`, to: `.*`, exceptTo: `(api|internal)(/.*)?`},
-	{rule: "internal imports no part", from: `internal/.*`, to: `.*`, exceptTo: `internal/.*`},
+	{rule: "internal imports no part", from: `internal/.*`, exceptFrom: `internal/e2e(/.*)?`, to: `.*`, exceptTo: `internal/.*`},
 	{rule: "commands reach the daemon only through api", from: `cli(/.*)?`, exceptFrom: programs, to: `.*`, exceptTo: `(cli|api|internal)(/.*)?`},
 	{rule: "the daemon knows nothing of commands", from: `daemon(/.*)?`, to: `cli(/.*)?`},
 	{rule: "no package below daemon imports the node", from: `daemon/.*`, exceptFrom: testPackages, to: `daemon`},
@@ -67,10 +67,10 @@ func TestLayering(t *testing.T) {
 func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 	for _, wrong := range [][2]string{
 		{"hsm/pkcs11", "keystore"}, {"keystore/kv", "cluster"}, {"cluster", "api/reason"}, {"api/client", "hsm"},
-		{"internal/durable", "keystore/kv"}, {"cli/agent", "daemon/broker"}, {"cli", "keystore"}, {"daemon", "cli"},
-		{"daemon/risk", "daemon"}, {"daemon/risk", "daemon/rpc"}, {"daemon/rpc", "daemon/feature/builtin"}, {"daemon/oauth", "daemon/gateway/rest"},
+		{"internal/durable", "keystore/kv"}, {"cli/agent", "daemon/exchange/broker"}, {"cli", "keystore"}, {"daemon", "cli"},
+		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/rpc"}, {"daemon/core/rpc", "daemon/core/feature/builtin"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
-		{"cli/warder", "internal/stubexchange"}, {"daemon/token", "internal/virtualtime"},
+		{"cli/warder", "internal/stubexchange"}, {"daemon/core/token", "internal/virtualtime"},
 	} {
 		if len(brokenRules(wrong[0], wrong[1])) == 0 {
 			t.Errorf("no rule forbids that %s imports %s", wrong[0], wrong[1])

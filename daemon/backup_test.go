@@ -21,8 +21,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/diagnose"
-	"warder/daemon/feature"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/feature"
 	"warder/internal/version"
 )
 

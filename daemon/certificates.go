@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/pki"
-	"warder/daemon/seal"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/seal"
 )
 
 // maintainCertificates keeps the node's certificate and trusted roots up to date. On the leader, it also rotates the CA.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"warder/daemon/broker"
+	"warder/daemon/exchange/broker"
 )
 
 // CheckBrokerProfiles tests the built-in broker profiles with test vectors in JSON, see [broker.Vector]. It returns the number of vectors,

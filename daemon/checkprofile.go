@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/broker"
+	"warder/daemon/exchange/broker"
 )
 
 // CheckProfile compiles a file as "warder exchange put" does, and tries it. Each request has the form "METHOD URL [BODY]". vectors is

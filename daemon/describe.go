@@ -1,7 +1,7 @@
 package daemon
 
 import (
-	"warder/daemon/upgrade"
+	"warder/daemon/core/upgrade"
 	"warder/hsm"
 	"warder/internal/version"
 )

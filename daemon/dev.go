@@ -17,8 +17,8 @@ import (
 	"syscall"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/config"
-	"warder/daemon/policy"
+	"warder/daemon/core/config"
+	"warder/daemon/core/policy"
 )
 
 // devDomain is the trust domain of development nodes. devListen is the default of --listen.

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/diagnose"
+	"warder/daemon/core/diagnose"
 )
 
 // Diagnose implements rpc.Examiner.

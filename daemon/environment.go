@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/config"
-	"warder/daemon/diagnose"
+	"warder/daemon/core/config"
+	"warder/daemon/core/diagnose"
 )
 
 // environment contains the configuration, the logger and the HSM, which a node needs in every state.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/pki"
+	"warder/daemon/core/pki"
 )
 
 // longAgo is the clock offset at which a cluster creates an authority that has expired today.

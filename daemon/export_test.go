@@ -7,8 +7,8 @@ import (
 	"time"
 
 	archivestorage "warder/api/archive/storage"
-	"warder/daemon/config"
-	"warder/daemon/feature"
+	"warder/daemon/core/config"
+	"warder/daemon/core/feature"
 	"warder/hsm/hsmtest"
 	"warder/keystore/kv"
 )

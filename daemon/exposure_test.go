@@ -63,7 +63,7 @@ func listOpenOrders(r *stubexchange.Request) *stubexchange.Response {
 	return &stubexchange.Response{Status: http.StatusOK, Body: json.RawMessage(body)}
 }
 
-// The node reads all markets, and counts the unfilled parts of orders for the limit's symbols. Package cli/e2e/bots tests the other exchanges.
+// The node reads all markets, and counts the unfilled parts of orders for the limit's symbols. Package internal/e2e/bots tests the other exchanges.
 func TestOpenExposureIsReadFromTheExchange(t *testing.T) {
 	t.Parallel()
 	n, exchange := startTradingNode(t)

@@ -19,7 +19,7 @@ import (
 	"warder/api/client"
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/factor/factortest"
+	"warder/daemon/signin/factor/factortest"
 	"warder/keystore/kv"
 )
 

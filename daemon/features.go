@@ -1,14 +1,14 @@
 package daemon
 
 import (
-	logins "warder/daemon/brokerlogin/plugin"
-	devices "warder/daemon/device/plugin"
-	"warder/daemon/feature"
-	"warder/daemon/feature/builtin"
-	notifications "warder/daemon/notify/plugin"
-	profiles "warder/daemon/profile/plugin"
-	rotation "warder/daemon/rotation/plugin"
-	watch "warder/daemon/watch/plugin"
+	notifications "warder/daemon/alerts/notify/plugin"
+	watch "warder/daemon/alerts/watch/plugin"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/feature/builtin"
+	devices "warder/daemon/devices/plugin"
+	profiles "warder/daemon/exchange/profile/plugin"
+	rotation "warder/daemon/secrets/rotation/plugin"
+	logins "warder/daemon/trading/brokerlogin/plugin"
 )
 
 // features returns everything that a node can do for its callers. A member opens the features in this order, and shows their warnings in it.

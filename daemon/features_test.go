@@ -20,10 +20,10 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
-	"warder/daemon/access"
-	"warder/daemon/authn/socket"
-	"warder/daemon/feature"
-	"warder/daemon/rpc"
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/socket"
 )
 
 // notesAs returns a function that calls a method of the notes feature through the Go client, as an identity that the fixture has created.

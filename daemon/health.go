@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"warder/cluster"
-	"warder/daemon/feature"
-	"warder/daemon/ratelimit"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/ratelimit"
 )
 
 // checkHealth returns the problems for the node's status, and the error that /readyz shows. That endpoint is unauthenticated, so the

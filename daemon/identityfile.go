@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/seal"
+	"warder/daemon/core/seal"
 )
 
 // identityFile is a member's node.json, with the certificate and the trusted roots that new connections use.

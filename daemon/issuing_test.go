@@ -21,7 +21,7 @@ import (
 	"warder/api/challenge"
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
-	"warder/daemon/factor/factortest"
+	"warder/daemon/signin/factor/factortest"
 	"warder/internal/stubissuer"
 	"warder/keystore/kv"
 )

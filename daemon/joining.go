@@ -15,9 +15,9 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/pki"
-	"warder/daemon/rpc"
-	"warder/daemon/seal"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
 	"warder/internal/version"
 )
 

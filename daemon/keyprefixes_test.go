@@ -40,7 +40,7 @@ func TestEachKeyPrefixHasOneOwner(t *testing.T) {
 	sources := map[string]string{}
 	for _, root := range []string{"../daemon", "../keystore"} {
 		failOn(t, filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "../daemon/migrate/") {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "../daemon/core/migrate/") {
 				return err
 			}
 			text, err := os.ReadFile(path)

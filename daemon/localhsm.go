@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"warder/daemon/config"
-	"warder/daemon/seal"
+	"warder/daemon/core/config"
+	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
 	"warder/hsm/softtoken"

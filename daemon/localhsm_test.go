@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/config"
-	"warder/daemon/seal"
+	"warder/daemon/core/config"
+	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
 	"warder/internal/virtualtime"

@@ -9,7 +9,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/policy"
+	"warder/daemon/core/policy"
 )
 
 // operatorClient is an operator with the client that it uses.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/seal"
+	"warder/daemon/core/seal"
 )
 
 // A node recovers from a lost quorum in these steps. After a crash it repeats steps 2 to 4.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"warder/daemon/config"
+	"warder/daemon/core/config"
 )
 
 const usage = `Run a node of a Warder cluster until it is told to stop.

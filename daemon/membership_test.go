@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/seal"
+	"warder/daemon/core/seal"
 )
 
 // eventually repeats ask until it returns nil.

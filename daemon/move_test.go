@@ -18,7 +18,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
-	"warder/daemon/config"
+	"warder/daemon/core/config"
 )
 
 // clusterFixture is a cluster of several nodes, which the tests use through the command line.

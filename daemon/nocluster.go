@@ -10,10 +10,10 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/backup"
-	"warder/daemon/listener"
-	"warder/daemon/rpc"
-	"warder/daemon/seal"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/listener"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/keystore/keyring"
 )

@@ -11,11 +11,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"warder/daemon/config"
-	"warder/daemon/listener"
-	"warder/daemon/migrate"
-	"warder/daemon/rpc"
-	"warder/daemon/seal"
+	"warder/daemon/core/config"
+	"warder/daemon/core/listener"
+	"warder/daemon/core/migrate"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
 )
 
 // node is a running daemon. Its life has these states:

@@ -11,7 +11,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/seal"
+	"warder/daemon/core/seal"
 	"warder/hsm"
 )
 

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/rpc"
+	"warder/daemon/core/rpc"
 )
 
 func startOAuthClient(t *testing.T) (*oauthClient, *testNode) {

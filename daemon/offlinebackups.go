@@ -7,8 +7,8 @@ import (
 	archivestorage "warder/api/archive/storage"
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/backup"
-	"warder/daemon/rpc"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/rpc"
 )
 
 // OfflineBackups reads backups with the recovery key, for commands that work without a cluster.

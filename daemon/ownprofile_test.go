@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"warder/daemon/feature"
-	"warder/daemon/profile"
+	"warder/daemon/core/feature"
+	"warder/daemon/exchange/profile"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

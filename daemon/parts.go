@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/authn/socket"
-	"warder/daemon/backup"
-	"warder/daemon/feature"
-	"warder/daemon/feature/builtin"
-	"warder/daemon/migrate"
-	"warder/daemon/rpc"
-	"warder/daemon/upgrade"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/feature/builtin"
+	"warder/daemon/core/migrate"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/socket"
+	"warder/daemon/core/upgrade"
 	"warder/internal/version"
 )
 

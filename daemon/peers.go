@@ -6,9 +6,9 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/backup"
-	"warder/daemon/pki"
-	"warder/daemon/seal"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/seal"
 )
 
 var errNotMember = errors.New("the node is not a member of this cluster, or its certificate belongs to another HSM or key")

@@ -13,8 +13,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster/transport"
-	"warder/daemon/rpc"
-	"warder/daemon/seal"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
 	"warder/hsm/hsmtest"
 	"warder/hsm/softtoken"
 	"warder/internal/version"

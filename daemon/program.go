@@ -7,7 +7,7 @@ import (
 	"time"
 
 	archivestorage "warder/api/archive/storage"
-	"warder/daemon/feature"
+	"warder/daemon/core/feature"
 	"warder/keystore/kv"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"warder/daemon/policy"
+	"warder/daemon/core/policy"
 )
 
 var updateReference = flag.Bool("update", false, "rewrite the generated pages in docs/reference")

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"warder/daemon/config"
+	"warder/daemon/core/config"
 )
 
 // reloadOnRequest reads the configuration file again after each SIGHUP, until ctx ends.

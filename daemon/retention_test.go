@@ -12,7 +12,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/config"
+	"warder/daemon/core/config"
 )
 
 // restartWith starts the fixture's node again with other settings for its audit log.

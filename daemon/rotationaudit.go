@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"warder/api/verify"
-	"warder/daemon/access"
-	"warder/daemon/audit"
-	"warder/daemon/identity"
-	"warder/daemon/pki"
-	"warder/daemon/policy"
+	"warder/daemon/core/access"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
 )
 
 // auditAuthorityPhase records the phases of a rotation that change which CAs the cluster trusts.

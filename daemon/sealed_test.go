@@ -13,7 +13,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/listener"
+	"warder/daemon/core/listener"
 	"warder/keystore/kv"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"warder/api/client"
 	"warder/api/gateway"
-	"warder/daemon/broker"
+	"warder/daemon/exchange/broker"
 )
 
 // sentRequest is a signed request as an exchange receives it. An attacker can change every part of it.

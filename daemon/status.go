@@ -9,9 +9,9 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
-	"warder/daemon/audit"
-	"warder/daemon/rpc"
-	"warder/daemon/seal"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
 	"warder/keystore/keyring"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/access"
-	"warder/daemon/audit"
-	"warder/daemon/seal"
+	"warder/daemon/core/access"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/seal"
 	"warder/internal/durable"
 	"warder/internal/format0"
 	"warder/keystore/kv"

@@ -27,9 +27,9 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
-	"warder/daemon/config"
-	"warder/daemon/feature"
-	"warder/daemon/rpc"
+	"warder/daemon/core/config"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/rpc"
 	"warder/keystore/kv"
 )
 

@@ -17,8 +17,8 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/pki"
-	"warder/daemon/seal"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/seal"
 )
 
 const (

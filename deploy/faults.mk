@@ -11,7 +11,7 @@ FAULTS.hostile  := HostileBot$$|HostileBotDuringFaults|HostileBotOverWebSocket|D
 FAULTS.honest   := HonestBot|CCXTPro|BotAt|Hyperliquid
 FAULTS.manual   := OperationsPage|Tutorial|PagesAbout|OAuthPage|Console|DeviceClients|TradingClients|MbedTLS|TPM|Replay
 FAULT_PARTS     := crash disk network machine state upgrade socket fix hostile honest manual
-FAULT_PACKAGES  := ./cli/e2e ./cli/e2e/bots ./cli/e2e/console ./cli/agent ./daemon/watch/detect
+FAULT_PACKAGES  := ./internal/e2e ./internal/e2e/bots ./internal/e2e/console ./cli/agent ./daemon/alerts/watch/detect
 
 # The tests get their own mount namespace. Otherwise a container that starts meanwhile would inherit their mounts.
 # A test could then not mount its disk again after a simulated power cut.

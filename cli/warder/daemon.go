@@ -7,7 +7,7 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/diagnose"
+	"warder/daemon/core/diagnose"
 	"warder/hsm/pkcs11"
 )
 

@@ -19,8 +19,8 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/config"
-	"warder/daemon/policy"
+	"warder/daemon/core/config"
+	"warder/daemon/core/policy"
 )
 
 // names lists what a program accepts. A key is a subject, such as "command warder key sign"; its value lists the subject's parts,
@@ -106,9 +106,6 @@ func (n names) addClientSettings(t *testing.T) {
 		"variable ":    regexp.MustCompile(`"(WARDER_[A-Z_]+)["=]`),
 	}
 	err := filepath.WalkDir(moduleRoot+"/cli", func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Name() == "e2e" {
-			return filepath.SkipDir
-		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}

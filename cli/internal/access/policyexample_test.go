@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/identity"
-	"warder/daemon/policy"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
 )
 
 // TestPolicyTestExample checks that the example in the help of "warder policy test" gives every fact that the policies need.

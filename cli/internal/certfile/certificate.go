@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"warder/api/client"
-	"warder/cli/internal/devicekey"
+	"warder/cli/devicekey"
 	"warder/cli/internal/failure"
 	"warder/internal/durable"
 	"warder/internal/usertext"

@@ -12,7 +12,7 @@ import (
 	"io/fs"
 	"os"
 
-	"warder/cli/internal/devicekey"
+	"warder/cli/devicekey"
 	"warder/cli/internal/failure"
 	"warder/internal/usertext"
 )

@@ -5,7 +5,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/devicekey"
+	"warder/cli/devicekey"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"

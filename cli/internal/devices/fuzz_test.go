@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/cli/internal/devicekey"
+	"warder/cli/devicekey"
 )
 
 func FuzzInventory(f *testing.F) {

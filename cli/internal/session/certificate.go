@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/devicekey"
 	"warder/cli/internal/certfile"
-	"warder/cli/internal/devicekey"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"

@@ -20,8 +20,8 @@ import (
 
 	"warder/api/sessioncert"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/devicekey"
 	"warder/cli/internal/certfile"
-	"warder/cli/internal/devicekey"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/settings"

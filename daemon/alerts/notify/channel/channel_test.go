@@ -1,0 +1,138 @@
+package channel_test
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"net/textproto"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"warder/daemon/alerts/notify/channel"
+	"warder/internal/stubreceiver"
+)
+
+var toLoopback = channel.Sender{PrivateNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}}
+
+func send(t *testing.T, sender channel.Sender, kind string, fields channel.Fields, m channel.Message) error {
+	t.Helper()
+	c, err := channel.New(kind, fields)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sender.Send(t.Context(), c, m)
+}
+
+func wantError(t *testing.T, err error, text string) {
+	t.Helper()
+	if got := fmt.Sprint(err); err == nil || !strings.Contains(got, text) || strings.Contains(got, "canary") || strings.Contains(got, "127.0.0.1") {
+		t.Errorf("got the error %q, want one with %q and without secrets", got, text)
+	}
+}
+
+func TestTextStaysText(t *testing.T) {
+	const text = "<!channel> <b>&amp; *a* [x](https://example.com) /start 💥 ü\n.\nMAIL FROM:<x@example.com>"
+	receivers := stubreceiver.New(t)
+	for _, kind := range channel.Types() {
+		for _, m := range []channel.Message{
+			{ID: "a", Title: "Wärder <@all>", Text: text},
+			{ID: "b", Title: "title\r\nBcc: c@example.com", Text: strings.Repeat("<💥", 5000)},
+		} {
+			if err := send(t, toLoopback, kind, receivers.Fields(kind), m); err != nil {
+				t.Errorf("%s: %v", kind, err)
+			}
+		}
+		if got := receivers.Messages(kind, ""); len(got) != 2 || got[0].Text != "Wärder <@all>\n"+text {
+			t.Errorf("%s got %.300q", kind, got)
+		}
+	}
+}
+
+func TestFailuresShowNoSecret(t *testing.T) {
+	receivers := stubreceiver.New(t)
+	for kind, wrong := range map[string]string{"webhook": "secret", "slack": "url", "telegram": "token", "email": "password"} {
+		fields := receivers.Fields(kind)
+		wantError(t, send(t, channel.Sender{}, kind, fields, channel.Message{}), "notify.private_networks")
+		fields[wrong] += "BBBB"
+		wantError(t, send(t, toLoopback, kind, fields, channel.Message{}), "answered with the")
+		fields = receivers.Fields(kind)
+		delete(fields, "ca")
+		wantError(t, send(t, toLoopback, kind, fields, channel.Message{}), "certificate is not valid")
+		if got := receivers.Messages(kind, ""); len(got) != 0 {
+			t.Errorf("%s got %q", kind, got)
+		}
+	}
+}
+
+func TestMailServerThatBeginsWithTLS(t *testing.T) {
+	receivers := stubreceiver.New(t)
+	fields := receivers.Fields("email")
+	fields["server"] = receivers.SMTPS()
+	if err := send(t, toLoopback, "email", fields, channel.Message{Title: "title", Text: "text"}); err != nil {
+		t.Error(err)
+	}
+	delete(fields, "ca")
+	wantError(t, send(t, toLoopback, "email", fields, channel.Message{}), "certificate is not valid")
+	if got := receivers.Messages("email", ""); len(got) != 1 || got[0].Text != "title\ntext" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestRedirectsAreNotFollowed(t *testing.T) {
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
+	}))
+	defer server.Close()
+	wantError(t, send(t, toLoopback, "slack", channel.Fields{"url": server.URL}, channel.Message{}), "307")
+	if requests.Load() != 1 {
+		t.Errorf("the server got %d requests", requests.Load())
+	}
+}
+
+func TestPasswordNeedsTLS(t *testing.T) {
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	afterHello := make(chan string, 1)
+	go func() {
+		conn, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+		text := textproto.NewConn(conn)
+		_ = text.PrintfLine("220 plain")
+		_, _ = text.ReadLine()
+		_ = text.PrintfLine("250-plain\r\n250 AUTH PLAIN")
+		line, _ := text.ReadLine()
+		afterHello <- line
+	}()
+	fields := channel.Fields{"server": "smtp://" + listener.Addr().String(), "from": "a@example.com", "to": "b@example.com", "username": "a", "password": "canary"}
+	wantError(t, send(t, toLoopback, "email", fields, channel.Message{}), "offers no TLS")
+	if line := <-afterHello; line != "" {
+		t.Errorf("the server got %q", line)
+	}
+}
+
+// FuzzNew checks that no error repeats a field. It connects to nothing.
+func FuzzNew(f *testing.F) {
+	for _, text := range []string{"", "https://a:b@example.com/", "ftp://example.com/", "1:../", "smtp://", "%zz", "a@example.com\r\nBcc: "} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		text += "canary"
+		for _, kind := range append(channel.Types(), "pigeon") {
+			fields := channel.Fields{"url": text, "secret": text, "token": text, "chat_id": text, "api_url": text, "server": text, "from": text, "to": text, "ca": text}
+			if c, err := channel.New(kind, fields); (c == nil) == (err == nil) || strings.Contains(fmt.Sprint(err), "canary") {
+				t.Errorf("%s: %v", kind, err)
+			}
+		}
+	})
+}

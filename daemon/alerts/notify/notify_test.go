@@ -1,0 +1,173 @@
+package notify_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"warder/daemon/alerts/notify"
+	"warder/daemon/alerts/notify/channel"
+	"warder/daemon/core/identity"
+	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
+)
+
+// fixture is a cluster whose nodes share a store. It sends nothing over a network.
+type fixture struct {
+	t      *testing.T
+	db     *kv.DB
+	now    time.Time
+	events []notify.Event
+	url    string
+	answer func() error
+
+	mu   sync.Mutex
+	sent []string // the texts of all attempts
+}
+
+func newFixture(t *testing.T) *fixture {
+	db, _ := keystoretest.Open(t)
+	return &fixture{t: t, db: db, now: time.Unix(1_800_000_000, 0), url: "https://one.invalid/a", answer: func() error { return nil }}
+}
+
+func (f *fixture) newNode() *notify.Notifier {
+	return notify.New(notify.Config{
+		DB: f.db, RequireFeature: func(*kv.Tx) error { return nil }, Count: func(string) {}, Clock: func() time.Time { return f.now },
+		Reveal: func(context.Context, identity.Name, identity.Name) (channel.Fields, error) {
+			return channel.Fields{"url": f.url}, nil
+		},
+		Events: func(context.Context) ([]notify.Event, error) { return f.events, nil },
+		Send: func(_ context.Context, _ *channel.Channel, m channel.Message) error {
+			f.mu.Lock()
+			f.sent = append(f.sent, m.Text)
+			f.mu.Unlock()
+			return f.answer()
+		},
+	})
+}
+
+func (f *fixture) put(n *notify.Notifier, namespace string, events ...string) {
+	f.t.Helper()
+	name := identity.MustName("r")
+	if _, err := n.Put(f.t.Context(), notify.Receiver{Namespace: identity.MustName(namespace), Name: name, Type: "slack", Credential: name, Events: events}); err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+func (f *fixture) happen(event, text string, namespaces ...identity.Name) {
+	f.events = append(f.events, notify.Event{Namespaces: namespaces, Message: channel.Message{ID: notify.EventID(text), Event: event, Time: f.now, Text: text}})
+	f.now = f.now.Add(time.Second)
+}
+
+// run lets all nodes believe that they lead.
+func (f *fixture) run(steps int, pause time.Duration, nodes ...*notify.Notifier) {
+	f.t.Helper()
+	for range steps {
+		for _, n := range nodes {
+			if err := n.Step(f.t.Context()); err != nil {
+				f.t.Fatal(err)
+			}
+		}
+		for _, n := range nodes {
+			n.Wait()
+		}
+		f.now = f.now.Add(pause)
+	}
+}
+
+func (f *fixture) wantSent(want ...string) {
+	f.t.Helper()
+	if slices.Sort(f.sent); !slices.Equal(f.sent, want) {
+		f.t.Errorf("sent %q, want %q", f.sent, want)
+	}
+}
+
+func TestEachEventIsSentOnceByTwoLeaders(t *testing.T) {
+	f := newFixture(t)
+	one, two := f.newNode(), f.newNode()
+	f.happen(notify.Halt, "before the receiver")
+	f.put(one, "a")
+	f.happen(notify.Halt, "first")
+	f.happen(notify.Alert, "second")
+	f.run(6, time.Hour, one, two)
+	f.run(2, time.Second, f.newNode())
+	f.wantSent("first", "second")
+}
+
+func TestReceiversGetOnlyTheirEvents(t *testing.T) {
+	f := newFixture(t)
+	n := f.newNode()
+	f.put(n, "a")
+	f.put(n, "system", notify.Alert)
+	f.happen(notify.Alert, "for system", identity.MustName("b"))
+	f.happen(notify.Approval, "for nobody", identity.MustName("b"))
+	f.happen(notify.Halt, "for a")
+	f.run(4, time.Second, n)
+	f.wantSent("for a", "for system")
+}
+
+func TestRetriesAreBoundedAndOutlastTheEvent(t *testing.T) {
+	f := newFixture(t)
+	n := f.newNode()
+	f.put(n, "a")
+	f.answer = func() error { return errors.New("down") }
+	f.happen(notify.Halt, "x")
+	f.run(3, time.Second, n)
+	f.wantSent("x")
+	f.events = nil
+	f.run(20, 10*time.Minute, n)
+	f.wantSent(slices.Repeat([]string{"x"}, notify.MaxAttempts)...)
+	if all, err := n.List(t.Context(), identity.Name{}); err != nil || !strings.Contains(all[0].Failure, "given up") {
+		t.Errorf("the receivers are %v, %v", all, err)
+	}
+}
+
+func TestAnAttemptWithoutResultIsRepeatedLater(t *testing.T) {
+	f := newFixture(t)
+	dead, next := f.newNode(), f.newNode()
+	f.put(dead, "a")
+	f.happen(notify.Halt, "x")
+	sending, release := make(chan bool), make(chan bool)
+	f.answer = func() error { sending <- true; <-release; return nil }
+	if err := dead.Step(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	<-sending
+	f.answer = func() error { return nil }
+	f.run(5, 5*time.Second, next)
+	f.wantSent("x")
+	f.run(5, 5*time.Second, next)
+	close(release)
+	dead.Wait()
+	f.run(2, time.Hour, dead, next)
+	f.wantSent("x", "x")
+}
+
+func TestARotationCannotRedirectSecrets(t *testing.T) {
+	f := newFixture(t)
+	n := f.newNode()
+	test := func() error {
+		return n.Test(t.Context(), identity.MustName("a"), identity.MustName("r"), identity.Principal{})
+	}
+	f.put(n, "a")
+	if err := test(); err != nil {
+		t.Error(err)
+	}
+	if f.url = "https://one.invalid/b"; test() == nil {
+		t.Error("another channel at the same server gets messages")
+	}
+	f.sent, f.url = nil, "https://two.invalid/a"
+	f.happen(notify.Halt, "x")
+	f.run(1, time.Minute, n)
+	if err := test(); !errors.Is(err, notify.ErrNotSent) {
+		t.Errorf("the test returned %v", err)
+	}
+	f.wantSent()
+	f.put(n, "a")
+	f.run(1, time.Second, n)
+	f.wantSent("x")
+}

@@ -1,0 +1,241 @@
+// Package notify tells people about alerts, halts, loss limits and pending approvals.
+//
+// Nothing announces an event. The leader compares what is in force with the stored messages of each receiver, so no event is lost between a
+// change and its message, and no order waits for one.
+package notify
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/alerts/notify/channel"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// The events that a receiver can choose.
+const (
+	Alert     = "alert"
+	Halt      = "halt"
+	LossLimit = "loss-limit"
+	Approval  = "approval"
+)
+
+func allEvents() []string { return []string{Alert, Halt, LossLimit, Approval} }
+
+const (
+	// MaxReceivers is how many receivers a namespace can have.
+	MaxReceivers = 16
+
+	receiverPrefix = "notify-receiver"
+	messagePrefix  = "notify-message"
+)
+
+// Errors of this package.
+var (
+	ErrNotFound = problem.Public(problem.NotFound, "no such receiver", problem.Hint(`see "warder notify list"`))
+	ErrInvalid  = problem.Public(problem.InvalidArgument, "invalid receiver", problem.Hint(`see "warder notify add --help"`))
+	ErrTooMany  = problem.Public(problem.LimitReached, "the namespace has too many receivers", problem.Hint(`remove one with "warder notify remove"`))
+	ErrNotSent  = problem.Public(problem.IllegalState, "the message was not delivered", problem.Hint("check the receiver and the fields of its credential"))
+)
+
+// Receiver is a stored receiver. Its key is notify-receiver/<namespace>/<name>.
+type Receiver struct {
+	Namespace  identity.Name `json:"namespace"`
+	Name       identity.Name `json:"name"`
+	Type       string        `json:"type"`
+	Credential identity.Name `json:"credential"`
+	// Server is from [channel.Channel.Server]. Somebody who may only rotate the credential must not get its other fields, or the messages.
+	Server string    `json:"server"`
+	Events []string  `json:"events"`
+	Since  time.Time `json:"since"` // it gets no earlier events
+
+	LastSent time.Time `json:"last_sent,omitzero"`
+	Failure  string    `json:"failure,omitempty"` // of the last attempt
+}
+
+func (r *Receiver) key() kv.Key { return kv.K(receiverPrefix, r.Namespace.String(), r.Name.String()) }
+
+func (r *Receiver) messageKey(id ...string) kv.Key {
+	return kv.K(append([]string{messagePrefix, r.Namespace.String(), r.Name.String()}, id...)...)
+}
+
+// read replaces the receiver by the stored one of the same name.
+func (r *Receiver) read(tx *kv.Tx) error {
+	stored, err := kvjson.Get[Receiver](tx, r.key())
+	if errors.Is(err, kv.ErrNotFound) {
+		return fmt.Errorf("%w: %s/%s", ErrNotFound, r.Namespace, r.Name)
+	} else if err == nil {
+		*r = stored
+	}
+	return err
+}
+
+// Config configures a Notifier. Every field is required.
+type Config struct {
+	DB *kv.DB
+	// RequireFeature returns an error if the cluster may not store receivers yet.
+	RequireFeature func(*kv.Tx) error
+	// Reveal returns the fields of a credential. Operators read its error.
+	Reveal func(ctx context.Context, namespace, name identity.Name) (channel.Fields, error)
+	Send   func(context.Context, *channel.Channel, channel.Message) error
+	// Events returns the events that are in force, such as open alerts.
+	Events func(context.Context) ([]Event, error)
+	// Count is called after each attempt, with "sent", "failed" or, after the last attempt, "abandoned".
+	Count func(result string)
+	Clock func() time.Time
+}
+
+// Notifier stores receivers, and sends their messages. It is safe for concurrent use.
+type Notifier struct {
+	cfg     Config
+	workers workers
+}
+
+// New returns the notifier of the receivers in cfg.DB. The leader must call [Notifier.Step].
+func New(cfg Config) *Notifier { return &Notifier{cfg: cfg} }
+
+func (n *Notifier) openChannel(ctx context.Context, r *Receiver) (*channel.Channel, error) {
+	fields, err := n.cfg.Reveal(ctx, r.Namespace, r.Credential)
+	if err != nil {
+		return nil, err
+	}
+	c, err := channel.New(r.Type, fields)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	return c, nil
+}
+
+// Put adds or replaces a receiver. The caller must have checked that its user may reveal the credential.
+func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
+	events := allEvents()
+	if at := slices.IndexFunc(r.Events, func(e string) bool { return !slices.Contains(events, e) }); at >= 0 {
+		return r, fmt.Errorf("%w: there is no event %q; choose from %s", ErrInvalid, r.Events[at], strings.Join(events, ", "))
+	}
+	r.Events = slices.DeleteFunc(events, func(e string) bool { return len(r.Events) > 0 && !slices.Contains(r.Events, e) })
+	c, err := n.openChannel(ctx, &r)
+	if err != nil {
+		return r, err
+	}
+	r.Server = c.Server()
+	err = n.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		all, err := kvjson.List[Receiver](tx, kv.K(receiverPrefix, r.Namespace.String()))
+		if err := errors.Join(err, n.cfg.RequireFeature(tx)); err != nil {
+			return err
+		}
+		r.Since = n.cfg.Clock().UTC().Truncate(time.Second) // halts have whole seconds
+		if at := slices.IndexFunc(all, func(other Receiver) bool { return other.Name == r.Name }); at >= 0 {
+			r.Since = all[at].Since
+		} else if len(all) >= MaxReceivers {
+			return ErrTooMany
+		}
+		return kvjson.Put(tx, r.key(), r)
+	})
+	return r, err
+}
+
+// Delete deletes a receiver and its messages.
+func (n *Notifier) Delete(ctx context.Context, namespace, name identity.Name) error {
+	r := Receiver{Namespace: namespace, Name: name}
+	return n.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if err := r.read(tx); err != nil {
+			return err
+		}
+		tx.Delete(r.key())
+		for item, err := range tx.Scan(r.messageKey()) {
+			if err != nil {
+				return err
+			}
+			tx.Delete(item.Key)
+		}
+		return nil
+	})
+}
+
+// List returns the receivers of a namespace, or all receivers if it is zero, sorted by name.
+func (n *Notifier) List(ctx context.Context, namespace identity.Name) ([]Receiver, error) {
+	prefix := kv.K(receiverPrefix)
+	if !namespace.IsZero() {
+		prefix = kv.K(receiverPrefix, namespace.String())
+	}
+	all, err := kvread.View(ctx, n.cfg.DB, func(tx *kv.Tx) ([]Receiver, error) { return kvjson.List[Receiver](tx, prefix) })
+	slices.SortFunc(all, func(a, b Receiver) int { return strings.Compare(a.Name.String(), b.Name.String()) })
+	return all, err
+}
+
+// Waiting returns how many of a receiver's messages wait for an attempt.
+func (n *Notifier) Waiting(ctx context.Context, r *Receiver) (int, error) {
+	all, err := kvread.View(ctx, n.cfg.DB, func(tx *kv.Tx) ([]delivery, error) { return kvjson.List[delivery](tx, r.messageKey()) })
+	return len(slices.DeleteFunc(all, func(d delivery) bool { return d.Ended })), err
+}
+
+// Test sends one message at once, without a retry.
+func (n *Notifier) Test(ctx context.Context, namespace, name identity.Name, by identity.Principal) error {
+	r := Receiver{Namespace: namespace, Name: name}
+	if err := n.cfg.DB.View(ctx, r.read); err != nil {
+		return err
+	}
+	err := n.send(ctx, &r, channel.Message{
+		ID: strings.ToLower(rand.Text()), Event: "test", Time: n.cfg.Clock().UTC(), Title: "Warder: test", Text: fmt.Sprintf("%s has tested the receiver %s/%s.", by, namespace, name),
+	})
+	failure := ""
+	if err != nil {
+		failure, err = err.Error(), fmt.Errorf("%w: %s", ErrNotSent, err) //nolint:errorlint // the cause must not decide the kind
+	}
+	if r.Failure == failure {
+		return err
+	}
+	return cmp.Or(err, n.cfg.DB.Update(ctx, func(tx *kv.Tx) error { // so that the status begins or stops to warn
+		if err := r.read(tx); err != nil {
+			return err
+		}
+		r.Failure = failure
+		return kvjson.Put(tx, r.key(), r)
+	}))
+}
+
+// Problem says why a receiver misses messages, or is empty. It notices a deleted or changed credential before the next message does.
+func (n *Notifier) Problem(ctx context.Context, r *Receiver) string {
+	if _, err := n.openSameChannel(ctx, r); err != nil {
+		return err.Error()
+	}
+	return r.Failure
+}
+
+func (n *Notifier) openSameChannel(ctx context.Context, r *Receiver) (*channel.Channel, error) {
+	c, err := n.openChannel(ctx, r)
+	if err == nil && c.Server() != r.Server {
+		return nil, errors.New(`the credential names another server, recipient or authority than before; confirm that with "warder notify add"`)
+	}
+	return c, err
+}
+
+func (n *Notifier) send(ctx context.Context, r *Receiver, m channel.Message) error {
+	c, err := n.openSameChannel(ctx, r)
+	if err != nil {
+		return err
+	}
+	return n.cfg.Send(ctx, c, m)
+}
+
+// FindRevocations reports the receivers that a restore of the earlier state would bring back.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return earlier.EachChanged(kv.K(receiverPrefix), later, func(item kv.Item, laterValue []byte) error {
+		before, err := kvjson.Decode[Receiver](item.Value)
+		after, _ := kvjson.Decode[Receiver](laterValue) // a deleted receiver has no server
+		if err == nil && (after.Server != before.Server || after.Credential != before.Credential) {
+			report(fmt.Sprintf("receiver %s/%s", before.Namespace, before.Name), "was removed or replaced")
+		}
+		return err
+	})
+}

@@ -1,0 +1,256 @@
+// Package watch stores alerts, and says how the cluster responds to them.
+//
+// Package detect finds the reasons for alerts. An [Analyst] brings what all nodes have seen to the leader's detector. [Store.Raise] joins
+// findings about the same subject into one alert, so any node may raise it. Package plugin carries out the responses.
+package watch
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/trading/risk"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	// MaxAlerts is how many alerts a namespace keeps.
+	MaxAlerts = 1000
+	// Retention is how long an alert is kept after it was last seen.
+	Retention = 90 * 24 * time.Hour
+	// joinTime is how long after its last finding an open alert takes further ones.
+	joinTime = 6 * time.Hour
+	// updatePause is the shortest time between two updates of an alert by findings.
+	updatePause = time.Minute
+	maxEvidence = 8
+	maxSummary  = 600 // bytes
+
+	alertPrefix = "alert"
+)
+
+// Errors of this package.
+var (
+	ErrNotFound   = problem.Public(problem.NotFound, "no such alert", problem.Hint(`check the ID and the namespace with "warder alert list --all"`))
+	ErrInvalid    = problem.Public(problem.InvalidArgument, "invalid request about alerts")
+	ErrTooMany    = problem.Public(problem.LimitReached, "the namespace has too many settings for alerts", problem.Hint(`see them with "warder alert settings", and remove some`))
+	ErrFeatureOff = problem.Public(problem.IllegalState, "the cluster does not use the feature alerts yet", problem.Hint(`see "warder upgrade check"`))
+)
+
+// Alert is a stored alert. Its key is alert/<namespace>/<id>.
+type Alert struct {
+	Namespace  identity.Name      `json:"namespace"`
+	ID         string             `json:"id"`
+	Subject    string             `json:"subject"` // see [detect.Finding.Subject]
+	Kind       detect.Kind        `json:"kind"`
+	Identity   identity.Principal `json:"identity,omitzero"`
+	Credential string             `json:"credential,omitempty"`
+	Symbol     string             `json:"symbol,omitempty"`
+	Summary    string             `json:"summary"`
+	Evidence   []detect.Evidence  `json:"evidence,omitempty"`
+	Raised     time.Time          `json:"raised"`
+	LastSeen   time.Time          `json:"last_seen"`
+	Count      uint32             `json:"count"`
+
+	Muted    bool     `json:"muted,omitempty"`
+	Response Response `json:"response"`
+	// Outcome says what the response has done. It is empty until then.
+	Outcome string `json:"outcome,omitempty"`
+	// Halted is the scope of the halt that the response has set or found.
+	Halted         *risk.Scope        `json:"halted,omitempty"`
+	AcknowledgedBy identity.Principal `json:"acknowledged_by,omitzero"`
+	Acknowledged   time.Time          `json:"acknowledged,omitzero"`
+	Note           string             `json:"note,omitempty"`
+}
+
+func alertKey(namespace identity.Name, id string) kv.Key {
+	return kv.K(alertPrefix, namespace.String(), id)
+}
+
+func (a *Alert) key() kv.Key { return alertKey(a.Namespace, a.ID) }
+
+// IsOpen reports whether the alert needs an operator's attention.
+func (a *Alert) IsOpen() bool { return !a.Muted && a.Acknowledged.IsZero() }
+
+// AwaitsResponse reports whether the leader has yet to halt or suspend.
+func (a *Alert) AwaitsResponse() bool {
+	return a.IsOpen() && a.Outcome == "" && (a.Response == Halt || a.Response == Suspend)
+}
+
+// RequireFeature returns [ErrFeatureOff] unless every node knows alerts.
+func RequireFeature(tx *kv.Tx) error {
+	isEnabled, err := upgrade.Enabled(tx, version.Alerts)
+	if err == nil && !isEnabled {
+		return ErrFeatureOff
+	}
+	return err
+}
+
+// Raise stores a finding as a new alert, or adds it to the alert about the same subject. It returns the alert only if it is new.
+func (s *Store) Raise(ctx context.Context, f detect.Finding) (raised *Alert, err error) {
+	alert, err := newAlert(&f, s.clock())
+	if err != nil {
+		return nil, err
+	}
+	err = s.update(ctx, func(tx *kv.Tx) error {
+		raised = nil
+		settings, err := readSettings(tx, alert.Namespace)
+		if err != nil {
+			return err
+		}
+		all, err := kvjson.List[Alert](tx, kv.K(alertPrefix, alert.Namespace.String()))
+		if err != nil {
+			return err
+		}
+		a := alert
+		settings.decide(&a)
+		slices.SortFunc(all, func(a, b Alert) int { return b.Raised.Compare(a.Raised) })
+		if at := slices.IndexFunc(all, func(other Alert) bool { return other.Subject == a.Subject }); at >= 0 {
+			if isJoined, err := all[at].join(tx, &a); isJoined || err != nil {
+				return err
+			}
+		}
+		if len(all) >= MaxAlerts {
+			oldest := slices.MinFunc(all, func(a, b Alert) int {
+				return cmp.Or(compareBool(a.IsOpen(), b.IsOpen()), a.LastSeen.Compare(b.LastSeen))
+			})
+			tx.Delete(oldest.key())
+		}
+		raised = &a
+		return kvjson.Put(tx, a.key(), a)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return raised, nil
+}
+
+func compareBool(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+func newAlert(f *detect.Finding, now time.Time) (a Alert, err error) {
+	var id [6]byte
+	_, _ = rand.Read(id[:]) // it never fails
+	a = Alert{
+		ID: hex.EncodeToString(id[:]), Subject: f.Subject(), Kind: f.Kind, Credential: f.Credential, Symbol: oneLine(f.Symbol), Summary: oneLine(f.Summary),
+		Evidence: f.Evidence, Raised: now.UTC(), LastSeen: f.Time.UTC(), Count: 1,
+	}
+	if a.Namespace, err = identity.ParseName(f.Namespace()); err != nil {
+		return a, err
+	}
+	return a, a.Identity.UnmarshalText([]byte(f.Identity))
+}
+
+// oneLine removes what could hide or reorder text, and bounds the length.
+func oneLine(text string) string {
+	text = strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return '?'
+		}
+		return r
+	}, text)
+	return strings.ToValidUTF8(text[:min(len(text), maxSummary)], "")
+}
+
+// join adds a later finding to the alert, unless the finding needs an alert of its own.
+func (a *Alert) join(tx *kv.Tx, later *Alert) (isJoined bool, err error) {
+	pause := later.LastSeen.Sub(a.LastSeen)
+	switch {
+	case !a.Acknowledged.IsZero():
+		return !later.LastSeen.After(a.Acknowledged), nil // another node's report of what was acknowledged
+	case pause > joinTime || a.Muted != later.Muted || a.Response != later.Response:
+		return false, nil
+	}
+	if a.Halted != nil { // after a resume, the response must apply again
+		if isHalted, err := risk.IsHalted(tx, *a.Halted); !isHalted || err != nil {
+			return false, err
+		}
+	}
+	if pause < updatePause {
+		return true, nil
+	}
+	a.Count, a.LastSeen, a.Evidence = a.Count+1, later.LastSeen, append(a.Evidence, later.Evidence...)
+	if extra := len(a.Evidence) - maxEvidence; extra > 0 { // keep the first and the last
+		a.Evidence = slices.Delete(a.Evidence, maxEvidence/2, maxEvidence/2+extra)
+	}
+	return true, kvjson.Put(tx, a.key(), a)
+}
+
+// List returns the alerts of a namespace, or all alerts if it is zero, in no order.
+func (s *Store) List(ctx context.Context, namespace identity.Name) ([]Alert, error) {
+	prefix := kv.K(alertPrefix)
+	if !namespace.IsZero() {
+		prefix = kv.K(alertPrefix, namespace.String())
+	}
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]Alert, error) { return kvjson.List[Alert](tx, prefix) })
+}
+
+// Get returns an alert, or an error that wraps [ErrNotFound].
+func (s *Store) Get(ctx context.Context, namespace identity.Name, id string) (Alert, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) (Alert, error) { return readAlert(tx, namespace, id) })
+}
+
+func readAlert(tx *kv.Tx, namespace identity.Name, id string) (Alert, error) {
+	a, err := kvjson.Get[Alert](tx, alertKey(namespace, id))
+	if errors.Is(err, kv.ErrNotFound) {
+		return a, fmt.Errorf("%w: %s/%s", ErrNotFound, namespace, id)
+	}
+	return a, err
+}
+
+func (s *Store) change(ctx context.Context, namespace identity.Name, id string, change func(*Alert)) (a Alert, err error) {
+	err = s.update(ctx, func(tx *kv.Tx) (err error) {
+		if a, err = readAlert(tx, namespace, id); err != nil {
+			return err
+		}
+		change(&a)
+		return kvjson.Put(tx, a.key(), a)
+	})
+	return a, err
+}
+
+// Acknowledge closes an alert. A second acknowledgement changes nothing.
+func (s *Store) Acknowledge(ctx context.Context, namespace identity.Name, id string, by identity.Principal, note string) (Alert, error) {
+	if strings.ContainsFunc(note, unicode.IsControl) {
+		return Alert{}, fmt.Errorf("%w: the note must be one line", ErrInvalid)
+	}
+	return s.change(ctx, namespace, id, func(a *Alert) {
+		if a.Acknowledged.IsZero() {
+			a.Acknowledged, a.AcknowledgedBy, a.Note = s.clock().UTC(), by, note
+		}
+	})
+}
+
+// SetOutcome records what the response to an alert has done. It also stores of.Halted.
+func (s *Store) SetOutcome(ctx context.Context, of *Alert, outcome string) error {
+	_, err := s.change(ctx, of.Namespace, of.ID, func(a *Alert) { a.Outcome, a.Halted = cmp.Or(a.Outcome, outcome), cmp.Or(a.Halted, of.Halted) })
+	return err
+}
+
+// DeleteOld deletes the alerts that were last seen longer ago than [Retention].
+func (s *Store) DeleteOld(ctx context.Context) error {
+	return s.db.DeleteIf(ctx, kv.K(alertPrefix), func(value []byte) bool {
+		a, err := kvjson.Decode[Alert](value)
+		return err == nil && s.clock().Sub(a.LastSeen) > Retention
+	})
+}

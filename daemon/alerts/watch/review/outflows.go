@@ -1,0 +1,142 @@
+package review
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"warder/daemon/alerts/watch"
+	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	// ownTransferTime is how long after a transfer through Warder an outflow counts as Warder's. The exchanges' lists do not name the request.
+	ownTransferTime = time.Hour
+	// noteDelay is the time in which a node stores that it has allowed a transfer.
+	noteDelay = 2 * time.Second
+	// undatedTime is how long an outflow without a time is remembered after it was last listed.
+	undatedTime = 48 * time.Hour
+	// maxOutflows bounds the remembered outflows of an account.
+	maxOutflows = 500
+
+	transferPrefix = "watch-transfer"
+)
+
+// Exchanges bound the period of one request.
+var outflowPeriod = period{overlap: 10 * time.Minute, longest: 24 * time.Hour}
+
+func (v *review) readOutflows(ctx context.Context, since time.Time) error {
+	known := &v.known
+	outflows, err := v.client.Outflows(ctx, since)
+	seen, oldest := map[string]time.Time{}, v.startOf(outflowPeriod, known.OutflowsRead)
+	maps.Copy(seen, known.Outflows)
+	maps.DeleteFunc(seen, func(_ string, at time.Time) bool { return at.Before(oldest) })
+	var unknown []broker.Outflow
+	for _, o := range outflows {
+		name, isDated := o.Asset+" "+o.ID, !o.Time.IsZero()
+		_, isSeen := seen[name]
+		if isDated && o.Time.Before(since) {
+			continue
+		}
+		if !isSeen && len(seen) >= maxOutflows {
+			err = cmp.Or(err, fmt.Errorf("there are more than %d", maxOutflows))
+			continue
+		}
+		seen[name] = cmp.Or(o.Time, v.now.Add(undatedTime))
+		if !isSeen && !v.isFirst && (isDated || !known.OutflowsRead.IsZero()) {
+			unknown = append(unknown, o)
+		}
+	}
+	if failed := v.judgeOutflows(ctx, unknown); failed != nil {
+		return failed // they stay unknown
+	}
+	known.Outflows = seen
+	return err
+}
+
+func (v *review) judgeOutflows(ctx context.Context, outflows []broker.Outflow) error {
+	if len(outflows) == 0 {
+		return nil
+	}
+	if !pause(ctx, noteDelay) {
+		return ctx.Err()
+	}
+	own, err := kvread.View(ctx, v.cfg.DB, func(tx *kv.Tx) (time.Time, error) { return readOwnTransfer(tx, v.account.Credential.Namespace) })
+	if err != nil {
+		return err
+	}
+	outflows = slices.DeleteFunc(outflows, func(o broker.Outflow) bool { return cmp.Or(o.Time, v.now).Before(own.Add(ownTransferTime)) })
+	if len(outflows) > 0 {
+		o := outflows[0]
+		v.report(detect.ForeignTransfer, "%s %s left the account of %s by the withdrawal or transfer %s%s, which did not come through Warder; usually all do.",
+			risk.Amount(o.Amount), o.Asset, v.account.Credential, o.ID, detect.AndMore(len(outflows)))
+	}
+	return nil
+}
+
+// ownTransfers has, by namespace, when this node has last allowed a transfer. The times are rounded up to a minute, to save writes.
+type ownTransfers struct {
+	mu               sync.Mutex
+	stored, unstored map[identity.Name]time.Time // guarded by mu
+}
+
+func readOwnTransfer(tx *kv.Tx, namespace identity.Name) (last time.Time, err error) {
+	_, err = kvjson.Find(tx, kv.K(transferPrefix, namespace.String()), &last)
+	return last, err
+}
+
+// NoteTransfer notes that the node has allowed a request that can move money out of a namespace's accounts. It does not block, and reports
+// whether [Reviewer.StoreTransfers] has work.
+func (r *Reviewer) NoteTransfer(namespace identity.Name) bool {
+	t, at := &r.transfers, r.cfg.Clock().UTC().Truncate(time.Minute).Add(time.Minute)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !at.After(t.stored[namespace]) {
+		return false
+	}
+	t.unstored[namespace] = at
+	return true
+}
+
+// StoreTransfers tells the cluster what [Reviewer.NoteTransfer] has noted. Call it at once, and again after an error.
+func (r *Reviewer) StoreTransfers(ctx context.Context) error {
+	t := &r.transfers
+	t.mu.Lock()
+	noted := maps.Clone(t.unstored)
+	t.mu.Unlock()
+	for namespace, at := range noted {
+		err := r.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+			last, err := readOwnTransfer(tx, namespace)
+			if err = cmp.Or(err, watch.RequireFeature(tx)); err != nil || !at.After(last) {
+				return err
+			}
+			return kvjson.Put(tx, kv.K(transferPrefix, namespace.String()), at)
+		})
+		if err != nil {
+			return fmt.Errorf("store the time of a transfer: %w", err)
+		}
+		t.mu.Lock()
+		if t.stored[namespace] = at; t.unstored[namespace].Equal(at) {
+			delete(t.unstored, namespace)
+		}
+		t.mu.Unlock()
+	}
+	return nil
+}
+
+func (r *Reviewer) deleteOldTransfers(ctx context.Context) error {
+	return r.cfg.DB.DeleteIf(ctx, kv.K(transferPrefix), func(value []byte) bool {
+		last, err := kvjson.Decode[time.Time](value)
+		return err != nil || r.cfg.Clock().Sub(last) > outflowPeriod.longest+ownTransferTime
+	})
+}

@@ -1,0 +1,247 @@
+// Package review looks at the accounts at exchanges for what did not come through Warder: orders, withdrawals and transfers, new keys, and
+// new rights of the stored key.
+//
+// The leader calls [Reviewer.ReviewAll]. What it has seen is in one record for each account, so the next leader continues from there. Package
+// detect judges the orders, because it knows the IDs of Warder's own.
+package review
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"warder/daemon/alerts/watch"
+	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	// Interval is the time between two reviews of an account.
+	Interval = 3 * time.Minute
+	// maxPause is the longest pause between the reviews of two accounts. Accounts share an exchange's rate limit for the node's address.
+	maxPause = 10 * time.Second
+	// readTimeout bounds one reading of an account.
+	readTimeout = 30 * time.Second
+	// minFailures is how many reviews in a row must fail before an account counts as unreviewed.
+	minFailures = 2
+	maxProblem  = 400 // bytes
+
+	recordPrefix = "watch-review"
+)
+
+// Account is an account to review.
+type Account struct {
+	Credential credential.Handle
+	KeyStored  time.Time // when the credential's active version was created
+	Symbols    []string  // for exchanges that list one symbol at a time
+}
+
+// Config configures a Reviewer. Every field is required.
+type Config struct {
+	DB    *kv.DB
+	Leads func() bool
+	Clock func() time.Time
+	Open  func(context.Context, credential.Handle) (account.Client, error)
+	// Collector gets the orders that the exchanges list.
+	Collector *detect.Collector
+	// Raise stores a finding.
+	Raise func(context.Context, detect.Finding) error
+}
+
+// Reviewer reviews accounts. It is safe for concurrent use.
+type Reviewer struct {
+	cfg       Config
+	transfers ownTransfers
+}
+
+// New returns a node's reviewer.
+func New(cfg Config) *Reviewer {
+	return &Reviewer{cfg: cfg, transfers: ownTransfers{stored: map[identity.Name]time.Time{}, unstored: map[identity.Name]time.Time{}}}
+}
+
+// record is what the reviews have seen of an account. Its key is watch-review/<namespace>/<credential>.
+type record struct {
+	Credential credential.Handle `json:"credential"`
+	Began      time.Time         `json:"began"` // the first review; nothing earlier is judged
+
+	// The times of the last complete readings.
+	OrdersRead   time.Time `json:"orders_read,omitzero"`
+	OutflowsRead time.Time `json:"outflows_read,omitzero"`
+	KeysRead     time.Time `json:"keys_read,omitzero"`
+
+	// Outflows has, by asset and ID, the latest time from which a reading can list an outflow again.
+	Outflows map[string]time.Time `json:"outflows,omitempty"`
+	Keys     []string             `json:"keys,omitempty"` // see [broker.ListedKey.ID]
+	// Rights are those of the key that was stored at KeyStored.
+	Rights    broker.KeyRights `json:"rights,omitzero"`
+	KeyStored time.Time        `json:"key_stored,omitzero"`
+
+	Failures int    `json:"failures,omitempty"` // in a row
+	Problem  string `json:"problem,omitempty"`  // of the last failure
+}
+
+func recordKey(h credential.Handle) kv.Key {
+	return kv.K(recordPrefix, h.Namespace.String(), h.Name.String())
+}
+
+// ReviewAll reviews the accounts, and forgets all others. It spreads the reviews over a part of [Interval]. An exchange's failure is no error:
+// see [Reviewer.Unreviewed].
+func (r *Reviewer) ReviewAll(ctx context.Context, accounts []Account) error {
+	if err := r.cfg.DB.View(ctx, watch.RequireFeature); err != nil {
+		return err
+	}
+	errs, isWanted := make([]error, len(accounts)), map[credential.Handle]bool{}
+	for _, a := range accounts {
+		isWanted[a.Credential] = true
+	}
+	var reviews sync.WaitGroup
+	for i, a := range accounts {
+		if i > 0 && !pause(ctx, min(maxPause, Interval*3/4/time.Duration(len(accounts)))) || !r.cfg.Leads() {
+			break
+		}
+		reviews.Go(func() { errs[i] = r.review(ctx, a) })
+	}
+	reviews.Wait()
+	return cmp.Or(cmp.Or(errs...), r.deleteOldTransfers(ctx), r.cfg.DB.DeleteIf(ctx, kv.K(recordPrefix), func(value []byte) bool {
+		known, err := kvjson.Decode[record](value)
+		return err != nil || !isWanted[known.Credential]
+	}))
+}
+
+// pause reports whether the time has passed before ctx has ended.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// review is one review of an account.
+type review struct {
+	*Reviewer
+	account  Account
+	client   account.Client
+	now      time.Time
+	known    record
+	isFirst  bool
+	findings []detect.Finding
+}
+
+func (r *Reviewer) review(ctx context.Context, a Account) error {
+	v := &review{Reviewer: r, account: a, now: r.cfg.Clock().UTC()}
+	err := r.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		v.known = record{Credential: a.Credential, Began: v.now.Truncate(time.Second)} // some exchanges state only whole seconds
+		exists, err := kvjson.Find(tx, recordKey(a.Credential), &v.known)
+		v.isFirst = !exists
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if failure := v.read(ctx); failure == nil {
+		v.known.Failures, v.known.Problem = 0, ""
+	} else {
+		text := failure.Error()
+		v.known.Failures, v.known.Problem = v.known.Failures+1, strings.ToValidUTF8(text[:min(len(text), maxProblem)], "")
+	}
+	if !r.cfg.Leads() {
+		return nil
+	}
+	for _, f := range v.findings { // before the record, so that the next leader finds again what this one could not store
+		if err := r.cfg.Raise(ctx, f); err != nil {
+			return err
+		}
+	}
+	return r.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, recordKey(a.Credential), v.known) })
+}
+
+// read tries all readings, and returns the first failure. A reading that the exchange does not offer is none.
+func (v *review) read(ctx context.Context) error {
+	err := try(ctx, "the credential", func(ctx context.Context) (err error) {
+		v.client, err = v.cfg.Open(ctx, v.account.Credential)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return cmp.Or(
+		try(ctx, "the open orders", v.readOpenOrders), // first, so that no order is missed that is filled meanwhile
+		v.catchUp(ctx, "the ended orders", &v.known.OrdersRead, orderPeriod, v.readEndedOrders),
+		v.catchUp(ctx, "the withdrawals and transfers", &v.known.OutflowsRead, outflowPeriod, v.readOutflows),
+		try(ctx, "the list of keys", v.readKeys),
+		try(ctx, "the key's rights", v.readRights),
+	)
+}
+
+func try(ctx context.Context, what string, read func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	if err := read(ctx); err != nil && !errors.Is(err, account.ErrUnsupported) {
+		return fmt.Errorf("read %s: %w", what, err)
+	}
+	return nil
+}
+
+// period says how far a reading looks back.
+type period struct {
+	overlap time.Duration // with the last reading; it covers the difference between clocks, and entries that the exchange lists late
+	longest time.Duration // after failures
+}
+
+func (v *review) startOf(p period, lastRead time.Time) time.Time {
+	return latest(v.known.Began, lastRead.Add(-p.overlap), v.now.Add(-p.longest))
+}
+
+// catchUp reads what is new since the last complete reading. After failures, that can be more than the exchange lists. If only the usual
+// period can be read, this review fails and the next one continues from here.
+func (v *review) catchUp(ctx context.Context, what string, lastRead *time.Time, p period, read func(context.Context, time.Time) error) error {
+	readSince := func(since time.Time) error {
+		err := try(ctx, what, func(ctx context.Context) error { return read(ctx, since) })
+		if err == nil {
+			*lastRead = v.now
+		}
+		return err
+	}
+	since, usual := v.startOf(p, *lastRead), v.startOf(p, v.now.Add(-Interval))
+	err := readSince(since)
+	if err != nil && v.known.Failures > 0 && usual.Sub(since) > Interval/2 {
+		_ = readSince(usual) // err stays the review's failure
+	}
+	return err
+}
+
+func (v *review) report(kind detect.Kind, format string, args ...any) {
+	v.findings = append(v.findings, detect.Finding{Kind: kind, Credential: v.account.Credential.String(), Time: v.now, Summary: fmt.Sprintf(format, args...)})
+}
+
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
+
+// Failure says why an account is not reviewed.
+type Failure struct {
+	Credential credential.Handle
+	Problem    string
+}
+
+// Unreviewed returns the accounts whose last two reviews have failed. Any node can call it.
+func (r *Reviewer) Unreviewed(ctx context.Context) (failures []Failure, err error) {
+	all, err := kvread.View(ctx, r.cfg.DB, func(tx *kv.Tx) ([]record, error) { return kvjson.List[record](tx, kv.K(recordPrefix)) })
+	for i := range all {
+		if all[i].Failures >= minFailures {
+			failures = append(failures, Failure{all[i].Credential, all[i].Problem})
+		}
+	}
+	return failures, err
+}

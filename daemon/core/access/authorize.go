@@ -1,0 +1,194 @@
+package access
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+)
+
+// authorize checks, in this order: the caller's namespace, its token's grants, the policies, and the target's Check and Control.
+// It notes in the grant which policies decided.
+func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
+	if g.target.Renewal && !p.Policies.Current().AllowsRenewal(g.caller.PolicyRequest(policy.DeviceRenew, g.target.Resource, nil)) {
+		return ErrDenied
+	}
+	if g.operation.Open && g.target.Check != nil {
+		return g.target.Check(g.caller)
+	}
+	if g.caller.kind != Registered || g.operation.Open {
+		return nil
+	}
+	if err := checkScope(&g.caller, g.operation.Action, g.target.Resource); err != nil {
+		return err
+	}
+	if err := p.checkPolicies(g); err != nil {
+		return err
+	}
+	if g.target.Check != nil {
+		if err := g.target.Check(g.caller); err != nil {
+			return p.attributeRefusal(g, err)
+		}
+	}
+	if also := g.target.Also; also != nil {
+		if refusing, err := g.checkPermission(p.Policies.Current(), *also); err != nil {
+			g.policies = refusing
+			return fmt.Errorf("%w: it also needs %s", err, also.Action)
+		}
+	}
+	if g.target.Control != nil {
+		refusing, err := p.checkPrivilegeEscalation(ctx, g)
+		if err != nil {
+			g.policies = refusing
+		}
+		return err
+	}
+	return nil
+}
+
+// attributeRefusal returns the error of a request that the policies have permitted and a later check has refused.
+func (p *Pipeline) attributeRefusal(g *Grant, cause error) error {
+	if denied := p.checkPolicies(g); denied != nil { // the policies have changed meanwhile
+		return denied
+	}
+	g.policies = nil // the policies permit the request and did not cause the refusal
+	return cause
+}
+
+// checkPolicies returns ErrDenied unless the policies permit the request. For a batch, they must permit every order.
+func (p *Pipeline) checkPolicies(g *Grant) error {
+	policies, contexts := p.Policies.Current(), g.target.Parts
+	if len(contexts) == 0 {
+		contexts = []map[string]any{g.target.Context}
+	}
+	g.policies = nil
+	for _, facts := range contexts {
+		decision := policies.Decide(g.caller.PolicyRequest(g.operation.Action, g.target.Resource, facts))
+		if decision.Denied() {
+			for _, text := range decision.Errors {
+				p.Logger.Warn("a policy failed to evaluate, so the request is denied", "request", g.request.ID, "error", text)
+			}
+			g.policies, g.target.Context = decision.Policies, facts
+			return ErrDenied
+		}
+		if err := g.require(decision.Requirements); err != nil {
+			g.policies, g.target.Context = decision.Policies, facts
+			return err
+		}
+		g.policies = append(g.policies, decision.Policies...)
+	}
+	slices.Sort(g.policies)
+	g.policies = slices.Compact(g.policies)
+	return nil
+}
+
+// checkScope refuses a resource outside the caller's namespace or its token's grants. It uses only the resource's name, so the
+// result does not reveal whether the resource exists.
+func checkScope(caller *Caller, action policy.Action, resource policy.Resource) error {
+	own, system := caller.Principal.Namespace, systemNamespace()
+	if resource.Namespace != own && own != system && resource.Namespace != system {
+		return ErrForeign
+	}
+	if !caller.InScope(action, resource) {
+		return ErrTokenScope
+	}
+	return nil
+}
+
+// Permits reports whether a caller may perform an action that needs no policy context. It writes no audit record.
+// The result is false if the action needs approvals or a more recent check of a second factor.
+func (p *Pipeline) Permits(caller Caller, action policy.Action, resource policy.Resource) bool {
+	asked := caller.PolicyRequest(action, resource, nil)
+	return caller.Local() || checkScope(&caller, action, resource) == nil && p.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
+}
+
+// checkPrivilegeEscalation refuses to give an identity a right that the caller neither holds nor may grant.
+// Any request that sets groups also needs the action identity.set-groups. If policies cause the refusal, refusing holds their IDs.
+func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refusing []string, err error) {
+	caller, control := &g.caller, g.target.Control
+	// Without the latest groups and policies, this node could miss rights that the identity has.
+	if err := p.syncCaches(ctx); err != nil {
+		return nil, err
+	}
+	policies, groups := p.Policies.Current(), control.Groups
+	if !control.SetsGroups {
+		known, _ := p.Registry.Lookup(control.Identity) // if there is no such identity, the handler returns the error
+		groups = known.Groups
+	} else if len(groups) > 0 {
+		target := policy.Resource{Type: policy.Identity, Namespace: control.Identity.Namespace, Name: control.Identity.Name}
+		setGroups := Permission{policy.IdentitySetGroups, target, map[string]any{"kind": control.Identity.Kind.String()}}
+		if refusing, err := g.checkPermission(policies, setGroups); err != nil {
+			return refusing, err
+		}
+	}
+	system := systemNamespace()
+	if control.Identity.Kind == identity.Operator && caller.Principal.Kind != identity.Operator ||
+		control.Identity.Namespace == system && caller.Principal.Namespace != system {
+		return nil, ErrOverOperators
+	}
+	actor := policy.Subject{Principal: caller.Principal, Groups: caller.Groups, SignIn: caller.signInFacts()}
+	controlled := policy.Subject{Principal: control.Identity, Groups: groups, AnySignIn: control.AddsSignIn}
+	exceeding, required := policies.RightsBeyondCaller(actor, controlled)
+	if len(exceeding) > 0 {
+		return exceeding, ErrRights
+	}
+	return nil, g.require(required.And(requirementsToActAs(policies, g.operation.Action, actor, controlled)))
+}
+
+// checkPermission checks a further action that a request needs, and adds its requirements to the request.
+func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusing []string, err error) {
+	if !g.caller.InScope(needed.Action, needed.Resource) {
+		return nil, ErrTokenScope
+	}
+	decision := policies.Decide(g.caller.PolicyRequest(needed.Action, needed.Resource, needed.Context))
+	if decision.Denied() {
+		return decision.Policies, ErrDenied
+	}
+	return decision.Policies, g.require(decision.Requirements)
+}
+
+// requirementsToActAs returns the requirements for a request that lets caller act as target.
+// They are the requirements that caller could avoid by acting as target.
+func requirementsToActAs(policies *policy.Set, action policy.Action, caller, target policy.Subject) policy.Requirements {
+	required := policies.RequirementsToControl(caller.Principal, target).And(policies.RequirementsAvoidedAs(caller, target))
+	if action == policy.IssuerAdd && target.Principal.Kind == identity.Operator { // the caller's issuer could report a false second factor
+		required = required.And(policies.StrictestSecondFactor(caller.Principal.Namespace))
+	}
+	return required
+}
+
+// nodeReasons are the error reasons that do not depend on the resource, and so reveal nothing about it.
+var nodeReasons = []string{"sealed", "shutting_down", "stale", "no_leader", "deadline_exceeded", "canceled"}
+
+// maskNotFound replaces an error of Resolve by ErrDenied if the caller may neither read nor use the resource. Otherwise callers
+// could find out which resources exist, and of what kind they are.
+func (p *Pipeline) maskNotFound(g *Grant, err error) error {
+	wanted := g.target.Resource
+	if wanted == (policy.Resource{}) || g.caller.kind != Registered {
+		return err // nothing was looked up yet, or the caller may know everything
+	}
+	reason := p.Reason(err)
+	if slices.Contains(nodeReasons, reason) {
+		return err
+	}
+	if refused := checkScope(&g.caller, g.operation.Action, wanted); refused != nil {
+		return refused
+	}
+	reads := map[policy.ResourceType]policy.Action{policy.Key: policy.KeyRead, policy.Credential: policy.CredentialRead}
+	if p.Policies.Current().Decide(g.caller.PolicyRequest(reads[wanted.Type], wanted, nil)).Allow || g.target.MayKnowError != nil && g.target.MayKnowError(g.caller) {
+		return err
+	}
+	if reason == "internal" { // the caller does not learn about the fault, so it is logged here
+		p.Logger.Error("request failed with an internal error", "request", g.request.ID, "method", g.operation.Name, "error", err)
+	}
+	return ErrDenied
+}
+
+// systemNamespace is the namespace of everything that belongs to the whole cluster.
+func systemNamespace() identity.Name { return identity.MustName(policy.System) }
+
+// ResourceTypeName returns a resource type as tokens, audit records and the API write it, such as "credential".
+func ResourceTypeName(t policy.ResourceType) string { return strings.ToLower(string(t)) }

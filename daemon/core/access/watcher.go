@@ -1,0 +1,64 @@
+package access
+
+import (
+	"crypto/sha256"
+	"net/netip"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+)
+
+// Watcher learns how registered callers use credentials. Its methods run during requests, and must not block.
+type Watcher interface {
+	// AdmitReveal can refuse to reveal a credential although the policies permit it.
+	AdmitReveal(identity.Principal) error
+	// SawCredentialRequest is called after the decision is in the audit log.
+	SawCredentialRequest(CredentialRequest)
+}
+
+// CredentialRequest is a decided request whose resource is a credential.
+type CredentialRequest struct {
+	ID          string
+	Remote      netip.AddrPort
+	Principal   identity.Principal
+	Certificate [sha256.Size]byte // its hash; zero without one
+	Action      policy.Action
+	Resource    policy.Resource
+	Class       string // of the request to a broker, if there is one
+	Refusal     error  // nil if the request is allowed
+}
+
+// Watch sets the pipeline's watcher. Call it before the first request.
+func (p *Pipeline) Watch(watcher Watcher) { p.watcher = watcher }
+
+func (p *Pipeline) checkWatcher(g *Grant) error {
+	also := g.target.Also
+	if p.watcher == nil || g.operation.Action != policy.CredentialReveal && (also == nil || also.Action != policy.CredentialReveal) {
+		return nil
+	}
+	return p.watcher.AdmitReveal(g.caller.Principal)
+}
+
+func (p *Pipeline) tellWatcher(g *Grant, refused error) {
+	if p.watcher == nil || g.caller.kind != Registered {
+		return
+	}
+	tell := func(asked Permission) {
+		if asked.Resource.Type == policy.Credential {
+			class, _ := asked.Context["class"].(string)
+			p.watcher.SawCredentialRequest(CredentialRequest{
+				ID: g.request.ID, Remote: g.request.Remote, Principal: g.caller.Principal, Certificate: g.caller.CertificateHash,
+				Action: asked.Action, Resource: asked.Resource, Class: class, Refusal: refused,
+			})
+		}
+	}
+	tell(Permission{Action: g.operation.Action, Resource: g.target.Resource, Context: g.target.Context})
+	if g.target.Also != nil {
+		tell(*g.target.Also)
+	}
+	if refused != nil && g.target.Wanted != nil {
+		for _, wanted := range g.target.Wanted() {
+			tell(wanted)
+		}
+	}
+}

@@ -1,0 +1,83 @@
+// Package admission authenticates devices and nodes that are not registered yet, by the single-use token that an operator made for
+// them.
+package admission
+
+import (
+	"context"
+	"errors"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/seal"
+	"warder/daemon/devices/device"
+	"warder/keystore/kv"
+)
+
+const method = "admission"
+
+// Evidence is a single-use token.
+type Evidence struct {
+	Token string
+	Kind  identity.Kind // Device for an enrolment token, Node for a join token
+}
+
+// Method implements access.Evidence.
+func (Evidence) Method() string { return method }
+
+// Verified implements access.Evidence.
+func (Evidence) Verified() bool { return false }
+
+type authenticator struct {
+	enrolment *device.EnrolmentTokens
+	keeper    *seal.Keeper
+	db        *kv.DB
+}
+
+// New returns an authenticator that verifies single-use tokens without consuming them.
+func New(enrolment *device.EnrolmentTokens, keeper *seal.Keeper, db *kv.DB) access.Authenticator {
+	return access.NewAuthenticator(method, access.Admitted, authenticator{enrolment, keeper, db}.authenticate)
+}
+
+// authenticate first waits until this node has applied every acknowledged change: the token may
+// have been made, or its creator revoked, a moment ago on another node.
+func (a authenticator) authenticate(ctx context.Context, presented Evidence) (access.Caller, error) {
+	if err := a.db.Barrier(ctx); err != nil {
+		return access.Caller{Method: method}, err
+	}
+	admitted, err := a.principalForToken(ctx, presented)
+	if err != nil {
+		return access.Caller{Method: method}, err
+	}
+	return access.Caller{Identity: registry.Identity{Principal: admitted}, Method: method}, nil
+}
+
+func (a authenticator) principalForToken(ctx context.Context, presented Evidence) (identity.Principal, error) {
+	if presented.Kind == identity.Device {
+		found, err := a.enrolment.Inspect(ctx, presented.Token)
+		if err != nil {
+			return identity.Principal{}, err
+		}
+		return found.Device, a.checkCreator(ctx, found.Creator, device.ErrEnrolmentRefused)
+	}
+	token, err := a.keeper.CheckJoinToken(ctx, presented.Token)
+	if err != nil {
+		return identity.Principal{}, err
+	}
+	name, err := identity.ParseName(token.Node)
+	if err != nil {
+		return identity.Principal{}, err
+	}
+	return identity.Principal{Kind: identity.Node, Namespace: identity.MustName(policy.System), Name: name}, a.checkCreator(ctx, token.Creator, seal.ErrJoinRefused)
+}
+
+// checkCreator returns refusal if the token's creator has been revoked or disabled since creating the token.
+// The check happens when the token is used, because nobody can list an operator's tokens to revoke them.
+func (a authenticator) checkCreator(ctx context.Context, creator identity.Creator, refusal error) error {
+	err := a.db.View(ctx, func(tx *kv.Tx) error { return registry.CheckCreatorTx(tx, creator) })
+	if errors.Is(err, registry.ErrEpoch) || errors.Is(err, registry.ErrNotFound) {
+		return refusal
+	}
+	return err
+}

@@ -1,0 +1,169 @@
+package approval
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"warder/api/verify"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/policy"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// State returns the request's state, according to the current identities and policies.
+func (s *Store) State(r Request) State {
+	switch {
+	case r.Used:
+		return Used
+	case r.Rejection != nil:
+		return Rejected
+	case !r.isOpen(s.cfg.Clock()):
+		return Expired
+	}
+	for _, demand := range r.Demands {
+		skipped := r.BreakGlass != nil && s.counts(*r.BreakGlass, policy.ApprovalBreakGlass, demand)
+		if !skipped && len(s.Approvers(r, demand)) < demand.Count {
+			return Pending
+		}
+	}
+	return Approved
+}
+
+// Approvers returns the operators whose approvals count for one of the request's demands.
+func (s *Store) Approvers(r Request, demand policy.Demand) (approvers []identity.Principal) {
+	for _, vote := range r.Votes {
+		if s.counts(vote, policy.ApprovalApprove, demand) {
+			approvers = append(approvers, vote.By)
+		}
+	}
+	return approvers
+}
+
+// counts reports whether a vote is still valid. The current policies must permit the action to the voter.
+// If they demand a second factor, its age at the time of the vote decides.
+func (s *Store) counts(vote Vote, action policy.Action, demand policy.Demand) bool {
+	known, ok := s.cfg.Registry.Lookup(vote.By)
+	if !ok || known.State != registry.Enabled || known.Epoch != vote.Epoch {
+		return false
+	}
+	signIn := policy.SignInAt(vote.SignIn, vote.Time)
+	asked := policy.Request{Principal: vote.By, Groups: known.Groups, SignIn: signIn, Action: action, Resource: demand.Policy()}
+	return s.cfg.Policies.Current().Decide(asked).AllowsWith(signIn)
+}
+
+// PolicyFor searches the policies that demand approvals for r. It returns the first one on which the caller may perform the action.
+// If there is none, ok is false and the result is the request's first policy.
+func (s *Store) PolicyFor(caller access.Caller, action policy.Action, r Request) (found policy.Resource, ok bool) {
+	for _, demand := range r.Demands {
+		if !s.cfg.Policies.Current().Decide(caller.PolicyRequest(action, demand.Policy(), nil)).Denied() {
+			return demand.Policy(), true
+		}
+	}
+	return r.Demands[0].Policy(), false
+}
+
+// maySee reports whether the caller is the requester or an approver. Only approvers of the namespace system see other namespaces.
+func (s *Store) maySee(caller access.Caller, r Request) bool {
+	if caller.Principal == r.Requester {
+		return true
+	}
+	on, isApprover := s.PolicyFor(caller, policy.ApprovalApprove, r)
+	namespace := caller.Principal.Namespace
+	return isApprover && caller.InScope(policy.ApprovalApprove, on) && (namespace == r.Requester.Namespace || namespace.String() == policy.System)
+}
+
+// CheckVoter returns an error if the caller must not vote with the action, whatever the policies permit. The requester must not approve.
+// Nobody except the requester may use break-glass.
+func (r Request) CheckVoter(caller identity.Principal, action policy.Action) error {
+	switch own := caller == r.Requester; {
+	case own && action == policy.ApprovalApprove:
+		return ErrOwnRequest
+	case !own && action == policy.ApprovalBreakGlass:
+		return ErrNotOwner
+	}
+	return nil
+}
+
+// CheckReason returns ErrReason unless the audit log can store the whole reason.
+func CheckReason(reason string, required bool) error {
+	_, fits := verify.EncodeFreeText("", reason)
+	switch {
+	case required && strings.TrimSpace(reason) == "":
+		return fmt.Errorf("%w: it must not be empty", ErrReason)
+	case strings.ContainsFunc(reason, unicode.IsControl):
+		return fmt.Errorf("%w: use only printable characters, on one line", ErrReason)
+	case !fits:
+		return fmt.Errorf("%w: it is too long for the audit log; shorten it to 128 bytes of UTF-8", ErrReason)
+	}
+	return nil
+}
+
+// Approve adds the caller's approval to a request from [Store.Get]. It replaces the caller's earlier approval.
+func (s *Store) Approve(ctx context.Context, caller access.Caller, r Request) (Request, error) {
+	return s.change(ctx, r, func(_ *kv.Tx, r *Request) error {
+		r.Votes = slices.DeleteFunc(r.Votes, func(v Vote) bool { return v.By == caller.Principal })
+		r.Votes = append(r.Votes, *s.newVote(caller, ""))
+		return r.CheckVoter(caller.Principal, policy.ApprovalApprove)
+	})
+}
+
+// Reject ends a request from [Store.Get].
+func (s *Store) Reject(ctx context.Context, caller access.Caller, r Request, reason string) (Request, error) {
+	return s.change(ctx, r, func(_ *kv.Tx, r *Request) error {
+		r.Rejection = s.newVote(caller, reason)
+		return nil
+	})
+}
+
+// BreakGlass skips the approvals of the caller's own request, for each policy on which the caller has [policy.ApprovalBreakGlass].
+func (s *Store) BreakGlass(ctx context.Context, caller access.Caller, r Request, reason string) (Request, error) {
+	// Log before the change, because the cluster may commit the change even if this node gets an error.
+	s.cfg.Logger.Error("break-glass: an operator skips the approvals of a request",
+		"operator", caller.Principal.String(), "approval", r.Hash, "method", r.Method, "reason", reason)
+	return s.change(ctx, r, func(tx *kv.Tx, r *Request) error {
+		if err := r.CheckVoter(caller.Principal, policy.ApprovalBreakGlass); err != nil {
+			return err
+		}
+		r.BreakGlass = s.newVote(caller, reason)
+		return kvjson.Put(tx, lastBreakGlassKey(), r.BreakGlass)
+	})
+}
+
+// LastBreakGlass returns when somebody last used break-glass in the cluster, or the zero time.
+func (s *Store) LastBreakGlass(ctx context.Context) (time.Time, error) {
+	last, _, err := kvread.Find[Vote](ctx, s.cfg.DB, lastBreakGlassKey())
+	return last.Time, err
+}
+
+func (s *Store) newVote(caller access.Caller, reason string) *Vote {
+	return &Vote{By: caller.Principal, Epoch: caller.Epoch, SignIn: caller.SignIn, Time: s.cfg.Clock().UTC(), Reason: reason}
+}
+
+// change modifies the stored version of a request. It returns ErrClosed if the request is no longer open.
+func (s *Store) change(ctx context.Context, r Request, modify func(*kv.Tx, *Request) error) (Request, error) {
+	key := r.key()
+	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
+		if r, err = kvjson.Get[Request](tx, key); err != nil {
+			return err
+		}
+		if !r.isOpen(s.cfg.Clock()) {
+			return fmt.Errorf("%w: it is %s", ErrClosed, s.State(r))
+		}
+		if err := modify(tx, &r); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, key, r)
+	})
+	if err != nil {
+		return Request{}, err
+	}
+	return r, nil
+}

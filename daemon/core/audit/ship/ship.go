@@ -1,0 +1,118 @@
+// Package ship sends a node's audit records to a file, a syslog server or an OTLP collector.
+//
+// Each receiver has a cursor on disk, which advances only after the receiver has confirmed a batch. So a receiver gets every record at least once.
+package ship
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/audit"
+	"warder/internal/durable"
+)
+
+// Receiver takes batches of records.
+type Receiver interface {
+	// Send returns nil only if the receiver has all the records.
+	Send(ctx context.Context, records []Record) error
+}
+
+// Record is an audit record to send.
+type Record struct {
+	*warderv1.TailAuditResponse
+	JSON []byte // one line, as "warder audit search --format json" prints it
+}
+
+// Shipper follows a log for one receiver.
+type Shipper struct {
+	Name     string // the receiver's key in the configuration, and the name of its cursor's file
+	Receiver Receiver
+	Log      *audit.Log
+	Dir      string // for the cursor
+	Encode   func(verify.Entry) (Record, error)
+	Logger   *slog.Logger
+
+	next    atomic.Uint64
+	failure atomic.Pointer[error]
+}
+
+const (
+	batchSize   = 1000 // records
+	pause       = time.Second
+	sendTimeout = 30 * time.Second
+)
+
+// Next returns the index of the first record that the receiver has not confirmed.
+func (s *Shipper) Next() uint64 { return s.next.Load() }
+
+// Failure returns why the last batch was not delivered, or nil.
+func (s *Shipper) Failure() error {
+	if failure := s.failure.Load(); failure != nil {
+		return *failure
+	}
+	return nil
+}
+
+// Run ships records until ctx ends. It repeats a failed batch every second.
+func (s *Shipper) Run(ctx context.Context) error {
+	if err := s.readCursor(); err != nil {
+		return fmt.Errorf("read the cursor of audit.ship.%s: %w", s.Name, err)
+	}
+	for ctx.Err() == nil {
+		sent, err := s.sendBatch(ctx)
+		if err != nil && s.Failure() == nil && ctx.Err() == nil {
+			s.Logger.Warn("cannot ship audit records; will retry", "to", s.Name, "error", err)
+		}
+		s.failure.Store(&err)
+		if sent < batchSize {
+			select {
+			case <-ctx.Done():
+			case <-time.After(pause):
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Shipper) sendBatch(ctx context.Context) (sent int, err error) {
+	from := max(s.Next(), s.Log.Start().Index)
+	entries, err := s.Log.Entries(from, batchSize)
+	if err != nil || len(entries) == 0 {
+		return 0, err
+	}
+	records := make([]Record, len(entries))
+	for i, entry := range entries {
+		if records[i], err = s.Encode(entry); err != nil {
+			return 0, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	defer cancel()
+	if err := s.Receiver.Send(ctx, records); err != nil {
+		return 0, err
+	}
+	s.next.Store(from + uint64(len(records)))
+	return len(records), durable.WriteFile(filepath.Join(s.Dir, s.Name), fmt.Appendf(nil, "%s %d\n", s.Log.Origin(), s.Next()), 0o600)
+}
+
+// readCursor reads the log's origin and the next index. With a cursor of another log, or an unreadable one, shipping starts from the beginning.
+func (s *Shipper) readCursor() error {
+	text, err := os.ReadFile(filepath.Join(s.Dir, s.Name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return os.MkdirAll(s.Dir, 0o700)
+	}
+	var next uint64
+	if _, invalid := fmt.Sscanf(string(text), s.Log.Origin().String()+" %d\n", &next); invalid == nil && next <= s.Log.Size() {
+		s.next.Store(next)
+	}
+	return err
+}

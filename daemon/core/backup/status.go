@@ -1,0 +1,144 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/api/archive"
+	"warder/daemon/core/kvread"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// Status is the replicated record of the cluster's backups.
+type Status struct {
+	Schedule Schedule  `json:"schedule,omitzero"`
+	Verified Reference `json:"verified,omitzero"` // the newest backup that was restored into a sandbox
+	Gaps     []string  `json:"gaps,omitempty"`    // the warnings in that backup's manifest
+	Failure  *Failure  `json:"failure,omitempty"` // nil if the last backup succeeded
+	// Uploaded and Exported are the latest backups that were made from this state, oldest first. An incremental backup may build only on one
+	// of these: after a restore or a lost quorum, the Raft log may have other entries at the same indexes.
+	Uploaded []Reference `json:"uploaded,omitempty"`
+	Exported []Reference `json:"exported,omitempty"`
+}
+
+// maxReferences limits Status.Uploaded and Status.Exported.
+const maxReferences = 32
+
+// Reference identifies a backup.
+type Reference struct {
+	ID            string    `json:"id"`
+	Time          time.Time `json:"time"`
+	Index         uint64    `json:"index"`
+	RecoveryKeyID string    `json:"recovery_key_id,omitempty"`
+}
+
+func referenceTo(m *archive.Manifest) Reference {
+	return Reference{ID: m.ID, Time: m.Time, Index: m.Index, RecoveryKeyID: m.RecoveryKeyID}
+}
+
+func appendReference(list []Reference, m *archive.Manifest) []Reference {
+	return append(list[max(0, len(list)+1-maxReferences):], referenceTo(m))
+}
+
+// canContinue reports whether the cluster's state descends from the state in a backup.
+func (s Status) canContinue(m *archive.Manifest) bool {
+	return slices.ContainsFunc(slices.Concat(s.Uploaded, s.Exported), func(r Reference) bool { return r.ID == m.ID })
+}
+
+// Failure describes a backup or a verification that failed.
+type Failure struct {
+	Time  time.Time `json:"time"`
+	Node  string    `json:"node"`
+	Error string    `json:"error"`
+}
+
+func statusPrefix() kv.Key { return kv.K("backup") }
+func statusKey() kv.Key    { return kv.K("backup", "status") }
+
+func readStatus(tx *kv.Tx) (status Status, err error) {
+	_, err = kvjson.Find(tx, statusKey(), &status)
+	return status, err
+}
+
+// Status returns the status from this node's state.
+func (s *Service) Status(ctx context.Context) (Status, error) {
+	return kvread.View(ctx, s.cfg.DB, readStatus)
+}
+
+func (s *Service) updateStatus(ctx context.Context, change func(*Status)) error {
+	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		status, err := readStatus(tx)
+		if err != nil {
+			return err
+		}
+		change(&status)
+		return kvjson.Put(tx, statusKey(), status)
+	})
+}
+
+// recordFailure makes every node's status show an error, and returns the error. A cancelled operation is not a failure.
+func (s *Service) recordFailure(ctx context.Context, failure error) error {
+	if ctx.Err() != nil {
+		return failure
+	}
+	s.cfg.Logger.Error("backup failed", "error", failure)
+	return errors.Join(failure, s.updateStatus(ctx, func(status *Status) {
+		status.Failure = &Failure{Time: s.cfg.Clock().UTC(), Node: s.cfg.NodeIdentity.Node, Error: fmt.Sprintf("%.500v", failure)}
+	}))
+}
+
+// needsOldShares reports whether the recovery key was replaced after a backup.
+func (s *Service) needsOldShares(ctx context.Context, backup Reference) bool {
+	recovery, err := s.cfg.Keeper.Recovery(ctx)
+	return err == nil && backup.RecoveryKeyID != "" && backup.RecoveryKeyID != recovery.KeyID
+}
+
+// CheckDestination returns an error if the node's destination lacks the cluster's last verified backup.
+func (s *Service) CheckDestination(ctx context.Context) error {
+	status, err := s.Status(ctx)
+	if err != nil || status.Verified.ID == "" || s.cfg.Destination == nil {
+		return err
+	}
+	ids, err := archive.IDs(ctx, s.cfg.Destination)
+	if err == nil && !slices.Contains(ids, status.Verified.ID) {
+		return fmt.Errorf("the last verified backup is not in %s: mount the destination that all nodes share, or begin anew with warder backup create", s.cfg.Destination)
+	}
+	return err
+}
+
+// maxUnscheduledAge is the age at which the last backup counts as old if there is no schedule.
+const maxUnscheduledAge = 48 * time.Hour
+
+// Warnings returns what is wrong with the cluster's backups, each with its remedy. A sealed node has no warnings.
+func (s *Service) Warnings(ctx context.Context) (warnings []string) {
+	status, err := s.Status(ctx)
+	if err != nil {
+		return nil
+	}
+	if failure := status.Failure; failure != nil {
+		warnings = append(warnings, fmt.Sprintf("a backup failed on node %s at %s (%s): fix the cause, then run warder backup create",
+			failure.Node, failure.Time.Format(time.RFC3339), failure.Error))
+	}
+	every, age := status.Schedule.Every, s.cfg.Clock().Sub(status.Verified.Time)
+	switch {
+	case every == 0 && age > maxUnscheduledAge:
+		warnings = append(warnings, "the cluster has no recent verified backup and no schedule: run warder backup schedule --every 1h")
+	case status.Verified.ID == "":
+		warnings = append(warnings, "no backup has been verified yet: run warder backup create")
+	case s.needsOldShares(ctx, status.Verified):
+		warnings = append(warnings, "the new recovery shares cannot open the last verified backup: run warder backup create")
+	case every != 0 && age > 2*every+retryInterval:
+		warnings = append(warnings, fmt.Sprintf("the last verified backup is %s old, but one is scheduled every %s: run warder backup create", age.Round(time.Minute), every))
+	}
+	if every != 0 && s.cfg.Destination == nil {
+		warnings = append(warnings, ErrNoDestination.Error())
+	}
+	for _, gap := range status.Gaps {
+		warnings = append(warnings, "in the last backup, "+gap+": start or remove that node, then run warder backup create")
+	}
+	return warnings
+}

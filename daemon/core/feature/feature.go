@@ -1,0 +1,86 @@
+// Package feature defines how a capability plugs into a node. A feature gets the node's shared state as a [Node], and returns its [Parts].
+// The node runs the features that daemon/features.go lists. docs/develop/adding-a-feature.md has the steps.
+package feature
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/upgrade"
+	"warder/keystore/kv"
+)
+
+// Feature is a capability of a node.
+type Feature struct {
+	Name string
+	// Open creates the feature's parts. It starts nothing. The node may be sealed, and it may open the feature again after stopping it.
+	Open func(*Node) (Parts, error)
+	// Restore finds what a restore of an older backup would undo, such as revocations. The node does not start if it is empty.
+	Restore []backup.RevocationFinder
+}
+
+// New returns a feature. restore is its part in a restore, or [NothingToList].
+func New(name string, open func(*Node) (Parts, error), restore backup.RevocationFinder, more ...backup.RevocationFinder) Feature {
+	return Feature{Name: name, Open: open, Restore: append([]backup.RevocationFinder{restore}, more...)}
+}
+
+// NothingToList is the part in a restore of a feature whose older records cannot bring back a right or a key.
+func NothingToList(_, _ *kv.Tx, _ func(object, change string)) error { return nil }
+
+// Parts is what a feature adds to a node. Every field is optional.
+type Parts struct {
+	Services       []*rpc.Service
+	Routes         []Route
+	Authenticators []access.Authenticator
+	// Loops run until the node stops. An error stops the node.
+	Loops   []func(context.Context) error
+	Jobs    []Job
+	Metrics []prometheus.Collector // labels must not contain names
+	// Reverts convert the feature's records back to an earlier format, by their name in internal/version.
+	Reverts map[string]upgrade.Revert
+	// Ready returns why the node must not get requests, or nil.
+	Ready func() error
+	// Warnings returns what needs an operator's attention, in the form "problem: remedy". Callers of all namespaces read them.
+	Warnings func() []string
+	// Status and Diagnose add to "warder status" and "warder diagnose". ctx is a handler's context: see [rpc.Permits].
+	Status   func(ctx context.Context, status *warderv1.GetStatusResponse)
+	Diagnose func(ctx context.Context) diagnose.Findings
+	// Seal removes secrets from memory when an operator seals the node.
+	Seal func()
+	// Close releases resources after the loops have ended.
+	Close func()
+}
+
+// Route is an HTTP endpoint on the API's address, with the time limit of requests. Its handler must get a grant from [Node.Access] before it acts.
+type Route struct {
+	Path    string // if it ends with a slash, the route also serves every path below it
+	Handler http.Handler
+}
+
+// Job is periodic work. The jobs of all features run one after another. After an error, the job runs again at its next time.
+type Job struct {
+	Every time.Duration // by the node's wall clock
+	When  func() bool   // such as [Node.Leads]; if it is nil, the job always runs
+	Run   func(context.Context) error
+}
+
+// Gauge returns a metric that calls value at each scrape.
+func Gauge(name, help string, value func() float64) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value)
+}
+
+// OneIf converts a condition to a gauge's value.
+func OneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}

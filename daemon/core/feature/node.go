@@ -1,0 +1,66 @@
+package feature
+
+import (
+	"log/slog"
+	"net/http"
+	"time"
+
+	"warder/cluster"
+	"warder/daemon/core/access"
+	"warder/daemon/core/approval"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/config"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/seal"
+	"warder/daemon/core/token"
+	"warder/daemon/signin/authn/mtls"
+	"warder/daemon/signin/issuer"
+	"warder/daemon/signin/session"
+	"warder/keystore/keyring"
+	"warder/keystore/kv"
+)
+
+// Node is the state that all features of a member share: its storage, and what it needs to authorize a request. Pass each constructor
+// only the fields that it uses.
+type Node struct {
+	Config config.Config
+	// Settings returns Config with the changes that SIGHUP has applied, see [config.Reloadable].
+	Settings func() config.Config
+	Self     seal.NodeIdentity
+	Version  string
+	URL      string // where callers reach this node
+	Clock    func() time.Time
+	Logger   *slog.Logger
+	// Observe counts a finished request in the metrics. reason is "unspecified" if the request succeeded.
+	Observe func(method, reason string, took time.Duration)
+
+	Cluster *cluster.Node
+	DB      *kv.DB
+	Holder  *keyring.Holder // holds the open keyring while the node is unsealed
+	Keeper  *seal.Keeper
+	Audit   *audit.Log
+	Anchors *audit.AnchorStore
+
+	Access       *access.Pipeline
+	Certificates *mtls.Authenticator
+	Authority    *pki.Authority
+	Identities   *registry.Registry
+	Sessions     *session.Store
+	Issuers      *issuer.Store
+	Tokens       *token.Service
+	Policies     *policy.Store
+	Approvals    *approval.Store
+}
+
+// Current reports whether the node may act on expiry times: it is unsealed and up to date, and a majority has confirmed its clock.
+func (n *Node) Current() bool {
+	return n.Access.CheckNodeHealthy() == nil && n.Access.CacheError() == nil
+}
+
+// Leads reports whether the node is current and the leader. Use it for work that one node does for the cluster.
+func (n *Node) Leads() bool { return n.Cluster.IsLeader() && n.Current() }
+
+// Connection returns the client certificate of a request's TLS connection.
+func Connection(r *http.Request) access.Evidence { return mtls.FromContext(r.Context()) }

@@ -1,0 +1,43 @@
+package policy
+
+import (
+	"slices"
+
+	"github.com/cedar-policy/cedar-go"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
+
+	"warder/daemon/core/identity"
+)
+
+// This file keeps the meaning of two kinds of statements from before release 0.1.0, which that release refuses.
+// It does not change the meaning of other policies.
+
+// AllowsRenewal reports whether the principal of r may renew its own certificate. It ignores r's action and resource.
+// Renewal needs no permission, unless the principal is a device and a policy that decides about it names [DeviceRenew].
+func (s *Set) AllowsRenewal(r Request) bool {
+	if r.Principal.Kind != identity.Device {
+		return true
+	}
+	r.Action, r.Resource = DeviceRenew, Resource{Type: Device, Namespace: r.Principal.Namespace, Name: r.Principal.Name}
+	return s.renewalIsOpen(r) || s.Decide(r).Allow
+}
+
+// renewalIsOpen reports whether no policy that decides r names [DeviceRenew].
+func (s *Set) renewalIsOpen(r Request) bool {
+	return s.broken == nil && !slices.ContainsFunc(s.applicablePartitions(r), func(p *partition) bool { return p.namesRenewal })
+}
+
+// letsWorkloadsIssue reports whether the scope of a permit names both workloads and [IdentityIssueCertificate].
+func letsWorkloadsIssue(p *cedar.Policy) bool {
+	principal := (*ast.Policy)(p.AST()).Principal
+	isIn, _ := principal.(ast.ScopeTypeIsIn)
+	key := scopeOf(principal)
+	return p.Effect() == cedar.Permit && slices.Contains([]cedar.EntityType{key.kind, key.entity.Type, isIn.Type}, "Workload") &&
+		scopeNamesAction(p, cedar.NewEntityUID("Action", cedar.String(IdentityIssueCertificate)))
+}
+
+// decidesIssuingByWorkload reports whether a statement counts when a workload issues a certificate. In release 0.1.0, a permit for
+// every action or for a whole group gives no workload this right, and an upgrade must not add it.
+func decidesIssuingByWorkload(p *cedar.Policy) bool {
+	return p.Effect() == cedar.Forbid || letsWorkloadsIssue(p)
+}

@@ -1,0 +1,76 @@
+package policy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cedar-policy/cedar-go"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
+
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// checkFeatures returns an error that wraps [ErrInvalid] if the document has a term that some nodes may not know yet. They could not
+// load the policy.
+func (d *compiledDocument) checkFeatures(tx *kv.Tx) error {
+	for _, s := range d.statements {
+		for term, feature := range s.newTerms {
+			if isEnabled, err := upgrade.Enabled(tx, feature); err != nil {
+				return err
+			} else if !isEnabled {
+				return fmt.Errorf("%w: %s needs the feature %s, which the cluster does not use yet; `warder upgrade check` says what it waits for",
+					ErrInvalid, term, feature)
+			}
+		}
+	}
+	return nil
+}
+
+// newTerms yields the statement's terms that release 0.1.0 does not know, each with the feature that introduced it.
+func (s statement) newTerms(yield func(term, feature string) bool) {
+	for term := range terms((*ast.Policy)(s.policy.AST()).Conditions) {
+		if name := mentionedAttribute(term); newAttributes[name] != "" && !yield("context."+name, newAttributes[name]) {
+			return
+		}
+	}
+	for _, name := range newTypesIn(s.policy) {
+		if !yield("the type "+name, version.Devices) {
+			return
+		}
+	}
+	for spec := range Actions() {
+		if spec.Feature != "" && s.namesAction(spec.Name) && !yield("the action "+string(spec.Name), spec.Feature) {
+			return
+		}
+	}
+	if letsWorkloadsIssue(s.policy) {
+		yield(string(IdentityIssueCertificate)+" for a workload", version.AccountLimits)
+	}
+}
+
+// newAttributes has the feature of each attribute that release 0.1.0 does not know.
+var newAttributes = map[string]string{
+	"effect": version.AccountLimits, "market": version.AccountLimits, "borrows": version.AccountLimits, "leverage": version.AccountLimits,
+	"account": version.AccountTypes,
+	"owner":   version.Devices, "by_owner": version.Devices, "level": version.Devices, "image_version": version.Devices, "security_counter": version.Devices,
+}
+
+// newTypesIn returns the types of resources in a statement that release 0.1.0 does not know.
+func newTypesIn(p *cedar.Policy) []string {
+	text := string(p.MarshalCedar())
+	return slices.DeleteFunc([]string{string(DeviceCA), string(DeviceProfile)}, func(name string) bool { return !strings.Contains(text, name) })
+}
+
+// mentionedAttribute returns the name of the attribute that a term reads or tests in any value, or "".
+func mentionedAttribute(term ast.IsNode) string {
+	switch term := term.(type) {
+	case ast.NodeTypeAccess:
+		return string(term.Value)
+	case ast.NodeTypeHas:
+		return string(term.Value)
+	}
+	return ""
+}

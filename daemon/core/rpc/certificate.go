@@ -1,0 +1,122 @@
+package rpc
+
+import (
+	"context"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/devices/fleet"
+)
+
+// issueCertificate returns a new certificate, and its key as the registry stores it. The certificate is useless until the key is bound to its identity.
+func issueCertificate(ctx context.Context, authority *pki.Authority, csr []byte, to identity.Principal, ttl time.Duration) (*warderv1.Certificate, registry.Key, error) {
+	c, err := authority.Issue(ctx, csr, to, ttl)
+	if err != nil {
+		return nil, registry.Key{}, err
+	}
+	message, err := FromCertificate(ctx, authority, c)
+	return message, c.RegistryKey(), err
+}
+
+// issueAndBindCertificate issues a certificate to an identity and binds the certificate's key to it. It fails if the identity was revoked or
+// disabled since its registry entry (known) was read.
+func (s identityService) issueAndBindCertificate(ctx context.Context, known registry.Identity, csr []byte, ttl time.Duration) (*warderv1.Certificate, error) {
+	message, key, err := issueCertificate(ctx, s.authority, csr, known.Principal, ttl)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.identities.BindKey(ctx, known.Principal, known.Epoch, key); err != nil {
+		return nil, err
+	}
+	return message, nil
+}
+
+// RenewCertificate issues a new certificate to the caller. Mutual TLS has proved that the caller holds its current key, and
+// the signature of the CSR proves that it holds the new one. The new certificate has the same validity period as the current
+// one, so that nobody can turn access for an hour into access for a year.
+func (s identityService) RenewCertificate(ctx context.Context, request *warderv1.RenewCertificateRequest) (*warderv1.RenewCertificateResponse, error) {
+	caller := CallerOf(ctx)
+	if issuer, ok := caller.Proof.(*fleet.Store); ok { // a device CA has issued the certificate
+		renewed, err := issuer.Renew(ctx, caller.Principal, caller.Certificate, request.GetCsr())
+		if err != nil {
+			return nil, err
+		}
+		message, err := FromCertificate(ctx, s.authority, renewed)
+		return &warderv1.RenewCertificateResponse{Certificate: message}, err
+	}
+	message, err := s.issueAndBindCertificate(ctx, caller.Identity, request.GetCsr(), pki.Lifetime(caller.Certificate))
+	return &warderv1.RenewCertificateResponse{Certificate: message}, err
+}
+
+func operatorRecoveryTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	name, err := identity.ParseName(message.(*warderv1.IssueOperatorCertificateRequest).GetName())
+	return access.Target{Resource: policy.Resource{Type: policy.Identity, Namespace: systemNamespace(), Name: name}}, err
+}
+
+// IssueOperatorCertificate restores access to a cluster in which no operator has a valid certificate any more.
+func (s systemService) IssueOperatorCertificate(ctx context.Context, request *warderv1.IssueOperatorCertificateRequest) (*warderv1.IssueOperatorCertificateResponse, error) {
+	members, err := s.node.Members(ctx)
+	if err != nil {
+		return nil, err
+	}
+	operator := identity.Principal{Kind: identity.Operator, Namespace: systemNamespace(), Name: AuthorizedResource(ctx).Name}
+	message, key, err := issueCertificate(ctx, s.authority, request.GetCsr(), operator, pki.DefaultTTL)
+	if err != nil {
+		return nil, err
+	}
+	admins := []identity.Name{identity.MustName(policy.AdminGroup)}
+	recovered, err := s.identities.RecoverOperator(ctx, operator, admins, key, s.self.Node)
+	if err != nil {
+		return nil, err
+	}
+	pipelineOf(ctx).Logger.Warn("a certificate was issued to an operator over the local socket", "operator", operator.String(), "until", key.Ends)
+	return &warderv1.IssueOperatorCertificateResponse{
+		Identity: fromIdentity(s.self.TrustDomain, recovered), Certificate: message, Endpoints: convertAll(members, (*warderv1.Member).GetApiAddress),
+	}, nil
+}
+
+// maxNotices is how many halts, expiring certificates and recovered operators a status lists.
+const maxNotices = 20
+
+// AddIdentityNotices adds the certificates that expire soon and the recovered operators to a status. It includes only
+// identities that the caller may list.
+func AddIdentityNotices(pipeline *access.Pipeline, caller access.Caller, status *warderv1.GetStatusResponse) {
+	mayList := identityListFilter(pipeline, caller)
+	now := pipeline.Clock()
+	for _, one := range pipeline.Registry.ExpiringSoon(now) {
+		switch newest, _ := one.NewestKey(); {
+		case !mayList(one.Principal.Namespace):
+		case len(status.EndingCertificates) == maxNotices:
+			status.MoreEndingCertificates++
+		default:
+			status.EndingCertificates = append(status.EndingCertificates, &warderv1.EndingCertificate{
+				Principal: FromPrincipal(one.Principal), NotAfter: Timestamp(newest.Ends),
+			})
+		}
+	}
+	for _, one := range pipeline.Registry.RecentlyRecovered(now) {
+		if mayList(systemNamespace()) && len(status.RecoveredOperators) < maxNotices {
+			status.RecoveredOperators = append(status.RecoveredOperators, &warderv1.RecoveredOperator{
+				Principal: FromPrincipal(one.Principal), IssuedAt: Timestamp(one.Recovered.At), NodeId: one.Recovered.Node,
+			})
+		}
+	}
+}
+
+// identityListFilter returns a function that reports whether the caller may list a namespace's identities. It decides once for each namespace.
+func identityListFilter(pipeline *access.Pipeline, caller access.Caller) func(namespace identity.Name) bool {
+	lists := map[identity.Name]bool{}
+	return func(namespace identity.Name) bool {
+		may, known := lists[namespace]
+		if !known {
+			may = pipeline.Permits(caller, policy.IdentityRead, policy.Resource{Type: policy.Namespace, Namespace: namespace})
+			lists[namespace] = may
+		}
+		return may
+	}
+}

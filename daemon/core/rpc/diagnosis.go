@@ -1,0 +1,46 @@
+package rpc
+
+import (
+	"context"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/policy"
+)
+
+// Examiner examines the node that it belongs to.
+type Examiner interface {
+	// Diagnose runs all checks.
+	Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error)
+	// DebugData returns the node's part of a debug bundle.
+	DebugData() (*warderv1.GetDebugDataResponse, error)
+}
+
+type diagnosisService struct{ examiner Examiner }
+
+// NewDiagnosisService returns warder.v1.DiagnosisService.
+func NewDiagnosisService(examiner Examiner) *Service {
+	s := diagnosisService{examiner}
+	return NewService[warderv1connect.DiagnosisServiceHandler](warderv1connect.NewDiagnosisServiceHandler, s, Rows{
+		"Diagnose":     {Action: policy.ClusterRead, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
+		"GetDebugData": {Action: policy.SystemDebug, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
+	})
+}
+
+func (s diagnosisService) Diagnose(ctx context.Context, _ *warderv1.DiagnoseRequest) (*warderv1.DiagnoseResponse, error) {
+	return s.examiner.Diagnose(ctx)
+}
+
+func (s diagnosisService) GetDebugData(context.Context, *warderv1.GetDebugDataRequest) (*warderv1.GetDebugDataResponse, error) {
+	return s.examiner.DebugData()
+}
+
+func (s bootstrapService) Diagnose(ctx context.Context, _ *warderv1.DiagnoseRequest) (*warderv1.DiagnoseResponse, error) {
+	answer, err := s.cfg.Examiner.Diagnose(ctx)
+	return answer, s.toClientError("diagnose the node", err)
+}
+
+func (s bootstrapService) GetDebugData(context.Context, *warderv1.GetDebugDataRequest) (*warderv1.GetDebugDataResponse, error) {
+	answer, err := s.cfg.Examiner.DebugData()
+	return answer, s.toClientError("collect the debug data", err)
+}

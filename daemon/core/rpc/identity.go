@@ -1,0 +1,189 @@
+package rpc
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/signin/session"
+)
+
+type identityService struct {
+	identities  *registry.Registry
+	authority   *pki.Authority
+	sessions    *session.Store
+	trustDomain string
+	listings    *listings
+}
+
+// NewIdentityService returns warder.v1.IdentityService.
+func NewIdentityService(identities *registry.Registry, authority *pki.Authority, sessions *session.Store, trustDomain string) *Service {
+	s := identityService{identities, authority, sessions, trustDomain, newListings()}
+	return NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, Rows{
+		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: registered, Limit: admin, Resolve: identityTargetWithGroups},
+		"GetIdentity":       {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: identityTarget},
+		"ListIdentities":    {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: NamespaceTarget},
+		"SetIdentityGroups": {Action: policy.IdentitySetGroups, Callers: registered, Limit: admin, Resolve: identityTargetWithGroups},
+		"IssueCertificate":  {Action: policy.IdentityIssueCertificate, Callers: registered, Limit: write, Resolve: existingIdentityTarget},
+		"RenewCertificate":  {Callers: registered, Open: true, Limit: write, Resolve: renewalTarget},
+		"EndSession":        {Callers: registered, Open: true, Limit: write, Resolve: TargetByCaller(policy.Identity)},
+		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: registered, Limit: admin, Resolve: identityTargetWithKind},
+		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: registered, Limit: admin, Resolve: existingIdentityTarget},
+		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: registered, Limit: admin, Resolve: identityTargetWithKind},
+	})
+}
+
+func (s identityService) CreateIdentity(ctx context.Context, request *warderv1.CreateIdentityRequest) (*warderv1.CreateIdentityResponse, error) {
+	principal := AuthorizedObject[identity.Principal](ctx)
+	groups, err := ToNames(request.GetGroups())
+	if err != nil {
+		return nil, err
+	}
+	answer := &warderv1.CreateIdentityResponse{}
+	var keys []registry.Key
+	if csr := request.GetCsr(); len(csr) > 0 {
+		certificate, key, err := issueCertificate(ctx, s.authority, csr, principal, certificateTTL(request.GetTtl()))
+		if err != nil {
+			return nil, err
+		}
+		answer.Certificate, keys = certificate, append(keys, key)
+	}
+	// The certificate is returned only after its identity was registered.
+	created, err := s.identities.Create(ctx, principal, groups, keys...)
+	if err != nil {
+		return nil, err
+	}
+	answer.Identity = fromIdentity(s.trustDomain, created)
+	return answer, nil
+}
+
+func (s identityService) GetIdentity(ctx context.Context, _ *warderv1.GetIdentityRequest) (*warderv1.GetIdentityResponse, error) {
+	found, err := s.identities.Get(AuthorizedObject[identity.Principal](ctx))
+	return &warderv1.GetIdentityResponse{Identity: fromIdentity(s.trustDomain, found)}, err
+}
+
+func (s identityService) ListIdentities(ctx context.Context, request *warderv1.ListIdentitiesRequest) (*warderv1.ListIdentitiesResponse, error) {
+	var kind identity.Kind
+	if wire := request.GetKind(); wire != warderv1.PrincipalKind_PRINCIPAL_KIND_UNSPECIFIED {
+		var err error
+		if kind, err = toDomain(principalKindPairs, wire); err != nil {
+			return nil, err
+		}
+	}
+	namespace := AuthorizedResource(ctx).Namespace
+	names, more, err := s.listings.page(fmt.Sprint(namespace, " ", kind), request.GetPageSize(), request.GetPageToken(), func() (names []string, _ error) {
+		for one := range s.identities.All() {
+			if p := one.Principal; p.Namespace == namespace && (kind == 0 || p.Kind == kind) {
+				names = append(names, p.String())
+			}
+		}
+		return names, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListIdentitiesResponse{NextPageToken: s.listings.token(names, more)}
+	for _, name := range names {
+		principal, _ := identity.ParsePrincipal(name) // the name of a registered identity
+		one, err := s.identities.Get(principal)
+		if err != nil {
+			return nil, cmp.Or(s.identities.Problem(), err)
+		}
+		response.Identities = append(response.Identities, fromIdentity(s.trustDomain, one))
+	}
+	return response, nil
+}
+
+func (s identityService) SetIdentityGroups(ctx context.Context, request *warderv1.SetIdentityGroupsRequest) (*warderv1.SetIdentityGroupsResponse, error) {
+	groups, err := ToNames(request.GetGroups())
+	if err != nil {
+		return nil, err
+	}
+	changed, err := s.identities.SetGroups(ctx, AuthorizedObject[identity.Principal](ctx), groups)
+	return &warderv1.SetIdentityGroupsResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+}
+
+func (s identityService) IssueCertificate(ctx context.Context, request *warderv1.IssueCertificateRequest) (*warderv1.IssueCertificateResponse, error) {
+	principal := AuthorizedObject[identity.Principal](ctx)
+	known, err := s.identities.Get(principal)
+	if err != nil {
+		return nil, err
+	}
+	message, err := s.issueAndBindCertificate(ctx, known, request.GetCsr(), certificateTTL(request.GetTtl()))
+	return &warderv1.IssueCertificateResponse{Certificate: message}, err
+}
+
+func (s identityService) DisableIdentity(ctx context.Context, _ *warderv1.DisableIdentityRequest) (*warderv1.DisableIdentityResponse, error) {
+	changed, err := s.identities.SetState(ctx, AuthorizedObject[identity.Principal](ctx), registry.Disabled)
+	return &warderv1.DisableIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+}
+
+func (s identityService) EnableIdentity(ctx context.Context, _ *warderv1.EnableIdentityRequest) (*warderv1.EnableIdentityResponse, error) {
+	changed, err := s.identities.SetState(ctx, AuthorizedObject[identity.Principal](ctx), registry.Enabled)
+	return &warderv1.EnableIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+}
+
+func (s identityService) RevokeIdentity(ctx context.Context, _ *warderv1.RevokeIdentityRequest) (*warderv1.RevokeIdentityResponse, error) {
+	changed, err := s.identities.Revoke(ctx, AuthorizedObject[identity.Principal](ctx))
+	return &warderv1.RevokeIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+}
+
+// certificateTTL returns the requested validity period of a certificate, or the default.
+func certificateTTL(requested *durationpb.Duration) time.Duration {
+	if requested == nil {
+		return pki.DefaultTTL
+	}
+	return requested.AsDuration()
+}
+
+// ToNames parses names.
+func ToNames(texts []string) ([]identity.Name, error) {
+	names := make([]identity.Name, 0, len(texts))
+	for _, text := range texts {
+		name, err := identity.ParseName(text)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
+}
+
+func fromIdentity(trustDomain string, found registry.Identity) *warderv1.Identity {
+	message := &warderv1.Identity{
+		Principal: FromPrincipal(found.Principal), State: warderv1.IdentityState_IDENTITY_STATE_ACTIVE, Epoch: found.Epoch,
+		CreatedAt: Timestamp(found.Created), Revision: found.Revision, SpiffeId: found.Principal.SPIFFE(trustDomain).String(),
+	}
+	if found.State != registry.Enabled {
+		message.State = warderv1.IdentityState_IDENTITY_STATE_DISABLED
+	}
+	message.Groups = convertAll(found.Groups, identity.Name.String)
+	for _, key := range found.Keys {
+		message.KeyFingerprints = append(message.KeyFingerprints, key.Hash.String())
+	}
+	if newest, ok := found.NewestKey(); ok && !newest.Estimated {
+		message.CertificateNotAfter = Timestamp(newest.Ends)
+	}
+	return message
+}
+
+// FromCertificate returns a certificate as a message, with the roots that verify it.
+func FromCertificate(ctx context.Context, authority *pki.Authority, certificate pki.Certificate) (*warderv1.Certificate, error) {
+	roots, err := authority.RootsPEM(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.Certificate{
+		ChainPem: string(certificate.PEM), CaCertificatePem: string(roots), NotBefore: Timestamp(certificate.NotBefore),
+		NotAfter: Timestamp(certificate.NotAfter), Serial: certificate.Serial, SpiffeId: certificate.SPIFFE,
+	}, nil
+}

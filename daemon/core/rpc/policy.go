@@ -1,0 +1,195 @@
+package rpc
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
+)
+
+type policyService struct {
+	policies    *policy.Store
+	identities  *registry.Registry
+	credentials *credential.Store
+	profiles    *broker.Registry
+	clock       func() time.Time
+}
+
+// NewPolicyService returns warder.v1.PolicyService.
+func NewPolicyService(policies *policy.Store, identities *registry.Registry, credentials *credential.Store, profiles *broker.Registry, clock func() time.Time) *Service {
+	s := policyService{policies, identities, credentials, profiles, clock}
+	return NewService[warderv1connect.PolicyServiceHandler](warderv1connect.NewPolicyServiceHandler, s, Rows{
+		"PutPolicy":       {Action: policy.PolicyWrite, Callers: registered | local, Limit: admin, Resolve: s.putPolicyTarget},
+		"GetPolicy":       {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: TargetByName(policy.Policy)},
+		"ListPolicies":    {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: NamespaceTarget},
+		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: registered | local, Limit: admin, Resolve: TargetByName(policy.Policy)},
+		"TestPolicy":      {Action: policy.PolicyTest, Callers: registered | local, Limit: read, Resolve: policyTestTarget},
+		"GetPolicySchema": {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: ownNamespaceTarget},
+	})
+}
+
+// putPolicyTarget resolves a request to store a policy. It parses the policy only for a caller who may write it.
+func (s policyService) putPolicyTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.PutPolicyRequest)
+	at, err := namedResource(policy.Policy, request)
+	return access.Target{Resource: at, Check: func(caller access.Caller) error {
+		required := policy.RequirementsToStore(policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()})
+		if !required.SecondFactorMet(policy.SignInAt(caller.SignIn, s.clock())) {
+			return fmt.Errorf("%w: show one before you store this policy, so that it cannot lock you out", access.ErrSecondFactor)
+		}
+		return nil
+	}}, err
+}
+
+func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
+	at := AuthorizedResource(ctx)
+	document := policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()}
+	credentials, credentialsErr := credentialProfiles(ctx, s.credentials) // a damaged credential must not keep operators from changing policies
+	warnings, coverage, err := policyReviewer(s.identities, s.profiles, credentials).Check(document)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := s.policies.Put(ctx, document, request.ExpectedRevision)
+	if err != nil {
+		return nil, err
+	}
+	bypassing, err := s.policies.BypassingActions(ctx, document)
+	if err != nil {
+		return nil, kv.WrapPostCommitReadError(err)
+	}
+	answer := &warderv1.PutPolicyResponse{Policy: fromPolicy(stored), Coverage: coverage}
+	if credentialsErr != nil {
+		answer.Warnings = append(answer.Warnings, "the node cannot list the credentials, so what it says about them may be wrong; run warder diagnose")
+	}
+	answer.Warnings = append(answer.Warnings, convertAll(warnings, policy.Problem.String)...)
+	for _, action := range bypassing {
+		answer.Warnings = append(answer.Warnings,
+			fmt.Sprintf("an operator can use the action %s to avoid this policy's requirements: demand the same for that action", action))
+	}
+	return answer, nil
+}
+
+func (s policyService) GetPolicy(ctx context.Context, _ *warderv1.GetPolicyRequest) (*warderv1.GetPolicyResponse, error) {
+	at := AuthorizedResource(ctx)
+	stored, err := s.policies.Get(ctx, at.Namespace, at.Name)
+	return &warderv1.GetPolicyResponse{Policy: fromPolicy(stored)}, err
+}
+
+func (s policyService) ListPolicies(ctx context.Context, request *warderv1.ListPoliciesRequest) (*warderv1.ListPoliciesResponse, error) {
+	all, err := s.policies.List(ctx, AuthorizedResource(ctx).Namespace)
+	if err != nil {
+		return nil, err
+	}
+	some, next, err := Paginate(all, request.GetPageSize(), request.GetPageToken(), func(p policy.Stored) string { return p.ID.String() })
+	if err != nil {
+		return nil, err
+	}
+	answer := &warderv1.ListPoliciesResponse{NextPageToken: next}
+	for _, stored := range some {
+		listed := fromPolicy(stored)
+		listed.Text = ""
+		answer.Policies = append(answer.Policies, listed)
+	}
+	return answer, nil
+}
+
+func (s policyService) DeletePolicy(ctx context.Context, request *warderv1.DeletePolicyRequest) (*warderv1.DeletePolicyResponse, error) {
+	at := AuthorizedResource(ctx)
+	return &warderv1.DeletePolicyResponse{}, s.policies.Delete(ctx, at.Namespace, at.Name, request.ExpectedRevision)
+}
+
+func (s policyService) TestPolicy(_ context.Context, request *warderv1.TestPolicyRequest) (*warderv1.TestPolicyResponse, error) {
+	principal, err := ToPrincipal(request.GetPrincipal())
+	if err != nil {
+		return nil, err
+	}
+	wanted, err := toResource(request.GetResource())
+	if err != nil {
+		return nil, err
+	}
+	known, _ := s.identities.Lookup(principal) // an unknown identity has no groups
+	facts := map[string]any{}
+	for _, attribute := range request.GetContext() {
+		facts[attribute.GetName()] = fromAttribute(attribute)
+	}
+	verdict, findings, err := s.policies.Current().Explain(policy.Request{
+		Principal: principal, Groups: known.Groups, Action: policy.Action(request.GetAction()), Resource: wanted, Context: facts,
+		SignIn: toSignInFacts(request.GetSignIn()),
+	})
+	if err != nil {
+		return nil, err
+	}
+	answer := &warderv1.TestPolicyResponse{
+		Decision: warderv1.Decision_DECISION_DENY, Policies: verdict.Policies, Errors: verdict.Errors,
+	}
+	if within := verdict.Requirements.SecondFactorWithin; within != 0 {
+		answer.SecondFactorWithin = durationpb.New(within)
+	}
+	answer.Approvals = convertAll(verdict.Requirements.Approvals, fromDemand)
+	if verdict.AllowsWith(toSignInFacts(request.GetSignIn())) {
+		answer.Decision = warderv1.Decision_DECISION_ALLOW
+	}
+	for _, one := range findings {
+		answer.Findings = append(answer.Findings, &warderv1.PolicyFinding{Policy: one.Policy, Forbids: one.Forbid, Applies: one.Applies, Requires: one.Requires, Parts: one.Parts})
+	}
+	return answer, nil
+}
+
+func (s policyService) GetPolicySchema(context.Context, *warderv1.GetPolicySchemaRequest) (*warderv1.GetPolicySchemaResponse, error) {
+	return &warderv1.GetPolicySchemaResponse{Cedar: policy.Schema()}, nil
+}
+
+func fromAttribute(attribute *warderv1.ContextAttribute) any {
+	switch value := attribute.GetValue().(type) {
+	case *warderv1.ContextAttribute_StringValue:
+		return value.StringValue
+	case *warderv1.ContextAttribute_IntValue:
+		return value.IntValue
+	case *warderv1.ContextAttribute_BoolValue:
+		return value.BoolValue
+	}
+	return nil
+}
+
+func fromPolicy(stored policy.Stored) *warderv1.Policy {
+	return &warderv1.Policy{
+		Namespace: stored.Namespace.String(), Name: stored.ID.String(), Text: stored.Text,
+		Revision: stored.Revision, UpdatedAt: Timestamp(stored.Updated),
+	}
+}
+
+// Timestamp returns nil for the zero time.
+func Timestamp(at time.Time) *timestamppb.Timestamp {
+	if at.IsZero() {
+		return nil
+	}
+	return timestamppb.New(at)
+}
+
+// policyTestTarget resolves a policy test to the namespace of the tested resource. The tested principal must be in the caller's
+// namespace, because the result reveals the principal's groups.
+func policyTestTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.TestPolicyRequest)
+	about, err := ToPrincipal(request.GetPrincipal())
+	if err != nil {
+		return access.Target{}, err
+	}
+	if about.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != systemNamespace() {
+		return access.Target{}, access.ErrForeign
+	}
+	name, err := identity.ParseName(cmp.Or(request.GetResource().GetNamespace(), policy.System))
+	return access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: name}}, err
+}

@@ -1,0 +1,69 @@
+package rpc
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+	"warder/keystore/keyring"
+)
+
+// credentialProfiles returns the ID of each credential's profile.
+func credentialProfiles(ctx context.Context, store *credential.Store) (map[policy.Resource]string, error) {
+	all, err := store.ListAll(ctx)
+	profiles := make(map[policy.Resource]string, len(all))
+	for _, c := range all {
+		profiles[policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}] = c.Pin().String()
+	}
+	return profiles, err
+}
+
+func policyReviewer(registered *registry.Registry, profiles *broker.Registry, credentials map[policy.Resource]string) *policy.Reviewer {
+	var identities []policy.Subject
+	for known := range registered.All() {
+		identities = append(identities, policy.Subject{Principal: known.Principal, Groups: known.Groups})
+	}
+	return diagnose.PolicyReviewer(profiles, credentials, identities)
+}
+
+// DiagnoseRules names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
+// caller may not read.
+func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *broker.Registry, controls *risk.Controls) diagnose.Findings {
+	credentials, err := credentialProfiles(ctx, store)
+	if errors.Is(err, keyring.ErrSealed) {
+		return nil
+	}
+	if err != nil {
+		return diagnose.Rules(nil, 0, err)
+	}
+	var findings diagnose.Findings
+	hidden, policies := 0, pipeline.Policies.Current()
+	add := func(action policy.Action, namespace identity.Name, found diagnose.Findings) {
+		if caller.Local() || policies.Decide(caller.PolicyRequest(action, policy.Resource{Type: policy.Namespace, Namespace: namespace}, nil)).Allow {
+			findings = append(findings, found...)
+		} else {
+			hidden += len(found)
+		}
+	}
+	for document, review := range policyReviewer(pipeline.Registry, profiles, credentials).Reviews(policies) {
+		add(policy.PolicyRead, document.Namespace, diagnose.Policy(document, review))
+	}
+	for _, halt := range visibleHalts(controls, caller) {
+		add(policy.LimitRead, caller.Principal.Namespace, diagnose.OldRules{}.CheckHalt(halt))
+	}
+	limits, err := controls.OldLimits(ctx)
+	for _, l := range limits {
+		_, exists := pipeline.Registry.Lookup(l.Identity)
+		profile, _, _ := strings.Cut(credentials[policy.Resource{Type: policy.Credential, Namespace: l.Credential.Namespace, Name: l.Credential.Name}], "@")
+		add(policy.LimitRead, l.Credential.Namespace, diagnose.OldRules{}.CheckLimit(fromLimit(l), profile, !exists && l.Identity != identity.Principal{}))
+	}
+	return diagnose.Rules(findings, hidden, err)
+}

@@ -1,0 +1,143 @@
+package rpc
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"warder/api/codec"
+	"warder/daemon/core/access"
+)
+
+// MaxMessage is the largest request, in bytes. A broker request has a body of up to 256 KiB.
+const MaxMessage = 512 << 10
+
+// maxLargeMessage is the largest request with the fields of a credential. They have 1 MiB, and a third more in JSON.
+const maxLargeMessage = 3 << 19
+
+// Config configures a Server. Every field but Package is required.
+type Config struct {
+	Services  []*Service
+	Package   protoreflect.FullName // the services must include all of this protobuf package
+	Access    *access.Pipeline
+	Approvals access.Approvals
+	// Observe is called once for every RPC, with its method, the reason if it was refused, and its duration.
+	Observe func(procedure, reason string, took time.Duration)
+	Logger  *slog.Logger
+}
+
+// Server serves RPCs on a node that belongs to a cluster.
+type Server struct {
+	Config
+	operations map[string]*access.Operation // by the path of the RPC
+	mux        *http.ServeMux               // requests must pass through Handler first
+	checker    *codec.Checker
+}
+
+// New returns a server. It returns an error unless each RPC of the services and of the package has exactly one complete row.
+func New(cfg Config) (*Server, error) {
+	checker, err := codec.NewChecker()
+	if err != nil {
+		return nil, fmt.Errorf("compile the validation rules of requests: %w", err)
+	}
+	s := &Server{Config: cfg, operations: map[string]*access.Operation{}, mux: http.NewServeMux(), checker: checker}
+	var names []string
+	for _, service := range cfg.Services {
+		name, err := s.register(service)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	if err := s.checkRows(names); err != nil {
+		return nil, fmt.Errorf("invalid table of RPCs: %w", err)
+	}
+	for _, service := range reflectionServices(names) {
+		if _, err := s.register(service); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// register adds a service's handlers and rows, and returns its name.
+func (s *Server) register(service *Service) (string, error) {
+	withLimit := func(size int) (string, http.Handler) {
+		return service.handler(append(codec.HandlerOptions(size), connect.WithInterceptors(interceptor{s}))...)
+	}
+	path, handler := withLimit(MaxMessage)
+	for method, row := range service.rows {
+		if s.operations[path+method] != nil {
+			return "", fmt.Errorf("%s is registered twice", path+method)
+		}
+		row.Name, row.Approvals = path[1:]+method, cmp.Or(row.Approvals, s.Approvals)
+		s.operations[path+method] = &row
+	}
+	s.mux.Handle(path, handler)
+	byMethod := map[string]http.Handler{}
+	for method, size := range service.sizeLimits {
+		_, byMethod[method] = withLimit(size)
+	}
+	for _, fast := range service.fastPaths {
+		slow := byMethod[fast.method]
+		if slow == nil {
+			slow = handler
+		}
+		byMethod[fast.method] = fast.handler(s, path+fast.method, slow)
+	}
+	for method, own := range byMethod {
+		s.mux.Handle(path+method, own)
+	}
+	for pattern, route := range service.routes {
+		s.mux.Handle(pattern, route) // panics if the pattern is registered twice
+	}
+	return strings.Trim(path, "/"), nil
+}
+
+// checkRows compares the rows with the RPCs of the package and of the named services.
+func (s *Server) checkRows(services []string) (err error) {
+	for procedure, method := range methodsInSchema() {
+		needed := method.ParentFile().Package() == s.Package || slices.Contains(services, string(method.Parent().FullName()))
+		if needed && s.operations[procedure] == nil {
+			err = errors.Join(err, fmt.Errorf("%s has no row", procedure))
+		}
+	}
+	for procedure, row := range s.operations {
+		if methodsInSchema()[procedure] == nil {
+			err = errors.Join(err, fmt.Errorf("%s is not an RPC", procedure))
+		} else if !row.HasRequiredFields() {
+			err = errors.Join(err, fmt.Errorf("%s has an incomplete row", procedure))
+		}
+	}
+	return err
+}
+
+// methodsInSchema returns the RPCs of all .proto files in the program, by their paths.
+var methodsInSchema = sync.OnceValue(func() map[string]protoreflect.MethodDescriptor {
+	methods := map[string]protoreflect.MethodDescriptor{}
+	for file := range protoregistry.GlobalFiles.RangeFiles {
+		for i := range file.Services().Len() {
+			service := file.Services().Get(i)
+			for j := range service.Methods().Len() {
+				methods[fmt.Sprintf("/%s/%s", service.FullName(), service.Methods().Get(j).Name())] = service.Methods().Get(j)
+			}
+		}
+	}
+	return methods
+})
+
+// IsStream reports whether a path belongs to a streaming RPC.
+func IsStream(path string) bool {
+	method := methodsInSchema()[path]
+	return path == reflectionV1 || path == reflectionV1Alpha || method != nil && (method.IsStreamingServer() || method.IsStreamingClient())
+}

@@ -1,0 +1,54 @@
+package rpc
+
+import (
+	"net/http"
+
+	"connectrpc.com/connect"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/ratelimit"
+)
+
+// Rows contains the rules for each RPC of a service, by the name of its method. The server sets their field Name, and Approvals if that is nil.
+type Rows map[string]access.Operation
+
+// Short names for the rows of this package.
+const (
+	read, write, admin, unauthenticated = ratelimit.Read, ratelimit.Write, ratelimit.Admin, ratelimit.Unauthenticated
+	registered, local, admitted         = access.Registered, access.Local, access.Admitted
+)
+
+// Service is the handler of a Connect service with its rows.
+type Service struct {
+	handler    func(...connect.HandlerOption) (path string, handler http.Handler)
+	rows       Rows
+	fastPaths  []fastPath
+	sizeLimits map[string]int // in bytes, for methods that accept more than MaxMessage
+	routes     map[string]http.HandlerFunc
+}
+
+// NewService returns a service. newHandler is the generated constructor, and Methods its interface, which the call must name.
+// The server authorizes and audits each request by its row, before a method runs. If a method returns an error, the server discards its response.
+func NewService[Methods any](newHandler func(Methods, ...connect.HandlerOption) (string, http.Handler), methods Methods, rows Rows) *Service {
+	handler := func(options ...connect.HandlerOption) (string, http.Handler) { return newHandler(methods, options...) }
+	return &Service{handler: handler, rows: rows, sizeLimits: map[string]int{}, routes: map[string]http.HandlerFunc{}}
+}
+
+// WithRoute adds a public document, under a pattern of [http.ServeMux]. Its requests are neither authorized nor audited.
+func (s *Service) WithRoute(pattern string, handler http.HandlerFunc) *Service {
+	s.routes[pattern] = handler
+	return s
+}
+
+// WithLargeRequests lets methods accept requests of up to size bytes. The node's limits.body_bytes applies too.
+func (s *Service) WithLargeRequests(size int, methods ...string) *Service {
+	for _, method := range methods {
+		s.sizeLimits[method] = size
+	}
+	return s
+}
+
+func (s *Service) withFastPaths(paths ...fastPath) *Service {
+	s.fastPaths = paths
+	return s
+}

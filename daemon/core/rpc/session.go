@@ -1,0 +1,47 @@
+package rpc
+
+import (
+	"context"
+	"crypto/sha256"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+)
+
+var (
+	errSessionRenewal = problem.Public(problem.PermissionDenied, "the certificate of a sign-in cannot be renewed: sign in again")
+	errNoSession      = problem.Public(problem.PermissionDenied, "your certificate does not come from a sign-in, so there is no session to end: an operator can revoke the certificate with `warder identity revoke`")
+)
+
+// renewalTarget resolves a renewal, and refuses the certificate of a session.
+// A renewal registers the key, which would make temporary access permanent.
+func renewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	found, err := TargetByCaller(policy.Identity)(ctx, caller, message)
+	found.Renewal = true
+	if caller.SignIn.IsTemporary() {
+		found.MayKnowError = func(access.Caller) bool { return true }
+		return found, errSessionRenewal
+	}
+	return found, err
+}
+
+// EndSession ends the session of the caller's certificate.
+func (s identityService) EndSession(ctx context.Context, _ *warderv1.EndSessionRequest) (*warderv1.EndSessionResponse, error) {
+	caller := CallerOf(ctx)
+	if caller.Certificate == nil || !caller.SignIn.IsTemporary() {
+		return nil, errNoSession
+	}
+	return &warderv1.EndSessionResponse{}, s.sessions.End(ctx, caller.Principal, sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo))
+}
+
+func toSignInFacts(message *warderv1.SignInFacts) policy.SignIn {
+	toAge := func(d *durationpb.Duration) policy.Age { return policy.Age{Seconds: d.GetSeconds(), Known: d != nil} }
+	return policy.SignIn{
+		Method: message.GetMethod(), Issuer: message.GetIssuer(), Subject: message.GetSubject(), Factors: message.GetFactors(),
+		Age: toAge(message.GetAge()), SecondFactorAge: toAge(message.GetSecondFactorAge()),
+	}
+}

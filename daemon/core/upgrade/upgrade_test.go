@@ -1,0 +1,208 @@
+package upgrade_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/cluster"
+	"warder/daemon/core/upgrade"
+	"warder/internal/format"
+	"warder/internal/version"
+	"warder/internal/virtualtime"
+	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
+)
+
+const feature = "new-format"
+
+func oldBuild() version.Build { return version.Build{Release: "0.1.0"} }
+
+func newBuild(reversible bool) version.Build {
+	return version.Build{Release: "0.2.0", Features: []version.Feature{{Name: feature, Release: "0.2.0", Reversible: reversible}}}
+}
+
+func describe(build version.Build, ready bool) []byte {
+	return upgrade.Description{Version: build.Release, Features: build.FeatureNames(), Ready: ready}.Encode()
+}
+
+// fixture is a cluster of two members. The first one is a ready voter with the new build. Tests change the second one.
+type fixture struct {
+	*testing.T
+	db        *kv.DB
+	log       *keystoretest.FaultyLog
+	voter     bool
+	answer    []byte // nil if the second member is down
+	revertErr error
+}
+
+func (f *fixture) Members(context.Context) ([]cluster.Member, error) {
+	return []cluster.Member{{ID: "first", Voter: true}, {ID: "second", Voter: f.voter}}, nil
+}
+
+func (f *fixture) Descriptions(context.Context) map[string][]byte {
+	return map[string][]byte{"first": describe(newBuild(true), true), "second": f.answer}
+}
+
+func withFixture(t *testing.T, test func(*fixture)) {
+	virtualtime.Test(t, func(t *testing.T) {
+		db, log := keystoretest.Open(t)
+		test(&fixture{T: t, db: db, log: log, voter: true, answer: describe(newBuild(true), true)})
+	})
+}
+
+func (f *fixture) must(err error) {
+	f.Helper()
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
+func (f *fixture) manager(build version.Build) *upgrade.Manager {
+	m, err := upgrade.New(upgrade.Config{
+		DB: f.db, Cluster: f, Build: build, Logger: slog.New(slog.DiscardHandler),
+		Reverts: map[string]upgrade.Revert{feature: func(context.Context, *kv.DB) error { return f.revertErr }},
+	})
+	f.must(err)
+	return m
+}
+
+// run runs a node with this build for five seconds of virtual time.
+func (f *fixture) run(build version.Build) error {
+	ctx, cancel := context.WithTimeout(f.Context(), 5*time.Second)
+	defer cancel()
+	return f.manager(build).Run(ctx)
+}
+
+// want checks whether nodes may write the new format, and whether this program, which lacks the feature, can read the state.
+func (f *fixture) want(enabled, readable bool) {
+	f.Helper()
+	f.must(f.db.View(f.Context(), func(tx *kv.Tx) error {
+		on, err := upgrade.Enabled(tx, feature)
+		if refused := upgrade.CheckReadable(tx); on != enabled || (refused == nil) != readable {
+			f.Errorf("enabled: %t, refused: %v; want enabled %t and readable %t", on, refused, enabled, readable)
+		}
+		return err
+	}))
+}
+
+func TestWhenAFeatureSwitchesOn(t *testing.T) {
+	for name, c := range map[string]struct {
+		voter  bool
+		answer []byte
+		on     bool
+	}{
+		"new voter":              {true, describe(newBuild(true), true), true},
+		"old voter":              {true, describe(oldBuild(), true), false},
+		"sealed voter":           {true, describe(newBuild(true), false), false},
+		"voter that is down":     {true, nil, false},
+		"malformed answer":       {true, []byte(`{"ready":true,"features":["new-format"],"version":1}`), false},
+		"unknown field":          {true, []byte(`{"ready":true,"features":["new-format"],"later":1}`), true},
+		"old non-voter":          {false, describe(oldBuild(), true), false},
+		"sealed non-voter":       {false, describe(newBuild(true), false), true},
+		"non-voter that is down": {false, nil, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFixture(t, func(f *fixture) {
+				f.voter, f.answer = c.voter, c.answer
+				f.must(f.run(newBuild(true)))
+				f.want(c.on, !c.on)
+			})
+		})
+	}
+}
+
+func TestHoldWinsAgainstConcurrentSwitchOn(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.log.BeforeNextProposal(func() { f.must(f.manager(oldBuild()).SetHold(f.Context(), "0.1.0")) })
+		f.must(f.run(newBuild(true)))
+		f.want(false, true)
+		m := f.manager(newBuild(true))
+		if got := m.Warnings(); len(got) != 1 || !strings.Contains(got[0], "upgrade finish") {
+			f.Errorf("got the warnings %q; want one about the hold", got)
+		}
+		f.must(m.SetHold(f.Context(), ""))
+		f.must(f.run(newBuild(true)))
+		f.want(true, false)
+	})
+}
+
+func TestOldProgramIsRefusedUntilAllRecordsAreConverted(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.must(f.run(newBuild(true)))
+		f.must(f.manager(newBuild(true)).SetHold(f.Context(), "0.1.0"))
+		f.revertErr = errors.New("interrupted")
+		f.must(f.run(newBuild(true)))
+		f.want(false, false)
+		f.revertErr = nil
+		f.must(f.run(newBuild(true)))
+		f.want(false, true)
+	})
+}
+
+func TestSlowWriterCannotUseAFeatureThatWasSwitchedOff(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.must(f.run(newBuild(true)))
+		f.log.BeforeNextProposal(func() { f.must(f.manager(newBuild(true)).SetHold(f.Context(), "0.1.0")) })
+		var on bool
+		f.must(f.db.Update(f.Context(), func(tx *kv.Tx) (err error) {
+			on, err = upgrade.Enabled(tx, feature)
+			tx.Put(kv.K("record"), nil)
+			return err
+		}))
+		if on {
+			f.Error("the record was written in the new format")
+		}
+	})
+}
+
+func TestIrreversibleFeatureRefusesTheHold(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.must(f.run(newBuild(false)))
+		if err := f.manager(newBuild(false)).SetHold(f.Context(), "0.1.0"); !errors.Is(err, upgrade.ErrIrreversible) {
+			f.Errorf("got %v, want ErrIrreversible", err)
+		}
+		f.want(true, false)
+	})
+}
+
+// The node was downgraded just after it had described itself, so the feature switches on although the node lacks it.
+func TestTooOldNodeNeitherReadsNorWrites(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		old := f.manager(oldBuild())
+		guarded := kv.New(f.db.Store(), upgrade.GuardLog(f.log, f.db.Store(), f.log.Keys(), oldBuild()), f.log.Keys())
+		write := func() error {
+			return guarded.Update(f.Context(), func(tx *kv.Tx) error { tx.Put(kv.K("record"), nil); return nil })
+		}
+		f.must(errors.Join(old.CheckCompatible(), write()))
+		f.must(f.run(newBuild(true)))
+		for what, err := range map[string]error{"read": old.CheckCompatible(), "write": write(), "run": f.run(oldBuild())} {
+			if !errors.Is(err, upgrade.ErrTooOld) || !strings.Contains(err.Error(), "install Warder 0.2.0") {
+				f.Errorf("%s: got %v, want ErrTooOld with the release to install", what, err)
+			}
+		}
+		f.log.FailBarriers(100)
+		if err := f.run(oldBuild()); err != nil {
+			f.Errorf("the node stops although its state may be out of date: %v", err)
+		}
+	})
+}
+
+func FuzzState(f *testing.F) {
+	const later = `{"features":7,"format":2}`
+	f.Add(later)
+	f.Add(`{"format":1,"features":[{"name":"a","release":"0.2.0","switching_off":true}],"hold":"0.1.0"}`)
+	db, _ := keystoretest.Open(f)
+	f.Fuzz(func(t *testing.T, record string) {
+		err := db.View(t.Context(), func(tx *kv.Tx) error {
+			tx.Put(kv.K("upgrade", "state"), []byte(record))
+			return upgrade.CheckReadable(tx)
+		})
+		if record == later && !errors.Is(err, format.ErrUnknown) {
+			t.Errorf("got %v, want an unknown format", err)
+		}
+	})
+}

@@ -1,0 +1,279 @@
+// Package ca keeps the certificate authorities of devices, with their profiles and revocation lists. They are apart from the cluster's own CA:
+// each belongs to one namespace, and issues certificates only to its devices.
+package ca
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+	"crypto/rand"
+	"crypto/x509"
+	"fmt"
+	"sync"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/problem"
+	"warder/daemon/devices/device"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	caPrefix = "device-ca"
+	maxCAs   = 16 // in a namespace
+	maxChain = 4  // certificates from a CA to its root, so that a node accepts what a device sends
+	// caBackdate lets a verifier with a slow clock accept a new CA.
+	caBackdate = time.Hour
+)
+
+// Errors of this package.
+var (
+	ErrNoCA      = problem.Public(problem.NotFound, "no such device CA", problem.Hint("list them with: warder device ca list"))
+	ErrNoProfile = problem.Public(problem.NotFound, "no such device profile", problem.Hint("list them with: warder device profile list"))
+	ErrExists    = problem.Public(problem.AlreadyExists, "a device CA with this name exists")
+	ErrTooMany   = problem.Public(problem.LimitReached, "a namespace can have at most 16 device CAs and 64 profiles")
+	ErrInUse     = problem.Public(problem.IllegalState, "it is still in use", problem.Hint("move its devices to another profile or CA, or revoke them"))
+	ErrNotValid  = problem.Public(problem.IllegalState, "the device CA has no valid certificate", problem.Hint("give it one with: warder device ca install"))
+)
+
+// CA is the stored record of a device CA. The keystore has its key under the same name.
+type CA struct {
+	Namespace   identity.Name `json:"namespace"`
+	Name        identity.Name `json:"name"`
+	Key         device.Spec   `json:"key"`
+	Subject     string        `json:"subject"`
+	Request     []byte        `json:"request"`         // a certificate request for its key, in DER
+	Chain       [][]byte      `json:"chain,omitempty"` // its certificate and the issuers up to the root, in DER
+	CRLLifetime time.Duration `json:"crl_lifetime"`
+}
+
+// Certificate returns the CA's own certificate, or [ErrNotValid] if it has none yet.
+func (c CA) Certificate() (*x509.Certificate, error) {
+	if len(c.Chain) == 0 {
+		return nil, fmt.Errorf("%w: %s/%s", ErrNotValid, c.Namespace, c.Name)
+	}
+	return x509.ParseCertificate(c.Chain[0])
+}
+
+// Store keeps the CAs of all namespaces. It is safe for concurrent use.
+type Store struct {
+	db          *kv.DB
+	keys        *device.Keys
+	trustDomain string
+	clock       func() time.Time
+
+	signing sync.Mutex // guards lists, and lets one request at a time sign a list
+	lists   map[kv.Key]signedList
+}
+
+// New returns the store of the CAs in db.
+func New(db *kv.DB, keys *device.Keys, trustDomain string, clock func() time.Time) *Store {
+	return &Store{db: db, keys: keys.OfKind(device.KindCA), trustDomain: trustDomain, clock: clock, lists: map[kv.Key]signedList{}}
+}
+
+func caKey(namespace, name identity.Name) kv.Key {
+	return kv.K(caPrefix, namespace.String(), name.String())
+}
+
+// Create generates the CA's key and stores the CA. If lifetime is not 0, the CA signs its own certificate.
+func (s *Store) Create(ctx context.Context, ca CA, lifetime time.Duration) (CA, error) {
+	subject, err := device.ParseSubject(ca.Subject, nil)
+	if err != nil {
+		return ca, err
+	}
+	pair, err := s.keys.NewPair(ctx, ca.Key, nil)
+	if err != nil {
+		return ca, err
+	}
+	defer pair.Wipe()
+	signer, err := pair.Signer(ctx)
+	if err != nil {
+		return ca, err
+	}
+	algorithm := ca.Key.Scheme().X509
+	if ca.Request, err = x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: subject, SignatureAlgorithm: algorithm}, signer); err != nil {
+		return ca, err
+	}
+	if lifetime != 0 {
+		template := &x509.Certificate{
+			Subject: subject, SignatureAlgorithm: algorithm, NotBefore: s.clock().Add(-caBackdate), NotAfter: s.clock().Add(lifetime),
+			IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+		}
+		der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
+		if err != nil {
+			return ca, err
+		}
+		ca.Chain = [][]byte{der}
+	}
+	return ca, s.db.Update(ctx, func(tx *kv.Tx) error {
+		others, err := List(tx, ca.Namespace)
+		for _, other := range others {
+			if other.Name == ca.Name {
+				return fmt.Errorf("%w: %s/%s", ErrExists, ca.Namespace, ca.Name)
+			}
+		}
+		if len(others) >= maxCAs {
+			return ErrTooMany
+		}
+		if err == nil {
+			_, err = pair.Store(tx, ca.Namespace, ca.Name)
+		}
+		if err != nil {
+			return err
+		}
+		return kvjson.Put(tx, caKey(ca.Namespace, ca.Name), ca)
+	})
+}
+
+// Install stores the certificate that another CA has issued for a CA's key. text has it and its issuers in PEM.
+func (s *Store) Install(ctx context.Context, namespace, name identity.Name, text string) (ca CA, err error) {
+	err = s.db.Update(ctx, func(tx *kv.Tx) (err error) {
+		if ca, err = Get(tx, namespace, name); err != nil {
+			return err
+		}
+		request, err := x509.ParseCertificateRequest(ca.Request)
+		if err != nil {
+			return err
+		}
+		chain, err := device.ChainOf(request.RawSubjectPublicKeyInfo, text)
+		if err != nil {
+			return err
+		}
+		if reason := s.checkChain(ca, chain); reason != "" {
+			return fmt.Errorf("%w: %s", device.ErrInput, reason)
+		}
+		ca.Chain = device.DER(chain)
+		return kvjson.Put(tx, caKey(namespace, name), ca)
+	})
+	return ca, err
+}
+
+// checkChain returns why a CA cannot work with a chain, or "".
+func (s *Store) checkChain(ca CA, chain []*x509.Certificate) string {
+	const usage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
+	own, root := chain[0], chain[len(chain)-1]
+	old, _ := ca.Certificate() // nil if this is the first
+	switch {
+	case !own.IsCA || own.KeyUsage&usage != usage || len(own.SubjectKeyId) == 0:
+		return "the certificate needs basicConstraints=CA:true, keyUsage=keyCertSign,cRLSign and a subjectKeyIdentifier"
+	case root.CheckSignatureFrom(root) != nil || len(chain) > maxChain:
+		return fmt.Sprintf("give the chain up to its self-signed root, at most %d certificates", maxChain)
+	case old != nil && (!bytes.Equal(old.RawSubject, own.RawSubject) || !bytes.Equal(old.SubjectKeyId, own.SubjectKeyId)):
+		return fmt.Sprintf("the certificate must keep the subject %q and the key identifier %x, because the devices' certificates name them", old.Subject, old.SubjectKeyId)
+	}
+	for i, link := range chain {
+		if now := s.clock(); now.Before(link.NotBefore) || now.After(link.NotAfter) {
+			return fmt.Sprintf("%q is valid only from %s to %s", link.Subject, link.NotBefore.Format(time.RFC3339), link.NotAfter.Format(time.RFC3339))
+		} else if link.MaxPathLen >= 0 && link.MaxPathLen < i {
+			return fmt.Sprintf("the path length of %q allows no further CA", link.Subject)
+		}
+	}
+	return ""
+}
+
+// Delete destroys a CA that no profile names. checkUnused runs in the same transaction.
+func (s *Store) Delete(ctx context.Context, namespace, name identity.Name, checkUnused func(*kv.Tx) error) error {
+	return s.db.Update(ctx, func(tx *kv.Tx) error {
+		if _, err := Get(tx, namespace, name); err != nil {
+			return err
+		}
+		profiles, err := ListProfiles(tx, namespace)
+		for _, profile := range profiles {
+			if profile.CA == name {
+				return fmt.Errorf("%w: the profile %s names the CA", ErrInUse, profile.Name)
+			}
+		}
+		if err == nil {
+			err = checkUnused(tx)
+		}
+		if err != nil {
+			return err
+		}
+		tx.Delete(caKey(namespace, name))
+		return s.keys.DeleteTx(tx, namespace, name)
+	})
+}
+
+// Get returns a CA, or [ErrNoCA].
+func Get(tx *kv.Tx, namespace, name identity.Name) (ca CA, err error) {
+	found, err := kvjson.Find(tx, caKey(namespace, name), &ca)
+	if err == nil && !found {
+		err = fmt.Errorf("%w: %s/%s", ErrNoCA, namespace, name)
+	}
+	return ca, err
+}
+
+// List returns the CAs of a namespace, or of all if it is zero.
+func List(tx *kv.Tx, namespace identity.Name) ([]CA, error) {
+	return kvjson.List[CA](tx, below(caPrefix, namespace))
+}
+
+func below(prefix string, namespace identity.Name) kv.Key {
+	if namespace.IsZero() {
+		return kv.K(prefix)
+	}
+	return kv.K(prefix, namespace.String())
+}
+
+// Get is like the function [Get], in a transaction of its own.
+func (s *Store) Get(ctx context.Context, namespace, name identity.Name) (CA, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) (CA, error) { return Get(tx, namespace, name) })
+}
+
+// signerOf returns a CA's certificate and key.
+func (s *Store) signerOf(ctx context.Context, ca CA) (*x509.Certificate, crypto.Signer, error) {
+	own, err := ca.Certificate()
+	if err != nil {
+		return nil, nil, err
+	}
+	key, err := s.keys.Get(ctx, ca.Namespace, ca.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	signer, err := s.keys.Signer(ctx, key, nil)
+	return own, signer, err
+}
+
+// Issue issues a certificate for a public key by a profile.
+func (s *Store) Issue(ctx context.Context, profile Profile, to Holder, public crypto.PublicKey) (pki.Certificate, error) {
+	template, err := profile.template(to, s.trustDomain)
+	if err != nil {
+		return pki.Certificate{}, err
+	}
+	ca, err := s.Get(ctx, profile.Namespace, profile.CA)
+	if err != nil {
+		return pki.Certificate{}, err
+	}
+	own, signer, err := s.signerOf(ctx, ca)
+	if err != nil {
+		return pki.Certificate{}, err
+	}
+	now := s.clock()
+	if now.After(own.NotAfter) {
+		return pki.Certificate{}, fmt.Errorf("%w: that of %s/%s has expired", ErrNotValid, ca.Namespace, ca.Name)
+	}
+	template.SignatureAlgorithm, template.NotBefore = ca.Key.Scheme().X509, now.Add(-pki.Backdate)
+	template.NotAfter = now.Add(min(profile.Lifetime, own.NotAfter.Sub(now)))
+	der, err := x509.CreateCertificate(rand.Reader, template, own, public, signer)
+	if err != nil {
+		return pki.Certificate{}, fmt.Errorf("issue a certificate: %w", err)
+	}
+	return pki.ParseIssued(append([][]byte{der}, ca.Chain[:len(ca.Chain)-1]...)) // verifiers have the root
+}
+
+// warnBefore is how long before the expiry of a CA's certificate operators are warned.
+const warnBefore = 90 * day
+
+// Warnings returns what needs an operator's attention. It names no CA, because callers of all namespaces read it.
+func (s *Store) Warnings(ctx context.Context) []string {
+	all, _ := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]CA, error) { return List(tx, identity.Name{}) }) // a sealed node has its own warning
+	for _, ca := range all {
+		if own, err := ca.Certificate(); err == nil && own.NotAfter.Sub(s.clock()).Abs() < warnBefore {
+			return []string{"the certificate of a device CA expires or has expired within 90 days: see warder device ca list, and move its profiles to a new CA"}
+		}
+	}
+	return nil
+}

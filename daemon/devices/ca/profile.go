@@ -1,0 +1,176 @@
+package ca
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/pki"
+	"warder/daemon/devices/device"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	profilePrefix = "device-profile"
+	maxProfiles   = 64 // in a namespace
+)
+
+// Profile says who may enrol, and what a device's certificate contains. See warder.v1.DeviceProfile for its fields.
+type Profile struct {
+	Namespace        identity.Name   `json:"namespace"`
+	Name             identity.Name   `json:"name"`
+	CA               identity.Name   `json:"ca"`
+	Subject          string          `json:"subject"`
+	DNSNames         []string        `json:"dns_names,omitempty"`
+	Server           bool            `json:"server,omitempty"`
+	Lifetime         time.Duration   `json:"lifetime"`
+	RenewAfterExpiry time.Duration   `json:"renew_after_expiry,omitempty"`
+	Groups           []identity.Name `json:"groups,omitempty"`
+	Manufacturers    [][]byte        `json:"manufacturers,omitempty"` // certificates in DER
+	ListedOnly       bool            `json:"listed_only,omitempty"`
+	TPMMakers        [][]byte        `json:"tpm_makers,omitempty"` // certificates in DER
+	CRLURL           string          `json:"crl_url,omitempty"`
+	// ChallengeKey derives the secrets that TPMs must decrypt. It never leaves the cluster.
+	ChallengeKey string `json:"challenge_key"`
+}
+
+// Holder is what a profile can write into a device's certificate.
+type Holder struct {
+	Principal identity.Principal
+	ID, Model string
+}
+
+var placeholder = regexp.MustCompile(`\{[^{}]*\}`)
+
+// template returns a device's certificate without its dates.
+func (p Profile) template(to Holder, trustDomain string) (template *x509.Certificate, err error) {
+	values := map[string]string{"{name}": to.Principal.Name.String(), "{namespace}": p.Namespace.String(), "{id}": to.ID, "{model}": to.Model}
+	for _, used := range placeholder.FindAllString(p.Subject, -1) {
+		if value, known := values[used]; !known {
+			return nil, fmt.Errorf("%w: the subject has %.20q, but can only have {name}, {namespace}, {id} and {model}", device.ErrInput, used)
+		} else if value == "" {
+			return nil, fmt.Errorf("%w: the profile's subject has %s, but the inventory has none for %s: add it with warder device import", device.ErrInput, used, to.Principal)
+		}
+	}
+	expand := func(text string) string {
+		return placeholder.ReplaceAllStringFunc(text, func(used string) string { return values[used] })
+	}
+	template = &x509.Certificate{
+		URIs: []*url.URL{to.Principal.SPIFFE(trustDomain)}, BasicConstraintsValid: true,
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}
+	if template.Subject, err = device.ParseSubject(p.Subject, expand); err != nil {
+		return nil, err
+	}
+	for _, pattern := range p.DNSNames {
+		name := strings.NewReplacer("{name}", values["{name}"], "{namespace}", values["{namespace}"]).Replace(pattern)
+		if !pki.IsHostName(name) {
+			return nil, fmt.Errorf("%w: %q is not a DNS name in lower case; it can contain {name} and {namespace}", device.ErrInput, pattern)
+		}
+		template.DNSNames = append(template.DNSNames, name)
+	}
+	if p.Server {
+		template.ExtKeyUsage = append(template.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
+	}
+	if p.CRLURL != "" {
+		template.CRLDistributionPoints = []string{p.CRLURL}
+	}
+	return template, nil
+}
+
+// CheckHolder returns an error if the profile cannot describe a device.
+func (p Profile) CheckHolder(to Holder) error {
+	_, err := p.template(to, "")
+	return err
+}
+
+func (p Profile) check() error {
+	address, err := url.Parse(p.CRLURL)
+	switch {
+	case p.ListedOnly && len(p.Manufacturers) == 0:
+		return fmt.Errorf("%w: the list of devices applies only to manufacturers' certificates, so name a manufacturer", device.ErrInput)
+	case len(p.Manufacturers) > 0 && len(p.TPMMakers) > 0:
+		return fmt.Errorf("%w: a profile that demands a TPM cannot accept manufacturers' certificates, because EST carries no attestation", device.ErrInput)
+	case p.CRLURL != "" && (err != nil || !strings.HasPrefix(address.Scheme, "http") || address.Host == "" || address.String() != p.CRLURL):
+		return fmt.Errorf("%w: the address of the revocation list must be an HTTP URL in ASCII", device.ErrInput)
+	}
+	return p.CheckHolder(Holder{identity.Principal{Kind: identity.Device, Namespace: p.Namespace, Name: identity.MustName("x")}, "x", "x"})
+}
+
+// Pool returns stored certificates as a pool.
+func Pool(certificates [][]byte) *x509.CertPool {
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(pki.EncodePEM(certificates...))
+	return pool
+}
+
+func profileKey(namespace, name identity.Name) kv.Key {
+	return kv.K(profilePrefix, namespace.String(), name.String())
+}
+
+// PutProfile creates or replaces a profile.
+func (s *Store) PutProfile(ctx context.Context, p Profile) error {
+	if err := p.check(); err != nil {
+		return err
+	}
+	return s.db.Update(ctx, func(tx *kv.Tx) error {
+		if _, err := Get(tx, p.Namespace, p.CA); err != nil {
+			return err
+		}
+		others, err := ListProfiles(tx, p.Namespace)
+		if err != nil {
+			return err
+		}
+		count := len(others)
+		p.ChallengeKey = rand.Text()
+		for _, old := range others {
+			if old.Name == p.Name {
+				p.ChallengeKey, count = old.ChallengeKey, count-1
+			}
+		}
+		if count >= maxProfiles {
+			return ErrTooMany
+		}
+		return kvjson.Put(tx, profileKey(p.Namespace, p.Name), p)
+	})
+}
+
+// DeleteProfile deletes a profile. checkUnused runs in the same transaction.
+func (s *Store) DeleteProfile(ctx context.Context, namespace, name identity.Name, checkUnused func(*kv.Tx) error) error {
+	return s.db.Update(ctx, func(tx *kv.Tx) error {
+		if _, err := GetProfile(tx, namespace, name); err != nil {
+			return err
+		}
+		tx.Delete(profileKey(namespace, name))
+		return checkUnused(tx)
+	})
+}
+
+// GetProfile returns a profile, or [ErrNoProfile].
+func GetProfile(tx *kv.Tx, namespace, name identity.Name) (p Profile, err error) {
+	found, err := kvjson.Find(tx, profileKey(namespace, name), &p)
+	if err == nil && !found {
+		err = fmt.Errorf("%w: %s/%s", ErrNoProfile, namespace, name)
+	}
+	return p, err
+}
+
+// ListProfiles returns the profiles of a namespace, or of all if it is zero.
+func ListProfiles(tx *kv.Tx, namespace identity.Name) ([]Profile, error) {
+	return kvjson.List[Profile](tx, below(profilePrefix, namespace))
+}
+
+// FindRevocations reports the profiles that were changed or deleted between two states. The earlier one may admit more devices.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return earlier.EachChanged(kv.K(profilePrefix), later, func(item kv.Item, _ []byte) error {
+		report("device profile "+strings.Join(item.Key.Parts()[1:], "/"), "was changed or deleted")
+		return nil
+	})
+}

@@ -1,0 +1,68 @@
+package device
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/problem"
+	"warder/keystore"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+var errCertified = problem.Public(problem.AlreadyExists, "the key has a certificate, and verifiers that trust it would refuse another",
+	problem.Hint("print it with warder key show KEY --pem, or give --replace"))
+
+func certificateKey(key Key, version uint32) kv.Key {
+	return kv.K("key-certificate", key.Namespace.String(), key.Name.String(), fmt.Sprint(version))
+}
+
+// Certificate returns the code-signing certificate of a key's version with its issuers, in PEM. It is empty if there is none.
+func (k *Keys) Certificate(ctx context.Context, key Key, version uint32) (string, error) {
+	chain, _, err := kvread.Find[string](ctx, k.db, certificateKey(key, version))
+	return chain, err
+}
+
+// SelfSign returns a certificate for the active version, or a request for one, in PEM. template gives its subject, dates and extended usage.
+func (k *Keys) SelfSign(ctx context.Context, key Key, template *x509.Certificate, isRequest bool, record *Signed) (string, error) {
+	signer, err := k.Signer(ctx, key, record)
+	if err != nil {
+		return "", err
+	}
+	template.SignatureAlgorithm, template.KeyUsage, template.BasicConstraintsValid = key.Spec.Scheme().X509, x509.KeyUsageDigitalSignature, true
+	if isRequest {
+		der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: template.Subject, SignatureAlgorithm: template.SignatureAlgorithm}, signer)
+		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), err
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
+	return string(pki.EncodePEM(der)), err
+}
+
+// StoreCertificate stores the active version's certificate with its issuers, and returns them in that order.
+func (k *Keys) StoreCertificate(ctx context.Context, key Key, text string, replace bool) (string, error) {
+	version, ok := key.Active()
+	if !ok {
+		return "", keystore.ErrNoActiveVersion
+	}
+	chain, err := ChainOf(version.Public, text)
+	if err != nil {
+		return "", err
+	}
+	text = string(pki.EncodePEM(DER(chain)...))
+	return text, k.db.Update(ctx, func(tx *kv.Tx) error {
+		if err := RequireFeature(tx); err != nil {
+			return err
+		}
+		var old string
+		if found, err := kvjson.Find(tx, certificateKey(key, version.Number), &old); err != nil || found && old != text && !replace {
+			return cmp.Or(err, errCertified)
+		}
+		return kvjson.Put(tx, certificateKey(key, version.Number), text)
+	})
+}

@@ -1,0 +1,162 @@
+package device
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/hsm"
+	"warder/internal/signing"
+	"warder/internal/version"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// The kinds of keys in the keystore. Callers can sign only with those of the first.
+const (
+	keyKind        = "device-key"
+	KindCA         = "device-ca-key"
+	KindDelegation = "delegation-key"
+)
+
+// Custody says where a private key can be used: only inside an HSM, or also in the memory of this process.
+type Custody string
+
+// The custody levels.
+const (
+	CustodyHSM    Custody = "hsm"
+	CustodySealed Custody = "sealed"
+)
+
+// Purpose says what a key is for. Each purpose needs its own key (NIST SP 800-57 part 1, section 5.2).
+type Purpose string
+
+// The purposes of keys.
+const (
+	PurposeTelemetry Purpose = "telemetry"
+	PurposeFirmware  Purpose = "firmware"
+	PurposeOrder     Purpose = "order"
+)
+
+// Errors of this package. It also returns errors of the packages keystore and hsm.
+var (
+	ErrAlgorithm          = problem.Public(problem.InvalidArgument, "invalid key algorithm")
+	ErrInput              = problem.Public(problem.InvalidArgument, "invalid input")
+	ErrCustodyUnsupported = problem.Public(problem.CustodyUnsupported, "the HSM does not support keys of this type")
+	ErrOwner              = problem.Public(problem.NamespaceForeign, "a key and its owner must be in the same namespace",
+		problem.Hint("create the key in its owner's namespace"))
+	ErrNotOwner = problem.Public(problem.PermissionDenied, "the key belongs to another identity",
+		problem.Hint("sign as the key's owner; for several signers, create a key with --shared"))
+	ErrOldCluster = problem.Public(problem.IllegalState, "the cluster does not use the feature "+version.Devices+" yet",
+		problem.Hint("warder upgrade check says what it waits for"))
+)
+
+// RequireFeature returns [ErrOldCluster] unless all nodes know the records of [version.Devices].
+func RequireFeature(tx *kv.Tx) error {
+	isEnabled, err := upgrade.Enabled(tx, version.Devices)
+	if err == nil && !isEnabled {
+		return ErrOldCluster
+	}
+	return err
+}
+
+// Spec describes a key. It never changes.
+type Spec struct {
+	Algorithm hsm.SigningAlgorithm `json:"algorithm"`
+	Custody   Custody              `json:"custody"`
+	Purpose   Purpose              `json:"purpose"`
+	Owner     identity.Principal   `json:"owner"`
+	// These fields are false for a key from before the feature [version.Devices].
+	OwnerEnforced bool `json:"owner_enforced,omitempty"` // see CheckSigner
+	Published     bool `json:"published,omitempty"`      // anyone may read the public keys
+	FullHistory   bool `json:"full_history,omitempty"`   // each signature of a firmware key has its record
+}
+
+// CheckSigner returns [ErrNotOwner] unless the principal may sign. An enforced owner is the only signer of telemetry, and the only device
+// that signs anything. People and build jobs share firmware keys, as the policies permit.
+func (s Spec) CheckSigner(signer identity.Principal) error {
+	if s.OwnerEnforced && signer != s.Owner && (s.Purpose == PurposeTelemetry || signer.Kind == identity.Device) {
+		return fmt.Errorf("%w: %s", ErrNotOwner, s.Owner)
+	}
+	return nil
+}
+
+// Scheme returns the details of the key's algorithm.
+func (s Spec) Scheme() signing.Algorithm {
+	algorithm, _ := signing.ByName(s.Algorithm) // no key with an unknown algorithm is stored
+	return algorithm
+}
+
+// Key is a signing key without its private part.
+type Key struct {
+	Namespace, Name identity.Name
+	Spec            Spec
+	Versions        []KeyVersion
+	Revision        uint64
+}
+
+// KeyVersion is one version of a key. Public is its public key as DER SubjectPublicKeyInfo (RFC 5280, section 4.1.2.7).
+type KeyVersion struct {
+	Number   uint32
+	State    keystore.State
+	Public   []byte
+	Created  time.Time
+	Retired  time.Time
+	Imported bool
+}
+
+// Active returns the key version that is used for new signatures. ok is false if there is none.
+func (k Key) Active() (version KeyVersion, ok bool) {
+	for _, version := range k.Versions {
+		if version.State == keystore.Active {
+			return version, true
+		}
+	}
+	return KeyVersion{}, false
+}
+
+// versionInfo is the public data of a key version, stored as JSON.
+type versionInfo struct {
+	Public   []byte `json:"public"`
+	Imported bool   `json:"imported,omitempty"`
+}
+
+// Digest returns what records say about an input to sign, in hexadecimal: the digest itself, or the SHA-256 of any other input.
+func (k Key) Digest(input []byte) string {
+	if hash := k.Spec.Scheme().Hash; hash != 0 && len(input) == hash.Size() {
+		return hex.EncodeToString(input)
+	}
+	sum := sha256.Sum256(input)
+	return hex.EncodeToString(sum[:])
+}
+
+// fromEntry decodes a key's stored entry.
+func fromEntry(entry keystore.Entry) (Key, error) {
+	namespace, err := identity.ParseName(entry.Ref.Namespace)
+	if err != nil {
+		return Key{}, fmt.Errorf("a stored key has an invalid namespace: %w", err)
+	}
+	name, err := identity.ParseName(entry.Ref.Name)
+	if err != nil {
+		return Key{}, fmt.Errorf("a stored key has an invalid name: %w", err)
+	}
+	key := Key{Namespace: namespace, Name: name, Revision: entry.Revision}
+	if err := json.Unmarshal(entry.Info, &key.Spec); err != nil {
+		return Key{}, fmt.Errorf("decode key %s/%s: %w", namespace, name, err)
+	}
+	for _, stored := range entry.Versions {
+		var info versionInfo
+		if err := json.Unmarshal(stored.Info, &info); err != nil {
+			return Key{}, fmt.Errorf("decode version %d of key %s/%s: %w", stored.Number, namespace, name, err)
+		}
+		key.Versions = append(key.Versions, KeyVersion{
+			Number: stored.Number, State: stored.State, Public: info.Public, Created: stored.Created, Retired: stored.Retired, Imported: info.Imported,
+		})
+	}
+	return key, nil
+}

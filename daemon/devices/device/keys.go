@@ -1,0 +1,175 @@
+package device
+
+import (
+	"context"
+	"crypto"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/hsm"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// HSMProvider gives access to this node's HSM, and to the key in it that encrypts all private keys of custody "hsm".
+type HSMProvider interface {
+	Token() (hsm.Token, error)
+	CustodyID(ctx context.Context) (hsm.KEKID, error)
+}
+
+// Keys creates, rotates and destroys signing keys, and signs with them.
+type Keys struct {
+	kind     string
+	db       *kv.DB
+	hardware HSMProvider
+	clock    func() time.Time
+	cache    *signerCache
+}
+
+// NewKeys returns the keys that are stored in db.
+func NewKeys(db *kv.DB, hardware HSMProvider, clock func() time.Time) *Keys {
+	return &Keys{kind: keyKind, db: db, hardware: hardware, clock: clock, cache: &signerCache{signers: map[signerCacheKey]crypto.Signer{}}}
+}
+
+// OfKind returns the cluster's own keys of a kind, such as [KindCA]. Their private keys are not cached.
+func (k *Keys) OfKind(kind string) *Keys {
+	return &Keys{kind: kind, db: k.db, hardware: k.hardware, clock: k.clock, cache: &signerCache{}}
+}
+
+func (k *Keys) ref(namespace, name identity.Name) keystore.Ref {
+	return keystore.Ref{Kind: k.kind, Namespace: namespace.String(), Name: name.String()}
+}
+
+// Run removes the private keys from memory when a key changes anywhere in the cluster, and when ctx ends.
+func (k *Keys) Run(ctx context.Context) error {
+	watcher := k.db.Watch(keystore.Prefix(keyKind))
+	defer watcher.Close()
+	defer k.cache.clear()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-watcher.C():
+			k.cache.clear()
+		}
+	}
+}
+
+// ClearCache removes the private keys from memory. The node calls it when it is sealed.
+func (k *Keys) ClearCache() { k.cache.clear() }
+
+// Create creates a key, whose first version is active.
+func (k *Keys) Create(ctx context.Context, namespace, name identity.Name, spec Spec) (Key, error) {
+	return k.Import(ctx, namespace, name, spec, nil)
+}
+
+// Import is like Create, with an existing private key in PKCS #8. If that is nil, it generates one.
+func (k *Keys) Import(ctx context.Context, namespace, name identity.Name, spec Spec, pkcs8 []byte) (Key, error) {
+	if spec.Owner.Namespace != namespace && k.kind == keyKind {
+		return Key{}, ErrOwner
+	}
+	pair, err := k.NewPair(ctx, spec, pkcs8)
+	if err != nil {
+		return Key{}, err
+	}
+	defer pair.Wipe()
+	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) { return pair.Store(tx, namespace, name) })
+}
+
+// Rotate adds a new version, makes it active and retires the previous one, which signs no new requests. The private key of the
+// retired version is kept until Destroy, because requests that had already started may still need it.
+func (k *Keys) Rotate(ctx context.Context, namespace, name identity.Name) (Key, error) {
+	return k.RotateIf(ctx, namespace, name, func(*kv.Tx, Key) error { return nil })
+}
+
+// RotateIf is like [Keys.Rotate]. admit runs in the same transaction, and can still refuse.
+func (k *Keys) RotateIf(ctx context.Context, namespace, name identity.Name, admit func(*kv.Tx, Key) error) (Key, error) {
+	key, err := k.Get(ctx, namespace, name)
+	if err != nil {
+		return Key{}, err
+	}
+	pair, err := k.NewPair(ctx, key.Spec, nil)
+	if err != nil {
+		return Key{}, err
+	}
+	defer pair.Wipe()
+	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) {
+		entry, err := keystore.Get(tx, k.ref(namespace, name))
+		if err != nil {
+			return keystore.Entry{}, err
+		}
+		current, err := fromEntry(entry)
+		if err == nil {
+			err = admit(tx, current)
+		}
+		if err != nil {
+			return keystore.Entry{}, err
+		}
+		return keystore.AddVersion(tx, entry, pair.material, pair.versionInfo(), k.clock(), time.Time{})
+	})
+}
+
+// Destroy permanently destroys the private key of one version. The public key is kept.
+func (k *Keys) Destroy(ctx context.Context, namespace, name identity.Name, version uint32) (Key, error) {
+	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) {
+		return keystore.Destroy(tx, k.ref(namespace, name), version, k.clock())
+	})
+}
+
+// DeleteTx deletes a key with all its versions.
+func (k *Keys) DeleteTx(tx *kv.Tx, namespace, name identity.Name) error {
+	return keystore.Delete(tx, k.ref(namespace, name))
+}
+
+// Get returns a key without its private part, or keystore.ErrNotFound.
+func (k *Keys) Get(ctx context.Context, namespace, name identity.Name) (Key, error) {
+	return kvread.View(ctx, k.db, func(tx *kv.Tx) (Key, error) { return k.Read(tx, namespace, name) })
+}
+
+// Read is [Keys.Get] within a transaction.
+func (k *Keys) Read(tx *kv.Tx, namespace, name identity.Name) (Key, error) {
+	entry, err := keystore.Get(tx, k.ref(namespace, name))
+	if err != nil {
+		return Key{}, err
+	}
+	return fromEntry(entry)
+}
+
+// List returns a namespace's keys without their private parts.
+func (k *Keys) List(ctx context.Context, namespace identity.Name) ([]Key, error) {
+	return kvread.View(ctx, k.db, func(tx *kv.Tx) (keys []Key, _ error) {
+		for entry, err := range keystore.List(tx, k.kind, namespace.String()) {
+			if err != nil {
+				return nil, err
+			}
+			key, err := fromEntry(entry)
+			if err != nil {
+				return nil, err
+			}
+			keys = append(keys, key)
+		}
+		return keys, nil
+	})
+}
+
+// updateKey runs a transaction that changes a key, and returns the changed key.
+func (k *Keys) updateKey(ctx context.Context, change func(*kv.Tx) (keystore.Entry, error)) (Key, error) {
+	entry, err := keystore.UpdateEntry(ctx, k.db, change)
+	k.cache.clear() // Run also clears the cache, on every node, but possibly after this request was answered
+	if err != nil {
+		return Key{}, err
+	}
+	key, err := fromEntry(entry)
+	return key, kv.WrapPostCommitReadError(err)
+}
+
+// hsmAndWrappingKey returns this node's HSM and the id of the key that encrypts the private keys.
+func (k *Keys) hsmAndWrappingKey(ctx context.Context) (hsm.Token, hsm.KEKID, error) {
+	id, err := k.hardware.CustodyID(ctx)
+	if err != nil {
+		return nil, id, err
+	}
+	token, err := k.hardware.Token()
+	return token, id, err
+}

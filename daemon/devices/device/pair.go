@@ -1,0 +1,156 @@
+package device
+
+import (
+	"context"
+	"crypto"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"warder/daemon/core/identity"
+	"warder/hsm"
+	"warder/internal/signing"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// Pair is a key pair in its stored form.
+type Pair struct {
+	keys     *Keys
+	spec     Spec
+	public   []byte          // DER SubjectPublicKeyInfo
+	material keystore.Secret // PKCS #8 for custody "sealed", and HSM-encrypted for "hsm"
+	imported bool
+}
+
+// NewPair returns a pair with the private key in pkcs8, or generates one if that is empty. The caller must call [Pair.Wipe].
+func (k *Keys) NewPair(ctx context.Context, spec Spec, pkcs8 []byte) (Pair, error) {
+	pair := Pair{keys: k, spec: spec, imported: len(pkcs8) > 0}
+	algorithm, known := signing.ByName(spec.Algorithm)
+	var private crypto.Signer
+	var err error
+	switch {
+	case !known:
+		return pair, fmt.Errorf("%w: unknown algorithm %q", ErrAlgorithm, spec.Algorithm)
+	case spec.Custody != CustodyHSM && spec.Custody != CustodySealed:
+		return pair, fmt.Errorf("%w: unknown custody level %q; use hsm or sealed", ErrCustodyUnsupported, spec.Custody)
+	case pair.imported:
+		if private, err = algorithm.ParsePrivateKey(pkcs8); err != nil {
+			return pair, fmt.Errorf("%w: %w", ErrInput, err)
+		}
+	case spec.Custody == CustodySealed:
+		private, err = algorithm.Generate()
+	}
+	if err == nil && spec.Custody == CustodyHSM {
+		err = pair.wrap(ctx, pkcs8)
+	} else if err == nil {
+		err = pair.encode(private)
+	}
+	return pair, err
+}
+
+func (p *Pair) encode(private crypto.Signer) (err error) {
+	if p.public, err = x509.MarshalPKIXPublicKey(private.Public()); err != nil {
+		return fmt.Errorf("encode a public key: %w", err)
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(private)
+	p.material = keystore.NewSecret(der)
+	return err
+}
+
+// wrap lets the HSM generate or import the private key, and encrypt it.
+func (p *Pair) wrap(ctx context.Context, pkcs8 []byte) error {
+	token, id, err := p.keys.hsmAndWrappingKey(ctx)
+	if err != nil {
+		return err
+	}
+	var wrapped hsm.WrappedKey
+	switch importer, canImport := token.(hsm.KeyImporter); {
+	case !p.imported:
+		wrapped, err = token.GenerateWrapped(ctx, id, p.spec.Algorithm)
+	case canImport:
+		wrapped, err = importer.ImportWrapped(ctx, id, p.spec.Algorithm, pkcs8)
+	default:
+		err = hsm.ErrMechanism
+	}
+	if errors.Is(err, hsm.ErrMechanism) {
+		return fmt.Errorf("%w: %w; choose custody \"sealed\", or another algorithm", ErrCustodyUnsupported, err)
+	}
+	p.public, p.material = wrapped.Public, keystore.NewSecret(wrapped.Blob)
+	return err
+}
+
+// Wipe overwrites the private key in memory.
+func (p Pair) Wipe() { p.material.Wipe() }
+
+func (p Pair) versionInfo() []byte {
+	info, _ := json.Marshal(versionInfo{Public: p.public, Imported: p.imported}) // cannot fail for these types
+	return info
+}
+
+// Store stores the pair as the first version of a new key. While older nodes run, it stores only what they understand.
+func (p Pair) Store(tx *kv.Tx, namespace, name identity.Name) (keystore.Entry, error) {
+	spec, err := p.spec, RequireFeature(tx)
+	switch isOldKind := !p.imported && (spec.Algorithm == hsm.ECDSAP256SHA256 || spec.Algorithm == hsm.Ed25519) && p.keys.kind == keyKind; {
+	case err == nil:
+		spec.Published, spec.FullHistory = true, true
+	case errors.Is(err, ErrOldCluster) && isOldKind:
+		spec.OwnerEnforced = false
+	default:
+		return keystore.Entry{}, err
+	}
+	info, err := json.Marshal(spec)
+	if err != nil {
+		return keystore.Entry{}, fmt.Errorf("encode key %s/%s: %w", namespace, name, err)
+	}
+	return keystore.Create(tx, p.keys.ref(namespace, name), info, p.material, p.versionInfo(), p.keys.clock())
+}
+
+// Signer returns a signer that works until ctx ends or the pair is wiped.
+func (p Pair) Signer(ctx context.Context) (crypto.Signer, error) {
+	return newSigner(p.public, func(input []byte) ([]byte, error) { return p.sign(ctx, input) })
+}
+
+func (p Pair) sign(ctx context.Context, input []byte) ([]byte, error) {
+	if p.spec.Custody == CustodySealed {
+		private, err := p.parse()
+		if err != nil {
+			return nil, err
+		}
+		return private.Sign(rand.Reader, input, p.spec.Scheme().Options())
+	}
+	token, id, err := p.keys.hsmAndWrappingKey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return token.SignWrapped(ctx, id, hsm.WrappedKey{Algorithm: p.spec.Algorithm, Public: p.public, Blob: p.material.Reveal()}, input)
+}
+
+// parse returns the private key of custody "sealed".
+func (p Pair) parse() (crypto.Signer, error) {
+	private, err := p.spec.Scheme().ParsePrivateKey(p.material.Reveal())
+	if err != nil {
+		return nil, errors.New("the stored private key is corrupted")
+	}
+	return private, nil
+}
+
+// signer is a [crypto.Signer] that always uses its key's own algorithm.
+type signer struct {
+	public crypto.PublicKey
+	sign   func(input []byte) ([]byte, error)
+}
+
+func newSigner(spki []byte, sign func([]byte) ([]byte, error)) (crypto.Signer, error) {
+	public, err := x509.ParsePKIXPublicKey(spki)
+	return signer{public, sign}, err
+}
+
+func (s signer) Public() crypto.PublicKey { return s.public }
+
+func (s signer) Sign(_ io.Reader, input []byte, _ crypto.SignerOpts) ([]byte, error) {
+	return s.sign(input)
+}

@@ -1,0 +1,179 @@
+// Package est serves Enrollment over Secure Transport (RFC 7030 and RFC 8951) for the profiles of device CAs.
+//
+// A path names a profile in one of two ways. The second is for clients that know no labels.
+//
+//	/.well-known/est/NAMESPACE.PROFILE/OPERATION
+//	/est/NAMESPACE/PROFILE/.well-known/est/OPERATION
+//
+// Without a profile in the path, the token or the device's certificate decides. Other requests then use the cluster's only profile.
+package est
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/listener"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/devices/ca"
+	"warder/daemon/devices/fleet"
+	"warder/keystore/kv"
+)
+
+var (
+	errPath    = problem.Public(problem.NotFound, "no such EST path: below /.well-known/est/NAMESPACE.PROFILE/, GET cacerts or csrattrs, or POST simpleenroll or simplereenroll")
+	errProfile = problem.Public(problem.NotFound, "the path must name a profile, as in /.well-known/est/NAMESPACE.PROFILE/cacerts")
+)
+
+// Config configures a Server. Every field is required.
+type Config struct {
+	DB          *kv.DB
+	Access      *access.Pipeline
+	Fleet       *fleet.Store
+	TrustDomain string
+	// TokenEvidence returns an enrolment token as the pipeline verifies it.
+	TokenEvidence func(token string) access.Evidence
+	// AdmitPublic returns an error if the node does not answer a request that needs no authentication.
+	AdmitPublic func(*http.Request) error
+	// Explain returns the reason for an error, and a message that is safe to disclose.
+	Explain func(error) (warderv1.Reason, string)
+	// Observe is called once for every request, with its operation, the reason if it was refused, and its duration.
+	Observe func(operation, reason string, took time.Duration)
+	Logger  *slog.Logger
+}
+
+// Server serves EST. It is safe for concurrent use.
+type Server struct {
+	cfg          Config
+	enrol, renew access.Operation
+}
+
+// Paths returns the paths below which a Server answers.
+func Paths() []string { return []string{wellKnown, profileFirst} }
+
+// New returns a server. The pipeline must have its [Server.Authenticators].
+func New(cfg Config) *Server {
+	s := &Server{cfg: cfg}
+	operation := access.Operation{Callers: access.Admitted, Limit: ratelimit.Unauthenticated}
+	s.enrol, s.renew = operation, operation
+	s.enrol.Name, s.enrol.EvidenceInMessage, s.enrol.Resolve = "est/simpleenroll", s.enrolmentEvidence, s.enrolmentTarget
+	s.renew.Name, s.renew.EvidenceInMessage, s.renew.Resolve = "est/simplereenroll", renewalEvidence, s.renewalTarget
+	return s
+}
+
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	began, reason := time.Now(), "unspecified"
+	name, chain, err := s.answer(r)
+	if err == nil {
+		err = writeCertificates(w, r, chain)
+	}
+	if err != nil {
+		reason = s.cfg.Access.Reason(err)
+		WriteError(w, r, err, s.cfg.Explain, s.cfg.Logger)
+	}
+	s.cfg.Observe("est/"+name, reason, time.Since(began))
+}
+
+// answer returns the operation's name for the metrics, and the certificates of the response.
+func (s *Server) answer(r *http.Request) (name string, chain [][]byte, err error) {
+	asked := parseRequest(r)
+	switch r.Method + " " + asked.operation {
+	case "GET cacerts":
+		chain, err = s.caCertificates(r, asked)
+	case "GET csrattrs": // the profile decides about the certificate's content
+	case "POST simpleenroll":
+		chain, err = s.issue(r, asked, &s.enrol, func(grant *access.Grant) (pki.Certificate, error) {
+			return s.cfg.Fleet.Enrol(r.Context(), grant.Object().(fleet.Application))
+		})
+	case "POST simplereenroll":
+		chain, err = s.issue(r, asked, &s.renew, func(grant *access.Grant) (pki.Certificate, error) {
+			return s.cfg.Fleet.Renew(r.Context(), grant.Caller().Principal, grant.Caller().Certificate, asked.csr)
+		})
+	default:
+		return "unknown", nil, errPath
+	}
+	return asked.operation, chain, err
+}
+
+func (s *Server) caCertificates(r *http.Request, asked *request) ([][]byte, error) {
+	if err := s.cfg.AdmitPublic(r); err != nil {
+		return nil, err
+	}
+	return kvread.View(r.Context(), s.cfg.DB, func(tx *kv.Tx) ([][]byte, error) {
+		profile, err := asked.findProfile(tx)
+		if err != nil {
+			return nil, err
+		}
+		authority, err := ca.Get(tx, profile.Namespace, profile.CA)
+		if err == nil {
+			_, err = authority.Certificate()
+		}
+		return authority.Chain, err
+	})
+}
+
+// findProfile returns the profile that the path names, or else the cluster's only one.
+func (r *request) findProfile(tx *kv.Tx) (ca.Profile, error) {
+	if !r.profile.IsZero() {
+		return ca.GetProfile(tx, r.namespace, r.profile)
+	}
+	all, err := ca.ListProfiles(tx, identity.Name{})
+	if err != nil || len(all) != 1 {
+		return ca.Profile{}, errors.Join(err, errProfile)
+	}
+	return all[0], nil
+}
+
+// issue authorizes a request and runs it. Malformed requests go to the pipeline too, so that they are rate-limited and audited.
+func (s *Server) issue(r *http.Request, asked *request, operation *access.Operation, run func(*access.Grant) (pki.Certificate, error)) ([][]byte, error) {
+	var malformed error
+	asked.csr, malformed = readCSR(r.Body)
+	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // always valid for TCP
+	grant, err := s.cfg.Access.Authorize(r.Context(), operation, &access.Request{
+		ID: listener.RequestID(r.Context()), Remote: remote, Message: asked, Validate: func() error { return malformed },
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer grant.Release()
+	issued, err := run(grant)
+	return [][]byte{issued.DER}, err // the issuers are the answer to cacerts (RFC 7030, section 4.2.3)
+}
+
+func (s *Server) enrolmentEvidence(message any) access.Evidence {
+	if asked := message.(*request); asked.token != "" {
+		return s.cfg.TokenEvidence(asked.token)
+	}
+	return evidence{byManufacturer, message.(*request)}
+}
+
+func renewalEvidence(message any) access.Evidence { return evidence{byDeviceCA, message.(*request)} }
+
+func (s *Server) enrolmentTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	asked := message.(*request)
+	if !asked.namespace.IsZero() && asked.namespace != caller.Principal.Namespace {
+		return access.Target{}, fmt.Errorf("%w: the token is for the namespace %s", access.ErrForeign, caller.Principal.Namespace)
+	}
+	application, byCertificate := caller.Proof.(fleet.Application)
+	if !byCertificate {
+		application = fleet.Application{Device: caller.Principal, Token: asked.token, Profile: asked.profile, NeedsProfile: true}
+	}
+	application.CSR = asked.csr
+	return s.cfg.Fleet.EnrolmentTarget(ctx, application)
+}
+
+func (s *Server) renewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	resource := policy.Resource{Type: policy.Device, Namespace: caller.Principal.Namespace, Name: caller.Principal.Name}
+	return access.Target{Resource: resource, Renewal: true}, s.cfg.Fleet.CheckRenewal(ctx, caller.Principal, caller.Certificate, message.(*request).csr)
+}

@@ -1,0 +1,109 @@
+package firmware
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/devices/device"
+	"warder/keystore"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const grantPrefix = "firmware-grant"
+
+// Grant lets one caller sign some digests with one version of a key.
+type Grant struct {
+	device.Signed           // what the record of each signature says
+	Epoch         uint64    `json:"epoch"` // of the signer
+	Left          uint32    `json:"left"`  // signatures
+	Expires       time.Time `json:"expires"`
+}
+
+func grantKey(key device.Key, id string) kv.Key {
+	return kv.K(grantPrefix, key.Namespace.String(), key.Name.String(), "id-"+id)
+}
+
+// CreateGrant stores a grant for the key's active version, and returns its ID.
+func (s *Signer) CreateGrant(ctx context.Context, key device.Key, grant *Grant) (id string, err error) {
+	version, ok := key.Active()
+	if !ok {
+		return "", keystore.ErrNoActiveVersion
+	}
+	id, grant.Level, grant.Version = rand.Text(), device.LevelGrant, version.Number
+	return id, s.db.Update(ctx, func(tx *kv.Tx) error {
+		if err := device.RequireFeature(tx); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, grantKey(key, id), grant)
+	})
+}
+
+// Use is one signature under a grant.
+type Use struct {
+	Key    device.Key
+	ID     string
+	Signer identity.Creator
+	Digest []byte
+}
+
+func (s *Signer) readGrant(tx *kv.Tx, use Use) (grant Grant, err error) {
+	_, err = kvjson.Find(tx, grantKey(use.Key, use.ID), &grant)
+	switch active, _ := use.Key.Active(); {
+	case err != nil:
+		return grant, err
+	case use.Signer != identity.Creator{Principal: grant.Signer, Epoch: grant.Epoch} || !s.clock().Before(grant.Expires):
+		return grant, fmt.Errorf("%w: it is unknown or has expired", ErrGrant)
+	case grant.Left == 0:
+		return grant, fmt.Errorf("%w: its signatures are used up", ErrGrant)
+	case grant.Version != active.Number:
+		return grant, fmt.Errorf("%w: the key was rotated", ErrGrant)
+	}
+	return grant, nil
+}
+
+// FindGrant returns the grant that covers a use, and changes nothing.
+func (s *Signer) FindGrant(ctx context.Context, use Use) (Grant, error) {
+	if err := s.db.Barrier(ctx); err != nil { // another node may just have stored it
+		return Grant{}, err
+	}
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) (Grant, error) { return s.readGrant(tx, use) })
+}
+
+// Redeem implements [access.Approvals] for a request whose target's Object is a [Use]. The approval of a grant covers all its signatures.
+func (s *Signer) Redeem(ctx context.Context, request access.ApprovalRequest) (access.ApprovalNotes, error) {
+	grant, err := s.FindGrant(ctx, request.Target.Object.(Use))
+	if err == nil && grant.Approval == "" {
+		err = fmt.Errorf("%w: nobody has approved it, and the policies now demand that", ErrGrant)
+	}
+	return access.ApprovalNotes{Hash: grant.Approval}, err
+}
+
+// SignWithGrant signs a digest, and uses up one of the grant's signatures.
+func (s *Signer) SignWithGrant(ctx context.Context, use Use) (device.Signature, error) {
+	grant, err := s.FindGrant(ctx, use)
+	if err != nil {
+		return device.Signature{}, err
+	}
+	return s.keys.SignAndRecord(ctx, use.Key, use.Key.Spec.Algorithm, use.Digest, &grant.Signed, func(tx *kv.Tx) error {
+		current, err := s.readGrant(tx, use)
+		if err != nil {
+			return err
+		}
+		current.Left--
+		return kvjson.Put(tx, grantKey(use.Key, use.ID), current)
+	})
+}
+
+// DeleteExpired deletes the grants that have expired.
+func (s *Signer) DeleteExpired(ctx context.Context) error {
+	return s.db.DeleteIf(ctx, kv.K(grantPrefix), func(value []byte) bool {
+		grant, err := kvjson.Decode[Grant](value)
+		return err == nil && s.clock().After(grant.Expires)
+	})
+}

@@ -1,0 +1,127 @@
+// Package firmware signs for builds, at two levels of knowledge. At the level exact, the cluster reads the image that it signs, and can refuse a
+// rollback. At the level grant, it signs a limited number of digests for a build tool, and trusts the machine that runs the tool.
+package firmware
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"warder/daemon/core/problem"
+	"warder/daemon/devices/device"
+	"warder/internal/mcuboot"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const highestPrefix = "firmware-highest"
+
+// Errors of this package.
+var (
+	ErrImage    = problem.Public(problem.InvalidArgument, "the image cannot be signed")
+	ErrPurpose  = problem.Public(problem.InvalidArgument, "the key is not for firmware", problem.Hint("create one with: warder key create NAME --purpose firmware"))
+	ErrRollback = problem.Public(problem.IllegalState, "the image is a rollback",
+		problem.Hint("raise its version or security counter; if an earlier image was a mistake, run: warder firmware reset KEY"))
+	ErrGrant = problem.Public(problem.PermissionDenied, "the grant does not cover this signature", problem.Hint("run the command again, with larger --signatures or --ttl if needed"))
+)
+
+// Signer signs with firmware keys. It is safe for concurrent use.
+type Signer struct {
+	db    *kv.DB
+	keys  *device.Keys
+	clock func() time.Time
+}
+
+// New returns a signer.
+func New(db *kv.DB, keys *device.Keys, clock func() time.Time) *Signer {
+	return &Signer{db, keys, clock}
+}
+
+// highest is the version and the security counter of the latest image that a key has signed, with any of its versions.
+type highest struct {
+	Version         mcuboot.Version `json:"version"`
+	SecurityCounter uint32          `json:"security_counter"`
+}
+
+func highestKey(key device.Key) kv.Key {
+	return kv.K(highestPrefix, key.Namespace.String(), key.Name.String())
+}
+
+// Image is an image with the digest that its key signs.
+type Image struct {
+	mcuboot.Image
+	Key    device.Key
+	Digest []byte
+}
+
+// NewImage parses the signed part of an image.
+func NewImage(key device.Key, signed []byte) (image Image, err error) {
+	image.Key = key
+	if image.Image, err = mcuboot.Parse(signed); err == nil {
+		image.Digest, err = mcuboot.Digest(key.Spec.Scheme(), signed)
+	}
+	if err != nil {
+		return image, fmt.Errorf("%w: %w", ErrImage, err)
+	} else if len(image.Rest) > 0 {
+		return image, fmt.Errorf("%w: send only its header, code and protected TLVs", ErrImage)
+	}
+	return image, nil
+}
+
+func (i Image) checkOrder(tx *kv.Tx) error {
+	var last highest
+	if _, err := kvjson.Find(tx, highestKey(i.Key), &last); err != nil {
+		return err
+	}
+	if i.Version.Compare(last.Version) < 0 || i.SecurityCounter < last.SecurityCounter {
+		return fmt.Errorf("%w: it has version %s and security counter %d, but the key has signed version %s with counter %d",
+			ErrRollback, i.Version, i.SecurityCounter, last.Version, last.SecurityCounter)
+	}
+	return device.RequireFeature(tx)
+}
+
+// CheckImage refuses a rollback and changes nothing. So nobody is asked to approve one.
+func (s *Signer) CheckImage(ctx context.Context, image Image) error {
+	return s.db.View(ctx, image.checkOrder)
+}
+
+// SignImage signs an image unless it is a rollback, and completes and stores record.
+func (s *Signer) SignImage(ctx context.Context, image Image, record *device.Signed) (device.Signature, error) {
+	record.Level, record.ImageVersion, record.SecurityCounter = device.LevelExact, image.Version.String(), image.SecurityCounter
+	record.Digest = fmt.Sprintf("%x", image.Digest)
+	return s.keys.SignAndRecord(ctx, image.Key, image.Key.Spec.Algorithm, image.Digest, record, func(tx *kv.Tx) error {
+		if err := image.checkOrder(tx); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, highestKey(image.Key), highest{image.Version, image.SecurityCounter})
+	})
+}
+
+// Reset lets a key sign any version again, and records that in its history.
+func (s *Signer) Reset(ctx context.Context, key device.Key, record *device.Signed) error {
+	record.Level = device.LevelReset
+	return s.keys.Record(ctx, key, record, func(tx *kv.Tx) error {
+		tx.Delete(highestKey(key))
+		return nil
+	})
+}
+
+// FindRevocations reports the keys that have signed a higher version between two states, and the grants that were used.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	err := later.EachChanged(kv.K(highestPrefix), earlier, func(item kv.Item, _ []byte) error {
+		last, err := kvjson.Decode[highest](item.Value)
+		report("key "+strings.Join(item.Key.Parts()[1:], "/"), fmt.Sprintf("has signed version %s with security counter %d", last.Version, last.SecurityCounter))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return earlier.EachChanged(kv.K(grantPrefix), later, func(item kv.Item, _ []byte) error {
+		grant, err := kvjson.Decode[Grant](item.Value)
+		if time.Now().Before(grant.Expires) {
+			report("a signing grant of "+grant.Signer.String(), "was used")
+		}
+		return err
+	})
+}

@@ -1,0 +1,286 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/devices/attestation"
+	"warder/daemon/devices/ca"
+	"warder/daemon/devices/device"
+	"warder/keystore/kv"
+)
+
+// PlanInvitation completes the record of an enrolment token from the inventory and the profile. It refuses a device with a valid
+// certificate, unless reEnrol is set.
+func (s *Store) PlanInvitation(ctx context.Context, token *device.EnrolmentToken, reEnrol bool) error {
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return err
+	}
+	return s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		if err := device.RequireFeature(tx); err != nil {
+			if errors.Is(err, device.ErrOldCluster) && token.Profile.IsZero() && !reEnrol {
+				return nil
+			}
+			return err
+		}
+		r, err := read(tx, token.Device)
+		if err != nil {
+			return err
+		}
+		if r.isSuspended() {
+			return fmt.Errorf("%w: %s is suspended; resume it first", ErrNotAdmitted, r.Principal)
+		} else if r.state(s.cfg.Clock()) == Active && !reEnrol {
+			return fmt.Errorf("%s: %w", r.Principal, ErrEnrolled)
+		}
+		token.Profile, token.Registered, token.Generation = cmp.Or(token.Profile, r.Profile), r.registered, r.Generation
+		if len(token.Groups) == 0 {
+			token.Groups = r.known.Groups
+		}
+		if token.Profile.IsZero() {
+			return nil
+		}
+		profile, err := ca.GetProfile(tx, r.Principal.Namespace, token.Profile)
+		if err != nil {
+			return err
+		}
+		token.Groups = slices.Concat(token.Groups, profile.Groups)
+		return profile.CheckHolder(r.holder())
+	})
+}
+
+// HasProfiles reports whether a namespace is known to have a profile.
+func (s *Store) HasProfiles(ctx context.Context, namespace identity.Name) bool {
+	profiles, _ := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]ca.Profile, error) { return ca.ListProfiles(tx, namespace) })
+	return len(profiles) > 0
+}
+
+// Invite stores a planned enrolment token, and returns its text and expiry time. A new device with a profile joins the inventory.
+func (s *Store) Invite(ctx context.Context, creator identity.Creator, token device.EnrolmentToken, ttl time.Duration) (string, time.Time, error) {
+	return s.cfg.Tokens.Create(ctx, creator, token, ttl, func(tx *kv.Tx) error {
+		r, err := read(tx, token.Device)
+		if err != nil || r.listed || r.registered || token.Profile.IsZero() {
+			return err
+		}
+		r.Profile = token.Profile
+		return r.put(tx)
+	})
+}
+
+// Application is a request to enrol. The caller has authenticated Device, by Token or by [Store.Identify].
+type Application struct {
+	Device identity.Principal
+	Token  string
+	ID     string // from the manufacturer's certificate, if there is no token
+	// Profile is required without a token. Otherwise it may be zero, and then the token decides.
+	Profile      identity.Name
+	NeedsProfile bool // refuse a token without one
+	CSR          []byte
+	TPM          attestation.Keys
+	TPMSecret    []byte
+
+	// EnrolmentTarget sets these fields.
+	public  crypto.PublicKey
+	key     registry.KeyHash
+	planned plan
+}
+
+// plan is what an enrolment or renewal will do, as one transaction sees it.
+type plan struct {
+	record
+	profile  ca.Profile // zero for a certificate from the cluster's CA
+	groups   []identity.Name
+	isRepeat bool // the device gets its latest answer again
+}
+
+// EnrolmentTarget checks an application and changes nothing. The target's Object is the application for [Store.Enrol].
+func (s *Store) EnrolmentTarget(ctx context.Context, a Application) (target access.Target, err error) {
+	target.Resource = policy.Resource{Type: policy.Device, Namespace: a.Device.Namespace, Name: a.Device.Name}
+	if a.public, a.key, err = pki.VerifyCSR(a.CSR); err != nil {
+		return target, err
+	}
+	a.planned, err = kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (plan, error) {
+		if a.Token == "" {
+			return s.plan(tx, a, nil)
+		}
+		token, err := s.cfg.Tokens.Find(tx, a.Token) // in the same transaction, because a parallel request may use the token
+		if err != nil {
+			return plan{}, err
+		}
+		return s.plan(tx, a, &token)
+	})
+	target.Object = a
+	return target, err
+}
+
+// plan decides about an application. token is nil for a manufacturer's certificate.
+func (s *Store) plan(tx *kv.Tx, a Application, token *device.EnrolmentToken) (p plan, err error) {
+	if p.record, err = read(tx, a.Device); err != nil {
+		return p, err
+	}
+	if token == nil {
+		err = s.planByCertificate(tx, a, &p)
+	} else {
+		err = s.planByToken(tx, a, token, &p)
+	}
+	if err == nil && p.isSuspended() {
+		err = fmt.Errorf("%w: %s is suspended", ErrNotAdmitted, a.Device)
+	}
+	return p, err
+}
+
+func (s *Store) planByToken(tx *kv.Tx, a Application, token *device.EnrolmentToken, p *plan) (err error) {
+	p.groups, p.isRepeat = token.Groups, token.Answer != ""
+	switch {
+	case token.Device != a.Device, p.isRepeat && (p.Latest.Serial != token.Answer || p.Latest.Key != a.key):
+		return device.ErrEnrolmentRefused
+	case p.isRepeat:
+		return nil
+	case p.registered && !token.Registered:
+		return fmt.Errorf("%s: %w", a.Device, ErrEnrolled)
+	case token.Generation != p.Generation:
+		return fmt.Errorf("%w; the device has enrolled or was revoked since", device.ErrEnrolmentRefused)
+	case token.Profile.IsZero() && a.NeedsProfile:
+		return fmt.Errorf("%w: the token has no profile: create one with warder device token NAME --profile PROFILE", device.ErrInput)
+	case !a.Profile.IsZero() && a.Profile != token.Profile:
+		return fmt.Errorf("%w: the token is for the profile %s/%s", device.ErrInput, a.Device.Namespace, token.Profile)
+	case token.Profile.IsZero():
+		return nil
+	}
+	if p.profile, err = ca.GetProfile(tx, a.Device.Namespace, token.Profile); err != nil || len(p.profile.TPMMakers) == 0 {
+		return err
+	}
+	return s.verifier(p.profile, token).Verify(a.TPM, a.TPMSecret, a.public)
+}
+
+func (s *Store) verifier(profile ca.Profile, token *device.EnrolmentToken) attestation.Verifier {
+	return attestation.Verifier{Makers: ca.Pool(profile.TPMMakers), Seed: append([]byte(profile.ChallengeKey), token.Hash...), Now: s.cfg.Clock()}
+}
+
+// ChallengeTPM returns the arguments of TPM2_ActivateCredential for an enrolment. They are empty if its profile demands no TPM.
+func (s *Store) ChallengeTPM(ctx context.Context, text string, keys attestation.Keys) (credential, encryptedSecret []byte, err error) {
+	token, err := s.cfg.Tokens.Inspect(ctx, text)
+	if err != nil || token.Profile.IsZero() {
+		return nil, nil, err
+	}
+	profile, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (ca.Profile, error) { return ca.GetProfile(tx, token.Device.Namespace, token.Profile) })
+	if err != nil || len(profile.TPMMakers) == 0 {
+		return nil, nil, err
+	}
+	return s.verifier(profile, &token).Challenge(keys)
+}
+
+// Enrol issues the device's certificate. Then one transaction uses up the token and registers the device with its key. In this order, a
+// failure to issue the certificate does not use up the token. A device that enrols again loses its earlier certificates.
+func (s *Store) Enrol(ctx context.Context, a Application) (issued pki.Certificate, err error) {
+	switch p := a.planned; {
+	case p.isRepeat:
+		return pki.ParseIssued(p.Latest.Chain)
+	case p.profile.Name.IsZero():
+		issued, err = s.cfg.Authority.Issue(ctx, a.CSR, a.Device, pki.DefaultTTL)
+	default:
+		issued, err = s.cfg.CAs.Issue(ctx, p.profile, p.holder(), a.public)
+	}
+	if err != nil {
+		return issued, err
+	}
+	var chain [][]byte
+	commit := func(tx *kv.Tx, token *device.EnrolmentToken) error {
+		p, err := s.plan(tx, a, token)
+		if chain = p.Latest.Chain; err != nil || p.isRepeat {
+			return err
+		}
+		if p.holder() != a.planned.holder() || p.profile.CA != a.planned.profile.CA {
+			return ErrChanged
+		}
+		chain = issued.Chain
+		return s.register(tx, p, issued, token)
+	}
+	if a.Token != "" {
+		err = s.cfg.Tokens.Redeem(ctx, a.Token, commit)
+	} else {
+		err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return commit(tx, nil) })
+	}
+	if err != nil {
+		return pki.Certificate{}, err
+	}
+	_ = s.cfg.Identities.Reload(ctx) // so that this node knows the device at once; after an error, the registry reloads by itself
+	return pki.ParseIssued(chain)
+}
+
+// register stores the result of an enrolment.
+func (s *Store) register(tx *kv.Tx, p plan, issued pki.Certificate, token *device.EnrolmentToken) (err error) {
+	id, needsToken, key := p.ID, p.NeedsToken, registryKey(p.profile, issued)
+	if !p.registered {
+		_, err = s.cfg.Identities.CreateTx(tx, p.Principal, p.groups, key)
+	} else if err = s.revoke(tx, &p.record); err == nil {
+		err = s.cfg.Identities.ChangeTx(tx, p.Principal, func(i *registry.Identity) { i.Groups, i.Keys = p.groups, []registry.Key{key} })
+	}
+	if err != nil || errors.Is(device.RequireFeature(tx), device.ErrOldCluster) {
+		return err
+	}
+	if token != nil {
+		token.Answer = issued.Serial
+	} else if err := setID(tx, &p.Entry, id); err != nil {
+		return err
+	}
+	p.Profile, p.Revoked, p.NeedsToken, p.Generation = p.profile.Name, false, needsToken, p.Generation+1
+	if p.AttestedKey = (registry.KeyHash{}); len(p.profile.TPMMakers) > 0 {
+		p.AttestedKey = issued.Key
+	}
+	p.add(p.profile, issued, "")
+	return p.put(tx)
+}
+
+func registryKey(profile ca.Profile, issued pki.Certificate) registry.Key {
+	if profile.Name.IsZero() {
+		return issued.RegistryKey()
+	}
+	return registry.Key{Hash: issued.Key, Issued: issued.Issued, Ends: issued.NotAfter, DeviceCA: true}
+}
+
+// add makes a certificate the device's latest.
+func (e *Entry) add(profile ca.Profile, issued pki.Certificate, renews string) {
+	e.Latest = answer{Chain: issued.Chain, Serial: issued.Serial, Key: issued.Key, Time: issued.Issued, Renews: renews}
+	if !profile.Name.IsZero() {
+		hash := sha256.Sum256(issued.DER)
+		e.Certificates = append(e.Certificates, certificate{ca.Issued{CA: profile.CA, Serial: issued.Serial, NotAfter: issued.NotAfter}, hash[:]})
+	}
+}
+
+// planByCertificate admits a device that has never enrolled, or whose certificate has expired.
+func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error) {
+	if p.profile, err = ca.GetProfile(tx, a.Device.Namespace, a.Profile); err != nil {
+		return err
+	}
+	if name, err := nameForID(tx, a.Device.Namespace, a.ID); err != nil || name != a.Device.Name {
+		return cmp.Or(err, ErrChanged)
+	}
+	p.groups = slices.Concat(p.known.Groups, p.profile.Groups)
+	switch state := p.state(s.cfg.Clock()); {
+	case !p.listed && p.profile.ListedOnly, p.listed && p.Profile != a.Profile:
+		return fmt.Errorf("%w: the inventory does not list the ID %q with the profile %s", ErrNotAdmitted, a.ID, a.Profile)
+	case p.listed && !strings.EqualFold(p.ID, a.ID), state == Revoked:
+		return fmt.Errorf("%w: the device with the ID %q was revoked or replaced", ErrNotAdmitted, a.ID)
+	case p.NeedsToken:
+		return fmt.Errorf("%w: the device with the ID %q needs an enrolment token", ErrNotAdmitted, a.ID)
+	case state == Active:
+		if p.isRepeat = p.Latest.Key == a.key; !p.isRepeat {
+			return fmt.Errorf("%s: %w", a.Device, ErrEnrolled)
+		}
+	}
+	p.ID = cmp.Or(p.ID, a.ID)
+	return nil
+}

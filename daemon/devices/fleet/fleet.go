@@ -1,0 +1,315 @@
+// Package fleet enrols devices, renews their certificates, and keeps their inventory.
+//
+//	pending ─► active ─► expired       Any state can be suspended and resumed, or revoked.
+//	              ▲─────────┘          A new enrolment token makes an expired or revoked device active again.
+//
+// The registry decides whether a node serves a device. This package observes the registry, so that every way to revoke or disable a device
+// also reaches the revocation list of its CA.
+package fleet
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/problem"
+	"warder/daemon/devices/ca"
+	"warder/daemon/devices/device"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	entryPrefix = "device-entry"
+	idPrefix    = "device-id" // the name for a maker's ID; it stays when the device gets another ID
+)
+
+// Errors of this package.
+var (
+	ErrNotFound = problem.Public(problem.NotFound, "no such device", problem.Hint("list them with: warder device list"))
+	ErrEnrolled = problem.Public(problem.AlreadyExists, "the device has enrolled already",
+		problem.Hint("let it renew its certificate, or create a token with: warder device token NAME --re-enrol"))
+	ErrNotAdmitted = problem.Public(problem.PermissionDenied, "the device may not enrol or renew", problem.Hint("an operator can see its state with: warder device show NAME"))
+	ErrChanged     = problem.Public(problem.Conflict, "the device has changed during the request", problem.Hint("repeat the request"))
+)
+
+// Config configures a Store. Every field is required.
+type Config struct {
+	DB         *kv.DB
+	Identities *registry.Registry
+	Authority  *pki.Authority // issues the certificates of devices without a profile
+	CAs        *ca.Store
+	Tokens     *device.EnrolmentTokens
+	Clock      func() time.Time
+}
+
+// Store keeps the devices of all namespaces. It is safe for concurrent use.
+type Store struct {
+	cfg      Config
+	contacts sync.Map // a time.Time for each identity.Principal whose contact is not stored yet
+}
+
+// New returns the store of the devices in cfg.DB.
+func New(cfg Config) *Store { return &Store{cfg: cfg} }
+
+// Principal returns the principal of a device.
+func Principal(namespace, name identity.Name) identity.Principal {
+	return identity.Principal{Kind: identity.Device, Namespace: namespace, Name: name}
+}
+
+// Entry is a device in the inventory.
+type Entry struct {
+	Principal identity.Principal `json:"principal"`
+	ID        string             `json:"id,omitempty"`
+	Model     string             `json:"model,omitempty"`
+	Labels    []string           `json:"labels,omitempty"` // each as key=value, sorted
+	Profile   identity.Name      `json:"profile,omitzero"`
+	Suspended bool               `json:"suspended,omitempty"`
+	Revoked   bool               `json:"revoked,omitempty"`
+	// NeedsToken means that a manufacturer's certificate with the ID does not admit the device. Only a replacement by ID ends that.
+	NeedsToken bool `json:"needs_token,omitempty"`
+	// AttestedKey is the key of the latest enrolment, if a TPM has attested it.
+	AttestedKey registry.KeyHash `json:"attested_key,omitzero"`
+	// Generation grows with each enrolment and revocation, which end the device's other enrolment tokens.
+	Generation uint64 `json:"generation,omitempty"`
+	// Certificates are those from device CAs that are not revoked, the oldest first. Expired ones stay until the next renewal.
+	Certificates []certificate `json:"certificates,omitempty"`
+	Latest       answer        `json:"latest,omitzero"`
+}
+
+type certificate struct {
+	ca.Issued
+	Hash []byte `json:"hash"` // SHA-256 of its DER
+}
+
+// answer is the result of a device's latest enrolment or renewal, for a request that is repeated.
+type answer struct {
+	Chain  [][]byte         `json:"chain"`
+	Serial string           `json:"serial"`
+	Key    registry.KeyHash `json:"key"`
+	Time   time.Time        `json:"time"`
+	Renews string           `json:"renews,omitempty"` // the serial number of the certificate with which the device asked
+}
+
+func (e *Entry) holder() ca.Holder {
+	return ca.Holder{Principal: e.Principal, ID: e.ID, Model: e.Model}
+}
+
+// record is a device as one transaction sees it. A device that an earlier release enrolled has an identity but no entry.
+type record struct {
+	Entry
+	known              registry.Identity
+	listed, registered bool
+}
+
+func entryKey(p identity.Principal) kv.Key {
+	return kv.K(entryPrefix, p.Namespace.String(), p.Name.String())
+}
+
+func idKey(namespace identity.Name, id string) kv.Key {
+	sum := sha256.Sum256([]byte(strings.ToLower(id))) // MAC addresses come in both cases
+	return kv.K(idPrefix, namespace.String(), fmt.Sprintf("%x", sum))
+}
+
+func read(tx *kv.Tx, p identity.Principal) (r record, err error) {
+	r.Principal = p
+	if r.listed, err = kvjson.Find(tx, entryKey(p), &r.Entry); err != nil {
+		return r, err
+	}
+	if r.known, err = registry.GetTx(tx, p); errors.Is(err, registry.ErrNotFound) {
+		return r, nil
+	}
+	r.registered = err == nil
+	return r, err
+}
+
+func (e *Entry) put(tx *kv.Tx) error {
+	if err := device.RequireFeature(tx); err != nil {
+		return err
+	}
+	return kvjson.Put(tx, entryKey(e.Principal), e)
+}
+
+// State is what a device can do now.
+type State string
+
+// The states of a device.
+const (
+	Pending   State = "pending"
+	Active    State = "active"
+	Expired   State = "expired"
+	Suspended State = "suspended"
+	Revoked   State = "revoked"
+)
+
+func (r *record) state(now time.Time) State {
+	newest, hasKey := r.known.NewestKey()
+	switch {
+	case r.isSuspended():
+		return Suspended
+	case r.Revoked && !hasKey:
+		return Revoked
+	case !hasKey:
+		return Pending
+	case now.After(newest.Ends):
+		return Expired
+	}
+	return Active
+}
+
+func (r *record) isSuspended() bool {
+	return r.known.State == registry.Disabled || r.Suspended && !r.registered
+}
+
+// SetState changes a device's state. [Active] resumes it. [Pending] revokes it, and lets the hardware with the ID enrol in its place.
+func (s *Store) SetState(ctx context.Context, p identity.Principal, state State, id string) error {
+	if (state == Pending) != (id != "") || state == Expired {
+		return fmt.Errorf("%w: a device can be resumed, suspended, revoked, or replaced by one with a given ID", device.ErrInput)
+	}
+	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		r, err := readExisting(tx, p)
+		switch {
+		case err != nil:
+			return err
+		case state == Active && r.state(s.cfg.Clock()) == Revoked:
+			return fmt.Errorf("%w: %s is revoked, and needs a new enrolment token", device.ErrInput, p)
+		case state == Active || state == Suspended:
+			return s.suspend(tx, r, state == Suspended)
+		}
+		if err := s.revoke(tx, &r); err != nil || state == Revoked {
+			return err
+		}
+		if err := setID(tx, &r.Entry, id); err != nil {
+			return err
+		}
+		r.Revoked, r.NeedsToken = false, false
+		return r.put(tx)
+	})
+	if err != nil {
+		return err
+	}
+	return kv.WrapPostCommitReadError(s.cfg.Identities.Reload(ctx))
+}
+
+func readExisting(tx *kv.Tx, p identity.Principal) (record, error) {
+	r, err := read(tx, p)
+	if err == nil && !r.listed && !r.registered {
+		err = fmt.Errorf("%w: %s/%s", ErrNotFound, p.Namespace, p.Name)
+	}
+	return r, err
+}
+
+func (s *Store) suspend(tx *kv.Tx, r record, suspended bool) error {
+	if !r.registered {
+		r.Suspended = suspended
+		return r.put(tx)
+	}
+	state := registry.Enabled
+	if suspended {
+		state = registry.Disabled
+	}
+	return s.cfg.Identities.ChangeTx(tx, r.Principal, func(i *registry.Identity) { i.SetState(state) })
+}
+
+// revoke revokes a device's certificates and tokens, and updates r. That ends a suspension, so that a replacement can enrol.
+func (s *Store) revoke(tx *kv.Tx, r *record) (err error) {
+	if !r.registered {
+		r.Revoked, r.NeedsToken, r.Suspended, r.Generation = true, true, false, r.Generation+1
+		return r.put(tx)
+	}
+	if err = s.cfg.Identities.ChangeTx(tx, r.Principal, (*registry.Identity).Revoke); err == nil && r.isSuspended() {
+		err = s.suspend(tx, *r, false)
+	}
+	if err == nil {
+		*r, err = read(tx, r.Principal)
+	}
+	return err
+}
+
+// FollowIdentity is a [registry.Observer] that updates a device's entry and the revocation lists.
+func (s *Store) FollowIdentity(tx *kv.Tx, before, after registry.Identity) error {
+	if after.Principal.Kind != identity.Device || errors.Is(device.RequireFeature(tx), device.ErrOldCluster) {
+		return nil
+	}
+	r, err := read(tx, after.Principal)
+	if err != nil {
+		return err
+	}
+	concerned, reason := r.Certificates, ca.Released
+	switch r.Suspended = after.State == registry.Disabled; {
+	case after.State == before.State:
+		r.Revoked, r.NeedsToken, r.Generation = true, true, r.Generation+1
+		r.Certificates, r.Latest, reason = nil, answer{}, ca.Unspecified
+	case r.Suspended:
+		reason = ca.OnHold
+	}
+	for _, one := range concerned {
+		if err := ca.Revoke(tx, r.Principal.Namespace, one.Issued, reason, s.cfg.Clock()); err != nil {
+			return err
+		}
+	}
+	return r.put(tx)
+}
+
+// eachEntry calls visit for each entry of a namespace.
+func eachEntry(tx *kv.Tx, namespace identity.Name, visit func(Entry) error) error {
+	for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {
+		var entry Entry
+		if err == nil {
+			entry, err = kvjson.Decode[Entry](item.Value)
+		}
+		if err == nil {
+			err = visit(entry)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// DeleteCA deletes a CA, unless a device has an unexpired certificate from it.
+func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) error {
+	isValid := func(c certificate) bool { return c.CA == name && c.NotAfter.After(s.cfg.Clock()) }
+	return s.cfg.CAs.Delete(ctx, namespace, name, checkNoEntry(namespace, func(e Entry) bool { return slices.ContainsFunc(e.Certificates, isValid) }))
+}
+
+// DeleteProfile deletes a profile, unless a device that is not revoked has it.
+func (s *Store) DeleteProfile(ctx context.Context, namespace, name identity.Name) error {
+	return s.cfg.CAs.DeleteProfile(ctx, namespace, name, checkNoEntry(namespace, func(e Entry) bool { return e.Profile == name && !e.Revoked }))
+}
+
+func checkNoEntry(namespace identity.Name, uses func(Entry) bool) func(*kv.Tx) error {
+	return func(tx *kv.Tx) error {
+		return eachEntry(tx, namespace, func(e Entry) error {
+			if uses(e) {
+				return fmt.Errorf("%w by %s", ca.ErrInUse, e.Principal)
+			}
+			return nil
+		})
+	}
+}
+
+// FindRevocations reports the devices that were suspended, revoked or enrolled between two states. A restore takes their certificates off the
+// revocation list, or lets them enrol again.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return earlier.EachChanged(kv.K(entryPrefix), later, func(item kv.Item, laterValue []byte) error {
+		before, err := kvjson.Decode[Entry](item.Value)
+		after, _ := kvjson.Decode[Entry](laterValue) // entries are never deleted
+		switch object := "device " + strings.Join(item.Key.Parts()[1:], "/"); {
+		case after.Generation > before.Generation:
+			report(object, "was revoked or has enrolled")
+		case after.Suspended && !before.Suspended:
+			report(object, "was suspended")
+		}
+		return err
+	})
+}

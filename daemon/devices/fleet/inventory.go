@@ -1,0 +1,270 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
+	"warder/daemon/devices/ca"
+	"warder/daemon/devices/device"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// The limits of an entry. Texts are measured in characters.
+const (
+	maxText   = 64 // an ID or model; it must fit into a certificate's subject
+	maxLabel  = 256
+	maxLabels = 32
+)
+
+// Status describes a device.
+type Status struct {
+	Entry
+	State             State
+	Contact, NotAfter time.Time
+}
+
+// Get returns the devices of a namespace with the given names, or [ErrNotFound].
+func (s *Store) Get(ctx context.Context, namespace identity.Name, names ...identity.Name) ([]Status, error) {
+	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (all []Status, _ error) {
+		for _, name := range names {
+			r, err := readExisting(tx, Principal(namespace, name))
+			if err != nil {
+				return nil, err
+			}
+			contact, err := storedContact(tx, r.Entry)
+			if err != nil {
+				return nil, err
+			}
+			if recent, ok := s.contacts.Load(r.Principal); ok {
+				contact = recent.(time.Time)
+			}
+			newest, _ := r.known.NewestKey()
+			all = append(all, Status{r.Entry, r.state(s.cfg.Clock()), contact, newest.Ends})
+		}
+		return all, nil
+	})
+}
+
+// Filter selects devices. Empty fields select all.
+type Filter struct {
+	Labels []string
+	State  State
+	ID     string
+}
+
+// decode returns a stored entry. Without a filter it has only the principal, from the key: decoding would take half of a list's time.
+func (f Filter) decode(namespace identity.Name, item kv.Item) (Entry, error) {
+	if len(f.Labels) > 0 || f.State != "" || f.ID != "" {
+		return kvjson.Decode[Entry](item.Value)
+	}
+	parts := item.Key.Parts()
+	name, err := identity.ParseName(parts[len(parts)-1])
+	return Entry{Principal: Principal(namespace, name)}, err
+}
+
+// Names returns the names of a namespace's devices, in no particular order.
+func (s *Store) Names(ctx context.Context, namespace identity.Name, filter Filter) (names []string, err error) {
+	add := func(e Entry) {
+		r := record{Entry: e}
+		if filter.State != "" {
+			r.known, r.registered = s.cfg.Identities.Lookup(e.Principal)
+		}
+		lacks := func(label string) bool { return !slices.Contains(e.Labels, label) }
+		if !slices.ContainsFunc(filter.Labels, lacks) && (filter.ID == "" || strings.EqualFold(filter.ID, e.ID)) &&
+			(filter.State == "" || filter.State == r.state(s.cfg.Clock())) {
+			names = append(names, e.Principal.Name.String())
+		}
+	}
+	listed := map[identity.Name]bool{}
+	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {
+			if err := cmp.Or(err, ctx.Err()); err != nil { // a large fleet takes long enough for a caller to give up
+				return err
+			}
+			e, err := filter.decode(namespace, item)
+			if err != nil {
+				return err
+			}
+			listed[e.Principal.Name] = true
+			add(e)
+		}
+		return nil
+	})
+	for known := range s.cfg.Identities.All() {
+		if p := known.Principal; p == Principal(namespace, p.Name) && !listed[p.Name] {
+			add(Entry{Principal: p})
+		}
+	}
+	return names, cmp.Or(err, s.cfg.Identities.Problem())
+}
+
+// Row is a device to import. An empty field keeps its stored value, and the label "key=" removes that label.
+type Row struct {
+	Name, ID, Model, Profile string
+	Labels                   []string
+}
+
+// Outcome says what an import did with a row.
+type Outcome struct {
+	Name             identity.Name
+	Created, Changed bool
+	Refusal          error
+}
+
+// Import applies the valid rows in one transaction, and returns an outcome for each row.
+func (s *Store) Import(ctx context.Context, namespace identity.Name, rows []Row, dryRun bool) (outcomes []Outcome, err error) {
+	run := s.cfg.DB.Update
+	if dryRun {
+		run = s.cfg.DB.View
+	}
+	err = run(ctx, func(tx *kv.Tx) error {
+		outcomes = make([]Outcome, len(rows))
+		for i, row := range rows {
+			err := importRow(tx, namespace, row, &outcomes[i])
+			if kind, _ := problem.KindOf(err); err != nil && (!kind.Public || errors.Is(err, device.ErrOldCluster)) {
+				return err
+			}
+			outcomes[i].Refusal = err
+		}
+		return nil
+	})
+	return outcomes, err
+}
+
+// importRow writes nothing for a row that it refuses.
+func importRow(tx *kv.Tx, namespace identity.Name, row Row, outcome *Outcome) (err error) {
+	switch {
+	case row.Name != "":
+		outcome.Name, err = identity.ParseName(row.Name)
+	case row.ID != "":
+		outcome.Name, err = nameForID(tx, namespace, row.ID)
+	default:
+		err = fmt.Errorf("%w: a device needs a name or an ID", device.ErrInput)
+	}
+	if err != nil {
+		return err
+	}
+	r, err := read(tx, Principal(namespace, outcome.Name))
+	if err != nil {
+		return err
+	}
+	before := r.Entry
+	r.Model = cmp.Or(row.Model, r.Model)
+	if err := cmp.Or(checkText("model", row.Model, maxText), r.setLabels(row.Labels), r.setProfile(tx, row.Profile)); err != nil {
+		return err
+	}
+	if row.ID != "" && !strings.EqualFold(row.ID, r.ID) {
+		if err := r.setFirstID(tx, row.ID); err != nil {
+			return err
+		}
+	}
+	outcome.Created, outcome.Changed = !r.listed && !r.registered, !reflect.DeepEqual(before, r.Entry)
+	if !outcome.Created && !outcome.Changed {
+		return nil
+	}
+	return r.put(tx)
+}
+
+func checkText(what, text string, longest int) error {
+	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > longest || strings.ContainsFunc(text, unicode.IsControl) || strings.TrimSpace(text) != text {
+		return fmt.Errorf("%w: the %s must be one line of at most %d characters, without spaces around it", device.ErrInput, what, longest)
+	}
+	return nil
+}
+
+func (e *Entry) setLabels(labels []string) error {
+	for _, label := range labels {
+		key, value, found := strings.Cut(label, "=")
+		if !found || key == "" {
+			return fmt.Errorf("%w: write a label as key=value", device.ErrInput)
+		}
+		if err := checkText("label", label, maxLabel); err != nil {
+			return err
+		}
+		e.Labels = slices.DeleteFunc(slices.Clone(e.Labels), func(old string) bool { return strings.HasPrefix(old, key+"=") })
+		if value != "" {
+			e.Labels = append(e.Labels, label)
+		}
+	}
+	if slices.Sort(e.Labels); len(e.Labels) > maxLabels {
+		return fmt.Errorf("%w: a device can have at most %d labels", device.ErrInput, maxLabels)
+	}
+	return nil
+}
+
+func (e *Entry) setProfile(tx *kv.Tx, text string) (err error) {
+	if text == "" {
+		return nil
+	}
+	if e.Profile, err = identity.ParseName(text); err != nil {
+		return fmt.Errorf("profile: %w", err)
+	}
+	_, err = ca.GetProfile(tx, e.Principal.Namespace, e.Profile)
+	return err
+}
+
+// setFirstID gives a device without an ID one that no device has had. So an import cannot undo a revocation or a replacement, and cannot let
+// other hardware act as an enrolled device.
+func (r *record) setFirstID(tx *kv.Tx, id string) error {
+	if r.ID != "" {
+		return fmt.Errorf("%w: %s has the ID %q; change it with warder device replace", device.ErrInput, r.Principal, r.ID)
+	}
+	var holder identity.Name
+	if found, err := kvjson.Find(tx, idKey(r.Principal.Namespace, id), &holder); found || err != nil {
+		return cmp.Or(err, fmt.Errorf("%w: %s has this ID, or had it", device.ErrInput, Principal(r.Principal.Namespace, holder)))
+	}
+	r.NeedsToken = r.NeedsToken || r.registered
+	return setID(tx, &r.Entry, id)
+}
+
+// setID gives a device an ID that no other device of its namespace has. The caller stores the entry.
+func setID(tx *kv.Tx, e *Entry, id string) error {
+	var holder identity.Name
+	key := idKey(e.Principal.Namespace, id)
+	found, err := kvjson.Find(tx, key, &holder)
+	if err == nil && found && holder != e.Principal.Name {
+		var other record
+		if other, err = read(tx, Principal(e.Principal.Namespace, holder)); strings.EqualFold(other.ID, id) {
+			err = fmt.Errorf("%w: %s has this ID", device.ErrInput, other.Principal)
+		}
+	}
+	if err := cmp.Or(checkText("ID", id, maxText), err); err != nil {
+		return err
+	}
+	e.ID = id
+	return kvjson.Put(tx, key, e.Principal.Name)
+}
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+// nameForID returns the name of the device that has or had an ID. For a new ID, it returns a free name that resembles it.
+func nameForID(tx *kv.Tx, namespace identity.Name, id string) (name identity.Name, err error) {
+	if found, err := kvjson.Find(tx, idKey(namespace, id), &name); found || err != nil {
+		return name, err
+	}
+	id = strings.ToLower(id)
+	base, sum := strings.Trim(notInName.ReplaceAllString(id, "-"), "-"), sha256.Sum256([]byte(id))
+	for _, text := range []string{base, fmt.Sprintf("%s-%x", strings.TrimRight(cmp.Or(base[:min(len(base), 50)], "device"), "-"), sum[:6])} {
+		if name, err = identity.ParseName(text); err != nil {
+			continue
+		}
+		if r, err := read(tx, Principal(namespace, name)); err != nil || !r.listed && !r.registered {
+			return name, err
+		}
+	}
+	return name, fmt.Errorf("%w: other devices have the names for this ID, so give it a name", device.ErrInput)
+}

@@ -1,0 +1,199 @@
+package broker_test
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"warder/daemon/exchange/broker"
+)
+
+// tradingProfiles returns the built-in profiles of exchanges, sorted by name.
+func tradingProfiles(t *testing.T) (profiles []*broker.Profile) {
+	t.Helper()
+	registry, err := broker.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range registry.Names() {
+		p, err := registry.Get(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p.SupportsTrading() {
+			profiles = append(profiles, p)
+		}
+	}
+	return profiles
+}
+
+// A node must be able to find a key's environment, and then to read the account and its prices there.
+func TestEveryEnvironmentIsComplete(t *testing.T) {
+	for _, p := range tradingProfiles(t) {
+		for i := 0; i < len(p.Environments) && len(p.Environments) > 1; i++ {
+			e := &p.Environments[i]
+			if !slices.ContainsFunc(p.Account.Key, func(key broker.KeySpec) bool { return key.Request.ExistsIn(e) }) {
+				t.Errorf("%s, %s: no request checks a key", p.Name, e.Name)
+			}
+			if !slices.ContainsFunc(p.Account.Orders, func(list broker.OrderListSpec) bool { return list.Open.ExistsIn(e) }) {
+				t.Errorf("%s, %s: no request lists open orders", p.Name, e.Name)
+			}
+			for name := range p.Markets {
+				if market := p.MarketIn(e, name); market != nil && hasList(p, name, false) {
+					if ticker, err := url.Parse(market.Ticker.URL); err != nil || !slices.Contains(e.Hosts, ticker.Host) {
+						t.Errorf("%s, %s: the prices of %s come from %s", p.Name, e.Name, name, market.Ticker.URL)
+					}
+				}
+			}
+		}
+	}
+}
+
+// hasList reports whether a profile lists the open orders of a market.
+func hasList(p *broker.Profile, market string, withSizes bool) bool {
+	return slices.ContainsFunc(p.Account.Orders, func(list broker.OrderListSpec) bool {
+		return slices.Contains(list.Markets(), market) && !(withSizes && list.CancelOnly)
+	})
+}
+
+func TestPageOfExchanges(t *testing.T) {
+	const file = "../../../docs/reference/exchanges.md"
+	page, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	profiles, want := tradingProfiles(t), string(page)
+	for name, text := range map[string]string{
+		"controls": controlsTable(profiles), "not counted": notCountedTable(t, profiles), "not covered": notCoveredList(profiles), "environments": environmentsTable(profiles),
+		"timers": timersTable(profiles), "binary options": binaryOptionsTable(profiles),
+	} {
+		start := "<!-- generated: " + name + " -->\n"
+		part := regexp.MustCompile(`(?s)` + start + `.*?<!-- end -->`)
+		if !part.MatchString(want) {
+			t.Fatalf("%s has no part that begins with %s", file, start)
+		}
+		want = part.ReplaceAllLiteralString(want, start+"\n"+text+"\n<!-- end -->")
+	}
+	if *update {
+		if err := os.WriteFile(file, []byte(want), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	} else if want != string(page) {
+		t.Errorf("%s differs from the profiles; run this test with -update, and review the difference", file)
+	}
+}
+
+func controlsTable(profiles []*broker.Profile) string {
+	table := "| exchange | market | prices | open exposure | cancel | position | daily loss | leverage | markets | no borrowing |\n" + strings.Repeat("| --- ", 10) + "|\n"
+	addRow := func(p *broker.Profile, market string, works ...bool) {
+		table += fmt.Sprintf("| `%s` | %s |", p.Name, market)
+		for _, yes := range append(works, p.Supports(broker.ControlMaxLeverage), p.Supports(broker.ControlMarkets), p.Supports(broker.ControlNoBorrowing)) {
+			table += map[bool]string{true: " yes |", false: " no |"}[yes]
+		}
+		table += "\n"
+	}
+	others := map[string][]string{} // the exchanges without prices and lists, by what they support
+	for _, p := range profiles {
+		for _, name := range slices.Sorted(maps.Keys(p.Markets)) {
+			kind, position, loss := p.Markets[name].Kind, p.HasPositions(name), p.HasEquity(name)
+			if kind == broker.Spot {
+				position, loss = p.FollowsMarket(name), p.FollowsMarket(name)
+			}
+			label := name
+			if name != string(kind) {
+				label = fmt.Sprintf("%s (%s)", name, kind)
+			}
+			addRow(p, label, true, hasList(p, name, true), hasList(p, name, false), position, loss)
+		}
+		switch {
+		case len(p.Markets) > 0:
+		case p.CancelsOpenOrders():
+			addRow(p, "all", false, p.ListsOpenOrders(), true, false, false)
+		default:
+			var columns []string
+			for control, column := range map[broker.Control]string{broker.ControlMaxLeverage: "leverage", broker.ControlMarkets: "markets", broker.ControlNoBorrowing: "no borrowing"} {
+				if p.Supports(control) {
+					columns = append(columns, column)
+				}
+			}
+			supported := cmp.Or(strings.Join(slices.Sorted(slices.Values(columns)), ", "), "none of these controls")
+			others[supported] = append(others[supported], "`"+p.Name+"`"+map[bool]string{true: " (experimental)"}[p.Experimental])
+		}
+	}
+	table += "\nAt the other exchanges, Warder reads neither prices nor orders. They support:\n\n"
+	for _, supported := range slices.Sorted(maps.Keys(others)) {
+		var lines []string
+		for line := range slices.Chunk(others[supported], 10) {
+			lines = append(lines, strings.Join(line, ", "))
+		}
+		table += fmt.Sprintf("- **%s:** %s\n", supported, strings.Join(lines, ",\n  "))
+	}
+	return table
+}
+
+func binaryOptionsTable(profiles []*broker.Profile) string {
+	table := "| exchange | status |\n| --- | --- |\n"
+	for _, p := range profiles {
+		if p.Experimental {
+			table += fmt.Sprintf("| `%s` | experimental: %s |\n", p.Name, p.ExperimentalNote())
+		} else if p.TakesStakes() {
+			table += fmt.Sprintf("| `%s` | official API |\n", p.Name)
+		}
+	}
+	return table
+}
+
+func timersTable(profiles []*broker.Profile) string {
+	table := "| exchange | markets | one timer for | timeout |\n| --- | --- | --- | --- |\n"
+	for _, p := range profiles {
+		for _, s := range p.Account.Timers {
+			scope := map[bool]string{true: "each symbol", false: "all symbols"}[s.Arm.PerSymbol()]
+			table += fmt.Sprintf("| `%s` | %s | %s | %.0f to %.0f s |\n", p.Name, strings.Join(s.Markets, ", "), scope, s.Shortest.Seconds(), s.Longest.Seconds())
+		}
+	}
+	return table
+}
+
+func notCountedTable(t *testing.T, profiles []*broker.Profile) string {
+	t.Helper()
+	table := "| exchange | not counted |\n| --- | --- |\n"
+	for _, p := range profiles {
+		if !p.ListsOpenOrders() {
+			continue
+		}
+		for _, list := range p.Account.Orders {
+			if list.CancelOnly && list.NotCounted == "" {
+				t.Errorf("%s: readings leave out the list %s, so it needs not_counted", p.Name, list.Name)
+			}
+		}
+		if kinds := p.NotCounted(); len(kinds) > 0 {
+			table += fmt.Sprintf("| `%s` | %s |\n", p.Name, strings.Join(kinds, "; "))
+		}
+	}
+	return table
+}
+
+func notCoveredList(profiles []*broker.Profile) (list string) {
+	for _, p := range profiles {
+		if len(p.NotCovered()) > 0 {
+			list += fmt.Sprintf("- `%s`: %s\n", p.Name, strings.Join(p.NotCovered(), "; "))
+		}
+	}
+	return list
+}
+
+func environmentsTable(profiles []*broker.Profile) string {
+	table := "| exchange | environments |\n| --- | --- |\n"
+	for _, p := range profiles {
+		if len(p.Environments) > 1 {
+			table += fmt.Sprintf("| `%s` | `%s` |\n", p.Name, strings.Join(p.EnvironmentNames(), "`, `"))
+		}
+	}
+	return table
+}

@@ -1,0 +1,240 @@
+package broker
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strconv"
+	"time"
+
+	"warder/daemon/core/problem"
+)
+
+// Errors of [Query.Parse].
+var (
+	// ErrNoAccess means that the key or the account has no such market.
+	ErrNoAccess = problem.Internal("the credential has no access to this market")
+	// ErrNotFound means that the broker says that it does not know an order.
+	ErrNotFound = problem.Internal("the exchange does not know the order")
+	// ErrKeyRejected means that the broker says that a key is invalid, or not valid from this address.
+	ErrKeyRejected = problem.Internal("the exchange has rejected the key")
+)
+
+// Query is a request that reads a part of an account, with the rules for reading its answer.
+type Query struct {
+	requestTemplate `yaml:",inline"`
+
+	// Rows points to a list of rows, or to an object whose members are the rows. Row points to a single row. Without both, the answer is a list
+	// of rows, or a single row if the query does not expect a list.
+	Rows *string `yaml:"rows"`
+	Row  *string `yaml:"row"`
+	// OrRows points to the rows of an answer that has none at Rows.
+	OrRows *string `yaml:"or_rows"`
+	// Children points to a list in a row whose elements are rows too, and can have children themselves.
+	Children string `yaml:"children"`
+	// Limit is the number of rows in a full page, or 0.
+	Limit    int `yaml:"limit"`
+	NextPage struct {
+		Cursor expression `yaml:"cursor"` // the value of the parameter Param
+		Param  string     `yaml:"param"`
+		Number string     `yaml:"number"` // the parameter for the page's number, from 1
+		Offset string     `yaml:"offset"` // the parameter for the number of earlier rows
+		More   expression `yaml:"more"`   // the condition under which another page follows
+	} `yaml:"next_page"`
+
+	// OK and NoAccess override the conditions of the profile's account.
+	OK       expression `yaml:"ok"`
+	NoAccess expression `yaml:"no_access"`
+	NotFound expression `yaml:"not_found"`
+	// Optional means that some of the broker's sites lack the request. The status 404 then means no access, whatever the body is.
+	Optional bool `yaml:"optional"`
+	// Order overrides expressions of the list's order for the rows of this query.
+	Order orderExpressions `yaml:"order"`
+
+	// InMode names a mode of the account. In other modes, the request is not sent, and counts as one without access.
+	InMode string `yaml:"in_mode"`
+
+	expects answerShape
+	// timeOfRow is set if the broker lists the newest rows first, and Warder needs only those since some time.
+	timeOfRow *expression
+	// keyRejected is set if the query checks a key.
+	keyRejected *expression
+}
+
+// answerShape says whether an object at the top of an answer can be a row.
+type answerShape bool
+
+const (
+	listOfRows   answerShape = true
+	listOrObject answerShape = false
+)
+
+// Page is the answer to one request of a [Query].
+type Page struct {
+	Rows []Row
+	// HasMore means that the broker may have further rows. Next selects their page. It is empty if Warder cannot ask for them.
+	HasMore bool
+	Next    string
+}
+
+func (q *Query) compile(sc *scope, expects answerShape, placeholders ...string) error {
+	account, next := &sc.profile.Account, &q.NextPage
+	q.expects, q.pageParam = expects, next.Param+next.Number+next.Offset
+	q.OK.source, q.NoAccess.source = cmp.Or(q.OK.source, account.OK.source), cmp.Or(q.NoAccess.source, account.NoAccess.source)
+	switch {
+	case q.Rows != nil && q.Row != nil:
+		return errors.New("set rows or row, not both")
+	case q.pageParam != cmp.Or(next.Param, next.Number, next.Offset) || (next.Param == "") != (next.Cursor.source == ""):
+		return errors.New("next_page needs either cursor and param, or number, or offset")
+	case next.Number+next.Offset != "" && q.Limit == 0 && next.More.source == "":
+		return errors.New("next_page with number or offset needs limit or more")
+	}
+	for _, pointer := range []*string{q.Rows, q.Row, q.OrRows, &q.Children} {
+		if pointer != nil && checkJSONPointers([]string{*pointer}) != nil {
+			return fmt.Errorf("%q must be a JSON pointer", *pointer)
+		}
+	}
+	if err := q.requestTemplate.compile(sc.profile, ClassRead, placeholders...); err != nil {
+		return err
+	}
+	markGuards(&next.More)
+	return errors.Join(q.check(""), sc.compileAll(typeBool, &q.OK, &q.NoAccess, &q.NotFound, &next.More), sc.compileAll(typeText, &next.Cursor))
+}
+
+// Parse parses the answer to the query's request with these arguments. An answer that Warder does not understand is an error, never an empty
+// page: otherwise orders and positions could be overlooked.
+func (q *Query) Parse(e *Environment, a Arguments, status int, body []byte) (Page, error) {
+	root := DecodeAnswer(body)
+	whole := Row{answer: &answer{status: status, root: root, path: q.path, host: q.HostIn(e), symbols: a.Symbols}, fields: root, symbol: a.Symbol, id: a.ID, query: q}
+	r := whole.reader()
+	switch {
+	case isPassingFault(status):
+		return Page{}, fmt.Errorf("the exchange has answered with the status %d", status)
+	case q.Optional && status == http.StatusNotFound:
+		return Page{}, ErrNoAccess
+	case q.rejectsKey(whole.reader(), status):
+		return Page{}, fmt.Errorf("%w (status %d)", ErrKeyRejected, status)
+	case root == nil:
+		return Page{}, fmt.Errorf("the answer is not valid JSON (status %d)", status)
+	case r.isTrue(&q.NotFound):
+		return Page{}, ErrNotFound
+	case r.isTrue(&q.NoAccess):
+		return Page{}, ErrNoAccess
+	case !r.isSuccess(&q.OK, status):
+		return Page{}, cmp.Or(r.err, fmt.Errorf("the exchange has refused the request (status %d)", status))
+	}
+	rows, err := q.rowsOf(whole)
+	if err != nil {
+		return Page{}, err
+	}
+	page := Page{Rows: rows}
+	if len(rows) > 0 {
+		whole.answer.lastRow = rows[len(rows)-1].fields
+	}
+	if len(rows) == 0 || !q.isOlder(rows[len(rows)-1], a.Since) {
+		page.HasMore, page.Next = q.nextPage(r, a.Page, len(rows))
+	}
+	for i := 0; i < len(page.Rows) && q.Children != ""; i++ {
+		if found, _ := ValueAt(page.Rows[i].fields, q.Children); found != nil {
+			children, err := page.Rows[i].rowsAt(q.Children)
+			if err != nil {
+				return Page{}, err
+			}
+			page.Rows = append(page.Rows, children...)
+		}
+	}
+	return page, r.err
+}
+
+// rejectsKey reports whether the answer to a check blames the key, and not the clock, a rate limit or the broker itself.
+func (q *Query) rejectsKey(r *rowReader, status int) bool {
+	if q.keyRejected == nil || r.isSuccess(&q.OK, status) {
+		return false
+	}
+	return q.keyRejected.source == "" && status == http.StatusUnauthorized || r.isTrue(q.keyRejected)
+}
+
+// stopAtOlderRows makes a query that cannot name a time end at the first page with an older row. Such lists begin with the newest row.
+func (q *Query) stopAtOlderRows(timeOfRow *expression) {
+	if !q.uses("{since_") {
+		q.timeOfRow = timeOfRow
+	}
+}
+
+func (q *Query) isOlder(row Row, since time.Time) bool {
+	if q.timeOfRow == nil {
+		return false
+	}
+	at := row.reader().time("the time", q.timeOfRow)
+	return !at.IsZero() && at.Before(since)
+}
+
+// isPassingFault reports whether a status says nothing about the account, whatever the body says.
+func isPassingFault(status int) bool {
+	return status >= http.StatusInternalServerError || status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
+}
+
+// isSuccess reports whether an answer has a status of success, and meets the profile's condition if there is one.
+func (r *rowReader) isSuccess(ok *expression, status int) bool {
+	if ok.source == "" {
+		return status == http.StatusOK
+	}
+	return status >= http.StatusOK && status < http.StatusMultipleChoices && r.isTrue(ok)
+}
+
+func (q *Query) rowsOf(whole Row) ([]Row, error) {
+	_, isObject := whole.fields.(map[string]any)
+	_, isText := whole.fields.(string)
+	switch {
+	case q.Rows != nil:
+		rows, err := whole.rowsAt(*q.Rows)
+		if err != nil && q.OrRows != nil {
+			return whole.rowsAt(*q.OrRows)
+		}
+		return rows, err
+	case q.Row != nil:
+		found, exists := ValueAt(whole.fields, *q.Row)
+		if fields, isRow := found.(map[string]any); isRow {
+			return []Row{whole.at(fields, "")}, nil
+		}
+		if !exists || found != nil {
+			return nil, fmt.Errorf("the answer has no object at %q", *q.Row)
+		}
+		return nil, nil
+	case !isObject && (!isText || q.expects == listOfRows):
+		return whole.rowsAt("")
+	case q.expects == listOfRows:
+		return nil, errors.New("the answer is not a list")
+	}
+	return []Row{whole}, nil
+}
+
+// safeCursor matches a cursor that means the same in a query, a form and JSON, once the characters of base64 are escaped.
+var safeCursor = regexp.MustCompile(`^[\w%.:,+/=-]{1,512}$`)
+
+// nextPage reports whether a page follows the current one, which has some rows, and returns the value that selects it.
+func (q *Query) nextPage(r *rowReader, current string, rows int) (hasMore bool, next string) {
+	paging := &q.NextPage
+	next = r.text(&paging.Cursor)
+	switch {
+	case paging.More.source != "":
+		hasMore = r.isTrue(&paging.More)
+	case q.Limit > 0:
+		hasMore = rows >= q.Limit
+	default:
+		hasMore = rows > 0 && next != ""
+	}
+	position, _ := strconv.Atoi(current) // 0 for the first page
+	switch {
+	case paging.Number != "":
+		next = strconv.Itoa(max(position, 1) + 1)
+	case paging.Offset != "":
+		next = strconv.Itoa(position + rows)
+	}
+	if !hasMore || next == current || !safeCursor.MatchString(next) {
+		return hasMore, ""
+	}
+	return true, next
+}

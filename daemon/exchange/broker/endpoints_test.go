@@ -1,0 +1,207 @@
+package broker_test
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"iter"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"warder/daemon/exchange/broker"
+)
+
+var update = flag.Bool("update", false, "write the files in testdata/endpoints again")
+
+// testdata/endpoints has a reviewed table for each profile, with the class, the effect, the attributes and the allowed parameters of every
+// endpoint. After you change a profile, update its table with -update and review the difference.
+func TestReviewedEndpoints(t *testing.T) {
+	for _, name := range registry(t).Names() {
+		if len(profile(t, name).Endpoints) == 0 {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			file := "testdata/endpoints/" + name + ".txt"
+			got := endpointTable(t, profile(t, name))
+			if *update {
+				if err := os.WriteFile(file, []byte(strings.Join(got, "\n")+"\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			reviewed := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+			for i := range max(len(got), len(reviewed)) {
+				if i >= len(got) || i >= len(reviewed) || got[i] != reviewed[i] {
+					t.Fatalf("%s:%d differs from the profile. If the change is meant, run go test ./daemon/exchange/broker -run TestReviewedEndpoints/%s -update and review the difference", file, i+1, name)
+				}
+			}
+		})
+	}
+}
+
+// endpointTable returns the table of a profile's endpoints. It also checks that a request to each path gets the class of its own row.
+func endpointTable(t *testing.T, p *broker.Profile) []string {
+	var out []string
+	mayBeLater := map[string]bool{} // targets of rows with match_params: requests with other parameters match a later row
+	for _, row := range p.Endpoints {
+		for target, r := range sampleRequests(p, row.Hosts, row.Paths, row.Methods, row.RPCMethods, row.Headers) {
+			if len(row.Content) > 0 && string(row.Content[0]) == "other" {
+				r.Header, r.Body = http.Header{"Content-Type": {"application/octet-stream"}}, []byte("a file")
+			}
+			class, err := p.Classify(r)
+			if err != nil || class != row.Class && !mayBeLater[target] {
+				t.Errorf("%s is listed as %s but classified as %s, because an earlier row matches it: %v", target, row.Class, class, err)
+			}
+			mayBeLater[target] = row.MatchParams
+			out = append(out, fmt.Sprintf("%s %s", row.DescribeEffect(), target))
+		}
+		if names := row.ParamNames(); names != nil {
+			out = append(out, "  takes "+strings.Join(names, " "))
+		}
+		for _, line := range row.DescribeAttributes() {
+			out = append(out, "  "+strings.Join(strings.Fields(line), " "))
+		}
+	}
+	return out
+}
+
+// sampleRequests yields one request for each method, path and RPC method of a row, with a description such as "POST /v2/orders".
+func sampleRequests[P fmt.Stringer](p *broker.Profile, hosts []string, paths []P, methods, rpcMethods, headers []string) iter.Seq2[string, broker.Request] {
+	host := append(slices.Clone(hosts), p.Hosts[0])[0]
+	if len(rpcMethods) == 0 {
+		rpcMethods = []string{""}
+	}
+	return func(yield func(string, broker.Request) bool) {
+		for _, path := range paths {
+			for _, method := range methods {
+				for _, rpcMethod := range rpcMethods {
+					target := strings.Join(strings.Fields(strings.Join([]string{method, strings.Join(hosts, ","), path.String(), rpcMethod, strings.Join(headers, " ")}, " ")), " ")
+					r := broker.Request{Method: method, URL: "https://" + host + strings.ReplaceAll(strings.ReplaceAll(path.String(), "**", "x/x"), "*", "x"), Header: http.Header{}}
+					for _, name := range headers {
+						r.Header.Set(name, "x")
+					}
+					if method == "WS" {
+						r.URL, r.Body = strings.Replace(r.URL, "https", "wss", 1), []byte(`{"method":"`+rpcMethod+`"}`)
+					} else if rpcMethod != "" && p.RPCMethod == "/action/type" {
+						r = postRequest(strings.TrimPrefix(r.URL, "https://"), "json", `{"action":{"type":"`+rpcMethod+`"}}`)
+					} else if rpcMethod != "" && p.RPCMethod == "/method" {
+						r = postRequest(strings.TrimPrefix(r.URL, "https://"), "json", `{"method":"`+rpcMethod+`"}`)
+					} else if rpcMethod != "" {
+						r = postRequest(strings.TrimPrefix(r.URL, "https://"), "form", p.RPCMethod+"="+rpcMethod)
+					}
+					if !yield(target, r) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// Endpoints that return the API keys of sub-accounts, some with their secrets, must not have the class read.
+func TestRequestsForKeysAreNotReads(t *testing.T) {
+	for _, c := range []struct{ profile, target string }{
+		{"binance", "api.binance.com/sapi/v1/broker/subAccountApi"},
+		{"bitget", "api.bitget.com/api/v2/user/virtual-subaccount-apikey-list?subAccountUid=1"},
+		{"bitget", "api.bitget.com/api/v3/user/sub-api-list?subUid=1"},
+		{"bybit", "api.bybit.com/v5/user/sub-apikeys?subMemberId=1"},
+		{"deribit", "www.deribit.com/api/v2/private/list_api_keys"},
+		{"hitbtc", "api.hitbtc.com/api/3/user/api-keys"},
+		{"mexc", "api.mexc.com/api/v3/broker/sub-account/apiKey?subAccount=x"},
+		{"coinex", "api.coinex.com/v2/account/subs/api?sub_user_name=x"},
+		{"coinex", "api.coinex.com/v2/account/subs/api-detail?api_id=1"}, // the response contains secret_key
+		{"gate", "api.gateio.ws/api/v4/sub_accounts/1/keys"},
+		{"kucoin", "api.kucoin.com/api/v1/sub/api-key?subName=x"},
+		{"kucoin", "api-broker.kucoin.com/api/v1/broker/nd/account/apikey?uid=1"},
+		{"okx", "www.okx.com/api/v5/users/subaccount/apikey?subAcct=x"},
+	} {
+		if call, err := profile(t, c.profile).Parse(getRequest(c.target)); err != nil || call.Class() != broker.ClassKeyManagement {
+			t.Errorf("%s: got %+v, %v; want the class %s", c.target, call, err, broker.ClassKeyManagement)
+		}
+	}
+}
+
+// Requests that can give money to other people must have the class withdraw, whatever the exchange calls them.
+func TestPaymentsToOthersAreWithdrawals(t *testing.T) {
+	for _, c := range []struct {
+		profile, target, body string
+		want                  broker.Class
+	}{
+		{"bitfinex", "api.bitfinex.com/v2/auth/w/transfer", `{"from":"exchange","to":"margin","currency":"BTC","amount":"1"}`, broker.ClassTransfer},
+		{"bitfinex", "api.bitfinex.com/v2/auth/w/transfer", `{"from":"exchange","to":"exchange","currency":"BTC","amount":"1","user_id_dst":7}`, broker.ClassWithdraw},
+		{"bitget", "api.bitget.com/api/v2/broker/account/subaccount-withdrawal", `{"coin":"BTC","amount":"1"}`, broker.ClassWithdraw},
+		{"bitget", "api.bitget.com/api/v3/p2p/order-release", "", broker.ClassWithdraw},
+		{"coinbase", "api.coinbase.com/v2/accounts/1/transactions/2/complete", "", broker.ClassWithdraw},
+		{"coinbase-exchange", "api.exchange.coinbase.com/address-book", `{"addresses":[{"currency":"BTC","to":{"address":"x"}}]}`, broker.ClassWithdraw},
+		{"gate", "api.gateio.ws/api/v4/withdrawals/push", `{"receive_uid":7,"currency":"BTC","amount":"1"}`, broker.ClassWithdraw},
+		{"whitebit", "whitebit.com/api/v4/main-account/codes", `{"request":"/api/v4/main-account/codes","ticker":"BTC","amount":"1"}`, broker.ClassWithdraw},
+	} {
+		if call, err := profile(t, c.profile).Parse(postRequest(c.target, "json", c.body)); err != nil || call.Class() != c.want {
+			t.Errorf("%s %s: got %+v, %v; want the class %s", c.target, c.body, call, err, c.want)
+		}
+	}
+	for _, target := range []string{"submit_transfer_to_user?currency=BTC&amount=1&destination=7", "add_to_address_book?currency=BTC&address=x"} {
+		if call, err := profile(t, "deribit").Parse(getRequest("www.deribit.com/api/v2/private/" + target)); err != nil || call.Class() != broker.ClassWithdraw {
+			t.Errorf("Deribit %s: got %+v, %v; want the class %s", target, call, err, broker.ClassWithdraw)
+		}
+	}
+}
+
+// Some brokers read the name of the method from the form. A client must not be able to give two names, of which the broker could use another
+// than Warder.
+func TestTwoMethodsInAFormAreRefused(t *testing.T) {
+	p := profile(t, "zaif")
+	if call, err := p.Parse(postRequest("api.zaif.jp/tapi", "form", "method=get_info&nonce=1")); err != nil || call.Class() != broker.ClassRead {
+		t.Fatalf("got %+v, %v; want the class %s", call, err, broker.ClassRead)
+	}
+	for _, r := range []broker.Request{
+		postRequest("api.zaif.jp/tapi", "form", "method=get_info&nonce=1&method=withdraw"),
+		postRequest("api.zaif.jp/tapi", "form", "method=get_info&nonce=1&%20method=withdraw"), // PHP ignores the space
+		postRequest("api.zaif.jp/tapi", "form", "method=get_info&nonce=1&METHOD=withdraw"),
+		postRequest("api.zaif.jp/tapi?method=withdraw", "form", "method=get_info&nonce=1"),
+		postRequest("api.zaif.jp/tapi?method=get_info", "", ""),
+	} {
+		if call, err := p.Parse(r); err == nil {
+			t.Errorf("%s %s was accepted as %s", r.URL, r.Body, call.Class())
+		}
+	}
+}
+
+// A host must match completely. A longer name that begins or ends with a broker's host is refused.
+func TestSimilarHostsAreRefused(t *testing.T) {
+	for _, name := range registry(t).Names() {
+		p := profile(t, name)
+		for _, host := range p.Hosts {
+			for _, other := range []string{"evil" + host, "evil." + host, host + ".evil.example", host + "evil", strings.TrimPrefix(host, "api.") + ".example"} {
+				if _, err := p.Parse(broker.Request{Method: "GET", URL: "https://" + other + "/"}); !errors.Is(err, broker.ErrHost) {
+					t.Errorf("%s: host %s: got %v, want %v", name, other, err, broker.ErrHost)
+				}
+			}
+		}
+	}
+}
+
+// Some servers ignore the case of a path, and a slash or an extension at its end. An order must not pass as a read because a wildcard matches
+// such a path.
+func TestSimilarPathsAreRefused(t *testing.T) {
+	for name, paths := range map[string][]string{
+		"bingx":   {"https://open-api.bingx.com/openApi/swap/v1/trade/", "batchCancelReplace", "batchCancelReplace/", "batchcancelreplace", "batchCancelReplace.json", "batchCancelReplace%20"},
+		"binance": {"https://api.binance.com/sapi/v1/margin/", "apiKey", "apiKey/", "APIKEY", "apiKey.x"},
+	} {
+		p := profile(t, name)
+		if class, err := p.Classify(broker.Request{Method: "GET", URL: paths[0] + paths[1]}); err != nil || class == broker.ClassRead {
+			t.Errorf("%s: the class of %s is %s (%v)", name, paths[1], class, err)
+		}
+		for _, path := range paths[2:] {
+			if class, err := p.Classify(broker.Request{Method: "GET", URL: paths[0] + path}); !errors.Is(err, broker.ErrUnclassified) {
+				t.Errorf("%s: the class of %s is %s (%v)", name, path, class, err)
+			}
+		}
+	}
+}

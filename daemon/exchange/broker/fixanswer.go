@@ -1,0 +1,274 @@
+package broker
+
+import (
+	"cmp"
+	"encoding/json"
+	"hash/maphash"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"warder/daemon/core/cache"
+)
+
+// fixAnswers says how to find and read the answer to an order. Its expressions read a broker's message as an object with the first value of
+// each tag. Each field has a default that follows the FIX standard.
+type fixAnswers struct {
+	// IDTags lists the tags of a bot's message whose values the broker can repeat where ID reads.
+	IDTags []int `yaml:"id_tags"`
+	// ID reads the bot's name for the order, list or quote that the message is about. It is empty for a message that answers no order.
+	ID expression `yaml:"id"`
+	// IDOfChange is a second place, for the answer to a change of an order.
+	IDOfChange expression `yaml:"id_of_change"`
+	OrderID    expression `yaml:"order_id"`
+	Rejected   expression `yaml:"rejected"`
+	// Unknown is the condition under which the broker may have placed the order, although it rejects the message.
+	Unknown expression `yaml:"unknown"`
+	Fill    expression `yaml:"fill"` // the message reports a fill, or the end of an order
+	// Repeats lists the tags in which a report must agree with the order, if both have them.
+	Repeats []int `yaml:"repeats"`
+}
+
+func (a *fixAnswers) compile(p *Profile) error {
+	// Reports on request (150=I, in FIX 4.2 20=3) and about a cancellation answer no order.
+	const isAside = "any(is('/150', 'I', '6'), is('/20', '3'), all(is('/150', '4'), has('/41'), not(eq(field('/41'), field('/11')))))"
+	a.ID.source = cmp.Or(a.ID.source,
+		"if(all(is('/35', '8', '9'), not("+isAside+")), field('/11'), if(eq(field('/35'), 'N'), field('/66'), if(single(field('/35'), '^(AI|b)$'), field('/117'), '')))")
+	a.OrderID.source = cmp.Or(a.OrderID.source, "if(is('/37', 'NONE'), '', field('/37'))")
+	a.Rejected.source = cmp.Or(a.Rejected.source, "any(is('/150', '8'), is('/35', '9'), is('/431', '7'), is('/297', '5'))")
+	a.Fill.source = cmp.Or(a.Fill.source, "all(is('/35', '8'), not(is('/150', 'I')), is('/39', '1', '2', '3', '4', 'C'))")
+	if a.IDTags == nil {
+		a.IDTags = []int{tagClOrdID, 66, 117}
+	}
+	if a.Repeats == nil {
+		a.Repeats = []int{55, 54, 38, 44}
+	}
+	sc := newRowScope(p)
+	markGuards(&a.Unknown, &a.Fill)
+	return cmp.Or(sc.compileAll(typeText, &a.ID, &a.IDOfChange, &a.OrderID), sc.compileAll(typeBool, &a.Rejected, &a.Unknown, &a.Fill, &p.Account.Rejected))
+}
+
+// FIXRequest is a message whose answer the trading limits need.
+type FIXRequest struct {
+	seq      int
+	ids      []string     // all values of IDTags
+	orders   []FIXMessage // the fields of each order with a ClOrdID; nil once it has its answer
+	isAmend  bool
+	done     chan struct{}
+	orderIDs []string
+	answered int
+	rejected int
+	// isUncertain means that an answer may belong to another message with the same ID, or that the broker does not know the outcome.
+	isUncertain bool
+}
+
+// Done returns a channel that is closed when the broker has answered for all orders.
+func (r *FIXRequest) Done() <-chan struct{} { return r.done }
+
+// Answer returns the answer in the form of a response to a request, for [Signed.Placement] and [Call.BatchIDs]. Call it after Done.
+func (r *FIXRequest) Answer() (status int, body []byte) {
+	switch {
+	case r.isUncertain:
+		return http.StatusInternalServerError, []byte("{}")
+	case r.rejected >= max(len(r.orders), 1):
+		return http.StatusBadRequest, []byte(`{"rejected":true}`)
+	}
+	body, _ = json.Marshal(struct { // cannot fail for strings
+		IDs []string `json:"ids"`
+	}{r.orderIDs})
+	return http.StatusOK, body
+}
+
+const (
+	// idLife is how long a session certainly remembers the ID of a message. A broker answers sooner.
+	idLife = 30 * time.Second
+	// maxRecentIDs is how many IDs a session remembers from that time. With more, it believes no rejection.
+	maxRecentIDs = 1 << 16
+)
+
+// fixPending has the requests of a session that wait for answers.
+type fixPending struct {
+	mu         sync.Mutex
+	byID       map[string]*FIXRequest // guarded by mu, like the fields below and those of the requests
+	bySeq      map[int]*FIXRequest
+	seed       maphash.Seed
+	recent     cache.Generations[uint64, struct{}] // the hashes of IDs
+	newerSince time.Time
+}
+
+// Expect notes an application message that the node sends with the number seq. Call it for each one, before it is written.
+// It returns nil unless the message places or changes an order. The caller must end a request that gets no answer with [FIXSession.Forget].
+//
+// The bot chooses its IDs. So an answer proves nothing if another recent message has the same ID, and the outcome is then unknown.
+func (s *FIXSession) Expect(signed *Signed, seq int) *FIXRequest {
+	fields := s.Outgoing(signed)
+	r := &FIXRequest{seq: seq, done: make(chan struct{}), isAmend: slices.ContainsFunc(signed.call.orders, func(o OrderFacts) bool { return o.Amends })}
+	for _, f := range fields {
+		if slices.Contains(s.gateway.Answers.IDTags, f.Tag) {
+			r.ids = append(r.ids, f.Value)
+		}
+	}
+	r.orders = fields.orders()
+	r.orderIDs = make([]string, len(r.orders))
+	effect := signed.call.Effect()
+	return s.pending.add(r, effect == Increases || effect == Reduces, signed.at)
+}
+
+func (p *fixPending) add(r *FIXRequest, needsAnswer bool, now time.Time) *FIXRequest {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byID == nil {
+		p.byID, p.bySeq, p.seed = map[string]*FIXRequest{}, map[int]*FIXRequest{}, maphash.MakeSeed()
+	}
+	if now.Sub(p.newerSince) > idLife {
+		p.recent.Rotate()
+		p.newerSince = now
+	}
+	for _, id := range r.ids {
+		hash := maphash.String(p.seed, id)
+		_, isRepeated := p.recent.Get(hash)
+		if other := p.byID[id]; other != nil {
+			other.isUncertain, isRepeated = true, true
+		} else if needsAnswer {
+			p.byID[id] = r
+		}
+		r.isUncertain = r.isUncertain || isRepeated
+		if newer, _ := p.recent.Sizes(); newer < maxRecentIDs {
+			p.recent.Set(hash, struct{}{})
+		}
+	}
+	if !needsAnswer {
+		return nil
+	}
+	p.bySeq[r.seq] = r
+	return r
+}
+
+// Forget ends the wait for a request. It does nothing if the request is done.
+func (s *FIXSession) Forget(r *FIXRequest) {
+	s.pending.mu.Lock()
+	defer s.pending.mu.Unlock()
+	s.pending.remove(r)
+}
+
+func (p *fixPending) remove(r *FIXRequest) {
+	if p.bySeq[r.seq] == r {
+		delete(p.bySeq, r.seq)
+	}
+	for _, id := range r.ids {
+		if p.byID[id] == r {
+			delete(p.byID, id)
+		}
+	}
+}
+
+// FIXIncoming is what a broker's message says.
+type FIXIncoming struct {
+	Answered *FIXRequest // the request that the message completes, or nil
+	IsFill   bool        // the message reports a fill, or the end of an order
+}
+
+// Read reads the broker's next message. Call it for each application message and each Reject (35=3), before [FIXSession.Redact].
+func (s *FIXSession) Read(m FIXMessage) FIXIncoming {
+	spec, msgType := &s.gateway.Answers, m.Type()
+	if slices.Contains([]string{"W", "X", "y"}, msgType) { // market data can be long
+		return FIXIncoming{}
+	}
+	fields := make(map[string]any, min(len(m), 64))
+	for _, f := range slices.Backward(m) {
+		fields[strconv.Itoa(f.Tag)] = f.Value
+	}
+	reader := Row{answer: &answer{status: http.StatusOK, root: fields, host: s.host}, fields: fields}.reader()
+	in := FIXIncoming{IsFill: reader.isTrue(&spec.Fill)}
+	if m.mayBeRepeated() {
+		return in
+	}
+	p := &s.pending
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r := p.answeredBy(m, spec, reader)
+	if r == nil {
+		return in
+	}
+	mayHaveForgotten := max(p.recent.Sizes()) >= maxRecentIDs
+	r.isUncertain = r.isUncertain || reader.isTrue(&spec.Unknown) || reader.err != nil || mayHaveForgotten && r.rejected > 0
+	if r.answered >= len(r.orders) {
+		p.remove(r)
+		close(r.done)
+		in.Answered = r
+	}
+	return in
+}
+
+// answeredBy notes a message in the request that it answers, and returns that request or nil.
+func (p *fixPending) answeredBy(m FIXMessage, spec *fixAnswers, reader *rowReader) *FIXRequest {
+	if len(p.bySeq) == 0 {
+		return nil
+	}
+	if m.Type() == "3" || m.Type() == "j" {
+		seq, hasSeq := fixNumber(m.Get(tagRefSeqNum))
+		r := p.bySeq[seq]
+		if !hasSeq {
+			r = p.byID[m.Get(tagRejectRefID)]
+		}
+		if r != nil {
+			r.finish(true)
+		}
+		return r
+	}
+	id := reader.text(&spec.ID)
+	if r := p.byID[id]; r != nil && r.read(m, id, spec, reader) {
+		return r
+	}
+	if r := p.byID[reader.text(&spec.IDOfChange)]; r != nil && r.isAmend {
+		r.finish(reader.isTrue(&spec.Rejected))
+		return r
+	}
+	return nil
+}
+
+// finish notes an answer for the whole message.
+func (r *FIXRequest) finish(isRejected bool) {
+	if isRejected && r.rejected == r.answered {
+		r.rejected = max(len(r.orders), 1)
+	}
+	r.answered = len(r.orders)
+}
+
+// read notes a message that has one of the request's IDs, and reports whether it is an answer.
+func (r *FIXRequest) read(m FIXMessage, id string, spec *fixAnswers, reader *rowReader) bool {
+	isRejected := reader.isTrue(&spec.Rejected)
+	at := slices.IndexFunc(r.orders, func(order FIXMessage) bool { return order.Get(tagClOrdID) == id })
+	switch isReport := m.Type() == "8"; {
+	case m.Type() == "9" && !r.isAmend: // the broker has refused to cancel another order
+		return false
+	case !isReport && (isRejected || len(r.orders) == 0), isReport && r.isAmend && at < 0:
+		r.finish(isRejected)
+		return true
+	case !isReport || at < 0:
+		return false
+	}
+	// A broker can report all orders of the account, and another one can have the same ID. A report about a change can have the old values.
+	if !r.isAmend && slices.ContainsFunc(spec.Repeats, func(tag int) bool { return differInFIX(r.orders[at].Get(tag), m.Get(tag)) }) {
+		return false
+	}
+	r.orders[at], r.answered = nil, r.answered+1
+	if isRejected {
+		r.rejected++
+	} else if orderID := reader.text(&spec.OrderID); len(orderID) <= maxAttribute {
+		r.orderIDs[at] = orderID
+	}
+	return true
+}
+
+// differInFIX reports whether two values are both stated, and are neither the same text nor the same number. Brokers write 0 for none.
+func differInFIX(a, b string) bool {
+	if a == b || a == "" || b == "" {
+		return false
+	}
+	x, isNumber := toFixedPoint(a)
+	y, isOtherNumber := toFixedPoint(b)
+	return !isNumber || !isOtherNumber || x != y && y != 0
+}

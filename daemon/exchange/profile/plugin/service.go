@@ -1,0 +1,142 @@
+package plugin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/profile"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
+)
+
+// maxListedCredentials is the largest number of credentials in the description of a version.
+const maxListedCredentials = 100
+
+type service struct {
+	profiles    *profile.Store
+	registry    *broker.Registry
+	credentials *credential.Store
+	controls    *risk.Controls
+	clock       func() time.Time
+}
+
+func (s service) PutExchangeProfile(ctx context.Context, request *warderv1.PutExchangeProfileRequest) (*warderv1.PutExchangeProfileResponse, error) {
+	pin, isNew, err := s.profiles.Put(ctx, request.GetFile(), rpc.CallerOf(ctx).Principal.String(), s.clock())
+	if err != nil {
+		return nil, err
+	}
+	stored, err := s.GetExchangeProfile(ctx, &warderv1.GetExchangeProfileRequest{Profile: pin.String()})
+	if err != nil {
+		return nil, kv.WrapPostCommitReadError(err)
+	}
+	response := &warderv1.PutExchangeProfileResponse{Profile: stored.GetProfile(), IsUnchanged: !isNew}
+	for _, host := range stored.GetProfile().GetExchange().GetHosts() {
+		if other := s.registry.ForHost(host); other != nil && other.Name != pin.Name && other.Version == 0 && !stored.GetProfile().GetIsAddition() {
+			response.Warnings = append(response.Warnings,
+				fmt.Sprintf("%s is a host of the built-in profile %s; halts and policies that name the exchange %[2]s do not apply to %s", host, other.Name, pin.Name))
+			break
+		}
+	}
+	return response, nil
+}
+
+func (s service) ListExchangeProfiles(ctx context.Context, _ *warderv1.ListExchangeProfilesRequest) (*warderv1.ListExchangeProfilesResponse, error) {
+	all, err := s.profiles.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListExchangeProfilesResponse{}
+	for _, history := range all {
+		for _, v := range history.Versions {
+			response.Profiles = append(response.Profiles, s.describe(ctx, profile.Pin{Name: history.Name, Version: v.Number}, v))
+		}
+	}
+	return response, s.addCredentials(ctx, response.GetProfiles()...)
+}
+
+func (s service) GetExchangeProfile(ctx context.Context, request *warderv1.GetExchangeProfileRequest) (*warderv1.GetExchangeProfileResponse, error) {
+	pin, v, file, err := s.profiles.File(ctx, request.GetProfile())
+	if err != nil {
+		return nil, err
+	}
+	described := s.describe(ctx, pin, v)
+	return &warderv1.GetExchangeProfileResponse{Profile: described, File: file}, s.addCredentials(ctx, described)
+}
+
+func (s service) describe(ctx context.Context, pin profile.Pin, v profile.Version) *warderv1.ExchangeProfile {
+	described := &warderv1.ExchangeProfile{
+		Name: pin.Name, Version: pin.Version, IsAddition: v.IsAddition, Digest: v.Digest, StoredAt: rpc.Timestamp(v.Stored), StoredBy: v.By,
+	}
+	if p, err := s.profiles.Find(ctx, pin); err != nil {
+		_, message := rpc.PublicReasonAndMessage(err)
+		described.Problems = []string{message}
+	} else {
+		described.Exchange, described.Problems = rpc.DescribeBroker(p), p.Misfits()
+	}
+	return described
+}
+
+// addCredentials adds the credentials that are pinned to each stored version, as far as the caller may read them.
+func (s service) addCredentials(ctx context.Context, versions ...*warderv1.ExchangeProfile) error {
+	byPin := map[profile.Pin]*warderv1.ExchangeProfile{}
+	for _, v := range versions {
+		if v.GetVersion() > 0 {
+			byPin[profile.Pin{Name: v.GetName(), Version: v.GetVersion()}] = v
+		}
+	}
+	if len(byPin) == 0 {
+		return nil
+	}
+	all, err := s.credentials.ListAll(ctx)
+	for _, c := range all {
+		if v := byPin[c.Pin()]; v != nil && len(v.GetCredentials()) < maxListedCredentials &&
+			rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}) {
+			v.Credentials = append(v.Credentials, c.Handle.String())
+		}
+	}
+	return err
+}
+
+func (s service) DeleteExchangeProfile(ctx context.Context, request *warderv1.DeleteExchangeProfileRequest) (*warderv1.DeleteExchangeProfileResponse, error) {
+	deleted, err := s.profiles.Delete(ctx, request.GetName(), request.GetVersion(), credential.CountPins)
+	return &warderv1.DeleteExchangeProfileResponse{Versions: deleted}, err
+}
+
+func (s service) SetCredentialProfile(ctx context.Context, request *warderv1.SetCredentialProfileRequest) (*warderv1.SetCredentialProfileResponse, error) {
+	at, to := rpc.AuthorizedResource(ctx), wantedPin(request)
+	handle := credential.Handle{Namespace: at.Namespace, Name: at.Name}
+	p, err := s.profiles.Find(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	limits, err := s.controls.Limits(ctx, handle.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	from, err := s.credentials.SetPin(ctx, handle, to)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.SetCredentialProfileResponse{Profile: to.Name, Version: to.Version, PreviousVersion: from.Version, NewHosts: addressesOf(p)}
+	if before, err := s.profiles.Find(ctx, from); err == nil {
+		known := addressesOf(before)
+		response.NewHosts = slices.DeleteFunc(response.NewHosts, func(host string) bool { return slices.Contains(known, host) })
+	}
+	for _, limit := range limits {
+		if limit.Credential == handle && limit.FitTo(p) != nil {
+			response.Warnings = []string{fmt.Sprintf("a trading limit of %s needs something that %s does not describe, so orders may be refused; store the limit again to see what", handle, to)}
+		}
+	}
+	return response, nil
+}
+
+func addressesOf(p *broker.Profile) []string {
+	return slices.Concat(p.Hosts, p.SocketAddresses(), p.FIXAddresses())
+}

@@ -1,0 +1,50 @@
+package symbol_test
+
+import (
+	"strings"
+	"testing"
+
+	"warder/daemon/exchange/symbol"
+)
+
+func TestSpellings(t *testing.T) {
+	for _, c := range []struct {
+		spellings string
+		want      symbol.Pair
+	}{
+		{"BTCUSDT btcusdt BTC/USDT btc_usdt BTC-USDT XBTUSDT", symbol.Pair{Base: "BTC", Quote: "USDT"}},
+		{"BTC/USDT:USDT BTC-USDT-SWAP XBTUSDTM BTCUSDT_PERP BTCUSDT:USDT BTCUSDT.P btcusdt.p BTC/USDT.P", symbol.Pair{Base: "BTC", Quote: "USDT", IsContract: true}},
+		{"XXBTZUSD XBTUSD XBT/USD", symbol.Pair{Base: "BTC", Quote: "USD"}},
+		{"XETHXXBT ETHBTC", symbol.Pair{Base: "ETH", Quote: "BTC"}},
+		{"PF_XBTUSD BTCUSD_PERP BTC/USD:BTC", symbol.Pair{Base: "BTC", Quote: "USD", IsContract: true}},
+		{"PI_XBTUSD", symbol.Pair{Base: "BTC", Quote: "USD", IsContract: true, Variant: "PI"}},
+		{"BTCUSDT_250926 BTC-USDT-250926 BTC/USDT:USDT-250926", symbol.Pair{Base: "BTC", Quote: "USDT", Rest: "250926", IsContract: true}},
+		{"BTCPERP BTC/USDC:USDC", symbol.Pair{Base: "BTC", Quote: "USDC", IsContract: true}},
+		{"BTCFDUSD", symbol.Pair{Base: "BTC", Quote: "FDUSD"}},
+		{"BTCTUSD BTC/TUSD", symbol.Pair{Base: "BTC", Quote: "TUSD"}},
+		{"DOTUSD DOT/USD", symbol.Pair{Base: "DOT", Quote: "USD"}},
+		{"WBTCUSDT WBTC/USDT", symbol.Pair{Base: "WBTC", Quote: "USDT"}},
+		{"PI_USDT PI/USDT PIUSDT", symbol.Pair{Base: "PI", Quote: "USDT"}},
+		{"测试币USDT 测试币_USDT", symbol.Pair{Base: "测试币", Quote: "USDT"}},
+		{"AAPL", symbol.Pair{Base: "AAPL"}},
+		{"BAC.P", symbol.Pair{Base: "BAC", Rest: "P"}},
+		{"BRK.B", symbol.Pair{Base: "BRK", Rest: "B"}},
+	} {
+		for _, spelling := range strings.Fields(c.spellings) {
+			if got := symbol.Parse(spelling); got != c.want {
+				t.Errorf("%s: got %+v, want %+v", spelling, got, c.want)
+			}
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	for _, seed := range []string{"BTC/USDT:USDT-250926", "PF_XBTUSD", "XXBTZUSD", "", ":", "pi"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if p := symbol.Parse(text); !p.Names(p, true) || symbol.Key(text) != symbol.Key(strings.ToUpper(text)) {
+			t.Errorf("%q does not name itself: %+v", text, p)
+		}
+	})
+}

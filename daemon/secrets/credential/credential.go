@@ -1,0 +1,166 @@
+package credential
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/profile"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// Kind is the entry type under which the keystore stores credentials.
+const Kind = "credential"
+
+// Limits of a credential.
+const (
+	MaxFields = 500                 // secret fields of one version
+	MaxValues = 1 << 20             // bytes of their values together
+	MaxNames  = 14 << 10            // bytes of their names together, which must fit into keystore.MaxInfo
+	MaxGrace  = 30 * 24 * time.Hour // the longest grace period of [Store.Rotate]
+)
+
+// Errors of this package. It also returns errors of the packages broker, keystore and kv.
+var (
+	ErrNotFound = problem.Public(problem.NotFound, "credential not found")
+	ErrExists   = problem.Public(problem.AlreadyExists, "the credential already exists")
+	ErrInvalid  = problem.Public(problem.InvalidArgument, "invalid credential")
+	ErrBusy     = problem.Public(problem.Conflict, "another caller changed the credential at the same time")
+)
+
+// Handle names a credential.
+type Handle struct{ Namespace, Name identity.Name }
+
+// String returns "namespace/name".
+func (h Handle) String() string { return h.Namespace.String() + "/" + h.Name.String() }
+
+func (h Handle) ref() keystore.Ref {
+	return keystore.Ref{Kind: Kind, Namespace: h.Namespace.String(), Name: h.Name.String()}
+}
+
+// wrapError replaces errors of the keystore by those of this package, and adds the credential's name.
+func (h Handle) wrapError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, keystore.ErrNotFound):
+		return fmt.Errorf("%w: %s", ErrNotFound, h)
+	case errors.Is(err, keystore.ErrExists):
+		return fmt.Errorf("%w: %s; rotate it to change its fields", ErrExists, h)
+	case errors.Is(err, kv.ErrConflict):
+		return fmt.Errorf("%w: %s; try again", ErrBusy, h)
+	}
+	return fmt.Errorf("credential %s: %w", h, err)
+}
+
+// Values are the secret fields of a credential by name. Callers must wipe them after use.
+type Values map[string]keystore.Secret
+
+// Wipe overwrites all values.
+func (v Values) Wipe() {
+	for _, s := range v {
+		s.Wipe()
+	}
+}
+
+// Credential describes a credential without its secret fields.
+type Credential struct {
+	Handle  Handle
+	Profile string // the name of the broker's profile
+	// ProfileVersion is the stored version that the credential is pinned to, or 0 for the built-in profile.
+	ProfileVersion uint32
+	// Environment is the name of the broker's environment that the key is for. It is empty if the node must find that out.
+	Environment string
+	Versions    []Version
+	Revision    uint64
+}
+
+// Version describes one version of a credential.
+type Version struct {
+	Number  uint32
+	State   keystore.State
+	Created time.Time
+	Retired time.Time // zero if the version was never retired
+	Ends    time.Time // when a retired version is destroyed; otherwise zero
+	Fields  []string  // the names of the secret fields, sorted
+}
+
+// Active returns the active version. It is empty if there is none.
+func (c Credential) Active() Version {
+	for _, v := range c.Versions {
+		if v.State == keystore.Active {
+			return v
+		}
+	}
+	return Version{}
+}
+
+// ActiveVersion returns the number of the active version, or 0 if there is none.
+func (c Credential) ActiveVersion() uint32 { return c.Active().Number }
+
+// DroppedFields returns the names of the fields that the newest version lacks, and the version before it had.
+func (c Credential) DroppedFields() []string {
+	if len(c.Versions) < 2 {
+		return nil
+	}
+	before, newest := c.Versions[len(c.Versions)-2], c.Versions[len(c.Versions)-1]
+	return slices.DeleteFunc(slices.Clone(before.Fields), func(name string) bool { return slices.Contains(newest.Fields, name) })
+}
+
+// Signed holds a signed request and the number of the credential version that signed it.
+type Signed struct {
+	Request broker.Request
+	Version uint32
+}
+
+// entryInfo is a credential's metadata, which is stored as JSON.
+type entryInfo struct {
+	Profile        string `json:"profile"`
+	Environment    string `json:"environment,omitempty"`
+	ProfileVersion uint32 `json:"profile_version,omitempty"`
+}
+
+func (i entryInfo) pin() profile.Pin { return profile.Pin{Name: i.Profile, Version: i.ProfileVersion} }
+
+// Pin returns the version of the profile that the credential uses.
+func (c Credential) Pin() profile.Pin { return profile.Pin{Name: c.Profile, Version: c.ProfileVersion} }
+
+// versionInfo is the metadata of one credential version, which is stored as JSON.
+type versionInfo struct {
+	Fields []string `json:"fields"`
+}
+
+// infoOf returns the metadata that is stored with a credential.
+func infoOf(entry keystore.Entry) (info entryInfo, err error) {
+	if err := json.Unmarshal(entry.Info, &info); err != nil {
+		return entryInfo{}, fmt.Errorf("%w: cannot decode the stored record: %w", ErrInvalid, err)
+	}
+	return info, nil
+}
+
+// fromEntry decodes a credential's stored entry.
+func fromEntry(h Handle, entry keystore.Entry) (Credential, error) {
+	stored, err := infoOf(entry)
+	if err != nil {
+		return Credential{}, err
+	}
+	c := Credential{Handle: h, Profile: stored.Profile, ProfileVersion: stored.ProfileVersion, Environment: stored.Environment, Revision: entry.Revision}
+	for _, v := range entry.Versions {
+		var info versionInfo
+		if err := json.Unmarshal(v.Info, &info); err != nil {
+			return Credential{}, fmt.Errorf("%w: cannot decode the record of version %d: %w", ErrInvalid, v.Number, err)
+		}
+		version := Version{Number: v.Number, State: v.State, Created: v.Created, Retired: v.Retired, Fields: info.Fields}
+		if v.State == keystore.Retired {
+			version.Ends = v.Destroyed
+		}
+		c.Versions = append(c.Versions, version)
+	}
+	return c, nil
+}

@@ -1,0 +1,81 @@
+package credential
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"warder/daemon/exchange/profile"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// SetPin moves a credential to another version of its profile, and returns the pin that it had. The version decides where the secret
+// goes, so the caller must have checked the action credential.reveal. No other method changes a pin.
+func (s *Store) SetPin(ctx context.Context, h Handle, to profile.Pin) (from profile.Pin, err error) {
+	_, err = s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
+		entry, err := keystore.Get(tx, h.ref())
+		if err != nil {
+			return entry, err
+		}
+		info, err := infoOf(entry)
+		if from = info.pin(); err != nil || from == to { // a new revision would close the credential's connections
+			return entry, err
+		}
+		if from.Name != to.Name {
+			return entry, fmt.Errorf("%w: it has the profile %s, and can move only to other versions of that; store a new credential for %s", ErrInvalid, from.Name, to.Name)
+		}
+		info.ProfileVersion = to.Version
+		encoded, err := s.encodeInfo(tx, info)
+		if err != nil {
+			return entry, err
+		}
+		moved := entry
+		moved.Info = encoded
+		active, err := s.newSigner(tx, moved)
+		if err == nil {
+			active.fields.Wipe()
+		} else if !errors.Is(err, keystore.ErrNoActiveVersion) {
+			return entry, fmt.Errorf("its key does not fit %s: %w", to, err)
+		}
+		return keystore.SetInfo(tx, entry, encoded)
+	})
+	return from, err
+}
+
+// CountPins returns how many credentials of all namespaces have each pin.
+func CountPins(tx *kv.Tx) (map[profile.Pin]int, error) {
+	counts := map[profile.Pin]int{}
+	for entry, err := range keystore.ListAll(tx, Kind) {
+		if err != nil {
+			return nil, err
+		}
+		info, err := infoOf(entry)
+		if err != nil {
+			return nil, err
+		}
+		counts[info.pin()]++
+	}
+	return counts, nil
+}
+
+// FindMoves reports the credentials that a restore would pin to another version of their profile.
+func FindMoves(earlier, later *kv.Tx, report func(object, change string)) error {
+	for entry, err := range keystore.ListAll(earlier, Kind) {
+		if err != nil {
+			return err
+		}
+		current, err := keystore.Get(later, entry.Ref)
+		if errors.Is(err, keystore.ErrNotFound) {
+			continue
+		} else if err != nil {
+			return err
+		}
+		before, err1 := infoOf(entry)
+		after, err2 := infoOf(current)
+		if err1 == nil && err2 == nil && before.Profile == after.Profile && before.pin() != after.pin() {
+			report("credential "+entry.Ref.Namespace+"/"+entry.Ref.Name, fmt.Sprintf("was moved from the profile %s to %s", before.pin(), after.pin()))
+		}
+	}
+	return nil
+}

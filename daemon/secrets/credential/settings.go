@@ -1,0 +1,26 @@
+package credential
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"warder/daemon/exchange/broker"
+)
+
+// checkSameDestination refuses a version that would send kept secrets to another place. The user may not have the right to reveal them.
+func checkSameDestination(p *broker.Profile, kept, given Values) error {
+	settings := p.SettingNames()
+	secrets := slices.DeleteFunc(slices.Sorted(maps.Keys(kept)), func(name string) bool {
+		_, isGiven := given[name]
+		return isGiven || slices.Contains(settings, name)
+	})
+	for _, name := range settings {
+		if value, isGiven := given[name]; isGiven && len(secrets) > 0 && !bytes.Equal(value.Reveal(), kept[name].Reveal()) {
+			return fmt.Errorf("%w: %s decides where the secrets are sent; to change it, also give %s again", ErrInvalid, name, strings.Join(secrets, " and "))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,201 @@
+package rotation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"warder/cluster"
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/gateway"
+	"warder/keystore/kv"
+)
+
+const (
+	checkInterval = 24 * time.Hour
+	retryInterval = time.Hour // after a failed check
+	// checkTimeout leaves time to store a credential before the caller's request ends.
+	checkTimeout = 8 * time.Second
+	// unprovenGrace is the shortest grace period after a check without a result. It outlasts an outage and a long weekend.
+	unprovenGrace = 7 * 24 * time.Hour
+)
+
+// Errors of a [Checker].
+var (
+	ErrKeyRefused = problem.Public(problem.IllegalState, "the new key has failed its check, so the old one stays active",
+		problem.Hint("correct the key, its permissions or its list of addresses at the exchange; to store it anyway, add --no-check"))
+	ErrNoCheck = problem.Public(problem.InvalidArgument, "Warder knows no harmless request for this credential")
+)
+
+// Checker tries the keys of credentials at their exchanges, and stores the results. It is safe for concurrent use.
+type Checker struct {
+	DB          *kv.DB
+	Credentials *credential.Store
+	Orders      *gateway.Path
+	IsLeader    func() bool
+	Clock       func() time.Time
+}
+
+// attempt is the result of one check.
+type attempt struct {
+	KeyCheck
+	isRejected bool // the exchange blames the key for the failure
+}
+
+// try sends the harmless request with key, or with the active version if key is nil. usual names the environment of the key that it
+// replaces, if that is known. The exchange's refusal is in the result, not the error.
+func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Destination, key *broker.Fields, usual string) (attempt, error) {
+	if len(d.Profile.Account.Key) == 0 {
+		return attempt{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
+	}
+	if key == nil && d.Profile.HasNonces() && !c.IsLeader() {
+		return attempt{}, fmt.Errorf("only the cluster's leader sends requests to %s: %w", d.Profile.Title, cluster.ErrNoLeader)
+	}
+	timeout := checkTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/2)
+	}
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	of := gateway.Account{Credential: h, Profile: d.Profile, Key: key}
+	environment, rights, err := c.Orders.CheckKey(limited, of, d.Environment)
+	// Each environment rejects the keys of the others. So the usual one decides, and if that is unknown, all must reject a new key.
+	for i := 0; i < len(d.Profile.Environments) && err != nil && key != nil && d.Environment == nil; i++ {
+		if other := &d.Profile.Environments[i]; other != environment && (other.Name == usual || usual == "" && errors.Is(err, broker.ErrKeyRejected)) {
+			if _, found, failed := c.Orders.CheckKey(limited, of, other); !errors.Is(failed, account.ErrUnsupported) {
+				environment, rights, err = other, found, failed
+			}
+		}
+	}
+	switch {
+	case errors.Is(err, account.ErrUnsupported):
+		return attempt{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
+	case err != nil:
+		return attempt{KeyCheck{Failure: newFailure(c.Clock(), err.Error())}, errors.Is(err, broker.ErrKeyRejected)}, ctx.Err()
+	}
+	return attempt{KeyCheck: KeyCheck{Credential: h, Accepted: c.Clock().UTC(), Environment: cmp.Or(environment, &broker.Environment{}).Name, Rights: rights}}, nil
+}
+
+// Check tries a credential's active version, and stores the result. After a failure, the result keeps what the exchange has said before.
+func (c *Checker) Check(ctx context.Context, h credential.Handle) (KeyCheck, error) {
+	stored, err := c.Credentials.Get(ctx, h)
+	if err != nil {
+		return KeyCheck{}, err
+	}
+	d, err := c.Credentials.Destination(ctx, h)
+	if err != nil {
+		return KeyCheck{}, err
+	}
+	result, err := c.try(ctx, h, d, nil, "")
+	if err != nil {
+		return KeyCheck{}, err
+	}
+	return c.record(ctx, stored, func(known *KeyCheck) {
+		if known.Failure = result.Failure; result.Failure.Time.IsZero() {
+			known.Accepted, known.Environment, known.Rights = result.Accepted, result.Environment, result.Rights
+		}
+	})
+}
+
+// CheckNew tries a credential that was just stored, and returns what its owner should know. A failure is only a warning.
+func (c *Checker) CheckNew(ctx context.Context, h credential.Handle) (warnings []string) {
+	result, err := c.Check(ctx, h)
+	if errors.Is(err, ErrNoCheck) {
+		return nil
+	} else if err != nil {
+		return []string{"this node has not checked the key; the leader does that within ten minutes: see warder rotation status"}
+	}
+	return sentences(result.Concerns(c.Clock()))
+}
+
+// Rotation is the result of [Checker.Rotate].
+type Rotation struct {
+	Credential credential.Credential
+	IsUnproven bool // the new version is an exchange's key, and the exchange has not accepted it
+	Warnings   []string
+}
+
+// Rotate stores a new version of a credential, unless the exchange rejects its key. The error is then [ErrKeyRefused]. If the exchange gives
+// no clear answer, Rotate warns and keeps the old version for at least a week. With NeedsProof, it stores only a key that the exchange accepts.
+func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change credential.Change) (r Rotation, err error) {
+	before, err := c.Credentials.Get(ctx, h)
+	if err != nil {
+		return r, err
+	}
+	old, _ := c.find(ctx, before) // without it, the old key's environment is unknown
+	var result attempt
+	r.Credential, err = c.Credentials.AddProvedVersion(ctx, h, &change, c.Clock, func(d credential.Destination, key *broker.Fields) (err error) {
+		result, err = c.try(ctx, h, d, key, old.Environment)
+		switch r.IsUnproven = result.Accepted.IsZero(); {
+		case !r.IsUnproven, err != nil && (change.NeedsProof || !errors.Is(err, ErrNoCheck)):
+			return err
+		case err != nil && d.Profile.NeedsPerson():
+			r.Warnings = []string{"the new key was not tried, because a person must first log in with it: warder credential login " + h.String()}
+		case err != nil:
+			r.Warnings = []string{"the new key was not tried, because Warder knows no harmless request for " + d.Profile.Title}
+		case result.isRejected || change.NeedsProof:
+			_, _ = c.record(ctx, before, func(known *KeyCheck) { known.RefusedRotation = result.Failure }) // the caller learns of it anyway
+			return fmt.Errorf("%w: %s", ErrKeyRefused, result.Failure.Message)
+		default:
+			if change.Grace >= 0 { // the store refuses the others
+				change.Grace = max(change.Grace, unprovenGrace)
+			}
+			r.Warnings = unprovenWarnings(before, result.Failure, c.Clock().Add(change.Grace))
+		}
+		return nil
+	})
+	if err != nil || result.Accepted.IsZero() {
+		return r, err
+	}
+	if old.Environment != "" && old.Environment != result.Environment {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the new key works in the environment %s, but the old one worked in %s", result.Environment, old.Environment))
+	}
+	// The rotation is done. Without this record, the leader only checks the key again.
+	_, _ = c.record(ctx, r.Credential, func(known *KeyCheck) {
+		known.Accepted, known.Environment, known.Rights = result.Accepted, result.Environment, result.Rights
+	})
+	r.Warnings = append(r.Warnings, sentences(result.Concerns(c.Clock()))...)
+	return r, nil
+}
+
+// unprovenWarnings says why a new key is unproven, and how to return to the old one until its grace period ends.
+func unprovenWarnings(before credential.Credential, failure Failure, ends time.Time) []string {
+	warnings := []string{fmt.Sprintf(`the new key is active but unproven (%s); do not revoke the old key at the exchange until "warder rotation check %s" succeeds`,
+		failure.Message, before.Handle)}
+	if number := before.ActiveVersion(); number != 0 {
+		warnings = append(warnings, fmt.Sprintf(`the old key is kept until %s; "warder credential update %s --from-version %d" returns to it, and `+
+			`"warder credential destroy %[2]s %[3]d" destroys it now`, ends.UTC().Format(time.RFC3339), before.Handle, number))
+	}
+	return warnings
+}
+
+// CheckDue tries the keys that have no recent result, one after another, and deletes the results of deleted credentials.
+func (c *Checker) CheckDue(ctx context.Context) error {
+	all, err := c.Credentials.ListWithHosts(ctx)
+	for _, one := range all {
+		if !c.IsLeader() || ctx.Err() != nil {
+			break
+		}
+		if failed := c.checkIfDue(ctx, one.Handle); !errors.Is(failed, ErrNoCheck) && !errors.Is(failed, credential.ErrNotFound) {
+			err = cmp.Or(err, failed)
+		}
+	}
+	return cmp.Or(err, c.deleteOutdated(ctx))
+}
+
+func (c *Checker) checkIfDue(ctx context.Context, h credential.Handle) error {
+	stored, err := c.Credentials.Get(ctx, h)
+	if err != nil || stored.ActiveVersion() == 0 {
+		return err
+	}
+	known, err := c.find(ctx, stored)
+	if err == nil && known.needsCheck(c.Clock()) {
+		_, err = c.Check(ctx, h)
+	}
+	return err
+}

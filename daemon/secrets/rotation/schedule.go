@@ -1,0 +1,184 @@
+package rotation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/devices/device"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const schedulePrefix = "key-schedule"
+
+// A key has at most keystore.MaxVersions, which a shorter interval would use up within weeks.
+const (
+	minInterval = 24 * time.Hour
+	maxInterval = 10 * 366 * 24 * time.Hour
+)
+
+// Errors of [Schedules.Set].
+var (
+	ErrInterval   = problem.Public(problem.InvalidArgument, "invalid schedule: the interval must be between a day and ten years")
+	ErrNoSchedule = problem.Public(problem.NotFound, "the key has no schedule", problem.Hint("warder rotation status lists the schedules"))
+	ErrOldCluster = problem.Public(problem.IllegalState, "the cluster does not use the feature "+version.KeySchedules+" yet",
+		problem.Hint("warder upgrade check says what it waits for"))
+)
+
+// Schedule says at which age a signing key's active version is replaced. So a rotation by hand postpones the next one.
+type Schedule struct {
+	Namespace identity.Name `json:"namespace"`
+	Name      identity.Name `json:"name"`
+	Every     time.Duration `json:"every"`
+	Failure   Failure       `json:"failure,omitzero"`
+
+	Active device.KeyVersion `json:"-"` // empty if the active version was destroyed; the schedule then waits for a rotation by hand
+}
+
+func (s Schedule) key() kv.Key { return kv.K(schedulePrefix, s.Namespace.String(), s.Name.String()) }
+
+// Next returns when the key rotates, or the zero time if it does not.
+func (s Schedule) Next() time.Time {
+	if s.Active.Number == 0 || s.Every == 0 {
+		return time.Time{}
+	}
+	return s.Active.Created.Add(s.Every)
+}
+
+// IsDue reports whether the key should have rotated by now.
+func (s Schedule) IsDue(now time.Time) bool { return !s.Next().IsZero() && !s.Next().After(now) }
+
+// Concerns returns what is wrong with the schedule.
+func (s Schedule) Concerns() []Concern {
+	if s.Failure.Time.IsZero() {
+		return nil
+	}
+	return []Concern{{
+		Problem:  fmt.Sprintf("the scheduled rotation of key %s/%s has failed (%s)", s.Namespace, s.Name, s.Failure.Message),
+		Remedy:   fmt.Sprintf("the leader tries again every hour; to try now, run warder key rotate %s/%s", s.Namespace, s.Name),
+		IsUrgent: true,
+	}}
+}
+
+// Schedules rotates signing keys by their age.
+type Schedules struct {
+	DB    *kv.DB
+	Keys  *device.Keys
+	Clock func() time.Time
+	// Audit records a rotation that is about to happen. After an error, it does not.
+	Audit func(ctx context.Context, namespace, name identity.Name) error
+	// Explain returns the text of an error that callers may see.
+	Explain func(error) string
+}
+
+// Set gives a key a schedule.
+func (s *Schedules) Set(ctx context.Context, key device.Key, every time.Duration) (Schedule, error) {
+	if every < minInterval || every > maxInterval {
+		return Schedule{}, ErrInterval
+	}
+	schedule := Schedule{Namespace: key.Namespace, Name: key.Name, Every: every}
+	schedule.Active, _ = key.Active()
+	return schedule, s.DB.Update(ctx, func(tx *kv.Tx) error {
+		if isEnabled, err := upgrade.Enabled(tx, version.KeySchedules); !isEnabled {
+			return cmp.Or(err, ErrOldCluster)
+		}
+		return kvjson.Put(tx, schedule.key(), schedule)
+	})
+}
+
+// Remove ends a key's schedule, or returns [ErrNoSchedule].
+func (s *Schedules) Remove(ctx context.Context, key device.Key) (Schedule, error) {
+	schedule := Schedule{Namespace: key.Namespace, Name: key.Name}
+	schedule.Active, _ = key.Active()
+	return schedule, s.DB.Update(ctx, func(tx *kv.Tx) error {
+		if found, err := kvjson.Find(tx, schedule.key(), new(Schedule)); !found {
+			return cmp.Or(err, fmt.Errorf("%w: %s/%s", ErrNoSchedule, key.Namespace, key.Name))
+		}
+		tx.Delete(schedule.key())
+		return nil
+	})
+}
+
+// List returns all schedules with their keys' active versions. It omits failures from before that version.
+func (s *Schedules) List(ctx context.Context) ([]Schedule, error) {
+	return kvread.View(ctx, s.DB, func(tx *kv.Tx) ([]Schedule, error) {
+		all, err := kvjson.List[Schedule](tx, kv.K(schedulePrefix))
+		for i := range all {
+			key, failed := s.Keys.Read(tx, all[i].Namespace, all[i].Name)
+			err = cmp.Or(err, failed)
+			if all[i].Active, _ = key.Active(); !all[i].IsDue(all[i].Failure.Time) {
+				all[i].Failure = Failure{}
+			}
+		}
+		return all, err
+	})
+}
+
+// RotateDue rotates the keys that are due. Two nodes that call it at once rotate a key only once.
+func (s *Schedules) RotateDue(ctx context.Context) error {
+	all, err := s.List(ctx)
+	if err != nil {
+		return err
+	}
+	for _, schedule := range all {
+		if now := s.Clock(); schedule.IsDue(now) && now.Sub(schedule.Failure.Time).Abs() >= retryInterval && ctx.Err() == nil {
+			err = cmp.Or(err, s.rotate(ctx, schedule))
+		}
+	}
+	return err
+}
+
+var errNoLongerDue = errors.New("the key or its schedule has changed")
+
+func (s *Schedules) rotate(ctx context.Context, due Schedule) error {
+	err := s.Audit(ctx, due.Namespace, due.Name)
+	if err == nil {
+		_, err = s.Keys.RotateIf(ctx, due.Namespace, due.Name, func(tx *kv.Tx, key device.Key) error {
+			var current Schedule
+			_, err := kvjson.Find(tx, due.key(), &current)
+			if current.Active, _ = key.Active(); err == nil && !current.IsDue(s.Clock()) {
+				return errNoLongerDue
+			}
+			return err
+		})
+	}
+	if err == nil || errors.Is(err, errNoLongerDue) {
+		return nil
+	}
+	return errors.Join(fmt.Errorf("rotate key %s/%s: %w", due.Namespace, due.Name, err), s.DB.Update(ctx, func(tx *kv.Tx) error {
+		var current Schedule
+		if found, err := kvjson.Find(tx, due.key(), &current); !found {
+			return err
+		}
+		current.Failure = newFailure(s.Clock(), s.Explain(err))
+		return kvjson.Put(tx, due.key(), current)
+	}))
+}
+
+// FindRevocations reports the schedules that a restore would bring back or change. A key that rotates unexpectedly can stop devices.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return earlier.EachChanged(kv.K(schedulePrefix), later, func(item kv.Item, laterValue []byte) error {
+		before, err := kvjson.Decode[Schedule](item.Value)
+		if err != nil {
+			return err
+		}
+		object := fmt.Sprintf("schedule of key %s/%s", before.Namespace, before.Name)
+		if laterValue == nil {
+			report(object, "was removed")
+			return nil
+		}
+		after, err := kvjson.Decode[Schedule](laterValue)
+		if err == nil && after.Every != before.Every {
+			report(object, "was changed")
+		}
+		return err
+	})
+}

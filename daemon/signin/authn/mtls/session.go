@@ -1,0 +1,40 @@
+package mtls
+
+import (
+	"context"
+	"errors"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/signin/session"
+)
+
+// authenticateSession authenticates the certificate of a session. Another node may have issued it a moment ago. So this node catches up
+// with the cluster before it refuses the certificate, but only once for each connection.
+func (a *Authenticator) authenticateSession(ctx context.Context, found *verifiedCertificate) (access.Caller, error) {
+	if a.cfg.Sessions == nil {
+		return access.Caller{}, session.ErrEnded
+	}
+	caughtUp := found.caughtUp.Load() // read first, because a parallel request may catch up during the lookup
+	caller, err := a.findSession(ctx, found)
+	if caughtUp || !errors.Is(err, session.ErrEnded) {
+		return caller, err
+	}
+	if a.cfg.Sessions.CatchUp(ctx) != nil {
+		return access.Caller{}, access.ErrStale // without details, because the caller is not authenticated
+	}
+	found.caughtUp.Store(true)
+	return a.findSession(ctx, found)
+}
+
+func (a *Authenticator) findSession(ctx context.Context, found *verifiedCertificate) (access.Caller, error) {
+	signIn, epoch, err := a.cfg.Sessions.Find(ctx, &found.cache, found.principal, found.key, found.session.ID)
+	if err != nil {
+		return access.Caller{}, err
+	}
+	known, _ := a.cfg.Registry.Lookup(found.principal)
+	if known.State != registry.Enabled || known.Epoch != epoch {
+		return access.Caller{}, session.ErrEnded
+	}
+	return access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash, SignIn: signIn}, nil
+}

@@ -1,0 +1,177 @@
+package issuer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+)
+
+// Errors of this package. Their texts are safe to return to callers.
+var (
+	// ErrRefused is the only error for a wrong proof, so that a stranger learns nothing about issuers and identities.
+	ErrRefused = problem.Public(problem.Unauthenticated, "the token or SVID was refused",
+		problem.Hint("check the issuer's name; an operator can see the cause with: warder issuer show NAME"), problem.OAuthCode("invalid_request"))
+	ErrBusy     = problem.Public(problem.Overloaded, "too many requests are waiting for this node to fetch an issuer's keys")
+	ErrInvalid  = problem.Public(problem.InvalidArgument, "invalid issuer request")
+	ErrNotFound = problem.Public(problem.NotFound, "no such issuer")
+	ErrExists   = problem.Public(problem.AlreadyExists, "an issuer with this name already exists")
+	ErrTooMany  = problem.Public(problem.LimitReached, "too many issuers or links")
+	ErrLinked   = problem.Public(problem.AlreadyExists, "the link conflicts with an existing one")
+	ErrNoLink   = problem.Public(problem.NotFound, "the operator has no link at this issuer")
+)
+
+// ID names an issuer.
+type ID struct {
+	Namespace identity.Name `json:"namespace"`
+	Name      identity.Name `json:"name"`
+}
+
+// ParseID parses "namespace/name".
+func ParseID(text string) (id ID, err error) {
+	namespace, name, _ := strings.Cut(text, "/")
+	if id.Namespace, err = identity.ParseName(namespace); err != nil {
+		return ID{}, err
+	}
+	id.Name, err = identity.ParseName(name)
+	return id, err
+}
+
+// String returns "namespace/name".
+func (id ID) String() string { return id.Namespace.String() + "/" + id.Name.String() }
+
+// Issuer is a registered issuer. The message IssuerSettings of the API documents the settings and their defaults.
+type Issuer struct {
+	ID                 ID                 `json:"id"`
+	Preset             Preset             `json:"preset"`
+	URL                string             `json:"url"`
+	Audience           string             `json:"audience,omitempty"`
+	Conditions         []Condition        `json:"conditions,omitempty"`
+	Identity           identity.Principal `json:"identity,omitzero"`
+	Keys               string             `json:"keys,omitempty"`
+	KeysURL            string             `json:"keys_url,omitempty"`
+	CA                 string             `json:"ca,omitempty"`
+	TTL                time.Duration      `json:"ttl"`
+	SingleUse          bool               `json:"single_use,omitempty"`
+	AccountClaim       string             `json:"account_claim,omitempty"`
+	PublicClientSecret string             `json:"public_client_secret,omitempty"`
+	AddedBy            identity.Principal `json:"added_by"`
+
+	// The store sets the following fields.
+
+	Endpoints Endpoints `json:"endpoints,omitzero"`
+	AddedAt   time.Time `json:"added_at"`
+	// Registration is random. It distinguishes the issuer from an earlier one with the same ID.
+	Registration string `json:"registration"`
+	// Removing means that [Store.Remove] has begun and not finished.
+	Removing bool `json:"removing,omitempty"`
+}
+
+// Endpoints are the addresses at which people get an ID token. Only clients connect to these addresses; nodes never do.
+type Endpoints struct {
+	Authorization       string `json:"authorization_endpoint"`
+	Token               string `json:"token_endpoint"`
+	DeviceAuthorization string `json:"device_authorization_endpoint,omitempty"`
+}
+
+// Scopes returns the OAuth scopes that a client must request, so that the ID token contains the account claim.
+func (i *Issuer) Scopes() []string {
+	switch i.AccountClaim {
+	case "email":
+		return []string{"openid", "email"}
+	case "oid":
+		return []string{"openid", "profile"}
+	}
+	return []string{"openid"}
+}
+
+func (i *Issuer) setDefaults(audience string) {
+	rules := presets()[i.Preset]
+	i.URL, i.TTL = cmp.Or(i.URL, rules.url), cmp.Or(i.TTL, rules.ttl)
+	switch i.Preset {
+	case OIDC:
+		i.AccountClaim = cmp.Or(i.AccountClaim, "email")
+	case SPIFFEX509: // certificates have no audience
+	default:
+		i.Audience = cmp.Or(i.Audience, audience)
+	}
+}
+
+// validate returns the first mistake in the settings.
+func (i *Issuer) validate() error {
+	if _, known := presets()[i.Preset]; !known {
+		return fmt.Errorf("the preset must be one of %v", presetNames())
+	}
+	if i.Keys != "" && i.KeysURL != "" {
+		return errors.New("give either the keys or their address")
+	}
+	for _, condition := range i.Conditions {
+		if err := condition.validate(); err != nil {
+			return err
+		}
+	}
+	switch i.Preset {
+	case OIDC:
+		return i.validateForPeople()
+	case SPIFFEJWT, SPIFFEX509:
+		return cmp.Or(i.validateSPIFFE(), i.validateForWorkloads())
+	}
+	return i.validateForWorkloads()
+}
+
+func (i *Issuer) validateForPeople() error {
+	switch {
+	case i.ID.Namespace != peopleNamespace():
+		return fmt.Errorf("an issuer for people belongs to the whole cluster: name it %s/%s", peopleNamespace(), i.ID.Name)
+	case i.Identity != identity.Principal{}:
+		return errors.New("an issuer for people has no identity: link each account to an operator instead")
+	case i.Audience == "":
+		return errors.New("the client ID is missing")
+	case !i.SingleUse:
+		return errors.New("people's tokens are always single-use")
+	case !slices.Contains([]string{"email", "sub", "oid"}, i.AccountClaim):
+		return errors.New("the account claim must be email, sub or oid, because people can often choose their other claims")
+	}
+	return nil
+}
+
+func (i *Issuer) validateForWorkloads() error {
+	switch {
+	case i.URL == "":
+		return errors.New("the issuer's URL is missing")
+	case i.Identity.Kind != identity.Workload && i.Identity.Kind != identity.Device:
+		return errors.New("the identity must be a workload or a device; operators use the preset oidc")
+	case i.Identity.Namespace != i.ID.Namespace:
+		return fmt.Errorf("the issuer must be in its identity's namespace: name it %s/%s", i.Identity.Namespace, i.ID.Name)
+	case i.AccountClaim != "" || i.PublicClientSecret != "":
+		return errors.New("only the preset oidc has an account claim and a client secret")
+	}
+	if err := cmp.Or(i.Preset.checkTenant(i.Conditions), presetOfSharedURL(i.URL).checkTenant(i.Conditions)); err != nil {
+		return err
+	}
+	if len(i.Conditions) == 0 {
+		return errors.New("every workload of the issuer could sign in: add a condition, for example on the claim sub")
+	}
+	return nil
+}
+
+func (i *Issuer) validateSPIFFE() error {
+	trustDomain, ok := strings.CutPrefix(i.URL, "spiffe://")
+	switch {
+	case !ok || identity.CheckTrustDomain(trustDomain) != nil:
+		return errors.New("the URL must be spiffe://TRUST-DOMAIN")
+	case i.Keys == "" && i.KeysURL == "":
+		return errors.New("give the trust domain's bundle, or its bundle endpoint")
+	case i.Preset == SPIFFEX509 && (i.Audience != "" || i.SingleUse):
+		return errors.New("an X.509-SVID has no audience and cannot be single-use")
+	}
+	return nil
+}
+
+// peopleNamespace is the namespace of all issuers for people.
+func peopleNamespace() identity.Name { return identity.MustName("system") }

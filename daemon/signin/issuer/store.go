@@ -1,0 +1,173 @@
+package issuer
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// maxIssuers is the largest number of issuers in a namespace.
+const maxIssuers = 256
+
+// Sessions ends the sessions that an issuer's proofs have started.
+type Sessions interface {
+	EndAllByIssuer(ctx context.Context, issuer string) error
+	EndByIssuer(ctx context.Context, principal identity.Principal, issuer string) error
+}
+
+// Config configures a Store. DB, Sessions, Audience and Clock are required.
+type Config struct {
+	DB       *kv.DB
+	Sessions Sessions
+	// Audience is the default audience of workloads' tokens.
+	Audience string
+	// PrivateNetworks are the addresses from which keys may be fetched, besides all public ones.
+	PrivateNetworks []netip.Prefix
+	// Leeway is the allowed difference between an issuer's clock and Clock.
+	Leeway time.Duration
+	Clock  func() time.Time
+}
+
+// Store registers issuers and verifies their proofs. It is safe for concurrent use.
+type Store struct {
+	cfg      Config
+	keys     *keyCache
+	refusals refusalLog
+}
+
+// New returns a store.
+func New(cfg Config) *Store {
+	return &Store{cfg: cfg, keys: newKeyCache(fetcher{cfg.PrivateNetworks}, cfg.Clock), refusals: refusalLog{latest: map[ID]issuerRefusals{}}}
+}
+
+// Add registers an issuer, and returns it with its defaults and discovered addresses. It reads the issuer's keys once, so that a mistake
+// appears now and not at the first sign-in.
+func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
+	issuer.setDefaults(s.cfg.Audience)
+	if err := issuer.validate(); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	if err := s.keys.limit.acquire(issuer.ID.Namespace); err != nil {
+		return nil, err
+	}
+	defer s.keys.limit.release(issuer.ID.Namespace)
+	if err := s.keys.fetcher.probe(ctx, &issuer); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	issuer.AddedAt, issuer.Registration = s.cfg.Clock().UTC(), rand.Text()
+	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		others, err := kvjson.List[*Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
+		switch {
+		case err != nil:
+			return err
+		case slices.ContainsFunc(others, func(other *Issuer) bool { return other.ID == issuer.ID }):
+			return fmt.Errorf("%w: %s", ErrExists, issuer.ID)
+		case len(others) >= maxIssuers:
+			return fmt.Errorf("%w: a namespace can have %d issuers", ErrTooMany, maxIssuers)
+		case issuer.Preset != OIDC: // an identity that is created later could have more rights than the caller
+			if err := checkEnabled(tx, issuer.Identity); err != nil {
+				return err
+			}
+		}
+		return kvjson.Put(tx, issuerKey(issuer.ID), issuer)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &issuer, nil
+}
+
+// Get returns an issuer, or [ErrNotFound].
+func (s *Store) Get(ctx context.Context, id ID) (*Issuer, error) {
+	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (*Issuer, error) { return getIssuer(tx, id) })
+}
+
+// List returns the issuers of a namespace, sorted by name.
+func (s *Store) List(ctx context.Context, namespace identity.Name) ([]*Issuer, error) {
+	issuers, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]*Issuer, error) {
+		return kvjson.List[*Issuer](tx, kv.K(issuerPrefix, namespace.String()))
+	})
+	slices.SortFunc(issuers, func(a, b *Issuer) int { return strings.Compare(a.ID.String(), b.ID.String()) })
+	return issuers, err
+}
+
+// ListForPeople returns the issuers at which people can sign in.
+func (s *Store) ListForPeople(ctx context.Context) ([]*Issuer, error) {
+	issuers, err := s.List(ctx, peopleNamespace())
+	return slices.DeleteFunc(issuers, func(i *Issuer) bool { return i.Preset != OIDC || i.Removing }), err
+}
+
+// Remove stops an issuer's sign-ins, ends its sessions, and then deletes it with its links. The sessions may be too many for one
+// transaction. After an interruption, the issuer is therefore still listed, and Remove can be repeated.
+func (s *Store) Remove(ctx context.Context, id ID) error {
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return err
+	}
+	var removed *Issuer
+	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
+		if removed, err = getIssuer(tx, id); err != nil {
+			return err
+		}
+		removed.Removing = true
+		return kvjson.Put(tx, issuerKey(id), removed)
+	})
+	if err != nil {
+		return err
+	}
+	return kv.WrapPostCommitReadError(s.finishRemoval(ctx, removed)) // the sign-ins have stopped, so an error must not say that nothing changed
+}
+
+// finishRemoval ends the sessions of an issuer that accepts no more proofs, and deletes it with its links.
+func (s *Store) finishRemoval(ctx context.Context, removed *Issuer) error {
+	id := removed.ID
+	if err := s.cfg.Sessions.EndAllByIssuer(ctx, id.String()); err != nil {
+		return fmt.Errorf("end the issuer's sessions: %w", err)
+	}
+	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if current, err := getIssuer(tx, id); err != nil || current.Registration != removed.Registration {
+			return err // a parallel call may already have deleted the issuer
+		}
+		links, err := kvjson.List[*Link](tx, linksKey(id))
+		for _, link := range links {
+			tx.Delete(linkKey(id, link.Account))
+		}
+		tx.Delete(issuerKey(id))
+		return err
+	})
+}
+
+// DeleteExpired deletes the records of used tokens that no node accepts any more.
+func (s *Store) DeleteExpired(ctx context.Context) error {
+	limit := s.cfg.Clock().Add(-s.cfg.Leeway - time.Hour) // other nodes' clocks may be behind
+	return s.cfg.DB.DeleteIf(ctx, kv.K(usedPrefix), func(value []byte) bool {
+		used, err := kvjson.Decode[usedToken](value)
+		return err == nil && used.Expires.Before(limit)
+	})
+}
+
+func checkEnabled(tx *kv.Tx, p identity.Principal) error {
+	_, err := registry.EnabledTx(tx, p)
+	if errors.Is(err, registry.ErrEpoch) {
+		return fmt.Errorf("%w: %s is disabled", ErrInvalid, p)
+	}
+	return err
+}
+
+func getIssuer(tx *kv.Tx, id ID) (*Issuer, error) {
+	issuer, err := kvjson.Get[*Issuer](tx, issuerKey(id))
+	if errors.Is(err, kv.ErrNotFound) {
+		return nil, fmt.Errorf("%w: %s", ErrNotFound, id)
+	}
+	return issuer, err
+}

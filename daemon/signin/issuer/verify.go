@@ -1,0 +1,174 @@
+package issuer
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"errors"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/internal/pkcs10"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// Limits of a proof and of a certificate request, in bytes. They apply before anything is parsed.
+const (
+	maxProof = 16 << 10
+	maxCSR   = 8 << 10
+)
+
+// Verified is an accepted proof. Commit [Verified.Redeem] before returning a certificate or a token for the proof.
+type Verified struct {
+	// Identity is the enabled identity that the proof signs in as.
+	Identity registry.Identity
+	SignIn   identity.SignIn
+	// TTL is the longest time for which the sign-in may last.
+	TTL time.Duration
+
+	issuer    *Issuer
+	claims    claims
+	key       registry.KeyHash // of the caller
+	tokenHash string           // see hashToken; empty for an X.509-SVID
+}
+
+// attempt is what a caller presents.
+type attempt struct {
+	proof string
+	key   registry.KeyHash
+	csr   *x509.CertificateRequest // nil for [Store.VerifyToken]; its signature is not checked yet
+}
+
+// Verify checks a token or an X.509-SVID, with which the caller asks for a certificate. csr is a PKCS #10 request in DER. For a wrong proof, the
+// error is [ErrRefused].
+func (s *Store) Verify(ctx context.Context, id ID, proof string, csr []byte) (*Verified, error) {
+	if len(csr) > maxCSR {
+		return nil, ErrRefused
+	}
+	request, err := pkcs10.Parse(csr)
+	if err != nil {
+		return nil, ErrRefused
+	}
+	return s.verify(ctx, id, attempt{proof, sha256.Sum256(request.RawSubjectPublicKeyInfo), request})
+}
+
+// VerifyToken is like Verify for a caller that wants no certificate, as in a token exchange (RFC 8693). It accepts only workloads' tokens.
+// key identifies the caller's key, to which Redeem binds a single-use token.
+func (s *Store) VerifyToken(ctx context.Context, id ID, token string, key registry.KeyHash) (*Verified, error) {
+	return s.verify(ctx, id, attempt{proof: token, key: key})
+}
+
+func (s *Store) verify(ctx context.Context, id ID, presented attempt) (*Verified, error) {
+	if err := s.cfg.DB.Barrier(ctx); err != nil { // another node may have changed the issuer, or accepted the proof, a moment ago
+		return nil, err
+	}
+	issuer, err := s.Get(ctx, id)
+	if errors.Is(err, ErrNotFound) {
+		return nil, ErrRefused
+	}
+	if err != nil {
+		return nil, err
+	}
+	v := &Verified{TTL: issuer.TTL, issuer: issuer, key: presented.key}
+	err = s.checkProof(ctx, v, presented)
+	if err == nil {
+		err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+			if err := v.findIdentity(tx); err != nil {
+				return err
+			}
+			return v.Redeem(tx) // a dry run: View discards the changes
+		})
+	}
+	if refused, ok := errors.AsType[*refusedError](err); ok {
+		s.refusals.add(issuer, refused, s.cfg.Clock())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return v, nil
+}
+
+// checkProof checks a proof against v.issuer, and sets v's claims and facts.
+func (s *Store) checkProof(ctx context.Context, v *Verified, presented attempt) (err error) {
+	preset := v.issuer.Preset
+	v.SignIn = identity.SignIn{Method: identity.MethodJWT, Issuer: v.issuer.ID.String(), Time: s.cfg.Clock().UTC()}
+	switch {
+	case len(presented.proof) > maxProof:
+		return refusef("the proof is longer than %d bytes", maxProof)
+	case presented.csr == nil && (preset == OIDC || preset == SPIFFEX509):
+		return refusef("the preset %s needs a certificate request", preset)
+	case preset == SPIFFEX509:
+		v.SignIn.Method = identity.MethodX509SVID
+		v.claims, err = s.verifySVID(ctx, v.issuer, presented)
+	default:
+		v.claims, v.tokenHash, err = s.verifyJWT(ctx, v.issuer, presented.proof)
+	}
+	if err != nil {
+		return err
+	}
+	if v.SignIn.Subject = v.claims.text("sub"); !isSubject(v.SignIn.Subject) {
+		return refusef("the subject must have 1 to %d printable ASCII characters", maxSubject)
+	}
+	if preset == OIDC {
+		if err := v.checkIDToken(s.cfg.Clock(), s.cfg.Leeway); err != nil {
+			return err
+		}
+	}
+	return v.claims.checkConditions(v.issuer.Conditions)
+}
+
+// maxSubject is the longest subject, in bytes (OpenID Connect Core, section 2).
+const maxSubject = 255
+
+func isSubject(text string) bool {
+	return text != "" && len(text) <= maxSubject && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
+}
+
+func (v *Verified) findIdentity(tx *kv.Tx) (err error) {
+	principal := v.issuer.Identity
+	if v.issuer.Preset == OIDC {
+		link, err := v.findLink(tx)
+		if err != nil {
+			return err
+		}
+		principal = link.Operator
+	}
+	v.Identity, err = registry.EnabledTx(tx, principal)
+	if errors.Is(err, registry.ErrNotFound) || errors.Is(err, registry.ErrEpoch) {
+		return refusef("the identity %s is disabled or not registered", principal)
+	}
+	return err
+}
+
+// usedToken is the record of a single-use token.
+type usedToken struct {
+	Key     registry.KeyHash `json:"key"`
+	Expires time.Time        `json:"expires"`
+}
+
+// Redeem binds a single-use token to the caller's key, as part of tx. The same key can use the token again, because a response can get lost.
+// Redeem returns [ErrRefused] if another key has already used the token, or if the issuer or the link is gone.
+func (v *Verified) Redeem(tx *kv.Tx) error {
+	current, err := getIssuer(tx, v.issuer.ID)
+	if errors.Is(err, ErrNotFound) || err == nil && (current.Removing || current.Registration != v.issuer.Registration) {
+		return refusef("the issuer was removed")
+	}
+	if err == nil && v.issuer.Preset == OIDC {
+		err = v.redeemLink(tx)
+	}
+	if err != nil || !v.issuer.SingleUse {
+		return err
+	}
+	key := kv.K(usedPrefix, v.tokenHash)
+	used, err := kvjson.Get[*usedToken](tx, key)
+	switch {
+	case errors.Is(err, kv.ErrNotFound):
+		return kvjson.Put(tx, key, usedToken{v.key, v.claims.time("exp")})
+	case err == nil && used.Key != v.key:
+		return refusef("the token of %q was already used with another key", v.SignIn.Subject)
+	}
+	return err
+}

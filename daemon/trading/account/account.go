@@ -1,0 +1,255 @@
+// Package account reads an account at a broker and cancels its orders. The broker's profile describes the requests and their answers.
+//
+// The package keeps no state, and knows neither keys nor connections: [Client.Send] signs and sends each request.
+//
+//	client := account.Client{Profile: profile, Send: send, Clock: time.Now}
+//	orders, err := client.OpenOrders(ctx, account.Filter{Symbols: []string{"BTC/USDT"}})
+//
+// A result is complete, or there is an error. Independent requests of one call run at the same time.
+package account
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"golang.org/x/sync/errgroup"
+
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+)
+
+// Errors of a [Client].
+var (
+	ErrNotFound    = broker.ErrNotFound
+	ErrNoAccess    = broker.ErrNoAccess
+	ErrUnsupported = problem.Internal("the exchange's profile has no such request")
+
+	errIncomplete = errors.New("the exchange has more entries than Warder can read")
+)
+
+const (
+	maxPages      = 50  // that one query reads
+	maxConcurrent = 8   // requests for the symbols or the orders of one list
+	maxQuoted     = 300 // bytes of a broker's answer in an error
+)
+
+// Client reads one account.
+type Client struct {
+	Profile *broker.Profile
+	// Environment is where the account is. nil means the broker's default.
+	Environment *broker.Environment
+	// Send signs and sends a request, and returns the broker's answer without secrets. Several goroutines call it at once.
+	Send  func(context.Context, broker.LeasedCall) (status int, body []byte, err error)
+	Clock func() time.Time
+	// Symbols returns a lookup in the broker's lists of symbol IDs. Only profiles with such lists need it.
+	Symbols func(context.Context, *broker.Profile, *broker.Environment) broker.SymbolLookup
+
+	modes func() ([]string, error) // reads the account's modes, at most once in a call
+}
+
+// forOneCall returns a copy of the client whose requests share one reading of the account's modes.
+func (c Client) forOneCall(ctx context.Context) Client {
+	reader := c
+	c.modes = sync.OnceValues(func() ([]string, error) { return reader.Modes(ctx) })
+	return c
+}
+
+// Filter selects a part of an account. An empty field selects everything.
+type Filter struct {
+	Symbols []string // in any spelling, see [symbol.Key]
+	Kinds   []broker.MarketKind
+	Lists   []string // names of lists of orders
+	// HasSymbol, if set, decides which of the broker's symbols belong to Symbols.
+	HasSymbol func(symbol string) bool
+}
+
+func (f Filter) hasKind(kinds ...broker.MarketKind) bool {
+	return len(f.Kinds) == 0 || slices.ContainsFunc(kinds, func(kind broker.MarketKind) bool { return kind == "" || slices.Contains(f.Kinds, kind) })
+}
+
+func (f Filter) hasSymbol(name string) bool {
+	if len(f.Symbols) == 0 {
+		return true
+	}
+	if f.HasSymbol != nil {
+		return f.HasSymbol(name)
+	}
+	key := symbol.Key(name)
+	return slices.ContainsFunc(f.Symbols, func(wanted string) bool { return symbol.Key(wanted) == key })
+}
+
+// names returns the names of the selected rows, each once: a row can move to the next page while Warder reads.
+// If it cannot read a row, it returns an error and also the other names.
+func (f Filter) names(rows []broker.Row, nameOf func(broker.Row) (broker.OrderName, error)) (names []broker.OrderName, err error) {
+	seen := map[orderKey]bool{}
+	for _, row := range rows {
+		name, failed := nameOf(row)
+		if err = cmp.Or(err, failed); failed != nil || name.IsSkipped || seen[keyOf(name)] || !f.hasSymbol(name.Symbol) || !f.hasKind(name.Kind) {
+			continue
+		}
+		seen[keyOf(name)] = name.ID != ""
+		names = append(names, name)
+	}
+	return names, err
+}
+
+// orderKey identifies an order in a list. Some brokers number the orders of each symbol separately.
+type orderKey struct{ symbol, id string }
+
+func keyOf(name broker.OrderName) orderKey { return orderKey{name.Symbol, name.ID} }
+
+func (c Client) environment() *broker.Environment {
+	return cmp.Or(c.Environment, c.Profile.DefaultEnvironment(), &broker.Environment{})
+}
+
+// Market returns a market with the prices of the account's environment, or nil if there is none.
+func (c Client) Market(name string) *broker.Market { return c.Profile.MarketIn(c.environment(), name) }
+
+// read returns the rows of all pages of a query. With errIncomplete, it returns the rows that it could read.
+func (c Client) read(ctx context.Context, q *broker.Query, a broker.Arguments) (rows []broker.Row, err error) {
+	for range maxPages {
+		page, err := c.readPage(ctx, q, a)
+		if err != nil {
+			return nil, err
+		}
+		if rows = append(rows, page.Rows...); !page.HasMore {
+			return rows, nil
+		}
+		if a.Page = page.Next; a.Page == "" {
+			break
+		}
+	}
+	return rows, fmt.Errorf("%s: %w (%d so far)", q.HostIn(c.environment()), errIncomplete, len(rows))
+}
+
+func (c Client) readPage(ctx context.Context, q *broker.Query, a broker.Arguments) (broker.Page, error) {
+	if q.InMode != "" {
+		modes, err := c.modes()
+		if err != nil {
+			return broker.Page{}, err
+		}
+		if !slices.Contains(modes, q.InMode) {
+			return broker.Page{}, fmt.Errorf("%w: the account is not in the mode %s", ErrNoAccess, q.InMode)
+		}
+	}
+	if a.Now = c.Clock(); c.Symbols != nil {
+		a.Symbols = c.Symbols(ctx, c.Profile, c.environment())
+	}
+	call, err := q.Call(c.environment(), a)
+	if err != nil {
+		return broker.Page{}, err
+	}
+	status, body, err := c.Send(ctx, call)
+	if err != nil {
+		return broker.Page{}, fmt.Errorf("%s%s: %w", call.Host(), call.Path(), err)
+	}
+	page, err := q.Parse(c.environment(), a, status, body)
+	if a.Page != "" && (errors.Is(err, ErrNoAccess) || errors.Is(err, ErrNotFound)) { // the earlier pages must not count as empty
+		err = errors.New("the exchange has refused a later page")
+	}
+	if err != nil {
+		return broker.Page{}, fmt.Errorf("%s%s: %w: %s", call.Host(), call.Path(), err, Excerpt(body))
+	}
+	return page, nil
+}
+
+// readEach returns the rows of a query for each of the symbols. With an error, it returns the rows that it could read.
+func (c Client) readEach(ctx context.Context, q *broker.Query, symbols []string) ([]broker.Row, error) {
+	rows, errs := inParallel(symbols, maxConcurrent, func(name string) ([]broker.Row, error) {
+		return c.read(ctx, q, broker.Arguments{Symbol: name})
+	})
+	if err := firstFailure(errs); err != nil {
+		return rows, err
+	}
+	return rows, noAccessAtAll(errs)
+}
+
+// spell returns the filter's symbols as the broker writes them in some markets.
+func (c Client) spell(f Filter, markets []string) ([]string, error) {
+	var spelled []string
+	for _, name := range markets {
+		market := c.Profile.Markets[name]
+		for _, wanted := range f.Symbols {
+			if pair := symbol.Parse(wanted); market.Symbol != "" && pair.Quote != "" && pair.Rest == "" {
+				wanted = market.Spell(pair.Base, pair.Quote)
+			}
+			spelled = append(spelled, wanted)
+		}
+	}
+	if len(spelled) == 0 {
+		return nil, errors.New("the exchange lists this for one symbol at a time; name the symbols")
+	}
+	slices.Sort(spelled)
+	return slices.Compact(spelled), nil
+}
+
+// inParallel calls do for each item, for at most limit at a time. It returns the joined results, and the error of each item.
+func inParallel[Item, Result any](items []Item, limit int, do func(Item) ([]Result, error)) ([]Result, []error) {
+	results, errs := make([][]Result, len(items)), make([]error, len(items))
+	var group errgroup.Group
+	group.SetLimit(limit)
+	for i, item := range items {
+		group.Go(func() error {
+			results[i], errs[i] = do(item)
+			return nil
+		})
+	}
+	_ = group.Wait() // the errors are in errs
+	return slices.Concat(results...), errs
+}
+
+// gather calls read for all items at the same time, and joins the results. A market without access counts as empty.
+func gather[Item, Result any](items []Item, read func(Item) ([]Result, error)) ([]Result, error) {
+	results, errs := inParallel(items, len(items), read)
+	if err := firstFailure(errs); err != nil {
+		return nil, err
+	}
+	return results, nil
+}
+
+// firstFailure returns the first error that is not ErrNoAccess.
+func firstFailure(errs []error) error {
+	for _, err := range errs {
+		if err != nil && !errors.Is(err, ErrNoAccess) {
+			return err
+		}
+	}
+	return nil
+}
+
+// noAccessAtAll returns the first error if all are ErrNoAccess. Some brokers answer an invalid key in the same way as a key without a right.
+func noAccessAtAll(errs []error) error {
+	if slices.ContainsFunc(errs, func(err error) bool { return !errors.Is(err, ErrNoAccess) }) {
+		return nil
+	}
+	return cmp.Or(errs...)
+}
+
+// where returns pointers to the specs that keep selects.
+func where[Spec any](specs []Spec, keep func(*Spec) bool) (kept []*Spec) {
+	for i := range specs {
+		if keep(&specs[i]) {
+			kept = append(kept, &specs[i])
+		}
+	}
+	return kept
+}
+
+// Excerpt returns the beginning of a broker's answer on one line, for an error message.
+func Excerpt(body []byte) string {
+	text := strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, string(body[:min(len(body), maxQuoted)]))
+	return strings.TrimSpace(text)
+}

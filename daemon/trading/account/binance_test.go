@@ -1,0 +1,88 @@
+package account_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/account"
+	"warder/internal/stubexchange/engine"
+)
+
+func TestBinanceAcceptsAKeyInEachEnvironment(t *testing.T) {
+	for _, environment := range openStub(t, "binance", "production").Profile.EnvironmentNames() {
+		if _, err := openStub(t, "binance", environment).CheckKey(t.Context()); err != nil {
+			t.Errorf("%s: %v", environment, err)
+		}
+	}
+}
+
+func TestBinanceReportsFeesInTheCoinAndInMoney(t *testing.T) {
+	x := openStub(t, "binance", "us")
+	for side, want := range map[string][2]int64{engine.Buy: {0.00001e8, 0}, engine.Sell: {0, 0.5e8}} {
+		got, err := x.LookUp(t.Context(), "spot", "BTCUSDT", x.place(t, "spot", "BTCUSDT", engine.Order{Side: side, Qty: 0.01}))
+		if err != nil || !got.Ended || got.Filled != 0.01e8 || got.Cost != 500e8 || [2]int64{got.Fee, got.QuoteFee} != want || got.FeesUnknown {
+			t.Errorf("%s: got %+v, %v", side, got, err)
+		}
+	}
+}
+
+// The answer to a filled order has its fees, so no lookup is needed. A mere acknowledgement, and an error after which the order may exist, settle nothing.
+func TestBinanceAnswersToOrders(t *testing.T) {
+	profile := openStub(t, "binance", "production").Profile
+	call, err := profile.Parse(broker.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order?symbol=BTCUSDT&side=BUY&type=MARKET&quantity=2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const filled = `{"symbol":"BTCUSDT","orderId":7,"side":"BUY","status":"FILLED","price":"0.00","origQty":"2","executedQty":"2","cummulativeQuoteQty":"100",
+		"transactTime":1507725176595,"fills":[{"qty":"1","commission":"0.001","commissionAsset":"BTC"},{"qty":"1","commission":"5","commissionAsset":"BNB"}]}`
+	if o := profile.PlacementOf(call, 200, []byte(filled)).Order; o == nil || !o.Ended || o.Filled != 2e8 || o.Fee != 0.001e8 || o.QuoteFee != 0 || o.FeesUnknown {
+		t.Errorf("a filled order: got %+v", o)
+	}
+	for _, c := range []struct {
+		status int
+		body   string
+		want   broker.Placement
+	}{
+		{200, `{"symbol":"BTCUSDT","orderId":7,"transactTime":1507725176595}`, broker.Placement{OrderID: "7"}},
+		{400, `{"code":-2010}`, broker.Placement{Rejected: true}},
+		{400, `{"code":-1007}`, broker.Placement{}},
+		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-2010}}}`, broker.Placement{Rejected: true}},
+		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-1007}}}`, broker.Placement{}},
+		{400, `{"code":-2022,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-1007}}}`, broker.Placement{}},
+		{409, `{"code":-2021,"data":{"cancelResult":"FAILURE","newOrderResponse":{"orderId":7}}}`, broker.Placement{OrderID: "7"}},
+	} {
+		if got := profile.PlacementOf(call, c.status, []byte(c.body)); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", c.body, got, c.want)
+		}
+	}
+}
+
+func TestBinanceHasBothPositionsInHedgeMode(t *testing.T) {
+	x := openStub(t, "binance", "demo")
+	if err := x.books.SetHedge(true); err != nil {
+		t.Fatal(err)
+	}
+	x.place(t, "um", "BTCUSDT", engine.Order{Side: engine.Buy, Qty: 2, PositionSide: engine.Long})
+	x.place(t, "um", "BTCUSDT", engine.Order{Side: engine.Sell, Qty: 3, PositionSide: engine.Short})
+	x.place(t, "cm", "BTCUSD_PERP", engine.Order{Side: engine.Sell, Qty: 4, PositionSide: engine.Short})
+	x.wantPositions(t, "buy 2", "sell 3", "sell 4")
+}
+
+// Binance's own total leaves out USDC in single-asset mode.
+func TestBinanceEquityHasAllDollarCoinsAndNoCollateral(t *testing.T) {
+	x, since := openStub(t, "binance", "production"), time.Now().Add(-time.Minute)
+	x.place(t, "um", "BTCUSDT", engine.Order{Side: engine.Buy, Qty: 1}) // has a fee of 50
+	x.books.Deposit("um", "USDC", 700)
+	x.books.Deposit("um", "USDT", -300)
+	x.books.Deposit("um", "BTC", 5)
+	x.stub.Market().SetAssetPrice("BTC", 49000)
+	if got, err := x.Equity(t.Context(), account.Filter{}); err != nil || got.Value != (100000-50+700-300-1000)*1e8 {
+		t.Errorf("got the equity %+v, %v", got, err)
+	}
+	want := []broker.Flow{{Asset: "USD", Amount: 700e8}, {Asset: "USD", Amount: -300e8}}
+	if got, err := x.Flows(t.Context(), account.Filter{}, since); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got the flows %+v, %v; want %+v", got, err, want)
+	}
+}

@@ -1,0 +1,116 @@
+package account
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/broker"
+)
+
+// RecentOrders returns the ended orders that were placed since a time, except for liquidations that the broker marks. The result can also have
+// open orders, and some brokers leave out the orders without fills.
+//
+// Where the broker lists all symbols in one request, the result has all. Elsewhere it has only the given symbols, which can have any spelling.
+//
+// The error is [ErrUnsupported] if the broker does not list ended orders, and [ErrNoAccess] if the key may read none of the lists. With any other
+// error, RecentOrders also returns the orders that it could read.
+func (c Client) RecentOrders(ctx context.Context, symbols []string, since time.Time) ([]broker.ListedOrder, error) {
+	c = c.forOneCall(ctx)
+	type history struct {
+		list  *broker.OrderListSpec
+		query *broker.Query
+	}
+	var histories []history
+	for _, l := range c.lists(Filter{}) {
+		for _, q := range where(l.History, func(q *broker.Query) bool { return q.ExistsIn(c.environment()) }) {
+			histories = append(histories, history{l, q})
+		}
+	}
+	if len(histories) == 0 {
+		return nil, c.unsupported("list ended orders")
+	}
+	orders, errs := inParallel(histories, maxConcurrent, func(h history) ([]broker.ListedOrder, error) {
+		return c.readHistory(ctx, h.list, h.query, symbols, since)
+	})
+	return withoutRepeated(orders), cmp.Or(firstFailure(errs), noAccessAtAll(errs))
+}
+
+// readHistory returns the orders of one query. With an error, it returns those that it could read.
+func (c Client) readHistory(ctx context.Context, l *broker.OrderListSpec, q *broker.Query, symbols []string, since time.Time) (orders []broker.ListedOrder, err error) {
+	spelled := []string{""}
+	if q.PerSymbol() {
+		if len(symbols) == 0 {
+			return nil, nil
+		}
+		if spelled, err = c.spell(Filter{Symbols: symbols}, l.Markets()); err != nil {
+			return nil, err
+		}
+	}
+	rows, errs := inParallel(spelled, maxConcurrent, func(symbol string) ([]broker.Row, error) {
+		rows, err := c.read(ctx, q, broker.Arguments{Symbol: symbol, Since: since})
+		if errors.Is(err, ErrNotFound) { // the symbol belongs to another market
+			return nil, nil
+		}
+		return rows, err
+	})
+	names, err := Filter{}.names(rows, l.NameOf)
+	for _, name := range names {
+		order, failed := l.Read(name)
+		// Some brokers state only whole seconds.
+		if err = cmp.Or(err, failed); failed == nil && (order.Created.IsZero() || !order.Created.Before(since.Truncate(time.Second))) {
+			orders = append(orders, order)
+		}
+	}
+	return orders, cmp.Or(firstFailure(errs), err, noAccessAtAll(errs))
+}
+
+// Outflows returns the withdrawals since a time, and the transfers out of the accounts that [Client.Equity] adds. An outflow without a time can
+// be older. Binance allows ten calls in a minute.
+//
+// The errors are those of [Client.RecentOrders].
+func (c Client) Outflows(ctx context.Context, since time.Time) ([]broker.Outflow, error) {
+	c = c.forOneCall(ctx)
+	exists := func(s *broker.FlowSpec) bool { return s.HasOutflows() && s.Request.ExistsIn(c.environment()) }
+	specs := where(c.Profile.Account.Withdrawals, exists)
+	for _, equity := range c.equities(Filter{}) {
+		specs = append(specs, where(equity.Flows, exists)...)
+	}
+	if len(specs) == 0 {
+		return nil, c.unsupported("list withdrawals or transfers")
+	}
+	arguments := broker.Arguments{Since: since.Truncate(time.Second)}
+	outflows, errs := inParallel(specs, maxConcurrent, func(s *broker.FlowSpec) ([]broker.Outflow, error) {
+		rows, readErr := c.read(ctx, &s.Request, arguments)
+		outflows, err := s.ReadOutflows(rows, arguments)
+		return outflows, cmp.Or(readErr, err)
+	})
+	seen := map[[2]string]bool{}
+	return slices.DeleteFunc(outflows, func(o broker.Outflow) bool { // a row can move to the next page while Warder reads
+		key := [2]string{o.ID, o.Asset}
+		isRepeated := seen[key]
+		seen[key] = true
+		return isRepeated
+	}), cmp.Or(firstFailure(errs), noAccessAtAll(errs))
+}
+
+// Keys returns all API keys of the account. The error is [ErrUnsupported] if the broker does not list them, and [ErrNoAccess] if this key may
+// not read them.
+func (c Client) Keys(ctx context.Context) ([]broker.ListedKey, error) {
+	c = c.forOneCall(ctx)
+	s := c.Profile.Account.Keys
+	if s == nil || !s.Request.ExistsIn(c.environment()) {
+		return nil, c.unsupported("list the API keys")
+	}
+	rows, err := c.read(ctx, &s.Request, broker.Arguments{})
+	if err != nil {
+		return nil, err
+	}
+	keys, err := s.Read(rows)
+	if err != nil {
+		return nil, err
+	}
+	return keys, nil
+}

@@ -1,0 +1,149 @@
+// Package bot prepares a new bot: [DefaultLimit] turns a budget into a limit, and [CheckSymbols] asks the broker whether the limit's symbols
+// exist. The package stores nothing.
+package bot
+
+import (
+	"fmt"
+	"slices"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/trading/risk"
+)
+
+const (
+	one       risk.Amount = 1e8
+	minBudget             = one / 1e6 // a fifth of it must not be rounded to 0, which means no limit
+	maxBudget             = 1e9 * one // 20 times as much must fit into an Amount
+
+	collar      = 5 * one // per cent
+	maxLeverage = 3 * one
+)
+
+// Request describes what a bot shall trade.
+type Request struct {
+	Symbols []string
+	// Markets can be empty. Then contracts are traded as futures, and other symbols as spot.
+	Markets []broker.MarketKind
+	// Budget is how much the bot may hold, in the quote currency of its symbols.
+	Budget risk.Amount
+	// Identity is set if the limit is for one identity, because others use the credential too.
+	Identity identity.Principal
+}
+
+// DefaultLimit returns a limit with safe defaults, without a credential. It leaves out the controls that the broker does not support, and
+// explains each in notes. Errors wrap [risk.ErrInvalid].
+func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, err error) {
+	if r.Budget < minBudget || r.Budget > maxBudget {
+		return l, nil, fmt.Errorf("%w: the budget must be from %s to %s", risk.ErrInvalid, minBudget, maxBudget)
+	}
+	if p.TakesStakes() {
+		return stakeLimit(p, r)
+	}
+	markets, err := chooseMarkets(p, r)
+	if err != nil {
+		return l, nil, err
+	}
+	l = risk.Limit{
+		Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget + r.Budget/10, // a market order counts 5 % more than it costs
+		Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 20 * r.Budget},
+	}
+	controls := Controls(p, markets)
+	supports := func(control, consequence string) bool {
+		if !slices.Contains(controls, control) {
+			notes = append(notes, fmt.Sprintf("Warder cannot enforce %s for this bot at %s: %s", control, p.Title, consequence))
+		}
+		return slices.Contains(controls, control)
+	}
+	if supports(MaxPosition, "instead, its orders may be worth one budget in a day, sales included; its position can grow by that much each day") {
+		l.MaxPosition = r.Budget
+	} else {
+		l.MaxValue, l.Rates[risk.ValuePerDay] = r.Budget, r.Budget
+	}
+	if supports(MaxPriceDeviation, `it reads no prices there, and refuses sales until you set a lowest price with "warder limit set --price-range"`) {
+		l.MaxPriceDeviation = collar
+	}
+	if supports(Markets, "the bot can trade its symbols in every market that the key may use") {
+		l.Markets = markets
+	}
+	if supports(MaxLeverage, "choose the leverage at the exchange") {
+		l.MaxLeverage = maxLeverage
+	}
+	l.NoBorrowing = supports(NoBorrowing, "turn off margin trading at the exchange")
+	switch {
+	case !supports(MaxDailyLoss, "losses do not stop the bot"):
+	case r.Identity != identity.Principal{}:
+		notes = append(notes, "the bot gets no daily loss limit of its own, because that limit applies to all bots of a credential together")
+	case p.HasAccountCurrencies():
+		notes = append(notes, `the bot gets no daily loss limit; if its account is kept in dollars, set one with "warder limit set --max-daily-loss"`)
+	case !symbol.IsDollar(l.CurrencyAt(p)) && !slices.Equal(markets, []broker.MarketKind{broker.Spot}):
+		notes = append(notes, fmt.Sprintf("the bot gets no daily loss limit, because %s reports the equity in dollars, and the symbols have another currency", p.Title))
+	default:
+		l.MaxDailyLoss = r.Budget / 5
+	}
+	err = l.FitTo(p)
+	return l, append(notes, l.MissingExits(p)...), err
+}
+
+// chooseMarkets returns the kinds of markets in which the bot trades.
+func chooseMarkets(p *broker.Profile, r Request) (markets []broker.MarketKind, err error) {
+	for _, kind := range r.Markets {
+		if !slices.Contains(broker.MarketKinds(), kind) {
+			return nil, fmt.Errorf("%w: unknown market %.32q; use spot, margin, futures or options", risk.ErrInvalid, kind)
+		}
+	}
+	markets = slices.Clone(r.Markets)
+	hasOnlyFutures := p.HasMarket(broker.Futures) && !p.HasMarket(broker.Spot)
+	for _, name := range r.Symbols {
+		switch isContract := symbol.Parse(name).IsContract; {
+		case len(r.Markets) > 0 && isContract && !slices.Contains(markets, broker.Futures):
+			return nil, fmt.Errorf("%w: %s is a futures contract, but futures are not among the markets", risk.ErrInvalid, name)
+		case len(r.Markets) > 0:
+		case isContract || hasOnlyFutures:
+			markets = append(markets, broker.Futures)
+		default:
+			markets = append(markets, broker.Spot)
+		}
+	}
+	markets = slices.DeleteFunc(broker.MarketKinds(), func(kind broker.MarketKind) bool { return !slices.Contains(markets, kind) })
+	for _, kind := range markets {
+		if p.Supports(broker.ControlMarkets) && len(p.Markets) > 0 && !p.HasMarket(kind) { // a profile without prices lists no markets
+			return nil, fmt.Errorf("%w: Warder knows no %s market at %s; docs/reference/exchanges.md lists the markets", risk.ErrInvalid, kind, p.Title)
+		}
+	}
+	return markets, nil
+}
+
+// The controls that only some brokers support, with the names of their flags in "warder limit set".
+const (
+	MaxPosition       = "--max-position"
+	MaxDailyLoss      = "--max-daily-loss"
+	MaxPriceDeviation = "--max-price-deviation"
+	MaxLeverage       = "--max-leverage"
+	Markets           = "--markets"
+	NoBorrowing       = "--no-borrowing"
+)
+
+// Controls returns the controls that work at a broker in all of the markets.
+func Controls(p *broker.Profile, markets []broker.MarketKind) (controls []string) {
+	coversMarkets := func(supported []broker.MarketKind) bool {
+		return len(supported) > 0 && !slices.ContainsFunc(markets, func(kind broker.MarketKind) bool { return !slices.Contains(supported, kind) })
+	}
+	for _, control := range []struct {
+		name  string
+		works bool
+	}{
+		{MaxPosition, coversMarkets(risk.PositionMarkets(p))},
+		{MaxDailyLoss, coversMarkets(risk.LossMarkets(p))},
+		{MaxPriceDeviation, len(p.Markets) > 0},
+		{MaxLeverage, p.Supports(broker.ControlMaxLeverage)},
+		{Markets, p.Supports(broker.ControlMarkets)},
+		{NoBorrowing, p.Supports(broker.ControlNoBorrowing)},
+	} {
+		if control.works {
+			controls = append(controls, control.name)
+		}
+	}
+	return controls
+}

@@ -1,0 +1,89 @@
+package bot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+)
+
+// Site is the environment of a broker in which a bot trades.
+type Site struct {
+	Credential  fmt.Stringer
+	Profile     *broker.Profile
+	Environment *broker.Environment
+	// Fetch reads the public API. FetchWithKey signs its requests with the bot's key.
+	Fetch, FetchWithKey market.FetchFunc
+}
+
+// CheckSymbols returns an error that wraps [risk.ErrInvalid] unless the broker publishes a price for each symbol, in one of the markets.
+// Empty markets mean all. unchecked lists the symbols of markets whose prices Warder cannot read.
+func CheckSymbols(ctx context.Context, site Site, symbols []string, markets []broker.MarketKind) (unchecked []string, err error) {
+	// The node's own prices would go on polling for wrong symbols, and with a key that may never be stored.
+	prices := market.New(market.Config{Fetch: site.Fetch, Logger: slog.New(slog.DiscardHandler)})
+	ctx, stop := context.WithCancel(market.WithSignedFetch(ctx, site.Credential, site.FetchWithKey))
+	var polling sync.WaitGroup
+	defer polling.Wait()
+	defer stop()
+	polling.Go(func() { _ = prices.Run(ctx) }) // it ends only with ctx
+
+	for _, name := range symbols {
+		candidates := site.listingsOf(name, markets)
+		if len(candidates) == 0 {
+			unchecked = append(unchecked, name)
+		} else if err := findPrice(ctx, prices, candidates); err != nil {
+			return nil, fmt.Errorf("%w: cannot find the symbol %s at %s: %s; check it, or write it as the exchange does", risk.ErrInvalid, name, site.Profile.Title,
+				strings.TrimPrefix(err.Error(), market.ErrUnknown.Error()+": "))
+		}
+	}
+	return unchecked, nil
+}
+
+// listing is a name that a market may have for a symbol.
+type listing struct {
+	market *broker.Market
+	name   string
+}
+
+// listingsOf returns where the broker could list a symbol, with the most likely names first.
+func (s Site) listingsOf(name string, kinds []broker.MarketKind) []listing {
+	var spelled, asWritten []listing
+	pair := symbol.Parse(name)
+	for _, key := range slices.Sorted(maps.Keys(s.Profile.Markets)) {
+		m := s.Profile.MarketIn(s.Environment, key)
+		if m == nil || len(kinds) > 0 && !slices.Contains(kinds, m.Kind) || pair.IsContract && m.Kind != broker.Futures {
+			continue
+		}
+		usual := m.Spell(pair.Base, pair.Quote)
+		if usual != "" && pair.Quote != "" && pair.Names(symbol.Parse(usual), m.Kind == broker.Futures) {
+			spelled = append(spelled, listing{m, usual})
+		}
+		if usual != name {
+			asWritten = append(asWritten, listing{m, name})
+		}
+	}
+	return append(spelled, asWritten...)
+}
+
+// findPrice returns nil if one of the listings has a price, and otherwise the first error.
+func findPrice(ctx context.Context, prices *market.Prices, listings []listing) (first error) {
+	for _, l := range listings {
+		_, err := prices.Price(ctx, l.market, l.name)
+		if err == nil {
+			return nil
+		}
+		if first == nil {
+			first = err
+		}
+	}
+	return errors.Join(first, ctx.Err())
+}

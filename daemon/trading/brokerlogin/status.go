@@ -1,0 +1,123 @@
+package brokerlogin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+)
+
+// State says whether a login needs attention.
+type State int
+
+// The states of a login.
+const (
+	Working   State = iota + 1
+	Unused          // the cluster logs in at the first request
+	Ending          // a person must log in again soon
+	Failing         // the last renewal has failed, and the cluster tries again
+	LoggedOut       // a person must log in now; the last tokens may still work
+)
+
+// maxNotice is how long before its end a login gets a warning, unless that is more than half of its lifetime.
+const maxNotice = 3 * 24 * time.Hour
+
+// Status describes a login without its tokens. Unknown times are zero.
+type Status struct {
+	Credential              credential.Handle
+	Profile, Recipe, Host   string
+	Grant                   broker.LoginGrant
+	State                   State
+	Began, Renewed, Expires time.Time
+	Ends                    time.Time // when a person must have logged in again
+	Warning                 string    // "problem: remedy", or ""
+}
+
+// ends returns when a person must have logged in again, or the zero time.
+func (l *login) ends() time.Time {
+	lifetime := l.recipe.Lifetime
+	if l.Rotation == rotates {
+		lifetime = cmp.Or(l.recipe.RotatingLifetime, lifetime)
+	}
+	switch {
+	case !l.canRenew():
+		return l.Expires
+	case lifetime > 0:
+		return l.Began.Add(lifetime)
+	}
+	return time.Time{}
+}
+
+func (l *login) status(now time.Time) Status {
+	s := Status{
+		Credential: l.Credential, Profile: l.key.Profile.Name, Recipe: l.Recipe, Host: l.Host, Grant: l.recipe.Grant, State: Working,
+		Began: l.Began, Renewed: l.Renewed, Expires: l.Expires, Ends: l.ends(),
+	}
+	warn := func(state State, format string, args ...any) {
+		remedy := "run warder credential login " + l.Credential.String()
+		if state == Failing && !l.IsRefused {
+			remedy = "the cluster tries again; check the exchange and the nodes' connections to it"
+		} else if state == Failing {
+			remedy = "check the credential's fields and environment, and " + remedy
+		}
+		s.State, s.Warning = state, fmt.Sprintf("the login of %s at %s %s: %s", l.Credential, l.key.Profile.Title, fmt.Sprintf(format, args...), remedy)
+	}
+	format := func(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+	rest := ""
+	if l.works(now) {
+		rest = "; its last token works until " + format(l.Expires)
+	}
+	switch {
+	case !l.isStored && !l.NeedsPerson:
+		s.State = Unused
+	case !l.isStored:
+		warn(LoggedOut, "needs a person")
+	case !l.canRenew():
+		warn(LoggedOut, "cannot be renewed, because %s%s", cmp.Or(l.Problem, "the exchange has issued no refresh token"), rest)
+	case l.isStuck(now):
+		warn(LoggedOut, "is lost unless the node %s stores the refresh that it began at %s%s", l.Claim.Node, format(l.Claim.At), rest)
+	case l.IsUncertain:
+		warn(LoggedOut, "is probably lost, because %s%s", l.Problem, rest)
+	case !s.Ends.IsZero() && !now.Before(s.Ends):
+		warn(LoggedOut, "has reached its end at %s%s", format(s.Ends), rest)
+	case l.Problem != "" && (l.IsRefused || l.Failures > 1):
+		warn(Failing, "has failed, because %s%s", l.Problem, rest)
+	case !s.Ends.IsZero() && s.Ends.Sub(now) <= min(maxNotice, s.Ends.Sub(l.Began)/2):
+		warn(Ending, "ends at %s, and only a person can renew it", format(s.Ends))
+	}
+	return s
+}
+
+// List returns the logins of all credentials whose profile has a recipe, sorted by credential. A credential without a login has one entry.
+func (k *Keeper) List(ctx context.Context) (all []Status, err error) {
+	credentials, err := k.cfg.Credentials.ListWithHosts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	stored, _, err := k.readAll(ctx, nil)
+	slices.SortFunc(stored, func(a, b *login) int { return cmp.Or(cmp.Compare(a.Recipe, b.Recipe), cmp.Compare(a.Host, b.Host)) })
+	now := k.cfg.Clock()
+	for _, c := range credentials {
+		if len(c.Profile.Logins) == 0 {
+			continue
+		}
+		own := slices.DeleteFunc(slices.Clone(stored), func(l *login) bool { return l.Credential != c.Handle })
+		if len(own) == 0 {
+			recipe := &c.Profile.Logins[0]
+			own = []*login{{record: record{loginID: loginID{Credential: c.Handle, Recipe: recipe.Name}, NeedsPerson: recipe.NeedsPerson()}, recipe: recipe}}
+			own[0].key.Profile = c.Profile
+		}
+		for _, l := range own {
+			// If a credential states no environment, the node tries each. Only one of them knows the account.
+			isElsewhere := func(other *login) bool { return other.Host != l.Host && !other.Began.IsZero() }
+			if !l.Began.IsZero() || !slices.ContainsFunc(own, isElsewhere) {
+				all = append(all, l.status(now))
+			}
+		}
+	}
+	return all, err
+}

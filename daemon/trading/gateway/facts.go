@@ -1,0 +1,53 @@
+package gateway
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+)
+
+func resourceOf(h credential.Handle) policy.Resource {
+	return policy.Resource{Type: policy.Credential, Namespace: h.Namespace, Name: h.Name}
+}
+
+// addFacts adds to the target what the policies and the audit log see of a request.
+func addFacts(target *access.Target, call *broker.Call) {
+	target.Context, target.Orders = call.PolicyContext(), describeBatch(call.Orders())
+	if class := call.Class(); class == broker.ClassTrade || class == broker.ClassCancel {
+		target.Parts = call.BatchPolicyContexts()
+		target.MayExit = class == broker.ClassCancel || call.Effect() == broker.Stops || slices.ContainsFunc(call.Orders(), mayExit)
+	}
+}
+
+// mayExit reports whether the trading limits could accept an order as an exit.
+func mayExit(o broker.OrderFacts) bool {
+	return o.Effect == broker.Reduces || o.ReducesInMode != "" || o.Side == "sell"
+}
+
+// describeBatch returns a text such as "buy 0.001 BTCUSDT at 50000" for each order, or nil for a single order.
+func describeBatch(orders []broker.OrderFacts) (texts []string) {
+	if len(orders) < 2 {
+		return nil
+	}
+	amount := func(before string, n int64) string {
+		if n == 0 {
+			return ""
+		}
+		return before + risk.Amount(n).String()
+	}
+	// Put the largest orders first, because the audit log truncates the list.
+	largestFirst := func(a, b broker.OrderFacts) int {
+		return cmp.Compare(cmp.Or(b.Notional, math.MaxInt64), cmp.Or(a.Notional, math.MaxInt64))
+	}
+	for _, o := range slices.SortedStableFunc(slices.Values(orders), largestFirst) {
+		texts = append(texts, strings.TrimSpace(o.Side+amount(" ", o.Qty)+" "+o.Symbol+amount(" for ", o.QuoteQty)+amount(" at ", o.Price)))
+	}
+	return texts
+}

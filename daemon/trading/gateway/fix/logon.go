@@ -1,0 +1,251 @@
+package fix
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/gateway"
+	"warder/internal/fixwire"
+)
+
+const (
+	// logonTimeout is how long the node tries to log on. The agent waits longer.
+	logonTimeout = 12 * time.Second
+	// maxInterval is the longest heartbeat interval in seconds.
+	maxInterval = 3600
+	// numberLeap is by how much the node raises a number that the exchange may have found too low. A gap fill covers the rest.
+	numberLeap = 100_000
+	// maxFirstNumber is the number of a Logon above which the node asks the exchange to begin again at 1.
+	maxFirstNumber = 900_000_000
+)
+
+// ServeHTTP implements http.Handler.
+func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
+	began := time.Now()
+	o := &opening{session: r.newSession(request), previous: protocol.ParseFIXPosition(request.Header.Get(protocol.FIXPositionHeader))}
+	defer func() {
+		if o.agent == nil { // also after a panic
+			o.hangUp()
+			r.links.Release(o.Link)
+		}
+	}()
+	result := o.logOn(request)
+	r.cfg.Observe(Name, result.Reason, time.Since(began))
+	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
+	w.Header().Set(protocol.RequestHeader, o.ID)
+	if o.answer.Type() != typeLogon {
+		if result.Outcome == protocol.Answered {
+			result.Message = o.refusal
+		}
+		w.WriteHeader(gateway.RefuseLink(w.Header(), &result))
+		return
+	}
+	agent, err := gateway.AcceptLink(w, request)
+	if err != nil { // AcceptLink has answered
+		return
+	}
+	agent.SetReadLimit(1 + protocol.MaxFIXBotMessage)
+	o.startSides()
+	o.agent = agent
+	r.links.Start(o.Link, o.session)
+}
+
+// opening is a bot's Logon on the order path. It implements [gateway.Message].
+type opening struct {
+	*session
+	address  string
+	logon    received
+	previous protocol.FIXPosition // of the bot's last session
+
+	// These fields describe the current attempt.
+	number    uint32 // of the node's Logon; 0 until the profile is known
+	resets    bool
+	realLogon broker.FIXMessage
+	answer    received // empty if there is none
+	refusal   string   // for the bot, unless the answer is a Logon
+	hasHungUp bool     // the exchange has closed the connection without an answer
+}
+
+// logOn takes the Logon along the order path. It tries a second time if the exchange expects a higher number.
+func (o *opening) logOn(request *http.Request) (result gateway.Result) {
+	ctx, cancel := context.WithTimeout(request.Context(), logonTimeout)
+	defer cancel()
+	if err := o.readRequest(request.Header); err != nil {
+		return o.entry.Refuse(ctx, o.NewRequest(o.ID, nil), err)
+	}
+	o.Session, result = o.entry.Open(ctx, o.NewRequest(o.ID, o))
+	if result.Outcome != protocol.Answered || o.answer.Type() == typeLogon || o.resets || !o.fix.Rules().KeepsNumbers {
+		return result
+	}
+	if next := nextAttempt(o.number, o.answer.Get(tagText), o.hasHungUp); next != 0 {
+		_ = o.conn.SetDeadline(time.Now().Add(time.Second)) // an error shows in the next call
+		_, _ = o.fromExchange.Next()                        // the exchange takes no second connection before it has closed the first
+		o.hangUp()
+		o.number, o.answer, o.hasHungUp = next, received{}, false
+		o.Session, result = o.entry.Open(ctx, o.NewRequest(o.ID, o))
+	}
+	return result
+}
+
+func (o *opening) readRequest(header http.Header) (err error) {
+	address, isFIX := strings.CutPrefix(header.Get(protocol.URLHeader), "fix://")
+	data, err := base64.StdEncoding.DecodeString(header.Get(protocol.LoginHeader))
+	if !isFIX || address == "" || err != nil || len(data) > 2*protocol.MaxFIXLogon || !strings.EqualFold(header.Get("Upgrade"), "websocket") {
+		return fmt.Errorf("%w: the request does not open a FIX session", broker.ErrMalformed)
+	}
+	if o.logon, err = parse(data); err != nil {
+		return err
+	}
+	seconds := numberOf(o.logon.Get(tagHeartBtInt))
+	if seconds == 0 || seconds > maxInterval {
+		return fmt.Errorf("%w: HeartBtInt (108) must be 1 to %d", broker.ErrMalformed, maxInterval)
+	}
+	o.address, o.bot.interval = address, time.Duration(seconds)*time.Second
+	o.SetURL("fix://host/" + url.PathEscape(address))
+	return nil
+}
+
+var (
+	expectedNumber = regexp.MustCompile(`(?i)expect(?:ing|ed)\D{0,20}(\d+)`)
+	aboutNumbers   = regexp.MustCompile(`(?i)seq_?num|sequence`)
+)
+
+// nextAttempt returns the number for a second Logon after the exchange has refused one with this text, or 0.
+func nextAttempt(number uint32, text string, hasHungUp bool) uint32 {
+	if !hasHungUp && !aboutNumbers.MatchString(text) {
+		return 0
+	}
+	if match := expectedNumber.FindStringSubmatch(text); match != nil && numberOf(match[1]) != 0 {
+		return numberOf(match[1])
+	}
+	return number + numberLeap
+}
+
+// Parse implements [gateway.Message].
+func (o *opening) Parse(p *broker.Profile) (_ *broker.Call, err error) {
+	if o.fix == nil {
+		logon := slices.DeleteFunc(o.withoutToken(slices.Clone(o.logon.FIXMessage)), func(f broker.FIXField) bool { return f.Tag == tagNextExpected })
+		if o.fix, err = p.NewFIXSession(o.address, logon); err != nil {
+			return nil, err
+		}
+	}
+	if p != o.fix.Profile() {
+		return nil, gateway.ErrCredentialChanged
+	}
+	return o.fix.ParseLogon()
+}
+
+// Prepare implements [gateway.Message].
+func (o *opening) Prepare(v gateway.Verified) (broker.LeasedCall, error) {
+	if err := o.links.Reserve(o.Link, v.Principal); err != nil {
+		return v.Call, err
+	}
+	if o.number == 0 {
+		if o.number = o.logon.number; o.previous.Sent != 0 {
+			o.number = min(o.previous.Sent, maxFirstNumber) + 1
+		}
+	}
+	if o.resets = o.logon.Get(tagResetSeqNum) == "Y" || !o.fix.Rules().KeepsNumbers || o.number > maxFirstNumber; o.resets {
+		o.number = 1
+	}
+	return o.fix.RealLogon(v.Call, int(o.number), o.resets, time.Now())
+}
+
+// Send implements [gateway.Transport]. Another node may try if this one cannot connect.
+func (o *opening) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefix) (gateway.Response, error) {
+	address, logon, err := o.fix.Open(signed)
+	if err != nil {
+		return gateway.Response{}, &gateway.RefusalError{Cause: err}
+	}
+	if o.conn, err = o.cfg.Brokers.DialStream(ctx, address); err != nil {
+		return gateway.Response{}, fmt.Errorf("%w: %w", gateway.ErrNotSent, err)
+	}
+	conn := o.conn
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })
+	o.realLogon, o.fromExchange = logon, fixwire.NewReader(conn, protocol.MaxFIXExchangeMessage)
+	if _, err = conn.Write(logon.Encode()); err == nil {
+		o.answer, err = readMessage(o.fromExchange)
+	}
+	status := http.StatusBadGateway
+	switch {
+	case !stop() || errors.Is(err, os.ErrDeadlineExceeded):
+		o.answer, o.refusal = received{}, address+" has not answered the Logon in time"
+	case errors.Is(err, fixwire.ErrGarbled) || errors.Is(err, broker.ErrMalformed):
+		o.refusal = address + " has not answered the Logon with a valid FIX message"
+	case err != nil:
+		o.hasHungUp = true
+		o.refusal = address + " has closed the connection without an answer; check the key and the comp IDs, and that no other session uses them"
+	case o.answer.Type() != typeLogon:
+		status, o.refusal = http.StatusUnauthorized, address+" has refused the Logon: "+o.textOf(o.answer)
+	default:
+		status = http.StatusOK
+	}
+	return gateway.Response{Status: status}, nil
+}
+
+func (s *session) hangUp() {
+	if s.conn != nil {
+		closeNow(s.conn)
+	}
+}
+
+// closeNow closes a connection. TLS would first wait until the peer takes its closing alert.
+func closeNow(conn net.Conn) {
+	if secure, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		conn = secure.NetConn()
+	}
+	_ = conn.Close() // it may be closed already
+}
+
+// startSides sets up both sides from the two Logons and the exchange's answer.
+func (o *opening) startSides() {
+	s, logon := o.session, o.logon
+	s.botSender, s.botTarget, s.lastOriginal = logon.Get(tagSender), logon.Get(tagTarget), logon.Get(tagSendingTime)
+	s.bot.version, s.bot.header, s.bot.maxKept = logon.Get(tagBeginString), fixwire.AppendReplyHeader(nil, logon.Get), maxKept
+	s.bot.write, s.bot.deliver = s.writeToAgent, s.submit
+	s.bot.start(logon.number, 0)
+	s.greeting = appendFields(nil, slices.DeleteFunc(s.bodyForBot(o.answer), func(f broker.FIXField) bool {
+		return f.Tag == tagResetSeqNum || f.Tag == tagNextExpected || f.Tag == tagHeartBtInt
+	}))
+	s.greeting = appendNumber(s.greeting, tagHeartBtInt, numberOf(logon.Get(tagHeartBtInt)))
+	// The node does not know which number a returning bot expects, so it has both directions begin again.
+	hasAsked := logon.Get(tagResetSeqNum) == "Y"
+	if hasAsked || logon.number > 1 {
+		s.greeting = fixwire.AppendField(s.greeting, tagResetSeqNum, "Y")
+	}
+	if !hasAsked && logon.number > 1 {
+		s.numberBeforeReset = logon.number
+		s.bot.handled.Store(0)
+	}
+
+	asked := time.Duration(numberOf(o.answer.Get(tagHeartBtInt))) * time.Second
+	s.exchange.version, s.exchange.interval = o.realLogon.Get(tagBeginString), cmp.Or(asked, s.bot.interval)
+	s.exchange.header = fixwire.AppendField(fixwire.AppendField(nil, tagSender, o.realLogon.Get(tagSender)), tagTarget, o.realLogon.Get(tagTarget))
+	s.exchange.subIDs = appendFields(nil, slices.DeleteFunc(slices.Clone(o.realLogon), func(f broker.FIXField) bool { return !isSubID(f) }))
+	s.exchange.write, s.exchange.deliver, s.exchange.notice = s.writeToExchange, s.report, s.noteProgress
+	s.exchange.start(o.answer.number, o.number)
+	s.firstReceived = o.answer.number
+	continues := !o.resets && o.answer.Get(tagResetSeqNum) != "Y" && !s.fix.Rules().NoResend
+	if last := o.previous.Received; continues && last != 0 && last+1 < o.answer.number && last < maxNumber {
+		s.exchange.handled.Store(last) // the bot has missed the messages between
+		s.exchange.highest.Store(o.answer.number)
+		s.exchange.early = map[uint32]received{o.answer.number: {FIXMessage: broker.FIXMessage{{Tag: tagMsgType, Value: typeLogon}}, number: o.answer.number}}
+	}
+	if o.number == 1 {
+		s.markReady()
+	}
+}

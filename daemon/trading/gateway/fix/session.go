@@ -1,0 +1,326 @@
+package fix
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coder/websocket"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/gateway"
+	"warder/internal/fixwire"
+	"warder/internal/wsconn"
+)
+
+const (
+	// writeTimeout is how long a side may take to accept a message.
+	writeTimeout = 5 * time.Second
+	// drainTimeout is how long a session that ends waits for answers. It is short, because some exchanges allow one connection for each key.
+	drainTimeout = 5 * time.Second
+	// logoutTimeout is how long the node waits for the exchange's answer to a Logout.
+	logoutTimeout = 2 * time.Second
+	// The node pings the agent, because a bot's heartbeats can be rare, and an open session holds back a dead-man switch.
+	pingInterval, pingTimeout = 20 * time.Second, 45 * time.Second
+	// maxKept is how many bytes of its latest messages a bot can have sent again.
+	maxKept = 256 << 10
+
+	checkOrders = "; check your orders after you have logged on again"
+)
+
+// session is one bot's FIX session, with the node's session at the exchange.
+type session struct {
+	*Relay
+	*gateway.Link
+	// These fields do not change after the opening.
+	hasToken             bool
+	fix                  *broker.FIXSession
+	agent                *websocket.Conn
+	conn                 net.Conn // to the exchange
+	fromExchange         *fixwire.Reader
+	botSender, botTarget string
+	greeting             []byte // the content of the answer to the bot's Logon
+	firstReceived        uint32 // the number of the exchange's Logon
+
+	bot, exchange side
+	toAgent       []byte // a buffer; guarded by bot.mu
+
+	// Only readBot uses these fields.
+	numberBeforeReset uint32 // that of the Logon, until the first message after a reset that the bot has not asked for
+	lastOriginal      string // the SendingTime of the bot's last Logon or application message that was no repetition
+
+	lastPing time.Time // only for Checked
+
+	queue    queue
+	spare    chan *turn // to the goroutine that waits for a message, if there is one
+	hasSpare atomic.Bool
+	waiting  waiting
+
+	ready          chan struct{} // closed when the exchange has no gap before the next message
+	markReady      func()
+	endings        chan ending // has the first cause
+	isEnding       atomic.Bool // further messages of the bot are refused
+	exchangeClosed chan struct{}
+	unfinished     atomic.Int32  // messages that are not settled, and reports that are not passed on
+	idle           chan struct{} // signals that unfinished has become 0
+	messages       sync.WaitGroup
+}
+
+// ending is why a session ends.
+type ending struct {
+	text string // for the bot and the agent's log; empty after the bot's own Logout
+	// logout is what the exchange gets. With nil the node only closes the connection, as the bot has done: some exchanges then cancel orders.
+	logout broker.FIXMessage
+}
+
+var plainLogout = broker.FIXMessage{{Tag: tagMsgType, Value: typeLogout}}
+
+func (r *Relay) newSession(request *http.Request) *session {
+	s := &session{
+		Relay: r, Link: gateway.NewLink(request, "FIX", r.cfg.Connection(request)), hasToken: request.Header.Get(protocol.FIXTokenHeader) == "true",
+		lastPing: time.Now(), spare: make(chan *turn),
+		ready: make(chan struct{}), endings: make(chan ending, 1), exchangeClosed: make(chan struct{}), idle: make(chan struct{}, 1),
+	}
+	s.markReady, s.queue.start = sync.OnceFunc(func() { close(s.ready) }), s.startMessage
+	return s
+}
+
+// Run implements [gateway.Relayed].
+func (s *session) Run() {
+	_ = s.bot.send(typeLogon, s.greeting) // readBot notices a broken connection
+	var readers sync.WaitGroup
+	readers.Go(s.readBot)
+	readers.Go(s.readExchange)
+
+	cause := <-s.endings
+	s.isEnding.Store(true)
+	s.awaitIdle() // the limits need the answers, even if the bot has left
+	if cause.logout != nil {
+		s.exchange.logOut(appendFields(nil, cause.logout))
+		select {
+		case <-s.exchangeClosed:
+		case <-time.After(logoutTimeout):
+		}
+	}
+	s.hangUp()
+	<-s.exchangeClosed
+	s.awaitIdle() // the bot still learns which messages were not sent
+	s.cutOff(cause.text)
+	readers.Wait()
+	s.messages.Wait()
+}
+
+// end ends the session in order: the bot still gets the answers to its messages. It does not wait.
+func (s *session) end(cause ending) {
+	select {
+	case s.endings <- cause:
+	default:
+	}
+}
+
+// cutOff closes the bot's side with a Logout. It does not wait.
+func (s *session) cutOff(text string) {
+	if s.IsCutOff.Swap(true) {
+		return
+	}
+	status := websocket.StatusNormalClosure
+	if text != "" {
+		status = websocket.StatusGoingAway
+		s.cfg.Logger.Info("a bot's FIX session is closed", "request", s.ID, "identity", s.Session.Principal, "cause", text)
+	}
+	s.links.Go(func() {
+		s.bot.logOut(fixwire.AppendField(nil, tagText, fixwire.Text(text)))
+		wsconn.Close(s.agent, status, text)
+	})
+}
+
+// drop ends the session at once for the bot.
+func (s *session) drop(cause ending) {
+	s.cutOff(cause.text)
+	s.end(cause)
+}
+
+// Stop implements [gateway.Relayed].
+func (s *session) Stop() {
+	s.end(ending{"Warder: the node is stopping" + checkOrders, plainLogout})
+}
+
+// Checked implements [gateway.Relayed].
+func (s *session) Checked(now time.Time, err error) {
+	if err != nil {
+		_, message := s.cfg.Explain(err)
+		if cause := (ending{"Warder: " + message, plainLogout}); errors.Is(err, gateway.ErrCredentialChanged) {
+			s.end(cause)
+		} else {
+			s.drop(cause)
+		}
+		return
+	}
+	if s.bot.sent.Load() == 0 { // Run has not answered the Logon yet
+		return
+	}
+	if now.Sub(s.lastPing) > pingInterval {
+		s.lastPing = now
+		s.links.Go(s.pingAgent)
+	}
+	if err := s.bot.keepAlive(now, gateway.CheckInterval, s.links.Go); err != nil {
+		s.drop(ending{text: "Warder: from the bot, " + err.Error()})
+	}
+	if err := s.exchange.keepAlive(now, gateway.CheckInterval, s.links.Go); err != nil {
+		s.end(ending{text: "Warder: from the exchange, " + err.Error() + checkOrders})
+	}
+}
+
+func (s *session) pingAgent() {
+	ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
+	defer cancel()
+	if s.agent.Ping(ctx) != nil {
+		_ = s.agent.CloseNow() // readBot then ends the session
+	}
+}
+
+func (s *session) finish() {
+	if s.unfinished.Add(-1) == 0 {
+		select {
+		case s.idle <- struct{}{}:
+		default:
+		}
+	}
+}
+
+func (s *session) awaitIdle() {
+	for timeout := time.After(drainTimeout); s.unfinished.Load() > 0; {
+		select {
+		case <-s.idle:
+		case <-timeout:
+			return
+		}
+	}
+}
+
+// dropAfterPanic keeps a panic from ending the node. The panic's value may contain a secret, so the log gets only its type.
+func (s *session) dropAfterPanic() {
+	if cause := recover(); cause != nil {
+		s.cfg.Logger.Error("the relay of a FIX session panicked", "incident", s.ID, "cause", fmt.Sprintf("%T", cause))
+		s.drop(ending{text: "Warder: internal error, incident " + s.ID})
+	}
+}
+
+func readMessage(r *fixwire.Reader) (received, error) {
+	data, err := r.Next()
+	if err != nil {
+		return received{}, err
+	}
+	return parse(data)
+}
+
+// readBot handles the bot's messages until its side ends.
+func (s *session) readBot() {
+	defer s.dropAfterPanic()
+	reader := fixwire.NewReader(&agentStream{session: s}, protocol.MaxFIXBotMessage)
+	for {
+		m, err := readMessage(reader)
+		if err == nil {
+			err = s.receiveFromBot(m)
+		}
+		switch {
+		case err == nil:
+			continue
+		case errors.Is(err, errLoggedOut):
+			s.end(ending{logout: s.fix.Logout(m.FIXMessage)})
+		case errors.Is(err, errBroken):
+			s.drop(ending{text: "Warder: the bot has left, or does not read its messages"})
+		default:
+			s.end(ending{"Warder: " + err.Error(), plainLogout})
+		}
+		return
+	}
+}
+
+func (s *session) receiveFromBot(m received) error {
+	if m.Get(tagSender) != s.botSender || m.Get(tagTarget) != s.botTarget {
+		return errors.New("SenderCompID (49) or TargetCompID (56) differs from that of the Logon")
+	}
+	if before := s.numberBeforeReset; before != 0 && m.number > before { // the engine has not reset its own numbers
+		s.bot.handled.Store(before)
+	}
+	s.numberBeforeReset = 0
+	return s.bot.receive(m)
+}
+
+// withoutToken removes the agent's token from a bot's message, in place.
+func (s *session) withoutToken(m broker.FIXMessage) broker.FIXMessage {
+	if !s.hasToken {
+		return m
+	}
+	return slices.DeleteFunc(m, func(f broker.FIXField) bool { return f.Tag == tagTargetSub })
+}
+
+// errBroken means that a connection has ended or stalled.
+var errBroken = errors.New("the connection is broken")
+
+// agentStream is the bytes that the bot has sent to the agent.
+type agentStream struct {
+	*session
+	current io.Reader // the rest of a message of the agent, or nil
+}
+
+// Read implements io.Reader. Its only error is errBroken.
+func (a *agentStream) Read(p []byte) (n int, err error) {
+	for n == 0 && err == nil {
+		if a.current == nil {
+			err = a.nextMessage()
+		} else if n, err = a.current.Read(p); err == io.EOF { //nolint:errorlint // a broken connection wraps it
+			a.current, err = nil, nil
+		}
+	}
+	if err != nil {
+		return n, errBroken
+	}
+	return n, nil
+}
+
+func (a *agentStream) nextMessage() error {
+	_, message, err := a.agent.Reader(context.Background())
+	var kind [1]byte
+	if err == nil {
+		_, err = io.ReadFull(message, kind[:])
+	}
+	if err != nil || kind[0] == protocol.KindBinary {
+		a.current = message
+		return err
+	}
+	if rest, err := io.ReadAll(message); err != nil || kind[0] != protocol.KindRenewal || !a.Renew(rest) {
+		return errBroken
+	}
+	return nil
+}
+
+func (s *session) writeToAgent(message []byte) error {
+	data := append(protocol.FIXPosition{Received: s.exchange.handled.Load(), Sent: s.exchange.sent.Load()}.Append(s.toAgent[:0]), message...)
+	if len(data) <= maxBuffer {
+		s.toAgent = data
+	}
+	if wsconn.Write(s.agent, data, true, writeTimeout) != nil {
+		s.drop(ending{text: "Warder: the bot has left, or does not read its messages"})
+		return errBroken
+	}
+	return nil
+}
+
+func (s *session) writeToExchange(message []byte) error {
+	_ = s.conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // an error shows in the next call
+	if _, err := s.conn.Write(message); err != nil {
+		_ = s.conn.SetReadDeadline(time.Now().Add(time.Second)) // readExchange ends the session, and may still find a Logout with the cause
+		return errBroken
+	}
+	return nil
+}

@@ -1,0 +1,452 @@
+package fix
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/internal/fixwire"
+)
+
+// The types of session messages.
+const (
+	typeHeartbeat      = "0"
+	typeTestRequest    = "1"
+	typeResendRequest  = "2"
+	typeReject         = "3"
+	typeSequenceReset  = "4"
+	typeLogout         = "5"
+	typeLogon          = "A"
+	typeBusinessReject = "j" // an application message, but about another message
+)
+
+const (
+	tagBeginSeqNo      = 7
+	tagBeginString     = 8
+	tagClOrdID         = 11
+	tagEndSeqNo        = 16
+	tagMsgSeqNum       = 34
+	tagMsgType         = 35
+	tagNewSeqNo        = 36
+	tagOrigClOrdID     = 41
+	tagPossDup         = 43
+	tagRefSeqNum       = 45
+	tagSender          = 49
+	tagSendingTime     = 52
+	tagTarget          = 56
+	tagTargetSub       = 57
+	tagText            = 58
+	tagPossResend      = 97
+	tagHeartBtInt      = 108
+	tagTestReqID       = 112
+	tagOrigSendingTime = 122
+	tagGapFill         = 123
+	tagResetSeqNum     = 141
+	tagNextExpected    = 789
+)
+
+const (
+	// maxEarly is how many bytes of messages wait for a gap before them. Later ones are dropped, and requested again.
+	maxEarly = 256 << 10
+	// maxResend is how many messages one ResendRequest asks for. Coinbase Exchange sends no more.
+	maxResend = 1000
+	// gapTimeout is how long a peer may leave a ResendRequest without progress.
+	gapTimeout = 10 * time.Second
+	// maxBuffer is the size of the largest buffer that a session keeps between messages.
+	maxBuffer = 4 << 10
+	// maxNumber is the highest sequence number that all engines can hold.
+	maxNumber = 1<<31 - 1
+)
+
+var (
+	errLoggedOut = errors.New("the peer has logged out")
+	errSilent    = errors.New("no message has arrived for more than two heartbeat intervals")
+	errGap       = errors.New("a gap in the sequence numbers was not filled in time, so messages are lost")
+	errClosed    = errors.New("the session has ended")
+)
+
+// received is a message of a peer.
+type received struct {
+	broker.FIXMessage
+	length int // in bytes, as it was sent
+	size   int // in bytes, in memory
+	number uint32
+	// fillsGap means that the node has asked for the message, because its number was left out on this connection.
+	fillsGap bool
+}
+
+func (m *received) isRepeated() bool { return m.Get(tagPossDup) == "Y" || m.Get(tagPossResend) == "Y" }
+
+func parse(data []byte) (m received, err error) {
+	if m.FIXMessage, err = broker.ParseFIX(data); err != nil {
+		return m, err
+	}
+	const fieldSize = 24
+	m.length, m.size = len(data), len(data)+fieldSize*cap(m.FIXMessage)
+	if m.number = numberOf(m.Get(tagMsgSeqNum)); m.number == 0 {
+		return m, fmt.Errorf("%w: MsgSeqNum (34) is missing or invalid", broker.ErrMalformed)
+	}
+	return m, nil
+}
+
+// numberOf returns 0 unless the text is a sequence number.
+func numberOf(text string) uint32 {
+	number, err := strconv.ParseUint(text, 10, 32)
+	if err != nil || number > maxNumber {
+		return 0
+	}
+	return uint32(number)
+}
+
+// isSubID reports whether a field of the header names a part or a place of a party.
+func isSubID(f broker.FIXField) bool {
+	return f.Tag == 50 || f.Tag == tagTargetSub || f.Tag == 142 || f.Tag == 143
+}
+
+func appendNumber(to []byte, tag int, number uint32) []byte {
+	return fixwire.AppendField(to, tag, strconv.FormatUint(uint64(number), 10))
+}
+
+// appendFields appends all fields but the type.
+func appendFields(to []byte, fields broker.FIXMessage) []byte {
+	for _, f := range fields {
+		if f.Tag != tagMsgType {
+			to = append(append(append(strconv.AppendInt(to, int64(f.Tag), 10), '='), f.Value...), 1)
+		}
+	}
+	return to
+}
+
+// side is the session layer towards one peer: numbers, heartbeats, gaps and resends. One goroutine calls receive; all may send.
+type side struct {
+	version string
+	header  []byte // the fields that name both parties
+	// subIDs are the fields that only session messages get in addition. The bot writes them into its own messages.
+	subIDs   []byte
+	interval time.Duration
+	// write sends a message, within a bounded time. It does not keep the bytes.
+	write func(message []byte) error
+	// deliver gets each Reject and application message once, in the order of the numbers.
+	deliver func(received)
+	// notice, if set, gets each other message after the side has answered it.
+	notice func(received)
+	// maxKept is how many bytes of sent messages can be sent again. With 0, each ResendRequest gets a gap fill.
+	maxKept int
+
+	// Only receive uses these fields.
+	early      map[uint32]received
+	earlyBytes int
+	requested  uint32 // the last number of the latest ResendRequest
+
+	handled, highest, sent atomic.Uint32 // all of the peer's messages up to handled are done with
+	// The times are in the unit of [elapsed]. gapSince is 0 without a gap.
+	lastReceived, lastSent, gapSince atomic.Int64
+	isTested, isBeating              atomic.Bool
+
+	mu           sync.Mutex // held while a message gets its number and is written; guards the fields below
+	isClosed     bool
+	body, framed []byte // buffers
+	kept         []keptMessage
+	keptBytes    int
+}
+
+type keptMessage struct {
+	number  uint32
+	kind    string
+	sentAt  time.Time
+	content []byte
+}
+
+var processStart = time.Now()
+
+// elapsed returns a time as nanoseconds on the monotonic clock.
+func elapsed(t time.Time) int64 { return int64(t.Sub(processStart)) }
+
+// start sets the last numbers of both directions, before the first message after the Logons.
+func (s *side) start(handled, sent uint32) {
+	now := elapsed(time.Now())
+	s.handled.Store(handled)
+	s.sent.Store(sent)
+	s.lastReceived.Store(now)
+	s.lastSent.Store(now)
+}
+
+// send sends a message with the next number. content has the fields after the header.
+func (s *side) send(kind string, content []byte) error { return s.sendIf(kind, content, nil) }
+
+// sendIf is send, but first passes the number to allow, which can stop the message. Nothing is written after [errClosed] or allow's error.
+func (s *side) sendIf(kind string, content []byte, allow func(number uint32) error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	number, now := s.sent.Load()+1, time.Now()
+	if s.isClosed {
+		return errClosed
+	}
+	if allow != nil {
+		if err := allow(number); err != nil {
+			return err
+		}
+	}
+	s.sent.Store(number)
+	if s.maxKept > 0 && !isSessionType(kind) {
+		s.keep(keptMessage{number, kind, now, content})
+	}
+	return s.writeLocked(kind, number, now, time.Time{}, content)
+}
+
+func isSessionType(kind string) bool {
+	switch kind {
+	case typeHeartbeat, typeTestRequest, typeResendRequest, typeSequenceReset, typeLogout, typeLogon:
+		return true
+	}
+	return false
+}
+
+func (s *side) keep(m keptMessage) {
+	const overhead = 80 // of an element
+	s.kept, s.keptBytes = append(s.kept, m), s.keptBytes+cap(m.content)+overhead
+	for s.keptBytes > s.maxKept {
+		s.keptBytes -= cap(s.kept[0].content) + overhead
+		s.kept[0], s.kept = keptMessage{}, s.kept[1:]
+	}
+}
+
+// writeLocked writes a message. first is when it was sent before, or zero.
+func (s *side) writeLocked(kind string, number uint32, now, first time.Time, content []byte) error {
+	body := appendNumber(append(fixwire.AppendField(s.body[:0], tagMsgType, kind), s.header...), tagMsgSeqNum, number)
+	body = appendTime(body, tagSendingTime, now)
+	if isSessionType(kind) {
+		body = append(body, s.subIDs...)
+	}
+	if !first.IsZero() {
+		body = appendTime(fixwire.AppendField(body, tagPossDup, "Y"), tagOrigSendingTime, first)
+	}
+	body = append(body, content...)
+	framed := fixwire.AppendMessage(s.framed[:0], s.version, body)
+	if len(framed) <= maxBuffer {
+		s.body, s.framed = body, framed
+	}
+	s.lastSent.Store(elapsed(now))
+	err := s.write(framed)
+	s.isClosed = err != nil // a part may have left, so no message can follow
+	return err
+}
+
+func appendTime(to []byte, tag int, t time.Time) []byte {
+	return append(t.UTC().AppendFormat(append(strconv.AppendInt(to, int64(tag), 10), '='), fixwire.TimeFormat), 1)
+}
+
+// logOut sends a Logout as the last message.
+func (s *side) logOut(content []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.isClosed {
+		_ = s.writeLocked(typeLogout, s.sent.Add(1), time.Now(), time.Time{}, content) // the session ends anyway
+	}
+	s.isClosed = true
+}
+
+// close lets no further message leave.
+func (s *side) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isClosed = true
+}
+
+// receive handles the peer's next message. After an error, the session must end. It is [errLoggedOut] for a Logout.
+func (s *side) receive(m received) error {
+	s.lastReceived.Store(elapsed(time.Now()))
+	s.isTested.Store(false)
+	kind, expected := m.Type(), s.handled.Load()+1
+	switch {
+	case m.Get(tagBeginString) != s.version:
+		return errors.New("BeginString (8) differs from that of the Logon")
+	case kind == typeLogout:
+		s.handled.CompareAndSwap(m.number-1, m.number)
+		return errLoggedOut
+	case kind == typeSequenceReset && m.Get(tagGapFill) != "Y": // its own number does not count
+		if err := s.skipTo(m, expected); err != nil {
+			return err
+		}
+		return s.catchUp()
+	case m.number < expected && m.Get(tagPossDup) == "Y":
+		return nil
+	case m.number < expected:
+		return fmt.Errorf("MsgSeqNum too low, expecting %d but received %d", expected, m.number)
+	}
+	s.highest.Store(max(s.highest.Load(), m.number))
+	if err := s.answer(kind, m); err != nil { // also across a gap: the peer may wait for the answer before it fills the gap
+		return err
+	}
+	if m.number == expected {
+		m.fillsGap = m.number <= s.requested
+		if err := s.handle(m); err != nil {
+			return err
+		}
+	} else if _, has := s.early[m.number]; !has && s.earlyBytes+m.size <= maxEarly {
+		if s.early == nil {
+			s.early = map[uint32]received{}
+		}
+		s.early[m.number], s.earlyBytes = m, s.earlyBytes+m.size
+	}
+	return s.catchUp()
+}
+
+// answer does what a session message asks for.
+func (s *side) answer(kind string, m received) (err error) {
+	switch kind {
+	case typeTestRequest:
+		err = s.send(typeHeartbeat, fixwire.AppendField(nil, tagTestReqID, m.Get(tagTestReqID)))
+	case typeResendRequest:
+		err = s.resend(numberOf(m.Get(tagBeginSeqNo)), numberOf(m.Get(tagEndSeqNo)))
+	}
+	if errors.Is(err, errClosed) { // after its own Logout, the node still reads the peer's last messages
+		err = nil
+	}
+	if err == nil && s.notice != nil && isSessionType(kind) {
+		s.notice(m)
+	}
+	return err
+}
+
+// handle handles the message with the expected number.
+func (s *side) handle(m received) error {
+	s.gapSince.Store(0)
+	kind := m.Type()
+	if kind == typeSequenceReset {
+		return s.skipTo(m, m.number+1)
+	}
+	if !isSessionType(kind) {
+		s.deliver(m)
+	}
+	s.handled.Store(m.number)
+	return nil
+}
+
+// skipTo follows a SequenceReset. The messages that have arrived in the skipped range still count: their sender believes them delivered.
+func (s *side) skipTo(m received, lowest uint32) error {
+	next := numberOf(m.Get(tagNewSeqNo))
+	if next < lowest {
+		return fmt.Errorf("NewSeqNo (36) must be at least %d", lowest)
+	}
+	for number := s.firstEarly(); number != 0 && number < next; number = s.firstEarly() {
+		if early := s.takeEarly(number); !isSessionType(early.Type()) && number > s.handled.Load() {
+			if err := s.handle(early); err != nil {
+				return err
+			}
+		}
+	}
+	s.handled.Store(next - 1)
+	s.gapSince.Store(0)
+	return nil
+}
+
+// firstEarly returns the lowest number of a message that waits, or 0.
+func (s *side) firstEarly() (first uint32) {
+	for number := range s.early {
+		if first == 0 || number < first {
+			first = number
+		}
+	}
+	return first
+}
+
+func (s *side) takeEarly(number uint32) received {
+	m := s.early[number]
+	delete(s.early, number)
+	s.earlyBytes -= m.size
+	return m
+}
+
+// catchUp handles the messages whose turn has come, and asks for those that are still missing.
+func (s *side) catchUp() error {
+	for len(s.early) > 0 {
+		m := s.takeEarly(s.handled.Load() + 1)
+		if m.number == 0 {
+			break
+		}
+		if err := s.handle(m); err != nil {
+			return err
+		}
+	}
+	handled, last := s.handled.Load(), s.highest.Load()
+	if handled >= last {
+		return nil
+	}
+	s.gapSince.CompareAndSwap(0, elapsed(time.Now()))
+	if handled < s.requested {
+		return nil
+	}
+	if first := s.firstEarly(); first != 0 {
+		last = first - 1
+	}
+	s.requested = min(last, handled+maxResend)
+	if err := s.send(typeResendRequest, appendNumber(appendNumber(nil, tagBeginSeqNo, handled+1), tagEndSeqNo, s.requested)); !errors.Is(err, errClosed) {
+		return err
+	}
+	return nil
+}
+
+// resend answers a ResendRequest with the kept messages, and with gap fills for all others. last is 0 for no end.
+func (s *side) resend(next, last uint32) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isClosed {
+		return errClosed
+	}
+	if sent := s.sent.Load(); last == 0 || last > sent {
+		last = sent
+	}
+	next = max(next, 1)
+	fillUpTo := func(number uint32) error {
+		if next >= number {
+			return nil
+		}
+		now := time.Now()
+		return s.writeLocked(typeSequenceReset, next, now, now, appendNumber(fixwire.AppendField(nil, tagGapFill, "Y"), tagNewSeqNo, number))
+	}
+	for _, m := range s.kept {
+		if m.number < next || m.number > last {
+			continue
+		}
+		if err := fillUpTo(m.number); err != nil {
+			return err
+		}
+		if err := s.writeLocked(m.kind, m.number, time.Now(), m.sentAt, m.content); err != nil {
+			return err
+		}
+		next = m.number + 1
+	}
+	return fillUpTo(last + 1)
+}
+
+// keepAlive starts a Heartbeat or TestRequest with run, if one is due. It returns an error if the peer no longer does its part.
+// tick is the time between two calls.
+func (s *side) keepAlive(now time.Time, tick time.Duration, run func(func())) error {
+	since := func(t *atomic.Int64) time.Duration { return time.Duration(elapsed(now) - t.Load()) }
+	silence, patience := since(&s.lastReceived), s.interval+max(s.interval/5, time.Second)
+	switch gap := s.gapSince.Load(); {
+	case silence > 2*patience && s.isTested.Load():
+		return errSilent
+	case gap != 0 && time.Duration(elapsed(now)-gap) > gapTimeout:
+		s.handled.Store(s.highest.Load()) // or the next session would wait for the same messages
+		return errGap
+	}
+	mustTest := silence > patience && !s.isTested.Load()
+	if (mustTest || since(&s.lastSent)+tick > s.interval) && !s.isBeating.Swap(true) {
+		kind, content := typeHeartbeat, []byte(nil)
+		if mustTest {
+			s.isTested.Store(true)
+			kind, content = typeTestRequest, fixwire.AppendField(nil, tagTestReqID, "warder")
+		}
+		run(func() {
+			defer s.isBeating.Store(false)
+			_ = s.send(kind, content) // the reader notices a broken connection
+		})
+	}
+	return nil
+}

@@ -1,0 +1,64 @@
+package gateway
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/risk"
+	"warder/internal/stubexchange"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// The exchange lists a purchase that looks like the bot's. It could be the owner's, so it counts only if the bot has not caused the doubt.
+func TestOnlyALostAnswerLetsASearchBringCoins(t *testing.T) {
+	for name, c := range map[string]struct {
+		result transportFunc
+		isLost bool
+	}{
+		"a broken connection":       {failing(io.EOF), true},
+		"a server's error":          {answering(http.StatusBadGateway, ""), true},
+		"an unknown rejection":      {answering(http.StatusOK, `{"code":-9999}`), false},
+		"a firewall's page":         {answering(http.StatusForbidden, "<html>"), false},
+		"no time left for an order": {failing(context.DeadlineExceeded), false},
+		"no memory for the answer":  {failing(ratelimit.ErrOverloaded), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newTestNode(t, "binance")
+			n.enableAccountLimits()
+			stub := must(stubexchange.New(stubexchange.Key{ID: realKey, Secret: "c2VjcmV0"}))
+			n.answerHTTP(func(r *http.Request) string {
+				r.URL.Host = r.Host
+				response := must(stub.RoundTrip(r))
+				defer response.Body.Close()
+				return httpResponse("", string(must(io.ReadAll(response.Body))))
+			})
+			n.send(transportFunc(func(signed *broker.Signed) (Response, error) {
+				_ = must(stub.RoundTrip(must(newRequest(t.Context(), &signed.Request)))).Body.Close()
+				return c.result(signed)
+			}), n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.002&newClientOrderId=one"))
+			must(n.cfg.Risk.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}))
+			sale := n.send(answering(http.StatusOK, "{}"), n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.001"))
+			if (sale.Outcome == protocol.Answered) != c.isLost || !c.isLost && !strings.Contains(sale.Message, "it has 0 of BTCUSDT after fees") {
+				t.Errorf("the sale got the outcome %s: %s", sale.Outcome, sale.Message)
+			}
+		})
+	}
+}
+
+func (n *testNode) enableAccountLimits() {
+	err := n.access.DB.Update(n.t.Context(), func(tx *kv.Tx) error {
+		return kvjson.Put(tx, kv.K("upgrade", "state"), upgrade.State{Format: 1, Features: []upgrade.UsedFeature{{Feature: version.Feature{Name: version.AccountLimits}}}})
+	})
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}

@@ -1,0 +1,181 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"warder/cluster"
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+)
+
+// nonceQueues serialize requests to brokers that require increasing nonces per API key. Bots that share a credential would otherwise invalidate
+// each other's requests. Only the cluster's leader sends such requests.
+//
+// The leader writes its own nonces: the time in milliseconds. With a nonce in a smaller unit, one bot could make the API key useless for all
+// others.
+type nonceQueues struct {
+	isLeader func() bool
+	clock    func() time.Time
+	mu       sync.Mutex
+	all      map[credential.Handle]*nonceQueue // guarded by mu
+}
+
+func newNonceQueues(isLeader func() bool, clock func() time.Time) *nonceQueues {
+	return &nonceQueues{isLeader: isLeader, clock: clock, all: map[credential.Handle]*nonceQueue{}}
+}
+
+// nonceQueue lets the requests of one credential proceed one at a time. Its users take turns, and each sends its most important request
+// first. So a bot's cancellation waits for at most one request of each user, however many are queued.
+type nonceQueue struct {
+	mu       sync.Mutex // guards the next four fields
+	isTaken  bool
+	waiting  []*nonceTurn // in the order of arrival
+	turns    uint64
+	lastTurn map[identity.Principal]uint64
+
+	// Only the holder of the turn uses these fields.
+	last uint64 // the last nonce
+	used map[leaseNonce]time.Time
+}
+
+// nonceUser is who sends a request. The zero value is the node itself.
+type nonceUser struct {
+	principal identity.Principal
+	lease     string // empty if the node has built the request
+}
+
+// leaseNonce identifies a request by its lease and the nonce that the bot chose, to detect replays.
+type leaseNonce struct {
+	lease string
+	nonce uint64
+}
+
+// nonceTurn is a request's place in a queue.
+type nonceTurn struct {
+	queue    *nonceQueue
+	by       identity.Principal
+	priority priority
+	request  leaseNonce
+	ready    chan struct{} // closed when a waiting request gets the turn
+	began    time.Time
+}
+
+// nonceLife is how long a used nonce is remembered: longer than any broker's profile accepts it.
+const nonceLife = 10 * time.Minute
+
+// checkLeader returns an error if the request needs an increasing nonce and this node is not the cluster's leader.
+func (s *nonceQueues) checkLeader(call broker.LeasedCall) error {
+	if _, hasNonce := call.Nonce(); (hasNonce || call.OpensSocketWithNonces()) && !s.isLeader() {
+		return fmt.Errorf("only the cluster's leader sends requests with increasing nonces: %w", cluster.ErrNoLeader)
+	}
+	return nil
+}
+
+// checkLeader is like [nonceQueues.checkLeader], but lets any node try a key that is not stored yet: no bot uses its nonces.
+func (o *order) checkLeader(call broker.LeasedCall) error {
+	if o.unstoredKey != nil {
+		return nil
+	}
+	return o.nonces.checkLeader(call)
+}
+
+// waitForTurn waits until it is the request's turn, and returns the request with a nonce that the broker accepts. End the turn after the
+// broker's response. A broker would execute each of a bot's nonces only once, so waitForTurn refuses to send a bot's request again.
+func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by nonceUser, p priority, call broker.LeasedCall) (broker.LeasedCall, *nonceTurn, error) {
+	nonce, _ := call.Nonce()
+	q := s.queueOf(of)
+	turn := &nonceTurn{queue: q, by: by.principal, priority: p, request: leaseNonce{by.lease, nonce}}
+	if err := q.acquire(ctx, turn); err != nil {
+		return call, nil, err
+	}
+	if _, isReplay := q.used[turn.request]; isReplay {
+		q.release()
+		return call, nil, fmt.Errorf("%w: a request with the same nonce was already sent", broker.ErrMalformed)
+	}
+	turn.began = s.clock()
+	q.last = max(q.last+1, uint64(turn.began.UnixMilli())) //nolint:gosec // after 1970
+	ordered, err := call.WithNonce(q.last)
+	if err != nil {
+		q.release()
+		return call, nil, err
+	}
+	return ordered, turn, nil
+}
+
+// end passes the turn on. isSent means that the broker may have received the request.
+func (t *nonceTurn) end(isSent bool) {
+	if isSent && t.request.lease != "" {
+		maps.DeleteFunc(t.queue.used, func(_ leaseNonce, at time.Time) bool { return t.began.Sub(at) > nonceLife })
+		t.queue.used[t.request] = t.began
+	}
+	t.queue.release()
+}
+
+func (s *nonceQueues) queueOf(of credential.Handle) *nonceQueue {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.all[of] == nil {
+		s.all[of] = &nonceQueue{lastTurn: map[identity.Principal]uint64{}, used: map[leaseNonce]time.Time{}}
+	}
+	return s.all[of]
+}
+
+// acquire waits until the request has the turn.
+func (q *nonceQueue) acquire(ctx context.Context, turn *nonceTurn) error {
+	q.mu.Lock()
+	if !q.isTaken {
+		q.giveTurnLocked(turn)
+		q.mu.Unlock()
+		return nil
+	}
+	turn.ready = make(chan struct{})
+	q.waiting = append(q.waiting, turn)
+	q.mu.Unlock()
+	select {
+	case <-turn.ready:
+		return nil
+	case <-ctx.Done():
+	}
+	q.mu.Lock()
+	wasWaiting := q.removeLocked(turn)
+	q.mu.Unlock()
+	if !wasWaiting { // it got the turn at the same moment
+		q.release()
+	}
+	return ctx.Err()
+}
+
+// release gives the turn to the user who has not had it for the longest time, for its most important request.
+func (q *nonceQueue) release() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.isTaken = false; len(q.waiting) == 0 {
+		return
+	}
+	next := slices.MinFunc(q.waiting, func(a, b *nonceTurn) int {
+		return cmp.Or(cmp.Compare(q.lastTurn[a.by], q.lastTurn[b.by]), cmp.Compare(a.priority, b.priority))
+	})
+	q.removeLocked(next)
+	q.giveTurnLocked(next)
+	close(next.ready)
+}
+
+func (q *nonceQueue) giveTurnLocked(turn *nonceTurn) {
+	q.turns++
+	q.isTaken, q.lastTurn[turn.by] = true, q.turns
+}
+
+func (q *nonceQueue) removeLocked(turn *nonceTurn) (wasWaiting bool) {
+	i := slices.Index(q.waiting, turn)
+	if i >= 0 {
+		q.waiting = slices.Delete(q.waiting, i, i+1)
+	}
+	return i >= 0
+}

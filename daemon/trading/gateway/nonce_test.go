@@ -1,0 +1,84 @@
+package gateway
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/internal/virtualtime"
+)
+
+// krakenCalls returns requests to Kraken that are signed with a lease.
+func krakenCalls(t *testing.T, count int) (calls []broker.LeasedCall) {
+	t.Helper()
+	profiles, err := broker.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	kraken, err := profiles.Get("kraken")
+	if err != nil {
+		t.Fatal(err)
+	}
+	lease, err := kraken.DecodeFields(map[string][]byte{"api_key": []byte("key"), "secret": []byte("c2VjcmV0")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := time.Now()
+	for i := range int64(count) {
+		unsigned, err := kraken.Parse(broker.Request{
+			Method: "POST", URL: "https://api.kraken.com/0/private/Balance", Body: fmt.Appendf(nil, "nonce=%d", now.UnixMilli()+i),
+			Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		request, err := unsigned.Sign(lease, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		signed, err := kraken.Parse(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		verified, err := signed.Verify(lease, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		calls = append(calls, verified)
+	}
+	return calls
+}
+
+// One bot sends many requests at once to an exchange that answers slowly. Another bot waits for one of them at most.
+func TestABotCannotFillTheQueue(t *testing.T) {
+	calls := krakenCalls(t, 11) // in real time, because Kraken's nonces are the time
+	virtualtime.Test(t, func(t *testing.T) {
+		s := newNonceQueues(nil, time.Now)
+		of := credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName("kraken")}
+		send := func(name string, call broker.LeasedCall) {
+			by := nonceUser{principal: identity.Principal{Name: identity.MustName(name)}, lease: name}
+			_, turn, err := s.waitForTurn(t.Context(), of, by, readPriority, call)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			time.Sleep(time.Second)
+			turn.end(true)
+		}
+		for _, call := range calls[1:] {
+			go send("busy", call)
+		}
+		synctest.Wait()
+		began := time.Now()
+		send("other", calls[0])
+		if took := time.Since(began); took != 2*time.Second {
+			t.Errorf("the request took %s; want a second for the first request of the busy bot, and one for itself", took)
+		}
+		time.Sleep(time.Minute) // the others end
+	})
+}

@@ -1,0 +1,271 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"net/http"
+	"net/netip"
+	"os"
+	"time"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/core/access"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/risk"
+)
+
+// order is one request on the path. It need not trade: reads and cancellations take the same steps.
+type order struct {
+	*Path
+	entry   *Entry
+	request Request
+	arrived time.Time
+	network netip.Prefix // of the caller; zero for the node itself
+
+	// What the request is. These fields are set when it is parsed.
+	sender      identity.Principal
+	certificate [sha256.Size]byte // the hash of the sender's
+	credential  credential.Handle
+	profile     *broker.Profile
+	destination credential.Destination // zero for the node's own requests
+	unstoredKey *broker.Fields         // see Account.Key
+	call        broker.LeasedCall
+	charge      rateLimitCharge
+
+	grant   *access.Grant   // nil until the request is allowed
+	slot    *ratelimit.Pool // in which the request counts as in flight, or nil
+	signed  broker.Signed
+	signErr error
+	session *brokerlogin.Session // nil unless the broker wants a login
+	// settlement is what is known about the request at the broker. It is true at every moment, so also after a panic.
+	settlement       risk.Settlement
+	sentAt, answered time.Time
+}
+
+func (e *Entry) newOrder(request Request) *order {
+	o := &order{Path: e.path, entry: e, request: request, arrived: time.Now()}
+	if request.Remote.IsValid() {
+		o.network = ratelimit.ClientSubnet(request.Remote.Addr())
+	}
+	return o
+}
+
+// slowReservation is the time after which a reservation has probably waited. The caller may have lost its rights meanwhile.
+const slowReservation = 10 * time.Millisecond
+
+// run takes the request through all steps of the path. It alone reserves and settles.
+func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
+	decision, err := o.cfg.Access.Decide(ctx, &o.entry.operation, &access.Request{ID: o.request.ID, Remote: o.request.Remote, Evidence: evidence, Message: o})
+	if err != nil {
+		return o.refused(err)
+	}
+	if err := o.findSession(ctx); err != nil { // before the limits, so that a halt also stops an order that has waited for a token
+		return o.refused(decision.Refuse(ctx, "", err))
+	}
+	if o.call.IsTokenRequest() {
+		return o.answerTokenRequest(ctx, decision)
+	}
+	if o.entry != o.own && o.cfg.NoteBot != nil {
+		o.cfg.NoteBot(o.credential)
+	}
+	if err := cmp.Or(o.nonces.checkLeader(o.call), o.cfg.Brokers.budgets.check(&o.charge, o.cfg.Clock())); err != nil {
+		return o.refused(decision.Refuse(ctx, "", err))
+	}
+
+	reservation, err := o.cfg.Risk.Reserve(ctx, o.riskRequest(decision.Caller()))
+	limits := risk.Summarize(reservation, err)
+	if err != nil {
+		return o.refused(decision.Refuse(ctx, limits, err))
+	}
+	defer func() { reservation.Settle(o.cfg.Clock(), o.settlement) }()
+	defer o.releaseSlot()
+	if time.Since(o.arrived) > slowReservation {
+		err = decision.Recheck(ctx)
+	}
+	_, hasNonce := o.call.Nonce()
+	if err == nil && !hasNonce { // a request that waits for its turn is not in flight
+		err = o.acquireSlot()
+	}
+	if err != nil {
+		return o.refused(decision.Refuse(ctx, "", err))
+	}
+
+	grant, err := o.audit(ctx, decision, limits, !hasNonce)
+	if err != nil {
+		return o.refused(err)
+	}
+	o.grant = grant
+	var result Result
+	if hasNonce {
+		result = o.sendInTurn(ctx, o.nonceUser(grant.Caller()), func() error { return cmp.Or(grant.Reauthorize(ctx), reservation.Recheck(ctx)) })
+	} else {
+		result = o.send(ctx)
+	}
+	o.recordOutcome(ctx, grant, &result)
+	return result
+}
+
+func (o *order) riskRequest(caller access.Caller) risk.Request {
+	return risk.Request{
+		Principal: caller.Principal, Credential: o.credential, Profile: o.profile,
+		Class: o.call.Class(), Effect: o.call.Effect(), Orders: o.call.Orders(), SetsTimer: o.call.SetsTimer(),
+	}
+}
+
+func (o *order) nonceUser(caller access.Caller) nonceUser {
+	if o.entry == o.own { // the node's nonces are the time, so several of its requests can have the same one
+		return nonceUser{principal: caller.Principal}
+	}
+	return nonceUser{caller.Principal, caller.Scope.ID()}
+}
+
+// audit records that the request is allowed. With andSign, it also signs the request. A slow signature is computed while the disk
+// syncs the record. A signature has no effect until it is sent.
+func (o *order) audit(ctx context.Context, decision access.Decision, limits string, andSign bool) (*access.Grant, error) {
+	if andSign && o.cfg.Access.Audit.Mode() == audit.Durable && !o.cfg.Credentials.SignsQuickly(o.credential) {
+		wait := inBackground(func() { o.sign(ctx, o.call) })
+		defer wait()
+		return decision.Grant(ctx, limits)
+	}
+	grant, err := decision.Grant(ctx, limits)
+	if err == nil && andSign {
+		o.sign(ctx, o.call)
+	}
+	return grant, err
+}
+
+// inBackground calls run in a goroutine; wait blocks until run returns. If run panics, wait does too, so that the node answers the
+// request as after any other panic.
+func inBackground(run func()) (wait func()) {
+	ended := make(chan any, 1)
+	go func() {
+		defer func() { ended <- recover() }()
+		run()
+	}()
+	return func() {
+		if cause := <-ended; cause != nil {
+			panic(cause)
+		}
+	}
+}
+
+// sign signs the request with the credential instead of the lease.
+func (o *order) sign(ctx context.Context, call broker.LeasedCall) {
+	if o.hasLogin() {
+		o.signed, o.signErr = o.signWithLogin(ctx, call)
+		return
+	}
+	if o.unstoredKey != nil {
+		o.signed, o.signErr = call.Resign(o.unstoredKey, o.cfg.Clock())
+		return
+	}
+	o.signed, o.signErr = o.cfg.Credentials.Resign(ctx, o.credential, call, o.cfg.Clock())
+}
+
+// sendInTurn waits until the broker has answered the credential's earlier requests. Then it signs and sends the request with the next nonce,
+// unless recheck refuses it: trading may have been halted meanwhile.
+func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() error) Result {
+	if o.call.HasUnorderedNonce() {
+		return o.sendUnordered(ctx, by, recheck)
+	}
+	call, turn, err := o.nonces.waitForTurn(ctx, o.credential, by, o.charge.priority, o.call)
+	if err != nil {
+		return o.refused(err)
+	}
+	defer func() { turn.end(o.settlement.IsSent) }()
+	if err := cmp.Or(recheck(), o.checkLeader(call), o.acquireSlot()); err != nil {
+		return o.refused(err)
+	}
+	o.sign(ctx, call)
+	return o.send(ctx)
+}
+
+// send sends the signed request once, and notes what became of it.
+func (o *order) send(ctx context.Context) Result {
+	if o.signErr != nil {
+		return o.refused(o.signErr)
+	}
+	budgets := o.cfg.Brokers.budgets
+	if err := budgets.spend(&o.charge, o.cfg.Clock()); err != nil { // only now, so that refused requests cost nothing
+		return o.refused(err)
+	}
+	o.settlement.IsSent, o.sentAt = true, time.Now()
+	transport := o.entry.Transport
+	if o.request.Message != nil {
+		transport = o.request.Message
+	}
+	response, err := transport.Send(ctx, &o.signed, o.network)
+	o.answered = time.Now()
+	if err != nil {
+		o.settlement.IsSent = !errors.Is(err, ErrNotSent)
+		o.settlement.IsCutShort = isCutShort(err, o.answered.Sub(o.sentAt))
+		return o.unanswered(err)
+	}
+	budgets.update(&o.charge, response, o.cfg.Clock())
+	redact(&o.signed, &response)
+	o.noteRejectedToken(ctx, &response)
+	if o.signed.Class == broker.ClassTrade {
+		o.settlement.Placement = o.signed.Placement(response.Status, response.Body)
+		o.settlement.OrderID = cmp.Or(o.settlement.OrderID, o.profile.OrderIDInHeader(response.Status, response.Header))
+		o.settlement.BatchIDs = o.call.BatchIDs(response.Body)
+		// Profiles derive the status of a message from codes that a bot can provoke, such as Kraken's for a deadline that has passed.
+		o.settlement.IsAnswered = o.request.Message != nil || response.Status < http.StatusInternalServerError && response.Status != http.StatusRequestTimeout
+	}
+	o.noteEnvironment(&response)
+	return Result{Outcome: protocol.Answered, Reason: "unspecified", Response: response}
+}
+
+// fairWait is a time within which a working broker answers.
+const fairWait = 10 * time.Second
+
+// isCutShort reports whether the node itself has given up on an answer that the broker may have sent in good time. A bot can cause that: it
+// can use up the request's time with a slow body, or the memory for responses with other requests.
+func isCutShort(err error, waited time.Duration) bool {
+	isTimeout := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
+	return isTimeout && waited < fairWait || errors.Is(err, context.Canceled) || errors.Is(err, ErrCutShort) ||
+		errors.Is(err, ratelimit.ErrOverloaded) || errors.Is(err, errTooLarge) || errors.Is(err, errCompressed)
+}
+
+// recordOutcome adds the result to the audit log, except for a read that has reached the transport. If that fails, the bot must still get the
+// broker's response.
+func (o *order) recordOutcome(ctx context.Context, grant *access.Grant, result *Result) {
+	outcome := access.Outcome{Outcome: string(result.Outcome), Status: result.Status, OrderID: o.settlement.OrderID}
+	if !o.sentAt.IsZero() {
+		if o.call.Class() == broker.ClassRead {
+			return
+		}
+		outcome.BeforeSending, outcome.AtBroker = o.sentAt.Sub(o.arrived), o.answered.Sub(o.sentAt)
+	}
+	if result.Outcome != protocol.Answered && o.entry.FailureStatus != nil {
+		outcome.Status = o.entry.FailureStatus(&o.request, *result)
+	}
+	if err := grant.RecordOutcome(ctx, outcome); err != nil {
+		o.cfg.Logger.Error("cannot write the outcome of an exchange request to the audit log", "request", o.request.ID, "error", err)
+	}
+}
+
+// acquireSlot counts the request as in flight, until releaseSlot.
+func (o *order) acquireSlot() error {
+	pool := o.inFlight
+	if o.call.Effect() == broker.Stops {
+		pool = o.stopsInFlight
+	}
+	if err := pool.Acquire(o.network, 1); err != nil {
+		return err
+	}
+	o.slot = pool
+	return nil
+}
+
+func (o *order) releaseSlot() {
+	if o.slot != nil {
+		o.slot.Release(o.network, 1)
+	}
+}

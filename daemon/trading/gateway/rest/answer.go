@@ -1,0 +1,74 @@
+package rest
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strconv"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/gateway"
+)
+
+func writeResponse(w http.ResponseWriter, response gateway.Response) {
+	header := w.Header()
+	header["Content-Type"] = nil // if the broker has sent none, net/http must not guess one
+	for name, values := range response.Header {
+		if isPassedOn(name) {
+			header[name] = values
+		}
+	}
+	header["Content-Length"] = []string{strconv.Itoa(len(response.Body))}
+	w.WriteHeader(response.Status)
+	_, _ = w.Write(response.Body) // an error means that the agent has disconnected
+}
+
+// failureResponse returns the response to a request that the broker has not answered.
+func failureResponse(request broker.Request, result *gateway.Result) gateway.Response {
+	switch {
+	case result.Outcome == protocol.Unknown:
+		return unknownOutcomeResponse(result)
+	case result.Outcome == protocol.Unsent:
+		return retryLaterResponse(result)
+	case result.Profile == nil:
+		return warderErrorResponse(http.StatusForbidden, result.Message)
+	}
+	// A permanent refusal has the broker's error format, because bots retry after unknown errors.
+	status, body := result.Profile.RefusalResponse(request, result.Err, result.Message)
+	return gateway.Response{Status: status, Header: jsonHeader(), Body: body}
+}
+
+// retryLaterResponse returns the response to a request that this node could not send.
+func retryLaterResponse(result *gateway.Result) gateway.Response {
+	response := warderErrorResponse(http.StatusServiceUnavailable, result.Message)
+	if result.OnAllNodes {
+		response.Status = http.StatusTooManyRequests // the agent then tries no other node
+		if status, body := result.Profile.RateLimitResponse(result.Message); body != nil {
+			response.Status, response.Body = status, body
+		}
+	}
+	if result.RetryAfter > 0 {
+		response.Header.Set("Retry-After", ratelimit.FormatRetryAfter(result.RetryAfter))
+	}
+	return response
+}
+
+// unknownOutcomeResponse returns the response to a request that the broker may have executed.
+func unknownOutcomeResponse(result *gateway.Result) gateway.Response {
+	var form protocol.UnknownForm
+	if u := result.Profile.UnknownOutcome; u != nil && slices.Contains(u.Hosts, result.Host) {
+		form = protocol.UnknownForm{Status: int(u.Status), Body: u.Body}
+	}
+	status, contentType, body := form.Response(result.Message)
+	return gateway.Response{Status: status, Header: http.Header{"Content-Type": {contentType}}, Body: body}
+}
+
+// warderErrorResponse returns an error in Warder's JSON format instead of the broker's.
+func warderErrorResponse(status int, message string) gateway.Response {
+	body, _ := json.Marshal(map[string]string{"error": message}) // cannot fail for strings
+	return gateway.Response{Status: status, Header: jsonHeader(), Body: body}
+}
+
+func jsonHeader() http.Header { return http.Header{"Content-Type": {"application/json"}} }

@@ -1,0 +1,100 @@
+package gateway
+
+import (
+	"context"
+
+	"warder/cluster"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+)
+
+// Message is a request on a connection that stays open, or the request that opens it. It is its own [Transport].
+type Message interface {
+	Transport
+	// Parse parses the message for a credential of this broker.
+	Parse(*broker.Profile) (*broker.Call, error)
+	// Prepare can refuse or change the verified message, before the policies decide.
+	Prepare(Verified) (broker.LeasedCall, error)
+}
+
+// Verified is a message whose lease is valid.
+type Verified struct {
+	Call      broker.LeasedCall
+	Principal identity.Principal
+	Revision  uint64 // of the credential
+	// HasOutdatedToken means that the message has a token from before the credential changed. It can belong to another account.
+	HasOutdatedToken bool
+}
+
+// ErrCredentialChanged means that a connection has logged in with an earlier key.
+var ErrCredentialChanged = problem.Public(problem.Stale, "the credential has changed since the login; connect and log in again")
+
+// ErrCutShort means that a transport got no answer, and that the bot may have caused that.
+var ErrCutShort = problem.Internal("the connection ended or stalled before the answer")
+
+// RefusalError is the error of a transport that refuses a signed request, and has not sent it. The bot learns the cause.
+type RefusalError struct{ Cause error }
+
+func (e *RefusalError) Error() string { return e.Cause.Error() }
+
+// Unwrap returns [ErrNotSent].
+func (e *RefusalError) Unwrap() error { return ErrNotSent }
+
+// Session is the permission to keep a connection open. It is not safe for concurrent use.
+type Session struct {
+	Principal  identity.Principal
+	Credential credential.Handle
+	Revision   uint64 // of the credential
+
+	path    *Path
+	grant   *access.Grant
+	renewal *string // in the grant's evidence
+	// needsLeader means that only the leader can send the connection's orders.
+	needsLeader bool
+}
+
+// Check returns an error if the request that has opened the connection would be refused now, or [ErrCredentialChanged].
+// renewal is the lease's latest renewal. Check writes no audit record.
+func (s *Session) Check(ctx context.Context, renewal string) error {
+	*s.renewal = renewal
+	if err := s.path.cfg.Access.CheckNodeHealthy(); err != nil {
+		return err
+	}
+	if s.needsLeader && !s.path.cfg.IsLeader() {
+		return cluster.ErrNoLeader
+	}
+	if err := s.grant.Reauthorize(ctx); err != nil {
+		return err
+	}
+	d, err := s.path.cfg.Credentials.Destination(ctx, s.Credential)
+	if err == nil && d.Revision != s.Revision {
+		return ErrCredentialChanged
+	}
+	return err
+}
+
+// NoteFill notes that the broker has reported a fill on the connection, so that the account is read soon. It is safe for concurrent use.
+func (s *Session) NoteFill() { s.path.cfg.Risk.Ledger().NoteFill(s.Credential) }
+
+// NoteLogin notes the broker's answer to the connection's login. It is safe for concurrent use.
+func (s *Session) NoteLogin(ctx context.Context, isRefused bool) error {
+	return s.path.cfg.Credentials.NoteLogin(ctx, s.Credential, s.Revision, isRefused, s.path.cfg.Clock())
+}
+
+// Open is [Entry.Send] for the request that opens a connection. The session is nil if the request was not allowed.
+func (e *Entry) Open(ctx context.Context, request Request) (*Session, Result) {
+	o, evidence := e.newOrder(request), request.evidence()
+	result := o.run(ctx, evidence)
+	if o.grant == nil {
+		return nil, result
+	}
+	session := &Session{
+		Principal: o.grant.Caller().Principal, Credential: o.credential, Revision: o.destination.Revision, path: e.path, grant: o.grant, renewal: &evidence.Renewal,
+		needsLeader: o.call.OpensSocketWithNonces(),
+	}
+	*o = order{} // the grant refers to it for as long as the connection is open
+	return session, result
+}

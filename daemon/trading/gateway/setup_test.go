@@ -1,0 +1,227 @@
+package gateway
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync"
+	"testing"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/lease"
+	"warder/daemon/trading/leased"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
+	"warder/keystore"
+)
+
+const realKey = "TheRealKeyOfTheAccount0123456789"
+
+// builtinProfiles are loaded once, because that takes longer than most tests.
+var builtinProfiles = sync.OnceValues(broker.Builtin)
+
+// testNode is a path with real stores, a credential, and a bot that has a lease for it.
+type testNode struct {
+	*Path
+	t          *testing.T
+	access     *accesstest.Pipeline
+	leases     *lease.Service
+	logged     bytes.Buffer
+	profile    *broker.Profile
+	credential credential.Handle
+	bot        *accesstest.FakeEvidence
+	claims     *lease.Claims
+	lease      map[string][]byte
+	nonce      int64
+	now        time.Time // for the trading limits; it stands still, so that no window ends during a test
+}
+
+// transportFunc is a transport without HTTP.
+type transportFunc func(*broker.Signed) (Response, error)
+
+func (f transportFunc) Send(_ context.Context, signed *broker.Signed, _ netip.Prefix) (Response, error) {
+	return f(signed)
+}
+
+func answering(status int, body string) transportFunc {
+	return func(*broker.Signed) (Response, error) { return Response{Status: status, Body: []byte(body)}, nil }
+}
+
+func failing(err error) transportFunc {
+	return func(*broker.Signed) (Response, error) { return Response{}, err }
+}
+
+func explain(err error) (warderv1.Reason, string) {
+	if errors.Is(err, ratelimit.ErrLimited) || errors.Is(err, ratelimit.ErrOverloaded) {
+		return warderv1.Reason_REASON_RATE_LIMITED, err.Error()
+	}
+	return warderv1.Reason_REASON_PERMISSION_DENIED, err.Error()
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func newTestNode(t *testing.T, profileName string) *testNode {
+	t.Helper()
+	profiles := must(builtinProfiles())
+	n := &testNode{t: t, profile: must(profiles.Get(profileName)), bot: accesstest.CallerNamed(identity.Workload, "default", "bot")}
+	n.now = time.Now()
+	n.credential = credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName(profileName)}
+	n.access = accesstest.New(t, func(error) string { return "refused" })
+	n.leases = lease.New(lease.Config{Holder: n.access.Log.Keys(), Revocations: n.access.Tokens, Identities: n.access.Registry, Clock: time.Now})
+	if err := n.access.Register(leased.New(accesstest.FakeAuthenticator{}, n.leases)); err != nil {
+		t.Fatal(err)
+	}
+	n.access.PutPolicy(t, "default", `permit (principal, action, resource);`)
+
+	logger := slog.New(slog.NewTextHandler(&n.logged, nil))
+	n.Path = New(Config{
+		Access: n.access.Pipeline, Profiles: profiles, Credentials: credential.New(n.access.DB, profiles), Brokers: NewConnections("", nil, profiles),
+		Risk: risk.New(risk.Config{
+			DB: n.access.DB, Current: n.access.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
+			Market: statedPrices{}, IsLeader: func() bool { return true }, Clock: func() time.Time { return n.now },
+			OpenAccount: func(ctx context.Context, of credential.Handle) (ledger.Account, *broker.Profile, error) {
+				client, err := n.Account(ctx, of)
+				return client, client.Profile, err
+			},
+		}),
+		IsLeader: func() bool { return true }, Explain: explain, Clock: time.Now, Logger: logger,
+	})
+	n.answerHTTP(func(*http.Request) string { return httpResponse("", "{}") })
+	t.Cleanup(n.cfg.Brokers.Close)
+	if err := n.cfg.Risk.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	n.putCredential()
+	n.issueLease(must(n.access.Registry.Create(t.Context(), n.bot.Principal, nil)))
+	return n
+}
+
+// statedPrices is a market in which each order is worth what it states.
+type statedPrices struct{ risk.Market }
+
+func (statedPrices) Value(_ context.Context, order broker.OrderFacts, _ int64) (int64, error) {
+	return order.Notional, nil
+}
+
+func (n *testNode) putCredential() {
+	values := credential.Values{"api_key": keystore.NewSecret([]byte(realKey)), "secret": keystore.NewSecret([]byte("c2VjcmV0"))}
+	must(n.cfg.Credentials.Create(n.t.Context(), n.credential, n.profile.Name, values, time.Now()))
+}
+
+func (n *testNode) issueLease(to registry.Identity) {
+	var err error
+	n.claims, n.lease, err = n.leases.Issue(lease.Request{Subject: to, Namespace: n.credential.Namespace, Name: n.credential.Name, TTL: time.Hour}, n.profile)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// signed returns a request that the bot has signed with its lease.
+func (n *testNode) signed(unsigned broker.Request) Request {
+	signed := must(must(n.profile.Parse(unsigned)).Sign(must(n.profile.DecodeFields(n.lease)), time.Now()))
+	return Request{Request: signed, ID: "one", Connection: n.bot, Lease: lease.Presented{Text: string(n.lease["api_key"])}}
+}
+
+func (n *testNode) binance(method, path, query string) Request {
+	return n.signed(broker.Request{Method: method, URL: fmt.Sprintf("https://api.binance.com%s?%s&timestamp=%d", path, query, time.Now().UnixMilli())})
+}
+
+func (n *testNode) binanceOrder() Request {
+	return n.binance("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.001&price=50000")
+}
+
+func (n *testNode) kraken(method, params string) Request {
+	n.nonce = max(n.nonce+1, time.Now().UnixMilli())
+	return n.signed(broker.Request{
+		Method: "POST", URL: "https://api.kraken.com/0/private/" + method, Body: fmt.Appendf(nil, "nonce=%d%s", n.nonce, params),
+		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},
+	})
+}
+
+func (n *testNode) krakenOrder() Request {
+	return n.kraken("AddOrder", "&pair=XBTUSD&type=buy&ordertype=limit&volume=0.001&price=50000")
+}
+
+// ownCall converts a request to one that the node has built itself.
+func (n *testNode) ownCall(request Request) broker.LeasedCall {
+	return broker.LeasedCall{Call: must(n.profile.Parse(request.Request))}
+}
+
+func (n *testNode) send(transport Transport, request Request) Result {
+	result := n.Entry(EntryConfig{Name: "gateway/test", Transport: transport}).Send(n.t.Context(), request)
+	result.Release()
+	return result
+}
+
+// allowOneOrder limits the credential to one order.
+func (n *testNode) allowOneOrder() {
+	must(n.cfg.Risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.credential, Rates: map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 1e8}}, nil))
+}
+
+// waitForQueue waits until so many requests wait for a nonce.
+func (n *testNode) waitForQueue(length int) {
+	for q := n.nonces.queueOf(n.credential); ; time.Sleep(time.Millisecond) {
+		q.mu.Lock()
+		waiting := len(q.waiting)
+		q.mu.Unlock()
+		if waiting == length {
+			return
+		}
+	}
+}
+
+// holdTurn sends a read whose answer arrives when the returned function is called.
+func (n *testNode) holdTurn() (release func()) {
+	arrived, released := make(chan struct{}), make(chan struct{})
+	var sending sync.WaitGroup
+	request := n.kraken("Balance", "")
+	sending.Go(func() {
+		n.send(transportFunc(func(*broker.Signed) (Response, error) {
+			close(arrived)
+			<-released
+			return Response{Status: http.StatusOK}, nil
+		}), request)
+	})
+	<-arrived
+	return func() {
+		close(released)
+		sending.Wait()
+	}
+}
+
+// answerHTTP connects the node to a broker in memory. respond returns the bytes of a response, after which the broker closes the connection.
+func (n *testNode) answerHTTP(respond func(*http.Request) string) {
+	n.cfg.Brokers.transport.Dial = func(context.Context, string) (net.Conn, error) {
+		node, exchange := net.Pipe()
+		go func() {
+			defer exchange.Close()
+			if request, err := http.ReadRequest(bufio.NewReader(exchange)); err == nil && request.ParseForm() == nil {
+				_, _ = io.WriteString(exchange, respond(request))
+			}
+		}()
+		return node, nil
+	}
+}
+
+func httpResponse(headers, body string) string {
+	return fmt.Sprintf("HTTP/1.1 200 OK\r\nConnection: close\r\n%sContent-Length: %d\r\n\r\n%s", headers, len(body), body)
+}

@@ -1,0 +1,41 @@
+package gateway
+
+import (
+	"encoding/binary"
+
+	"warder/daemon/trading/lease"
+)
+
+// standIns implements [broker.StandIns] for one request. A stand-in contains the credential's revision, in 8 bytes, and the token.
+type standIns struct {
+	ofLease  func() (*lease.StandIns, error)
+	revision uint64
+	// isOutdated means that the request has a token from before the credential changed.
+	isOutdated bool
+}
+
+// For implements [broker.StandIns]. On a node that has been sealed meanwhile, the result is no stand-in.
+func (s *standIns) For(token string) string {
+	cipher, err := s.ofLease()
+	if err != nil {
+		return "unavailable"
+	}
+	return cipher.Seal(append(binary.BigEndian.AppendUint64(nil, s.revision), token...))
+}
+
+// Token implements [broker.StandIns].
+func (s *standIns) Token(standIn string) (string, error) {
+	cipher, err := s.ofLease()
+	if err != nil {
+		return "", err
+	}
+	content, err := cipher.Open(standIn)
+	if err != nil {
+		return "", err
+	}
+	if len(content) < 8 {
+		return "", lease.ErrInvalid
+	}
+	s.isOutdated = s.isOutdated || binary.BigEndian.Uint64(content) != s.revision
+	return string(content[8:]), nil
+}

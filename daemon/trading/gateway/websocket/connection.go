@@ -1,0 +1,201 @@
+package websocket
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coder/websocket"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/gateway"
+	"warder/internal/wsconn"
+)
+
+const (
+	// writeTimeout is how long a side may take to accept a frame.
+	writeTimeout = 5 * time.Second
+	// pingTimeout is longer than a message can keep the connection from reading.
+	pingTimeout = messageTimeout + 15*time.Second
+	// maxGreetings is how many of the broker's first frames can be greetings.
+	maxGreetings = 8
+)
+
+// connection is one bot's WebSocket, with the node's WebSocket to the broker.
+type connection struct {
+	*Relay
+	*gateway.Link
+	// These fields do not change after the opening.
+	network netip.Prefix
+	stream  *broker.Stream
+	agent   *websocket.Conn
+	broker  wsconn.Conn
+
+	// Only the message that has the turn uses these fields.
+	isLoggedIn       bool
+	hasOutdatedLogin bool
+	hasSent          bool
+
+	ready             chan struct{} // nil unless the broker announces that it takes messages
+	hasWaitedForReady bool          // only for readAgent
+	// The broker's acceptance, or its refusal, would now answer a login.
+	awaitsAcceptance, awaitsRefusal atomic.Bool
+
+	greetingsLeft int       // only for readBroker
+	lastPing      time.Time // only for Relay.Run
+
+	mustReconnect atomic.Bool
+	keepAlives    atomic.Int32 // since the last ping
+	brokerFrames  atomic.Uint64
+	answers       answers
+	brokerClosed  chan struct{}
+	messages      sync.WaitGroup // that are not settled
+}
+
+// Run implements [gateway.Relayed].
+func (c *connection) Run() {
+	go func() {
+		defer close(c.brokerClosed)
+		defer c.closeAfterPanic()
+		c.readBroker()
+	}()
+	status, reason := wsconn.CloseReason(c.readAgent(), "")
+	c.cutOff(status, reason)
+	c.messages.Wait() // the limits need the answers, even if the bot has left
+	wsconn.Close(c.broker, websocket.StatusNormalClosure, "")
+	<-c.brokerClosed
+}
+
+// cutOff closes the bot's side. It does not wait.
+func (c *connection) cutOff(status websocket.StatusCode, reason string) {
+	if !c.IsCutOff.Swap(true) {
+		c.links.Go(func() { wsconn.Close(c.agent, status, reason) })
+	}
+}
+
+// Stop implements [gateway.Relayed]. It does not wait for answers.
+func (c *connection) Stop() {
+	c.cutOff(websocket.StatusServiceRestart, "Warder: the node is stopping; check your orders after you have connected again")
+	c.closeBrokerNow()
+}
+
+func (c *connection) closeBrokerNow() {
+	c.links.Go(func() { _ = c.broker.CloseNow() }) // it may be closed already
+}
+
+// closeAfterPanic keeps a panic from ending the node. The panic's value may contain a secret, so the log gets only its type.
+func (c *connection) closeAfterPanic() {
+	if cause := recover(); cause != nil {
+		c.cfg.Logger.Error("the relay of a WebSocket panicked", "incident", c.ID, "cause", fmt.Sprintf("%T", cause))
+		c.cutOff(websocket.StatusInternalError, "Warder: internal error, incident "+c.ID)
+		c.closeBrokerNow()
+	}
+}
+
+// readAgent handles the agent's messages until the bot's side ends.
+func (c *connection) readAgent() error {
+	for {
+		_, data, err := c.agent.Read(context.Background())
+		if err != nil {
+			return err
+		}
+		if len(data) == 0 || c.IsCutOff.Load() {
+			continue
+		}
+		frame := broker.Frame{Data: data[1:], IsBinary: data[0] == protocol.KindBinary}
+		switch {
+		case data[0] == protocol.KindRenewal && c.Renew(data[1:]):
+		case data[0] != protocol.KindText && data[0] != protocol.KindBinary:
+			c.cutOff(websocket.StatusUnsupportedData, "Warder: the agent has sent an unknown kind of message")
+		case c.stream.IsKeepAlive(frame) && c.mayKeepAlive():
+			_ = c.writeToBroker(frame) // readBroker notices a broken connection
+		default:
+			c.waitUntilReady()
+			c.handle(frame)
+		}
+	}
+}
+
+// readBroker passes the broker's frames on until the broker's side ends.
+func (c *connection) readBroker() {
+	var err error
+	for err == nil {
+		err = c.relayFrame()
+	}
+	c.noteClosing(err)
+	status, reason := wsconn.CloseReason(err, "Warder: the connection to the exchange has ended; check your orders after you have connected again")
+	c.cutOff(status, string(c.stream.Redact(broker.Frame{Data: []byte(reason)}).Data))
+	c.closeBrokerNow()
+}
+
+func (c *connection) relayFrame() error {
+	kind, reader, err := c.broker.Reader(context.Background())
+	if err != nil {
+		return err
+	}
+	received, err := c.cfg.Brokers.ReadFrame(reader, c.network)
+	defer received.Release()
+	if err != nil {
+		return err
+	}
+	frame := broker.Frame{Data: received.Body, IsBinary: kind == websocket.MessageBinary}
+	c.brokerFrames.Add(1)
+	incoming := c.stream.Read(frame)
+	if incoming.IsFill {
+		c.Session.NoteFill()
+	}
+	if incoming.IsReady {
+		c.noteReady()
+	}
+	c.noteLogin(incoming.Login)
+	if c.greetingsLeft > 0 {
+		if c.greetingsLeft--; incoming.IsGreeting {
+			return nil
+		}
+	}
+	if waiting := c.answers.take(incoming.AnswerTo); waiting != nil {
+		defer c.answers.finish()
+		waiting.answer <- incoming
+		<-waiting.settled // the bot's next order may depend on this one
+	}
+	c.writeToBot(c.stream.ReplaceIDs(c.stream.Redact(frame), c.answers.restoreIDs))
+	return nil
+}
+
+func (c *connection) writeToBot(f broker.Frame) {
+	if !c.IsCutOff.Load() && wsconn.Write(c.agent, f.Data, f.IsBinary, writeTimeout) != nil {
+		c.cutOff(websocket.StatusPolicyViolation, "Warder: the bot does not read its messages")
+	}
+}
+
+func (c *connection) writeToBroker(f broker.Frame) error {
+	return wsconn.Write(c.broker, f.Data, f.IsBinary, writeTimeout)
+}
+
+// maxKeepAlives is how many keep-alives may pass between two pings. Further ones are decided like other messages, and so rate-limited.
+const maxKeepAlives = 40
+
+func (c *connection) mayKeepAlive() bool { return c.keepAlives.Add(1) <= maxKeepAlives }
+
+// pingIfDue pings both sides, and closes one that does not answer.
+func (c *connection) pingIfDue(now time.Time) {
+	if now.Sub(c.lastPing) < pingInterval {
+		return
+	}
+	c.lastPing = now
+	c.keepAlives.Store(0)
+	for _, side := range []wsconn.Conn{c.agent, c.broker} {
+		c.links.Go(func() {
+			ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
+			defer cancel()
+			before := c.brokerFrames.Load()
+			if side.Ping(ctx) != nil && (side == c.agent || c.brokerFrames.Load() == before) { // not every broker answers pings
+				_ = side.CloseNow() // it may be closed already
+			}
+		})
+	}
+}

@@ -1,0 +1,145 @@
+package websocket
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/coder/websocket"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/gateway"
+)
+
+// messageTimeout is how long a message may take from its arrival to its answer.
+const messageTimeout = 30 * time.Second
+
+var errNotLoggedIn = problem.Public(problem.LeaseInvalid, "the connection has not logged in with the lease")
+
+// message is one message of a bot on the order path. It implements [gateway.Message].
+type message struct {
+	*connection
+	frame   broker.Frame
+	endTurn func() // lets the connection read the next message
+	logsIn  bool
+
+	id, botID string // empty if the node does not wait for an answer
+	answer    chan broker.Incoming
+	settled   chan struct{}
+	uncount   func() // nil unless the message counts as waiting
+}
+
+// handle takes a message along the order path. It returns when the message is sent or refused.
+func (c *connection) handle(frame broker.Frame) {
+	turn := make(chan struct{})
+	m := &message{connection: c, frame: frame, endTurn: sync.OnceFunc(func() { close(turn) }), settled: make(chan struct{})}
+	c.messages.Go(func() {
+		defer m.endTurn()
+		defer close(m.settled)
+		defer c.closeAfterPanic()
+		m.run()
+	})
+	<-turn
+}
+
+func (m *message) run() {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(context.Background(), messageTimeout)
+	defer cancel()
+	defer func() {
+		if m.uncount != nil {
+			m.uncount()
+		}
+	}()
+	result := m.entry.Send(ctx, m.NewRequest(rand.Text(), m))
+	// After an unknown outcome the bot gets nothing, as from a broker that does not answer. A refusal would make it repeat the order.
+	if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
+		for _, frame := range m.stream.Refusal(m.frame, result.Err, result.Outcome == protocol.Unsent, result.Message) {
+			m.writeToBot(frame)
+		}
+	}
+	m.cfg.Observe(Name, result.Reason, time.Since(began))
+}
+
+// Parse implements [gateway.Message].
+func (m *message) Parse(p *broker.Profile) (*broker.Call, error) {
+	if p != m.stream.Profile() {
+		return nil, gateway.ErrCredentialChanged
+	}
+	return m.stream.Parse(m.frame)
+}
+
+// Prepare implements [gateway.Message].
+func (m *message) Prepare(v gateway.Verified) (call broker.LeasedCall, err error) {
+	m.logsIn = v.Call.LogsIn()
+	switch {
+	case v.Revision != m.Session.Revision:
+		return call, gateway.ErrCredentialChanged
+	case v.Call.Class() == broker.ClassRead: // bots keep a listen key for long, so an outdated token may still read
+		m.hasOutdatedLogin = m.hasOutdatedLogin || v.HasOutdatedToken
+		return v.Call, nil
+	case v.HasOutdatedToken || m.hasOutdatedLogin:
+		m.mustReconnect.Store(true)
+		return call, gateway.ErrCredentialChanged
+	case !m.logsIn && !m.isLoggedIn:
+		return call, errNotLoggedIn
+	}
+	if m.uncount, err = m.entry.CountWaiting(v); err != nil {
+		return call, err
+	}
+	m.id = m.answers.newID()
+	call, m.botID, err = m.stream.WithID(v.Call, m.id)
+	return call, err
+}
+
+// Send implements [gateway.Transport]. The node waits for no answer to a read; the response then has the status 202.
+func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefix) (gateway.Response, error) {
+	frame, err := m.stream.Outgoing(m.frame, signed)
+	if err != nil { // on a new connection, the bot can go on
+		m.cutOff(websocket.StatusServiceRestart, "Warder: "+err.Error())
+	}
+	if m.IsCutOff.Load() {
+		return gateway.Response{}, fmt.Errorf("%w: the connection is closing", gateway.ErrNotSent)
+	}
+	if m.logsIn && !m.isLoggedIn {
+		m.awaitLoginAnswer()
+	}
+	m.isLoggedIn, m.hasSent = m.isLoggedIn || m.logsIn, true
+	if m.id != "" {
+		m.answer = make(chan broker.Incoming, 1)
+		m.answers.expect(m)
+	}
+	err = m.writeToBroker(frame)
+	m.endTurn()
+	switch {
+	case m.id != "":
+		return m.waitForAnswer(ctx)
+	case err != nil:
+		return gateway.Response{}, gateway.ErrCutShort
+	}
+	return gateway.Response{Status: http.StatusAccepted}, nil
+}
+
+func (m *message) waitForAnswer(ctx context.Context) (gateway.Response, error) {
+	var incoming broker.Incoming
+	select {
+	case incoming = <-m.answer:
+	case <-ctx.Done():
+	case <-m.brokerClosed:
+	}
+	if incoming.AnswerTo == "" {
+		if m.answers.take(m.id) != nil {
+			m.answers.finish()
+			return gateway.Response{}, gateway.ErrCutShort
+		}
+		incoming = <-m.answer // it has arrived at the same moment
+	}
+	status, body := incoming.Answer()
+	return gateway.Response{Status: status, Body: body}, nil
+}

@@ -1,0 +1,135 @@
+package websocket
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"strings"
+	"time"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/gateway"
+)
+
+// ServeHTTP implements http.Handler.
+func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
+	began := time.Now()
+	c := r.newConnection(request)
+	defer func() {
+		if c.agent == nil { // also after a panic
+			c.abandon()
+		}
+	}()
+	result := c.connect(request)
+	r.cfg.Observe(Name, result.Reason, time.Since(began))
+	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
+	w.Header().Set(protocol.RequestHeader, c.ID)
+	if c.broker == nil {
+		c.refuseOpening(w, request.Header, &result)
+		return
+	}
+	agent, err := gateway.AcceptLink(w, request)
+	if err != nil { // AcceptLink has answered
+		return
+	}
+	agent.SetReadLimit(1 + protocol.MaxBotMessage)
+	c.agent = agent
+	r.links.Start(c.Link, c)
+}
+
+func (r *Relay) newConnection(request *http.Request) *connection {
+	c := &connection{Relay: r, Link: gateway.NewLink(request, "WS", r.cfg.Connection(request)), brokerClosed: make(chan struct{}), lastPing: time.Now()}
+	if request.Header.Get(protocol.GreetedHeader) == "true" {
+		c.greetingsLeft = maxGreetings
+	}
+	return c
+}
+
+// connect takes the opening request along the order path. It sets c.broker if the broker has accepted the connection.
+func (c *connection) connect(request *http.Request) (result gateway.Result) {
+	ctx := request.Context()
+	var err error
+	if c.stream, err = c.cfg.Profiles.NewStream(request.Header.Get(protocol.URLHeader)); err != nil {
+		return c.entry.Refuse(ctx, c.NewRequest(c.ID, nil), err)
+	}
+	if !strings.EqualFold(request.Header.Get("Upgrade"), "websocket") {
+		return c.entry.Refuse(ctx, c.NewRequest(c.ID, nil), fmt.Errorf("%w: the request does not open a WebSocket", broker.ErrMalformed))
+	}
+	c.SetURL("wss://host" + c.stream.Path())
+	c.Session, result = c.entry.Open(ctx, c.NewRequest(c.ID, &opening{c, request.Header}))
+	if c.isLoggedIn && result.Outcome == protocol.Answered {
+		c.awaitLoginAnswer()
+		c.noteLogin(c.stream.LoginAtOpening(c.broker != nil, result.Status))
+	}
+	return result
+}
+
+// abandon releases what a connection holds that the relay has not started.
+func (c *connection) abandon() {
+	if c.broker != nil {
+		_ = c.broker.CloseNow() // nothing was sent on it
+	}
+	c.links.Release(c.Link)
+}
+
+// refuseOpening answers an opening request that Warder or the broker has refused.
+func (c *connection) refuseOpening(w http.ResponseWriter, header http.Header, result *gateway.Result) {
+	status, body := gateway.RefuseLink(w.Header(), result), result.Body
+	if result.Outcome != protocol.Answered {
+		body, _ = json.Marshal(map[string]string{"error": result.Message}) // cannot fail for strings
+		if login, err := base64.StdEncoding.DecodeString(header.Get(protocol.LoginHeader)); err == nil && len(login) > 0 && c.stream != nil {
+			body = c.stream.Refusal(broker.Frame{Data: login}, result.Err, result.Outcome != protocol.Refused, result.Message)[0].Data
+		}
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // an error means that the agent has disconnected
+}
+
+// opening is the request that opens a connection. It implements [gateway.Message].
+type opening struct {
+	*connection
+	header http.Header
+}
+
+// Parse implements [gateway.Message].
+func (o *opening) Parse(p *broker.Profile) (*broker.Call, error) {
+	if own := o.stream.Profile(); p != own {
+		pinned, err := p.NewStream(o.header.Get(protocol.URLHeader)) // several profiles and versions can list the URL
+		if err != nil {
+			return nil, fmt.Errorf("%w: the WebSocket belongs to %s, and the lease to %s (%s)", broker.ErrHost, own.Title, p.Title, p.ID())
+		}
+		o.stream = pinned
+	}
+	if o.stream.NeedsReadyFrame() {
+		o.ready = make(chan struct{}, 1)
+	}
+	return o.stream.ParseOpening(o.header)
+}
+
+// Prepare implements [gateway.Message].
+func (o *opening) Prepare(v gateway.Verified) (broker.LeasedCall, error) {
+	o.isLoggedIn, o.hasOutdatedLogin = v.Call.LogsIn(), v.HasOutdatedToken
+	return v.Call, o.links.Reserve(o.Link, v.Principal)
+}
+
+// Send implements [gateway.Transport]. Opening a connection changes nothing, so another node may try after any error.
+func (o *opening) Send(ctx context.Context, signed *broker.Signed, caller netip.Prefix) (response gateway.Response, err error) {
+	url, header, err := o.stream.Opening(signed)
+	if err == nil {
+		o.network = caller
+		dial := o.cfg.Brokers.DialSocket
+		if o.stream.IsEventStream() {
+			dial = o.cfg.Brokers.DialEvents
+		}
+		o.broker, response, err = dial(ctx, url, header)
+	}
+	if err != nil {
+		return response, fmt.Errorf("%w: %w", gateway.ErrNotSent, err)
+	}
+	return response, nil
+}

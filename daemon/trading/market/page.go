@@ -1,0 +1,157 @@
+package market
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"warder/daemon/exchange/broker"
+)
+
+// page caches one response of a broker's public API. The node refreshes it while orders need its data.
+type page struct {
+	pageKey
+	fetch    FetchFunc
+	host     string
+	listing  *broker.Listing
+	pace     refreshSchedule
+	wake     chan struct{} // capacity 1; ends the pause before the next request
+	lastUsed time.Time     // guarded by Prices.mu
+
+	mu     sync.Mutex
+	latest fetchResult   // guarded by mu
+	next   chan struct{} // guarded by mu; closed when the next fetch ends
+}
+
+// pageKey identifies a page. The credential is empty for a public one.
+type pageKey struct {
+	url, credential string
+	own             *broker.Profile // see broker.Listing.Own
+}
+
+// refreshSchedule says how often a page is fetched.
+type refreshSchedule struct {
+	refresh time.Duration // the pause between two requests
+	maxAge  time.Duration // an older version is not used
+	idle    time.Duration // how long the page is fetched after its last use
+	recheck time.Duration // the shortest pause before an unknown symbol is looked for again
+}
+
+// priceSchedule returns the schedule of a ticker. refresh is the pause that the profile asks for, or 0.
+func priceSchedule(refresh time.Duration) refreshSchedule {
+	refresh = max(refresh, time.Second)
+	return refreshSchedule{refresh: refresh, maxAge: refresh + time.Second, idle: 5 * time.Minute, recheck: refresh}
+}
+
+func contractSchedule() refreshSchedule {
+	return refreshSchedule{refresh: time.Hour, maxAge: 24 * time.Hour, idle: 2 * time.Hour, recheck: time.Minute}
+}
+
+const (
+	// firstFailurePause is the pause after a failed fetch. It doubles with each further failure, up to longestFailurePause: brokers prolong a
+	// ban if requests continue.
+	firstFailurePause   = time.Second
+	longestFailurePause = 16 * time.Second
+	// hostPause is the average pause between background fetches from one host. Most exchanges allow at least 20 requests per second per IP address. The pause
+	// leaves part of that rate for orders.
+	hostPause = 100 * time.Millisecond
+	// maxSymbolPage is the largest size of a response about one symbol, in bytes.
+	maxSymbolPage = 64 << 10
+)
+
+// fetchResult is the last fetched content of a page, with the outcome of the latest fetch.
+type fetchResult struct {
+	rows    symbolRows
+	current time.Time // when the broker has made the rows
+	ended   time.Time // when the last request has ended
+	// failurePause is how long the next request waits because the last one has failed. The rows are then those of an earlier request.
+	// It is 0 after a success.
+	failurePause time.Duration
+}
+
+func newPage(l *broker.Listing, key pageKey, pace refreshSchedule, fetch FetchFunc) *page {
+	host, _, _ := strings.Cut(strings.TrimPrefix(key.url, "https://"), "/")
+	return &page{pageKey: key, fetch: fetch, host: host, listing: l, pace: pace, wake: make(chan struct{}, 1), next: make(chan struct{})}
+}
+
+// state returns the latest result, and a channel that is closed when the next fetch ends.
+func (p *page) state() (latest fetchResult, next <-chan struct{}) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.latest, p.next
+}
+
+func (p *page) isFresh(result fetchResult) bool { return time.Since(result.current) < p.pace.maxAge }
+
+// awaitSymbolRow returns the broker's JSON entry for a symbol. It waits for the next fetch if the page is too old or lacks the symbol.
+func (p *page) awaitSymbolRow(ctx context.Context, symbol string) (*symbolRow, error) {
+	for {
+		latest, next := p.state()
+		row, isFresh := latest.rows.find(symbol), p.isFresh(latest)
+		if row != nil && isFresh {
+			return row, nil
+		}
+		pause, problem := max(latest.failurePause, firstFailurePause), "does not answer, or does not know the symbol"
+		if latest.failurePause == 0 && isFresh {
+			pause, problem = p.pace.recheck, "does not list the symbol"
+		}
+		if time.Since(latest.ended) < pause {
+			return nil, fmt.Errorf("%s %s", p.host, problem)
+		}
+		p.askForFetch(next)
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%s has not answered yet", p.host)
+		}
+	}
+}
+
+// askForFetch ends the pause before the fetch that closes next. It does nothing if that fetch has ended, so that the following pause is kept.
+func (p *page) askForFetch(next <-chan struct{}) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if next == p.next && len(p.wake) == 0 {
+		p.wake <- struct{}{}
+	}
+}
+
+// waitForNextFetch waits until the page should be fetched again. sameHost is the number of pages that are fetched from the host.
+func (p *page) waitForNextFetch(ctx context.Context, sameHost int) {
+	length := p.pace.refresh
+	if latest, _ := p.state(); latest.failurePause != 0 {
+		length = max(latest.failurePause, min(length, longestFailurePause))
+	}
+	length = max(length, time.Duration(sameHost)*hostPause)
+	if p.listing.OnDemand {
+		length = max(length, p.pace.idle)
+	}
+	timer := time.NewTimer(length)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-p.wake:
+	case <-ctx.Done():
+	}
+}
+
+// update stores the result of a fetch and wakes the waiting orders. It reports whether this fetch failed and the previous fetch did not.
+func (p *page) update(rows symbolRows, current time.Time, failed bool) (isFirstFailure bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isFirstFailure = failed && p.latest.failurePause == 0
+	if p.latest.ended = time.Now(); failed {
+		p.latest.failurePause = min(max(2*p.latest.failurePause, firstFailurePause, p.listing.Refresh), longestFailurePause)
+	} else {
+		p.latest.rows, p.latest.current, p.latest.failurePause = rows, current, 0
+	}
+	close(p.next)
+	p.next = make(chan struct{})
+	select {
+	case <-p.wake: // the order that has asked for a new version has it now
+	default:
+	}
+	return isFirstFailure
+}

@@ -1,0 +1,36 @@
+package market
+
+import (
+	"fmt"
+	"strconv"
+
+	"warder/daemon/exchange/broker"
+)
+
+// Peek returns the cached price of a symbol, or 0 if there is no fresh one. isPolled is false if no order has needed the price lately.
+// Peek neither waits nor prolongs the polling. credential matters only for prices that need a key.
+func (s *Prices) Peek(credential fmt.Stringer, market *broker.Market, symbol string) (price float64, isPolled bool) {
+	address, err := market.Ticker.URLFor(symbol)
+	if err != nil {
+		return 0, false
+	}
+	key := pageKey{url: address}
+	if market.Ticker.NeedsKey {
+		key.credential = credential.String()
+	}
+	s.mu.Lock()
+	p := s.pages[key]
+	s.mu.Unlock()
+	if p == nil {
+		return 0, false
+	}
+	latest, _ := p.state()
+	if row := latest.rows.find(symbol); row != nil && p.isFresh(latest) {
+		if text := broker.TextAt(row.fields, market.Ticker.Price); text != "" && text[0] >= '0' && text[0] <= '9' { // neither negative, NaN nor infinite
+			if price, err := strconv.ParseFloat(text, 64); err == nil {
+				return price, true
+			}
+		}
+	}
+	return 0, true
+}

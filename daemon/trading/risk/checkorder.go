@@ -1,0 +1,186 @@
+package risk
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+)
+
+// checkOrder applies the parts of the limit that depend on neither market prices nor other orders. It refuses an order that omits a value
+// which the limit restricts. The order's effect decides which parts apply.
+func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
+	entry, err := l.checkSymbol(o)
+	if err != nil {
+		return err
+	}
+	switch o.Effect {
+	case broker.Setting:
+		if o.ChangesAccountMode {
+			return l.exceededError("the account's mode decides which orders only reduce a position, so a bot may not change it; change it at the exchange")
+		}
+		return l.checkLeverage(o)
+	case broker.Reduces:
+		if o.Kind == broker.Spot && len(o.tickets) == 0 && l.hasMoney() {
+			return l.exceededError("this request could also sell what the bot has not bought; send an order to sell with a quantity")
+		}
+		return l.checkPrices(&o.OrderFacts, entry, false)
+	}
+	if !l.Hours.include(now) {
+		return l.exceededError("trading is allowed %s", l.Hours)
+	}
+	if err := l.checkLeverage(o); err != nil {
+		return err
+	}
+	if err := l.checkQuantity(&o.OrderFacts, entry); err != nil {
+		return err
+	}
+	if err := l.checkPrices(&o.OrderFacts, entry, true); err != nil {
+		return err
+	}
+	if isOtherCurrency(l.Currency, o.Currency) {
+		return l.exceededError("its amounts are in %s, and the stake is in %s", l.Currency, o.Currency)
+	}
+	if err := l.checkQuoteCurrency(o.Symbol, p); err != nil {
+		return err
+	}
+	if err := l.checkTimerCovers(o, p); err != nil {
+		return err
+	}
+	return l.checkVisible(o, p)
+}
+
+// checkSymbol returns the entry of Symbols that allows the order, or "" if the limit has none.
+func (l *Limit) checkSymbol(o *order) (entry string, err error) {
+	if !l.allowsMarket(o.Kind) && (o.Kind != "" || o.Effect == broker.Increases) {
+		if o.Kind == "" {
+			return "", l.exceededError("only the markets %s are allowed, and the request is for none of them", joinKinds(l.Markets))
+		}
+		return "", l.exceededError("the market %s is not allowed, only %s", o.Kind, joinKinds(l.Markets))
+	}
+	if len(l.Symbols) == 0 || o.Effect == broker.Setting && o.Symbol == "" { // some settings are for the whole account
+		return "", nil
+	}
+	if (o.Account != "" || o.ByID) && o.Effect == broker.Reduces && o.Symbol == "" { // a binary option or a CFD is closed by its ID
+		return "", nil
+	}
+	entry, isAllowed := l.find(o.Symbol, o.Kind)
+	switch {
+	case o.Symbol == "":
+		return "", l.exceededError("only some symbols are allowed, and the request does not state one")
+	case !isAllowed:
+		return "", l.exceededError("the symbol %s is not allowed", o.Symbol)
+	}
+	return entry, nil
+}
+
+func (l *Limit) checkLeverage(o *order) error {
+	switch leverage := Amount(o.Leverage); {
+	case l.NoBorrowing && o.Borrows:
+		return l.exceededError("borrowing is not allowed")
+	case l.MaxLeverage != 0 && o.RemovesMargin:
+		return l.exceededError("the leverage may be at most %s, and taking margin out of a position raises it", l.MaxLeverage)
+	case l.MaxLeverage != 0 && leverage == math.MaxInt64:
+		return l.exceededError("the leverage may be at most %s, and the request does not state it with certainty", l.MaxLeverage)
+	case l.MaxLeverage != 0 && leverage > l.MaxLeverage:
+		return l.exceededError("the leverage may be at most %s, and the request sets %s", l.MaxLeverage, leverage)
+	case len(l.MarginModes) > 0 && o.MarginMode != "" && !slices.Contains(l.MarginModes, o.MarginMode):
+		return l.exceededError("the margin mode %s is not allowed, only %s", o.MarginMode, strings.Join(l.MarginModes, " and "))
+	}
+	return nil
+}
+
+func (l *Limit) checkQuantity(o *broker.OrderFacts, entry string) error {
+	highest := l.BySymbol[entry].MaxQuantity
+	switch {
+	case highest == 0:
+		return nil
+	case o.Qty == 0 || o.NoValue:
+		return l.exceededError("an order for %s: the quantity must be at most %s, and the request does not state it", o.Symbol, highest)
+	case Amount(o.Qty) > highest:
+		return l.exceededError("an order for %s: the quantity must be at most %s, and is %s", o.Symbol, highest, Amount(o.Qty))
+	}
+	for i := range o.Alternatives {
+		if err := l.checkQuantity(&o.Alternatives[i], entry); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkPrices checks the limit prices of an order and of its parts. A range of prices does not refuse a market order that only reduces.
+func (l *Limit) checkPrices(o *broker.OrderFacts, entry string, isEntry bool) error {
+	bounds, price, wrong := l.BySymbol[entry], Amount(o.Price), ""
+	isOnlyParts := !isEntry && !o.AtMarket && len(o.Attached) > 0 // such as a request that sets the stops of a position
+	switch {
+	case price == 0 && l.NoMarketOrders && !isOnlyParts:
+		return l.exceededError("market orders are not allowed, and the request does not state a limit price")
+	case price == 0 && isEntry && bounds.MinPrice+bounds.MaxPrice != 0:
+		wrong = "the price must be within a range, and the request does not state a limit price"
+	case price != 0 && price < bounds.MinPrice:
+		wrong = fmt.Sprintf("the price must be at least %s, and is %s", bounds.MinPrice, price)
+	case bounds.MaxPrice != 0 && price > bounds.MaxPrice:
+		wrong = fmt.Sprintf("the price must be at most %s, and is %s", bounds.MaxPrice, price)
+	}
+	if wrong != "" {
+		return l.exceededError("an order for %s: %s", o.Symbol, wrong)
+	}
+	for i := range o.Alternatives {
+		if err := l.checkPrices(&o.Alternatives[i], entry, isEntry); err != nil {
+			return err
+		}
+	}
+	for i := range o.Attached {
+		if err := l.checkPrices(&o.Attached[i], entry, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkQuoteCurrency refuses an entry that is priced in another currency than the limit's amounts. Only release 0.1.0 stored such limits.
+func (l *Limit) checkQuoteCurrency(name string, p *broker.Profile) error {
+	if !slices.ContainsFunc(l.pairs, func(pair symbol.Pair) bool { return pair.Quote != l.pairs[0].Quote }) {
+		return nil
+	}
+	if currency, quote := l.CurrencyAt(p), p.QuoteCurrency(name); isOtherCurrency(currency, quote) {
+		return l.exceededError("its amounts are in %s, and %s is priced in %s", currency, name, quote)
+	}
+	return nil
+}
+
+func isOtherCurrency(a, b string) bool {
+	return a != "" && b != "" && a != b && !(symbol.IsDollar(a) && symbol.IsDollar(b))
+}
+
+// checkVisible refuses an entry whose result the limit needs to read from the broker, if Warder cannot read it.
+func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
+	const plain = "send a plain limit, market or stop order"
+	if l.Rates[OpenExposure] != 0 && o.List == "" {
+		return l.exceededError("the open exposure is limited, and Warder cannot see whether this kind of order is still open; %s", plain)
+	}
+	limitsPositions, what := l.limitsPositions(), "the daily loss"
+	if limitsPositions {
+		what = "the position"
+	} else if l.MaxDailyLoss == 0 {
+		return nil
+	}
+	switch {
+	case o.Kind == broker.Spot && !o.canFollow(p):
+		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s without attached orders, and replace an order instead of amending it", what, plain)
+	case o.Kind == broker.Spot && o.Side == "sell": // the result of selling other coins, or of selling short, would not be counted
+		return l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
+	case o.Kind == broker.Spot:
+		return nil
+	case o.Kind == "" || o.Market == nil || o.Market.Kind == broker.Spot && o.Kind != broker.Margin,
+		limitsPositions && !p.HasPositions(o.Market.Name), l.MaxDailyLoss != 0 && !p.HasEquity(o.Market.Name):
+		return l.exceededError("%s is limited, and Warder cannot read it in the market of this request", what)
+	case limitsPositions && o.List == "":
+		return l.exceededError("the position is limited, and Warder cannot see whether this kind of order is still open; %s", plain)
+	}
+	return nil
+}

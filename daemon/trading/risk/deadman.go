@@ -1,0 +1,159 @@
+package risk
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/deadman"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// ErrNoDeadMan means that some node runs a release that would let bots stop the timers of a dead-man switch.
+var ErrNoDeadMan = problem.Public(problem.IllegalState,
+	"the cluster does not use the feature "+version.DeadMan+" yet; `warder upgrade check` says what it waits for")
+
+// timerCheckTimeout is how long a change of a limit waits for the broker to show that the account can have the timers.
+const timerCheckTimeout = 8 * time.Second
+
+// DeadManSwitches returns the dead-man switches that are in force. The error means that the node may have missed a change.
+func (c *Controls) DeadManSwitches(ctx context.Context) (map[credential.Handle]deadman.Switch, error) {
+	current, err := c.currentRules(ctx)
+	if err != nil {
+		return nil, err
+	}
+	switches := map[credential.Handle]deadman.Switch{}
+	for _, l := range current.limits {
+		if l.DeadMan != 0 {
+			switches[l.Credential] = deadman.Switch{Timeout: l.DeadMan, Markets: l.Markets, Symbols: l.Symbols}
+		}
+	}
+	return switches, nil
+}
+
+func (l *Limit) requireDeadManFeature(tx *kv.Tx) error {
+	if l.DeadMan == 0 {
+		return nil
+	}
+	isEnabled, err := upgrade.Enabled(tx, version.DeadMan)
+	if err == nil && !isEnabled {
+		return ErrNoDeadMan
+	}
+	return err
+}
+
+// checkDeadMan returns an error unless the broker's timers accept the timeout, and cover every kind of market that the limit allows.
+func (l *Limit) checkDeadMan(p *broker.Profile) error {
+	if l.DeadMan == 0 {
+		return nil
+	}
+	var covered []broker.MarketKind
+	for _, name := range p.MarketsWithTimers() {
+		if kind := p.Markets[name].Kind; !slices.Contains(covered, kind) {
+			covered = append(covered, kind)
+		}
+	}
+	switch {
+	case len(covered) == 0:
+		return invalid("%s has no cancel-all timer that Warder can use for a dead-man switch; docs/reference/exchanges.md says what works where", p.Title)
+	case l.Identity != (identity.Principal{}):
+		return invalid("a dead-man switch can be set only for all identities together, because the exchange's timer is for the whole account")
+	}
+	for _, kind := range broker.MarketKinds() {
+		if (slices.Contains(l.Markets, kind) || len(l.Markets) == 0 && p.HasMarket(kind)) && !slices.Contains(covered, kind) {
+			return invalid("no timer of %s cancels orders in the market %s; with a dead-man switch, --markets can allow only %s", p.Title, kind, joinKinds(covered))
+		}
+	}
+	timers := p.Timers(l.Markets, l.Symbols)
+	if len(timers) == 0 {
+		return invalid("%s has a timer for each symbol, so a dead-man switch needs --symbols", p.Title)
+	}
+	for _, timer := range timers {
+		spec := p.TimerSpec(timer.Name)
+		if l.DeadMan < spec.Shortest || l.DeadMan > spec.Longest || l.DeadMan%time.Second != 0 {
+			return invalid("a dead-man switch at %s needs whole seconds, from %.0fs to %.0fs", p.Title, spec.Shortest.Seconds(), spec.Longest.Seconds())
+		}
+		// Renewals may use one request a second on average, so that the bots keep most of the rate limit.
+		if needed := time.Duration(len(timers)) * deadman.Renewals * time.Second; timer.Symbol != "" && l.DeadMan < needed {
+			return invalid("%s has a timer for each symbol, and their renewals use its rate limit; %d symbols need a dead-man switch of at least %.0fs",
+				p.Title, len(timers), needed.Seconds())
+		}
+	}
+	return nil
+}
+
+// CheckNewTimers asks the broker whether the account can have the timers that l needs and previous did not. Other changes of a limit
+// must work while the broker is down.
+func (c *Controls) CheckNewTimers(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
+	known := previous.timers(p)
+	added := slices.DeleteFunc(l.timers(p), func(t broker.Timer) bool { return slices.Contains(known, t) })
+	if len(added) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timerCheckTimeout)
+	defer cancel()
+	if err := c.cfg.CheckTimers(ctx, l.Credential, added); err != nil {
+		return invalid("cannot confirm that the account can have a dead-man switch: %s; check --markets and --symbols, and see docs/reference/exchanges.md", err.Error())
+	}
+	return nil
+}
+
+func (l *Limit) timers(p *broker.Profile) []broker.Timer {
+	if l.DeadMan == 0 {
+		return nil
+	}
+	return p.Timers(l.Markets, l.Symbols)
+}
+
+// DeadManWarnings says what a new, changed or removed dead-man switch does. previous is the limit that l has replaced, or the zero value.
+func (l *Limit) DeadManWarnings(previous *Limit, p *broker.Profile) []string {
+	switch {
+	case l.DeadMan == previous.DeadMan && slices.Equal(l.timers(p), previous.timers(p)):
+		return nil
+	case l.DeadMan == 0:
+		return []string{`removed the dead-man switch; the leader now disarms the exchange's timer, and "warder status" warns if that fails`}
+	}
+	return []string{
+		"the exchange's timer cancels stop orders too, and closes no position, so a position can be left without its stop-loss",
+		"the timer is for the whole account: it also cancels your own orders, and any bot of this credential keeps it from ending",
+		fmt.Sprintf("a bot needs an open WebSocket or a request well within every %.0fs; the timer also ends if the cluster is down for that long", l.DeadMan.Seconds()),
+		fmt.Sprintf("%s may keep strategies and orders in separate lists; bots can now enter only these of its markets: %s",
+			p.Title, strings.Join(slices.DeleteFunc(p.MarketsWithTimers(), func(name string) bool { return !l.allowsMarket(p.Markets[name].Kind) }), ", ")),
+	}
+}
+
+// checkTimerCovers refuses an entry that would stay open after the timers of a dead-man switch have ended.
+func (l *Limit) checkTimerCovers(o *order, p *broker.Profile) error {
+	if l.DeadMan == 0 || o.Amends || o.Market != nil && o.Kind == o.Market.Kind && p.HasTimer(o.Market.Name) {
+		return nil
+	}
+	return l.exceededError("the dead-man switch would not cancel this order; it covers only the markets %s", strings.Join(p.MarketsWithTimers(), ", "))
+}
+
+// protectTimers refuses a request with a credential that has a dead-man switch. A node that may have missed the switch refuses it too.
+func (c *Controls) protectTimers(ctx context.Context, of credential.Handle, why string) error {
+	current, err := c.currentRules(ctx)
+	if err != nil {
+		return err
+	}
+	if l := current.limits[limitScope{credential: of}]; l != nil && l.DeadMan != 0 {
+		return l.exceededError("Warder sets the exchange's cancel-all timer for a dead-man switch, so %s", why)
+	}
+	return nil
+}
+
+// checkTimerRequest refuses a bot's request that sets a timer of a dead-man switch.
+func (c *Controls) checkTimerRequest(ctx context.Context, r *Request) error {
+	if !r.SetsTimer {
+		return nil
+	}
+	return c.protectTimers(ctx, r.Credential, "a bot may not set it")
+}

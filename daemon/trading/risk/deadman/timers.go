@@ -1,0 +1,152 @@
+package deadman
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"warder/daemon/core/kvread"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+)
+
+const (
+	maxConcurrent = 8 // requests for one credential
+	// A failed request is repeated after a sixth of the timeout, within these bounds. OKX allows one request a second.
+	shortestRetry, longestRetry = time.Second, 10 * time.Second
+	// A request may take a third of the timeout, within these bounds.
+	shortestWait, longestWait = 2 * time.Second, 10 * time.Second
+)
+
+// attempt is the leader's last request for a timer.
+type attempt struct {
+	timeout time.Duration // 0 for a request that disarms
+	seen    time.Time     // the sign of life that it answered
+	at      time.Time
+	since   time.Time // of the first attempt with this timeout
+	err     error
+}
+
+// isDue reports whether the timer needs a request with a timeout now.
+func (a attempt) isDue(timeout time.Duration, r *record, now time.Time) bool {
+	waited := now.Sub(a.at)
+	switch {
+	case timeout > 0 && now.Sub(r.Seen) >= timeout:
+		return false // the bots are gone; a timer would now cancel the orders that the owner has placed since
+	case a.at.IsZero() || a.timeout != timeout:
+		return waited >= shortestRetry
+	case a.err != nil:
+		return waited >= min(max(cmp.Or(timeout, r.Timeout)/Renewals/2, shortestRetry), longestRetry)
+	}
+	return !a.seen.Equal(r.Seen) && waited >= timeout/Renewals
+}
+
+// setTimers arms the timers that a switch needs, and disarms the others in its record.
+func (k *Keeper) setTimers(ctx context.Context, of credential.Handle, s Switch, w *watch) error {
+	r, exists, err := kvread.Find[record](ctx, k.cfg.DB, keyOf(of))
+	if err != nil || !exists {
+		return err
+	}
+	wanted, err := k.wantedTimers(ctx, of, s)
+	if err != nil {
+		return err
+	}
+	isNew := func(t broker.Timer) bool { return !slices.Contains(r.Timers, t) }
+	if k.cfg.Clock().Sub(r.Seen) < s.Timeout && (slices.ContainsFunc(wanted, isNew) || s.Timeout > r.Timeout) {
+		r.Timers, r.Timeout = slices.Concat(r.Timers, slices.DeleteFunc(slices.Clone(wanted), func(t broker.Timer) bool { return !isNew(t) })), max(r.Timeout, s.Timeout)
+		if err := k.update(ctx, of, func(stored *record) { stored.Timers, stored.Timeout = r.Timers, r.Timeout }); err != nil {
+			return err
+		}
+	}
+	timeouts := make(map[broker.Timer]time.Duration, len(wanted))
+	for _, timer := range wanted {
+		timeouts[timer] = s.Timeout
+	}
+	k.sendDue(ctx, &r, s, timeouts, w)
+	if ctx.Err() != nil || !k.cfg.IsLeader() {
+		return ctx.Err() // a failure now says nothing about the broker
+	}
+	return k.recordResults(ctx, &r, s, timeouts, w)
+}
+
+func (k *Keeper) wantedTimers(ctx context.Context, of credential.Handle, s Switch) ([]broker.Timer, error) {
+	if s.Timeout == 0 {
+		return nil, nil
+	}
+	profile, err := k.cfg.Profile(ctx, of)
+	if err != nil {
+		return nil, err
+	}
+	return profile.Timers(s.Markets, s.Symbols), nil
+}
+
+// sendDue sends the requests that are due, and notes their results in w. A timer without a timeout is disarmed.
+func (k *Keeper) sendDue(ctx context.Context, r *record, s Switch, timeouts map[broker.Timer]time.Duration, w *watch) {
+	now := k.cfg.Clock()
+	due := slices.DeleteFunc(slices.Clone(r.Timers), func(t broker.Timer) bool { return !w.attempts[t].isDue(timeouts[t], r, now) })
+	if len(due) == 0 {
+		return
+	}
+	client, openErr := k.cfg.OpenAccount(ctx, r.Credential)
+	ctx, cancel := context.WithTimeout(ctx, min(max(cmp.Or(s.Timeout, r.Timeout)/Renewals, shortestWait), longestWait))
+	defer cancel()
+	errs := make([]error, len(due))
+	var requests errgroup.Group
+	requests.SetLimit(maxConcurrent)
+	for i, timer := range due {
+		requests.Go(func() error {
+			if errs[i] = openErr; openErr == nil {
+				errs[i] = client.SetTimer(ctx, timer, timeouts[timer])
+			}
+			return nil
+		})
+	}
+	_ = requests.Wait() // the errors are in errs
+	for i, timer := range due {
+		next := attempt{timeout: timeouts[timer], seen: r.Seen, at: now, since: now, err: errs[i]}
+		if last, exists := w.attempts[timer]; exists && last.timeout == next.timeout {
+			next.since = last.since
+		}
+		w.attempts[timer] = next
+	}
+}
+
+// recordResults writes a new or ended failure, and removes the timers that are disarmed or have ended.
+func (k *Keeper) recordResults(ctx context.Context, r *record, s Switch, timeouts map[broker.Timer]time.Duration, w *watch) error {
+	var failure string
+	var remaining []broker.Timer
+	for _, timer := range r.Timers {
+		a, isTried := w.attempts[timer]
+		switch isUnwanted := timeouts[timer] == 0; {
+		case isUnwanted && isTried && a.timeout == 0 && (a.err == nil || a.at.Sub(a.since) > r.Timeout):
+			delete(w.attempts, timer)
+			continue
+		case !isTried: // a new leader knows nothing better
+			failure = cmp.Or(failure, r.Failure)
+		case errors.Is(a.err, credential.ErrNotFound):
+			failure = credentialDeleted
+		case a.err != nil && a.timeout == 0:
+			failure = cmp.Or(failure, fmt.Sprintf("cannot disarm the timer for %s, so the exchange may cancel the open orders: %v", timer, a.err))
+		case a.err != nil:
+			failure = cmp.Or(failure, fmt.Sprintf("cannot arm the timer for %s: %v", timer, a.err))
+		}
+		remaining = append(remaining, timer)
+	}
+	isRemoved := s.Timeout == 0 && len(remaining) == 0
+	if failure == r.Failure && len(remaining) == len(r.Timers) && !isRemoved {
+		return nil
+	}
+	if failure != "" && r.Failure == "" {
+		k.cfg.Logger.WarnContext(ctx, "a dead-man switch has failed", "credential", r.Credential, "error", failure)
+	}
+	return k.update(ctx, r.Credential, func(stored *record) {
+		if stored.Timers, stored.Failure = remaining, failure; isRemoved {
+			stored.Seen = time.Time{}
+		}
+	})
+}

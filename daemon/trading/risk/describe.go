@@ -1,0 +1,166 @@
+package risk
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// LimitsOf returns the limits of a credential without their usage. That of all identities together comes first.
+func (c *Controls) LimitsOf(of credential.Handle) (found []Limit) {
+	for scope, l := range c.rules.Load().limits {
+		if scope.credential == of {
+			found = append(found, *l)
+		}
+	}
+	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
+	return found
+}
+
+// ChangeWarnings says in sentences what a stored limit no longer bounds, what it does not count yet, and which exits it refuses.
+// previous is the limit that it has replaced, or the zero value.
+func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings []string) {
+	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	noteRemoval := func(name string, was, is Amount) {
+		if was != 0 && is == 0 {
+			warn("removed the bound %s, which was %s", name, was)
+		}
+	}
+	noteRemoval("max position", previous.MaxPosition, l.MaxPosition)
+	noteRemoval("max daily loss", previous.MaxDailyLoss, l.MaxDailyLoss)
+	noteRemoval("max leverage", previous.MaxLeverage, l.MaxLeverage)
+	noteRemoval("max order value", previous.MaxValue, l.MaxValue)
+	noteRemoval("max price deviation", previous.MaxPriceDeviation, l.MaxPriceDeviation)
+	noteRemoval("market order margin", previous.MarketOrderMargin, l.MarketOrderMargin)
+	noteRemoval("max cancel ratio", previous.MaxCancelRatio, l.MaxCancelRatio)
+	for _, name := range previous.Symbols {
+		if entries := l.entriesFor(name, previous); len(entries) > 0 || len(l.Symbols) == 0 {
+			was, is := previous.BySymbol[name], l.BySymbol[append(entries, "")[0]]
+			noteRemoval("max position of "+name, was.MaxPosition, is.MaxPosition)
+			noteRemoval("max order quantity of "+name, was.MaxQuantity, is.MaxQuantity)
+			noteRemoval("lowest price of "+name, was.MinPrice, is.MinPrice)
+			noteRemoval("highest price of "+name, was.MaxPrice, is.MaxPrice)
+		}
+	}
+	for _, rate := range Rates() {
+		noteRemoval(rate.words(), previous.Rates[rate], l.Rates[rate])
+		if previous.Rates[rate] == 0 && l.Rates[rate] != 0 && rate.window().countsValue && rate != OpenExposure {
+			warn("%s counts from now on; earlier orders are not counted", rate.words())
+		}
+	}
+	if previous.MaxDailyLoss == 0 && l.MaxDailyLoss != 0 {
+		warn("max daily loss counts from now on; earlier losses are not counted")
+	}
+	for _, part := range []struct {
+		was, is bool
+		allowed string
+	}{
+		{len(previous.Symbols) > 0, len(l.Symbols) > 0, "all symbols"},
+		{len(previous.Markets) > 0, len(l.Markets) > 0, "all markets"},
+		{len(previous.MarginModes) > 0, len(l.MarginModes) > 0, "all margin modes"},
+		{previous.NoBorrowing, l.NoBorrowing, "borrowing"},
+		{previous.NoMarketOrders, l.NoMarketOrders, "market orders"},
+		{previous.Hours.String() != "", l.Hours.String() != "", "orders at all hours"},
+	} {
+		if part.was && !part.is {
+			warn("removed a bound: the limit now allows %s", part.allowed)
+		}
+	}
+	return append(warnings, l.exitWarnings(previous, account)...)
+}
+
+func (r Rate) words() string { return strings.ReplaceAll(string(r), "-", " ") }
+
+// exitWarnings names the positions that bots can no longer close, because the limit has fewer symbols or markets than before.
+func (l *Limit) exitWarnings(previous *Limit, account ledger.Status) (warnings []string) {
+	const advice = "close it at the exchange, or allow it again and use: warder halt --reduce-only --symbol "
+	isLost := func(name string, kind broker.MarketKind) bool {
+		return previous.Allows(name, kind) && !l.Allows(name, kind)
+	}
+	for _, p := range account.Positions {
+		if p.Kind != broker.Spot && isLost(p.Symbol, p.Kind) {
+			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s%[1]s", p.Symbol, p.Kind, advice))
+		}
+	}
+	for _, c := range account.Coins {
+		if c.Qty > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) && isLost(c.Symbol, broker.Spot) {
+			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s has %s); %s%[1]s", c.Symbol, c.Owner, Amount(c.Qty), advice))
+		}
+	}
+	if lost := l.noLongerAllowed(previous); len(warnings) == 0 && len(lost) > 0 { // Warder may not have read the account lately
+		warnings = append(warnings, "the limit no longer allows "+strings.Join(lost, ", ")+"; if a position is open there, its exit and its stops are refused too")
+	}
+	return warnings
+}
+
+// noLongerAllowed names the symbols and markets that a previous limit has allowed, and l does not.
+func (l *Limit) noLongerAllowed(previous *Limit) (lost []string) {
+	if previous.Revision == 0 {
+		return nil
+	}
+	if len(previous.Symbols) == 0 && len(l.Symbols) > 0 {
+		lost = append(lost, "other symbols")
+	}
+	for _, name := range previous.Symbols {
+		if _, isListed := l.find(name, ""); !isListed && len(l.Symbols) > 0 {
+			lost = append(lost, name)
+		}
+	}
+	for _, kind := range broker.MarketKinds() {
+		if previous.allowsMarket(kind) && !l.allowsMarket(kind) {
+			lost = append(lost, "the market "+string(kind))
+		}
+	}
+	return lost
+}
+
+// NotLimited names the important things that a limit leaves open at a broker, each with the flag that would bound it.
+// all are the limits of the same credential.
+func (l *Limit) NotLimited(p *broker.Profile, all []Limit) (gaps []string) {
+	hasLeverage := !p.Supports(broker.ControlMarkets)
+	for _, market := range p.Markets {
+		hasLeverage = hasLeverage || market.Kind != broker.Spot
+	}
+	for _, control := range []struct {
+		what, flag  string
+		isSupported bool
+		isSet       func(*Limit) bool
+	}{
+		{"symbols", "--symbols", true, func(l *Limit) bool { return len(l.Symbols) > 0 }},
+		{"positions" + l.withoutPositionLimit(), "--max-position", len(PositionMarkets(p)) > 0, func(l *Limit) bool { return l.limitsPositions() && l.withoutPositionLimit() == "" }},
+		{"the daily loss", "--max-daily-loss", len(LossMarkets(p)) > 0, func(l *Limit) bool { return l.MaxDailyLoss != 0 }},
+		{"prices far from the market", "--max-price-deviation", len(p.Markets) > 0, func(l *Limit) bool { return l.MaxPriceDeviation != 0 }},
+		{"leverage", "--max-leverage", p.Supports(broker.ControlMaxLeverage), func(l *Limit) bool {
+			return l.MaxLeverage != 0 || !hasLeverage || !l.allowsMarket(broker.Futures) && !l.allowsMarket(broker.Margin)
+		}},
+		{"borrowing", "--no-borrowing", p.Supports(broker.ControlNoBorrowing), func(l *Limit) bool {
+			return l.NoBorrowing || !l.allowsMarket(broker.Spot) && !l.allowsMarket(broker.Margin)
+		}},
+	} {
+		isShared := func(other Limit) bool { return other.Identity == identity.Principal{} && control.isSet(&other) }
+		switch {
+		case control.isSet(l) || slices.ContainsFunc(all, isShared):
+		case !control.isSupported:
+			gaps = append(gaps, control.what+" (not supported at "+p.Title+")")
+		case l.Identity == identity.Principal{} && slices.ContainsFunc(all, func(other Limit) bool { return control.isSet(&other) }):
+			gaps = append(gaps, control.what+", except by limits of single identities ("+control.flag+")")
+		default:
+			gaps = append(gaps, control.what+" ("+control.flag+")")
+		}
+	}
+	return gaps
+}
+
+// withoutPositionLimit returns a text such as " in ETHUSDT" if only the limit's other symbols have a position limit, and otherwise "".
+func (l *Limit) withoutPositionLimit() string {
+	open := slices.DeleteFunc(slices.Clone(l.Symbols), func(name string) bool { return l.BySymbol[name].MaxPosition != 0 })
+	if l.MaxPosition != 0 || len(open) == 0 || len(open) == len(l.Symbols) {
+		return ""
+	}
+	return " in " + strings.Join(open, ", ")
+}

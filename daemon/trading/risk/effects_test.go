@@ -1,0 +1,204 @@
+package risk_test
+
+import (
+	"errors"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/risk"
+)
+
+// Whatever stops entries, a bot can move its stops and close its positions.
+func TestExitsAlwaysPass(t *testing.T) {
+	for name, stopEntries := range map[string]func(*exchange, *risk.Controls){
+		"a used limit": func(e *exchange, n *risk.Controls) {
+			hours, _ := risk.ParseHours("sun 00:00-01:00 UTC")
+			e.limit(n, risk.Limit{
+				MaxValue: 1e8, MaxPriceDeviation: 5e8, Hours: hours, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1, MinPrice: 1e8}},
+				Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 1e8, risk.OrdersPerMinute: 1e8, risk.SameOrderPerMinute: 1e8, risk.OpenExposure: 1e8},
+			})
+			e.clockSkew = time.Minute
+		},
+		"a halt": func(e *exchange, n *risk.Controls) {
+			if _, err := n.Halt(e.t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
+				e.t.Fatal(err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, _ := openExchange(t)
+			n := e.node()
+			e.trade(n, spot("buy", 90)) // without any limit
+			stopEntries(e, n)
+			if _, err := n.Reserve(t.Context(), request(spot("buy", 1))); err == nil {
+				t.Fatal("an entry has passed")
+			}
+			for range 60 {
+				e.rest(n, broker.OrderFacts{Symbol: "BTCUSDT", Effect: broker.Setting, Leverage: 2e8}).Ended = true
+				e.rest(n, reducing(futures("sell", 0))).Ended = true
+				e.rest(n, spot("sell", 90)).Ended = true
+			}
+			e.trade(n, spot("sell", 90))
+			if _, err := n.Reserve(t.Context(), request(spot("sell", 90))); err == nil {
+				t.Error("the bot has sold its coins twice")
+			}
+		})
+	}
+}
+
+func TestExitsMeetSymbolsAndPrices(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.trade(n, spot("buy", 10))
+	e.limit(n, risk.Limit{MaxPriceDeviation: 5e8, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: 50e8}}})
+	at := func(price int64) func(*broker.OrderFacts) {
+		return func(o *broker.OrderFacts) { o.Price, o.AtMarket = price, false }
+	}
+	e.refuse(n, with(spot("sell", 10), at(90e8)), "10% worse")
+	e.refuse(n, with(reducing(futures("sell", 10)), at(90e8)), "10% worse")
+	e.refuse(n, with(reducing(futures("sell", 10)), func(o *broker.OrderFacts) { o.Symbol = "XRPUSDT" }), "XRPUSDT is not allowed")
+	entry := with(futures("buy", 10), at(100e8))
+	entry.Attached = []broker.OrderFacts{with(futures("sell", 10), at(1e8))}
+	e.refuse(n, entry, "at least 50, and is 1")
+	e.limit(n, risk.Limit{MaxValue: 1000e8})
+	e.refuse(n, reducing(spot("", 0)), "what the bot has not bought")
+	e.limit(n, risk.Limit{NoMarketOrders: true})
+	e.refuse(n, reducing(futures("sell", 10)), "market orders are not allowed")
+	e.trade(n, with(spot("sell", 10), at(99e8))) // the refused sale has kept no coins
+}
+
+func TestExitsHaveARateOfTheirOwn(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.limit(n, risk.Limit{Rates: map[risk.Rate]risk.Amount{risk.OrdersPerSecond: 1e8}})
+	for range 20 {
+		e.rest(n, reducing(futures("sell", 1)))
+	}
+	e.refuse(n, reducing(futures("sell", 1)), "at most 20 that reduce")
+	e.reserve(n, bot("two"), reducing(futures("sell", 1)), "")
+	e.rest(n, futures("buy", 1))
+	e.wait(time.Second)
+	e.rest(n, reducing(futures("sell", 1)))
+}
+
+func TestLeverageMarketsAndBorrowing(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.limit(n, risk.Limit{MaxLeverage: 3e8, MarginModes: []string{"isolated"}, NoBorrowing: true, Markets: []broker.MarketKind{broker.Futures, broker.Margin}})
+	setting := func(o broker.OrderFacts) broker.OrderFacts { o.Effect = broker.Setting; return o }
+	for _, c := range []struct {
+		order   broker.OrderFacts
+		refusal string
+	}{
+		{setting(broker.OrderFacts{Symbol: "BTCUSDT", Leverage: 3e8, MarginMode: "isolated"}), ""},
+		{setting(broker.OrderFacts{}), ""},
+		{setting(broker.OrderFacts{Leverage: 3e8 + 1}), "at most 3, and the request sets 3.00000001"},
+		{setting(broker.OrderFacts{Leverage: math.MaxInt64}), "with certainty"},
+		{setting(broker.OrderFacts{MarginMode: "cross"}), "cross is not allowed"},
+		{setting(broker.OrderFacts{Symbol: "XRPUSDT"}), "XRPUSDT is not allowed"},
+		{setting(broker.OrderFacts{Borrows: true}), "borrowing"},
+		{with(futures("buy", 1), func(o *broker.OrderFacts) { o.Leverage = 5e8 }), "sets 5"},
+		{with(spot("buy", 1), func(o *broker.OrderFacts) { o.Kind, o.Borrows = broker.Margin, true }), "borrowing"},
+		{with(reducing(futures("sell", 1)), func(o *broker.OrderFacts) { o.Leverage, o.Borrows = 5e8, true }), ""},
+		{spot("buy", 1), "the market spot is not allowed"},
+		{with(spot("buy", 1), func(o *broker.OrderFacts) { o.Kind = "" }), "none of them"},
+	} {
+		e.refuse(n, c.order, c.refusal)
+	}
+	for _, borrows := range []bool{false, true} {
+		transfer := request(broker.OrderFacts{Symbol: "USDT", Borrows: borrows})
+		transfer.Class = broker.ClassTransfer
+		if _, err := n.Reserve(t.Context(), transfer); errors.Is(err, risk.ErrLimit) != borrows {
+			t.Errorf("a transfer that borrows (%t): %v", borrows, err)
+		}
+	}
+}
+
+func TestFlagThatDependsOnTheAccountsMode(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
+		t.Fatal(err)
+	}
+	in := func(mode string, effect broker.Effect) broker.OrderFacts {
+		return with(futures("sell", 1), func(o *broker.OrderFacts) {
+			o.ReducesInMode, o.Effect, o.ChangesAccountMode = mode, effect, effect == broker.Setting
+		})
+	}
+	e.modes = []string{"hedge"}
+	e.refuse(n, in("one-way", broker.Increases), "halted")
+	e.refuse(n, in("one-way", broker.Setting), "halted")
+	e.rest(n, in("hedge", broker.Setting))
+	e.rest(n, in("hedge", broker.Increases))
+	e.modes = []string{"one-way"} // by the owner
+	e.wait(2 * time.Minute)
+	e.refuse(n, in("hedge", broker.Increases), "halted")
+	e.err = errors.New("the exchange is down")
+	e.wait(time.Hour)
+	e.rest(e.node(), in("one-way", broker.Increases))
+}
+
+func TestStoppingAStrategyIsNeverRefused(t *testing.T) {
+	n := openNode(t)
+	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test"}); err != nil {
+		t.Fatal(err)
+	}
+	r := request()
+	r.Effect, n.currentErr = broker.Stops, errors.New("the node is stale")
+	if _, err := n.Reserve(t.Context(), r); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestLimitMustFitItsBroker(t *testing.T) {
+	for _, c := range []struct {
+		broker, symbols string
+		limit           risk.Limit
+		problem         string
+	}{
+		{"binance", "BTCUSDT eth/usdt", risk.Limit{MaxValue: 1e8, MaxPosition: 1e8, MaxDailyLoss: 1e8, MaxLeverage: 1e8, NoBorrowing: true}, ""},
+		{"binance", "ETHBTC BTCUSDT", risk.Limit{MaxValue: 1e8}, "in USDT, but ETHBTC is priced in BTC"},
+		{"binance", "BTCUSDT BTCUSDC", risk.Limit{MaxPosition: 1e8}, "priced in USDC"},
+		{"binance", "BTCUSDT ETHBTC", risk.Limit{NoMarketOrders: true}, ""},
+		{"binance", "BTCUSDT", risk.Limit{MaxValue: 1e8, Currency: "eur"}, "in EUR, but"},
+		{"binance", "BTCXYZ ETHXYZ", risk.Limit{MaxValue: 1e8}, "cannot tell in which currency"},
+		{"binance", "BTCXYZ ETHXYZ", risk.Limit{MaxValue: 1e8, Currency: "XYZ"}, ""},
+		{"binance", "BTCUSDT,ETHUSDT", risk.Limit{}, "not one symbol"},
+		{"binance", "BTCEUR", risk.Limit{MaxDailyLoss: 1e8}, "in dollars"},
+		{"binance", "BTCUSDT", risk.Limit{MaxDailyLoss: 1e8, Identity: bot("one")}, "all identities together"},
+		{"binance", "BTCUSDT", risk.Limit{MaxPosition: 1e8, Markets: []broker.MarketKind{broker.Options}}, "in the market options"},
+		{"binance", "BTCUSDT", risk.Limit{Markets: []broker.MarketKind{"swap"}}, "unknown market"},
+		{"alpaca", "AAPL GBTC BTC/USD", risk.Limit{MaxValue: 1e8}, ""},
+		{"upbit", "KRW-BTC KRW-ETH", risk.Limit{MaxValue: 1e8}, ""},
+		{"luno", "XBTZAR", risk.Limit{MaxPosition: 1e8}, "cannot read positions at"},
+		{"luno", "XBTZAR", risk.Limit{MaxDailyLoss: 1e8}, "Luno"},
+		{"deriv", "R_100", risk.Limit{MaxDailyLoss: 1e8}, "cannot read gains and losses at Deriv"},
+		{"luno", "XBTZAR", risk.Limit{MaxPriceDeviation: 1e8}, "price collar"},
+	} {
+		c.limit.Symbols = strings.Fields(c.symbols)
+		if err := c.limit.FitTo(profile(c.broker)); (c.problem == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrInvalid) || !strings.Contains(err.Error(), c.problem)) {
+			t.Errorf("%s %s: got %v, want %q", c.broker, c.symbols, err, c.problem)
+		}
+	}
+}
+
+// Release 0.1.0 stored limits whose symbols have different currencies, and it would ignore a position limit.
+func TestLimitsAndTheFirstRelease(t *testing.T) {
+	n := openNode(t)
+	limit := risk.Limit{Credential: binance, Symbols: []string{"ETHBTC", "BTCUSDT", "BTCUSDC"}, MaxValue: 1000e8}
+	if _, err := n.SetLimit(t.Context(), limit, nil); err != nil {
+		t.Fatal(err)
+	}
+	for name, isAllowed := range map[string]bool{"ETHBTC": false, "BTCUSDT": true, "BTCUSDC": true} {
+		if _, err := n.Reserve(t.Context(), request(with(order(1e8), func(o *broker.OrderFacts) { o.Symbol = name }))); (err == nil) != isAllowed {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	limit.MaxPosition = 1e8
+	if _, err := n.SetLimit(t.Context(), limit, nil); !errors.Is(err, risk.ErrOldCluster) {
+		t.Errorf("a position limit before all nodes know it: %v", err)
+	}
+}

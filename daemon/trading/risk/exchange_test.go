@@ -1,0 +1,271 @@
+package risk_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	prices "warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
+	"warder/internal/version"
+	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// exchange is an account with one price for all symbols. It is also the market, and the clock of the nodes.
+type exchange struct {
+	t  testing.TB
+	db *kv.DB
+
+	mu         sync.Mutex
+	now        func() time.Time
+	price      int64 // in whole dollars
+	orders     []*broker.ListedOrder
+	equity     int64
+	accounts   string // what the equity is made of
+	flows      map[time.Time]broker.Flow
+	flowsSince time.Time // of the last request
+	modes      []string
+	feeShare   int64 // purchases pay 1/feeShare of their coins
+	err        error // of every request
+	readings   int
+	clockSkew  time.Duration
+}
+
+var binance = handle("trading", "binance")
+
+func openExchange(t testing.TB) (*exchange, *keystoretest.FaultyLog) {
+	t.Helper()
+	db, log := keystoretest.Open(t)
+	err := db.Update(t.Context(), func(tx *kv.Tx) error {
+		return kvjson.Put(tx, kv.K("upgrade", "state"), upgrade.State{Format: 1, Features: []upgrade.UsedFeature{{Feature: version.Feature{Name: version.AccountLimits}}}})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := &exchange{t: t, db: db, price: 100, flows: map[time.Time]broker.Flow{}, equity: 10_000e8}
+	e.setTime(start.Add(12 * time.Hour))
+	return e, log
+}
+
+func (e *exchange) setTime(now time.Time) { e.now = func() time.Time { return now } }
+func (e *exchange) wait(d time.Duration)  { e.setTime(e.now().Add(d)) }
+
+// node starts a node. It publishes its orders only together with another change, because nothing calls Run.
+func (e *exchange) node() *risk.Controls { return e.nodeWith(e.db) }
+
+func (e *exchange) nodeWith(db *kv.DB) *risk.Controls {
+	e.t.Helper()
+	n := risk.New(risk.Config{
+		DB: db, Current: func() error { return nil }, ClockOffset: func() time.Duration { return e.clockSkew }, Market: e, Node: "one",
+		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+			return e, profile("binance"), nil
+		},
+		IsLeader: func() bool { return true }, Clock: func() time.Time { return e.now() }, Logger: slog.New(slog.DiscardHandler),
+	})
+	if err := n.Reload(e.t.Context()); err != nil {
+		e.t.Fatal(err)
+	}
+	return n
+}
+
+func (e *exchange) limit(n *risk.Controls, l risk.Limit) {
+	e.t.Helper()
+	if l.Credential = binance; l.Symbols == nil {
+		l.Symbols = []string{"BTCUSDT", "ETHUSDT"}
+	}
+	if _, err := n.SetLimit(e.t.Context(), l, nil); err != nil {
+		e.t.Fatal(err)
+	}
+}
+
+func (e *exchange) Value(ctx context.Context, o broker.OrderFacts, _ int64) (int64, error) {
+	return e.Worth(ctx, o)
+}
+
+func (e *exchange) Worth(_ context.Context, o broker.OrderFacts) (int64, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return o.Qty * e.price, nil
+}
+
+func (e *exchange) Deviation(_ context.Context, o broker.OrderFacts) (int64, error) {
+	if o.Price == 0 {
+		return 0, nil
+	}
+	return max(0, (e.price*1e8-o.Price)*100/e.price), nil
+}
+
+// NewDirectory is not called.
+func (*exchange) NewDirectory(prices.FetchFunc) *prices.Directory { return nil }
+
+func (e *exchange) Market(name string) *broker.Market {
+	return profile("binance").Market("api.binance.com", name)
+}
+
+func (e *exchange) list(wanted func(*broker.ListedOrder) bool) (found []broker.ListedOrder, err error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, o := range e.orders {
+		if wanted(o) {
+			found = append(found, *o)
+		}
+	}
+	return found, e.err
+}
+
+func (e *exchange) OpenOrders(context.Context, account.Filter) ([]broker.ListedOrder, error) {
+	return e.list(func(o *broker.ListedOrder) bool { return !o.Ended })
+}
+
+func (e *exchange) Recent(_ context.Context, _, name string, since time.Time) ([]broker.ListedOrder, error) {
+	return e.list(func(o *broker.ListedOrder) bool {
+		return o.Ended && o.Kind == broker.Spot && o.Symbol == name && !o.Created.Before(since)
+	})
+}
+
+func (e *exchange) LookUp(_ context.Context, _, _, id string) (broker.ListedOrder, error) {
+	found, err := e.list(func(o *broker.ListedOrder) bool { return o.ID == id })
+	if len(found) == 0 {
+		return broker.ListedOrder{}, errors.Join(err, account.ErrNotFound)
+	}
+	return found[0], err
+}
+
+// Positions returns long and short positions apart, as in hedge mode.
+func (e *exchange) Positions(context.Context, account.Filter) (positions []broker.Position, err error) {
+	filled, err := e.list(func(o *broker.ListedOrder) bool { return o.Kind == broker.Futures })
+	sizes := map[[2]string]int64{}
+	for _, o := range filled {
+		if o.Effect == broker.Reduces {
+			sizes[[2]string{o.Symbol, map[string]string{"buy": "sell", "sell": "buy"}[o.Side]}] -= o.Filled
+		} else {
+			sizes[[2]string{o.Symbol, o.Side}] += o.Filled
+		}
+	}
+	for at, size := range sizes {
+		if size > 0 {
+			positions = append(positions, broker.Position{OrderFacts: broker.OrderFacts{Symbol: at[0], Side: at[1], Qty: size, Kind: broker.Futures}})
+		}
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.readings++
+	return positions, err
+}
+
+func (e *exchange) Equity(context.Context, account.Filter) (broker.Equity, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return broker.Equity{Value: e.equity, Markets: e.accounts}, e.err
+}
+
+func (e *exchange) Flows(_ context.Context, _ account.Filter, since time.Time) (flows []broker.Flow, err error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.flowsSince = since
+	for at, flow := range e.flows {
+		if at.After(since) {
+			flows = append(flows, flow)
+		}
+	}
+	return flows, e.err
+}
+
+func (e *exchange) Modes(context.Context) ([]string, error) { return e.modes, e.err }
+
+// place adds an open order, and returns it.
+func (e *exchange) place(o broker.OrderFacts) *broker.ListedOrder {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	o.Notional = o.Qty * e.price
+	placed := &broker.ListedOrder{OrderFacts: o, ID: strconv.Itoa(len(e.orders) + 1), Created: e.now()}
+	e.orders = append(e.orders, placed)
+	return placed
+}
+
+func (e *exchange) fill(o *broker.ListedOrder) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	o.Filled, o.Cost, o.Ended = o.Qty, o.Qty*e.price, true
+	if e.feeShare != 0 && o.Side == "buy" {
+		o.Fee = o.Qty / e.feeShare
+	}
+}
+
+// spot and futures return market orders for BTCUSDT. The quantity is in tenths of a coin.
+func spot(side string, tenths int64) broker.OrderFacts {
+	return broker.OrderFacts{
+		Symbol: "BTCUSDT", Side: side, Qty: tenths * 1e7, QtyInCoins: true, AtMarket: true, Effect: broker.Increases,
+		Kind: broker.Spot, List: "spot", Market: profile("binance").Market("api.binance.com", "spot"),
+	}
+}
+
+func futures(side string, tenths int64) broker.OrderFacts {
+	o := spot(side, tenths)
+	o.Kind, o.List, o.Market = broker.Futures, "um", profile("binance").Market("fapi.binance.com", "um")
+	return o
+}
+
+func with(o broker.OrderFacts, change func(*broker.OrderFacts)) broker.OrderFacts {
+	change(&o)
+	return o
+}
+
+func reducing(o broker.OrderFacts) broker.OrderFacts {
+	o.Effect = broker.Reduces
+	return o
+}
+
+// reserve asks a node to admit an order of a bot. It fails unless the answer contains refusal, or is no error if refusal is "".
+func (e *exchange) reserve(n *risk.Controls, who identity.Principal, o broker.OrderFacts, refusal string) risk.Reservation {
+	e.t.Helper()
+	r := request(o)
+	r.Principal = who
+	reserved, err := n.Reserve(e.t.Context(), r)
+	isRefusal := errors.Is(err, risk.ErrLimit) || errors.Is(err, risk.ErrHalted)
+	if (refusal == "") != (err == nil) || err != nil && (!isRefusal || !strings.Contains(err.Error(), refusal)) {
+		e.t.Fatalf("%s %s of %s: got %v, want %q", o.Side, risk.Amount(o.Qty), o.Kind, err, refusal)
+	}
+	return reserved
+}
+
+func (e *exchange) refuse(n *risk.Controls, o broker.OrderFacts, refusal string) {
+	e.t.Helper()
+	e.reserve(n, bot("one"), o, refusal)
+}
+
+// rest sends an order of the bot "one" that stays open.
+func (e *exchange) rest(n *risk.Controls, o broker.OrderFacts) *broker.ListedOrder {
+	e.t.Helper()
+	reserved, placed := e.reserve(n, bot("one"), o, ""), e.place(o)
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: broker.Placement{OrderID: placed.ID}})
+	return placed
+}
+
+// trade sends an order of the bot "one" that is filled at once.
+func (e *exchange) trade(n *risk.Controls, o broker.OrderFacts) {
+	e.t.Helper()
+	e.fill(e.rest(n, o))
+}
+
+func (e *exchange) status(n *risk.Controls) ledger.Status {
+	e.t.Helper()
+	s, err := n.Ledger().Status(e.t.Context(), binance, true)
+	if err != nil || s.Unread != nil {
+		e.t.Fatal(err, s.Unread)
+	}
+	return s
+}

@@ -1,0 +1,185 @@
+package risk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// proveEffects finds the orders that only reduce a position although the request alone does not show it: because of the account's mode, or because
+// they sell the bot's own coins.
+func (a *admission) proveEffects(ctx context.Context, current *rules) error {
+	for i := range a.orders {
+		o := &a.orders[i]
+		if o.Effect == broker.Reduces && o.Kind == broker.Spot && o.Side == "" && o.List != "" { // closing a position sells what a bot has bought
+			o.Side = "sell"
+		}
+		switch {
+		case o.ReducesInMode != "" && a.ledger.HasMode(ctx, a.request.Credential, o.ReducesInMode):
+			if o.Effect == broker.Setting { // the request sets the mode that the account has
+				o.ChangesAccountMode = false
+			} else {
+				o.Effect, o.Side = broker.Reduces, cmp.Or(o.SideInMode, o.Side)
+			}
+		case o.Effect != broker.Setting && o.Kind == broker.Spot && o.Side == "sell" && o.Qty != 0 && o.canFollow(a.request.Profile):
+			if err := a.sellOwnCoins(ctx, current, i); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// sellOwnCoins reserves the bot's own coins for a sale. If there are too few, the sale keeps its effect.
+func (a *admission) sellOwnCoins(ctx context.Context, current *rules, i int) error {
+	o := &a.orders[i]
+	exit := slices.Clone(a.orders[i : i+1])
+	exit[0].Effect = broker.Reduces
+	if err := current.checkHalts(&a.request, exit); err != nil { // before the coins are reserved
+		return err
+	}
+	ticket, err := a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side))
+	if err == nil {
+		o.Effect, o.tickets = broker.Reduces, []*ledger.Ticket{ticket}
+		return nil
+	}
+	if errors.As(err, &o.notOwn) {
+		return nil
+	}
+	return err
+}
+
+// describeOwnCoins says why a spot sale is not one of the bot's own coins.
+func (o *order) describeOwnCoins() string {
+	switch e := o.notOwn; {
+	case e == nil:
+		return "the order must state a quantity of coins"
+	case e.Unread != nil:
+		return fmt.Sprintf("it has %s of %s for certain, of which open orders sell %s, and Warder cannot read its other orders: %s",
+			Amount(e.Own), o.Symbol, Amount(e.InOpenSales), e.Unread)
+	case e.Own >= o.Qty && e.Own-e.InUnknownSales < o.Qty:
+		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s, counting %s in sales of unknown outcome; "+
+			"unless the exchange lists these sales, their coins are free in about %s",
+			Amount(e.Own), o.Symbol, Amount(e.InOpenSales), Amount(e.InUnknownSales), e.UnknownFor.Truncate(time.Second)+time.Second)
+	case e.Own >= o.Qty:
+		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s; cancel these orders first, also a stop-loss",
+			Amount(e.Own), o.Symbol, Amount(e.InOpenSales))
+	default:
+		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s, and this order sells %s; an operator can assign coins with `warder limit assign`",
+			Amount(e.Own), o.Symbol, Amount(e.InOpenSales), Amount(o.Qty))
+	}
+}
+
+// canRefuseForLong reports whether the limit can refuse an entry for longer than a minute, although it has admitted the opposite one.
+func (l *Limit) canRefuseForLong() bool {
+	return l.hasMoney() || l.MaxCancelRatio != 0 || l.Hours.String() != ""
+}
+
+// checkExitsExist refuses an entry if the orders that protect or close it would count as entries too. It does not where that would end all
+// trading: under a limit of release 0.1.0, and where [Limit.MissingExits] has warned the operator.
+func (a *admission) checkExitsExist(ctx context.Context, l *Limit) error {
+	if !l.KnowsEffects || !l.canRefuseForLong() {
+		return nil
+	}
+	p, hadMode := a.request.Profile, func(mode string) bool { return a.ledger.HadMode(ctx, a.request.Credential, mode) }
+	for i := range a.orders {
+		o := &a.orders[i]
+		kind, hasNone := o.Kind, slices.Contains(p.NoExits, o.Kind)
+		if o.Kind == broker.Spot && o.Side == "sell" && (o.Borrows || p.IsShare(o.Symbol)) { // can sell short
+			kind, hasNone = broker.Margin, true
+		}
+		switch {
+		case o.Effect != broker.Increases || o.Amends:
+		case hasNone && !slices.Contains(l.Markets, kind):
+			return l.exceededError("this order can open a position that the bot could not close once entries stop, because Warder recognizes no exit for it; "+
+				"an operator can accept that by naming %s in --markets", kind)
+		case o.Kind == broker.Spot && o.Side == "buy" && !o.canFollow(p) && p.FollowsSpot():
+			return l.exceededError("Warder cannot follow this kind of purchase, so the bot could not sell its coins once entries stop; " +
+				"send a plain limit, market or stop order, and the stop-loss as an order of its own")
+		case o.ExitsInMode != "" && !slices.ContainsFunc(strings.Split(o.ExitsInMode, ","), hadMode):
+			return l.exceededError("the bot could not protect this position once entries stop: %s must honour reduceOnly in the account's mode, "+
+				"and Warder has not read such a mode; docs/reference/exchanges.md names them", p.Title)
+		}
+	}
+	return nil
+}
+
+// MissingExits returns a warning for each market in which the limit admits entries although Warder recognizes no exit there.
+func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
+	const text = "at %s, Warder recognizes no exit in %s; once this limit refuses entries, a bot can neither protect nor close a position there"
+	switch {
+	case !l.canRefuseForLong() || p.TakesStakes(): // a binary option ends by itself, and loses at most its stake
+		return nil
+	case !p.RecognizesExits():
+		return []string{fmt.Sprintf(text, p.Title, "any market")}
+	}
+	hasOnlyFutures := len(p.Markets) > 0 && !p.HasMarket(broker.Spot)
+	for _, kind := range broker.MarketKinds() {
+		if kind == broker.Spot && l.allowsMarket(kind) && !p.FollowsSpot() && !hasOnlyFutures || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
+			warnings = append(warnings, fmt.Sprintf(text, p.Title, "the market "+string(kind)))
+		}
+	}
+	return warnings
+}
+
+// The allowance of exits and settings on one node is the limit's number of orders, but never less than these.
+const (
+	minExitsPerSecond = 20
+	minExitsPerMinute = 600
+)
+
+// exitCounter counts the requests that reduce a position or change a setting. They have an allowance of their own, so that entries cannot use
+// it up. Each identity has one on each node: an exit must depend neither on other bots nor on the cluster.
+type exitCounter struct {
+	mu     sync.Mutex
+	counts map[exitKey]exitCount
+}
+
+type exitKey struct {
+	owner  limitScope
+	sender identity.Principal
+	rate   Rate
+}
+
+type exitCount struct {
+	window rateWindow
+	sent   Amount
+}
+
+func (c *exitCounter) count(l *Limit, orders int, sender identity.Principal, now time.Time) error {
+	if orders == 0 {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.counts == nil {
+		c.counts = map[exitKey]exitCount{}
+	}
+	for _, least := range []struct {
+		rate   Rate
+		orders Amount
+	}{{OrdersPerSecond, minExitsPerSecond * one}, {OrdersPerMinute, minExitsPerMinute * one}} {
+		if l.Rates[least.rate] == 0 {
+			continue
+		}
+		key, allowance := exitKey{l.limitScope(), sender, least.rate}, max(l.Rates[least.rate], least.orders)
+		next := exitCount{window: least.rate.windowAt(now), sent: Amount(orders) * one}
+		if before := c.counts[key]; before.window == next.window {
+			next.sent += before.sent
+		}
+		if next.sent > allowance {
+			return l.exceededError("%s: at most %s that reduce a position or change a setting", least.rate, allowance)
+		}
+		c.counts[key] = next
+	}
+	return nil
+}

@@ -1,0 +1,174 @@
+package risk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/ledger"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	// listingDelay is how long a confirmed order may take to appear in the broker's list. It allows one second for the broker, plus twice maxListingOffset
+	// for clock skew between nodes.
+	listingDelay     = 2 * time.Second
+	maxListingOffset = 500 * time.Millisecond
+	// longestDelivery is how long an order can take to reach the broker. After that, the broker rejects the order's timestamp.
+	longestDelivery = 2 * time.Minute
+	// minListingAge is the shortest time between two queries for open orders. Each query uses a part of the broker's rate limit.
+	minListingAge = 2 * time.Second
+	// maxListingAge bounds how long nodes overlook orders that were placed without Warder.
+	maxListingAge = time.Minute
+	// maxWaiting is how many orders may wait for one query of the broker's open orders. They occupy request slots that cancellations also need.
+	maxWaiting = 64
+)
+
+// openOrdersTotal is the total value of the orders that a broker has listed as open.
+type openOrdersTotal struct {
+	Value Amount    `json:"value"`
+	Began time.Time `json:"began"` // when the node began to read the list
+	// LimitRevision identifies the limit whose symbols were counted.
+	LimitRevision uint64 `json:"limit_revision"`
+}
+
+// isYoungerThan reports whether the total is younger than age and matches the limit's revision. It returns false if hasFutureTimestamp is true.
+func (s openOrdersTotal) isYoungerThan(age time.Duration, l *Limit, now time.Time) bool {
+	return s.LimitRevision == l.Revision && now.Sub(s.Began) < age && !s.hasFutureTimestamp(now)
+}
+
+// hasFutureTimestamp reports whether the open orders were listed more than listingDelay after now, which means that a node's clock is wrong.
+func (s openOrdersTotal) hasFutureTimestamp(now time.Time) bool {
+	return s.Began.Sub(now) > listingDelay
+}
+
+// covers reports whether the total accounts for all orders of the time window. The broker must have listed them over longestDelivery after the window ended.
+func (s openOrdersTotal) covers(window rateWindow) bool {
+	return s.Began.Sub(window.end()) > longestDelivery
+}
+
+// staleOpenOrdersError means that an order was refused, but a newer list of the broker's open orders might allow it.
+type staleOpenOrdersError struct{ error }
+
+func (e staleOpenOrdersError) Unwrap() error { return e.error }
+
+// confirmedOrder is an order that a broker has accepted.
+type confirmedOrder struct {
+	at    time.Time
+	value Amount
+}
+
+// confirm notes that the broker has accepted a request's orders.
+func (s *spentQuota) confirm(now time.Time) {
+	s.account.mu.Lock()
+	defer s.account.mu.Unlock()
+	for slot, value := range s.slots {
+		if p := s.account.parts[slot]; slot.rate == OpenExposure && p != nil && s.usageID == s.account.usageID {
+			p.confirmed = append(p.confirmed, confirmedOrder{now, value})
+		}
+	}
+}
+
+// releaseConfirmedOrders frees the quota of orders that the broker confirmed at least listingDelay before the latest total. That total includes them
+// if still open.
+func (p *windowQuota) releaseConfirmedOrders(latest openOrdersTotal) {
+	p.confirmed = slices.DeleteFunc(p.confirmed, func(order confirmedOrder) bool {
+		isListed := latest.Began.Sub(order.at) >= listingDelay
+		if isListed {
+			p.surplus += order.value
+		}
+		return isListed
+	})
+}
+
+// openOrdersFetchQueue lets one request at a time read a credential's open orders.
+type openOrdersFetchQueue struct {
+	waiting atomic.Int32
+	turn    chan struct{} // capacity 1; guards the fields below, which describe the last attempt
+
+	ended         time.Time
+	limitRevision uint64
+	err           error
+}
+
+// refreshOpenOrdersTotal calls fetchOpenOrdersTotal, unless it can reuse a recent result.
+func (c *Controls) refreshOpenOrdersTotal(ctx context.Context, q *openOrdersFetchQueue, l *Limit) error {
+	defer q.waiting.Add(-1)
+	if q.waiting.Add(1) > maxWaiting {
+		return ErrBusy
+	}
+	select {
+	case q.turn <- struct{}{}:
+		defer func() { <-q.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	isRecent := q.limitRevision == l.Revision && c.cfg.Clock().Sub(q.ended).Abs() < minListingAge
+	if !isRecent {
+		q.err = c.fetchOpenOrdersTotal(ctx, l)
+		q.ended, q.limitRevision = c.cfg.Clock(), l.Revision
+	}
+	return q.err
+}
+
+// fetchOpenOrdersTotal reads the open orders from the broker and stores their value.
+func (c *Controls) fetchOpenOrdersTotal(ctx context.Context, l *Limit) (err error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), longestWeighing) // other requests wait for the result
+	defer cancel()
+	next := openOrdersTotal{Began: c.cfg.Clock(), LimitRevision: l.Revision}
+	if next.Value, err = c.valueOpenOrders(ctx, l); err != nil {
+		return l.exceededError("the open exposure is limited, and Warder cannot read the open orders: %s", err)
+	}
+	if err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return storeOpenOrdersTotal(tx, l.limitScope(), next, c.cfg.Clock()) }); err != nil {
+		return fmt.Errorf("store the open exposure of %s: %w", l.limitScope(), err)
+	}
+	return nil
+}
+
+// valueOpenOrders returns the value of the unfilled parts of the open orders that can increase a position.
+func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum Amount, err error) {
+	reader, _, err := c.cfg.OpenAccount(ctx, l.Credential)
+	if err != nil {
+		return 0, err
+	}
+	open, err := reader.OpenOrders(ctx, account.Filter{Symbols: l.Symbols, Kinds: l.Markets})
+	if err != nil {
+		return 0, err
+	}
+	for i := range open {
+		order := &open[i]
+		if _, isAllowed := l.find(order.Symbol, order.Kind); !isAllowed || order.Effect == broker.Reduces ||
+			order.Kind == broker.Spot && c.ledger.IsOwnSale(l.Credential, order.Symbol, order.ID) {
+			continue
+		}
+		value, err := ledger.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, int64(l.marketOrderMargin()))
+		if err != nil {
+			return 0, err
+		}
+		sum = sum.add(Amount(value))
+	}
+	return min(sum, math.MaxInt64-1), nil // the largest number cannot be stored
+}
+
+// storeOpenOrdersTotal stores the total value of the open orders, unless the limit has changed or another node has stored a newer total.
+func storeOpenOrdersTotal(tx *kv.Tx, o limitScope, next openOrdersTotal, now time.Time) error {
+	_, revision, err := tx.Get(o.key(limitPrefix))
+	if err != nil && !errors.Is(err, kv.ErrNotFound) {
+		return err
+	}
+	u, err := readUsage(tx, o.key(usagePrefix))
+	if err != nil || revision != next.LimitRevision || u.Listing.Began.After(next.Began) && !u.Listing.hasFutureTimestamp(now) {
+		return err
+	}
+	u.Listing = next
+	maps.DeleteFunc(u.Reserved[OpenExposure], func(number int64, _ Amount) bool { return next.covers(rateWindow{OpenExposure, number}) })
+	return kvjson.Put(tx, o.key(usagePrefix), u)
+}

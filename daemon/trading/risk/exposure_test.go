@@ -1,0 +1,237 @@
+package risk_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
+	"warder/internal/seedtest"
+	"warder/internal/virtualtime"
+	"warder/keystore/keystoretest"
+)
+
+// orderBook has the open orders of a broker.
+type orderBook struct {
+	ledger.Account // only OpenOrders is called
+	open           []broker.OrderFacts
+	err            error
+	listings       int
+	meanwhile      func() // if set, it is called once while the list is on its way to the node
+}
+
+func (b *orderBook) OpenOrders(context.Context, account.Filter) (listed []broker.ListedOrder, _ error) {
+	b.listings++
+	for _, o := range b.open {
+		listed = append(listed, broker.ListedOrder{OrderFacts: o})
+	}
+	if meanwhile := b.meanwhile; meanwhile != nil {
+		b.meanwhile = nil
+		meanwhile()
+	}
+	return listed, b.err
+}
+
+// check asks a node whether an order may be sent to the broker.
+func (b *orderBook) check(t testing.TB, n *node, o broker.OrderFacts) (used risk.Reservation, isAllowed bool) {
+	t.Helper()
+	r := request(o)
+	n.account = b
+	used, err := n.Reserve(t.Context(), r)
+	if err != nil && !errors.Is(err, risk.ErrLimit) {
+		t.Fatal(err)
+	}
+	return used, err == nil
+}
+
+// fill places orders with a value of 1 until one is refused. It fails unless their number is the wanted one.
+func (b *orderBook) fill(t testing.TB, n *node, when string, want int) {
+	t.Helper()
+	placed := 0
+	for ; placed <= want; placed++ {
+		used, isAllowed := b.check(t, n, listedOrder(1e8))
+		if !isAllowed {
+			break
+		}
+		b.open = append(b.open, listedOrder(1e8))
+		used.Settle(n.now, sent(true))
+	}
+	if placed != want {
+		t.Fatalf("%s: %d orders were allowed, want %d", when, placed, want)
+	}
+}
+
+func listedOrder(value risk.Amount) broker.OrderFacts {
+	o := order(value)
+	o.List = "spot"
+	return o
+}
+
+// exposureNodes returns two nodes that limit the open exposure to 10.
+func exposureNodes(t testing.TB) (one, two *node) {
+	db, _ := keystoretest.Open(t)
+	one, two = newNamedNode(t, db, "one"), newNamedNode(t, db, "two")
+	limitRates(t, one, map[risk.Rate]risk.Amount{risk.OpenExposure: 10e8})
+	return one, two
+}
+
+func advance(d time.Duration, nodes ...*node) {
+	for _, n := range nodes {
+		n.now = n.now.Add(d)
+	}
+}
+
+func TestOrdersCountWhileTheyAreOpen(t *testing.T) {
+	n, _ := exposureNodes(t)
+	book := &orderBook{open: []broker.OrderFacts{order(3e8), {Symbol: "ETHBTC", Notional: 50e8}}}
+	book.fill(t, n, "with an order that was placed without Warder", 7)
+	if book.listings != 1 {
+		t.Errorf("the node has read the open orders %d times, want once", book.listings)
+	}
+	book.open = book.open[:len(book.open)-4]
+	advance(2*time.Second, n)
+	book.fill(t, n, "after four orders have ended", 4)
+	for _, later := range []time.Duration{2 * time.Second, time.Minute, 48 * time.Hour} {
+		advance(later, n)
+		book.fill(t, n, later.String()+" later", 0)
+	}
+	if l, err := n.Limit(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil || l.Used[risk.OpenExposure] != 10e8 {
+		t.Errorf("the limit shows %v as used (%v), want 10", l.Used, err)
+	}
+	book.open, book.err = nil, errors.New("the broker is down")
+	advance(time.Hour, n)
+	book.fill(t, n, "while the broker lists no orders", 0)
+	book.err = nil
+	advance(2*time.Second, n)
+	book.fill(t, n, "after all orders have ended", 10)
+}
+
+// An order without a confirmation may still reach the broker. So may the orders of a node that no longer answers.
+func TestUnconfirmedOrdersCountUntilTheyExpire(t *testing.T) {
+	one, two := exposureNodes(t)
+	book := &orderBook{}
+	used, _ := book.check(t, one, listedOrder(10e8))
+	used.Settle(one.now, sent(false))
+	advance(90*time.Second, one, two)
+	book.fill(t, one, "while the order may arrive", 0)
+	advance(2*time.Minute, two)
+	book.fill(t, two, "after the broker would refuse its timestamp", 10)
+}
+
+func TestSlowListingDoesNotReplaceANewerOne(t *testing.T) {
+	one, two := exposureNodes(t)
+	book := &orderBook{}
+	book.meanwhile = func() {
+		book.fill(t, two, "at first", 10)
+		advance(3*time.Second, one, two)
+		book.open = book.open[1:]
+		book.fill(t, two, "after one order has ended", 1)
+	}
+	book.fill(t, one, "with a list from before these orders", 0)
+}
+
+func TestOrdersThatTheBrokerDoesNotList(t *testing.T) {
+	n, _ := exposureNodes(t)
+	book, stop := &orderBook{}, order(1e8)
+	if _, isAllowed := book.check(t, n, stop); isAllowed {
+		t.Error("an order was allowed that no listing would count")
+	}
+	book.fill(t, n, "at first", 10)
+	stop.Effect = broker.Reduces
+	if _, isAllowed := book.check(t, n, stop); !isAllowed {
+		t.Error("an order that only reduces a position was refused")
+	}
+}
+
+// TestOpenExposureIsNeverExceeded sends random orders through nodes that restart. Orders reach the broker's list late, and end at any time.
+func TestOpenExposureIsNeverExceeded(t *testing.T) {
+	db, _ := keystoretest.Open(t)
+	seedtest.Check(t, func(r *rapid.T) {
+		nodes := []*node{newNamedNode(t, db, "0"), newNamedNode(t, db, "1")}
+		limitRates(t, nodes[0], map[risk.Rate]risk.Amount{risk.OpenExposure: 10e8})
+		defer nodes[0].DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{})
+		type lateOrder struct {
+			broker.OrderFacts
+			listedAt time.Time
+		}
+		var late []lateOrder
+		book, anyNode := &orderBook{}, rapid.IntRange(0, 1)
+		for range 30 {
+			i, o := anyNode.Draw(r, "node"), listedOrder(risk.Amount(rapid.IntRange(1, 4).Draw(r, "value"))*1e8)
+			now := nodes[i].now
+			if used, isAllowed := book.check(t, nodes[i], o); isAllowed {
+				delay := rapid.SampledFrom([]time.Duration{time.Second, time.Second, 90 * time.Second}).Draw(r, "delay")
+				used.Settle(now, sent(delay == time.Second))
+				late = append(late, lateOrder{o, now.Add(delay)})
+			}
+			switch event := rapid.IntRange(0, 9).Draw(r, "event"); {
+			case event < 3 && len(book.open) > 0:
+				book.open = book.open[1:]
+			case event == 9:
+				nodes[i] = newNamedNode(t, db, fmt.Sprint(i))
+				nodes[i].now = now
+			}
+			advance(rapid.SampledFrom([]time.Duration{time.Second / 2, 0, 2 * time.Second, 40 * time.Second}).Draw(r, "pause"), nodes...)
+			var sum int64
+			late = slices.DeleteFunc(late, func(o lateOrder) bool {
+				if o.listedAt.After(nodes[0].now) {
+					sum += o.Notional
+					return false
+				}
+				book.open = append(book.open, o.OrderFacts)
+				return true
+			})
+			for _, o := range book.open {
+				sum += o.Notional
+			}
+			if sum > 10e8 {
+				r.Fatalf("orders with a value of %s are open, and the limit is 10", risk.Amount(sum))
+			}
+		}
+	})
+}
+
+func TestHugeOpenOrderDoesNotDamageTheLimit(t *testing.T) {
+	n, _ := exposureNodes(t)
+	book := &orderBook{open: []broker.OrderFacts{order(math.MaxInt64)}}
+	book.fill(t, n, "with an order whose value does not fit", 0)
+	book.open = nil
+	advance(time.Minute, n)
+	book.fill(t, n, "after that order has ended", 10)
+}
+
+// Orders that wait for a listing occupy the node, and each listing uses the broker's rate limit. Cancellations need both.
+func TestFloodOfOrdersCausesOneListing(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		n, _ := exposureNodes(t)
+		var sending sync.WaitGroup
+		var busy atomic.Int32
+		book := &orderBook{err: errors.New("the broker is down"), meanwhile: synctest.Wait}
+		r := request(listedOrder(1e8))
+		n.account = book
+		for range 200 {
+			sending.Go(func() {
+				if _, err := n.Reserve(t.Context(), r); errors.Is(err, risk.ErrBusy) {
+					busy.Add(1)
+				}
+			})
+		}
+		sending.Wait()
+		if busy.Load() != 200-64 || book.listings != 1 {
+			t.Errorf("%d orders have waited for %d listings, want 64 and 1", 200-busy.Load(), book.listings)
+		}
+	})
+}

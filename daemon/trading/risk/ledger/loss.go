@@ -1,0 +1,243 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/trading/account"
+	"warder/keystore/kv"
+)
+
+// LossError means that the last reading shows the daily loss limit reached.
+type LossError struct{ Loss int64 }
+
+func (e *LossError) Error() string { return "the daily loss limit is reached" }
+
+// day counts the loss of one day in UTC: the worth at its start, plus the net inflow, minus the worth now. The worth is the account's equity,
+// plus the result of the bots' spot orders if the equity does not include that.
+type day struct {
+	Scope string    `json:"scope"` // what the worth is made of; a change starts a new count, to which the loss so far carries over
+	Began time.Time `json:"began"`
+	// Start is the valuation from which the inflow is read. It moves on to Next, an earlier reading, so that the broker's ledger stays short.
+	Start valuation `json:"start"`
+	Next  valuation `json:"next,omitzero"`
+	Last  valuation `json:"last"` // of the latest reading
+	Loss  int64     `json:"loss"`
+	// Carried is the loss before Start, on the same day.
+	Carried int64 `json:"carried,omitempty"`
+	// Inflow is the net inflow since Start, as the broker reported it at FlowsRead.At. FlowsRead.Worth is the equity at that time.
+	Inflow    int64     `json:"inflow,omitempty"`
+	FlowsRead valuation `json:"flows_read,omitzero"`
+	// IsHalted means that Warder has halted the credential. When an operator resumes, the count begins again.
+	IsHalted bool `json:"halted,omitempty"`
+}
+
+type valuation struct {
+	At    time.Time `json:"at"`
+	Worth int64     `json:"worth"`
+}
+
+// longestGap is how old the last reading of a day may be to serve as the start of the next day.
+const longestGap = time.Hour
+
+// continued returns the count as it goes on at a time. ok is false if it must begin with the reading of that time.
+func (d day) continued(scope string, now time.Time) (next day, ok bool) {
+	isSameDay := d.Last.At.UTC().Truncate(24 * time.Hour).Equal(now.UTC().Truncate(24 * time.Hour))
+	next = day{Scope: scope, IsHalted: d.IsHalted}
+	switch {
+	case d.Scope == scope && isSameDay:
+		return d, true
+	case isSameDay:
+		next.Carried, next.Began = d.Loss, d.Began
+	case d.Scope == scope && now.Sub(d.Last.At) < longestGap:
+		next.Start, next.Began = d.Last, d.Last.At
+		return next, true
+	}
+	return next, false
+}
+
+// equityReading is the part of a snapshot that the loss needs.
+type equityReading struct {
+	broker.Equity
+	at     time.Time
+	scope  string
+	since  time.Time // the start of inflow; zero if the count begins with this reading
+	inflow int64
+	// flowsRead is the time and the equity at which inflow was read.
+	flowsRead valuation
+	// inflowSinceNext is the part of inflow after day.Next. It is set if the count can move on to that valuation.
+	inflowSinceNext *int64
+}
+
+// startStep is how old a valuation must be to become the start. The broker's ledger then has all entries before it.
+const startStep = 10 * time.Minute
+
+// Brokers that allow a reading only less often than cheapInterval have small rate limits. There, the inflow is read once in flowsLife, unless the
+// equity moves by more than a tenth of the loss limit.
+const (
+	cheapInterval = 5 * time.Second
+	flowsLife     = time.Minute
+)
+
+// readEquityForLoss reads the equity and the inflow. A transfer between the two requests looks like a loss, so it reads both again before
+// that leads to a halt.
+func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, r *record, s *snapshot) (err error) {
+	if s.equity, err = b.readEquity(ctx, reader, profile, needs, r.Day); err != nil {
+		return err
+	}
+	if r.Day.IsHalted || s.equity.since.IsZero() {
+		return nil
+	}
+	next, err := r.clone()
+	if err != nil {
+		return err
+	}
+	next.applyReport(&s.orders, b.cfg.Clock())
+	next.revalueCoins(s.coinPrice)
+	if next.countLoss(needs, s.equity); next.Day.Loss >= needs.MaxLoss {
+		count := r.Day
+		count.FlowsRead = valuation{}
+		if again, err := b.readEquity(ctx, reader, profile, needs, count); err == nil { // otherwise the first reading counts
+			s.equity = again
+		}
+	}
+	return nil
+}
+
+func (r *record) clone() (next *record, err error) {
+	text, err := json.Marshal(r)
+	if err == nil {
+		err = json.Unmarshal(text, &next)
+	}
+	return next, err
+}
+
+func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, before day) (e *equityReading, err error) {
+	e = &equityReading{at: b.cfg.Clock()}
+	// The equity of a unified account also moves with the owner's coins, so it does not count for a bot that only trades spot.
+	filter := needs.LossFilter
+	if len(filter.Kinds) == 0 {
+		filter.Kinds = broker.MarketKinds()
+	}
+	filter.Kinds = slices.DeleteFunc(slices.Clone(filter.Kinds), func(kind broker.MarketKind) bool { return kind == broker.Spot })
+	hasEquity := false
+	for name, market := range profile.Markets {
+		hasEquity = hasEquity || profile.HasEquity(name) && len(filter.Kinds) > 0 && (market.Kind == broker.Spot || slices.Contains(filter.Kinds, market.Kind))
+	}
+	if hasEquity {
+		e.Equity, err = reader.Equity(ctx, filter)
+		if hasEquity = !errors.Is(err, account.ErrUnsupported); hasEquity && err != nil { // some environments have only spot
+			return nil, fmt.Errorf("equity: %w", err)
+		}
+	}
+	e.scope = fmt.Sprint(needs.LossFilter, e.IncludesSpot, e.Markets)
+	count, isContinued := before.continued(e.scope, e.at)
+	if !isContinued {
+		return e, nil
+	}
+	if e.since = count.Start.At; !hasEquity {
+		return e, nil
+	}
+	moved := add(e.Value, -count.FlowsRead.Worth)
+	if profile.ReadingInterval() > cheapInterval && e.at.Sub(count.FlowsRead.At) < flowsLife && max(moved, -moved) <= needs.MaxLoss/10 {
+		e.inflow, e.flowsRead = count.Inflow, count.FlowsRead
+		return e, nil
+	}
+	e.flowsRead = valuation{e.at, e.Value}
+	inflowSince := func(start valuation) (int64, error) { return b.readInflow(ctx, reader, profile, filter, start.At) }
+	if count.Next.At.IsZero() || e.at.Sub(count.Next.At) < startStep {
+		e.inflow, err = inflowSince(count.Start)
+		return e, err
+	}
+	recent, err1 := inflowSince(count.Next)
+	e.inflow, err = inflowSince(count.Start)
+	if again, err2 := inflowSince(count.Next); err1 == nil && err2 == nil && again == recent { // no transfer came in between
+		e.inflowSinceNext = &recent
+	}
+	return e, err
+}
+
+func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.Profile, filter account.Filter, since time.Time) (inflow int64, err error) {
+	flows, err := reader.Flows(ctx, filter, since)
+	if err != nil {
+		return 0, fmt.Errorf("deposits and transfers: %w", err)
+	}
+	for _, flow := range flows {
+		value, err := b.inDollars(ctx, reader, profile, flow)
+		if err != nil && flow.Amount > 0 { // without its value, an inflow could hide a loss
+			return 0, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
+		}
+		inflow = add(inflow, value)
+	}
+	return inflow, nil
+}
+
+// inDollars returns the value of a flow at the present price.
+func (b *book) inDollars(ctx context.Context, reader Account, profile *broker.Profile, flow broker.Flow) (int64, error) {
+	if symbol.IsDollar(flow.Asset) {
+		return flow.Amount, nil
+	}
+	err := errors.New("the exchange's profile has no market for it")
+	for _, market := range marketsOf(reader, profile, broker.Spot, broker.Futures) {
+		for _, quote := range []string{"USDT", "USD"} {
+			var price int64
+			if price, err = b.lotPrice(ctx, market, market.Spell(flow.Asset, quote)); err == nil {
+				return scale(price, flow.Amount, lot), nil
+			}
+		}
+	}
+	return 0, err
+}
+
+// countLoss brings the day's loss up to date.
+func (r *record) countLoss(needs *Needs, e *equityReading) {
+	now := valuation{At: e.at, Worth: e.Value}
+	for _, c := range r.Coins {
+		if !e.IncludesSpot && selects(needs.LossFilter, c.Symbol, broker.Spot) {
+			now.Worth = add(now.Worth, add(c.Value, c.Cash))
+		}
+	}
+	d, isContinued := r.Day.continued(e.scope, e.at)
+	switch {
+	case !isContinued:
+		d.Start, d.Began = now, cmp.Or(d.Began, now.At)
+	case !d.Start.At.Equal(e.since): // another node has moved the start during this reading
+		return
+	default:
+		d.Inflow, d.FlowsRead = e.inflow, e.flowsRead
+	}
+	if recent := e.inflowSinceNext; recent != nil && isContinued {
+		d.Carried = add(add(d.Carried, add(d.Inflow, -*recent)), add(d.Start.Worth, -d.Next.Worth))
+		d.Start, d.Inflow, d.Next = d.Next, *recent, valuation{}
+	}
+	d.Next = cmp.Or(d.Next, now)
+	d.Last, d.Loss = now, add(add(d.Carried, d.Inflow), add(d.Start.Worth, -now.Worth))
+	r.Day = d
+}
+
+// storeLoss counts the loss, and halts the credential if it has reached the limit.
+func (b *book) storeLoss(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
+	if needs.MaxLoss == 0 {
+		r.Day = day{}
+		return nil
+	}
+	if r.Day.IsHalted {
+		if isHalted, err := b.cfg.IsHalted(tx, b.of); err != nil {
+			return err
+		} else if !isHalted {
+			r.Day = day{}
+		}
+	}
+	if r.countLoss(needs, s.equity); r.Day.Loss < needs.MaxLoss || r.Day.IsHalted {
+		return nil
+	}
+	r.Day.IsHalted = true
+	return b.cfg.Halt(tx, b.of, r.Day.Loss, needs)
+}

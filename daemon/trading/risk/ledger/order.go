@@ -1,0 +1,298 @@
+package ledger
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/broker"
+)
+
+const (
+	// listingDelay is how long a confirmed order may take to appear in the broker's lists and positions. It allows one second for the broker,
+	// and one for the difference between the nodes' clocks.
+	listingDelay = 2 * time.Second
+	// longestDelivery is how long an order can take to reach the broker. After that, the broker refuses the order's timestamp.
+	longestDelivery = 2 * time.Minute
+	// brokerClockError is how far the broker's clock may be behind a node's.
+	brokerClockError = 2 * time.Second
+	// publishDelay is how long a node usually needs to publish the ID of an order.
+	publishDelay = 5 * time.Second
+	// longestSearch is how long a spot order stays in the record although the broker says nothing about it.
+	longestSearch = time.Hour
+	// MaxOrders is the number of orders in a record at which limits on positions and losses refuse further entries.
+	MaxOrders = 2000
+	// maxUnlimited is the number of orders in a record above which Warder follows only those that such a limit has admitted.
+	maxUnlimited = 250
+	// maxSales is how many sales of its own coins a bot may have open for one symbol.
+	maxSales = 500
+	// maxEnded is how many IDs of ended orders a record keeps.
+	maxEnded = 1000
+)
+
+// order is an order that may change a position in a way that the record does not show yet.
+type order struct {
+	Key string `json:"key"` // unique in the record
+	place
+	Qty   int64 `json:"qty,omitempty"`   // 0 if the request states an amount of money
+	Money int64 `json:"money,omitempty"` // that amount
+	Value int64 `json:"value"`           // the most that the order can cost
+	// IsLimited means that the order was admitted under a limit on positions or losses.
+	IsLimited bool   `json:"limited,omitempty"`
+	IsOwnSale bool   `json:"own_sale,omitempty"` // stored before it was sent
+	Amends    bool   `json:"amends,omitempty"`
+	ClientID  string `json:"client_id,omitempty"`
+	ID        string `json:"id,omitempty"` // "" while the broker has not confirmed the order
+	// HasTwoIDs means that the order is an OCO pair with an ID for each of its orders. Only one of them can fill, and that ends the other.
+	// So Warder follows the first to its end, and then the one with SecondID.
+	HasTwoIDs bool   `json:"two_ids,omitempty"`
+	SecondID  string `json:"second_id,omitempty"`
+	// BatchID is an ID from the answer to the order's batch that no order has yet. It may belong to another order of that batch.
+	BatchID string `json:"batch_id,omitempty"`
+	// NeedsProof means that the bot may have provoked a search for the order. The search then accepts only one of the bot's BatchIDs.
+	NeedsProof bool `json:"needs_proof,omitempty"`
+
+	Sent time.Time `json:"sent"`          // the order was not sent before
+	Seen time.Time `json:"seen,omitzero"` // when the broker last confirmed that it has the order
+	// Asked is when a node last looked the order up. Orders take turns if there are too many for one reading.
+	Asked time.Time `json:"asked,omitzero"`
+	// LastSent is set if the entry stands for all orders that a dead node may have sent with an allowance, from Sent until then.
+	LastSent time.Time `json:"last_sent,omitzero"`
+
+	fills // what the owner's coins include already
+}
+
+// fills is the filled part of a spot order, as in [broker.ListedOrder].
+type fills struct {
+	Filled   int64 `json:"filled,omitempty"`
+	Cost     int64 `json:"cost,omitempty"`
+	Fee      int64 `json:"fee,omitempty"`
+	QuoteFee int64 `json:"quote_fee,omitempty"`
+}
+
+// exposure returns how much the order can still add to a position.
+func (o *order) exposure() int64 {
+	if o.Kind == broker.Spot && o.Side != buy {
+		return 0
+	}
+	return max(0, o.Value-o.Cost)
+}
+
+// lastArrival returns the time after which the broker would no longer accept the order.
+func (o *order) lastArrival() time.Time {
+	if o.LastSent.IsZero() {
+		return o.Sent.Add(longestDelivery)
+	}
+	return o.LastSent.Add(longestDelivery)
+}
+
+// endedOrders are the spot orders that have left the record lately. A search for a lost order must not count them again.
+type endedOrders struct {
+	Orders []endedOrder `json:"orders,omitempty"` // the oldest first
+	// Forgotten is when the newest order ended that Orders no longer has.
+	Forgotten time.Time `json:"forgotten,omitzero"`
+}
+
+type endedOrder struct {
+	Symbol string `json:"symbol"`
+	ID     string `json:"id"`
+	At     int64  `json:"at"` // Unix time in seconds
+}
+
+func (e *endedOrders) add(o *order, now time.Time) {
+	e.Orders = append(e.Orders, endedOrder{o.Symbol, o.ID, now.Unix()})
+	for len(e.Orders) > maxEnded || now.Sub(time.Unix(e.Orders[0].At, 0)) > longestSearch {
+		e.forget(time.Unix(e.Orders[0].At+1, 0).UTC())
+		e.Orders = e.Orders[1:]
+	}
+}
+
+// forget notes that Orders can lack orders from before a time.
+func (e *endedOrders) forget(before time.Time) {
+	if before.After(e.Forgotten) {
+		e.Forgotten = before
+	}
+}
+
+// hasID reports whether this is the spot order with an ID, or the pair that has it.
+func (o *order) hasID(name, id string) bool {
+	return id != "" && (o.ID == id || o.SecondID == id) && o.Kind == broker.Spot && isSamePair(o.Symbol, name)
+}
+
+// knows reports whether the record has, or lately had, the spot order with this ID. At some brokers, each symbol has its own IDs.
+func (r *record) knows(name, id string) bool {
+	return slices.ContainsFunc(r.Orders, func(o *order) bool { return o.hasID(name, id) }) ||
+		slices.ContainsFunc(r.Ended.Orders, func(e endedOrder) bool { return e.ID == id && isSamePair(e.Symbol, name) })
+}
+
+func (r *record) findSpotOrder(name, id string) *order {
+	for _, o := range r.Orders {
+		if o.ID == id && id != "" && o.Kind == broker.Spot && isSamePair(o.Symbol, name) {
+			return o
+		}
+	}
+	return nil
+}
+
+func (r *record) remove(o *order) {
+	r.Orders = slices.DeleteFunc(r.Orders, func(other *order) bool { return other == o })
+}
+
+// advance brings a spot order, and its owner's coins, up to the state that the broker has reported.
+func (r *record) advance(o *order, state *broker.ListedOrder, now time.Time) {
+	o.Seen = now
+	if state.Filled < o.Filled || state.FeesUnknown && state.Filled > 0 { // an older report, or one without the fees
+		return
+	}
+	if o.Side == sell {
+		o.Qty = max(o.Qty, state.Qty) // the order may have been amended
+	}
+	r.addFills(o, fills{state.Filled, max(o.Cost, state.Cost), max(o.Fee, state.Fee), max(o.QuoteFee, state.QuoteFee)})
+	if !state.Ended {
+		return
+	}
+	r.Ended.add(o, now)
+	next := cmp.Or(state.Successor, o.SecondID)
+	if o.SecondID = ""; next == "" || r.knows(o.Symbol, next) {
+		r.remove(o)
+		return
+	}
+	o.ID, o.List = next, cmp.Or(state.SuccessorList, o.List)
+	o.Qty, o.Value, o.fills = max(0, o.Qty-o.Filled), max(0, o.Value-o.Cost), fills{}
+}
+
+// addFills changes the owner's coins by the difference between total and what they include already.
+func (r *record) addFills(o *order, total fills) {
+	if total.Cost == 0 {
+		total.Cost = scale(o.Value, total.Filled, o.Qty)
+	}
+	if total == o.fills {
+		return
+	}
+	c := r.getOrAddCoins(o.place)
+	qty, cost, fee, quoteFee := total.Filled-o.Filled, total.Cost-o.Cost, total.Fee-o.Fee, total.QuoteFee-o.QuoteFee
+	o.fills = total
+	if o.Side == buy {
+		c.Qty, c.Value, c.Cash = add(c.Qty, qty), add(c.Value, cost), add(c.Cash, -add(cost, quoteFee))
+		c.remove(fee)
+		return
+	}
+	if sold := add(qty, fee); sold > 0 { // without a position limit, a bot can sell more than its own coins
+		c.Cash = add(c.Cash, scale(cost-quoteFee, c.remove(sold), sold))
+	}
+}
+
+// writeOff removes a spot order whose end Warder cannot find out. It assumes the worst: the bot may sell neither what the order would have
+// bought nor what it would have sold, and both count against the position limit.
+func (r *record) writeOff(o *order) {
+	r.remove(o)
+	if o.HasTwoIDs { // a search for another order must not find those of the pair
+		r.Ended.forget(o.lastArrival())
+	}
+	value := max(0, o.Value-o.Cost)
+	if o.Side == sell {
+		c := r.findCoins(o.Owner, o.Symbol)
+		if c == nil {
+			return
+		}
+		before := c.Value
+		c.remove(cmp.Or(o.Qty, math.MaxInt64) - o.Filled)
+		value = before - c.Value
+		c.Cash = add(c.Cash, value)
+	}
+	if o.IsLimited {
+		c := r.getOrAddCoins(o.place)
+		c.Unconfirmed = add(c.Unconfirmed, value)
+	}
+}
+
+// couldBe reports whether an order in a broker's list could be this order, which has no ID.
+func (o *order) couldBe(listed *broker.ListedOrder) bool {
+	isInTime := listed.Created.After(o.Sent.Add(-brokerClockError)) && listed.Created.Before(o.lastArrival())
+	isSameName := o.ClientID != "" && listed.ClientID == o.ClientID
+	isOtherName := o.ClientID != "" && listed.ClientID != "" && !isSameName
+	return listed.ID != "" && listed.Side == o.Side && isSamePair(listed.Symbol, o.Symbol) && !isOtherName &&
+		(isInTime || listed.Created.IsZero() && isSameName) && (isSameName || o.Qty == 0 || o.Qty == listed.Qty)
+}
+
+// hasSizeOf reports whether a listed order has this order's size, apart from rounding. A client ID proves nothing: a bot can repeat or copy it.
+func (o *order) hasSizeOf(listed *broker.ListedOrder) bool {
+	if o.Qty != 0 {
+		return listed.Qty == o.Qty || listed.Qty-1 == o.Qty
+	}
+	difference := cmp.Or(listed.QuoteQty, listed.Cost) - o.Money
+	return max(difference, -difference) <= o.Money/100
+}
+
+// isNewerThan reports whether this order was sent after the broker had created a listed one. Some brokers state only whole seconds.
+func (o *order) isNewerThan(listed *broker.ListedOrder) bool {
+	precision := time.Millisecond
+	if listed.Created.Nanosecond() == 0 {
+		precision = time.Second
+	}
+	return listed.Created.Before(o.Sent.Truncate(precision))
+}
+
+// identify looks for an order without an ID among the orders that the broker has listed. It returns false if a listed order could be the
+// wanted one, but it is not certain that no other order is meant.
+func (r *record) identify(o *order, listed []broker.ListedOrder, now time.Time) (isComplete bool) {
+	isComplete = true
+	for i := range listed {
+		candidate := &listed[i]
+		if !o.couldBe(candidate) || r.knows(candidate.Symbol, candidate.ID) {
+			continue
+		}
+		isSameName := o.ClientID != "" && candidate.ClientID == o.ClientID
+		holder := slices.IndexFunc(r.Orders, func(other *order) bool { return other.BatchID == candidate.ID })
+		isProved := holder >= 0 && o.NeedsProof && r.Orders[holder].Owner == o.Owner
+		mayBeOthers := holder >= 0 || o.NeedsProof || o.isNewerThan(candidate)
+		mayBeForgotten := !r.Ended.Forgotten.IsZero() && !candidate.Created.After(r.Ended.Forgotten.Add(brokerClockError))
+		mayBeUnpublished := !isSameName && now.Sub(candidate.Created) < publishDelay // by another node
+		mayBeOwners := !isSameName && o.Side == buy && o.Qty == 0 && (o.Money == 0 || candidate.QuoteQty != o.Money)
+		mayBeOfPair := slices.ContainsFunc(r.Orders, func(pair *order) bool { return pair.HasTwoIDs && pair.ID == "" && pair.couldBe(candidate) })
+		if !isProved && (mayBeOthers || mayBeUnpublished || mayBeOwners) || mayBeForgotten || mayBeOfPair || !o.hasSizeOf(candidate) {
+			isComplete = false
+			continue
+		}
+		if isProved { // the holder takes over the ID that this order has held
+			r.Orders[holder].BatchID, o.BatchID = o.BatchID, ""
+		}
+		o.ID, o.List = candidate.ID, cmp.Or(candidate.List, o.List)
+		r.advance(o, candidate, now)
+		return true
+	}
+	return isComplete
+}
+
+// possibleValue returns the value of the listed orders that a dead node may have sent with its allowance. They may also be the owner's.
+func (r *record) possibleValue(allowance *order, listed []broker.ListedOrder) (sum int64) {
+	for i := range listed {
+		candidate := &listed[i]
+		value := cmp.Or(max(candidate.Notional, candidate.Cost), allowance.Value)
+		if !allowance.couldBe(candidate) || r.knows(candidate.Symbol, candidate.ID) || value > allowance.Value {
+			continue
+		}
+		if candidate.Ended && (candidate.Filled == 0 || candidate.Cost != 0) && candidate.Successor == "" {
+			value = candidate.Cost
+		}
+		sum = add(sum, value)
+	}
+	return min(sum, allowance.Value)
+}
+
+// expireNodes turns the allowances of other nodes that no longer renew them into orders of unknown outcome.
+func (r *record) expireNodes(own string, now time.Time) {
+	for id, n := range r.Nodes {
+		silence := now.Sub(n.Updated)
+		if id == own || silence <= allowanceLife+listingDelay {
+			continue
+		}
+		for _, a := range n.Allowances {
+			r.Orders = append(r.Orders, &order{Key: id, place: a.place, Value: a.Value, IsLimited: true, Sent: a.Since, LastSent: n.Updated.Add(allowanceLife)})
+		}
+		if n.Allowances = nil; silence > 24*time.Hour {
+			delete(r.Nodes, id)
+		}
+	}
+}

@@ -1,0 +1,386 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/keystore/kv"
+)
+
+const (
+	// readTimeout bounds one reading.
+	readTimeout = 8 * time.Second
+	// freshIntervals is for how many of the broker's reading intervals a reading admits entries.
+	freshIntervals = 3
+	// activeTime is how long after the last entry a node reads an account at the broker's interval.
+	activeTime = 5 * time.Minute
+	// IdleInterval is the time between readings while no bot trades, if there is a loss limit or a spot order to follow.
+	IdleInterval = time.Minute
+	// maxWaiting is how many entries may wait for one reading.
+	maxWaiting = 64
+)
+
+var (
+	// ErrUnread means that an entry needs a fresh reading of the account, and there is none.
+	ErrUnread = problem.Internal("there is no fresh reading of the account")
+	// ErrBusy means that too many orders wait for the broker's answer about the account.
+	ErrBusy = problem.Public(problem.Overloaded, "too many orders wait for a reading of the account")
+)
+
+// Needs says what the limits of a credential need to know about its account.
+type Needs struct {
+	Filter    account.Filter // the symbols and kinds of markets of all limits on positions and losses
+	Positions bool           // a position is limited
+	MaxLoss   int64          // in a day; 0 for no limit
+	// LossFilter selects the symbols and kinds of markets whose results count for MaxLoss.
+	LossFilter account.Filter
+	Margin     int64 // for open market orders, as in [Prices]
+	// Scope identifies what is read. A reading counts only for the scope for which it was made.
+	Scope string
+}
+
+// SetScope computes Scope from the other fields.
+func (n *Needs) SetScope() {
+	digest := sha256.Sum256(fmt.Append(nil, n.Filter, n.Positions, n.MaxLoss != 0, n.LossFilter, n.Margin))
+	n.Scope = hex.EncodeToString(digest[:8])
+}
+
+// attempt is a try to read the account.
+type attempt struct {
+	began, ended time.Time
+	scope        string
+	err          error
+}
+
+// AdmitEntries returns nil if there is a fresh reading, and it does not show the loss limit reached. It reads the account if necessary. The
+// error wraps [ErrUnread], or is [ErrTooManyOrders] or a [*LossError].
+func (l *Ledger) AdmitEntries(ctx context.Context, of credential.Handle, needs *Needs) error {
+	b, now := l.book(of), l.cfg.Clock()
+	b.mu.Lock()
+	r := b.copy
+	b.lastEntry = now
+	b.mu.Unlock()
+	err := r.admitsEntries(needs, now)
+	if err == nil {
+		return nil
+	}
+	if err := b.reload(ctx); err != nil {
+		return err
+	}
+	if b.current().admitsEntries(needs, now) != nil {
+		if b.current().Day.IsHalted { // an operator has resumed trading, or the order would not have come this far
+			l.NoteChange(of)
+		}
+		if err := b.read(ctx); errors.Is(err, ErrBusy) {
+			return err
+		} else if err != nil {
+			return fmt.Errorf("%w: %s", ErrUnread, err) //nolint:errorlint // the kind of the broker's error must not decide what the bot is told
+		}
+	}
+	return b.current().admitsEntries(needs, l.cfg.Clock())
+}
+
+func (r *record) admitsEntries(needs *Needs, now time.Time) error {
+	if r.Reading.Scope != needs.Scope || now.Sub(r.Reading.Began).Abs() > freshIntervals*r.Reading.Interval {
+		return ErrUnread
+	}
+	if needs.MaxLoss != 0 && r.Day.Loss >= needs.MaxLoss {
+		return &LossError{r.Day.Loss}
+	}
+	if len(r.Orders) >= MaxOrders {
+		return ErrTooManyOrders
+	}
+	return nil
+}
+
+// mayHaveChanged reports whether a new reading could show less than the last one.
+func (b *book) mayHaveChanged() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.hasChanged || b.cfg.Clock().Sub(b.copy.Reading.Began).Abs() >= b.copy.Reading.Interval*2/5
+}
+
+// isReadingDue reports whether this node should read the account although no order waits for it.
+func (b *book) isReadingDue(now time.Time) bool {
+	needs := b.cfg.Needs(b.of)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	r := b.copy
+	interval := cmp.Or(r.Reading.Interval, IdleInterval)
+	age, sinceAttempt := now.Sub(r.Reading.Began).Abs(), now.Sub(b.lastRead.began).Abs()
+	if r.Reading.By != b.process { // the node that has read last goes on, so that two nodes do not read at once
+		age -= 2 * tick
+	}
+	hasUnreadFill := b.lastFill.After(r.Reading.Began) && now.Sub(b.lastFill) < activeTime && (needs != nil || len(r.Orders) > 0)
+	if hasUnreadFill || needs != nil && now.Sub(b.lastEntry) < activeTime {
+		return age >= interval && sinceAttempt >= interval/2
+	}
+	if !b.cfg.IsLeader() {
+		return false
+	}
+	if len(r.Orders) > maxUnlimited/2 {
+		return min(age, sinceAttempt) >= interval
+	}
+	hasOldOrder := slices.ContainsFunc(r.Orders, func(o *order) bool { return now.Sub(o.Sent) >= IdleInterval })
+	return (hasOldOrder || needs != nil && needs.MaxLoss != 0) && min(age, sinceAttempt) >= IdleInterval
+}
+
+// read reads the account and stores the result. Callers that arrive during a reading share the next one. After a failure, the broker is not
+// asked again for a moment.
+func (b *book) read(ctx context.Context) error {
+	return b.readUntil(ctx, context.WithoutCancel(ctx)) // other orders wait for the result
+}
+
+// readUntil is read. ctx ends the wait for another reading, and work ends this one.
+func (b *book) readUntil(ctx, work context.Context) error {
+	defer b.waiting.Add(-1)
+	if b.waiting.Add(1) > maxWaiting {
+		return ErrBusy
+	}
+	asked := b.cfg.Clock()
+	if err := b.reading.take(ctx); err != nil {
+		return err
+	}
+	defer b.reading.end()
+	needs := cmp.Or(b.cfg.Needs(b.of), &Needs{})
+	b.mu.Lock()
+	last, hasChanged := b.lastRead, b.hasChanged
+	isRecent := last.scope == needs.Scope && b.cfg.Clock().Sub(last.ended).Abs() < tick
+	isShared := isRecent && (last.err != nil || !hasChanged || last.began.After(asked))
+	if !isShared {
+		b.hasChanged = false
+	}
+	b.mu.Unlock()
+	if isShared {
+		return last.err
+	}
+	next := attempt{began: b.cfg.Clock(), scope: needs.Scope}
+	readCtx, cancel := context.WithTimeout(work, readTimeout)
+	defer cancel()
+	next.err = b.readAndStore(readCtx, needs)
+	if next.ended = b.cfg.Clock(); next.err != nil && last.err == nil && work.Err() == nil && !errors.Is(next.err, credential.ErrNotFound) { // a limit can outlive its credential
+		b.cfg.Logger.WarnContext(ctx, "cannot read an account; entries that need the reading are refused", "credential", b.of, "error", next.err)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.lastRead = next
+	return next.err
+}
+
+// snapshot is everything that one reading has found.
+type snapshot struct {
+	reading
+	orders    orderReport
+	entries   []valuedOrder // the open orders that can increase a position
+	coinPrice map[string]int64
+	equity    *equityReading
+}
+
+type valuedOrder struct {
+	Exposure
+	id string
+}
+
+func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
+	reader, profile, err := b.cfg.Open(ctx, b.of)
+	if err != nil {
+		return err
+	}
+	ctx = b.cfg.WithKey(ctx, b.of)
+	if err := b.update(ctx, func(*kv.Tx, *record) error { return nil }); err != nil { // so that this node's last orders are looked up too
+		return err
+	}
+	before := b.current()
+	s := &snapshot{reading: reading{Began: b.cfg.Clock(), Scope: needs.Scope, By: b.process, Interval: profile.ReadingInterval()}}
+	s.orders.began = s.Began
+	// Orders come before positions. An order that is filled in between then counts twice, and not never.
+	if err := b.readOrders(ctx, reader, needs, before, s); err != nil {
+		return err
+	}
+	if err := b.readPositions(ctx, reader, needs, s); err != nil {
+		return err
+	}
+	if err := b.readCoinPrices(ctx, reader, needs, before, s); err != nil {
+		return err
+	}
+	if needs.MaxLoss != 0 {
+		if err := b.readEquityForLoss(ctx, reader, profile, needs, before, s); err != nil {
+			return err
+		}
+	}
+	return b.update(ctx, func(tx *kv.Tx, r *record) error { return b.store(tx, r, needs, s) })
+}
+
+func (b *book) readOrders(ctx context.Context, reader Account, needs *Needs, r *record, s *snapshot) (err error) {
+	filter := filterFor(r.Orders)
+	if needs.Positions {
+		filter = account.Filter{Symbols: slices.Concat(needs.Filter.Symbols, filter.Symbols), Kinds: needs.Filter.Kinds}
+		for _, o := range r.Orders {
+			if len(filter.Kinds) > 0 {
+				filter.Kinds = appendNew(slices.Clip(filter.Kinds), o.Kind)
+			}
+		}
+	}
+	if len(filter.Symbols) == 0 {
+		return nil
+	}
+	if s.orders.open, err = reader.OpenOrders(ctx, filter); err != nil {
+		return fmt.Errorf("open orders: %w", err)
+	}
+	if b.cfg.SawOpenOrders != nil {
+		b.cfg.SawOpenOrders(b.of, s.orders.open)
+	}
+	_ = s.orders.lookUp(ctx, reader, r.Orders) // an order that was not looked up keeps counting in full
+	for i := range s.orders.open {
+		o := &s.orders.open[i]
+		isFollowed := o.Kind == broker.Spot && r.findSpotOrder(o.Symbol, o.ID) != nil
+		if !needs.Positions || isFollowed || o.Effect == broker.Reduces || o.Kind == broker.Spot && o.Side == sell || slices.Contains(r.Modes, o.ReducesInMode) {
+			continue
+		}
+		value, err := UnfilledValue(ctx, b.cfg.Prices, o, needs.Margin)
+		if err != nil {
+			return err
+		}
+		for _, side := range Sides(o.Side) {
+			s.entries = append(s.entries, valuedOrder{Exposure{Slot{Symbol: o.Symbol, Kind: o.Kind, Side: side}, value}, o.ID})
+		}
+	}
+	return nil
+}
+
+// UnfilledValue returns the most that the rest of an open order can cost.
+func UnfilledValue(ctx context.Context, prices Prices, o *broker.ListedOrder, margin int64) (int64, error) {
+	if o.NoValue || o.Qty == 0 && o.Notional == 0 {
+		return 0, fmt.Errorf("the exchange does not say how much the order or strategy %s for %s (%s) can cost; stop it at the exchange", o.ID, o.Symbol, o.List)
+	}
+	value, err := prices.Value(ctx, o.OrderFacts, margin)
+	if err != nil {
+		return 0, fmt.Errorf("the open order %s for %s: %w", o.ID, o.Symbol, err)
+	}
+	return value - scale(value, min(o.Filled, o.Qty), o.Qty), nil
+}
+
+// Sides returns the sides on which an order counts: its own, or both if it is unknown.
+func Sides(side string) []string {
+	if side == "" {
+		return []string{buy, sell}
+	}
+	return []string{side}
+}
+
+func (b *book) readPositions(ctx context.Context, reader Account, needs *Needs, s *snapshot) error {
+	if !needs.Positions {
+		return nil
+	}
+	positions, err := reader.Positions(ctx, needs.Filter)
+	if err != nil {
+		return fmt.Errorf("positions: %w", err)
+	}
+	for _, p := range positions {
+		value, err := b.cfg.Prices.Worth(ctx, p.OrderFacts)
+		if err != nil {
+			return fmt.Errorf("the position in %s: %w", p.Symbol, err)
+		}
+		s.addExposure(Exposure{Slot{Symbol: p.Symbol, Kind: p.Kind, Side: p.Side}, value})
+	}
+	return nil
+}
+
+func (r *reading) addExposure(e Exposure) {
+	if i := slices.IndexFunc(r.Exposures, func(other Exposure) bool { return other.Slot == e.Slot }); i >= 0 {
+		r.Exposures[i].Value = add(r.Exposures[i].Value, e.Value)
+		return
+	}
+	r.Exposures = append(r.Exposures, e)
+}
+
+// lot is the quantity whose value stands for a coin's price. It is large, because some prices have more than eight decimals.
+const lot = 10_000e8
+
+// readCoinPrices reads the prices of the coins that bots own or are buying, for the symbols of the limits.
+func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs, r *record, s *snapshot) error {
+	markets := map[string]string{}
+	for _, o := range r.Orders {
+		if o.Kind == broker.Spot {
+			markets[o.Symbol] = o.Market
+		}
+	}
+	for _, c := range r.Coins {
+		if c.Qty > 0 {
+			markets[c.Symbol] = c.Market
+		}
+	}
+	s.coinPrice = map[string]int64{}
+	for name, market := range markets {
+		if !selects(needs.Filter, name, broker.Spot) {
+			continue
+		}
+		price, err := b.lotPrice(ctx, reader.Market(market), name)
+		if err != nil {
+			return fmt.Errorf("the price of %s: %w", name, err)
+		}
+		s.coinPrice[name] = price
+	}
+	return nil
+}
+
+func (b *book) lotPrice(ctx context.Context, market *broker.Market, name string) (int64, error) {
+	return b.cfg.Prices.Worth(ctx, broker.OrderFacts{Symbol: name, Qty: lot, QtyInCoins: true, Market: market})
+}
+
+// selects reports whether a filter, which has symbols, includes a symbol in a kind of market.
+func selects(f account.Filter, name string, kind broker.MarketKind) bool {
+	return (len(f.Kinds) == 0 || slices.Contains(f.Kinds, kind)) && slices.ContainsFunc(f.Symbols, func(other string) bool { return isSamePair(other, name) })
+}
+
+// store adds a snapshot to the record.
+func (b *book) store(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
+	now := b.cfg.Clock()
+	r.applyReport(&s.orders, now)
+	if r.Reading.Began.After(s.Began) && r.Reading.Began.Sub(now) < listingDelay { // another node has stored a newer reading
+		return nil
+	}
+	r.Reading = s.reading
+	r.Reading.Exposures = slices.Clone(s.Exposures)
+	for _, e := range s.entries {
+		if e.Kind != broker.Spot || !r.knows(e.Symbol, e.id) {
+			r.Reading.addExposure(e.Exposure)
+		}
+	}
+	r.Orders = slices.DeleteFunc(r.Orders, s.includes)
+	r.revalueCoins(s.coinPrice)
+	return b.storeLoss(tx, r, needs, s)
+}
+
+func (r *record) revalueCoins(lotPrices map[string]int64) {
+	for _, c := range r.Coins {
+		if price, isKnown := lotPrices[c.Symbol]; isKnown {
+			c.Value = scale(price, c.Qty, lot)
+		}
+	}
+}
+
+// includes reports whether the snapshot shows all that an order for futures or margin can add to a position.
+func (s *snapshot) includes(o *order) bool {
+	switch {
+	case o.Kind == broker.Spot:
+		return false
+	case o.ID == "":
+		return s.Began.Sub(o.lastArrival()) > listingDelay
+	case s.Began.Sub(o.Seen) >= listingDelay:
+		return true
+	}
+	return !o.Amends && slices.ContainsFunc(s.entries, func(e valuedOrder) bool {
+		return e.id == o.ID && e.Kind == o.Kind && e.Side == o.Side && isSamePair(e.Symbol, o.Symbol) && s.Began.After(o.Seen)
+	})
+}

@@ -1,0 +1,95 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
+)
+
+// NotOwnError means that a sale is for more coins than the bot has.
+type NotOwnError struct {
+	Own, InOpenSales int64
+	// InUnknownSales is the part of InOpenSales that the broker has not confirmed. Warder searches for these sales for the time UnknownFor.
+	InUnknownSales int64
+	UnknownFor     time.Duration
+	// Unread is why Warder could not read the state of the bot's orders, or nil.
+	Unread error
+}
+
+func (e *NotOwnError) Error() string { return "the sale is for more than the bot's own coins" }
+
+// Sell stores a sale of the bot's own coins. If the record shows too few, Sell first asks the broker what has become of the bot's orders.
+// It returns a [*NotOwnError] if there are still too few.
+func (l *Ledger) Sell(ctx context.Context, o Order) (*Ticket, error) {
+	b := l.book(o.Credential)
+	t := b.newTicket(o)
+	t.order.IsOwnSale = true
+	if o.Facts.QtyIsRounded && o.Facts.Qty > 1 { // the bot's own coins are rounded down too
+		t.order.Qty--
+	}
+	b.mu.Lock()
+	b.lastNumber++
+	t.order.Key = b.orderKey()
+	b.mu.Unlock()
+	err := b.storeSale(ctx, t, o.Facts.Replaces)
+	if _, lacks := errors.AsType[*NotOwnError](err); lacks && len(b.current().spotOrdersOf(o.Owner, t.order.Symbol)) > 0 {
+		unread := b.followOrdersOf(ctx, o.Owner, t.order.Symbol)
+		err = b.storeSale(ctx, t, o.Facts.Replaces)
+		if notOwn, lacks := errors.AsType[*NotOwnError](err); lacks {
+			notOwn.Unread = cmp.Or(notOwn.Unread, unread)
+		}
+	}
+	if errors.Is(err, ErrOldCluster) {
+		return nil, &NotOwnError{Unread: ErrOldCluster}
+	}
+	if err != nil {
+		t.Settle(Settlement{}) // a transaction of unknown outcome may have stored it
+		return nil, err
+	}
+	return t, nil
+}
+
+// storeSale stores the sale if the bot has the coins. It can have those of the sale with the ID replaces, because the broker places it only
+// instead of that one. Both count until a lookup shows which of them is open.
+func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string) error {
+	var refusal *NotOwnError
+	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
+		sale := t.order
+		refusal = &NotOwnError{InOpenSales: r.inOpenSales(sale.Owner, sale.Symbol)}
+		if old := r.findSpotOrder(sale.Symbol, replaces); old != nil && old.Owner == sale.Owner && old.Side == sell && old.Filled == 0 {
+			refusal.InOpenSales -= old.Qty
+		}
+		for _, o := range r.spotOrdersOf(sale.Owner, sale.Symbol) {
+			if o.Side == sell && o.ID == "" {
+				refusal.InUnknownSales = add(refusal.InUnknownSales, o.Qty)
+				refusal.UnknownFor = max(refusal.UnknownFor, o.lastArrival().Add(publishDelay).Sub(b.cfg.Clock()))
+			}
+		}
+		if c := r.findCoins(sale.Owner, sale.Symbol); c != nil {
+			refusal.Own = c.Qty
+		}
+		if sales := slices.DeleteFunc(r.spotOrdersOf(sale.Owner, sale.Symbol), func(o *order) bool { return o.Side != sell }); len(sales) >= maxSales {
+			refusal.Unread = fmt.Errorf("it has %d open sales", len(sales))
+		} else if sale.Qty > 0 && sale.Qty <= refusal.Own-refusal.InOpenSales {
+			sale.Sent = b.cfg.Clock()
+			r.Orders, refusal = append(r.Orders, &sale), nil
+			t.order.Sent, t.isStored = sale.Sent, true
+		}
+		return nil
+	})
+	if err == nil && refusal != nil {
+		return refusal
+	}
+	return err
+}
+
+// IsOwnSale reports whether a spot order sells a bot's own coins.
+func (l *Ledger) IsOwnSale(of credential.Handle, name, id string) bool {
+	return slices.ContainsFunc(l.book(of).current().Orders, func(o *order) bool { return o.IsOwnSale && o.hasID(name, id) })
+}

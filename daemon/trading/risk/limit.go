@@ -1,0 +1,153 @@
+package risk
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
+)
+
+// Bounds of a limit.
+const (
+	MaxLimits  = 200 // of one namespace
+	MaxSymbols = 500
+	maxSymbol  = 64 // bytes
+)
+
+// Limit bounds the orders that are sent with a credential. Every part is optional. Amounts of money are in the quote currency of its
+// symbols, so a limit in money needs a list of symbols that all have the same one.
+type Limit struct {
+	Credential credential.Handle `json:"credential"`
+	// Identity restricts the limit to one identity's orders. If it is zero, the limit applies to the orders of all identities together.
+	Identity identity.Principal `json:"identity,omitzero"`
+
+	Symbols        []string               `json:"symbols,omitempty"` // orders for other symbols are refused
+	BySymbol       map[string]SymbolLimit `json:"by_symbol,omitempty"`
+	MaxValue       Amount                 `json:"max_value,omitempty"`        // of one order
+	NoMarketOrders bool                   `json:"no_market_orders,omitempty"` // refuses orders without a limit price
+	// MarketOrderMargin is the percentage added to the last price to value a market order, which can fill at a worse price. 0 selects the default, 5.
+	MarketOrderMargin Amount `json:"market_order_margin,omitempty"`
+	// MaxPriceDeviation is how many per cent worse than the last price a limit price may be.
+	MaxPriceDeviation Amount          `json:"max_price_deviation,omitempty"`
+	Hours             Hours           `json:"hours,omitzero"`
+	Rates             map[Rate]Amount `json:"rates,omitempty"` // of all orders in a window of time together
+	// MaxCancelRatio is how many per cent of the orders in ten minutes may be cancelled. Above it, orders are refused, but never cancellations.
+	MaxCancelRatio Amount `json:"max_cancel_ratio,omitempty"`
+
+	// The fields of this group, and SymbolLimit.MaxPosition, need the feature [version.AccountLimits].
+
+	Currency string `json:"currency,omitempty"` // set only if the symbols do not show it
+	// MaxPosition bounds the value of all long positions together, and of all short ones, with the orders that can increase them.
+	MaxPosition Amount `json:"max_position,omitempty"`
+	// MaxDailyLoss is the loss in one day in UTC at which the credential is halted as reduce-only.
+	MaxDailyLoss Amount              `json:"max_daily_loss,omitempty"`
+	MaxLeverage  Amount              `json:"max_leverage,omitempty"`
+	Markets      []broker.MarketKind `json:"markets,omitempty"`      // empty allows all
+	MarginModes  []string            `json:"margin_modes,omitempty"` // that a request may set; empty allows all
+	NoBorrowing  bool                `json:"no_borrowing,omitempty"`
+	// KnowsEffects is set by SetLimit. Without it, the limit's author may expect it to bound orders that reduce, as release 0.1.0 did.
+	KnowsEffects bool `json:"knows_effects,omitempty"`
+
+	// DeadMan is the timeout of the dead-man switch, or 0. It needs the feature [version.DeadMan].
+	DeadMan time.Duration `json:"dead_man,omitempty"`
+
+	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits
+	// SameOrderPerMinute.
+	Revision uint64          `json:"-"`
+	Used     map[Rate]Amount `json:"-"`
+	Sent     Counts          `json:"-"` // in the present window of MaxCancelRatio; set only in results
+
+	pairs []symbol.Pair // of Symbols; set when the limit is decoded
+}
+
+// SymbolLimit bounds one order for a symbol. 0 means that there is no bound.
+type SymbolLimit struct {
+	MaxQuantity Amount `json:"max_quantity,omitempty"` // in the broker's unit
+	// MinPrice and MaxPrice bound an order's limit price. If either is set, entries without a limit price are refused.
+	MinPrice Amount `json:"min_price,omitempty"`
+	MaxPrice Amount `json:"max_price,omitempty"`
+	// MaxPosition is like Limit.MaxPosition, for this symbol alone.
+	MaxPosition Amount `json:"max_position,omitempty"`
+}
+
+// limitScope names whose orders a limit applies to. It is part of the limit's key.
+type limitScope struct {
+	credential credential.Handle
+	identity   identity.Principal
+}
+
+func (l *Limit) limitScope() limitScope { return limitScope{l.Credential, l.Identity} }
+
+func (o limitScope) String() string {
+	if o.identity == (identity.Principal{}) {
+		return "credential " + o.credential.String()
+	}
+	return "credential " + o.credential.String() + " and identity " + o.identity.String()
+}
+
+// key returns the database key for this credential and identity below a prefix.
+func (o limitScope) key(prefix string) kv.Key {
+	who := "all"
+	if o.identity != (identity.Principal{}) {
+		who = o.identity.String()
+	}
+	return kv.K(prefix, o.credential.Namespace.String(), o.credential.Name.String(), who)
+}
+
+// needsOrderValues reports whether checking the limit requires each order's value in the quote currency.
+func (l *Limit) needsOrderValues() bool {
+	for rate := range l.Rates {
+		if rate.window().countsValue {
+			return true
+		}
+	}
+	return l.MaxValue != 0 || l.limitsPositions()
+}
+
+func (l *Limit) limitsPositions() bool {
+	for _, own := range l.BySymbol {
+		if own.MaxPosition != 0 {
+			return true
+		}
+	}
+	return l.MaxPosition != 0
+}
+
+// needsReading reports whether checking the limit requires a reading of the account.
+func (l *Limit) needsReading() bool { return l.MaxDailyLoss != 0 || l.limitsPositions() }
+
+// hasMoney reports whether the limit has an amount of money.
+func (l *Limit) hasMoney() bool { return l.needsOrderValues() || l.MaxDailyLoss != 0 }
+
+// needsFeature reports whether the limit has a part that release 0.1.0 would ignore.
+func (l *Limit) needsFeature() bool {
+	return l.limitsPositions() || l.MaxDailyLoss != 0 || l.MaxLeverage != 0 || len(l.Markets)+len(l.MarginModes) > 0 || l.NoBorrowing || l.Currency != ""
+}
+
+// find returns the entry of Symbols that names a symbol in a kind of market.
+func (l *Limit) find(name string, kind broker.MarketKind) (entry string, ok bool) {
+	if slices.Contains(l.Symbols, name) {
+		return name, true
+	}
+	traded := symbol.Parse(name)
+	at := slices.IndexFunc(l.pairs, func(allowed symbol.Pair) bool { return allowed.Names(traded, kind == broker.Futures) })
+	if at < 0 || name == "" {
+		return "", false
+	}
+	return l.Symbols[at], true
+}
+
+func (l *Limit) allowsMarket(kind broker.MarketKind) bool {
+	return len(l.Markets) == 0 || slices.Contains(l.Markets, kind)
+}
+
+// exceededError returns an error that wraps ErrLimit and names the limit.
+func (l *Limit) exceededError(text string, args ...any) error {
+	why := fmt.Errorf(text, args...)
+	return refusalError{fmt.Errorf("%w of %s: %w", ErrLimit, l.limitScope(), why), l.shortName() + ": " + why.Error()}
+}

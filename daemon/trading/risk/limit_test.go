@@ -1,0 +1,247 @@
+package risk_test
+
+import (
+	"errors"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
+)
+
+// TestLimitsOfOneOrder checks each part of a limit that does not depend on other orders.
+func TestLimitsOfOneOrder(t *testing.T) {
+	symbols := []string{"BTCUSDT", "ETHUSDT"}
+	hours, err := risk.ParseHours("mon-fri 09:00-17:00 UTC")
+	if err != nil {
+		t.Fatal(err)
+	}
+	market := broker.OrderFacts{Symbol: "BTCUSDT", Qty: 1e8}
+	forMoney := broker.OrderFacts{Symbol: "BTCUSDT", QuoteQty: 5e8, Notional: 5e8}
+	for _, c := range []struct {
+		name    string
+		limit   risk.Limit
+		order   broker.OrderFacts
+		refusal string // part of the error; empty if the order is allowed
+	}{
+		{"an allowed symbol", risk.Limit{Symbols: symbols}, order(1e8), ""},
+		{"another symbol", risk.Limit{Symbols: symbols}, broker.OrderFacts{Symbol: "XRPUSDT"}, "symbol XRPUSDT is not allowed"},
+		{"another notation has the same bounds", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1}}}, broker.OrderFacts{Symbol: "xbt/usdt", Qty: 2}, "at most 0.00000001"},
+		{"a contract for an allowed pair", risk.Limit{Symbols: symbols}, broker.OrderFacts{Symbol: "BTC-USDT-SWAP"}, "BTC-USDT-SWAP is not allowed"},
+		{"the pair of an allowed contract", risk.Limit{Symbols: []string{"BTC/USDT:USDT", "BTC-USDT-SWAP"}}, broker.OrderFacts{Symbol: "BTCUSDT", Kind: broker.Spot}, "BTCUSDT is not allowed"},
+		{"no symbol", risk.Limit{Symbols: symbols}, broker.OrderFacts{}, "does not state one"},
+		{"the largest quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1e8}}}, order(1e8), ""},
+		{"a larger quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1e8 - 1}}}, order(1e8), "at most 0.99999999, and is 1"},
+		{"a quantity of another symbol", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"ETHUSDT": {MaxQuantity: 1}}}, order(1e8), ""},
+		{"no quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1e8}}}, forMoney, "the request does not state it"},
+		{"the lowest price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: 5e8}}}, order(5e8), ""},
+		{"a lower price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: 5e8}}}, order(4e8), "at least 5, and is 4"},
+		{"the highest price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: 5e8}}}, order(5e8), ""},
+		{"a higher price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: 5e8}}}, order(6e8), "at most 5, and is 6"},
+		{"no price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: 5e8}}}, market, "does not state a limit price"},
+		{"the largest value", risk.Limit{Symbols: symbols, MaxValue: 5e8}, order(5e8), ""},
+		{"a larger value", risk.Limit{Symbols: symbols, MaxValue: 5e8}, order(5e8 + 1), "at most 5, and this one has 5.00000001"},
+		{"a value that is too large to count", risk.Limit{Symbols: symbols, MaxValue: 5e8}, order(math.MaxInt64), "at most 5"},
+		{"a market order with a limit in money", risk.Limit{Symbols: symbols, MaxValue: 5e8}, market, "no certain value"},
+		{"a market order with a limit in money per day", risk.Limit{Symbols: symbols, Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 1e8}}, market, "no certain value"},
+		{"a market order for money", risk.Limit{Symbols: symbols, MaxValue: 5e8}, forMoney, ""},
+		{"a market order", risk.Limit{NoMarketOrders: true}, market, "market orders are not allowed"},
+		{"a limit order", risk.Limit{NoMarketOrders: true}, order(1e8), ""},
+		{"during the trading hours", risk.Limit{Hours: hours}, order(1e8), ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			n := openNode(t)
+			c.limit.Credential = handle("trading", "binance")
+			if _, err := n.SetLimit(t.Context(), c.limit, nil); err != nil {
+				t.Fatal(err)
+			}
+			_, err := n.Reserve(t.Context(), request(c.order))
+			if (c.refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), c.refusal)) {
+				t.Errorf("got %v, want %q", err, c.refusal)
+			}
+			if _, err := n.Reserve(t.Context(), request(order(1), c.order)); c.refusal != "" && !errors.Is(err, risk.ErrLimit) {
+				t.Errorf("the second order of a list: %v", err)
+			}
+		})
+	}
+}
+
+// TestLimitOfOneIdentity checks that a limit for one identity applies in addition to the credential's limit, and to nobody else.
+func TestLimitOfOneIdentity(t *testing.T) {
+	n := openNode(t)
+	of := handle("trading", "binance")
+	for _, l := range []risk.Limit{
+		{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: 5e8},
+		{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: 2e8, Identity: bot("two")},
+		{Credential: handle("trading", "okx"), Symbols: []string{"BTCUSDT"}, MaxValue: 1},
+	} {
+		if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		who   string
+		value risk.Amount
+		ok    bool
+	}{{"one", 5e8, true}, {"one", 6e8, false}, {"two", 2e8, true}, {"two", 3e8, false}} {
+		r := request(order(c.value))
+		r.Principal = bot(c.who)
+		if _, err := n.Reserve(t.Context(), r); (err == nil) != c.ok {
+			t.Errorf("an order of bot %s with the value %s: %v", c.who, c.value, err)
+		}
+	}
+}
+
+// Release 0.1.0 parses only the usual spelling, so that one must be stored.
+func TestTradingHoursAsPeopleWriteThem(t *testing.T) {
+	for text, want := range map[string]string{
+		"Mon-Fri 9:00-17:30 UTC":                       "mon-fri 09:00-17:30 UTC",
+		" Tuesday – Saturday, 22:00 - 6:00 utc ":       "tue-sat 22:00-06:00 UTC",
+		"WEDNESDAY 19:00-24:00 America/Port-au-Prince": "wed 19:00-24:00 America/Port-au-Prince",
+	} {
+		if hours, err := risk.ParseHours(text); err != nil || hours.String() != want {
+			t.Errorf("%q: got %q, %v, want %q", text, hours, err, want)
+		}
+	}
+}
+
+// TestTradingHours checks the borders of trading hours, also across midnight and at the change to summer time.
+func TestTradingHours(t *testing.T) {
+	for _, c := range []struct {
+		hours, at string
+		ok        bool
+	}{
+		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T08:00:00Z", true}, // 09:00 in winter
+		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T07:59:59Z", false},
+		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-30T07:00:00Z", true}, // 09:00 in summer
+		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T16:29:59Z", true},
+		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-02T16:30:00Z", false},
+		{"mon-fri 09:00-17:30 Europe/Berlin", "2026-03-01T12:00:00Z", false}, // Sunday
+		{"sun-thu 22:00-04:00 UTC", "2026-03-01T23:00:00Z", true},
+		{"sun-thu 22:00-04:00 UTC", "2026-03-02T03:59:00Z", true},
+		{"sun-thu 22:00-04:00 UTC", "2026-03-02T04:00:00Z", false},
+		{"sun-thu 22:00-04:00 UTC", "2026-03-01T03:00:00Z", false}, // the night that began on Saturday
+		{"sat-mon 00:00-24:00 UTC", "2026-03-02T23:59:00Z", true},
+		{"sat-mon 00:00-24:00 UTC", "2026-03-03T00:00:00Z", false},
+	} {
+		n := openNode(t)
+		hours, err := risk.ParseHours(c.hours)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Hours: hours}, nil); err != nil {
+			t.Fatal(err)
+		}
+		if n.now, err = time.Parse(time.RFC3339, c.at); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.Reserve(t.Context(), request(order(1e8))); (err == nil) != c.ok {
+			t.Errorf("%s at %s: %v", c.hours, c.at, err)
+		}
+	}
+	for _, bad := range []string{"always", "mon 09:00 UTC", "mon 09:00-25:00 UTC", "mon 24:00-09:00 UTC", "mon 9:0-10:00 UTC", "mon-xyz 09:00-10:00 UTC", "mon 09:00-10:00 Local", "mon 09:00-10:00 ../etc"} {
+		if _, err := risk.ParseHours(bad); !errors.Is(err, risk.ErrInvalid) {
+			t.Errorf("%q: %v", bad, err)
+		}
+	}
+}
+
+func TestInvalidLimits(t *testing.T) {
+	n := openNode(t)
+	for name, l := range map[string]risk.Limit{
+		"nothing":                            {},
+		"money without symbols":              {MaxValue: 1},
+		"money per day without symbols":      {Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 1}},
+		"a quantity for another symbol":      {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"B": {MaxQuantity: 1}}},
+		"a quantity of 0":                    {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MaxQuantity: 0}}},
+		"a lowest price above the highest":   {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MinPrice: 2, MaxPrice: 1}}},
+		"an unknown rate":                    {Rates: map[risk.Rate]risk.Amount{"orders-per-year": 1}},
+		"no orders":                          {Rates: map[risk.Rate]risk.Amount{risk.OrdersPerSecond: 0}},
+		"a symbol with white space":          {Symbols: []string{"A B"}},
+		"more symbols than a limit can have": {Symbols: make([]string, risk.MaxSymbols+1)},
+	} {
+		l.Credential = handle("trading", "binance")
+		if _, err := n.SetLimit(t.Context(), l, nil); !errors.Is(err, risk.ErrInvalid) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestChangesOfLimits checks that a limit can be replaced, listed and deleted, and that a change can depend on the limit's revision.
+func TestChangesOfLimits(t *testing.T) {
+	n := openNode(t)
+	l := risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: 1e8}
+	none := uint64(0)
+	stored, err := n.SetLimit(t.Context(), l, &none)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.SetLimit(t.Context(), l, &none); !errors.Is(err, kv.ErrConflict) {
+		t.Errorf("create a limit that exists: %v", err)
+	}
+	l.MaxValue = 2e8
+	if _, err := n.SetLimit(t.Context(), l, &stored.Revision); err != nil {
+		t.Error(err)
+	}
+	if all, err := n.Limits(t.Context(), identity.MustName("trading")); err != nil || len(all) != 1 || all[0].MaxValue != 2e8 {
+		t.Errorf("got %+v, %v", all, err)
+	}
+	if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); err != nil {
+		t.Error(err)
+	}
+	if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); !errors.Is(err, risk.ErrNotFound) {
+		t.Errorf("delete a limit twice: %v", err)
+	}
+	if _, err := n.Reserve(t.Context(), request(order(9e8))); err != nil {
+		t.Errorf("an order after the limit was deleted: %v", err)
+	}
+}
+
+// TestSigningWithALimit checks that a caller cannot get around a limit or a halt with a signed request.
+func TestSigningWithALimit(t *testing.T) {
+	n := openNode(t)
+	read := request()
+	read.Class = broker.ClassRead
+	check := func(r risk.Request, couldTrade bool, want error) {
+		t.Helper()
+		if err := n.CheckSigning(t.Context(), r, couldTrade); !errors.Is(err, want) {
+			t.Errorf("class %s, could trade %v: got %v, want %v", r.Class, couldTrade, err, want)
+		}
+	}
+	check(request(order(1)), false, nil)
+	check(read, true, nil)
+	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}}, nil); err != nil {
+		t.Fatal(err)
+	}
+	check(request(order(1)), false, risk.ErrLimit)
+	check(read, true, risk.ErrLimit)
+	check(read, false, nil)
+	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
+		t.Fatal(err)
+	}
+	check(request(order(1)), false, risk.ErrHalted)
+	check(read, true, risk.ErrHalted)
+	check(read, false, nil)
+}
+
+func TestAmounts(t *testing.T) {
+	for text, want := range map[string]risk.Amount{"": 0, "0": 0, "1": 1e8, "0.00000001": 1, "12.50": 125e7, "92233720368": 92233720368e8} {
+		if got := amount(t, text); got != want {
+			t.Errorf("%q: got %d, want %d", text, got, want)
+		}
+	}
+	for _, bad := range []string{"-1", "1e3", "1.", ".5", "1,000", "0.000000001", "92233720369", "0.0", "92233720368.54775807"} {
+		if got, err := risk.ParseAmount(bad); !errors.Is(err, risk.ErrInvalid) {
+			t.Errorf("%q: got %d, %v", bad, got, err)
+		}
+	}
+	for _, text := range []string{"1", "0.00000001", "12.5", "92233720368"} {
+		if got := amount(t, text).String(); got != text {
+			t.Errorf("got %s, want %s", got, text)
+		}
+	}
+}

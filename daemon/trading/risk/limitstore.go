@@ -1,0 +1,186 @@
+package risk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/credential"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// SetLimit stores a limit, and replaces an existing one with the same credential and identity. If expected is not nil, the stored limit must
+// have that revision, or must not exist if it is 0; otherwise the error is [kv.ErrConflict]. Call [Limit.FitTo] first.
+func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Limit, error) {
+	if err := l.validate(); err != nil {
+		return Limit{}, err
+	}
+	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		key := l.limitScope().key(limitPrefix)
+		isEnabled, err := upgrade.Enabled(tx, version.AccountLimits)
+		if err != nil || !isEnabled && l.needsFeature() {
+			return cmp.Or(err, ErrOldCluster)
+		}
+		if err := l.requireDeadManFeature(tx); err != nil {
+			return err
+		}
+		l.KnowsEffects = isEnabled
+		if expected != nil {
+			tx.ExpectRevision(key, *expected)
+		}
+		if _, _, err := tx.Get(key); errors.Is(err, kv.ErrNotFound) {
+			if err := checkLimitCount(tx, l.Credential.Namespace); err != nil {
+				return err
+			}
+		} else if err != nil {
+			return err
+		}
+		return putLimit(tx, l)
+	})
+	c.reloadAndLog(ctx)
+	if err != nil {
+		return Limit{}, fmt.Errorf("limit of %s: %w", l.limitScope(), err)
+	}
+	stored, err := c.Limit(ctx, l.Credential, l.Identity)
+	return stored, kv.WrapPostCommitReadError(err)
+}
+
+// checkLimitCount returns ErrTooMany if a namespace can have no more limits.
+func checkLimitCount(tx *kv.Tx, namespace identity.Name) error {
+	count := 0
+	for _, err := range tx.Scan(kv.K(limitPrefix, namespace.String())) {
+		if count++; err != nil {
+			return err
+		}
+	}
+	if count >= MaxLimits {
+		return fmt.Errorf("%w: the namespace %s has %d limits; delete some first", ErrTooMany, namespace, count)
+	}
+	return nil
+}
+
+// DeleteLimit deletes a limit, or returns [ErrNotFound].
+func (c *Controls) DeleteLimit(ctx context.Context, of credential.Handle, who identity.Principal) error {
+	o := limitScope{of, who}
+	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if _, _, err := tx.Get(o.key(limitPrefix)); err != nil {
+			return err
+		}
+		tx.Delete(o.key(limitPrefix))
+		tx.Delete(o.key(usagePrefix))
+		tx.Delete(o.key(cancelsPrefix))
+		return nil
+	})
+	c.reloadAndLog(ctx)
+	if errors.Is(err, kv.ErrNotFound) {
+		return fmt.Errorf("%w: %s has no limit", ErrNotFound, o)
+	}
+	return err
+}
+
+// Limits returns the limits of a namespace, sorted by credential and identity.
+func (c *Controls) Limits(ctx context.Context, namespace identity.Name) ([]Limit, error) {
+	var found []Limit
+	err := c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		for limit, err := range readLimits(tx, kv.K(limitPrefix, namespace.String())) {
+			if err != nil {
+				return err
+			}
+			found = append(found, limit)
+		}
+		return nil
+	})
+	for i := 0; i < len(found) && err == nil; i++ {
+		err = c.fillUsage(ctx, &found[i])
+	}
+	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
+	return found, err
+}
+
+// OldLimits returns the limits of all namespaces that were stored before the feature [version.AccountLimits] was on, without their usage.
+func (c *Controls) OldLimits(ctx context.Context) ([]Limit, error) {
+	all, err := c.AllLimits(ctx)
+	return slices.DeleteFunc(all, func(l Limit) bool { return l.KnowsEffects }), err
+}
+
+// AllLimits returns the limits of all namespaces without their usage. Those of one credential follow each other.
+func (c *Controls) AllLimits(ctx context.Context) (found []Limit, err error) {
+	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		found = nil
+		for limit, err := range readLimits(tx, kv.K(limitPrefix)) {
+			if err != nil {
+				return err
+			}
+			found = append(found, limit)
+		}
+		return nil
+	})
+	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
+	return found, err
+}
+
+// Limit returns one limit, or [ErrNotFound].
+func (c *Controls) Limit(ctx context.Context, of credential.Handle, who identity.Principal) (l Limit, err error) {
+	o := limitScope{of, who}
+	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		text, revision, err := tx.Get(o.key(limitPrefix))
+		if err != nil {
+			return err
+		}
+		l, err = decodeLimit(text, revision)
+		return err
+	})
+	if errors.Is(err, kv.ErrNotFound) {
+		return l, fmt.Errorf("%w: %s has no limit", ErrNotFound, o)
+	} else if err != nil {
+		return l, err
+	}
+	err = c.fillUsage(ctx, &l)
+	return l, err
+}
+
+// fillUsage sets Limit.Used and Limit.Sent. It waits for a reservation that is under way, which would otherwise look used.
+func (c *Controls) fillUsage(ctx context.Context, l *Limit) error {
+	shared := c.getOrAddAccount(accountKey{owner: l.limitScope()})
+	select {
+	case shared.turn <- struct{}{}:
+		defer func() { <-shared.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		u, err := readUsage(tx, l.limitScope().key(usagePrefix))
+		if err != nil {
+			return err
+		}
+		l.Used = map[Rate]Amount{}
+		for rate := range shared.rates(l) {
+			now := rate.windowAt(c.cfg.Clock())
+			l.Used[rate] = max(0, u.used(now)-shared.unspent(now))
+		}
+		l.Sent, err = c.cancels.total(tx, l.limitScope(), c.cfg.Clock())
+		return err
+	})
+}
+
+// readLimits yields the limits below a key prefix. The sequence ends after an error.
+func readLimits(tx *kv.Tx, prefix kv.Key) iter.Seq2[Limit, error] {
+	return func(yield func(Limit, error) bool) {
+		for item, err := range tx.Scan(prefix) {
+			var l Limit
+			if err == nil {
+				l, err = decodeLimit(item.Value, item.Rev)
+			}
+			if !yield(l, err) || err != nil {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,27 @@
+package risk
+
+import (
+	"context"
+	"errors"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/account"
+)
+
+// CheckLossCurrency refuses a new daily loss limit for an account that is not kept in dollars. If the broker does not answer, the limit is
+// accepted: each reading checks the currency too, and entries need a reading.
+func (c *Controls) CheckLossCurrency(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
+	if l.MaxDailyLoss == 0 || previous.MaxDailyLoss != 0 || !p.HasAccountCurrencies() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timerCheckTimeout)
+	defer cancel()
+	reader, _, err := c.cfg.OpenAccount(ctx, l.Credential)
+	if err == nil {
+		_, err = reader.Equity(ctx, account.Filter{})
+	}
+	if errors.Is(err, broker.ErrNotInDollars) {
+		return invalid("a daily loss limit counts dollars, and %s; leave out --max-daily-loss", err.Error())
+	}
+	return nil
+}

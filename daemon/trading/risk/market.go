@@ -1,0 +1,130 @@
+package risk
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// Market knows the prices at which orders can be filled. Package market implements it.
+type Market interface {
+	ledger.Prices
+	// Deviation returns by how many per cent the limit price of an order is worse than the last price.
+	Deviation(ctx context.Context, order broker.OrderFacts) (int64, error)
+	NewDirectory(fetchWithKey market.FetchFunc) *market.Directory
+}
+
+const (
+	defaultMargin   = 5 * one         // the MarketOrderMargin of a limit that has none
+	longestWeighing = 5 * time.Second // how long the orders of a request wait for prices together
+)
+
+// withKey returns a context in which the market can read prices with a credential's key.
+func (c *Controls) withKey(ctx context.Context, of credential.Handle) context.Context {
+	return market.WithSignedFetch(ctx, of, func(ctx context.Context, url string) ([]byte, time.Time, error) {
+		return c.cfg.FetchWithKey(ctx, of, url)
+	})
+}
+
+// NewDirectory returns a directory of the symbols at a credential's broker.
+func (c *Controls) NewDirectory(of credential.Handle) *market.Directory {
+	return c.cfg.Market.NewDirectory(func(ctx context.Context, url string) ([]byte, time.Time, error) {
+		return c.cfg.FetchWithKey(ctx, of, url)
+	})
+}
+
+// checkPricesAndValues checks everything about the orders that depends on the market's prices. It returns the entries, which are the orders
+// that can increase a position, and sets their Notional to the value that counts. If two limits have different margins for market orders, the larger
+// one counts for both.
+func (a *admission) checkPricesAndValues(ctx context.Context) (entries []broker.OrderFacts, err error) {
+	var margin Amount
+	for _, l := range a.limits {
+		if l.needsOrderValues() {
+			margin = max(margin, l.marketOrderMargin())
+		}
+	}
+	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), longestWeighing)
+	defer cancel()
+	for i := range a.orders {
+		o := &a.orders[i]
+		if o.Effect == broker.Setting {
+			continue
+		}
+		for _, l := range a.limits {
+			if err := l.checkCollar(ctx, a.cfg.Market, &o.OrderFacts); err != nil {
+				return nil, err
+			}
+		}
+		if o.Effect != broker.Increases {
+			continue
+		}
+		if margin != 0 {
+			if o.Notional, err = a.value(ctx, &o.OrderFacts, margin); err != nil {
+				return nil, err
+			}
+		}
+		if err := a.checkPriceFeed(o); err != nil {
+			return nil, err
+		}
+		entries = append(entries, o.OrderFacts)
+	}
+	return entries, nil
+}
+
+// value returns an entry's value, unless a limit refuses it.
+func (a *admission) value(ctx context.Context, o *broker.OrderFacts, margin Amount) (int64, error) {
+	value, err := a.cfg.Market.Value(ctx, *o, int64(margin))
+	if errors.Is(err, market.ErrNoMarketPrice) && o.Notional != 0 && len(o.Alternatives) == 0 && a.hasLowestPrice(o) {
+		value, err = o.Notional, nil
+	}
+	for _, l := range a.limits {
+		switch {
+		case !l.needsOrderValues():
+		case errors.Is(err, market.ErrNoMarketPrice):
+			return 0, l.exceededError("the value of orders is limited, and this order has no certain value: %w; an operator can allow sales with --price-range", err)
+		case err != nil:
+			return 0, l.exceededError("the value of orders is limited, and this order has no certain value: %w", err)
+		case l.MaxValue != 0 && Amount(value) > l.MaxValue:
+			return 0, l.exceededError("one order may have a value of at most %s, and this one has %s", l.MaxValue, Amount(value))
+		}
+	}
+	return value, nil
+}
+
+// hasLowestPrice reports whether each limit that needs the order's value says below which price the symbol may not be sold. The price of one
+// limit does not count for another, because adding a limit must never admit more orders.
+func (a *admission) hasLowestPrice(o *broker.OrderFacts) bool {
+	for _, l := range a.limits {
+		if entry, _ := l.find(o.Symbol, o.Kind); l.needsOrderValues() && l.BySymbol[entry].MinPrice == 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func (l *Limit) marketOrderMargin() Amount {
+	if l.MarketOrderMargin == 0 {
+		return defaultMargin
+	}
+	return l.MarketOrderMargin
+}
+
+// checkCollar refuses an order with a limit price that is too far from the market's price.
+func (l *Limit) checkCollar(ctx context.Context, prices Market, order *broker.OrderFacts) error {
+	if l.MaxPriceDeviation == 0 {
+		return nil
+	}
+	deviation, err := prices.Deviation(ctx, *order)
+	if err != nil {
+		return l.exceededError("the price of orders is limited, and the price of this order cannot be checked: %w", err)
+	}
+	if Amount(deviation) > l.MaxPriceDeviation {
+		return l.exceededError("a price may be at most %s%% worse than the market's price, and this one is %s%% worse", l.MaxPriceDeviation, Amount(deviation))
+	}
+	return nil
+}

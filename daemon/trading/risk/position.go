@@ -1,0 +1,214 @@
+package risk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/ledger"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+func (c *Controls) newLedger() *ledger.Ledger {
+	return ledger.New(ledger.Config{
+		DB: c.cfg.DB, Open: c.cfg.OpenAccount, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
+		Needs: func(of credential.Handle) *ledger.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
+		SawOpenOrders: c.sawOpenOrders,
+	})
+}
+
+// Ledger returns the records of positions, losses and the bots' own coins.
+func (c *Controls) Ledger() *ledger.Ledger { return c.ledger }
+
+// accountNeeds returns what the limits need to know about each credential's account.
+func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Needs {
+	all, needsAllKinds := map[credential.Handle]*ledger.Needs{}, map[credential.Handle]bool{}
+	for _, l := range limits {
+		if !l.needsReading() {
+			continue
+		}
+		needs := all[l.Credential]
+		if needs == nil {
+			needs = &ledger.Needs{}
+			all[l.Credential] = needs
+		}
+		needs.Filter.Symbols, needs.Filter.Kinds = sortedSet(needs.Filter.Symbols, l.Symbols), sortedSet(needs.Filter.Kinds, l.Markets)
+		needs.Positions, needs.Margin = needs.Positions || l.limitsPositions(), max(needs.Margin, int64(l.marketOrderMargin()))
+		needsAllKinds[l.Credential] = needsAllKinds[l.Credential] || len(l.Markets) == 0
+		if l.MaxDailyLoss != 0 {
+			needs.MaxLoss, needs.LossFilter = int64(l.MaxDailyLoss), account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
+		}
+	}
+	for of, needs := range all {
+		if needsAllKinds[of] {
+			needs.Filter.Kinds = nil
+		}
+		needs.SetScope()
+	}
+	return all
+}
+
+func sortedSet[T ~string](lists ...[]T) []T {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}
+
+// canFollow reports whether Warder can find out how much of a spot order is filled, and whether nothing else is bought or sold because of it.
+func (o *order) canFollow(p *broker.Profile) bool {
+	for i := range o.Alternatives { // an OCO sale needs its coins only once
+		if other := &o.Alternatives[i]; i > 0 || o.Side != "sell" || other.Side != o.Side || other.Qty != o.Qty || p.OCO(o.List) == nil {
+			return false
+		}
+	}
+	return o.Side != "" && !o.Amends && len(o.Attached) == 0 && p.FollowsOrders(o.List)
+}
+
+func (a *admission) ledgerOrder(o *order, side string) ledger.Order {
+	entry := ledger.Order{Credential: a.request.Credential, Owner: a.request.Principal, Facts: &o.OrderFacts, Side: side, IsLimited: slices.ContainsFunc(a.limits, (*Limit).needsReading)}
+	if len(o.Alternatives) > 0 && o.canFollow(a.request.Profile) {
+		entry.HasTwoIDs = a.request.Profile.OCO(o.List).SecondID != ""
+	}
+	return entry
+}
+
+// followSpotOrders makes the spot orders that no position limit has counted change the bot's own coins too. So the bot can sell what it has
+// bought also under a later limit or halt.
+func (a *admission) followSpotOrders() {
+	for i := range a.orders {
+		switch o := &a.orders[i]; {
+		case o.Kind != broker.Spot || o.Effect == broker.Setting || len(o.tickets) > 0 || o.Amends:
+		case o.canFollow(a.request.Profile) && o.Effect == broker.Increases:
+			o.tickets = append(o.tickets, a.ledger.Follow(a.ledgerOrder(o, o.Side)))
+		case (o.Side == "sell" || o.Effect == broker.Reduces) && o.Market != nil && a.request.Profile.FollowsMarket(o.Market.Name):
+			o.tickets = append(o.tickets, a.ledger.WriteOff(a.ledgerOrder(o, "sell")))
+		}
+	}
+}
+
+// enterPositions counts the entries against the position limits, if a fresh reading of the account allows entries.
+func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) error {
+	at := slices.IndexFunc(a.limits, (*Limit).needsReading)
+	if at < 0 {
+		return nil
+	}
+	if offset := a.cfg.ClockOffset().Abs(); offset > maxListingOffset {
+		return fmt.Errorf("%w: it differs by %s from the other nodes' clocks, which is too much for a limit on positions or losses", ErrClock, offset.Round(time.Millisecond))
+	}
+	if err := a.ledger.AdmitEntries(ctx, a.request.Credential, needs); err != nil {
+		return a.limits[at].explainReading(err)
+	}
+	if !slices.ContainsFunc(a.limits, (*Limit).limitsPositions) {
+		return nil
+	}
+	var revision uint64
+	for _, l := range a.limits {
+		revision = revision<<32 ^ l.Revision
+	}
+	for i := range a.orders {
+		o := &a.orders[i]
+		if o.Effect != broker.Increases {
+			continue
+		}
+		for _, side := range ledger.Sides(o.Side) {
+			bounds := func() []positionBound { return positionBounds(a.limits, o.Symbol, o.Kind, side) }
+			ticket, err := a.ledger.Enter(ctx, a.ledgerOrder(o, side), ledger.Terms{Needs: needs, Revision: revision, Bounds: func() (plain []ledger.Bound) {
+				for _, b := range bounds() {
+					plain = append(plain, b.Bound)
+				}
+				return plain
+			}})
+			if exceeded, ok := errors.AsType[*ledger.ExceededError](err); ok {
+				b := bounds()[exceeded.Index]
+				return b.limit.exceededError("%s: at most %s, of which %s is held, ordered or reserved, and the request needs %s",
+					b.name, Amount(b.Max), Amount(exceeded.Used), Amount(o.Notional))
+			} else if err != nil {
+				return a.limits[at].explainReading(err)
+			}
+			o.tickets = append(o.tickets, ticket)
+		}
+	}
+	return nil
+}
+
+// explainReading turns an error of the ledger into a refusal. It returns errors of the cluster unchanged.
+func (l *Limit) explainReading(err error) error {
+	if loss, ok := errors.AsType[*ledger.LossError](err); ok {
+		return l.exceededError("the daily loss may be at most %s, and is %s; only orders that reduce a position are allowed", l.MaxDailyLoss, Amount(loss.Loss))
+	}
+	if errors.Is(err, ledger.ErrUnread) || errors.Is(err, ledger.ErrTooManyOrders) {
+		return l.exceededError("only orders that reduce a position are allowed at present: %w", err)
+	}
+	return err
+}
+
+type positionBound struct {
+	ledger.Bound
+	limit *Limit
+	name  string // for messages
+}
+
+// positionBounds returns the position limits that count one side of a symbol.
+func positionBounds(limits []*Limit, name string, kind broker.MarketKind, side string) (bounds []positionBound) {
+	direction := map[string]string{"buy": "long", "sell": "short"}[side]
+	for _, l := range limits {
+		own, _ := l.find(name, kind)
+		for _, only := range []string{"", own} {
+			highest, title := l.MaxPosition, "all "+direction+" positions"
+			if only != "" {
+				highest, title = l.BySymbol[only].MaxPosition, "the "+direction+" position in "+only
+			}
+			covers := func(slot ledger.Slot) bool {
+				entry, isListed := l.find(slot.Symbol, slot.Kind)
+				// A broker does not say which bot holds a position in futures, so it counts for each of them.
+				isOwn := l.Identity == (identity.Principal{}) || slot.Kind != broker.Spot || slot.Owner == l.Identity
+				return slot.Side == side && isListed && isOwn && l.allowsMarket(slot.Kind) && (only == "" || entry == only)
+			}
+			if highest != 0 {
+				bounds = append(bounds, positionBound{ledger.Bound{Max: int64(highest), Covers: covers}, l, title})
+			}
+		}
+	}
+	return bounds
+}
+
+func credentialHalt(tx *kv.Tx, of credential.Handle) (h Halt, exists bool, err error) {
+	scope := Scope{Namespace: of.Namespace, Credential: of.Name}
+	key, err := scope.key()
+	if err != nil {
+		return h, false, err
+	}
+	if h, err = kvjson.Get[Halt](tx, key); errors.Is(err, kv.ErrNotFound) {
+		return Halt{Scope: scope}, false, nil
+	}
+	return h, err == nil, err
+}
+
+// haltForLoss halts a credential as reduce-only. If an operator has halted it already, that halt stays as strict as it is, and names the loss too.
+func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, loss int64, needs *ledger.Needs) error {
+	h, exists, err := credentialHalt(tx, of)
+	if err != nil {
+		return err
+	}
+	reason := fmt.Sprintf("the day's loss of %s has reached the limit of %s", Amount(loss), Amount(needs.MaxLoss))
+	if exists {
+		reason = h.Reason + "; " + reason
+	} else {
+		h.ReduceOnly, h.At = true, c.cfg.Clock().UTC().Truncate(time.Second)
+	}
+	h.Reason, h.ByLossLimit = reason, true
+	tx.OnCommit(func(uint64) {
+		c.cfg.Logger.Warn("a credential is halted by its daily loss limit", "credential", of, "reason", reason)
+	})
+	return putHalt(tx, h)
+}
+
+func isHaltedForLoss(tx *kv.Tx, of credential.Handle) (bool, error) {
+	_, exists, err := credentialHalt(tx, of)
+	return exists, err
+}

@@ -1,0 +1,120 @@
+package risk
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/broker"
+)
+
+// Rate names a limit on the total of all orders in a time window.
+type Rate string
+
+// The kinds of rates. Numbers of orders are Amounts too: one order is 1.
+const (
+	OrdersPerSecond Rate = "orders-per-second"
+	OrdersPerMinute Rate = "orders-per-minute"
+	ValuePerMinute  Rate = "value-per-minute"
+	ValuePerHour    Rate = "value-per-hour"
+	ValuePerDay     Rate = "value-per-day"
+	// SameOrderPerMinute counts identical orders: same symbol, side, quantity and price. It stops duplicates and looping bots. Each distinct order waits for
+	// a cluster transaction once a minute.
+	SameOrderPerMinute Rate = "same-order-per-minute"
+	// OpenExposure counts the value of the orders that are open at the broker. An order counts until the broker no longer lists it, also after
+	// its window has ended.
+	OpenExposure Rate = "open-exposure"
+)
+
+// Rates returns all kinds of rates.
+func Rates() []Rate {
+	return []Rate{OrdersPerSecond, OrdersPerMinute, ValuePerMinute, ValuePerHour, ValuePerDay, SameOrderPerMinute, OpenExposure}
+}
+
+// windowSpec says how long a rate's time windows are and what they count.
+type windowSpec struct {
+	length      time.Duration
+	countsValue bool // the rate counts the value of orders instead of their number
+}
+
+func (r Rate) window() windowSpec {
+	switch r {
+	case OrdersPerSecond:
+		return windowSpec{time.Second, false}
+	case OrdersPerMinute, SameOrderPerMinute:
+		return windowSpec{time.Minute, false}
+	case ValuePerMinute, OpenExposure:
+		return windowSpec{time.Minute, true}
+	case ValuePerHour:
+		return windowSpec{time.Hour, true}
+	default: // ValuePerDay; Limit.validate and UnmarshalText refuse unknown rates
+		return windowSpec{24 * time.Hour, true}
+	}
+}
+
+// maxClockOffset returns the largest clock skew between nodes that the rate tolerates.
+func (r Rate) maxClockOffset() time.Duration {
+	if r == OpenExposure {
+		return maxListingOffset
+	}
+	return r.window().length / 4
+}
+
+// UnmarshalText refuses unknown rates, which a newer version of Warder may have stored.
+func (r *Rate) UnmarshalText(text []byte) error {
+	if *r = Rate(text); !slices.Contains(Rates(), *r) {
+		return fmt.Errorf("%w: unknown rate %.64q", ErrInvalid, text)
+	}
+	return nil
+}
+
+// rateWindow is one window of a rate. Number counts the windows since 1970.
+type rateWindow struct {
+	rate   Rate
+	number int64
+}
+
+func (r Rate) windowAt(t time.Time) rateWindow {
+	return rateWindow{r, t.UnixNano() / int64(r.window().length)}
+}
+
+func (s rateWindow) next() rateWindow { return rateWindow{s.rate, s.number + 1} }
+
+func (s rateWindow) end() time.Time { return time.Unix(0, (s.number+1)*int64(s.rate.window().length)) }
+
+// endsSoon reports whether the time window ends so soon that a node should reserve quota for the next window.
+func (s rateWindow) endsSoon(now time.Time) bool {
+	return s.rate != OpenExposure && s.end().Sub(now) < min(lookAhead, s.rate.window().length/2)
+}
+
+// reservationSize returns how much of the free quota a node reserves in one transaction. It is at least 1 if any quota is free.
+func (r Rate) reservationSize(free Amount) Amount {
+	unit := Amount(one)
+	if r.window().countsValue {
+		unit = 1
+	}
+	return (free/unit + share - 1) / share * unit
+}
+
+// orderTotals sums a request's entries for trading limits.
+type orderTotals struct{ orders, value Amount }
+
+func (t *orderTotals) add(order broker.OrderFacts) {
+	t.orders = t.orders.add(one)
+	t.value = t.value.add(Amount(order.Notional))
+}
+
+func (t orderTotals) amountFor(r Rate) Amount {
+	if r.window().countsValue {
+		return t.value
+	}
+	return t.orders
+}
+
+// orderFingerprint returns a hash of the order's symbol, side, quantities and price, to detect repeated orders.
+func orderFingerprint(o broker.OrderFacts) string {
+	digest := sha256.Sum256(fmt.Appendf(nil, "%q %s %d %d %d", o.Symbol, o.Side, o.Qty, o.Price, o.QuoteQty))
+	return hex.EncodeToString(digest[:16])
+}

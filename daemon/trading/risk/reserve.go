@@ -1,0 +1,273 @@
+package risk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// Request describes a request to a broker. The caller must have checked the policies.
+type Request struct {
+	Principal  identity.Principal // who sent it
+	Credential credential.Handle
+	Profile    *broker.Profile // of the credential
+	Class      broker.Class
+	Effect     broker.Effect       // from [broker.Call.Effect]
+	Orders     []broker.OrderFacts // from [broker.Call.Orders]
+	SetsTimer  bool                // from [broker.Call.SetsTimer]
+}
+
+// order is one order of a request. Its Effect is what Warder has proved, with the account's mode and the bot's own coins.
+type order struct {
+	broker.OrderFacts
+	tickets []*ledger.Ticket
+	notOwn  *ledger.NotOwnError // why a spot sale does not reduce, or nil
+}
+
+// orders returns a copy of the request's orders. If the broker's profile extracted none, it returns one order of which only the effect is known.
+func (r *Request) orders() []order {
+	orders := make([]order, max(1, len(r.Orders)))
+	for i := range orders {
+		if i < len(r.Orders) {
+			orders[i].OrderFacts = r.Orders[i]
+		}
+		orders[i].Effect = cmp.Or(orders[i].Effect, r.Effect, broker.Increases)
+	}
+	return orders
+}
+
+// admission is the state of one request, from its checks until it is settled.
+type admission struct {
+	*Controls
+	request Request
+	orders  []order
+	limits  []*Limit // that apply to the request
+	spent   []*spentQuota
+	counts  Counts
+}
+
+// Reservation is what a request has used of the limits. The zero value has used nothing.
+type Reservation struct{ *admission }
+
+// Reserve decides whether a request may be sent now, and counts it. Requests that only read or stop something are always allowed, unless they
+// set the timer of a dead-man switch. A halt stops all others, and limits apply to those that trade. One refused order refuses the whole
+// request. The error wraps [ErrHalted] or [ErrLimit].
+// Any other error means that the node cannot decide, and the request must not be sent either. Without an error, the caller must call [Reservation.Settle].
+//
+// Reserve can wait for the cluster, for a price, and for a reading of the account. Most orders wait for none of them.
+func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) {
+	if err := c.checkTimerRequest(ctx, &r); err != nil {
+		return Reservation{}, err
+	}
+	switch {
+	case r.Class == broker.ClassRead:
+		return Reservation{}, nil
+	case r.Class == broker.ClassCancel || r.Effect == broker.Stops:
+		return Reservation{&admission{Controls: c, request: r, limits: c.rules.Load().limitsFor(&r), counts: Counts{Cancels: int64(max(1, len(r.Orders)))}}}, nil
+	}
+	for {
+		a := &admission{Controls: c, request: r, orders: r.orders()}
+		err := a.admit(ctx)
+		if err == nil {
+			return Reservation{a}, nil
+		}
+		if a.settle(time.Time{}, Settlement{}); !errors.Is(err, errLimitChanged) {
+			return Reservation{}, err
+		}
+	}
+}
+
+func (a *admission) admit(ctx context.Context) error {
+	current, err := a.currentRules(ctx)
+	if err != nil {
+		return err
+	}
+	if a.request.Class != broker.ClassTrade {
+		return cmp.Or(current.checkHalts(&a.request, a.orders), current.checkLoan(&a.request))
+	}
+	a.limits, a.counts.Orders = current.limitsFor(&a.request), int64(len(a.orders))
+	if len(a.limits) > 0 || a.isThrottled() || slices.ContainsFunc(current.halts, func(h Halt) bool { return h.concerns(&a.request) }) {
+		if err := a.proveEffects(ctx, current); err != nil {
+			return err
+		}
+		if err := current.checkHalts(&a.request, a.orders); err != nil {
+			return err
+		}
+		if err := a.checkThrottle(); err != nil {
+			return err
+		}
+		if err := a.applyLimits(ctx, current); err != nil {
+			return err
+		}
+		if err := a.checkHalts(ctx); err != nil { // trading may have been halted while the request waited
+			return err
+		}
+	}
+	a.followSpotOrders()
+	return nil
+}
+
+// checkLoan refuses a transfer that borrows, if a limit forbids borrowing. No other part of a limit applies to transfers.
+func (s *rules) checkLoan(r *Request) error {
+	for _, l := range s.limitsFor(r) {
+		if l.NoBorrowing && slices.ContainsFunc(r.Orders, func(o broker.OrderFacts) bool { return o.Borrows }) {
+			return l.exceededError("borrowing is not allowed")
+		}
+	}
+	return nil
+}
+
+// applyLimits checks the orders, and counts them. The checks that cost least come first.
+func (a *admission) applyLimits(ctx context.Context, current *rules) error {
+	if len(a.limits) == 0 {
+		return nil
+	}
+	now, exits := a.cfg.Clock(), 0
+	for i := range a.orders {
+		o := &a.orders[i]
+		for _, l := range a.limits {
+			if err := l.checkOrder(o, a.request.Profile, now); err != nil {
+				return err
+			}
+		}
+		if o.Effect != broker.Increases {
+			exits++
+		}
+	}
+	entries, err := a.checkPricesAndValues(ctx)
+	if err != nil {
+		return err
+	}
+	for _, l := range a.limits {
+		if err := a.exits.count(l, exits, a.request.Principal, now); err != nil {
+			return err
+		}
+	}
+	if len(entries) == 0 {
+		return nil
+	}
+	for _, l := range a.limits {
+		if err := cmp.Or(a.checkClock(l), a.cancels.check(ctx, l, now), a.checkExitsExist(ctx, l)); err != nil {
+			return err
+		}
+	}
+	if err := a.enterPositions(ctx, current.needs[a.request.Credential]); err != nil {
+		return err
+	}
+	a.spent, err = a.spendQuota(ctx, a.limits, entries)
+	return err
+}
+
+func (a *admission) checkHalts(ctx context.Context) error {
+	current, err := a.currentRules(ctx)
+	if err != nil {
+		return err
+	}
+	return current.checkHalts(&a.request, a.orders)
+}
+
+func (s *rules) checkHalts(r *Request, orders []order) error {
+	for i := range s.halts {
+		if err := s.halts[i].check(r, orders); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Recheck returns an error if trading was halted after the reservation. Call it after the request has waited.
+func (r Reservation) Recheck(ctx context.Context) error {
+	if r.admission == nil {
+		return nil
+	}
+	if len(r.orders) == 0 {
+		return r.checkTimerRequest(ctx, &r.request)
+	}
+	return r.checkHalts(ctx)
+}
+
+// Settlement says what became of a request.
+type Settlement = ledger.Settlement
+
+// Settle ends the reservation. Call it exactly once. A request that was certainly not sent gives back what it has used.
+func (r Reservation) Settle(now time.Time, s Settlement) {
+	if r.admission != nil {
+		r.settle(now, s)
+	}
+}
+
+func (a *admission) settle(now time.Time, s Settlement) {
+	each := s
+	if len(a.orders) > 1 { // the answer describes only the first order for certain
+		each.Placement = broker.Placement{}
+	}
+	for i := range a.orders {
+		if i < len(s.BatchIDs) {
+			each.BatchIDs = s.BatchIDs[i : i+1]
+		}
+		for _, t := range a.orders[i].tickets {
+			t.Settle(each)
+		}
+		if s.IsSent && a.orders[i].ChangesAccountMode {
+			a.ledger.ForgetModes(a.request.Credential)
+		}
+	}
+	if !s.IsSent {
+		release(a.spent)
+		return
+	}
+	for _, l := range a.limits {
+		if l.MaxCancelRatio != 0 {
+			a.cancels.add(l.limitScope(), a.counts, now)
+		}
+	}
+	if len(a.limits) > 0 && len(a.spent) == 0 {
+		a.ledger.NoteChange(a.request.Credential)
+	}
+	if s.OrderID != "" {
+		for _, spent := range a.spent {
+			spent.confirm(now)
+		}
+	}
+}
+
+// CheckSigning decides whether the node may return a signed request to the caller. The caller could send a signed order any number of times, uncounted, so
+// orders are not signed while a limit applies. couldTrade means that the signature could be reused for an order.
+func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool) error {
+	const useGateway = "send the request through the gateway instead"
+	if r.SetsTimer || r.Class == broker.ClassToken { // a login for a WebSocket can set the timer too
+		if err := c.protectTimers(ctx, r.Credential, "it signs no request with which the caller could set it"); err != nil {
+			return err
+		}
+	}
+	if couldTrade && (r.Class != broker.ClassTrade || r.Effect == broker.Setting || r.Effect == broker.Stops) {
+		r.Class, r.Effect, r.Orders = broker.ClassTrade, broker.Increases, nil
+	}
+	if r.Class == broker.ClassRead || r.Class == broker.ClassCancel || r.Effect == broker.Stops {
+		return nil
+	}
+	current, err := c.currentRules(ctx)
+	if err == nil {
+		err = current.checkHalts(&r, r.orders())
+	}
+	switch {
+	case err != nil && couldTrade:
+		return fmt.Errorf("%w (the signature could be used for an order; %s)", err, useGateway)
+	case err != nil:
+		return err
+	case r.Class != broker.ClassTrade:
+		return current.checkLoan(&r)
+	}
+	if limits := current.limitsFor(&r); len(limits) > 0 {
+		return limits[0].exceededError("a signed request could be sent several times as an order; %s", useGateway)
+	}
+	return nil
+}

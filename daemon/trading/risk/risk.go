@@ -1,0 +1,216 @@
+package risk
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/ledger"
+	"warder/keystore/keyring"
+	"warder/keystore/kv"
+)
+
+// Errors of this package. Errors of the replicated store are returned too.
+var (
+	ErrHalted   = problem.Public(problem.TradingHalted, "trading is halted")
+	ErrLimit    = problem.Public(problem.LimitExceeded, "the order exceeds a trading limit", problem.Fallback)
+	ErrInvalid  = problem.Public(problem.InvalidArgument, "invalid halt or limit")
+	ErrNotFound = problem.Public(problem.NotFound, "no such halt or limit")
+	ErrExists   = problem.Public(problem.AlreadyExists, "the halt exists already")
+	ErrTooMany  = problem.Public(problem.LimitReached, "too many halts or limits")
+	ErrBusy     = ledger.ErrBusy
+	// ErrOldCluster means that some node runs a release that would ignore the new limit.
+	ErrOldCluster = ledger.ErrOldCluster
+	ErrClock      = problem.Public(problem.Stale, "this node's clock is not exact enough for a trading limit")
+)
+
+const (
+	haltPrefix  = "trading-halt"
+	limitPrefix = "trading-limit"
+)
+
+// Config configures Controls.
+type Config struct {
+	DB *kv.DB
+	// Current returns an error if this node may have missed a change, or if its clock is wrong. Every order is then refused.
+	Current func() error
+	// ClockOffset returns how far this node's clock is ahead of the other nodes' clocks.
+	ClockOffset func() time.Duration
+	Market      Market
+	// FetchWithKey reads prices that a broker shows only to callers with a key. made is when the broker made the answer.
+	FetchWithKey func(ctx context.Context, of credential.Handle, url string) (body []byte, made time.Time, err error)
+	// OpenAccount returns a reader of a credential's account, and the profile of its broker.
+	OpenAccount func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error)
+	// CheckTimers returns an error if a credential's account cannot have the cancel-all timers.
+	CheckTimers func(context.Context, credential.Handle, []broker.Timer) error
+	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
+	IsLeader func() bool
+	Watcher  Watcher // may be nil
+	Node     string  // this node's name
+	Clock    func() time.Time
+	Logger   *slog.Logger
+}
+
+// Controls enforces the cluster's trading halts and limits on one node. It is safe for concurrent use.
+type Controls struct {
+	cfg     Config
+	watcher *kv.Watcher
+	cancels *cancelCounter
+	exits   exitCounter
+	ledger  *ledger.Ledger
+	rules   atomic.Pointer[rules]
+	refills chan *quotaAccount // accounts that will soon need more quota
+	reload  sync.Mutex         // held by Reload, so that older rules never replace newer ones
+
+	mu       sync.Mutex
+	accounts map[accountKey]*quotaAccount // guarded by mu
+}
+
+// rules are the halts and limits that are in force. They are immutable.
+type rules struct {
+	halts  []Halt
+	limits map[limitScope]*Limit
+	needs  map[credential.Handle]*ledger.Needs // of the credentials with a limit on positions or losses
+	err    error                               // why the rules could not be read; every order is then refused
+}
+
+// New returns the controls that are stored in the database. Call [Controls.Run]; until it has loaded them, every order is refused.
+func New(cfg Config) *Controls {
+	c := &Controls{cfg: cfg, watcher: cfg.DB.Watch(kv.K(haltPrefix), kv.K(limitPrefix)), refills: make(chan *quotaAccount, 64), accounts: map[accountKey]*quotaAccount{}}
+	c.cancels = &cancelCounter{db: cfg.DB, id: rand.Text(), byOwner: map[limitScope]localCounts{}}
+	c.ledger = c.newLedger()
+	c.rules.Store(&rules{err: errors.New("the halts and limits are not loaded yet")})
+	return c
+}
+
+const (
+	// idleTime is how long a node keeps unused quota before giving it back to the cluster.
+	idleTime = 5 * time.Second
+	// refillTimeout is the timeout of background quota transactions.
+	refillTimeout = 2 * time.Second
+)
+
+// Run loads the halts and limits again after every change, and reserves parts of limits before orders need them. When ctx ends, it gives back
+// this node's reserved quota and returns ctx's error.
+func (c *Controls) Run(ctx context.Context) error {
+	defer c.watcher.Close()
+	var refills, publishing sync.WaitGroup
+	publishing.Go(func() { c.cancels.run(ctx, c.cfg.Clock) })
+	publishing.Go(func() { _ = c.ledger.Run(ctx) }) // it returns only ctx's error
+	defer publishing.Wait()
+	refill := func(ctx context.Context, a *quotaAccount) {
+		refills.Go(func() {
+			defer a.isRefilling.Store(false)
+			ctx, cancel := context.WithTimeout(ctx, refillTimeout)
+			defer cancel()
+			_ = a.reserve(ctx, orderTotals{}, c.cfg.Clock()) // the next order that needs more tries again, and gets the error
+		})
+	}
+	idle := time.NewTicker(idleTime)
+	defer idle.Stop()
+	c.reloadAndLog(ctx)
+	for {
+		select {
+		case <-ctx.Done():
+			refills.Wait()
+			for _, a := range c.sharedAccounts() {
+				if a.markUnusedAsSurplus(true) {
+					refill(context.WithoutCancel(ctx), a)
+				}
+			}
+			refills.Wait()
+			return ctx.Err()
+		case <-c.watcher.C():
+			c.reloadAndLog(ctx)
+		case a := <-c.refills:
+			refill(ctx, a)
+		case <-idle.C:
+			for _, a := range c.sharedAccounts() {
+				if a.markUnusedAsSurplus(false) {
+					refill(ctx, a)
+				}
+			}
+		}
+	}
+}
+
+// reloadAndLog calls Reload and logs its error. It does not log that the node is sealed, because that is a normal state.
+func (c *Controls) reloadAndLog(ctx context.Context) {
+	if err := c.Reload(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, keyring.ErrSealed) {
+		c.cfg.Logger.ErrorContext(ctx, "cannot read the trading halts and limits; every order is refused", "error", err)
+	}
+}
+
+// Reload reads the halts and limits. If they cannot be read, every order is refused until a later Reload succeeds. If ctx ends first, the
+// previous ones stay in force.
+func (c *Controls) Reload(ctx context.Context) error {
+	c.reload.Lock()
+	defer c.reload.Unlock()
+	changes := c.watcher.ChangeCount()
+	next := &rules{limits: map[limitScope]*Limit{}}
+	err := c.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
+		if next.halts, err = readHalts(tx); err != nil {
+			return err
+		}
+		for limit, err := range readLimits(tx, kv.K(limitPrefix)) {
+			if err != nil {
+				return err
+			}
+			next.limits[limit.limitScope()] = &limit
+		}
+		return nil
+	})
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		c.rules.Store(&rules{err: err})
+		return err
+	}
+	next.needs = accountNeeds(next.limits)
+	c.rules.Store(next)
+	for of := range next.needs {
+		c.ledger.Watch(of)
+	}
+	c.watcher.SetSeen(changes)
+	c.cancels.forgetExcept(next.limits)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.accounts, func(key accountKey, _ *quotaAccount) bool { return next.limits[key.owner] == nil })
+	return nil
+}
+
+// currentRules returns the rules with every change that this node has applied.
+func (c *Controls) currentRules(ctx context.Context) (*rules, error) {
+	if err := c.cfg.Current(); err != nil {
+		return nil, err
+	}
+	if c.watcher.HasUnseen() {
+		if err := c.Reload(ctx); err != nil {
+			return nil, fmt.Errorf("read the trading halts and limits: %w", err)
+		}
+	}
+	current := c.rules.Load()
+	return current, current.err
+}
+
+// limitsFor returns the limits that apply to a request: the credential's, and the one for its sender.
+func (s *rules) limitsFor(r *Request) []*Limit {
+	var found []*Limit
+	for _, o := range []limitScope{{r.Credential, identity.Principal{}}, {r.Credential, r.Principal}} {
+		if limit := s.limits[o]; limit != nil {
+			found = append(found, limit)
+		}
+	}
+	return found
+}

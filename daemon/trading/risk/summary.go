@@ -1,0 +1,39 @@
+package risk
+
+import (
+	"errors"
+	"strings"
+
+	"warder/daemon/core/identity"
+)
+
+// refusalError is a refusal by a halt or a limit, with a short form for the audit log.
+type refusalError struct {
+	error
+	summary string
+}
+
+func (e refusalError) Unwrap() error { return e.error }
+
+// Summarize says in a few words which halt or limits led to a result of [Controls.Reserve]. It returns "" if none did.
+func Summarize(used Reservation, err error) string {
+	if refusal, ok := errors.AsType[refusalError](err); ok {
+		return refusal.summary
+	}
+	if used.admission == nil || len(used.limits) == 0 || used.counts.Orders == 0 {
+		return ""
+	}
+	var names []string
+	for _, l := range used.limits {
+		names = append(names, l.shortName())
+	}
+	return "within " + strings.Join(names, " and ")
+}
+
+// shortName says whether the limit is the credential's or the identity's, for the audit log.
+func (l *Limit) shortName() string {
+	if l.Identity == (identity.Principal{}) {
+		return "the credential's limit"
+	}
+	return "the identity's limit"
+}

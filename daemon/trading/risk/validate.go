@@ -1,0 +1,199 @@
+package risk
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+)
+
+func invalid(text string, args ...any) error {
+	return fmt.Errorf("%w: %w", ErrInvalid, fmt.Errorf(text, args...))
+}
+
+// validate returns an error if the limit is useless, too large, or could be evaded.
+func (l *Limit) validate() error {
+	for rate, limit := range l.Rates {
+		if !slices.Contains(Rates(), rate) || limit <= 0 {
+			return invalid("the limit %.64q is unknown or not greater than 0", rate)
+		}
+		if !rate.window().countsValue && limit%one != 0 {
+			return invalid("the limit %s must be a whole number", rate)
+		}
+	}
+	if len(l.Symbols) > MaxSymbols {
+		return invalid("%d symbols are too many; at most %d are allowed", len(l.Symbols), MaxSymbols)
+	}
+	for _, name := range l.Symbols {
+		if len(name) > maxSymbol || name == "" || strings.ContainsFunc(name, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) {
+			return invalid("a symbol must have 1 to %d characters without white space", maxSymbol)
+		}
+	}
+	if l.hasMoney() && len(l.Symbols) == 0 {
+		return invalid("a limit in money needs a list of symbols with the same quote currency, because 100 BTC and 100 USDT are different amounts")
+	}
+	for _, name := range l.Symbols {
+		if strings.ContainsAny(name, ",;*") {
+			return invalid("%q is not one symbol; list each symbol by itself", name)
+		}
+		for bounded := range l.BySymbol {
+			if bounded != name && symbol.Parse(bounded) == symbol.Parse(name) && l.BySymbol[bounded] != l.BySymbol[name] {
+				return invalid("%s and %s are the same symbol with different bounds; list it once", bounded, name)
+			}
+		}
+	}
+	for name, own := range l.BySymbol {
+		if !slices.Contains(l.Symbols, name) {
+			return invalid("the limit for %.64q needs the symbol in the list of allowed symbols", name)
+		}
+		if own == (SymbolLimit{}) || own.MaxPrice != 0 && own.MaxPrice < own.MinPrice {
+			return invalid("the limit for %s has no value greater than 0, or its lowest price is above the highest", name)
+		}
+	}
+	if l.MarketOrderMargin < 0 || l.MarketOrderMargin > 100*one || l.MaxPriceDeviation < 0 {
+		return invalid("the margin of market orders must be at most 100 per cent, and no percentage can be negative")
+	}
+	if l.MaxCancelRatio < 0 || l.MaxCancelRatio > 100*one {
+		return invalid("the cancel ratio must be at most 100 per cent")
+	}
+	if l.Rates[OpenExposure] != 0 && l.Identity != (identity.Principal{}) {
+		return invalid("the open exposure can be limited only for all identities together, because exchanges do not know which one has sent an order")
+	}
+	if l.MaxDailyLoss != 0 && l.Identity != (identity.Principal{}) {
+		return invalid("the daily loss can be limited only for all identities together, because they share the account's equity")
+	}
+	if l.MaxLeverage != 0 && l.MaxLeverage < one {
+		return invalid("the maximum leverage must be at least 1")
+	}
+	for _, kind := range l.Markets {
+		if !slices.Contains(broker.MarketKinds(), kind) {
+			return invalid("unknown market %.32q; use spot, margin, futures or options", kind)
+		}
+	}
+	for _, mode := range l.MarginModes {
+		if mode != "isolated" && mode != "cross" {
+			return invalid("unknown margin mode %.32q; use isolated or cross", mode)
+		}
+	}
+	if len(l.Symbols)+len(l.Rates) == 0 && !l.needsFeature() && l.DeadMan == 0 && l.MaxCancelRatio == 0 && !l.NoMarketOrders && l.MaxPriceDeviation == 0 && l.Hours.String() == "" {
+		return invalid("nothing is limited; to remove the limit, delete it")
+	}
+	return nil
+}
+
+// FitTo returns an error if a broker does not support a part of the limit, or if the limit's amounts have no single currency. It clears
+// Currency if the symbols show it.
+func (l *Limit) FitTo(p *broker.Profile) error {
+	if err := cmp.Or(l.validate(), l.checkCurrency(p), l.checkSupport(p), l.checkDeadMan(p)); err != nil {
+		return err
+	}
+	if !l.hasMoney() || !slices.ContainsFunc(l.Symbols, func(name string) bool { return p.QuoteCurrency(name) == "" }) {
+		l.Currency = ""
+	}
+	return nil
+}
+
+// CurrencyAt returns the currency of the limit's amounts, or "" if it has none or its symbols do not show it. Release 0.1.0 accepted symbols
+// with different quote currencies. Then the first one counts that is not a coin with a price of its own.
+func (l *Limit) CurrencyAt(p *broker.Profile) (currency string) {
+	if l.Currency != "" || !l.hasMoney() {
+		return l.Currency
+	}
+	for _, name := range l.Symbols {
+		quote := p.QuoteCurrency(name)
+		if symbol.IsMoney(quote) {
+			return quote
+		}
+		currency = cmp.Or(currency, quote)
+	}
+	return currency
+}
+
+func (l *Limit) checkCurrency(p *broker.Profile) error {
+	l.Currency = strings.ToUpper(l.Currency)
+	if !l.hasMoney() {
+		return nil
+	}
+	currency := l.CurrencyAt(p)
+	for _, name := range l.Symbols {
+		switch quote := p.QuoteCurrency(name); {
+		case quote != "" && quote != currency:
+			return invalid("the limit's amounts are in %s, but %s is priced in %s; a limit has one currency, so give that symbol a credential or an identity with a limit of its own",
+				currency, name, quote)
+		case quote == "" && l.Currency == "" && len(l.Symbols) > 1 && !p.TakesStakes(): // all stakes are in the account's currency
+			return invalid("Warder cannot tell in which currency %s is priced; check the symbol, or state the limit's currency with --currency", name)
+		}
+	}
+	return nil
+}
+
+func (l *Limit) checkSupport(p *broker.Profile) error {
+	for _, part := range []struct {
+		isSet, isSupported bool
+		what               string
+	}{
+		{l.Rates[OpenExposure] != 0, p.ListsOpenOrders(), "read the value of open orders"},
+		{l.MaxPriceDeviation != 0, len(p.Markets) > 0, "read the prices that a price collar needs"},
+		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},
+		{l.NoBorrowing, p.Supports(broker.ControlNoBorrowing), "see whether an order borrows"},
+		{l.MaxLeverage != 0 || len(l.MarginModes) > 0, p.Supports(broker.ControlMaxLeverage), "see which leverage and margin mode a request sets"},
+	} {
+		if part.isSet && !part.isSupported {
+			return invalid("Warder cannot %s at %s; docs/reference/exchanges.md says what works where", part.what, p.Title)
+		}
+	}
+	if l.limitsPositions() {
+		if err := l.checkMarkets(p, "positions", PositionMarkets(p)); err != nil {
+			return err
+		}
+	}
+	if l.MaxDailyLoss == 0 {
+		return nil
+	}
+	if err := l.checkMarkets(p, "gains and losses", LossMarkets(p)); err != nil {
+		return err
+	}
+	if currency := l.CurrencyAt(p); !symbol.IsDollar(currency) && !slices.Equal(l.Markets, []broker.MarketKind{broker.Spot}) {
+		return invalid("%s reports the equity in dollars, so a daily loss limit in another currency needs the market spot alone", p.Title)
+	}
+	return nil
+}
+
+func (l *Limit) checkMarkets(p *broker.Profile, what string, supported []broker.MarketKind) error {
+	if len(supported) == 0 {
+		return invalid("Warder cannot read %s at %s; docs/reference/exchanges.md says what works where", what, p.Title)
+	}
+	for _, kind := range l.Markets {
+		if !slices.Contains(supported, kind) {
+			return invalid("Warder cannot read %s in the market %s at %s, only in %s", what, kind, p.Title, joinKinds(supported))
+		}
+	}
+	return nil
+}
+
+// PositionMarkets returns the kinds of markets in which a position limit works at a broker.
+func PositionMarkets(p *broker.Profile) []broker.MarketKind { return kindsWith(p, p.HasPositions) }
+
+// LossMarkets returns the kinds of markets in which a daily loss limit works at a broker.
+func LossMarkets(p *broker.Profile) []broker.MarketKind { return kindsWith(p, p.HasEquity) }
+
+// kindsWith returns the kinds of the markets that Warder can read. It reads a spot market by following the bots' orders.
+func kindsWith(p *broker.Profile, isRead func(market string) bool) []broker.MarketKind {
+	return slices.DeleteFunc(broker.MarketKinds(), func(kind broker.MarketKind) bool {
+		for name, market := range p.Markets {
+			if market.Kind == kind && (kind == broker.Spot && p.FollowsMarket(name) || kind != broker.Spot && isRead(name)) {
+				return false
+			}
+		}
+		return true
+	})
+}
+
+func joinKinds(kinds []broker.MarketKind) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(kinds), "[]"), " ", ", ")
+}

@@ -1,0 +1,353 @@
+package bots_test
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli"
+	"warder/internal/e2e/testcluster"
+	"warder/internal/stubexchange"
+)
+
+// writeContext writes the context file of an operator, and returns its path.
+func writeContext(t *testing.T, endpoint, caPEM, certificatePEM string, certificate *tls.Certificate) string {
+	t.Helper()
+	key, err := x509.MarshalPKCS8PrivateKey(certificate.PrivateKey)
+	must(t, err)
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"ca.pem": caPEM, "certificate.pem": certificatePEM, "key.pem": string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
+		"context.yaml": fmt.Sprintf("{endpoints: [%q], trust_domain: %s, ca: ca.pem, certificate: certificate.pem, key: key.pem, namespace: %s}", endpoint, testcluster.TrustDomain, namespace),
+	} {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	return filepath.Join(dir, "context.yaml")
+}
+
+// user runs commands as the operator. It has a key for an exchange in its environment variables.
+type user struct {
+	*fixture
+	t   *testing.T
+	dir string
+	env map[string]string
+}
+
+func (f *fixture) newUser(t *testing.T, key stubexchange.Key) *user {
+	return &user{f, t, t.TempDir(), map[string]string{"WARDER_CONTEXT": f.contextFile, "api_key": key.ID, "secret": key.Secret, "passphrase": key.Passphrase}}
+}
+
+// newUserAt returns a user with a new key for an exchange.
+func (f *fixture) newUserAt(t *testing.T, exchange string) *user {
+	key, err := stubexchange.NewKey()
+	must(t, err)
+	f.stubs[exchange].ReplaceKey(key)
+	return f.newUser(t, key)
+}
+
+// try runs a command. DIR stands for the user's directory.
+func (u *user) try(command string) (stdout, stderr string, code int) {
+	var out, problems bytes.Buffer
+	code = cli.Run(u.t.Context(), cli.Env{
+		Args: append(strings.Fields(strings.ReplaceAll(command, "DIR", u.dir)), "--timeout=2m"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &problems,
+		Getenv: func(name string) string { return u.env[name] },
+	})
+	return out.String(), problems.String(), code
+}
+
+// expect checks that a command succeeds or fails, and prints all of the texts. A text that begins with ! must be absent.
+func (u *user) expect(succeeds bool, command string, texts ...string) (stdout string) {
+	u.t.Helper()
+	stdout, stderr, code := u.try(command)
+	if (code == 0) != succeeds {
+		u.t.Fatalf("%s: exit code %d\n%s%s", command, code, stdout, stderr)
+	}
+	for _, text := range append(texts, "!"+u.env["secret"]) {
+		if text, isUnwanted := strings.CutPrefix(text, "!"); strings.Contains(stdout+stderr, text) == isUnwanted {
+			u.t.Errorf("%s: contains %q is %v:\n%s%s", command, text, isUnwanted, stdout, stderr)
+		}
+	}
+	return stdout
+}
+
+func (u *user) run(command string, texts ...string) string {
+	u.t.Helper()
+	return u.expect(true, command, texts...)
+}
+
+func (u *user) refuse(command string, texts ...string) {
+	u.t.Helper()
+	u.expect(false, command, texts...)
+}
+
+func (u *user) write(name, text string) {
+	must(u.t, os.WriteFile(filepath.Join(u.dir, name), []byte(text), 0o600))
+}
+
+func (u *user) copyFiles(from, to string, names ...string) {
+	must(u.t, os.MkdirAll(filepath.Join(u.dir, to), 0o700))
+	for _, name := range names {
+		text, err := os.ReadFile(filepath.Join(u.dir, from, name))
+		must(u.t, err)
+		u.write(filepath.Join(to, name), string(text))
+	}
+}
+
+// addedBot is the output of "warder bot add".
+type addedBot struct {
+	Context   string
+	Lease     struct{ Fields map[string]string }
+	Libraries map[string]string
+}
+
+func (u *user) add(command string, texts ...string) (added addedBot) {
+	u.t.Helper()
+	must(u.t, json.Unmarshal([]byte(u.run(command+" --format json", texts...)), &added))
+	return added
+}
+
+// addBot runs "warder bot add" for the session's key, with all of the exchange's symbols and markets.
+func (s *session) addBot() addedBot {
+	// The command continues with the session's credential if that is what it would have stored itself.
+	_, err := s.operator.Credentials.SetCredentialEnvironment(s.t.Context(), &warderv1.SetCredentialEnvironmentRequest{
+		Namespace: namespace, Name: s.credential, Environment: s.profile.DefaultEnvironment().Name,
+	})
+	must(s.t, err)
+	command := fmt.Sprintf("bot add %s/%s --out DIR --exchange %s --symbols %s --markets %s --budget %d%s",
+		namespace, s.credential, s.name, strings.Join(s.Symbols, ","), strings.Join(s.defaultLimit().GetMarkets(), ","), budget, keyFlags)
+	if s.spec.SecretFields["passphrase"] != "" {
+		command += " --field passphrase=env:passphrase"
+	}
+	u := s.newUser(s.t, s.key)
+	if s.profile.UsesWallet() {
+		u.env["api_key"], u.env["secret"] = s.key.Wallet()
+		command = strings.Replace(command, "--field secret=", "--field private_key=", 1)
+	}
+	return u.add(command)
+}
+
+const (
+	keyFlags  = " --field api_key=env:api_key --field secret=env:secret"
+	atBinance = " --exchange binance --symbols BTC/USDT,ETH/USDT --budget 1000" + keyFlags
+)
+
+// hasLease reports whether the settings for freqtrade have the lease.
+func hasLease(settings map[string]any, lease map[string]string) bool {
+	if lease["private_key"] != "" {
+		return settings["privateKey"] == lease["private_key"] && settings["walletAddress"] == lease["wallet_address"] && lease["wallet_address"] != ""
+	}
+	return settings["key"] == lease["api_key"]
+}
+
+func TestBotAddWorksAtEachExchange(t *testing.T) {
+	f := newFixture(t)
+	f.startNode(t)
+	f.forEachExchange(t, func(t *testing.T, e *exchange) {
+		s := f.newSession(t, e, rand.New(rand.NewPCG(1, 1)), environment{})
+		added := s.addBot()
+		var freqtrade struct{ Exchange map[string]any }
+		must(t, json.Unmarshal([]byte("{"+added.Libraries["freqtrade"]+"}"), &freqtrade))
+		if got := freqtrade.Exchange; !hasLease(got, added.Lease.Fields) || (got["_ft_has_params"] != nil) != (e.name == "bitget") {
+			t.Errorf("the lines for freqtrade are %v", got)
+		}
+		atRisk := "the whole account"
+		if limit := s.defaultLimit(); limit.GetNoBorrowing() && len(limit.GetMarkets()) == 1 && limit.GetMarkets()[0] == "spot" {
+			atRisk = "the coins that it holds"
+		}
+		f.newUser(t, s.key).run("bot show "+s.credential, "at a position of 1000 ", "at a turnover of 20000 ", "at a loss of 200 ", atRisk, "!cannot be read")
+	})
+}
+
+func TestBotCommands(t *testing.T) {
+	f := newFixture(t)
+	f.startNode(t)
+	f.newUser(t, stubexchange.Key{Secret: "unused"}).run("policy delete bots --yes") // it permits every workload to use every credential
+
+	t.Run("mistakes store nothing", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		const add = "bot add wrong --out DIR/wrong"
+		u.refuse(add, "--exchange is missing")
+		u.refuse(add+" --exchange binance --symbols BTC/USDT --budget 1", "--field api_key=@FILE --field secret=@FILE")
+		u.refuse(add+atBinance+" --exchange binanse", "unknown exchange")
+		u.refuse(add+atBinance+" --exchange binanceusdm", "did you mean binance?")
+		u.refuse(add+atBinance+" --budget 0", "the budget must be")
+		u.refuse(add+atBinance+" --symbols ETH/BTC", "one currency")
+		u.refuse(add+atBinance+" --symbols BTX/USDT", "cannot find the symbol BTX/USDT")
+		u.refuse(add+atBinance+" --symbols BTC/USDT:USDT --markets spot", "futures are not among the markets")
+		u.refuse(add+atBinance+" --environment moon", "production")
+		u.env["secret"] = "not the secret"
+		u.refuse(add+atBinance, "has not accepted the key")
+		u.refuse("credential show wrong", "NOT_FOUND")
+		u.refuse("identity show workload:wrong", "NOT_FOUND")
+	})
+
+	t.Run("nothing is overwritten", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		u.run("identity create workload:taken")
+		u.refuse("bot add taken --out DIR/a"+atBinance, "the identity workload:trading/taken exists")
+		u.run("credential put other --profile binance --environment production --field api_key=env:api_key --field secret=env:passphrase")
+		u.refuse("bot add other --out DIR/a"+atBinance, "exists with another key")
+		u.run("bot add first --out DIR/a"+atBinance, "this key may withdraw", "trading/other has the same API key")
+		u.run("bot add first --out DIR/a" + atBinance)
+		u.refuse("bot add first --out DIR/a"+atBinance+" --budget 5000", "has another limit")
+		u.refuse("bot add first --out DIR/b"+atBinance, "exists already")
+		u.refuse("bot add third --out DIR/a"+atBinance, "has the files of another bot")
+		u.run("bot show first", "trading/other has the same API key")
+	})
+
+	t.Run("show follows limits, halts and policies", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		u.run("bot add shown --out DIR/a" + atBinance)
+		u.run("bot show shown", "about 2000 USDT a day", "pass at any price", "every 10 s", "!whole account", "!missing")
+		u.run("halt --identity workload:trading/shown --reduce-only --reason news")
+		u.run("bot list", "trading/shown", "reduce-only")
+		u.run("limit set shown --identity workload:trading/shown --orders-per-second 5")
+		u.run("bot list", "!all symbols", "!NONE")
+		u.run("limit delete shown --identity workload:trading/shown --yes")
+		u.run("limit set shown --max-position none")
+		u.run("bot show shown", "(news)", "can sell your own coins", "warder limit set trading/shown --max-position AMOUNT")
+		u.write("p.cedar", `permit (principal == Workload::"trading/shown", action == Action::"credential.use", resource == Credential::"trading/shown")
+			when { context.class == "withdraw" && context.method == "POST" };`)
+		u.run("policy put payouts DIR/p.cedar")
+		u.run("bot show shown", "let the bot withdraw", "!transfer")
+		u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)")
+		u.run("bot show trend", "the whole account", "subaccount")
+	})
+
+	t.Run("add says why a bot could not trade", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		u.run("bot add narrow --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000"+keyFlags, "!is halted")
+		const add = "bot add wide --out DIR/b --credential narrow --budget 100 --symbols "
+		u.refuse(add+"ETH/USDT", "warder limit set trading/narrow --symbols BTC/USDT,ETH/USDT")
+		u.refuse(add+"BTC/USDT:USDT", "the market futures", "warder limit set trading/narrow --markets spot,futures", "!--symbols")
+		u.refuse("identity show workload:wide", "NOT_FOUND")
+		u.run("limit set trading/narrow --symbols BTC/USDT,ETH/USDT")
+		u.run("halt --credential narrow --symbol BTCUSDT.P --reason rumours")
+		u.run(add+"ETHUSDT,BTC/USDT", "but is halted", "rumours")
+		u.run("bot show wide", "held, ordered or reserved")
+		u.run("limit show narrow", "rumours")
+		u.run("bot add apart --out DIR/c"+atBinance, "!rumours")
+		u.run("limit show apart", "!rumours")
+		u.run("resume --credential narrow --symbol BTC/USDT")
+	})
+
+	t.Run("a bot's own limit shows only its own coins", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		u.run("bot add large --out DIR/a" + atBinance)
+		u.run("bot add small --out DIR/b --credential large --symbols BTC/USDT --budget 100")
+		u.run("limit assign large --identity workload:large BTCUSDT=0.01")
+		u.run("limit show large", "BTCUSDT spot long")
+		u.run("limit show large --identity workload:small", "!BTCUSDT spot long")
+		u.run("bot show small", "at a position of 100 USDT, open orders included; 0 long")
+		u.run("limit assign large --identity workload:small BTCUSDT=0.001")
+		u.run("limit show large --identity workload:small", "BTCUSDT spot long")
+	})
+
+	t.Run("leases keep the chosen type of key", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		const add, pem = "bot add keyed --out DIR/a" + atBinance + " --key-type ", `"secret": "-----BEGIN PRIVATE KEY-----\n`
+		u.refuse(add+"rsa", "use hmac or ed25519")
+		u.refuse("credential show keyed", "NOT_FOUND")
+		u.run(add+"ed25519", pem)
+		u.run("bot connect DIR/a", pem)
+		u.run("bot connect DIR/a --key-type hmac", "!PRIVATE KEY")
+	})
+
+	t.Run("a removed bot stays out", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		old := u.add("bot add grid --out DIR/a" + atBinance)
+		u.copyFiles("a", "stolen", "key.pem", "certificate.pem", "ca.pem", "context.yaml", "bot.json")
+		u.run("bot add second --out DIR/b --credential grid --symbols ETH/USDT --budget 100", "no daily loss limit of its own")
+		u.run("bot show grid", "workload:trading/second may use the same credential")
+		u.refuse("bot remove * --yes", "not the name of one bot")
+		u.refuse("bot remove gri --yes", "there is no bot")
+		u.refuse("bot remove grid", "add --yes")
+		u.run("bot remove grid --yes", "is kept", "stay at the exchange")
+		u.run("bot list", "trading/second", "!\ntrading/grid ")
+		u.run("bot add grid --out DIR/a" + atBinance)
+		u.refuse("bot connect DIR/stolen")
+		u.checkLeaseIsRevoked("a", old.Lease.Fields["api_key"])
+		u.run("bot remove second --yes", "is kept")
+		u.run("bot remove grid --yes", "is deleted")
+		u.refuse("limit show grid", "NOT_FOUND")
+		u.run("bot add grid --out DIR/a" + atBinance + " --budget 50")
+	})
+
+	t.Run("a dead-man switch keeps its credential", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		u.add("bot add timed --out DIR/a" + atBinance)
+		u.run("limit set timed --dead-man 60s --markets futures")
+		u.refuse("bot remove timed --yes", "warder limit set trading/timed --dead-man none")
+		u.run("bot remove timed --yes --keep-credential", "the dead-man switch cancels all open orders")
+		u.refuse("credential delete timed", "warder limit set trading/timed --dead-man none", "add --yes")
+	})
+
+	t.Run("the key stays on the bot's machine", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		u.write("csr", u.run("bot key DIR/there"))
+		const add = "bot add remote --out DIR/here --csr DIR/csr" + atBinance
+		u.run(add, "warder bot connect", "!WARDERLEASE")
+		if _, err := os.Stat(filepath.Join(u.dir, "here", "key.pem")); err == nil {
+			t.Error("the operator's machine has a key")
+		}
+		u.copyFiles("here", "there", "certificate.pem", "ca.pem", "context.yaml", "bot.json")
+		u.run("bot connect DIR/there", "WARDERLEASE", "ccxt.binance(")
+		u.run("bot remove remote --yes")
+		u.refuse(add, "the key of the removed bot")
+		u.write("csr", u.run("bot key DIR/there --replace"))
+		u.run(add)
+	})
+
+	t.Run("the command continues after an approval", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		u.run("identity create operator:system/approver --group admins --out DIR/approver")
+		u.write("p.cedar", `@approvals("1") forbid (principal, action in [Action::"credential.write", Action::"limit.write"], resource);
+			permit (principal == Operator::"system/approver", action == Action::"approval.approve", resource);`)
+		u.run("policy put system/review DIR/p.cedar")
+		const add = "bot add slow --out DIR/a" + atBinance
+		for _, step := range []string{"store the key", "set the limit"} {
+			_, stderr, _ := u.try(add + " --format json")
+			var report struct {
+				Error struct{ Message, Approval string }
+			}
+			must(t, json.Unmarshal([]byte(stderr[strings.Index(stderr, "{"):]), &report))
+			if !strings.HasPrefix(report.Error.Message, step) {
+				t.Fatalf("the command has not stopped to %s: %s", step, stderr)
+			}
+			u.refuse("policy get bot-slow", "NOT_FOUND")
+			u.run("approval approve --yes --context DIR/approver/context.yaml " + report.Error.Approval)
+		}
+		u.run("bot list", "incomplete")
+		u.run(add, "WARDERLEASE")
+	})
+}
+
+// checkLeaseIsRevoked presents a lease with the certificate in a directory.
+func (u *user) checkLeaseIsRevoked(dir, lease string) {
+	file := func(name string) string { return filepath.Join(u.dir, dir, name) }
+	authority, err := os.ReadFile(file("ca.pem"))
+	must(u.t, err)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(authority)
+	c, err := client.Dial(client.Config{
+		Endpoints: []string{u.endpoint}, CA: roots, TrustDomain: testcluster.TrustDomain, Certificate: client.CertificateFiles(file("certificate.pem"), file("key.pem")), Timeout: patience,
+	})
+	must(u.t, err)
+	defer c.Close()
+	_, err = c.Leases.RenewLease(u.t.Context(), &warderv1.RenewLeaseRequest{Lease: lease, Ttl: durationpb.New(patience)})
+	if client.Reason(err) != warderv1.Reason_REASON_LEASE_REVOKED {
+		u.t.Errorf("the lease of the removed bot got %v", err)
+	}
+}

@@ -1,0 +1,429 @@
+// Plays an operator who uses "warder console" in headless Chromium, for internal/e2e/console.
+// Each line of stdin is a JSON list: the name of a step, and its arguments. Each line of stdout is a step's result.
+// The script fails if a page runs foreign markup, breaks its policy, calls another host, or receives a secret.
+/** @import { Locator } from "playwright-core" */
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { createInterface } from "node:readline";
+import { chromium } from "playwright-core";
+
+const [executablePath, canary] = process.argv.slice(2);
+const screenshots = process.env.WARDER_SCREENSHOTS;
+const wide = { width: 1280, height: 800 };
+
+const browser = await chromium.launch({ executablePath, args: ["--disable-gpu"] });
+const page = await browser.newPage({ viewport: wide });
+page.setDefaultTimeout(120_000);
+
+/** @type {string[]} */
+const faults = [];
+page.on("pageerror", (error) => faults.push(`${error.stack}`));
+page.on("dialog", (dialog) => faults.push(`a script has opened a dialog: ${dialog.message()}`));
+page.on("console", (message) => /Content Security Policy|Trusted/.test(message.text()) && faults.push(message.text()));
+page.on("request", (request) => /^(http:\/\/localhost:|file:|blob:)/.test(request.url()) || faults.push(`a request to ${request.url()}`));
+page.on("response", async (response) => {
+  const body = await response.text().catch(() => ""); // the page has been left
+  if ([canary, btoa(canary).slice(0, 20)].some((secret) => body.includes(secret))) faults.push(`${response.url()} has returned a secret`);
+});
+
+const devtools = await page.context().newCDPSession(page);
+await devtools.send("WebAuthn.enable");
+await devtools.send("WebAuthn.addVirtualAuthenticator", {
+  options: { protocol: "ctap2", transport: "usb", hasResidentKey: true, hasUserVerification: true, isUserVerified: true },
+});
+
+const main = page.locator("main");
+const dialog = page.locator("dialog").last();
+
+/** @param {string} name @param {Locator} within */
+const press = (name, within = dialog) => within.getByRole("button", { name, exact: true }).click();
+
+/** @param {string} text @param {Locator} within */
+const see = (text, within = main) => within.getByText(text).filter({ visible: true }).first().waitFor();
+
+/** @param {string} text */
+const seeDone = (text) => see(text, page.locator(".toasts"));
+
+const loaded = () => page.waitForFunction(() => !document.querySelector("[aria-busy=true]") && !document.body.innerText.includes("Loading"));
+
+/** Opens a page anew. @param {string} name */
+async function visit(name) {
+  await page.evaluate((hash) => new Promise((resolve) => {
+    addEventListener("hashchange", () => resolve(undefined), { once: true });
+    location.hash = hash;
+  }), `${name}?visit=${Date.now()}`);
+  await loaded();
+}
+
+const pageNames = () => page.locator("nav a").evaluateAll((links) => links.map((link) => link.getAttribute("href")?.slice(1) ?? ""));
+
+async function checkMarkup() {
+  assert.equal(await page.locator("b, img:not([src='icon.svg']), body script").count(), 0, "a text has become markup");
+  assert.doesNotMatch(await page.locator("body").innerText(), /\u202e|undefined|NaN|\[object/);
+}
+
+/** @param {string} name */
+async function picture(name, fullPage = false) {
+  await checkMarkup();
+  if (screenshots) await page.screenshot({ path: `${screenshots}/${name}.png`, fullPage });
+}
+
+/** @param {string} resource */
+async function review(resource) {
+  await visit("approvals");
+  await page.getByRole("row").filter({ hasText: resource }).getByRole("button").click();
+  await see("Exactly what is asked", dialog);
+}
+
+/** @type {Record<string, (...args: string[]) => Promise<string | void>>} */
+const steps = {
+  async open(address) {
+    await page.goto(address);
+    await page.getByRole("button", { name: "Halt trading", exact: true }).waitFor();
+    await page.reload();
+    await page.getByRole("link", { name: "Keys" }).click();
+    await see("Namespace");
+    assert.doesNotMatch(page.url(), /ticket/);
+    assert.deepEqual(await page.context().cookies(), []);
+  },
+
+  async openAsStranger(address, message) {
+    const stranger = await browser.newPage();
+    await stranger.goto(address);
+    await stranger.getByText(message).waitFor();
+    assert.equal(await stranger.getByRole("button").count(), 0);
+    await stranger.close();
+  },
+
+  async see(name, ...texts) {
+    await visit(name);
+    for (const text of texts) await see(text);
+  },
+
+  seeHere: (text) => see(text),
+
+  async seeRow(name, row, ...texts) {
+    await visit(name);
+    for (const text of texts) await see(text, main.getByRole("row").filter({ hasText: row }));
+  },
+
+  async seePanel(title, ...texts) {
+    await visit("overview");
+    for (const text of texts) await see(text, main.getByRole("region", { name: title }));
+  },
+
+  seeBackup: () => main.getByRole("region", { name: "Backups" }).locator("dd time").waitFor(),
+
+  async typeEverywhere(hostile) {
+    for (const name of await pageNames()) {
+      await visit(name);
+      for (const box of await main.locator("input:not([type=checkbox])").all()) {
+        const before = await box.inputValue();
+        for (const text of [hostile, before]) {
+          await box.fill(text);
+          await box.press("Enter");
+          await loaded();
+          await checkMarkup();
+        }
+      }
+    }
+  },
+
+  async visitAll(state) {
+    for (const name of await pageNames()) {
+      await visit(name);
+      assert.deepEqual(await main.getByRole("alert").allInnerTexts(), []);
+      if (state === "full") await see("Halted: ", page.locator(".top"));
+      await picture(`${name}-${state}-light`, true);
+      await page.emulateMedia({ colorScheme: "dark" });
+      await picture(`${name}-${state}-dark`, true);
+      await page.emulateMedia({ colorScheme: "light" });
+      await page.setViewportSize({ width: 380, height: 700 });
+      await visit(name);
+      await picture(`${name}-${state}-narrow`, true);
+      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 380, `${name} is wider than a narrow window`);
+      await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+      const halt = await page.getByRole("button", { name: "Halt trading", exact: true }).boundingBox();
+      assert(halt && halt.y >= 0 && halt.y < 100, `the button that halts is out of view on ${name}`);
+      await page.setViewportSize(wide);
+    }
+  },
+
+  async seeCharts() {
+    await page.getByRole("img", { name: "Orders in each minute" }).waitFor();
+    await page.getByRole("img", { name: "A loss of" }).waitFor();
+    await page.reload(); // the nodes have the earlier readings
+    await page.getByRole("img", { name: "A loss of" }).waitFor();
+    await picture("charts", true);
+  },
+
+  // The account holds more than the small bot may. That bot's gauge must count only its own coins.
+  async seePositions(small, large) {
+    await press(small, main);
+    await see("long", main.getByRole("region", { name: "Positions of the account" }));
+    await see("of 300 USDT");
+    const share = await main.getByRole("meter", { name: "Position" }).last().getAttribute("value");
+    assert(Number(share) > 0 && Number(share) < 1, `the bot uses ${share} of its position limit`);
+    await press(large, main);
+  },
+
+  // The operator uses only the keyboard.
+  async haltAll(reason) {
+    await visit("keys");
+    while (!(await page.locator(".top button:focus").count())) await page.keyboard.press("Shift+Tab");
+    await page.keyboard.press("Enter");
+    await page.keyboard.type(reason);
+    await picture("dialog-halt");
+    await page.keyboard.press("Enter");
+    await seeDone("Halted all trading");
+    await see("Halted: all trading", page.locator(".top"));
+  },
+
+  async failToHalt() {
+    await press("Halt trading", page.locator(".top"));
+    await press("Halt now");
+    await dialog.getByRole("alert").waitFor();
+    await picture("dialog-denied");
+    await page.keyboard.press("Escape");
+  },
+
+  async haltOwnNamespace() {
+    await press("Halt trading/grid", main);
+    await press("Halt now");
+    await seeDone("Halted workload:trading/grid.");
+    await press("Halt trading", page.locator(".top"));
+    await press("Halt now");
+    await seeDone("Halted namespace trading.");
+    await picture("own-namespace", true);
+  },
+
+  async haltBot(name, reason) {
+    await visit("bots");
+    await press(`Halt ${name}`, main);
+    await dialog.getByLabel("Reason").fill(reason);
+    await dialog.getByLabel("What bots may still do").selectOption("reduce");
+    await press("Halt now");
+    await see("reduce-only", page.getByRole("row").filter({ hasText: name }));
+  },
+
+  async resume(scope) {
+    await visit("overview");
+    await press(`Resume ${scope}`, main);
+    await page.keyboard.press("Enter"); // does not confirm
+    await dialog.waitFor({ state: "detached" });
+    await press(`Resume ${scope}`, main);
+    await picture("dialog-resume");
+    await press("Resume");
+    await see("Nothing is halted.");
+  },
+
+  async changeLimit(hostile) {
+    await press("Change the limit for all bots of trading/grid", main);
+    const [symbols, value] = [dialog.getByLabel("Symbols"), dialog.getByLabel("One order")];
+    for (const [typed, message] of [["0", "cannot be 0"], ["1,5", "write a number"], [hostile, "write a number"]]) {
+      await value.fill(typed);
+      await press("Save limit");
+      await see(message, dialog);
+    }
+    await value.fill("120");
+    const allowed = await symbols.inputValue();
+    await symbols.fill("<img/src=x>");
+    await press("Save limit");
+    await see("img", dialog.getByRole("alert"));
+    await picture("dialog-limit");
+    await symbols.fill(allowed);
+    await press("Save limit");
+    await see("at most 120 USDT");
+  },
+
+  async setOwnLimit() {
+    await press("Set the limit for this bot alone", main);
+    await dialog.getByLabel("Orders in a minute", { exact: true }).fill("77");
+    await press("Save limit");
+    await see("of 77");
+  },
+
+  async revokeLease(name, hostile) {
+    await visit("bots");
+    await press(name, main);
+    await main.getByRole("heading", { name, exact: true }).waitFor();
+    await press("Revoke by ID", main);
+    await dialog.getByLabel("ID of the lease").fill(hostile);
+    await press("Revoke lease");
+    await dialog.getByRole("alert").waitFor();
+    await press("Cancel");
+    await main.getByRole("button", { name: "Revoke lease" }).click();
+    await press("Revoke lease");
+    await seeDone(`Revoked the lease of workload:${name}`);
+  },
+
+  async rotateKey(name) {
+    await visit("keys");
+    await press(`Rotate ${name}`, main);
+    await press("Rotate key");
+    await press(`2 versions of ${name}`, main);
+    await see("retired", dialog.locator("tbody"));
+    await picture("dialog-versions");
+    await press("Close");
+  },
+
+  async pageDevices() {
+    const started = Date.now();
+    await visit("devices");
+    const elapsed = Date.now() - started;
+    for (const first of [25, 50, 75, 100, 125]) {
+      await press("Next", main);
+      await see(`meter-${String(first).padStart(6, "0")}`, main.locator("tbody tr").first());
+    }
+    await press("Previous", main);
+    await see("101 to 125");
+    assert.equal(await main.locator("tbody tr").count(), 25);
+    return String(elapsed);
+  },
+
+  async searchDevices(search, text) {
+    const started = Date.now();
+    await page.getByLabel("Search devices").fill(search);
+    await see(text);
+    await loaded();
+    return String(Date.now() - started);
+  },
+
+  // The browser's node may not have the change yet.
+  async refresh(text) {
+    for (let attempts = 0; attempts < 10 && !(await main.getByText(text).count()); attempts++) {
+      await press("Refresh", main);
+      await loaded();
+    }
+    await see(text);
+  },
+
+  async revokeDevice(name) {
+    await page.getByLabel("Search devices").fill(name);
+    await press(`Revoke ${name}`, main);
+    await press("Revoke device");
+    await see("revoked", main.locator("tbody"));
+    await page.getByLabel("Search devices").fill("");
+    await page.getByLabel("State").selectOption("revoked");
+    await loaded();
+    await see(name, main.locator("tbody"));
+    await picture("devices-hostile");
+  },
+
+  async approveWithApp(resource, content, password, code) {
+    await review(resource);
+    await see(content, dialog.locator("pre"));
+    await picture("dialog-approval");
+    await press("Approve");
+    await dialog.getByLabel("Password").fill("wrong");
+    await dialog.getByLabel("Code from your app").fill(code);
+    await press("Confirm");
+    await dialog.getByRole("alert").waitFor();
+    await picture("dialog-factor");
+    await dialog.getByLabel("Password").fill(password);
+    await press("Confirm");
+    await seeDone("Approved.");
+  },
+
+  async addSecurityKey(address) {
+    await page.goto(address);
+    await page.getByRole("button").click();
+    await page.getByText("Done.").waitFor();
+  },
+
+  async approveWithKey(resource) {
+    await review(resource);
+    await press("Approve");
+    await press("Use security key");
+    await seeDone("Approved.");
+  },
+
+  async reject(resource, reason) {
+    await review(resource);
+    await press("Reject…");
+    await dialog.getByLabel("Reason").fill(reason);
+    await press("Reject");
+    await seeDone("Rejected");
+    await steps.seeRequest(resource, reason);
+  },
+
+  async seeRequest(resource, reason) {
+    await review(resource);
+    await see(reason, dialog.locator("dl"));
+    await checkMarkup();
+    await page.keyboard.press("Escape");
+  },
+
+  async acknowledge(credential, note) {
+    const evidence = page.getByRole("row").filter({ hasText: credential }).filter({ hasText: "decoy" }).getByRole("button");
+    await visit("alerts");
+    await evidence.click();
+    await dialog.getByLabel("Note").fill(note);
+    await picture("dialog-alert");
+    await press("Acknowledge");
+    await see("acknowledged", main.locator("tbody"));
+    await evidence.click();
+    await see(note, dialog);
+    await checkMarkup();
+    await dialog.getByRole("link").first().click();
+    await see("credential.reveal", main.locator("tbody"));
+    await dialog.waitFor({ state: "detached" });
+  },
+
+  async acknowledgeWithKey(credential) {
+    await visit("alerts");
+    await page.getByRole("row").filter({ hasText: credential }).getByRole("button").click();
+    await press("Acknowledge");
+    await press("Use security key");
+    await seeDone("Acknowledged");
+  },
+
+  async explainDenial(hostile) {
+    await visit("audit");
+    await page.getByLabel("Identity").fill(hostile);
+    await press("Search", main);
+    await main.getByRole("alert").waitFor();
+    await page.getByLabel("Identity").fill("");
+    await press("Search", main);
+    await press("Older", main);
+    await see("Page 2");
+    await page.getByLabel("Identity").fill("workload:trading/grid");
+    await page.getByLabel("Decision").selectOption("deny");
+    await press("Search", main);
+    await page.getByRole("row").filter({ hasText: "at most 1100" }).first().getByRole("button").click();
+    await see("at most 1100", dialog);
+    await picture("dialog-denial");
+    await press("Close");
+    await visit("bots");
+    await main.locator("a.time").first().click();
+    await see("(outcome)");
+    assert.equal(await main.locator("tbody tr").count(), 2);
+  },
+
+  async exportAudit() {
+    await visit("audit");
+    const [download] = await Promise.all([page.waitForEvent("download"), press("Export as CSV", main)]);
+    return readFile(await download.path(), "utf8");
+  },
+
+  async seeStale() {
+    await see("Stale since", page.locator(".top"));
+    await see("Not updated");
+    await picture("stale");
+  },
+};
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const [name, ...args] = JSON.parse(line);
+  try {
+    const result = await steps[name](...args);
+    await checkMarkup();
+    assert.deepEqual(faults, []);
+    console.log(JSON.stringify(result ?? ""));
+  } catch (error) {
+    console.error(error, faults, await page.locator("body").innerText());
+    await browser.close();
+    process.exit(1);
+  }
+}
+await browser.close();

@@ -1,0 +1,200 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/internal/e2e/testcluster"
+	"warder/internal/softtpm"
+)
+
+// deviceShell runs scripts as the operator of a cluster that has a device CA and the profile plant/meters.
+type deviceShell struct {
+	*testcluster.Cluster
+	env []string
+}
+
+func newDeviceShell(t *testing.T) deviceShell {
+	t.Parallel()
+	c := testcluster.New(t, testcluster.Options{Nodes: 1, Config: testcluster.NewSoftHSMWithoutProxy(t).Config, Prepare: func(_ testing.TB, _ int, n *testcluster.Node) {
+		n.API = strings.Replace(n.API, "127.0.0.1", "localhost", 1) // mbed TLS 2.28 matches no IP addresses
+	}})
+	source, _ := filepath.Abs("../..")
+	host, port, _ := net.SplitHostPort(c.Nodes[0].API)
+	s := deviceShell{c, append(os.Environ(), "WARDER_CONTEXT="+c.ContextFile(), "NODE="+c.Nodes[0].Endpoint(), "HOST="+host, "PORT="+port, "SOURCE="+source)}
+	s.run(t, `cp operator/ca.pem .
+		warder device ca create plant/devices
+		warder device profile put plant/meters --issuer devices --group meters
+		warder device ca show plant/devices --pem >devices.pem
+		warder policy put plant/meters $SOURCE/deploy/demo/plant.cedar`)
+	return s
+}
+
+func (s deviceShell) command(ctx context.Context, script string) *exec.Cmd {
+	const prelude = `warder() { "$WARDER_E2E_BINARY" "$@"; }
+		enrol() { name=$1; shift; warder device enrol --enrolment-token @$name.token --out $name --endpoint $NODE --ca ca.pem "$@"; }
+		refused() { if "$@"; then echo "accepted: $*"; exit 1; fi; }
+		`
+	shell := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", prelude+script)
+	shell.Dir, shell.Env, shell.WaitDelay = s.Dir, s.env, time.Second
+	return shell
+}
+
+// run runs a script that must succeed, and whose output must match all patterns.
+func (s deviceShell) run(t *testing.T, script string, patterns ...string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	out, err := s.command(ctx, script).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s\n%v:\n%s", script, err, out)
+	}
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).Match(out) {
+			t.Errorf("%s\nwant %q, got:\n%s", script, pattern, out)
+		}
+	}
+}
+
+// start runs a program until the test ends.
+func (s deviceShell) start(t *testing.T, program string) {
+	t.Helper()
+	running := s.command(t.Context(), "exec "+program)
+	if err := running.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { running.Wait() })
+}
+
+func (s deviceShell) await(t *testing.T, script string) {
+	t.Helper()
+	testcluster.Eventually(t, script, time.Minute, func() error {
+		if out, err := s.command(t.Context(), script).CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
+}
+
+// TestDeviceClients runs other people's programs against one node. The page about devices runs curl and openssl.
+func TestDeviceClients(t *testing.T) {
+	s := newDeviceShell(t)
+	t.Run("strongSwan", func(t *testing.T) {
+		s.run(t, `URL=$NODE/est/plant/meters
+			pki --estca --url $URL --cacert ca.pem --outform pem --caout fetched.pem
+			cmp fetched.pem devices.pem
+			for key in first second; do pki --gen --type ecdsa --size 256 --outform pem >$key.key; pki --req --in $key.key --dn CN=any >$key.csr; done
+			pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in first.csr --userpass d:$(warder device token plant/swan --profile meters) --outform pem >first.pem
+			pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in second.csr --cert first.pem --key first.key --outform pem >second.pem
+			openssl verify -CAfile devices.pem first.pem second.pem
+			openssl req -new -newkey rsa:3072 -noenc -keyout large.key -subj /CN=any -outform DER -out large.csr; token=$(warder device token plant/large --profile meters)
+			for _ in {1..20}; do pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in large.csr --userpass d:$token >large.der; done
+			diff <(openssl x509 -in second.pem -noout -pubkey) <(openssl pkey -in second.key -pubout)`)
+	})
+	t.Run("mbed TLS", func(t *testing.T) {
+		s.run(t, `cc -Wall -Wextra -Werror -o device $SOURCE/deploy/demo/device.c -lmbedtls -lmbedx509 -lmbedcrypto
+			warder device token plant/small --profile meters | ./device $HOST $PORT ca.pem '42.7 kWh' >small.feed
+			warder feed trust -n plant --out trust.json
+			warder feed verify --trust trust.json --from-start small.feed`, `device:plant/small 1 \S+ 42.7 kWh`)
+	})
+	t.Run("jose and cbor2", func(t *testing.T) {
+		s.run(t, `warder device token plant/signer --profile meters >signer.token; enrol signer
+			warder feed trust -n plant --out trust.json
+			for encoding in jwt cwt; do warder feed token --context signer/context.yaml --encoding $encoding --max-uses 9 --out $encoding.json; done
+			node $SOURCE/internal/e2e/clients/delegated.mjs trust.json jwt.json
+			/usr/bin/python3 $SOURCE/internal/e2e/clients/delegated.py trust.json cwt.json`, "JWT device:plant/signer telemetry 9", "CWT device:plant/signer telemetry 9")
+	})
+	t.Run("Mosquitto", func(t *testing.T) { checkMosquitto(t, s) })
+	t.Run("TPM", func(t *testing.T) { checkTPMs(t, s) })
+	t.Run("PKCS#11 token", func(t *testing.T) {
+		s.run(t, `mkdir element; echo "directories.tokendir = $PWD/element" >element.conf; export SOFTHSM2_CONF=$PWD/element.conf; echo 1234 >pin
+			softhsm2-util --init-token --free --label element --pin 1234 --so-pin 1234
+			openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out element.key
+			softhsm2-util --import element.key --token element --label tls --id 01 --pin 1234
+			warder device token plant/secure --profile meters >secure.token
+			enrol secure --key "pkcs11:token=element;object=tls?module-path=/usr/lib/softhsm/libsofthsm2.so&pin-source=$PWD/pin"
+			test ! -e secure/key.pem
+			warder identity renew --context secure/context.yaml`)
+	})
+	t.Run("build tools", func(t *testing.T) { checkBuildTools(t, s) })
+}
+
+func checkMosquitto(t *testing.T, s deviceShell) {
+	_, port, _ := net.SplitHostPort(testcluster.FreeAddress(t))
+	s.env = append(s.env, "MQTT=-h 127.0.0.1 -p "+port+" --cafile broker.pem --insecure -V mqttv5 -q 1 -m reading")
+	// The page's lines go into the configuration.
+	s.run(t, `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout broker.key -subj /CN=broker -out broker.pem
+		echo 'pattern write meters/%u' >acl
+		printf '%s\n' "user $(id -un)" 'pid_file broker.pid' 'acl_file acl' 'listener `+port+` 127.0.0.1' 'certfile broker.pem' 'keyfile broker.key' >mosquitto.conf
+		sed -n '/^cafile/,/^use_identity/p' $SOURCE/docs/guides/devices.md >>mosquitto.conf
+		warder device ca create other/devices; warder device profile put other/meters --issuer devices
+		for name in one two; do warder device token plant/$name --profile meters >$name.token; enrol $name; done
+		warder device token other/one --profile meters >foreign.token; enrol foreign
+		warder agent crl plant/devices --out devices.crl --once`)
+	s.start(t, "/usr/sbin/mosquitto -c mosquitto.conf")
+	const publish = `publish() { mosquitto_pub $MQTT --cert $1/certificate.pem --key $1/key.pem -t meters/$2; }; `
+	s.await(t, publish+`test -z "$(publish one one 2>&1)"`)
+	s.start(t, `"$WARDER_E2E_BINARY" agent crl plant/devices --out devices.crl --refresh 1s --exec 'kill -HUP $(cat broker.pid)'`)
+	s.run(t, publish+`publish one two; refused publish foreign one; refused publish operator admin
+		warder device revoke plant/one --yes`, "Not authorized")
+	s.await(t, publish+`refused publish one one; publish two two`)
+}
+
+func checkTPMs(t *testing.T, s deviceShell) {
+	maker := t.TempDir()
+	s.env = append(s.env, "MAKER="+maker, "GENUINE="+softtpm.StartCertified(t, maker), "FOREIGN="+softtpm.StartCertified(t, t.TempDir()))
+	s.run(t, `warder device profile put plant/attested --issuer devices --tpm-maker $MAKER/issuercert.pem
+		warder device token plant/tpm --profile attested >tpm.token
+		cp tpm.token soft.token; cp tpm.token other.token
+		refused enrol soft
+		refused enrol other --tpm=$FOREIGN
+		enrol tpm --tpm=$GENUINE
+		warder identity renew --context tpm/context.yaml
+		refused warder identity renew --context tpm/context.yaml --out software-key
+		sed "s|$GENUINE|$FOREIGN|" tpm/context.yaml >tpm/stolen.yaml
+		refused warder identity renew --context tpm/stolen.yaml
+		warder device token plant/plain --profile meters >plain.token; enrol plain --tpm=$FOREIGN`,
+		"demands a TPM", "unknown authority", "principal +device:plant/tpm", "must keep the key", "may belong to another TPM", "principal +device:plant/plain")
+	checkReplayedAttestation(t, s)
+}
+
+// checkBuildTools signs with each kind of key. The page about firmware runs rauc with RSA.
+func checkBuildTools(t *testing.T, s deviceShell) {
+	s.run(t, `mkdir bundle; head -c 8192 /dev/urandom >bundle/rootfs.img
+		printf '[update]\ncompatible=meter\n[image.rootfs]\nfilename=rootfs.img\n' >bundle/manifest.raucm
+		printf 'Write-Output "hello"\r\n' >script.ps1
+		for algorithm in ecdsa-p256-sha256 ecdsa-p384-sha384 rsa-2048-pkcs1-sha256 rsa-2048-pss-sha256; do
+			key=plant/$algorithm options=(-sha256); [[ $algorithm == *pss* ]] && options+=(-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:32)
+			warder key create $key --algorithm $algorithm --purpose firmware --owner workload:plant/build
+			curl -sSf --cacert ca.pem $NODE/keys/$key >public.pem
+			sign() { warder agent sign $key --input bundle -- "$@"; }
+			sign openssl dgst "${options[@]}" -engine pkcs11 -keyform engine -sign pkcs11:token=warder -out signature script.ps1
+			openssl dgst "${options[@]}" -verify public.pem -signature signature script.ps1
+			[[ $algorithm == *pss* ]] && continue
+			warder firmware certify $key --subject CN=releases >releases.pem
+			sign rauc bundle --cert pkcs11:token=warder --key pkcs11:token=warder bundle $algorithm.raucb
+			rauc info --keyring releases.pem $algorithm.raucb
+			refused warder firmware certify $key --subject CN=releases
+			warder firmware certify $key --subject CN=releases --code-signing-only --replace >releases.pem
+			sign sh -c 'osslsigncode sign -pkcs11module "$PKCS11_MODULE_PATH" -certs releases.pem -key pkcs11:token=warder -in script.ps1 -out $0' $algorithm.ps1
+			osslsigncode verify -CAfile releases.pem $algorithm.ps1
+		done`)
+	s.run(t, `key=plant/rsa-2048-pss-sha256; sign() { warder agent sign $key --input script.ps1 -- "$@"; }
+		dgst='openssl dgst -sha256 -engine pkcs11 -keyform engine -sign pkcs11:token=warder -out signature script.ps1'
+		refused sign $dgst
+		refused sign true
+		key=plant/ecdsa-p256-sha256; refused sign sh -c "$dgst; $dgst; true"
+		sign sh -c "$dgst"; warder agent sign $key --input bundle -- $dgst
+		warder firmware list $key | grep "sha256:$(cd bundle; find . -type f | LC_ALL=C sort | xargs sha256sum | sha256sum | cut -c1-64) openssl"`,
+		"another mechanism", "without signing anything", "its signatures are used up")
+}

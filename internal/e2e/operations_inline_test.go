@@ -1,0 +1,101 @@
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"warder/cli"
+	"warder/daemon"
+	"warder/internal/e2e/runbook"
+)
+
+// readOperatorPages returns the sections of all pages in docs/operate, except for the two that the release's tests follow.
+func readOperatorPages(t *testing.T) (sections []*runbook.Section) {
+	t.Helper()
+	paths, err := filepath.Glob("../../docs/operate/*.md")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("found no pages: %v", err)
+	}
+	for _, path := range paths {
+		if filepath.Base(path) == "install.md" || filepath.Base(path) == "one-machine.md" {
+			continue
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		page, err := runbook.Parse(string(text))
+		if err != nil {
+			t.Fatalf("%s: %v", path, err)
+		}
+		for _, section := range page {
+			section.Page = strings.TrimPrefix(path, "../../")
+		}
+		sections = append(sections, page...)
+	}
+	return sections
+}
+
+// TestInlineCommandsExist checks the names and flags of the commands in the running text of docs/operate.
+func TestInlineCommandsExist(t *testing.T) {
+	for _, section := range readOperatorPages(t) {
+		for _, command := range section.Inline {
+			if _, _, err := lookUpCommand(command.Text); err != nil {
+				t.Errorf("%s:%d: %s: %v", section.Page, command.Line, command.Text, err)
+			}
+		}
+	}
+	for _, wrong := range []string{"warder stats", "warder operator delete NODE", "warder status --all", "warder server --conf FILE", "warder status now"} {
+		if _, _, err := lookUpCommand(wrong); err == nil {
+			t.Errorf("the check accepts %q", wrong)
+		}
+	}
+}
+
+var (
+	shellWord   = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
+	placeholder = regexp.MustCompile(`…|\b[A-Z]+\b`)
+)
+
+// lookUpCommand returns an error if warder lacks the command or one of its flags. complete reports whether the command can run as it is
+// written: it has all required arguments and no placeholder.
+func lookUpCommand(text string) (cmd *cobra.Command, complete bool, err error) {
+	root := cli.Commands(cli.Env{})
+	root.InitDefaultCompletionCmd()
+	cmd, args, err := root.Find(shellWord.FindAllString(text, -1)[1:])
+	if err != nil {
+		return nil, false, err
+	}
+	cmd.InitDefaultHelpFlag()
+	for _, arg := range args {
+		if flag, _, _ := strings.Cut(arg, "="); strings.HasPrefix(flag, "-") && flag != "-" && !hasFlag(cmd, flag) {
+			return nil, false, fmt.Errorf("unknown flag %s", flag)
+		}
+	}
+	if cmd.HasSubCommands() && len(args) > 0 && args[0][0] != '-' && args[0] != "…" {
+		return nil, false, fmt.Errorf("unknown command %s", args[0])
+	}
+	if placeholder.MatchString(text) {
+		return cmd, false, nil
+	}
+	if err = cmd.ParseFlags(args); err == nil {
+		err = cmd.ValidateArgs(cmd.Flags().Args())
+	}
+	if err != nil && (strings.Contains(err.Error(), "missing argument") || strings.Contains(err.Error(), "needs an argument")) {
+		return cmd, false, nil
+	}
+	return cmd, cmd.ValidateRequiredFlags() == nil, err
+}
+
+func hasFlag(cmd *cobra.Command, flag string) bool {
+	if cmd.DisableFlagParsing { // warder server parses its own flags
+		return strings.Contains(daemon.Help(), " "+flag+" ")
+	}
+	return cmd.Flag(strings.TrimPrefix(flag, "--")) != nil || len(flag) == 2 && cmd.Flags().ShorthandLookup(flag[1:]) != nil
+}

@@ -1,0 +1,111 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"warder/internal/e2e/runbook"
+	"warder/internal/e2e/testcluster"
+)
+
+// TestTutorial enters the commands of the tutorial, and of the guides to secrets and policies, in the shell of "make tutorial".
+func TestTutorial(t *testing.T) {
+	t.Parallel()
+	followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"}, tutorialPage{"guides/policies.md", "bots.cedar"})
+}
+
+func TestPagesAboutDevices(t *testing.T) {
+	t.Parallel()
+	followPages(t, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
+}
+
+// tutorialPage is a page with the file name of its policy.
+type tutorialPage struct{ file, policy string }
+
+func followPages(t *testing.T, pages ...tutorialPage) {
+	enter := startTutorial(t)
+	lease := regexp.MustCompile(`"apiKey": "(\w+)",\s+"secret": "(\S+)",`)
+	for _, page := range pages {
+		text, err := os.ReadFile("../../docs/" + page.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// The test itself takes the steps in the sh blocks: it starts the shell, and copies the lease.
+		sections, err := runbook.Parse(strings.ReplaceAll(string(text), "```sh", "```text"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, section := range sections {
+			for _, policy := range section.Files["cedar"] {
+				enter("cat >" + page.policy + " <<'END'\n" + policy + "END")
+			}
+			for _, command := range section.Commands {
+				output, succeeded := enter(command.Text)
+				if _, matches := command.Match(output); !matches || !succeeded && len(command.Output) == 0 {
+					t.Errorf("docs/%s:%d: %s\n%s\nwant: %q", page.file, command.Line, command.Text, output, command.Output)
+				}
+				if pair := lease.FindStringSubmatch(output); pair != nil {
+					enter("export BINANCE_API_KEY=" + pair[1] + " BINANCE_SECRET=" + pair[2])
+				}
+			}
+		}
+	}
+}
+
+// startTutorial runs the script of "make tutorial", and returns a function that enters a command in its shell.
+func startTutorial(t *testing.T) func(command string) (output string, succeeded bool) {
+	t.Helper()
+	script, err := filepath.Abs("../../deploy/demo/tutorial")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var ports []string
+	for range 4 {
+		_, port, _ := strings.Cut(testcluster.FreeAddress(t), ":")
+		ports = append(ports, port)
+	}
+	shell := exec.Command(script)
+	shell.Env = append(os.Environ(), "WARDER_TUTORIAL_PORTS="+strings.Join(ports, " "))
+	input, err := shell.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	pipe, err := shell.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	shell.Stderr = shell.Stdout
+	if err := shell.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		input.Close()
+		if err := shell.Wait(); err != nil {
+			t.Errorf("the tutorial's script: %v", err)
+		}
+	})
+	lines := bufio.NewScanner(pipe)
+	enter := func(command string) (string, bool) {
+		t.Helper()
+		fmt.Fprintf(input, "{ %s\n} </dev/null; printf '\\nexit code %%d\\n' $?\n", command)
+		var output strings.Builder
+		for lines.Scan() {
+			if code, found := strings.CutPrefix(lines.Text(), "exit code "); found {
+				return output.String(), code == "0"
+			}
+			output.WriteString(lines.Text() + "\n")
+		}
+		t.Fatalf("the shell has ended:\n%s", output.String())
+		return "", false
+	}
+	enter("true") // reads the greeting
+	return enter
+}

@@ -1,0 +1,193 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/e2e/testcluster"
+	"warder/internal/version"
+)
+
+// TestRollingUpgrade upgrades three nodes under load, one by one, and goes back.
+// No request may fail. The test does not run in parallel with others, because an overloaded machine causes elections.
+func TestRollingUpgrade(t *testing.T) {
+	t.Run("from the first release", upgradeFromFirstRelease)
+	t.Run("to the next release", upgradeToNextRelease)
+}
+
+// upgradeToNextRelease goes from this source to an invented release with a new, reversible record format, and back.
+func upgradeToNextRelease(t *testing.T) {
+	old, next := thisRelease(), buildNextRelease(t)
+	softHSM := testcluster.NewSoftHSMWithoutProxy(t)
+	c := testcluster.New(t, testcluster.Options{
+		RoundTrip: "150ms", SnapshotEntries: 512,
+		Config: func(t testing.TB, n *testcluster.Node) string {
+			if n.ID == "n4" { // it tries to join under load, and SoftHSM would need much processor time to generate its keys
+				return "dev: true\n"
+			}
+			return softHSM.Config(t, n)
+		},
+		Prepare: func(_ testing.TB, _ int, n *testcluster.Node) { n.Program = old.path },
+	})
+	putStaticCredential(t, c, "written-once")
+	u := rollingUpgrade{Cluster: c, old: old, next: next, oldFeatures: version.Current().FeatureNames(), load: startLimitLoad(t, c)}
+	defer u.load.stopAndReport()
+	for round := range shortOrLong(1, 5) {
+		plan := next.awaitCheckPasses(t, c)
+		t.Logf("the plan:\n%s", plan)
+		wantPhrases(t, plan, old.release+" -> "+next.release, "pkcs11-oaep-", "holds while one node restarts", ", reversible) switches on")
+		u.installOnAll(t, next)
+		u.awaitFeatures(t, append(version.Current().FeatureNames(), "compressed-limits"))
+
+		// Nothing writes this limit again, so only the conversion can make it readable for the old release.
+		if err := writeAndReadLimit(t.Context(), c.Client, "written-once", 7); err != nil {
+			t.Fatal(err)
+		}
+		compressed := u.readOnEveryNode(t, "written-once", 7)
+		if round == 0 {
+			u.checkOldNodeCannotJoin(t)
+		}
+		refused := u.downgradeTooEarly(t)
+
+		t.Log(next.run(t, c, 0, "upgrade", "hold", old.release))
+		refused.Start(t) // its own copy of the state still lists the feature
+		c.WaitReady(t, refused)
+		old.awaitCheckPasses(t, c)
+		u.installOnAll(t, old)
+		if u.readOnEveryNode(t, "written-once", 7) == compressed {
+			t.Error("going back has not rewritten the limit, so it was never stored in the new format")
+		}
+		t.Log(old.run(t, c, 0, "upgrade", "finish", "--yes"))
+	}
+	u.finish(t, old)
+}
+
+// finish stops the load, and checks the nodes' audit logs and data directories.
+func (u rollingUpgrade) finish(t *testing.T, program releaseProgram) {
+	t.Helper()
+	u.load.stopAndReport()
+	program.run(t, u.Cluster, 0, "audit", "verify")
+	for _, n := range u.Nodes {
+		if aside, _ := filepath.Glob(filepath.Join(n.Data, "*.damaged-*")); len(aside) > 0 {
+			t.Errorf("node %s has treated its data as damaged: %v", n.ID, aside)
+		}
+	}
+}
+
+type rollingUpgrade struct {
+	*testcluster.Cluster
+	old, next   releaseProgram
+	oldFeatures []string // of the program old
+	load        *limitLoad
+}
+
+// installOnAll restarts the nodes that run another program. It takes the leader whenever it can, because that is the hardest order.
+func (u rollingUpgrade) installOnAll(t *testing.T, program releaseProgram) {
+	t.Helper()
+	for {
+		u.load.awaitProgress(t)
+		order := append([]*testcluster.Node{u.Leader(t)}, u.Nodes...)
+		at := slices.IndexFunc(order, func(n *testcluster.Node) bool { return n.Program != program.path })
+		if at < 0 {
+			return
+		}
+		if on := u.features(t); !slices.Equal(on, u.oldFeatures) {
+			t.Fatalf("the features %v are on, although a node runs release %s", on, u.old.release)
+		}
+		n := order[at]
+		t.Logf("%s: %s gets %s (leader: %t)", time.Now().UTC().Format(time.StampMilli), n.ID, program.release, at == 0)
+		n.Stop()
+		n.Program = program.path
+		n.Start(t)
+		u.WaitReady(t, n)
+		status, err := u.Dial(t, n).System.GetStatus(t.Context(), &warderv1.GetStatusRequest{})
+		if err != nil || status.GetVersion() != program.release {
+			t.Fatalf("node %s reports the version %q, want %s: %v", n.ID, status.GetVersion(), program.release, err)
+		}
+		n.Metric(t, fmt.Sprintf("warder_build_info{goversion=%q,version=%q}", runtime.Version(), program.release)) // fails if it is missing
+	}
+}
+
+// features returns the names of the features that the cluster uses.
+func (u rollingUpgrade) features(t *testing.T) (names []string) {
+	t.Helper()
+	status, err := u.Client.Upgrades.GetUpgradeStatus(client.Linearizable(t.Context()), &warderv1.GetUpgradeStatusRequest{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, feature := range status.GetFeatures() {
+		names = append(names, feature.GetName())
+	}
+	return names
+}
+
+// awaitFeatures waits until exactly these features are on.
+func (u rollingUpgrade) awaitFeatures(t *testing.T, want []string) {
+	t.Helper()
+	testcluster.Eventually(t, "the new features are on", time.Minute, func() error {
+		if got := u.features(t); !slices.Equal(got, want) {
+			return fmt.Errorf("%v are on; want %v", got, want)
+		}
+		return nil
+	})
+	u.load.awaitProgress(t)
+}
+
+// readOnEveryNode checks a limit's value on every node, and returns its revision.
+func (u rollingUpgrade) readOnEveryNode(t *testing.T, name string, want int) (revision uint64) {
+	t.Helper()
+	for _, n := range u.Nodes {
+		var err error
+		if revision, err = readLimit(t.Context(), u.Dial(t, n), name, want); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return revision
+}
+
+func (u rollingUpgrade) checkOldNodeCannotJoin(t *testing.T) {
+	t.Helper()
+	late := u.Add(t)
+	defer u.UntrackNode(late)
+	defer late.Stop()
+	wantPhrases(t, u.old.run(t, u.Cluster, 2, "operator", "join", "--socket", late.Socket()), "too old", "install Warder "+u.next.release)
+}
+
+// downgradeTooEarly starts the old program on a follower while the new format is in use. It returns the node, which must have stopped.
+func (u rollingUpgrade) downgradeTooEarly(t *testing.T) *testcluster.Node {
+	t.Helper()
+	wantPhrases(t, u.old.run(t, u.Cluster, 2, "upgrade", "check"), "warder upgrade hold "+u.old.release)
+	n := u.Others(u.Leader(t))[0]
+	n.Stop()
+	n.Program = u.old.path
+	n.Launch(t)
+	testcluster.Eventually(t, "the old program refuses the data", time.Minute, func() error {
+		if n.Exited() == nil {
+			return errors.New("it still runs")
+		}
+		return nil
+	})
+	_, message, _ := strings.Cut(n.LogTail(), "warder server: ")
+	t.Logf("the old program says: %s", message)
+	wantPhrases(t, message, "too old", "install Warder "+u.next.release, "warder upgrade hold")
+	return n
+}
+
+func wantPhrases(t *testing.T, text string, phrases ...string) {
+	t.Helper()
+	for _, phrase := range phrases {
+		if !strings.Contains(text, phrase) {
+			t.Errorf("%q is missing in:\n%s", phrase, text)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"warder/internal/e2e/testcluster"
+	"warder/internal/version"
+)
+
+// releaseProgram is a warder program of a certain release.
+type releaseProgram struct{ release, path string }
+
+// thisRelease returns the program of this source.
+func thisRelease() releaseProgram {
+	return releaseProgram{version.Release, os.Getenv(testcluster.BinaryEnv)}
+}
+
+func buildFirstRelease(t *testing.T) releaseProgram {
+	t.Helper()
+	return releaseProgram{testcluster.FirstRelease, testcluster.BuildFirstRelease(t)}
+}
+
+// buildNextRelease builds an invented later release, which stores trading limits in a new format. The compiler reads the files
+// below testdata/nextrelease instead of those with the same paths in the module.
+func buildNextRelease(t *testing.T) releaseProgram {
+	t.Helper()
+	const next, changes = "0.3.0", "testdata/nextrelease"
+	if !version.Newer(next, version.Release) {
+		t.Fatalf("the invented release %s must be newer than %s: raise its number here and in %s", next, version.Release, changes)
+	}
+	replace := map[string]string{}
+	err := fs.WalkDir(os.DirFS(changes), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			replace[path] = filepath.Join("internal/e2e", changes, path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	overlay, program := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "warder")
+	if err := os.WriteFile(overlay, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	runBuildStep(t, "../..", "go", "build", "-trimpath", "-ldflags=-w", "-overlay", overlay, "-o", program, "./cli/warder")
+	return releaseProgram{next, program}
+}
+
+func runBuildStep(t *testing.T, dir, name string, args ...string) {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), name, args...)
+	command.Dir = dir
+	if out, err := command.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+}
+
+// command returns a command of this program that runs as the cluster's first operator. Its timeout is enough for a busy machine.
+func (p releaseProgram) command(t *testing.T, c *testcluster.Cluster, args ...string) *exec.Cmd {
+	command := exec.CommandContext(t.Context(), p.path, append(args, "--timeout", "1m")...)
+	command.Env = append(os.Environ(), "WARDER_CONTEXT="+c.ContextFile())
+	return command
+}
+
+// run runs a command of this program, checks its exit code, and returns its output.
+func (p releaseProgram) run(t *testing.T, c *testcluster.Cluster, wantCode int, args ...string) string {
+	t.Helper()
+	command := p.command(t, c, args...)
+	out, err := command.CombinedOutput()
+	if command.ProcessState.ExitCode() != wantCode {
+		t.Fatalf("warder %s %v: %v; want the exit code %d\n%s", p.release, args, err, wantCode, out)
+	}
+	return string(out)
+}
+
+// awaitCheckPasses repeats "upgrade check" until it finds no obstacle, and returns the plan. On a busy machine, a node can need more
+// than a second to answer another node. The check then reports that it does not answer.
+func (p releaseProgram) awaitCheckPasses(t *testing.T, c *testcluster.Cluster) string {
+	t.Helper()
+	var plan []byte
+	testcluster.Eventually(t, "the upgrade check of release "+p.release+" passes", time.Minute, func() (err error) {
+		if plan, err = p.command(t, c, "upgrade", "check").CombinedOutput(); err != nil {
+			return fmt.Errorf("%w\n%s", err, plan)
+		}
+		return nil
+	})
+	return string(plan)
+}
