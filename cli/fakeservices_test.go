@@ -405,7 +405,7 @@ func (f *fake) RevokeLease(_ context.Context, request *warderv1.RevokeLeaseReque
 
 func (f *fake) ListBrokers(context.Context, *warderv1.ListBrokersRequest) (*warderv1.ListBrokersResponse, error) {
 	return &warderv1.ListBrokersResponse{Brokers: []*warderv1.Broker{{
-		Name: "binance", Title: "Binance", Hosts: []string{"api.binance.com", "fapi.binance.com"},
+		Name: "binance", Title: "Binance", SampleUrl: "https://api.binance.com/api/v3/account", Hosts: []string{"api.binance.com", "fapi.binance.com"},
 		Websockets: []string{"fstream.binance.com/ws/*", "fstream.binance.com/stream", "stream.binance.com"},
 	}}}, nil
 }

@@ -6,10 +6,10 @@
 //
 // A bot reaches the agent in one of four ways:
 //
-//	http://127.0.0.1:8450/https://api.binance.com/api/v3/order    the whole URL after the agent's address (proxyUrl of ccxt)
-//	http://127.0.0.1:8450/x/api.binance.com/api/v3/order          another base URL
-//	CONNECT api.binance.com:443                                   HTTPS proxy; the agent decrypts TLS with its own CA certificate
-//	TLS handshake for api.binance.com                             name redirect: the bot's /etc/hosts leads to the agent's port
+//	http://127.0.0.1:8450/https://api.example.com/api/v3/order    the whole URL after the agent's address (proxyUrl of ccxt)
+//	http://127.0.0.1:8450/x/api.example.com/api/v3/order          another base URL
+//	CONNECT api.example.com:443                                   HTTPS proxy; the agent decrypts TLS with its own CA certificate
+//	TLS handshake for api.example.com                             name redirect: the bot's /etc/hosts leads to the agent's port
 //
 // Requests without a lease, such as those for candles, go to the broker directly. So does a WebSocket, until the bot logs in on it.
 package agent

@@ -14,7 +14,7 @@ type brokerTarget struct {
 	base bool   // the bot uses the agent as its base URL: /x/HOST/PATH
 }
 
-var errTarget = errors.New("the path does not contain an exchange's host; write /https://HOST/PATH or /x/HOST/PATH, for example /x/api.binance.com/api/v3/account")
+var errTarget = errors.New("the path does not contain an exchange's host; write /https://HOST/PATH or /x/HOST/PATH, for example /x/api.example.com/v1/account")
 
 // isHostAndPort reports whether authority is a host name with an optional port.
 func isHostAndPort(authority string) bool {

@@ -115,7 +115,8 @@ type CreateLeaseResponse struct {
 	// The broker's profile, for example "binance".
 	Profile string `protobuf:"bytes,4,opt,name=profile,proto3" json:"profile,omitempty"`
 	// See Credential.profile_version.
-	ProfileVersion uint32 `protobuf:"varint,30,opt,name=profile_version,json=profileVersion,proto3" json:"profile_version,omitempty"`
+	ProfileVersion uint32       `protobuf:"varint,30,opt,name=profile_version,json=profileVersion,proto3" json:"profile_version,omitempty"`
+	ClientHints    *ClientHints `protobuf:"bytes,31,opt,name=client_hints,json=clientHints,proto3" json:"client_hints,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -185,6 +186,149 @@ func (x *CreateLeaseResponse) GetProfileVersion() uint32 {
 	return 0
 }
 
+func (x *CreateLeaseResponse) GetClientHints() *ClientHints {
+	if x != nil {
+		return x.ClientHints
+	}
+	return nil
+}
+
+// ClientHints says how the settings of client libraries for a broker differ from the usual ones.
+type ClientHints struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if ccxt does not support the broker.
+	NoCcxt bool `protobuf:"varint,1,opt,name=no_ccxt,json=noCcxt,proto3" json:"no_ccxt,omitempty"`
+	// The class of ccxt for a bot that trades only futures, unless it is the class for spot.
+	CcxtFuturesClass string `protobuf:"bytes,2,opt,name=ccxt_futures_class,json=ccxtFuturesClass,proto3" json:"ccxt_futures_class,omitempty"`
+	// A further member of freqtrade's "exchange" object, for a bot that trades spot.
+	FreqtradeSpot string `protobuf:"bytes,3,opt,name=freqtrade_spot,json=freqtradeSpot,proto3" json:"freqtrade_spot,omitempty"`
+	// If set, these replace the usual lines.
+	Lines         []*ClientLines `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClientHints) Reset() {
+	*x = ClientHints{}
+	mi := &file_warder_v1_lease_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClientHints) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClientHints) ProtoMessage() {}
+
+func (x *ClientHints) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_lease_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClientHints.ProtoReflect.Descriptor instead.
+func (*ClientHints) Descriptor() ([]byte, []int) {
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ClientHints) GetNoCcxt() bool {
+	if x != nil {
+		return x.NoCcxt
+	}
+	return false
+}
+
+func (x *ClientHints) GetCcxtFuturesClass() string {
+	if x != nil {
+		return x.CcxtFuturesClass
+	}
+	return ""
+}
+
+func (x *ClientHints) GetFreqtradeSpot() string {
+	if x != nil {
+		return x.FreqtradeSpot
+	}
+	return ""
+}
+
+func (x *ClientHints) GetLines() []*ClientLines {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
+// ClientLines is what a user enters in the code or the settings of one library.
+type ClientLines struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The library's name for programs, and that for people.
+	Name  string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Title string `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	// {api_key} stands for the lease's API key. {https} and {wss} stand for what replaces "https://" and "wss://" in the broker's URLs.
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClientLines) Reset() {
+	*x = ClientLines{}
+	mi := &file_warder_v1_lease_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClientLines) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClientLines) ProtoMessage() {}
+
+func (x *ClientLines) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_lease_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClientLines.ProtoReflect.Descriptor instead.
+func (*ClientLines) Descriptor() ([]byte, []int) {
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ClientLines) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ClientLines) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *ClientLines) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 type RenewLeaseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The text in the lease's API key that begins with WARDERLEASE.
@@ -198,7 +342,7 @@ type RenewLeaseRequest struct {
 
 func (x *RenewLeaseRequest) Reset() {
 	*x = RenewLeaseRequest{}
-	mi := &file_warder_v1_lease_proto_msgTypes[2]
+	mi := &file_warder_v1_lease_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +354,7 @@ func (x *RenewLeaseRequest) String() string {
 func (*RenewLeaseRequest) ProtoMessage() {}
 
 func (x *RenewLeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[2]
+	mi := &file_warder_v1_lease_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +367,7 @@ func (x *RenewLeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewLeaseRequest.ProtoReflect.Descriptor instead.
 func (*RenewLeaseRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RenewLeaseRequest) GetLease() string {
@@ -259,7 +403,7 @@ type RenewLeaseResponse struct {
 
 func (x *RenewLeaseResponse) Reset() {
 	*x = RenewLeaseResponse{}
-	mi := &file_warder_v1_lease_proto_msgTypes[3]
+	mi := &file_warder_v1_lease_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +415,7 @@ func (x *RenewLeaseResponse) String() string {
 func (*RenewLeaseResponse) ProtoMessage() {}
 
 func (x *RenewLeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[3]
+	mi := &file_warder_v1_lease_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +428,7 @@ func (x *RenewLeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewLeaseResponse.ProtoReflect.Descriptor instead.
 func (*RenewLeaseResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RenewLeaseResponse) GetRenewal() string {
@@ -317,7 +461,7 @@ type RevokeLeaseRequest struct {
 
 func (x *RevokeLeaseRequest) Reset() {
 	*x = RevokeLeaseRequest{}
-	mi := &file_warder_v1_lease_proto_msgTypes[4]
+	mi := &file_warder_v1_lease_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -329,7 +473,7 @@ func (x *RevokeLeaseRequest) String() string {
 func (*RevokeLeaseRequest) ProtoMessage() {}
 
 func (x *RevokeLeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[4]
+	mi := &file_warder_v1_lease_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -342,7 +486,7 @@ func (x *RevokeLeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeLeaseRequest.ProtoReflect.Descriptor instead.
 func (*RevokeLeaseRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RevokeLeaseRequest) GetId() string {
@@ -365,7 +509,7 @@ type RevokeLeaseResponse struct {
 
 func (x *RevokeLeaseResponse) Reset() {
 	*x = RevokeLeaseResponse{}
-	mi := &file_warder_v1_lease_proto_msgTypes[5]
+	mi := &file_warder_v1_lease_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -377,7 +521,7 @@ func (x *RevokeLeaseResponse) String() string {
 func (*RevokeLeaseResponse) ProtoMessage() {}
 
 func (x *RevokeLeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[5]
+	mi := &file_warder_v1_lease_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -390,7 +534,7 @@ func (x *RevokeLeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeLeaseResponse.ProtoReflect.Descriptor instead.
 func (*RevokeLeaseResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RevokeLeaseResponse) GetOwner() string {
@@ -415,7 +559,7 @@ type ListBrokersRequest struct {
 
 func (x *ListBrokersRequest) Reset() {
 	*x = ListBrokersRequest{}
-	mi := &file_warder_v1_lease_proto_msgTypes[6]
+	mi := &file_warder_v1_lease_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +571,7 @@ func (x *ListBrokersRequest) String() string {
 func (*ListBrokersRequest) ProtoMessage() {}
 
 func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[6]
+	mi := &file_warder_v1_lease_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +584,7 @@ func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersRequest.ProtoReflect.Descriptor instead.
 func (*ListBrokersRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{8}
 }
 
 type ListBrokersResponse struct {
@@ -455,7 +599,7 @@ type ListBrokersResponse struct {
 
 func (x *ListBrokersResponse) Reset() {
 	*x = ListBrokersResponse{}
-	mi := &file_warder_v1_lease_proto_msgTypes[7]
+	mi := &file_warder_v1_lease_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -467,7 +611,7 @@ func (x *ListBrokersResponse) String() string {
 func (*ListBrokersResponse) ProtoMessage() {}
 
 func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[7]
+	mi := &file_warder_v1_lease_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -480,7 +624,7 @@ func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersResponse.ProtoReflect.Descriptor instead.
 func (*ListBrokersResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListBrokersResponse) GetBrokers() []*Broker {
@@ -527,14 +671,16 @@ type Broker struct {
 	// The host:port of each FIX gateway, except one whose address is in the credential.
 	FixGateways []string `protobuf:"bytes,8,rep,name=fix_gateways,json=fixGateways,proto3" json:"fix_gateways,omitempty"`
 	// True if bots can trade only over FIX.
-	OnlyFix       bool `protobuf:"varint,9,opt,name=only_fix,json=onlyFix,proto3" json:"only_fix,omitempty"`
+	OnlyFix bool `protobuf:"varint,9,opt,name=only_fix,json=onlyFix,proto3" json:"only_fix,omitempty"`
+	// The URL of a GET request that only reads, for benchmarks. It may be empty.
+	SampleUrl     string `protobuf:"bytes,41,opt,name=sample_url,json=sampleUrl,proto3" json:"sample_url,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_warder_v1_lease_proto_msgTypes[8]
+	mi := &file_warder_v1_lease_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +692,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[8]
+	mi := &file_warder_v1_lease_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +705,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Broker) GetName() string {
@@ -667,6 +813,13 @@ func (x *Broker) GetOnlyFix() bool {
 	return false
 }
 
+func (x *Broker) GetSampleUrl() string {
+	if x != nil {
+		return x.SampleUrl
+	}
+	return ""
+}
+
 // BrokerEnvironment is an installation of a broker with its own accounts and keys, such as a regional site or a demo.
 type BrokerEnvironment struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -680,7 +833,7 @@ type BrokerEnvironment struct {
 
 func (x *BrokerEnvironment) Reset() {
 	*x = BrokerEnvironment{}
-	mi := &file_warder_v1_lease_proto_msgTypes[9]
+	mi := &file_warder_v1_lease_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +845,7 @@ func (x *BrokerEnvironment) String() string {
 func (*BrokerEnvironment) ProtoMessage() {}
 
 func (x *BrokerEnvironment) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[9]
+	mi := &file_warder_v1_lease_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +858,7 @@ func (x *BrokerEnvironment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerEnvironment.ProtoReflect.Descriptor instead.
 func (*BrokerEnvironment) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BrokerEnvironment) GetName() string {
@@ -744,7 +897,7 @@ type UnknownOutcome struct {
 
 func (x *UnknownOutcome) Reset() {
 	*x = UnknownOutcome{}
-	mi := &file_warder_v1_lease_proto_msgTypes[10]
+	mi := &file_warder_v1_lease_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -756,7 +909,7 @@ func (x *UnknownOutcome) String() string {
 func (*UnknownOutcome) ProtoMessage() {}
 
 func (x *UnknownOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_lease_proto_msgTypes[10]
+	mi := &file_warder_v1_lease_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -769,7 +922,7 @@ func (x *UnknownOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnknownOutcome.ProtoReflect.Descriptor instead.
 func (*UnknownOutcome) Descriptor() ([]byte, []int) {
-	return file_warder_v1_lease_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_lease_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UnknownOutcome) GetHosts() []string {
@@ -803,14 +956,24 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
 	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x14\xbaH\x11\xc8\x01\x01\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b<R\x03ttl\x12G\n" +
 	"\aclasses\x18\x04 \x03(\x0e2\x18.warder.v1.EndpointClassB\x13\xbaH\x10\x92\x01\r\x10\a\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\aclasses\x12\"\n" +
-	"\bkey_type\x18\x05 \x01(\tB\a\xbaH\x04r\x02\x18\x14R\akeyType\"\xd3\x01\n" +
+	"\bkey_type\x18\x05 \x01(\tB\a\xbaH\x04r\x02\x18\x14R\akeyType\"\x8e\x02\n" +
 	"\x13CreateLeaseResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12.\n" +
 	"\x06fields\x18\x02 \x03(\v2\x16.warder.v1.SecretFieldR\x06fields\x129\n" +
 	"\n" +
 	"expires_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x18\n" +
 	"\aprofile\x18\x04 \x01(\tR\aprofile\x12'\n" +
-	"\x0fprofile_version\x18\x1e \x01(\rR\x0eprofileVersion\"\x9c\x01\n" +
+	"\x0fprofile_version\x18\x1e \x01(\rR\x0eprofileVersion\x129\n" +
+	"\fclient_hints\x18\x1f \x01(\v2\x16.warder.v1.ClientHintsR\vclientHints\"\xa9\x01\n" +
+	"\vClientHints\x12\x17\n" +
+	"\ano_ccxt\x18\x01 \x01(\bR\x06noCcxt\x12,\n" +
+	"\x12ccxt_futures_class\x18\x02 \x01(\tR\x10ccxtFuturesClass\x12%\n" +
+	"\x0efreqtrade_spot\x18\x03 \x01(\tR\rfreqtradeSpot\x12,\n" +
+	"\x05lines\x18\x04 \x03(\v2\x16.warder.v1.ClientLinesR\x05lines\"K\n" +
+	"\vClientLines\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"\x9c\x01\n" +
 	"\x11RenewLeaseRequest\x12 \n" +
 	"\x05lease\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x10\x18\x80\bR\x05lease\x12\"\n" +
@@ -830,7 +993,7 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"\x12ListBrokersRequest\"m\n" +
 	"\x13ListBrokersResponse\x12+\n" +
 	"\abrokers\x18\x01 \x03(\v2\x11.warder.v1.BrokerR\abrokers\x12)\n" +
-	"\x06pinned\x18\x02 \x03(\v2\x11.warder.v1.BrokerR\x06pinned\"\xa1\x04\n" +
+	"\x06pinned\x18\x02 \x03(\v2\x11.warder.v1.BrokerR\x06pinned\"\xc0\x04\n" +
 	"\x06Broker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x14\n" +
@@ -850,7 +1013,9 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"websockets\x18\a \x03(\tR\n" +
 	"websockets\x12!\n" +
 	"\ffix_gateways\x18\b \x03(\tR\vfixGateways\x12\x19\n" +
-	"\bonly_fix\x18\t \x01(\bR\aonlyFix\"W\n" +
+	"\bonly_fix\x18\t \x01(\bR\aonlyFix\x12\x1d\n" +
+	"\n" +
+	"sample_url\x18) \x01(\tR\tsampleUrl\"W\n" +
 	"\x11BrokerEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05hosts\x18\x02 \x03(\tR\x05hosts\x12\x18\n" +
@@ -878,48 +1043,52 @@ func file_warder_v1_lease_proto_rawDescGZIP() []byte {
 	return file_warder_v1_lease_proto_rawDescData
 }
 
-var file_warder_v1_lease_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_warder_v1_lease_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_warder_v1_lease_proto_goTypes = []any{
 	(*CreateLeaseRequest)(nil),    // 0: warder.v1.CreateLeaseRequest
 	(*CreateLeaseResponse)(nil),   // 1: warder.v1.CreateLeaseResponse
-	(*RenewLeaseRequest)(nil),     // 2: warder.v1.RenewLeaseRequest
-	(*RenewLeaseResponse)(nil),    // 3: warder.v1.RenewLeaseResponse
-	(*RevokeLeaseRequest)(nil),    // 4: warder.v1.RevokeLeaseRequest
-	(*RevokeLeaseResponse)(nil),   // 5: warder.v1.RevokeLeaseResponse
-	(*ListBrokersRequest)(nil),    // 6: warder.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),   // 7: warder.v1.ListBrokersResponse
-	(*Broker)(nil),                // 8: warder.v1.Broker
-	(*BrokerEnvironment)(nil),     // 9: warder.v1.BrokerEnvironment
-	(*UnknownOutcome)(nil),        // 10: warder.v1.UnknownOutcome
-	(*durationpb.Duration)(nil),   // 11: google.protobuf.Duration
-	(EndpointClass)(0),            // 12: warder.v1.EndpointClass
-	(*SecretField)(nil),           // 13: warder.v1.SecretField
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	(*ClientHints)(nil),           // 2: warder.v1.ClientHints
+	(*ClientLines)(nil),           // 3: warder.v1.ClientLines
+	(*RenewLeaseRequest)(nil),     // 4: warder.v1.RenewLeaseRequest
+	(*RenewLeaseResponse)(nil),    // 5: warder.v1.RenewLeaseResponse
+	(*RevokeLeaseRequest)(nil),    // 6: warder.v1.RevokeLeaseRequest
+	(*RevokeLeaseResponse)(nil),   // 7: warder.v1.RevokeLeaseResponse
+	(*ListBrokersRequest)(nil),    // 8: warder.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),   // 9: warder.v1.ListBrokersResponse
+	(*Broker)(nil),                // 10: warder.v1.Broker
+	(*BrokerEnvironment)(nil),     // 11: warder.v1.BrokerEnvironment
+	(*UnknownOutcome)(nil),        // 12: warder.v1.UnknownOutcome
+	(*durationpb.Duration)(nil),   // 13: google.protobuf.Duration
+	(EndpointClass)(0),            // 14: warder.v1.EndpointClass
+	(*SecretField)(nil),           // 15: warder.v1.SecretField
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
 }
 var file_warder_v1_lease_proto_depIdxs = []int32{
-	11, // 0: warder.v1.CreateLeaseRequest.ttl:type_name -> google.protobuf.Duration
-	12, // 1: warder.v1.CreateLeaseRequest.classes:type_name -> warder.v1.EndpointClass
-	13, // 2: warder.v1.CreateLeaseResponse.fields:type_name -> warder.v1.SecretField
-	14, // 3: warder.v1.CreateLeaseResponse.expires_at:type_name -> google.protobuf.Timestamp
-	11, // 4: warder.v1.RenewLeaseRequest.ttl:type_name -> google.protobuf.Duration
-	14, // 5: warder.v1.RenewLeaseResponse.expires_at:type_name -> google.protobuf.Timestamp
-	8,  // 6: warder.v1.ListBrokersResponse.brokers:type_name -> warder.v1.Broker
-	8,  // 7: warder.v1.ListBrokersResponse.pinned:type_name -> warder.v1.Broker
-	10, // 8: warder.v1.Broker.unknown_outcome:type_name -> warder.v1.UnknownOutcome
-	9,  // 9: warder.v1.Broker.environments:type_name -> warder.v1.BrokerEnvironment
-	0,  // 10: warder.v1.LeaseService.CreateLease:input_type -> warder.v1.CreateLeaseRequest
-	2,  // 11: warder.v1.LeaseService.RenewLease:input_type -> warder.v1.RenewLeaseRequest
-	4,  // 12: warder.v1.LeaseService.RevokeLease:input_type -> warder.v1.RevokeLeaseRequest
-	6,  // 13: warder.v1.LeaseService.ListBrokers:input_type -> warder.v1.ListBrokersRequest
-	1,  // 14: warder.v1.LeaseService.CreateLease:output_type -> warder.v1.CreateLeaseResponse
-	3,  // 15: warder.v1.LeaseService.RenewLease:output_type -> warder.v1.RenewLeaseResponse
-	5,  // 16: warder.v1.LeaseService.RevokeLease:output_type -> warder.v1.RevokeLeaseResponse
-	7,  // 17: warder.v1.LeaseService.ListBrokers:output_type -> warder.v1.ListBrokersResponse
-	14, // [14:18] is the sub-list for method output_type
-	10, // [10:14] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	13, // 0: warder.v1.CreateLeaseRequest.ttl:type_name -> google.protobuf.Duration
+	14, // 1: warder.v1.CreateLeaseRequest.classes:type_name -> warder.v1.EndpointClass
+	15, // 2: warder.v1.CreateLeaseResponse.fields:type_name -> warder.v1.SecretField
+	16, // 3: warder.v1.CreateLeaseResponse.expires_at:type_name -> google.protobuf.Timestamp
+	2,  // 4: warder.v1.CreateLeaseResponse.client_hints:type_name -> warder.v1.ClientHints
+	3,  // 5: warder.v1.ClientHints.lines:type_name -> warder.v1.ClientLines
+	13, // 6: warder.v1.RenewLeaseRequest.ttl:type_name -> google.protobuf.Duration
+	16, // 7: warder.v1.RenewLeaseResponse.expires_at:type_name -> google.protobuf.Timestamp
+	10, // 8: warder.v1.ListBrokersResponse.brokers:type_name -> warder.v1.Broker
+	10, // 9: warder.v1.ListBrokersResponse.pinned:type_name -> warder.v1.Broker
+	12, // 10: warder.v1.Broker.unknown_outcome:type_name -> warder.v1.UnknownOutcome
+	11, // 11: warder.v1.Broker.environments:type_name -> warder.v1.BrokerEnvironment
+	0,  // 12: warder.v1.LeaseService.CreateLease:input_type -> warder.v1.CreateLeaseRequest
+	4,  // 13: warder.v1.LeaseService.RenewLease:input_type -> warder.v1.RenewLeaseRequest
+	6,  // 14: warder.v1.LeaseService.RevokeLease:input_type -> warder.v1.RevokeLeaseRequest
+	8,  // 15: warder.v1.LeaseService.ListBrokers:input_type -> warder.v1.ListBrokersRequest
+	1,  // 16: warder.v1.LeaseService.CreateLease:output_type -> warder.v1.CreateLeaseResponse
+	5,  // 17: warder.v1.LeaseService.RenewLease:output_type -> warder.v1.RenewLeaseResponse
+	7,  // 18: warder.v1.LeaseService.RevokeLease:output_type -> warder.v1.RevokeLeaseResponse
+	9,  // 19: warder.v1.LeaseService.ListBrokers:output_type -> warder.v1.ListBrokersResponse
+	16, // [16:20] is the sub-list for method output_type
+	12, // [12:16] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_lease_proto_init() }
@@ -934,7 +1103,7 @@ func file_warder_v1_lease_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_lease_proto_rawDesc), len(file_warder_v1_lease_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

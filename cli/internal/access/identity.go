@@ -54,7 +54,7 @@ no certificate until you run "warder identity issue".
 
 A new identity has no permissions until a policy grants them: see "warder policy put --help".`,
 		Example: `  warder identity create workload:trading/bot --group bots --out ./bot
-  warder credential sign trading/binance GET https://api.binance.com/api/v3/account \
+  warder credential sign trading/main GET https://api.example.com/v1/account \
       --context ./bot/context.yaml`,
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
 			var reply *warderv1.CreateIdentityResponse

@@ -134,8 +134,8 @@ Give every fact of the request with --attribute; "warder policy schema" lists th
 numbers of hundred-millionths: 100000000 is 1.
 
 The exit code is 0 if the request would be allowed, and 2 if it would be denied or would need further steps.`,
-		Example: `  warder policy test workload:trading/bot credential.sign credential:trading/kucoin \
-      --attribute broker=kucoin --attribute class=trade --attribute host=api.kucoin.com \
+		Example: `  warder policy test workload:trading/bot credential.sign credential:trading/main \
+      --attribute broker=EXCHANGE --attribute class=trade --attribute host=api.example.com \
       --attribute method=POST --attribute qty:int=100000000`,
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error { return testPolicy(c, p, attributes, signedIn) }),
 	}

@@ -58,7 +58,7 @@ func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string)
 	f.StringVar(&o.dir, "dir", "", "directory for the agent's CA and for renewed leases (default $STATE_DIRECTORY, else one for your identity in ~/.local/state/warder/agent)")
 	command.DurationVar(f, &o.leaseTTL, "lease-ttl", 3*output.Day, "how long a lease stays valid after its last use, 10m to 30d")
 	f.BoolVar(&o.requireToken, "require-token", false, "let only bots with the agent's random token in; automatic on macOS and Windows")
-	f.StringToStringVar(&o.leases, "lease", nil, "`EXCHANGE=API_KEY` of the lease for an exchange whose requests have no API key, such as hyperliquid")
+	f.StringToStringVar(&o.leases, "lease", nil, "`EXCHANGE=API_KEY` of the lease for an exchange whose requests have no API key")
 	command.CheckFlag(f, "lease", func(text string) error {
 		if !strings.Contains(text, "=") {
 			return errors.New("write EXCHANGE=API_KEY, with the api_key of the lease")
@@ -96,7 +96,7 @@ http://bot:TOKEN@127.0.0.1:8450 in the third.
 With --sign-in, the agent needs no certificate. It exchanges its platform's token or SVID for one, and does so again before that
 expires. The key stays in memory, unless --out asks for a context that other programs can use. See docs/guides/workloads.md.`,
 		Example: `  warder agent --context bot/context.yaml
-  warder agent --context bot/context.yaml --fix 127.0.0.1:9001=fix-oe.binance.com:9000
+  warder agent --context bot/context.yaml --fix 127.0.0.1:9001=fix.example.com:9000
   warder agent --sign-in trading/kubernetes --proof @/run/token/token \
       --endpoint https://warder.example.org:8443 --ca ca.pem`,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -29,7 +29,7 @@ func addFIXFlag(cmd *cobra.Command, values *[]string) {
 }
 
 func parseFIXRoutes(values []string) (routes fixRoutes, err error) {
-	const hint = "write LISTEN=HOST:PORT, such as --fix 127.0.0.1:9001=fix-oe.binance.com:9000, and repeat the flag for each exchange"
+	const hint = "write LISTEN=HOST:PORT, such as --fix 127.0.0.1:9001=fix.example.com:9000, and repeat the flag for each exchange"
 	for _, value := range values {
 		r := &fixRoute{}
 		r.local, r.Address, _ = strings.Cut(value, "=")

@@ -35,7 +35,7 @@ If a node does not answer, its records are missing from the output. The command 
 code 2.`,
 		Example: `  warder audit search --since 7d --identity workload:trading/bot --decision deny
   warder audit search --incident 7QK3XN2M5VJ4PA6TBRC8WDEFGH
-  warder audit search --since 2026-01-31T00:00:00Z --resource credential:trading/binance \
+  warder audit search --since 2026-01-31T00:00:00Z --resource credential:trading/main \
       --format json > january.jsonl`,
 		RunE: sess.Call(func(c *session.Client) (err error) {
 			incident = strings.TrimSpace(incident[strings.IndexByte(incident, '/')+1:]) // an alert's ID can have its namespace

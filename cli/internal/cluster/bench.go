@@ -44,13 +44,27 @@ broker-sign require --credential, and device-sign requires --key.`,
 	command.DurationVar(f, &b.duration, "duration", 5*time.Second, "how long to measure each operation")
 	f.StringVar(&b.credential, "credential", "", "credential to read and to sign with")
 	f.StringVar(&b.key, "key", "", "key to sign with (ecdsa-p256-sha256)")
-	f.StringVar(&b.url, "url", defaultBenchURL, "URL of the exchange request (GET) to sign")
+	f.StringVar(&b.url, "url", "", "URL of the exchange request (GET) to sign (default: the profile's sample_url)")
 	f.StringVar(&b.operations, "operations", "", "secret-read,token-issue,broker-sign,device-sign (default: all that the flags allow)")
 	f.StringSliceVar(&b.metrics, "metrics", nil, "a node's metrics page, as http://host:port/metrics; once for each node")
 	return cmd
 }
 
-const defaultBenchURL = "https://api.binance.com/api/v3/account?recvWindow=5000"
+// chooseURL sets the URL to the sample of the credential's profile. A caller that may not read the credential gets the first sample.
+func (b *benchOptions) chooseURL(c *session.Client) error {
+	namespace, name := input.SplitName(b.credential, c.Settings.Namespace)
+	stored, unreadable := c.Credentials.GetCredential(c.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
+	list, err := c.Leases.ListBrokers(c.Context(), &warderv1.ListBrokersRequest{})
+	if err != nil {
+		return err
+	}
+	for _, exchange := range list.GetBrokers() {
+		if b.url = exchange.GetSampleUrl(); b.url != "" && (unreadable != nil || exchange.GetName() == stored.GetCredential().GetProfile()) {
+			return nil
+		}
+	}
+	return failure.New("add --url, or leave out broker-sign with --operations", "the node knows no sample request for credential %s", b.credential)
+}
 
 // benchOperation is a request that the benchmark measures.
 type benchOperation struct {
@@ -118,6 +132,11 @@ func (b *benchOptions) run(c *session.Client) error {
 	operations, err := b.selectedOperations(c.Settings.Namespace)
 	if err != nil {
 		return err
+	}
+	if b.url == "" && slices.ContainsFunc(operations, func(o benchOperation) bool { return o.name == "broker-sign" }) {
+		if err := b.chooseURL(c); err != nil {
+			return err
+		}
 	}
 	var results []benchResult
 	for _, o := range operations {

@@ -37,7 +37,7 @@ func ParsePrincipal(text, namespace string) (*warderv1.Principal, error) {
 func ParseResource(text, namespace string) (*warderv1.Resource, error) {
 	kind, rest, found := strings.Cut(text, ":")
 	if !found || kind == "" {
-		return nil, failure.New("write it as TYPE:NAMESPACE/NAME, for example credential:trading/binance", "invalid resource %q", text)
+		return nil, failure.New("write it as TYPE:NAMESPACE/NAME, for example credential:trading/main", "invalid resource %q", text)
 	}
 	ns, name := SplitName(rest, namespace)
 	return &warderv1.Resource{Type: kind, Namespace: ns, Name: name}, nil
@@ -50,7 +50,7 @@ func ParseGrants(texts []string, namespace string) ([]*warderv1.Grant, error) {
 	for _, text := range texts {
 		actions, resourceName, found := strings.Cut(text, "=")
 		if !found || actions == "" {
-			return nil, failure.New("write it as ACTION=TYPE:NAMESPACE/NAME, for example credential.sign=credential:trading/binance", "grant %q has no resource", text)
+			return nil, failure.New("write it as ACTION=TYPE:NAMESPACE/NAME, for example credential.sign=credential:trading/main", "grant %q has no resource", text)
 		}
 		resource, err := ParseResource(resourceName, namespace)
 		if err != nil {

@@ -52,7 +52,7 @@ func newCredentialPutCmd(sess *session.Session) *cobra.Command {
 		Long: `Store a new credential. It has up to 500 fields, with 1 MiB in all.
 
 --profile names an exchange, which determines the names of the fields. For any other secret, use the profile "static": you choose
-the names of the fields, and the credential cannot sign requests. A name such as binance@2 selects a stored version of a profile;
+the names of the fields, and the credential cannot sign requests. A name such as NAME@2 selects a stored version of a profile;
 "warder exchange versions" lists them.
 
 --environment names the exchange's regional site, demo or test network that the key is for. Warder then refuses requests to the
@@ -63,13 +63,13 @@ After storing an exchange's key, the node tries it. The command warns if the key
 The command reads values from files, stdin or environment variables. It accepts none as an argument, because every user of the
 machine can read a process's arguments. For "static", a single line of text is stored without its line end, and all other data
 byte for byte. An exchange's key is stored without a byte order mark, quotes or spaces around it. A private key may be PEM, DER or
-Coinbase's JSON file.`,
+the exchange's JSON file.`,
 		Example: `  # an exchange's API key
-  warder credential put binance-main --profile binance --field api_key=@key.txt \
+  warder credential put main --profile EXCHANGE --field api_key=@key.txt \
       --field secret=@secret.txt
 
   # a key for paper trading
-  warder credential put paper --profile alpaca --environment paper --field api_key=@key.txt \
+  warder credential put paper --profile EXCHANGE --environment paper --field api_key=@key.txt \
       --field secret=@secret.txt
 
   # a database password, from a hidden prompt or from a pipe
@@ -103,7 +103,7 @@ Coinbase's JSON file.`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&profile, "profile", "", "exchange of the credential, for example binance, or static for any other secret")
+	cmd.Flags().StringVar(&profile, "profile", "", `name from "warder exchange list", or static for any other secret`)
 	cmd.Flags().StringArrayVar(&fields, "field", nil, FieldHelp)
 	cmd.Flags().StringVar(&environment, "environment", AnyEnvironment, EnvironmentHelp)
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "do not wait for what the exchange says about the key")
@@ -135,7 +135,7 @@ Warder reads the account and cancels orders there, and refuses requests to the e
 "warder exchange show EXCHANGE" lists them. With "auto", Warder finds out where the key works, and refuses nothing.
 
 The command needs the action credential.rotate.`,
-		Example: "  warder credential set-environment binance-main production",
+		Example: "  warder credential set-environment main production",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			environment := args[1]
 			if environment == "" {
@@ -293,7 +293,7 @@ func revealCredential(sess *session.Session, text string, version uint32, only s
 func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
 	return sess.WithConfirmation(&cobra.Command{
 		Use: "destroy NAME VERSION", Short: "Destroy the secret of one version immediately, even during its grace period",
-		Example: "  warder credential destroy trading/binance 1",
+		Example: "  warder credential destroy trading/main 1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			version, err := parseVersionNumber(args[1])
 			if err != nil {
@@ -347,7 +347,7 @@ func newCredentialDeleteCmd(sess *session.Session) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a credential and destroy its versions",
-		Example: "  warder credential delete trading/binance",
+		Example: "  warder credential delete trading/main",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 				// A caller who may not read the limit gets no warning, and can still delete the credential.

@@ -36,9 +36,9 @@ Only Warder accepts a lease, and only from you: use the bot's own context. The p
 makes. The agent renews the lease while the bot uses it, so the bot's configuration stays the same.
 
 The secret is shown only once. With --format json, values are encoded in base64.`,
-		Example: `  warder lease create trading/binance --ttl 12h --context bot/context.yaml
-  warder lease create trading/binance --class read
-  warder lease create trading/binance --key-type ed25519`,
+		Example: `  warder lease create trading/main --ttl 12h --context bot/context.yaml
+  warder lease create trading/main --class read
+  warder lease create trading/main --key-type ed25519`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("class") && len(classes) == 0 { // a request without classes allows all of them
 				return failure.New("name a class, or leave out the flag for all that the policies permit", "--class has an empty value")

@@ -46,10 +46,10 @@ on another machine, the page does not load: copy the address from the browser, a
 The new login replaces the earlier one, and bots keep their leases. "warder status" warns before a login ends.
 
 With a password or client credentials, the cluster logs in by itself. The command then only tries that now.`,
-		Example: `  warder credential login trading/schwab
+		Example: `  warder credential login trading/main
 
   # if your application has another callback than the default
-  warder credential login trading/schwab --redirect-url https://127.0.0.1:9000/callback`,
+  warder credential login trading/main --redirect-url https://127.0.0.1:9000/callback`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			if c.Cmd.Flags().Changed("redirect-url") && redirect == "" {
 				return failure.New("give the address that your application has registered, or leave out the flag", "--redirect-url is empty")
@@ -159,7 +159,7 @@ func showLogins(c *session.Client, reply *warderv1.ListBrokerLoginsResponse) err
 func newCredentialLoginsCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "logins [NAME]", Short: "Show the logins at exchanges of a namespace or of one credential, and when they end",
-		Example: "  warder credential logins --namespace trading\n  warder credential logins trading/schwab",
+		Example: "  warder credential logins --namespace trading\n  warder credential logins trading/main",
 		RunE: sess.Call(func(issuer *session.Client) error {
 			namespace, name := issuer.Settings.Namespace, ""
 			if len(issuer.Args) > 0 {
@@ -195,7 +195,7 @@ func newCredentialLogoutCmd(sess *session.Session) *cobra.Command {
 
 If the login needs a person, bots cannot trade or cancel with the credential until the next "warder credential login". With a password or
 client credentials, the cluster logs in again at the next request. To stop bots, use "warder halt".`,
-		Example: "  warder credential logout trading/schwab",
+		Example: "  warder credential logout trading/main",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			if err := c.Confirm(yes, "delete the tokens of %s, without which bots can neither trade nor cancel", output.FullName(namespace, name)); err != nil {
 				return err

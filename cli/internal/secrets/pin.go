@@ -32,7 +32,7 @@ The key, leases and limits stay. The credential's open connections close, and bo
 restart the agents of its bots.
 
 A profile decides where the secret is sent, so the command needs the actions credential.reveal and credential.rotate.`,
-		Example: "  warder credential set-profile binance-main binance@2\n  warder credential set-profile binance-main binance@builtin",
+		Example: "  warder credential set-profile main EXCHANGE@2\n  warder credential set-profile main EXCHANGE@builtin",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if !strings.Contains(args[1], "@") {
 				return failure.New("write for example "+cmp.Or(output.Safe(args[1]), "PROFILE")+"@latest; warder exchange versions lists the versions", "%q names no version", args[1])

@@ -128,7 +128,7 @@ func newRotationCheckCmd(sess *session.Session) *cobra.Command {
 		Short: "Ask the exchange now about a key's permissions, addresses and end",
 		Long: `Send a harmless request with the active version of a credential, and show what the exchange says about the key. The cluster
 does this by itself once a day. The command needs the action credential.rotate.`,
-		Example: "  warder rotation check trading/bybit",
+		Example: "  warder rotation check trading/main",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			reply, err := rotationService(c).CheckCredential(c.Context(), &warderv1.CheckCredentialRequest{Namespace: namespace, Name: name})
 			key := reply.GetKey()

@@ -22,9 +22,9 @@ func newCredentialSignCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sign NAME METHOD URL",
 		Short: "Sign a request to an exchange; the secret stays in the cluster",
-		Example: `  warder credential sign kucoin-main POST https://api.kucoin.com/api/v1/orders \
+		Example: `  warder credential sign main POST https://api.example.com/v1/orders \
       --body @order.json --curl
-  warder credential sign kucoin-main GET 'https://api.kucoin.com/api/v1/accounts?currency=BTC'`,
+  warder credential sign main GET 'https://api.example.com/v1/accounts?currency=BTC'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request, err := buildBrokerRequest(sess, args[1], args[2], headers, body)
 			if err != nil {

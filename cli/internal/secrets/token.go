@@ -33,7 +33,7 @@ func newTokenIssueCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "issue",
 		Short:   "Issue a token to yourself, limited to some actions and bound to your certificate",
-		Example: "  warder token issue --grant credential.sign=credential:trading/binance-main --ttl 5m",
+		Example: "  warder token issue --grant credential.sign=credential:trading/main --ttl 5m",
 		RunE: sess.Call(func(c *session.Client) error {
 			parsed, err := input.ParseGrants(grants, c.Settings.Namespace)
 			if err != nil {

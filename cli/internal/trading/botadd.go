@@ -48,16 +48,16 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
 
 The command names each control that does not work at the exchange. Change the limit with "warder limit set".
 
-At an exchange of binary options, such as Deriv, the stakes of a day may add up to B. The bot may trade only in demo accounts, unless you
+At an exchange of binary options, the stakes of a day may add up to B. The bot may trade only in demo accounts, unless you
 add --real-money.
 
 The command overwrites nothing. If it stops half way, for example because others must approve a step, repeat it: it continues.
 
 If the bot runs on another machine, begin with "warder bot key" there. Its private key then never leaves that machine.`,
-		Example: `  warder bot add trading/grid --exchange binance --symbols BTC/USDT,ETH/USDT --budget 1000
+		Example: `  warder bot add trading/grid --exchange EXCHANGE --symbols BTC/USDT,ETH/USDT --budget 1000
 
   # futures, without questions
-  warder bot add trading/trend --exchange bybit --symbols BTC/USDT:USDT --budget 500 \
+  warder bot add trading/trend --exchange EXCHANGE --symbols BTC/USDT:USDT --budget 500 \
       --field api_key=@key.txt --field secret=env:SECRET
 
   # a second bot with a key that is stored already; the credential's limit must allow its symbols
@@ -73,7 +73,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.exchange, "exchange", "", `the exchange, for example binance; "warder exchange list" shows all`)
+	f.StringVar(&o.exchange, "exchange", "", `the exchange; "warder exchange list" shows all`)
 	f.StringSliceVar(&o.symbols, "symbols", nil, "what the bot may trade: BTC/USDT is spot, BTC/USDT:USDT a futures contract; all need the same quote currency")
 	f.StringVar(&o.budget, "budget", "", "how much the bot may hold, in the quote currency of its symbols")
 	f.StringSliceVar(&o.markets, "markets", nil, "spot, margin, futures or options (default: what the symbols say)")

@@ -20,8 +20,12 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 	if r.sharesCredential() {
 		o.exchange = secrets.Pin(r.stored.credential.GetProfile(), r.stored.credential.GetProfileVersion())
 	}
-	if err := askIfEmpty(r.Session, &o.exchange, "--exchange", "exchange", "binance"); err != nil {
-		return nil, err
+	if o.exchange == "" && input.IsTerminal(r.Stdin) {
+		_, _ = fmt.Fprint(r.Stderr, `exchange (a name from "warder exchange list"): `)
+		o.exchange = r.ReadAnswer()
+	}
+	if o.exchange == "" {
+		return nil, failure.New("add it; see the exchanges with: warder exchange list", "--exchange is missing")
 	}
 	if r.broker, err = findExchange(ctx, r.Client, o.exchange); err != nil {
 		return nil, err
@@ -99,7 +103,7 @@ func findExchange(ctx context.Context, c *session.Client, name string) (*warderv
 	}
 	hint := "see the exchanges with: warder exchange list"
 	for _, broker := range reply.GetBrokers() {
-		if strings.HasPrefix(strings.ToLower(name), broker.GetName()) { // ccxt has names such as binanceusdm
+		if strings.HasPrefix(strings.ToLower(name), broker.GetName()) { // ccxt appends the market to some names
 			hint = "did you mean " + broker.GetName() + "? --symbols chooses the market, for example BTC/USDT:USDT for futures"
 		}
 		if strings.ReplaceAll(broker.GetName(), "-", "") == strings.ToLower(name) {

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -42,7 +43,7 @@ func newBotKeyCmd(sess *session.Session) *cobra.Command {
 		Long: `Create a private key in the directory, and print a certificate request for "warder bot add --csr". The request is not secret, and the
 key never leaves this machine. The command calls no node.`,
 		Example: `  ssh bots.example.org warder bot key grid >grid.csr
-  warder bot add trading/grid --csr grid.csr --exchange binance --symbols BTC/USDT --budget 1000
+  warder bot add trading/grid --csr grid.csr --exchange EXCHANGE --symbols BTC/USDT --budget 1000
   scp -r grid bots.example.org:
   ssh bots.example.org warder bot connect grid`,
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -107,6 +108,7 @@ type botSetup struct {
 	Warnings  []string          `json:"warnings"`
 
 	limit *warderv1.TradingLimit
+	hints *warderv1.ClientHints
 }
 
 type botLease struct {
@@ -143,7 +145,8 @@ func connectBot(ctx context.Context, sess *session.Session, dir, keyType string,
 	for _, field := range lease.GetFields() {
 		result.Lease.Fields[field.GetName()] = string(field.GetValue())
 	}
-	result.Libraries = libraryLines(file, result.Lease.Fields)
+	result.hints = lease.GetClientHints()
+	result.Libraries = libraryLines(file, result.hints, result.Lease.Fields)
 	result.Agent = "warder agent --context " + shellWord(result.Context)
 	if file.FIXGateway != "" {
 		result.Agent += " --fix 127.0.0.1:9001=" + file.FIXGateway
@@ -152,7 +155,7 @@ func connectBot(ctx context.Context, sess *session.Session, dir, keyType string,
 	if result.Lease.Fields["wallet_address"] != "" {
 		result.Next = append(result.Next, "restart a running agent; it uses only the newest lease for this exchange")
 	}
-	if !file.TakesStakes && file.LoginGrant+file.FIXGateway == "" && file.Exchange != "oanda" {
+	if !file.TakesStakes && file.LoginGrant+file.FIXGateway == "" && !result.hints.GetNoCcxt() {
 		result.Next = append(result.Next, "ccxt ignores proxyUrl for WebSockets; docs/guides/websockets.md has the lines for those")
 	}
 	if !agent.ChecksUsers {
@@ -181,24 +184,33 @@ func createBotLease(ctx context.Context, c *session.Client, file settings.BotFil
 }
 
 // libraryLines returns the settings for the usual libraries, by library.
-func libraryLines(file settings.BotFile, lease map[string]string) map[string]string {
+func libraryLines(file settings.BotFile, hints *warderv1.ClientHints, lease map[string]string) map[string]string {
 	base := agentURL
 	if !agent.ChecksUsers {
 		base += "TOKEN/"
 	}
-	if file.TakesStakes {
-		return stakeClientLines(file, lease["api_key"], base+"x/")
+	socketBase := "ws" + strings.TrimPrefix(base, "http") + "x/"
+	if len(hints.GetLines()) > 0 {
+		lines := map[string]string{}
+		for _, library := range hints.GetLines() {
+			lines[library.GetName()] = strings.NewReplacer("{api_key}", lease["api_key"], "{https}", base+"x/", "{wss}", socketBase).Replace(library.GetText())
+		}
+		return lines
+	}
+	if file.TakesStakes { // ccxt and freqtrade do not support binary options
+		return map[string]string{"client": fmt.Sprintf("session or token: %s\naddress: write %s instead of wss://\n"+
+			"for a client with fixed addresses, see docs/guides/binary-options.md", lease["api_key"], socketBase)}
 	}
 	if file.FIXGateway != "" {
 		return fixEngineLines(lease)
 	}
-	if file.LoginGrant != "" || file.Exchange == "oanda" {
+	if file.LoginGrant != "" || hints.GetNoCcxt() {
 		return loginClientLines(file, lease, base+"x/")
 	}
 	hasOnlyFutures := slices.Equal(file.Markets, []string{"futures"})
 	class := strings.ReplaceAll(file.Exchange, "-", "")
-	if class == "kucoin" && hasOnlyFutures {
-		class = "kucoinfutures"
+	if hasOnlyFutures {
+		class = cmp.Or(hints.GetCcxtFuturesClass(), class)
 	}
 	var settings []string
 	ccxtNames := map[string]string{"api_key": "apiKey", "passphrase": "password", "ec_key": "secret", "ed25519_key": "secret", "ed25519_seed": "secret", "rsa_key": "secret"}
@@ -222,8 +234,8 @@ func libraryLines(file settings.BotFile, lease map[string]string) map[string]str
 	if i := slices.IndexFunc(freqtrade, func(line string) bool { return strings.HasPrefix(line, `"apiKey"`) }); i >= 0 {
 		freqtrade[i] = strings.Replace(freqtrade[i], "apiKey", "key", 1)
 	}
-	if file.Exchange == "bitget" && slices.Contains(file.Markets, "spot") { // Warder refuses a sale of coins that an open stop-loss sells too
-		freqtrade = append(freqtrade, `"_ft_has_params": {"stoploss_blocks_assets": true}`)
+	if hints.GetFreqtradeSpot() != "" && slices.Contains(file.Markets, "spot") {
+		freqtrade = append(freqtrade, hints.GetFreqtradeSpot())
 	}
 	object := func(members []string) string { return "{\n    " + strings.Join(members, ",\n    ") + "\n}" }
 	return map[string]string{
@@ -274,15 +286,27 @@ func showSetup(sess *session.Session, result botSetup) error {
 			t.Row("agent", result.Agent)
 		}
 		t.Rows("next", result.Next)
-		for _, library := range [][2]string{
-			{"ccxtPython", "ccxt, Python"}, {"ccxtJavaScript", "ccxt, JavaScript"}, {"freqtrade", "freqtrade, config.json"},
-			{"derivApi", "@deriv/deriv-api, with the legacy API"}, {"client", "any client"},
-		} {
-			if lines := result.Libraries[library[0]]; lines != "" {
-				t.AppendText(fmt.Sprintf("\n%s:\n%s\n", library[1], lines))
+		libraries := result.hints.GetLines()
+		if len(libraries) == 0 {
+			libraries = []*warderv1.ClientLines{
+				{Name: "ccxtPython", Title: "ccxt, Python"}, {Name: "ccxtJavaScript", Title: "ccxt, JavaScript"},
+				{Name: "freqtrade", Title: "freqtrade, config.json"}, {Name: "client", Title: "any client"},
+			}
+		}
+		for _, library := range libraries {
+			if text := result.Libraries[library.GetName()]; text != "" {
+				t.AppendText(strings.Map(printableOrLineEnd, fmt.Sprintf("\n%s:\n%s\n", library.GetTitle(), text)))
 			}
 		}
 	})
+}
+
+// printableOrLineEnd keeps a stored profile from sending control characters to the terminal.
+func printableOrLineEnd(r rune) rune {
+	if r != '\n' && !unicode.IsPrint(r) {
+		return unicode.ReplacementChar
+	}
+	return r
 }
 
 // tradedText describes the symbols and markets that a limit allows.

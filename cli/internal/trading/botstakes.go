@@ -2,11 +2,9 @@ package trading
 
 import (
 	"fmt"
-	"strings"
 
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
-	"warder/cli/internal/settings"
 )
 
 // This file has what differs for bots at exchanges of binary options.
@@ -41,20 +39,6 @@ func accountsText(mayUseRealMoney bool) string {
 		return "demo and REAL MONEY"
 	}
 	return "demo only"
-}
-
-// stakeClientLines says how to point a client at the agent. ccxt and freqtrade do not support these exchanges.
-func stakeClientLines(file settings.BotFile, token, base string) map[string]string {
-	socketBase := "ws" + strings.TrimPrefix(base, "http")
-	if file.Exchange == "deriv" {
-		return map[string]string{
-			"derivApi": fmt.Sprintf("const api = new DerivAPIBasic({ endpoint: %q, app_id: 1 }); // any app ID works\nawait api.authorize(%q);", socketBase+"ws.derivws.com/", token),
-			"client": fmt.Sprintf("POST %sapi.derivws.com/trading/v1/options/accounts/ACCOUNT/otp\nAuthorization: Bearer %s\nDeriv-App-ID: 1\n"+
-				"then connect to data.url of the answer; replace ACCOUNT by the ID of your account at Deriv; any app ID works", base, token),
-		}
-	}
-	return map[string]string{"client": fmt.Sprintf("session or token: %s\naddress: write %s instead of wss://\n"+
-		"for a client with fixed addresses, see docs/guides/binary-options.md", token, socketBase)}
 }
 
 // risksOfStakes returns what a bot can lose at an exchange of binary options.

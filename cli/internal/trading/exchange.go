@@ -54,7 +54,7 @@ func newExchangeShowCmd(sess *session.Session) *cobra.Command {
 	var asFile bool
 	cmd := &cobra.Command{
 		Use: "show EXCHANGE", Short: "Show an exchange's hosts and environments, or its profile",
-		Example: "  warder exchange show binance\n  warder exchange show inventory@2 --file",
+		Example: "  warder exchange show EXCHANGE\n  warder exchange show inventory@2 --file",
 		RunE: sess.Call(func(c *session.Client) error {
 			reply, err := c.Leases.ListBrokers(c.Context(), &warderv1.ListBrokersRequest{})
 			if err != nil {
@@ -115,7 +115,7 @@ Recorded requests are a JSON array. Each element has a request that was signed w
 credential (outbound). The profile must accept the first and produce exactly the second. If the element has the fields class and facts,
 the profile must also read these from the request: symbol, side, qty, price and quote_qty.
 
-  {"broker": "binance", "now_ms": 1700000000123, "variant": "a name for messages",
+  {"broker": "EXCHANGE", "now_ms": 1700000000123, "variant": "a name for messages",
    "lease": {"apiKey": "…", "secret": "…"}, "credential": {"apiKey": "…", "secret": "…"},
    "inbound": {"method": "POST", "url": "https://…", "headers": {}, "body": "…"}, "outbound": {…}}`,
 		Example: `  warder exchange check inventory.yaml --request 'GET https://inventory.example.com/v1/items'

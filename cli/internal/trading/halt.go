@@ -49,7 +49,7 @@ fails; trading is halted in any case. You also need the action credential.use, f
 
 With --format json, each halt and each result of --cancel-open is one JSON value. To end the halt, give "warder resume" the same --credential, --identity, --exchange and --symbol.`,
 		Example: `  warder halt --reason "flash crash"
-  warder halt --credential trading/binance --cancel-open --reason "wrong positions"
+  warder halt --credential trading/main --cancel-open --reason "wrong positions"
   warder halt --symbol BTC/USDT,ETH/USDT --reduce-only --reason "news"`,
 		RunE: sess.Call(func(c *session.Client) error {
 			selection, err := flags.parse(c.Settings.Namespace, c.Flags.Namespace != "")

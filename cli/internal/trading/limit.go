@@ -97,7 +97,7 @@ may sell no others.
 Warder counts the coins that a bot buys and sells through it. Use this command for coins that the bot has bought in another way, or
 that you have sold or withdrawn yourself. The quantity replaces the present one, which "warder limit show" prints. The command also
 clears the symbol's unconfirmed value. It moves no coins, and does not check that the account has them.`,
-		Example: "  warder limit assign trading/binance --identity workload:trading/bot BTCUSDT=0.25 ETHUSDT=0",
+		Example: "  warder limit assign trading/main --identity workload:trading/bot BTCUSDT=0.25 ETHUSDT=0",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if names, _ := input.SplitLists(identities); len(names) > 1 {
 				return failure.New("run the command once for each identity", "coins belong to one identity, but --identity names %d", len(names))
@@ -140,7 +140,7 @@ func newLimitDeleteCmd(sess *session.Session) *cobra.Command {
 		Use: "delete CREDENTIAL", Short: "Delete the trading limits of a credential",
 		Long: `Delete the limit for the orders of all identities together, or with --identity the limit of that identity. The credential's other
 limits stay, and the command names them. To remove one part of a limit, set it to none with "warder limit set".`,
-		Example: "  warder limit delete trading/binance --identity workload:trading/bot",
+		Example: "  warder limit delete trading/main --identity workload:trading/bot",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withLimitScope(sess, args[0], identities, func(c *session.Client, owner *warderv1.GetLimitRequest) error {
 				reply, err := c.Risk.DeleteLimit(c.Context(), &warderv1.DeleteLimitRequest{Namespace: owner.GetNamespace(), Name: owner.GetName(), Identity: owner.GetIdentity()})

@@ -34,14 +34,14 @@ the order. Orders that only reduce a position must meet only the symbols, the ma
 
 Amounts of money are in the quote currency of the symbols. So a limit in money needs --symbols, all with the same quote currency.
 The command refuses a limit that Warder cannot enforce at the credential's exchange.`,
-		Example: `  warder limit set trading/binance --symbols BTCUSDT,ETHUSDT --markets spot --no-borrowing \
+		Example: `  warder limit set trading/main --symbols BTCUSDT,ETHUSDT --markets spot --no-borrowing \
       --max-price-deviation 5 --max-position 5000 --max-daily-loss 500 --max-order-value 1000 \
       --value-per-day 50000
-  warder limit set trading/binance --identity workload:trading/bot --orders-per-second 5
-  warder limit set trading/binance --max-order-quantity BTCUSDT=0.5,ETHUSDT=10 \
+  warder limit set trading/main --identity workload:trading/bot --orders-per-second 5
+  warder limit set trading/main --max-order-quantity BTCUSDT=0.5,ETHUSDT=10 \
       --price-range BTCUSDT=50000-150000
-  warder limit set trading/binance --max-order-quantity ETHUSDT=none
-  warder limit set trading/kraken --dead-man 60s`,
+  warder limit set trading/main --max-order-quantity ETHUSDT=none
+  warder limit set trading/main --dead-man 60s`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withLimitScope(sess, args[0], identities, func(c *session.Client, owner *warderv1.GetLimitRequest) error {
 				request, err := prepareLimitUpdate(c.Context(), c, owner)

@@ -24,7 +24,7 @@ other nodes have reserved in this way is shown as used. They return it after a f
 
 The command also shows what Warder knows about the account: the bots' own coins, the positions with the orders that can increase them,
 and the day's loss. Under a limit on positions or losses, a node reads the account first.`,
-		Example: "  warder limit show trading/binance",
+		Example: "  warder limit show trading/main",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withLimitScope(sess, args[0], identities, func(c *session.Client, owner *warderv1.GetLimitRequest) error {
 				reply, err := c.Risk.GetLimit(c.Context(), owner)

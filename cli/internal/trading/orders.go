@@ -60,7 +60,7 @@ func newOrdersSearchCmd(sess *session.Session) *cobra.Command {
 		Use:     "search",
 		Short:   "Search the orders on all nodes",
 		Long:    "Search the audit logs of all nodes for orders, and print them, oldest first.\n\n" + ordersHelp,
-		Example: "  warder orders search --since 1d --credential trading/binance --symbol BTCUSDT",
+		Example: "  warder orders search --since 1d --credential trading/main --symbol BTCUSDT",
 		RunE: sess.Call(func(c *session.Client) error {
 			query, err := filter.query(c.Settings.Namespace, since, until)
 			if err != nil {
@@ -96,7 +96,7 @@ func newOrdersTailCmd(sess *session.Session) *cobra.Command {
 
 If a node does not answer, the command says so on stderr, and prints the node's orders when it is back. The command ends with
 an error if no node answers for the time of --timeout, or if you may no longer read the audit log.`,
-		Example: "  warder orders tail --credential trading/binance",
+		Example: "  warder orders tail --credential trading/main",
 		RunE: sess.Call(func(c *session.Client) error {
 			query, err := filter.query(c.Settings.Namespace, "1m", "")
 			if err != nil {

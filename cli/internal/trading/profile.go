@@ -64,7 +64,7 @@ func addVersionRows(t *output.Table, p *warderv1.ExchangeProfile) {
 func newExchangeVersionsCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "versions [EXCHANGE]", Short: "List the stored versions of profiles, and the credentials that use them",
-		Example: "  warder exchange versions\n  warder exchange versions binance",
+		Example: "  warder exchange versions\n  warder exchange versions EXCHANGE",
 		RunE: sess.Call(func(c *session.Client) error {
 			reply, err := c.Exchanges.ListExchangeProfiles(c.Context(), &warderv1.ListExchangeProfilesRequest{})
 			if err == nil && len(c.Args) > 0 {

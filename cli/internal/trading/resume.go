@@ -24,7 +24,7 @@ func newResumeCmd(sess *session.Session) *cobra.Command {
 
 "warder halt list" shows all halts. If several halts apply to an order, all of them must end before the order can pass. The command
 names those that still apply. After a halt by the daily loss limit, the loss is counted from 0 again.`,
-		Example: `  warder resume --credential trading/binance
+		Example: `  warder resume --credential trading/main
   warder resume --symbol BTC/USDT,ETH/USDT`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("reduce-only") {

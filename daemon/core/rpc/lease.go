@@ -85,6 +85,11 @@ func (s leaseService) CreateLease(ctx context.Context, request *warderv1.CreateL
 	}
 	profile.ShowLoginFields(fields)
 	response := &warderv1.CreateLeaseResponse{Id: claims.ID.String(), ExpiresAt: timestamppb.New(time.Unix(claims.Expires, 0)), Profile: profile.Name, ProfileVersion: profile.Version}
+	hints := profile.Clients
+	response.ClientHints = &warderv1.ClientHints{NoCcxt: hints.NoCCXT, CcxtFuturesClass: hints.CCXTFuturesClass, FreqtradeSpot: hints.FreqtradeSpot}
+	for _, lines := range hints.Lines {
+		response.ClientHints.Lines = append(response.ClientHints.Lines, &warderv1.ClientLines{Name: lines.Name, Title: lines.Title, Text: lines.Text})
+	}
 	for name, value := range fields {
 		response.Fields = append(response.Fields, &warderv1.SecretField{Name: name, Value: value})
 	}
@@ -139,7 +144,7 @@ func DescribeBroker(profile *broker.Profile) *warderv1.Broker {
 	listed := &warderv1.Broker{Name: profile.Name, Version: profile.Version, Title: profile.Title, Hosts: profile.Hosts, KeyFields: keyFieldsOf(profile), LeaseKeyTypes: profile.LeaseKeyTypes()}
 	listed.KeylessUrls, listed.Websockets = profile.KeylessURLs(), profile.SocketAddresses()
 	listed.FixGateways, listed.OnlyFix = profile.FIXAddresses(), len(profile.FIX) > 0 && len(profile.Endpoints) == 0
-	listed.ExperimentalNote, listed.TakesStakes = profile.ExperimentalNote(), profile.TakesStakes()
+	listed.ExperimentalNote, listed.TakesStakes, listed.SampleUrl = profile.ExperimentalNote(), profile.TakesStakes(), profile.SampleURL
 	if len(profile.Logins) > 0 {
 		listed.LoginGrant = string(profile.Logins[0].Grant)
 	}

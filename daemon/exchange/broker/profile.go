@@ -128,9 +128,31 @@ type Profile struct {
 	// LeaseKey is the template for a lease's API key, for clients that expect a certain key format. It contains the placeholder "{lease}".
 	// "{length}" stands for the length of that text.
 	LeaseKey string `yaml:"lease_key"`
+	// Clients says how the settings of client libraries differ from the usual ones.
+	Clients ClientHints `yaml:"clients"`
+	// SampleURL is the URL of a GET request that only reads. "warder bench" signs it.
+	SampleURL string `yaml:"sample_url"`
+	// Notes are remarks for the generated tables in docs/reference/exchanges.md, by topic. They change no decision.
+	Notes map[string]string `yaml:"notes"`
 	// TestFields says how to read credentials in test vectors. Its keys are the names that vectors use for this broker. Each value maps the
 	// secret fields to their names in the vectors.
 	TestFields map[string]map[string]string `yaml:"test_fields"`
+}
+
+// ClientHints changes the lines that "warder bot add" prints.
+type ClientHints struct {
+	NoCCXT           bool   `yaml:"no_ccxt"`            // ccxt does not support the broker
+	CCXTFuturesClass string `yaml:"ccxt_futures_class"` // the class of ccxt for a bot that trades only futures
+	FreqtradeSpot    string `yaml:"freqtrade_spot"`     // a further member of freqtrade's "exchange" object, for a bot that trades spot
+	// Lines replace the usual lines. Each entry is for one library.
+	Lines []ClientLines `yaml:"lines"`
+}
+
+// ClientLines is what a user enters in the code or the settings of one library.
+type ClientLines struct {
+	Name  string `yaml:"name"`  // the library's name in JSON output
+	Title string `yaml:"title"` // the library's name for people
+	Text  string `yaml:"text"`  // {api_key} stands for the lease; {https} and {wss} stand for the agent, in place of "https://" and "wss://"
 }
 
 // maxProfile is the largest size of a profile's YAML, in bytes.

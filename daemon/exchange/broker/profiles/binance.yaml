@@ -1239,3 +1239,5 @@ test_fields:
   binance: {api_key: apiKey, secret: secret}
   "binance#ed25519": {api_key: apiKey, ed25519_key: secret}
   "binance#rsa": {api_key: apiKey, rsa_key: secret}
+
+sample_url: https://api.binance.com/api/v3/account?recvWindow=5000

@@ -942,3 +942,6 @@ sockets: # www.bitget.com/api-doc, "Websocket API" and "Place Order Channel" of 
       - *failed_login
       - *other
     incoming: {<<: *incoming, id: field('/id'), order_id: [/args/0/orderId]}
+
+# Warder refuses a sale of coins that an open stop-loss sells too.
+clients: {freqtrade_spot: '"_ft_has_params": {"stoploss_blocks_assets": true}'}

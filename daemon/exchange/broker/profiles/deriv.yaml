@@ -146,3 +146,18 @@ sockets:
           key: "'login'"
           keep: true
           values: {account: "if(is('/authorize/is_virtual', '1'), 'demo', 'real')"}
+
+clients:
+  lines:
+    - name: derivApi
+      title: "@deriv/deriv-api, with the legacy API"
+      text: |-
+        const api = new DerivAPIBasic({ endpoint: "{wss}ws.derivws.com/", app_id: 1 }); // any app ID works
+        await api.authorize("{api_key}");
+    - name: client
+      title: any client
+      text: |-
+        POST {https}api.derivws.com/trading/v1/options/accounts/ACCOUNT/otp
+        Authorization: Bearer {api_key}
+        Deriv-App-ID: 1
+        then connect to data.url of the answer; replace ACCOUNT by the ID of your account at Deriv; any app ID works

@@ -530,3 +530,5 @@ refusals:
   - {status: 200, body: '{"code":"130201","msg":"{message}"}'}
 redact: [token, apiSecret, passphrase]
 test_fields: {kucoin: {api_key: apiKey, secret: secret, passphrase: password}, kucoinfutures: {api_key: apiKey, secret: secret, passphrase: password}}
+
+clients: {ccxt_futures_class: kucoinfutures}

@@ -126,3 +126,5 @@ account:
         plus(abs(number('/commission')), abs(number('/guaranteedExecutionFees')))), '')
 refusals: [{status: 403, body: '{"errorMessage":"{message}"}'}]
 test_fields: {oanda: {api_key: apiKey, account_id: account}}
+
+clients: {no_ccxt: true}
