@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -295,18 +294,10 @@ func showSetup(sess *session.Session, result botSetup) error {
 		}
 		for _, library := range libraries {
 			if text := result.Libraries[library.GetName()]; text != "" {
-				t.AppendText(strings.Map(printableOrLineEnd, fmt.Sprintf("\n%s:\n%s\n", library.GetTitle(), text)))
+				t.AppendText(output.Escape(fmt.Sprintf("\n%s:\n%s\n", library.GetTitle(), text))) // a stored profile can choose the text
 			}
 		}
 	})
-}
-
-// printableOrLineEnd keeps a stored profile from sending control characters to the terminal.
-func printableOrLineEnd(r rune) rune {
-	if r != '\n' && !unicode.IsPrint(r) {
-		return unicode.ReplacementChar
-	}
-	return r
 }
 
 // tradedText describes the symbols and markets that a limit allows.

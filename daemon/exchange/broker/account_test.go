@@ -69,10 +69,10 @@ func TestPageOfExchanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	profiles, want := tradingProfiles(t), string(page)
-	for name, text := range map[string]string{
+	for name, text := range withNotedTables(t, map[string]string{
 		"controls": controlsTable(profiles), "not counted": notCountedTable(t, profiles), "not covered": notCoveredList(profiles), "environments": environmentsTable(profiles),
 		"timers": timersTable(profiles), "binary options": binaryOptionsTable(profiles),
-	} {
+	}) {
 		start := "<!-- generated: " + name + " -->\n"
 		part := regexp.MustCompile(`(?s)` + start + `.*?<!-- end -->`)
 		if !part.MatchString(want) {

@@ -218,3 +218,8 @@ sockets: # alpaca/trading/stream.py and alpaca/data/live in github.com/alpacahq/
       - {body: '[{"T":"error","code":400,"msg":"{message}"}]'}
     incoming:
       greeting: is('/0/msg', 'connected')
+
+notes:
+  review_fills: all but options with several legs
+  review_outflows: both, in dollars
+  websockets: market data needs the key, so it passes through a node

@@ -83,3 +83,7 @@ endpoints:
     attributes: symbol
 refusals: [{status: 200, body: '{"code":10016,"msg":"{message}","key":"PERMISSION_DENIED"}'}]
 test_fields: {apex: {api_key: apiKey, secret: secret, passphrase: password}}
+
+notes:
+  signature_covers: not the query of a `POST`
+  signed_for_bots: read, cancel

@@ -1241,3 +1241,15 @@ test_fields:
   "binance#rsa": {api_key: apiKey, rsa_key: secret}
 
 sample_url: https://api.binance.com/api/v3/account?recvWindow=5000
+
+notes:
+  review_fills: spot and USD-M, for 20 symbols of the limits
+  review_outflows: coins; out of USD-M in dollar coins
+  review_rights: yes, without single addresses
+  websocket_orders: spot, USD-M
+  websockets: request listen keys over REST; deleting one has the class `token`, because all bots share it
+  key_check: permissions, whether there is a list of addresses, the end of the permission for spot
+  fix: 'spot; the real key must be Ed25519, and so must the lease: `--key-type ed25519`'
+  fix_value: as over REST
+  fix_exits: sales of the bot's own coins; `XAK`
+  rate_limits: '429 with the code -1015 holds back new orders of that credential; 418 all requests to that pool'

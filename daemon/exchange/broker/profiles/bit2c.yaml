@@ -71,3 +71,6 @@ refusals:
   - {when: clock, status: 200, body: '{"error":"Please provide valid nonce: {message}"}'}
   - {status: 200, body: '{"error":"{message}"}'}
 test_fields: {bit2c: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

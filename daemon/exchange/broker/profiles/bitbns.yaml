@@ -98,3 +98,6 @@ endpoints:
   - {methods: [GET], paths: [/api/trade/v1/platform/status, /api/trade/v1/tickers, /api/trade/v1/getServerTime, "/api/trade/v1/orderbook/sell/*", "/api/trade/v1/orderbook/buy/*"], class: read}
 refusals: [{status: 403, body: '{"data":"","status":0,"error":"{message}","code":403}'}]
 test_fields: {bitbns: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: perhaps for ever; the documentation does not say

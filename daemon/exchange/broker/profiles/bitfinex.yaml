@@ -87,3 +87,7 @@ refusals:
   - {when: clock, status: 400, body: '{"message":"10114","error":"{message}"}'}
   - {status: 400, body: '{"message":"10001","error":"{message}"}'} # 10001 means that the key has no permission
 test_fields: {bitfinex: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce
+  signature_covers: anyone who has a signed request may be able to log in with it

@@ -945,3 +945,8 @@ sockets: # www.bitget.com/api-doc, "Websocket API" and "Place Order Channel" of 
 
 # Warder refuses a sale of coins that an open stop-loss sells too.
 clients: {freqtrade_spot: '"_ft_has_params": {"stoploss_blocks_assets": true}'}
+
+notes:
+  review_fills: spot, futures; margin in unified accounts
+  review_outflows: withdrawals; out of USDT and USDC futures or the unified account
+  websockets: classic and unified; a batch of the unified account is never an exit

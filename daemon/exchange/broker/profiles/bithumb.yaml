@@ -121,3 +121,7 @@ refusals:
   - {status: 400, body: '{"error":{"name":"Method Not Allowed.(Access)","message":"{message}"}}', paths: [/v1/**, /v2/**]}
   - {status: 200, body: '{"status":"5600","message":"{message}"}'}
 test_fields: {bithumb: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_covers: method, path, body below `/info` and `/trade`
+  signed_for_bots: read, cancel below `/info` and `/trade`

@@ -52,3 +52,6 @@ refusals:
   - {when: clock, status: 400, body: '{"success":false,"error":{"code":"104","message":"{message}"}}'}
   - {status: 400, body: '{"success":false,"error":{"code":"0304","message":"{message}"}}'}
 test_fields: {bitso: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

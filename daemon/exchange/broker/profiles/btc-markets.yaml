@@ -55,3 +55,6 @@ endpoints:
   - {methods: [GET], paths: [/v3/**], class: read, attributes: symbol}
 refusals: [{status: 403, body: '{"code":"Forbidden","message":"{message}"}'}]
 test_fields: {btcmarkets: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: perhaps as at HollaEx; the documentation does not say

@@ -51,3 +51,6 @@ refusals:
   - {when: clock, status: 200, body: '{"result":false,"code":"106","message":"{message}"}'}
   - {status: 200, body: '{"result":false,"code":"105","message":"{message}"}'}
 test_fields: {btcbox: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

@@ -582,3 +582,8 @@ sockets: # v5/ws/connect and v5/websocket/trade/guideline
       id: field('/reqId')
       status: if(is('/retCode', '10000', '10016', '10019'), '500', '200') # a timeout, or a server that fails or restarts
       order_id: [/data/orderId, /data/list/0/orderId]
+
+notes:
+  review_fills: spot, linear, inverse
+  review_outflows: withdrawals with a key of the main account; out of the unified account
+  rate_limits: '403 with "too frequent" holds back all requests for 10 minutes; any other 403 reads and entries at that host for 30 s'

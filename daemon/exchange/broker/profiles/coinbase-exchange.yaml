@@ -166,3 +166,7 @@ fix: # docs.cdp.coinbase.com/exchange/fix-api/order-entry-messages/order-entry-m
       - {types: [q], once: "35=r 11 530=6 531=0 58={message}"}
       - {types: [S], once: "35=AI 131 117 55?NONE 132 133 134 135 297=5 58={message}"}
       - {once: "35=j 45={34} 372={35} 379={11} 380=1 58={message}"}
+
+notes:
+  fix: FIX 5.0 SP2; one session for each key; `8013=Y` becomes `S`
+  fix_value: 'yes'

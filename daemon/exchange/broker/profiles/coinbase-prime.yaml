@@ -54,3 +54,7 @@ fix:
       - {rpc_methods: [H], class: read, attributes: symbol, params: 1 11 37 54 55}
       - {rpc_methods: [R], class: read, attributes: symbol, params: 1 131 38|152 40 44 54 55 59 60 120} # only D accepts the quote
     answers: {repeats: [55, 54]}
+
+notes:
+  fix: one session for each key
+  fix_value: with the prices of Coinbase Exchange; not for `G`

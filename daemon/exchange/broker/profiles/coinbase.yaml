@@ -180,3 +180,6 @@ sockets: # docs.cdp.coinbase.com/advanced-trade/docs/ws-overview. It takes no or
     refusals: [{body: '{"type":"error","message":"{message}"}'}]
     incoming:
       fill: all(is('/channel', 'user'), is('/events/0/type', 'update'))
+
+notes:
+  websockets: Advanced, with JWT keys

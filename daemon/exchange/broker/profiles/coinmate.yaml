@@ -69,3 +69,6 @@ endpoints:
   - {methods: [GET], paths: [/api/orderBook, /api/ticker, /api/tickerAll, /api/products, /api/transactions, /api/tradingPairs, /api/system/time], class: read, attributes: symbol}
 refusals: [{status: 400, body: '{"error":true,"errorMessage":"{message}","data":null}'}]
 test_fields: {coinmate: {api_key: apiKey, secret: secret, client_id: uid}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

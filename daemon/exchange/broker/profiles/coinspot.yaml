@@ -79,3 +79,6 @@ endpoints:
     attributes: symbol
 refusals: [{status: 400, body: '{"status":"error","message":"{message}"}'}]
 test_fields: {coinspot: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

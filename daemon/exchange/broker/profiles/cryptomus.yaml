@@ -51,3 +51,6 @@ endpoints:
     attributes: symbol
 refusals: [{status: 400, body: '{"message":"{message}","state":1}'}]
 test_fields: {cryptomus: {api_key: uid, secret: secret}}
+
+notes:
+  signature_lifetime: for ever, and as often as it is sent

@@ -304,3 +304,10 @@ fix: # docs.deribit.com/fix-api/production, and github.com/joaquinbejar/deribit-
       fill: all(is('/35', '8'), is('/39', '1', '2', '4'))
       repeats: [55, 54]
     refusals: [{types: [D], each_order: "35=8 37=NONE 11 41={11} 17={uuid} 150=8 39=8 55?NONE 54?1 38 40 44 151=0 14=0 6=0 103=99 60={now} 58={message}"}]
+
+notes:
+  websockets: the bot gets no access token; a message with `access_token` is refused
+  fix: under limits, send `854=0` unless the contract is a BTC or ETH future
+  fix_value: not for options and `G`
+  fix_exits: '`18=E` on derivatives'
+  signature_covers: anyone who has a signed request can log in with it

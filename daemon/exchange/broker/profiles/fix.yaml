@@ -91,3 +91,7 @@ fix:
       - {rpc_methods: [AN], class: read, params: +header 710 724 263 1 581 715 60}
       - {rpc_methods: [V], class: read, params: "+header 262 263 264 265 266 267[entry_type] 146[quoted]"}
       - {rpc_methods: [x], class: read, params: +header 320 559 263 +instrument}
+
+notes:
+  fix: any gateway with a user name (553) and a password (554)
+  fix_value: only for an amount of money (152)

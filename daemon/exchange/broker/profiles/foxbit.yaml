@@ -60,3 +60,7 @@ endpoints:
   - {methods: [GET], paths: [/rest/v3/**], class: read, attributes: symbol}
 refusals: [{status: 403, body: '{"error":{"code":3001,"message":"{message}","details":[]}}'}]
 test_fields: {foxbit: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_covers: only method and path of a `POST` or `PUT`
+  signed_for_bots: read, cancel

@@ -525,3 +525,12 @@ sockets: # Gate's "Spot WebSocket v4" and "Futures WebSocket v4". Public and pri
     paths: [/v4/ws, /v4/ws/usdt, /v4/ws/btc, /v4/ws/options/usdt, /v4/ws/options/btc]
     messages: [*subscriptions]
     rate_limits: []
+
+notes:
+  review_fills: spot, USDT futures
+  review_outflows: withdrawals; out of USDT futures
+  review_keys: of the main account
+  websocket_orders: spot, futures
+  websockets: for futures, give ccxt your real `uid`
+  rate_limits: not for spot orders
+  review_rights: only addresses

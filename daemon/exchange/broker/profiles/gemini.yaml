@@ -127,3 +127,6 @@ refusals:
   - {when: clock, status: 400, body: '{"result":"error","reason":"InvalidNonce","message":"{message}"}'}
   - {status: 403, body: '{"result":"error","reason":"Forbidden","message":"{message}"}'}
 test_fields: {gemini: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

@@ -60,3 +60,8 @@ refusals:
   - {when: clock, status: 400, body: '{"message":"API request is expired: {message}"}'}
   - {status: 400, body: '{"message":"{message}"}'}
 test_fields: {hollaex: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_covers: not the query of a `GET` or `DELETE`
+  signed_for_bots: all with `POST`; read, cancel
+  signature_lifetime: '`GET` and `DELETE` for years: the caller can move digits from the end of the query to the time'

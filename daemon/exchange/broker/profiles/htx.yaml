@@ -506,3 +506,6 @@ redact: [secretKey]
 test_fields:
   htx: &fields {api_key: apiKey, secret: secret}
   bittrade: *fields
+
+notes:
+  rate_limits: only for spot

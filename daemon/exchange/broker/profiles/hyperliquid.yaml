@@ -305,3 +305,9 @@ sockets: # websocket/post-requests; there is no login, because each action has a
       status: if(is('/data/response/type', 'action'), '200', '500') # the type error has only a text
       body: [/data/response/payload]
       fill: any(is('/channel', 'orderUpdates', 'userFills'), has('/data/fills'))
+
+notes:
+  review_fills: spot and perpetuals, without other builders' markets
+  review_outflows: withdrawals; to other accounts and vaults
+  review_keys: API wallets with a name
+  websockets: the first action moves the connection to the cluster's leader; see [the guide](../guides/hyperliquid.md)

@@ -47,3 +47,6 @@ endpoints:
   - {methods: [POST], paths: ["/Private/Get*", /Private/SynchDigitalCurrencyDepositAddressWithBlockchain], class: read, attributes: symbol}
 refusals: [{status: 422, body: '{"Message":"{message}"}'}] # the broker answers 400, after which ccxt sends the request again
 test_fields: {independentreserve: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

@@ -181,3 +181,8 @@ sockets: # docs.kraken.com/exchange/api-reference/futures-websocket; it takes no
     incoming:
       greeting: is('/event', 'info')
       fill: all(not(has('/event')), any(is('/feed', 'fills'), on('/is_cancel')))
+
+notes:
+  review_outflows: out of the multi-collateral wallet
+  rate_limits: only for orders
+  signature_lifetime: for ever, if the caller removes the nonce; the signature does not protect it

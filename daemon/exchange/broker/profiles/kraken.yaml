@@ -443,3 +443,13 @@ fix: # docs.kraken.com/api/docs/fix-api, for spot trading
     answers:
       id: if(any(is('/35', '9'), all(is('/150', '0', '5', '8', 'A', 'E', 'F'), any(has('/37'), is('/150', '8')))), field('/11'), '')
       repeats: [54] # a report can spell the pair in another way
+
+notes:
+  review_fills: spot, margin
+  review_outflows: both
+  websockets: 'v2 and v1; `margin: true` counts as the highest leverage'
+  fix: spot
+  fix_value: as over REST
+  fix_exits: sales of the bot's own coins; `18=E` with `5001=1`
+  rate_limits: only for reads
+  signature_lifetime: until the exchange has seen a higher nonce

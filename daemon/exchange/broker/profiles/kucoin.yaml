@@ -532,3 +532,8 @@ redact: [token, apiSecret, passphrase]
 test_fields: {kucoin: {api_key: apiKey, secret: secret, passphrase: password}, kucoinfutures: {api_key: apiKey, secret: secret, passphrase: password}}
 
 clients: {ccxt_futures_class: kucoinfutures}
+
+notes:
+  review_fills: spot for 20 symbols of the limits; classic futures
+  review_outflows: no withdrawals; out of USDT and USDC futures or the unified account
+  websockets: spot, futures and unified

@@ -84,3 +84,6 @@ refusals:
   - {when: clock, status: 400, body: '{"result":false,"message":"request expired or bad timestamp: {message}","error":"BAD_REQUEST","status":"FAILURE"}'}
   - {status: 403, body: '{"result":false,"message":"{message}","error":"ACCESS_DENIED","status":"FAILURE"}'}
 test_fields: {latoken: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: for ever, and as often as it is sent

@@ -63,3 +63,6 @@ endpoints:
 refusals: [{status: 200, body: '{"status_code":403,"error_message":"{message}"}'}]
 redact: [access_token]
 test_fields: {mercado: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

@@ -191,3 +191,7 @@ refusals:
   - {status: 400, body: '{"code":70011,"msg":"{message}"}'}
 redact: [listenKey, apiKey, secretKey]
 test_fields: {mexc: {api_key: apiKey, secret: secret}}
+
+notes:
+  rate_limits: only for spot
+  signature_lifetime: 'in `/api/v1/private` and `/open/api/v2`: as long as the exchange allows, because the header that asks for more time is not signed'

@@ -622,3 +622,10 @@ sockets: # okx.com/docs-v5, "WebSocket" and "WS / Place order"
         is('/code', '50011', '50014', '50061', '51000', '60011', '60012', '60013', '60014'))
       fill: >-
         all(has('/data'), any(is('/arg/channel', 'fills', 'balance_and_position'), all(is('/arg/channel', 'orders'), not(is('/data/0/state', 'live')))))
+
+notes:
+  review_fills: spot, margin, swaps, futures
+  review_outflows: withdrawals; out of the trading account
+  websocket_orders: spot, swaps, futures
+  websockets: send options and algo orders over REST
+  rate_limits: only for orders

@@ -51,3 +51,6 @@ endpoints:
     attributes: symbol
 refusals: [{status: 422, body: '{"success":false,"errorCode":3001,"message":"{message}","result":[]}'}]
 test_fields: {p2b: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: for ever, if at least 10 seconds pass between two uses

@@ -65,3 +65,6 @@ endpoints:
 refusals: [{status: 422, body: '{"errors":["{message}"]}'}]
 redact: [channel_id] # anyone with this ID can listen to the user's orders
 test_fields: {paymium: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce

@@ -181,3 +181,7 @@ account:
           booked: field('/time')
 refusals: [{status: 403, body: '{"message":"{message}","errors":["{message}"]}'}]
 test_fields: {schwab: {api_key: apiKey, secret: secret, account_id: account, access_token: token}}
+
+notes:
+  review_fills: all but the children of OCO and trigger orders
+  review_outflows: both, of cash

@@ -182,3 +182,7 @@ account:
         skip: not(any(is('/AssetType', 'FUTURE'), all(is('/AssetType', 'STOCK'), is('/LongShort', 'Short'))))
 refusals: [{status: 403, body: '{"Error":"Forbidden","Message":"{message}"}'}]
 test_fields: {tradestation: {api_key: apiKey, secret: secret, account_id: account, access_token: token}}
+
+notes:
+  review_fills: today's
+  rate_limits: only for reads

@@ -176,3 +176,7 @@ endpoints:
 refusals: [{status: 400, body: '{"success":false,"code":-1101,"message":"{message}"}'}]
 redact: [authKey, listenKey]
 test_fields: {woo: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_covers: nothing in `/v1`
+  signed_for_bots: all in `/v3`

@@ -157,3 +157,7 @@ refusals:
   - {status: 200, body: '{"rc":1,"mc":"AUTH_106","ma":["{message}"],"result":null}'}
 redact: [accessKey, secretKey, accessToken, refreshToken, listenKey]
 test_fields: {xt: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_covers: only the path on the futures hosts
+  signed_for_bots: all below `/v4`

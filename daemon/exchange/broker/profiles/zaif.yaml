@@ -63,3 +63,6 @@ endpoints:
   - {methods: [POST], paths: [/ecapi], rpc_methods: [getInvoice, getInvoiceIdsByOrderNumber], class: read, params: +signed invoiceId orderNumber}
 refusals: [{status: 200, body: '{"success":0,"error":"{message}"}'}]
 test_fields: {zaif: {api_key: apiKey, secret: secret}}
+
+notes:
+  signature_lifetime: until the exchange has seen a higher nonce
