@@ -3,9 +3,9 @@
 // Package breaking compares what users' programs rely on with the baseline of every release. `make breaking` runs it, and
 // docs/upgrades.md states the promise.
 //
-// It reads two baselines of each release in api/testdata/releases:
-// RELEASE.txt lists its commands, flags, keys and actions, and RELEASE.go.gz is the export data
-// of its public Go packages. The file exceptions.txt lists the accepted differences.
+// It reads the baselines of each release in api/testdata/releases:
+// RELEASE.txt lists its commands, flags, keys and actions, RELEASE.profiles.txt the keys and functions of its profiles, and
+// RELEASE.go.gz is the export data of its public Go packages. The file exceptions.txt lists the accepted differences.
 package breaking
 
 import (
@@ -24,6 +24,11 @@ const (
 	moduleRoot = "../.."
 	releases   = moduleRoot + "/api/testdata/releases"
 )
+
+const profilesSuffix = ".profiles.txt"
+
+// beforeStoredProfiles lists the releases whose users could not write profiles.
+var beforeStoredProfiles = []string{"3136432", "0.1.0", "4eb4835a"}
 
 // recordBaseline writes a baseline, if the flag -record-baseline asks for it.
 func recordBaseline(t *testing.T, suffix string, content []byte) {
@@ -48,6 +53,9 @@ func checkReleases(t *testing.T, suffix, section string, compare func(baseline [
 	unused := slices.Clone(exceptions)
 	for _, schema := range schemas {
 		path := strings.TrimSuffix(schema, ".binpb.gz")
+		if suffix == profilesSuffix && slices.Contains(beforeStoredProfiles, filepath.Base(path)) {
+			continue
+		}
 		baseline, err := os.ReadFile(path + suffix)
 		if err != nil {
 			t.Fatal(err)

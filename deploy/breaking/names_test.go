@@ -21,6 +21,7 @@ import (
 	"warder/daemon"
 	"warder/daemon/core/config"
 	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
 )
 
 // names lists what a program accepts. A key is a subject, such as "command warder key sign"; its value lists the subject's parts,
@@ -34,11 +35,25 @@ func TestNames(t *testing.T) {
 	current := names{}
 	current.addCommand("command", cli.Commands(cli.Env{Getenv: func(string) string { return "" }}))
 	current.addServerFlags(daemon.Help())
-	current.addKeys("", reflect.TypeFor[config.Config]())
+	current.addKeys("configuration key ", reflect.TypeFor[config.Config]())
 	current.addClientSettings(t)
 	current.addActions()
 	recordBaseline(t, ".txt", current.encode())
 	checkReleases(t, ".txt", "names", current.breaks)
+}
+
+func TestProfileLanguage(t *testing.T) {
+	current := names{}
+	current.addKeys("profile key ", reflect.TypeFor[broker.Profile]())
+	current.addKeys("addition key ", reflect.TypeFor[broker.Addition]())
+	onRequests, onAnswers := broker.Functions()
+	for group, functions := range map[string]map[string]string{"requests": onRequests, "answers": onAnswers} {
+		for name, signature := range functions {
+			current["function on "+group+" "+name] = []string{strings.ReplaceAll(signature, " ", "_")}
+		}
+	}
+	recordBaseline(t, profilesSuffix, current.encode())
+	checkReleases(t, profilesSuffix, "profiles", current.breaks)
 }
 
 // addCommand adds a command and its subcommands under all their names, hidden or not.
@@ -79,7 +94,7 @@ func (n names) addServerFlags(help string) {
 	n["command warder server"] = flags
 }
 
-// addKeys adds the keys of a section of the node's configuration file.
+// addKeys adds the keys of a section of a YAML file.
 func (n names) addKeys(prefix string, section reflect.Type) {
 	for section.Kind() == reflect.Pointer || section.Kind() == reflect.Slice || section.Kind() == reflect.Map {
 		section = section.Elem()
@@ -92,7 +107,7 @@ func (n names) addKeys(prefix string, section reflect.Type) {
 		case options == "inline":
 			n.addKeys(prefix, field.Type)
 		case key != "" && key != "-":
-			n["configuration key "+prefix+key] = nil
+			n[prefix+key] = nil
 			n.addKeys(prefix+key+".", field.Type)
 		}
 	}

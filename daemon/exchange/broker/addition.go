@@ -10,9 +10,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// addition adds hosts, endpoints and parameters to a profile. It has no other keys, so it cannot change how requests are signed, how
+// Addition adds hosts, endpoints and parameters to a profile. It has no other keys, so it cannot change how requests are signed, how
 // orders are read, or the parts for FIX and logins.
-type addition struct {
+type Addition struct {
 	Extends   string        `yaml:"extends"`
 	Hosts     []addedHost   `yaml:"hosts"`
 	Endpoints []endpoint    `yaml:"endpoints"`
@@ -27,7 +27,7 @@ type addedHost struct {
 
 // extend applies the decoder's next document. It notes each entry that does not fit in p.misfits.
 func (p *Profile) extend(decoder *yaml.Decoder, document *yaml.Node) error {
-	var a addition
+	var a Addition
 	if err := decoder.Decode(&a); err != nil {
 		return err
 	}

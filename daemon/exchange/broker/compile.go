@@ -294,3 +294,17 @@ func compileEmptyIfAbsent(args []expression) (expression, error) {
 		return v, err
 	}}, nil
 }
+
+// Functions returns the signatures of the functions that expressions on requests and on answers can use, by name.
+func Functions() (onRequests, onAnswers map[string]string) {
+	signatures := func(ops map[string]operation) map[string]string {
+		all := map[string]string{"if": "[a condition any value any value] -> that of the branches", "opt": "[bytes] -> that of the value"}
+		for name, op := range ops {
+			all[name] = fmt.Sprintf("%v%s -> %s", op.params, map[bool]string{true: "..."}[op.variadic], op.result)
+		}
+		return all
+	}
+	onRequests = signatures(operations())
+	onRequests["cred"], onRequests["symbol_of"] = "[a literal string] -> that of the field", "[text] -> text"
+	return onRequests, signatures(newRowScope(nil).operations)
+}

@@ -14,7 +14,6 @@ import (
 	"math/big"
 	"net/http"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -165,20 +164,6 @@ func TestPublishedWebSocket(t *testing.T) {
 		}
 		if want := strings.Trim(string(p.Expected), `"`); got.Params.Signature != want {
 			t.Errorf("published vector %d: got %s, want %s", row, got.Params.Signature, want)
-		}
-	}
-}
-
-// The package's documentation must list every operation.
-func TestOperationsAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("doc.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, list, _ := strings.Cut(string(text), "# Expressions")
-	for _, name := range broker.Operations() {
-		if !regexp.MustCompile(`(?m)^//\t(.* )?` + name + `\b`).MatchString(list) {
-			t.Errorf("doc.go does not list the operation %s", name)
 		}
 	}
 }
