@@ -88,7 +88,7 @@ func (p *Pipeline) checkPolicies(g *Grant) error {
 // checkScope refuses a resource outside the caller's namespace or its token's grants. It uses only the resource's name, so the
 // result does not reveal whether the resource exists.
 func checkScope(caller *Caller, action policy.Action, resource policy.Resource) error {
-	own, system := caller.Principal.Namespace, systemNamespace()
+	own, system := caller.Principal.Namespace, policy.SystemNamespace()
 	if resource.Namespace != own && own != system && resource.Namespace != system {
 		return ErrForeign
 	}
@@ -124,7 +124,7 @@ func (p *Pipeline) checkPrivilegeEscalation(ctx context.Context, g *Grant) (refu
 			return refusing, err
 		}
 	}
-	system := systemNamespace()
+	system := policy.SystemNamespace()
 	if control.Identity.Kind == identity.Operator && caller.Principal.Kind != identity.Operator ||
 		control.Identity.Namespace == system && caller.Principal.Namespace != system {
 		return nil, ErrOverOperators
@@ -186,9 +186,6 @@ func (p *Pipeline) maskNotFound(g *Grant, err error) error {
 	}
 	return ErrDenied
 }
-
-// systemNamespace is the namespace of everything that belongs to the whole cluster.
-func systemNamespace() identity.Name { return identity.MustName(policy.System) }
 
 // ResourceTypeName returns a resource type as tokens, audit records and the API write it, such as "credential".
 func ResourceTypeName(t policy.ResourceType) string { return strings.ToLower(string(t)) }

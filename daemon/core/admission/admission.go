@@ -81,3 +81,10 @@ func (a authenticator) checkCreator(ctx context.Context, creator identity.Creato
 	}
 	return err
 }
+
+// InMessage returns a function that reads the token of a device or node from a request, for [access.Operation].
+func InMessage(kind identity.Kind) func(message any) access.Evidence {
+	return func(message any) access.Evidence {
+		return Evidence{Token: message.(interface{ GetToken() string }).GetToken(), Kind: kind}
+	}
+}

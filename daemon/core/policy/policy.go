@@ -13,6 +13,9 @@ const System = "system"
 
 var systemNamespace = identity.MustName(System)
 
+// SystemNamespace returns [System] as a name.
+func SystemNamespace() identity.Name { return systemNamespace }
+
 // Limits of one policy document. They are checked before it is parsed.
 const (
 	MaxTextBytes  = 64 << 10

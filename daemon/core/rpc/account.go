@@ -14,7 +14,7 @@ import (
 )
 
 func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccountRequest) (*warderv1.GetAccountResponse, error) {
-	of := authorizedCredential(ctx)
+	of := AuthorizedCredential(ctx)
 	profile, err := profileOf(ctx, s.credentials, of)
 	if err != nil {
 		return nil, err
@@ -36,26 +36,26 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 		response.Loss, response.LossSince = risk.Amount(status.Loss).String(), Timestamp(status.LossSince)
 	}
 	if request.GetWithLossHistory() {
-		response.LossHistory = convertAll(status.LossHistory, fromSample)
+		response.LossHistory = ConvertAll(status.LossHistory, fromSample)
 	}
-	response.Positions, response.SpotPositionsOfBots = convertAll(status.Positions, fromPosition), convertAll(status.OfBots, fromPosition)
-	response.Coins = convertAll(status.Coins, fromCoins)
+	response.Positions, response.SpotPositionsOfBots = ConvertAll(status.Positions, fromPosition), ConvertAll(status.OfBots, fromPosition)
+	response.Coins = ConvertAll(status.Coins, fromCoins)
 	return response, nil
 }
 
 func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCoinsRequest) (*warderv1.AssignCoinsResponse, error) {
 	owner := AuthorizedObject[identity.Principal](ctx)
-	if _, err := profileOf(ctx, s.credentials, authorizedCredential(ctx)); err != nil {
+	if _, err := profileOf(ctx, s.credentials, AuthorizedCredential(ctx)); err != nil {
 		return nil, err
 	}
-	if err := s.checkIdentity(ctx, owner, authorizedCredential(ctx).Namespace); err != nil {
+	if err := s.checkIdentity(ctx, owner, AuthorizedCredential(ctx).Namespace); err != nil {
 		return nil, err
 	}
 	quantity, err := risk.ParseAmount(request.GetQuantity())
 	if err != nil {
 		return nil, fmt.Errorf("quantity: %w", err)
 	}
-	coins, before, err := s.controls.Ledger().Assign(ctx, authorizedCredential(ctx), owner, request.GetSymbol(), int64(quantity))
+	coins, before, err := s.controls.Ledger().Assign(ctx, AuthorizedCredential(ctx), owner, request.GetSymbol(), int64(quantity))
 	return &warderv1.AssignCoinsResponse{Coins: fromCoins(coins), PreviousQuantity: risk.Amount(before).String()}, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/approval"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 )
 
 type approvalService struct{ approvals *approval.Store }
@@ -20,11 +21,11 @@ func NewApprovalService(approvals *approval.Store) *Service {
 	s := approvalService{approvals}
 	return NewService[warderv1connect.ApprovalServiceHandler](warderv1connect.NewApprovalServiceHandler, s, Rows{
 		// Methods with Open need no policy. They show a request only to its requester and its approvers.
-		"ListApprovals": {Callers: registered, Open: true, Limit: admin, Resolve: listApprovalsTarget},
-		"GetApproval":   {Callers: registered, Open: true, Limit: write, Resolve: s.approvalTarget},
-		"Reject":        {Callers: registered, Open: true, Limit: write, Resolve: s.approvalTarget},
-		"Approve":       {Action: policy.ApprovalApprove, Callers: registered, Limit: admin, Resolve: s.voteTarget(policy.ApprovalApprove)},
-		"BreakGlass":    {Action: policy.ApprovalBreakGlass, Callers: registered, Limit: admin, Resolve: s.voteTarget(policy.ApprovalBreakGlass)},
+		"ListApprovals": {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: listApprovalsTarget},
+		"GetApproval":   {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: s.approvalTarget},
+		"Reject":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: s.approvalTarget},
+		"Approve":       {Action: policy.ApprovalApprove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalApprove)},
+		"BreakGlass":    {Action: policy.ApprovalBreakGlass, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.voteTarget(policy.ApprovalBreakGlass)},
 	})
 }
 
@@ -38,7 +39,7 @@ func listApprovalsTarget(ctx context.Context, caller access.Caller, message any)
 	if caller.Principal.Kind != identity.Operator {
 		return access.Target{}, access.ErrDenied
 	}
-	return ownNamespaceTarget(ctx, caller, message)
+	return OwnNamespaceTarget(ctx, caller, message)
 }
 
 // approvalTarget loads the request that a message names. It refuses everybody except the requester and the approvers.
@@ -80,7 +81,7 @@ func (s approvalService) ListApprovals(ctx context.Context, request *warderv1.Li
 		return nil, err
 	}
 	some, next, err := Paginate(all, request.GetPageSize(), request.GetPageToken(), func(r approval.Request) string { return r.Expires.Format(time.RFC3339) + r.Hash })
-	return &warderv1.ListApprovalsResponse{Approvals: convertAll(some, s.fromApproval), NextPageToken: next}, err
+	return &warderv1.ListApprovalsResponse{Approvals: ConvertAll(some, s.fromApproval), NextPageToken: next}, err
 }
 
 func (s approvalService) GetApproval(ctx context.Context, _ *warderv1.GetApprovalRequest) (*warderv1.GetApprovalResponse, error) {
@@ -113,7 +114,7 @@ func (s approvalService) fromApproval(r approval.Request) *warderv1.Approval {
 	}
 	for _, demand := range r.Demands {
 		progress := fromDemand(demand)
-		progress.ApprovedBy = convertAll(s.approvals.Approvers(r, demand), FromPrincipal)
+		progress.ApprovedBy = ConvertAll(s.approvals.Approvers(r, demand), FromPrincipal)
 		message.Demands = append(message.Demands, progress)
 	}
 	if r.Rejection != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -13,9 +14,11 @@ import (
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/seal"
 )
 
@@ -33,12 +36,12 @@ type auditService struct {
 func NewAuditService(log *audit.Log, anchors *audit.AnchorStore, self seal.NodeIdentity, clock func() time.Time) *Service {
 	s := auditService{log, anchors, self, clock}
 	return NewService[warderv1connect.AuditServiceHandler](warderv1connect.NewAuditServiceHandler, s, Rows{
-		"TailAudit":            {Action: policy.AuditRead, Callers: registered, Limit: read, Resolve: auditLogTarget},
-		"SearchAudit":          {Action: policy.AuditRead, Callers: registered, Limit: read, Resolve: auditLogTarget},
-		"GetAuditCheckpoint":   {Action: policy.AuditRead, Callers: registered, Limit: read, Resolve: auditLogTarget},
-		"ListAuditEntries":     {Action: policy.AuditRead, Callers: registered, Limit: read, Resolve: auditLogTarget},
-		"ListAuditAnchors":     {Action: policy.AuditRead, Callers: registered, Limit: read, Resolve: auditLogTarget},
-		"AcknowledgeAuditLoss": {Action: policy.AuditAcknowledge, Callers: registered, Limit: admin, Resolve: auditLogTarget},
+		"TailAudit":            {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"SearchAudit":          {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"GetAuditCheckpoint":   {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"ListAuditEntries":     {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"ListAuditAnchors":     {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: auditLogTarget},
+		"AcknowledgeAuditLoss": {Action: policy.AuditAcknowledge, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget},
 	})
 }
 
@@ -82,7 +85,7 @@ func (s auditService) tailWhilePermitted(ctx context.Context, from uint64) iter.
 				from = entry.Index + 1
 			}
 			cancel()
-			if err := callFromContext(ctx).grant.Reauthorize(ctx); err != nil {
+			if err := GrantOf(ctx).Reauthorize(ctx); err != nil {
 				yield(verify.Entry{}, err)
 				return
 			}
@@ -106,7 +109,7 @@ func (s auditService) SearchAudit(ctx context.Context, request *warderv1.SearchA
 		if err != nil {
 			return nil, err
 		}
-		answer.Logs = convertAll(logs, fromAnchor)
+		answer.Logs = ConvertAll(logs, fromAnchor)
 	}
 	for _, entry := range found.Entries {
 		message, err := fromEntry(entry)
@@ -161,8 +164,8 @@ func (s auditService) GetAuditCheckpoint(ctx context.Context, _ *warderv1.GetAud
 		return nil, err
 	}
 	return &warderv1.GetAuditCheckpointResponse{
-		NodeId: s.self.Node, Checkpoint: checkpoint.Note, PublicKey: s.self.AuditPublicKey(), Anchors: convertAll(anchors, fromAnchor),
-		FirstIndex: start.Index, StartHashes: convertAll(start.Hashes, func(hash verify.Hash) []byte { return hash[:] }),
+		NodeId: s.self.Node, Checkpoint: checkpoint.Note, PublicKey: s.self.AuditPublicKey(), Anchors: ConvertAll(anchors, fromAnchor),
+		FirstIndex: start.Index, StartHashes: ConvertAll(start.Hashes, func(hash verify.Hash) []byte { return hash[:] }),
 	}, nil
 }
 
@@ -192,7 +195,7 @@ func (s auditService) ListAuditAnchors(ctx context.Context, request *warderv1.Li
 	}
 	deletions, err := s.anchors.Deletions(ctx, request.GetNodeId())
 	return &warderv1.ListAuditAnchorsResponse{
-		Anchors: convertAll(anchors, fromAnchor), Acknowledgements: convertAll(acknowledged, fromAcknowledgement), Deletions: convertAll(deletions, fromDeletion),
+		Anchors: ConvertAll(anchors, fromAnchor), Acknowledgements: ConvertAll(acknowledged, fromAcknowledgement), Deletions: ConvertAll(deletions, fromDeletion),
 	}, err
 }
 
@@ -258,7 +261,7 @@ func fromEntry(entry verify.Entry) (*warderv1.TailAuditResponse, error) {
 	if record.Resource != (verify.Resource{}) {
 		message.Resource = &warderv1.Resource{Type: record.Resource.Type, Namespace: record.Resource.Namespace, Name: record.Resource.Name}
 	}
-	message.Context = convertAll(record.Inputs, toAttribute)
+	message.Context = ConvertAll(record.Inputs, toAttribute)
 	return &warderv1.TailAuditResponse{Index: entry.Index, Record: message}, nil
 }
 
@@ -273,4 +276,24 @@ func toAttribute(input verify.Input) *warderv1.ContextAttribute {
 		attribute.Value = &warderv1.ContextAttribute_BoolValue{BoolValue: input.Flag}
 	}
 	return attribute
+}
+
+// parseReason is the inverse of [rpc.ReasonText].
+func parseReason(text string) warderv1.Reason {
+	return warderv1.Reason(warderv1.Reason_value["REASON_"+strings.ToUpper(text)])
+}
+
+func auditLogTarget(context.Context, access.Caller, any) (access.Target, error) {
+	return access.Target{Resource: policy.Resource{Type: policy.Audit, Namespace: policy.SystemNamespace()}}, nil
+}
+
+// VisitAsMessages returns a function that converts an audit entry to its API message, and passes the message to visit.
+func VisitAsMessages(visit func(*warderv1.TailAuditResponse) error) func(verify.Entry) error {
+	return func(entry verify.Entry) error {
+		message, err := fromEntry(entry)
+		if err != nil {
+			return err
+		}
+		return visit(message)
+	}
 }

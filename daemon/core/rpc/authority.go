@@ -47,9 +47,9 @@ func (s clusterService) authorityRotationStatus(ctx context.Context) (*warderv1.
 	case pki.PhaseDone:
 		status.Phase = warderv1.RotationPhase_ROTATION_PHASE_DONE
 	}
-	mayList := identityListFilter(pipelineOf(ctx), CallerOf(ctx))
+	mayList := identityListFilter(PipelineOf(ctx), CallerOf(ctx))
 	for _, caller := range rotation.Callers {
-		if len(status.WaitingIdentities) < maxNotices && mayList(caller.Namespace) {
+		if len(status.WaitingIdentities) < MaxNotices && mayList(caller.Namespace) {
 			status.WaitingIdentities = append(status.WaitingIdentities, FromPrincipal(caller))
 		} else {
 			status.MoreWaitingIdentities++

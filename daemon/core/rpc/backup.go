@@ -12,8 +12,10 @@ import (
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 )
 
 // backupService implements warder.v1.BackupService. It ignores errors of progress messages: sending the result then fails too.
@@ -23,14 +25,14 @@ type backupService struct{ backups *backup.Service }
 func NewBackupService(backups *backup.Service) *Service {
 	s := backupService{backups}
 	return NewService[warderv1connect.BackupServiceHandler](warderv1connect.NewBackupServiceHandler, s, Rows{
-		"CreateBackup":      {Action: policy.BackupCreate, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
-		"ExportBackup":      {Action: policy.BackupExport, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
-		"VerifyBackup":      {Action: policy.BackupCreate, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
-		"ListBackups":       {Action: policy.BackupRead, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
-		"GetBackupStatus":   {Action: policy.BackupRead, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
-		"SetBackupSchedule": {Action: policy.BackupSchedule, Callers: registered | local, Limit: admin, Resolve: ClusterTarget},
-		"SearchBackupAudit": {Action: policy.AuditRead, Callers: registered, Limit: admin, Resolve: auditLogTarget},
-		"ReadBackupAudit":   {Action: policy.AuditRead, Callers: registered, Limit: admin, Resolve: auditLogTarget},
+		"CreateBackup":      {Action: policy.BackupCreate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"ExportBackup":      {Action: policy.BackupExport, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"VerifyBackup":      {Action: policy.BackupCreate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"ListBackups":       {Action: policy.BackupRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"GetBackupStatus":   {Action: policy.BackupRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"SetBackupSchedule": {Action: policy.BackupSchedule, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"SearchBackupAudit": {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget},
+		"ReadBackupAudit":   {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: auditLogTarget},
 	})
 }
 
@@ -90,17 +92,6 @@ func (s backupService) SearchBackupAudit(ctx context.Context, request *warderv1.
 	return s.backups.SearchAuditRange(ctx, wanted, request.GetEntries(), query.Filter(send), func(from, to uint64) error {
 		return stream.Send(&warderv1.SearchBackupAuditResponse{GapStart: from, GapEnd: to})
 	})
-}
-
-// VisitAsMessages returns a function that converts an audit entry to its API message, and passes the message to visit.
-func VisitAsMessages(visit func(*warderv1.TailAuditResponse) error) func(verify.Entry) error {
-	return func(entry verify.Entry) error {
-		message, err := fromEntry(entry)
-		if err != nil {
-			return err
-		}
-		return visit(message)
-	}
 }
 
 func (s backupService) SetBackupSchedule(ctx context.Context, request *warderv1.SetBackupScheduleRequest) (*warderv1.SetBackupScheduleResponse, error) {

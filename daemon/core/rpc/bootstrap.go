@@ -97,6 +97,5 @@ func (s bootstrapService) toClientError(what string, err error) error {
 			return reason.With(told, "could not "+what+": "+remote.Message())
 		}
 	}
-	kind, _ := kindOf(err)
-	return reason.With(&warderv1.ErrorInfo{Reason: kind.Reason, IncidentId: incident}, "could not "+what+": "+err.Error())
+	return reason.With(&warderv1.ErrorInfo{Reason: ReasonOf(err), IncidentId: incident}, "could not "+what+": "+err.Error())
 }

@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
@@ -15,7 +16,7 @@ import (
 )
 
 func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBotRequest) (*warderv1.InspectBotResponse, error) {
-	resource, err := namedResource(policy.Credential, request)
+	resource, err := NamedResource(policy.Credential, request)
 	if err != nil {
 		return nil, err
 	}
@@ -36,18 +37,18 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 		return nil, err
 	}
 	response := &warderv1.InspectBotResponse{}
-	for _, class := range endpointClassPairs {
+	for _, class := range slices.Sorted(maps.Keys(EndpointClasses)) {
 		if slices.ContainsFunc([]policy.Action{policy.CredentialUse, policy.CredentialSign}, func(action policy.Action) bool {
-			return s.policies.Current().CouldPermitClass(policyRequest(who, action, of), profile.Name, string(class.domain))
+			return s.policies.Current().CouldPermitClass(policyRequest(who, action, of), profile.Name, string(EndpointClasses[class]))
 		}) {
-			response.Classes = append(response.Classes, class.wire)
+			response.Classes = append(response.Classes, class)
 		}
 	}
 	if response.TakesStakes = profile.TakesStakes(); response.TakesStakes {
 		response.MayUseRealMoney = s.policies.Current().CouldPermitRealMoney(policyRequest(who, policy.CredentialUse, of), profile.Name)
 	}
 	response.MayReveal = s.couldPermit(who, of, policy.CredentialReveal)
-	response.OtherUsers = convertAll(s.otherUsers(of, principal), FromPrincipal)
+	response.OtherUsers = ConvertAll(s.otherUsers(of, principal), FromPrincipal)
 	for _, h := range s.controls.Halts() {
 		if h.Scope.Includes(of, profile.Name, principal) {
 			response.Halts = append(response.Halts, fromHalt(h))
@@ -76,7 +77,7 @@ func (s botService) couldUse(who registry.Identity, on credential.Handle) bool {
 
 // otherUsers returns the identities that could use a credential, without its administrators and without removed bots.
 func (s botService) otherUsers(of credential.Handle, except identity.Principal) (users []identity.Principal) {
-	for _, namespace := range slices.Compact([]identity.Name{of.Namespace, systemNamespace()}) {
+	for _, namespace := range slices.Compact([]identity.Name{of.Namespace, policy.SystemNamespace()}) {
 		for _, other := range s.identities.List(namespace, 0) {
 			isRemoved := other.State != registry.Enabled && len(other.Keys) == 0
 			isAdministrator := other.Principal.Kind == identity.Operator && s.couldPermit(other, of, policy.CredentialDelete)

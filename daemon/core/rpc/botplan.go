@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -37,8 +38,8 @@ type botService struct {
 func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool) *Service {
 	s := botService{orders, controls, credentials, policies, identities, isLeader}
 	return NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, Rows{
-		"PlanBot":    {Action: policy.CredentialRead, Callers: registered, Limit: write, NeedsToken: true, Resolve: s.planBotTarget},
-		"InspectBot": {Action: policy.PolicyRead, Callers: registered, Limit: read, Resolve: NamespaceTarget},
+		"PlanBot":    {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget},
+		"InspectBot": {Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: NamespaceTarget},
 	})
 }
 
@@ -46,7 +47,7 @@ func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *c
 // not need the approvals of credential.write.
 func (s botService) planBotTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.PlanBotRequest)
-	resource, err := namedResource(policy.Credential, request)
+	resource, err := NamedResource(policy.Credential, request)
 	return access.Target{Resource: resource, Check: func(caller access.Caller) error {
 		if len(request.GetFields()) > 0 && !s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialWrite, resource, nil)) {
 			return fmt.Errorf("%w: checking a new key needs the action %s", access.ErrDenied, policy.CredentialWrite)
@@ -56,7 +57,7 @@ func (s botService) planBotTarget(_ context.Context, _ access.Caller, message an
 }
 
 func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotRequest) (*warderv1.PlanBotResponse, error) {
-	values, err := toCredentialValues(request.GetFields())
+	values, err := ToCredentialValues(request.GetFields())
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +81,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		if response.IsStored, err = s.credentials.Has(ctx, of.Credential, of.Profile, values); err != nil {
 			return nil, err
 		}
-		response.Warnings = append(response.Warnings, duplicateKeyWarnings(ctx, s.credentials, credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
+		response.Warnings = append(response.Warnings, DuplicateKeyWarnings(ctx, s.credentials, credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
 	}
 	if of.Profile.HasNonces() && len(of.Profile.Account.Key) > 0 && !s.isLeader() {
 		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", of.Profile.Title, cluster.ErrNoLeader)
@@ -115,13 +116,13 @@ func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err err
 	if wanted.Budget, err = risk.ParseAmount(request.GetBudget()); err != nil {
 		return wanted, fmt.Errorf("budget: %w", err)
 	}
-	wanted.Identity, err = toOptionalPrincipal(request.GetIdentity())
+	wanted.Identity, err = ToOptionalPrincipal(request.GetIdentity())
 	return wanted, err
 }
 
 // accountToCheck returns the account of the request's key, or of the stored credential. The environment is nil if none is stated.
 func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBotRequest, values credential.Values) (of gateway.Account, in *broker.Environment, err error) {
-	of.Credential = authorizedCredential(ctx)
+	of.Credential = AuthorizedCredential(ctx)
 	if len(values) == 0 {
 		var d credential.Destination
 		d, err = s.credentials.Destination(ctx, of.Credential)
@@ -176,19 +177,4 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot check whether %s has the symbols %s", of.Profile.Title, strings.Join(unchecked, ", ")))
 	}
 	return err
-}
-
-// keyFieldsOf returns the fields of a broker's credentials, as in Broker.key_fields. The API key comes first, and then its secret.
-func keyFieldsOf(p *broker.Profile) (fields []string) {
-	for _, group := range p.OneOf {
-		fields = append(fields, strings.Join(group, "|"))
-	}
-	for name := range p.SecretFields {
-		if !slices.Contains(slices.Concat(p.OneOf...), name) {
-			fields = append(fields, name)
-		}
-	}
-	slices.Sort(fields)
-	slices.SortStableFunc(fields, func(a, b string) int { return strings.Index(a, "passphrase") - strings.Index(b, "passphrase") })
-	return fields
 }

@@ -37,8 +37,7 @@ func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpe
 			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.profile.Title, cluster.ErrNoLeader)
 		}
 	}
-	call := callFromContext(ctx)
-	call.grant.Release() // the brokers may be slow
+	Release(ctx) // the brokers may be slow
 	ctx, cancel := context.WithTimeout(ctx, maxCancelling)
 	defer cancel()
 	response := &warderv1.CancelOpenOrdersResponse{Results: make([]*warderv1.OpenOrdersResult, len(found))}
@@ -46,7 +45,7 @@ func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpe
 	cancelling.SetLimit(maxCancelledAtOnce)
 	for i, c := range found {
 		cancelling.Go(func() error {
-			response.Results[i] = s.cancelCredentialOrders(ctx, &call.request, c, scope)
+			response.Results[i] = s.cancelCredentialOrders(ctx, RequestOf(ctx), c, scope)
 			return nil
 		})
 	}

@@ -53,36 +53,6 @@ func (s identityService) RenewCertificate(ctx context.Context, request *warderv1
 	return &warderv1.RenewCertificateResponse{Certificate: message}, err
 }
 
-func operatorRecoveryTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
-	name, err := identity.ParseName(message.(*warderv1.IssueOperatorCertificateRequest).GetName())
-	return access.Target{Resource: policy.Resource{Type: policy.Identity, Namespace: systemNamespace(), Name: name}}, err
-}
-
-// IssueOperatorCertificate restores access to a cluster in which no operator has a valid certificate any more.
-func (s systemService) IssueOperatorCertificate(ctx context.Context, request *warderv1.IssueOperatorCertificateRequest) (*warderv1.IssueOperatorCertificateResponse, error) {
-	members, err := s.node.Members(ctx)
-	if err != nil {
-		return nil, err
-	}
-	operator := identity.Principal{Kind: identity.Operator, Namespace: systemNamespace(), Name: AuthorizedResource(ctx).Name}
-	message, key, err := issueCertificate(ctx, s.authority, request.GetCsr(), operator, pki.DefaultTTL)
-	if err != nil {
-		return nil, err
-	}
-	admins := []identity.Name{identity.MustName(policy.AdminGroup)}
-	recovered, err := s.identities.RecoverOperator(ctx, operator, admins, key, s.self.Node)
-	if err != nil {
-		return nil, err
-	}
-	pipelineOf(ctx).Logger.Warn("a certificate was issued to an operator over the local socket", "operator", operator.String(), "until", key.Ends)
-	return &warderv1.IssueOperatorCertificateResponse{
-		Identity: fromIdentity(s.self.TrustDomain, recovered), Certificate: message, Endpoints: convertAll(members, (*warderv1.Member).GetApiAddress),
-	}, nil
-}
-
-// maxNotices is how many halts, expiring certificates and recovered operators a status lists.
-const maxNotices = 20
-
 // AddIdentityNotices adds the certificates that expire soon and the recovered operators to a status. It includes only
 // identities that the caller may list.
 func AddIdentityNotices(pipeline *access.Pipeline, caller access.Caller, status *warderv1.GetStatusResponse) {
@@ -91,7 +61,7 @@ func AddIdentityNotices(pipeline *access.Pipeline, caller access.Caller, status 
 	for _, one := range pipeline.Registry.ExpiringSoon(now) {
 		switch newest, _ := one.NewestKey(); {
 		case !mayList(one.Principal.Namespace):
-		case len(status.EndingCertificates) == maxNotices:
+		case len(status.EndingCertificates) == MaxNotices:
 			status.MoreEndingCertificates++
 		default:
 			status.EndingCertificates = append(status.EndingCertificates, &warderv1.EndingCertificate{
@@ -100,7 +70,7 @@ func AddIdentityNotices(pipeline *access.Pipeline, caller access.Caller, status 
 		}
 	}
 	for _, one := range pipeline.Registry.RecentlyRecovered(now) {
-		if mayList(systemNamespace()) && len(status.RecoveredOperators) < maxNotices {
+		if mayList(policy.SystemNamespace()) && len(status.RecoveredOperators) < MaxNotices {
 			status.RecoveredOperators = append(status.RecoveredOperators, &warderv1.RecoveredOperator{
 				Principal: FromPrincipal(one.Principal), IssuedAt: Timestamp(one.Recovered.At), NodeId: one.Recovered.Node,
 			})

@@ -25,7 +25,7 @@ func TestWhoSeesEndingCertificates(t *testing.T) {
 	}
 	s.pipeline.PutPolicy(t, "trading", `permit (principal == Operator::"trading/lead", action == Action::"identity.read", resource);`)
 	ended := registry.Key{Issued: time.Now().Add(-time.Hour), Ends: time.Now()}
-	for i := range maxNotices + 5 {
+	for i := range MaxNotices + 5 {
 		for _, namespace := range []string{"trading", "plant"} {
 			operator := accesstest.CallerNamed(identity.Operator, namespace, fmt.Sprint("n", i)).Principal
 			if _, err := s.Registry.Create(t.Context(), operator, nil, ended); err != nil {
@@ -51,10 +51,10 @@ func TestWhoSeesEndingCertificates(t *testing.T) {
 		ending, more int
 		recovered    int
 	}{
-		{"the local socket", local.Caller(), maxNotices, maxNotices + 10, 1},
-		{"an administrator", admin, maxNotices, maxNotices + 10, 1},
+		{"the local socket", local.Caller(), MaxNotices, MaxNotices + 10, 1},
+		{"an administrator", admin, MaxNotices, MaxNotices + 10, 1},
 		{"an administrator with a token for something else", withToken, 0, 0, 0},
-		{"an operator of one namespace", accesstest.CallerNamed(identity.Operator, "trading", "lead").Caller, maxNotices, 5, 0},
+		{"an operator of one namespace", accesstest.CallerNamed(identity.Operator, "trading", "lead").Caller, MaxNotices, 5, 0},
 		{"an operator without rights", accesstest.CallerNamed(identity.Operator, "trading", "other").Caller, 0, 0, 0},
 	} {
 		status := &warderv1.GetStatusResponse{}

@@ -12,6 +12,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
+	"warder/daemon/core/access"
+	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
@@ -19,6 +21,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
 	"warder/hsm"
@@ -47,16 +50,16 @@ type clusterService struct {
 func NewClusterService(cluster Cluster, db *kv.DB, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity) *Service {
 	s := clusterService{cluster, db, keeper, authority, identities, self}
 	return NewService[warderv1connect.ClusterServiceHandler](warderv1connect.NewClusterServiceHandler, s, Rows{
-		"ListMembers":      {Action: policy.ClusterRead, Callers: registered, Limit: read, Resolve: ClusterTarget},
-		"CreateJoinToken":  {Action: policy.ClusterJoinToken, Callers: registered, Limit: admin, Resolve: ClusterTarget},
-		"JoinCluster":      {Callers: admitted, EvidenceInMessage: singleUseTokenReader(identity.Node), Limit: unauthenticated, Resolve: ClusterTarget},
-		"RemoveMember":     {Action: policy.ClusterRemove, Callers: registered, Limit: admin, Resolve: ClusterTarget},
-		"StepDown":         {Action: policy.ClusterStepDown, Callers: registered, Limit: admin, Resolve: ClusterTarget},
-		"RotateRoot":       {Action: policy.ClusterRotateRoot, Callers: registered, Limit: admin, Resolve: ClusterTarget},
-		"RotateData":       {Action: policy.ClusterRotateData, Callers: registered, Limit: admin, Resolve: ClusterTarget},
-		"GetRotation":      {Action: policy.ClusterRead, Callers: registered | local, Limit: read, Resolve: ClusterTarget},
-		"RotateAuthority":  {Action: policy.ClusterRotateAuthority, Callers: registered, Limit: admin, Resolve: ClusterTarget},
-		"DropOldAuthority": {Action: policy.ClusterRotateAuthority, Callers: registered, Limit: admin, Resolve: ClusterTarget},
+		"ListMembers":      {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: ClusterTarget},
+		"CreateJoinToken":  {Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"JoinCluster":      {Callers: access.Admitted, EvidenceInMessage: admission.InMessage(identity.Node), Limit: ratelimit.Unauthenticated, Resolve: ClusterTarget},
+		"RemoveMember":     {Action: policy.ClusterRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"StepDown":         {Action: policy.ClusterStepDown, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"RotateRoot":       {Action: policy.ClusterRotateRoot, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"RotateData":       {Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"GetRotation":      {Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: ClusterTarget},
+		"RotateAuthority":  {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"DropOldAuthority": {Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
 	})
 }
 
@@ -100,15 +103,15 @@ func (s clusterService) CreateJoinToken(ctx context.Context, request *warderv1.C
 	if err != nil {
 		return nil, err
 	}
-	text, expires, err := s.keeper.CreateJoinToken(ctx, callerAsTokenCreator(ctx), request.GetNodeId(), fingerprint, request.GetTtl().AsDuration())
+	text, expires, err := s.keeper.CreateJoinToken(ctx, CallerAsTokenCreator(ctx), request.GetNodeId(), fingerprint, request.GetTtl().AsDuration())
 	if err != nil {
 		return nil, err
 	}
 	return &warderv1.CreateJoinTokenResponse{Token: text, ExpiresAt: Timestamp(expires)}, nil
 }
 
-var oaepHashPairs = []enumPair[warderv1.OaepHash, hsm.Hash]{
-	{warderv1.OaepHash_OAEP_HASH_SHA1, hsm.SHA1}, {warderv1.OaepHash_OAEP_HASH_SHA256, hsm.SHA256},
+var oaepHashes = Enum[warderv1.OaepHash, hsm.Hash]{
+	warderv1.OaepHash_OAEP_HASH_SHA1: hsm.SHA1, warderv1.OaepHash_OAEP_HASH_SHA256: hsm.SHA256,
 }
 
 // JoinCluster admits a new node. It issues the node's TLS certificate, uses up the join token, encrypts the keyring for the node's HSM
@@ -156,13 +159,15 @@ func (s clusterService) JoinCluster(ctx context.Context, request *warderv1.JoinC
 }
 
 func toJoinRequest(request *warderv1.JoinClusterRequest) (seal.JoinRequest, error) {
-	hash, err := toDomain(oaepHashPairs, request.GetRootKeyHash())
+	hash, err := oaepHashes.Parse(request.GetRootKeyHash())
 	return seal.JoinRequest{
 		Token: request.GetToken(), Node: request.GetNodeId(), Address: request.GetClusterAddress(), Endpoint: request.GetApiAddress(),
 		CSR: request.GetCsr(), Root: seal.RootKey{Public: request.GetRootKey(), Hash: string(hash)}, NodeKey: request.GetNodeKey(),
 		TransportKey: request.GetTransportKey(), AuditKey: request.GetAuditPublicKey(), Signature: request.GetSignature(),
 	}, err
 }
+
+var errAddress = problem.Public(problem.InvalidArgument, "invalid node address: the cluster address must be host:port, and the API address https://host:port")
 
 // CertificateHosts returns the host names and IP addresses for a node's certificate. clusterAddress is a host:port, and endpoint an https URL.
 func CertificateHosts(clusterAddress, endpoint string) ([]string, error) {
@@ -280,7 +285,7 @@ func fromRotationPhase(phase seal.Phase) warderv1.RotationPhase {
 func FromJoinRequest(asked seal.JoinRequest) *warderv1.JoinClusterRequest {
 	return &warderv1.JoinClusterRequest{
 		Token: asked.Token, NodeId: asked.Node, ClusterAddress: asked.Address, ApiAddress: asked.Endpoint, Csr: asked.CSR,
-		RootKey: asked.Root.Public, RootKeyHash: toWire(oaepHashPairs, hsm.Hash(asked.Root.Hash)), NodeKey: asked.NodeKey,
+		RootKey: asked.Root.Public, RootKeyHash: oaepHashes.Wire(hsm.Hash(asked.Root.Hash)), NodeKey: asked.NodeKey,
 		TransportKey: asked.TransportKey, AuditPublicKey: asked.AuditKey, Signature: asked.Signature,
 	}
 }

@@ -2,32 +2,35 @@ package rpc
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
-	"warder/daemon/devices/device"
-	"warder/hsm"
-	"warder/keystore"
 )
 
 // ErrField means that a field of the request has an invalid or unknown value.
 var ErrField = problem.Public(problem.InvalidArgument, "invalid request field")
 
-var principalKindPairs = []enumPair[warderv1.PrincipalKind, identity.Kind]{
-	{warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR, identity.Operator},
-	{warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, identity.Workload},
-	{warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, identity.Device},
-	{warderv1.PrincipalKind_PRINCIPAL_KIND_NODE, identity.Node},
+// PrincipalKinds are the kinds of identities.
+var PrincipalKinds = Enum[warderv1.PrincipalKind, identity.Kind]{
+	warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR: identity.Operator,
+	warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD: identity.Workload,
+	warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE:   identity.Device,
+	warderv1.PrincipalKind_PRINCIPAL_KIND_NODE:     identity.Node,
 }
 
 // ToPrincipal parses a principal. It refuses nodes.
 func ToPrincipal(message *warderv1.Principal) (identity.Principal, error) {
-	kind, err := toDomain(principalKindPairs, message.GetKind())
+	kind, err := PrincipalKinds.Parse(message.GetKind())
 	if err != nil || kind == identity.Node {
 		return identity.Principal{}, fmt.Errorf("%w: principal.kind is missing or unknown", ErrField)
 	}
@@ -41,11 +44,11 @@ func ToPrincipal(message *warderv1.Principal) (identity.Principal, error) {
 
 // FromPrincipal returns a principal as a message.
 func FromPrincipal(p identity.Principal) *warderv1.Principal {
-	return &warderv1.Principal{Kind: toWire(principalKindPairs, p.Kind), Namespace: p.Namespace.String(), Name: p.Name.String()}
+	return &warderv1.Principal{Kind: PrincipalKinds.Wire(p.Kind), Namespace: p.Namespace.String(), Name: p.Name.String()}
 }
 
-// toResource parses a resource. Its type is written in lower case, such as "credential". The default namespace is system.
-func toResource(message *warderv1.Resource) (policy.Resource, error) {
+// ToResource parses a resource. Its type is written in lower case, such as "credential". The default namespace is system.
+func ToResource(message *warderv1.Resource) (policy.Resource, error) {
 	types := policy.ResourceTypes()
 	at := slices.IndexFunc(types, func(t policy.ResourceType) bool { return access.ResourceTypeName(t) == message.GetType() })
 	if at < 0 {
@@ -60,88 +63,81 @@ func toResource(message *warderv1.Resource) (policy.Resource, error) {
 	return found, err
 }
 
-var versionStatePairs = []enumPair[warderv1.VersionState, keystore.State]{
-	{warderv1.VersionState_VERSION_STATE_ACTIVE, keystore.Active},
-	{warderv1.VersionState_VERSION_STATE_RETIRED, keystore.Retired},
-	{warderv1.VersionState_VERSION_STATE_DESTROYED, keystore.Destroyed},
-}
-
-// convertAll returns the result of convert for each item.
-func convertAll[From, To any](items []From, convert func(From) To) (converted []To) {
+// ConvertAll returns the result of convert for each item.
+func ConvertAll[From, To any](items []From, convert func(From) To) (converted []To) {
 	for _, item := range items {
 		converted = append(converted, convert(item))
 	}
 	return converted
 }
 
-// enumPair maps a value of an enum in the API to a value of the daemon's own types.
-type enumPair[W, D comparable] struct {
-	wire   W
-	domain D
+// Enum maps the values of an enum in the API to those of one of the daemon's own types.
+type Enum[Wire cmp.Ordered, Own comparable] map[Wire]Own
+
+// Parse returns the daemon's value, or [ErrField].
+func (e Enum[Wire, Own]) Parse(wire Wire) (Own, error) {
+	own, ok := e[wire]
+	if !ok {
+		return own, fmt.Errorf("%w: %v", ErrField, wire)
+	}
+	return own, nil
 }
 
-func toDomain[W, D comparable](pairs []enumPair[W, D], wire W) (D, error) {
-	for _, p := range pairs {
-		if p.wire == wire {
-			return p.domain, nil
+// Wire returns the API's value, or the unspecified one.
+func (e Enum[Wire, Own]) Wire(own Own) (unspecified Wire) {
+	for wire, value := range e {
+		if value == own {
+			return wire
 		}
 	}
-	var none D
-	return none, fmt.Errorf("%w: %v", ErrField, wire)
+	return unspecified
 }
 
-func toWire[W, D comparable](pairs []enumPair[W, D], domain D) W {
-	for _, p := range pairs {
-		if p.domain == domain {
-			return p.wire
-		}
+// Timestamp converts a time. It returns nil for the zero time.
+func Timestamp(at time.Time) *timestamppb.Timestamp {
+	if at.IsZero() {
+		return nil
 	}
-	var none W
-	return none
+	return timestamppb.New(at)
 }
 
-var algorithmPairs = []enumPair[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256, hsm.ECDSAP256SHA256},
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519, hsm.Ed25519},
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P384_SHA384, hsm.ECDSAP384SHA384},
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PKCS1_SHA256, hsm.RSA2048PKCS1SHA256},
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PKCS1_SHA256, hsm.RSA3072PKCS1SHA256},
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PKCS1_SHA256, hsm.RSA4096PKCS1SHA256},
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PSS_SHA256, hsm.RSA2048PSSSHA256},
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PSS_SHA256, hsm.RSA3072PSSSHA256},
-	{warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256, hsm.RSA4096PSSSHA256},
+// ToNames parses names.
+func ToNames(texts []string) ([]identity.Name, error) {
+	names := make([]identity.Name, 0, len(texts))
+	for _, text := range texts {
+		name, err := identity.ParseName(text)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
 }
 
-var keyCustodyPairs = []enumPair[warderv1.KeyCustody, device.Custody]{
-	{warderv1.KeyCustody_KEY_CUSTODY_HSM, device.CustodyHSM},
-	{warderv1.KeyCustody_KEY_CUSTODY_SEALED, device.CustodySealed},
-}
-
-var keyPurposePairs = []enumPair[warderv1.KeyPurpose, device.Purpose]{
-	{warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY, device.PurposeTelemetry},
-	{warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE, device.PurposeFirmware},
-	{warderv1.KeyPurpose_KEY_PURPOSE_ORDER, device.PurposeOrder},
-}
-
-// ToKeySpec converts the properties of a key. The result has no owner.
-func ToKeySpec(request interface {
-	GetAlgorithm() warderv1.KeyAlgorithm
-	GetCustody() warderv1.KeyCustody
-}) (device.Spec, error) {
-	algorithm, err := toDomain(algorithmPairs, request.GetAlgorithm())
+// FromCertificate returns a certificate as a message, with the roots that verify it.
+func FromCertificate(ctx context.Context, authority *pki.Authority, certificate pki.Certificate) (*warderv1.Certificate, error) {
+	roots, err := authority.RootsPEM(ctx)
 	if err != nil {
-		return device.Spec{}, err
+		return nil, err
 	}
-	custody, err := toDomain(keyCustodyPairs, request.GetCustody())
-	return device.Spec{Algorithm: algorithm, Custody: custody}, err
+	return &warderv1.Certificate{
+		ChainPem: string(certificate.PEM), CaCertificatePem: string(roots), NotBefore: Timestamp(certificate.NotBefore),
+		NotAfter: Timestamp(certificate.NotAfter), Serial: certificate.Serial, SpiffeId: certificate.SPIFFE,
+	}, nil
 }
 
-// FromKeySpec is the inverse of [ToKeySpec].
-func FromKeySpec(spec device.Spec) (warderv1.KeyAlgorithm, warderv1.KeyCustody) {
-	return toWire(algorithmPairs, spec.Algorithm), toWire(keyCustodyPairs, spec.Custody)
+// ToOptionalPrincipal returns the zero value if there is no principal.
+func ToOptionalPrincipal(message *warderv1.Principal) (identity.Principal, error) {
+	if message == nil {
+		return identity.Principal{}, nil
+	}
+	return ToPrincipal(message)
 }
 
-// ToPurpose converts the purpose of a key.
-func ToPurpose(purpose warderv1.KeyPurpose) (device.Purpose, error) {
-	return toDomain(keyPurposePairs, purpose)
+// FromOptionalPrincipal returns nil for the zero value.
+func FromOptionalPrincipal(p identity.Principal) *warderv1.Principal {
+	if p == (identity.Principal{}) {
+		return nil
+	}
+	return FromPrincipal(p)
 }

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/token"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
@@ -34,6 +35,8 @@ const defaultGrace = time.Hour
 // maxPageBytes keeps a page of credentials below the 4 MiB that gRPC clients accept by default, also in JSON.
 const maxPageBytes = 2 << 20
 
+var errTooBroad = problem.Public(problem.SignatureTooBroad, "the signed request could be used for more than policy permits")
+
 type credentialService struct {
 	credentials *credential.Store
 	controls    *risk.Controls
@@ -42,42 +45,42 @@ type credentialService struct {
 	checks      *rotation.Checker
 	readers     *rotation.Readers
 	clock       func() time.Time
-	listings    *listings
+	lister      *Lister
 }
 
 // NewCredentialService returns warder.v1.CredentialService.
 func NewCredentialService(credentials *credential.Store, controls *risk.Controls, policies *policy.Store, tokens *token.Service, checks *rotation.Checker, readers *rotation.Readers, clock func() time.Time) *Service {
-	s := credentialService{credentials, controls, policies, tokens, checks, readers, clock, newListings()}
+	s := credentialService{credentials, controls, policies, tokens, checks, readers, clock, NewLister()}
 	return NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, Rows{
-		"PutCredential":            {Action: policy.CredentialWrite, Callers: registered, Limit: write, Resolve: TargetByName(policy.Credential)},
-		"ListCredentials":          {Action: policy.CredentialRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: NamespaceTarget},
-		"GetCredential":            {Action: policy.CredentialRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: TargetByName(policy.Credential)},
-		"RevealCredential":         {Action: policy.CredentialReveal, Callers: registered, Limit: read, NeedsToken: true, Resolve: TargetByName(policy.Credential)},
-		"RotateCredential":         {Action: policy.CredentialRotate, Callers: registered, Limit: write, Resolve: TargetByName(policy.Credential)},
-		"SetCredentialEnvironment": {Action: policy.CredentialRotate, Callers: registered, Limit: write, Resolve: TargetByName(policy.Credential)},
-		"SignWithCredential":       {Action: policy.CredentialSign, Callers: registered, Limit: read, NeedsToken: true, Resolve: s.brokerRequestTarget},
-		"DestroyCredentialVersion": {Action: policy.CredentialDelete, Callers: registered, Limit: write, Resolve: TargetByName(policy.Credential)},
-		"DeleteCredential":         {Action: policy.CredentialDelete, Callers: registered, Limit: write, Resolve: TargetByName(policy.Credential)},
-	}).WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").withFastPaths(newFastPath("RevealCredential", s.RevealCredential), newFastPath("PutCredential", s.PutCredential), newFastPath("SignWithCredential", s.SignWithCredential))
+		"PutCredential":            {Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByName(policy.Credential)},
+		"ListCredentials":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: NamespaceTarget},
+		"GetCredential":            {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: TargetByName(policy.Credential)},
+		"RevealCredential":         {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: TargetByName(policy.Credential)},
+		"RotateCredential":         {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByName(policy.Credential)},
+		"SetCredentialEnvironment": {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByName(policy.Credential)},
+		"SignWithCredential":       {Action: policy.CredentialSign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.brokerRequestTarget},
+		"DestroyCredentialVersion": {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByName(policy.Credential)},
+		"DeleteCredential":         {Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByName(policy.Credential)},
+	}).WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").WithFastPaths(NewFastPath("RevealCredential", s.RevealCredential), NewFastPath("PutCredential", s.PutCredential), NewFastPath("SignWithCredential", s.SignWithCredential))
 }
 
-// authorizedCredential returns the credential that the request may use.
-func authorizedCredential(ctx context.Context) credential.Handle {
+// AuthorizedCredential returns the credential that the request may use.
+func AuthorizedCredential(ctx context.Context) credential.Handle {
 	at := AuthorizedResource(ctx)
 	return credential.Handle{Namespace: at.Namespace, Name: at.Name}
 }
 
 func (s credentialService) PutCredential(ctx context.Context, request *warderv1.PutCredentialRequest) (*warderv1.PutCredentialResponse, error) {
-	values, err := toCredentialValues(request.GetFields())
+	values, err := ToCredentialValues(request.GetFields())
 	if err != nil {
 		return nil, err
 	}
 	defer values.Wipe()
-	stored, err := s.credentials.CreateIn(ctx, authorizedCredential(ctx), request.GetProfile(), request.GetEnvironment(), values, s.clock())
+	stored, err := s.credentials.CreateIn(ctx, AuthorizedCredential(ctx), request.GetProfile(), request.GetEnvironment(), values, s.clock())
 	if err != nil {
 		return nil, err
 	}
-	warnings := duplicateKeyWarnings(ctx, s.credentials, stored, values)
+	warnings := DuplicateKeyWarnings(ctx, s.credentials, stored, values)
 	if request.GetCheckKey() {
 		warnings = append(warnings, s.checks.CheckNew(ctx, stored.Handle)...)
 	}
@@ -87,7 +90,7 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 
 func (s credentialService) ListCredentials(ctx context.Context, request *warderv1.ListCredentialsRequest) (*warderv1.ListCredentialsResponse, error) {
 	namespace := AuthorizedResource(ctx).Namespace
-	names, more, err := s.listings.page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return s.credentials.Names(ctx, namespace) })
+	names, next, err := s.lister.Page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return s.credentials.Names(ctx, namespace) })
 	if err != nil {
 		return nil, err
 	}
@@ -101,12 +104,12 @@ func (s credentialService) ListCredentials(ctx context.Context, request *warderv
 		}
 		message := s.fromCredential(ctx, stored)
 		if size += proto.Size(message); size > maxPageBytes && i > 0 { // the names of one credential's fields can have 1 MiB in all its versions
-			names, more = names[:i], true
+			next = s.lister.TokenAfter(names[i-1])
 			break
 		}
 		response.Credentials = append(response.Credentials, message)
 	}
-	if response.NextPageToken = s.listings.token(names, more); !more && request.GetWithOtherNamespaces() {
+	if response.NextPageToken = next; next == "" && request.GetWithOtherNamespaces() {
 		response.OtherNamespaces, err = s.otherNamespaces(ctx)
 	}
 	return response, err
@@ -114,7 +117,7 @@ func (s credentialService) ListCredentials(ctx context.Context, request *warderv
 
 // otherNamespaces returns the namespaces besides the request's that have credentials, and that the caller may list.
 func (s credentialService) otherNamespaces(ctx context.Context) (names []string, err error) {
-	if CallerOf(ctx).Principal.Namespace != systemNamespace() { // the others cannot leave their namespace
+	if CallerOf(ctx).Principal.Namespace != policy.SystemNamespace() { // the others cannot leave their namespace
 		return nil, nil
 	}
 	names, err = s.credentials.Namespaces(ctx)
@@ -125,18 +128,18 @@ func (s credentialService) otherNamespaces(ctx context.Context) (names []string,
 }
 
 func (s credentialService) GetCredential(ctx context.Context, _ *warderv1.GetCredentialRequest) (*warderv1.GetCredentialResponse, error) {
-	stored, err := s.credentials.Get(ctx, authorizedCredential(ctx))
+	stored, err := s.credentials.Get(ctx, AuthorizedCredential(ctx))
 	return &warderv1.GetCredentialResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 
 func (s credentialService) RevealCredential(ctx context.Context, request *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
-	values, version, err := s.credentials.Reveal(ctx, authorizedCredential(ctx), request.GetVersion(), s.clock())
+	values, version, err := s.credentials.Reveal(ctx, AuthorizedCredential(ctx), request.GetVersion(), s.clock())
 	if err != nil {
 		return nil, err
 	}
 	defer values.Wipe()
-	s.readers.Note(authorizedCredential(ctx), CallerOf(ctx).Principal, version.Number, version.Created)
-	answer := &warderv1.RevealCredentialResponse{Version: version.Number, State: toWire(versionStatePairs, version.State)}
+	s.readers.Note(AuthorizedCredential(ctx), CallerOf(ctx).Principal, version.Number, version.Created)
+	answer := &warderv1.RevealCredentialResponse{Version: version.Number, State: versionStates.Wire(version.State)}
 	for name, value := range values {
 		answer.Fields = append(answer.Fields, &warderv1.SecretField{Name: name, Value: bytes.Clone(value.Reveal())})
 	}
@@ -145,7 +148,7 @@ func (s credentialService) RevealCredential(ctx context.Context, request *warder
 }
 
 func (s credentialService) RotateCredential(ctx context.Context, request *warderv1.RotateCredentialRequest) (*warderv1.RotateCredentialResponse, error) {
-	values, err := toCredentialValues(request.GetFields())
+	values, err := ToCredentialValues(request.GetFields())
 	if err != nil {
 		return nil, err
 	}
@@ -166,15 +169,15 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	case change.From != 0 && !change.Keep:
 		err = fmt.Errorf("%w: keep_from_version needs keep_other_fields", ErrField)
 	case request.GetCheckKey() || change.NeedsProof:
-		rotated, err = s.checks.Rotate(ctx, authorizedCredential(ctx), change)
+		rotated, err = s.checks.Rotate(ctx, AuthorizedCredential(ctx), change)
 	default:
-		rotated.Credential, err = s.credentials.AddVersion(ctx, authorizedCredential(ctx), change, s.clock())
+		rotated.Credential, err = s.credentials.AddVersion(ctx, AuthorizedCredential(ctx), change, s.clock())
 	}
 	if err != nil {
 		return nil, err
 	}
 	stored, warnings := rotated.Credential, rotated.Warnings
-	warnings = append(warnings, duplicateKeyWarnings(ctx, s.credentials, stored, values)...)
+	warnings = append(warnings, DuplicateKeyWarnings(ctx, s.credentials, stored, values)...)
 	warnings = append(warnings, loginWarnings(ctx, s.credentials, stored)...)
 	if dropped := stored.DroppedFields(); len(dropped) > 0 && !request.GetKeepOtherFields() {
 		warnings = append(warnings, fmt.Sprintf(`the new version lacks the fields %s; "warder credential update" keeps the fields that you do not give`, strings.Join(dropped, ", ")))
@@ -183,33 +186,33 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 }
 
 func (s credentialService) SetCredentialEnvironment(ctx context.Context, request *warderv1.SetCredentialEnvironmentRequest) (*warderv1.SetCredentialEnvironmentResponse, error) {
-	stored, err := s.credentials.SetEnvironment(ctx, authorizedCredential(ctx), request.GetEnvironment())
+	stored, err := s.credentials.SetEnvironment(ctx, AuthorizedCredential(ctx), request.GetEnvironment())
 	return &warderv1.SetCredentialEnvironmentResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 
 // SignWithCredential signs the same parsed request that the policies have authorized.
 func (s credentialService) SignWithCredential(ctx context.Context, _ *warderv1.SignWithCredentialRequest) (*warderv1.SignWithCredentialResponse, error) {
 	call := AuthorizedObject[*broker.Call](ctx)
-	signed, err := s.credentials.Sign(ctx, authorizedCredential(ctx), call, s.clock())
+	signed, err := s.credentials.Sign(ctx, AuthorizedCredential(ctx), call, s.clock())
 	if err != nil {
 		return nil, err
 	}
 	return &warderv1.SignWithCredentialResponse{
-		Request: fromBrokerRequest(signed.Request), EndpointClass: toWire(endpointClassPairs, call.Class()), Version: signed.Version,
+		Request: fromBrokerRequest(signed.Request), EndpointClass: EndpointClasses.Wire(call.Class()), Version: signed.Version,
 	}, nil
 }
 
 func (s credentialService) DestroyCredentialVersion(ctx context.Context, request *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
-	stored, err := s.credentials.Destroy(ctx, authorizedCredential(ctx), request.GetVersion(), s.clock())
+	stored, err := s.credentials.Destroy(ctx, AuthorizedCredential(ctx), request.GetVersion(), s.clock())
 	return &warderv1.DestroyCredentialVersionResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 
 func (s credentialService) DeleteCredential(ctx context.Context, _ *warderv1.DeleteCredentialRequest) (*warderv1.DeleteCredentialResponse, error) {
-	err := s.credentials.Delete(ctx, authorizedCredential(ctx))
+	err := s.credentials.Delete(ctx, AuthorizedCredential(ctx))
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
 		return nil, err
 	}
-	forgotten := s.controls.Ledger().Forget(ctx, authorizedCredential(ctx)) // also for a repeated request, because the first may have ended here
+	forgotten := s.controls.Ledger().Forget(ctx, AuthorizedCredential(ctx)) // also for a repeated request, because the first may have ended here
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +223,7 @@ func (s credentialService) DeleteCredential(ctx context.Context, _ *warderv1.Del
 // brokerRequestTarget parses the unsigned broker request with the credential's profile, so that policies can check what it would do.
 func (s credentialService) brokerRequestTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.SignWithCredentialRequest)
-	wanted, err := namedResource(policy.Credential, request)
+	wanted, err := NamedResource(policy.Credential, request)
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -236,7 +239,7 @@ func (s credentialService) brokerRequestTarget(ctx context.Context, _ access.Cal
 	}
 	if err != nil {
 		found.MayKnowError = func(caller access.Caller) bool {
-			return reasonOf(err) != problem.NotFound && s.maySign(caller, wanted, name)
+			return ReasonOf(err) != problem.NotFound && s.maySign(caller, wanted, name)
 		}
 		return found, err
 	}
@@ -255,7 +258,7 @@ func (s credentialService) brokerRequestTarget(ctx context.Context, _ access.Cal
 }
 
 func parseBrokerRequest(profile *broker.Profile, request *warderv1.HttpRequest) (*broker.Call, error) {
-	method, err := toDomain(httpMethodPairs, request.GetMethod())
+	method, err := httpMethods.Parse(request.GetMethod())
 	if err != nil {
 		return nil, err
 	}
@@ -342,10 +345,11 @@ func effectFacts(class broker.Class) (all []map[string]any) {
 
 // classNames returns the names of all endpoint classes as they are written in policies.
 func classNames() []string {
-	return convertAll(endpointClassPairs, func(class enumPair[warderv1.EndpointClass, broker.Class]) string { return string(class.domain) })
+	return ConvertAll(slices.Collect(maps.Values(EndpointClasses)), func(class broker.Class) string { return string(class) })
 }
 
-func toCredentialValues(fields []*warderv1.SecretField) (credential.Values, error) {
+// ToCredentialValues converts the fields of a request. The caller wipes the result.
+func ToCredentialValues(fields []*warderv1.SecretField) (credential.Values, error) {
 	values := credential.Values{}
 	for _, field := range fields {
 		if _, twice := values[field.GetName()]; twice {
@@ -366,31 +370,32 @@ func (s credentialService) fromCredential(ctx context.Context, stored credential
 			message.CreatedAt = Timestamp(version.Created)
 		}
 		message.Versions = append(message.Versions, &warderv1.CredentialVersion{
-			Number: version.Number, State: toWire(versionStatePairs, version.State), CreatedAt: Timestamp(version.Created),
+			Number: version.Number, State: versionStates.Wire(version.State), CreatedAt: Timestamp(version.Created),
 			RetiredAt: Timestamp(version.Retired), DestroyAt: Timestamp(version.Ends), FieldNames: version.Fields,
 		})
 	}
 	return message
 }
 
-var endpointClassPairs = []enumPair[warderv1.EndpointClass, broker.Class]{
-	{warderv1.EndpointClass_ENDPOINT_CLASS_READ, broker.ClassRead},
-	{warderv1.EndpointClass_ENDPOINT_CLASS_TRADE, broker.ClassTrade},
-	{warderv1.EndpointClass_ENDPOINT_CLASS_CANCEL, broker.ClassCancel},
-	{warderv1.EndpointClass_ENDPOINT_CLASS_TRANSFER, broker.ClassTransfer},
-	{warderv1.EndpointClass_ENDPOINT_CLASS_WITHDRAW, broker.ClassWithdraw},
-	{warderv1.EndpointClass_ENDPOINT_CLASS_KEY_MANAGEMENT, broker.ClassKeyManagement},
-	{warderv1.EndpointClass_ENDPOINT_CLASS_TOKEN, broker.ClassToken},
+// EndpointClasses are the classes of requests to exchanges.
+var EndpointClasses = Enum[warderv1.EndpointClass, broker.Class]{
+	warderv1.EndpointClass_ENDPOINT_CLASS_READ:           broker.ClassRead,
+	warderv1.EndpointClass_ENDPOINT_CLASS_TRADE:          broker.ClassTrade,
+	warderv1.EndpointClass_ENDPOINT_CLASS_CANCEL:         broker.ClassCancel,
+	warderv1.EndpointClass_ENDPOINT_CLASS_TRANSFER:       broker.ClassTransfer,
+	warderv1.EndpointClass_ENDPOINT_CLASS_WITHDRAW:       broker.ClassWithdraw,
+	warderv1.EndpointClass_ENDPOINT_CLASS_KEY_MANAGEMENT: broker.ClassKeyManagement,
+	warderv1.EndpointClass_ENDPOINT_CLASS_TOKEN:          broker.ClassToken,
 }
 
-var httpMethodPairs = []enumPair[warderv1.HttpMethod, string]{
-	{warderv1.HttpMethod_HTTP_METHOD_GET, http.MethodGet}, {warderv1.HttpMethod_HTTP_METHOD_POST, http.MethodPost},
-	{warderv1.HttpMethod_HTTP_METHOD_PUT, http.MethodPut}, {warderv1.HttpMethod_HTTP_METHOD_PATCH, http.MethodPatch},
-	{warderv1.HttpMethod_HTTP_METHOD_DELETE, http.MethodDelete},
+var httpMethods = Enum[warderv1.HttpMethod, string]{
+	warderv1.HttpMethod_HTTP_METHOD_GET: http.MethodGet, warderv1.HttpMethod_HTTP_METHOD_POST: http.MethodPost,
+	warderv1.HttpMethod_HTTP_METHOD_PUT: http.MethodPut, warderv1.HttpMethod_HTTP_METHOD_PATCH: http.MethodPatch,
+	warderv1.HttpMethod_HTTP_METHOD_DELETE: http.MethodDelete,
 }
 
 func fromBrokerRequest(signed broker.Request) *warderv1.HttpRequest {
-	message := &warderv1.HttpRequest{Method: toWire(httpMethodPairs, signed.Method), Url: signed.URL, Body: signed.Body}
+	message := &warderv1.HttpRequest{Method: httpMethods.Wire(signed.Method), Url: signed.URL, Body: signed.Body}
 	for _, name := range slices.Sorted(maps.Keys(signed.Header)) {
 		for _, value := range signed.Header[name] {
 			message.Headers = append(message.Headers, &warderv1.HttpHeader{Name: name, Value: value})
@@ -398,3 +403,12 @@ func fromBrokerRequest(signed broker.Request) *warderv1.HttpRequest {
 	}
 	return message
 }
+
+var versionStates = Enum[warderv1.VersionState, keystore.State]{
+	warderv1.VersionState_VERSION_STATE_ACTIVE:    keystore.Active,
+	warderv1.VersionState_VERSION_STATE_RETIRED:   keystore.Retired,
+	warderv1.VersionState_VERSION_STATE_DESTROYED: keystore.Destroyed,
+}
+
+// maxLargeMessage is the largest request with the fields of a credential. They have 1 MiB, and a third more in JSON.
+const maxLargeMessage = 3 << 19

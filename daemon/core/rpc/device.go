@@ -6,10 +6,12 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
+	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/devices/attestation"
 	"warder/daemon/devices/device"
 	"warder/daemon/devices/fleet"
@@ -24,19 +26,19 @@ type deviceService struct {
 
 // NewDeviceService returns warder.v1.DeviceService.
 func NewDeviceService(devices *fleet.Store, identities *registry.Registry, authority *pki.Authority) *Service {
-	s, token := deviceService{devices, identities, authority}, singleUseTokenReader(identity.Device)
+	s, token := deviceService{devices, identities, authority}, admission.InMessage(identity.Device)
 	return NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, Rows{
-		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: registered, Limit: write, Resolve: s.invitationTarget},
-		"RenewDevice":          {Callers: registered, Open: true, Limit: write, Resolve: deviceRenewalTarget},
-		"EnrolDevice":          {Callers: admitted, EvidenceInMessage: token, Limit: unauthenticated, Resolve: s.enrolmentTarget},
-		"ChallengeTPM":         {Callers: admitted, EvidenceInMessage: token, Limit: unauthenticated, Resolve: TargetByCaller(policy.Device)},
+		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget},
+		"RenewDevice":          {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: deviceRenewalTarget},
+		"EnrolDevice":          {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: s.enrolmentTarget},
+		"ChallengeTPM":         {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: TargetByCaller(policy.Device)},
 	})
 }
 
 func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warderv1.CreateEnrolmentTokenRequest) (*warderv1.CreateEnrolmentTokenResponse, error) {
 	token := AuthorizedObject[device.EnrolmentToken](ctx)
 	lacksProfile := token.Profile.IsZero() && s.fleet.HasProfiles(ctx, token.Device.Namespace)
-	text, expires, err := s.fleet.Invite(ctx, callerAsTokenCreator(ctx), token, request.GetTtl().AsDuration())
+	text, expires, err := s.fleet.Invite(ctx, CallerAsTokenCreator(ctx), token, request.GetTtl().AsDuration())
 	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: Timestamp(expires), LacksProfile: lacksProfile}, err
 }
 
@@ -44,7 +46,7 @@ func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warder
 // take that device's place, so it also needs the right to issue certificates for the device.
 func (s deviceService) invitationTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.CreateEnrolmentTokenRequest)
-	resource, err := namedResource(policy.Device, request)
+	resource, err := NamedResource(policy.Device, request)
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -95,7 +97,7 @@ func deviceRenewalTarget(ctx context.Context, caller access.Caller, message any)
 	if caller.Principal.Kind != identity.Device {
 		return access.Target{}, access.ErrDenied
 	}
-	return renewalTarget(ctx, caller, message)
+	return RenewalTarget(ctx, caller, message)
 }
 
 // RenewDevice is the deprecated form of RenewCertificate.

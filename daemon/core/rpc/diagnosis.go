@@ -5,7 +5,9 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 )
 
 // Examiner examines the node that it belongs to.
@@ -22,8 +24,8 @@ type diagnosisService struct{ examiner Examiner }
 func NewDiagnosisService(examiner Examiner) *Service {
 	s := diagnosisService{examiner}
 	return NewService[warderv1connect.DiagnosisServiceHandler](warderv1connect.NewDiagnosisServiceHandler, s, Rows{
-		"Diagnose":     {Action: policy.ClusterRead, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
-		"GetDebugData": {Action: policy.SystemDebug, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
+		"Diagnose":     {Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
+		"GetDebugData": {Action: policy.SystemDebug, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
 	})
 }
 

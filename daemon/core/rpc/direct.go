@@ -17,21 +17,22 @@ import (
 // maxDirect is the largest message that a fast-path handler reads, in bytes. The handler allocates its buffer before the message arrives.
 const maxDirect = 16 << 10
 
-// fastPath is a hand-written handler for a method that callers use often. It costs a fraction of Connect's handler, and serves Connect's
+// FastPath is a hand-written handler for a method that callers use often. It costs a fraction of Connect's handler, and serves Connect's
 // plain unary protocol: a POST with one uncompressed message (https://connectrpc.com/docs/protocol).
-type fastPath struct {
+type FastPath struct {
 	method string
 	serve  func(ctx context.Context, s *Server, procedure string, header http.Header, format connect.Codec, body []byte) ([]byte, error)
 }
 
-func newFastPath[Request, Response any](name string, method func(context.Context, *Request) (*Response, error)) fastPath {
-	return fastPath{name, func(ctx context.Context, s *Server, procedure string, header http.Header, format connect.Codec, body []byte) ([]byte, error) {
+// NewFastPath returns the fast path of a method, for [Service.WithFastPaths].
+func NewFastPath[Request, Response any](name string, method func(context.Context, *Request) (*Response, error)) FastPath {
+	return FastPath{name, func(ctx context.Context, s *Server, procedure string, header http.Header, format connect.Codec, body []byte) ([]byte, error) {
 		return serveEncoded(ctx, s, procedure, header, format, body, method)
 	}}
 }
 
 // handler passes the requests that the fast path cannot serve to connectHandler.
-func (f fastPath) handler(s *Server, procedure string, connectHandler http.Handler) http.HandlerFunc {
+func (f FastPath) handler(s *Server, procedure string, connectHandler http.Handler) http.HandlerFunc {
 	refusals := connect.NewErrorWriter()
 	return func(w http.ResponseWriter, r *http.Request) {
 		format, timeout, ok := parseFastPathHeaders(r)

@@ -8,12 +8,12 @@ import (
 	"warder/daemon/secrets/credential"
 )
 
-// duplicateKeyWarnings returns a warning for each other credential with the same API key. It names only those that the caller may read.
-func duplicateKeyWarnings(ctx context.Context, credentials *credential.Store, stored credential.Credential, values credential.Values) (warnings []string) {
+// DuplicateKeyWarnings returns a warning for each other credential with the same API key. It names only those that the caller may read.
+func DuplicateKeyWarnings(ctx context.Context, credentials *credential.Store, stored credential.Credential, values credential.Values) (warnings []string) {
 	const consequence = "limits and halts apply to one name, so those of %s do not cover orders with %s"
 	duplicates, err := credentials.WithSameKey(ctx, stored, values)
 	if err != nil { // the credential is stored, so the request must not fail
-		pipelineOf(ctx).Logger.Error("cannot compare an API key with those of other credentials", "credential", stored.Handle, "error", err)
+		PipelineOf(ctx).Logger.Error("cannot compare an API key with those of other credentials", "credential", stored.Handle, "error", err)
 		return []string{"cannot check whether another credential has the same API key"}
 	}
 	hasUnnamed := false

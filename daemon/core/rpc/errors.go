@@ -15,20 +15,12 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/signin/authn/dpop"
 )
 
-// Errors of the RPC handlers. Authentication and authorization errors are in package access.
-var (
-	errMethodUnknown = problem.Public(problem.MethodUnknown, "unknown method")
-	errChained       = problem.Public(problem.PermissionDenied, "a token cannot be used to get another token",
-		problem.Hint("send the request without the token, with the certificate alone"))
-	errAction   = problem.Public(problem.InvalidArgument, "a grant names an unknown action")
-	errTooBroad = problem.Public(problem.SignatureTooBroad, "the signed request could be used for more than policy permits")
-	errAddress  = problem.Public(problem.InvalidArgument, "invalid node address: the cluster address must be host:port, and the API address https://host:port")
-)
+var errMethodUnknown = problem.Public(problem.MethodUnknown, "unknown method")
 
-func reasonOf(err error) warderv1.Reason {
+// ReasonOf returns the reason that a caller gets for an error.
+func ReasonOf(err error) warderv1.Reason {
 	if told := reason.Of(err); told != warderv1.Reason_REASON_UNSPECIFIED {
 		return told
 	}
@@ -36,10 +28,17 @@ func reasonOf(err error) warderv1.Reason {
 	return kind.Reason
 }
 
+// Disclose returns an error of the same kind whose text reaches the caller, even if that kind is private.
+func Disclose(err error) error { return disclosedError{err} }
+
+type disclosedError struct{ error }
+
+func (e disclosedError) Unwrap() error { return e.error }
+
 // toClientError returns the error to send to the caller, with the request's id. Details that the caller does not get are logged here.
 func (s *Server) toClientError(ctx context.Context, err error) error {
 	call := callFromContext(ctx)
-	call.reason = reasonOf(err)
+	call.reason = ReasonOf(err)
 	if info, ok := reason.Info(err); ok {
 		info.IncidentId = call.request.ID
 		return reason.With(info, messageOf(err))
@@ -61,9 +60,8 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 		}
 	}
 	message := reason.Lookup(kind.Reason).Meaning
-	var sealed *sealedError
 	switch {
-	case kind.Public || errors.As(err, &sealed):
+	case kind.Public || errors.As(err, new(disclosedError)):
 		message = err.Error()
 	case !known:
 		s.Logger.Error("request failed with an internal error", "request", call.request.ID, "method", call.method, "error", err)
@@ -75,8 +73,8 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 	if limited { // for clients that ignore Connect's error details (RFC 9110, section 10.2.3)
 		refused.Meta().Set("Retry-After", ratelimit.FormatRetryAfter(wait))
 	}
-	if _, isDPoP := call.request.Evidence.(*dpop.Evidence); isDPoP && refused.Code() == connect.CodeUnauthenticated {
-		refused.Meta().Set("WWW-Authenticate", dpop.Challenge(err))
+	if scheme, ok := call.request.Evidence.(interface{ Challenge(error) string }); ok && refused.Code() == connect.CodeUnauthenticated {
+		refused.Meta().Set("WWW-Authenticate", scheme.Challenge(err))
 	}
 	return refused
 }
@@ -90,10 +88,10 @@ func messageOf(err error) string {
 }
 
 // ReasonText returns the name of an error's reason in the audit log and in metrics, such as "permission_denied".
-func ReasonText(err error) string { return reasonText(reasonOf(err)) }
+func ReasonText(err error) string { return reasonText(ReasonOf(err)) }
 
 // PublicReasonAndMessage returns the reason for an error, and a message that is safe to disclose. Gateways use it for clients that do not use the
-// API. If the reason is INTERNAL, the caller of Explain must log the error.
+// API. If the reason is INTERNAL, the gateway must log the error.
 func PublicReasonAndMessage(err error) (why warderv1.Reason, message string) {
 	kind, _ := kindOf(err)
 	if kind.Public {
@@ -102,13 +100,6 @@ func PublicReasonAndMessage(err error) (why warderv1.Reason, message string) {
 	return kind.Reason, reason.Lookup(kind.Reason).Meaning
 }
 
-const reasonPrefix = "REASON_"
-
 func reasonText(why warderv1.Reason) string {
-	return strings.ToLower(strings.TrimPrefix(warderv1.Reason_name[int32(why)], reasonPrefix))
-}
-
-// parseReason is the inverse of reasonText.
-func parseReason(text string) warderv1.Reason {
-	return warderv1.Reason(warderv1.Reason_value[reasonPrefix+strings.ToUpper(text)])
+	return strings.ToLower(strings.TrimPrefix(warderv1.Reason_name[int32(why)], "REASON_"))
 }

@@ -29,7 +29,7 @@ func TestAnErrorAfterAChangeIsOfUnknownOutcome(t *testing.T) {
 		causes = append(causes, problem.Public(row.Reason, "a declared error"))
 	}
 	for _, cause := range causes {
-		if got := reasonOf(fmt.Errorf("read it back: %w", kv.WrapPostCommitReadError(cause))); got != problem.OutcomeUnknown {
+		if got := ReasonOf(fmt.Errorf("read it back: %w", kv.WrapPostCommitReadError(cause))); got != problem.OutcomeUnknown {
 			t.Errorf("%v after a change is %v", cause, got)
 		}
 	}
@@ -47,12 +47,12 @@ func TestEveryErrorHasOneReason(t *testing.T) {
 		if !reason.Known(row.kind.Reason) {
 			t.Errorf("%v has the reason %v, which does not exist", row.err, row.kind.Reason)
 		}
-		if got := reasonOf(fmt.Errorf("wrapped: %w", row.err)); got != row.kind.Reason {
+		if got := ReasonOf(fmt.Errorf("wrapped: %w", row.err)); got != row.kind.Reason {
 			t.Errorf("%v, wrapped: %v; want %v", row.err, got, row.kind.Reason)
 		}
 	}
 	for _, fault := range []error{errors.New("an unexpected fault"), problem.Internal("a fault"), keyring.ErrDamaged, keyring.ErrUnknownKey} {
-		if got := reasonOf(fault); got != warderv1.Reason_REASON_INTERNAL {
+		if got := ReasonOf(fault); got != warderv1.Reason_REASON_INTERNAL {
 			t.Errorf("%v: %v; want INTERNAL", fault, got)
 		}
 	}
@@ -73,7 +73,7 @@ func TestWhichOfTwoErrorsDecides(t *testing.T) {
 		{problem.Internal("no kind"), kv.ErrConflict, problem.Conflict},
 		{kv.ErrNotFound, kv.ErrStopped, problem.ShuttingDown},
 	} {
-		if got := reasonOf(errors.Join(test.first, test.second)); got != test.want {
+		if got := ReasonOf(errors.Join(test.first, test.second)); got != test.want {
 			t.Errorf("%q and %q: %v; want %v", test.first, test.second, got, test.want)
 		}
 	}

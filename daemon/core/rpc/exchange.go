@@ -38,7 +38,7 @@ func (s issuerService) ExchangeProof(ctx context.Context, request *warderv1.Exch
 // serveLoginProviders lists the identity providers, without authentication.
 // It is not an RPC, because each successful RPC writes an audit record. Strangers could then fill the audit log.
 func (s issuerService) serveLoginProviders(w http.ResponseWriter, r *http.Request) {
-	if err := pipelineOf(r.Context()).Limiter.AllowAddress(callFromContext(r.Context()).request.Remote.Addr(), ratelimit.Unauthenticated); err != nil {
+	if err := PipelineOf(r.Context()).Limiter.AllowAddress(RequestOf(r.Context()).Remote.Addr(), ratelimit.Unauthenticated); err != nil {
 		http.Error(w, err.Error(), http.StatusTooManyRequests)
 		return
 	}
@@ -52,7 +52,7 @@ func (s issuerService) serveLoginProviders(w http.ResponseWriter, r *http.Reques
 }
 
 func (s issuerService) encodeLoginProviders(ctx context.Context) ([]byte, error) {
-	if err := pipelineOf(ctx).CheckNodeHealthy(); err != nil {
+	if err := PipelineOf(ctx).CheckNodeHealthy(); err != nil {
 		return nil, err
 	}
 	issuers, err := s.issuers.ListForPeople(ctx)

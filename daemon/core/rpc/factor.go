@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/signin/authn/person"
 	"warder/daemon/signin/factor"
 	"warder/daemon/signin/session"
@@ -34,16 +35,16 @@ type factorService struct {
 func NewFactorService(factors *factor.Store, sessions *session.Store, authority *pki.Authority, trustDomain string, clock func() time.Time) *Service {
 	s := factorService{factors, sessions, authority, trustDomain, clock}
 	return NewService[warderv1connect.FactorServiceHandler](warderv1connect.NewFactorServiceHandler, s, Rows{
-		"CreateInvitation":  {Action: policy.IdentityIssueCertificate, Callers: registered | local, Limit: admin, Resolve: invitationTarget},
-		"ListFactors":       {Action: policy.IdentityRead, Callers: registered | local, Limit: read, Resolve: identityTarget},
-		"RemoveFactor":      {Action: policy.IdentityRevoke, Callers: registered | local, Limit: admin, Resolve: identityTargetWithKind},
-		"ResetFactors":      {Action: policy.IdentityRevoke, Callers: registered | local, Limit: admin, Resolve: identityTargetWithKind},
-		"ListOwnFactors":    {Callers: registered, Open: true, Limit: admin, Resolve: ownFactorsTarget},
-		"ProveFactor":       {Callers: registered, Open: true, Limit: admin, Resolve: s.factorProofTarget},
-		"ConfirmInvitation": {Callers: registered, Open: true, Limit: admin, Resolve: s.factorProofTarget},
-		"GetInvitation":     {Callers: admitted, EvidenceInMessage: invitationEvidence, Limit: unauthenticated, Resolve: TargetByCaller(policy.Identity)},
-		"AddFactor":         {Callers: admitted, EvidenceInMessage: invitationEvidence, Limit: unauthenticated, Resolve: TargetByCaller(policy.Identity)},
-		"SignInWithFactor":  {Callers: admitted, EvidenceInMessage: factorEvidence, Limit: unauthenticated, Resolve: TargetByCaller(policy.Identity)},
+		"CreateInvitation":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: invitationTarget},
+		"ListFactors":       {Action: policy.IdentityRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: IdentityTarget},
+		"RemoveFactor":      {Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: IdentityTargetWithKind},
+		"ResetFactors":      {Action: policy.IdentityRevoke, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: IdentityTargetWithKind},
+		"ListOwnFactors":    {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: ownFactorsTarget},
+		"ProveFactor":       {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: s.factorProofTarget},
+		"ConfirmInvitation": {Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: s.factorProofTarget},
+		"GetInvitation":     {Callers: access.Admitted, EvidenceInMessage: invitationEvidence, Limit: ratelimit.Unauthenticated, Resolve: TargetByCaller(policy.Identity)},
+		"AddFactor":         {Callers: access.Admitted, EvidenceInMessage: invitationEvidence, Limit: ratelimit.Unauthenticated, Resolve: TargetByCaller(policy.Identity)},
+		"SignInWithFactor":  {Callers: access.Admitted, EvidenceInMessage: factorEvidence, Limit: ratelimit.Unauthenticated, Resolve: TargetByCaller(policy.Identity)},
 	})
 }
 
@@ -58,7 +59,7 @@ func factorEvidence(message any) access.Evidence {
 
 // invitationTarget resolves a new invitation, whose holder can sign in as the invited operator.
 func invitationTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	found, err := existingIdentityTarget(ctx, caller, message)
+	found, err := ExistingIdentityTarget(ctx, caller, message)
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -98,7 +99,7 @@ func (s factorService) factorProofTarget(ctx context.Context, caller access.Call
 }
 
 func (s factorService) CreateInvitation(ctx context.Context, request *warderv1.CreateInvitationRequest) (*warderv1.CreateInvitationResponse, error) {
-	created, err := s.factors.Invite(ctx, callerAsTokenCreator(ctx), AuthorizedObject[identity.Principal](ctx), request.GetTtl().AsDuration())
+	created, err := s.factors.Invite(ctx, CallerAsTokenCreator(ctx), AuthorizedObject[identity.Principal](ctx), request.GetTtl().AsDuration())
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +187,7 @@ func (s factorService) ProveFactor(ctx context.Context, _ *warderv1.ProveFactorR
 
 func (s factorService) factorsOf(ctx context.Context, operator identity.Principal) ([]*warderv1.Factor, error) {
 	factors, err := s.factors.List(ctx, operator)
-	return convertAll(factors, s.fromFactor), err
+	return ConvertAll(factors, s.fromFactor), err
 }
 
 func (s factorService) fromFactor(f factor.Info) *warderv1.Factor {

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
@@ -36,16 +37,16 @@ type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.
 func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *broker.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool) *Service {
 	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader}
 	return NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, Rows{
-		"HaltTrading":      {Action: policy.TradingHalt, Callers: registered | local, Limit: admin, Resolve: haltTarget},
-		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: registered | local, Limit: admin, Resolve: haltTarget},
-		"ResumeTrading":    {Action: policy.TradingResume, Callers: registered | local, Limit: admin, Resolve: haltTarget},
-		"ListHalts":        {Action: policy.LimitRead, Callers: registered | local, Limit: read, Resolve: ownNamespaceTarget},
-		"SetLimit":         {Action: policy.LimitWrite, Callers: registered, Limit: write, Resolve: setLimitTarget},
-		"ListLimits":       {Action: policy.LimitRead, Callers: registered, Limit: read, Resolve: NamespaceTarget},
-		"GetLimit":         {Action: policy.LimitRead, Callers: registered, Limit: read, Resolve: storedLimitTarget},
-		"GetAccount":       {Action: policy.LimitRead, Callers: registered, Limit: read, Resolve: TargetByName(policy.Credential)},
-		"AssignCoins":      {Action: policy.LimitWrite, Callers: registered, Limit: write, Resolve: storedLimitTarget},
-		"DeleteLimit":      {Action: policy.LimitWrite, Callers: registered, Limit: write, Resolve: storedLimitTarget},
+		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
+		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
+		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
+		"ListHalts":        {Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: OwnNamespaceTarget},
+		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget},
+		"ListLimits":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: NamespaceTarget},
+		"GetLimit":         {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: storedLimitTarget},
+		"GetAccount":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: TargetByName(policy.Credential)},
+		"AssignCoins":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
+		"DeleteLimit":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
 	})
 }
 
@@ -65,7 +66,7 @@ func haltTarget(_ context.Context, _ access.Caller, message any) (access.Target,
 	case scope.Identity != (identity.Principal{}):
 		target.Resource = policy.Resource{Type: policy.Namespace, Namespace: scope.Identity.Namespace}
 	default:
-		target.Resource = clusterResource()
+		target.Resource = ClusterResource()
 	}
 	return target, nil
 }
@@ -81,32 +82,17 @@ func toHaltScope(message *warderv1.HaltScope) (scope risk.Scope, err error) {
 	if scope.Symbol == "" && message.GetSymbol() != "" {
 		return risk.Scope{}, fmt.Errorf("%w: scope.symbol is only white space", ErrField)
 	}
-	scope.Identity, err = toOptionalPrincipal(message.GetIdentity())
+	scope.Identity, err = ToOptionalPrincipal(message.GetIdentity())
 	return scope, err
-}
-
-// toOptionalPrincipal returns the zero value if there is no principal.
-func toOptionalPrincipal(message *warderv1.Principal) (identity.Principal, error) {
-	if message == nil {
-		return identity.Principal{}, nil
-	}
-	return ToPrincipal(message)
-}
-
-func fromOptionalPrincipal(p identity.Principal) *warderv1.Principal {
-	if p == (identity.Principal{}) {
-		return nil
-	}
-	return FromPrincipal(p)
 }
 
 func fromHalt(h risk.Halt) *warderv1.Halt {
 	return &warderv1.Halt{
 		Scope: &warderv1.HaltScope{
 			Namespace: h.Scope.Namespace.String(), Credential: h.Scope.Credential.String(), Broker: h.Scope.Broker, Symbol: h.Scope.Symbol,
-			Identity: fromOptionalPrincipal(h.Scope.Identity),
+			Identity: FromOptionalPrincipal(h.Scope.Identity),
 		},
-		ReduceOnly: h.ReduceOnly, Reason: h.Reason, HaltedBy: fromOptionalPrincipal(h.By), HaltedAt: Timestamp(h.At), ByLossLimit: h.ByLossLimit,
+		ReduceOnly: h.ReduceOnly, Reason: h.Reason, HaltedBy: FromOptionalPrincipal(h.By), HaltedAt: Timestamp(h.At), ByLossLimit: h.ByLossLimit,
 		ByAlert: h.ByAlert,
 	}
 }
@@ -213,5 +199,5 @@ func VisibleHalts(ctx context.Context, controls *risk.Controls) []*warderv1.Halt
 		return nil
 	}
 	halts := visibleHalts(controls, CallerOf(ctx))
-	return halts[:min(len(halts), maxNotices)]
+	return halts[:min(len(halts), MaxNotices)]
 }

@@ -92,7 +92,7 @@ func serveUnary[Response any](ctx context.Context, s *Server, procedure string, 
 	err = s.authorize(ctx, procedure, header, message)
 	if err == nil {
 		response, err = handler()
-		callFromContext(ctx).grant.Release() // before the response is sent, because its caller may read slowly
+		GrantOf(ctx).Release() // before the response is sent, because its caller may read slowly
 	}
 	if err != nil {
 		var none Response
@@ -178,7 +178,7 @@ func (a *auditedResponse) ensureAudited() bool {
 	cause := cmp.Or(a.call.unread, errMethodUnknown)
 	err := a.server.Access.Refuse(context.WithoutCancel(a.ctx), unknownMethod, &a.call.request, cause)
 	a.blocked = errors.Is(err, access.ErrAudit) && !a.call.auditFailed
-	a.call.reason = reasonOf(err)
+	a.call.reason = ReasonOf(err)
 	if a.blocked {
 		http.Error(a.ResponseWriter, access.ErrAudit.Error(), http.StatusServiceUnavailable)
 	}

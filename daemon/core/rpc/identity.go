@@ -10,10 +10,12 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/signin/session"
 )
 
@@ -22,23 +24,23 @@ type identityService struct {
 	authority   *pki.Authority
 	sessions    *session.Store
 	trustDomain string
-	listings    *listings
+	lister      *Lister
 }
 
 // NewIdentityService returns warder.v1.IdentityService.
 func NewIdentityService(identities *registry.Registry, authority *pki.Authority, sessions *session.Store, trustDomain string) *Service {
-	s := identityService{identities, authority, sessions, trustDomain, newListings()}
+	s := identityService{identities, authority, sessions, trustDomain, NewLister()}
 	return NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, Rows{
-		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: registered, Limit: admin, Resolve: identityTargetWithGroups},
-		"GetIdentity":       {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: identityTarget},
-		"ListIdentities":    {Action: policy.IdentityRead, Callers: registered, Limit: read, Resolve: NamespaceTarget},
-		"SetIdentityGroups": {Action: policy.IdentitySetGroups, Callers: registered, Limit: admin, Resolve: identityTargetWithGroups},
-		"IssueCertificate":  {Action: policy.IdentityIssueCertificate, Callers: registered, Limit: write, Resolve: existingIdentityTarget},
-		"RenewCertificate":  {Callers: registered, Open: true, Limit: write, Resolve: renewalTarget},
-		"EndSession":        {Callers: registered, Open: true, Limit: write, Resolve: TargetByCaller(policy.Identity)},
-		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: registered, Limit: admin, Resolve: identityTargetWithKind},
-		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: registered, Limit: admin, Resolve: existingIdentityTarget},
-		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: registered, Limit: admin, Resolve: identityTargetWithKind},
+		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups},
+		"GetIdentity":       {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: IdentityTarget},
+		"ListIdentities":    {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: NamespaceTarget},
+		"SetIdentityGroups": {Action: policy.IdentitySetGroups, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups},
+		"IssueCertificate":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: ExistingIdentityTarget},
+		"RenewCertificate":  {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: RenewalTarget},
+		"EndSession":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: TargetByCaller(policy.Identity)},
+		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: IdentityTargetWithKind},
+		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ExistingIdentityTarget},
+		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: IdentityTargetWithKind},
 	})
 }
 
@@ -75,12 +77,12 @@ func (s identityService) ListIdentities(ctx context.Context, request *warderv1.L
 	var kind identity.Kind
 	if wire := request.GetKind(); wire != warderv1.PrincipalKind_PRINCIPAL_KIND_UNSPECIFIED {
 		var err error
-		if kind, err = toDomain(principalKindPairs, wire); err != nil {
+		if kind, err = PrincipalKinds.Parse(wire); err != nil {
 			return nil, err
 		}
 	}
 	namespace := AuthorizedResource(ctx).Namespace
-	names, more, err := s.listings.page(fmt.Sprint(namespace, " ", kind), request.GetPageSize(), request.GetPageToken(), func() (names []string, _ error) {
+	names, next, err := s.lister.Page(fmt.Sprint(namespace, " ", kind), request.GetPageSize(), request.GetPageToken(), func() (names []string, _ error) {
 		for one := range s.identities.All() {
 			if p := one.Principal; p.Namespace == namespace && (kind == 0 || p.Kind == kind) {
 				names = append(names, p.String())
@@ -91,7 +93,7 @@ func (s identityService) ListIdentities(ctx context.Context, request *warderv1.L
 	if err != nil {
 		return nil, err
 	}
-	response := &warderv1.ListIdentitiesResponse{NextPageToken: s.listings.token(names, more)}
+	response := &warderv1.ListIdentitiesResponse{NextPageToken: next}
 	for _, name := range names {
 		principal, _ := identity.ParsePrincipal(name) // the name of a registered identity
 		one, err := s.identities.Get(principal)
@@ -145,19 +147,6 @@ func certificateTTL(requested *durationpb.Duration) time.Duration {
 	return requested.AsDuration()
 }
 
-// ToNames parses names.
-func ToNames(texts []string) ([]identity.Name, error) {
-	names := make([]identity.Name, 0, len(texts))
-	for _, text := range texts {
-		name, err := identity.ParseName(text)
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, name)
-	}
-	return names, nil
-}
-
 func fromIdentity(trustDomain string, found registry.Identity) *warderv1.Identity {
 	message := &warderv1.Identity{
 		Principal: FromPrincipal(found.Principal), State: warderv1.IdentityState_IDENTITY_STATE_ACTIVE, Epoch: found.Epoch,
@@ -166,7 +155,7 @@ func fromIdentity(trustDomain string, found registry.Identity) *warderv1.Identit
 	if found.State != registry.Enabled {
 		message.State = warderv1.IdentityState_IDENTITY_STATE_DISABLED
 	}
-	message.Groups = convertAll(found.Groups, identity.Name.String)
+	message.Groups = ConvertAll(found.Groups, identity.Name.String)
 	for _, key := range found.Keys {
 		message.KeyFingerprints = append(message.KeyFingerprints, key.Hash.String())
 	}
@@ -176,14 +165,13 @@ func fromIdentity(trustDomain string, found registry.Identity) *warderv1.Identit
 	return message
 }
 
-// FromCertificate returns a certificate as a message, with the roots that verify it.
-func FromCertificate(ctx context.Context, authority *pki.Authority, certificate pki.Certificate) (*warderv1.Certificate, error) {
-	roots, err := authority.RootsPEM(ctx)
+// identityTargetWithGroups resolves a request that sets an identity's groups.
+func identityTargetWithGroups(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	found, err := IdentityTargetWithKind(ctx, caller, message)
 	if err != nil {
-		return nil, err
+		return access.Target{}, err
 	}
-	return &warderv1.Certificate{
-		ChainPem: string(certificate.PEM), CaCertificatePem: string(roots), NotBefore: Timestamp(certificate.NotBefore),
-		NotAfter: Timestamp(certificate.NotAfter), Serial: certificate.Serial, SpiffeId: certificate.SPIFFE,
-	}, nil
+	groups, err := ToNames(message.(interface{ GetGroups() []string }).GetGroups())
+	found.Control = &access.IdentityControl{Identity: found.Object.(identity.Principal), Groups: groups, SetsGroups: true}
+	return found, err
 }

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/seal"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"
@@ -32,13 +33,13 @@ type issuerService struct {
 func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority *pki.Authority, self seal.NodeIdentity) *Service {
 	s := issuerService{issuers, sessions, authority, self}
 	return NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, Rows{
-		"AddIssuer":     {Action: policy.IssuerAdd, Callers: registered, Limit: write, Resolve: addIssuerTarget},
-		"ListIssuers":   {Action: policy.IssuerRead, Callers: registered, Limit: read, Resolve: NamespaceTarget},
-		"GetIssuer":     {Action: policy.IssuerRead, Callers: registered, Limit: read, Resolve: TargetByName(policy.Issuer)},
-		"RemoveIssuer":  {Action: policy.IssuerRemove, Callers: registered, Limit: admin, Resolve: TargetByName(policy.Issuer)},
-		"LinkAccount":   {Action: policy.IssuerAdd, Callers: registered, Limit: admin, Resolve: newLinkTarget},
-		"UnlinkAccount": {Action: policy.IssuerRemove, Callers: registered, Limit: admin, Resolve: linkTarget},
-		"ExchangeProof": {Callers: admitted, EvidenceInMessage: issuerEvidence, Limit: unauthenticated, Resolve: TargetByName(policy.Issuer)},
+		"AddIssuer":     {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget},
+		"ListIssuers":   {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: NamespaceTarget},
+		"GetIssuer":     {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: TargetByName(policy.Issuer)},
+		"RemoveIssuer":  {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: TargetByName(policy.Issuer)},
+		"LinkAccount":   {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newLinkTarget},
+		"UnlinkAccount": {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget},
+		"ExchangeProof": {Callers: access.Admitted, EvidenceInMessage: issuerEvidence, Limit: ratelimit.Unauthenticated, Resolve: TargetByName(policy.Issuer)},
 	}).WithRoute("GET /.well-known/warder-login", s.serveLoginProviders)
 }
 
@@ -50,7 +51,7 @@ func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority 
 // So the caller needs the same rights as for creating an administrator.
 func addIssuerTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.AddIssuerRequest)
-	resource, err := namedResource(policy.Issuer, request)
+	resource, err := NamedResource(policy.Issuer, request)
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -73,14 +74,14 @@ func addIssuerTarget(_ context.Context, caller access.Caller, message any) (acce
 // linkTarget resolves a request about an operator's link. All links are stored in the namespace system.
 // A caller of another namespace may manage only the links of that namespace's operators.
 func linkTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
-	operator, err := ToPrincipal(message.(messageWithPrincipal).GetPrincipal())
+	operator, err := ToPrincipal(message.(interface{ GetPrincipal() *warderv1.Principal }).GetPrincipal())
 	if err != nil {
 		return access.Target{}, err
 	}
-	if own := caller.Principal.Namespace; own != operator.Namespace && own != systemNamespace() {
+	if own := caller.Principal.Namespace; own != operator.Namespace && own != policy.SystemNamespace() {
 		return access.Target{}, access.ErrForeign
 	}
-	resource, err := namedResource(policy.Issuer, message.(namedMessage))
+	resource, err := NamedResource(policy.Issuer, message)
 	return access.Target{Resource: resource, Object: operator, Context: map[string]any{"identity": operator.String()}}, err
 }
 

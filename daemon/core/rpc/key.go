@@ -10,46 +10,48 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/devices/device"
+	"warder/hsm"
 )
 
 type keyService struct {
-	keys     *device.Keys
-	listings *listings
+	keys   *device.Keys
+	lister *Lister
 }
 
 // NewKeyService returns warder.v1.KeyService.
 func NewKeyService(keys *device.Keys) *Service {
-	s := keyService{keys, newListings()}
+	s := keyService{keys, NewLister()}
 	return NewService[warderv1connect.KeyServiceHandler](warderv1connect.NewKeyServiceHandler, s, Rows{
-		"CreateKey":         {Action: policy.KeyCreate, Callers: registered, Limit: write, Resolve: createKeyTarget},
-		"ListKeys":          {Action: policy.KeyRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: NamespaceTarget},
-		"GetKey":            {Action: policy.KeyRead, Callers: registered, Limit: read, NeedsToken: true, Resolve: TargetByName(policy.Key)},
-		"RotateKey":         {Action: policy.KeyRotate, Callers: registered, Limit: write, Resolve: s.storedKeyTarget},
-		"SignWithKey":       {Action: policy.KeySign, Callers: registered, Limit: read, NeedsToken: true, Resolve: s.signingTarget},
-		"DestroyKeyVersion": {Action: policy.KeyDestroy, Callers: registered, Limit: write, Resolve: TargetByName(policy.Key)},
-	}).withFastPaths(newFastPath("SignWithKey", s.SignWithKey))
+		"CreateKey":         {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget},
+		"ListKeys":          {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: NamespaceTarget},
+		"GetKey":            {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: TargetByName(policy.Key)},
+		"RotateKey":         {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.storedKeyTarget},
+		"SignWithKey":       {Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.signingTarget},
+		"DestroyKeyVersion": {Action: policy.KeyDestroy, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByName(policy.Key)},
+	}).WithFastPaths(NewFastPath("SignWithKey", s.SignWithKey))
 }
 
 func (s keyService) CreateKey(ctx context.Context, request *warderv1.CreateKeyRequest) (*warderv1.CreateKeyResponse, error) {
 	defer clear(request.GetPrivateKey())
 	at, spec := AuthorizedResource(ctx), AuthorizedObject[device.Spec](ctx)
 	key, err := s.keys.Import(ctx, at.Namespace, at.Name, spec, request.GetPrivateKey())
-	_, registered := pipelineOf(ctx).Registry.Lookup(spec.Owner)
+	_, registered := PipelineOf(ctx).Registry.Lookup(spec.Owner)
 	mayKnow := Permits(ctx, policy.IdentityRead, policy.Resource{Type: policy.Namespace, Namespace: at.Namespace})
 	return &warderv1.CreateKeyResponse{Key: fromKey(key), OwnerUnknown: mayKnow && !registered}, err
 }
 
 func (s keyService) ListKeys(ctx context.Context, request *warderv1.ListKeysRequest) (*warderv1.ListKeysResponse, error) {
 	namespace := AuthorizedResource(ctx).Namespace
-	names, more, err := s.listings.page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
+	names, next, err := s.lister.Page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
 		all, err := s.keys.List(ctx, namespace)
-		return convertAll(all, func(k device.Key) string { return k.Name.String() }), err
+		return ConvertAll(all, func(k device.Key) string { return k.Name.String() }), err
 	})
 	if err != nil {
 		return nil, err
 	}
-	response := &warderv1.ListKeysResponse{NextPageToken: s.listings.token(names, more)}
+	response := &warderv1.ListKeysResponse{NextPageToken: next}
 	for _, name := range names {
 		key, err := s.keys.Get(ctx, namespace, identity.MustName(name))
 		if err != nil {
@@ -79,18 +81,18 @@ func (s keyService) RotateKey(ctx context.Context, _ *warderv1.RotateKeyRequest)
 }
 
 func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithKeyRequest) (*warderv1.SignWithKeyResponse, error) {
-	algorithm, err := toDomain(algorithmPairs, request.GetAlgorithm())
+	algorithm, err := keyAlgorithms.Parse(request.GetAlgorithm())
 	if err != nil {
 		return nil, err
 	}
-	record := &device.Signed{Level: device.LevelDigest, Signer: CallerOf(ctx).Principal, Approval: ApprovalOf(ctx)}
+	record := &device.Signed{Level: device.LevelDigest, Signer: CallerOf(ctx).Principal, Approval: GrantOf(ctx).Approval()}
 	signature, err := s.keys.SignAndRecord(ctx, AuthorizedObject[device.Key](ctx), algorithm, signingInput(request), record, nil)
 	if err != nil {
 		return nil, err
 	}
 	return &warderv1.SignWithKeyResponse{
-		Signature: signature.Bytes, Algorithm: toWire(algorithmPairs, signature.Algorithm),
-		Version: signature.Version, Custody: toWire(keyCustodyPairs, signature.Custody),
+		Signature: signature.Bytes, Algorithm: keyAlgorithms.Wire(signature.Algorithm),
+		Version: signature.Version, Custody: keyCustodies.Wire(signature.Custody),
 	}, nil
 }
 
@@ -103,8 +105,8 @@ func (s keyService) DestroyKeyVersion(ctx context.Context, request *warderv1.Des
 func fromKey(key device.Key) *warderv1.Key {
 	message := &warderv1.Key{
 		Namespace: key.Namespace.String(), Name: key.Name.String(), Revision: key.Revision,
-		Algorithm: toWire(algorithmPairs, key.Spec.Algorithm), Custody: toWire(keyCustodyPairs, key.Spec.Custody),
-		Purpose: toWire(keyPurposePairs, key.Spec.Purpose), Owner: FromPrincipal(key.Spec.Owner),
+		Algorithm: keyAlgorithms.Wire(key.Spec.Algorithm), Custody: keyCustodies.Wire(key.Spec.Custody),
+		Purpose: keyPurposes.Wire(key.Spec.Purpose), Owner: FromPrincipal(key.Spec.Owner),
 		OwnerEnforced: key.Spec.OwnerEnforced, Published: key.Spec.Published,
 	}
 	if active, ok := key.Active(); ok {
@@ -115,7 +117,7 @@ func fromKey(key device.Key) *warderv1.Key {
 			message.CreatedAt = Timestamp(version.Created)
 		}
 		message.Versions = append(message.Versions, &warderv1.KeyVersion{
-			Number: version.Number, State: toWire(versionStatePairs, version.State), PublicKey: version.Public,
+			Number: version.Number, State: versionStates.Wire(version.State), PublicKey: version.Public,
 			CreatedAt: Timestamp(version.Created), RetiredAt: Timestamp(version.Retired), Imported: version.Imported,
 		})
 	}
@@ -124,7 +126,7 @@ func fromKey(key device.Key) *warderv1.Key {
 
 func createKeyTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.CreateKeyRequest)
-	resource, err := namedResource(policy.Key, request)
+	resource, err := NamedResource(policy.Key, request)
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -152,7 +154,7 @@ func (s keyService) storedKeyTarget(ctx context.Context, caller access.Caller, m
 
 // KeyTarget returns the authorization target of an existing key, whose Object is the key. Policies can test the key's properties.
 func KeyTarget(ctx context.Context, keys *device.Keys, caller access.Caller, message any) (access.Target, error) {
-	resource, err := namedResource(policy.Key, message.(namedMessage))
+	resource, err := NamedResource(policy.Key, message)
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -187,4 +189,50 @@ func signingInput(request *warderv1.SignWithKeyRequest) []byte {
 		return digest
 	}
 	return request.GetMessage()
+}
+
+var keyAlgorithms = Enum[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256:     hsm.ECDSAP256SHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519:               hsm.Ed25519,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P384_SHA384:     hsm.ECDSAP384SHA384,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PKCS1_SHA256: hsm.RSA2048PKCS1SHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PKCS1_SHA256: hsm.RSA3072PKCS1SHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PKCS1_SHA256: hsm.RSA4096PKCS1SHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PSS_SHA256:   hsm.RSA2048PSSSHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PSS_SHA256:   hsm.RSA3072PSSSHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256:   hsm.RSA4096PSSSHA256,
+}
+
+var keyCustodies = Enum[warderv1.KeyCustody, device.Custody]{
+	warderv1.KeyCustody_KEY_CUSTODY_HSM:    device.CustodyHSM,
+	warderv1.KeyCustody_KEY_CUSTODY_SEALED: device.CustodySealed,
+}
+
+var keyPurposes = Enum[warderv1.KeyPurpose, device.Purpose]{
+	warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY: device.PurposeTelemetry,
+	warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE:  device.PurposeFirmware,
+	warderv1.KeyPurpose_KEY_PURPOSE_ORDER:     device.PurposeOrder,
+}
+
+// ToKeySpec converts the properties of a key. The result has no owner.
+func ToKeySpec(request interface {
+	GetAlgorithm() warderv1.KeyAlgorithm
+	GetCustody() warderv1.KeyCustody
+}) (device.Spec, error) {
+	algorithm, err := keyAlgorithms.Parse(request.GetAlgorithm())
+	if err != nil {
+		return device.Spec{}, err
+	}
+	custody, err := keyCustodies.Parse(request.GetCustody())
+	return device.Spec{Algorithm: algorithm, Custody: custody}, err
+}
+
+// FromKeySpec is the inverse of [ToKeySpec].
+func FromKeySpec(spec device.Spec) (warderv1.KeyAlgorithm, warderv1.KeyCustody) {
+	return keyAlgorithms.Wire(spec.Algorithm), keyCustodies.Wire(spec.Custody)
+}
+
+// ToPurpose converts the purpose of a key.
+func ToPurpose(purpose warderv1.KeyPurpose) (device.Purpose, error) {
+	return keyPurposes.Parse(purpose)
 }

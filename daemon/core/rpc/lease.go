@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/token"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
@@ -32,22 +33,22 @@ type leaseService struct {
 func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *broker.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry) *Service {
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities}
 	return NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, Rows{
-		"CreateLease": {Callers: registered, Open: true, Limit: read, Resolve: s.createLeaseTarget},
-		"RenewLease":  {Callers: registered, Open: true, Limit: read, Resolve: TargetByCaller(policy.Identity)},
-		"RevokeLease": {Action: policy.TokenRevoke, Callers: registered, Limit: write, Resolve: TargetByCaller(policy.Token)},
-		"ListBrokers": {Callers: registered, Open: true, Limit: read, Resolve: ClusterTarget},
+		"CreateLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: s.createLeaseTarget},
+		"RenewLease":  {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: TargetByCaller(policy.Identity)},
+		"RevokeLease": {Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByCaller(policy.Token)},
+		"ListBrokers": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: ClusterTarget},
 	})
 }
 
 // createLeaseTarget finds the profile of the credential that a lease is for. A lease itself permits nothing: the policies decide about
 // each request that is signed with it. So a caller gets a lease if the policies could permit at least one request with the credential.
 func (s leaseService) createLeaseTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	resource, err := namedResource(policy.Credential, message.(namedMessage))
+	resource, err := NamedResource(policy.Credential, message)
 	target := access.Target{Resource: resource}
 	switch {
 	case err != nil:
 		return access.Target{}, err
-	case resource.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != systemNamespace():
+	case resource.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != policy.SystemNamespace():
 		return target, access.ErrForeign
 	case !s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialUse, resource, nil)):
 		return target, access.ErrDenied
@@ -61,7 +62,7 @@ func (s leaseService) CreateLease(ctx context.Context, request *warderv1.CreateL
 	credential, profile := AuthorizedResource(ctx), AuthorizedObject[*broker.Profile](ctx)
 	wanted := lease.Request{Subject: CallerOf(ctx).Identity, Namespace: credential.Namespace, Name: credential.Name, TTL: request.GetTtl().AsDuration()}
 	for _, class := range request.GetClasses() {
-		allowed, err := toDomain(endpointClassPairs, class)
+		allowed, err := EndpointClasses.Parse(class)
 		if err != nil {
 			return nil, err
 		}
@@ -79,7 +80,7 @@ func (s leaseService) CreateLease(ctx context.Context, request *warderv1.CreateL
 		return nil, err
 	}
 	if profile.UsesWallet() {
-		if fields[broker.WalletAddressField], err = s.credentials.WalletAddress(ctx, authorizedCredential(ctx)); err != nil {
+		if fields[broker.WalletAddressField], err = s.credentials.WalletAddress(ctx, AuthorizedCredential(ctx)); err != nil {
 			return nil, err
 		}
 	}
@@ -98,7 +99,7 @@ func (s leaseService) CreateLease(ctx context.Context, request *warderv1.CreateL
 }
 
 func (s leaseService) RenewLease(ctx context.Context, request *warderv1.RenewLeaseRequest) (*warderv1.RenewLeaseResponse, error) {
-	presented := lease.Presented{Text: request.GetLease(), Renewal: request.GetRenewal(), Request: callFromContext(ctx).grant.RequestID()}
+	presented := lease.Presented{Text: request.GetLease(), Renewal: request.GetRenewal(), Request: GrantOf(ctx).RequestID()}
 	renewal, claims, err := s.leases.Renew(CallerOf(ctx).Principal, presented, request.GetTtl().AsDuration())
 	if err != nil {
 		return nil, err
@@ -110,7 +111,7 @@ func (s leaseService) RevokeLease(ctx context.Context, request *warderv1.RevokeL
 	if err := s.leases.Revoke(ctx, CallerOf(ctx).Principal, request.GetId()); err != nil {
 		return nil, err
 	}
-	owner, onlyWithin, err := revocationCoverage(ctx, s.identities, request.GetId())
+	owner, onlyWithin, err := RevocationCoverage(ctx, s.identities, request.GetId())
 	return &warderv1.RevokeLeaseResponse{Owner: owner, OnlyWithin: onlyWithin}, err
 }
 
@@ -155,4 +156,19 @@ func DescribeBroker(profile *broker.Profile) *warderv1.Broker {
 		listed.UnknownOutcome = &warderv1.UnknownOutcome{Hosts: form.Hosts, Status: form.Status, Body: form.Body}
 	}
 	return listed
+}
+
+// keyFieldsOf returns the fields of a broker's credentials, as in Broker.key_fields. The API key comes first, and then its secret.
+func keyFieldsOf(p *broker.Profile) (fields []string) {
+	for _, group := range p.OneOf {
+		fields = append(fields, strings.Join(group, "|"))
+	}
+	for name := range p.SecretFields {
+		if !slices.Contains(slices.Concat(p.OneOf...), name) {
+			fields = append(fields, name)
+		}
+	}
+	slices.Sort(fields)
+	slices.SortStableFunc(fields, func(a, b string) int { return strings.Index(a, "passphrase") - strings.Index(b, "passphrase") })
+	return fields
 }

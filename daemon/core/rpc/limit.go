@@ -21,7 +21,7 @@ import (
 // setLimitTarget returns the target of a SetLimit request: the credential that the limit applies to.
 func setLimitTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
 	wanted := message.(*warderv1.SetLimitRequest).GetLimit()
-	resource, err := namedResource(policy.Credential, wanted)
+	resource, err := NamedResource(policy.Credential, wanted)
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -31,11 +31,11 @@ func setLimitTarget(_ context.Context, _ access.Caller, message any) (access.Tar
 
 // storedLimitTarget returns the credential of a stored limit as the request's target. Target.Object is the identity that the limit is for.
 func storedLimitTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
-	resource, err := namedResource(policy.Credential, message.(namedMessage))
+	resource, err := NamedResource(policy.Credential, message)
 	if err != nil {
 		return access.Target{}, err
 	}
-	who, err := toOptionalPrincipal(message.(interface{ GetIdentity() *warderv1.Principal }).GetIdentity())
+	who, err := ToOptionalPrincipal(message.(interface{ GetIdentity() *warderv1.Principal }).GetIdentity())
 	return access.Target{Resource: resource, Object: who}, err
 }
 
@@ -112,7 +112,7 @@ func (s riskService) describeLimit(ctx context.Context, l risk.Limit) *warderv1.
 }
 
 func (s riskService) describeLimits(ctx context.Context, limits []risk.Limit) []*warderv1.TradingLimit {
-	return convertAll(limits, func(l risk.Limit) *warderv1.TradingLimit { return s.describeLimit(ctx, l) })
+	return ConvertAll(limits, func(l risk.Limit) *warderv1.TradingLimit { return s.describeLimit(ctx, l) })
 }
 
 func (s riskService) ListLimits(ctx context.Context, _ *warderv1.ListLimitsRequest) (*warderv1.ListLimitsResponse, error) {
@@ -121,7 +121,7 @@ func (s riskService) ListLimits(ctx context.Context, _ *warderv1.ListLimitsReque
 }
 
 func (s riskService) GetLimit(ctx context.Context, _ *warderv1.GetLimitRequest) (*warderv1.GetLimitResponse, error) {
-	of := authorizedCredential(ctx)
+	of := AuthorizedCredential(ctx)
 	limit, err := s.controls.Limit(ctx, of, AuthorizedObject[identity.Principal](ctx))
 	if err != nil {
 		return nil, s.explainMissingLimit(ctx, of, err)
@@ -134,7 +134,7 @@ func (s riskService) GetLimit(ctx context.Context, _ *warderv1.GetLimitRequest) 
 }
 
 func (s riskService) DeleteLimit(ctx context.Context, _ *warderv1.DeleteLimitRequest) (*warderv1.DeleteLimitResponse, error) {
-	of := authorizedCredential(ctx)
+	of := AuthorizedCredential(ctx)
 	if err := s.controls.DeleteLimit(ctx, of, AuthorizedObject[identity.Principal](ctx)); err != nil {
 		return nil, s.explainMissingLimit(ctx, of, err)
 	}
@@ -163,14 +163,14 @@ func (s riskService) explainMissingLimit(ctx context.Context, of credential.Hand
 	return err
 }
 
-var rateKindPairs = []enumPair[warderv1.TradingRateKind, risk.Rate]{
-	{warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_SECOND, risk.OrdersPerSecond},
-	{warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_MINUTE, risk.OrdersPerMinute},
-	{warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_MINUTE, risk.ValuePerMinute},
-	{warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_HOUR, risk.ValuePerHour},
-	{warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_DAY, risk.ValuePerDay},
-	{warderv1.TradingRateKind_TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE, risk.SameOrderPerMinute},
-	{warderv1.TradingRateKind_TRADING_RATE_KIND_OPEN_EXPOSURE, risk.OpenExposure},
+var rateKinds = Enum[warderv1.TradingRateKind, risk.Rate]{
+	warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_SECOND:     risk.OrdersPerSecond,
+	warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_MINUTE:     risk.OrdersPerMinute,
+	warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_MINUTE:      risk.ValuePerMinute,
+	warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_HOUR:        risk.ValuePerHour,
+	warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_DAY:         risk.ValuePerDay,
+	warderv1.TradingRateKind_TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE: risk.SameOrderPerMinute,
+	warderv1.TradingRateKind_TRADING_RATE_KIND_OPEN_EXPOSURE:         risk.OpenExposure,
 }
 
 // toLimit converts everything but the bounds of single symbols, which depend on the stored limit.
@@ -183,7 +183,7 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 	for _, kind := range message.GetMarkets() {
 		l.Markets = append(l.Markets, broker.MarketKind(kind))
 	}
-	if l.Identity, err = toOptionalPrincipal(message.GetIdentity()); err != nil {
+	if l.Identity, err = ToOptionalPrincipal(message.GetIdentity()); err != nil {
 		return risk.Limit{}, err
 	}
 	for _, amount := range []struct {
@@ -206,7 +206,7 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 		return risk.Limit{}, err
 	}
 	for _, one := range message.GetRates() {
-		rate, err := toDomain(rateKindPairs, one.GetKind())
+		rate, err := rateKinds.Parse(one.GetKind())
 		if err != nil {
 			return risk.Limit{}, err
 		}
@@ -230,7 +230,7 @@ func fromAmount(a risk.Amount) string {
 
 func fromLimit(l risk.Limit) *warderv1.TradingLimit {
 	message := &warderv1.TradingLimit{
-		Namespace: l.Credential.Namespace.String(), Name: l.Credential.Name.String(), Identity: fromOptionalPrincipal(l.Identity),
+		Namespace: l.Credential.Namespace.String(), Name: l.Credential.Name.String(), Identity: FromOptionalPrincipal(l.Identity),
 		Symbols: l.Symbols, NoMarketOrders: l.NoMarketOrders, TradingHours: l.Hours.String(), MaxOrderValue: fromAmount(l.MaxValue), Revision: l.Revision,
 		MaxPriceDeviation: fromAmount(l.MaxPriceDeviation), MarketOrderMargin: fromAmount(l.MarketOrderMargin),
 		MaxCancelRatio: fromAmount(l.MaxCancelRatio), OrdersSent: l.Sent.Orders, CancelsSent: l.Sent.Cancels,
@@ -253,7 +253,7 @@ func fromLimit(l risk.Limit) *warderv1.TradingLimit {
 	}
 	for _, rate := range risk.Rates() {
 		if limit := l.Rates[rate]; limit != 0 {
-			one := &warderv1.TradingRate{Kind: toWire(rateKindPairs, rate), Limit: limit.String()}
+			one := &warderv1.TradingRate{Kind: rateKinds.Wire(rate), Limit: limit.String()}
 			if used, known := l.Used[rate]; known {
 				one.Used = used.String()
 			}

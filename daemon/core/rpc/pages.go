@@ -50,9 +50,9 @@ func pageAfter[T any](items []T, after string, size uint32, name func(T) string)
 	return items[from:min(from+count, len(items))], from+count < len(items)
 }
 
-// listings remembers the sorted names of long lists between their pages, so that a whole list costs time in proportion to its length. Names are
+// Lister remembers the sorted names of long lists between their pages, so that a whole list costs time in proportion to its length. Names are
 // blinded in the store, which therefore cannot continue a list. A list lacks the items that were added after its first page.
-type listings struct {
+type Lister struct {
 	id      string // in each page token, so that a node uses only names that it has read since the list began
 	mu      sync.Mutex
 	byScope map[string]*listing
@@ -66,13 +66,14 @@ type listing struct {
 // listingLifetime is how long the names of a list stay in memory after the last request for a page.
 const listingLifetime = time.Minute
 
-func newListings() *listings { return &listings{id: rand.Text()[:8], byScope: map[string]*listing{}} }
+// NewLister returns a lister that remembers no list yet.
+func NewLister() *Lister { return &Lister{id: rand.Text()[:8], byScope: map[string]*listing{}} }
 
-// page returns the names on one page of a list, and whether more follow. scope identifies the list, and read returns all its names.
-func (l *listings) page(scope string, size uint32, token string, read func() ([]string, error)) (names []string, more bool, err error) {
+// Page returns the names on one page of a list, and the token of the next. scope identifies the list, and read returns all its names.
+func (l *Lister) Page(scope string, size uint32, token string, read func() ([]string, error)) (names []string, next string, err error) {
 	after, err := decodePageToken(token)
 	if err != nil {
-		return nil, false, err
+		return nil, "", err
 	}
 	after, id, _ := strings.Cut(after, "\x00")
 	l.mu.Lock()
@@ -83,16 +84,19 @@ func (l *listings) page(scope string, size uint32, token string, read func() ([]
 		kept.forget.Reset(listingLifetime)
 	} else {
 		if names, err = read(); err != nil {
-			return nil, false, err
+			return nil, "", err
 		}
 		slices.Sort(names)
 		l.keep(scope, names)
 	}
-	names, more = pageAfter(names, after, size, func(name string) string { return name })
-	return names, more, nil
+	names, more := pageAfter(names, after, size, func(name string) string { return name })
+	if more {
+		next = l.TokenAfter(names[len(names)-1])
+	}
+	return names, next, nil
 }
 
-func (l *listings) keep(scope string, names []string) {
+func (l *Lister) keep(scope string, names []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if old := l.byScope[scope]; old != nil {
@@ -105,22 +109,10 @@ func (l *listings) keep(scope string, names []string) {
 	l.byScope[scope] = &listing{names, time.AfterFunc(listingLifetime, func() { l.keep(scope, nil) })}
 }
 
-// token returns the token of the page after names, or "" if no more follow. Earlier releases read it as a name just after the last one.
-func (l *listings) token(names []string, more bool) string {
-	if !more {
-		return ""
-	}
-	return base64.RawURLEncoding.EncodeToString([]byte(names[len(names)-1] + "\x00" + l.id))
+// TokenAfter returns the token of the page that follows a name. Earlier releases read it as a name just after that one.
+func (l *Lister) TokenAfter(name string) string {
+	return base64.RawURLEncoding.EncodeToString([]byte(name + "\x00" + l.id))
 }
 
-// Lister returns one page of a long list, and the token of the next. scope identifies the list, and read returns all its names.
-type Lister func(scope string, size uint32, token string, read func() ([]string, error)) (names []string, next string, err error)
-
-// NewLister returns a lister for which a whole list costs time in proportion to its length.
-func NewLister() Lister {
-	l := newListings()
-	return func(scope string, size uint32, token string, read func() ([]string, error)) ([]string, string, error) {
-		names, more, err := l.page(scope, size, token, read)
-		return names, l.token(names, more), err
-	}
-}
+// MaxNotices is how many halts, expiring certificates and recovered operators a status lists.
+const MaxNotices = 20

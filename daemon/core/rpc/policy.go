@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -15,6 +14,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
@@ -32,19 +32,19 @@ type policyService struct {
 func NewPolicyService(policies *policy.Store, identities *registry.Registry, credentials *credential.Store, profiles *broker.Registry, clock func() time.Time) *Service {
 	s := policyService{policies, identities, credentials, profiles, clock}
 	return NewService[warderv1connect.PolicyServiceHandler](warderv1connect.NewPolicyServiceHandler, s, Rows{
-		"PutPolicy":       {Action: policy.PolicyWrite, Callers: registered | local, Limit: admin, Resolve: s.putPolicyTarget},
-		"GetPolicy":       {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: TargetByName(policy.Policy)},
-		"ListPolicies":    {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: NamespaceTarget},
-		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: registered | local, Limit: admin, Resolve: TargetByName(policy.Policy)},
-		"TestPolicy":      {Action: policy.PolicyTest, Callers: registered | local, Limit: read, Resolve: policyTestTarget},
-		"GetPolicySchema": {Action: policy.PolicyRead, Callers: registered | local, Limit: read, Resolve: ownNamespaceTarget},
+		"PutPolicy":       {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putPolicyTarget},
+		"GetPolicy":       {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: TargetByName(policy.Policy)},
+		"ListPolicies":    {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: NamespaceTarget},
+		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: TargetByName(policy.Policy)},
+		"TestPolicy":      {Action: policy.PolicyTest, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: policyTestTarget},
+		"GetPolicySchema": {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: OwnNamespaceTarget},
 	})
 }
 
 // putPolicyTarget resolves a request to store a policy. It parses the policy only for a caller who may write it.
 func (s policyService) putPolicyTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.PutPolicyRequest)
-	at, err := namedResource(policy.Policy, request)
+	at, err := NamedResource(policy.Policy, request)
 	return access.Target{Resource: at, Check: func(caller access.Caller) error {
 		required := policy.RequirementsToStore(policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()})
 		if !required.SecondFactorMet(policy.SignInAt(caller.SignIn, s.clock())) {
@@ -74,7 +74,7 @@ func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolic
 	if credentialsErr != nil {
 		answer.Warnings = append(answer.Warnings, "the node cannot list the credentials, so what it says about them may be wrong; run warder diagnose")
 	}
-	answer.Warnings = append(answer.Warnings, convertAll(warnings, policy.Problem.String)...)
+	answer.Warnings = append(answer.Warnings, ConvertAll(warnings, policy.Problem.String)...)
 	for _, action := range bypassing {
 		answer.Warnings = append(answer.Warnings,
 			fmt.Sprintf("an operator can use the action %s to avoid this policy's requirements: demand the same for that action", action))
@@ -116,7 +116,7 @@ func (s policyService) TestPolicy(_ context.Context, request *warderv1.TestPolic
 	if err != nil {
 		return nil, err
 	}
-	wanted, err := toResource(request.GetResource())
+	wanted, err := ToResource(request.GetResource())
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +138,7 @@ func (s policyService) TestPolicy(_ context.Context, request *warderv1.TestPolic
 	if within := verdict.Requirements.SecondFactorWithin; within != 0 {
 		answer.SecondFactorWithin = durationpb.New(within)
 	}
-	answer.Approvals = convertAll(verdict.Requirements.Approvals, fromDemand)
+	answer.Approvals = ConvertAll(verdict.Requirements.Approvals, fromDemand)
 	if verdict.AllowsWith(toSignInFacts(request.GetSignIn())) {
 		answer.Decision = warderv1.Decision_DECISION_ALLOW
 	}
@@ -171,14 +171,6 @@ func fromPolicy(stored policy.Stored) *warderv1.Policy {
 	}
 }
 
-// Timestamp returns nil for the zero time.
-func Timestamp(at time.Time) *timestamppb.Timestamp {
-	if at.IsZero() {
-		return nil
-	}
-	return timestamppb.New(at)
-}
-
 // policyTestTarget resolves a policy test to the namespace of the tested resource. The tested principal must be in the caller's
 // namespace, because the result reveals the principal's groups.
 func policyTestTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
@@ -187,9 +179,17 @@ func policyTestTarget(_ context.Context, caller access.Caller, message any) (acc
 	if err != nil {
 		return access.Target{}, err
 	}
-	if about.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != systemNamespace() {
+	if about.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != policy.SystemNamespace() {
 		return access.Target{}, access.ErrForeign
 	}
 	name, err := identity.ParseName(cmp.Or(request.GetResource().GetNamespace(), policy.System))
 	return access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: name}}, err
+}
+
+func toSignInFacts(message *warderv1.SignInFacts) policy.SignIn {
+	toAge := func(d *durationpb.Duration) policy.Age { return policy.Age{Seconds: d.GetSeconds(), Known: d != nil} }
+	return policy.SignIn{
+		Method: message.GetMethod(), Issuer: message.GetIssuer(), Subject: message.GetSubject(), Factors: message.GetFactors(),
+		Age: toAge(message.GetAge()), SecondFactorAge: toAge(message.GetSecondFactorAge()),
+	}
 }

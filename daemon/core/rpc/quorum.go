@@ -7,6 +7,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
 	"warder/daemon/core/access"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/seal"
 )
 
@@ -21,15 +22,15 @@ type quorumService struct {
 func NewQuorumService(cluster Cluster, keeper *seal.Keeper, self seal.NodeIdentity, begin func() error) *Service {
 	s := quorumService{cluster, keeper, self, begin}
 	return NewService[warderv1connect.QuorumServiceHandler](warderv1connect.NewQuorumServiceHandler, s, Rows{
-		"PlanQuorumRecovery": {Callers: local, Limit: admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
-		"RecoverQuorum":      {Callers: local, Limit: admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
+		"PlanQuorumRecovery": {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
+		"RecoverQuorum":      {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
 	})
 }
 
 // lostQuorumTarget refuses a request unless this node can continue alone. It runs before the audit record is written, so the record shows
 // the refusal. The operations are marked WhileSealed only because a node without a quorum is stale and cannot confirm its clock.
 func (s quorumService) lostQuorumTarget(ctx context.Context, _ access.Caller, _ any) (target access.Target, err error) {
-	target.Resource = clusterResource()
+	target.Resource = ClusterResource()
 	if s.keeper.Sealed() {
 		return target, access.ErrSealed
 	}

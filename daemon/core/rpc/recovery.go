@@ -9,6 +9,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/seal"
 )
 
@@ -19,10 +20,10 @@ func NewRecoveryService(keeper *seal.Keeper) *Service {
 	s := recoveryService{keeper}
 	return NewService[warderv1connect.RecoveryServiceHandler](warderv1connect.NewRecoveryServiceHandler, s, Rows{
 		// The person who chooses the holders of the recovery key can read every secret. So no policy can permit the set-up.
-		"SetUpRecovery": {Callers: local, Limit: admin, Resolve: ClusterTarget},
-		"GetRecovery":   {Action: policy.ClusterRead, Callers: registered | local, Limit: read, Resolve: ClusterTarget},
-		"StartDrill":    {Action: policy.RecoveryChallenge, Callers: registered, Limit: admin, Resolve: ClusterTarget},
-		"FinishDrill":   {Action: policy.RecoveryDrill, Callers: registered, Limit: admin, Resolve: s.drillTarget},
+		"SetUpRecovery": {Callers: access.Local, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"GetRecovery":   {Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: ClusterTarget},
+		"StartDrill":    {Action: policy.RecoveryChallenge, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"FinishDrill":   {Action: policy.RecoveryDrill, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.drillTarget},
 	})
 }
 
@@ -38,7 +39,7 @@ func (s recoveryService) SetUpRecovery(ctx context.Context, request *warderv1.Se
 	if err != nil {
 		return nil, err
 	}
-	pipelineOf(ctx).Logger.Warn("recovery was set up over the local socket", "key_id", record.KeyID, "threshold", record.Threshold, "holders", len(record.Holders))
+	PipelineOf(ctx).Logger.Warn("recovery was set up over the local socket", "key_id", record.KeyID, "threshold", record.Threshold, "holders", len(record.Holders))
 	return &warderv1.SetUpRecoveryResponse{Recovery: fromRecovery(record)}, nil
 }
 
@@ -65,7 +66,7 @@ func (s recoveryService) StartDrill(ctx context.Context, _ *warderv1.StartDrillR
 // drillTarget makes the proof a part of the authorization. So the request's audit record shows whether the drill passed.
 func (s recoveryService) drillTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.FinishDrillRequest)
-	return access.Target{Resource: clusterResource(), Check: func(access.Caller) error {
+	return access.Target{Resource: ClusterResource(), Check: func(access.Caller) error {
 		return s.keeper.CheckDrill(ctx, toDrill(request.GetDrill()), request.GetProof())
 	}}, nil
 }

@@ -2,6 +2,9 @@ package rpc
 
 import (
 	"connectrpc.com/grpcreflect"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/ratelimit"
 )
 
 // gRPC server reflection lets grpcurl and similar tools read the API's schema
@@ -15,7 +18,7 @@ const (
 // reflectionServices returns both versions of reflection, which describe the named services.
 func reflectionServices(names []string) []*Service {
 	// Reflection gets the lowest rate limit. No policy restricts it, and it costs far more than other reads.
-	rows := Rows{"ServerReflectionInfo": {Callers: registered, Open: true, Limit: unauthenticated, Resolve: ClusterTarget}}
+	rows := Rows{"ServerReflectionInfo": {Callers: access.Registered, Open: true, Limit: ratelimit.Unauthenticated, Resolve: ClusterTarget}}
 	reflector := grpcreflect.NewStaticReflector(names...)
 	return []*Service{NewService(grpcreflect.NewHandlerV1, reflector, rows), NewService(grpcreflect.NewHandlerV1Alpha, reflector, rows)}
 }

@@ -5,7 +5,6 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
-	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 )
@@ -13,50 +12,41 @@ import (
 // TargetResolver finds the resource that a request acts on, for authorization: see [access.Operation].
 type TargetResolver = func(ctx context.Context, caller access.Caller, message any) (access.Target, error)
 
-// These interfaces match the generated protobuf messages by the getters of their fields.
-type messageWithNamespace interface{ GetNamespace() string }
-
-type namedMessage interface {
-	messageWithNamespace
-	GetName() string
-}
-
-type messageWithGroups interface{ GetGroups() []string }
-
-type messageWithPrincipal interface{ GetPrincipal() *warderv1.Principal }
-
 // ClusterTarget resolves a request to the whole cluster.
 func ClusterTarget(context.Context, access.Caller, any) (access.Target, error) {
-	return access.Target{Resource: clusterResource()}, nil
+	return access.Target{Resource: ClusterResource()}, nil
 }
 
-func clusterResource() policy.Resource {
-	return policy.Resource{Type: policy.Cluster, Namespace: systemNamespace()}
-}
-
-func auditLogTarget(context.Context, access.Caller, any) (access.Target, error) {
-	return access.Target{Resource: policy.Resource{Type: policy.Audit, Namespace: systemNamespace()}}, nil
+// ClusterResource returns the resource that stands for the whole cluster.
+func ClusterResource() policy.Resource {
+	return policy.Resource{Type: policy.Cluster, Namespace: policy.SystemNamespace()}
 }
 
 // NamespaceTarget resolves a request to the namespace in its field namespace.
 func NamespaceTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
-	name, err := identity.ParseName(message.(messageWithNamespace).GetNamespace())
+	name, err := identity.ParseName(message.(interface{ GetNamespace() string }).GetNamespace())
 	return access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: name}}, err
 }
 
-func ownNamespaceTarget(_ context.Context, caller access.Caller, _ any) (access.Target, error) {
+// OwnNamespaceTarget resolves a request to the caller's namespace.
+func OwnNamespaceTarget(_ context.Context, caller access.Caller, _ any) (access.Target, error) {
 	return access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: caller.Principal.Namespace}}, nil
 }
 
 // TargetByName returns a resolver whose target has the given type, and the request's fields namespace and name.
 func TargetByName(kind policy.ResourceType) TargetResolver {
 	return func(_ context.Context, _ access.Caller, message any) (access.Target, error) {
-		resource, err := namedResource(kind, message.(namedMessage))
+		resource, err := NamedResource(kind, message)
 		return access.Target{Resource: resource}, err
 	}
 }
 
-func namedResource(kind policy.ResourceType, message namedMessage) (policy.Resource, error) {
+// NamedResource returns the resource with the given type, and a request's fields namespace and name.
+func NamedResource(kind policy.ResourceType, request any) (policy.Resource, error) {
+	message := request.(interface {
+		GetNamespace() string
+		GetName() string
+	})
 	namespace, err := identity.ParseName(message.GetNamespace())
 	if err != nil {
 		return policy.Resource{}, err
@@ -72,14 +62,16 @@ func TargetByCaller(kind policy.ResourceType) TargetResolver {
 	}
 }
 
-func identityTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
-	principal, err := ToPrincipal(message.(messageWithPrincipal).GetPrincipal())
+// IdentityTarget resolves a request to the identity in its field principal. The object is that principal.
+func IdentityTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	principal, err := ToPrincipal(message.(interface{ GetPrincipal() *warderv1.Principal }).GetPrincipal())
 	resource := policy.Resource{Type: policy.Identity, Namespace: principal.Namespace, Name: principal.Name}
 	return access.Target{Resource: resource, Object: principal}, err
 }
 
-func identityTargetWithKind(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	found, err := identityTarget(ctx, caller, message)
+// IdentityTargetWithKind is [IdentityTarget], and lets policies test the kind of the identity.
+func IdentityTargetWithKind(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	found, err := IdentityTarget(ctx, caller, message)
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -87,33 +79,12 @@ func identityTargetWithKind(ctx context.Context, caller access.Caller, message a
 	return found, nil
 }
 
-// identityTargetWithGroups resolves a request that sets an identity's groups.
-func identityTargetWithGroups(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	found, err := identityTargetWithKind(ctx, caller, message)
-	if err != nil {
-		return access.Target{}, err
-	}
-	groups, err := ToNames(message.(messageWithGroups).GetGroups())
-	found.Control = &access.IdentityControl{Identity: found.Object.(identity.Principal), Groups: groups, SetsGroups: true}
-	return found, err
-}
-
-// existingIdentityTarget resolves a request that acts on a registered identity without changing its groups.
-func existingIdentityTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	found, err := identityTargetWithKind(ctx, caller, message)
+// ExistingIdentityTarget resolves a request that acts on a registered identity without changing its groups.
+func ExistingIdentityTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	found, err := IdentityTargetWithKind(ctx, caller, message)
 	if err != nil {
 		return access.Target{}, err
 	}
 	found.Control = &access.IdentityControl{Identity: found.Object.(identity.Principal)}
 	return found, nil
 }
-
-// singleUseTokenReader returns a function that reads the single-use token of a device or node from a request.
-func singleUseTokenReader(kind identity.Kind) func(message any) access.Evidence {
-	return func(message any) access.Evidence {
-		return admission.Evidence{Token: message.(interface{ GetToken() string }).GetToken(), Kind: kind}
-	}
-}
-
-// systemNamespace is the namespace of everything that belongs to the whole cluster.
-func systemNamespace() identity.Name { return identity.MustName(policy.System) }

@@ -7,6 +7,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/ratelimit"
 )
 
 func (s bootstrapService) UploadManifest(ctx context.Context, request *warderv1.UploadManifestRequest) (*warderv1.UploadManifestResponse, error) {
@@ -46,10 +48,10 @@ type memberRestoreService struct{}
 // NewRestoreService returns warder.v1.RestoreService.
 func NewRestoreService() *Service {
 	return NewService[warderv1connect.RestoreServiceHandler](warderv1connect.NewRestoreServiceHandler, memberRestoreService{}, Rows{
-		"UploadManifest": {Callers: local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
-		"UploadFile":     {Callers: local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
-		"PlanRestore":    {Callers: local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
-		"ApplyRestore":   {Callers: local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
+		"UploadManifest": {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
+		"UploadFile":     {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
+		"PlanRestore":    {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
+		"ApplyRestore":   {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
 	})
 }
 

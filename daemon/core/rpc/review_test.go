@@ -95,17 +95,17 @@ func TestPoliciesCanNameEveryRealValue(t *testing.T) {
 	for _, class := range classNames() {
 		add("credential.use", "class", class)
 	}
-	for _, pair := range algorithmPairs {
-		add("key.sign", "algorithm", pair.domain)
+	for _, value := range keyAlgorithms {
+		add("key.sign", "algorithm", value)
 	}
-	for _, pair := range keyCustodyPairs {
-		add("key.sign", "custody", pair.domain)
+	for _, value := range keyCustodies {
+		add("key.sign", "custody", value)
 	}
-	for _, pair := range keyPurposePairs {
-		add("key.sign", "purpose", pair.domain)
+	for _, value := range keyPurposes {
+		add("key.sign", "purpose", value)
 	}
-	for _, pair := range principalKindPairs {
-		add("identity.create", "kind", pair.domain)
+	for _, value := range PrincipalKinds {
+		add("identity.create", "kind", value)
 	}
 	add("credential.use", "broker", "kraken-futures")
 	add("credential.use", "host", "fapi.binance.com")

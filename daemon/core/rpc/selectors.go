@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/spelling"
 	"warder/daemon/exchange/broker"
@@ -150,17 +151,17 @@ func nearestName(wanted string, known []string) string {
 	return spelling.Nearest(wanted, known)
 }
 
-// canReach reports whether policies can permit an identity to use the credentials of a namespace. The zero identity stands for any.
-func canReach(who identity.Principal, namespace identity.Name) bool {
-	return who.Namespace.IsZero() || who.Namespace == namespace || who.Namespace == systemNamespace() || namespace == systemNamespace()
-}
-
 // canSee reports whether a caller may learn about a namespace that its request does not name.
 func canSee(caller access.Caller, namespace identity.Name) bool {
-	return caller.Local() || caller.Principal.Namespace == namespace || caller.Principal.Namespace == systemNamespace()
+	return caller.Local() || caller.Principal.Namespace == namespace || caller.Principal.Namespace == policy.SystemNamespace()
 }
 
 // maySuggest reports whether an error may name similar objects of a namespace. Programs need no hints, so they learn no names this way.
 func maySuggest(caller access.Caller, namespace identity.Name) bool {
 	return canSee(caller, namespace) && (caller.Local() || caller.Principal.Kind == identity.Operator)
+}
+
+// canReach reports whether policies can permit an identity to use the credentials of a namespace. The zero identity stands for any.
+func canReach(who identity.Principal, namespace identity.Name) bool {
+	return who.Namespace.IsZero() || who.Namespace == namespace || who.Namespace == policy.SystemNamespace() || namespace == policy.SystemNamespace()
 }

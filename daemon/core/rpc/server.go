@@ -22,9 +22,6 @@ import (
 // MaxMessage is the largest request, in bytes. A broker request has a body of up to 256 KiB.
 const MaxMessage = 512 << 10
 
-// maxLargeMessage is the largest request with the fields of a credential. They have 1 MiB, and a third more in JSON.
-const maxLargeMessage = 3 << 19
-
 // Config configures a Server. Every field but Package is required.
 type Config struct {
 	Services  []*Service

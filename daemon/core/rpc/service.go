@@ -6,23 +6,16 @@ import (
 	"connectrpc.com/connect"
 
 	"warder/daemon/core/access"
-	"warder/daemon/core/ratelimit"
 )
 
 // Rows contains the rules for each RPC of a service, by the name of its method. The server sets their field Name, and Approvals if that is nil.
 type Rows map[string]access.Operation
 
-// Short names for the rows of this package.
-const (
-	read, write, admin, unauthenticated = ratelimit.Read, ratelimit.Write, ratelimit.Admin, ratelimit.Unauthenticated
-	registered, local, admitted         = access.Registered, access.Local, access.Admitted
-)
-
 // Service is the handler of a Connect service with its rows.
 type Service struct {
 	handler    func(...connect.HandlerOption) (path string, handler http.Handler)
 	rows       Rows
-	fastPaths  []fastPath
+	fastPaths  []FastPath
 	sizeLimits map[string]int // in bytes, for methods that accept more than MaxMessage
 	routes     map[string]http.HandlerFunc
 }
@@ -48,7 +41,8 @@ func (s *Service) WithLargeRequests(size int, methods ...string) *Service {
 	return s
 }
 
-func (s *Service) withFastPaths(paths ...fastPath) *Service {
+// WithFastPaths serves some methods without Connect's handler, where the request allows it.
+func (s *Service) WithFastPaths(paths ...FastPath) *Service {
 	s.fastPaths = paths
 	return s
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
@@ -17,9 +15,9 @@ var (
 	errNoSession      = problem.Public(problem.PermissionDenied, "your certificate does not come from a sign-in, so there is no session to end: an operator can revoke the certificate with `warder identity revoke`")
 )
 
-// renewalTarget resolves a renewal, and refuses the certificate of a session.
+// RenewalTarget resolves a renewal, and refuses the certificate of a session.
 // A renewal registers the key, which would make temporary access permanent.
-func renewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+func RenewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	found, err := TargetByCaller(policy.Identity)(ctx, caller, message)
 	found.Renewal = true
 	if caller.SignIn.IsTemporary() {
@@ -36,12 +34,4 @@ func (s identityService) EndSession(ctx context.Context, _ *warderv1.EndSessionR
 		return nil, errNoSession
 	}
 	return &warderv1.EndSessionResponse{}, s.sessions.End(ctx, caller.Principal, sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo))
-}
-
-func toSignInFacts(message *warderv1.SignInFacts) policy.SignIn {
-	toAge := func(d *durationpb.Duration) policy.Age { return policy.Age{Seconds: d.GetSeconds(), Known: d != nil} }
-	return policy.SignIn{
-		Method: message.GetMethod(), Issuer: message.GetIssuer(), Subject: message.GetSubject(), Factors: message.GetFactors(),
-		Age: toAge(message.GetAge()), SecondFactorAge: toAge(message.GetSecondFactorAge()),
-	}
 }

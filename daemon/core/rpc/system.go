@@ -3,13 +3,17 @@ package rpc
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/seal"
 	"warder/hsm"
 )
@@ -34,12 +38,12 @@ type systemService struct {
 func NewSystemService(node Node, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity) *Service {
 	s := systemService{node, keeper, authority, identities, self}
 	return NewService[warderv1connect.SystemServiceHandler](warderv1connect.NewSystemServiceHandler, s, Rows{
-		"InitCluster":              {Callers: local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
-		"JoinCluster":              {Callers: local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
-		"Unseal":                   {Callers: local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
-		"IssueOperatorCertificate": {Callers: local, Limit: admin, Resolve: operatorRecoveryTarget},
-		"Seal":                     {Action: policy.SystemSeal, Callers: registered | local, Limit: admin, WhileSealed: true, Resolve: ClusterTarget},
-		"GetStatus":                {Action: policy.SystemStatus, Callers: registered | local, Limit: read, WhileSealed: true, Resolve: ClusterTarget},
+		"InitCluster":              {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
+		"JoinCluster":              {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
+		"Unseal":                   {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
+		"IssueOperatorCertificate": {Callers: access.Local, Limit: ratelimit.Admin, Resolve: operatorRecoveryTarget},
+		"Seal":                     {Action: policy.SystemSeal, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},
+		"GetStatus":                {Action: policy.SystemStatus, Callers: access.Registered | access.Local, Limit: ratelimit.Read, WhileSealed: true, Resolve: ClusterTarget},
 	})
 }
 
@@ -56,9 +60,9 @@ func (s systemService) JoinCluster(context.Context, *warderv1.SystemServiceJoinC
 
 func (s systemService) Unseal(ctx context.Context, _ *warderv1.UnsealRequest) (*warderv1.UnsealResponse, error) {
 	if err := s.keeper.Unseal(ctx); err != nil {
-		return nil, &sealedError{err}
+		return nil, Disclose(fmt.Errorf("the node is still sealed: %w", err)) // it names the HSM, but the caller is on the local socket
 	}
-	if err := pipelineOf(ctx).Reload(ctx); err != nil {
+	if err := PipelineOf(ctx).Reload(ctx); err != nil {
 		return nil, err
 	}
 	return &warderv1.UnsealResponse{Sealed: s.keeper.Sealed()}, nil
@@ -68,12 +72,6 @@ func (s systemService) Seal(context.Context, *warderv1.SealRequest) (*warderv1.S
 	s.node.Seal()
 	return &warderv1.SealResponse{Sealed: s.keeper.Sealed()}, nil
 }
-
-// sealedError is the reason why a node could not be unsealed. Only callers on the local socket get it. Its text names the HSM module and token.
-type sealedError struct{ cause error }
-
-func (e *sealedError) Error() string { return "the node is still sealed: " + e.cause.Error() }
-func (e *sealedError) Unwrap() error { return e.cause }
 
 func (s systemService) GetStatus(ctx context.Context, _ *warderv1.GetStatusRequest) (*warderv1.GetStatusResponse, error) {
 	return s.node.Status(ctx)
@@ -90,10 +88,37 @@ func HSMStatus(ctx context.Context, token hsm.Token, fault error) *warderv1.HsmS
 	}
 	info := token.Info()
 	status.Module, status.TokenLabel, status.Serial, status.Software = info.Module, info.Label, info.Serial, info.Software
-	status.CustodyCapable, status.OaepHash = info.CustodyCapable, toWire(oaepHashPairs, info.OAEP)
+	status.CustodyCapable, status.OaepHash = info.CustodyCapable, oaepHashes.Wire(info.OAEP)
 	status.Detail = cmp.Or(status.Detail, info.Detail)
 	if key, err := token.NodeKey(ctx); err == nil {
 		status.NodeKeyFingerprint = key.Fingerprint().String()
 	}
 	return status
+}
+
+func operatorRecoveryTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	name, err := identity.ParseName(message.(*warderv1.IssueOperatorCertificateRequest).GetName())
+	return access.Target{Resource: policy.Resource{Type: policy.Identity, Namespace: policy.SystemNamespace(), Name: name}}, err
+}
+
+// IssueOperatorCertificate restores access to a cluster in which no operator has a valid certificate any more.
+func (s systemService) IssueOperatorCertificate(ctx context.Context, request *warderv1.IssueOperatorCertificateRequest) (*warderv1.IssueOperatorCertificateResponse, error) {
+	members, err := s.node.Members(ctx)
+	if err != nil {
+		return nil, err
+	}
+	operator := identity.Principal{Kind: identity.Operator, Namespace: policy.SystemNamespace(), Name: AuthorizedResource(ctx).Name}
+	message, key, err := issueCertificate(ctx, s.authority, request.GetCsr(), operator, pki.DefaultTTL)
+	if err != nil {
+		return nil, err
+	}
+	admins := []identity.Name{identity.MustName(policy.AdminGroup)}
+	recovered, err := s.identities.RecoverOperator(ctx, operator, admins, key, s.self.Node)
+	if err != nil {
+		return nil, err
+	}
+	PipelineOf(ctx).Logger.Warn("a certificate was issued to an operator over the local socket", "operator", operator.String(), "until", key.Ends)
+	return &warderv1.IssueOperatorCertificateResponse{
+		Identity: fromIdentity(s.self.TrustDomain, recovered), Certificate: message, Endpoints: ConvertAll(members, (*warderv1.Member).GetApiAddress),
+	}, nil
 }

@@ -14,8 +14,16 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/token"
 	"warder/daemon/trading/lease"
+)
+
+var (
+	errChained = problem.Public(problem.PermissionDenied, "a token cannot be used to get another token",
+		problem.Hint("send the request without the token, with the certificate alone"))
+	errAction = problem.Public(problem.InvalidArgument, "a grant names an unknown action")
 )
 
 type tokenService struct {
@@ -27,10 +35,10 @@ type tokenService struct {
 func NewTokenService(tokens *token.Service, identities *registry.Registry) *Service {
 	s := tokenService{tokens, identities}
 	return NewService[warderv1connect.TokenServiceHandler](warderv1connect.NewTokenServiceHandler, s, Rows{
-		"IssueToken":   {Action: policy.TokenIssue, Callers: registered, Limit: read, Resolve: issueTokenTarget},
-		"InspectToken": {Action: policy.TokenInspect, Callers: registered, Limit: read, Resolve: s.inspectTokenTarget},
-		"RevokeToken":  {Action: policy.TokenRevoke, Callers: registered, Limit: write, Resolve: TargetByCaller(policy.Token)},
-	}).withFastPaths(newFastPath("IssueToken", s.IssueToken)).WithRoute("GET /.well-known/jwks.json", s.serveJWKS)
+		"IssueToken":   {Action: policy.TokenIssue, Callers: access.Registered, Limit: ratelimit.Read, Resolve: issueTokenTarget},
+		"InspectToken": {Action: policy.TokenInspect, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.inspectTokenTarget},
+		"RevokeToken":  {Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByCaller(policy.Token)},
+	}).WithFastPaths(NewFastPath("IssueToken", s.IssueToken)).WithRoute("GET /.well-known/jwks.json", s.serveJWKS)
 }
 
 func (s tokenService) IssueToken(ctx context.Context, request *warderv1.IssueTokenRequest) (*warderv1.IssueTokenResponse, error) {
@@ -40,7 +48,7 @@ func (s tokenService) IssueToken(ctx context.Context, request *warderv1.IssueTok
 		TTL: request.GetTtl().AsDuration(), MaxUses: request.GetMaxUses(),
 	}
 	for _, grant := range request.GetGrants() {
-		wanted, err := toResource(grant.GetResource())
+		wanted, err := ToResource(grant.GetResource())
 		if err != nil {
 			return nil, err
 		}
@@ -84,7 +92,7 @@ func (s tokenService) InspectToken(ctx context.Context, _ *warderv1.InspectToken
 		}})
 	}
 	if err := s.tokens.CheckActive(ctx, claims); err != nil {
-		answer.Active, answer.InactiveReason = false, reasonOf(err)
+		answer.Active, answer.InactiveReason = false, ReasonOf(err)
 	}
 	return answer, nil
 }
@@ -94,12 +102,12 @@ func (s tokenService) RevokeToken(ctx context.Context, request *warderv1.RevokeT
 	if err := s.tokens.RevokeWithRetention(ctx, CallerOf(ctx).Principal, request.GetId(), lease.MaxTTL); err != nil {
 		return nil, err
 	}
-	owner, onlyWithin, err := revocationCoverage(ctx, s.identities, request.GetId())
+	owner, onlyWithin, err := RevocationCoverage(ctx, s.identities, request.GetId())
 	return &warderv1.RevokeTokenResponse{Owner: owner, OnlyWithin: onlyWithin}, err
 }
 
-// revocationCoverage returns what the caller's revocation of a token or lease covers, or an error if it has no effect.
-func revocationCoverage(ctx context.Context, identities *registry.Registry, id string) (owner, onlyWithin string, err error) {
+// RevocationCoverage returns what the caller's revocation of a token or lease covers, or an error if it has no effect.
+func RevocationCoverage(ctx context.Context, identities *registry.Registry, id string) (owner, onlyWithin string, err error) {
 	coverage, err := token.CoverageOf(id, CallerOf(ctx).Principal, identities.All())
 	if coverage.Owner != (identity.Principal{}) {
 		owner = coverage.Owner.String()
@@ -134,7 +142,7 @@ func issueTokenTarget(ctx context.Context, caller access.Caller, message any) (a
 // namedPermissions returns the actions of the valid grants that name one object.
 func namedPermissions(grants []*warderv1.Grant) (named []access.Permission) {
 	for _, grant := range grants {
-		if on, err := toResource(grant.GetResource()); err == nil && !on.Name.IsZero() {
+		if on, err := ToResource(grant.GetResource()); err == nil && !on.Name.IsZero() {
 			for _, action := range grant.GetActions() {
 				named = append(named, access.Permission{Action: policy.Action(action), Resource: on})
 			}

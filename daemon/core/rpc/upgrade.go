@@ -5,7 +5,9 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/upgrade"
 )
 
@@ -15,8 +17,8 @@ type upgradeService struct{ upgrades *upgrade.Manager }
 func NewUpgradeService(upgrades *upgrade.Manager) *Service {
 	s := upgradeService{upgrades}
 	return NewService[warderv1connect.UpgradeServiceHandler](warderv1connect.NewUpgradeServiceHandler, s, Rows{
-		"GetUpgradeStatus": {Action: policy.ClusterRead, Callers: registered, Limit: admin, Resolve: ClusterTarget},
-		"SetUpgradeHold":   {Action: policy.ClusterUpgrade, Callers: registered, Limit: admin, Resolve: ClusterTarget},
+		"GetUpgradeStatus": {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
+		"SetUpgradeHold":   {Action: policy.ClusterUpgrade, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: ClusterTarget},
 	})
 }
 

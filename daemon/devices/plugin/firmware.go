@@ -26,7 +26,7 @@ type firmwareService struct {
 	keys   *device.Keys
 	signer *firmware.Signer
 	clock  func() time.Time
-	list   rpc.Lister
+	lister *rpc.Lister
 }
 
 func newFirmwareService(keys *device.Keys, signer *firmware.Signer, clock func() time.Time) *rpc.Service {
@@ -67,7 +67,7 @@ func addSigning(target *access.Target, level device.Level, digest []byte, check 
 
 // newRecord returns the part of a key's history entry that describes the request.
 func newRecord(ctx context.Context) *device.Signed {
-	return &device.Signed{Signer: rpc.CallerOf(ctx).Principal, Approval: rpc.ApprovalOf(ctx)}
+	return &device.Signed{Signer: rpc.CallerOf(ctx).Principal, Approval: rpc.GrantOf(ctx).Approval()}
 }
 
 func (s firmwareService) imageTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
@@ -135,7 +135,7 @@ func (s firmwareService) ListSignatures(ctx context.Context, request *warderv1.L
 	if err != nil {
 		return nil, err
 	}
-	ids, next, err := s.list(rpc.AuthorizedResource(ctx).String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return s.keys.HistoryIDs(ctx, key) })
+	ids, next, err := s.lister.Page(rpc.AuthorizedResource(ctx).String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return s.keys.HistoryIDs(ctx, key) })
 	response := &warderv1.ListSignaturesResponse{NextPageToken: next, Incomplete: !key.Spec.FullHistory}
 	for _, id := range ids {
 		record, err := s.keys.HistoryEntry(ctx, key, id)

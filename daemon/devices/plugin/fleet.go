@@ -17,7 +17,7 @@ import (
 
 type fleetService struct {
 	devices *fleet.Store
-	list    rpc.Lister
+	lister  *rpc.Lister
 }
 
 func newFleetService(devices *fleet.Store) *rpc.Service {
@@ -29,7 +29,7 @@ func newFleetService(devices *fleet.Store) *rpc.Service {
 	})
 }
 
-var states = map[warderv1.DeviceState]fleet.State{
+var states = rpc.Enum[warderv1.DeviceState, fleet.State]{
 	warderv1.DeviceState_DEVICE_STATE_PENDING: fleet.Pending, warderv1.DeviceState_DEVICE_STATE_ACTIVE: fleet.Active, warderv1.DeviceState_DEVICE_STATE_EXPIRED: fleet.Expired,
 	warderv1.DeviceState_DEVICE_STATE_SUSPENDED: fleet.Suspended, warderv1.DeviceState_DEVICE_STATE_REVOKED: fleet.Revoked,
 }
@@ -60,16 +60,10 @@ func (s fleetService) ImportDevices(ctx context.Context, request *warderv1.Impor
 func (s fleetService) get(ctx context.Context, names ...identity.Name) (messages []*warderv1.Device, err error) {
 	all, err := s.devices.Get(ctx, rpc.AuthorizedResource(ctx).Namespace, names...)
 	for _, d := range all {
-		message := &warderv1.Device{
+		messages = append(messages, &warderv1.Device{
 			Namespace: d.Principal.Namespace.String(), Name: d.Principal.Name.String(), Id: d.ID, Model: d.Model, Labels: d.Labels, Profile: d.Profile.String(),
-			LastContact: rpc.Timestamp(d.Contact), CertificateNotAfter: rpc.Timestamp(d.NotAfter), CertificateSerial: d.Latest.Serial,
-		}
-		for wire, state := range states {
-			if state == d.State {
-				message.State = wire
-			}
-		}
-		messages = append(messages, message)
+			LastContact: rpc.Timestamp(d.Contact), CertificateNotAfter: rpc.Timestamp(d.NotAfter), CertificateSerial: d.Latest.Serial, State: states.Wire(d.State),
+		})
 	}
 	return messages, err
 }
@@ -84,7 +78,7 @@ func (s fleetService) GetDevice(ctx context.Context, _ *warderv1.GetDeviceReques
 
 func (s fleetService) ListDevices(ctx context.Context, request *warderv1.ListDevicesRequest) (*warderv1.ListDevicesResponse, error) {
 	namespace, filter := rpc.AuthorizedResource(ctx).Namespace, fleet.Filter{Labels: request.GetLabels(), State: states[request.GetState()], ID: request.GetId()}
-	texts, next, err := s.list(fmt.Sprintf("%s %q", namespace, filter), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
+	texts, next, err := s.lister.Page(fmt.Sprintf("%s %q", namespace, filter), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
 		return s.devices.Names(ctx, namespace, filter)
 	})
 	if err != nil {

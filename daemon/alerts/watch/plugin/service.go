@@ -52,17 +52,10 @@ func newAlertService(alerts *watch.Store, credentials *credential.Store, identit
 	})
 }
 
-var responses = map[watch.Response]warderv1.AlertResponse{
-	watch.Record: warderv1.AlertResponse_ALERT_RESPONSE_RECORD, watch.Notify: warderv1.AlertResponse_ALERT_RESPONSE_NOTIFY,
-	watch.Throttle: warderv1.AlertResponse_ALERT_RESPONSE_THROTTLE, watch.Halt: warderv1.AlertResponse_ALERT_RESPONSE_HALT,
-	watch.Suspend: warderv1.AlertResponse_ALERT_RESPONSE_SUSPEND,
-}
-
-func fromPrincipal(p identity.Principal) *warderv1.Principal {
-	if p == (identity.Principal{}) {
-		return nil
-	}
-	return rpc.FromPrincipal(p)
+var responses = rpc.Enum[warderv1.AlertResponse, watch.Response]{
+	warderv1.AlertResponse_ALERT_RESPONSE_RECORD: watch.Record, warderv1.AlertResponse_ALERT_RESPONSE_NOTIFY: watch.Notify,
+	warderv1.AlertResponse_ALERT_RESPONSE_THROTTLE: watch.Throttle, warderv1.AlertResponse_ALERT_RESPONSE_HALT: watch.Halt,
+	warderv1.AlertResponse_ALERT_RESPONSE_SUSPEND: watch.Suspend,
 }
 
 func stateOf(a *watch.Alert) warderv1.AlertState {
@@ -77,9 +70,9 @@ func stateOf(a *watch.Alert) warderv1.AlertState {
 
 func fromAlert(a *watch.Alert) *warderv1.Alert {
 	message := &warderv1.Alert{
-		Namespace: a.Namespace.String(), Id: a.ID, Kind: string(a.Kind), State: stateOf(a), Summary: a.Summary, Identity: fromPrincipal(a.Identity),
+		Namespace: a.Namespace.String(), Id: a.ID, Kind: string(a.Kind), State: stateOf(a), Summary: a.Summary, Identity: rpc.FromOptionalPrincipal(a.Identity),
 		Credential: a.Credential, Symbol: a.Symbol, RaisedAt: rpc.Timestamp(a.Raised), LastSeenAt: rpc.Timestamp(a.LastSeen), Count: a.Count,
-		Response: responses[a.Response], Outcome: a.Outcome, AcknowledgedBy: fromPrincipal(a.AcknowledgedBy), AcknowledgedAt: rpc.Timestamp(a.Acknowledged), Note: a.Note,
+		Response: responses.Wire(a.Response), Outcome: a.Outcome, AcknowledgedBy: rpc.FromOptionalPrincipal(a.AcknowledgedBy), AcknowledgedAt: rpc.Timestamp(a.Acknowledged), Note: a.Note,
 	}
 	for _, e := range a.Evidence {
 		message.Evidence = append(message.Evidence, &warderv1.AlertEvidence{NodeId: e.Node, RequestId: e.Request, Time: rpc.Timestamp(e.Time)})
@@ -88,7 +81,7 @@ func fromAlert(a *watch.Alert) *warderv1.Alert {
 }
 
 func fromMute(m watch.Mute) *warderv1.AlertMute {
-	return &warderv1.AlertMute{Kind: string(m.Kind), Identity: fromPrincipal(m.Identity), Until: rpc.Timestamp(m.Until), MutedBy: fromPrincipal(m.By)}
+	return &warderv1.AlertMute{Kind: string(m.Kind), Identity: rpc.FromOptionalPrincipal(m.Identity), Until: rpc.Timestamp(m.Until), MutedBy: rpc.FromOptionalPrincipal(m.By)}
 }
 
 func namespaceOf(ctx context.Context) identity.Name { return rpc.AuthorizedResource(ctx).Namespace }
@@ -192,12 +185,7 @@ func (s alertService) MuteAlerts(ctx context.Context, request *warderv1.MuteAler
 }
 
 func (s alertService) SetAlertResponse(ctx context.Context, request *warderv1.SetAlertResponseRequest) (_ *warderv1.SetAlertResponseResponse, err error) {
-	var rule watch.Rule
-	for response, wire := range responses {
-		if wire == request.GetResponse() {
-			rule.Response = response
-		}
-	}
+	rule := watch.Rule{Response: responses[request.GetResponse()]}
 	if rule.Selector, err = s.toSelector(ctx, request.GetKind(), request.GetIdentity(), rule.Response == ""); err != nil {
 		return nil, err
 	}
@@ -219,10 +207,10 @@ func (s alertService) GetAlertSettings(ctx context.Context, _ *warderv1.GetAlert
 	settings, err := s.alerts.Settings(ctx, namespaceOf(ctx))
 	response := &warderv1.GetAlertSettingsResponse{}
 	for _, d := range detect.Kinds() {
-		response.Kinds = append(response.Kinds, &warderv1.AlertKind{Name: string(d.Kind), Description: d.Text, Response: responses[settings.ResponseTo(watch.Selector{Kind: d.Kind})]})
+		response.Kinds = append(response.Kinds, &warderv1.AlertKind{Name: string(d.Kind), Description: d.Text, Response: responses.Wire(settings.ResponseTo(watch.Selector{Kind: d.Kind}))})
 	}
 	for _, r := range settings.Rules {
-		response.Rules = append(response.Rules, &warderv1.AlertRule{Kind: string(r.Kind), Identity: fromPrincipal(r.Identity), Response: responses[r.Response]})
+		response.Rules = append(response.Rules, &warderv1.AlertRule{Kind: string(r.Kind), Identity: rpc.FromOptionalPrincipal(r.Identity), Response: responses.Wire(r.Response)})
 	}
 	for _, m := range settings.Mutes {
 		response.Mutes = append(response.Mutes, fromMute(m))

@@ -103,7 +103,7 @@ func (a *Authenticator) Consume(ctx context.Context, evidence access.Evidence) e
 }
 
 // Challenge returns the WWW-Authenticate header for an error of authentication (RFC 9449, section 7.1).
-func Challenge(err error) string {
+func (*Evidence) Challenge(err error) string {
 	if errors.Is(err, proof.ErrDPoP) {
 		return `DPoP error="invalid_dpop_proof"`
 	}

@@ -13,7 +13,6 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 )
 
@@ -45,14 +44,9 @@ func finishTarget(policies *policy.Store) rpc.TargetResolver {
 	}
 }
 
-func authorizedCredential(ctx context.Context) credential.Handle {
-	resource := rpc.AuthorizedResource(ctx)
-	return credential.Handle{Namespace: resource.Namespace, Name: resource.Name}
-}
-
 func (s service) BeginBrokerLogin(ctx context.Context, request *warderv1.BeginBrokerLoginRequest) (*warderv1.BeginBrokerLoginResponse, error) {
 	rpc.Release(ctx) // the broker may be slow
-	authorization, err := s.keeper.Begin(ctx, authorizedCredential(ctx), rpc.CallerOf(ctx).Principal.String(), request.GetRedirectUrl())
+	authorization, err := s.keeper.Begin(ctx, rpc.AuthorizedCredential(ctx), rpc.CallerOf(ctx).Principal.String(), request.GetRedirectUrl())
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +59,7 @@ func (s service) BeginBrokerLogin(ctx context.Context, request *warderv1.BeginBr
 
 func (s service) FinishBrokerLogin(ctx context.Context, request *warderv1.FinishBrokerLoginRequest) (*warderv1.FinishBrokerLoginResponse, error) {
 	rpc.Release(ctx)
-	if err := s.keeper.Finish(ctx, authorizedCredential(ctx), rpc.CallerOf(ctx).Principal.String(), request.GetRedirectUrl(), request.GetState(), request.GetCode()); err != nil {
+	if err := s.keeper.Finish(ctx, rpc.AuthorizedCredential(ctx), rpc.CallerOf(ctx).Principal.String(), request.GetRedirectUrl(), request.GetState(), request.GetCode()); err != nil {
 		return nil, err
 	}
 	logins, err := s.loginsOfCredential(ctx)
@@ -73,7 +67,7 @@ func (s service) FinishBrokerLogin(ctx context.Context, request *warderv1.Finish
 }
 
 func (s service) EndBrokerLogin(ctx context.Context, _ *warderv1.EndBrokerLoginRequest) (*warderv1.EndBrokerLoginResponse, error) {
-	hadLogin, err := s.keeper.End(ctx, authorizedCredential(ctx))
+	hadLogin, err := s.keeper.End(ctx, rpc.AuthorizedCredential(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +82,7 @@ func (s service) ListBrokerLogins(ctx context.Context, _ *warderv1.ListBrokerLog
 }
 
 func (s service) loginsOfCredential(ctx context.Context) ([]*warderv1.BrokerLogin, error) {
-	return s.list(ctx, func(one brokerlogin.Status) bool { return one.Credential == authorizedCredential(ctx) })
+	return s.list(ctx, func(one brokerlogin.Status) bool { return one.Credential == rpc.AuthorizedCredential(ctx) })
 }
 
 var states = map[brokerlogin.State]warderv1.BrokerLoginState{
