@@ -22,7 +22,6 @@ import (
 	"warder/cli"
 	"warder/daemon"
 	"warder/daemon/core/diagnose"
-	"warder/daemon/core/feature"
 	"warder/internal/version"
 )
 
@@ -33,12 +32,12 @@ type backupFixture struct {
 	node *testNode // commands go to this node
 	run  *running
 
-	features        []feature.Feature
+	features        []daemon.Feature
 	clockOffset     atomic.Int64 // of the nodes, in nanoseconds
 	destinationFull atomic.Bool  // see fillableStore
 }
 
-func newBackupFixture(t *testing.T, features ...feature.Feature) *backupFixture {
+func newBackupFixture(t *testing.T, features ...daemon.Feature) *backupFixture {
 	t.Parallel()
 	f := &backupFixture{t: t, dir: t.TempDir(), features: features}
 	f.startEmptyNode("one")

@@ -1,5 +1,5 @@
-// Package daemon runs a node of Warder. Start reading at node.go, which shows the states of a node's life, and at features.go, which
-// lists what a node can do.
+// Package daemon runs a node of Warder. Start reading at node.go, which shows the states of a node's life, and at products.go, which
+// wires what a node can do.
 //
 //	main.go, dev.go, program.go, environment.go      the command "warder server", and what a node has in every state
 //	nocluster.go, createcluster.go, joining.go,      from a new node to a member

@@ -29,9 +29,6 @@ type environment struct {
 }
 
 func newEnvironment(cfg config.Config, program Program) (*environment, error) {
-	if err := checkFeatures(features(program)); err != nil {
-		return nil, err
-	}
 	recentLog, level := &diagnose.RecentLog{}, &slog.LevelVar{}
 	logger, err := newLogger(cfg.Log, level, io.MultiWriter(recentLog, program.Stderr))
 	if err != nil {

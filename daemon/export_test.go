@@ -7,6 +7,7 @@ import (
 	"time"
 
 	archivestorage "warder/api/archive/storage"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/hsm/hsmtest"
@@ -42,8 +43,26 @@ func WithConfigFile(program Program, path string, hangups <-chan os.Signal) Prog
 	return program
 }
 
-// WithFeatures returns a program whose list of features also has the given ones.
-func WithFeatures(program Program, more ...feature.Feature) Program {
-	program.moreFeatures = more
+// Feature is a feature that a test adds to a node.
+type Feature struct {
+	Name    string
+	New     func(*feature.Node) feature.Parts
+	Restore []backup.RevocationFinder
+}
+
+// WithFeatures returns a program whose node also has the given features.
+func WithFeatures(program Program, more ...Feature) Program {
+	program.moreRestores = feature.Restores{}
+	for _, f := range more {
+		program.moreRestores[f.Name] = f.Restore
+	}
+	program.moreParts = func(n *feature.Node) (all []feature.Parts) {
+		for _, f := range more {
+			parts := f.New(n)
+			parts.Name = f.Name
+			all = append(all, parts)
+		}
+		return all
+	}
 	return program
 }

@@ -21,6 +21,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
 	"warder/daemon/core/access"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
@@ -94,7 +95,7 @@ func TestAFeatureServesRoutesAndReportsItsHealth(t *testing.T) {
 	t.Parallel()
 	var broken, sealed atomic.Bool
 	n := newTestNode(t, "one")
-	n.features = []feature.Feature{featureWith(feature.Parts{
+	n.features = []daemon.Feature{featureWith(feature.Parts{
 		Routes: []feature.Route{{Path: "/tea/", Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })}},
 		Seal:   func() { sealed.Store(true) },
 		Ready: func() error {
@@ -123,8 +124,8 @@ func TestAFeatureServesRoutesAndReportsItsHealth(t *testing.T) {
 	}
 }
 
-func featureWith(parts feature.Parts) feature.Feature {
-	return feature.New("test", func(*feature.Node) (feature.Parts, error) { return parts, nil }, feature.NothingToList)
+func featureWith(parts feature.Parts) daemon.Feature {
+	return daemon.Feature{Name: "test", New: func(*feature.Node) feature.Parts { return parts }, Restore: []backup.RevocationFinder{feature.NothingToList}}
 }
 
 func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
@@ -133,10 +134,10 @@ func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
 	run := n.launch(t)
 	n.initCluster(t)
 	failOn(t, run.end())
-	for want, invalid := range map[string]feature.Feature{
-		`"absent" has no part in a restore`: {Name: "absent", Open: openNotes},
-		`"nil" has no part in a restore`:    feature.New("nil", openNotes, nil),
-		`"trading" is registered twice`:     feature.New("trading", openNotes, findDeletedNotes),
+	for want, invalid := range map[string]daemon.Feature{
+		`"absent" has no part in a restore`: {Name: "absent", New: noteParts},
+		`"nil" has no part in a restore`:    {Name: "nil", New: noteParts, Restore: []backup.RevocationFinder{nil}},
+		`"trading" is registered twice`:     {Name: "trading", New: noteParts, Restore: notesFeature().Restore},
 		"NoteService/WriteNote has no row":  featureWith(feature.Parts{Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, nil, nil)}}),
 		"is registered twice":               featureWith(feature.Parts{Services: []*rpc.Service{rpc.NewKeyService(nil)}}),
 		"route /oauth/ is registered twice": featureWith(feature.Parts{Routes: []feature.Route{{Path: "/oauth/"}}}),

@@ -54,7 +54,7 @@ func (m *member) checkHealth() (problems []string, unready error) {
 			continue
 		}
 		if err := parts.Ready(); err != nil {
-			report(parts.name+" not ready", err.Error())
+			report(parts.Name+" not ready", err.Error())
 		}
 	}
 	return problems, unready

@@ -21,8 +21,8 @@ var errQuorumRecovery = errors.New("the node is restarting after `warder operato
 // evictionRetryInterval is the time between two attempts to evict the other members.
 const evictionRetryInterval = time.Second
 
-// beginQuorumRecovery stores the operator's decision, and makes the member start again.
-func (m *member) beginQuorumRecovery() error {
+// BeginQuorumRecovery stores the operator's decision, and makes the member start again.
+func (m *member) BeginQuorumRecovery() error {
 	err := m.identity.update(func(saved *seal.NodeIdentity) { saved.RecoveringQuorum, saved.Peers = true, nil })
 	if err != nil {
 		return err

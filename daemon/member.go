@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/netip"
 	"os"
 	"runtime/debug"
 	"sync/atomic"
@@ -16,23 +15,12 @@ import (
 
 	"warder/api/verify"
 	"warder/cluster"
-	"warder/daemon/core/access"
-	"warder/daemon/core/approval"
-	"warder/daemon/core/audit"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/listener"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
-	"warder/daemon/core/token"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/signin/authn/mtls"
-	"warder/daemon/signin/issuer"
-	"warder/daemon/signin/session"
 	"warder/internal/version"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
@@ -48,12 +36,12 @@ type member struct {
 	metrics  *metrics
 	shared   *feature.Node // what the features get
 	upgrades *upgrade.Manager
-	parts    []namedParts
+	parts    []feature.Parts
 	routes   []feature.Route
 	local    http.Handler // serves RPCs on the local socket
 	remote   http.Handler // serves RPCs over TLS
 
-	quorumRecoveryBegun chan struct{} // see beginQuorumRecovery; capacity 1
+	quorumRecoveryBegun chan struct{} // see BeginQuorumRecovery; capacity 1
 
 	opened atomic.Bool // openMember has set all fields above
 	// stopping ends before the member closes its storage. Its cause wraps errStopping and the member's error.
@@ -88,8 +76,8 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 		NodeIdentity: saved, Store: m.store, DB: m.db, Holder: m.holder, Cluster: voterLister{m.raft}, OpenToken: m.hsm.takeOwnership, Clock: m.program.Clock, Logger: m.logger,
 		AuditRotation: m.auditDataKeyRotation,
 	})
-	if m.shared, err = m.openShared(saved); err == nil {
-		err = m.openFeatures()
+	if err = m.wire(saved); err == nil {
+		err = m.registerParts()
 	}
 	if err != nil {
 		return nil, errors.Join(err, m.close())
@@ -98,45 +86,11 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 	return m, nil
 }
 
-// openShared creates the state that all features use.
-func (m *member) openShared(saved seal.NodeIdentity) (n *feature.Node, err error) {
-	clock, audience := m.program.Clock, "https://"+saved.TrustDomain
-	n = &feature.Node{
-		Config: m.cfg, Settings: m.settings, Self: saved, Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
-		Cluster: m.raft, DB: m.db, Holder: m.holder, Keeper: m.keeper, Audit: m.audit, Anchors: audit.NewAnchorStore(m.db),
-		Policies: policy.New(m.db, m.logger), Authority: pki.NewAuthority(m.db, saved.TrustDomain, clock),
-	}
-	n.Identities = registry.New(m.db, clock, n.Policies.PreventAdminLockout)
-	n.Sessions = session.New(session.Config{DB: m.db, Authority: n.Authority, Registry: n.Identities, Clock: clock})
-	n.Certificates = mtls.New(mtls.Config{TrustDomain: saved.TrustDomain, Roots: m.identity.roots.Load, Registry: n.Identities, Sessions: n.Sessions, Clock: clock})
-	n.Approvals = approval.New(approval.Config{DB: m.db, Registry: n.Identities, Policies: n.Policies, Clock: clock, Logger: m.logger})
-	issuers := issuer.Config{DB: m.db, Sessions: n.Sessions, Audience: audience, Leeway: m.cfg.ClockSkew, Clock: clock}
-	for _, network := range m.cfg.Issuers.PrivateNetworks {
-		issuers.PrivateNetworks = append(issuers.PrivateNetworks, netip.MustParsePrefix(network)) // the configuration is validated
-	}
-	n.Issuers = issuer.New(issuers)
-	n.Tokens, err = token.New(token.Config{DB: m.db, Identities: n.Identities, Issuer: audience, Leeway: m.cfg.ClockSkew, Clock: clock, CheckOrigin: n.Issuers.CheckOrigin})
-	n.Access = access.New(access.Config{
-		Registry: n.Identities, Policies: n.Policies, Tokens: n.Tokens, Audit: m.audit,
-		Limiter: ratelimit.New(ratelimit.DefaultRates(), clock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
-		Seal: m.keeper, Cluster: m.raft, Barrier: m.db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
-		CheckCompatible: func() error { return m.upgrades.CheckCompatible() }, // m.upgrades needs the features' reverts, so it is set later
-	})
-	return n, err
-}
-
 // ownParts returns the parts that keep the node a working member of its cluster.
-func (m *member) ownParts() feature.Parts {
-	n := m.shared
+func (m *member) ownParts(n *feature.Node, loops ...func(context.Context) error) feature.Parts {
 	return feature.Parts{
-		Services: []*rpc.Service{
-			rpc.NewSystemService(m, m.keeper, n.Authority, n.Identities, n.Self),
-			rpc.NewClusterService(m.raft, m.db, m.keeper, n.Authority, n.Identities, n.Self),
-			rpc.NewQuorumService(m.raft, m.keeper, n.Self, m.beginQuorumRecovery),
-			rpc.NewDiagnosisService(m),
-			rpc.NewUpgradeService(m.upgrades),
-		},
-		Loops: []func(context.Context) error{m.store.Run, m.upgrades.Run, m.keepKeyringAndAnchor, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum},
+		Name:  "node",
+		Loops: append(loops, m.store.Run, m.keepKeyringAndAnchor, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum),
 		Jobs: []feature.Job{
 			{Every: time.Hour, Run: func(context.Context) error { return m.store.RunGC() }},
 			{Every: time.Hour, When: n.Leads, Run: m.keeper.DeleteExpiredJoinTokens},

@@ -15,7 +15,9 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon"
 	"warder/daemon/core/access"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -44,17 +46,20 @@ type note struct {
 	Expires time.Time `json:"expires"`
 }
 
-func notesFeature() feature.Feature { return feature.New("notes", openNotes, findDeletedNotes) }
+func notesFeature() daemon.Feature {
+	return daemon.Feature{Name: "notes", New: noteParts, Restore: []backup.RevocationFinder{findDeletedNotes}}
+}
 
-func openNotes(n *feature.Node) (feature.Parts, error) {
+func noteParts(n *feature.Node) feature.Parts {
 	s := &notes{n.DB, n.Clock}
 	row := access.Operation{Action: noteWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName("Note")}
 	return feature.Parts{
+		Name:     "notes",
 		Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, s, rpc.Rows{"WriteNote": row, "DeleteNote": row})},
 		Jobs:     []feature.Job{{Every: time.Hour, When: n.Leads, Run: s.deleteExpired}},
 		Metrics:  []prometheus.Collector{feature.Gauge("warder_notes", "Stored notes.", func() float64 { return float64(s.count()) })},
 		Warnings: func() []string { return []string{fmt.Sprintf("there are %d notes: read them", s.count())} },
-	}, nil
+	}
 }
 
 // findDeletedNotes reports the notes that a restore would bring back.

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"warder/daemon"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/exchange/profile"
 	"warder/keystore/kv"
@@ -13,10 +15,10 @@ import (
 
 func TestStoredProfileWithMistakeIsNamed(t *testing.T) {
 	var db atomic.Pointer[kv.DB]
-	f := newBackupFixture(t, feature.New("database", func(n *feature.Node) (feature.Parts, error) {
+	f := newBackupFixture(t, daemon.Feature{Name: "database", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(n *feature.Node) feature.Parts {
 		db.Store(n.DB)
-		return feature.Parts{}, nil
-	}, func(_, _ *kv.Tx, _ func(object, change string)) error { return nil }))
+		return feature.Parts{}
+	}})
 	const correct = `{name: shop, title: Shop, hosts: [shop.example.com], secret_fields: {api_key: utf8}, clock: {unit: s, window: 30s},
  schemes: [{name: key, signature_covers: [], place: [{at: "header:Key", value: "cred('api_key')"}]}],
  attributes: {order: {refuse: [{if: "on('margin')", because: no margin}]}}, refusals: [{status: 403, body: '"{message}"'}],

@@ -7,67 +7,30 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/feature/builtin"
-	"warder/daemon/core/migrate"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
-	"warder/daemon/core/upgrade"
-	"warder/internal/version"
 )
 
-// checkFeatures returns an error if two features have the same name, or if one has no part in a restore. A restore would undo that
-// feature's revocations without listing them.
-func checkFeatures(list []feature.Feature) error {
-	for i, f := range list {
-		if slices.ContainsFunc(list[:i], func(other feature.Feature) bool { return other.Name == f.Name }) {
-			return fmt.Errorf("the feature %q is registered twice", f.Name)
-		}
-		if len(f.Restore) == 0 || slices.ContainsFunc(f.Restore, func(find backup.RevocationFinder) bool { return find == nil }) {
-			return fmt.Errorf("the feature %q has no part in a restore: give it one, or feature.NothingToList", f.Name)
-		}
-	}
-	return nil
-}
-
-// namedParts are the parts of a feature, or of the member itself.
-type namedParts struct {
-	name string
-	feature.Parts
-}
-
-// openFeatures opens all features, and connects their parts to the member.
-func (m *member) openFeatures() (err error) {
-	reverts := map[string]upgrade.Revert{}
-	for _, f := range features(m.program) {
-		parts, err := f.Open(m.shared)
-		if err != nil {
-			return err
-		}
-		m.parts = append(m.parts, namedParts{f.Name, parts})
-		for name, revert := range parts.Reverts {
-			if reverts[name] != nil {
-				return fmt.Errorf("the revert of %s is registered twice", name)
-			}
-			reverts[name] = revert
-		}
-	}
-	migration := migrate.NewRecords(migrate.Config{
-		Dir: m.cfg.DataDir, Migrated: m.identity.saved.Load().Migrated, DB: m.db, Clock: m.program.Clock, Logger: m.logger, Reload: m.shared.Access.Reload,
-	})
-	m.parts = append(m.parts, namedParts{"migration", feature.Parts{Loops: []func(context.Context) error{migration.Run}}})
-	m.upgrades, err = upgrade.New(upgrade.Config{DB: m.db, Cluster: m.raft, Build: version.Current(), Reverts: reverts, CheckMigrated: migration.Check, Logger: m.logger})
-	if err != nil {
-		return err
-	}
-	m.parts = slices.Insert(m.parts, 0, namedParts{"node", m.ownParts()})
+// registerParts connects the parts of all features to the member. It refuses a feature that has no part in a restore, because a restore
+// would undo that feature's revocations without listing them.
+func (m *member) registerParts() error {
 	var services []*rpc.Service
-	for _, parts := range m.parts {
-		if err := m.register(parts.Parts); err != nil {
-			return fmt.Errorf("feature %q: %w", parts.name, err)
+	inRestore := restores(m.program)
+	for i, parts := range m.parts {
+		if slices.ContainsFunc(m.parts[:i], func(other feature.Parts) bool { return other.Name == parts.Name }) {
+			return fmt.Errorf("the feature %q is registered twice", parts.Name)
+		}
+		if finders := inRestore[parts.Name]; len(finders) == 0 || slices.ContainsFunc(finders, func(find backup.RevocationFinder) bool { return find == nil }) {
+			return fmt.Errorf("the feature %q has no part in a restore: give it one, or feature.NothingToList", parts.Name)
+		}
+		if err := m.register(parts); err != nil {
+			return fmt.Errorf("feature %q: %w", parts.Name, err)
 		}
 		services = append(services, parts.Services...)
 	}
@@ -119,27 +82,44 @@ func isStream(r *http.Request) bool { return rpc.IsStream(r.URL.Path) }
 // the machine was suspended.
 const clockPollInterval = time.Second
 
-// runJobs runs each job when the node's wall clock says that it is due.
+// runJobs runs each job when the node's wall clock says that it is due. Only slow jobs run beside others.
 func (m *member) runJobs(ctx context.Context) error {
-	var lastRun [][]time.Time
-	for _, parts := range m.parts {
-		lastRun = append(lastRun, slices.Repeat([]time.Time{m.program.Clock()}, len(parts.Jobs)))
+	poll := func(steps ...func()) {
+		_ = repeat(ctx, clockPollInterval, nil, func() error { // it fails only if this function does
+			for _, step := range steps {
+				step()
+			}
+			return nil
+		})
 	}
-	return repeat(ctx, clockPollInterval, nil, func() error {
-		for i, parts := range m.parts {
-			for j, job := range parts.Jobs {
-				now := m.program.Clock().Round(0) // without the monotonic reading, so that Sub compares wall clocks
-				if now.Sub(lastRun[i][j]).Abs() < job.Every || job.When != nil && !job.When() {
-					continue
-				}
-				lastRun[i][j] = now
-				if err := job.Run(ctx); err != nil && ctx.Err() == nil {
-					m.logger.Warn("a periodic job failed; will retry", "feature", parts.name, "error", err)
-				}
+	var slow sync.WaitGroup
+	defer slow.Wait()
+	var quick []func()
+	for _, parts := range m.parts {
+		for _, job := range parts.Jobs {
+			if step := m.whenDue(ctx, parts.Name, job); job.Slow {
+				slow.Go(func() { poll(step) })
+			} else {
+				quick = append(quick, step)
 			}
 		}
-		return nil
-	})
+	}
+	poll(quick...)
+	return nil
+}
+
+// whenDue returns a function that runs a feature's job if it is due. It logs the job's error.
+func (m *member) whenDue(ctx context.Context, name string, job feature.Job) func() {
+	lastRun := m.program.Clock()
+	return func() {
+		now := m.program.Clock().Round(0) // without the monotonic reading, so that Sub compares wall clocks
+		if now.Sub(lastRun).Abs() >= job.Every && (job.When == nil || job.When()) {
+			lastRun = now
+			if err := job.Run(ctx); err != nil && ctx.Err() == nil {
+				m.logger.Warn("a periodic job failed; will retry", "feature", name, "error", err)
+			}
+		}
+	}
 }
 
 // repeat calls step now, after each interval, and after each signal on changes, until ctx ends or step fails. changes may be nil.
@@ -159,7 +139,7 @@ func repeat(ctx context.Context, interval time.Duration, changes <-chan struct{}
 	}
 }
 
-// Seal implements [rpc.Node].
+// Seal implements [rpc.Member].
 func (m *member) Seal() {
 	m.keeper.Seal()
 	for _, parts := range m.parts {

@@ -23,8 +23,9 @@ type Program struct {
 	// configFile is read again after each signal on hangups. Main sets both.
 	configFile string
 	hangups    <-chan os.Signal
-	// moreFeatures are added to the list of features, by tests.
-	moreFeatures []feature.Feature
+	// moreParts and moreRestores add features, for tests. Both may be nil.
+	moreParts    func(*feature.Node) []feature.Parts
+	moreRestores feature.Restores
 	// wrapLog wraps the connection to the replicated log, if it is not nil. Tests use it to make changes fail.
 	wrapLog func(kv.Log) kv.Log
 	// wrapDestination lets tests inject faults into the destination of backups.

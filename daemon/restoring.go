@@ -5,6 +5,8 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,8 +30,9 @@ import (
 // newRestorer returns the restorer of a node without a cluster.
 func newRestorer(env *environment) *backup.Restorer {
 	var finders []backup.RevocationFinder
-	for _, f := range features(env.program) {
-		finders = append(finders, f.Restore...)
+	byFeature := restores(env.program)
+	for _, name := range slices.Sorted(maps.Keys(byFeature)) {
+		finders = append(finders, byFeature[name]...)
 	}
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
@@ -235,7 +238,8 @@ func (r *clusterRestore) recordInAuditLog(ctx context.Context) error {
 		Resource: verify.Resource{Type: "backup", Namespace: policy.System, Name: r.restored.Plan.GetBackup().GetId()},
 	})
 	if err == nil && r.replacedAuthority {
-		_, err = log.Append(ctx, r.automaticStepRecord("RotateAuthority", policy.ClusterRotateAuthority))
+		record, _ := clusterStep("RotateAuthority", policy.ClusterRotateAuthority).Record(r.cfg.Node, r.program.Clock()) // only facts can be invalid
+		_, err = log.Append(ctx, record)
 	}
 	return errors.Join(err, log.Close())
 }

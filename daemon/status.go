@@ -15,7 +15,7 @@ import (
 	"warder/keystore/keyring"
 )
 
-// Status implements [rpc.Node].
+// Status implements [rpc.Member].
 func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error) {
 	self := m.shared.Self
 	leader, _ := m.raft.Leader()
@@ -105,7 +105,7 @@ func fromStaleness(stale time.Duration) *durationpb.Duration {
 	return durationpb.New(stale.Round(time.Millisecond))
 }
 
-// Members implements [rpc.Node].
+// Members implements [rpc.Member].
 func (m *member) Members(ctx context.Context) ([]*warderv1.Member, error) {
 	return rpc.Members(ctx, m.db, m.raft)
 }

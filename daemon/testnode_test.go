@@ -28,7 +28,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
 	"warder/daemon/core/config"
-	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/keystore/kv"
 )
@@ -47,7 +46,7 @@ type testNode struct {
 	clock     func() time.Time    // may be nil
 
 	wrapDestination func(storage.Store) storage.Store // see daemon.WithTestDestination; may be nil
-	features        []feature.Feature                 // in addition to the real ones
+	features        []daemon.Feature                  // in addition to the real ones
 	hangups         chan os.Signal                    // see reload
 }
 

@@ -35,6 +35,7 @@ type Config struct {
 	StalenessBound time.Duration
 	// CheckCompatible returns an error if this program may misread the cluster's data. It may be nil.
 	CheckCompatible func() error
+	Watcher         Watcher // may be nil
 
 	// Reason returns the name of an error's reason for the audit log, such as "not_found". It is "internal" for unknown errors.
 	Reason func(error) string
@@ -47,7 +48,6 @@ type Pipeline struct {
 	Config
 	methods map[string]Authenticator
 	caches  cacheFreshness
-	watcher Watcher // may be nil
 
 	throttled      *ratelimit.Limiter // see throttle
 	throttleLogged atomic.Int64       // the minute of the last log line about it

@@ -28,25 +28,22 @@ type CredentialRequest struct {
 	Refusal     error  // nil if the request is allowed
 }
 
-// Watch sets the pipeline's watcher. Call it before the first request.
-func (p *Pipeline) Watch(watcher Watcher) { p.watcher = watcher }
-
 func (p *Pipeline) checkWatcher(g *Grant) error {
 	also := g.target.Also
-	if p.watcher == nil || g.operation.Action != policy.CredentialReveal && (also == nil || also.Action != policy.CredentialReveal) {
+	if p.Watcher == nil || g.operation.Action != policy.CredentialReveal && (also == nil || also.Action != policy.CredentialReveal) {
 		return nil
 	}
-	return p.watcher.AdmitReveal(g.caller.Principal)
+	return p.Watcher.AdmitReveal(g.caller.Principal)
 }
 
 func (p *Pipeline) tellWatcher(g *Grant, refused error) {
-	if p.watcher == nil || g.caller.kind != Registered {
+	if p.Watcher == nil || g.caller.kind != Registered {
 		return
 	}
 	tell := func(asked Permission) {
 		if asked.Resource.Type == policy.Credential {
 			class, _ := asked.Context["class"].(string)
-			p.watcher.SawCredentialRequest(CredentialRequest{
+			p.Watcher.SawCredentialRequest(CredentialRequest{
 				ID: g.request.ID, Remote: g.request.Remote, Principal: g.caller.Principal, Certificate: g.caller.CertificateHash,
 				Action: asked.Action, Resource: asked.Resource, Class: class, Refusal: refused,
 			})

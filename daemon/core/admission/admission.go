@@ -10,8 +10,8 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
 	"warder/daemon/core/seal"
-	"warder/daemon/devices/device"
 	"warder/keystore/kv"
 )
 
@@ -29,14 +29,21 @@ func (Evidence) Method() string { return method }
 // Verified implements access.Evidence.
 func (Evidence) Verified() bool { return false }
 
+// InspectFunc returns whom an enrolment token admits, and who has created it. It leaves the token valid.
+type InspectFunc func(ctx context.Context, token string) (device identity.Principal, creator identity.Creator, err error)
+
+// ErrEnrolmentRefused is returned for every invalid enrolment token, so that callers cannot find out which tokens exist.
+var ErrEnrolmentRefused = problem.Public(problem.Unauthenticated, "the enrolment token is not valid: it is unknown, used or expired, or its creator was revoked",
+	problem.Hint("ask an operator for a new enrolment token: warder device token NAME"))
+
 type authenticator struct {
-	enrolment *device.EnrolmentTokens
+	enrolment InspectFunc
 	keeper    *seal.Keeper
 	db        *kv.DB
 }
 
 // New returns an authenticator that verifies single-use tokens without consuming them.
-func New(enrolment *device.EnrolmentTokens, keeper *seal.Keeper, db *kv.DB) access.Authenticator {
+func New(enrolment InspectFunc, keeper *seal.Keeper, db *kv.DB) access.Authenticator {
 	return access.NewAuthenticator(method, access.Admitted, authenticator{enrolment, keeper, db}.authenticate)
 }
 
@@ -55,11 +62,11 @@ func (a authenticator) authenticate(ctx context.Context, presented Evidence) (ac
 
 func (a authenticator) principalForToken(ctx context.Context, presented Evidence) (identity.Principal, error) {
 	if presented.Kind == identity.Device {
-		found, err := a.enrolment.Inspect(ctx, presented.Token)
+		device, creator, err := a.enrolment(ctx, presented.Token)
 		if err != nil {
 			return identity.Principal{}, err
 		}
-		return found.Device, a.checkCreator(ctx, found.Creator, device.ErrEnrolmentRefused)
+		return device, a.checkCreator(ctx, creator, ErrEnrolmentRefused)
 	}
 	token, err := a.keeper.CheckJoinToken(ctx, presented.Token)
 	if err != nil {

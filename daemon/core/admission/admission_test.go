@@ -56,12 +56,12 @@ func TestTokensEndWithTheirCreator(t *testing.T) {
 			if err := test.change(t.Context(), operators, alice.Principal); err != nil {
 				t.Fatal(err)
 			}
-			authenticator := admission.New(enrolment, keeper, db)
+			authenticator := admission.New(enrolment.Admits, keeper, db)
 			for _, token := range []struct {
 				text    string
 				admits  identity.Principal
 				refusal error
-			}{{forDevice, meter, device.ErrEnrolmentRefused}, {forNode, node, seal.ErrJoinRefused}} {
+			}{{forDevice, meter, admission.ErrEnrolmentRefused}, {forNode, node, seal.ErrJoinRefused}} {
 				caller, err := authenticator.Authenticate(t.Context(), admission.Evidence{Token: token.text, Kind: token.admits.Kind})
 				if test.refused && (!errors.Is(err, token.refusal) || caller.Principal != identity.Principal{}) {
 					t.Errorf("the token for %s: got %v, %v; want %v", token.admits, caller.Principal, err, token.refusal)

@@ -3,10 +3,12 @@ package config
 import (
 	"bytes"
 	"cmp"
+	"crypto/x509"
 	_ "embed"
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -289,3 +291,26 @@ func (l *Limits) SetDefaults() {
 }
 
 func setDefault[T comparable](field *T, value T) { *field = cmp.Or(*field, value) }
+
+// ParseNetworks returns the address ranges of a key private_networks. The configuration must be validated.
+func ParseNetworks(texts []string) (networks []netip.Prefix) {
+	for _, text := range texts {
+		networks = append(networks, netip.MustParsePrefix(text))
+	}
+	return networks
+}
+
+// ReadAuthorities returns the certificates in the file that a key names. Without a file it returns nil, which means those of the system.
+func ReadAuthorities(key, file string) (roots *x509.CertPool, err error) {
+	if file == "" {
+		return roots, nil
+	}
+	text, err := usertext.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", key, err)
+	}
+	if roots = x509.NewCertPool(); !roots.AppendCertsFromPEM(text) {
+		return nil, fmt.Errorf("%s: %s contains no certificate in PEM format", key, file)
+	}
+	return roots, nil
+}

@@ -22,22 +22,22 @@ type Expiries struct {
 
 // Certificates checks whether certificates have expired or expire soon.
 func Certificates(now time.Time, expiries Expiries) Findings {
-	r := report{check: warderv1.Check_CHECK_CERTIFICATES}
+	r := Report{Check: warderv1.Check_CHECK_CERTIFICATES}
 	check := func(name string, expiry time.Time, warning time.Duration, remedy string) {
 		switch date := expiry.UTC().Format(time.RFC3339); {
 		case now.After(expiry):
 			r.fault(remedy, "%s expired at %s", name, date)
 		case expiry.Sub(now) < warning:
-			r.warn(remedy, "%s expires at %s", name, date)
+			r.Warn(remedy, "%s expires at %s", name, date)
 		default:
-			r.ok("%s is valid until %s", name, date)
+			r.OK("%s is valid until %s", name, date)
 		}
 	}
 	check("the node's certificate", expiries.Node, nodeExpiryWarning, "make sure that the node is unsealed, reaches a leader and has the right time; it then renews the certificate")
 	check("the authority's certificate", expiries.Authority, authorityExpiryWarning, "check the node's clock, then run warder operator rotate authority")
 	if expiries.OverdueCallers > 0 {
-		r.warn("warder status names them; each runs warder identity renew, or gets a new certificate from warder identity issue",
+		r.Warn("warder status names them; each runs warder identity renew, or gets a new certificate from warder identity issue",
 			"identities whose certificate expires soon or has expired: %d", expiries.OverdueCallers)
 	}
-	return r.findings
+	return r.Findings
 }

@@ -10,11 +10,11 @@ import (
 
 // Quorum checks whether the node with the ID self reaches enough voters. upToDate says whether a leader has recently confirmed its state.
 func Quorum(self string, members []cluster.Probe, upToDate bool) Findings {
-	r := report{check: warderv1.Check_CHECK_QUORUM}
+	r := Report{Check: warderv1.Check_CHECK_QUORUM}
 	if !slices.ContainsFunc(members, func(m cluster.Probe) bool { return m.ID == self }) {
 		r.fault("if the node was removed, stop it; if it is new, check that the leader can connect to its cluster address",
 			"the node is not in its own list of the cluster's members")
-		return r.findings
+		return r.Findings
 	}
 	voters, responding := countVoters(members)
 	majority := voters/2 + 1
@@ -26,12 +26,12 @@ func Quorum(self string, members []cluster.Probe, upToDate bool) Findings {
 		r.fault("wait a minute; if the fault stays, check that the other nodes can connect to this one, and look for slow disks",
 			"a majority of the voters responds, but no leader confirms that the node is up to date")
 	case voters < 3:
-		r.warn("add nodes until three of them vote: warder operator join", "the cluster has fewer than three voters, so it stops if one fails")
+		r.Warn("add nodes until three of them vote: warder operator join", "the cluster has fewer than three voters, so it stops if one fails")
 	case responding == majority:
-		r.warn("bring the missing nodes back before you restart or remove another one",
+		r.Warn("bring the missing nodes back before you restart or remove another one",
 			"%d of %d voters respond, so the cluster stops if another one fails", responding, voters)
 	default:
-		r.ok("%d of %d voters respond", responding, voters)
+		r.OK("%d of %d voters respond", responding, voters)
 	}
 	for _, member := range members {
 		if member.Responds {
@@ -43,7 +43,7 @@ func Quorum(self string, members []cluster.Probe, upToDate bool) Findings {
 		}
 		r.fault(remedy, "%s does not respond on its cluster address %s", member.ID, member.Addr)
 	}
-	return r.findings
+	return r.Findings
 }
 
 func countVoters(members []cluster.Probe) (voters, responding int) {
@@ -60,9 +60,9 @@ func countVoters(members []cluster.Probe) (voters, responding int) {
 
 // NoCluster returns the finding for a node that has neither created nor joined a cluster.
 func NoCluster() Findings {
-	r := report{check: warderv1.Check_CHECK_QUORUM}
+	r := Report{Check: warderv1.Check_CHECK_QUORUM}
 	r.fault("run warder operator init or warder operator join on the node's machine", "the node belongs to no cluster yet")
-	return r.findings
+	return r.Findings
 }
 
 // maxClockDifference is how far two clocks may differ without a finding. A probe's measurement error is at most half of this limit.
@@ -71,7 +71,7 @@ const maxClockDifference = time.Second
 // Clock compares the node's clock with those of the members. distrust is why the node refuses requests because of its clock, or nil.
 // If most clocks agree with the node's, the findings name the other nodes as wrong.
 func Clock(members []cluster.Probe, distrust error) Findings {
-	r := report{check: warderv1.Check_CHECK_CLOCK}
+	r := Report{Check: warderv1.Check_CHECK_CLOCK}
 	var differing []cluster.Probe
 	agreeing := 0
 	for _, member := range members {
@@ -88,15 +88,15 @@ func Clock(members []cluster.Probe, distrust error) Findings {
 	case distrust != nil:
 		r.fault(synchronise, "the node refuses requests: %v", distrust)
 	case len(differing) == 0:
-		r.ok("no clock of a responding node differs by more than %s", maxClockDifference)
+		r.OK("no clock of a responding node differs by more than %s", maxClockDifference)
 	case agreeing <= len(differing):
-		r.warn(synchronise, "the node's clock is %s that of %s", describeLead(-differing[0].ClockAhead), differing[0].ID)
+		r.Warn(synchronise, "the node's clock is %s that of %s", describeLead(-differing[0].ClockAhead), differing[0].ID)
 	default:
 		for _, member := range differing {
-			r.warn("synchronise the clock of "+member.ID+": timedatectl set-ntp true", "the clock of %s is %s most others", member.ID, describeLead(member.ClockAhead))
+			r.Warn("synchronise the clock of "+member.ID+": timedatectl set-ntp true", "the clock of %s is %s most others", member.ID, describeLead(member.ClockAhead))
 		}
 	}
-	return r.findings
+	return r.Findings
 }
 
 func describeLead(ahead time.Duration) string {

@@ -28,7 +28,7 @@ const (
 
 // Disk checks the free space and the speed of the disk that contains dir.
 func Disk(dir string) Findings {
-	r := report{check: warderv1.Check_CHECK_DISK}
+	r := Report{Check: warderv1.Check_CHECK_DISK}
 	const (
 		repair    = "check the directory's permissions, the free space and the kernel's log (dmesg), then restart the node"
 		freeSpace = "enlarge the disk, set audit.retention, or delete other files from it; never delete raft, state or audit in the data directory"
@@ -40,9 +40,9 @@ func Disk(dir string) Findings {
 	case free < criticalSpace:
 		r.fault(freeSpace, "the disk of %s has only %d MiB free, and the node stops when it is full", dir, free>>20)
 	case free < lowSpace:
-		r.warn(freeSpace, "the disk of %s has only %d MiB free", dir, free>>20)
+		r.Warn(freeSpace, "the disk of %s has only %d MiB free", dir, free>>20)
 	default:
-		r.ok("%d GiB are free", free>>30)
+		r.OK("%d GiB are free", free>>30)
 	}
 	switch took, err := measureWrite(dir); {
 	case err != nil:
@@ -50,27 +50,27 @@ func Disk(dir string) Findings {
 	case took > criticalWrite:
 		r.fault(speedUp, "the disk is too slow: a durable write takes %s", took.Round(time.Millisecond))
 	case took > slowWrite:
-		r.warn(speedUp, "the disk is slow: a durable write takes %s", took.Round(time.Millisecond))
+		r.Warn(speedUp, "the disk is slow: a durable write takes %s", took.Round(time.Millisecond))
 	default:
-		r.ok("a durable write takes %s", took.Round(time.Microsecond))
+		r.OK("a durable write takes %s", took.Round(time.Microsecond))
 	}
-	return r.findings
+	return r.Findings
 }
 
 // AuditSegments reports the missing segments of the audit log.
 func AuditSegments(missing []string) Findings {
-	r := report{check: warderv1.Check_CHECK_DISK}
+	r := Report{Check: warderv1.Check_CHECK_DISK}
 	if len(missing) > 0 {
 		r.fault("put the files back, or the node will not start again; exclude audit/ from log rotation, and use audit.retention",
 			"%d segments of the audit log were renamed or deleted, such as %s", len(missing), missing[0])
 	}
-	return r.findings
+	return r.Findings
 }
 
 // AuditGrowth says when the audit log will have filled the disk. free is in bytes.
 func AuditGrowth(log audit.Usage, rule config.Retention, free uint64) Findings {
 	const mib, warningDays = 1 << 20, 30
-	r := report{check: warderv1.Check_CHECK_DISK}
+	r := Report{Check: warderv1.Check_CHECK_DISK}
 	limit := math.Inf(1)
 	if rule.MaxAge != 0 {
 		limit = log.BytesPerDay * rule.MaxAge.Hours() / 24
@@ -81,13 +81,13 @@ func AuditGrowth(log audit.Usage, rule config.Retention, free uint64) Findings {
 	growth := fmt.Sprintf("the audit log has %.1f MiB and grows by %.1f MiB a day", float64(log.Bytes)/mib, log.BytesPerDay/mib)
 	switch days := float64(free) / max(log.BytesPerDay, 1); {
 	case limit*1.25-float64(log.Bytes) < float64(free): // see docs/operate/audit.md for the factor
-		r.ok("%s; its retention keeps about %.0f MiB, so it will not fill the disk", growth, math.Ceil(limit/mib))
+		r.OK("%s; its retention keeps about %.0f MiB, so it will not fill the disk", growth, math.Ceil(limit/mib))
 	case days < 1 || days < warningDays && log.Observed >= time.Hour: // a short burst says little about weeks
-		r.warn("set or lower audit.retention, or enlarge the disk", "%s: the disk will be full in %.1f days", growth, days)
+		r.Warn("set or lower audit.retention, or enlarge the disk", "%s: the disk will be full in %.1f days", growth, days)
 	default:
-		r.ok("%s: the disk will be full in %.0f days", growth, days)
+		r.OK("%s: the disk will be full in %.0f days", growth, days)
 	}
-	return r.findings
+	return r.Findings
 }
 
 func freeBytes(dir string) (uint64, error) {

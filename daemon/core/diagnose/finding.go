@@ -9,24 +9,26 @@ import (
 // Findings are the results of checks.
 type Findings = []*warderv1.Finding
 
-// report collects the findings of one check.
-type report struct {
-	check    warderv1.Check
-	findings Findings
+// Report collects the findings of one check.
+type Report struct {
+	Check    warderv1.Check
+	Findings Findings
 }
 
-func (r *report) add(severity warderv1.Severity, remedy, format string, args ...any) {
-	r.findings = append(r.findings, &warderv1.Finding{Check: r.check, Severity: severity, Message: fmt.Sprintf(format, args...), Remedy: remedy})
+func (r *Report) add(severity warderv1.Severity, remedy, format string, args ...any) {
+	r.Findings = append(r.Findings, &warderv1.Finding{Check: r.Check, Severity: severity, Message: fmt.Sprintf(format, args...), Remedy: remedy})
 }
 
-func (r *report) ok(format string, args ...any) {
+// OK adds a finding that needs no remedy.
+func (r *Report) OK(format string, args ...any) {
 	r.add(warderv1.Severity_SEVERITY_OK, "", format, args...)
 }
 
-func (r *report) warn(remedy, format string, args ...any) {
+// Warn adds a warning.
+func (r *Report) Warn(remedy, format string, args ...any) {
 	r.add(warderv1.Severity_SEVERITY_WARNING, remedy, format, args...)
 }
 
-func (r *report) fault(remedy, format string, args ...any) {
+func (r *Report) fault(remedy, format string, args ...any) {
 	r.add(warderv1.Severity_SEVERITY_FAULT, remedy, format, args...)
 }

@@ -16,25 +16,25 @@ type OldRules struct{}
 
 // CheckHalt names a halt that stops nothing, because its symbol is a list or a pattern.
 func (OldRules) CheckHalt(halt *warderv1.Halt) Findings {
-	r := report{check: warderv1.Check_CHECK_RULES}
+	r := Report{Check: warderv1.Check_CHECK_RULES}
 	if name := halt.GetScope().GetSymbol(); strings.ContainsAny(name, ",;*") {
-		r.warn("halt each symbol by its name; after the upgrade, end this halt with warder resume --symbol "+lettersOf(name)+" and its other flags",
+		r.Warn("halt each symbol by its name; after the upgrade, end this halt with warder resume --symbol "+lettersOf(name)+" and its other flags",
 			"the halt of the symbol %q (%s) stops nothing, because no symbol has that name", name, halt.GetReason())
 	}
-	return r.findings
+	return r.Findings
 }
 
 // CheckLimit names what a limit decides differently since release 0.2.0. profile is the name of its credential's profile, or "" if that is
 // not known.
 func (OldRules) CheckLimit(limit *warderv1.TradingLimit, profile string, isIdentityMissing bool) Findings {
-	l := oldLimit{TradingLimit: limit, report: report{check: warderv1.Check_CHECK_RULES}, name: limit.GetNamespace() + "/" + limit.GetName()}
+	l := oldLimit{TradingLimit: limit, Report: Report{Check: warderv1.Check_CHECK_RULES}, name: limit.GetNamespace() + "/" + limit.GetName()}
 	if who := limit.GetIdentity(); who != nil {
 		kind := strings.ToLower(strings.TrimPrefix(who.GetKind().String(), "PRINCIPAL_KIND_"))
 		l.name += " --identity " + kind + ":" + who.GetNamespace() + "/" + who.GetName()
 	}
 	if isIdentityMissing {
-		l.warn("set a limit for the right identity, and run warder limit delete "+l.name, "limit %s applies to nobody, because the identity does not exist", l.name)
-		return l.findings
+		l.Warn("set a limit for the right identity, and run warder limit delete "+l.name, "limit %s applies to nobody, because the identity does not exist", l.name)
+		return l.Findings
 	}
 	l.checkEffects()
 	if profiles, err := broker.Builtin(); err == nil {
@@ -44,18 +44,18 @@ func (OldRules) CheckLimit(limit *warderv1.TradingLimit, profile string, isIdent
 			l.checkSpellings(p)
 		}
 	}
-	return l.findings
+	return l.Findings
 }
 
 type oldLimit struct {
 	*warderv1.TradingLimit
-	report
+	Report
 	name string // as the arguments of "warder limit"
 }
 
 // changed adds a difference that ends when the operator stores the limit again.
 func (l *oldLimit) changed(advice, format string, args ...any) {
-	l.warn(advice+"; after the upgrade, confirm the limit with warder limit set "+l.name, "limit %s: "+format, append([]any{l.name}, args...)...)
+	l.Warn(advice+"; after the upgrade, confirm the limit with warder limit set "+l.name, "limit %s: "+format, append([]any{l.name}, args...)...)
 }
 
 func (l *oldLimit) hasSymbolLimit(field func(*warderv1.SymbolLimit) string) bool {
@@ -158,15 +158,15 @@ func (l *oldLimit) checkSpellings(p *broker.Profile) {
 
 // Rules completes the findings about policies, limits and halts. hidden is the number of further findings that the caller may not read.
 func Rules(findings Findings, hidden int, readError error) Findings {
-	r := report{check: warderv1.Check_CHECK_RULES, findings: findings}
+	r := Report{Check: warderv1.Check_CHECK_RULES, Findings: findings}
 	if readError != nil {
-		r.warn("see the node's log", "cannot check the policies and limits: %v", readError)
+		r.Warn("see the node's log", "cannot check the policies and limits: %v", readError)
 	}
 	if hidden > 0 {
-		r.warn("run warder diagnose as an administrator, or as root with --socket", "findings about policies and limits that you may not read: %d", hidden)
+		r.Warn("run warder diagnose as an administrator, or as root with --socket", "findings about policies and limits that you may not read: %d", hidden)
 	}
-	if len(r.findings) == 0 {
-		r.ok("no mistake was found in the policies, limits and halts")
+	if len(r.Findings) == 0 {
+		r.OK("no mistake was found in the policies, limits and halts")
 	}
-	return r.findings
+	return r.Findings
 }

@@ -20,7 +20,7 @@ type ServiceState struct {
 
 // Service checks whether the node is unsealed and can authorize requests, and whether it has noticed signs of an attack.
 func Service(state ServiceState) Findings {
-	r := report{check: warderv1.Check_CHECK_SERVICE}
+	r := Report{Check: warderv1.Check_CHECK_SERVICE}
 	switch {
 	case errors.Is(state.WhySealed, seal.ErrSealedByOperator):
 		r.fault("find out why, then "+unseal, "an operator has sealed the node")
@@ -34,35 +34,35 @@ func Service(state ServiceState) Findings {
 		r.fault("restart the node; if the fault stays, its log names the damaged record",
 			"the node cannot read its identities, policies or token keys: %v", state.CacheError)
 	default:
-		r.ok("the node is unsealed")
+		r.OK("the node is unsealed")
 	}
 	if state.LostAuditLogs > 0 {
-		r.warn("run warder audit verify, find out the cause, and record it with warder audit acknowledge", "lost audit logs: %d", state.LostAuditLogs)
+		r.Warn("run warder audit verify, find out the cause, and record it with warder audit acknowledge", "lost audit logs: %d", state.LostAuditLogs)
 	}
-	return r.findings
+	return r.Findings
 }
 
 // Leases warns of leases that another identity than their owner has presented.
 func Leases(misused int) Findings {
-	r := report{check: warderv1.Check_CHECK_SERVICE}
+	r := Report{Check: warderv1.Check_CHECK_SERVICE}
 	if misused > 0 {
-		r.warn("warder status names the leases; revoke them with warder lease revoke", "leases that were probably stolen: %d", misused)
+		r.Warn("warder status names the leases; revoke them with warder lease revoke", "leases that were probably stolen: %d", misused)
 	}
-	return r.findings
+	return r.Findings
 }
 
 // HSM reports the result of the HSM's latest health check. software means that the node has a software token.
 func HSM(health error, software bool) Findings {
-	r := report{check: warderv1.Check_CHECK_HSM}
+	r := Report{Check: warderv1.Check_CHECK_HSM}
 	switch {
 	case health != nil:
 		r.fault(remedyForKeys(health), "the HSM does not work: %v", health)
 	case software:
-		r.warn("in production, use nodes with an HSM", "this development node keeps its keys in plain files")
+		r.Warn("in production, use nodes with an HSM", "this development node keeps its keys in plain files")
 	default:
-		r.ok("the HSM works")
+		r.OK("the HSM works")
 	}
-	return r.findings
+	return r.Findings
 }
 
 const unseal = "run warder operator unseal on the node's machine"

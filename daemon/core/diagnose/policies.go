@@ -92,10 +92,10 @@ func lettersOf(name string) string {
 
 // Policy names the parts of a stored policy that probably do not do what its author meant.
 func Policy(doc policy.Document, review policy.Review) Findings {
-	r := report{check: warderv1.Check_CHECK_RULES}
+	r := Report{Check: warderv1.Check_CHECK_RULES}
 	name := doc.Namespace.String() + "/" + doc.ID.String()
 	for _, p := range slices.Concat(review.Errors, review.Warnings) {
-		r.warn("change it with warder policy show and put ("+p.Hint+")", "policy %s, line %d: %s", name, p.Line, p.Message)
+		r.Warn("change it with warder policy show and put ("+p.Hint+")", "policy %s, line %d: %s", name, p.Line, p.Message)
 	}
-	return r.findings
+	return r.Findings
 }

@@ -10,12 +10,12 @@ import (
 // FromWarnings converts the warnings in the node's status to findings, so that the diagnosis and the status agree. The text after a
 // warning's last colon becomes the remedy.
 func FromWarnings(check warderv1.Check, warnings []string) Findings {
-	r := report{check: check}
+	r := Report{Check: check}
 	r.addWarnings(warderv1.Severity_SEVERITY_WARNING, warnings)
-	return r.findings
+	return r.Findings
 }
 
-func (r *report) addWarnings(severity warderv1.Severity, warnings []string) {
+func (r *Report) addWarnings(severity warderv1.Severity, warnings []string) {
 	for _, message := range warnings {
 		remedy := "see the node's log"
 		if at := strings.LastIndex(message, ": "); at >= 0 {
@@ -35,7 +35,7 @@ type BackupState struct {
 
 // Backups reports the warnings about backups. They are faults if the last attempt failed.
 func Backups(state BackupState) Findings {
-	r := report{check: warderv1.Check_CHECK_BACKUPS}
+	r := Report{Check: warderv1.Check_CHECK_BACKUPS}
 	switch {
 	case state.ReadError != nil:
 		r.fault("run warder backup verify, and see the node's log", "cannot read the status of the backups: %v", state.ReadError)
@@ -44,7 +44,7 @@ func Backups(state BackupState) Findings {
 	case len(state.Warnings) > 0:
 		r.addWarnings(warderv1.Severity_SEVERITY_WARNING, state.Warnings)
 	case !state.Verified.IsZero():
-		r.ok("the newest verified backup is from %s", state.Verified.UTC().Format(time.RFC3339))
+		r.OK("the newest verified backup is from %s", state.Verified.UTC().Format(time.RFC3339))
 	}
-	return r.findings
+	return r.Findings
 }

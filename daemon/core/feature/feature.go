@@ -1,5 +1,5 @@
-// Package feature defines how a capability plugs into a node. A feature gets the node's shared state as a [Node], and returns its [Parts].
-// The node runs the features that daemon/features.go lists. docs/develop/adding-a-feature.md has the steps.
+// Package feature defines how a capability plugs into a node. A product's constructor gets the node's shared state as a [Node], and
+// returns the [Parts] of each of its features. docs/develop/adding-a-feature.md has the steps.
 package feature
 
 import (
@@ -14,29 +14,20 @@ import (
 	"warder/daemon/core/backup"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/rpc"
-	"warder/daemon/core/upgrade"
 	"warder/keystore/kv"
 )
 
-// Feature is a capability of a node.
-type Feature struct {
-	Name string
-	// Open creates the feature's parts. It starts nothing. The node may be sealed, and it may open the feature again after stopping it.
-	Open func(*Node) (Parts, error)
-	// Restore finds what a restore of an older backup would undo, such as revocations. The node does not start if it is empty.
-	Restore []backup.RevocationFinder
-}
-
-// New returns a feature. restore is its part in a restore, or [NothingToList].
-func New(name string, open func(*Node) (Parts, error), restore backup.RevocationFinder, more ...backup.RevocationFinder) Feature {
-	return Feature{Name: name, Open: open, Restore: append([]backup.RevocationFinder{restore}, more...)}
-}
+// Restores lists, by the name of a feature, what finds the changes that a restore of an older backup would undo, such as revocations.
+// They are not among the [Parts], because a node restores before it has any. A member does not start if one of its features is missing.
+type Restores map[string][]backup.RevocationFinder
 
 // NothingToList is the part in a restore of a feature whose older records cannot bring back a right or a key.
 func NothingToList(_, _ *kv.Tx, _ func(object, change string)) error { return nil }
 
-// Parts is what a feature adds to a node. Every field is optional.
+// Parts is what a feature adds to a node. Only Name is required. Creating the parts starts nothing: the node may be sealed, and it
+// creates them again each time that it reopens its storage.
 type Parts struct {
+	Name           string
 	Services       []*rpc.Service
 	Routes         []Route
 	Authenticators []access.Authenticator
@@ -44,8 +35,6 @@ type Parts struct {
 	Loops   []func(context.Context) error
 	Jobs    []Job
 	Metrics []prometheus.Collector // labels must not contain names
-	// Reverts convert the feature's records back to an earlier format, by their name in internal/version.
-	Reverts map[string]upgrade.Revert
 	// Ready returns why the node must not get requests, or nil.
 	Ready func() error
 	// Warnings returns what needs an operator's attention, in the form "problem: remedy". Callers of all namespaces read them.
@@ -65,11 +54,17 @@ type Route struct {
 	Handler http.Handler
 }
 
+// Routes returns a route to handler for each path.
+func Routes(handler http.Handler, paths ...string) []Route {
+	return rpc.ConvertAll(paths, func(path string) Route { return Route{Path: path, Handler: handler} })
+}
+
 // Job is periodic work. The jobs of all features run one after another. After an error, the job runs again at its next time.
 type Job struct {
 	Every time.Duration // by the node's wall clock
 	When  func() bool   // such as [Node.Leads]; if it is nil, the job always runs
 	Run   func(context.Context) error
+	Slow  bool // it waits for HSMs or exchanges, so it runs beside the other jobs
 }
 
 // Gauge returns a metric that calls value at each scrape.

@@ -2,7 +2,6 @@ package feature
 
 import (
 	"log/slog"
-	"net/http"
 	"time"
 
 	"warder/cluster"
@@ -15,15 +14,12 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/token"
-	"warder/daemon/signin/authn/mtls"
-	"warder/daemon/signin/issuer"
-	"warder/daemon/signin/session"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
 
-// Node is the state that all features of a member share: its storage, and what it needs to authorize a request. Pass each constructor
-// only the fields that it uses.
+// Node is the state that all features of a member share: its storage, and what it needs to authorize a request. It has only what belongs to
+// core: a product gets other products as parameters of its constructor.
 type Node struct {
 	Config config.Config
 	// Settings returns Config with the changes that SIGHUP has applied, see [config.Reloadable].
@@ -43,15 +39,12 @@ type Node struct {
 	Audit   *audit.Log
 	Anchors *audit.AnchorStore
 
-	Access       *access.Pipeline
-	Certificates *mtls.Authenticator
-	Authority    *pki.Authority
-	Identities   *registry.Registry
-	Sessions     *session.Store
-	Issuers      *issuer.Store
-	Tokens       *token.Service
-	Policies     *policy.Store
-	Approvals    *approval.Store
+	Access     *access.Pipeline
+	Authority  *pki.Authority
+	Identities *registry.Registry
+	Tokens     *token.Service
+	Policies   *policy.Store
+	Approvals  *approval.Store
 }
 
 // Current reports whether the node may act on expiry times: it is unsealed and up to date, and a majority has confirmed its clock.
@@ -61,6 +54,3 @@ func (n *Node) Current() bool {
 
 // Leads reports whether the node is current and the leader. Use it for work that one node does for the cluster.
 func (n *Node) Leads() bool { return n.Cluster.IsLeader() && n.Current() }
-
-// Connection returns the client certificate of a request's TLS connection.
-func Connection(r *http.Request) access.Evidence { return mtls.FromContext(r.Context()) }

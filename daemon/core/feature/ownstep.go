@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"time"
 
 	"warder/api/verify"
 	"warder/daemon/core/access"
@@ -22,15 +23,21 @@ type OwnStep struct {
 	Facts    map[string]any // by the names that [access.AuditAttributeKinds] lists
 }
 
-// AuditOwnStep writes the audit record of a step, with the node as its principal.
+// Record returns the audit record of a step, with the node as its principal.
+func (s OwnStep) Record(node string, now time.Time) (audit.Record, error) {
+	inputs, err := verify.Inputs(s.Facts)
+	return audit.Record{
+		Time: now, RequestID: cmp.Or(s.ID, rand.Text()), Principal: fmt.Sprintf("%s:%s/%s", identity.Node, policy.System, node), Authn: "none",
+		Method: "automatic/" + s.Name, Action: string(s.Action), Decision: verify.Allow, Inputs: inputs,
+		Resource: verify.Resource{Type: access.ResourceTypeName(s.Resource.Type), Namespace: s.Resource.Namespace.String(), Name: s.Resource.Name.String()},
+	}, err
+}
+
+// AuditOwnStep writes the audit record of a step.
 func (n *Node) AuditOwnStep(ctx context.Context, step OwnStep) error {
-	inputs, err := verify.Inputs(step.Facts)
+	record, err := step.Record(n.Self.Node, n.Clock())
 	if err == nil {
-		_, err = n.Audit.Append(ctx, audit.Record{
-			Time: n.Clock(), RequestID: cmp.Or(step.ID, rand.Text()), Principal: fmt.Sprintf("%s:%s/%s", identity.Node, policy.System, n.Self.Node), Authn: "none",
-			Method: "automatic/" + step.Name, Action: string(step.Action), Decision: verify.Allow, Inputs: inputs,
-			Resource: verify.Resource{Type: access.ResourceTypeName(step.Resource.Type), Namespace: step.Resource.Namespace.String(), Name: step.Resource.Name.String()},
-		})
+		_, err = n.Audit.Append(ctx, record)
 	}
 	if err != nil {
 		return fmt.Errorf("write the audit record of %s: %w", step.Name, err)

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"crypto/x509"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
@@ -10,7 +11,6 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
-	"warder/daemon/devices/fleet"
 )
 
 // issueCertificate returns a new certificate, and its key as the registry stores it. The certificate is useless until the key is bound to its identity.
@@ -25,32 +25,40 @@ func issueCertificate(ctx context.Context, authority *pki.Authority, csr []byte,
 
 // issueAndBindCertificate issues a certificate to an identity and binds the certificate's key to it. It fails if the identity was revoked or
 // disabled since its registry entry (known) was read.
-func (s identityService) issueAndBindCertificate(ctx context.Context, known registry.Identity, csr []byte, ttl time.Duration) (*warderv1.Certificate, error) {
-	message, key, err := issueCertificate(ctx, s.authority, csr, known.Principal, ttl)
+func issueAndBindCertificate(ctx context.Context, authority *pki.Authority, identities *registry.Registry, known registry.Identity, csr []byte, ttl time.Duration) (*warderv1.Certificate, error) {
+	message, key, err := issueCertificate(ctx, authority, csr, known.Principal, ttl)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.identities.BindKey(ctx, known.Principal, known.Epoch, key); err != nil {
+	if _, err := identities.BindKey(ctx, known.Principal, known.Epoch, key); err != nil {
 		return nil, err
 	}
 	return message, nil
 }
 
-// RenewCertificate issues a new certificate to the caller. Mutual TLS has proved that the caller holds its current key, and
+// deviceIssuer is the proof of a caller whose certificate comes from a device CA.
+type deviceIssuer interface {
+	Renew(ctx context.Context, device identity.Principal, presented *x509.Certificate, csr []byte) (pki.Certificate, error)
+}
+
+// Renew issues a new certificate to the caller. Mutual TLS has proved that the caller holds its current key, and
 // the signature of the CSR proves that it holds the new one. The new certificate has the same validity period as the current
 // one, so that nobody can turn access for an hour into access for a year.
-func (s identityService) RenewCertificate(ctx context.Context, request *warderv1.RenewCertificateRequest) (*warderv1.RenewCertificateResponse, error) {
+func Renew(ctx context.Context, authority *pki.Authority, identities *registry.Registry, csr []byte) (*warderv1.Certificate, error) {
 	caller := CallerOf(ctx)
-	if issuer, ok := caller.Proof.(*fleet.Store); ok { // a device CA has issued the certificate
-		renewed, err := issuer.Renew(ctx, caller.Principal, caller.Certificate, request.GetCsr())
+	if issuer, ok := caller.Proof.(deviceIssuer); ok {
+		renewed, err := issuer.Renew(ctx, caller.Principal, caller.Certificate, csr)
 		if err != nil {
 			return nil, err
 		}
-		message, err := FromCertificate(ctx, s.authority, renewed)
-		return &warderv1.RenewCertificateResponse{Certificate: message}, err
+		return FromCertificate(ctx, authority, renewed)
 	}
-	message, err := s.issueAndBindCertificate(ctx, caller.Identity, request.GetCsr(), pki.Lifetime(caller.Certificate))
-	return &warderv1.RenewCertificateResponse{Certificate: message}, err
+	return issueAndBindCertificate(ctx, authority, identities, caller.Identity, csr, pki.Lifetime(caller.Certificate))
+}
+
+func (s identityService) RenewCertificate(ctx context.Context, request *warderv1.RenewCertificateRequest) (*warderv1.RenewCertificateResponse, error) {
+	renewed, err := Renew(ctx, s.authority, s.identities, request.GetCsr())
+	return &warderv1.RenewCertificateResponse{Certificate: renewed}, err
 }
 
 // AddIdentityNotices adds the certificates that expire soon and the recovered operators to a status. It includes only

@@ -24,7 +24,6 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
-	"warder/daemon/trading/risk"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -37,9 +36,17 @@ const maxPageBytes = 2 << 20
 
 var errTooBroad = problem.Public(problem.SignatureTooBroad, "the signed request could be used for more than policy permits")
 
+// Limits are the trading limits and halts, as far as they concern credentials.
+type Limits interface {
+	// CheckCall returns an error if a caller must not get the signature of a request.
+	CheckCall(ctx context.Context, by identity.Principal, of credential.Handle, profile *broker.Profile, call *broker.Call) error
+	LimitsFit(context.Context, credential.Handle, *broker.Profile) (bool, error)
+	ForgetAccount(context.Context, credential.Handle) error
+}
+
 type credentialService struct {
 	credentials *credential.Store
-	controls    *risk.Controls
+	limits      Limits
 	policies    *policy.Store
 	tokens      *token.Service
 	checks      *rotation.Checker
@@ -49,8 +56,8 @@ type credentialService struct {
 }
 
 // NewCredentialService returns warder.v1.CredentialService.
-func NewCredentialService(credentials *credential.Store, controls *risk.Controls, policies *policy.Store, tokens *token.Service, checks *rotation.Checker, readers *rotation.Readers, clock func() time.Time) *Service {
-	s := credentialService{credentials, controls, policies, tokens, checks, readers, clock, NewLister()}
+func NewCredentialService(credentials *credential.Store, limits Limits, policies *policy.Store, tokens *token.Service, checks *rotation.Checker, readers *rotation.Readers, clock func() time.Time) *Service {
+	s := credentialService{credentials, limits, policies, tokens, checks, readers, clock, NewLister()}
 	return NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, Rows{
 		"PutCredential":            {Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: TargetByName(policy.Credential)},
 		"ListCredentials":          {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: NamespaceTarget},
@@ -212,7 +219,7 @@ func (s credentialService) DeleteCredential(ctx context.Context, _ *warderv1.Del
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
 		return nil, err
 	}
-	forgotten := s.controls.Ledger().Forget(ctx, AuthorizedCredential(ctx)) // also for a repeated request, because the first may have ended here
+	forgotten := s.limits.ForgetAccount(ctx, AuthorizedCredential(ctx)) // also for a repeated request, because the first may have ended here
 	if err != nil {
 		return nil, err
 	}
@@ -248,11 +255,7 @@ func (s credentialService) brokerRequestTarget(ctx context.Context, _ access.Cal
 		if err := s.checkSignatureReuse(caller, found, call); err != nil {
 			return err
 		}
-		couldTrade := call.ContainsSecret() || call.UnsignedParts()&(broker.PartMethod|broker.PartPath) != 0
-		return s.controls.CheckSigning(ctx, risk.Request{
-			Principal: caller.Principal, Credential: credential.Handle{Namespace: wanted.Namespace, Name: wanted.Name}, Profile: profile,
-			Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer(),
-		}, couldTrade)
+		return s.limits.CheckCall(ctx, caller.Principal, credential.Handle{Namespace: wanted.Namespace, Name: wanted.Name}, profile, call)
 	}
 	return found, nil
 }

@@ -102,7 +102,6 @@ func deviceRenewalTarget(ctx context.Context, caller access.Caller, message any)
 
 // RenewDevice is the deprecated form of RenewCertificate.
 func (s deviceService) RenewDevice(ctx context.Context, request *warderv1.RenewDeviceRequest) (*warderv1.RenewDeviceResponse, error) {
-	identities := identityService{identities: s.identities, authority: s.authority}
-	renewed, err := identities.RenewCertificate(ctx, &warderv1.RenewCertificateRequest{Csr: request.GetCsr()})
-	return &warderv1.RenewDeviceResponse{Certificate: renewed.GetCertificate()}, err
+	renewed, err := Renew(ctx, s.authority, s.identities, request.GetCsr())
+	return &warderv1.RenewDeviceResponse{Certificate: renewed}, err
 }

@@ -16,20 +16,22 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/signin/session"
 )
+
+// EndSessionFunc ends the session of the certificate whose key has the given hash.
+type EndSessionFunc func(context.Context, identity.Principal, registry.KeyHash) error
 
 type identityService struct {
 	identities  *registry.Registry
 	authority   *pki.Authority
-	sessions    *session.Store
+	endSession  EndSessionFunc
 	trustDomain string
 	lister      *Lister
 }
 
 // NewIdentityService returns warder.v1.IdentityService.
-func NewIdentityService(identities *registry.Registry, authority *pki.Authority, sessions *session.Store, trustDomain string) *Service {
-	s := identityService{identities, authority, sessions, trustDomain, NewLister()}
+func NewIdentityService(identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string) *Service {
+	s := identityService{identities, authority, endSession, trustDomain, NewLister()}
 	return NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, Rows{
 		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups},
 		"GetIdentity":       {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: IdentityTarget},
@@ -120,7 +122,7 @@ func (s identityService) IssueCertificate(ctx context.Context, request *warderv1
 	if err != nil {
 		return nil, err
 	}
-	message, err := s.issueAndBindCertificate(ctx, known, request.GetCsr(), certificateTTL(request.GetTtl()))
+	message, err := issueAndBindCertificate(ctx, s.authority, s.identities, known, request.GetCsr(), certificateTTL(request.GetTtl()))
 	return &warderv1.IssueCertificateResponse{Certificate: message}, err
 }
 

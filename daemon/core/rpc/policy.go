@@ -15,22 +15,22 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/exchange/broker"
-	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )
 
+// ReviewerFunc returns a reviewer that knows what policies can name. After an error, the reviewer lacks some credentials.
+type ReviewerFunc func(context.Context) (*policy.Reviewer, error)
+
 type policyService struct {
-	policies    *policy.Store
-	identities  *registry.Registry
-	credentials *credential.Store
-	profiles    *broker.Registry
-	clock       func() time.Time
+	policies   *policy.Store
+	identities *registry.Registry
+	reviewer   ReviewerFunc
+	clock      func() time.Time
 }
 
 // NewPolicyService returns warder.v1.PolicyService.
-func NewPolicyService(policies *policy.Store, identities *registry.Registry, credentials *credential.Store, profiles *broker.Registry, clock func() time.Time) *Service {
-	s := policyService{policies, identities, credentials, profiles, clock}
+func NewPolicyService(policies *policy.Store, identities *registry.Registry, reviewer ReviewerFunc, clock func() time.Time) *Service {
+	s := policyService{policies, identities, reviewer, clock}
 	return NewService[warderv1connect.PolicyServiceHandler](warderv1connect.NewPolicyServiceHandler, s, Rows{
 		"PutPolicy":       {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putPolicyTarget},
 		"GetPolicy":       {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: TargetByName(policy.Policy)},
@@ -57,8 +57,8 @@ func (s policyService) putPolicyTarget(_ context.Context, _ access.Caller, messa
 func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
 	at := AuthorizedResource(ctx)
 	document := policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()}
-	credentials, credentialsErr := credentialProfiles(ctx, s.credentials) // a damaged credential must not keep operators from changing policies
-	warnings, coverage, err := policyReviewer(s.identities, s.profiles, credentials).Check(document)
+	reviewer, credentialsErr := s.reviewer(ctx) // a damaged credential must not keep operators from changing policies
+	warnings, coverage, err := reviewer.Check(document)
 	if err != nil {
 		return nil, err
 	}

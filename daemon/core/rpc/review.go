@@ -34,6 +34,14 @@ func policyReviewer(registered *registry.Registry, profiles *broker.Registry, cr
 	return diagnose.PolicyReviewer(profiles, credentials, identities)
 }
 
+// PolicyReviewer returns the function with which PolicyService learns of the credentials and exchanges.
+func PolicyReviewer(identities *registry.Registry, store *credential.Store) ReviewerFunc {
+	return func(ctx context.Context) (*policy.Reviewer, error) {
+		credentials, err := credentialProfiles(ctx, store)
+		return policyReviewer(identities, store.Profiles().Registry(), credentials), err
+	}
+}
+
 // DiagnoseRules names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
 // caller may not read.
 func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *broker.Registry, controls *risk.Controls) diagnose.Findings {

@@ -33,5 +33,5 @@ func (s identityService) EndSession(ctx context.Context, _ *warderv1.EndSessionR
 	if caller.Certificate == nil || !caller.SignIn.IsTemporary() {
 		return nil, errNoSession
 	}
-	return &warderv1.EndSessionResponse{}, s.sessions.End(ctx, caller.Principal, sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo))
+	return &warderv1.EndSessionResponse{}, s.endSession(ctx, caller.Principal, sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo))
 }

@@ -77,7 +77,7 @@ func (s *testServer) services() []*Service {
 		NewSystemService(nil, nil, nil, s.Registry, self), NewClusterService(nil, s.DB, nil, nil, s.Registry, self), NewQuorumService(nil, nil, self, nil),
 		NewDiagnosisService(nil), NewUpgradeService(nil), NewRecoveryService(nil), NewBackupService(nil), NewRestoreService(), NewAuditService(nil, nil, self, time.Now),
 		NewIdentityService(s.Registry, nil, nil, ""), NewIssuerService(nil, nil, nil, self), NewFactorService(nil, nil, nil, "", time.Now), NewTokenService(s.Tokens, s.Registry),
-		NewPolicyService(policies, s.Registry, s.Credentials, s.Profiles, time.Now), NewApprovalService(nil), NewKeyService(nil), NewDeviceService(nil, s.Registry, nil),
+		NewPolicyService(policies, s.Registry, PolicyReviewer(s.Registry, s.Credentials), time.Now), NewApprovalService(nil), NewKeyService(nil), NewDeviceService(nil, s.Registry, nil),
 		NewCredentialService(s.Credentials, s.Risk, policies, s.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now),
 		NewLeaseService(leases, s.Credentials, s.Profiles, policies, s.Tokens, s.Registry),
 		NewRiskService(s.Risk, s.Credentials, s.Profiles, s.Registry, cancelOpen, isLeader), NewBotService(nil, s.Risk, s.Credentials, policies, s.Registry, isLeader),

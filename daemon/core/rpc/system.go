@@ -18,16 +18,19 @@ import (
 	"warder/hsm"
 )
 
-// Node is the member that SystemService describes and seals.
-type Node interface {
+// Member is the node that the services describe and seal.
+type Member interface {
+	Examiner
 	Status(ctx context.Context) (*warderv1.GetStatusResponse, error)
 	Members(ctx context.Context) ([]*warderv1.Member, error)
 	// Seal removes the keyring and all cached secrets from memory.
 	Seal()
+	// BeginQuorumRecovery makes the node continue without the other members.
+	BeginQuorumRecovery() error
 }
 
 type systemService struct {
-	node       Node
+	node       Member
 	keeper     *seal.Keeper
 	authority  *pki.Authority
 	identities *registry.Registry
@@ -35,7 +38,7 @@ type systemService struct {
 }
 
 // NewSystemService returns warder.v1.SystemService.
-func NewSystemService(node Node, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity) *Service {
+func NewSystemService(node Member, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity) *Service {
 	s := systemService{node, keeper, authority, identities, self}
 	return NewService[warderv1connect.SystemServiceHandler](warderv1connect.NewSystemServiceHandler, s, Rows{
 		"InitCluster":              {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: ClusterTarget},

@@ -17,7 +17,6 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/token"
-	"warder/daemon/trading/lease"
 )
 
 var (
@@ -99,7 +98,7 @@ func (s tokenService) InspectToken(ctx context.Context, _ *warderv1.InspectToken
 
 func (s tokenService) RevokeToken(ctx context.Context, request *warderv1.RevokeTokenRequest) (*warderv1.RevokeTokenResponse, error) {
 	// The ID may be that of a lease, which outlives the revocation of a token.
-	if err := s.tokens.RevokeWithRetention(ctx, CallerOf(ctx).Principal, request.GetId(), lease.MaxTTL); err != nil {
+	if err := s.tokens.RevokeWithRetention(ctx, CallerOf(ctx).Principal, request.GetId(), token.MaxRetention); err != nil {
 		return nil, err
 	}
 	owner, onlyWithin, err := RevocationCoverage(ctx, s.identities, request.GetId())

@@ -123,6 +123,9 @@ func (s *Service) Revoke(ctx context.Context, by identity.Principal, id string) 
 	return s.RevokeWithRetention(ctx, by, id, MaxTTL)
 }
 
+// MaxRetention is how long a revocation must be kept if its ID may be that of a lease.
+const MaxRetention = 30 * 24 * time.Hour
+
 // RevokeWithRetention revokes a token or a lease by its ID. The revocation is kept for lifetime, so the token or lease must expire within that time.
 func (s *Service) RevokeWithRetention(ctx context.Context, by identity.Principal, id string, lifetime time.Duration) error {
 	if raw, err := hex.DecodeString(id); err != nil || len(raw) != 16 || hex.EncodeToString(raw) != id {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
 	"warder/daemon/devices/device"
 	"warder/hsm"
@@ -292,20 +293,20 @@ func TestInvalidEnrolmentTokensAreRefused(t *testing.T) {
 	}
 	guessed := token[:strings.LastIndex(token, ".")+1] + base64.RawURLEncoding.EncodeToString(make([]byte, 32))
 	for _, bad := range []string{"", "wet1", guessed, token + "A", "wet2" + token[4:], token[:len(token)-2] + "AA"} {
-		if err := redeem(bad); !errors.Is(err, device.ErrEnrolmentRefused) {
-			t.Errorf("redeeming %q: got %v, want %v", bad, err, device.ErrEnrolmentRefused)
+		if err := redeem(bad); !errors.Is(err, admission.ErrEnrolmentRefused) {
+			t.Errorf("redeeming %q: got %v, want %v", bad, err, admission.ErrEnrolmentRefused)
 		}
 	}
 	now = expires
-	if err := redeem(token); !errors.Is(err, device.ErrEnrolmentRefused) {
-		t.Errorf("redeeming the token when it expires: got %v, want %v", err, device.ErrEnrolmentRefused)
+	if err := redeem(token); !errors.Is(err, admission.ErrEnrolmentRefused) {
+		t.Errorf("redeeming the token when it expires: got %v, want %v", err, admission.ErrEnrolmentRefused)
 	}
 	now = expires.Add(-time.Nanosecond)
 	if err := redeem(token); err != nil {
 		t.Errorf("redeeming the token just before it expires: %v", err)
 	}
-	if err := redeem(token); !errors.Is(err, device.ErrEnrolmentRefused) {
-		t.Errorf("redeeming the token again: got %v, want %v", err, device.ErrEnrolmentRefused)
+	if err := redeem(token); !errors.Is(err, admission.ErrEnrolmentRefused) {
+		t.Errorf("redeeming the token again: got %v, want %v", err, admission.ErrEnrolmentRefused)
 	}
 	if _, _, err := enrolment.Create(t.Context(), identity.Creator{}, device.EnrolmentToken{}, device.MaxEnrolmentTTL+1, noChange); err == nil {
 		t.Error("Create accepted a validity period that is longer than MaxEnrolmentTTL")
@@ -346,7 +347,7 @@ func TestExpiredEnrolmentTokensAreDeleted(t *testing.T) {
 	at := func(age time.Duration) *device.EnrolmentTokens {
 		return device.NewEnrolmentTokens(db, func() time.Time { return created.Add(age) })
 	}
-	for ttl, want := range map[time.Duration]error{time.Minute: device.ErrEnrolmentRefused, time.Hour: nil} {
+	for ttl, want := range map[time.Duration]error{time.Minute: admission.ErrEnrolmentRefused, time.Hour: nil} {
 		token, _, err := at(0).Create(t.Context(), identity.Creator{}, device.EnrolmentToken{}, ttl, noChange)
 		if err := errors.Join(err, at(2*time.Minute).DeleteExpired(t.Context())); err != nil {
 			t.Fatal(err)

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
 	"warder/daemon/core/singleuse"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -15,10 +15,6 @@ import (
 
 // MaxEnrolmentTTL is the longest time for which an enrolment token can be valid.
 const MaxEnrolmentTTL = 30 * 24 * time.Hour
-
-// ErrEnrolmentRefused is returned for every invalid enrolment token, so that callers cannot find out which tokens exist.
-var ErrEnrolmentRefused = problem.Public(problem.Unauthenticated, "the enrolment token is not valid: it is unknown, used or expired, or its creator was revoked",
-	problem.Hint("ask an operator for a new enrolment token: warder device token NAME"))
 
 // EnrolmentToken is the stored record of an enrolment token. With the token, Device can enrol once, as a member of Groups.
 type EnrolmentToken struct {
@@ -36,7 +32,7 @@ type EnrolmentToken struct {
 // repeatWindow is how long a used token can at least fetch its answer again.
 const repeatWindow = 7 * 24 * time.Hour
 
-var enrolmentTokens = singleuse.Kind[EnrolmentToken]{Prefix: "wet1", Records: "device-enrolment", Refused: ErrEnrolmentRefused}
+var enrolmentTokens = singleuse.Kind[EnrolmentToken]{Prefix: "wet1", Records: "device-enrolment", Refused: admission.ErrEnrolmentRefused}
 
 // EnrolmentTokens creates and redeems enrolment tokens.
 type EnrolmentTokens struct {
@@ -67,6 +63,12 @@ func (e *EnrolmentTokens) Create(
 // Inspect returns a token's record and leaves the token valid. It does not check whether the token was used, or its creator revoked.
 func (e *EnrolmentTokens) Inspect(ctx context.Context, text string) (EnrolmentToken, error) {
 	return enrolmentTokens.Inspect(ctx, e.db, text, e.clock())
+}
+
+// Admits is [EnrolmentTokens.Inspect] as an [admission.InspectFunc].
+func (e *EnrolmentTokens) Admits(ctx context.Context, text string) (identity.Principal, identity.Creator, error) {
+	token, err := e.Inspect(ctx, text)
+	return token.Device, token.Creator, err
 }
 
 // Find is [EnrolmentTokens.Inspect] within a transaction.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"warder/daemon/core/access"
+	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
@@ -145,13 +146,13 @@ func (s *Store) planByToken(tx *kv.Tx, a Application, token *device.EnrolmentTok
 	p.groups, p.isRepeat = token.Groups, token.Answer != ""
 	switch {
 	case token.Device != a.Device, p.isRepeat && (p.Latest.Serial != token.Answer || p.Latest.Key != a.key):
-		return device.ErrEnrolmentRefused
+		return admission.ErrEnrolmentRefused
 	case p.isRepeat:
 		return nil
 	case p.registered && !token.Registered:
 		return fmt.Errorf("%s: %w", a.Device, ErrEnrolled)
 	case token.Generation != p.Generation:
-		return fmt.Errorf("%w; the device has enrolled or was revoked since", device.ErrEnrolmentRefused)
+		return fmt.Errorf("%w; the device has enrolled or was revoked since", admission.ErrEnrolmentRefused)
 	case token.Profile.IsZero() && a.NeedsProfile:
 		return fmt.Errorf("%w: the token has no profile: create one with warder device token NAME --profile PROFILE", device.ErrInput)
 	case !a.Profile.IsZero() && a.Profile != token.Profile:

@@ -234,8 +234,8 @@ func (s *Store) revoke(tx *kv.Tx, r *record) (err error) {
 	return err
 }
 
-// FollowIdentity is a [registry.Observer] that updates a device's entry and the revocation lists.
-func (s *Store) FollowIdentity(tx *kv.Tx, before, after registry.Identity) error {
+// FollowIdentity updates a device's entry and the revocation lists after a change of its identity. See [registry.Observer].
+func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) error {
 	if after.Principal.Kind != identity.Device || errors.Is(device.RequireFeature(tx), device.ErrOldCluster) {
 		return nil
 	}
@@ -252,7 +252,7 @@ func (s *Store) FollowIdentity(tx *kv.Tx, before, after registry.Identity) error
 		reason = ca.OnHold
 	}
 	for _, one := range concerned {
-		if err := ca.Revoke(tx, r.Principal.Namespace, one.Issued, reason, s.cfg.Clock()); err != nil {
+		if err := ca.Revoke(tx, r.Principal.Namespace, one.Issued, reason, now); err != nil {
 			return err
 		}
 	}

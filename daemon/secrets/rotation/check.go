@@ -11,8 +11,6 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/trading/account"
-	"warder/daemon/trading/gateway"
 	"warder/keystore/kv"
 )
 
@@ -32,11 +30,18 @@ var (
 	ErrNoCheck = problem.Public(problem.InvalidArgument, "Warder knows no harmless request for this credential")
 )
 
+// Exchanges sends the node's own requests to exchanges.
+type Exchanges interface {
+	// TryKey sends a harmless request with key, or with the active version if key is nil, and returns the environment that has accepted it.
+	// If in is nil, it tries all environments. The error is [errors.ErrUnsupported] if the profile has no such request.
+	TryKey(ctx context.Context, of credential.Handle, p *broker.Profile, key *broker.Fields, in *broker.Environment) (*broker.Environment, broker.KeyRights, error)
+}
+
 // Checker tries the keys of credentials at their exchanges, and stores the results. It is safe for concurrent use.
 type Checker struct {
 	DB          *kv.DB
 	Credentials *credential.Store
-	Orders      *gateway.Path
+	Exchanges   Exchanges
 	IsLeader    func() bool
 	Clock       func() time.Time
 }
@@ -62,18 +67,17 @@ func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Des
 	}
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	of := gateway.Account{Credential: h, Profile: d.Profile, Key: key}
-	environment, rights, err := c.Orders.CheckKey(limited, of, d.Environment)
+	environment, rights, err := c.Exchanges.TryKey(limited, h, d.Profile, key, d.Environment)
 	// Each environment rejects the keys of the others. So the usual one decides, and if that is unknown, all must reject a new key.
 	for i := 0; i < len(d.Profile.Environments) && err != nil && key != nil && d.Environment == nil; i++ {
 		if other := &d.Profile.Environments[i]; other != environment && (other.Name == usual || usual == "" && errors.Is(err, broker.ErrKeyRejected)) {
-			if _, found, failed := c.Orders.CheckKey(limited, of, other); !errors.Is(failed, account.ErrUnsupported) {
+			if _, found, failed := c.Exchanges.TryKey(limited, h, d.Profile, key, other); !errors.Is(failed, errors.ErrUnsupported) {
 				environment, rights, err = other, found, failed
 			}
 		}
 	}
 	switch {
-	case errors.Is(err, account.ErrUnsupported):
+	case errors.Is(err, errors.ErrUnsupported):
 		return attempt{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
 	case err != nil:
 		return attempt{KeyCheck{Failure: newFailure(c.Clock(), err.Error())}, errors.Is(err, broker.ErrKeyRejected)}, ctx.Err()

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 )
 
@@ -24,4 +25,13 @@ func (p *Path) CheckKey(ctx context.Context, of Account, in *broker.Environment)
 		}
 	}
 	return client.Environment, rights, err
+}
+
+// TryKey is [Path.CheckKey] for package rotation, which knows neither accounts nor their errors.
+func (p *Path) TryKey(ctx context.Context, of credential.Handle, profile *broker.Profile, key *broker.Fields, in *broker.Environment) (*broker.Environment, broker.KeyRights, error) {
+	environment, rights, err := p.CheckKey(ctx, Account{Credential: of, Profile: profile, Key: key}, in)
+	if errors.Is(err, account.ErrUnsupported) {
+		err = errors.ErrUnsupported
+	}
+	return environment, rights, err
 }

@@ -40,7 +40,7 @@ func (deletedError) Unwrap() error { return ErrRevoked }
 // The limits of a lease's lifetime.
 const (
 	MinTTL = time.Minute
-	MaxTTL = 30 * 24 * time.Hour
+	MaxTTL = token.MaxRetention
 )
 
 // Config configures a Service. Every field is required.

@@ -271,3 +271,9 @@ func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool)
 	}
 	return nil
 }
+
+// CheckCall is [Controls.CheckSigning] for a parsed request.
+func (c *Controls) CheckCall(ctx context.Context, by identity.Principal, of credential.Handle, profile *broker.Profile, call *broker.Call) error {
+	r := Request{Principal: by, Credential: of, Profile: profile, Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer()}
+	return c.CheckSigning(ctx, r, call.ContainsSecret() || call.UnsignedParts()&(broker.PartMethod|broker.PartPath) != 0)
+}

@@ -93,6 +93,11 @@ func New(cfg Config) *Controls {
 	return c
 }
 
+// ForgetAccount deletes what is known of the account of a deleted credential.
+func (c *Controls) ForgetAccount(ctx context.Context, of credential.Handle) error {
+	return c.ledger.Forget(ctx, of)
+}
+
 const (
 	// idleTime is how long a node keeps unused quota before giving it back to the cluster.
 	idleTime = 5 * time.Second

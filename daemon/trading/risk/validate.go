@@ -2,6 +2,7 @@ package risk
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/secrets/credential"
 )
 
 func invalid(text string, args ...any) error {
@@ -196,4 +198,10 @@ func kindsWith(p *broker.Profile, isRead func(market string) bool) []broker.Mark
 
 func joinKinds(kinds []broker.MarketKind) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(kinds), "[]"), " ", ", ")
+}
+
+// LimitsFit reports whether a profile describes all that the limits of a credential need.
+func (c *Controls) LimitsFit(ctx context.Context, of credential.Handle, p *broker.Profile) (bool, error) {
+	limits, err := c.Limits(ctx, of.Namespace)
+	return !slices.ContainsFunc(limits, func(l Limit) bool { return l.Credential == of && l.FitTo(p) != nil }), err
 }

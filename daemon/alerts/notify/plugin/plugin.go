@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -14,41 +13,37 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/watch"
-	watching "warder/daemon/alerts/watch/plugin"
+	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/feature/builtin"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
 	"warder/keystore/keyring"
 )
 
-// Feature sends notifications. It must come after trading and watching in the node's list.
-func Feature(trading *builtin.Trading, alerts *watching.Watching) feature.Feature {
-	return feature.New("notifications", func(n *feature.Node) (feature.Parts, error) {
-		var sender channel.Sender
-		for _, network := range n.Config.Notify.PrivateNetworks {
-			sender.PrivateNetworks = append(sender.PrivateNetworks, netip.MustParsePrefix(network)) // the configuration is validated
-		}
-		attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_notifications_total", Help: "Attempts of this node to send a notification."}, []string{"result"})
-		for _, result := range []string{"sent", "failed", "abandoned"} {
-			attempts.WithLabelValues(result)
-		}
-		notifier := notify.New(notify.Config{
-			DB: n.DB, RequireFeature: watch.RequireFeature, Send: sender.Send, Clock: n.Clock,
-			Events: sources{alerts.Alerts, trading.Risk, n.Approvals, n.Clock}.events,
-			Count:  func(result string) { attempts.WithLabelValues(result).Inc() },
-			Reveal: func(ctx context.Context, namespace, name identity.Name) (channel.Fields, error) {
-				return reveal(ctx, trading.Credentials, credential.Handle{Namespace: namespace, Name: name}, n.Clock())
-			},
-		})
-		return feature.Parts{
-			Services: []*rpc.Service{newService(notifier)},
-			Loops:    []func(context.Context) error{func(ctx context.Context) error { return run(ctx, n, notifier) }},
-			Metrics:  []prometheus.Collector{attempts},
-			Status:   func(ctx context.Context, status *warderv1.GetStatusResponse) { addStatus(ctx, notifier, status) },
-		}, nil
-	}, notify.FindRevocations)
+// NotifyParts sends messages about alerts, halts and pending approvals while the node leads.
+func NotifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.Store, controls *risk.Controls) feature.Parts {
+	sender := channel.Sender{PrivateNetworks: config.ParseNetworks(n.Config.Notify.PrivateNetworks)}
+	attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_notifications_total", Help: "Attempts of this node to send a notification."}, []string{"result"})
+	for _, result := range []string{"sent", "failed", "abandoned"} {
+		attempts.WithLabelValues(result)
+	}
+	notifier := notify.New(notify.Config{
+		DB: n.DB, RequireFeature: watch.RequireFeature, Send: sender.Send, Clock: n.Clock,
+		Events: sources{alerts, controls, n.Approvals, n.Clock}.events,
+		Count:  func(result string) { attempts.WithLabelValues(result).Inc() },
+		Reveal: func(ctx context.Context, namespace, name identity.Name) (channel.Fields, error) {
+			return reveal(ctx, credentials, credential.Handle{Namespace: namespace, Name: name}, n.Clock())
+		},
+	})
+	return feature.Parts{
+		Name:     "notifications",
+		Services: []*rpc.Service{newNotificationService(notifier)},
+		Loops:    []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }},
+		Metrics:  []prometheus.Collector{attempts},
+		Status:   func(ctx context.Context, status *warderv1.GetStatusResponse) { warnOfReceivers(ctx, notifier, status) },
+	}
 }
 
 // reveal refuses the keys of exchanges, whose fields could have the names that a receiver needs.
@@ -69,7 +64,7 @@ func reveal(ctx context.Context, credentials *credential.Store, of credential.Ha
 	return fields, err
 }
 
-func run(ctx context.Context, n *feature.Node, notifier *notify.Notifier) error {
+func sendNotifications(ctx context.Context, n *feature.Node, notifier *notify.Notifier) error {
 	defer notifier.Wait()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -90,10 +85,10 @@ func run(ctx context.Context, n *feature.Node, notifier *notify.Notifier) error 
 	}
 }
 
-func addStatus(ctx context.Context, notifier *notify.Notifier, status *warderv1.GetStatusResponse) {
+func warnOfReceivers(ctx context.Context, notifier *notify.Notifier, status *warderv1.GetStatusResponse) {
 	receivers, _ := notifier.List(ctx, identity.Name{}) // a sealed node has other warnings
 	for _, r := range receivers {
-		if !mayRead(ctx, r.Namespace) {
+		if !mayReadReceivers(ctx, r.Namespace) {
 			continue
 		}
 		if problem := notifier.Problem(ctx, &r); problem != "" {

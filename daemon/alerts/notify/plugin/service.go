@@ -16,21 +16,21 @@ import (
 )
 
 var (
-	notifyRead  = declare("notify.read", "list the receivers of notifications")
-	notifyWrite = declare("notify.write", "add, test or remove a receiver, which learns the namespace's alerts, halts and pending approvals")
+	notifyRead  = declareNotify("notify.read", "list the receivers of notifications")
+	notifyWrite = declareNotify("notify.write", "add, test or remove a receiver, which learns the namespace's alerts, halts and pending approvals")
 )
 
-func declare(name policy.Action, doc string) policy.Action {
+func declareNotify(name policy.Action, doc string) policy.Action {
 	return policy.Declare(policy.ActionSpec{
 		Name: name, Resources: []policy.ResourceType{policy.Namespace}, Principals: []identity.Kind{identity.Operator}, Doc: doc, Feature: version.Alerts,
 	})
 }
 
-type service struct{ notifier *notify.Notifier }
+type notificationService struct{ notifier *notify.Notifier }
 
-func newService(notifier *notify.Notifier) *rpc.Service {
-	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, service{notifier}, rpc.Rows{
-		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: putTarget},
+func newNotificationService(notifier *notify.Notifier) *rpc.Service {
+	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, notificationService{notifier}, rpc.Rows{
+		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: putReceiverTarget},
 		"ListReceivers":  {Action: notifyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"DeleteReceiver": {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget},
 		"TestReceiver":   {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget},
@@ -46,8 +46,8 @@ func receiverTarget(ctx context.Context, caller access.Caller, message any) (acc
 	return target, err
 }
 
-// putTarget also demands the right to reveal the credential, because the receiver gets its secrets.
-func putTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+// putReceiverTarget also demands the right to reveal the credential, because the receiver gets its secrets.
+func putReceiverTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := receiverTarget(ctx, caller, message)
 	if err != nil {
 		return target, err
@@ -67,23 +67,23 @@ func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
 	}
 }
 
-func (s service) PutReceiver(ctx context.Context, _ *warderv1.PutReceiverRequest) (*warderv1.PutReceiverResponse, error) {
+func (s notificationService) PutReceiver(ctx context.Context, _ *warderv1.PutReceiverRequest) (*warderv1.PutReceiverResponse, error) {
 	r, err := s.notifier.Put(ctx, rpc.AuthorizedObject[notify.Receiver](ctx))
 	return &warderv1.PutReceiverResponse{Receiver: fromReceiver(&r)}, err
 }
 
-func mayRead(ctx context.Context, namespace identity.Name) bool {
+func mayReadReceivers(ctx context.Context, namespace identity.Name) bool {
 	return rpc.Permits(ctx, notifyRead, policy.Resource{Type: policy.Namespace, Namespace: namespace})
 }
 
-func (s service) ListReceivers(ctx context.Context, request *warderv1.ListReceiversRequest) (*warderv1.ListReceiversResponse, error) {
+func (s notificationService) ListReceivers(ctx context.Context, request *warderv1.ListReceiversRequest) (*warderv1.ListReceiversResponse, error) {
 	own := rpc.AuthorizedResource(ctx).Namespace
 	searched := own
 	if request.GetAllNamespaces() {
 		searched = identity.Name{}
 	}
 	all, err := s.notifier.List(ctx, searched)
-	all = slices.DeleteFunc(all, func(r notify.Receiver) bool { return r.Namespace != own && !mayRead(ctx, r.Namespace) })
+	all = slices.DeleteFunc(all, func(r notify.Receiver) bool { return r.Namespace != own && !mayReadReceivers(ctx, r.Namespace) })
 	response := &warderv1.ListReceiversResponse{}
 	for i := range all {
 		waiting, err := s.notifier.Waiting(ctx, &all[i])
@@ -98,11 +98,11 @@ func (s service) ListReceivers(ctx context.Context, request *warderv1.ListReceiv
 	return response, err
 }
 
-func (s service) DeleteReceiver(ctx context.Context, _ *warderv1.DeleteReceiverRequest) (*warderv1.DeleteReceiverResponse, error) {
+func (s notificationService) DeleteReceiver(ctx context.Context, _ *warderv1.DeleteReceiverRequest) (*warderv1.DeleteReceiverResponse, error) {
 	return &warderv1.DeleteReceiverResponse{}, s.notifier.Delete(ctx, rpc.AuthorizedResource(ctx).Namespace, rpc.AuthorizedObject[identity.Name](ctx))
 }
 
-func (s service) TestReceiver(ctx context.Context, _ *warderv1.TestReceiverRequest) (*warderv1.TestReceiverResponse, error) {
+func (s notificationService) TestReceiver(ctx context.Context, _ *warderv1.TestReceiverRequest) (*warderv1.TestReceiverResponse, error) {
 	rpc.Release(ctx) // the receiver may be slow
 	return &warderv1.TestReceiverResponse{}, s.notifier.Test(ctx, rpc.AuthorizedResource(ctx).Namespace, rpc.AuthorizedObject[identity.Name](ctx), rpc.CallerOf(ctx).Principal)
 }

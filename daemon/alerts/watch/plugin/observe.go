@@ -2,16 +2,17 @@ package plugin
 
 import (
 	"cmp"
-	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
-	"strings"
+	"sync"
+	"time"
 
 	protocol "warder/api/gateway"
+	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/alerts/watch/review"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -20,8 +21,36 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
 )
+
+// maxUnraised is how many findings wait on a node while it cannot store them.
+const maxUnraised = 1024
+
+// Observer sees requests while they run, and refuses those that an alert throttles. It needs no other product, so that the access pipeline
+// and trading can use it before [New] uses them.
+type Observer struct {
+	alerts    *watch.Store
+	collector *detect.Collector
+	feeds     detect.Feeds
+	transfers *review.Transfers
+	nodeName  string
+	clock     func() time.Time
+	wake      chan struct{} // a finding or a transfer waits to be stored
+
+	mu       sync.Mutex
+	unraised map[string]detect.Finding // by subject; guarded by mu
+}
+
+// NewObserver returns the observer of the node with the given name.
+func NewObserver(db *kv.DB, node string, clock func() time.Time) *Observer {
+	return &Observer{
+		alerts: watch.New(db, clock), collector: detect.NewCollector(node), transfers: review.NewTransfers(db, clock), nodeName: node, clock: clock,
+		wake: make(chan struct{}, 1), unraised: map[string]detect.Finding{},
+	}
+}
 
 // outcomeOfRefusal counts only refusals that the sender has caused.
 func outcomeOfRefusal(refusal error) detect.Outcome {
@@ -37,20 +66,20 @@ func outcomeOfRefusal(refusal error) detect.Outcome {
 }
 
 // SawCredentialRequest implements [access.Watcher].
-func (w *Watching) SawCredentialRequest(r access.CredentialRequest) {
+func (w *Observer) SawCredentialRequest(r access.CredentialRequest) {
 	// The caller sends a signed request by itself, and may do so later.
 	canMoveMoney := r.Action == policy.CredentialSign || r.Class == string(broker.ClassTransfer) || r.Class == string(broker.ClassWithdraw)
-	if canMoveMoney && r.Refusal == nil && w.reviewer.NoteTransfer(r.Resource.Namespace) {
+	if canMoveMoney && r.Refusal == nil && w.transfers.NoteTransfer(r.Resource.Namespace) {
 		signal(w.wake)
 	}
 	isOwnKind := r.Action == policy.CredentialReveal || r.Action == policy.CredentialSign // SawRequest gets those that use a lease
 	// A request for a lease has no action.
-	isDecoy := (isOwnKind || r.Action == policy.CredentialUse || r.Action == "") && w.Alerts.IsDecoy(r.Resource.Namespace, r.Resource.Name)
+	isDecoy := (isOwnKind || r.Action == policy.CredentialUse || r.Action == "") && w.alerts.IsDecoy(r.Resource.Namespace, r.Resource.Name)
 	if !isOwnKind && !isDecoy {
 		return
 	}
 	request := detect.Request{
-		ID: r.ID, Time: w.node.Clock(), Identity: r.Principal.String(), Credential: credential.Handle{Namespace: r.Resource.Namespace, Name: r.Resource.Name}.String(),
+		ID: r.ID, Time: w.clock(), Identity: r.Principal.String(), Credential: credential.Handle{Namespace: r.Resource.Namespace, Name: r.Resource.Name}.String(),
 		Certificate: binary.BigEndian.Uint64(r.Certificate[:]), Address: r.Remote.Addr(), Outcome: outcomeOfRefusal(r.Refusal),
 		// The caller sends a signed request by itself, so Warder never learns the IDs of its orders.
 		ReadsSecret: r.Action == policy.CredentialReveal || r.Refusal != nil, SpawnsOrders: r.Action == policy.CredentialSign && r.Refusal == nil,
@@ -59,7 +88,7 @@ func (w *Watching) SawCredentialRequest(r access.CredentialRequest) {
 		w.queue(detect.Finding{
 			Kind: detect.Decoy, Identity: request.Identity, Credential: request.Credential, Time: request.Time,
 			Summary:  fmt.Sprintf("%s asked for %s on the decoy %s from %s; nobody has a reason to use it.", request.Identity, cmp.Or(r.Action, "a lease"), request.Credential, request.Address),
-			Evidence: []detect.Evidence{{Node: w.node.Self.Node, Request: r.ID, Time: request.Time}},
+			Evidence: []detect.Evidence{{Node: w.nodeName, Request: r.ID, Time: request.Time}},
 		})
 	}
 	if isOwnKind {
@@ -67,11 +96,11 @@ func (w *Watching) SawCredentialRequest(r access.CredentialRequest) {
 	}
 }
 
-// SawRequest implements [builtin.TradingWatcher].
-func (w *Watching) SawRequest(o gateway.Observed) {
+// SawRequest implements [trading.Watcher].
+func (w *Observer) SawRequest(o gateway.Observed) {
 	var room [2]detect.Order
 	r := detect.Request{
-		ID: o.ID, Time: w.node.Clock(), Identity: o.Sender.String(), Credential: o.Credential.String(),
+		ID: o.ID, Time: w.clock(), Identity: o.Sender.String(), Credential: o.Credential.String(),
 		Certificate: binary.BigEndian.Uint64(o.Certificate[:]), Address: o.Remote.Addr(), Orders: room[:0],
 	}
 	switch {
@@ -116,8 +145,8 @@ func addOrders(r *detect.Request, o *gateway.Observed) {
 }
 
 // SawOpenOrders implements [risk.Watcher].
-func (w *Watching) SawOpenOrders(of credential.Handle, orders []broker.ListedOrder) {
-	name, now := of.String(), w.node.Clock()
+func (w *Observer) SawOpenOrders(of credential.Handle, orders []broker.ListedOrder) {
+	name, now := of.String(), w.clock()
 	for i := range orders {
 		if o := &orders[i]; o.ID != "" && !o.Derived {
 			w.collector.AddListed(name, detect.ListedOrder{ID: detect.Shorten(o.ID), Symbol: detect.Shorten(o.Symbol), Side: o.Side, Created: o.Created}, now)
@@ -125,11 +154,19 @@ func (w *Watching) SawOpenOrders(of credential.Handle, orders []broker.ListedOrd
 	}
 }
 
+// WithPrices implements [trading.Watcher].
+func (w *Observer) WithPrices(prices *market.Prices) risk.Watcher { return priceObserver{w, prices} }
+
+type priceObserver struct {
+	*Observer
+	prices *market.Prices
+}
+
 // CheckPrice implements [risk.Watcher].
-func (w *Watching) CheckPrice(of credential.Handle, profile *broker.Profile, market *broker.Market, name string) error {
+func (w priceObserver) CheckPrice(of credential.Handle, profile *broker.Profile, market *broker.Market, name string) error {
 	source := detect.Source{Credential: of.String(), Exchange: profile.Name, Market: market.Ticker.URL, Symbol: name}
-	suspicion := w.feeds.Check(source, w.node.Clock(), func() (string, detect.Peek) {
-		return string(market.Kind) + " " + symbol.Key(name), func() (float64, bool) { return w.trading.Prices.Peek(of, market, name) }
+	suspicion := w.feeds.Check(source, w.clock(), func() (string, detect.Peek) {
+		return string(market.Kind) + " " + symbol.Key(name), func() (float64, bool) { return w.prices.Peek(of, market, name) }
 	})
 	if suspicion != "" {
 		return errors.New("it " + suspicion)
@@ -138,45 +175,25 @@ func (w *Watching) CheckPrice(of credential.Handle, profile *broker.Profile, mar
 }
 
 // IsThrottled implements [risk.Watcher].
-func (w *Watching) IsThrottled(p identity.Principal) bool { return w.Alerts.IsThrottled(p) }
+func (w *Observer) IsThrottled(p identity.Principal) bool { return w.alerts.IsThrottled(p) }
 
 // AdmitEntry implements [risk.Watcher].
-func (w *Watching) AdmitEntry(p identity.Principal) error { return w.Alerts.Admit(p) }
+func (w *Observer) AdmitEntry(p identity.Principal) error { return w.alerts.Admit(p) }
 
 // AdmitReveal implements [access.Watcher].
-func (w *Watching) AdmitReveal(p identity.Principal) error { return w.Alerts.Admit(p) }
+func (w *Observer) AdmitReveal(p identity.Principal) error { return w.alerts.Admit(p) }
 
-func (w *Watching) newLeaseMisuses() (findings []detect.Finding) {
-	known := w.misused
-	w.misused = map[string]bool{}
-	for _, m := range w.trading.LeaseMisuses() {
-		key := m.Lease.String() + m.By.String()
-		if w.misused[key] = true; !known[key] {
-			findings = append(findings, detect.Finding{
-				Kind: detect.TwoPlaces, Identity: m.Owner.String(), Time: m.Time,
-				Summary:  fmt.Sprintf("The lease %s of %s was presented by %s and refused; usually only its owner has it.", m.Lease, m.Owner, m.By),
-				Evidence: []detect.Evidence{{Node: w.node.Self.Node, Request: m.Request, Time: m.Time}},
-			})
+// queue keeps findings until they are stored.
+func (w *Observer) queue(findings ...detect.Finding) {
+	if len(findings) == 0 {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, f := range findings {
+		if _, isQueued := w.unraised[f.Subject()]; !isQueued && len(w.unraised) < maxUnraised {
+			w.unraised[f.Subject()] = f
 		}
 	}
-	return findings
-}
-
-func parseHandle(text string) (h credential.Handle, err error) {
-	namespace, name, _ := strings.Cut(text, "/")
-	if h.Namespace, err = identity.ParseName(namespace); err == nil {
-		h.Name, err = identity.ParseName(name)
-	}
-	return h, err
-}
-
-// holdsPosition answers from the last reading of the account. An exchange does not say whose a position in futures is.
-func (w *Watching) holdsPosition(ctx context.Context, bot, name string) bool {
-	of, err := parseHandle(name)
-	if err != nil {
-		return false
-	}
-	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
-	return err == nil && (slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != broker.Spot }) ||
-		slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty > 0 && c.Owner.String() == bot }))
+	signal(w.wake)
 }

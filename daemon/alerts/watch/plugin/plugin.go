@@ -1,4 +1,3 @@
-// Package plugin connects watching to a node: it feeds the detectors, raises alerts, carries out their responses, and serves AlertService.
 package plugin
 
 import (
@@ -7,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,12 +19,13 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/keyring"
 )
 
 const (
-	// maxUnraised is how many findings wait on a node while it cannot store them.
-	maxUnraised = 1024
 	// stepTimeout bounds the transactions of one step.
 	stepTimeout = 20 * time.Second
 	stopTimeout = time.Second
@@ -34,81 +33,45 @@ const (
 	maxNote = 128
 )
 
-// Watching is the feature. Opening it sets Alerts, so later features in the node's list can use that.
-type Watching struct {
-	Alerts *watch.Store
-
-	trading     *builtin.Trading
+// watcher turns what its observer has seen into alerts, and carries out their responses.
+type watcher struct {
+	*Observer
 	node        *feature.Node
-	collector   *detect.Collector
-	feeds       detect.Feeds
+	credentials *credential.Store
+	trading     *builtin.Trading
 	raised      *prometheus.CounterVec
 	reviewer    *review.Reviewer
-	wake        chan struct{} // a finding or a transfer waits to be stored
-	reviewIsDue chan struct{}
 	hasReviewed chan struct{}
+	reviewFails bool
 	misused     map[string]bool          // the lease misuses that were reported
 	audited     map[string]policy.Action // the responses that are recorded and have no outcome yet, by the alert's ID
-
-	mu       sync.Mutex
-	unraised map[string]detect.Finding // by subject; guarded by mu
 }
 
-// New returns the feature that watches trading. It must come after trading in the node's list.
-func New(trading *builtin.Trading) *Watching {
-	w := &Watching{
-		trading: trading, unraised: map[string]detect.Finding{}, audited: map[string]policy.Action{},
-		wake: make(chan struct{}, 1), reviewIsDue: make(chan struct{}, 1), hasReviewed: make(chan struct{}, 1),
-	}
-	trading.Watcher = w
-	return w
-}
-
-// Feature returns the feature.
-func (w *Watching) Feature() feature.Feature {
-	return feature.New("watching", w.open, watch.FindRevocations)
-}
-
-func (w *Watching) open(n *feature.Node) (feature.Parts, error) {
-	w.node, w.Alerts, w.collector = n, watch.New(n.DB, n.Clock), detect.NewCollector(n.Self.Node)
+func watchParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *builtin.Trading) feature.Parts {
+	w := &watcher{Observer: observer, node: n, credentials: credentials, trading: trade, hasReviewed: make(chan struct{}, 1), audited: map[string]policy.Action{}}
 	w.raised = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_alerts_raised_total", Help: "Alerts that this node has raised."}, []string{"kind"})
 	for _, kind := range detect.Kinds() {
 		w.raised.WithLabelValues(string(kind.Kind))
 	}
-	w.reviewer = review.New(review.Config{DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: w.trading.Account, Collector: w.collector, Raise: w.raise})
-	n.Access.Watch(w)
+	w.reviewer = review.New(review.Config{DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: trade.Orders.Account, Collector: w.collector, Raise: w.raise})
 	return feature.Parts{
-		Services: []*rpc.Service{newAlertService(w.Alerts, w.trading.Credentials, n.Identities)},
-		Loops:    []func(context.Context) error{w.raiseAndRespond, w.analyse, w.reviewAccounts},
+		Name:     "watching",
+		Services: []*rpc.Service{newAlertService(w.alerts, w.credentials, n.Identities)},
+		Loops:    []func(context.Context) error{w.raiseAndRespond, w.analyse},
 		Jobs: []feature.Job{
-			{Every: time.Hour, When: n.Leads, Run: w.Alerts.DeleteOld},
-			{Every: review.Interval, When: n.Leads, Run: func(context.Context) error { signal(w.reviewIsDue); return nil }},
+			{Every: time.Hour, When: n.Leads, Run: w.alerts.DeleteOld},
+			{Every: review.Interval, When: n.Leads, Slow: true, Run: w.reviewAccounts},
 		},
 		Metrics: []prometheus.Collector{
 			w.raised,
-			feature.Gauge("warder_alerts_open", "Alerts that nobody has acknowledged.", func() float64 { return float64(len(w.Alerts.Open())) }),
+			feature.Gauge("warder_alerts_open", "Alerts that nobody has acknowledged.", func() float64 { return float64(len(w.alerts.Open())) }),
 			feature.Gauge("warder_watch_unreviewed_accounts", "Accounts at exchanges whose last two reviews have failed.", w.countUnreviewed),
 			prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "warder_watch_dropped_total", Help: "Requests that this node has not watched, because too many identities were active."},
 				func() float64 { return float64(w.collector.Dropped()) }),
 		},
 		Status: w.addStatus,
-		Close:  w.Alerts.Close,
-	}, nil
-}
-
-// queue keeps findings until they are stored.
-func (w *Watching) queue(findings ...detect.Finding) {
-	if len(findings) == 0 {
-		return
+		Close:  w.alerts.Close,
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, f := range findings {
-		if _, isQueued := w.unraised[f.Subject()]; !isQueued && len(w.unraised) < maxUnraised {
-			w.unraised[f.Subject()] = f
-		}
-	}
-	signal(w.wake)
 }
 
 // signal wakes a loop, and does not wait for it.
@@ -120,7 +83,7 @@ func signal(loop chan<- struct{}) {
 }
 
 // step runs a part of a loop, and logs the first of a series of errors.
-func (w *Watching) step(ctx context.Context, timeout time.Duration, hasFailed *bool, run func(context.Context) error) {
+func (w *watcher) step(ctx context.Context, timeout time.Duration, hasFailed *bool, run func(context.Context) error) {
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := run(limited)
@@ -130,7 +93,7 @@ func (w *Watching) step(ctx context.Context, timeout time.Duration, hasFailed *b
 	*hasFailed = err != nil
 }
 
-func (w *Watching) analyse(ctx context.Context) error {
+func (w *watcher) analyse(ctx context.Context) error {
 	analyst := watch.NewAnalyst(watch.AnalystConfig{
 		DB: w.node.DB, Node: w.node.Self.Node, Collector: w.collector, Leads: w.node.Leads, Clock: w.node.Clock,
 		HoldsPosition: func(identity, credential string) bool { return w.holdsPosition(ctx, identity, credential) },
@@ -155,21 +118,21 @@ func (w *Watching) analyse(ctx context.Context) error {
 	}
 }
 
-func (w *Watching) raiseAndRespond(ctx context.Context) error {
+func (w *watcher) raiseAndRespond(ctx context.Context) error {
 	tick, hasFailed := time.NewTicker(time.Second), false
 	defer tick.Stop()
 	for {
 		w.step(ctx, stepTimeout, &hasFailed, func(ctx context.Context) error {
-			if err := w.Alerts.Refresh(ctx); err != nil {
+			if err := w.alerts.Refresh(ctx); err != nil {
 				return err
 			}
-			return errors.Join(w.reviewer.StoreTransfers(ctx), w.raiseQueued(ctx), w.respond(ctx))
+			return errors.Join(w.transfers.StoreTransfers(ctx), w.raiseQueued(ctx), w.respond(ctx))
 		})
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-w.wake:
-		case <-w.Alerts.Changed():
+		case <-w.alerts.Changed():
 		case <-tick.C:
 			w.queue(w.feeds.Step(w.node.Clock())...)
 			w.queue(w.newLeaseMisuses()...)
@@ -177,7 +140,7 @@ func (w *Watching) raiseAndRespond(ctx context.Context) error {
 	}
 }
 
-func (w *Watching) raiseQueued(ctx context.Context) error {
+func (w *watcher) raiseQueued(ctx context.Context) error {
 	w.mu.Lock()
 	findings := slices.Collect(maps.Values(w.unraised))
 	w.mu.Unlock()
@@ -193,8 +156,8 @@ func (w *Watching) raiseQueued(ctx context.Context) error {
 }
 
 // raise stores a finding. The audit record follows, because only then does the node know that the alert is new in the cluster.
-func (w *Watching) raise(ctx context.Context, f detect.Finding) error {
-	a, err := w.Alerts.Raise(ctx, f)
+func (w *watcher) raise(ctx context.Context, f detect.Finding) error {
+	a, err := w.alerts.Raise(ctx, f)
 	if err != nil && !errors.Is(err, watch.ErrFeatureOff) {
 		return fmt.Errorf("raise an alert: %w", err)
 	}
@@ -214,4 +177,31 @@ func stepFor(a *watch.Alert, name string, action policy.Action, on policy.Resour
 		facts[verify.NoteAlertIdentity] = who[:min(len(who), maxNote)]
 	}
 	return feature.OwnStep{Name: name, ID: a.ID, Action: action, Resource: on, Facts: facts}
+}
+
+func (w *watcher) newLeaseMisuses() (findings []detect.Finding) {
+	known := w.misused
+	w.misused = map[string]bool{}
+	for _, m := range w.trading.Leases.Misuses() {
+		key := m.Lease.String() + m.By.String()
+		if w.misused[key] = true; !known[key] {
+			findings = append(findings, detect.Finding{
+				Kind: detect.TwoPlaces, Identity: m.Owner.String(), Time: m.Time,
+				Summary:  fmt.Sprintf("The lease %s of %s was presented by %s and refused; usually only its owner has it.", m.Lease, m.Owner, m.By),
+				Evidence: []detect.Evidence{{Node: w.node.Self.Node, Request: m.Request, Time: m.Time}},
+			})
+		}
+	}
+	return findings
+}
+
+// holdsPosition answers from the last reading of the account. An exchange does not say whose a position in futures is.
+func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
+	of, err := parseHandle(name)
+	if err != nil {
+		return false
+	}
+	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
+	return err == nil && (slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != broker.Spot }) ||
+		slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty > 0 && c.Owner.String() == bot }))
 }

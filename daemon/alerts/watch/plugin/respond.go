@@ -4,17 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"warder/daemon/alerts/watch"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 )
 
 // respond carries out halts and suspensions. Each is safe to repeat, because the leader may change before it has stored the outcome.
-func (w *Watching) respond(ctx context.Context) (failures error) {
-	for _, a := range w.Alerts.Open() {
+func (w *watcher) respond(ctx context.Context) (failures error) {
+	for _, a := range w.alerts.Open() {
 		if !a.AwaitsResponse() || !w.node.Leads() {
 			continue
 		}
@@ -25,7 +27,7 @@ func (w *Watching) respond(ctx context.Context) (failures error) {
 		outcome, err := respond(ctx, &a)
 		if err == nil {
 			w.node.Logger.Warn("the cluster has responded to an alert", "alert", a.ID, "outcome", outcome)
-			err = w.Alerts.SetOutcome(ctx, &a, outcome)
+			err = w.alerts.SetOutcome(ctx, &a, outcome)
 		}
 		if err != nil {
 			failures = errors.Join(failures, fmt.Errorf("respond to the alert %s: %w", a.ID, err))
@@ -38,7 +40,7 @@ func (w *Watching) respond(ctx context.Context) (failures error) {
 }
 
 // auditResponse records a response before it takes effect. A response that the node tries again gets no further record.
-func (w *Watching) auditResponse(ctx context.Context, a *watch.Alert, action policy.Action, on policy.Resource) error {
+func (w *watcher) auditResponse(ctx context.Context, a *watch.Alert, action policy.Action, on policy.Resource) error {
 	if w.audited[a.ID] == action {
 		return nil
 	}
@@ -50,7 +52,7 @@ func (w *Watching) auditResponse(ctx context.Context, a *watch.Alert, action pol
 }
 
 // halt sets a.Halted if a halt is in force afterwards.
-func (w *Watching) halt(ctx context.Context, a *watch.Alert) (outcome string, err error) {
+func (w *watcher) halt(ctx context.Context, a *watch.Alert) (outcome string, err error) {
 	flag := "--identity " + a.Identity.String()
 	scope, on := risk.Scope{Identity: a.Identity}, policy.Resource{Type: policy.Namespace, Namespace: a.Namespace}
 	if a.Identity == (identity.Principal{}) {
@@ -79,7 +81,7 @@ func (w *Watching) halt(ctx context.Context, a *watch.Alert) (outcome string, er
 }
 
 // suspend disables an identity, unless that could lock the administrators out or take a bot's exit away.
-func (w *Watching) suspend(ctx context.Context, a *watch.Alert) (outcome string, err error) {
+func (w *watcher) suspend(ctx context.Context, a *watch.Alert) (outcome string, err error) {
 	known, exists := w.node.Identities.Lookup(a.Identity)
 	if !exists {
 		return "Nothing is suspended, because the identity is not registered.", nil
@@ -105,8 +107,8 @@ func (w *Watching) suspend(ctx context.Context, a *watch.Alert) (outcome string,
 }
 
 // mayTrade reports whether a policy could let an identity use the key of some exchange, with Warder or without.
-func (w *Watching) mayTrade(ctx context.Context, who registry.Identity) (bool, error) {
-	all, err := w.trading.Credentials.ListAll(ctx)
+func (w *watcher) mayTrade(ctx context.Context, who registry.Identity) (bool, error) {
+	all, err := w.credentials.ListAll(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -115,7 +117,7 @@ func (w *Watching) mayTrade(ctx context.Context, who registry.Identity) (bool, e
 		if c.Profile == static {
 			continue
 		}
-		if profile, err := w.trading.Credentials.Profile(ctx, c.Handle); err == nil && profile.AnyFields {
+		if profile, err := w.credentials.Profile(ctx, c.Handle); err == nil && profile.AnyFields {
 			static = c.Profile
 			continue
 		}
@@ -130,4 +132,12 @@ func (w *Watching) mayTrade(ctx context.Context, who registry.Identity) (bool, e
 		}
 	}
 	return false, nil
+}
+
+func parseHandle(text string) (h credential.Handle, err error) {
+	namespace, name, _ := strings.Cut(text, "/")
+	if h.Namespace, err = identity.ParseName(namespace); err == nil {
+		h.Name, err = identity.ParseName(name)
+	}
+	return h, err
 }

@@ -14,26 +14,19 @@ import (
 // maxUnreviewedWarnings bounds the lines of "warder status".
 const maxUnreviewedWarnings = 5
 
-// reviewAccounts waits for exchanges in its own loop, because the node's jobs run one after another.
-func (w *Watching) reviewAccounts(ctx context.Context) error {
-	for hasFailed := false; ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-w.reviewIsDue:
+func (w *watcher) reviewAccounts(ctx context.Context) error {
+	w.step(ctx, 2*review.Interval, &w.reviewFails, func(ctx context.Context) error {
+		accounts, err := w.accountsWithLimits(ctx)
+		if err != nil {
+			return err
 		}
-		w.step(ctx, 2*review.Interval, &hasFailed, func(ctx context.Context) error {
-			accounts, err := w.accountsWithLimits(ctx)
-			if err != nil {
-				return err
-			}
-			return w.reviewer.ReviewAll(ctx, accounts)
-		})
-		signal(w.hasReviewed)
-	}
+		return w.reviewer.ReviewAll(ctx, accounts)
+	})
+	signal(w.hasReviewed)
+	return nil
 }
 
-func (w *Watching) accountsWithLimits(ctx context.Context) (accounts []review.Account, err error) {
+func (w *watcher) accountsWithLimits(ctx context.Context) (accounts []review.Account, err error) {
 	limits, err := w.trading.Risk.AllLimits(ctx)
 	if err != nil {
 		return nil, err
@@ -41,7 +34,7 @@ func (w *Watching) accountsWithLimits(ctx context.Context) (accounts []review.Ac
 	for i := range limits { // those of one credential follow each other
 		l := &limits[i]
 		if len(accounts) == 0 || accounts[len(accounts)-1].Credential != l.Credential {
-			stored, err := w.trading.Credentials.Get(ctx, l.Credential)
+			stored, err := w.credentials.Get(ctx, l.Credential)
 			if errors.Is(err, credential.ErrNotFound) || err == nil && stored.ActiveVersion() == 0 {
 				continue
 			}
@@ -58,12 +51,12 @@ func (w *Watching) accountsWithLimits(ctx context.Context) (accounts []review.Ac
 	return accounts, nil
 }
 
-func (w *Watching) countUnreviewed() float64 {
+func (w *watcher) countUnreviewed() float64 {
 	failures, _ := w.reviewer.Unreviewed(context.Background()) // a node that cannot read its records reports that as a problem of its own
 	return float64(len(failures))
 }
 
-func (w *Watching) warnOfUnreviewed(ctx context.Context, status *warderv1.GetStatusResponse) {
+func (w *watcher) warnOfUnreviewed(ctx context.Context, status *warderv1.GetStatusResponse) {
 	failures, _ := w.reviewer.Unreviewed(ctx) // as in countUnreviewed
 	mayRead := readableNamespaces(ctx)
 	failures = slices.DeleteFunc(failures, func(f review.Failure) bool { return !mayRead(f.Credential.Namespace) })

@@ -97,9 +97,9 @@ func readableNamespaces(ctx context.Context) func(identity.Name) bool {
 	}
 }
 
-func (w *Watching) addStatus(ctx context.Context, status *warderv1.GetStatusResponse) {
+func (w *watcher) addStatus(ctx context.Context, status *warderv1.GetStatusResponse) {
 	mayRead, count := readableNamespaces(ctx), 0
-	for _, a := range w.Alerts.Open() {
+	for _, a := range w.alerts.Open() {
 		if a.Response != watch.Record && mayRead(a.Namespace) {
 			count++
 		}

@@ -84,10 +84,17 @@ func (v *review) judgeOutflows(ctx context.Context, outflows []broker.Outflow) e
 	return nil
 }
 
-// ownTransfers has, by namespace, when this node has last allowed a transfer. The times are rounded up to a minute, to save writes.
-type ownTransfers struct {
+// Transfers has, by namespace, when this node has last allowed a transfer. The times are rounded up to a minute, to save writes.
+type Transfers struct {
+	db               *kv.DB
+	clock            func() time.Time
 	mu               sync.Mutex
 	stored, unstored map[identity.Name]time.Time // guarded by mu
+}
+
+// NewTransfers returns a node's transfers. They are safe for concurrent use.
+func NewTransfers(db *kv.DB, clock func() time.Time) *Transfers {
+	return &Transfers{db: db, clock: clock, stored: map[identity.Name]time.Time{}, unstored: map[identity.Name]time.Time{}}
 }
 
 func readOwnTransfer(tx *kv.Tx, namespace identity.Name) (last time.Time, err error) {
@@ -96,9 +103,9 @@ func readOwnTransfer(tx *kv.Tx, namespace identity.Name) (last time.Time, err er
 }
 
 // NoteTransfer notes that the node has allowed a request that can move money out of a namespace's accounts. It does not block, and reports
-// whether [Reviewer.StoreTransfers] has work.
-func (r *Reviewer) NoteTransfer(namespace identity.Name) bool {
-	t, at := &r.transfers, r.cfg.Clock().UTC().Truncate(time.Minute).Add(time.Minute)
+// whether [Transfers.StoreTransfers] has work.
+func (t *Transfers) NoteTransfer(namespace identity.Name) bool {
+	at := t.clock().UTC().Truncate(time.Minute).Add(time.Minute)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !at.After(t.stored[namespace]) {
@@ -108,14 +115,13 @@ func (r *Reviewer) NoteTransfer(namespace identity.Name) bool {
 	return true
 }
 
-// StoreTransfers tells the cluster what [Reviewer.NoteTransfer] has noted. Call it at once, and again after an error.
-func (r *Reviewer) StoreTransfers(ctx context.Context) error {
-	t := &r.transfers
+// StoreTransfers tells the cluster what [Transfers.NoteTransfer] has noted. Call it at once, and again after an error.
+func (t *Transfers) StoreTransfers(ctx context.Context) error {
 	t.mu.Lock()
 	noted := maps.Clone(t.unstored)
 	t.mu.Unlock()
 	for namespace, at := range noted {
-		err := r.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		err := t.db.Update(ctx, func(tx *kv.Tx) error {
 			last, err := readOwnTransfer(tx, namespace)
 			if err = cmp.Or(err, watch.RequireFeature(tx)); err != nil || !at.After(last) {
 				return err

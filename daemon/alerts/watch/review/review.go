@@ -17,7 +17,6 @@ import (
 
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
@@ -60,15 +59,10 @@ type Config struct {
 }
 
 // Reviewer reviews accounts. It is safe for concurrent use.
-type Reviewer struct {
-	cfg       Config
-	transfers ownTransfers
-}
+type Reviewer struct{ cfg Config }
 
 // New returns a node's reviewer.
-func New(cfg Config) *Reviewer {
-	return &Reviewer{cfg: cfg, transfers: ownTransfers{stored: map[identity.Name]time.Time{}, unstored: map[identity.Name]time.Time{}}}
-}
+func New(cfg Config) *Reviewer { return &Reviewer{cfg: cfg} }
 
 // record is what the reviews have seen of an account. Its key is watch-review/<namespace>/<credential>.
 type record struct {

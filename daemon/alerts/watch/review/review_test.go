@@ -33,6 +33,7 @@ var handle = credential.Handle{Namespace: identity.MustName("trading"), Name: id
 // fixture is a leader that reviews one account at a simulated exchange.
 type fixture struct {
 	*review.Reviewer
+	*review.Transfers
 	t         *testing.T
 	db        *kv.DB
 	stub      *stubexchange.Server
@@ -121,6 +122,7 @@ func (f *fixture) answer(urlPart, text string) {
 // changeLeader keeps only the stored records.
 func (f *fixture) changeLeader() {
 	f.collector, f.detector = detect.NewCollector("n"), detect.New(nil, time.Now(), func(string, string) bool { return false })
+	f.Transfers = review.NewTransfers(f.db, time.Now)
 	f.Reviewer = review.New(review.Config{
 		DB: f.db, Leads: func() bool { return true }, Clock: time.Now, Collector: f.collector,
 		Open: func(context.Context, credential.Handle) (account.Client, error) { return f.client, nil },

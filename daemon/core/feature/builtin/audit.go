@@ -15,13 +15,8 @@ import (
 	"warder/daemon/core/rpc"
 )
 
-// AuditLog lets operators read and verify the node's audit log, ships its records, and applies its retention. The backups are its archive. A
-// restored node starts a new log.
-func AuditLog(backups *Backups) feature.Feature {
-	return feature.New("audit log", func(n *feature.Node) (feature.Parts, error) { return openAuditLog(n, backups.service) }, feature.NothingToList)
-}
-
-func openAuditLog(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
+// auditParts lets operators read and verify the node's audit log, ships its records, and applies its retention.
+func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 	shippers, err := newShippers(n)
 	if err != nil {
 		return feature.Parts{}, err
@@ -46,6 +41,7 @@ func openAuditLog(n *feature.Node, archive audit.Archive) (feature.Parts, error)
 		return prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, func() float64 { return float64(value()) })
 	}
 	return feature.Parts{
+		Name:     "audit log",
 		Services: []*rpc.Service{rpc.NewAuditService(n.Audit, n.Anchors, n.Self, n.Clock)},
 		Loops:    loops,
 		Diagnose: func(context.Context) diagnose.Findings {

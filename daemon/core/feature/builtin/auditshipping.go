@@ -3,7 +3,6 @@ package builtin
 import (
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -15,23 +14,17 @@ import (
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/audit/ship"
+	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
-	"warder/internal/usertext"
 )
 
 // newShippers returns a shipper for each receiver in audit.ship.
 func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
 	cfg := n.Config.Audit.Ship
 	settings := &tls.Config{MinVersion: tls.VersionTLS12}
-	if cfg.CAFile != "" {
-		text, err := usertext.ReadFile(cfg.CAFile)
-		if err != nil {
-			return nil, fmt.Errorf("audit.ship.ca_file: %w", err)
-		}
-		if settings.RootCAs = x509.NewCertPool(); !settings.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("audit.ship.ca_file: %s contains no certificate in PEM format", cfg.CAFile)
-		}
+	if settings.RootCAs, err = config.ReadAuthorities("audit.ship.ca_file", cfg.CAFile); err != nil {
+		return nil, err
 	}
 	add := func(name string, receiver ship.Receiver) {
 		shippers = append(shippers, &ship.Shipper{

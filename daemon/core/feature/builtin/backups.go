@@ -16,33 +16,24 @@ import (
 	"warder/daemon/core/rpc"
 )
 
-// Backups makes, schedules and verifies backups.
-type Backups struct {
-	Wrap    func(archivestorage.Store) archivestorage.Store // wraps their destination; may be nil
-	service *backup.Service                                 // set when the feature is opened
+func openBackups(n *feature.Node, wrap func(archivestorage.Store) archivestorage.Store) (_ *backup.Service, err error) {
+	cfg := backup.Config{
+		Dir: filepath.Join(n.Config.DataDir, "backup-spool"), NodeIdentity: n.Self, Version: n.Version,
+		DB: n.DB, Holder: n.Holder, Keeper: n.Keeper, Cluster: n.Cluster, Requests: n.Audit.Size, Clock: n.Clock, Logger: n.Logger,
+	}
+	if to := n.Config.Backup; to.Destination != "" {
+		cfg.Destination, err = archivestorage.Open(archivestorage.Config{Location: to.Destination, CredentialsFile: to.CredentialsFile, Reserve: backup.DiskReserve})
+		if err != nil {
+			return nil, fmt.Errorf("backup.destination: %w", err)
+		}
+		if wrap != nil {
+			cfg.Destination = wrap(cfg.Destination)
+		}
+	}
+	return backup.New(cfg), nil
 }
 
-// Feature returns the feature.
-func (b *Backups) Feature() feature.Feature {
-	return feature.New("backups", func(n *feature.Node) (parts feature.Parts, err error) {
-		cfg := backup.Config{
-			Dir: filepath.Join(n.Config.DataDir, "backup-spool"), NodeIdentity: n.Self, Version: n.Version,
-			DB: n.DB, Holder: n.Holder, Keeper: n.Keeper, Cluster: n.Cluster, Requests: n.Audit.Size, Clock: n.Clock, Logger: n.Logger,
-		}
-		if to := n.Config.Backup; to.Destination != "" {
-			cfg.Destination, err = archivestorage.Open(archivestorage.Config{Location: to.Destination, CredentialsFile: to.CredentialsFile, Reserve: backup.DiskReserve})
-			if err != nil {
-				return parts, fmt.Errorf("backup.destination: %w", err)
-			}
-			if b.Wrap != nil {
-				cfg.Destination = b.Wrap(cfg.Destination)
-			}
-		}
-		b.service = backup.New(cfg)
-		return backupParts(n, b.service), nil
-	}, backup.FindRevocations)
-}
-
+// backupParts makes, schedules and verifies backups.
 func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 	warnings := func() []string {
 		if n.Config.Dev && n.Config.Backup.Destination == "" { // nobody expects backups there
@@ -61,6 +52,7 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 		})
 	}
 	return feature.Parts{
+		Name:     "backups",
 		Services: []*rpc.Service{rpc.NewBackupService(backups), rpc.NewRestoreService()},
 		Loops:    []func(context.Context) error{backups.Run},
 		Warnings: warnings,

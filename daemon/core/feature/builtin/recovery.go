@@ -14,10 +14,8 @@ import (
 	"warder/daemon/core/seal"
 )
 
-// Recovery sets up the recovery key, and checks its shares in drills.
-func Recovery() feature.Feature { return feature.New("recovery", openRecovery, feature.NothingToList) }
-
-func openRecovery(n *feature.Node) (feature.Parts, error) {
+// recoveryParts sets up the recovery key, and checks its shares in drills.
+func recoveryParts(n *feature.Node) feature.Parts {
 	// A gauge is 0 without a set-up. It is NaN if the node cannot read the set-up, so that a sealed node causes no false alert.
 	gauge := func(name, help string, value func(seal.Recovery) float64) prometheus.Collector {
 		return feature.Gauge(name, help, func() float64 {
@@ -32,6 +30,7 @@ func openRecovery(n *feature.Node) (feature.Parts, error) {
 		})
 	}
 	return feature.Parts{
+		Name:     "recovery",
 		Services: []*rpc.Service{rpc.NewRecoveryService(n.Keeper)},
 		Metrics: []prometheus.Collector{
 			gauge("warder_recovery_configured", "1 if recovery is set up; NaN while the node is sealed.", func(seal.Recovery) float64 { return 1 }),
@@ -45,7 +44,7 @@ func openRecovery(n *feature.Node) (feature.Parts, error) {
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			return diagnose.FromWarnings(warderv1.Check_CHECK_BACKUPS, recoveryWarnings(ctx, n))
 		},
-	}, nil
+	}
 }
 
 // recoveryWarnings warns if recovery is not set up, or if a drill is overdue.

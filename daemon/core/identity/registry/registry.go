@@ -95,9 +95,6 @@ type ChangeGuard func(tx *kv.Tx, p identity.Principal, change func() error) erro
 // Observer keeps other records in step with an identity that was revoked, disabled or enabled. It runs as part of that change.
 type Observer func(tx *kv.Tx, before, after Identity) error
 
-// Observe adds an observer. Call it before the first request.
-func (r *Registry) Observe(observer Observer) { r.observers = append(r.observers, observer) }
-
 // Registry stores all registered identities. It is safe for concurrent use.
 type Registry struct {
 	// View has the identities in memory. While it is empty, for example because the node is sealed, the node authenticates nobody.
@@ -112,11 +109,11 @@ type Registry struct {
 
 // New returns the registry that is stored in db. It is empty until Run, Reload or a change has loaded it. A nil guard allows
 // every change.
-func New(db *kv.DB, clock func() time.Time, guard ChangeGuard) *Registry {
+func New(db *kv.DB, clock func() time.Time, guard ChangeGuard, observers ...Observer) *Registry {
 	if guard == nil {
 		guard = func(_ *kv.Tx, _ identity.Principal, change func() error) error { return change() }
 	}
-	r := &Registry{db: db, clock: clock, guard: guard}
+	r := &Registry{db: db, clock: clock, guard: guard, observers: observers}
 	l := &loader{records: db.Follow(recordPrefix())}
 	r.View = cache.NewView(l.records.Watcher, l.read, errors.New("the identities have not been loaded yet"))
 	return r

@@ -23,14 +23,14 @@ import (
 // maxEntries bounds each list of the status.
 const maxEntries = 1000
 
-type service struct {
+type rotationService struct {
 	checks    *rotation.Checker
 	schedules *rotation.Schedules
 	readers   *rotation.Readers
 	clock     func() time.Time
 }
 
-func newService(s service) *rpc.Service {
+func newRotationService(s rotationService) *rpc.Service {
 	keyTarget := func(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 		return rpc.KeyTarget(ctx, s.schedules.Keys, caller, message)
 	}
@@ -50,7 +50,7 @@ func hides(ctx context.Context, filter string, kind policy.ResourceType, namespa
 	return filter != "" && filter != namespace.String() || !rpc.Permits(ctx, action, policy.Resource{Type: kind, Namespace: namespace, Name: name})
 }
 
-func (s service) visible(ctx context.Context, namespace string) ([]rotation.KeyCheck, []rotation.Schedule, error) {
+func (s rotationService) visible(ctx context.Context, namespace string) ([]rotation.KeyCheck, []rotation.Schedule, error) {
 	checks, err := s.checks.Results(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -62,7 +62,7 @@ func (s service) visible(ctx context.Context, namespace string) ([]rotation.KeyC
 	return checks, slices.DeleteFunc(schedules, func(s rotation.Schedule) bool { return hides(ctx, namespace, policy.Key, s.Namespace, s.Name) }), err
 }
 
-func (s service) GetRotationStatus(ctx context.Context, request *warderv1.GetRotationStatusRequest) (*warderv1.GetRotationStatusResponse, error) {
+func (s rotationService) GetRotationStatus(ctx context.Context, request *warderv1.GetRotationStatusRequest) (*warderv1.GetRotationStatusResponse, error) {
 	checks, schedules, err := s.visible(ctx, request.GetNamespace())
 	reads, failed := s.readers.OfOldVersions(ctx)
 	if err = cmp.Or(err, failed); err != nil {
@@ -104,13 +104,13 @@ func urgentFirst[Item any](items []Item, isUrgent func(Item) bool) int {
 	return len(urgent)
 }
 
-func (s service) CheckCredential(ctx context.Context, _ *warderv1.CheckCredentialRequest) (*warderv1.CheckCredentialResponse, error) {
+func (s rotationService) CheckCredential(ctx context.Context, _ *warderv1.CheckCredentialRequest) (*warderv1.CheckCredentialResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
 	check, err := s.checks.Check(ctx, credential.Handle{Namespace: at.Namespace, Name: at.Name})
 	return &warderv1.CheckCredentialResponse{Key: s.fromCheck(check)}, err
 }
 
-func (s service) SetKeySchedule(ctx context.Context, request *warderv1.SetKeyScheduleRequest) (*warderv1.SetKeyScheduleResponse, error) {
+func (s rotationService) SetKeySchedule(ctx context.Context, request *warderv1.SetKeyScheduleRequest) (*warderv1.SetKeyScheduleResponse, error) {
 	key := rpc.AuthorizedObject[device.Key](ctx)
 	if request.GetEvery() == nil {
 		schedule, err := s.schedules.Remove(ctx, key)
@@ -129,7 +129,7 @@ func (s service) SetKeySchedule(ctx context.Context, request *warderv1.SetKeySch
 	return response, err
 }
 
-func (s service) fromCheck(k rotation.KeyCheck) *warderv1.ExchangeKey {
+func (s rotationService) fromCheck(k rotation.KeyCheck) *warderv1.ExchangeKey {
 	message := &warderv1.ExchangeKey{
 		Namespace: k.Credential.Namespace.String(), Name: k.Credential.Name.String(), Version: k.Version, AcceptedAt: rpc.Timestamp(k.Accepted),
 		Environment: k.Environment, Permissions: k.Rights.Permissions, Addresses: k.Rights.Addresses, ExpiresAt: rpc.Timestamp(k.Rights.Expires),
@@ -141,7 +141,7 @@ func (s service) fromCheck(k rotation.KeyCheck) *warderv1.ExchangeKey {
 	return message
 }
 
-func (s service) fromSchedule(schedule rotation.Schedule) *warderv1.KeySchedule {
+func (s rotationService) fromSchedule(schedule rotation.Schedule) *warderv1.KeySchedule {
 	message := &warderv1.KeySchedule{
 		Namespace: schedule.Namespace.String(), Name: schedule.Name.String(), ActiveVersion: schedule.Active.Number,
 		NextAt: rpc.Timestamp(schedule.Next()), Due: schedule.IsDue(s.clock()), Failure: fromFailure(schedule.Failure),

@@ -67,10 +67,10 @@ func (a *Authenticator) verify(ctx context.Context, state tls.ConnectionState, n
 // verifyDevice checks a certificate that is not from the cluster's CA. It returns notOurs unless it is from a device CA.
 func (a *Authenticator) verifyDevice(ctx context.Context, found *verifiedCertificate, notOurs error) error {
 	device, err := principalOf(found.leaf, a.cfg.TrustDomain)
-	if err != nil || device.Kind != identity.Device || a.devices == nil {
+	if err != nil || device.Kind != identity.Device || a.cfg.Devices == nil {
 		return notOurs
 	}
-	switch issued, revoked, err := a.devices.Recognize(ctx, device, found.leaf); {
+	switch issued, revoked, err := a.cfg.Devices.Recognize(ctx, device, found.leaf); {
 	case err != nil:
 		return err
 	case !issued:
@@ -78,7 +78,7 @@ func (a *Authenticator) verifyDevice(ctx context.Context, found *verifiedCertifi
 	case revoked:
 		return ErrWrongKey
 	}
-	found.principal, found.deviceIssuer = device, a.devices
+	found.principal, found.deviceIssuer = device, a.cfg.Devices
 	return nil
 }
 

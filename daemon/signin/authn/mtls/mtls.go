@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net"
+	"net/http"
 	"sync/atomic"
 	"time"
 
@@ -33,7 +34,7 @@ type Registry interface {
 	Lookup(p identity.Principal) (registry.Identity, bool)
 }
 
-// Config configures an Authenticator. Only Sessions is optional.
+// Config configures an Authenticator. Sessions and Devices are optional.
 type Config struct {
 	TrustDomain string
 	// Roots returns the certificates of the cluster's current authorities. It is called for each request, and must return the same
@@ -43,13 +44,12 @@ type Config struct {
 	Clock    func() time.Time
 	// Sessions has the sessions and second factors. If it is nil, the certificates of sessions are refused.
 	Sessions *session.Store
+	// Devices knows the device CAs. If it is nil, their certificates are refused.
+	Devices DeviceIssuer
 }
 
 // Authenticator verifies client certificates. It is safe for concurrent use.
-type Authenticator struct {
-	cfg     Config
-	devices DeviceIssuer // may be nil
-}
+type Authenticator struct{ cfg Config }
 
 // DeviceIssuer knows the certificates of the device CAs. It becomes the [access.Caller.Proof] of their holders.
 type DeviceIssuer interface {
@@ -58,9 +58,6 @@ type DeviceIssuer interface {
 	// NoteContact is called for each request of any device.
 	NoteContact(device identity.Principal)
 }
-
-// AcceptDevicesOf makes the authenticator accept the certificates of device CAs. Call it before the first request.
-func (a *Authenticator) AcceptDevicesOf(issuer DeviceIssuer) { a.devices = issuer }
 
 // New returns an authenticator.
 func New(cfg Config) *Authenticator { return &Authenticator{cfg: cfg} }
@@ -141,8 +138,8 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	case !registered:
 		return access.Caller{}, ErrWrongKey
 	}
-	if found.principal.Kind == identity.Device && a.devices != nil {
-		a.devices.NoteContact(found.principal)
+	if found.principal.Kind == identity.Device && a.cfg.Devices != nil {
+		a.cfg.Devices.NoteContact(found.principal)
 	}
 	signIn := identity.SignIn{Method: identity.MethodCertificate}
 	if found.principal.Kind == identity.Operator && a.cfg.Sessions != nil { // only people have second factors
@@ -153,3 +150,6 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	}
 	return access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash, SignIn: signIn, Proof: found.deviceIssuer}, nil
 }
+
+// FromRequest returns the client certificate of a request's TLS connection.
+func FromRequest(r *http.Request) access.Evidence { return FromContext(r.Context()) }

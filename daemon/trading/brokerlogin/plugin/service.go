@@ -16,21 +16,21 @@ import (
 	"warder/daemon/trading/brokerlogin"
 )
 
-type service struct{ keeper *brokerlogin.Keeper }
+type loginService struct{ keeper *brokerlogin.Keeper }
 
-// newService returns warder.v1.BrokerLoginService. A login decides which account a credential trades in, so it counts as a rotation.
-func newService(keeper *brokerlogin.Keeper, policies *policy.Store) *rpc.Service {
+// NewBrokerLoginService returns warder.v1.BrokerLoginService. A login decides which account a credential trades in, so it counts as a rotation.
+func NewBrokerLoginService(keeper *brokerlogin.Keeper, policies *policy.Store) *rpc.Service {
 	change := access.Operation{Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)}
-	return rpc.NewService[warderv1connect.BrokerLoginServiceHandler](warderv1connect.NewBrokerLoginServiceHandler, service{keeper}, rpc.Rows{
+	return rpc.NewService[warderv1connect.BrokerLoginServiceHandler](warderv1connect.NewBrokerLoginServiceHandler, loginService{keeper}, rpc.Rows{
 		"BeginBrokerLogin": change, "EndBrokerLogin": change,
-		"FinishBrokerLogin": {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: finishTarget(policies)},
+		"FinishBrokerLogin": {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: finishLoginTarget(policies)},
 		"ListBrokerLogins":  {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
 	})
 }
 
-// finishTarget does not ask for the approvals of credential.rotate again, because a code expires within seconds. The request's state proves
+// finishLoginTarget does not ask for the approvals of credential.rotate again, because a code expires within seconds. The request's state proves
 // that the same caller was permitted to begin the login.
-func finishTarget(policies *policy.Store) rpc.TargetResolver {
+func finishLoginTarget(policies *policy.Store) rpc.TargetResolver {
 	return func(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 		target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
 		resource := target.Resource
@@ -44,7 +44,7 @@ func finishTarget(policies *policy.Store) rpc.TargetResolver {
 	}
 }
 
-func (s service) BeginBrokerLogin(ctx context.Context, request *warderv1.BeginBrokerLoginRequest) (*warderv1.BeginBrokerLoginResponse, error) {
+func (s loginService) BeginBrokerLogin(ctx context.Context, request *warderv1.BeginBrokerLoginRequest) (*warderv1.BeginBrokerLoginResponse, error) {
 	rpc.Release(ctx) // the broker may be slow
 	authorization, err := s.keeper.Begin(ctx, rpc.AuthorizedCredential(ctx), rpc.CallerOf(ctx).Principal.String(), request.GetRedirectUrl())
 	if err != nil {
@@ -57,7 +57,7 @@ func (s service) BeginBrokerLogin(ctx context.Context, request *warderv1.BeginBr
 	return &warderv1.BeginBrokerLoginResponse{Logins: logins}, err
 }
 
-func (s service) FinishBrokerLogin(ctx context.Context, request *warderv1.FinishBrokerLoginRequest) (*warderv1.FinishBrokerLoginResponse, error) {
+func (s loginService) FinishBrokerLogin(ctx context.Context, request *warderv1.FinishBrokerLoginRequest) (*warderv1.FinishBrokerLoginResponse, error) {
 	rpc.Release(ctx)
 	if err := s.keeper.Finish(ctx, rpc.AuthorizedCredential(ctx), rpc.CallerOf(ctx).Principal.String(), request.GetRedirectUrl(), request.GetState(), request.GetCode()); err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (s service) FinishBrokerLogin(ctx context.Context, request *warderv1.Finish
 	return &warderv1.FinishBrokerLoginResponse{Logins: logins}, err
 }
 
-func (s service) EndBrokerLogin(ctx context.Context, _ *warderv1.EndBrokerLoginRequest) (*warderv1.EndBrokerLoginResponse, error) {
+func (s loginService) EndBrokerLogin(ctx context.Context, _ *warderv1.EndBrokerLoginRequest) (*warderv1.EndBrokerLoginResponse, error) {
 	hadLogin, err := s.keeper.End(ctx, rpc.AuthorizedCredential(ctx))
 	if err != nil {
 		return nil, err
@@ -75,13 +75,13 @@ func (s service) EndBrokerLogin(ctx context.Context, _ *warderv1.EndBrokerLoginR
 	return &warderv1.EndBrokerLoginResponse{HadLogin: hadLogin, Logins: logins}, err
 }
 
-func (s service) ListBrokerLogins(ctx context.Context, _ *warderv1.ListBrokerLoginsRequest) (*warderv1.ListBrokerLoginsResponse, error) {
+func (s loginService) ListBrokerLogins(ctx context.Context, _ *warderv1.ListBrokerLoginsRequest) (*warderv1.ListBrokerLoginsResponse, error) {
 	namespace := rpc.AuthorizedResource(ctx).Namespace
 	logins, err := s.list(ctx, func(one brokerlogin.Status) bool { return one.Credential.Namespace == namespace })
 	return &warderv1.ListBrokerLoginsResponse{Logins: logins}, err
 }
 
-func (s service) loginsOfCredential(ctx context.Context) ([]*warderv1.BrokerLogin, error) {
+func (s loginService) loginsOfCredential(ctx context.Context) ([]*warderv1.BrokerLogin, error) {
 	return s.list(ctx, func(one brokerlogin.Status) bool { return one.Credential == rpc.AuthorizedCredential(ctx) })
 }
 
@@ -93,7 +93,7 @@ var states = map[brokerlogin.State]warderv1.BrokerLoginState{
 	brokerlogin.LoggedOut: warderv1.BrokerLoginState_BROKER_LOGIN_STATE_NEEDS_PERSON,
 }
 
-func (s service) list(ctx context.Context, matches func(brokerlogin.Status) bool) (logins []*warderv1.BrokerLogin, err error) {
+func (s loginService) list(ctx context.Context, matches func(brokerlogin.Status) bool) (logins []*warderv1.BrokerLogin, err error) {
 	all, err := s.keeper.List(ctx)
 	for _, one := range all {
 		if matches(one) {

@@ -1,0 +1,115 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	alerts "warder/daemon/alerts/watch/plugin"
+	"warder/daemon/core/access"
+	"warder/daemon/core/approval"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/config"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/feature/builtin"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/migrate"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
+	"warder/daemon/core/token"
+	"warder/daemon/core/upgrade"
+	devices "warder/daemon/devices/plugin"
+	secrets "warder/daemon/secrets/rotation/plugin"
+	"warder/daemon/signin/authn/mtls"
+	"warder/daemon/signin/issuer"
+	"warder/daemon/signin/session"
+	"warder/daemon/trading/risk"
+	"warder/internal/version"
+)
+
+// restores returns each feature's part in a restore.
+func restores(program Program) feature.Restores {
+	all := feature.Restores{"node": {feature.NothingToList}}
+	for _, product := range []feature.Restores{
+		builtin.CoreRestores, builtin.SignInRestores, secrets.Restores, builtin.TradingRestores, devices.Restores, alerts.Restores, program.moreRestores,
+	} {
+		maps.Copy(all, product)
+	}
+	return all
+}
+
+// wire creates the products of a member. Each constructor gets what it uses, so the compiler checks their order.
+func (m *member) wire(self seal.NodeIdentity) error {
+	db, clock, audience := m.db, m.program.Clock, "https://"+self.TrustDomain
+
+	// What the access pipeline needs to decide about a request.
+	policies, authority := policy.New(db, m.logger), pki.NewAuthority(db, self.TrustDomain, clock)
+	identities := registry.New(db, clock, policies.PreventAdminLockout, devices.FollowIdentities(clock))
+	sessions := session.New(session.Config{DB: db, Authority: authority, Registry: identities, Clock: clock})
+	issuers := issuer.New(issuer.Config{
+		DB: db, Sessions: sessions, Audience: audience, PrivateNetworks: config.ParseNetworks(m.cfg.Issuers.PrivateNetworks), Leeway: m.cfg.ClockSkew, Clock: clock,
+	})
+	tokens, err := token.New(token.Config{DB: db, Identities: identities, Issuer: audience, Leeway: m.cfg.ClockSkew, Clock: clock, CheckOrigin: issuers.CheckOrigin})
+	if err != nil {
+		return err
+	}
+	migration := migrate.NewRecords(migrate.Config{
+		Dir: m.cfg.DataDir, Migrated: self.Migrated, DB: db, Clock: clock, Logger: m.logger,
+		Reload: func(ctx context.Context) error {
+			return errors.Join(identities.Reload(ctx), tokens.Reload(ctx), policies.Reload(ctx))
+		},
+	})
+	upgrades, err := upgrade.New(upgrade.Config{DB: db, Cluster: m.raft, Build: version.Current(), Reverts: risk.Reverts(), CheckMigrated: migration.Check, Logger: m.logger})
+	if err != nil {
+		return err
+	}
+	observer := alerts.NewObserver(db, self.Node, clock)
+	n := &feature.Node{
+		Config: m.cfg, Settings: m.settings, Self: self, Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
+		Cluster: m.raft, DB: db, Holder: m.holder, Keeper: m.keeper, Audit: m.audit, Anchors: audit.NewAnchorStore(db),
+		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies,
+		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
+		Access: access.New(access.Config{
+			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
+			Limiter: ratelimit.New(ratelimit.DefaultRates(), clock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
+			Seal: m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
+		}),
+	}
+
+	// The products.
+	stores, err := secrets.Open(n)
+	if err != nil {
+		return err
+	}
+	enrolled := devices.New(n, stores.Keys)
+	certificates := mtls.New(mtls.Config{TrustDomain: self.TrustDomain, Roots: m.identity.roots.Load, Registry: identities, Sessions: sessions, Devices: enrolled.Fleet, Clock: clock})
+	trade, err := builtin.NewTrading(n, stores.Credentials, certificates, observer)
+	if err != nil {
+		return err
+	}
+	coreParts, err := builtin.NewCore(n, builtin.Config{
+		Member: m, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
+		PolicyReviewer: rpc.PolicyReviewer(identities, stores.Credentials), WrapDestination: m.program.wrapDestination,
+	})
+	if err != nil {
+		return err
+	}
+	m.shared, m.upgrades = n, upgrades
+	m.parts = slices.Concat( // in the order in which the status shows their warnings
+		[]feature.Parts{m.ownParts(n, upgrades.Run, migration.Run)},
+		builtin.NewSignIn(n, certificates, sessions, issuers),
+		enrolled.Parts,
+		coreParts,
+		trade.Parts,
+		secrets.New(n, stores, trade.Risk, trade.Orders),
+		alerts.New(n, observer, stores.Credentials, trade),
+	)
+	if m.program.moreParts != nil {
+		m.parts = append(m.parts, m.program.moreParts(n)...)
+	}
+	return nil
+}
