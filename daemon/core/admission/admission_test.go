@@ -10,7 +10,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/seal"
-	"warder/daemon/devices/device"
+	"warder/daemon/devices/enrolment"
 	"warder/hsm"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -39,13 +39,13 @@ func TestTokensEndWithTheirCreator(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			db, _ := keystoretest.Open(t)
 			operators, keeper := registry.New(db, time.Now, nil), seal.NewKeeper(seal.Config{DB: db})
-			enrolment := device.NewEnrolmentTokens(db, time.Now)
+			tokens := enrolment.NewTokens(db, time.Now)
 			alice, err := operators.Create(t.Context(), identity.Principal{Kind: identity.Operator, Namespace: node.Namespace, Name: identity.MustName("alice")}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			creator := identity.Creator{Principal: alice.Principal, Epoch: alice.Epoch}
-			forDevice, _, err := enrolment.Create(t.Context(), creator, device.EnrolmentToken{Device: meter}, time.Hour, func(*kv.Tx) error { return nil })
+			forDevice, _, err := tokens.Create(t.Context(), creator, enrolment.Token{Device: meter}, time.Hour, func(*kv.Tx) error { return nil })
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -56,7 +56,7 @@ func TestTokensEndWithTheirCreator(t *testing.T) {
 			if err := test.change(t.Context(), operators, alice.Principal); err != nil {
 				t.Fatal(err)
 			}
-			authenticator := admission.New(enrolment.Admits, keeper, db)
+			authenticator := admission.New(tokens.Admits, keeper, db)
 			for _, token := range []struct {
 				text    string
 				admits  identity.Principal

@@ -13,7 +13,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/devices/attestation"
-	"warder/daemon/devices/device"
+	"warder/daemon/devices/enrolment"
 	"warder/daemon/devices/fleet"
 	"warder/keystore/kv"
 )
@@ -36,7 +36,7 @@ func NewDeviceService(devices *fleet.Store, identities *registry.Registry, autho
 }
 
 func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warderv1.CreateEnrolmentTokenRequest) (*warderv1.CreateEnrolmentTokenResponse, error) {
-	token := AuthorizedObject[device.EnrolmentToken](ctx)
+	token := AuthorizedObject[enrolment.Token](ctx)
 	lacksProfile := token.Profile.IsZero() && s.fleet.HasProfiles(ctx, token.Device.Namespace)
 	text, expires, err := s.fleet.Invite(ctx, CallerAsTokenCreator(ctx), token, request.GetTtl().AsDuration())
 	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: Timestamp(expires), LacksProfile: lacksProfile}, err
@@ -50,7 +50,7 @@ func (s deviceService) invitationTarget(ctx context.Context, _ access.Caller, me
 	if err != nil {
 		return access.Target{}, err
 	}
-	token := device.EnrolmentToken{Device: fleet.Principal(resource.Namespace, resource.Name)}
+	token := enrolment.Token{Device: fleet.Principal(resource.Namespace, resource.Name)}
 	if token.Groups, err = ToNames(request.GetGroups()); err != nil {
 		return access.Target{}, err
 	}

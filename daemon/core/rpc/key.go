@@ -11,17 +11,17 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 )
 
 type keyService struct {
-	keys   *device.Keys
+	keys   *signingkey.Keys
 	lister *Lister
 }
 
 // NewKeyService returns warder.v1.KeyService.
-func NewKeyService(keys *device.Keys) *Service {
+func NewKeyService(keys *signingkey.Keys) *Service {
 	s := keyService{keys, NewLister()}
 	return NewService[warderv1connect.KeyServiceHandler](warderv1connect.NewKeyServiceHandler, s, Rows{
 		"CreateKey":         {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget},
@@ -35,7 +35,7 @@ func NewKeyService(keys *device.Keys) *Service {
 
 func (s keyService) CreateKey(ctx context.Context, request *warderv1.CreateKeyRequest) (*warderv1.CreateKeyResponse, error) {
 	defer clear(request.GetPrivateKey())
-	at, spec := AuthorizedResource(ctx), AuthorizedObject[device.Spec](ctx)
+	at, spec := AuthorizedResource(ctx), AuthorizedObject[signingkey.Spec](ctx)
 	key, err := s.keys.Import(ctx, at.Namespace, at.Name, spec, request.GetPrivateKey())
 	_, registered := PipelineOf(ctx).Registry.Lookup(spec.Owner)
 	mayKnow := Permits(ctx, policy.IdentityRead, policy.Resource{Type: policy.Namespace, Namespace: at.Namespace})
@@ -46,7 +46,7 @@ func (s keyService) ListKeys(ctx context.Context, request *warderv1.ListKeysRequ
 	namespace := AuthorizedResource(ctx).Namespace
 	names, next, err := s.lister.Page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
 		all, err := s.keys.List(ctx, namespace)
-		return ConvertAll(all, func(k device.Key) string { return k.Name.String() }), err
+		return ConvertAll(all, func(k signingkey.Key) string { return k.Name.String() }), err
 	})
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (s keyService) GetKey(ctx context.Context, _ *warderv1.GetKeyRequest) (*war
 	key, err := s.keys.Get(ctx, at.Namespace, at.Name)
 	message := fromKey(key)
 	for _, version := range message.GetVersions() {
-		if err == nil && key.Spec.Purpose == device.PurposeFirmware {
+		if err == nil && key.Spec.Purpose == signingkey.PurposeFirmware {
 			version.CertificatePem, err = s.keys.Certificate(ctx, key, version.GetNumber())
 		}
 	}
@@ -85,8 +85,8 @@ func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithK
 	if err != nil {
 		return nil, err
 	}
-	record := &device.Signed{Level: device.LevelDigest, Signer: CallerOf(ctx).Principal, Approval: GrantOf(ctx).Approval()}
-	signature, err := s.keys.SignAndRecord(ctx, AuthorizedObject[device.Key](ctx), algorithm, signingInput(request), record, nil)
+	record := &signingkey.Signed{Level: signingkey.LevelDigest, Signer: CallerOf(ctx).Principal, Approval: GrantOf(ctx).Approval()}
+	signature, err := s.keys.SignAndRecord(ctx, AuthorizedObject[signingkey.Key](ctx), algorithm, signingInput(request), record, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (s keyService) DestroyKeyVersion(ctx context.Context, request *warderv1.Des
 	return &warderv1.DestroyKeyVersionResponse{Key: fromKey(key)}, err
 }
 
-func fromKey(key device.Key) *warderv1.Key {
+func fromKey(key signingkey.Key) *warderv1.Key {
 	message := &warderv1.Key{
 		Namespace: key.Namespace.String(), Name: key.Name.String(), Revision: key.Revision,
 		Algorithm: keyAlgorithms.Wire(key.Spec.Algorithm), Custody: keyCustodies.Wire(key.Spec.Custody),
@@ -141,7 +141,7 @@ func createKeyTarget(_ context.Context, caller access.Caller, message any) (acce
 	return access.Target{Resource: resource, Object: spec, Context: keyPolicyContext(spec, caller)}, err
 }
 
-func keyPolicyContext(spec device.Spec, caller access.Caller) map[string]any {
+func keyPolicyContext(spec signingkey.Spec, caller access.Caller) map[string]any {
 	return map[string]any{
 		"purpose": string(spec.Purpose), "custody": string(spec.Custody), "algorithm": string(spec.Algorithm),
 		"owner": spec.Owner.Kind.String() + ":" + spec.Owner.Name.String(), "by_owner": spec.Owner == caller.Principal,
@@ -153,7 +153,7 @@ func (s keyService) storedKeyTarget(ctx context.Context, caller access.Caller, m
 }
 
 // KeyTarget returns the authorization target of an existing key, whose Object is the key. Policies can test the key's properties.
-func KeyTarget(ctx context.Context, keys *device.Keys, caller access.Caller, message any) (access.Target, error) {
+func KeyTarget(ctx context.Context, keys *signingkey.Keys, caller access.Caller, message any) (access.Target, error) {
 	resource, err := NamedResource(policy.Key, message)
 	if err != nil {
 		return access.Target{}, err
@@ -168,15 +168,15 @@ func KeyTarget(ctx context.Context, keys *device.Keys, caller access.Caller, mes
 func (s keyService) signingTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := s.storedKeyTarget(ctx, caller, message)
 	if err == nil {
-		AddSigning(&target, device.LevelDigest)
-		target.Notes[verify.NoteDigest] = target.Object.(device.Key).Digest(signingInput(message.(*warderv1.SignWithKeyRequest)))
+		AddSigning(&target, signingkey.LevelDigest)
+		target.Notes[verify.NoteDigest] = target.Object.(signingkey.Key).Digest(signingInput(message.(*warderv1.SignWithKeyRequest)))
 	}
 	return target, err
 }
 
 // AddSigning adds to the result of [KeyTarget] the level and the version that signs, and enforces the key's owner.
-func AddSigning(target *access.Target, level device.Level) {
-	key := target.Object.(device.Key)
+func AddSigning(target *access.Target, level signingkey.Level) {
+	key := target.Object.(signingkey.Key)
 	target.Context["level"], target.Notes = string(level), map[string]string{}
 	target.Check = func(caller access.Caller) error { return key.Spec.CheckSigner(caller.Principal) }
 	if version, ok := key.Active(); ok {
@@ -203,36 +203,36 @@ var keyAlgorithms = Enum[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
 	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256:   hsm.RSA4096PSSSHA256,
 }
 
-var keyCustodies = Enum[warderv1.KeyCustody, device.Custody]{
-	warderv1.KeyCustody_KEY_CUSTODY_HSM:    device.CustodyHSM,
-	warderv1.KeyCustody_KEY_CUSTODY_SEALED: device.CustodySealed,
+var keyCustodies = Enum[warderv1.KeyCustody, signingkey.Custody]{
+	warderv1.KeyCustody_KEY_CUSTODY_HSM:    signingkey.CustodyHSM,
+	warderv1.KeyCustody_KEY_CUSTODY_SEALED: signingkey.CustodySealed,
 }
 
-var keyPurposes = Enum[warderv1.KeyPurpose, device.Purpose]{
-	warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY: device.PurposeTelemetry,
-	warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE:  device.PurposeFirmware,
-	warderv1.KeyPurpose_KEY_PURPOSE_ORDER:     device.PurposeOrder,
+var keyPurposes = Enum[warderv1.KeyPurpose, signingkey.Purpose]{
+	warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY: signingkey.PurposeTelemetry,
+	warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE:  signingkey.PurposeFirmware,
+	warderv1.KeyPurpose_KEY_PURPOSE_ORDER:     signingkey.PurposeOrder,
 }
 
 // ToKeySpec converts the properties of a key. The result has no owner.
 func ToKeySpec(request interface {
 	GetAlgorithm() warderv1.KeyAlgorithm
 	GetCustody() warderv1.KeyCustody
-}) (device.Spec, error) {
+}) (signingkey.Spec, error) {
 	algorithm, err := keyAlgorithms.Parse(request.GetAlgorithm())
 	if err != nil {
-		return device.Spec{}, err
+		return signingkey.Spec{}, err
 	}
 	custody, err := keyCustodies.Parse(request.GetCustody())
-	return device.Spec{Algorithm: algorithm, Custody: custody}, err
+	return signingkey.Spec{Algorithm: algorithm, Custody: custody}, err
 }
 
 // FromKeySpec is the inverse of [ToKeySpec].
-func FromKeySpec(spec device.Spec) (warderv1.KeyAlgorithm, warderv1.KeyCustody) {
+func FromKeySpec(spec signingkey.Spec) (warderv1.KeyAlgorithm, warderv1.KeyCustody) {
 	return keyAlgorithms.Wire(spec.Algorithm), keyCustodies.Wire(spec.Custody)
 }
 
 // ToPurpose converts the purpose of a key.
-func ToPurpose(purpose warderv1.KeyPurpose) (device.Purpose, error) {
+func ToPurpose(purpose warderv1.KeyPurpose) (signingkey.Purpose, error) {
 	return keyPurposes.Parse(purpose)
 }

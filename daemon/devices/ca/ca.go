@@ -16,7 +16,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -41,13 +41,13 @@ var (
 
 // CA is the stored record of a device CA. The keystore has its key under the same name.
 type CA struct {
-	Namespace   identity.Name `json:"namespace"`
-	Name        identity.Name `json:"name"`
-	Key         device.Spec   `json:"key"`
-	Subject     string        `json:"subject"`
-	Request     []byte        `json:"request"`         // a certificate request for its key, in DER
-	Chain       [][]byte      `json:"chain,omitempty"` // its certificate and the issuers up to the root, in DER
-	CRLLifetime time.Duration `json:"crl_lifetime"`
+	Namespace   identity.Name   `json:"namespace"`
+	Name        identity.Name   `json:"name"`
+	Key         signingkey.Spec `json:"key"`
+	Subject     string          `json:"subject"`
+	Request     []byte          `json:"request"`         // a certificate request for its key, in DER
+	Chain       [][]byte        `json:"chain,omitempty"` // its certificate and the issuers up to the root, in DER
+	CRLLifetime time.Duration   `json:"crl_lifetime"`
 }
 
 // Certificate returns the CA's own certificate, or [ErrNotValid] if it has none yet.
@@ -61,7 +61,7 @@ func (c CA) Certificate() (*x509.Certificate, error) {
 // Store keeps the CAs of all namespaces. It is safe for concurrent use.
 type Store struct {
 	db          *kv.DB
-	keys        *device.Keys
+	keys        *signingkey.Keys
 	trustDomain string
 	clock       func() time.Time
 
@@ -70,8 +70,8 @@ type Store struct {
 }
 
 // New returns the store of the CAs in db.
-func New(db *kv.DB, keys *device.Keys, trustDomain string, clock func() time.Time) *Store {
-	return &Store{db: db, keys: keys.OfKind(device.KindCA), trustDomain: trustDomain, clock: clock, lists: map[kv.Key]signedList{}}
+func New(db *kv.DB, keys *signingkey.Keys, trustDomain string, clock func() time.Time) *Store {
+	return &Store{db: db, keys: keys.OfKind(signingkey.KindCA), trustDomain: trustDomain, clock: clock, lists: map[kv.Key]signedList{}}
 }
 
 func caKey(namespace, name identity.Name) kv.Key {
@@ -80,7 +80,7 @@ func caKey(namespace, name identity.Name) kv.Key {
 
 // Create generates the CA's key and stores the CA. If lifetime is not 0, the CA signs its own certificate.
 func (s *Store) Create(ctx context.Context, ca CA, lifetime time.Duration) (CA, error) {
-	subject, err := device.ParseSubject(ca.Subject, nil)
+	subject, err := signingkey.ParseSubject(ca.Subject, nil)
 	if err != nil {
 		return ca, err
 	}
@@ -138,14 +138,14 @@ func (s *Store) Install(ctx context.Context, namespace, name identity.Name, text
 		if err != nil {
 			return err
 		}
-		chain, err := device.ChainOf(request.RawSubjectPublicKeyInfo, text)
+		chain, err := signingkey.ChainOf(request.RawSubjectPublicKeyInfo, text)
 		if err != nil {
 			return err
 		}
 		if reason := s.checkChain(ca, chain); reason != "" {
-			return fmt.Errorf("%w: %s", device.ErrInput, reason)
+			return fmt.Errorf("%w: %s", signingkey.ErrInput, reason)
 		}
-		ca.Chain = device.DER(chain)
+		ca.Chain = signingkey.DER(chain)
 		return kvjson.Put(tx, caKey(namespace, name), ca)
 	})
 	return ca, err

@@ -10,7 +10,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/devices/ca"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 	"warder/internal/version"
 	"warder/keystore/keystoretest"
@@ -36,9 +36,9 @@ func newAuthorities(t *testing.T) *authorities {
 	clock := func() time.Time { return a.now }
 	a.db, _ = keystoretest.Open(t)
 	a.check(a.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
-	a.Store = ca.New(a.db, device.NewKeys(a.db, nil, clock), "warder.test", clock)
+	a.Store = ca.New(a.db, signingkey.NewKeys(a.db, nil, clock), "warder.test", clock)
 	for _, name := range []identity.Name{devices, gateways} {
-		key := device.Spec{Algorithm: hsm.ECDSAP256SHA256, Custody: device.CustodySealed}
+		key := signingkey.Spec{Algorithm: hsm.ECDSAP256SHA256, Custody: signingkey.CustodySealed}
 		_, err := a.Create(t.Context(), ca.CA{Namespace: plant, Name: name, Key: key, Subject: "CN=" + name.String(), CRLLifetime: 30 * day}, 3650*day)
 		a.check(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/pki"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -54,9 +54,9 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 	values := map[string]string{"{name}": to.Principal.Name.String(), "{namespace}": p.Namespace.String(), "{id}": to.ID, "{model}": to.Model}
 	for _, used := range placeholder.FindAllString(p.Subject, -1) {
 		if value, known := values[used]; !known {
-			return nil, fmt.Errorf("%w: the subject has %.20q, but can only have {name}, {namespace}, {id} and {model}", device.ErrInput, used)
+			return nil, fmt.Errorf("%w: the subject has %.20q, but can only have {name}, {namespace}, {id} and {model}", signingkey.ErrInput, used)
 		} else if value == "" {
-			return nil, fmt.Errorf("%w: the profile's subject has %s, but the inventory has none for %s: add it with warder device import", device.ErrInput, used, to.Principal)
+			return nil, fmt.Errorf("%w: the profile's subject has %s, but the inventory has none for %s: add it with warder device import", signingkey.ErrInput, used, to.Principal)
 		}
 	}
 	expand := func(text string) string {
@@ -66,13 +66,13 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 		URIs: []*url.URL{to.Principal.SPIFFE(trustDomain)}, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
-	if template.Subject, err = device.ParseSubject(p.Subject, expand); err != nil {
+	if template.Subject, err = signingkey.ParseSubject(p.Subject, expand); err != nil {
 		return nil, err
 	}
 	for _, pattern := range p.DNSNames {
 		name := strings.NewReplacer("{name}", values["{name}"], "{namespace}", values["{namespace}"]).Replace(pattern)
 		if !pki.IsHostName(name) {
-			return nil, fmt.Errorf("%w: %q is not a DNS name in lower case; it can contain {name} and {namespace}", device.ErrInput, pattern)
+			return nil, fmt.Errorf("%w: %q is not a DNS name in lower case; it can contain {name} and {namespace}", signingkey.ErrInput, pattern)
 		}
 		template.DNSNames = append(template.DNSNames, name)
 	}
@@ -95,11 +95,11 @@ func (p Profile) check() error {
 	address, err := url.Parse(p.CRLURL)
 	switch {
 	case p.ListedOnly && len(p.Manufacturers) == 0:
-		return fmt.Errorf("%w: the list of devices applies only to manufacturers' certificates, so name a manufacturer", device.ErrInput)
+		return fmt.Errorf("%w: the list of devices applies only to manufacturers' certificates, so name a manufacturer", signingkey.ErrInput)
 	case len(p.Manufacturers) > 0 && len(p.TPMMakers) > 0:
-		return fmt.Errorf("%w: a profile that demands a TPM cannot accept manufacturers' certificates, because EST carries no attestation", device.ErrInput)
+		return fmt.Errorf("%w: a profile that demands a TPM cannot accept manufacturers' certificates, because EST carries no attestation", signingkey.ErrInput)
 	case p.CRLURL != "" && (err != nil || !strings.HasPrefix(address.Scheme, "http") || address.Host == "" || address.String() != p.CRLURL):
-		return fmt.Errorf("%w: the address of the revocation list must be an HTTP URL in ASCII", device.ErrInput)
+		return fmt.Errorf("%w: the address of the revocation list must be an HTTP URL in ASCII", signingkey.ErrInput)
 	}
 	return p.CheckHolder(Holder{identity.Principal{Kind: identity.Device, Namespace: p.Namespace, Name: identity.MustName("x")}, "x", "x"})
 }

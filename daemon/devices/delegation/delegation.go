@@ -24,7 +24,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/token"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 	"warder/keystore"
 	"warder/keystore/keyring"
@@ -43,23 +43,23 @@ var keyNamespace, keyName = identity.MustName(policy.System), identity.MustName(
 // Service issues delegated tokens. It is safe for concurrent use.
 type Service struct {
 	db     *kv.DB
-	keys   *device.Keys
+	keys   *signingkey.Keys
 	tokens *token.Service
 	issuer string
 	clock  func() time.Time
 }
 
 // New returns a service. tokens has the revocations of single tokens.
-func New(db *kv.DB, keys *device.Keys, tokens *token.Service, trustDomain string, clock func() time.Time) *Service {
-	return &Service{db: db, keys: keys.OfKind(device.KindDelegation), tokens: tokens, issuer: "https://" + trustDomain, clock: clock}
+func New(db *kv.DB, keys *signingkey.Keys, tokens *token.Service, trustDomain string, clock func() time.Time) *Service {
+	return &Service{db: db, keys: keys.OfKind(signingkey.KindDelegation), tokens: tokens, issuer: "https://" + trustDomain, clock: clock}
 }
 
 // key returns the key that signs tokens, and creates it at its first use. Like the key of access tokens, it is sealed, so it needs no
 // particular HSM.
-func (s *Service) key(ctx context.Context) (device.Key, error) {
+func (s *Service) key(ctx context.Context) (signingkey.Key, error) {
 	key, err := s.keys.Get(ctx, keyNamespace, keyName)
 	if errors.Is(err, keystore.ErrNotFound) {
-		key, err = s.keys.Create(ctx, keyNamespace, keyName, device.Spec{Algorithm: hsm.ECDSAP256SHA256, Custody: device.CustodySealed})
+		key, err = s.keys.Create(ctx, keyNamespace, keyName, signingkey.Spec{Algorithm: hsm.ECDSAP256SHA256, Custody: signingkey.CustodySealed})
 	}
 	if errors.Is(err, keystore.ErrExists) { // another request was faster
 		return s.keys.Get(ctx, keyNamespace, keyName)
@@ -67,7 +67,7 @@ func (s *Service) key(ctx context.Context) (device.Key, error) {
 	return key, err
 }
 
-func keyID(version device.KeyVersion) string {
+func keyID(version signingkey.KeyVersion) string {
 	sum := sha256.Sum256(version.Public)
 	return hex.EncodeToString(sum[:4])
 }
@@ -76,7 +76,7 @@ func keyID(version device.KeyVersion) string {
 type Request struct {
 	Subject registry.Identity
 	CSR     []byte
-	Purpose device.Purpose
+	Purpose signingkey.Purpose
 	Expires time.Time
 	Uses    uint32
 	AsCWT   bool

@@ -12,7 +12,7 @@ import (
 
 	"warder/daemon/devices/attestation"
 	"warder/daemon/devices/ca"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 )
 
 func FuzzRequest(f *testing.F) {
@@ -32,8 +32,8 @@ func FuzzRequest(f *testing.F) {
 func FuzzSubject(f *testing.F) {
 	f.Add("/CN={id}, O=Acme, Inc.", ",OU=admins")
 	f.Fuzz(func(t *testing.T, subject, id string) {
-		plain, plainErr := device.ParseSubject(subject, nil)
-		expanded, err := device.ParseSubject(subject, func(value string) string { return strings.ReplaceAll(value, "{id}", id) })
+		plain, plainErr := signingkey.ParseSubject(subject, nil)
+		expanded, err := signingkey.ParseSubject(subject, func(value string) string { return strings.ReplaceAll(value, "{id}", id) })
 		if plainErr == nil && err == nil && len(plain.ExtraNames) != len(expanded.ExtraNames) {
 			t.Errorf("%v has become %v", plain, expanded)
 		}

@@ -9,7 +9,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -19,25 +19,25 @@ const grantPrefix = "firmware-grant"
 
 // Grant lets one caller sign some digests with one version of a key.
 type Grant struct {
-	device.Signed           // what the record of each signature says
-	Epoch         uint64    `json:"epoch"` // of the signer
-	Left          uint32    `json:"left"`  // signatures
-	Expires       time.Time `json:"expires"`
+	signingkey.Signed           // what the record of each signature says
+	Epoch             uint64    `json:"epoch"` // of the signer
+	Left              uint32    `json:"left"`  // signatures
+	Expires           time.Time `json:"expires"`
 }
 
-func grantKey(key device.Key, id string) kv.Key {
+func grantKey(key signingkey.Key, id string) kv.Key {
 	return kv.K(grantPrefix, key.Namespace.String(), key.Name.String(), "id-"+id)
 }
 
 // CreateGrant stores a grant for the key's active version, and returns its ID.
-func (s *Signer) CreateGrant(ctx context.Context, key device.Key, grant *Grant) (id string, err error) {
+func (s *Signer) CreateGrant(ctx context.Context, key signingkey.Key, grant *Grant) (id string, err error) {
 	version, ok := key.Active()
 	if !ok {
 		return "", keystore.ErrNoActiveVersion
 	}
-	id, grant.Level, grant.Version = rand.Text(), device.LevelGrant, version.Number
+	id, grant.Level, grant.Version = rand.Text(), signingkey.LevelGrant, version.Number
 	return id, s.db.Update(ctx, func(tx *kv.Tx) error {
-		if err := device.RequireFeature(tx); err != nil {
+		if err := signingkey.RequireFeature(tx); err != nil {
 			return err
 		}
 		return kvjson.Put(tx, grantKey(key, id), grant)
@@ -46,7 +46,7 @@ func (s *Signer) CreateGrant(ctx context.Context, key device.Key, grant *Grant) 
 
 // Use is one signature under a grant.
 type Use struct {
-	Key    device.Key
+	Key    signingkey.Key
 	ID     string
 	Signer identity.Creator
 	Digest []byte
@@ -85,10 +85,10 @@ func (s *Signer) Redeem(ctx context.Context, request access.ApprovalRequest) (ac
 }
 
 // SignWithGrant signs a digest, and uses up one of the grant's signatures.
-func (s *Signer) SignWithGrant(ctx context.Context, use Use) (device.Signature, error) {
+func (s *Signer) SignWithGrant(ctx context.Context, use Use) (signingkey.Signature, error) {
 	grant, err := s.FindGrant(ctx, use)
 	if err != nil {
-		return device.Signature{}, err
+		return signingkey.Signature{}, err
 	}
 	return s.keys.SignAndRecord(ctx, use.Key, use.Key.Spec.Algorithm, use.Digest, &grant.Signed, func(tx *kv.Tx) error {
 		current, err := s.readGrant(tx, use)

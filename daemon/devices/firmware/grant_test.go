@@ -7,8 +7,8 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
-	"warder/daemon/devices/device"
 	"warder/daemon/devices/firmware"
+	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 	"warder/internal/version"
 	"warder/keystore/keystoretest"
@@ -19,7 +19,7 @@ import (
 type granted struct {
 	*firmware.Signer
 	t    *testing.T
-	keys *device.Keys
+	keys *signingkey.Keys
 	use  firmware.Use
 	now  time.Time
 }
@@ -29,13 +29,13 @@ func newGrant(t *testing.T) *granted {
 	clock := func() time.Time { return g.now }
 	db, _ := keystoretest.Open(t)
 	g.check(db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
-	g.keys = device.NewKeys(db, nil, clock)
+	g.keys = signingkey.NewKeys(db, nil, clock)
 	g.Signer = firmware.New(db, g.keys, clock)
 	holder := identity.Principal{Kind: identity.Workload, Namespace: identity.MustName("plant"), Name: identity.MustName("build")}
 	g.use = firmware.Use{Signer: identity.Creator{Principal: holder, Epoch: 3}, Digest: make([]byte, 32)}
 	g.use.Key = g.createKey("boot")
 	var err error
-	g.use.ID, err = g.CreateGrant(t.Context(), g.use.Key, &firmware.Grant{Signed: device.Signed{Signer: holder}, Epoch: 3, Left: 2, Expires: g.now.Add(time.Hour)})
+	g.use.ID, err = g.CreateGrant(t.Context(), g.use.Key, &firmware.Grant{Signed: signingkey.Signed{Signer: holder}, Epoch: 3, Left: 2, Expires: g.now.Add(time.Hour)})
 	g.check(err)
 	return g
 }
@@ -47,11 +47,11 @@ func (g *granted) check(err error) {
 	}
 }
 
-func (g *granted) createKey(name string) device.Key {
+func (g *granted) createKey(name string) signingkey.Key {
 	g.t.Helper()
 	owner := g.use.Signer.Principal
 	key, err := g.keys.Create(g.t.Context(), owner.Namespace, identity.MustName(name),
-		device.Spec{Algorithm: hsm.ECDSAP256SHA256, Custody: device.CustodySealed, Purpose: device.PurposeFirmware, Owner: owner})
+		signingkey.Spec{Algorithm: hsm.ECDSAP256SHA256, Custody: signingkey.CustodySealed, Purpose: signingkey.PurposeFirmware, Owner: owner})
 	g.check(err)
 	return key
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/core/problem"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/internal/mcuboot"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -29,12 +29,12 @@ var (
 // Signer signs with firmware keys. It is safe for concurrent use.
 type Signer struct {
 	db    *kv.DB
-	keys  *device.Keys
+	keys  *signingkey.Keys
 	clock func() time.Time
 }
 
 // New returns a signer.
-func New(db *kv.DB, keys *device.Keys, clock func() time.Time) *Signer {
+func New(db *kv.DB, keys *signingkey.Keys, clock func() time.Time) *Signer {
 	return &Signer{db, keys, clock}
 }
 
@@ -44,19 +44,19 @@ type highest struct {
 	SecurityCounter uint32          `json:"security_counter"`
 }
 
-func highestKey(key device.Key) kv.Key {
+func highestKey(key signingkey.Key) kv.Key {
 	return kv.K(highestPrefix, key.Namespace.String(), key.Name.String())
 }
 
 // Image is an image with the digest that its key signs.
 type Image struct {
 	mcuboot.Image
-	Key    device.Key
+	Key    signingkey.Key
 	Digest []byte
 }
 
 // NewImage parses the signed part of an image.
-func NewImage(key device.Key, signed []byte) (image Image, err error) {
+func NewImage(key signingkey.Key, signed []byte) (image Image, err error) {
 	image.Key = key
 	if image.Image, err = mcuboot.Parse(signed); err == nil {
 		image.Digest, err = mcuboot.Digest(key.Spec.Scheme(), signed)
@@ -78,7 +78,7 @@ func (i Image) checkOrder(tx *kv.Tx) error {
 		return fmt.Errorf("%w: it has version %s and security counter %d, but the key has signed version %s with counter %d",
 			ErrRollback, i.Version, i.SecurityCounter, last.Version, last.SecurityCounter)
 	}
-	return device.RequireFeature(tx)
+	return signingkey.RequireFeature(tx)
 }
 
 // CheckImage refuses a rollback and changes nothing. So nobody is asked to approve one.
@@ -87,8 +87,8 @@ func (s *Signer) CheckImage(ctx context.Context, image Image) error {
 }
 
 // SignImage signs an image unless it is a rollback, and completes and stores record.
-func (s *Signer) SignImage(ctx context.Context, image Image, record *device.Signed) (device.Signature, error) {
-	record.Level, record.ImageVersion, record.SecurityCounter = device.LevelExact, image.Version.String(), image.SecurityCounter
+func (s *Signer) SignImage(ctx context.Context, image Image, record *signingkey.Signed) (signingkey.Signature, error) {
+	record.Level, record.ImageVersion, record.SecurityCounter = signingkey.LevelExact, image.Version.String(), image.SecurityCounter
 	record.Digest = fmt.Sprintf("%x", image.Digest)
 	return s.keys.SignAndRecord(ctx, image.Key, image.Key.Spec.Algorithm, image.Digest, record, func(tx *kv.Tx) error {
 		if err := image.checkOrder(tx); err != nil {
@@ -99,8 +99,8 @@ func (s *Signer) SignImage(ctx context.Context, image Image, record *device.Sign
 }
 
 // Reset lets a key sign any version again, and records that in its history.
-func (s *Signer) Reset(ctx context.Context, key device.Key, record *device.Signed) error {
-	record.Level = device.LevelReset
+func (s *Signer) Reset(ctx context.Context, key signingkey.Key, record *signingkey.Signed) error {
+	record.Level = signingkey.LevelReset
 	return s.keys.Record(ctx, key, record, func(tx *kv.Tx) error {
 		tx.Delete(highestKey(key))
 		return nil

@@ -16,7 +16,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
 	"warder/daemon/devices/ca"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 )
 
@@ -36,7 +36,7 @@ func (s *Store) Identify(ctx context.Context, profile ca.Profile, chain []*x509.
 	leaf := *chain[0]
 	leaf.UnhandledCriticalExtensions = nil // such as a hardwareModuleName
 	options := x509.VerifyOptions{
-		Roots: ca.Pool(profile.Manufacturers), Intermediates: ca.Pool(device.DER(chain[1:])), CurrentTime: s.cfg.Clock(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		Roots: ca.Pool(profile.Manufacturers), Intermediates: ca.Pool(signingkey.DER(chain[1:])), CurrentTime: s.cfg.Clock(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
 	if _, err := leaf.Verify(options); err != nil || leaf.IsCA {
 		return p, "", ErrManufacturer

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -36,7 +36,7 @@ func (s *Store) StoreContacts(ctx context.Context) error {
 	}
 	for some := range slices.Chunk(devices, 256) {
 		err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-			err := device.RequireFeature(tx)
+			err := signingkey.RequireFeature(tx)
 			for _, p := range some {
 				var stored time.Time
 				if err == nil {
@@ -48,7 +48,7 @@ func (s *Store) StoreContacts(ctx context.Context) error {
 			}
 			return err
 		})
-		if errors.Is(err, device.ErrOldCluster) {
+		if errors.Is(err, signingkey.ErrOldCluster) {
 			return nil
 		} else if err != nil {
 			return err

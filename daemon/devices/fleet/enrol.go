@@ -20,19 +20,20 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/devices/attestation"
 	"warder/daemon/devices/ca"
-	"warder/daemon/devices/device"
+	"warder/daemon/devices/enrolment"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 )
 
 // PlanInvitation completes the record of an enrolment token from the inventory and the profile. It refuses a device with a valid
 // certificate, unless reEnrol is set.
-func (s *Store) PlanInvitation(ctx context.Context, token *device.EnrolmentToken, reEnrol bool) error {
+func (s *Store) PlanInvitation(ctx context.Context, token *enrolment.Token, reEnrol bool) error {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return err
 	}
 	return s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		if err := device.RequireFeature(tx); err != nil {
-			if errors.Is(err, device.ErrOldCluster) && token.Profile.IsZero() && !reEnrol {
+		if err := signingkey.RequireFeature(tx); err != nil {
+			if errors.Is(err, signingkey.ErrOldCluster) && token.Profile.IsZero() && !reEnrol {
 				return nil
 			}
 			return err
@@ -69,7 +70,7 @@ func (s *Store) HasProfiles(ctx context.Context, namespace identity.Name) bool {
 }
 
 // Invite stores a planned enrolment token, and returns its text and expiry time. A new device with a profile joins the inventory.
-func (s *Store) Invite(ctx context.Context, creator identity.Creator, token device.EnrolmentToken, ttl time.Duration) (string, time.Time, error) {
+func (s *Store) Invite(ctx context.Context, creator identity.Creator, token enrolment.Token, ttl time.Duration) (string, time.Time, error) {
 	return s.cfg.Tokens.Create(ctx, creator, token, ttl, func(tx *kv.Tx) error {
 		r, err := read(tx, token.Device)
 		if err != nil || r.listed || r.registered || token.Profile.IsZero() {
@@ -127,7 +128,7 @@ func (s *Store) EnrolmentTarget(ctx context.Context, a Application) (target acce
 }
 
 // plan decides about an application. token is nil for a manufacturer's certificate.
-func (s *Store) plan(tx *kv.Tx, a Application, token *device.EnrolmentToken) (p plan, err error) {
+func (s *Store) plan(tx *kv.Tx, a Application, token *enrolment.Token) (p plan, err error) {
 	if p.record, err = read(tx, a.Device); err != nil {
 		return p, err
 	}
@@ -142,7 +143,7 @@ func (s *Store) plan(tx *kv.Tx, a Application, token *device.EnrolmentToken) (p 
 	return p, err
 }
 
-func (s *Store) planByToken(tx *kv.Tx, a Application, token *device.EnrolmentToken, p *plan) (err error) {
+func (s *Store) planByToken(tx *kv.Tx, a Application, token *enrolment.Token, p *plan) (err error) {
 	p.groups, p.isRepeat = token.Groups, token.Answer != ""
 	switch {
 	case token.Device != a.Device, p.isRepeat && (p.Latest.Serial != token.Answer || p.Latest.Key != a.key):
@@ -154,9 +155,9 @@ func (s *Store) planByToken(tx *kv.Tx, a Application, token *device.EnrolmentTok
 	case token.Generation != p.Generation:
 		return fmt.Errorf("%w; the device has enrolled or was revoked since", admission.ErrEnrolmentRefused)
 	case token.Profile.IsZero() && a.NeedsProfile:
-		return fmt.Errorf("%w: the token has no profile: create one with warder device token NAME --profile PROFILE", device.ErrInput)
+		return fmt.Errorf("%w: the token has no profile: create one with warder device token NAME --profile PROFILE", signingkey.ErrInput)
 	case !a.Profile.IsZero() && a.Profile != token.Profile:
-		return fmt.Errorf("%w: the token is for the profile %s/%s", device.ErrInput, a.Device.Namespace, token.Profile)
+		return fmt.Errorf("%w: the token is for the profile %s/%s", signingkey.ErrInput, a.Device.Namespace, token.Profile)
 	case token.Profile.IsZero():
 		return nil
 	}
@@ -166,7 +167,7 @@ func (s *Store) planByToken(tx *kv.Tx, a Application, token *device.EnrolmentTok
 	return s.verifier(p.profile, token).Verify(a.TPM, a.TPMSecret, a.public)
 }
 
-func (s *Store) verifier(profile ca.Profile, token *device.EnrolmentToken) attestation.Verifier {
+func (s *Store) verifier(profile ca.Profile, token *enrolment.Token) attestation.Verifier {
 	return attestation.Verifier{Makers: ca.Pool(profile.TPMMakers), Seed: append([]byte(profile.ChallengeKey), token.Hash...), Now: s.cfg.Clock()}
 }
 
@@ -198,7 +199,7 @@ func (s *Store) Enrol(ctx context.Context, a Application) (issued pki.Certificat
 		return issued, err
 	}
 	var chain [][]byte
-	commit := func(tx *kv.Tx, token *device.EnrolmentToken) error {
+	commit := func(tx *kv.Tx, token *enrolment.Token) error {
 		p, err := s.plan(tx, a, token)
 		if chain = p.Latest.Chain; err != nil || p.isRepeat {
 			return err
@@ -222,14 +223,14 @@ func (s *Store) Enrol(ctx context.Context, a Application) (issued pki.Certificat
 }
 
 // register stores the result of an enrolment.
-func (s *Store) register(tx *kv.Tx, p plan, issued pki.Certificate, token *device.EnrolmentToken) (err error) {
+func (s *Store) register(tx *kv.Tx, p plan, issued pki.Certificate, token *enrolment.Token) (err error) {
 	id, needsToken, key := p.ID, p.NeedsToken, registryKey(p.profile, issued)
 	if !p.registered {
 		_, err = s.cfg.Identities.CreateTx(tx, p.Principal, p.groups, key)
 	} else if err = s.revoke(tx, &p.record); err == nil {
 		err = s.cfg.Identities.ChangeTx(tx, p.Principal, func(i *registry.Identity) { i.Groups, i.Keys = p.groups, []registry.Key{key} })
 	}
-	if err != nil || errors.Is(device.RequireFeature(tx), device.ErrOldCluster) {
+	if err != nil || errors.Is(signingkey.RequireFeature(tx), signingkey.ErrOldCluster) {
 		return err
 	}
 	if token != nil {

@@ -22,7 +22,8 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
 	"warder/daemon/devices/ca"
-	"warder/daemon/devices/device"
+	"warder/daemon/devices/enrolment"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -47,7 +48,7 @@ type Config struct {
 	Identities *registry.Registry
 	Authority  *pki.Authority // issues the certificates of devices without a profile
 	CAs        *ca.Store
-	Tokens     *device.EnrolmentTokens
+	Tokens     *enrolment.Tokens
 	Clock      func() time.Time
 }
 
@@ -132,7 +133,7 @@ func read(tx *kv.Tx, p identity.Principal) (r record, err error) {
 }
 
 func (e *Entry) put(tx *kv.Tx) error {
-	if err := device.RequireFeature(tx); err != nil {
+	if err := signingkey.RequireFeature(tx); err != nil {
 		return err
 	}
 	return kvjson.Put(tx, entryKey(e.Principal), e)
@@ -172,7 +173,7 @@ func (r *record) isSuspended() bool {
 // SetState changes a device's state. [Active] resumes it. [Pending] revokes it, and lets the hardware with the ID enrol in its place.
 func (s *Store) SetState(ctx context.Context, p identity.Principal, state State, id string) error {
 	if (state == Pending) != (id != "") || state == Expired {
-		return fmt.Errorf("%w: a device can be resumed, suspended, revoked, or replaced by one with a given ID", device.ErrInput)
+		return fmt.Errorf("%w: a device can be resumed, suspended, revoked, or replaced by one with a given ID", signingkey.ErrInput)
 	}
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		r, err := readExisting(tx, p)
@@ -180,7 +181,7 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, state State,
 		case err != nil:
 			return err
 		case state == Active && r.state(s.cfg.Clock()) == Revoked:
-			return fmt.Errorf("%w: %s is revoked, and needs a new enrolment token", device.ErrInput, p)
+			return fmt.Errorf("%w: %s is revoked, and needs a new enrolment token", signingkey.ErrInput, p)
 		case state == Active || state == Suspended:
 			return s.suspend(tx, r, state == Suspended)
 		}
@@ -236,7 +237,7 @@ func (s *Store) revoke(tx *kv.Tx, r *record) (err error) {
 
 // FollowIdentity updates a device's entry and the revocation lists after a change of its identity. See [registry.Observer].
 func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) error {
-	if after.Principal.Kind != identity.Device || errors.Is(device.RequireFeature(tx), device.ErrOldCluster) {
+	if after.Principal.Kind != identity.Device || errors.Is(signingkey.RequireFeature(tx), signingkey.ErrOldCluster) {
 		return nil
 	}
 	r, err := read(tx, after.Principal)

@@ -18,7 +18,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
 	"warder/daemon/devices/ca"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -135,7 +135,7 @@ func (s *Store) Import(ctx context.Context, namespace identity.Name, rows []Row,
 		outcomes = make([]Outcome, len(rows))
 		for i, row := range rows {
 			err := importRow(tx, namespace, row, &outcomes[i])
-			if kind, _ := problem.KindOf(err); err != nil && (!kind.Public || errors.Is(err, device.ErrOldCluster)) {
+			if kind, _ := problem.KindOf(err); err != nil && (!kind.Public || errors.Is(err, signingkey.ErrOldCluster)) {
 				return err
 			}
 			outcomes[i].Refusal = err
@@ -153,7 +153,7 @@ func importRow(tx *kv.Tx, namespace identity.Name, row Row, outcome *Outcome) (e
 	case row.ID != "":
 		outcome.Name, err = nameForID(tx, namespace, row.ID)
 	default:
-		err = fmt.Errorf("%w: a device needs a name or an ID", device.ErrInput)
+		err = fmt.Errorf("%w: a device needs a name or an ID", signingkey.ErrInput)
 	}
 	if err != nil {
 		return err
@@ -181,7 +181,7 @@ func importRow(tx *kv.Tx, namespace identity.Name, row Row, outcome *Outcome) (e
 
 func checkText(what, text string, longest int) error {
 	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > longest || strings.ContainsFunc(text, unicode.IsControl) || strings.TrimSpace(text) != text {
-		return fmt.Errorf("%w: the %s must be one line of at most %d characters, without spaces around it", device.ErrInput, what, longest)
+		return fmt.Errorf("%w: the %s must be one line of at most %d characters, without spaces around it", signingkey.ErrInput, what, longest)
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (e *Entry) setLabels(labels []string) error {
 	for _, label := range labels {
 		key, value, found := strings.Cut(label, "=")
 		if !found || key == "" {
-			return fmt.Errorf("%w: write a label as key=value", device.ErrInput)
+			return fmt.Errorf("%w: write a label as key=value", signingkey.ErrInput)
 		}
 		if err := checkText("label", label, maxLabel); err != nil {
 			return err
@@ -201,7 +201,7 @@ func (e *Entry) setLabels(labels []string) error {
 		}
 	}
 	if slices.Sort(e.Labels); len(e.Labels) > maxLabels {
-		return fmt.Errorf("%w: a device can have at most %d labels", device.ErrInput, maxLabels)
+		return fmt.Errorf("%w: a device can have at most %d labels", signingkey.ErrInput, maxLabels)
 	}
 	return nil
 }
@@ -221,11 +221,11 @@ func (e *Entry) setProfile(tx *kv.Tx, text string) (err error) {
 // other hardware act as an enrolled device.
 func (r *record) setFirstID(tx *kv.Tx, id string) error {
 	if r.ID != "" {
-		return fmt.Errorf("%w: %s has the ID %q; change it with warder device replace", device.ErrInput, r.Principal, r.ID)
+		return fmt.Errorf("%w: %s has the ID %q; change it with warder device replace", signingkey.ErrInput, r.Principal, r.ID)
 	}
 	var holder identity.Name
 	if found, err := kvjson.Find(tx, idKey(r.Principal.Namespace, id), &holder); found || err != nil {
-		return cmp.Or(err, fmt.Errorf("%w: %s has this ID, or had it", device.ErrInput, Principal(r.Principal.Namespace, holder)))
+		return cmp.Or(err, fmt.Errorf("%w: %s has this ID, or had it", signingkey.ErrInput, Principal(r.Principal.Namespace, holder)))
 	}
 	r.NeedsToken = r.NeedsToken || r.registered
 	return setID(tx, &r.Entry, id)
@@ -239,7 +239,7 @@ func setID(tx *kv.Tx, e *Entry, id string) error {
 	if err == nil && found && holder != e.Principal.Name {
 		var other record
 		if other, err = read(tx, Principal(e.Principal.Namespace, holder)); strings.EqualFold(other.ID, id) {
-			err = fmt.Errorf("%w: %s has this ID", device.ErrInput, other.Principal)
+			err = fmt.Errorf("%w: %s has this ID", signingkey.ErrInput, other.Principal)
 		}
 	}
 	if err := cmp.Or(checkText("ID", id, maxText), err); err != nil {
@@ -266,5 +266,5 @@ func nameForID(tx *kv.Tx, namespace identity.Name, id string) (name identity.Nam
 			return name, err
 		}
 	}
-	return name, fmt.Errorf("%w: other devices have the names for this ID, so give it a name", device.ErrInput)
+	return name, fmt.Errorf("%w: other devices have the names for this ID, so give it a name", signingkey.ErrInput)
 }

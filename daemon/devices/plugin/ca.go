@@ -18,8 +18,8 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/ca"
-	"warder/daemon/devices/device"
 	"warder/daemon/devices/fleet"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 )
 
@@ -134,8 +134,8 @@ func toAuthorities(what, text string) ([][]byte, error) {
 	if text == "" {
 		return nil, nil
 	}
-	all, err := device.ParseCertificates(what, text)
-	return device.DER(all), err
+	all, err := signingkey.ParseCertificates(what, text)
+	return signingkey.DER(all), err
 }
 
 func fromProfile(p ca.Profile) *warderv1.DeviceProfile {

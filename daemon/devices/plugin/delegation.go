@@ -11,7 +11,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/delegation"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 )
 
 type delegationService struct {
@@ -44,7 +44,7 @@ func delegationTarget(ctx context.Context, caller access.Caller, message any) (a
 func (s delegationService) IssueDelegatedToken(ctx context.Context, request *warderv1.IssueDelegatedTokenRequest) (*warderv1.IssueDelegatedTokenResponse, error) {
 	caller, now := rpc.CallerOf(ctx), s.clock()
 	text, token, err := s.tokens.Issue(ctx, delegation.Request{
-		Subject: caller.Identity, CSR: request.GetCsr(), Purpose: rpc.AuthorizedObject[device.Purpose](ctx), Uses: request.GetMaxUses(),
+		Subject: caller.Identity, CSR: request.GetCsr(), Purpose: rpc.AuthorizedObject[signingkey.Purpose](ctx), Uses: request.GetMaxUses(),
 		Expires: now.Add(min(request.GetTtl().AsDuration(), caller.Certificate.NotAfter.Sub(now))),
 		AsCWT:   request.GetFormat() == warderv1.DelegatedTokenFormat_DELEGATED_TOKEN_FORMAT_CWT,
 	})

@@ -22,8 +22,8 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/delegation"
-	"warder/daemon/devices/device"
 	"warder/daemon/devices/est"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore"
 )
 
@@ -34,7 +34,7 @@ var errNoDocument = problem.Public(problem.NotFound, "no such public document")
 // documents serves what anyone may read. Its requests are rate-limited, but neither authorized nor audited.
 type documents struct {
 	node      *feature.Node
-	keys      *device.Keys
+	keys      *signingkey.Keys
 	cas       *ca.Store
 	delegated *delegation.Service
 }

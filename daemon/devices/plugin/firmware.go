@@ -15,21 +15,21 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
-	"warder/daemon/devices/device"
 	"warder/daemon/devices/firmware"
+	"warder/daemon/secrets/signingkey"
 )
 
 // maxImageRequest is the largest request with an image, in bytes. The image has 16 MiB, and a third more in JSON.
 const maxImageRequest = 22 << 20
 
 type firmwareService struct {
-	keys   *device.Keys
+	keys   *signingkey.Keys
 	signer *firmware.Signer
 	clock  func() time.Time
 	lister *rpc.Lister
 }
 
-func newFirmwareService(keys *device.Keys, signer *firmware.Signer, clock func() time.Time) *rpc.Service {
+func newFirmwareService(keys *signingkey.Keys, signer *firmware.Signer, clock func() time.Time) *rpc.Service {
 	s := firmwareService{keys, signer, clock, rpc.NewLister()}
 	sign := func(resolve rpc.TargetResolver, approvals access.Approvals) access.Operation {
 		return access.Operation{Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: resolve, Approvals: approvals}
@@ -43,17 +43,17 @@ func newFirmwareService(keys *device.Keys, signer *firmware.Signer, clock func()
 	}).WithLargeRequests(maxImageRequest, "SignImage")
 }
 
-func checkPurpose(key device.Key) error {
-	if key.Spec.Purpose != device.PurposeFirmware {
+func checkPurpose(key signingkey.Key) error {
+	if key.Spec.Purpose != signingkey.PurposeFirmware {
 		return firmware.ErrPurpose
 	}
 	return nil
 }
 
 // addSigning is [rpc.AddSigning] for a firmware key. The result of check reaches only a caller whom the policies permit.
-func addSigning(target *access.Target, level device.Level, digest []byte, check func() error) {
+func addSigning(target *access.Target, level signingkey.Level, digest []byte, check func() error) {
 	rpc.AddSigning(target, level)
-	key, checkOwner := target.Object.(device.Key), target.Check
+	key, checkOwner := target.Object.(signingkey.Key), target.Check
 	if digest != nil {
 		target.Notes[verify.NoteDigest] = fmt.Sprintf("%x", digest)
 	}
@@ -66,8 +66,8 @@ func addSigning(target *access.Target, level device.Level, digest []byte, check 
 }
 
 // newRecord returns the part of a key's history entry that describes the request.
-func newRecord(ctx context.Context) *device.Signed {
-	return &device.Signed{Signer: rpc.CallerOf(ctx).Principal, Approval: rpc.GrantOf(ctx).Approval()}
+func newRecord(ctx context.Context) *signingkey.Signed {
+	return &signingkey.Signed{Signer: rpc.CallerOf(ctx).Principal, Approval: rpc.GrantOf(ctx).Approval()}
 }
 
 func (s firmwareService) imageTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
@@ -75,8 +75,8 @@ func (s firmwareService) imageTarget(ctx context.Context, caller access.Caller, 
 	if err != nil {
 		return target, err
 	}
-	image, invalid := firmware.NewImage(target.Object.(device.Key), message.(*warderv1.SignImageRequest).GetImage())
-	addSigning(&target, device.LevelExact, image.Digest, func() error { return cmp.Or(invalid, s.signer.CheckImage(ctx, image)) })
+	image, invalid := firmware.NewImage(target.Object.(signingkey.Key), message.(*warderv1.SignImageRequest).GetImage())
+	addSigning(&target, signingkey.LevelExact, image.Digest, func() error { return cmp.Or(invalid, s.signer.CheckImage(ctx, image)) })
 	target.Object, target.Context["image_version"], target.Context["security_counter"] = image, image.Version.String(), int64(image.SecurityCounter)
 	return target, nil
 }
@@ -91,7 +91,7 @@ func (s firmwareService) SignImage(ctx context.Context, _ *warderv1.SignImageReq
 func (s firmwareService) grantTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := rpc.KeyTarget(ctx, s.keys, caller, message)
 	if err == nil {
-		addSigning(&target, device.LevelGrant, nil, func() error { return nil })
+		addSigning(&target, signingkey.LevelGrant, nil, func() error { return nil })
 	}
 	return target, err
 }
@@ -99,7 +99,7 @@ func (s firmwareService) grantTarget(ctx context.Context, caller access.Caller, 
 func (s firmwareService) CreateSigningGrant(ctx context.Context, request *warderv1.CreateSigningGrantRequest) (*warderv1.CreateSigningGrantResponse, error) {
 	grant := &firmware.Grant{Signed: *newRecord(ctx), Epoch: rpc.CallerOf(ctx).Epoch, Left: request.GetSignatures(), Expires: s.clock().Add(request.GetTtl().AsDuration()).UTC()}
 	grant.Input, grant.Command = request.GetInput(), request.GetCommand()
-	id, err := s.signer.CreateGrant(ctx, rpc.AuthorizedObject[device.Key](ctx), grant)
+	id, err := s.signer.CreateGrant(ctx, rpc.AuthorizedObject[signingkey.Key](ctx), grant)
 	return &warderv1.CreateSigningGrantResponse{Id: id, ExpiresAt: rpc.Timestamp(grant.Expires), Version: grant.Version}, err
 }
 
@@ -109,8 +109,8 @@ func (s firmwareService) useTarget(ctx context.Context, caller access.Caller, me
 		return target, err
 	}
 	request := message.(*warderv1.SignWithGrantRequest)
-	use := firmware.Use{Key: target.Object.(device.Key), ID: request.GetGrant(), Signer: identity.Creator{Principal: caller.Principal, Epoch: caller.Epoch}, Digest: request.GetDigest()}
-	addSigning(&target, device.LevelGrant, use.Digest, func() error {
+	use := firmware.Use{Key: target.Object.(signingkey.Key), ID: request.GetGrant(), Signer: identity.Creator{Principal: caller.Principal, Epoch: caller.Epoch}, Digest: request.GetDigest()}
+	addSigning(&target, signingkey.LevelGrant, use.Digest, func() error {
 		_, err := s.signer.FindGrant(ctx, use)
 		return err
 	})
@@ -124,7 +124,7 @@ func (s firmwareService) SignWithGrant(ctx context.Context, _ *warderv1.SignWith
 }
 
 // authorizedKey returns the firmware key that a request names.
-func (s firmwareService) authorizedKey(ctx context.Context) (device.Key, error) {
+func (s firmwareService) authorizedKey(ctx context.Context) (signingkey.Key, error) {
 	at := rpc.AuthorizedResource(ctx)
 	key, err := s.keys.Get(ctx, at.Namespace, at.Name)
 	return key, cmp.Or(err, checkPurpose(key))
@@ -147,7 +147,7 @@ func (s firmwareService) ListSignatures(ctx context.Context, request *warderv1.L
 	return response, err
 }
 
-func fromRecord(r device.Signed) *warderv1.SignatureRecord {
+func fromRecord(r signingkey.Signed) *warderv1.SignatureRecord {
 	return &warderv1.SignatureRecord{
 		Time: rpc.Timestamp(r.Time), Signer: rpc.FromPrincipal(r.Signer), KeyVersion: r.Version, Level: string(r.Level), Digest: r.Digest, Approval: r.Approval,
 		ImageVersion: r.ImageVersion, SecurityCounter: r.SecurityCounter, Input: r.Input, Command: r.Command,
@@ -174,21 +174,21 @@ func (s firmwareService) CertifyKey(ctx context.Context, request *warderv1.Certi
 	return &warderv1.CertifyKeyResponse{Pem: text}, err
 }
 
-func (s firmwareService) selfSign(ctx context.Context, key device.Key, request *warderv1.CertifyKeyRequest) (_ string, err error) {
+func (s firmwareService) selfSign(ctx context.Context, key signingkey.Key, request *warderv1.CertifyKeyRequest) (_ string, err error) {
 	template := &x509.Certificate{NotBefore: request.GetNotBefore().AsTime(), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)}
 	if request.GetNotAfter() != nil {
 		template.NotAfter = request.GetNotAfter().AsTime()
 	}
 	if !template.NotAfter.After(template.NotBefore) || template.NotBefore.Year() < 1950 || template.NotAfter.Year() > 9999 {
-		return "", fmt.Errorf("%w: the certificate must begin before it ends, between the years 1950 and 9999", device.ErrInput)
+		return "", fmt.Errorf("%w: the certificate must begin before it ends, between the years 1950 and 9999", signingkey.ErrInput)
 	}
-	if template.Subject, err = device.ParseSubject(request.GetSubject(), nil); err != nil {
+	if template.Subject, err = signingkey.ParseSubject(request.GetSubject(), nil); err != nil {
 		return "", err
 	}
 	if request.GetCodeSigningOnly() {
 		template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}
 	}
 	record := newRecord(ctx)
-	record.Level = device.LevelCertificate
+	record.Level = signingkey.LevelCertificate
 	return s.keys.SelfSign(ctx, key, template, request.GetRequest(), record)
 }

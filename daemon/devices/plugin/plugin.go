@@ -15,16 +15,17 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/delegation"
-	"warder/daemon/devices/device"
+	"warder/daemon/devices/enrolment"
 	"warder/daemon/devices/est"
 	"warder/daemon/devices/firmware"
 	"warder/daemon/devices/fleet"
+	"warder/daemon/secrets/signingkey"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
 // Restores is the part of devices in a restore.
-var Restores = feature.Restores{"devices": {device.FindRevocations, ca.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, firmware.FindRevocations}}
+var Restores = feature.Restores{"devices": {enrolment.FindRevocations, ca.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, firmware.FindRevocations}}
 
 // FollowIdentities returns the observer that revokes certificates and delegated tokens together with their identity.
 func FollowIdentities(clock func() time.Time) registry.Observer {
@@ -37,16 +38,16 @@ func FollowIdentities(clock func() time.Time) registry.Observer {
 type Devices struct {
 	Parts  []feature.Parts
 	Fleet  *fleet.Store
-	Tokens *device.EnrolmentTokens
+	Tokens *enrolment.Tokens
 }
 
 // New returns the product that enrols devices, and signs their certificates, tokens and firmware with keys.
-func New(n *feature.Node, keys *device.Keys) Devices {
-	tokens, cas, signer := device.NewEnrolmentTokens(n.DB, n.Clock), ca.New(n.DB, keys, n.Self.TrustDomain, n.Clock), firmware.New(n.DB, keys, n.Clock)
+func New(n *feature.Node, keys *signingkey.Keys) Devices {
+	tokens, cas, signer := enrolment.NewTokens(n.DB, n.Clock), ca.New(n.DB, keys, n.Self.TrustDomain, n.Clock), firmware.New(n.DB, keys, n.Clock)
 	devices := fleet.New(fleet.Config{DB: n.DB, Identities: n.Identities, Authority: n.Authority, CAs: cas, Tokens: tokens, Clock: n.Clock})
 	delegated := delegation.New(n.DB, keys, n.Tokens, n.Self.TrustDomain, n.Clock)
 	public := documents{n, keys, cas, delegated}
-	enrolment := est.New(est.Config{
+	server := est.New(est.Config{
 		DB: n.DB, Access: n.Access, Fleet: devices, TrustDomain: n.Self.TrustDomain, AdmitPublic: public.admit,
 		TokenEvidence: func(token string) access.Evidence { return admission.Evidence{Token: token, Kind: identity.Device} },
 		Explain:       rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
@@ -57,8 +58,8 @@ func New(n *feature.Node, keys *device.Keys) Devices {
 			rpc.NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices), newFleetService(devices),
 			newDelegationService(delegated, n.Clock), newFirmwareService(keys, signer, n.Clock),
 		},
-		Routes:         append(public.routes(), feature.Routes(enrolment, est.Paths()...)...),
-		Authenticators: enrolment.Authenticators(),
+		Routes:         append(public.routes(), feature.Routes(server, est.Paths()...)...),
+		Authenticators: server.Authenticators(),
 		Jobs: []feature.Job{
 			{Every: time.Minute, When: n.Current, Run: devices.StoreContacts},
 			{Every: time.Hour, When: n.Leads, Run: func(ctx context.Context) error {

@@ -11,7 +11,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -40,7 +40,7 @@ type Schedule struct {
 	Every     time.Duration `json:"every"`
 	Failure   Failure       `json:"failure,omitzero"`
 
-	Active device.KeyVersion `json:"-"` // empty if the active version was destroyed; the schedule then waits for a rotation by hand
+	Active signingkey.KeyVersion `json:"-"` // empty if the active version was destroyed; the schedule then waits for a rotation by hand
 }
 
 func (s Schedule) key() kv.Key { return kv.K(schedulePrefix, s.Namespace.String(), s.Name.String()) }
@@ -71,7 +71,7 @@ func (s Schedule) Concerns() []Concern {
 // Schedules rotates signing keys by their age.
 type Schedules struct {
 	DB    *kv.DB
-	Keys  *device.Keys
+	Keys  *signingkey.Keys
 	Clock func() time.Time
 	// Audit records a rotation that is about to happen. After an error, it does not.
 	Audit func(ctx context.Context, namespace, name identity.Name) error
@@ -80,7 +80,7 @@ type Schedules struct {
 }
 
 // Set gives a key a schedule.
-func (s *Schedules) Set(ctx context.Context, key device.Key, every time.Duration) (Schedule, error) {
+func (s *Schedules) Set(ctx context.Context, key signingkey.Key, every time.Duration) (Schedule, error) {
 	if every < minInterval || every > maxInterval {
 		return Schedule{}, ErrInterval
 	}
@@ -95,7 +95,7 @@ func (s *Schedules) Set(ctx context.Context, key device.Key, every time.Duration
 }
 
 // Remove ends a key's schedule, or returns [ErrNoSchedule].
-func (s *Schedules) Remove(ctx context.Context, key device.Key) (Schedule, error) {
+func (s *Schedules) Remove(ctx context.Context, key signingkey.Key) (Schedule, error) {
 	schedule := Schedule{Namespace: key.Namespace, Name: key.Name}
 	schedule.Active, _ = key.Active()
 	return schedule, s.DB.Update(ctx, func(tx *kv.Tx) error {
@@ -141,7 +141,7 @@ var errNoLongerDue = errors.New("the key or its schedule has changed")
 func (s *Schedules) rotate(ctx context.Context, due Schedule) error {
 	err := s.Audit(ctx, due.Namespace, due.Name)
 	if err == nil {
-		_, err = s.Keys.RotateIf(ctx, due.Namespace, due.Name, func(tx *kv.Tx, key device.Key) error {
+		_, err = s.Keys.RotateIf(ctx, due.Namespace, due.Name, func(tx *kv.Tx, key signingkey.Key) error {
 			var current Schedule
 			_, err := kvjson.Find(tx, due.key(), &current)
 			if current.Active, _ = key.Active(); err == nil && !current.IsDue(s.Clock()) {

@@ -12,12 +12,12 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
-	"warder/daemon/devices/device"
 	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/signingkey"
 )
 
 // rotationParts checks the keys of exchanges, rotates signing keys on their schedules, and reports on both.
-func rotationParts(n *feature.Node, keys *device.Keys, checks *rotation.Checker, readers *rotation.Readers) feature.Parts {
+func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Checker, readers *rotation.Readers) feature.Parts {
 	schedules := &rotation.Schedules{
 		DB: n.DB, Keys: keys, Clock: n.Clock,
 		Audit: func(ctx context.Context, namespace, name identity.Name) error {

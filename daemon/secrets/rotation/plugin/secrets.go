@@ -9,12 +9,12 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
-	"warder/daemon/devices/device"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/profile"
 	profiles "warder/daemon/exchange/profile/plugin"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -30,7 +30,7 @@ var Restores = feature.Restores{
 // Stores hold the secrets. They need no other product, so that trading and devices can use them before [New] uses trading.
 type Stores struct {
 	Credentials *credential.Store
-	Keys        *device.Keys
+	Keys        *signingkey.Keys
 }
 
 // Open returns the stores of a node.
@@ -39,7 +39,7 @@ func Open(n *feature.Node) (Stores, error) {
 	if err != nil {
 		return Stores{}, fmt.Errorf("the built-in profiles of exchanges: %w", err)
 	}
-	return Stores{credential.New(n.DB, builtin), device.NewKeys(n.DB, custodyKeySource{n.Keeper, n.DB}, n.Clock)}, nil
+	return Stores{credential.New(n.DB, builtin), signingkey.NewKeys(n.DB, custodyKeySource{n.Keeper, n.DB}, n.Clock)}, nil
 }
 
 // New returns the features that serve and rotate the secrets in stores.
@@ -59,7 +59,7 @@ func New(n *feature.Node, stores Stores, limits rpc.Limits, exchanges rotation.E
 	}, profiles.ProfileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers)}
 }
 
-// custodyKeySource provides [device.Keys] with the HSM and the ID of the custody key, which wraps device keys.
+// custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.
 type custodyKeySource struct {
 	*seal.Keeper
 	db *kv.DB

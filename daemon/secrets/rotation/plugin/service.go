@@ -15,9 +15,9 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
-	"warder/daemon/devices/device"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/signingkey"
 )
 
 // maxEntries bounds each list of the status.
@@ -111,7 +111,7 @@ func (s rotationService) CheckCredential(ctx context.Context, _ *warderv1.CheckC
 }
 
 func (s rotationService) SetKeySchedule(ctx context.Context, request *warderv1.SetKeyScheduleRequest) (*warderv1.SetKeyScheduleResponse, error) {
-	key := rpc.AuthorizedObject[device.Key](ctx)
+	key := rpc.AuthorizedObject[signingkey.Key](ctx)
 	if request.GetEvery() == nil {
 		schedule, err := s.schedules.Remove(ctx, key)
 		return &warderv1.SetKeyScheduleResponse{Schedule: s.fromSchedule(schedule)}, err
@@ -123,7 +123,7 @@ func (s rotationService) SetKeySchedule(ctx context.Context, request *warderv1.S
 			response.Warnings = append(response.Warnings, warning)
 		}
 	}
-	warnIf(key.Spec.Purpose == device.PurposeFirmware, "devices refuse firmware from a new version until they have its public key, and a new version has no certificate")
+	warnIf(key.Spec.Purpose == signingkey.PurposeFirmware, "devices refuse firmware from a new version until they have its public key, and a new version has no certificate")
 	warnIf(schedule.IsDue(s.clock()), "the active version is older than that, so the key rotates within five minutes")
 	warnIf(schedule.Active.Number == 0, "the key has no active version, so the schedule begins after warder key rotate")
 	return response, err

@@ -1,4 +1,5 @@
-package device
+// Package enrolment keeps the single-use tokens with which devices enrol.
+package enrolment
 
 import (
 	"cmp"
@@ -9,15 +10,16 @@ import (
 	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/singleuse"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
 
-// MaxEnrolmentTTL is the longest time for which an enrolment token can be valid.
-const MaxEnrolmentTTL = 30 * 24 * time.Hour
+// MaxTTL is the longest time for which an enrolment token can be valid.
+const MaxTTL = 30 * 24 * time.Hour
 
-// EnrolmentToken is the stored record of an enrolment token. With the token, Device can enrol once, as a member of Groups.
-type EnrolmentToken struct {
+// Token is the stored record of an enrolment token. With the token, Device can enrol once, as a member of Groups.
+type Token struct {
 	Device identity.Principal `json:"device"`
 	Groups []identity.Name    `json:"groups,omitempty"`
 	singleuse.Token
@@ -32,25 +34,25 @@ type EnrolmentToken struct {
 // repeatWindow is how long a used token can at least fetch its answer again.
 const repeatWindow = 7 * 24 * time.Hour
 
-var enrolmentTokens = singleuse.Kind[EnrolmentToken]{Prefix: "wet1", Records: "device-enrolment", Refused: admission.ErrEnrolmentRefused}
+var enrolmentTokens = singleuse.Kind[Token]{Prefix: "wet1", Records: "device-enrolment", Refused: admission.ErrEnrolmentRefused}
 
-// EnrolmentTokens creates and redeems enrolment tokens.
-type EnrolmentTokens struct {
+// Tokens creates and redeems enrolment tokens.
+type Tokens struct {
 	db    *kv.DB
 	clock func() time.Time
 }
 
-// NewEnrolmentTokens returns the enrolment tokens that are stored in db.
-func NewEnrolmentTokens(db *kv.DB, clock func() time.Time) *EnrolmentTokens {
-	return &EnrolmentTokens{db: db, clock: clock}
+// NewTokens returns the enrolment tokens that are stored in db.
+func NewTokens(db *kv.DB, clock func() time.Time) *Tokens {
+	return &Tokens{db: db, clock: clock}
 }
 
 // Create stores a single-use token for one device, and runs prepare in the same transaction. It returns the token's text and expiry time.
-func (e *EnrolmentTokens) Create(
-	ctx context.Context, creator identity.Creator, record EnrolmentToken, ttl time.Duration, prepare func(*kv.Tx) error,
+func (e *Tokens) Create(
+	ctx context.Context, creator identity.Creator, record Token, ttl time.Duration, prepare func(*kv.Tx) error,
 ) (string, time.Time, error) {
-	if ttl <= 0 || ttl > MaxEnrolmentTTL {
-		return "", time.Time{}, fmt.Errorf("%w: an enrolment token can be valid for at most %s", ErrInput, MaxEnrolmentTTL)
+	if ttl <= 0 || ttl > MaxTTL {
+		return "", time.Time{}, fmt.Errorf("%w: an enrolment token can be valid for at most %s", signingkey.ErrInput, MaxTTL)
 	}
 	text, key, token := enrolmentTokens.New(creator, e.clock().Add(ttl))
 	return text, token.Expires, e.db.Update(ctx, func(tx *kv.Tx) error {
@@ -61,25 +63,25 @@ func (e *EnrolmentTokens) Create(
 }
 
 // Inspect returns a token's record and leaves the token valid. It does not check whether the token was used, or its creator revoked.
-func (e *EnrolmentTokens) Inspect(ctx context.Context, text string) (EnrolmentToken, error) {
+func (e *Tokens) Inspect(ctx context.Context, text string) (Token, error) {
 	return enrolmentTokens.Inspect(ctx, e.db, text, e.clock())
 }
 
-// Admits is [EnrolmentTokens.Inspect] as an [admission.InspectFunc].
-func (e *EnrolmentTokens) Admits(ctx context.Context, text string) (identity.Principal, identity.Creator, error) {
+// Admits is [Tokens.Inspect] as an [admission.InspectFunc].
+func (e *Tokens) Admits(ctx context.Context, text string) (identity.Principal, identity.Creator, error) {
 	token, err := e.Inspect(ctx, text)
 	return token.Device, token.Creator, err
 }
 
-// Find is [EnrolmentTokens.Inspect] within a transaction.
-func (e *EnrolmentTokens) Find(tx *kv.Tx, text string) (EnrolmentToken, error) {
+// Find is [Tokens.Inspect] within a transaction.
+func (e *Tokens) Find(tx *kv.Tx, text string) (Token, error) {
 	token, _, err := enrolmentTokens.Find(tx, text, e.clock())
 	return token, err
 }
 
 // Redeem runs enrol and uses up the token, in one transaction. If several callers redeem the same token at the same time, on any
 // nodes, exactly one sees it unused. If enrol sets the token's Answer, the record stays for a repeated request. Otherwise it is deleted.
-func (e *EnrolmentTokens) Redeem(ctx context.Context, text string, enrol func(*kv.Tx, *EnrolmentToken) error) error {
+func (e *Tokens) Redeem(ctx context.Context, text string, enrol func(*kv.Tx, *Token) error) error {
 	return e.db.Update(ctx, func(tx *kv.Tx) error {
 		token, key, err := enrolmentTokens.Find(tx, text, e.clock())
 		if err != nil {
@@ -101,6 +103,6 @@ func (e *EnrolmentTokens) Redeem(ctx context.Context, text string, enrol func(*k
 }
 
 // DeleteExpired deletes the records of tokens that have expired.
-func (e *EnrolmentTokens) DeleteExpired(ctx context.Context) error {
+func (e *Tokens) DeleteExpired(ctx context.Context) error {
 	return enrolmentTokens.DeleteExpired(ctx, e.db, e.clock())
 }

@@ -1,4 +1,4 @@
-package device_test
+package signingkey_test
 
 import (
 	"context"
@@ -6,15 +6,12 @@ import (
 	"crypto/ed25519"
 	"crypto/sha256"
 	"crypto/x509"
-	"encoding/base64"
 	"errors"
-	"strings"
 	"testing"
 	"time"
 
-	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
-	"warder/daemon/devices/device"
+	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
 	"warder/hsm/softtoken"
@@ -34,7 +31,7 @@ func (h *hardware) Token() (hsm.Token, error) { return h.token, h.err }
 
 func (h *hardware) CustodyID(context.Context) (hsm.KEKID, error) { return h.id, nil }
 
-func newKeys(t *testing.T) (*device.Keys, *hardware, *kv.DB) {
+func newKeys(t *testing.T) (*signingkey.Keys, *hardware, *kv.DB) {
 	t.Helper()
 	token, err := softtoken.Open(softtoken.Config{NewRSAKey: hsmtest.NewRSAKey})
 	if err != nil {
@@ -45,14 +42,14 @@ func newKeys(t *testing.T) (*device.Keys, *hardware, *kv.DB) {
 		t.Fatal(err)
 	}
 	db, _ := keystoretest.Open(t)
-	return device.NewKeys(db, h, time.Now), h, db
+	return signingkey.NewKeys(db, h, time.Now), h, db
 }
 
 func name(text string) identity.Name { return identity.MustName(text) }
 
-func spec(algorithm hsm.SigningAlgorithm, custody device.Custody) device.Spec {
+func spec(algorithm hsm.SigningAlgorithm, custody signingkey.Custody) signingkey.Spec {
 	owner := identity.Principal{Kind: identity.Device, Namespace: name("plant"), Name: name("meter")}
-	return device.Spec{Algorithm: algorithm, Custody: custody, Purpose: device.PurposeTelemetry, Owner: owner}
+	return signingkey.Spec{Algorithm: algorithm, Custody: custody, Purpose: signingkey.PurposeTelemetry, Owner: owner}
 }
 
 func checkSignature(t *testing.T, public, input, signature []byte) {
@@ -77,8 +74,8 @@ func checkSignature(t *testing.T, public, input, signature []byte) {
 func TestSignAndRotate(t *testing.T) {
 	keys, _, _ := newKeys(t)
 	digest := sha256.Sum256([]byte("reading"))
-	for i, s := range []device.Spec{
-		spec(hsm.ECDSAP256SHA256, device.CustodyHSM), spec(hsm.ECDSAP256SHA256, device.CustodySealed), spec(hsm.Ed25519, device.CustodySealed),
+	for i, s := range []signingkey.Spec{
+		spec(hsm.ECDSAP256SHA256, signingkey.CustodyHSM), spec(hsm.ECDSAP256SHA256, signingkey.CustodySealed), spec(hsm.Ed25519, signingkey.CustodySealed),
 	} {
 		at := name([]string{"a", "b", "c"}[i])
 		key, err := keys.Create(t.Context(), name("plant"), at, s)
@@ -96,8 +93,8 @@ func TestSignAndRotate(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := keys.Sign(t.Context(), key, s.Algorithm, nil); !errors.Is(err, device.ErrInput) {
-			t.Errorf("signing an empty input: got %v, want %v", err, device.ErrInput)
+		if _, err := keys.Sign(t.Context(), key, s.Algorithm, nil); !errors.Is(err, signingkey.ErrInput) {
+			t.Errorf("signing an empty input: got %v, want %v", err, signingkey.ErrInput)
 		}
 	}
 }
@@ -105,24 +102,24 @@ func TestSignAndRotate(t *testing.T) {
 // Sign must refuse input of a wrong length, and another algorithm than the key's.
 func TestSignRefusesInvalidInput(t *testing.T) {
 	keys, _, _ := newKeys(t)
-	key, err := keys.Create(t.Context(), name("plant"), name("a"), spec(hsm.ECDSAP256SHA256, device.CustodySealed))
+	key, err := keys.Create(t.Context(), name("plant"), name("a"), spec(hsm.ECDSAP256SHA256, signingkey.CustodySealed))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, size := range []int{31, 33} {
-		if _, err := keys.Sign(t.Context(), key, hsm.ECDSAP256SHA256, make([]byte, size)); !errors.Is(err, device.ErrInput) {
-			t.Errorf("signing a digest of %d bytes: got %v, want %v", size, err, device.ErrInput)
+		if _, err := keys.Sign(t.Context(), key, hsm.ECDSAP256SHA256, make([]byte, size)); !errors.Is(err, signingkey.ErrInput) {
+			t.Errorf("signing a digest of %d bytes: got %v, want %v", size, err, signingkey.ErrInput)
 		}
 	}
-	if _, err := keys.Sign(t.Context(), key, hsm.Ed25519, make([]byte, 32)); !errors.Is(err, device.ErrAlgorithm) {
-		t.Errorf("signing with another algorithm than the key's: got %v, want %v", err, device.ErrAlgorithm)
+	if _, err := keys.Sign(t.Context(), key, hsm.Ed25519, make([]byte, 32)); !errors.Is(err, signingkey.ErrAlgorithm) {
+		t.Errorf("signing with another algorithm than the key's: got %v, want %v", err, signingkey.ErrAlgorithm)
 	}
 }
 
 // TestDestroyedKeyCannotSign destroys the active version of a key whose private key is in memory.
 func TestDestroyedKeyCannotSign(t *testing.T) {
 	keys, _, _ := newKeys(t)
-	key, err := keys.Create(t.Context(), name("plant"), name("a"), spec(hsm.Ed25519, device.CustodySealed))
+	key, err := keys.Create(t.Context(), name("plant"), name("a"), spec(hsm.Ed25519, signingkey.CustodySealed))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,12 +140,12 @@ func TestDestroyedKeyCannotSign(t *testing.T) {
 func TestChangesReturnTheRevision(t *testing.T) {
 	keys, _, _ := newKeys(t)
 	at, last := name("a"), uint64(0)
-	for what, change := range []func() (device.Key, error){
-		func() (device.Key, error) {
-			return keys.Create(t.Context(), name("plant"), at, spec(hsm.Ed25519, device.CustodySealed))
+	for what, change := range []func() (signingkey.Key, error){
+		func() (signingkey.Key, error) {
+			return keys.Create(t.Context(), name("plant"), at, spec(hsm.Ed25519, signingkey.CustodySealed))
 		},
-		func() (device.Key, error) { return keys.Rotate(t.Context(), name("plant"), at) },
-		func() (device.Key, error) { return keys.Destroy(t.Context(), name("plant"), at, 1) },
+		func() (signingkey.Key, error) { return keys.Rotate(t.Context(), name("plant"), at) },
+		func() (signingkey.Key, error) { return keys.Destroy(t.Context(), name("plant"), at, 1) },
 	} {
 		changed, err := change()
 		if err != nil {
@@ -166,7 +163,7 @@ func TestChangesReturnTheRevision(t *testing.T) {
 func TestOnlyTheNewestVersionIsActive(t *testing.T) {
 	keys, _, _ := newKeys(t)
 	at := name("a")
-	if _, err := keys.Create(t.Context(), name("plant"), at, spec(hsm.Ed25519, device.CustodySealed)); err != nil {
+	if _, err := keys.Create(t.Context(), name("plant"), at, spec(hsm.Ed25519, signingkey.CustodySealed)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := keys.Rotate(t.Context(), name("plant"), at); err != nil {
@@ -193,9 +190,9 @@ func TestOnlyTheNewestVersionIsActive(t *testing.T) {
 // another one, and when the node stops.
 func TestChangesRemovePrivateKeysFromMemory(t *testing.T) {
 	keys, h, db := newKeys(t)
-	elsewhere := device.NewKeys(db, h, time.Now)
+	elsewhere := signingkey.NewKeys(db, h, time.Now)
 	plant, at := name("plant"), name("a")
-	key, err := keys.Create(t.Context(), plant, at, spec(hsm.Ed25519, device.CustodySealed))
+	key, err := keys.Create(t.Context(), plant, at, spec(hsm.Ed25519, signingkey.CustodySealed))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -234,9 +231,9 @@ func TestChangesRemovePrivateKeysFromMemory(t *testing.T) {
 // signature must come from the new key.
 func TestReplacedKeySignsWithItsOwnPrivateKey(t *testing.T) {
 	keys, h, db := newKeys(t)
-	elsewhere := device.NewKeys(db, h, time.Now)
+	elsewhere := signingkey.NewKeys(db, h, time.Now)
 	plant, at, message := name("plant"), name("a"), []byte("reading")
-	key, err := keys.Create(t.Context(), plant, at, spec(hsm.Ed25519, device.CustodySealed))
+	key, err := keys.Create(t.Context(), plant, at, spec(hsm.Ed25519, signingkey.CustodySealed))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +244,7 @@ func TestReplacedKeySignsWithItsOwnPrivateKey(t *testing.T) {
 	if err := db.Update(t.Context(), func(tx *kv.Tx) error { return keystore.Delete(tx, stored) }); err != nil {
 		t.Fatal(err)
 	}
-	if key, err = elsewhere.Create(t.Context(), plant, at, spec(hsm.Ed25519, device.CustodySealed)); err != nil {
+	if key, err = elsewhere.Create(t.Context(), plant, at, spec(hsm.Ed25519, signingkey.CustodySealed)); err != nil {
 		t.Fatal(err)
 	}
 	signature, err := keys.Sign(t.Context(), key, hsm.Ed25519, message)
@@ -260,10 +257,10 @@ func TestReplacedKeySignsWithItsOwnPrivateKey(t *testing.T) {
 // If the HSM cannot create or use a key, the error must say so. The key must not be created or used in this process instead.
 func TestHSMKeysAreNeverUsedOutsideTheHSM(t *testing.T) {
 	keys, h, _ := newKeys(t)
-	if _, err := keys.Create(t.Context(), name("plant"), name("a"), spec("rsa", device.CustodySealed)); !errors.Is(err, device.ErrAlgorithm) {
-		t.Errorf("creating a key with an unknown algorithm: got %v, want %v", err, device.ErrAlgorithm)
+	if _, err := keys.Create(t.Context(), name("plant"), name("a"), spec("rsa", signingkey.CustodySealed)); !errors.Is(err, signingkey.ErrAlgorithm) {
+		t.Errorf("creating a key with an unknown algorithm: got %v, want %v", err, signingkey.ErrAlgorithm)
 	}
-	key, err := keys.Create(t.Context(), name("plant"), name("b"), spec(hsm.ECDSAP256SHA256, device.CustodyHSM))
+	key, err := keys.Create(t.Context(), name("plant"), name("b"), spec(hsm.ECDSAP256SHA256, signingkey.CustodyHSM))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -271,45 +268,9 @@ func TestHSMKeysAreNeverUsedOutsideTheHSM(t *testing.T) {
 	if _, err := keys.Sign(t.Context(), key, hsm.ECDSAP256SHA256, make([]byte, 32)); !errors.Is(err, hsm.ErrUnavailable) {
 		t.Errorf("signing without the HSM: got %v, want %v", err, hsm.ErrUnavailable)
 	}
-	foreign := spec(hsm.Ed25519, device.CustodySealed)
-	if _, err := keys.Create(t.Context(), name("other"), name("c"), foreign); !errors.Is(err, device.ErrOwner) {
-		t.Errorf("creating a key for an owner in another namespace: got %v, want %v", err, device.ErrOwner)
-	}
-}
-
-func noChange(*kv.Tx) error { return nil }
-
-// Expired, used, unknown and malformed enrolment tokens must all return the same error.
-func TestInvalidEnrolmentTokensAreRefused(t *testing.T) {
-	db, _ := keystoretest.Open(t)
-	now := time.Unix(1_700_000_000, 0)
-	enrolment := device.NewEnrolmentTokens(db, func() time.Time { return now })
-	token, expires, err := enrolment.Create(t.Context(), identity.Creator{}, device.EnrolmentToken{}, time.Minute, noChange)
-	if err != nil || !expires.Equal(now.Add(time.Minute)) {
-		t.Fatalf("%v, %v", expires, err)
-	}
-	redeem := func(text string) error {
-		return enrolment.Redeem(t.Context(), text, func(*kv.Tx, *device.EnrolmentToken) error { return nil })
-	}
-	guessed := token[:strings.LastIndex(token, ".")+1] + base64.RawURLEncoding.EncodeToString(make([]byte, 32))
-	for _, bad := range []string{"", "wet1", guessed, token + "A", "wet2" + token[4:], token[:len(token)-2] + "AA"} {
-		if err := redeem(bad); !errors.Is(err, admission.ErrEnrolmentRefused) {
-			t.Errorf("redeeming %q: got %v, want %v", bad, err, admission.ErrEnrolmentRefused)
-		}
-	}
-	now = expires
-	if err := redeem(token); !errors.Is(err, admission.ErrEnrolmentRefused) {
-		t.Errorf("redeeming the token when it expires: got %v, want %v", err, admission.ErrEnrolmentRefused)
-	}
-	now = expires.Add(-time.Nanosecond)
-	if err := redeem(token); err != nil {
-		t.Errorf("redeeming the token just before it expires: %v", err)
-	}
-	if err := redeem(token); !errors.Is(err, admission.ErrEnrolmentRefused) {
-		t.Errorf("redeeming the token again: got %v, want %v", err, admission.ErrEnrolmentRefused)
-	}
-	if _, _, err := enrolment.Create(t.Context(), identity.Creator{}, device.EnrolmentToken{}, device.MaxEnrolmentTTL+1, noChange); err == nil {
-		t.Error("Create accepted a validity period that is longer than MaxEnrolmentTTL")
+	foreign := spec(hsm.Ed25519, signingkey.CustodySealed)
+	if _, err := keys.Create(t.Context(), name("other"), name("c"), foreign); !errors.Is(err, signingkey.ErrOwner) {
+		t.Errorf("creating a key for an owner in another namespace: got %v, want %v", err, signingkey.ErrOwner)
 	}
 }
 
@@ -317,7 +278,7 @@ func TestInvalidEnrolmentTokensAreRefused(t *testing.T) {
 func TestStoredKeysAreWiped(t *testing.T) {
 	keys, _, _ := newKeys(t)
 	plant, at := name("plant"), name("a")
-	key, err := keys.Create(t.Context(), plant, at, spec(hsm.Ed25519, device.CustodySealed))
+	key, err := keys.Create(t.Context(), plant, at, spec(hsm.Ed25519, signingkey.CustodySealed))
 	for what := range 2 {
 		if err != nil {
 			t.Fatal(err)
@@ -337,23 +298,6 @@ func TestStoredKeysAreWiped(t *testing.T) {
 		key, err = keys.Rotate(t.Context(), plant, at)
 		if err != nil {
 			t.Fatal(err)
-		}
-	}
-}
-
-func TestExpiredEnrolmentTokensAreDeleted(t *testing.T) {
-	db, _ := keystoretest.Open(t)
-	created := time.Unix(1_700_000_000, 0)
-	at := func(age time.Duration) *device.EnrolmentTokens {
-		return device.NewEnrolmentTokens(db, func() time.Time { return created.Add(age) })
-	}
-	for ttl, want := range map[time.Duration]error{time.Minute: admission.ErrEnrolmentRefused, time.Hour: nil} {
-		token, _, err := at(0).Create(t.Context(), identity.Creator{}, device.EnrolmentToken{}, ttl, noChange)
-		if err := errors.Join(err, at(2*time.Minute).DeleteExpired(t.Context())); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := at(0).Inspect(t.Context(), token); !errors.Is(err, want) {
-			t.Errorf("a token for %s: got %v; want %v", ttl, err, want)
 		}
 	}
 }
