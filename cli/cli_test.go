@@ -15,7 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"warder/cli"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/trading/rules"
 )
 
 func TestMain(m *testing.M) {
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 			Args: os.Args[1:], Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Version: "v9", ServerHelp: "the daemon's help\n",
 			Server:   func(_ context.Context, args []string) int { fmt.Println("server", strings.Join(args, " ")); return 3 },
 			HSMChild: func(context.Context) int { fmt.Println("child"); return 4 },
-			OldRules: diagnose.OldRules{},
+			OldRules: rules.OldRules{},
 		}))
 	}})
 }

@@ -19,9 +19,15 @@ const module = "warder"
 const (
 	testPackages    = `.*test|.*/testcluster|internal/e2e(/.*)?|hsm/wycheproof|internal/(stub.*|softtpm|virtualtime)`
 	programs        = `cli/(warder|manpages)(/.*)?|deploy/.*` // they put the parts together
+	productPackages = `daemon/[a-z]+`                         // they have the constructors and the services
 	frontEnds       = `daemon/(core/(rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
-	featurePackages = `daemon/(core/feature|core/feature/builtin|.+/plugin)` // they connect domain packages and front ends to a node
 )
+
+// products are the folders of daemon. Each imports only those before it.
+const products = "core|signin|exchange|secrets|trading|devices|alerts"
+
+// within returns the pattern for all packages in some of the products.
+func within(products string) string { return `daemon/(` + products + `)(/.*)?` }
 
 // layeringRules restrict the imports of production code. An import breaks a rule if the importer matches from but not exceptFrom, and the
 // imported package matches to but not exceptTo.
@@ -34,8 +40,15 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "commands reach the daemon only through api", from: `cli(/.*)?`, exceptFrom: programs, to: `.*`, exceptTo: `(cli|api|internal)(/.*)?`},
 	{rule: "the daemon knows nothing of commands", from: `daemon(/.*)?`, to: `cli(/.*)?`},
 	{rule: "no package below daemon imports the node", from: `daemon/.*`, exceptFrom: testPackages, to: `daemon`},
-	{rule: "domain packages and front ends import no front end", from: `daemon/.*`, exceptFrom: featurePackages, to: frontEnds},
-	{rule: "only the node and features import features", from: `daemon/.*`, exceptFrom: featurePackages, to: featurePackages},
+	{rule: "core imports no other product", from: within("core"), to: `daemon/.*`, exceptTo: within("core")},
+	{rule: "signin imports only core", from: within("signin"), to: `daemon/.*`, exceptTo: within("core|signin")},
+	{rule: "exchange imports only core and signin", from: within("exchange"), to: `daemon/.*`, exceptTo: within("core|signin|exchange")},
+	{rule: "secrets imports only core, signin and exchange", from: within("secrets"), to: `daemon/.*`, exceptTo: within("core|signin|exchange|secrets")},
+	{rule: "trading imports neither devices nor alerts", from: within("trading"), to: within("devices|alerts")},
+	{rule: "devices imports neither trading nor alerts", from: within("devices"), to: within("trading|alerts")},
+	{rule: "the logic of a product knows no product's services", from: `daemon/[a-z]+/.*`, to: productPackages},
+	{rule: "the logic of a product imports no front end", from: `daemon/[a-z]+/.*`, exceptFrom: `daemon/core/(feature|rpc/rpctest)`, to: frontEnds},
+	{rule: "rpc is a framework, and has no service", from: `daemon/core/rpc`, to: `api/warder/v1/warderv1connect`},
 	{rule: "production code imports no test package", from: `.*`, exceptFrom: testPackages, to: testPackages},
 }
 
@@ -56,6 +69,9 @@ func TestLayering(t *testing.T) {
 		t.Fatalf("the test no longer finds the imports of daemon: %v", all["daemon"])
 	}
 	for importer, imports := range all {
+		if strings.HasPrefix(importer, "daemon/") && !regexp.MustCompile("^"+within(products)+"$").MatchString(importer) {
+			t.Errorf("%s belongs to none of the products %s", importer, products)
+		}
 		for _, imported := range imports {
 			for _, rule := range brokenRules(importer, imported) {
 				t.Errorf("%s imports %s, but the rule is: %s", importer, imported, rule)
@@ -68,7 +84,8 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 	for _, wrong := range [][2]string{
 		{"hsm/pkcs11", "keystore"}, {"keystore/kv", "cluster"}, {"cluster", "api/reason"}, {"api/client", "hsm"},
 		{"internal/durable", "keystore/kv"}, {"cli/agent", "daemon/exchange/broker"}, {"cli", "keystore"}, {"daemon", "cli"},
-		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/rpc"}, {"daemon/core/rpc", "daemon/core/feature/builtin"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
+		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/rpc"}, {"daemon/core/rpc", "daemon/core"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
+		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/rpc", "api/warder/v1/warderv1connect"}, {"daemon/devices/ca", "daemon/trading/risk"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
 		{"cli/warder", "internal/stubexchange"}, {"daemon/core/token", "internal/virtualtime"},
 	} {
@@ -159,4 +176,15 @@ func fileImports(t *testing.T, dir string, files ...string) []string {
 		t.Fatalf("go list in %s: %v", dir, err)
 	}
 	return strings.Fields(string(out))
+}
+
+func TestLayeringRulesStateTheOrderOfProducts(t *testing.T) {
+	order := strings.Split(products, "|")
+	for i, earlier := range order {
+		for _, later := range order[i+1:] {
+			if len(brokenRules("daemon/"+earlier, "daemon/"+later+"/any")) == 0 {
+				t.Errorf("no rule forbids that %s imports %s", earlier, later)
+			}
+		}
+	}
 }

@@ -21,7 +21,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/trading/rules"
 	"warder/internal/version"
 )
 
@@ -96,7 +96,7 @@ func (f *backupFixture) try(command, stdin string) (stdout, stderr string, code 
 	code = cli.Run(f.t.Context(), cli.Env{
 		Args: strings.Fields(os.Expand(command, getenv)), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Getenv: getenv,
 		OfflineBackups: daemon.OfflineBackups{}, CheckBrokers: daemon.CheckBrokerProfiles, CheckProfile: daemon.CheckProfile,
-		OldRules: diagnose.OldRules{}, Server: func(context.Context, []string) int { return 1 }, // upgrade check only asks whether there is one
+		OldRules: rules.OldRules{}, Server: func(context.Context, []string) int { return 1 }, // upgrade check only asks whether there is one
 	})
 	return out.String(), errs.String(), code
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
@@ -131,7 +132,7 @@ func parseFirstOperator(request *warderv1.InitClusterRequest) (identity.Principa
 
 // newIdentity returns the first member's node.json.
 func (c *clusterCreation) newIdentity(ctx context.Context) (seal.NodeIdentity, error) {
-	hosts, err := rpc.CertificateHosts(c.cfg.Cluster.Advertise, c.apiURL())
+	hosts, err := core.CertificateHosts(c.cfg.Cluster.Advertise, c.apiURL())
 	if err != nil {
 		return seal.NodeIdentity{}, err
 	}

@@ -11,7 +11,7 @@ import (
 	"warder/daemon/core/diagnose"
 )
 
-// Diagnose implements rpc.Examiner.
+// Diagnose implements [core.Examiner].
 func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
 	members, err := m.raft.ProbeMembers(ctx)
 	if err != nil {
@@ -42,18 +42,18 @@ func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, erro
 	return diagnosis, nil
 }
 
-// DebugData implements rpc.Examiner.
+// DebugData implements [core.Examiner].
 func (m *member) DebugData() (*warderv1.GetDebugDataResponse, error) {
 	return diagnose.DebugData(m.cfg, m.recentLog, m.metrics.registry)
 }
 
-// Diagnose implements rpc.Examiner.
+// Diagnose implements [core.Examiner].
 func (s *noCluster) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
 	_, hsmErr := s.hsm.open(ctx)
 	return s.newDiagnosis(diagnose.NoCluster(), diagnose.Disk(s.cfg.DataDir), diagnose.HSM(hsmErr, s.cfg.Dev)), nil
 }
 
-// DebugData implements rpc.Examiner. A node without a cluster has no metrics.
+// DebugData implements [core.Examiner]. A node without a cluster has no metrics.
 func (s *noCluster) DebugData() (*warderv1.GetDebugDataResponse, error) {
 	return diagnose.DebugData(s.cfg, s.recentLog, prometheus.NewRegistry())
 }

@@ -25,6 +25,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
+	"warder/daemon/secrets"
 )
 
 // notesAs returns a function that calls a method of the notes feature through the Go client, as an identity that the fixture has created.
@@ -139,7 +140,7 @@ func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
 		`"nil" has no part in a restore`:    {Name: "nil", New: noteParts, Restore: []backup.RevocationFinder{nil}},
 		`"trading" is registered twice`:     {Name: "trading", New: noteParts, Restore: notesFeature().Restore},
 		"NoteService/WriteNote has no row":  featureWith(feature.Parts{Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, nil, nil)}}),
-		"is registered twice":               featureWith(feature.Parts{Services: []*rpc.Service{rpc.NewKeyService(nil)}}),
+		"is registered twice":               featureWith(feature.Parts{Services: []*rpc.Service{secrets.NewKeyService(nil)}}),
 		"route /oauth/ is registered twice": featureWith(feature.Parts{Routes: []feature.Route{{Path: "/oauth/"}}}),
 		"route / would hide RPCs":           featureWith(feature.Parts{Routes: []feature.Route{{Path: "/"}}}),
 		`"socket" is registered twice`:      featureWith(feature.Parts{Authenticators: []access.Authenticator{socket.Authenticator{}}}),

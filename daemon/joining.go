@@ -15,6 +15,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
@@ -91,7 +92,7 @@ func (e *environment) requestAdmission(ctx context.Context, keys nodeKeys, reque
 		return seal.NodeIdentity{}, err
 	}
 	defer cluster.Close()
-	message := rpc.FromJoinRequest(admission)
+	message := core.FromJoinRequest(admission)
 	message.Features = version.Current().FeatureNames()
 	answer, err := cluster.Cluster.JoinCluster(ctx, message)
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/listener"
-	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/keystore/keyring"
@@ -38,7 +38,7 @@ var (
 
 func newNoCluster(env *environment) *noCluster {
 	s := &noCluster{environment: env, restorer: newRestorer(env), next: make(chan *member), ended: make(chan struct{})}
-	s.handler = rpc.NewBootstrapHandler(rpc.BootstrapConfig{
+	s.handler = core.NewBootstrapHandler(core.BootstrapConfig{
 		Init: s.initCluster, Join: s.joinCluster, Status: s.status, Examiner: s, Logger: s.logger,
 		Restorer: s.restorer, PlanRestore: s.planRestore, ApplyRestore: s.applyRestore,
 	})
@@ -104,7 +104,7 @@ func (s *noCluster) beginChange() (err error) {
 		}
 	}()
 	if _, err := seal.LoadNodeIdentity(s.cfg.DataDir); s.isMember || !errors.Is(err, seal.ErrNoNodeIdentity) {
-		return errors.Join(rpc.ErrMember, err)
+		return errors.Join(core.ErrMember, err)
 	}
 	return s.removeUnfinishedCluster()
 }
@@ -150,7 +150,7 @@ func (s *noCluster) status(ctx context.Context) (*warderv1.GetStatusResponse, er
 	}
 	// A slow HSM may take longer to open than the caller waits. The node continues, so that the next request succeeds.
 	token, err := s.hsm.open(context.WithoutCancel(ctx))
-	status.Hsm = rpc.HSMStatus(ctx, token, err)
+	status.Hsm = core.HSMStatus(ctx, token, err)
 	if err != nil {
 		status.Problems = append(status.Problems, "cannot use the HSM: "+err.Error())
 	}

@@ -12,9 +12,9 @@ import (
 
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/feature/builtin"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
+	"warder/daemon/signin"
 )
 
 // registerParts connects the parts of all features to the member. It refuses a feature that has no part in a restore, because a restore
@@ -38,7 +38,7 @@ func (m *member) registerParts() error {
 	if err != nil {
 		return err
 	}
-	m.local, m.remote = server.Handler(socket.NewEvidence), server.Handler(builtin.RequestEvidence)
+	m.local, m.remote = server.Handler(socket.NewEvidence), server.Handler(signin.RequestEvidence)
 	return nil
 }
 
@@ -139,7 +139,7 @@ func repeat(ctx context.Context, interval time.Duration, changes <-chan struct{}
 	}
 }
 
-// Seal implements [rpc.Member].
+// Seal implements [core.Member].
 func (m *member) Seal() {
 	m.keeper.Seal()
 	for _, parts := range m.parts {

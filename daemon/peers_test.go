@@ -13,7 +13,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster/transport"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core"
 	"warder/daemon/core/seal"
 	"warder/hsm/hsmtest"
 	"warder/hsm/softtoken"
@@ -47,7 +47,7 @@ func (n *testNode) admitNode(t *testing.T, name string) *tls.Certificate {
 	if asked.Signature, err = signer.Sign(t.Context(), asked.SigningDigest()); err != nil {
 		t.Fatal(err)
 	}
-	message := rpc.FromJoinRequest(asked)
+	message := core.FromJoinRequest(asked)
 	message.Features = version.Current().FeatureNames()
 	answer, err := n.client.Cluster.JoinCluster(t.Context(), message)
 	if err != nil {

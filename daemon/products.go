@@ -6,13 +6,13 @@ import (
 	"maps"
 	"slices"
 
-	alerts "warder/daemon/alerts/watch/plugin"
+	"warder/daemon/alerts"
+	"warder/daemon/core"
 	"warder/daemon/core/access"
 	"warder/daemon/core/approval"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/feature/builtin"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/migrate"
 	"warder/daemon/core/pki"
@@ -22,11 +22,13 @@ import (
 	"warder/daemon/core/seal"
 	"warder/daemon/core/token"
 	"warder/daemon/core/upgrade"
-	devices "warder/daemon/devices/plugin"
-	secrets "warder/daemon/secrets/rotation/plugin"
+	"warder/daemon/devices"
+	"warder/daemon/secrets"
+	"warder/daemon/signin"
 	"warder/daemon/signin/authn/mtls"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"
+	"warder/daemon/trading"
 	"warder/daemon/trading/risk"
 	"warder/internal/version"
 )
@@ -35,7 +37,7 @@ import (
 func restores(program Program) feature.Restores {
 	all := feature.Restores{"node": {feature.NothingToList}}
 	for _, product := range []feature.Restores{
-		builtin.CoreRestores, builtin.SignInRestores, secrets.Restores, builtin.TradingRestores, devices.Restores, alerts.Restores, program.moreRestores,
+		core.Restores, signin.Restores, secrets.Restores, trading.Restores, devices.Restores, alerts.Restores, program.moreRestores,
 	} {
 		maps.Copy(all, product)
 	}
@@ -87,13 +89,13 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	}
 	enrolled := devices.New(n, stores.Keys)
 	certificates := mtls.New(mtls.Config{TrustDomain: self.TrustDomain, Roots: m.identity.roots.Load, Registry: identities, Sessions: sessions, Devices: enrolled.Fleet, Clock: clock})
-	trade, err := builtin.NewTrading(n, stores.Credentials, certificates, observer)
+	trade, err := trading.New(n, stores.Credentials, certificates, observer)
 	if err != nil {
 		return err
 	}
-	coreParts, err := builtin.NewCore(n, builtin.Config{
+	coreParts, err := core.New(n, core.Config{
 		Member: m, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
-		PolicyReviewer: rpc.PolicyReviewer(identities, stores.Credentials), WrapDestination: m.program.wrapDestination,
+		PolicyReviewer: trading.PolicyReviewer(identities, stores.Credentials), WrapDestination: m.program.wrapDestination,
 	})
 	if err != nil {
 		return err
@@ -101,7 +103,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	m.shared, m.upgrades = n, upgrades
 	m.parts = slices.Concat( // in the order in which the status shows their warnings
 		[]feature.Parts{m.ownParts(n, upgrades.Run, migration.Run)},
-		builtin.NewSignIn(n, certificates, sessions, issuers),
+		signin.New(n, certificates, sessions, issuers),
 		enrolled.Parts,
 		coreParts,
 		trade.Parts,

@@ -14,12 +14,12 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
+	"warder/daemon/core"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/trading/brokerlogin"
@@ -207,7 +207,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)
 	}
-	hosts, err := rpc.CertificateHosts(r.cfg.Cluster.Advertise, r.apiURL())
+	hosts, err := core.CertificateHosts(r.cfg.Cluster.Advertise, r.apiURL())
 	if err != nil {
 		return err
 	}

@@ -9,13 +9,14 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
+	"warder/daemon/core"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/keystore/keyring"
 )
 
-// Status implements [rpc.Member].
+// Status implements [core.Member].
 func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error) {
 	self := m.shared.Self
 	leader, _ := m.raft.Leader()
@@ -48,7 +49,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 		answer.AuditMode = warderv1.AuditMode_AUDIT_MODE_RELAXED
 	}
 	token, err := m.keeper.Token()
-	answer.Hsm = rpc.HSMStatus(ctx, token, errors.Join(err, m.keeper.HSMError()))
+	answer.Hsm = core.HSMStatus(ctx, token, errors.Join(err, m.keeper.HSMError()))
 	if answer.Hsm != nil {
 		answer.Hsm.RootKeyFingerprint = m.keeper.RootFingerprint()
 	}
@@ -105,7 +106,7 @@ func fromStaleness(stale time.Duration) *durationpb.Duration {
 	return durationpb.New(stale.Round(time.Millisecond))
 }
 
-// Members implements [rpc.Member].
+// Members implements [core.Member].
 func (m *member) Members(ctx context.Context) ([]*warderv1.Member, error) {
-	return rpc.Members(ctx, m.db, m.raft)
+	return core.Members(ctx, m.db, m.raft)
 }

@@ -7,7 +7,7 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/trading/rules"
 	"warder/hsm/pkcs11"
 )
 
@@ -22,6 +22,6 @@ func withDaemon(env cli.Env) cli.Env {
 	env.HSM = tokens{child: program.HSMChild}
 	env.CheckBrokers, env.CheckProfile = daemon.CheckBrokerProfiles, daemon.CheckProfile
 	env.OfflineBackups = daemon.OfflineBackups{}
-	env.OldRules = diagnose.OldRules{}
+	env.OldRules = rules.OldRules{}
 	return env
 }

@@ -1,4 +1,4 @@
-package rpc
+package rpc_test
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
 	"warder/daemon/core/token"
 	"warder/daemon/secrets/credential"
 )
@@ -79,27 +80,27 @@ func TestEveryWayInIsTheSame(t *testing.T) {
 	s := newServer(t, func(identities *registry.Registry, _ *token.Service) []access.Authenticator {
 		return []access.Authenticator{passwords{identities}}
 	})
-	text := textService{s.Access, s.Credentials}
+	text := textService{s.Pipeline.Pipeline, s.Credentials}
 	operator := accesstest.CallerNamed(identity.Operator, "default", "op")
-	s.pipeline.PutPolicy(t, "default", `permit (principal == Operator::"default/op", action, resource);`)
-	if response := s.post(operator, "CredentialService/PutCredential", `{"namespace":"default","name":"one","profile":"static","fields":[{"name":"password","value":"eA=="}]}`); response.Code != http.StatusOK {
+	s.PutPolicy(t, "default", `permit (principal == Operator::"default/op", action, resource);`)
+	if response := s.Post(operator, "CredentialService/PutCredential", `{"namespace":"default","name":"one","profile":"static","fields":[{"name":"password","value":"eA=="}]}`); response.Code != http.StatusOK {
 		t.Fatalf("%d %s", response.Code, response.Body)
 	}
 
 	// Each way returns the password or the reason of the refusal.
 	ways := map[string]func(access.Evidence) string{
 		"Connect": func(caller access.Evidence) string {
-			response := s.post(caller, "CredentialService/RevealCredential", `{"namespace":"default","name":"one"}`)
+			response := s.Post(caller, "CredentialService/RevealCredential", `{"namespace":"default","name":"one"}`)
 			var revealed warderv1.RevealCredentialResponse
 			if response.Code == http.StatusOK && protojson.Unmarshal(response.Body.Bytes(), &revealed) == nil {
 				return string(revealed.GetFields()[0].GetValue())
 			}
-			return s.observed[len(s.observed)-1]
+			return s.Observed[len(s.Observed)-1]
 		},
 		"text": func(caller access.Evidence) string {
 			revealed, err := text.reveal(t.Context(), caller, "default/one")
 			if err != nil {
-				return ReasonText(err)
+				return rpc.ReasonText(err)
 			}
 			return revealed
 		},
@@ -123,7 +124,7 @@ func TestEveryWayInIsTheSame(t *testing.T) {
 				if got := ask(evidence); got != test.want {
 					t.Errorf("%s over %s with a %s: %s; want %s", claim.Principal, way, evidence.Method(), got, test.want)
 				}
-				records := s.pipeline.AuditRecords(t)
+				records := s.AuditRecords(t)
 				record := records[len(records)-1]
 				if record.Authn != evidence.Method() {
 					t.Errorf("%s over %s: recorded as authenticated by %s; want %s", claim.Principal, way, record.Authn, evidence.Method())
@@ -144,7 +145,7 @@ func TestEveryWayInIsTheSame(t *testing.T) {
 		want          string
 	}{{operator, password(operator.Principal.String()), "x"}, {password("nobody"), password("nobody"), "unauthenticated"}} {
 		for first, second := range map[string]string{"Connect": "text", "text": "Connect"} {
-			s.Access.Limiter = ratelimit.New(ratelimit.Rates{ratelimit.Read: one, ratelimit.Unauthenticated: one}, time.Now)
+			s.Limiter = ratelimit.New(ratelimit.Rates{ratelimit.Read: one, ratelimit.Unauthenticated: one}, time.Now)
 			if got := ways[first](test.first); got != test.want {
 				t.Errorf("first request, over %s: %s; want %s", first, got, test.want)
 			}

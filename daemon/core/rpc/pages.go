@@ -114,5 +114,5 @@ func (l *Lister) TokenAfter(name string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(name + "\x00" + l.id))
 }
 
-// MaxNotices is how many halts, expiring certificates and recovered operators a status lists.
+// MaxNotices is how many items a status shows of each list, such as the halts.
 const MaxNotices = 20

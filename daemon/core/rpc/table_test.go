@@ -1,4 +1,4 @@
-package rpc
+package rpc_test
 
 import (
 	"maps"
@@ -9,42 +9,44 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets"
 )
 
 // TestTheTableOfRPCsIsComplete removes each row and each service, adds a row for an unknown RPC, removes a row's action, and registers a
 // service twice. Each must be an error that names the RPC.
 func TestTheTableOfRPCsIsComplete(t *testing.T) {
 	s := newServer(t)
-	wantError := func(mistake, text string, services ...*Service) {
+	wantError := func(mistake, text string, services ...*rpc.Service) {
 		t.Helper()
-		if _, err := New(Config{Services: services, Package: "warder.v1"}); err == nil || !strings.Contains(err.Error(), text) {
+		if _, err := rpc.New(rpc.Config{Services: services, Package: "warder.v1"}); err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s: got %v, want an error with %q", mistake, err, text)
 		}
 	}
-	services := s.services()
+	services := services(s.Pipeline, s.Credentials)
 	for i, service := range services {
-		path, _ := service.handler()
+		path := service.Path()
 		wantError("without a service", path, slices.Delete(slices.Clone(services), i, i+1)...)
-		for method, row := range maps.Clone(service.rows) {
-			delete(service.rows, method)
+		for method, row := range maps.Clone(service.Rows()) {
+			delete(service.Rows(), method)
 			wantError("without a row", path+method+" has no row", services...)
-			service.rows[method] = row
+			service.Rows()[method] = row
 		}
 	}
-	keys := NewKeyService(nil)
+	keys := secrets.NewKeyService(nil)
 	wantError("with a service twice", "is registered twice", append(services, keys)...)
-	row := keys.rows["GetKey"]
-	keys.rows["Invented"] = row
+	row := keys.Rows()["GetKey"]
+	keys.Rows()["Invented"] = row
 	wantError("with a row for an unknown RPC", "Invented is not an RPC", keys)
 	row.Action = ""
-	keys.rows["GetKey"] = row
+	keys.Rows()["GetKey"] = row
 	wantError("with a row without an action", "GetKey has an incomplete row", keys)
 }
 
 // TestFewMethodsNeedNoCertificate checks which methods a caller can use with only a single-use token.
 func TestFewMethodsNeedNoCertificate(t *testing.T) {
 	var open []string
-	for procedure, operation := range newServer(t).operations {
+	for procedure, operation := range newServer(t).RPC.Operations() {
 		if operation.Callers&access.Admitted != 0 {
 			open = append(open, procedure)
 		}
@@ -60,7 +62,7 @@ func TestFewMethodsNeedNoCertificate(t *testing.T) {
 // TestUrgentRequestsHaveTheirOwnLane checks that administration and revocation do not wait for everyday requests, and that requests
 // that one node can answer do not wait for requests that need other nodes.
 func TestUrgentRequestsHaveTheirOwnLane(t *testing.T) {
-	table := newServer(t).operations
+	table := newServer(t).RPC.Operations()
 	for _, test := range []struct {
 		procedure    string
 		linearizable bool
@@ -100,26 +102,9 @@ func TestUrgentRequestsHaveTheirOwnLane(t *testing.T) {
 // TestReflectionHasALowRate checks the rate limit of server reflection. Every caller may use it, and one response takes up to a
 // millisecond of CPU time. At the rate of other reads, one caller without any rights could keep a node busy.
 func TestReflectionHasALowRate(t *testing.T) {
-	for _, procedure := range []string{reflectionV1, reflectionV1Alpha} {
-		if rate := ratelimit.DefaultRates()[newServer(t).operations[procedure].Limit]; rate.PerSecond <= 0 || rate.PerSecond > 100 {
+	for _, procedure := range []string{rpc.ReflectionV1, rpc.ReflectionV1Alpha} {
+		if rate := ratelimit.DefaultRates()[newServer(t).RPC.Operations()[procedure].Limit]; rate.PerSecond <= 0 || rate.PerSecond > 100 {
 			t.Errorf("%s: %v requests per second", procedure, rate.PerSecond)
 		}
-	}
-}
-
-// TestInvalidAddressesAreRefused checks addresses that must not get into a node's certificate.
-func TestInvalidAddressesAreRefused(t *testing.T) {
-	for _, bad := range [][2]string{
-		{"", "https://a:1"}, {"a", "https://a:1"}, {"a:0", "https://a:1"}, {"a:99999", "https://a:1"}, {"*.a:1", "https://a:1"},
-		{"a:1", "http://a:1"}, {"a:1", "https://a:1/path"}, {"a:1", "https://user@a:1"}, {"a:1", "https://a:1?q"}, {"a:1", "https://"},
-		{"A:1", "https://a:1"}, {"-a:1", "https://a:1"}, {"a b:1", "https://a:1"},
-	} {
-		if hosts, err := CertificateHosts(bad[0], bad[1]); err == nil {
-			t.Errorf("%q and %q are accepted as %v", bad[0], bad[1], hosts)
-		}
-	}
-	hosts, err := CertificateHosts("10.0.0.1:8444", "https://warder.example.org:8443")
-	if err != nil || len(hosts) != 2 {
-		t.Errorf("valid addresses are refused: got the hosts %v, %v", hosts, err)
 	}
 }

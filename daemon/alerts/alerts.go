@@ -1,0 +1,19 @@
+// Package alerts watches what callers do, responds to what is suspect, and notifies people. The packages below it have the logic. Start
+// at [New].
+package alerts
+
+import (
+	"warder/daemon/alerts/notify"
+	"warder/daemon/alerts/watch"
+	"warder/daemon/core/feature"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading"
+)
+
+// Restores is the part of alerts in a restore.
+var Restores = feature.Restores{"watching": {watch.FindRevocations}, "notifications": {notify.FindRevocations}}
+
+// New returns the features that raise alerts about what observer sees, respond to them, and notify people.
+func New(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading) []feature.Parts {
+	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer.alerts, credentials, trade.Risk)}
+}

@@ -1,0 +1,89 @@
+package alerts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/alerts/notify"
+	"warder/daemon/alerts/notify/channel"
+	"warder/daemon/alerts/watch"
+	"warder/daemon/core/approval"
+	"warder/daemon/core/identity"
+	"warder/daemon/trading/risk"
+)
+
+const (
+	// alertNews is how long after it was raised an open alert is still worth a message.
+	alertNews = 24 * time.Hour
+	// outcomeWait is how long a message waits for the outcome of its alert's response.
+	outcomeWait = 15 * time.Second
+)
+
+type sources struct {
+	alerts    *watch.Store
+	controls  *risk.Controls
+	approvals *approval.Store
+	clock     func() time.Time
+}
+
+func (s sources) events(ctx context.Context) (events []notify.Event, err error) {
+	for _, a := range s.alerts.Open() {
+		if age := s.clock().Sub(a.Raised); a.Response != watch.Record && age < alertNews && (!a.AwaitsResponse() || age > outcomeWait) {
+			events = append(events, alertEvent(&a))
+		}
+	}
+	for _, h := range s.controls.Halts() {
+		events = append(events, haltEvent(&h))
+	}
+	pending, err := s.approvals.Pending(ctx)
+	for i := range pending {
+		events = append(events, approvalEvent(&pending[i]))
+	}
+	return events, err
+}
+
+func alertEvent(a *watch.Alert) notify.Event {
+	who, _ := a.Identity.MarshalText() // it never fails
+	return notify.Event{Namespaces: []identity.Name{a.Namespace}, Message: channel.Message{
+		ID: notify.EventID(notify.Alert, a.Namespace, a.ID), Event: notify.Alert, Time: a.Raised,
+		Title: fmt.Sprintf("Warder: alert %s in %s", a.Kind, a.Namespace),
+		Text:  fmt.Sprintf("%s\nwarder alert show %s/%s", strings.TrimSpace(a.Summary+" "+a.Outcome), a.Namespace, a.ID),
+		Details: map[string]string{
+			"namespace": a.Namespace.String(), "alert": a.ID, "kind": string(a.Kind), "identity": string(who), "credential": a.Credential, "response": string(a.Response),
+		},
+	}}
+}
+
+func haltEvent(h *risk.Halt) notify.Event {
+	event, title, allowed := notify.Halt, "Warder: trading is halted", "Bots can only cancel."
+	if h.ByLossLimit {
+		event, title = notify.LossLimit, "Warder: the daily loss limit is reached"
+	}
+	if h.ReduceOnly {
+		allowed = "Bots can cancel, and reduce positions."
+	}
+	return notify.Event{
+		Namespaces: slices.DeleteFunc([]identity.Name{h.Scope.Namespace, h.Scope.Identity.Namespace}, identity.Name.IsZero),
+		Message: channel.Message{
+			ID: notify.EventID(event, h.Scope, h.At.Unix(), h.ReduceOnly), Event: event, Time: h.At, Title: title,
+			Text:    fmt.Sprintf("Halted by %s: %s. %s\nReason: %s", h.Author(), h.Scope, allowed, h.Reason),
+			Details: map[string]string{"scope": h.Scope.String(), "reduce_only": fmt.Sprint(h.ReduceOnly)},
+		},
+	}
+}
+
+func approvalEvent(r *approval.Request) notify.Event {
+	namespace, err := identity.ParseName(r.Resource.Namespace)
+	if err != nil { // the resource is the whole cluster
+		namespace = identity.MustName("system")
+	}
+	resource := strings.TrimRight(r.Resource.Type+":"+r.Resource.Namespace+"/"+r.Resource.Name, ":/")
+	return notify.Event{Namespaces: []identity.Name{namespace}, Message: channel.Message{
+		ID: notify.EventID(notify.Approval, r.Hash), Event: notify.Approval, Time: r.Expires.Add(-approval.Lifetime).UTC(), Title: "Warder: a request waits for approval",
+		Text:    fmt.Sprintf("%s asks for %s on %s, until %s.\nwarder approval show %s", r.Requester, r.Action, resource, r.Expires.UTC().Format(time.RFC3339), r.Hash),
+		Details: map[string]string{"hash": r.Hash, "requester": r.Requester.String(), "action": string(r.Action), "resource": resource},
+	}}
+}

@@ -1,0 +1,97 @@
+package alerts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/alerts/notify"
+	"warder/daemon/alerts/notify/channel"
+	"warder/daemon/alerts/watch"
+	"warder/daemon/core/config"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+	"warder/keystore/keyring"
+)
+
+// notifyParts sends messages about alerts, halts and pending approvals while the node leads.
+func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.Store, controls *risk.Controls) feature.Parts {
+	sender := channel.Sender{PrivateNetworks: config.ParseNetworks(n.Config.Notify.PrivateNetworks)}
+	attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_notifications_total", Help: "Attempts of this node to send a notification."}, []string{"result"})
+	for _, result := range []string{"sent", "failed", "abandoned"} {
+		attempts.WithLabelValues(result)
+	}
+	notifier := notify.New(notify.Config{
+		DB: n.DB, RequireFeature: watch.RequireFeature, Send: sender.Send, Clock: n.Clock,
+		Events: sources{alerts, controls, n.Approvals, n.Clock}.events,
+		Count:  func(result string) { attempts.WithLabelValues(result).Inc() },
+		Reveal: func(ctx context.Context, namespace, name identity.Name) (channel.Fields, error) {
+			return reveal(ctx, credentials, credential.Handle{Namespace: namespace, Name: name}, n.Clock())
+		},
+	})
+	return feature.Parts{
+		Name:     "notifications",
+		Services: []*rpc.Service{newNotificationService(notifier)},
+		Loops:    []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }},
+		Metrics:  []prometheus.Collector{attempts},
+		Status:   func(ctx context.Context, status *warderv1.GetStatusResponse) { warnOfReceivers(ctx, notifier, status) },
+	}
+}
+
+// reveal refuses the keys of exchanges, whose fields could have the names that a receiver needs.
+func reveal(ctx context.Context, credentials *credential.Store, of credential.Handle, now time.Time) (channel.Fields, error) {
+	profile, err := credentials.Profile(ctx, of)
+	if err != nil {
+		return nil, err
+	}
+	if !profile.AnyFields {
+		return nil, fmt.Errorf("%w: the credential %s must have the profile static", notify.ErrInvalid, of)
+	}
+	values, _, err := credentials.Reveal(ctx, of, 0, now)
+	defer values.Wipe()
+	fields := channel.Fields{}
+	for name, value := range values {
+		fields[name] = string(value.Reveal())
+	}
+	return fields, err
+}
+
+func sendNotifications(ctx context.Context, n *feature.Node, notifier *notify.Notifier) error {
+	defer notifier.Wait()
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	var logged time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+		if !n.Leads() {
+			continue
+		}
+		if err := notifier.Step(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, keyring.ErrSealed) && time.Since(logged) > time.Minute {
+			logged = time.Now()
+			n.Logger.Warn("notifications are interrupted; will retry", "error", err)
+		}
+	}
+}
+
+func warnOfReceivers(ctx context.Context, notifier *notify.Notifier, status *warderv1.GetStatusResponse) {
+	receivers, _ := notifier.List(ctx, identity.Name{}) // a sealed node has other warnings
+	for _, r := range receivers {
+		if !mayReadReceivers(ctx, r.Namespace) {
+			continue
+		}
+		if problem := notifier.Problem(ctx, &r); problem != "" {
+			status.Warnings = append(status.Warnings, fmt.Sprintf("the receiver %s/%s misses notifications (%s): repair it, and run warder notify test %[1]s/%[2]s", r.Namespace, r.Name, problem))
+		}
+	}
+}

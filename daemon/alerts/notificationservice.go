@@ -1,0 +1,101 @@
+package alerts
+
+import (
+	"context"
+	"slices"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/alerts/notify"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+)
+
+var (
+	notifyRead  = declare("notify.read", "list the receivers of notifications", identity.Operator)
+	notifyWrite = declare("notify.write", "add, test or remove a receiver, which learns the namespace's alerts, halts and pending approvals", identity.Operator)
+)
+
+type notificationService struct{ notifier *notify.Notifier }
+
+func newNotificationService(notifier *notify.Notifier) *rpc.Service {
+	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, notificationService{notifier}, rpc.Rows{
+		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: putReceiverTarget},
+		"ListReceivers":  {Action: notifyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"DeleteReceiver": {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget},
+		"TestReceiver":   {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget},
+	})
+}
+
+// receiverTarget resolves a request to its namespace. The target's object is the receiver's name.
+func receiverTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.NamespaceTarget(ctx, caller, message)
+	if err == nil {
+		target.Object, err = identity.ParseName(message.(interface{ GetName() string }).GetName())
+	}
+	return target, err
+}
+
+// putReceiverTarget also demands the right to reveal the credential, because the receiver gets its secrets.
+func putReceiverTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := receiverTarget(ctx, caller, message)
+	if err != nil {
+		return target, err
+	}
+	request := message.(*warderv1.PutReceiverRequest)
+	r := notify.Receiver{Namespace: target.Resource.Namespace, Name: target.Object.(identity.Name), Type: request.GetType(), Events: request.GetEvents()}
+	r.Credential, err = identity.ParseName(request.GetCredential())
+	target.Object = r
+	target.Also = &access.Permission{Action: policy.CredentialReveal, Resource: policy.Resource{Type: policy.Credential, Namespace: r.Namespace, Name: r.Credential}}
+	return target, err
+}
+
+func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
+	return &warderv1.Receiver{
+		Namespace: r.Namespace.String(), Name: r.Name.String(), Type: r.Type, Credential: r.Credential.String(), Events: r.Events,
+		LastSentAt: rpc.Timestamp(r.LastSent), Failure: r.Failure,
+	}
+}
+
+func (s notificationService) PutReceiver(ctx context.Context, _ *warderv1.PutReceiverRequest) (*warderv1.PutReceiverResponse, error) {
+	r, err := s.notifier.Put(ctx, rpc.AuthorizedObject[notify.Receiver](ctx))
+	return &warderv1.PutReceiverResponse{Receiver: fromReceiver(&r)}, err
+}
+
+func mayReadReceivers(ctx context.Context, namespace identity.Name) bool {
+	return rpc.Permits(ctx, notifyRead, policy.Resource{Type: policy.Namespace, Namespace: namespace})
+}
+
+func (s notificationService) ListReceivers(ctx context.Context, request *warderv1.ListReceiversRequest) (*warderv1.ListReceiversResponse, error) {
+	own := rpc.AuthorizedResource(ctx).Namespace
+	searched := own
+	if request.GetAllNamespaces() {
+		searched = identity.Name{}
+	}
+	all, err := s.notifier.List(ctx, searched)
+	all = slices.DeleteFunc(all, func(r notify.Receiver) bool { return r.Namespace != own && !mayReadReceivers(ctx, r.Namespace) })
+	response := &warderv1.ListReceiversResponse{}
+	for i := range all {
+		waiting, err := s.notifier.Waiting(ctx, &all[i])
+		if err != nil {
+			return nil, err
+		}
+		message := fromReceiver(&all[i])
+		message.Failure = s.notifier.Problem(ctx, &all[i])
+		message.Waiting = uint32(waiting) //nolint:gosec // a receiver has few messages
+		response.Receivers = append(response.Receivers, message)
+	}
+	return response, err
+}
+
+func (s notificationService) DeleteReceiver(ctx context.Context, _ *warderv1.DeleteReceiverRequest) (*warderv1.DeleteReceiverResponse, error) {
+	return &warderv1.DeleteReceiverResponse{}, s.notifier.Delete(ctx, rpc.AuthorizedResource(ctx).Namespace, rpc.AuthorizedObject[identity.Name](ctx))
+}
+
+func (s notificationService) TestReceiver(ctx context.Context, _ *warderv1.TestReceiverRequest) (*warderv1.TestReceiverResponse, error) {
+	rpc.Release(ctx) // the receiver may be slow
+	return &warderv1.TestReceiverResponse{}, s.notifier.Test(ctx, rpc.AuthorizedResource(ctx).Namespace, rpc.AuthorizedObject[identity.Name](ctx), rpc.CallerOf(ctx).Principal)
+}

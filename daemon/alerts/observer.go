@@ -1,0 +1,199 @@
+package alerts
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/alerts/watch"
+	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/alerts/watch/review"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
+)
+
+// maxUnraised is how many findings wait on a node while it cannot store them.
+const maxUnraised = 1024
+
+// Observer sees requests while they run, and refuses those that an alert throttles. It needs no other product, so that the access pipeline
+// and trading can use it before [New] uses them.
+type Observer struct {
+	alerts    *watch.Store
+	collector *detect.Collector
+	feeds     detect.Feeds
+	transfers *review.Transfers
+	nodeName  string
+	clock     func() time.Time
+	wake      chan struct{} // a finding or a transfer waits to be stored
+
+	mu       sync.Mutex
+	unraised map[string]detect.Finding // by subject; guarded by mu
+}
+
+// NewObserver returns the observer of the node with the given name.
+func NewObserver(db *kv.DB, node string, clock func() time.Time) *Observer {
+	return &Observer{
+		alerts: watch.New(db, clock), collector: detect.NewCollector(node), transfers: review.NewTransfers(db, clock), nodeName: node, clock: clock,
+		wake: make(chan struct{}, 1), unraised: map[string]detect.Finding{},
+	}
+}
+
+// outcomeOfRefusal counts only refusals that the sender has caused.
+func outcomeOfRefusal(refusal error) detect.Outcome {
+	if refusal == nil {
+		return detect.Accepted
+	}
+	switch kind, _ := problem.KindOf(refusal); kind.Reason {
+	case problem.PermissionDenied, problem.NamespaceForeign, problem.TokenScope, problem.LimitExceeded, problem.EndpointUnknown, problem.InvalidArgument, problem.NotFound:
+		return detect.Refused
+	default:
+		return detect.Other
+	}
+}
+
+// SawCredentialRequest implements [access.Watcher].
+func (w *Observer) SawCredentialRequest(r access.CredentialRequest) {
+	// The caller sends a signed request by itself, and may do so later.
+	canMoveMoney := r.Action == policy.CredentialSign || r.Class == string(broker.ClassTransfer) || r.Class == string(broker.ClassWithdraw)
+	if canMoveMoney && r.Refusal == nil && w.transfers.NoteTransfer(r.Resource.Namespace) {
+		signal(w.wake)
+	}
+	isOwnKind := r.Action == policy.CredentialReveal || r.Action == policy.CredentialSign // SawRequest gets those that use a lease
+	// A request for a lease has no action.
+	isDecoy := (isOwnKind || r.Action == policy.CredentialUse || r.Action == "") && w.alerts.IsDecoy(r.Resource.Namespace, r.Resource.Name)
+	if !isOwnKind && !isDecoy {
+		return
+	}
+	request := detect.Request{
+		ID: r.ID, Time: w.clock(), Identity: r.Principal.String(), Credential: credential.Handle{Namespace: r.Resource.Namespace, Name: r.Resource.Name}.String(),
+		Certificate: binary.BigEndian.Uint64(r.Certificate[:]), Address: r.Remote.Addr(), Outcome: outcomeOfRefusal(r.Refusal),
+		// The caller sends a signed request by itself, so Warder never learns the IDs of its orders.
+		ReadsSecret: r.Action == policy.CredentialReveal || r.Refusal != nil, SpawnsOrders: r.Action == policy.CredentialSign && r.Refusal == nil,
+	}
+	if isDecoy {
+		w.queue(detect.Finding{
+			Kind: detect.Decoy, Identity: request.Identity, Credential: request.Credential, Time: request.Time,
+			Summary:  fmt.Sprintf("%s asked for %s on the decoy %s from %s; nobody has a reason to use it.", request.Identity, cmp.Or(r.Action, "a lease"), request.Credential, request.Address),
+			Evidence: []detect.Evidence{{Node: w.nodeName, Request: r.ID, Time: request.Time}},
+		})
+	}
+	if isOwnKind {
+		w.collector.Add(&request)
+	}
+}
+
+// SawRequest implements [trading.Watcher].
+func (w *Observer) SawRequest(o gateway.Observed) {
+	var room [2]detect.Order
+	r := detect.Request{
+		ID: o.ID, Time: w.clock(), Identity: o.Sender.String(), Credential: o.Credential.String(),
+		Certificate: binary.BigEndian.Uint64(o.Certificate[:]), Address: o.Remote.Addr(), Orders: room[:0],
+	}
+	switch {
+	case o.Refusal != nil:
+		r.Outcome = outcomeOfRefusal(o.Refusal)
+	case o.Call == nil || o.Outcome == protocol.Unsent:
+		r.Outcome = detect.Other
+	default:
+		if o.Settlement.Rejected || o.Status >= http.StatusBadRequest {
+			r.Outcome = detect.Rejected
+		}
+		addOrders(&r, &o)
+	}
+	w.collector.Add(&r)
+}
+
+func addOrders(r *detect.Request, o *gateway.Observed) {
+	call, settled := o.Call, &o.Settlement
+	orders, cancels := call.Orders(), call.Class() == broker.ClassCancel || call.Effect() == broker.Stops
+	if !cancels && (call.Class() != broker.ClassTrade || call.Effect() == broker.Setting) {
+		return
+	}
+	r.SpawnsOrders = !cancels && len(orders) == 0
+	for i := range orders {
+		facts := &orders[i]
+		order := detect.Order{Market: call.Host(), Symbol: detect.Shorten(facts.Symbol), Cancels: cancels}
+		if !cancels {
+			const one = 1e8
+			order.Side, order.Qty, order.Money, order.Price = facts.Side, float64(facts.Qty)/one, float64(facts.QuoteQty)/one, float64(facts.Price)/one
+			order.Filled = facts.AtMarket && facts.Trigger == "" || settled.Order != nil && settled.Order.Filled > 0
+			if order.ID = detect.Shorten(settled.OrderID); len(orders) > 1 {
+				order.ID = ""
+			}
+			if i < len(settled.BatchIDs) {
+				order.ID = detect.Shorten(settled.BatchIDs[i])
+			}
+			r.LacksIDs = r.LacksIDs || !settled.Rejected && (order.ID == "" || facts.Amends)
+			r.SpawnsOrders = r.SpawnsOrders || facts.Trigger != "" || facts.NoValue || len(facts.Attached)+len(facts.Alternatives) > 0
+		}
+		r.Orders = append(r.Orders, order)
+	}
+}
+
+// SawOpenOrders implements [risk.Watcher].
+func (w *Observer) SawOpenOrders(of credential.Handle, orders []broker.ListedOrder) {
+	name, now := of.String(), w.clock()
+	for i := range orders {
+		if o := &orders[i]; o.ID != "" && !o.Derived {
+			w.collector.AddListed(name, detect.ListedOrder{ID: detect.Shorten(o.ID), Symbol: detect.Shorten(o.Symbol), Side: o.Side, Created: o.Created}, now)
+		}
+	}
+}
+
+// WithPrices implements [trading.Watcher].
+func (w *Observer) WithPrices(prices *market.Prices) risk.Watcher { return priceObserver{w, prices} }
+
+type priceObserver struct {
+	*Observer
+	prices *market.Prices
+}
+
+// CheckPrice implements [risk.Watcher].
+func (w priceObserver) CheckPrice(of credential.Handle, profile *broker.Profile, market *broker.Market, name string) error {
+	source := detect.Source{Credential: of.String(), Exchange: profile.Name, Market: market.Ticker.URL, Symbol: name}
+	suspicion := w.feeds.Check(source, w.clock(), func() (string, detect.Peek) {
+		return string(market.Kind) + " " + symbol.Key(name), func() (float64, bool) { return w.prices.Peek(of, market, name) }
+	})
+	if suspicion != "" {
+		return errors.New("it " + suspicion)
+	}
+	return nil
+}
+
+// IsThrottled implements [risk.Watcher].
+func (w *Observer) IsThrottled(p identity.Principal) bool { return w.alerts.IsThrottled(p) }
+
+// AdmitEntry implements [risk.Watcher].
+func (w *Observer) AdmitEntry(p identity.Principal) error { return w.alerts.Admit(p) }
+
+// AdmitReveal implements [access.Watcher].
+func (w *Observer) AdmitReveal(p identity.Principal) error { return w.alerts.Admit(p) }
+
+// queue keeps findings until they are stored.
+func (w *Observer) queue(findings ...detect.Finding) {
+	if len(findings) == 0 {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, f := range findings {
+		if _, isQueued := w.unraised[f.Subject()]; !isQueued && len(w.unraised) < maxUnraised {
+			w.unraised[f.Subject()] = f
+		}
+	}
+	signal(w.wake)
+}

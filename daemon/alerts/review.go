@@ -1,0 +1,71 @@
+package alerts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/alerts/watch/review"
+	"warder/daemon/secrets/credential"
+)
+
+// maxUnreviewedWarnings bounds the lines of "warder status".
+const maxUnreviewedWarnings = 5
+
+func (w *watcher) reviewAccounts(ctx context.Context) error {
+	w.step(ctx, 2*review.Interval, &w.reviewFails, func(ctx context.Context) error {
+		accounts, err := w.accountsWithLimits(ctx)
+		if err != nil {
+			return err
+		}
+		return w.reviewer.ReviewAll(ctx, accounts)
+	})
+	signal(w.hasReviewed)
+	return nil
+}
+
+func (w *watcher) accountsWithLimits(ctx context.Context) (accounts []review.Account, err error) {
+	limits, err := w.trading.Risk.AllLimits(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range limits { // those of one credential follow each other
+		l := &limits[i]
+		if len(accounts) == 0 || accounts[len(accounts)-1].Credential != l.Credential {
+			stored, err := w.credentials.Get(ctx, l.Credential)
+			if errors.Is(err, credential.ErrNotFound) || err == nil && stored.ActiveVersion() == 0 {
+				continue
+			}
+			// After another error, the review cannot open the account either, and reports that.
+			accounts = append(accounts, review.Account{Credential: l.Credential, KeyStored: stored.Active().Created})
+		}
+		a := &accounts[len(accounts)-1]
+		for _, name := range l.Symbols {
+			if len(a.Symbols) < review.MaxSymbols && !slices.Contains(a.Symbols, name) {
+				a.Symbols = append(a.Symbols, name)
+			}
+		}
+	}
+	return accounts, nil
+}
+
+func (w *watcher) countUnreviewed() float64 {
+	failures, _ := w.reviewer.Unreviewed(context.Background()) // a node that cannot read its records reports that as a problem of its own
+	return float64(len(failures))
+}
+
+func (w *watcher) warnOfUnreviewed(ctx context.Context, status *warderv1.GetStatusResponse) {
+	failures, _ := w.reviewer.Unreviewed(ctx) // as in countUnreviewed
+	mayRead := readableNamespaces(ctx)
+	failures = slices.DeleteFunc(failures, func(f review.Failure) bool { return !mayRead(f.Credential.Namespace) })
+	for i, f := range failures {
+		if i == maxUnreviewedWarnings {
+			status.Warnings = append(status.Warnings, fmt.Sprintf("the reviews of %d more accounts fail: mend the first ones to see them", len(failures)-i))
+			break
+		}
+		status.Warnings = append(status.Warnings, fmt.Sprintf("the review of the account of %s fails (%s), so a takeover can go unnoticed: "+
+			"check the key's right to read, and the leader's connection to the exchange", f.Credential, f.Problem))
+	}
+}

@@ -1,0 +1,48 @@
+package core
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"warder/daemon/core/feature"
+	"warder/daemon/core/rpc"
+)
+
+// breakGlassWarningPeriod is how long every node's status shows a warning after somebody has used break-glass (emergency access).
+const breakGlassWarningPeriod = 24 * time.Hour
+
+// approvalParts lets operators vote on the requests for which policies demand that.
+func approvalParts(n *feature.Node) feature.Parts {
+	return feature.Parts{
+		Name:     "approvals",
+		Services: []*rpc.Service{NewApprovalService(n.Approvals)},
+		Jobs:     []feature.Job{{Every: time.Hour, When: n.Leads, Run: n.Approvals.DeleteExpired}},
+		Warnings: func() []string { return breakGlassWarnings(n) },
+		Metrics: []prometheus.Collector{feature.Gauge("warder_break_glass_timestamp_seconds",
+			"When an operator last skipped approvals; 0 if nobody has; NaN while the node is sealed.", func() float64 {
+				last, err := n.Approvals.LastBreakGlass(context.Background())
+				if err != nil {
+					return math.NaN()
+				}
+				return float64(max(last.Unix(), 0))
+			})},
+	}
+}
+
+// breakGlassWarnings warns of a recent use of break-glass. The warning names nobody, because callers of all namespaces read it.
+func breakGlassWarnings(n *feature.Node) []string {
+	if n.Keeper.Sealed() {
+		return nil
+	}
+	switch last, err := n.Approvals.LastBreakGlass(context.Background()); {
+	case err != nil:
+		return []string{"cannot read when break-glass was last used: " + err.Error()}
+	case n.Clock().Sub(last) < breakGlassWarningPeriod:
+		return []string{"break-glass: an operator skipped the approvals of a request at " + last.Format(time.RFC3339) +
+			"; see who and why with warder audit search --action approval.break-glass"}
+	}
+	return nil
+}

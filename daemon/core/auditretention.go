@@ -1,0 +1,63 @@
+package core
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"warder/daemon/core/audit"
+	"warder/daemon/core/config"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// auditRetention applies the node's audit.retention.
+type auditRetention struct {
+	node     *feature.Node
+	retainer *audit.Retainer
+	failure  atomic.Pointer[error]
+}
+
+func (r *auditRetention) run(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(time.Second):
+		}
+		if !r.node.Current() {
+			continue
+		}
+		err := r.apply(ctx, r.node.Settings().Audit.Retention)
+		if err != nil && len(r.warnings()) == 0 && ctx.Err() == nil {
+			r.node.Logger.Warn("cannot delete old audit records; will retry", "error", err)
+		}
+		r.failure.Store(&err)
+	}
+}
+
+func (r *auditRetention) apply(ctx context.Context, rule config.Retention) error {
+	if rule == (config.Retention{}) {
+		return r.retainer.Apply(ctx, rule)
+	}
+	enabled, err := kvread.View(ctx, r.node.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.AuditRetention) })
+	switch {
+	case err != nil:
+		return err
+	case !enabled:
+		return errors.New("the feature " + version.AuditRetention + " is off; see warder upgrade check")
+	}
+	return r.retainer.Apply(ctx, rule)
+}
+
+func (r *auditRetention) warnings() []string {
+	if failure := r.failure.Load(); failure != nil && *failure != nil {
+		return []string{fmt.Sprintf("the node keeps more audit records than audit.retention allows (%v): fix the cause before the disk is full", *failure)}
+	}
+	return nil
+}

@@ -1,0 +1,71 @@
+package core
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/audit/ship"
+	"warder/daemon/core/config"
+	"warder/daemon/core/feature"
+)
+
+// newShippers returns a shipper for each receiver in audit.ship.
+func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
+	cfg := n.Config.Audit.Ship
+	settings := &tls.Config{MinVersion: tls.VersionTLS12}
+	if settings.RootCAs, err = config.ReadAuthorities("audit.ship.ca_file", cfg.CAFile); err != nil {
+		return nil, err
+	}
+	add := func(name string, receiver ship.Receiver) {
+		shippers = append(shippers, &ship.Shipper{
+			Name: name, Receiver: receiver, Log: n.Audit, Dir: filepath.Join(n.Config.DataDir, "audit-cursors"), Encode: encodeForShipping, Logger: n.Logger,
+		})
+	}
+	if cfg.File != "" {
+		add("file", ship.File(cfg.File))
+	}
+	if scheme, address, found := strings.Cut(cfg.Syslog, "://"); found {
+		receiver := ship.Syslog{Address: address}
+		if scheme == "tls" {
+			receiver.TLS = settings.Clone()
+			receiver.TLS.ServerName, _, _ = net.SplitHostPort(address) // the configuration is validated
+		}
+		add("syslog", receiver)
+	}
+	if cfg.OTLP != "" {
+		add("otlp", ship.OTLP{URL: cfg.OTLP, TLS: settings, HeadersFile: cfg.OTLPHeadersFile})
+	}
+	return shippers, nil
+}
+
+func encodeForShipping(entry verify.Entry) (record ship.Record, err error) {
+	err = VisitAsMessages(func(message *warderv1.TailAuditResponse) error {
+		var line bytes.Buffer
+		text, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(message) // as the command line does
+		if err == nil {
+			err = json.Compact(&line, text) // protojson adds spaces at random
+		}
+		record = ship.Record{TailAuditResponse: message, JSON: line.Bytes()}
+		return err
+	})(entry)
+	return record, err
+}
+
+func shippingWarnings(n *feature.Node, shippers []*ship.Shipper) (warnings []string) {
+	for _, s := range shippers {
+		if err := s.Failure(); err != nil {
+			warnings = append(warnings, fmt.Sprintf("%d audit records wait for audit.ship.%s (%v): repair the receiver, which then gets them",
+				n.Audit.Size()-max(s.Next(), n.Audit.Start().Index), s.Name, err))
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,83 @@
+package core
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"path/filepath"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	archivestorage "warder/api/archive/storage"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/rpc"
+)
+
+func openBackups(n *feature.Node, wrap func(archivestorage.Store) archivestorage.Store) (_ *backup.Service, err error) {
+	cfg := backup.Config{
+		Dir: filepath.Join(n.Config.DataDir, "backup-spool"), NodeIdentity: n.Self, Version: n.Version,
+		DB: n.DB, Holder: n.Holder, Keeper: n.Keeper, Cluster: n.Cluster, Requests: n.Audit.Size, Clock: n.Clock, Logger: n.Logger,
+	}
+	if to := n.Config.Backup; to.Destination != "" {
+		cfg.Destination, err = archivestorage.Open(archivestorage.Config{Location: to.Destination, CredentialsFile: to.CredentialsFile, Reserve: backup.DiskReserve})
+		if err != nil {
+			return nil, fmt.Errorf("backup.destination: %w", err)
+		}
+		if wrap != nil {
+			cfg.Destination = wrap(cfg.Destination)
+		}
+	}
+	return backup.New(cfg), nil
+}
+
+// backupParts makes, schedules and verifies backups.
+func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
+	warnings := func() []string {
+		if n.Config.Dev && n.Config.Backup.Destination == "" { // nobody expects backups there
+			return nil
+		}
+		return backups.Warnings(context.Background())
+	}
+	// The gauges are NaN on a sealed node, so that it triggers no alerts about backups.
+	gauge := func(name, help string, value func(backup.Status) float64) prometheus.Collector {
+		return feature.Gauge(name, help, func() float64 {
+			status, err := backups.Status(context.Background())
+			if err != nil {
+				return math.NaN()
+			}
+			return value(status)
+		})
+	}
+	return feature.Parts{
+		Name:     "backups",
+		Services: []*rpc.Service{NewBackupService(backups), NewRestoreService()},
+		Loops:    []func(context.Context) error{backups.Run},
+		Warnings: warnings,
+		Metrics: []prometheus.Collector{
+			gauge("warder_backup_verified_age_seconds", "Age of the newest backup that was restored into a sandbox; +Inf if there is none.", func(s backup.Status) float64 {
+				if s.Verified.ID == "" {
+					return math.Inf(1)
+				}
+				return n.Clock().Sub(s.Verified.Time).Seconds()
+			}),
+			gauge("warder_backup_interval_seconds", "Time between scheduled backups; 0 without a schedule.", func(s backup.Status) float64 { return s.Schedule.Every.Seconds() }),
+			gauge("warder_backup_failing", "1 if the last backup or its verification failed.", func(s backup.Status) float64 { return feature.OneIf(s.Failure != nil) }),
+		},
+		Diagnose: func(ctx context.Context) diagnose.Findings {
+			if n.Keeper.Sealed() {
+				return nil
+			}
+			status, err := backups.Status(ctx)
+			state := diagnose.BackupState{ReadError: err, Verified: status.Verified.Time, Failing: status.Failure != nil, Warnings: warnings()}
+			ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // the other findings must not wait for a destination that is down
+			defer cancel()
+			if missing := backups.CheckDestination(ctx); missing != nil && err == nil {
+				state.Warnings = append(state.Warnings, missing.Error())
+			}
+			return diagnose.Backups(state)
+		},
+	}
+}

@@ -1,0 +1,82 @@
+// Package core serves what every product needs: the cluster, identities, tokens, policies, approvals, recovery, backups and the audit log.
+// The packages below it have the logic. Start at [New].
+package core
+
+import (
+	"context"
+
+	archivestorage "warder/api/archive/storage"
+	"warder/daemon/core/access"
+	"warder/daemon/core/admission"
+	"warder/daemon/core/approval"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/socket"
+	"warder/daemon/core/token"
+	"warder/daemon/core/upgrade"
+)
+
+// Restores is the part of core in a restore.
+var Restores = feature.Restores{
+	"cluster":    {pki.FindRevocations},
+	"identities": {registry.FindRevocations},
+	"tokens":     {token.FindRevocations},
+	"policies":   {policy.FindRevocations},
+	"recovery":   {feature.NothingToList},
+	"backups":    {backup.FindRevocations},
+	"approvals":  {approval.FindRevocations},
+	"audit log":  {feature.NothingToList}, // a restored node starts a new log
+}
+
+// Config has what core uses besides the node's shared state.
+type Config struct {
+	Member           Member
+	Upgrades         *upgrade.Manager
+	EndSession       EndSessionFunc
+	InspectEnrolment admission.InspectFunc
+	PolicyReviewer   ReviewerFunc
+	// WrapDestination wraps the destination of backups. It may be nil.
+	WrapDestination func(archivestorage.Store) archivestorage.Store
+}
+
+// New returns the features of core.
+func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
+	backups, err := openBackups(n, cfg.WrapDestination)
+	if err != nil {
+		return nil, err
+	}
+	auditLog, err := auditParts(n, backups)
+	if err != nil {
+		return nil, err
+	}
+	return []feature.Parts{
+		{
+			Name: "cluster",
+			Services: []*rpc.Service{
+				NewSystemService(cfg.Member, n.Keeper, n.Authority, n.Identities, n.Self),
+				NewClusterService(n.Cluster, n.DB, n.Keeper, n.Authority, n.Identities, n.Self),
+				NewQuorumService(n.Cluster, n.Keeper, n.Self, cfg.Member.BeginQuorumRecovery),
+				NewDiagnosisService(cfg.Member),
+				NewUpgradeService(cfg.Upgrades),
+			},
+			Authenticators: []access.Authenticator{socket.Authenticator{}, admission.New(cfg.InspectEnrolment, n.Keeper, n.DB)},
+		},
+		identityParts(n, cfg.EndSession),
+		{
+			Name:     "tokens",
+			Services: []*rpc.Service{NewTokenService(n.Tokens, n.Identities)},
+			Loops:    []func(context.Context) error{n.Tokens.Run},
+			Jobs:     []feature.Job{{Every: token.SweepInterval, When: n.Current, Run: func(ctx context.Context) error { n.Tokens.Sweep(ctx); return nil }}},
+		},
+		{
+			Name:     "policies",
+			Services: []*rpc.Service{NewPolicyService(n.Policies, n.Identities, cfg.PolicyReviewer, n.Clock)},
+			Loops:    []func(context.Context) error{n.Policies.Run},
+		},
+		recoveryParts(n), backupParts(n, backups), approvalParts(n), auditLog,
+	}, nil
+}

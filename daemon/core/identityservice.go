@@ -1,0 +1,180 @@
+package core
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+)
+
+// EndSessionFunc ends the session of the certificate whose key has the given hash.
+type EndSessionFunc func(context.Context, identity.Principal, registry.KeyHash) error
+
+type identityService struct {
+	identities  *registry.Registry
+	authority   *pki.Authority
+	endSession  EndSessionFunc
+	trustDomain string
+	lister      *rpc.Lister
+}
+
+// NewIdentityService returns warder.v1.IdentityService.
+func NewIdentityService(identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string) *rpc.Service {
+	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister()}
+	return rpc.NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, rpc.Rows{
+		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups},
+		"GetIdentity":       {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
+		"ListIdentities":    {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"SetIdentityGroups": {Action: policy.IdentitySetGroups, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups},
+		"IssueCertificate":  {Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ExistingIdentityTarget},
+		"RenewCertificate":  {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: RenewalTarget},
+		"EndSession":        {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
+		"DisableIdentity":   {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind},
+		"EnableIdentity":    {Action: policy.IdentityUpdate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ExistingIdentityTarget},
+		"RevokeIdentity":    {Action: policy.IdentityRevoke, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.IdentityTargetWithKind},
+	})
+}
+
+func (s identityService) CreateIdentity(ctx context.Context, request *warderv1.CreateIdentityRequest) (*warderv1.CreateIdentityResponse, error) {
+	principal := rpc.AuthorizedObject[identity.Principal](ctx)
+	groups, err := rpc.ToNames(request.GetGroups())
+	if err != nil {
+		return nil, err
+	}
+	answer := &warderv1.CreateIdentityResponse{}
+	var keys []registry.Key
+	if csr := request.GetCsr(); len(csr) > 0 {
+		certificate, key, err := issueCertificate(ctx, s.authority, csr, principal, certificateTTL(request.GetTtl()))
+		if err != nil {
+			return nil, err
+		}
+		answer.Certificate, keys = certificate, append(keys, key)
+	}
+	// The certificate is returned only after its identity was registered.
+	created, err := s.identities.Create(ctx, principal, groups, keys...)
+	if err != nil {
+		return nil, err
+	}
+	answer.Identity = fromIdentity(s.trustDomain, created)
+	return answer, nil
+}
+
+func (s identityService) GetIdentity(ctx context.Context, _ *warderv1.GetIdentityRequest) (*warderv1.GetIdentityResponse, error) {
+	found, err := s.identities.Get(rpc.AuthorizedObject[identity.Principal](ctx))
+	return &warderv1.GetIdentityResponse{Identity: fromIdentity(s.trustDomain, found)}, err
+}
+
+func (s identityService) ListIdentities(ctx context.Context, request *warderv1.ListIdentitiesRequest) (*warderv1.ListIdentitiesResponse, error) {
+	var kind identity.Kind
+	if wire := request.GetKind(); wire != warderv1.PrincipalKind_PRINCIPAL_KIND_UNSPECIFIED {
+		var err error
+		if kind, err = rpc.PrincipalKinds.Parse(wire); err != nil {
+			return nil, err
+		}
+	}
+	namespace := rpc.AuthorizedResource(ctx).Namespace
+	names, next, err := s.lister.Page(fmt.Sprint(namespace, " ", kind), request.GetPageSize(), request.GetPageToken(), func() (names []string, _ error) {
+		for one := range s.identities.All() {
+			if p := one.Principal; p.Namespace == namespace && (kind == 0 || p.Kind == kind) {
+				names = append(names, p.String())
+			}
+		}
+		return names, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListIdentitiesResponse{NextPageToken: next}
+	for _, name := range names {
+		principal, _ := identity.ParsePrincipal(name) // the name of a registered identity
+		one, err := s.identities.Get(principal)
+		if err != nil {
+			return nil, cmp.Or(s.identities.Problem(), err)
+		}
+		response.Identities = append(response.Identities, fromIdentity(s.trustDomain, one))
+	}
+	return response, nil
+}
+
+func (s identityService) SetIdentityGroups(ctx context.Context, request *warderv1.SetIdentityGroupsRequest) (*warderv1.SetIdentityGroupsResponse, error) {
+	groups, err := rpc.ToNames(request.GetGroups())
+	if err != nil {
+		return nil, err
+	}
+	changed, err := s.identities.SetGroups(ctx, rpc.AuthorizedObject[identity.Principal](ctx), groups)
+	return &warderv1.SetIdentityGroupsResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+}
+
+func (s identityService) IssueCertificate(ctx context.Context, request *warderv1.IssueCertificateRequest) (*warderv1.IssueCertificateResponse, error) {
+	principal := rpc.AuthorizedObject[identity.Principal](ctx)
+	known, err := s.identities.Get(principal)
+	if err != nil {
+		return nil, err
+	}
+	message, err := issueAndBindCertificate(ctx, s.authority, s.identities, known, request.GetCsr(), certificateTTL(request.GetTtl()))
+	return &warderv1.IssueCertificateResponse{Certificate: message}, err
+}
+
+func (s identityService) DisableIdentity(ctx context.Context, _ *warderv1.DisableIdentityRequest) (*warderv1.DisableIdentityResponse, error) {
+	changed, err := s.identities.SetState(ctx, rpc.AuthorizedObject[identity.Principal](ctx), registry.Disabled)
+	return &warderv1.DisableIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+}
+
+func (s identityService) EnableIdentity(ctx context.Context, _ *warderv1.EnableIdentityRequest) (*warderv1.EnableIdentityResponse, error) {
+	changed, err := s.identities.SetState(ctx, rpc.AuthorizedObject[identity.Principal](ctx), registry.Enabled)
+	return &warderv1.EnableIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+}
+
+func (s identityService) RevokeIdentity(ctx context.Context, _ *warderv1.RevokeIdentityRequest) (*warderv1.RevokeIdentityResponse, error) {
+	changed, err := s.identities.Revoke(ctx, rpc.AuthorizedObject[identity.Principal](ctx))
+	return &warderv1.RevokeIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+}
+
+// certificateTTL returns the requested validity period of a certificate, or the default.
+func certificateTTL(requested *durationpb.Duration) time.Duration {
+	if requested == nil {
+		return pki.DefaultTTL
+	}
+	return requested.AsDuration()
+}
+
+func fromIdentity(trustDomain string, found registry.Identity) *warderv1.Identity {
+	message := &warderv1.Identity{
+		Principal: rpc.FromPrincipal(found.Principal), State: warderv1.IdentityState_IDENTITY_STATE_ACTIVE, Epoch: found.Epoch,
+		CreatedAt: rpc.Timestamp(found.Created), Revision: found.Revision, SpiffeId: found.Principal.SPIFFE(trustDomain).String(),
+	}
+	if found.State != registry.Enabled {
+		message.State = warderv1.IdentityState_IDENTITY_STATE_DISABLED
+	}
+	message.Groups = rpc.ConvertAll(found.Groups, identity.Name.String)
+	for _, key := range found.Keys {
+		message.KeyFingerprints = append(message.KeyFingerprints, key.Hash.String())
+	}
+	if newest, ok := found.NewestKey(); ok && !newest.Estimated {
+		message.CertificateNotAfter = rpc.Timestamp(newest.Ends)
+	}
+	return message
+}
+
+// identityTargetWithGroups resolves a request that sets an identity's groups.
+func identityTargetWithGroups(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	found, err := rpc.IdentityTargetWithKind(ctx, caller, message)
+	if err != nil {
+		return access.Target{}, err
+	}
+	groups, err := rpc.ToNames(message.(interface{ GetGroups() []string }).GetGroups())
+	found.Control = &access.IdentityControl{Identity: found.Object.(identity.Principal), Groups: groups, SetsGroups: true}
+	return found, err
+}

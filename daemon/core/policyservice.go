@@ -1,0 +1,196 @@
+package core
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/keystore/kv"
+)
+
+// ReviewerFunc returns a reviewer that knows what policies can name. After an error, the reviewer lacks some credentials.
+type ReviewerFunc func(context.Context) (*policy.Reviewer, error)
+
+type policyService struct {
+	policies   *policy.Store
+	identities *registry.Registry
+	reviewer   ReviewerFunc
+	clock      func() time.Time
+}
+
+// NewPolicyService returns warder.v1.PolicyService.
+func NewPolicyService(policies *policy.Store, identities *registry.Registry, reviewer ReviewerFunc, clock func() time.Time) *rpc.Service {
+	s := policyService{policies, identities, reviewer, clock}
+	return rpc.NewService[warderv1connect.PolicyServiceHandler](warderv1connect.NewPolicyServiceHandler, s, rpc.Rows{
+		"PutPolicy":       {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putPolicyTarget},
+		"GetPolicy":       {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Policy)},
+		"ListPolicies":    {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"DeletePolicy":    {Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Policy)},
+		"TestPolicy":      {Action: policy.PolicyTest, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: policyTestTarget},
+		"GetPolicySchema": {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
+	})
+}
+
+// putPolicyTarget resolves a request to store a policy. It parses the policy only for a caller who may write it.
+func (s policyService) putPolicyTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.PutPolicyRequest)
+	at, err := rpc.NamedResource(policy.Policy, request)
+	return access.Target{Resource: at, Check: func(caller access.Caller) error {
+		required := policy.RequirementsToStore(policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()})
+		if !required.SecondFactorMet(policy.SignInAt(caller.SignIn, s.clock())) {
+			return fmt.Errorf("%w: show one before you store this policy, so that it cannot lock you out", access.ErrSecondFactor)
+		}
+		return nil
+	}}, err
+}
+
+func (s policyService) PutPolicy(ctx context.Context, request *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	document := policy.Document{ID: at.Name, Namespace: at.Namespace, Text: request.GetText()}
+	reviewer, credentialsErr := s.reviewer(ctx) // a damaged credential must not keep operators from changing policies
+	warnings, coverage, err := reviewer.Check(document)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := s.policies.Put(ctx, document, request.ExpectedRevision)
+	if err != nil {
+		return nil, err
+	}
+	bypassing, err := s.policies.BypassingActions(ctx, document)
+	if err != nil {
+		return nil, kv.WrapPostCommitReadError(err)
+	}
+	answer := &warderv1.PutPolicyResponse{Policy: fromPolicy(stored), Coverage: coverage}
+	if credentialsErr != nil {
+		answer.Warnings = append(answer.Warnings, "the node cannot list the credentials, so what it says about them may be wrong; run warder diagnose")
+	}
+	answer.Warnings = append(answer.Warnings, rpc.ConvertAll(warnings, policy.Problem.String)...)
+	for _, action := range bypassing {
+		answer.Warnings = append(answer.Warnings,
+			fmt.Sprintf("an operator can use the action %s to avoid this policy's requirements: demand the same for that action", action))
+	}
+	return answer, nil
+}
+
+func (s policyService) GetPolicy(ctx context.Context, _ *warderv1.GetPolicyRequest) (*warderv1.GetPolicyResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	stored, err := s.policies.Get(ctx, at.Namespace, at.Name)
+	return &warderv1.GetPolicyResponse{Policy: fromPolicy(stored)}, err
+}
+
+func (s policyService) ListPolicies(ctx context.Context, request *warderv1.ListPoliciesRequest) (*warderv1.ListPoliciesResponse, error) {
+	all, err := s.policies.List(ctx, rpc.AuthorizedResource(ctx).Namespace)
+	if err != nil {
+		return nil, err
+	}
+	some, next, err := rpc.Paginate(all, request.GetPageSize(), request.GetPageToken(), func(p policy.Stored) string { return p.ID.String() })
+	if err != nil {
+		return nil, err
+	}
+	answer := &warderv1.ListPoliciesResponse{NextPageToken: next}
+	for _, stored := range some {
+		listed := fromPolicy(stored)
+		listed.Text = ""
+		answer.Policies = append(answer.Policies, listed)
+	}
+	return answer, nil
+}
+
+func (s policyService) DeletePolicy(ctx context.Context, request *warderv1.DeletePolicyRequest) (*warderv1.DeletePolicyResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	return &warderv1.DeletePolicyResponse{}, s.policies.Delete(ctx, at.Namespace, at.Name, request.ExpectedRevision)
+}
+
+func (s policyService) TestPolicy(_ context.Context, request *warderv1.TestPolicyRequest) (*warderv1.TestPolicyResponse, error) {
+	principal, err := rpc.ToPrincipal(request.GetPrincipal())
+	if err != nil {
+		return nil, err
+	}
+	wanted, err := rpc.ToResource(request.GetResource())
+	if err != nil {
+		return nil, err
+	}
+	known, _ := s.identities.Lookup(principal) // an unknown identity has no groups
+	facts := map[string]any{}
+	for _, attribute := range request.GetContext() {
+		facts[attribute.GetName()] = fromAttribute(attribute)
+	}
+	verdict, findings, err := s.policies.Current().Explain(policy.Request{
+		Principal: principal, Groups: known.Groups, Action: policy.Action(request.GetAction()), Resource: wanted, Context: facts,
+		SignIn: toSignInFacts(request.GetSignIn()),
+	})
+	if err != nil {
+		return nil, err
+	}
+	answer := &warderv1.TestPolicyResponse{
+		Decision: warderv1.Decision_DECISION_DENY, Policies: verdict.Policies, Errors: verdict.Errors,
+	}
+	if within := verdict.Requirements.SecondFactorWithin; within != 0 {
+		answer.SecondFactorWithin = durationpb.New(within)
+	}
+	answer.Approvals = rpc.ConvertAll(verdict.Requirements.Approvals, fromDemand)
+	if verdict.AllowsWith(toSignInFacts(request.GetSignIn())) {
+		answer.Decision = warderv1.Decision_DECISION_ALLOW
+	}
+	for _, one := range findings {
+		answer.Findings = append(answer.Findings, &warderv1.PolicyFinding{Policy: one.Policy, Forbids: one.Forbid, Applies: one.Applies, Requires: one.Requires, Parts: one.Parts})
+	}
+	return answer, nil
+}
+
+func (s policyService) GetPolicySchema(context.Context, *warderv1.GetPolicySchemaRequest) (*warderv1.GetPolicySchemaResponse, error) {
+	return &warderv1.GetPolicySchemaResponse{Cedar: policy.Schema()}, nil
+}
+
+func fromAttribute(attribute *warderv1.ContextAttribute) any {
+	switch value := attribute.GetValue().(type) {
+	case *warderv1.ContextAttribute_StringValue:
+		return value.StringValue
+	case *warderv1.ContextAttribute_IntValue:
+		return value.IntValue
+	case *warderv1.ContextAttribute_BoolValue:
+		return value.BoolValue
+	}
+	return nil
+}
+
+func fromPolicy(stored policy.Stored) *warderv1.Policy {
+	return &warderv1.Policy{
+		Namespace: stored.Namespace.String(), Name: stored.ID.String(), Text: stored.Text,
+		Revision: stored.Revision, UpdatedAt: rpc.Timestamp(stored.Updated),
+	}
+}
+
+// policyTestTarget resolves a policy test to the namespace of the tested resource. The tested principal must be in the caller's
+// namespace, because the result reveals the principal's groups.
+func policyTestTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.TestPolicyRequest)
+	about, err := rpc.ToPrincipal(request.GetPrincipal())
+	if err != nil {
+		return access.Target{}, err
+	}
+	if about.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != policy.SystemNamespace() {
+		return access.Target{}, access.ErrForeign
+	}
+	name, err := identity.ParseName(cmp.Or(request.GetResource().GetNamespace(), policy.System))
+	return access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: name}}, err
+}
+
+func toSignInFacts(message *warderv1.SignInFacts) policy.SignIn {
+	toAge := func(d *durationpb.Duration) policy.Age { return policy.Age{Seconds: d.GetSeconds(), Known: d != nil} }
+	return policy.SignIn{
+		Method: message.GetMethod(), Issuer: message.GetIssuer(), Subject: message.GetSubject(), Factors: message.GetFactors(),
+		Age: toAge(message.GetAge()), SecondFactorAge: toAge(message.GetSecondFactorAge()),
+	}
+}

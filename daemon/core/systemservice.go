@@ -1,0 +1,128 @@
+package core
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
+	"warder/hsm"
+)
+
+// Member is the node that the services describe and seal.
+type Member interface {
+	Examiner
+	Status(ctx context.Context) (*warderv1.GetStatusResponse, error)
+	Members(ctx context.Context) ([]*warderv1.Member, error)
+	// Seal removes the keyring and all cached secrets from memory.
+	Seal()
+	// BeginQuorumRecovery makes the node continue without the other members.
+	BeginQuorumRecovery() error
+}
+
+type systemService struct {
+	node       Member
+	keeper     *seal.Keeper
+	authority  *pki.Authority
+	identities *registry.Registry
+	self       seal.NodeIdentity
+}
+
+// NewSystemService returns warder.v1.SystemService.
+func NewSystemService(node Member, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity) *rpc.Service {
+	s := systemService{node, keeper, authority, identities, self}
+	return rpc.NewService[warderv1connect.SystemServiceHandler](warderv1connect.NewSystemServiceHandler, s, rpc.Rows{
+		"InitCluster":              {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
+		"JoinCluster":              {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
+		"Unseal":                   {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
+		"IssueOperatorCertificate": {Callers: access.Local, Limit: ratelimit.Admin, Resolve: operatorRecoveryTarget},
+		"Seal":                     {Action: policy.SystemSeal, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
+		"GetStatus":                {Action: policy.SystemStatus, Callers: access.Registered | access.Local, Limit: ratelimit.Read, WhileSealed: true, Resolve: rpc.ClusterTarget},
+	})
+}
+
+// ErrMember is returned when a node that already belongs to a cluster is asked to create or join one.
+var ErrMember = problem.Public(problem.AlreadyInitialised, "the node belongs to a cluster already")
+
+func (s systemService) InitCluster(context.Context, *warderv1.InitClusterRequest) (*warderv1.InitClusterResponse, error) {
+	return nil, ErrMember
+}
+
+func (s systemService) JoinCluster(context.Context, *warderv1.SystemServiceJoinClusterRequest) (*warderv1.SystemServiceJoinClusterResponse, error) {
+	return nil, ErrMember
+}
+
+func (s systemService) Unseal(ctx context.Context, _ *warderv1.UnsealRequest) (*warderv1.UnsealResponse, error) {
+	if err := s.keeper.Unseal(ctx); err != nil {
+		return nil, rpc.Disclose(fmt.Errorf("the node is still sealed: %w", err)) // it names the HSM, but the caller is on the local socket
+	}
+	if err := rpc.PipelineOf(ctx).Reload(ctx); err != nil {
+		return nil, err
+	}
+	return &warderv1.UnsealResponse{Sealed: s.keeper.Sealed()}, nil
+}
+
+func (s systemService) Seal(context.Context, *warderv1.SealRequest) (*warderv1.SealResponse, error) {
+	s.node.Seal()
+	return &warderv1.SealResponse{Sealed: s.keeper.Sealed()}, nil
+}
+
+func (s systemService) GetStatus(ctx context.Context, _ *warderv1.GetStatusRequest) (*warderv1.GetStatusResponse, error) {
+	return s.node.Status(ctx)
+}
+
+// HSMStatus describes the state of an HSM token. token may be nil if it could not be opened; fault says why.
+func HSMStatus(ctx context.Context, token hsm.Token, fault error) *warderv1.HsmStatus {
+	status := &warderv1.HsmStatus{Healthy: fault == nil}
+	if fault != nil {
+		status.Detail = fault.Error()
+	}
+	if token == nil {
+		return status
+	}
+	info := token.Info()
+	status.Module, status.TokenLabel, status.Serial, status.Software = info.Module, info.Label, info.Serial, info.Software
+	status.CustodyCapable, status.OaepHash = info.CustodyCapable, oaepHashes.Wire(info.OAEP)
+	status.Detail = cmp.Or(status.Detail, info.Detail)
+	if key, err := token.NodeKey(ctx); err == nil {
+		status.NodeKeyFingerprint = key.Fingerprint().String()
+	}
+	return status
+}
+
+func operatorRecoveryTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	name, err := identity.ParseName(message.(*warderv1.IssueOperatorCertificateRequest).GetName())
+	return access.Target{Resource: policy.Resource{Type: policy.Identity, Namespace: policy.SystemNamespace(), Name: name}}, err
+}
+
+// IssueOperatorCertificate restores access to a cluster in which no operator has a valid certificate any more.
+func (s systemService) IssueOperatorCertificate(ctx context.Context, request *warderv1.IssueOperatorCertificateRequest) (*warderv1.IssueOperatorCertificateResponse, error) {
+	members, err := s.node.Members(ctx)
+	if err != nil {
+		return nil, err
+	}
+	operator := identity.Principal{Kind: identity.Operator, Namespace: policy.SystemNamespace(), Name: rpc.AuthorizedResource(ctx).Name}
+	message, key, err := issueCertificate(ctx, s.authority, request.GetCsr(), operator, pki.DefaultTTL)
+	if err != nil {
+		return nil, err
+	}
+	admins := []identity.Name{identity.MustName(policy.AdminGroup)}
+	recovered, err := s.identities.RecoverOperator(ctx, operator, admins, key, s.self.Node)
+	if err != nil {
+		return nil, err
+	}
+	rpc.PipelineOf(ctx).Logger.Warn("a certificate was issued to an operator over the local socket", "operator", operator.String(), "until", key.Ends)
+	return &warderv1.IssueOperatorCertificateResponse{
+		Identity: fromIdentity(s.self.TrustDomain, recovered), Certificate: message, Endpoints: rpc.ConvertAll(members, (*warderv1.Member).GetApiAddress),
+	}, nil
+}

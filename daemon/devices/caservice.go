@@ -1,0 +1,157 @@
+package devices
+
+import (
+	"cmp"
+	"context"
+	"encoding/pem"
+	"errors"
+	"slices"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/devices/ca"
+	"warder/daemon/devices/fleet"
+	"warder/daemon/secrets"
+	"warder/daemon/secrets/signingkey"
+	"warder/keystore/kv"
+)
+
+type caService struct {
+	db      *kv.DB
+	cas     *ca.Store
+	devices *fleet.Store
+}
+
+func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store) *rpc.Service {
+	configure := func(resolve rpc.TargetResolver) access.Operation {
+		return access.Operation{Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve}
+	}
+	byName := configure(rpc.TargetByName(policy.DeviceCA))
+	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, caService{db, cas, devices}, rpc.Rows{
+		"CreateDeviceCA": byName, "InstallDeviceCA": byName, "DeleteDeviceCA": byName,
+		"ListDeviceCAs":       {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"PutDeviceProfile":    configure(profileTarget),
+		"DeleteDeviceProfile": configure(rpc.TargetByName(policy.DeviceProfile)),
+	})
+}
+
+func (s caService) CreateDeviceCA(ctx context.Context, request *warderv1.CreateDeviceCARequest) (*warderv1.CreateDeviceCAResponse, error) {
+	at, lifetime := rpc.AuthorizedResource(ctx), request.GetLifetime().AsDuration()
+	if request.GetExternal() {
+		lifetime = 0
+	}
+	key, err := secrets.ToKeySpec(request)
+	if err != nil {
+		return nil, err
+	}
+	created, err := s.cas.Create(ctx, ca.CA{Namespace: at.Namespace, Name: at.Name, Key: key, Subject: request.GetSubject(), CRLLifetime: request.GetCrlLifetime().AsDuration()}, lifetime)
+	return &warderv1.CreateDeviceCAResponse{Ca: fromCA(created)}, err
+}
+
+func (s caService) InstallDeviceCA(ctx context.Context, request *warderv1.InstallDeviceCARequest) (*warderv1.InstallDeviceCAResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	installed, err := s.cas.Install(ctx, at.Namespace, at.Name, request.GetChainPem())
+	return &warderv1.InstallDeviceCAResponse{Ca: fromCA(installed)}, err
+}
+
+func (s caService) DeleteDeviceCA(ctx context.Context, _ *warderv1.DeleteDeviceCARequest) (*warderv1.DeleteDeviceCAResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	return &warderv1.DeleteDeviceCAResponse{}, s.devices.DeleteCA(ctx, at.Namespace, at.Name)
+}
+
+func (s caService) ListDeviceCAs(ctx context.Context, _ *warderv1.ListDeviceCAsRequest) (*warderv1.ListDeviceCAsResponse, error) {
+	namespace, response := rpc.AuthorizedResource(ctx).Namespace, &warderv1.ListDeviceCAsResponse{}
+	err := s.db.View(ctx, func(tx *kv.Tx) error {
+		cas, caErr := ca.List(tx, namespace)
+		for _, one := range cas {
+			response.Cas = append(response.Cas, fromCA(one))
+		}
+		profiles, err := ca.ListProfiles(tx, namespace)
+		for _, one := range profiles {
+			response.Profiles = append(response.Profiles, fromProfile(one))
+		}
+		return cmp.Or(caErr, err)
+	})
+	slices.SortFunc(response.Cas, func(a, b *warderv1.DeviceCA) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	slices.SortFunc(response.Profiles, func(a, b *warderv1.DeviceProfile) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	return response, err
+}
+
+func fromCA(authority ca.CA) *warderv1.DeviceCA {
+	message := &warderv1.DeviceCA{
+		Namespace: authority.Namespace.String(), Name: authority.Name.String(), Subject: authority.Subject, CrlLifetime: durationpb.New(authority.CRLLifetime),
+		ChainPem: string(pki.EncodePEM(authority.Chain...)), RequestPem: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: authority.Request})),
+	}
+	message.Algorithm, message.Custody = secrets.FromKeySpec(authority.Key)
+	if own, err := authority.Certificate(); err == nil {
+		message.NotAfter = rpc.Timestamp(own.NotAfter)
+	}
+	return message
+}
+
+// profileTarget resolves a request that stores a profile. Whoever names a manufacturer can enrol a device under any free name, with the
+// profile's groups. That needs the rights for a group that no policy names yet, which include writing policies.
+func profileTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	profile := message.(*warderv1.PutDeviceProfileRequest).GetProfile()
+	target, err := rpc.TargetByName(policy.DeviceProfile)(ctx, caller, profile)
+	if err != nil {
+		return target, err
+	}
+	anyDevice := identity.MustName("any-device")
+	groups, err := rpc.ToNames(profile.GetGroups())
+	if profile.GetManufacturersPem() != "" {
+		groups = append(groups, anyDevice)
+	}
+	target.Control = &access.IdentityControl{Identity: fleet.Principal(target.Resource.Namespace, anyDevice), Groups: groups, SetsGroups: true}
+	return target, err
+}
+
+func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDeviceProfileRequest) (*warderv1.PutDeviceProfileResponse, error) {
+	at, m := rpc.AuthorizedResource(ctx), request.GetProfile()
+	p := ca.Profile{
+		Namespace: at.Namespace, Name: at.Name, Subject: m.GetSubject(), DNSNames: m.GetDnsNames(), Server: m.GetServer(), Lifetime: m.GetLifetime().AsDuration(),
+		RenewAfterExpiry: m.GetRenewAfterExpiry().AsDuration(), ListedOnly: m.GetListedOnly(), CRLURL: m.GetCrlUrl(),
+	}
+	var errs [4]error
+	p.CA, errs[0] = identity.ParseName(m.GetCa())
+	p.Groups, errs[1] = rpc.ToNames(m.GetGroups())
+	p.Manufacturers, errs[2] = toAuthorities("the manufacturers", m.GetManufacturersPem())
+	p.TPMMakers, errs[3] = toAuthorities("the TPMs' makers", m.GetTpmMakersPem())
+	if err := errors.Join(errs[:]...); err != nil {
+		return nil, err
+	}
+	return &warderv1.PutDeviceProfileResponse{Profile: fromProfile(p)}, s.cas.PutProfile(ctx, p)
+}
+
+func toAuthorities(what, text string) ([][]byte, error) {
+	if text == "" {
+		return nil, nil
+	}
+	all, err := signingkey.ParseCertificates(what, text)
+	return signingkey.DER(all), err
+}
+
+func fromProfile(p ca.Profile) *warderv1.DeviceProfile {
+	message := &warderv1.DeviceProfile{
+		Namespace: p.Namespace.String(), Name: p.Name.String(), Ca: p.CA.String(), Subject: p.Subject, DnsNames: p.DNSNames, Server: p.Server,
+		Lifetime: durationpb.New(p.Lifetime), RenewAfterExpiry: durationpb.New(p.RenewAfterExpiry), ListedOnly: p.ListedOnly, CrlUrl: p.CRLURL,
+		ManufacturersPem: string(pki.EncodePEM(p.Manufacturers...)), TpmMakersPem: string(pki.EncodePEM(p.TPMMakers...)),
+	}
+	for _, group := range p.Groups {
+		message.Groups = append(message.Groups, group.String())
+	}
+	return message
+}
+
+func (s caService) DeleteDeviceProfile(ctx context.Context, _ *warderv1.DeleteDeviceProfileRequest) (*warderv1.DeleteDeviceProfileResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	return &warderv1.DeleteDeviceProfileResponse{}, s.devices.DeleteProfile(ctx, at.Namespace, at.Name)
+}

@@ -1,0 +1,58 @@
+package devices
+
+import (
+	"context"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/devices/delegation"
+	"warder/daemon/secrets"
+	"warder/daemon/secrets/signingkey"
+)
+
+type delegationService struct {
+	tokens *delegation.Service
+	clock  func() time.Time
+}
+
+func newDelegationService(tokens *delegation.Service, clock func() time.Time) *rpc.Service {
+	return rpc.NewService[warderv1connect.DelegationServiceHandler](warderv1connect.NewDelegationServiceHandler, delegationService{tokens, clock}, rpc.Rows{
+		"IssueDelegatedToken": {Action: tokenDelegate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: delegationTarget},
+		"RotateDelegationKey": {Action: rotateDelegation, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
+	})
+}
+
+// delegationTarget refuses a caller with an access token, because the delegated token would outlive it.
+func delegationTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.IssueDelegatedTokenRequest)
+	purpose, err := secrets.ToPurpose(request.GetPurpose())
+	if caller.Scope != nil || caller.Certificate == nil {
+		err = access.ErrTokenNotAllowed
+	}
+	if err != nil {
+		return access.Target{}, err
+	}
+	target, err := rpc.TargetByCaller(policy.Token)(ctx, caller, message)
+	target.Object, target.Context = purpose, map[string]any{"purpose": string(purpose), "ttl": request.GetTtl().GetSeconds()}
+	return target, err
+}
+
+func (s delegationService) IssueDelegatedToken(ctx context.Context, request *warderv1.IssueDelegatedTokenRequest) (*warderv1.IssueDelegatedTokenResponse, error) {
+	caller, now := rpc.CallerOf(ctx), s.clock()
+	text, token, err := s.tokens.Issue(ctx, delegation.Request{
+		Subject: caller.Identity, CSR: request.GetCsr(), Purpose: rpc.AuthorizedObject[signingkey.Purpose](ctx), Uses: request.GetMaxUses(),
+		Expires: now.Add(min(request.GetTtl().AsDuration(), caller.Certificate.NotAfter.Sub(now))),
+		AsCWT:   request.GetFormat() == warderv1.DelegatedTokenFormat_DELEGATED_TOKEN_FORMAT_CWT,
+	})
+	return &warderv1.IssueDelegatedTokenResponse{Token: text, Id: token.ID, ExpiresAt: rpc.Timestamp(token.Expires)}, err
+}
+
+func (s delegationService) RotateDelegationKey(ctx context.Context, request *warderv1.RotateDelegationKeyRequest) (*warderv1.RotateDelegationKeyResponse, error) {
+	version, err := s.tokens.Rotate(ctx, request.GetDropOld())
+	return &warderv1.RotateDelegationKeyResponse{Version: version}, err
+}

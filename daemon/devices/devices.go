@@ -1,0 +1,93 @@
+// Package devices enrols devices and signs for them. Start at [New]. The packages below it have the logic: ca issues certificates, enrolment
+// and fleet admit and list devices, est speaks their protocol, delegation lets them sign offline, and firmware signs their images.
+package devices
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/admission"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/devices/ca"
+	"warder/daemon/devices/delegation"
+	"warder/daemon/devices/enrolment"
+	"warder/daemon/devices/est"
+	"warder/daemon/devices/firmware"
+	"warder/daemon/devices/fleet"
+	"warder/daemon/secrets/signingkey"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// Restores is the part of devices in a restore.
+var Restores = feature.Restores{"devices": {enrolment.FindRevocations, ca.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, firmware.FindRevocations}}
+
+// FollowIdentities returns the observer that revokes certificates and delegated tokens together with their identity.
+func FollowIdentities(clock func() time.Time) registry.Observer {
+	return func(tx *kv.Tx, before, after registry.Identity) error {
+		return errors.Join(fleet.FollowIdentity(tx, before, after, clock()), delegation.FollowIdentity(tx, before, after))
+	}
+}
+
+// Devices is the product, with what a node needs to authenticate devices.
+type Devices struct {
+	Parts  []feature.Parts
+	Fleet  *fleet.Store
+	Tokens *enrolment.Tokens
+}
+
+// New returns the product that enrols devices, and signs their certificates, tokens and firmware with keys.
+func New(n *feature.Node, keys *signingkey.Keys) Devices {
+	tokens, cas, signer := enrolment.NewTokens(n.DB, n.Clock), ca.New(n.DB, keys, n.Self.TrustDomain, n.Clock), firmware.New(n.DB, keys, n.Clock)
+	devices := fleet.New(fleet.Config{DB: n.DB, Identities: n.Identities, Authority: n.Authority, CAs: cas, Tokens: tokens, Clock: n.Clock})
+	delegated := delegation.New(n.DB, keys, n.Tokens, n.Self.TrustDomain, n.Clock)
+	public := documents{n, keys, cas, delegated}
+	server := est.New(est.Config{
+		DB: n.DB, Access: n.Access, Fleet: devices, TrustDomain: n.Self.TrustDomain, AdmitPublic: public.admit,
+		TokenEvidence: func(token string) access.Evidence { return admission.Evidence{Token: token, Kind: identity.Device} },
+		Explain:       rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
+	})
+	return Devices{Fleet: devices, Tokens: tokens, Parts: []feature.Parts{{
+		Name: "devices",
+		Services: []*rpc.Service{
+			NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices), newFleetService(devices),
+			newDelegationService(delegated, n.Clock), newFirmwareService(keys, signer, n.Clock),
+		},
+		Routes:         append(public.routes(), feature.Routes(server, est.Paths()...)...),
+		Authenticators: server.Authenticators(),
+		Jobs: []feature.Job{
+			{Every: time.Minute, When: n.Current, Run: devices.StoreContacts},
+			{Every: time.Hour, When: n.Leads, Run: func(ctx context.Context) error {
+				return errors.Join(tokens.DeleteExpired(ctx), cas.DeleteExpired(ctx), signer.DeleteExpired(ctx))
+			}},
+		},
+		Warnings: func() []string { return cas.Warnings(context.Background()) },
+	}}}
+}
+
+var (
+	operators = []identity.Kind{identity.Operator}
+	programs  = []identity.Kind{identity.Operator, identity.Workload}
+
+	deviceConfigure = declare("device.configure", operators, "create or delete a device CA or a profile", nil, policy.DeviceCA, policy.DeviceProfile)
+	deviceImport    = declare("device.import", operators, "add devices to the inventory, and set their IDs, labels and profiles", nil, policy.Namespace)
+	deviceRead      = declare("device.read", programs, "read or list devices, device CAs and profiles", nil, policy.Device, policy.Namespace)
+	deviceSetState  = declare("device.set-state", operators, "suspend, resume, revoke or replace a device",
+		[]policy.ContextAttribute{{Name: "state", Type: policy.TypeString, Doc: "suspended, active, revoked, or pending for a replacement"}}, policy.Device)
+	tokenDelegate = declare("token.delegate", append(programs, identity.Device), "get a token with which one signs by oneself", []policy.ContextAttribute{
+		{Name: "purpose", Type: policy.TypeString, Doc: "telemetry, firmware or order"}, {Name: "ttl", Type: policy.TypeLong, Doc: "requested validity period, in seconds"},
+	}, policy.Token)
+	rotateDelegation = declare("cluster.rotate-delegation", operators, "replace the key that signs delegated tokens", nil, policy.Cluster)
+	keyCertify       = declare("key.certify", operators, "give a firmware key a certificate", nil, policy.Key)
+	keyResetVersion  = declare("key.reset-version", operators, "let a firmware key sign lower versions again", nil, policy.Key)
+)
+
+func declare(name policy.Action, principals []identity.Kind, doc string, facts []policy.ContextAttribute, on ...policy.ResourceType) policy.Action {
+	return policy.Declare(policy.ActionSpec{Name: name, Resources: on, Principals: principals, Context: facts, Doc: doc, Feature: version.Devices})
+}

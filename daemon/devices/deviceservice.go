@@ -1,0 +1,109 @@
+package devices
+
+import (
+	"context"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core"
+	"warder/daemon/core/access"
+	"warder/daemon/core/admission"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/devices/attestation"
+	"warder/daemon/devices/enrolment"
+	"warder/daemon/devices/fleet"
+	"warder/keystore/kv"
+)
+
+type deviceService struct {
+	fleet      *fleet.Store
+	identities *registry.Registry
+	authority  *pki.Authority
+}
+
+// NewDeviceService returns warder.v1.DeviceService.
+func NewDeviceService(devices *fleet.Store, identities *registry.Registry, authority *pki.Authority) *rpc.Service {
+	s, token := deviceService{devices, identities, authority}, admission.InMessage(identity.Device)
+	return rpc.NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, rpc.Rows{
+		"CreateEnrolmentToken": {Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget},
+		"RenewDevice":          {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: deviceRenewalTarget},
+		"EnrolDevice":          {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: s.enrolmentTarget},
+		"ChallengeTPM":         {Callers: access.Admitted, EvidenceInMessage: token, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByCaller(policy.Device)},
+	})
+}
+
+func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warderv1.CreateEnrolmentTokenRequest) (*warderv1.CreateEnrolmentTokenResponse, error) {
+	token := rpc.AuthorizedObject[enrolment.Token](ctx)
+	lacksProfile := token.Profile.IsZero() && s.fleet.HasProfiles(ctx, token.Device.Namespace)
+	text, expires, err := s.fleet.Invite(ctx, rpc.CallerAsTokenCreator(ctx), token, request.GetTtl().AsDuration())
+	return &warderv1.CreateEnrolmentTokenResponse{Token: text, ExpiresAt: rpc.Timestamp(expires), LacksProfile: lacksProfile}, err
+}
+
+// invitationTarget resolves a request for an enrolment token, which sets the device's groups. A token for a registered device lets its holder
+// take that device's place, so it also needs the right to issue certificates for the device.
+func (s deviceService) invitationTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.CreateEnrolmentTokenRequest)
+	resource, err := rpc.NamedResource(policy.Device, request)
+	if err != nil {
+		return access.Target{}, err
+	}
+	token := enrolment.Token{Device: fleet.Principal(resource.Namespace, resource.Name)}
+	if token.Groups, err = rpc.ToNames(request.GetGroups()); err != nil {
+		return access.Target{}, err
+	}
+	if err := token.Profile.UnmarshalText([]byte(request.GetProfile())); err != nil {
+		return access.Target{}, err
+	}
+	refusal := s.fleet.PlanInvitation(ctx, &token, request.GetReEnrol()) // only a permitted caller learns it
+	control := &access.IdentityControl{Identity: token.Device, Groups: token.Groups, SetsGroups: true}
+	target := access.Target{Resource: resource, Object: token, Control: control, Check: func(access.Caller) error { return refusal }}
+	if token.Registered {
+		resource.Type = policy.Identity
+		target.Also = &access.Permission{Action: policy.IdentityIssueCertificate, Resource: resource, Context: map[string]any{"kind": identity.Device.String()}}
+	}
+	return target, nil
+}
+
+func (s deviceService) EnrolDevice(ctx context.Context, _ *warderv1.EnrolDeviceRequest) (*warderv1.EnrolDeviceResponse, error) {
+	issued, err := s.fleet.Enrol(ctx, rpc.AuthorizedObject[fleet.Application](ctx))
+	if err != nil {
+		return nil, err
+	}
+	message, err := rpc.FromCertificate(ctx, s.authority, issued)
+	return &warderv1.EnrolDeviceResponse{Certificate: message, Principal: rpc.FromPrincipal(rpc.CallerOf(ctx).Principal)}, kv.WrapPostCommitReadError(err)
+}
+
+func (s deviceService) enrolmentTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.EnrolDeviceRequest)
+	return s.fleet.EnrolmentTarget(ctx, fleet.Application{
+		Device: caller.Principal, Token: request.GetToken(), CSR: request.GetCsr(), TPM: toTPMKeys(request.GetTpm()), TPMSecret: request.GetTpmSecret(),
+	})
+}
+
+func (s deviceService) ChallengeTPM(ctx context.Context, request *warderv1.ChallengeTPMRequest) (*warderv1.ChallengeTPMResponse, error) {
+	blob, secret, err := s.fleet.ChallengeTPM(ctx, request.GetToken(), toTPMKeys(request.GetTpm()))
+	return &warderv1.ChallengeTPMResponse{CredentialBlob: blob, EncryptedSecret: secret}, err
+}
+
+func toTPMKeys(message *warderv1.TPMKeys) attestation.Keys {
+	return attestation.Keys{Endorsement: message.GetEndorsementCertificate(), Key: message.GetKey()}
+}
+
+// deviceRenewalTarget resolves a renewal that only a device may request.
+func deviceRenewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	if caller.Principal.Kind != identity.Device {
+		return access.Target{}, access.ErrDenied
+	}
+	return core.RenewalTarget(ctx, caller, message)
+}
+
+// RenewDevice is the deprecated form of RenewCertificate.
+func (s deviceService) RenewDevice(ctx context.Context, request *warderv1.RenewDeviceRequest) (*warderv1.RenewDeviceResponse, error) {
+	renewed, err := core.Renew(ctx, s.authority, s.identities, request.GetCsr())
+	return &warderv1.RenewDeviceResponse{Certificate: renewed}, err
+}

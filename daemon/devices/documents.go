@@ -1,0 +1,138 @@
+package devices
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/api/feed"
+	"warder/api/signedtime"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/devices/ca"
+	"warder/daemon/devices/delegation"
+	"warder/daemon/devices/est"
+	"warder/daemon/secrets/signingkey"
+	"warder/keystore"
+)
+
+const pemType = "application/x-pem-file"
+
+var errNoDocument = problem.Public(problem.NotFound, "no such public document")
+
+// documents serves what anyone may read. Its requests are rate-limited, but neither authorized nor audited.
+type documents struct {
+	node      *feature.Node
+	keys      *signingkey.Keys
+	cas       *ca.Store
+	delegated *delegation.Service
+}
+
+// document returns the document for the rest of a path.
+type document func(ctx context.Context, rest string) (contentType string, body []byte, err error)
+
+func (d documents) routes() []feature.Route {
+	return []feature.Route{
+		d.route("/device-ca/", d.authority), d.route("/keys/", d.publicKeys), d.route(feed.TrustPath(""), d.trust), d.route(signedtime.Path, d.time),
+	}
+}
+
+// admit refuses a request if the node may be out of date. It could then miss a revocation.
+func (d documents) admit(r *http.Request) error {
+	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // always valid for TCP
+	return cmp.Or(d.node.Access.Limiter.AllowAddress(remote.Addr(), ratelimit.Unauthenticated), d.node.Access.CheckNodeHealthy(), d.node.Access.CacheError())
+}
+
+func (d documents) route(path string, get document) feature.Route {
+	return feature.Route{Path: path, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		began, reason := time.Now(), "unspecified"
+		var contentType string
+		var body []byte
+		err := d.admit(r)
+		if err == nil && r.Method != http.MethodGet && r.Method != http.MethodHead {
+			err = errNoDocument
+		}
+		if err == nil {
+			contentType, body, err = get(r.Context(), strings.TrimPrefix(r.URL.Path, path))
+		}
+		if err == nil {
+			est.Write(w, http.StatusOK, contentType, body)
+		} else {
+			reason = rpc.ReasonText(err)
+			est.WriteError(w, r, err, rpc.PublicReasonAndMessage, d.node.Logger)
+		}
+		d.node.Observe(path, reason, time.Since(began))
+	})}
+}
+
+func parseFullName(text string) (namespace, name identity.Name, err error) {
+	first, second, _ := strings.Cut(text, "/")
+	if namespace, err = identity.ParseName(first); err == nil {
+		name, err = identity.ParseName(second)
+	}
+	return namespace, name, err
+}
+
+// authority serves NAMESPACE/NAME.pem and NAMESPACE/NAME.crl.
+func (d documents) authority(ctx context.Context, rest string) (string, []byte, error) {
+	rest, kind, _ := strings.Cut(rest, ".")
+	namespace, name, err := parseFullName(rest)
+	if err != nil || kind != "pem" && kind != "crl" {
+		return "", nil, errNoDocument
+	}
+	if kind == "crl" {
+		list, err := d.cas.CRL(ctx, namespace, name)
+		return "application/pkix-crl", list, err
+	}
+	authority, err := d.cas.Get(ctx, namespace, name)
+	if err == nil {
+		_, err = authority.Certificate()
+	}
+	return pemType, pki.EncodePEM(authority.Chain...), err
+}
+
+// publicKeys serves the public keys of a key's versions that are not destroyed, the newest first.
+func (d documents) publicKeys(ctx context.Context, rest string) (_ string, text []byte, _ error) {
+	namespace, name, err := parseFullName(rest)
+	if err != nil {
+		return "", nil, errNoDocument
+	}
+	key, err := d.keys.Get(ctx, namespace, name)
+	if errors.Is(err, keystore.ErrNotFound) || err == nil && !key.Spec.Published {
+		err = errNoDocument
+	}
+	for _, version := range slices.Backward(key.Versions) {
+		if version.State != keystore.Destroyed {
+			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: version.Public})...)
+		}
+	}
+	return pemType, text, err
+}
+
+func (d documents) trust(ctx context.Context, rest string) (string, []byte, error) {
+	namespace, err := identity.ParseName(rest)
+	if err != nil {
+		return "", nil, err
+	}
+	return asJSON(d.delegated.Trust(ctx, namespace))
+}
+
+func (d documents) time(ctx context.Context, nonce string) (string, []byte, error) {
+	return asJSON(d.node.Authority.SignTime(ctx, nonce))
+}
+
+func asJSON(value any, err error) (string, []byte, error) {
+	text, encodeErr := json.Marshal(value)
+	return "application/json", append(text, '\n'), cmp.Or(err, encodeErr)
+}

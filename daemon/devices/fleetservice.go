@@ -1,0 +1,112 @@
+package devices
+
+import (
+	"context"
+	"fmt"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/devices/fleet"
+	"warder/keystore/kv"
+)
+
+type fleetService struct {
+	devices *fleet.Store
+	lister  *rpc.Lister
+}
+
+func newFleetService(devices *fleet.Store) *rpc.Service {
+	return rpc.NewService[warderv1connect.FleetServiceHandler](warderv1connect.NewFleetServiceHandler, fleetService{devices, rpc.NewLister()}, rpc.Rows{
+		"ImportDevices":  {Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget},
+		"GetDevice":      {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Device)},
+		"ListDevices":    {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: stateTarget},
+	})
+}
+
+var states = rpc.Enum[warderv1.DeviceState, fleet.State]{
+	warderv1.DeviceState_DEVICE_STATE_PENDING: fleet.Pending, warderv1.DeviceState_DEVICE_STATE_ACTIVE: fleet.Active, warderv1.DeviceState_DEVICE_STATE_EXPIRED: fleet.Expired,
+	warderv1.DeviceState_DEVICE_STATE_SUSPENDED: fleet.Suspended, warderv1.DeviceState_DEVICE_STATE_REVOKED: fleet.Revoked,
+}
+
+func (s fleetService) ImportDevices(ctx context.Context, request *warderv1.ImportDevicesRequest) (*warderv1.ImportDevicesResponse, error) {
+	var rows []fleet.Row
+	for _, entry := range request.GetEntries() {
+		rows = append(rows, fleet.Row{Name: entry.GetName(), ID: entry.GetId(), Model: entry.GetModel(), Profile: entry.GetProfile(), Labels: entry.GetLabels()})
+	}
+	outcomes, err := s.devices.Import(ctx, rpc.AuthorizedResource(ctx).Namespace, rows, request.GetDryRun())
+	response := &warderv1.ImportDevicesResponse{}
+	for _, outcome := range outcomes {
+		result := &warderv1.ImportedDevice{Name: outcome.Name.String(), Outcome: warderv1.ImportOutcome_IMPORT_OUTCOME_UNCHANGED}
+		switch {
+		case outcome.Refusal != nil:
+			result.Outcome, result.Problem = warderv1.ImportOutcome_IMPORT_OUTCOME_REFUSED, outcome.Refusal.Error()
+		case outcome.Created:
+			result.Outcome = warderv1.ImportOutcome_IMPORT_OUTCOME_CREATED
+		case outcome.Changed:
+			result.Outcome = warderv1.ImportOutcome_IMPORT_OUTCOME_UPDATED
+		}
+		response.Results = append(response.Results, result)
+	}
+	return response, err
+}
+
+// get returns devices of the request's namespace.
+func (s fleetService) get(ctx context.Context, names ...identity.Name) (messages []*warderv1.Device, err error) {
+	all, err := s.devices.Get(ctx, rpc.AuthorizedResource(ctx).Namespace, names...)
+	for _, d := range all {
+		messages = append(messages, &warderv1.Device{
+			Namespace: d.Principal.Namespace.String(), Name: d.Principal.Name.String(), Id: d.ID, Model: d.Model, Labels: d.Labels, Profile: d.Profile.String(),
+			LastContact: rpc.Timestamp(d.Contact), CertificateNotAfter: rpc.Timestamp(d.NotAfter), CertificateSerial: d.Latest.Serial, State: states.Wire(d.State),
+		})
+	}
+	return messages, err
+}
+
+func (s fleetService) GetDevice(ctx context.Context, _ *warderv1.GetDeviceRequest) (*warderv1.GetDeviceResponse, error) {
+	found, err := s.get(ctx, rpc.AuthorizedResource(ctx).Name)
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.GetDeviceResponse{Device: found[0]}, nil
+}
+
+func (s fleetService) ListDevices(ctx context.Context, request *warderv1.ListDevicesRequest) (*warderv1.ListDevicesResponse, error) {
+	namespace, filter := rpc.AuthorizedResource(ctx).Namespace, fleet.Filter{Labels: request.GetLabels(), State: states[request.GetState()], ID: request.GetId()}
+	texts, next, err := s.lister.Page(fmt.Sprintf("%s %q", namespace, filter), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
+		return s.devices.Names(ctx, namespace, filter)
+	})
+	if err != nil {
+		return nil, err
+	}
+	names, _ := rpc.ToNames(texts) // the names of stored devices
+	found, err := s.get(ctx, names...)
+	return &warderv1.ListDevicesResponse{Devices: found, NextPageToken: next}, err
+}
+
+// stateTarget resolves a change of a device's state. Resuming and replacing a device let somebody act as that device.
+func stateTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.TargetByName(policy.Device)(ctx, caller, message)
+	state := states[message.(*warderv1.SetDeviceStateRequest).GetState()]
+	if target.Context = map[string]any{"state": string(state)}; state == fleet.Active || state == fleet.Pending {
+		target.Control = &access.IdentityControl{Identity: fleet.Principal(target.Resource.Namespace, target.Resource.Name)}
+	}
+	return target, err
+}
+
+func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetDeviceStateRequest) (*warderv1.SetDeviceStateResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	if err := s.devices.SetState(ctx, fleet.Principal(at.Namespace, at.Name), states[request.GetState()], request.GetId()); err != nil {
+		return nil, err
+	}
+	found, err := s.get(ctx, at.Name)
+	if err != nil {
+		return nil, kv.WrapPostCommitReadError(err)
+	}
+	return &warderv1.SetDeviceStateResponse{Device: found[0]}, nil
+}

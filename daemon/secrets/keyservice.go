@@ -1,0 +1,239 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/signingkey"
+	"warder/hsm"
+)
+
+type keyService struct {
+	keys   *signingkey.Keys
+	lister *rpc.Lister
+}
+
+// NewKeyService returns warder.v1.KeyService.
+func NewKeyService(keys *signingkey.Keys) *rpc.Service {
+	s := keyService{keys, rpc.NewLister()}
+	return rpc.NewService[warderv1connect.KeyServiceHandler](warderv1connect.NewKeyServiceHandler, s, rpc.Rows{
+		"CreateKey":         {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget},
+		"ListKeys":          {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
+		"GetKey":            {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.TargetByName(policy.Key)},
+		"RotateKey":         {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.storedKeyTarget},
+		"SignWithKey":       {Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.signingTarget},
+		"DestroyKeyVersion": {Action: policy.KeyDestroy, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Key)},
+	}).WithFastPaths(rpc.NewFastPath("SignWithKey", s.SignWithKey))
+}
+
+func (s keyService) CreateKey(ctx context.Context, request *warderv1.CreateKeyRequest) (*warderv1.CreateKeyResponse, error) {
+	defer clear(request.GetPrivateKey())
+	at, spec := rpc.AuthorizedResource(ctx), rpc.AuthorizedObject[signingkey.Spec](ctx)
+	key, err := s.keys.Import(ctx, at.Namespace, at.Name, spec, request.GetPrivateKey())
+	_, registered := rpc.PipelineOf(ctx).Registry.Lookup(spec.Owner)
+	mayKnow := rpc.Permits(ctx, policy.IdentityRead, policy.Resource{Type: policy.Namespace, Namespace: at.Namespace})
+	return &warderv1.CreateKeyResponse{Key: fromKey(key), OwnerUnknown: mayKnow && !registered}, err
+}
+
+func (s keyService) ListKeys(ctx context.Context, request *warderv1.ListKeysRequest) (*warderv1.ListKeysResponse, error) {
+	namespace := rpc.AuthorizedResource(ctx).Namespace
+	names, next, err := s.lister.Page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
+		all, err := s.keys.List(ctx, namespace)
+		return rpc.ConvertAll(all, func(k signingkey.Key) string { return k.Name.String() }), err
+	})
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListKeysResponse{NextPageToken: next}
+	for _, name := range names {
+		key, err := s.keys.Get(ctx, namespace, identity.MustName(name))
+		if err != nil {
+			return nil, err
+		}
+		response.Keys = append(response.Keys, fromKey(key))
+	}
+	return response, nil
+}
+
+func (s keyService) GetKey(ctx context.Context, _ *warderv1.GetKeyRequest) (*warderv1.GetKeyResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	key, err := s.keys.Get(ctx, at.Namespace, at.Name)
+	message := fromKey(key)
+	for _, version := range message.GetVersions() {
+		if err == nil && key.Spec.Purpose == signingkey.PurposeFirmware {
+			version.CertificatePem, err = s.keys.Certificate(ctx, key, version.GetNumber())
+		}
+	}
+	return &warderv1.GetKeyResponse{Key: message}, err
+}
+
+func (s keyService) RotateKey(ctx context.Context, _ *warderv1.RotateKeyRequest) (*warderv1.RotateKeyResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	key, err := s.keys.Rotate(ctx, at.Namespace, at.Name)
+	return &warderv1.RotateKeyResponse{Key: fromKey(key)}, err
+}
+
+func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithKeyRequest) (*warderv1.SignWithKeyResponse, error) {
+	algorithm, err := keyAlgorithms.Parse(request.GetAlgorithm())
+	if err != nil {
+		return nil, err
+	}
+	record := &signingkey.Signed{Level: signingkey.LevelDigest, Signer: rpc.CallerOf(ctx).Principal, Approval: rpc.GrantOf(ctx).Approval()}
+	signature, err := s.keys.SignAndRecord(ctx, rpc.AuthorizedObject[signingkey.Key](ctx), algorithm, signingInput(request), record, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.SignWithKeyResponse{
+		Signature: signature.Bytes, Algorithm: keyAlgorithms.Wire(signature.Algorithm),
+		Version: signature.Version, Custody: keyCustodies.Wire(signature.Custody),
+	}, nil
+}
+
+func (s keyService) DestroyKeyVersion(ctx context.Context, request *warderv1.DestroyKeyVersionRequest) (*warderv1.DestroyKeyVersionResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	key, err := s.keys.Destroy(ctx, at.Namespace, at.Name, request.GetVersion())
+	return &warderv1.DestroyKeyVersionResponse{Key: fromKey(key)}, err
+}
+
+func fromKey(key signingkey.Key) *warderv1.Key {
+	message := &warderv1.Key{
+		Namespace: key.Namespace.String(), Name: key.Name.String(), Revision: key.Revision,
+		Algorithm: keyAlgorithms.Wire(key.Spec.Algorithm), Custody: keyCustodies.Wire(key.Spec.Custody),
+		Purpose: keyPurposes.Wire(key.Spec.Purpose), Owner: rpc.FromPrincipal(key.Spec.Owner),
+		OwnerEnforced: key.Spec.OwnerEnforced, Published: key.Spec.Published,
+	}
+	if active, ok := key.Active(); ok {
+		message.ActiveVersion = active.Number
+	}
+	for i, version := range key.Versions {
+		if i == 0 {
+			message.CreatedAt = rpc.Timestamp(version.Created)
+		}
+		message.Versions = append(message.Versions, &warderv1.KeyVersion{
+			Number: version.Number, State: versionStates.Wire(version.State), PublicKey: version.Public,
+			CreatedAt: rpc.Timestamp(version.Created), RetiredAt: rpc.Timestamp(version.Retired), Imported: version.Imported,
+		})
+	}
+	return message
+}
+
+func createKeyTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.CreateKeyRequest)
+	resource, err := rpc.NamedResource(policy.Key, request)
+	if err != nil {
+		return access.Target{}, err
+	}
+	spec, err := ToKeySpec(request)
+	if err == nil {
+		spec.Owner, err = rpc.ToPrincipal(request.GetOwner())
+	}
+	if err == nil {
+		spec.Purpose, err = ToPurpose(request.GetPurpose())
+	}
+	spec.OwnerEnforced = !request.GetShared()
+	return access.Target{Resource: resource, Object: spec, Context: keyPolicyContext(spec, caller)}, err
+}
+
+func keyPolicyContext(spec signingkey.Spec, caller access.Caller) map[string]any {
+	return map[string]any{
+		"purpose": string(spec.Purpose), "custody": string(spec.Custody), "algorithm": string(spec.Algorithm),
+		"owner": spec.Owner.Kind.String() + ":" + spec.Owner.Name.String(), "by_owner": spec.Owner == caller.Principal,
+	}
+}
+
+func (s keyService) storedKeyTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	return KeyTarget(ctx, s.keys, caller, message)
+}
+
+// KeyTarget returns the authorization target of an existing key, whose Object is the key. Policies can test the key's properties.
+func KeyTarget(ctx context.Context, keys *signingkey.Keys, caller access.Caller, message any) (access.Target, error) {
+	resource, err := rpc.NamedResource(policy.Key, message)
+	if err != nil {
+		return access.Target{}, err
+	}
+	key, err := keys.Get(ctx, resource.Namespace, resource.Name)
+	if err != nil {
+		return access.Target{Resource: resource}, fmt.Errorf("key %s/%s: %w", resource.Namespace, resource.Name, err)
+	}
+	return access.Target{Resource: resource, Object: key, Context: keyPolicyContext(key.Spec, caller)}, nil
+}
+
+func (s keyService) signingTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := s.storedKeyTarget(ctx, caller, message)
+	if err == nil {
+		AddSigning(&target, signingkey.LevelDigest)
+		target.Notes[verify.NoteDigest] = target.Object.(signingkey.Key).Digest(signingInput(message.(*warderv1.SignWithKeyRequest)))
+	}
+	return target, err
+}
+
+// AddSigning adds to the result of [KeyTarget] the level and the version that signs, and enforces the key's owner.
+func AddSigning(target *access.Target, level signingkey.Level) {
+	key := target.Object.(signingkey.Key)
+	target.Context["level"], target.Notes = string(level), map[string]string{}
+	target.Check = func(caller access.Caller) error { return key.Spec.CheckSigner(caller.Principal) }
+	if version, ok := key.Active(); ok {
+		target.Notes[verify.NoteKeyVersion] = fmt.Sprint(version.Number)
+	}
+}
+
+func signingInput(request *warderv1.SignWithKeyRequest) []byte {
+	if digest := request.GetDigest(); digest != nil {
+		return digest
+	}
+	return request.GetMessage()
+}
+
+var keyAlgorithms = rpc.Enum[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256:     hsm.ECDSAP256SHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519:               hsm.Ed25519,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P384_SHA384:     hsm.ECDSAP384SHA384,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PKCS1_SHA256: hsm.RSA2048PKCS1SHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PKCS1_SHA256: hsm.RSA3072PKCS1SHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PKCS1_SHA256: hsm.RSA4096PKCS1SHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PSS_SHA256:   hsm.RSA2048PSSSHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PSS_SHA256:   hsm.RSA3072PSSSHA256,
+	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256:   hsm.RSA4096PSSSHA256,
+}
+
+var keyCustodies = rpc.Enum[warderv1.KeyCustody, signingkey.Custody]{
+	warderv1.KeyCustody_KEY_CUSTODY_HSM:    signingkey.CustodyHSM,
+	warderv1.KeyCustody_KEY_CUSTODY_SEALED: signingkey.CustodySealed,
+}
+
+var keyPurposes = rpc.Enum[warderv1.KeyPurpose, signingkey.Purpose]{
+	warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY: signingkey.PurposeTelemetry,
+	warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE:  signingkey.PurposeFirmware,
+	warderv1.KeyPurpose_KEY_PURPOSE_ORDER:     signingkey.PurposeOrder,
+}
+
+// ToKeySpec converts the properties of a key. The result has no owner.
+func ToKeySpec(request interface {
+	GetAlgorithm() warderv1.KeyAlgorithm
+	GetCustody() warderv1.KeyCustody
+}) (signingkey.Spec, error) {
+	algorithm, err := keyAlgorithms.Parse(request.GetAlgorithm())
+	if err != nil {
+		return signingkey.Spec{}, err
+	}
+	custody, err := keyCustodies.Parse(request.GetCustody())
+	return signingkey.Spec{Algorithm: algorithm, Custody: custody}, err
+}
+
+// FromKeySpec is the inverse of [ToKeySpec].
+func FromKeySpec(spec signingkey.Spec) (warderv1.KeyAlgorithm, warderv1.KeyCustody) {
+	return keyAlgorithms.Wire(spec.Algorithm), keyCustodies.Wire(spec.Custody)
+}
+
+// ToPurpose converts the purpose of a key.
+func ToPurpose(purpose warderv1.KeyPurpose) (signingkey.Purpose, error) {
+	return keyPurposes.Parse(purpose)
+}

@@ -1,0 +1,214 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/exchange"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/profile"
+	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
+)
+
+// maxListedCredentials is the largest number of credentials in the description of a version.
+const maxListedCredentials = 100
+
+type profileService struct {
+	profiles    *profile.Store
+	registry    *broker.Registry
+	credentials *credential.Store
+	limits      Limits
+	clock       func() time.Time
+}
+
+// profileParts stores the profiles that operators write, and moves credentials between their versions.
+func profileParts(credentials *credential.Store, limits Limits, clock func() time.Time) feature.Parts {
+	s := profileService{credentials.Profiles(), credentials.Profiles().Registry(), credentials, limits, clock}
+	change := access.Operation{Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget}
+	read := access.Operation{Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: readProfileTarget}
+	return feature.Parts{
+		Name: "exchange-profiles",
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.ExchangeServiceHandler](warderv1connect.NewExchangeServiceHandler, s, rpc.Rows{
+			"PutExchangeProfile": change, "DeleteExchangeProfile": change, "ListExchangeProfiles": read, "GetExchangeProfile": read,
+			"SetCredentialProfile": {Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: moveTarget},
+		})},
+		Warnings: s.warnings,
+		Diagnose: func(context.Context) diagnose.Findings {
+			return diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, s.warnings())
+		},
+	}
+}
+
+func (s profileService) PutExchangeProfile(ctx context.Context, request *warderv1.PutExchangeProfileRequest) (*warderv1.PutExchangeProfileResponse, error) {
+	pin, isNew, err := s.profiles.Put(ctx, request.GetFile(), rpc.CallerOf(ctx).Principal.String(), s.clock())
+	if err != nil {
+		return nil, err
+	}
+	stored, err := s.GetExchangeProfile(ctx, &warderv1.GetExchangeProfileRequest{Profile: pin.String()})
+	if err != nil {
+		return nil, kv.WrapPostCommitReadError(err)
+	}
+	response := &warderv1.PutExchangeProfileResponse{Profile: stored.GetProfile(), IsUnchanged: !isNew}
+	for _, host := range stored.GetProfile().GetExchange().GetHosts() {
+		if other := s.registry.ForHost(host); other != nil && other.Name != pin.Name && other.Version == 0 && !stored.GetProfile().GetIsAddition() {
+			response.Warnings = append(response.Warnings,
+				fmt.Sprintf("%s is a host of the built-in profile %s; halts and policies that name the exchange %[2]s do not apply to %s", host, other.Name, pin.Name))
+			break
+		}
+	}
+	return response, nil
+}
+
+func (s profileService) ListExchangeProfiles(ctx context.Context, _ *warderv1.ListExchangeProfilesRequest) (*warderv1.ListExchangeProfilesResponse, error) {
+	all, err := s.profiles.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListExchangeProfilesResponse{}
+	for _, history := range all {
+		for _, v := range history.Versions {
+			response.Profiles = append(response.Profiles, s.describe(ctx, profile.Pin{Name: history.Name, Version: v.Number}, v))
+		}
+	}
+	return response, s.addCredentials(ctx, response.GetProfiles()...)
+}
+
+func (s profileService) GetExchangeProfile(ctx context.Context, request *warderv1.GetExchangeProfileRequest) (*warderv1.GetExchangeProfileResponse, error) {
+	pin, v, file, err := s.profiles.File(ctx, request.GetProfile())
+	if err != nil {
+		return nil, err
+	}
+	described := s.describe(ctx, pin, v)
+	return &warderv1.GetExchangeProfileResponse{Profile: described, File: file}, s.addCredentials(ctx, described)
+}
+
+func (s profileService) describe(ctx context.Context, pin profile.Pin, v profile.Version) *warderv1.ExchangeProfile {
+	described := &warderv1.ExchangeProfile{
+		Name: pin.Name, Version: pin.Version, IsAddition: v.IsAddition, Digest: v.Digest, StoredAt: rpc.Timestamp(v.Stored), StoredBy: v.By,
+	}
+	if p, err := s.profiles.Find(ctx, pin); err != nil {
+		_, message := rpc.PublicReasonAndMessage(err)
+		described.Problems = []string{message}
+	} else {
+		described.Exchange, described.Problems = exchange.DescribeBroker(p), p.Misfits()
+	}
+	return described
+}
+
+// addCredentials adds the credentials that are pinned to each stored version, as far as the caller may read them.
+func (s profileService) addCredentials(ctx context.Context, versions ...*warderv1.ExchangeProfile) error {
+	byPin := map[profile.Pin]*warderv1.ExchangeProfile{}
+	for _, v := range versions {
+		if v.GetVersion() > 0 {
+			byPin[profile.Pin{Name: v.GetName(), Version: v.GetVersion()}] = v
+		}
+	}
+	if len(byPin) == 0 {
+		return nil
+	}
+	all, err := s.credentials.ListAll(ctx)
+	for _, c := range all {
+		if v := byPin[c.Pin()]; v != nil && len(v.GetCredentials()) < maxListedCredentials &&
+			rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}) {
+			v.Credentials = append(v.Credentials, c.Handle.String())
+		}
+	}
+	return err
+}
+
+func (s profileService) DeleteExchangeProfile(ctx context.Context, request *warderv1.DeleteExchangeProfileRequest) (*warderv1.DeleteExchangeProfileResponse, error) {
+	deleted, err := s.profiles.Delete(ctx, request.GetName(), request.GetVersion(), credential.CountPins)
+	return &warderv1.DeleteExchangeProfileResponse{Versions: deleted}, err
+}
+
+func (s profileService) SetCredentialProfile(ctx context.Context, request *warderv1.SetCredentialProfileRequest) (*warderv1.SetCredentialProfileResponse, error) {
+	at, to := rpc.AuthorizedResource(ctx), wantedPin(request)
+	handle := credential.Handle{Namespace: at.Namespace, Name: at.Name}
+	p, err := s.profiles.Find(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	limitsFit, err := s.limits.LimitsFit(ctx, handle, p)
+	if err != nil {
+		return nil, err
+	}
+	from, err := s.credentials.SetPin(ctx, handle, to)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.SetCredentialProfileResponse{Profile: to.Name, Version: to.Version, PreviousVersion: from.Version, NewHosts: addressesOf(p)}
+	if before, err := s.profiles.Find(ctx, from); err == nil {
+		known := addressesOf(before)
+		response.NewHosts = slices.DeleteFunc(response.NewHosts, func(host string) bool { return slices.Contains(known, host) })
+	}
+	if !limitsFit {
+		response.Warnings = []string{fmt.Sprintf("a trading limit of %s needs something that %s does not describe, so orders may be refused; store the limit again to see what", handle, to)}
+	}
+	return response, nil
+}
+
+func addressesOf(p *broker.Profile) []string {
+	return slices.Concat(p.Hosts, p.SocketAddresses(), p.FIXAddresses())
+}
+
+// changeProfileTarget is the cluster. The audit record names the profile, and the digest of a new file.
+func changeProfileTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.ClusterTarget(ctx, caller, message)
+	switch request := message.(type) {
+	case *warderv1.PutExchangeProfileRequest:
+		target.Notes = map[string]string{verify.NoteProfile: broker.NameInFile([]byte(request.GetFile())), verify.NoteDigest: profile.Digest(request.GetFile())}
+	case *warderv1.DeleteExchangeProfileRequest:
+		target.Notes = map[string]string{verify.NoteProfile: profile.Pin{Name: request.GetName(), Version: request.GetVersion()}.String()}
+	}
+	return target, err
+}
+
+// readProfileTarget admits the operators of all namespaces, because they choose the profiles of their credentials.
+func readProfileTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.ClusterTarget(ctx, caller, message)
+	target.Check = func(caller access.Caller) error {
+		if caller.Principal.Kind != identity.Operator {
+			return fmt.Errorf("%w: only operators can read stored profiles", access.ErrDenied)
+		}
+		return nil
+	}
+	return target, err
+}
+
+func moveTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
+	target.Also = &access.Permission{Action: policy.CredentialRotate, Resource: target.Resource}
+	target.Notes = map[string]string{verify.NoteProfile: wantedPin(message.(*warderv1.SetCredentialProfileRequest)).String()}
+	return target, err
+}
+
+func wantedPin(request *warderv1.SetCredentialProfileRequest) profile.Pin {
+	return profile.Pin{Name: request.GetProfile(), Version: request.GetVersion()}
+}
+
+// warnings names the versions that this release would not store.
+func (s profileService) warnings() (warnings []string) {
+	all, _ := s.profiles.List(context.Background()) // a sealed node has a warning of its own
+	for _, history := range all {
+		for _, v := range history.Versions {
+			if pin := (profile.Pin{Name: history.Name, Version: v.Number}); len(s.describe(context.Background(), pin, v).GetProblems()) > 0 {
+				warnings = append(warnings, fmt.Sprintf("the stored profile %s has mistakes or does not fit this release: see warder exchange show %[1]s, "+
+					"store a corrected version, move its credentials with warder credential set-profile, and delete this one", pin))
+			}
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,91 @@
+package secrets
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/signingkey"
+)
+
+// rotationParts checks the keys of exchanges, rotates signing keys on their schedules, and reports on both.
+func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Checker, readers *rotation.Readers) feature.Parts {
+	schedules := &rotation.Schedules{
+		DB: n.DB, Keys: keys, Clock: n.Clock,
+		Audit: func(ctx context.Context, namespace, name identity.Name) error {
+			return n.AuditOwnStep(ctx, feature.OwnStep{Name: "RotateKey", Action: policy.KeyRotate, Resource: policy.Resource{Type: policy.Key, Namespace: namespace, Name: name}})
+		},
+		Explain: func(err error) string {
+			_, message := rpc.PublicReasonAndMessage(err)
+			return message
+		},
+	}
+	s := rotationService{checks, schedules, readers, n.Clock}
+	return feature.Parts{
+		Name:     "rotation",
+		Services: []*rpc.Service{newRotationService(s)},
+		Jobs: []feature.Job{
+			{Every: 5 * time.Second, When: n.Current, Run: readers.Store},
+			{Every: 24 * time.Hour, When: n.Leads, Run: readers.DeleteOutdated},
+			{Every: 5 * time.Minute, When: n.Leads, Slow: true, Run: func(ctx context.Context) error { return errors.Join(schedules.RotateDue(ctx), checks.CheckDue(ctx)) }},
+		},
+		Status: s.addWarnings, Diagnose: s.diagnose,
+	}
+}
+
+// maxConcerns bounds the lines of "warder status" and "warder diagnose".
+const maxConcerns = 20
+
+// concerns returns what is wrong with the credentials and keys that the caller may read, and the number of checked keys.
+func (s rotationService) concerns(ctx context.Context, onlyUrgent bool) (all []rotation.Concern, checked int) {
+	checks, schedules, _ := s.visible(ctx, "") // a node that cannot read its records reports that as a problem of its own
+	for _, schedule := range schedules {
+		all = append(all, schedule.Concerns()...)
+	}
+	for _, check := range checks {
+		if all = append(all, check.Concerns(s.clock())...); !check.Accepted.IsZero() {
+			checked++
+		}
+	}
+	urgent := urgentFirst(all, func(c rotation.Concern) bool { return c.IsUrgent })
+	if onlyUrgent {
+		all = all[:urgent]
+	}
+	if len(all) > maxConcerns {
+		all = append(all[:maxConcerns], rotation.Concern{Problem: fmt.Sprintf("keys have %d more problems", len(all)-maxConcerns), Remedy: "see warder rotation status"})
+	}
+	return all, checked
+}
+
+func (s rotationService) addWarnings(ctx context.Context, status *warderv1.GetStatusResponse) {
+	concerns, _ := s.concerns(ctx, true)
+	for _, c := range concerns {
+		status.Warnings = append(status.Warnings, c.String())
+	}
+}
+
+func (s rotationService) diagnose(ctx context.Context) (findings diagnose.Findings) {
+	concerns, checked := s.concerns(ctx, false)
+	for _, c := range concerns {
+		finding := &warderv1.Finding{Check: warderv1.Check_CHECK_KEYS, Severity: warderv1.Severity_SEVERITY_WARNING, Message: c.Problem, Remedy: c.Remedy}
+		if c.IsFault {
+			finding.Severity = warderv1.Severity_SEVERITY_FAULT
+		}
+		findings = append(findings, finding)
+	}
+	if len(findings) == 0 && checked > 0 {
+		return diagnose.Findings{{
+			Check: warderv1.Check_CHECK_KEYS, Severity: warderv1.Severity_SEVERITY_OK,
+			Message: fmt.Sprintf("no exchange reports that a key may withdraw or ends soon (keys checked: %d)", checked),
+		}}
+	}
+	return findings
+}

@@ -1,0 +1,160 @@
+package secrets
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/signingkey"
+)
+
+// maxEntries bounds each list of the status.
+const maxEntries = 1000
+
+type rotationService struct {
+	checks    *rotation.Checker
+	schedules *rotation.Schedules
+	readers   *rotation.Readers
+	clock     func() time.Time
+}
+
+func newRotationService(s rotationService) *rpc.Service {
+	keyTarget := func(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+		return KeyTarget(ctx, s.schedules.Keys, caller, message)
+	}
+	return rpc.NewService[warderv1connect.RotationServiceHandler](warderv1connect.NewRotationServiceHandler, s, rpc.Rows{
+		"GetRotationStatus": {Action: policy.SystemStatus, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
+		"CheckCredential":   {Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)},
+		"SetKeySchedule":    {Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: keyTarget},
+	})
+}
+
+// hides reports whether an object is outside the requested namespace, or the caller may not read it. An empty filter means all namespaces.
+func hides(ctx context.Context, filter string, kind policy.ResourceType, namespace, name identity.Name) bool {
+	action := policy.CredentialRead
+	if kind == policy.Key {
+		action = policy.KeyRead
+	}
+	return filter != "" && filter != namespace.String() || !rpc.Permits(ctx, action, policy.Resource{Type: kind, Namespace: namespace, Name: name})
+}
+
+func (s rotationService) visible(ctx context.Context, namespace string) ([]rotation.KeyCheck, []rotation.Schedule, error) {
+	checks, err := s.checks.Results(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	schedules, err := s.schedules.List(ctx)
+	checks = slices.DeleteFunc(checks, func(k rotation.KeyCheck) bool {
+		return hides(ctx, namespace, policy.Credential, k.Credential.Namespace, k.Credential.Name)
+	})
+	return checks, slices.DeleteFunc(schedules, func(s rotation.Schedule) bool { return hides(ctx, namespace, policy.Key, s.Namespace, s.Name) }), err
+}
+
+func (s rotationService) GetRotationStatus(ctx context.Context, request *warderv1.GetRotationStatusRequest) (*warderv1.GetRotationStatusResponse, error) {
+	checks, schedules, err := s.visible(ctx, request.GetNamespace())
+	reads, failed := s.readers.OfOldVersions(ctx)
+	if err = cmp.Or(err, failed); err != nil {
+		return nil, err
+	}
+	reads = slices.DeleteFunc(reads, func(r rotation.OldRead) bool {
+		return hides(ctx, request.GetNamespace(), policy.Credential, r.Credential.Namespace, r.Credential.Name)
+	})
+	now, response := s.clock(), &warderv1.GetRotationStatusResponse{}
+	slices.SortFunc(checks, func(a, b rotation.KeyCheck) int { return cmp.Compare(a.Credential.String(), b.Credential.String()) })
+	slices.SortFunc(schedules, func(a, b rotation.Schedule) int { return a.Next().Compare(b.Next()) })
+	slices.SortFunc(reads, func(a, b rotation.OldRead) int {
+		return cmp.Or(cmp.Compare(a.Credential.String(), b.Credential.String()), cmp.Compare(a.Reader.String(), b.Reader.String()))
+	})
+	urgentFirst(checks, func(k rotation.KeyCheck) bool { return len(k.Concerns(now)) > 0 || !k.RefusedRotation.Time.IsZero() })
+	for _, check := range checks[:min(len(checks), maxEntries)] {
+		response.ExchangeKeys = append(response.ExchangeKeys, s.fromCheck(check))
+	}
+	for _, schedule := range schedules[:min(len(schedules), maxEntries)] {
+		response.Schedules = append(response.Schedules, s.fromSchedule(schedule))
+	}
+	for _, read := range reads[:min(len(reads), maxEntries)] {
+		response.OldVersionReaders = append(response.OldVersionReaders, &warderv1.OldVersionReader{
+			Namespace: read.Credential.Namespace.String(), Name: read.Credential.Name.String(), Reader: rpc.FromPrincipal(read.Reader),
+			Version: read.Version, ActiveVersion: read.Active, ReadAt: rpc.Timestamp(read.Time),
+		})
+	}
+	for _, count := range []int{len(checks), len(schedules), len(reads)} {
+		response.Omitted += uint32(max(count-maxEntries, 0)) //nolint:gosec // a count of records in memory
+	}
+	return response, nil
+}
+
+// urgentFirst moves the urgent items to the front, keeps their order, and returns their number.
+func urgentFirst[Item any](items []Item, isUrgent func(Item) bool) int {
+	urgent := slices.DeleteFunc(slices.Clone(items), func(item Item) bool { return !isUrgent(item) })
+	others := slices.DeleteFunc(slices.Clone(items), isUrgent)
+	copy(items, slices.Concat(urgent, others))
+	return len(urgent)
+}
+
+func (s rotationService) CheckCredential(ctx context.Context, _ *warderv1.CheckCredentialRequest) (*warderv1.CheckCredentialResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	check, err := s.checks.Check(ctx, credential.Handle{Namespace: at.Namespace, Name: at.Name})
+	return &warderv1.CheckCredentialResponse{Key: s.fromCheck(check)}, err
+}
+
+func (s rotationService) SetKeySchedule(ctx context.Context, request *warderv1.SetKeyScheduleRequest) (*warderv1.SetKeyScheduleResponse, error) {
+	key := rpc.AuthorizedObject[signingkey.Key](ctx)
+	if request.GetEvery() == nil {
+		schedule, err := s.schedules.Remove(ctx, key)
+		return &warderv1.SetKeyScheduleResponse{Schedule: s.fromSchedule(schedule)}, err
+	}
+	schedule, err := s.schedules.Set(ctx, key, request.GetEvery().AsDuration())
+	response := &warderv1.SetKeyScheduleResponse{Schedule: s.fromSchedule(schedule)}
+	warnIf := func(condition bool, warning string) {
+		if condition {
+			response.Warnings = append(response.Warnings, warning)
+		}
+	}
+	warnIf(key.Spec.Purpose == signingkey.PurposeFirmware, "devices refuse firmware from a new version until they have its public key, and a new version has no certificate")
+	warnIf(schedule.IsDue(s.clock()), "the active version is older than that, so the key rotates within five minutes")
+	warnIf(schedule.Active.Number == 0, "the key has no active version, so the schedule begins after warder key rotate")
+	return response, err
+}
+
+func (s rotationService) fromCheck(k rotation.KeyCheck) *warderv1.ExchangeKey {
+	message := &warderv1.ExchangeKey{
+		Namespace: k.Credential.Namespace.String(), Name: k.Credential.Name.String(), Version: k.Version, AcceptedAt: rpc.Timestamp(k.Accepted),
+		Environment: k.Environment, Permissions: k.Rights.Permissions, Addresses: k.Rights.Addresses, ExpiresAt: rpc.Timestamp(k.Rights.Expires),
+		Due: k.IsDue(s.clock()), Failure: fromFailure(k.Failure), RefusedRotation: fromFailure(k.RefusedRotation),
+	}
+	if k.Rights.IsKnown {
+		message.MayWithdraw = &k.Rights.MayWithdraw
+	}
+	return message
+}
+
+func (s rotationService) fromSchedule(schedule rotation.Schedule) *warderv1.KeySchedule {
+	message := &warderv1.KeySchedule{
+		Namespace: schedule.Namespace.String(), Name: schedule.Name.String(), ActiveVersion: schedule.Active.Number,
+		NextAt: rpc.Timestamp(schedule.Next()), Due: schedule.IsDue(s.clock()), Failure: fromFailure(schedule.Failure),
+	}
+	if schedule.Every > 0 {
+		message.Every = durationpb.New(schedule.Every)
+	}
+	return message
+}
+
+func fromFailure(f rotation.Failure) *warderv1.RotationFailure {
+	if f.Time.IsZero() {
+		return nil
+	}
+	return &warderv1.RotationFailure{Time: rpc.Timestamp(f.Time), Message: f.Message}
+}

@@ -1,0 +1,73 @@
+// Package secrets stores credentials and signing keys, and rotates them. The packages below it have the logic. Start at [New].
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/feature"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/profile"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/signingkey"
+	"warder/hsm"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// Restores is the part of secrets in a restore.
+var Restores = feature.Restores{
+	"secrets":           {keystore.FindRevocations}, // the keystore holds the versions of credentials and keys
+	"exchange-profiles": {profile.FindRevocations, credential.FindMoves},
+	"rotation":          {rotation.FindRevocations},
+}
+
+// Stores hold the secrets. They need no other product, so that trading and devices can use them before [New] uses trading.
+type Stores struct {
+	Credentials *credential.Store
+	Keys        *signingkey.Keys
+}
+
+// Open returns the stores of a node.
+func Open(n *feature.Node) (Stores, error) {
+	builtin, err := broker.Builtin()
+	if err != nil {
+		return Stores{}, fmt.Errorf("the built-in profiles of exchanges: %w", err)
+	}
+	return Stores{credential.New(n.DB, builtin), signingkey.NewKeys(n.DB, custodyKeySource{n.Keeper, n.DB}, n.Clock)}, nil
+}
+
+// New returns the features that serve and rotate the secrets in stores.
+func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Exchanges) []feature.Parts {
+	credentials, keys := stores.Credentials, stores.Keys
+	checks := &rotation.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
+	readers := &rotation.Readers{DB: n.DB, Clock: n.Clock}
+	return []feature.Parts{{
+		Name:     "secrets",
+		Services: []*rpc.Service{NewCredentialService(credentials, limits, n.Policies, n.Tokens, checks, readers, n.Clock), NewKeyService(keys)},
+		Loops:    []func(context.Context) error{credentials.Run, keys.Run},
+		Jobs: []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: func(ctx context.Context) error {
+			_, err := credentials.Sweep(ctx, n.Clock())
+			return err
+		}}},
+		Seal: func() { credentials.ClearCache(); keys.ClearCache() },
+	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers)}
+}
+
+// custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.
+type custodyKeySource struct {
+	*seal.Keeper
+	db *kv.DB
+}
+
+func (c custodyKeySource) CustodyID(ctx context.Context) (id hsm.KEKID, err error) {
+	err = c.db.View(ctx, func(tx *kv.Tx) error {
+		id, err = seal.CustodyKEKID(tx)
+		return err
+	})
+	return id, err
+}

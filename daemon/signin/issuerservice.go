@@ -1,0 +1,197 @@
+package signin
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/seal"
+	"warder/daemon/signin/issuer"
+	"warder/daemon/signin/session"
+)
+
+var errOwnIssuer = problem.Public(problem.IllegalState, "you have signed in at this issuer, so you would lock yourself out",
+	problem.Hint("ask another operator, or use a certificate from: warder identity issue"))
+
+type issuerService struct {
+	issuers   *issuer.Store
+	sessions  *session.Store
+	authority *pki.Authority
+	self      seal.NodeIdentity
+}
+
+// NewIssuerService returns warder.v1.IssuerService.
+func NewIssuerService(issuers *issuer.Store, sessions *session.Store, authority *pki.Authority, self seal.NodeIdentity) *rpc.Service {
+	s := issuerService{issuers, sessions, authority, self}
+	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, rpc.Rows{
+		"AddIssuer":     {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget},
+		"ListIssuers":   {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"GetIssuer":     {Action: policy.IssuerRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Issuer)},
+		"RemoveIssuer":  {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Issuer)},
+		"LinkAccount":   {Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newLinkTarget},
+		"UnlinkAccount": {Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget},
+		"ExchangeProof": {Callers: access.Admitted, EvidenceInMessage: issuerEvidence, Limit: ratelimit.Unauthenticated, Resolve: rpc.TargetByName(policy.Issuer)},
+	}).WithRoute("GET /.well-known/warder-login", s.serveLoginProviders)
+}
+
+// addIssuerTarget resolves a request to add an issuer.
+// The caller chooses the issuer's keys, and could therefore sign in as the issuer's identity.
+// So the caller must hold all rights of that identity.
+//
+// An issuer for people can sign in as every operator who is ever linked to it.
+// So the caller needs the same rights as for creating an administrator.
+func addIssuerTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.AddIssuerRequest)
+	resource, err := rpc.NamedResource(policy.Issuer, request)
+	if err != nil {
+		return access.Target{}, err
+	}
+	added, err := toIssuer(request.GetSettings())
+	if err != nil {
+		return access.Target{}, err
+	}
+	added.ID, added.AddedBy = issuer.ID{Namespace: resource.Namespace, Name: resource.Name}, caller.Principal
+	target := access.Target{Resource: resource, Object: added}
+	if added.Preset == issuer.OIDC {
+		unregistered, admins := registry.LocalSocketPrincipal(), []identity.Name{identity.MustName(policy.AdminGroup)}
+		target.Control = &access.IdentityControl{Identity: unregistered, Groups: admins, SetsGroups: true, AddsSignIn: true}
+	} else {
+		target.Control = &access.IdentityControl{Identity: added.Identity, AddsSignIn: true}
+		target.Context = map[string]any{"identity": added.Identity.String()}
+	}
+	return target, nil
+}
+
+// linkTarget resolves a request about an operator's link. All links are stored in the namespace system.
+// A caller of another namespace may manage only the links of that namespace's operators.
+func linkTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
+	operator, err := rpc.ToPrincipal(message.(interface{ GetPrincipal() *warderv1.Principal }).GetPrincipal())
+	if err != nil {
+		return access.Target{}, err
+	}
+	if own := caller.Principal.Namespace; own != operator.Namespace && own != policy.SystemNamespace() {
+		return access.Target{}, access.ErrForeign
+	}
+	resource, err := rpc.NamedResource(policy.Issuer, message)
+	return access.Target{Resource: resource, Object: operator, Context: map[string]any{"identity": operator.String()}}, err
+}
+
+// newLinkTarget resolves a request to link an account. The caller chooses the account, and could therefore sign in as the operator.
+// So the caller must hold all rights of that operator.
+func newLinkTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := linkTarget(ctx, caller, message)
+	if err != nil {
+		return access.Target{}, err
+	}
+	target.Control = &access.IdentityControl{Identity: target.Object.(identity.Principal), AddsSignIn: true}
+	return target, nil
+}
+
+func authorizedIssuer(ctx context.Context) issuer.ID {
+	resource := rpc.AuthorizedResource(ctx)
+	return issuer.ID{Namespace: resource.Namespace, Name: resource.Name}
+}
+
+func (s issuerService) AddIssuer(ctx context.Context, _ *warderv1.AddIssuerRequest) (*warderv1.AddIssuerResponse, error) {
+	added, err := s.issuers.Add(ctx, rpc.AuthorizedObject[issuer.Issuer](ctx))
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.AddIssuerResponse{Issuer: fromIssuer(added)}, nil
+}
+
+func (s issuerService) ListIssuers(ctx context.Context, _ *warderv1.ListIssuersRequest) (*warderv1.ListIssuersResponse, error) {
+	issuers, err := s.issuers.List(ctx, rpc.AuthorizedResource(ctx).Namespace)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListIssuersResponse{}
+	for _, one := range issuers {
+		one.Keys, one.CA = "", "" // too large for a list; GetIssuer returns them
+		response.Issuers = append(response.Issuers, fromIssuer(one))
+	}
+	return response, nil
+}
+
+func (s issuerService) GetIssuer(ctx context.Context, _ *warderv1.GetIssuerRequest) (*warderv1.GetIssuerResponse, error) {
+	found, err := s.issuers.Get(ctx, authorizedIssuer(ctx))
+	if err != nil {
+		return nil, err
+	}
+	links, err := s.issuers.Links(ctx, found.ID)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.GetIssuerResponse{Issuer: fromIssuer(found)}
+	for _, link := range links {
+		response.Links = append(response.Links, &warderv1.AccountLink{Account: link.Account, Principal: rpc.FromPrincipal(link.Operator)})
+	}
+	for _, refusal := range s.issuers.Refusals(found) {
+		response.Refusals = append(response.Refusals, &warderv1.RefusedProof{Time: rpc.Timestamp(refusal.Time), NodeId: s.self.Node, Cause: refusal.Cause})
+	}
+	return response, nil
+}
+
+func (s issuerService) RemoveIssuer(ctx context.Context, _ *warderv1.RemoveIssuerRequest) (*warderv1.RemoveIssuerResponse, error) {
+	id := authorizedIssuer(ctx)
+	if rpc.CallerOf(ctx).SignIn.Issuer == id.String() {
+		return nil, errOwnIssuer
+	}
+	return &warderv1.RemoveIssuerResponse{}, s.issuers.Remove(ctx, id)
+}
+
+func (s issuerService) LinkAccount(ctx context.Context, request *warderv1.LinkAccountRequest) (*warderv1.LinkAccountResponse, error) {
+	return &warderv1.LinkAccountResponse{}, s.issuers.Link(ctx, authorizedIssuer(ctx), request.GetAccount(), rpc.AuthorizedObject[identity.Principal](ctx))
+}
+
+func (s issuerService) UnlinkAccount(ctx context.Context, _ *warderv1.UnlinkAccountRequest) (*warderv1.UnlinkAccountResponse, error) {
+	id, operator := authorizedIssuer(ctx), rpc.AuthorizedObject[identity.Principal](ctx)
+	if caller := rpc.CallerOf(ctx); caller.SignIn.Issuer == id.String() && caller.Principal == operator {
+		return nil, errOwnIssuer
+	}
+	return &warderv1.UnlinkAccountResponse{}, s.issuers.Unlink(ctx, id, operator)
+}
+
+func toIssuer(m *warderv1.IssuerSettings) (i issuer.Issuer, err error) {
+	i = issuer.Issuer{
+		Preset: issuer.Preset(m.GetPreset()), URL: m.GetUrl(), Audience: m.GetAudience(), Keys: m.GetKeys(), KeysURL: m.GetKeysUrl(), CA: m.GetCaCertificatePem(),
+		TTL: m.GetTtl().AsDuration(), SingleUse: m.GetSingleUse(), AccountClaim: m.GetAccountClaim(), PublicClientSecret: m.GetPublicClientSecret(),
+	}
+	if m.SingleUse == nil {
+		i.SingleUse = i.Preset.SingleUse()
+	}
+	for _, condition := range m.GetConditions() {
+		i.Conditions = append(i.Conditions, issuer.Condition{Claim: condition.GetClaim(), Values: condition.GetValues()})
+	}
+	if i.Preset != issuer.OIDC || m.GetIdentity() != nil {
+		i.Identity, err = rpc.ToPrincipal(m.GetIdentity())
+	}
+	return i, err
+}
+
+func fromIssuer(i *issuer.Issuer) *warderv1.Issuer {
+	settings := &warderv1.IssuerSettings{
+		Preset: string(i.Preset), Url: i.URL, Audience: i.Audience, Keys: i.Keys, KeysUrl: i.KeysURL, CaCertificatePem: i.CA,
+		Ttl: durationpb.New(i.TTL), SingleUse: &i.SingleUse, AccountClaim: i.AccountClaim, PublicClientSecret: i.PublicClientSecret,
+	}
+	for _, condition := range i.Conditions {
+		settings.Conditions = append(settings.Conditions, &warderv1.ClaimCondition{Claim: condition.Claim, Values: condition.Values})
+	}
+	if i.Preset != issuer.OIDC {
+		settings.Identity = rpc.FromPrincipal(i.Identity)
+	}
+	return &warderv1.Issuer{
+		Namespace: i.ID.Namespace.String(), Name: i.ID.Name.String(), Settings: settings,
+		AddedBy: rpc.FromPrincipal(i.AddedBy), AddedAt: rpc.Timestamp(i.AddedAt), Removing: i.Removing,
+	}
+}

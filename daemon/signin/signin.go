@@ -1,0 +1,83 @@
+// Package signin finds out who is calling: by certificate, by another system's proof, by a second factor or by a token. The packages below
+// it have the logic. Start at [New].
+package signin
+
+import (
+	"net/http"
+	"time"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/token"
+	"warder/daemon/signin/authn/bearer"
+	"warder/daemon/signin/authn/dpop"
+	"warder/daemon/signin/authn/federated"
+	"warder/daemon/signin/authn/mtls"
+	"warder/daemon/signin/authn/oauthclient"
+	"warder/daemon/signin/authn/person"
+	"warder/daemon/signin/factor"
+	"warder/daemon/signin/issuer"
+	"warder/daemon/signin/oauth"
+	"warder/daemon/signin/proof"
+	"warder/daemon/signin/session"
+)
+
+// Restores is the part of signin in a restore.
+var Restores = feature.Restores{
+	"sessions": {session.FindRevocations},
+	"issuers":  {issuer.FindRevocations},
+	"factors":  {factor.FindRevocations},
+	"oauth":    {feature.NothingToList}, // its tokens are those of core
+}
+
+// New returns the features with which callers prove who they are.
+func New(n *feature.Node, certificates *mtls.Authenticator, sessions *session.Store, issuers *issuer.Store) []feature.Parts {
+	factors := factor.New(n.DB, n.Holder, n.Clock)
+	return []feature.Parts{
+		{
+			Name:           "sessions",
+			Authenticators: []access.Authenticator{certificates},
+			Jobs:           []feature.Job{{Every: session.SweepInterval, When: n.Leads, Run: sessions.Sweep}},
+			Close:          sessions.Close,
+		},
+		{
+			Name:           "issuers", // proofs from other systems, such as a CI job's token
+			Services:       []*rpc.Service{NewIssuerService(issuers, sessions, n.Authority, n.Self)},
+			Authenticators: []access.Authenticator{federated.New(issuers)},
+			Jobs:           []feature.Job{{Every: time.Hour, When: n.Leads, Run: issuers.DeleteExpired}},
+		},
+		{
+			Name:           "factors", // security keys and authenticator apps
+			Services:       []*rpc.Service{NewFactorService(factors, sessions, n.Authority, n.Self.TrustDomain, n.Clock)},
+			Authenticators: []access.Authenticator{person.New(factors)},
+		},
+		oauthParts(n, certificates, issuers),
+	}
+}
+
+// oauthParts accepts access tokens, and issues them through the OAuth endpoints.
+func oauthParts(n *feature.Node, certificates *mtls.Authenticator, issuers *issuer.Store) feature.Parts {
+	proofs := &proof.Verifier{DB: n.DB, NodeURL: n.URL, Clock: n.Clock}
+	server := oauth.New(oauth.Config{
+		Access: n.Access, Tokens: n.Tokens, NodeURL: n.URL, Connection: mtls.FromRequest, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
+	})
+	return feature.Parts{
+		Name:   "oauth",
+		Routes: feature.Routes(server, oauth.Paths()...),
+		Authenticators: []access.Authenticator{
+			bearer.New(certificates, n.Tokens),
+			&dpop.Authenticator{Tokens: n.Tokens, Proofs: proofs, Identities: n.Identities},
+			&oauthclient.Authenticator{Certificates: certificates, Proofs: proofs, Identities: n.Identities, Authority: n.Authority, Issuers: issuers, DB: n.DB},
+		},
+		Jobs: []feature.Job{{Every: token.SweepInterval, When: n.Leads, Run: proofs.DeleteExpired}},
+	}
+}
+
+// RequestEvidence returns what the caller of a request over TLS presented: a DPoP token, or a client certificate with an optional token.
+func RequestEvidence(r *http.Request) access.Evidence {
+	if evidence := dpop.NewEvidence(r); evidence != nil {
+		return evidence
+	}
+	return bearer.NewEvidence(mtls.FromRequest(r), r.Header["Authorization"])
+}

@@ -1,0 +1,84 @@
+package trading
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cluster"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
+)
+
+func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccountRequest) (*warderv1.GetAccountResponse, error) {
+	of := secrets.AuthorizedCredential(ctx)
+	profile, err := profileOf(ctx, s.credentials, of)
+	if err != nil {
+		return nil, err
+	}
+	rpc.Release(ctx) // the broker may be slow
+	refresh := request.GetRefresh() && profile.ListsOpenOrders()
+	if refresh && profile.HasNonces() && !s.isLeader() {
+		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", profile.Title, cluster.ErrNoLeader)
+	}
+	status, err := s.controls.Ledger().Status(ctx, of, refresh)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.GetAccountResponse{ReadAt: rpc.Timestamp(status.ReadAt), ReadingIntervalSeconds: int64(profile.ReadingInterval() / time.Second)}
+	if status.Unread != nil {
+		response.RefreshError = strings.ToValidUTF8(status.Unread.Error(), "?")
+	}
+	if !status.LossSince.IsZero() {
+		response.Loss, response.LossSince = risk.Amount(status.Loss).String(), rpc.Timestamp(status.LossSince)
+	}
+	if request.GetWithLossHistory() {
+		response.LossHistory = rpc.ConvertAll(status.LossHistory, fromSample)
+	}
+	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
+	response.Coins = rpc.ConvertAll(status.Coins, fromCoins)
+	return response, nil
+}
+
+func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCoinsRequest) (*warderv1.AssignCoinsResponse, error) {
+	owner := rpc.AuthorizedObject[identity.Principal](ctx)
+	if _, err := profileOf(ctx, s.credentials, secrets.AuthorizedCredential(ctx)); err != nil {
+		return nil, err
+	}
+	if err := s.checkIdentity(ctx, owner, secrets.AuthorizedCredential(ctx).Namespace); err != nil {
+		return nil, err
+	}
+	quantity, err := risk.ParseAmount(request.GetQuantity())
+	if err != nil {
+		return nil, fmt.Errorf("quantity: %w", err)
+	}
+	coins, before, err := s.controls.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), int64(quantity))
+	return &warderv1.AssignCoinsResponse{Coins: fromCoins(coins), PreviousQuantity: risk.Amount(before).String()}, err
+}
+
+func fromSample(s ledger.Sample) *warderv1.LossSample {
+	return &warderv1.LossSample{ReadAt: rpc.Timestamp(s.At), Loss: risk.Amount(s.Loss).String()}
+}
+
+func fromPosition(p ledger.Position) *warderv1.AccountPosition {
+	position := &warderv1.AccountPosition{
+		Symbol: p.Symbol, Market: string(p.Kind), Side: p.Side,
+		Value: risk.Amount(p.Value).String(), UnknownOutcomeValue: fromAmount(risk.Amount(p.UnknownOutcome)),
+	}
+	if p.Owner != (identity.Principal{}) {
+		position.Identity = rpc.FromPrincipal(p.Owner)
+	}
+	return position
+}
+
+func fromCoins(c ledger.Coins) *warderv1.OwnCoins {
+	return &warderv1.OwnCoins{
+		Identity: rpc.FromPrincipal(c.Owner), Symbol: c.Symbol, Quantity: risk.Amount(c.Qty).String(),
+		InOpenSales: fromAmount(risk.Amount(c.InOpenSales)), UnconfirmedValue: fromAmount(risk.Amount(c.Unconfirmed)),
+	}
+}

@@ -1,0 +1,182 @@
+package trading
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/cluster"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/bot"
+	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/risk"
+)
+
+type botService struct {
+	orders      *gateway.Path
+	controls    *risk.Controls
+	credentials *credential.Store
+	policies    *policy.Store
+	identities  *registry.Registry
+	isLeader    func() bool
+}
+
+// NewBotService returns warder.v1.BotService.
+func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool) *rpc.Service {
+	s := botService{orders, controls, credentials, policies, identities, isLeader}
+	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
+		"PlanBot":    {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget},
+		"InspectBot": {Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+	})
+}
+
+// planBotTarget lets only callers who could store a key make the node send one to a broker. The request itself changes nothing, so it does
+// not need the approvals of credential.write.
+func (s botService) planBotTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	request := message.(*warderv1.PlanBotRequest)
+	resource, err := rpc.NamedResource(policy.Credential, request)
+	return access.Target{Resource: resource, Check: func(caller access.Caller) error {
+		if len(request.GetFields()) > 0 && !s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialWrite, resource, nil)) {
+			return fmt.Errorf("%w: checking a new key needs the action %s", access.ErrDenied, policy.CredentialWrite)
+		}
+		return nil
+	}}, err
+}
+
+func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotRequest) (*warderv1.PlanBotResponse, error) {
+	values, err := secrets.ToCredentialValues(request.GetFields())
+	if err != nil {
+		return nil, err
+	}
+	defer values.Wipe()
+	of, environment, err := s.accountToCheck(ctx, request, values)
+	if err != nil {
+		return nil, err
+	}
+	wanted, err := toBotRequest(request)
+	if err != nil {
+		return nil, err
+	}
+	limit, notes, err := bot.DefaultLimit(of.Profile, wanted)
+	if err != nil {
+		return nil, err
+	}
+	limit.Credential, limit.Currency = of.Credential, limit.CurrencyAt(of.Profile)
+	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes}
+	if of.Key != nil {
+		defer of.Key.Wipe()
+		if response.IsStored, err = s.credentials.Has(ctx, of.Credential, of.Profile, values); err != nil {
+			return nil, err
+		}
+		response.Warnings = append(response.Warnings, secrets.DuplicateKeyWarnings(ctx, s.credentials, credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
+	}
+	if of.Profile.HasNonces() && len(of.Profile.Account.Key) > 0 && !s.isLeader() {
+		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", of.Profile.Title, cluster.ErrNoLeader)
+	}
+	rpc.Release(ctx) // the broker may be slow
+	if err := s.checkAtBroker(ctx, of, environment, limit, response); err != nil {
+		return nil, err
+	}
+	return response, s.checkSharedLimit(ctx, bot.Site{Profile: of.Profile, Environment: cmp.Or(environment, of.Profile.DefaultEnvironment())}, limit)
+}
+
+// checkSharedLimit refuses an identity's limit with symbols or markets that the credential's limit does not allow. The error shows that
+// limit, so callers who may not read it get no check.
+func (s botService) checkSharedLimit(ctx context.Context, site bot.Site, own risk.Limit) error {
+	resource := policy.Resource{Type: policy.Credential, Namespace: own.Credential.Namespace, Name: own.Credential.Name}
+	if own.Identity == (identity.Principal{}) || !rpc.Permits(ctx, policy.LimitRead, resource) {
+		return nil
+	}
+	limits, err := s.controls.Limits(ctx, own.Credential.Namespace)
+	at := slices.IndexFunc(limits, func(l risk.Limit) bool { return l.Credential == own.Credential && l.Identity == identity.Principal{} })
+	if err != nil || at < 0 {
+		return err
+	}
+	return bot.CheckSharedLimit(site, limits[at], own)
+}
+
+func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err error) {
+	wanted.Symbols = request.GetSymbols()
+	for _, kind := range request.GetMarkets() {
+		wanted.Markets = append(wanted.Markets, broker.MarketKind(kind))
+	}
+	if wanted.Budget, err = risk.ParseAmount(request.GetBudget()); err != nil {
+		return wanted, fmt.Errorf("budget: %w", err)
+	}
+	wanted.Identity, err = rpc.ToOptionalPrincipal(request.GetIdentity())
+	return wanted, err
+}
+
+// accountToCheck returns the account of the request's key, or of the stored credential. The environment is nil if none is stated.
+func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBotRequest, values credential.Values) (of gateway.Account, in *broker.Environment, err error) {
+	of.Credential = secrets.AuthorizedCredential(ctx)
+	if len(values) == 0 {
+		var d credential.Destination
+		d, err = s.credentials.Destination(ctx, of.Credential)
+		of.Profile, in = d.Profile, d.Environment
+	} else if of.Profile, err = s.credentials.Profiles().Choose(ctx, request.GetProfile()); err == nil && request.GetEnvironment() != "" {
+		in, err = of.Profile.Environment(request.GetEnvironment())
+	}
+	switch {
+	case err != nil:
+	case !of.Profile.SupportsTrading():
+		err = fmt.Errorf("%w: a bot cannot trade with a credential of the profile %s", rpc.ErrField, of.Profile.Name)
+	case len(values) > 0:
+		if err = values.Extract(of.Profile); err == nil {
+			of.Key, err = values.Parse(of.Profile)
+		}
+	}
+	return of, in, err
+}
+
+// checkAtBroker checks the key and the limit's symbols, and adds the results to the response.
+func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, stated *broker.Environment, limit risk.Limit, response *warderv1.PlanBotResponse) error {
+	environment, rights, err := s.orders.CheckKey(ctx, of, stated)
+	switch {
+	case errors.Is(err, account.ErrUnsupported):
+		response.Key = warderv1.KeyCheck_KEY_CHECK_NOT_SUPPORTED
+	case err != nil && of.Profile.UsesWallet() && strings.Contains(err.Error(), `"role"`): // the answer names the wallet's role, so it is no outage
+		return fmt.Errorf("%w: %s (%s) has not accepted the key: private_key must be the key of an approved API wallet of the address in api_key; "+
+			"check both, or approve an API wallet there (%s)", rpc.ErrField, of.Profile.Title, environment.Name, strings.ToValidUTF8(err.Error(), "?"))
+	case err != nil:
+		return fmt.Errorf("%w: %s (%s) has not accepted the key: %s", rpc.ErrField, of.Profile.Title, environment.Name, strings.ToValidUTF8(err.Error(), "?"))
+	case !rights.IsKnown:
+		response.Key = warderv1.KeyCheck_KEY_CHECK_RIGHTS_UNKNOWN
+	case rights.MayWithdraw:
+		response.Key = warderv1.KeyCheck_KEY_CHECK_MAY_WITHDRAW
+	default:
+		response.Key = warderv1.KeyCheck_KEY_CHECK_CANNOT_WITHDRAW
+	}
+	if err == nil || stated != nil {
+		response.Environment = environment.Name
+	}
+	if err != nil && of.Profile.NeedsPerson() { // prices need the login too
+		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot check the symbols before a person has logged in at %s", of.Profile.Title))
+		return nil
+	}
+	unchecked, err := bot.CheckSymbols(ctx, bot.Site{
+		Credential: of.Credential, Profile: of.Profile, Environment: environment, Fetch: s.orders.Fetch,
+		FetchWithKey: func(ctx context.Context, url string) ([]byte, time.Time, error) {
+			return s.orders.FetchAs(ctx, of, url)
+		},
+	}, limit.Symbols, limit.Markets)
+	if len(unchecked) > 0 {
+		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot check whether %s has the symbols %s", of.Profile.Title, strings.Join(unchecked, ", ")))
+	}
+	return err
+}

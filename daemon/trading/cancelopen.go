@@ -1,0 +1,78 @@
+package trading
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cluster"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/rpc"
+	"warder/daemon/trading/risk"
+)
+
+// CancelOpenOrders asks the brokers to cancel orders, for several credentials at the same time.
+func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpenOrdersRequest) (*warderv1.CancelOpenOrdersResponse, error) {
+	scope := rpc.AuthorizedObject[risk.Scope](ctx)
+	if scope.Identity != (identity.Principal{}) {
+		return nil, fmt.Errorf("%w: scope.identity must be absent, because exchanges do not know which identity has sent an order", rpc.ErrField)
+	}
+	if err := scope.Check(); err != nil {
+		return nil, err
+	}
+	found, err := s.resolveScope(ctx, scope)
+	if err != nil {
+		return nil, err
+	}
+	found = slices.DeleteFunc(found, func(c tradingCredential) bool { return !c.profile.SupportsTrading() })
+	caller := rpc.CallerOf(ctx)
+	for _, c := range found {
+		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
+		if c.profile.CancelsOpenOrders() && c.profile.HasNonces() && !caller.Local() && !s.isLeader() {
+			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.profile.Title, cluster.ErrNoLeader)
+		}
+	}
+	rpc.Release(ctx) // the brokers may be slow
+	ctx, cancel := context.WithTimeout(ctx, maxCancelling)
+	defer cancel()
+	response := &warderv1.CancelOpenOrdersResponse{Results: make([]*warderv1.OpenOrdersResult, len(found))}
+	var cancelling errgroup.Group
+	cancelling.SetLimit(maxCancelledAtOnce)
+	for i, c := range found {
+		cancelling.Go(func() error {
+			response.Results[i] = s.cancelCredentialOrders(ctx, rpc.RequestOf(ctx), c, scope)
+			return nil
+		})
+	}
+	return response, cancelling.Wait()
+}
+
+const (
+	// maxCancelling is the timeout of CancelOpenOrders. It is shorter than the request timeout, so that the caller learns what was cancelled.
+	maxCancelling      = 20 * time.Second
+	maxCancelledAtOnce = 32
+)
+
+func (s riskService) cancelCredentialOrders(ctx context.Context, by *access.Request, c tradingCredential, scope risk.Scope) *warderv1.OpenOrdersResult {
+	result := &warderv1.OpenOrdersResult{Namespace: c.Namespace.String(), Name: c.Name.String(), Outcome: warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_NOT_SUPPORTED}
+	if !c.profile.CancelsOpenOrders() {
+		return result
+	}
+	symbols, err := s.cancelOpen(ctx, by, c.Handle, c.profile, scope)
+	result.Symbols, result.NotCovered = symbols, c.profile.NotCovered()
+	switch {
+	case err != nil:
+		result.Outcome, result.Error = warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_FAILED, strings.ToValidUTF8(err.Error(), "?")
+	case len(symbols) > 0:
+		result.Outcome = warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_CANCELED
+	default:
+		result.Outcome = warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_NONE_OPEN
+	}
+	return result
+}

@@ -1,0 +1,145 @@
+package trading
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/token"
+	"warder/daemon/exchange"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/lease"
+)
+
+type leaseService struct {
+	leases      *lease.Service
+	credentials *credential.Store
+	profiles    *broker.Registry
+	policies    *policy.Store
+	tokens      *token.Service
+	identities  *registry.Registry
+}
+
+// NewLeaseService returns warder.v1.LeaseService.
+func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *broker.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry) *rpc.Service {
+	s := leaseService{leases, credentials, profiles, policies, tokens, identities}
+	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
+		"CreateLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: s.createLeaseTarget},
+		"RenewLease":  {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
+		"RevokeLease": {Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token)},
+		"ListBrokers": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
+	})
+}
+
+// createLeaseTarget finds the profile of the credential that a lease is for. A lease itself permits nothing: the policies decide about
+// each request that is signed with it. So a caller gets a lease if the policies could permit at least one request with the credential.
+func (s leaseService) createLeaseTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	resource, err := rpc.NamedResource(policy.Credential, message)
+	target := access.Target{Resource: resource}
+	switch {
+	case err != nil:
+		return access.Target{}, err
+	case resource.Namespace != caller.Principal.Namespace && caller.Principal.Namespace != policy.SystemNamespace():
+		return target, access.ErrForeign
+	case !s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialUse, resource, nil)):
+		return target, access.ErrDenied
+	}
+	target.Object, err = s.credentials.Profile(ctx, credential.Handle{Namespace: resource.Namespace, Name: resource.Name})
+	target.MayKnowError = func(access.Caller) bool { return true } // the policies name the caller and the credential
+	return target, err
+}
+
+func (s leaseService) CreateLease(ctx context.Context, request *warderv1.CreateLeaseRequest) (*warderv1.CreateLeaseResponse, error) {
+	credential, profile := rpc.AuthorizedResource(ctx), rpc.AuthorizedObject[*broker.Profile](ctx)
+	wanted := lease.Request{Subject: rpc.CallerOf(ctx).Identity, Namespace: credential.Namespace, Name: credential.Name, TTL: request.GetTtl().AsDuration()}
+	for _, class := range request.GetClasses() {
+		allowed, err := exchange.EndpointClasses.Parse(class)
+		if err != nil {
+			return nil, err
+		}
+		wanted.Classes = append(wanted.Classes, allowed)
+	}
+	if err := s.tokens.ReloadIfChanged(ctx); err != nil {
+		return nil, err
+	}
+	var err error
+	if wanted.KeyType, err = s.leases.ChooseKeyType(ctx, profile, request.GetKeyType()); err != nil {
+		return nil, err
+	}
+	claims, fields, err := s.leases.Issue(wanted, profile)
+	if err != nil {
+		return nil, err
+	}
+	if profile.UsesWallet() {
+		if fields[broker.WalletAddressField], err = s.credentials.WalletAddress(ctx, secrets.AuthorizedCredential(ctx)); err != nil {
+			return nil, err
+		}
+	}
+	profile.ShowLoginFields(fields)
+	response := &warderv1.CreateLeaseResponse{Id: claims.ID.String(), ExpiresAt: timestamppb.New(time.Unix(claims.Expires, 0)), Profile: profile.Name, ProfileVersion: profile.Version}
+	hints := profile.Clients
+	response.ClientHints = &warderv1.ClientHints{NoCcxt: hints.NoCCXT, CcxtFuturesClass: hints.CCXTFuturesClass, FreqtradeSpot: hints.FreqtradeSpot}
+	for _, lines := range hints.Lines {
+		response.ClientHints.Lines = append(response.ClientHints.Lines, &warderv1.ClientLines{Name: lines.Name, Title: lines.Title, Text: lines.Text})
+	}
+	for name, value := range fields {
+		response.Fields = append(response.Fields, &warderv1.SecretField{Name: name, Value: value})
+	}
+	slices.SortFunc(response.Fields, func(a, b *warderv1.SecretField) int { return strings.Compare(a.Name, b.Name) })
+	return response, nil
+}
+
+func (s leaseService) RenewLease(ctx context.Context, request *warderv1.RenewLeaseRequest) (*warderv1.RenewLeaseResponse, error) {
+	presented := lease.Presented{Text: request.GetLease(), Renewal: request.GetRenewal(), Request: rpc.GrantOf(ctx).RequestID()}
+	renewal, claims, err := s.leases.Renew(rpc.CallerOf(ctx).Principal, presented, request.GetTtl().AsDuration())
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.RenewLeaseResponse{Renewal: renewal, Id: claims.ID.String(), ExpiresAt: timestamppb.New(time.Unix(claims.Expires, 0))}, nil
+}
+
+func (s leaseService) RevokeLease(ctx context.Context, request *warderv1.RevokeLeaseRequest) (*warderv1.RevokeLeaseResponse, error) {
+	if err := s.leases.Revoke(ctx, rpc.CallerOf(ctx).Principal, request.GetId()); err != nil {
+		return nil, err
+	}
+	owner, onlyWithin, err := core.RevocationCoverage(ctx, s.identities, request.GetId())
+	return &warderv1.RevokeLeaseResponse{Owner: owner, OnlyWithin: onlyWithin}, err
+}
+
+// ListBrokers returns the built-in profiles, and the stored ones of the caller's credentials.
+func (s leaseService) ListBrokers(ctx context.Context, _ *warderv1.ListBrokersRequest) (*warderv1.ListBrokersResponse, error) {
+	response := &warderv1.ListBrokersResponse{}
+	for _, name := range s.profiles.Names() {
+		profile, err := s.profiles.Get(name)
+		if err != nil {
+			return nil, err
+		}
+		if len(profile.Hosts) > 0 {
+			response.Brokers = append(response.Brokers, exchange.DescribeBroker(profile))
+		}
+	}
+	// Each new host replaces an agent's CA, so an agent gets only those that its bots can use.
+	all, err := s.credentials.ListWithHosts(ctx)
+	caller, isListed := rpc.CallerOf(ctx), map[*broker.Profile]bool{}
+	for _, c := range all {
+		resource := policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}
+		if c.Profile.Version > 0 && !isListed[c.Profile] && canReach(caller.Principal, c.Handle.Namespace) &&
+			s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialUse, resource, nil)) {
+			isListed[c.Profile], response.Pinned = true, append(response.Pinned, exchange.DescribeBroker(c.Profile))
+		}
+	}
+	return response, err
+}

@@ -1,0 +1,90 @@
+package trading
+
+import (
+	"context"
+	"math"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/gateway"
+)
+
+// newLogins returns the keeper of the logins at brokers.
+func newLogins(n *feature.Node, credentials *credential.Store, connections *gateway.Connections) *brokerlogin.Keeper {
+	return brokerlogin.New(brokerlogin.Config{
+		DB: n.DB, Credentials: credentials, Node: n.Self.Node, Send: connections.SendForTokens, IsCurrent: n.Current, Clock: n.Clock, Logger: n.Logger,
+		LeadsOthers: func(ctx context.Context) bool {
+			members, _ := n.Cluster.Members(ctx) // a node that cannot list them cannot store a claim either
+			return n.Cluster.IsLeader() && len(members) > 1
+		},
+		DeriveKey: func() (key [32]byte, err error) {
+			ring, err := n.Holder.Keyring()
+			if err != nil {
+				return key, err
+			}
+			return ring.Derive("broker logins"), nil
+		},
+		Audit: func(ctx context.Context, of credential.Handle, step string, facts map[string]any) error {
+			on := policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name}
+			return n.AuditOwnStep(ctx, feature.OwnStep{Name: step, Action: policy.CredentialRotate, Resource: on, Facts: facts})
+		},
+	})
+}
+
+// loginParts keeps the logins at exchanges alive, and reports on them.
+func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
+	list := func(ctx context.Context) []brokerlogin.Status {
+		all, _ := keeper.List(ctx) // a node that cannot read its records reports that as a problem of its own
+		return all
+	}
+	warnings := func(ctx context.Context) (texts []string) {
+		for _, s := range list(ctx) {
+			if s.Warning != "" && mayReadLogin(ctx, s) {
+				texts = append(texts, s.Warning)
+			}
+		}
+		return texts
+	}
+	return feature.Parts{
+		Name:     "broker logins",
+		Services: []*rpc.Service{NewBrokerLoginService(keeper, n.Policies)},
+		Loops:    []func(context.Context) error{keeper.Run},
+		Metrics: []prometheus.Collector{
+			feature.Gauge("warder_exchange_login_warnings", "Logins at exchanges that fail, or that need a person now or soon.", func() (count float64) {
+				for _, s := range list(context.Background()) {
+					count += feature.OneIf(s.Warning != "")
+				}
+				return count
+			}),
+			feature.Gauge("warder_exchange_login_seconds_left", "Time until the next login at an exchange ends that only a person can renew, or +Inf.", func() float64 {
+				left := math.Inf(1)
+				for _, s := range list(context.Background()) {
+					if s.State == brokerlogin.LoggedOut {
+						left = 0
+					} else if !s.Ends.IsZero() {
+						left = min(left, s.Ends.Sub(n.Clock()).Seconds())
+					}
+				}
+				return left
+			}),
+		},
+		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
+			status.Warnings = append(status.Warnings, warnings(ctx)...)
+		},
+		Diagnose: func(ctx context.Context) diagnose.Findings {
+			return diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, warnings(ctx))
+		},
+		Seal: keeper.ClearCache,
+	}
+}
+
+func mayReadLogin(ctx context.Context, s brokerlogin.Status) bool {
+	return rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: s.Credential.Namespace, Name: s.Credential.Name})
+}

@@ -1,0 +1,79 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"warder/daemon/core"
+	"warder/daemon/core/access"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/rules"
+	"warder/keystore/keyring"
+)
+
+// credentialProfiles returns the ID of each credential's profile.
+func credentialProfiles(ctx context.Context, store *credential.Store) (map[policy.Resource]string, error) {
+	all, err := store.ListAll(ctx)
+	profiles := make(map[policy.Resource]string, len(all))
+	for _, c := range all {
+		profiles[policy.Resource{Type: policy.Credential, Namespace: c.Handle.Namespace, Name: c.Handle.Name}] = c.Pin().String()
+	}
+	return profiles, err
+}
+
+func policyReviewer(registered *registry.Registry, profiles *broker.Registry, credentials map[policy.Resource]string) *policy.Reviewer {
+	var identities []policy.Subject
+	for known := range registered.All() {
+		identities = append(identities, policy.Subject{Principal: known.Principal, Groups: known.Groups})
+	}
+	return rules.PolicyReviewer(profiles, credentials, identities)
+}
+
+// PolicyReviewer returns the function with which PolicyService learns of the credentials and exchanges.
+func PolicyReviewer(identities *registry.Registry, store *credential.Store) core.ReviewerFunc {
+	return func(ctx context.Context) (*policy.Reviewer, error) {
+		credentials, err := credentialProfiles(ctx, store)
+		return policyReviewer(identities, store.Profiles().Registry(), credentials), err
+	}
+}
+
+// DiagnoseRules names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
+// caller may not read.
+func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *broker.Registry, controls *risk.Controls) diagnose.Findings {
+	credentials, err := credentialProfiles(ctx, store)
+	if errors.Is(err, keyring.ErrSealed) {
+		return nil
+	}
+	if err != nil {
+		return rules.Rules(nil, 0, err)
+	}
+	var findings diagnose.Findings
+	hidden, policies := 0, pipeline.Policies.Current()
+	add := func(action policy.Action, namespace identity.Name, found diagnose.Findings) {
+		if caller.Local() || policies.Decide(caller.PolicyRequest(action, policy.Resource{Type: policy.Namespace, Namespace: namespace}, nil)).Allow {
+			findings = append(findings, found...)
+		} else {
+			hidden += len(found)
+		}
+	}
+	for document, review := range policyReviewer(pipeline.Registry, profiles, credentials).Reviews(policies) {
+		add(policy.PolicyRead, document.Namespace, rules.Policy(document, review))
+	}
+	for _, halt := range visibleHalts(controls, caller) {
+		add(policy.LimitRead, caller.Principal.Namespace, rules.OldRules{}.CheckHalt(halt))
+	}
+	limits, err := controls.OldLimits(ctx)
+	for _, l := range limits {
+		_, exists := pipeline.Registry.Lookup(l.Identity)
+		profile, _, _ := strings.Cut(credentials[policy.Resource{Type: policy.Credential, Namespace: l.Credential.Namespace, Name: l.Credential.Name}], "@")
+		add(policy.LimitRead, l.Credential.Namespace, rules.OldRules{}.CheckLimit(fromLimit(l), profile, !exists && l.Identity != identity.Principal{}))
+	}
+	return rules.Rules(findings, hidden, err)
+}

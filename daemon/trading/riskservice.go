@@ -1,0 +1,204 @@
+package trading
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+)
+
+type riskService struct {
+	controls    *risk.Controls
+	credentials *credential.Store
+	profiles    *broker.Registry
+	identities  *registry.Registry
+	cancelOpen  CancelOpenFunc
+	isLeader    func() bool
+}
+
+// CancelOpenFunc cancels the open orders of a credential on behalf of a request's caller. It returns the symbols of the cancelled orders, and
+// an error if other orders may still be open.
+type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) (symbols []string, err error)
+
+// NewRiskService returns warder.v1.RiskService.
+func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *broker.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool) *rpc.Service {
+	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader}
+	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
+		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
+		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
+		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
+		"ListHalts":        {Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
+		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget},
+		"ListLimits":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"GetLimit":         {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: storedLimitTarget},
+		"GetAccount":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
+		"AssignCoins":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
+		"DeleteLimit":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
+	})
+}
+
+// haltTarget returns the authorization target of a halt request. The resource is the first of these that the scope sets: the credential, the namespace, the
+// identity's namespace. If the scope sets none, the resource is the cluster.
+func haltTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	scope, err := toHaltScope(message.(interface{ GetScope() *warderv1.HaltScope }).GetScope())
+	if err != nil {
+		return access.Target{}, err
+	}
+	target := access.Target{Object: scope}
+	switch {
+	case !scope.Credential.IsZero():
+		target.Resource = policy.Resource{Type: policy.Credential, Namespace: scope.Namespace, Name: scope.Credential}
+	case !scope.Namespace.IsZero():
+		target.Resource = policy.Resource{Type: policy.Namespace, Namespace: scope.Namespace}
+	case scope.Identity != (identity.Principal{}):
+		target.Resource = policy.Resource{Type: policy.Namespace, Namespace: scope.Identity.Namespace}
+	default:
+		target.Resource = rpc.ClusterResource()
+	}
+	return target, nil
+}
+
+func toHaltScope(message *warderv1.HaltScope) (scope risk.Scope, err error) {
+	if err := cmp.Or(scope.Namespace.UnmarshalText([]byte(message.GetNamespace())), scope.Credential.UnmarshalText([]byte(message.GetCredential()))); err != nil {
+		return risk.Scope{}, err
+	}
+	if scope.Namespace.IsZero() && !scope.Credential.IsZero() {
+		return risk.Scope{}, fmt.Errorf("%w: scope.credential needs scope.namespace", rpc.ErrField)
+	}
+	scope.Broker, scope.Symbol = message.GetBroker(), strings.TrimSpace(message.GetSymbol())
+	if scope.Symbol == "" && message.GetSymbol() != "" {
+		return risk.Scope{}, fmt.Errorf("%w: scope.symbol is only white space", rpc.ErrField)
+	}
+	scope.Identity, err = rpc.ToOptionalPrincipal(message.GetIdentity())
+	return scope, err
+}
+
+func fromHalt(h risk.Halt) *warderv1.Halt {
+	return &warderv1.Halt{
+		Scope: &warderv1.HaltScope{
+			Namespace: h.Scope.Namespace.String(), Credential: h.Scope.Credential.String(), Broker: h.Scope.Broker, Symbol: h.Scope.Symbol,
+			Identity: rpc.FromOptionalPrincipal(h.Scope.Identity),
+		},
+		ReduceOnly: h.ReduceOnly, Reason: h.Reason, HaltedBy: rpc.FromOptionalPrincipal(h.By), HaltedAt: rpc.Timestamp(h.At), ByLossLimit: h.ByLossLimit,
+		ByAlert: h.ByAlert,
+	}
+}
+
+func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTradingRequest) (*warderv1.HaltTradingResponse, error) {
+	scope, caller := rpc.AuthorizedObject[risk.Scope](ctx), rpc.CallerOf(ctx)
+	credentials, unresolved := s.resolveScope(ctx, scope)
+	hasOnlyServices := errors.Is(unresolved, errOnlyServices) && scope.Symbol == ""
+	if unresolved != nil && !hasOnlyServices && scope != (risk.Scope{}) { // nothing may hold back a halt of all trading
+		return nil, unresolved
+	}
+	halted, err := s.controls.Halt(ctx, risk.Halt{Scope: scope, ReduceOnly: request.GetReduceOnly(), Reason: risk.FitReason(request.GetReason()), By: caller.Principal})
+	if err != nil {
+		return nil, err
+	}
+	if hasOnlyServices {
+		return nil, fmt.Errorf("%w; the halt is stored, and refuses the requests that change something there", unresolved)
+	}
+	rpc.Release(ctx) // the brokers may be slow
+	response := &warderv1.HaltTradingResponse{Halt: fromHalt(halted)}
+	credentials = slices.DeleteFunc(credentials, func(c tradingCredential) bool { return scope.Namespace.IsZero() && !canSee(caller, c.Namespace) })
+	if scope.Symbol != "" {
+		if response.Symbols, response.Warnings, err = s.matchHaltedSymbol(ctx, scope, credentials); err != nil {
+			return nil, err
+		}
+	}
+	var withoutExits []string
+	for _, c := range credentials {
+		response.Credentials = append(response.Credentials, c.String())
+		if halted.ReduceOnly && !c.profile.RecognizesExits() && !c.profile.TakesStakes() { // closing a binary option is always an exit
+			withoutExits = append(withoutExits, c.String())
+		}
+	}
+	if len(credentials) == 0 && unresolved == nil {
+		response.Warnings = append(response.Warnings, "the halt matches no credential at present; it applies to those that are added later")
+	}
+	if len(withoutExits) > 0 {
+		response.Warnings = append(response.Warnings, "Warder cannot recognize any order that only reduces a position at "+strings.Join(withoutExits, ", ")+
+			", so it refuses all orders there, also exits")
+	}
+	return response, nil
+}
+
+func (s riskService) ResumeTrading(ctx context.Context, _ *warderv1.ResumeTradingRequest) (*warderv1.ResumeTradingResponse, error) {
+	scope := rpc.AuthorizedObject[risk.Scope](ctx)
+	response, resumed := &warderv1.ResumeTradingResponse{}, s.withBroker(ctx, scope)
+	var all, overlapping []string
+	for _, h := range s.controls.Halts() {
+		switch {
+		case h.Scope.IsSame(scope):
+			response.Halt = fromHalt(h)
+		case !canSeeHalt(rpc.CallerOf(ctx), h):
+		case s.withBroker(ctx, h.Scope).Overlaps(resumed):
+			response.Remaining, overlapping = append(response.Remaining, fromHalt(h)), append(overlapping, h.Scope.String())
+		default:
+			all = append(all, h.Scope.String())
+		}
+	}
+	err := s.controls.Resume(ctx, scope)
+	if all = append(overlapping, all...); errors.Is(err, risk.ErrNotFound) && len(all) > 0 {
+		err = fmt.Errorf("%w; name the scope of a halt exactly, such as: %s", err, strings.Join(all[:min(len(all), maxNamedHalts)], "; "))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return response, nil
+}
+
+// maxNamedHalts is how many other halts an error names.
+const maxNamedHalts = 5
+
+// withBroker returns a scope with the broker of its credential, if it has one.
+func (s riskService) withBroker(ctx context.Context, scope risk.Scope) risk.Scope {
+	if scope.Broker == "" && !scope.Credential.IsZero() {
+		if profile, err := s.credentials.Profile(ctx, credential.Handle{Namespace: scope.Namespace, Name: scope.Credential}); err == nil { // it may have been deleted
+			scope.Broker = profile.Name
+		}
+	}
+	return scope
+}
+
+func (s riskService) ListHalts(ctx context.Context, _ *warderv1.ListHaltsRequest) (*warderv1.ListHaltsResponse, error) {
+	return &warderv1.ListHaltsResponse{Halts: visibleHalts(s.controls, rpc.CallerOf(ctx))}, nil
+}
+
+// visibleHalts returns the trading halts that affect the caller's namespace. Callers in the "system" namespace or on the local socket see all halts.
+func visibleHalts(controls *risk.Controls, caller access.Caller) (visible []*warderv1.Halt) {
+	for _, h := range controls.Halts() {
+		if canSeeHalt(caller, h) {
+			visible = append(visible, fromHalt(h))
+		}
+	}
+	return visible
+}
+
+func canSeeHalt(caller access.Caller, h risk.Halt) bool {
+	concernsAll := h.Scope.Namespace.IsZero() && h.Scope.Identity.Namespace.IsZero()
+	return concernsAll || canSee(caller, h.Scope.Namespace) || canSee(caller, h.Scope.Identity.Namespace)
+}
+
+// VisibleHalts returns the halts that a status shows to the request's caller.
+func VisibleHalts(ctx context.Context, controls *risk.Controls) []*warderv1.Halt {
+	if !rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Namespace, Namespace: rpc.CallerOf(ctx).Principal.Namespace}) {
+		return nil
+	}
+	halts := visibleHalts(controls, rpc.CallerOf(ctx))
+	return halts[:min(len(halts), rpc.MaxNotices)]
+}

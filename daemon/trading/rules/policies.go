@@ -1,0 +1,102 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+)
+
+// PolicyReviewer returns a reviewer for the policies of a cluster. credentials has the ID of each credential's profile.
+func PolicyReviewer(profiles *broker.Registry, credentials map[policy.Resource]string, identities []policy.Subject) *policy.Reviewer {
+	inventory := policy.Inventory{Brokers: profiles.AllNames(), Identities: identities}
+	byName := map[string]*broker.Profile{}
+	for p := range profiles.All() {
+		byName[p.ID()], inventory.Hosts = p, append(inventory.Hosts, p.Hosts...)
+	}
+	for credential := range credentials {
+		inventory.Credentials = append(inventory.Credentials, credential)
+	}
+	inventory.Misspelling = func(name string, covered []policy.Resource, alternatives ...string) string {
+		var brokers []*broker.Profile
+		for _, credential := range covered {
+			if p := byName[credentials[credential]]; p != nil && len(p.Hosts) > 0 && !slices.Contains(brokers, p) {
+				brokers = append(brokers, p)
+			}
+		}
+		others := slices.DeleteFunc(slices.Clone(brokers), func(p *broker.Profile) bool {
+			return slices.ContainsFunc(alternatives, func(other string) bool {
+				return other != name && lettersOf(other) == lettersOf(name) && misspelling(other, []*broker.Profile{p}) == ""
+			})
+		})
+		if usual := misspelling(name, brokers); usual != "" { // no broker writes it so
+			return usual
+		}
+		return misspellingAtSome(name, others)
+	}
+	return policy.NewReviewer(inventory)
+}
+
+// misspellingAtSome names the brokers that never write a symbol as it is, with their spellings. It returns "" if there are none.
+func misspellingAtSome(name string, brokers []*broker.Profile) string {
+	var spellings []string
+	for _, p := range brokers {
+		if usual := misspelling(name, []*broker.Profile{p}); usual != "" {
+			spellings = append(spellings, usual+" for "+p.Title)
+		}
+	}
+	if len(spellings) == 0 {
+		return ""
+	}
+	slices.Sort(spellings)
+	return strings.Join(spellings, ", and ") + ", where " + name + " never matches; a statement for each credential avoids this warning"
+}
+
+// misspelling returns how some brokers write a symbol, or "" if one of them may write it as it is. It judges only case and separators,
+// because a profile does not list the further names of a market, such as XXBTZUSD at Kraken.
+func misspelling(name string, brokers []*broker.Profile) string {
+	pair := symbol.Parse(name)
+	isCcxtContract := pair.IsContract && strings.Contains(name, "/") && strings.Contains(name, ":")
+	if pair.Quote == "" || pair.Rest != "" && !isCcxtContract {
+		return ""
+	}
+	var usual []string
+	for _, p := range brokers {
+		before := len(usual)
+		for _, market := range p.Markets {
+			spelled := market.Spell(pair.Base, pair.Quote)
+			if spelled == name {
+				return ""
+			}
+			if spelled != "" && (isCcxtContract && market.Kind == broker.Futures || lettersOf(spelled) == lettersOf(name)) {
+				usual = append(usual, spelled)
+			}
+		}
+		if len(usual) == before && !isCcxtContract {
+			return ""
+		}
+	}
+	if len(usual) == 0 && (isCcxtContract || name != strings.ToUpper(name) && (symbol.IsMoney(pair.Quote) || pair.Quote == "BTC")) {
+		return "the exchange's own name, such as " + pair.Base + pair.Quote
+	}
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(usual))), " or ")
+}
+
+// lettersOf returns a symbol in upper case, without its separators.
+func lettersOf(name string) string {
+	return strings.NewReplacer("/", "", "-", "", "_", "", ":", "", ",", "", ";", "", "*", "", " ", "").Replace(strings.ToUpper(name))
+}
+
+// Policy names the parts of a stored policy that probably do not do what its author meant.
+func Policy(doc policy.Document, review policy.Review) diagnose.Findings {
+	r := diagnose.Report{Check: warderv1.Check_CHECK_RULES}
+	name := doc.Namespace.String() + "/" + doc.ID.String()
+	for _, p := range slices.Concat(review.Errors, review.Warnings) {
+		r.Warn("change it with warder policy show and put ("+p.Hint+")", "policy %s, line %d: %s", name, p.Line, p.Message)
+	}
+	return r.Findings
+}

@@ -1,0 +1,44 @@
+package rules_test
+
+import (
+	"strings"
+	"testing"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/rules"
+)
+
+func TestOneExchangeDoesNotHideAMisspellingAtOthers(t *testing.T) {
+	profiles, err := broker.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ brokers, symbol, want string }{
+		{"alpaca binance", "BTC/USDT", "BTCUSDT for Binance, where BTC/USDT never matches"},
+		{"htx okx binance", "btcusdt", "BTC-USDT for OKX, and BTCUSDT for Binance, where"},
+		{"binance bybit", "BTCUSDT", ""},
+		{"alpaca binance", "AAPL", ""},
+		{"okx binance", "BTCUSDT BTC-USDT", ""},
+		{"okx binance", "BTC-USDT BTCUSDT", ""},
+		{"okx binance", "BTCUSDT ETH-USDT", "BTC-USDT for OKX, where"},
+		{"okx binance gate", "BTCUSDT BTC-USDT", "BTC_USDT for Gate"},
+	} {
+		credentials := map[policy.Resource]string{}
+		var covered []policy.Resource
+		for _, profile := range strings.Fields(c.brokers) {
+			name, err := identity.ParseName(profile)
+			if err != nil {
+				t.Fatal(err)
+			}
+			credential := policy.Resource{Type: policy.Credential, Namespace: name, Name: name}
+			credentials[credential], covered = profile, append(covered, credential)
+		}
+		listed := strings.Fields(c.symbol)
+		got := rules.PolicyReviewer(profiles, credentials, nil).Misspelling(listed[0], covered, listed...)
+		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s at %s: got %q, want %q", c.symbol, c.brokers, got, c.want)
+		}
+	}
+}

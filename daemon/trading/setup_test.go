@@ -1,0 +1,72 @@
+package trading
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/daemon/core"
+	"warder/daemon/core/access"
+	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/rpc"
+	"warder/daemon/core/rpc/rpctest"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/rotation"
+	"warder/daemon/trading/lease"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+)
+
+// testServer serves limits, halts and leases, and the services of other products that they affect. Its node is not the leader.
+type testServer struct {
+	*rpctest.Server
+	Profiles    *broker.Registry
+	Credentials *credential.Store
+	Risk        *risk.Controls
+	CancelOpen  CancelOpenFunc
+}
+
+func newServer(t testing.TB) *testServer {
+	t.Helper()
+	profiles, err := broker.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := accesstest.New(t, rpc.ReasonText)
+	s := &testServer{Profiles: profiles, Credentials: credential.New(p.DB, profiles), Risk: risk.New(risk.Config{
+		DB: p.DB, Current: p.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one", Clock: time.Now, Logger: p.Logger,
+		Market: market.New(market.Config{Fetch: fetchTickers, Logger: p.Logger}),
+	})}
+	if err := s.Risk.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	leases := lease.New(lease.Config{Holder: p.Log.Keys(), Revocations: p.Tokens, Identities: p.Registry, Clock: time.Now})
+	cancelOpen := func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) ([]string, error) {
+		return s.CancelOpen(ctx, by, of, profile, scope)
+	}
+	s.Server = rpctest.New(t, p,
+		core.NewTokenService(p.Tokens, p.Registry),
+		core.NewPolicyService(p.Policies, p.Registry, PolicyReviewer(p.Registry, s.Credentials), time.Now),
+		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now),
+		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry),
+		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }),
+	)
+	return s
+}
+
+// fetchTickers has the prices of Binance and Gate. Other brokers do not answer.
+func fetchTickers(_ context.Context, url string) (body []byte, made time.Time, err error) {
+	switch {
+	case strings.Contains(url, "binance.com"):
+		return []byte(`[{"symbol":"BTCUSD","price":"50000"},{"symbol":"BTCUSDT","price":"50000"},{"symbol":"ETHUSDT","price":"2500"},{"symbol":"SOLUSDT","price":"100"}]`), made, nil
+	case strings.HasSuffix(url, "=BTC_USDT"):
+		return []byte(`[{"last":"50000"}]`), made, nil
+	case strings.Contains(url, "gateio.ws"):
+		return nil, made, market.StatusError{URL: url, Status: http.StatusBadRequest}
+	}
+	return nil, made, market.StatusError{URL: url, Status: http.StatusBadGateway}
+}

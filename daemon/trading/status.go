@@ -1,0 +1,53 @@
+package trading
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+)
+
+// endedSessions returns a warning for each credential whose session the broker has refused, if the caller may read the credential.
+func (t *Trading) endedSessions(ctx context.Context) (warnings []string) {
+	ended, _ := t.credentials.EndedSessions(ctx) // a node that cannot read its records reports that as a problem of its own
+	for _, e := range ended {
+		if rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: e.Credential.Namespace, Name: e.Credential.Name}) {
+			warnings = append(warnings, fmt.Sprintf("the session in %s has ended: the exchange has refused logins with it since %s; "+
+				"log in with a browser, and give the new session to warder credential update %[1]s --field api_key=-", e.Credential, e.At.UTC().Format(time.RFC3339)))
+		}
+	}
+	return warnings
+}
+
+// deadManFailures describes the failed switches of the credentials whose limits the caller may read.
+func (t *Trading) deadManFailures(ctx context.Context) []string {
+	return t.deadMan.Failures(ctx, func(of credential.Handle) bool {
+		return rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name})
+	})
+}
+
+// brokerStatuses returns the clock offset and remaining rate limit of each broker that the node has contacted.
+func (t *Trading) brokerStatuses(now time.Time) (list []*warderv1.BrokerStatus) {
+	for _, known := range t.connections.Status(now) {
+		status := &warderv1.BrokerStatus{Host: known.Host, ClockOffset: durationpb.New(known.ClockOffset)}
+		if known.Left >= 0 {
+			status.RateLimitLeft = &known.Left
+		}
+		list = append(list, status)
+	}
+	return list
+}
+
+func (t *Trading) misuseWarnings() (warnings []string) {
+	for _, misuse := range t.Leases.Misuses() {
+		warnings = append(warnings, fmt.Sprintf("the lease %s of %s was used by %s at %s, so it was probably stolen: revoke it with warder lease revoke %[1]s, and examine the machine of its owner",
+			misuse.Lease, misuse.Owner, misuse.By, misuse.Time.UTC().Format(time.RFC3339)))
+	}
+	return warnings
+}

@@ -1,0 +1,164 @@
+package trading
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/spelling"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+)
+
+const (
+	// maxSymbolSearch is how long a command waits for brokers to say whether they have a symbol. The halt or limit is in force by then.
+	maxSymbolSearch = 2 * time.Second
+	// maxSearchedSymbols is how many new symbols of a limit are looked for. Some brokers need a request for each.
+	maxSearchedSymbols = 20
+	maxSearchesAtOnce  = 4
+)
+
+// marketsOf returns the markets with prices in a credential's environment, spot first. Empty kinds select all.
+func (s riskService) marketsOf(ctx context.Context, of credential.Handle, kinds []broker.MarketKind) (found []*broker.Market) {
+	d, err := s.credentials.Destination(ctx, of)
+	if err != nil {
+		return nil
+	}
+	environment := cmp.Or(d.Environment, d.Profile.DefaultEnvironment(), &broker.Environment{Hosts: d.Profile.Hosts})
+	for _, kind := range broker.MarketKinds() {
+		for _, name := range slices.Sorted(maps.Keys(d.Profile.Markets)) {
+			if m := d.Profile.MarketIn(environment, name); m != nil && m.Kind == kind && (len(kinds) == 0 || slices.Contains(kinds, kind)) {
+				found = append(found, m)
+			}
+		}
+	}
+	return found
+}
+
+// matchHaltedSymbol returns the names that the symbol of a stored halt has in limits or at brokers. If it cannot tell, it returns a warning.
+// If the symbol is known to match nothing, it returns an error.
+func (s riskService) matchHaltedSymbol(ctx context.Context, scope risk.Scope, credentials []tradingCredential) (names, warnings []string, err error) {
+	allowed, isComplete := s.allowedSymbols(scope.Identity, credentials)
+	if names = slices.DeleteFunc(slices.Clone(allowed), func(name string) bool { return !scope.HasSymbol(name) }); len(names) > 0 {
+		return names, nil, nil
+	}
+	found := s.findAtBrokers(ctx, scope, credentials)
+	hint := spelling.Hint(cmp.Or(symbol.Nearest(scope.Symbol, allowed), found.Nearest))
+	switch {
+	case len(found.Names) > 0 && isComplete:
+		return found.Names, []string{"the limits do not allow " + scope.Symbol + ", so the halt stops no further orders" + hint}, nil
+	case len(found.Names) > 0:
+		return found.Names, nil, nil
+	case found.IsAbsent || isComplete:
+		where := "the exchanges list"
+		if !found.IsAbsent {
+			where = "the limits allow"
+		}
+		return nil, nil, fmt.Errorf("%w: %s no symbol %s, so its halt is stored, but stops nothing%s", errNoMatch, where, scope.Symbol, hint)
+	}
+	return nil, []string{"Warder cannot confirm that an exchange lists " + scope.Symbol + ", so check its spelling" + hint}, nil
+}
+
+// allowedSymbols returns the symbols that the credentials' limits list. isComplete means that no other symbol can be traded.
+// If who is not zero, the limits of other identities do not count.
+func (s riskService) allowedSymbols(who identity.Principal, credentials []tradingCredential) (allowed []string, isComplete bool) {
+	isComplete = len(credentials) > 0
+	for _, c := range credentials {
+		isRestricted := false
+		for _, l := range s.controls.LimitsOf(c.Handle) {
+			appliesToAll := l.Identity == identity.Principal{} || l.Identity == who
+			if appliesToAll || who == (identity.Principal{}) {
+				allowed = append(allowed, l.Symbols...)
+			}
+			isRestricted = isRestricted || appliesToAll && len(l.Symbols) > 0
+		}
+		isComplete = isComplete && isRestricted
+	}
+	slices.Sort(allowed)
+	return slices.Compact(allowed), isComplete
+}
+
+// findAtBrokers looks for the scope's symbol at all brokers of the credentials at once. It stops when one has it.
+func (s riskService) findAtBrokers(ctx context.Context, scope risk.Scope, credentials []tradingCredential) market.Finding {
+	ctx, stop := context.WithTimeout(ctx, maxSymbolSearch)
+	defer stop()
+	var searching sync.WaitGroup
+	var findings []*market.Finding
+	isSearched := map[*broker.Market]bool{} // by the first market of an environment
+	for _, c := range credentials {
+		markets := s.marketsOf(ctx, c.Handle, nil)
+		if isSearched[cmp.Or(markets...)] {
+			continue
+		}
+		isSearched[cmp.Or(markets...)] = true
+		finding := &market.Finding{}
+		findings = append(findings, finding)
+		searching.Go(func() {
+			*finding = s.controls.NewDirectory(c.Handle).Find(ctx, markets, scope.Symbol, func(name string, _ broker.MarketKind) bool { return scope.HasSymbol(name) })
+			if len(finding.Names) > 0 {
+				stop()
+			}
+		})
+	}
+	searching.Wait()
+	all := market.Finding{IsAbsent: len(findings) > 0}
+	for _, f := range findings {
+		all = market.Finding{Names: append(all.Names, f.Names...), IsAbsent: all.IsAbsent && f.IsAbsent, Nearest: cmp.Or(all.Nearest, f.Nearest)}
+	}
+	slices.Sort(all.Names)
+	all.Names = slices.Compact(all.Names)
+	return all
+}
+
+// symbolWarnings names the new symbols of a limit that its broker does not list, and those that Warder cannot check.
+func (s riskService) symbolWarnings(ctx context.Context, l, previous *risk.Limit, profile *broker.Profile) (warnings []string) {
+	added := slices.DeleteFunc(slices.Clone(l.Symbols), func(name string) bool {
+		return slices.Contains(previous.Symbols, name) && slices.Equal(previous.Markets, l.Markets)
+	})
+	if len(added) == 0 || !profile.SupportsTrading() {
+		return nil
+	}
+	ctx, stop := context.WithTimeout(ctx, maxSymbolSearch)
+	defer stop()
+	directory, markets := s.controls.NewDirectory(l.Credential), s.marketsOf(ctx, l.Credential, l.Markets)
+	findings := make([]market.Finding, len(added))
+	var searching errgroup.Group
+	searching.SetLimit(maxSearchesAtOnce)
+	for i, entry := range added[:min(len(added), maxSearchedSymbols)] {
+		searching.Go(func() error {
+			pair := symbol.Parse(entry)
+			findings[i] = directory.Find(ctx, markets, entry, func(name string, kind broker.MarketKind) bool {
+				return pair.Names(symbol.Parse(name), kind == broker.Futures)
+			})
+			return nil
+		})
+	}
+	_ = searching.Wait() // the searches return no errors
+	var unchecked []string
+	for i, f := range findings {
+		switch {
+		case len(f.Names) > 0:
+		case f.IsAbsent:
+			warnings = append(warnings, profile.Title+" does not list "+added[i]+" in the allowed markets"+spelling.Hint(f.Nearest))
+		case f.Nearest != "":
+			warnings = append(warnings, "Warder cannot confirm that "+profile.Title+" lists "+added[i]+spelling.Hint(f.Nearest))
+		default:
+			unchecked = append(unchecked, added[i])
+		}
+	}
+	if len(unchecked) > 0 {
+		warnings = append(warnings, "Warder cannot confirm that "+profile.Title+" lists "+strings.Join(unchecked, ", ")+", so check the spelling")
+	}
+	return warnings
+}

@@ -1,0 +1,154 @@
+// Package trading sends the requests of bots to exchanges, within their limits. The packages below it have the logic. Start at [New].
+package trading
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	protocol "warder/api/gateway"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
+	"warder/daemon/core/config"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/signin/authn/mtls"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/gateway/fix"
+	"warder/daemon/trading/gateway/rest"
+	"warder/daemon/trading/gateway/websocket"
+	"warder/daemon/trading/lease"
+	"warder/daemon/trading/leased"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/deadman"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// Restores is the part of trading in a restore.
+var Restores = feature.Restores{"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList}}
+
+// Watcher learns what bots do, and can refuse their entries.
+type Watcher interface {
+	SawRequest(gateway.Observed)
+	// WithPrices returns the watcher of limits that rely on prices.
+	WithPrices(*market.Prices) risk.Watcher
+}
+
+// Trading is the product, with what later products use of it.
+type Trading struct {
+	Parts  []feature.Parts
+	Risk   *risk.Controls
+	Orders *gateway.Path
+	Leases *lease.Service
+
+	credentials *credential.Store
+	connections *gateway.Connections
+	deadMan     *deadman.Keeper
+	sockets     *websocket.Relay
+	fixSessions *fix.Relay
+}
+
+// New returns the product that sends the requests of bots to exchanges, within their limits.
+func New(n *feature.Node, credentials *credential.Store, certificates *mtls.Authenticator, watcher Watcher) (*Trading, error) {
+	roots, err := config.ReadAuthorities("brokers.ca_file", n.Config.Brokers.CAFile)
+	if err != nil {
+		return nil, err
+	}
+	profiles := credentials.Profiles().Registry()
+	connections := gateway.NewConnections(n.Config.Brokers.Proxy, roots, profiles, config.ParseNetworks(n.Config.Brokers.PrivateNetworks)...)
+	prices, logins := market.New(market.Config{Fetch: connections.Fetch, Logger: n.Logger}), newLogins(n, credentials, connections)
+	t := &Trading{credentials: credentials, connections: connections}
+	t.Leases = lease.New(lease.Config{DB: n.DB, Holder: n.Holder, Revocations: n.Tokens, Identities: n.Identities, Clock: n.Clock})
+	// The order path asks the limits and the dead-man switches, and both send their own requests through it. So they reach it through t.
+	t.Risk = risk.New(risk.Config{
+		DB: n.DB, Current: n.Access.CheckNodeHealthy, ClockOffset: n.Cluster.ClockOffset, Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
+		CheckTimers: t.checkTimers, IsLeader: n.Leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
+	})
+	t.deadMan = deadman.New(deadman.Config{
+		DB: n.DB, Switches: t.Risk.DeadManSwitches, Profile: credentials.Profile, Connected: t.connectedCredentials, OpenAccount: t.timerClient,
+		IsLeader: n.Leads, Clock: n.Clock, Logger: n.Logger,
+	})
+	t.Orders = gateway.New(gateway.Config{
+		Access: n.Access, Profiles: profiles, Credentials: credentials, Risk: t.Risk, IsLeader: n.Cluster.IsLeader, Explain: rpc.PublicReasonAndMessage,
+		Brokers: connections, Logins: logins, NoteBot: t.deadMan.NoteBot, Observe: watcher.SawRequest, LeadsFor: n.Cluster.LeadsFor, Clock: n.Clock, Logger: n.Logger,
+	})
+	t.sockets = websocket.New(websocket.Config{
+		Path: t.Orders, Brokers: connections, Profiles: profiles, Connection: mtls.FromRequest, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
+	})
+	t.fixSessions = fix.New(fix.Config{
+		Path: t.Orders, Brokers: connections, Connection: mtls.FromRequest, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
+	})
+	t.Parts = []feature.Parts{{
+		Name: "trading",
+		Services: []*rpc.Service{
+			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities),
+			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader),
+			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader),
+		},
+		Routes: []feature.Route{
+			{Path: protocol.Path, Handler: rest.New(rest.Config{Path: t.Orders, Transport: connections, Connection: mtls.FromRequest, Observe: n.Observe})},
+			{Path: protocol.SocketPath, Handler: t.sockets}, {Path: protocol.FIXPath, Handler: t.fixSessions},
+		},
+		Authenticators: []access.Authenticator{leased.New(certificates, t.Leases)},
+		Loops:          []func(context.Context) error{t.Risk.Run, t.deadMan.Run, prices.Run, connections.KeepAlive, t.sockets.Run, t.fixSessions.Run},
+		Jobs:           []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}},
+		Metrics: []prometheus.Collector{
+			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts())) }),
+			feature.Gauge("warder_websockets", "Open WebSockets of bots.", func() float64 { return float64(len(t.sockets.Users())) }),
+			feature.Gauge("warder_fix_sessions", "Open FIX sessions of bots.", func() float64 { return float64(len(t.fixSessions.Users())) }),
+			feature.Gauge("warder_lease_misuses", "Leases that other identities than their owners have presented since the node started.", func() float64 { return float64(len(t.Leases.Misuses())) }),
+		},
+		Warnings: t.misuseWarnings,
+		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
+			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(n.Clock())
+			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx))
+		},
+		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
+		Seal:     t.Leases.ClearCache,
+		Close:    connections.Close,
+	}, loginParts(n, logins), {
+		Name: "rules",
+		Diagnose: func(ctx context.Context) diagnose.Findings {
+			return DiagnoseRules(ctx, n.Access, rpc.CallerOf(ctx), credentials, profiles, t.Risk)
+		},
+	}}
+	return t, nil
+}
+
+func (t *Trading) fetchWithKey(ctx context.Context, of credential.Handle, url string) (body []byte, made time.Time, err error) {
+	return t.Orders.FetchWithKey(ctx, of, url)
+}
+
+func (t *Trading) timerClient(ctx context.Context, of credential.Handle) (account.Client, error) {
+	return t.Orders.TimerClient(ctx, of)
+}
+
+// openAccount returns a reader of the broker account that a credential belongs to.
+func (t *Trading) openAccount(ctx context.Context, of credential.Handle) (ledger.Account, *broker.Profile, error) {
+	client, err := t.Orders.Account(ctx, of)
+	return client, client.Profile, err
+}
+
+func (t *Trading) checkTimers(ctx context.Context, of credential.Handle, timers []broker.Timer) error {
+	client, err := t.Orders.Account(ctx, of)
+	if err != nil {
+		return err
+	}
+	return client.CheckTimers(ctx, timers)
+}
+
+// connectedCredentials returns the credential of each open WebSocket and FIX session on this node.
+func (t *Trading) connectedCredentials() (credentials []credential.Handle) {
+	for _, user := range append(t.sockets.Users(), t.fixSessions.Users()...) {
+		credentials = append(credentials, user.Credential)
+	}
+	return credentials
+}
