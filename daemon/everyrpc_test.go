@@ -157,7 +157,7 @@ type sample struct {
 	Issues  *bool // whether the RPC issues a secret, a key, a token or a certificate
 }
 
-// samples returns the requests that features keep in their file testdata/rpcs.json, by "Service/Method".
+// samples returns the requests that products keep in their file testdata/rpcs.json, by "Service/Method".
 func samples(t testing.TB) map[string]sample {
 	t.Helper()
 	all := map[string]sample{}
@@ -192,7 +192,7 @@ func procedures(t testing.TB, bodies map[string]string) []string {
 	for _, name := range proceduresInSchema() {
 		exists[name] = true
 		if _, ok := bodies[name]; !ok {
-			t.Fatalf("no request for %s: add one to testdata/rpcs.json of its feature", name)
+			t.Fatalf("no request for %s: add one to testdata/rpcs.json of its product", name)
 		}
 		if !slices.Contains(first, name) && !slices.Contains(last, name) {
 			middle = append(middle, name)

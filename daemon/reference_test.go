@@ -38,7 +38,7 @@ func checkReference(t *testing.T, name, text string) {
 }
 
 func TestReferenceOfConfiguration(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "config/config.go", nil, parser.ParseComments)
+	file, err := parser.ParseFile(token.NewFileSet(), "core/config/config.go", nil, parser.ParseComments)
 	if err != nil {
 		t.Fatal(err)
 	}
