@@ -16,8 +16,9 @@ import (
 	encoding "golang.org/x/text/encoding/unicode"
 )
 
-// MaxFile is the largest size of a user's file in bytes, unless its format has another limit.
-const MaxFile = 1 << 20
+// MaxFile is the largest size of a user's file in bytes, unless its format has another limit. Release 0.1.0 read some files of any
+// size, so it is far above ordinary use, and only stops an input that never ends.
+const MaxFile = 64 << 20
 
 // ErrTooLarge means that an input exceeds its limit.
 var ErrTooLarge = errors.New("too large")

@@ -129,7 +129,7 @@ func (r *Reader) Stream(ctx context.Context, to io.Writer, what, path string, re
 	defer file.Close()
 	for done := int64(0); err == nil; err = cmp.Or(err, ctx.Err()) {
 		var part int64
-		part, err = io.CopyN(to, file, usertext.MaxFile)
+		part, err = io.CopyN(to, file, 1<<20)
 		done += part
 		report(done)
 	}

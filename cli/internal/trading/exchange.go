@@ -109,7 +109,7 @@ func newExchangeCheckCmd(sess *session.Session) *cobra.Command {
 If FILE is YAML, the command checks it as "warder exchange put" does. --request shows what policies would see of a request, and
 --vectors tests the signatures with recorded requests.
 
-If FILE is JSON, it has recorded requests for the built-in profiles.
+If FILE is JSON, it has recorded requests for the built-in profiles. A file of requests may have 64 MiB.
 
 Recorded requests are a JSON array. Each element has a request that was signed with a lease (inbound) and the same request signed with the exchange's
 credential (outbound). The profile must accept the first and produce exactly the second. If the element has the fields class and facts,
