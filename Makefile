@@ -137,7 +137,7 @@ generate: tools ## generate Go code from the .proto files
 generated-check: generate ## fail if the committed code does not match the .proto files
 	git diff --exit-code -- api
 
-breaking: tools ## fail if a change breaks the RPCs, commands, keys or Go API of any release
+breaking: tools ## fail if a change breaks the RPCs, commands, keys, Go API or scripts of any release
 	deploy/check-breaking $(BIN)/buf
 
 .PHONY: baseline

@@ -32,8 +32,14 @@ func TestMain(m *testing.M) {
 // TestScripts runs each script in testdata with its own fake node. The operator's context and key are in $WORK, the node's
 // address is in $NODE and its unix socket in $SOCKET.
 func TestScripts(t *testing.T) {
-	testscript.Run(t, testscript.Params{
-		Dir: "testdata",
+	params := scriptParams(t)
+	params.Dir = "testdata"
+	testscript.Run(t, params)
+}
+
+// scriptParams returns the fake node and the commands that scripts use.
+func scriptParams(t *testing.T) testscript.Params {
+	return testscript.Params{
 		Setup: func(env *testscript.Env) error {
 			t := env.T().(testing.TB)
 			f := newFake(t)
@@ -101,7 +107,7 @@ func TestScripts(t *testing.T) {
 			// code runs warder and compares its exit code: code 2 warder …
 			"code": checkExitCode,
 		},
-	})
+	}
 }
 
 // startUnresponsiveServer returns the address of a server that accepts connections but never answers.

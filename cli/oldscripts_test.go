@@ -1,0 +1,219 @@
+//go:build breaking
+
+package cli_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"warder/internal/version"
+)
+
+// releases lists the earlier releases, the newest first.
+var releases = []struct{ name, commit string }{
+	{"0.2.0", "2610a74d2932d92abfed22b8a2918039c184596a"},
+	{"0.1.0", "12c7dcfbdc470bbbd40d70ff63c3811fe6261433"},
+	{"3136432", "3136432c1e21bc36ddfeefb1883ed9119659b05c"},
+}
+
+const differencesFile = "../deploy/breaking/script-differences.txt"
+
+// The scripts' program is this test binary. Without a name server, it cannot reach a host that an old script names.
+func init() {
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return nil, errors.New("the scripts must not look up hosts")
+	}}
+}
+
+// TestBreakingOldScripts runs the scripts of the earlier releases against this source. The lines that fail must be exactly the justified ones.
+func TestBreakingOldScripts(t *testing.T) {
+	failures := &scriptFailures{lines: map[string]string{}}
+	params := scriptParams(t)
+	params.Files, params.ContinueOnError = writeOldScripts(t), true
+	t.Run("run", func(t *testing.T) { testscript.RunT(&scriptRun{T: t, failures: failures}, params) })
+
+	justified := readDifferences(t)
+	for _, place := range slices.Sorted(maps.Keys(failures.lines)) {
+		if !justified[place] {
+			t.Errorf("%s now fails; mend the program, or justify the difference in %s\n%s", place, differencesFile, failures.lines[place])
+		}
+	}
+	for _, place := range slices.Sorted(maps.Keys(justified)) {
+		if _, fails := failures.lines[place]; !fails {
+			t.Errorf("%s does not fail; remove it from %s", place, differencesFile)
+		}
+	}
+}
+
+func TestBreakingListsEveryRelease(t *testing.T) {
+	baselines, err := filepath.Glob("../api/testdata/releases/*.*.*.binpb.gz")
+	must(t, err)
+	for _, file := range baselines {
+		name := strings.TrimSuffix(filepath.Base(file), ".binpb.gz")
+		isListed := slices.ContainsFunc(releases, func(r struct{ name, commit string }) bool { return r.name == name })
+		if !isListed && name != strings.TrimPrefix(version.Release, "v") { // the release that is being made has no commit yet
+			t.Errorf("add release %s and its commit to the list in oldscripts_test.go", name)
+		}
+	}
+}
+
+// writeOldScripts writes the scripts to files such as 0.1.0-key.txtar. It leaves out those that TestScripts or a newer release already has.
+func writeOldScripts(t *testing.T) (files []string) {
+	current, err := filepath.Glob("testdata/*.txtar")
+	must(t, err)
+	seen, dir := map[string]bool{}, t.TempDir()
+	for _, file := range current {
+		text, err := os.ReadFile(file)
+		must(t, err)
+		seen[string(text)] = true
+	}
+	for _, release := range releases {
+		names := strings.Fields(readHistory(t, "ls-tree", "-r", "--full-tree", "--name-only", release.commit, "cli/testdata"))
+		if names = slices.DeleteFunc(names, func(name string) bool { return path.Ext(name) != ".txtar" }); len(names) == 0 {
+			t.Fatalf("release %s has no scripts in cli/testdata", release.name)
+		}
+		for _, name := range names {
+			if text := readHistory(t, "show", release.commit+":"+name); !seen[text] {
+				seen[text] = true
+				files = append(files, filepath.Join(dir, release.name+"-"+path.Base(name)))
+				must(t, os.WriteFile(files[len(files)-1], []byte(withoutWording(text)), 0o600))
+			}
+		}
+	}
+	return files
+}
+
+func readHistory(t *testing.T, args ...string) string {
+	t.Helper()
+	var problem strings.Builder
+	git := exec.CommandContext(t.Context(), "git", args...)
+	git.Stderr = &problem
+	output, err := git.Output()
+	if err != nil {
+		t.Fatalf("cannot read the scripts of an earlier release: git %s: %v: %s\n"+
+			"This check needs Git and the whole history: use a clone, not an archive, and run \"git fetch --unshallow\" in a shallow one.",
+			strings.Join(args, " "), err, &problem)
+	}
+	return string(output)
+}
+
+var (
+	runsProgram  = regexp.MustCompile(`^(\[\S+\] +)*(! +)?(warder|code|exec|wait)\b`)
+	checksOutput = regexp.MustCompile(`^(\[\S+\] +)*(! +)?(stdout|stderr|ttyout) (.*)`)
+	// printsData matches the commands whose stdout is for programs.
+	printsData = regexp.MustCompile(`--format[ =]json|--curl|--reveal.*--field|--field.*--reveal`)
+	// namesField matches a check of a JSON field. The fields of sentenceField are sentences for people.
+	namesField    = regexp.MustCompile(`"\w+":`)
+	sentenceField = regexp.MustCompile(`"(message|next|remedy)":`)
+)
+
+// withoutWording empties the lines that check text for people, so that the others keep their numbers. Exit codes, JSON, raw values and
+// files remain.
+func withoutWording(script string) string {
+	lines, isData := strings.Split(script, "\n"), false
+	for i, line := range lines {
+		if strings.HasPrefix(line, "-- ") { // the script's files follow
+			break
+		}
+		if runsProgram.MatchString(line) {
+			isData = printsData.MatchString(line)
+		} else if check := checksOutput.FindStringSubmatch(line); check != nil {
+			stream, pattern := check[3], check[4]
+			if isJudged := isData && stream == "stdout" || namesField.MatchString(pattern); !isJudged || sentenceField.MatchString(pattern) {
+				lines[i] = ""
+			}
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+func TestBreakingIgnoresOnlyWording(t *testing.T) {
+	var script, want []string
+	for _, line := range []struct {
+		text     string
+		isJudged bool
+	}{
+		{"warder status", true},
+		{"stdout 'node +n1'", false},
+		{"! stderr .", false},
+		{"code 2 warder policy get absent --format json", true},
+		{`stderr '"reason":"NOT_FOUND"'`, true},
+		{`stderr '"message":"no such policy"'`, false},
+		{"! stdout .", true},
+		{"warder credential show db --reveal --field password", true},
+		{"stdout '^secret$'", true},
+		{"cmp stdout file", true},
+		{"-- file --", true},
+		{"stderr is a word in a file", true},
+	} {
+		script, want = append(script, line.text), append(want, map[bool]string{true: line.text}[line.isJudged])
+	}
+	if got := withoutWording(strings.Join(script, "\n")); got != strings.Join(want, "\n") {
+		t.Errorf("got:\n%s\nwant:\n%s", got, strings.Join(want, "\n"))
+	}
+}
+
+// readDifferences returns the places, such as 0.1.0-key.txtar:12, that may fail. A comment with the reason must begin each paragraph.
+func readDifferences(t *testing.T) map[string]bool {
+	text, err := os.ReadFile(differencesFile)
+	must(t, err)
+	places, hasReason := map[string]bool{}, false
+	for line := range strings.Lines(string(text)) {
+		switch words := strings.Fields(line); {
+		case len(words) == 0 || words[0] == "#":
+			hasReason = len(words) > 1
+		case !hasReason:
+			t.Errorf("%s: %s has no reason above it", differencesFile, words[0])
+		default:
+			places[words[0]] = true
+		}
+	}
+	return places
+}
+
+// scriptFailures collects the log of each line that has failed, by its place.
+type scriptFailures struct {
+	mu    sync.Mutex
+	lines map[string]string
+}
+
+// scriptRun is a test in which a failed line of a script is recorded, and is not yet an error.
+type scriptRun struct {
+	*testing.T
+	failures *scriptFailures
+}
+
+func (r *scriptRun) Run(name string, run func(testscript.T)) {
+	r.T.Run(name, func(t *testing.T) { run(&scriptRun{t, r.failures}) })
+}
+
+func (r *scriptRun) Verbose() bool { return false }
+
+// FailNow does nothing: with ContinueOnError, testscript calls it only after a script's last line.
+func (r *scriptRun) FailNow() {}
+
+var failedLine = regexp.MustCompile(`(?m)^FAIL: \S*?([^/\s]+\.txtar:\d+): .*`)
+
+func (r *scriptRun) Log(args ...any) {
+	r.failures.mu.Lock()
+	defer r.failures.mu.Unlock()
+	log := fmt.Sprint(args...)
+	for _, at := range failedLine.FindAllStringSubmatchIndex(log, -1) {
+		command := max(0, strings.LastIndex(log[:at[0]], "> warder"), strings.LastIndex(log[:at[0]], "> code"), strings.LastIndex(log[:at[0]], "> exec"))
+		r.failures.lines[log[at[2]:at[3]]] = log[command:at[1]]
+	}
+}
