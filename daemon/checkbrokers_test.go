@@ -9,7 +9,7 @@ import (
 )
 
 func TestCheckBrokers(t *testing.T) {
-	text, err := os.ReadFile("broker/testdata/resign.json")
+	text, err := os.ReadFile("exchange/broker/testdata/resign.json")
 	if err != nil {
 		t.Fatal(err)
 	}
