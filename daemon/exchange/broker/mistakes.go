@@ -173,7 +173,7 @@ func (r *review) checkExpression(x *expression, at string) {
 			compared := n.comparedWith(arg)
 			switch arg.name {
 			case "method":
-				r.checkNames(at, "method", compared, strings.Fields("GET HEAD POST PUT PATCH DELETE WS FIX"))
+				r.checkNames(at, "method", compared, strings.Fields("GET POST PUT PATCH DELETE WS FIX"))
 			case "host":
 				r.checkNames(at, "host", compared, r.profile.Hosts)
 			case "path":
