@@ -388,7 +388,7 @@ func TestLongNamesInJSONAreRefused(t *testing.T) {
 
 // Sign must not use values from a token that the caller sent, because nobody verified it. Here the caller's token has another time.
 func TestSignIgnoresTheCallersToken(t *testing.T) {
-	list := readVectors(t, "resign.json")
+	list := readVectors(t, "testdata/resign.json")
 	v := list[slices.IndexFunc(list, func(v broker.Vector) bool { return v.Broker == "coinbase#eddsa" })]
 	coinbase := profile(t, "coinbase")
 	fields, err := coinbase.DecodeFields(map[string][]byte{"api_key": []byte("k"), "ed25519_seed": []byte(v.Credential["secret"])})

@@ -14,9 +14,9 @@ import (
 	"warder/daemon/exchange/broker"
 )
 
-var update = flag.Bool("update", false, "write the files in testdata/endpoints again")
+var update = flag.Bool("update", false, "write the generated files again")
 
-// testdata/endpoints has a reviewed table for each profile, with the class, the effect, the attributes and the allowed parameters of every
+// Each profile has a reviewed table in endpoints.txt, with the class, the effect, the attributes and the allowed parameters of every
 // endpoint. After you change a profile, update its table with -update and review the difference.
 func TestReviewedEndpoints(t *testing.T) {
 	for _, name := range registry(t).Names() {
@@ -24,7 +24,7 @@ func TestReviewedEndpoints(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			file := "testdata/endpoints/" + name + ".txt"
+			file := "../profiles/" + name + "/endpoints.txt"
 			got := endpointTable(t, profile(t, name))
 			if *update {
 				if err := os.WriteFile(file, []byte(strings.Join(got, "\n")+"\n"), 0o600); err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestInvalidFIXProfilesDoNotLoad(t *testing.T) {
-	text, err := os.ReadFile("profiles/fix.yaml")
+	text, err := os.ReadFile("../profiles/fix/profile.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"warder/daemon/exchange/broker"
 )
 
-// testdata/orders has requests with the order that the broker reads from each. Policies must see the same class, symbol, side,
+// Each profile's vectors.json has requests with the order that the broker reads from each. Policies must see the same class, symbol, side,
 // quantities and price.
 func TestAttributesOfRealRequests(t *testing.T) {
 	for i, v := range readOrders(t) {

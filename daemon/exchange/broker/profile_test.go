@@ -172,7 +172,7 @@ func TestRegistryListsAllProfiles(t *testing.T) {
 	if _, err := r.Get("nobody"); !errors.Is(err, broker.ErrUnknownProfile) || !strings.Contains(err.Error(), "binance") {
 		t.Errorf("getting an unknown profile: got %v; want %v with the names of all profiles", err, broker.ErrUnknownProfile)
 	}
-	files, err := filepath.Glob("profiles/*.yaml")
+	files, err := filepath.Glob("../profiles/*/profile.yaml")
 	if err != nil || len(files) != len(r.Names()) {
 		t.Errorf("got %d profiles from %d files: %v", len(r.Names()), len(files), err)
 	}
@@ -299,7 +299,7 @@ func TestToFixedPoint(t *testing.T) {
 func FuzzLoad(f *testing.F) {
 	f.Add(small)
 	for _, name := range []string{"binance", "kraken", "coinbase"} {
-		text, err := os.ReadFile("profiles/" + name + ".yaml")
+		text, err := os.ReadFile("../profiles/" + name + "/profile.yaml")
 		if err != nil {
 			f.Fatal(err)
 		}

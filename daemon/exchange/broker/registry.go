@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"embed"
 	"fmt"
 	"io/fs"
 	"iter"
@@ -9,10 +8,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-)
 
-//go:embed profiles/*.yaml
-var builtin embed.FS
+	"warder/daemon/exchange/profiles"
+)
 
 // Registry has the built-in profiles. After [Registry.With], it also finds stored ones.
 type Registry struct {
@@ -26,13 +24,13 @@ func Builtin() (*Registry, error) { return loadBuiltinOnce() }
 var loadBuiltinOnce = sync.OnceValues(loadBuiltin)
 
 func loadBuiltin() (*Registry, error) {
-	files, err := fs.Glob(builtin, "profiles/*.yaml")
+	files, err := fs.Glob(profiles.Files, "*/profile.yaml")
 	if err != nil {
 		return nil, err
 	}
 	r := &Registry{profiles: map[string]*Profile{}}
 	for _, file := range files {
-		text, err := builtin.ReadFile(file)
+		text, err := profiles.Files.ReadFile(file)
 		if err != nil {
 			return nil, err
 		}

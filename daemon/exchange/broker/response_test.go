@@ -150,13 +150,13 @@ func TestCleanRemovesEveryToken(t *testing.T) {
 	}
 }
 
-// readOrdersOf returns the first request in testdata/orders that was made for a broker.
+// readOrdersOf returns the first request in the vectors that was made for a broker.
 func readOrdersOf(t *testing.T, name string) broker.Vector {
 	t.Helper()
 	list := readOrders(t)
 	i := slices.IndexFunc(list, func(v broker.Vector) bool { return v.Broker == name })
 	if i < 0 {
-		t.Fatalf("testdata/orders has no request to %s", name)
+		t.Fatalf("the vectors have no request to %s", name)
 	}
 	return list[i]
 }

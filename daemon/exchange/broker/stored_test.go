@@ -215,7 +215,7 @@ func TestHintsWorkWhenStored(t *testing.T) {
 func TestHintsAtBuiltInProfiles(t *testing.T) {
 	for _, name := range []string{"binance", "bybit", "okx", "kraken", "kucoin", "gate", "deribit"} {
 		var vectors []broker.Vector
-		text, err := os.ReadFile("testdata/orders/" + name + ".json")
+		text, err := os.ReadFile("../profiles/" + name + "/vectors.json")
 		if err = errors.Join(err, json.Unmarshal(text, &vectors)); err != nil {
 			t.Fatal(err)
 		}

@@ -35,10 +35,10 @@ func profile(t testing.TB, name string) *broker.Profile {
 	return p
 }
 
-// readVectors reads a file of testdata.
+// readVectors reads a file of test vectors.
 func readVectors(t testing.TB, file string) []broker.Vector {
 	t.Helper()
-	text, err := os.ReadFile("testdata/" + file)
+	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,25 +49,25 @@ func readVectors(t testing.TB, file string) []broker.Vector {
 	return list
 }
 
-// readOrders reads the vectors in testdata/orders, which has a file for each profile.
+// readOrders reads the vectors of each profile.
 func readOrders(t testing.TB) []broker.Vector {
 	t.Helper()
-	files, err := filepath.Glob("testdata/orders/*.json")
+	files, err := filepath.Glob("../profiles/*/vectors.json")
 	if err != nil || len(files) == 0 {
-		t.Fatalf("testdata/orders has no vectors: %v", err)
+		t.Fatalf("no profile has vectors: %v", err)
 	}
 	var list []broker.Vector
 	for _, file := range files {
-		list = append(list, readVectors(t, strings.TrimPrefix(file, "testdata/"))...)
+		list = append(list, readVectors(t, file)...)
 	}
 	return list
 }
 
-// testdata/resign.json and testdata/orders have requests that independent clients signed for each broker. Warder must produce the same
+// testdata/resign.json and each profile's vectors.json have requests that independent clients signed for each broker. Warder must produce the same
 // signatures.
 func TestResignVectors(t *testing.T) {
 	tested := map[any]bool{}
-	for i, v := range append(readVectors(t, "resign.json"), readOrders(t)...) {
+	for i, v := range append(readVectors(t, "testdata/resign.json"), readOrders(t)...) {
 		call, err := registry(t).CheckVector(v)
 		if err != nil {
 			t.Errorf("vector %d of %s (%s): %v", i, v.Broker, v.Variant, err)
@@ -84,7 +84,7 @@ func TestResignVectors(t *testing.T) {
 
 // Verify must refuse a request if any byte of its query or body, its API key or its signature was changed after signing.
 func TestVerifyRefusesChangedRequests(t *testing.T) {
-	list := append(readVectors(t, "resign.json"), readOrders(t)...)
+	list := append(readVectors(t, "testdata/resign.json"), readOrders(t)...)
 	names := map[string]map[string]string{
 		"binance":         {"api_key": "apiKey", "secret": "secret"},
 		"binance#ed25519": {"api_key": "apiKey", "ed25519_key": "secret"},
@@ -154,7 +154,7 @@ func vectorFields(t *testing.T, given, names map[string]string) *broker.Fields {
 
 // Check must refuse an invalid vector. The error must not contain URLs or values of headers, which can be secret.
 func TestCheckRefusesInvalidVectors(t *testing.T) {
-	list := readVectors(t, "resign.json")
+	list := readVectors(t, "testdata/resign.json")
 	otherKey := list[0]
 	otherKey.Outbound.Headers = map[string]string{"X-MBX-APIKEY": "canary", "Content-Type": otherKey.Outbound.Headers["Content-Type"]}
 	unknown := list[0]

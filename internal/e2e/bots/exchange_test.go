@@ -101,7 +101,7 @@ func loadExchanges(t *testing.T) (exchanges []*exchange) {
 
 func (e *exchange) loadProfile(t *testing.T) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("../../../daemon/exchange/broker/profiles", e.name+".yaml"))
+	text, err := os.ReadFile(filepath.Join("../../../daemon/exchange/profiles", e.name, "profile.yaml"))
 	must(t, err)
 	must(t, yaml.Unmarshal(text, &e.spec))
 	e.profile, err = broker.Load(text)

@@ -17,7 +17,7 @@ schemes:
     sign: hmac('sha256', cred('secret'), token)
     place: [{at: "header:Authorization", value: "cat('Bearer ', token, '.', b64url(signature))"}]
 attributes:
-  # A market order buys for money, and sells coins. ccxt and BigONE's guide disagree on the former; the requests in testdata/orders follow ccxt.
+  # A market order buys for money, and sells coins. ccxt and BigONE's guide disagree on the former; the requests in vectors.json follow ccxt.
   spot:
     symbol: param('asset_pair_name')
     side: if(is('side', 'BID'), 'buy', if(is('side', 'ASK'), 'sell', param('side')))
