@@ -44,7 +44,7 @@ func TestEveryTestHasATarget(t *testing.T) {
 		if flag("-bench") != "" {
 			continue
 		}
-		tags := strings.Split(flag("-tags"), ",")
+		tags := append(strings.Split(flag("-tags"), ","), "unix", "linux", "cgo")
 		built := slices.DeleteFunc(slices.Clone(tests), func(f testFunction) bool {
 			return !inPackages(f.dir, flag("-C"), words) || f.needs != nil && !f.needs.Eval(func(tag string) bool { return slices.Contains(tags, tag) })
 		})
