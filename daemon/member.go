@@ -20,7 +20,7 @@ import (
 	"warder/daemon/core/listener"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
-	"warder/daemon/signin/authn/mtls"
+	"warder/daemon/signin"
 	"warder/internal/version"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
@@ -146,7 +146,7 @@ func (m *member) anchorAudit(ctx context.Context) error {
 func (m *member) runServices(ctx context.Context) error {
 	defer m.holder.Clear()
 	listeners, err := listener.Open(listener.Config{
-		Addresses: m.cfg.API.Listen, ConnContext: mtls.ConnContext, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.program.Clock,
+		Addresses: m.cfg.API.Listen, ConnContext: signin.ConnContext, Untrusted: m.identity.hasUntrustedIssuer, Clock: m.program.Clock,
 		Certificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return m.identity.certificate.Load(), nil },
 		MinVersion:  minTLSVersion(m.cfg.TLS.MinVersion), MetricsAddress: m.cfg.Metrics.Listen, MetricsHandler: m.metrics.handler(),
 		Live: m.audit.Healthy, Ready: m.ready, Limits: withinMemoryLimit(m.cfg.Limits), Logger: m.logger,

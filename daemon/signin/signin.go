@@ -3,6 +3,8 @@
 package signin
 
 import (
+	"context"
+	"net"
 	"net/http"
 	"time"
 
@@ -81,3 +83,11 @@ func RequestEvidence(r *http.Request) access.Evidence {
 	}
 	return bearer.NewEvidence(mtls.FromRequest(r), r.Header["Authorization"])
 }
+
+// ConnContext remembers a TLS connection, so that [Connection] finds it. It is for http.Server.
+func ConnContext(ctx context.Context, conn net.Conn) context.Context {
+	return mtls.ConnContext(ctx, conn)
+}
+
+// Connection returns the evidence that a request's connection gives about the caller.
+func Connection(r *http.Request) access.Evidence { return mtls.FromRequest(r) }

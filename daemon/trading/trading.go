@@ -17,7 +17,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/signin/authn/mtls"
+	"warder/daemon/signin"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/gateway"
@@ -57,7 +57,7 @@ type Trading struct {
 }
 
 // New returns the product that sends the requests of bots to exchanges, within their limits.
-func New(n *feature.Node, credentials *credential.Store, certificates *mtls.Authenticator, watcher Watcher) (*Trading, error) {
+func New(n *feature.Node, credentials *credential.Store, certificates access.Authenticator, watcher Watcher) (*Trading, error) {
 	roots, err := config.ReadAuthorities("brokers.ca_file", n.Config.Brokers.CAFile)
 	if err != nil {
 		return nil, err
@@ -81,10 +81,10 @@ func New(n *feature.Node, credentials *credential.Store, certificates *mtls.Auth
 		Brokers: connections, Logins: logins, NoteBot: t.deadMan.NoteBot, Observe: watcher.SawRequest, LeadsFor: n.Cluster.LeadsFor, Clock: n.Clock, Logger: n.Logger,
 	})
 	t.sockets = websocket.New(websocket.Config{
-		Path: t.Orders, Brokers: connections, Profiles: profiles, Connection: mtls.FromRequest, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
+		Path: t.Orders, Brokers: connections, Profiles: profiles, Connection: signin.Connection, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
 	})
 	t.fixSessions = fix.New(fix.Config{
-		Path: t.Orders, Brokers: connections, Connection: mtls.FromRequest, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
+		Path: t.Orders, Brokers: connections, Connection: signin.Connection, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
 	})
 	t.Parts = []feature.Parts{{
 		Name: "trading",
@@ -94,7 +94,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates *mtls.Auth
 			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader),
 		},
 		Routes: []feature.Route{
-			{Path: protocol.Path, Handler: rest.New(rest.Config{Path: t.Orders, Transport: connections, Connection: mtls.FromRequest, Observe: n.Observe})},
+			{Path: protocol.Path, Handler: rest.New(rest.Config{Path: t.Orders, Transport: connections, Connection: signin.Connection, Observe: n.Observe})},
 			{Path: protocol.SocketPath, Handler: t.sockets}, {Path: protocol.FIXPath, Handler: t.fixSessions},
 		},
 		Authenticators: []access.Authenticator{leased.New(certificates, t.Leases)},
