@@ -15,6 +15,7 @@ import (
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/cli/internal/oldnode"
 	"warder/cli/internal/session"
 )
 
@@ -50,20 +51,18 @@ broker-sign require --credential, and device-sign requires --key.`,
 	return cmd
 }
 
-// chooseURL sets the URL to the sample of the credential's profile. A caller that may not read the credential gets the first sample.
-func (b *benchOptions) chooseURL(c *session.Client) error {
+// sampleURL returns the sample request of the credential's profile. Without one, it returns the default of earlier releases, so that
+// a caller needs no right to read the credential or to list the exchanges.
+func (b *benchOptions) sampleURL(c *session.Client) string {
 	namespace, name := input.SplitName(b.credential, c.Settings.Namespace)
-	stored, unreadable := c.Credentials.GetCredential(c.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
-	list, err := c.Leases.ListBrokers(c.Context(), &warderv1.ListBrokersRequest{})
-	if err != nil {
-		return err
-	}
+	stored, _ := c.Credentials.GetCredential(c.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
+	list, _ := c.Leases.ListBrokers(c.Context(), &warderv1.ListBrokersRequest{})
 	for _, exchange := range list.GetBrokers() {
-		if b.url = exchange.GetSampleUrl(); b.url != "" && (unreadable != nil || exchange.GetName() == stored.GetCredential().GetProfile()) {
-			return nil
+		if exchange.GetName() == stored.GetCredential().GetProfile() && exchange.GetSampleUrl() != "" {
+			return exchange.GetSampleUrl()
 		}
 	}
-	return failure.New("add --url, or leave out broker-sign with --operations", "the node knows no sample request for credential %s", b.credential)
+	return oldnode.SampleURL
 }
 
 // benchOperation is a request that the benchmark measures.
@@ -134,9 +133,7 @@ func (b *benchOptions) run(c *session.Client) error {
 		return err
 	}
 	if b.url == "" && slices.ContainsFunc(operations, func(o benchOperation) bool { return o.name == "broker-sign" }) {
-		if err := b.chooseURL(c); err != nil {
-			return err
-		}
+		b.url = b.sampleURL(c)
 	}
 	var results []benchResult
 	for _, o := range operations {

@@ -22,6 +22,7 @@ import (
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/cli/internal/oldnode"
 	"warder/cli/internal/output"
 	"warder/cli/internal/secrets"
 	"warder/cli/internal/session"
@@ -144,7 +145,7 @@ func connectBot(ctx context.Context, sess *session.Session, dir, keyType string,
 	for _, field := range lease.GetFields() {
 		result.Lease.Fields[field.GetName()] = string(field.GetValue())
 	}
-	result.hints = lease.GetClientHints()
+	result.hints = cmp.Or(lease.GetClientHints(), oldnode.ClientHints(file.Exchange))
 	result.Libraries = libraryLines(file, result.hints, result.Lease.Fields)
 	result.Agent = "warder agent --context " + shellWord(result.Context)
 	if file.FIXGateway != "" {
