@@ -51,18 +51,22 @@ broker-sign require --credential, and device-sign requires --key.`,
 	return cmd
 }
 
-// sampleURL returns the sample request of the credential's profile. Without one, it returns the default of earlier releases, so that
-// a caller needs no right to read the credential or to list the exchanges.
+// sampleURL returns the sample request of the credential's profile, or "" if it has none. An old node, and a caller that may not read
+// the credential or list the exchanges, get the default of earlier releases.
 func (b *benchOptions) sampleURL(c *session.Client) string {
 	namespace, name := input.SplitName(b.credential, c.Settings.Namespace)
 	stored, _ := c.Credentials.GetCredential(c.Context(), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
 	list, _ := c.Leases.ListBrokers(c.Context(), &warderv1.ListBrokersRequest{})
+	samples := map[string]string{}
 	for _, exchange := range list.GetBrokers() {
-		if exchange.GetName() == stored.GetCredential().GetProfile() && exchange.GetSampleUrl() != "" {
-			return exchange.GetSampleUrl()
+		if exchange.GetSampleUrl() != "" {
+			samples[exchange.GetName()] = exchange.GetSampleUrl()
 		}
 	}
-	return oldnode.SampleURL
+	if stored == nil || len(samples) == 0 {
+		return oldnode.SampleURL
+	}
+	return samples[stored.GetCredential().GetProfile()]
 }
 
 // benchOperation is a request that the benchmark measures.
@@ -133,7 +137,9 @@ func (b *benchOptions) run(c *session.Client) error {
 		return err
 	}
 	if b.url == "" && slices.ContainsFunc(operations, func(o benchOperation) bool { return o.name == "broker-sign" }) {
-		b.url = b.sampleURL(c)
+		if b.url = b.sampleURL(c); b.url == "" {
+			return failure.New("add --url, or leave out broker-sign with --operations", "the node knows no sample request for credential %s", b.credential)
+		}
 	}
 	var results []benchResult
 	for _, o := range operations {
