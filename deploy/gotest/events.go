@@ -23,8 +23,9 @@ type failure struct {
 	output    []string
 }
 
-// readEvents prints each package's result and each failed test's output, or all output if verbose is set.
-func readEvents(events io.Reader, out io.Writer, verbose bool) (failures []failure) {
+// readEvents prints each package's result and each failed test's output, or all output if verbose is set. It returns the
+// failures, and the number of tests that have started.
+func readEvents(events io.Reader, out io.Writer, verbose bool) (failures []failure, started int) {
 	running := map[string]map[string][]string{} // package -> test that has not ended -> its output
 	fail := func(pkg, test string) {
 		output := running[pkg][test]
@@ -36,7 +37,7 @@ func readEvents(events io.Reader, out io.Writer, verbose bool) (failures []failu
 	for lines := bufio.NewReader(events); ; {
 		line, err := lines.ReadBytes('\n')
 		if err != nil {
-			return failures
+			return failures, started
 		}
 		var e event
 		if json.Unmarshal(line, &e) != nil {
@@ -51,6 +52,7 @@ func readEvents(events io.Reader, out io.Writer, verbose bool) (failures []failu
 		switch e.Action {
 		case "run":
 			tests[e.Test] = nil
+			started++
 		case "output", "build-output":
 			if verbose || e.Test == "" && strings.HasPrefix(e.Output, "ok  \t") {
 				fmt.Fprint(out, e.Output)

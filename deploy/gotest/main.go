@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -26,8 +27,11 @@ func run(args []string) error {
 	if err := command.Start(); err != nil {
 		return err
 	}
-	failures := readEvents(events, os.Stdout, slices.Contains(args, "-v"))
+	failures, started := readEvents(events, os.Stdout, slices.Contains(args, "-v"))
 	err = command.Wait()
 	printSummary(os.Stdout, failures, args)
+	if err == nil && started == 0 {
+		return errors.New("no test has run; check the names in RUN or -run")
+	}
 	return err
 }

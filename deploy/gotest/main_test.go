@@ -84,3 +84,9 @@ func TestSuccessPrintsOnlyPackages(t *testing.T) {
 		t.Errorf("passed: %v\n%s", passed, tail)
 	}
 }
+
+func TestRunWithoutAnyTestFails(t *testing.T) {
+	if tail, passed := sampleModule(t)(os.Args[0], "-vet=off", "-run", "TestTypo", "./fine"); passed || !strings.Contains(tail, "no test has run") {
+		t.Errorf("passed: %v\n%s", passed, tail)
+	}
+}
