@@ -117,7 +117,7 @@ func TestRotationWithoutAClearAnswer(t *testing.T) {
 			})
 			f.warder("credential put main --profile bybit --field api_key=@$DIR/key --field secret=@$DIR/secret")
 			isDown.Store(true)
-			rotate := "credential rotate main --field api_key=@$DIR/key --field secret=@$DIR/wrong --grace 0s"
+			rotate := "credential rotate main --field api_key=@$DIR/key --field secret=@$DIR/wrong"
 			f.fails(rotate+" --require-check", "the old one stays active")
 			stdout, stderr, code := f.try(rotate+" --format json", "")
 			if code != 0 {
@@ -134,6 +134,22 @@ func TestRotationWithoutAClearAnswer(t *testing.T) {
 			f.fails("credential update default/main --from-version 1 --no-check", "destroyed")
 		})
 	}
+}
+
+// A key that has leaked must not come back because the exchange was down during its rotation.
+func TestUnprovenRotationKeepsTheGracePeriodThatWasAskedFor(t *testing.T) {
+	var isDown atomic.Bool
+	f, _ := newRotationFixture(t, func(exchange *stubexchange.Server) {
+		exchange.Intercept = func(*stubexchange.Request) bool { return !isDown.Load() }
+	})
+	f.warder("credential put main --profile bybit --field api_key=@$DIR/key --field secret=@$DIR/secret")
+	isDown.Store(true)
+	f.says("credential update main --field secret=@$DIR/wrong --grace 0s", "active but unproven", "the old key is destroyed")
+	f.fails("credential update main --from-version 1 --no-check", "destroyed")
+
+	f.says("credential update main --field secret=@$DIR/secret --grace 1h", "active but unproven", "--from-version 2")
+	f.clockOffset.Store(int64(2 * time.Hour))
+	f.fails("credential update main --from-version 2 --no-check", "destroyed")
 }
 
 func TestRotationFailsOnlyIfTheKeysEnvironmentRejectsIt(t *testing.T) {

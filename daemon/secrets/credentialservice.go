@@ -164,7 +164,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	defer values.Wipe()
 	change := credential.Change{
 		Values: values, Keep: request.GetKeepOtherFields(), Remove: request.GetRemoveFields(), From: request.GetKeepFromVersion(),
-		Grace: defaultGrace, NeedsProof: request.GetRequireCheck(),
+		Grace: defaultGrace, IsDefaultGrace: request.GetGrace() == nil, NeedsProof: request.GetRequireCheck(),
 	}
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()

@@ -912,7 +912,7 @@ type RotateCredentialRequest struct {
 	// With keep_other_fields: the fields that the new version does not get.
 	RemoveFields []string `protobuf:"bytes,6,rep,name=remove_fields,json=removeFields,proto3" json:"remove_fields,omitempty"`
 	// First try the new key with a harmless request, if the profile has one. If the exchange rejects the key, nothing is
-	// stored. If it gives no clear answer, the key is stored as unproven, and the grace period is at least 7 days.
+	// stored. If it gives no clear answer, the key is stored as unproven, and the default grace period is 7 days.
 	CheckKey bool `protobuf:"varint,7,opt,name=check_key,json=checkKey,proto3" json:"check_key,omitempty"`
 	// Like check_key, but store the key only if the exchange accepts it.
 	RequireCheck bool `protobuf:"varint,8,opt,name=require_check,json=requireCheck,proto3" json:"require_check,omitempty"`

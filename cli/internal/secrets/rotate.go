@@ -22,8 +22,8 @@ func newCredentialRotateCmd(sess *session.Session) *cobra.Command {
 others, use "warder credential update".
 
 A node first tries an exchange's new key with a harmless request. If the exchange rejects it, the command fails, and the old key
-stays active. If the exchange gives no clear answer, the command stores the key and warns. The grace period is then at least
-7 days, whatever --grace says. With --require-check, the command fails unless the exchange accepts the key.
+stays active. If the exchange gives no clear answer, the command stores the key and warns. The default grace period is then
+7 days. With --require-check, the command fails unless the exchange accepts the key.
 
 The old version is destroyed when its grace period ends. Later rotations do not change that time. With --grace 0s, the old
 version is destroyed immediately. To destroy a version before its grace period ends, use "warder credential destroy".`,

@@ -20,6 +20,8 @@ type Change struct {
 	Remove []string // except these
 	From   uint32   // Keep reads this version instead, unless it is 0
 	Grace  time.Duration
+	// IsDefaultGrace means that the caller has not chosen Grace.
+	IsDefaultGrace bool
 	// NeedsProof makes [Store.AddProvedVersion] ask for a proof even if the profile has no hosts.
 	NeedsProof bool
 }

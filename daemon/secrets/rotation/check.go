@@ -19,7 +19,7 @@ const (
 	retryInterval = time.Hour // after a failed check
 	// checkTimeout leaves time to store a credential before the caller's request ends.
 	checkTimeout = 8 * time.Second
-	// unprovenGrace is the shortest grace period after a check without a result. It outlasts an outage and a long weekend.
+	// unprovenGrace is the default grace period after a check without a result. It outlasts an outage and a long weekend.
 	unprovenGrace = 7 * 24 * time.Hour
 )
 
@@ -125,7 +125,7 @@ type Rotation struct {
 }
 
 // Rotate stores a new version of a credential, unless the exchange rejects its key. The error is then [ErrKeyRefused]. If the exchange gives
-// no clear answer, Rotate warns and keeps the old version for at least a week. With NeedsProof, it stores only a key that the exchange accepts.
+// no clear answer, Rotate warns and by default keeps the old version for a week. With NeedsProof, it stores only a key that the exchange accepts.
 func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change credential.Change) (r Rotation, err error) {
 	before, err := c.Credentials.Get(ctx, h)
 	if err != nil {
@@ -146,10 +146,10 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 			_, _ = c.record(ctx, before, func(known *KeyCheck) { known.RefusedRotation = result.Failure }) // the caller learns of it anyway
 			return fmt.Errorf("%w: %s", ErrKeyRefused, result.Failure.Message)
 		default:
-			if change.Grace >= 0 { // the store refuses the others
-				change.Grace = max(change.Grace, unprovenGrace)
+			if change.IsDefaultGrace {
+				change.Grace = unprovenGrace
 			}
-			r.Warnings = unprovenWarnings(before, result.Failure, c.Clock().Add(change.Grace))
+			r.Warnings = unprovenWarnings(before, result.Failure, c.Clock(), change.Grace)
 		}
 		return nil
 	})
@@ -168,12 +168,14 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 }
 
 // unprovenWarnings says why a new key is unproven, and how to return to the old one until its grace period ends.
-func unprovenWarnings(before credential.Credential, failure Failure, ends time.Time) []string {
+func unprovenWarnings(before credential.Credential, failure Failure, now time.Time, grace time.Duration) []string {
 	warnings := []string{fmt.Sprintf(`the new key is active but unproven (%s); do not revoke the old key at the exchange until "warder rotation check %s" succeeds`,
 		failure.Message, before.Handle)}
-	if number := before.ActiveVersion(); number != 0 {
+	if number := before.ActiveVersion(); number != 0 && grace == 0 {
+		warnings = append(warnings, "the old key is destroyed in Warder, because the grace period is 0; to return to it, store it again")
+	} else if number != 0 {
 		warnings = append(warnings, fmt.Sprintf(`the old key is kept until %s; "warder credential update %s --from-version %d" returns to it, and `+
-			`"warder credential destroy %[2]s %[3]d" destroys it now`, ends.UTC().Format(time.RFC3339), before.Handle, number))
+			`"warder credential destroy %[2]s %[3]d" destroys it now`, now.Add(grace).UTC().Format(time.RFC3339), before.Handle, number))
 	}
 	return warnings
 }
