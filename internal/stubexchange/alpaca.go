@@ -106,7 +106,7 @@ func alpacaAccount(a *engine.Account) object {
 	return object{"id": "1", "status": "ACTIVE", "currency": "USD", "cash": cash, "buying_power": cash, "equity": decimal(equity), "position_market_value": decimal(invested)}
 }
 
-// alpacaTransfers lists the deposits and withdrawals, oldest first.
+// alpacaTransfers lists the activities that are no trades, oldest first.
 func alpacaTransfers(s *Server, query fields) list {
 	after, _ := time.Parse(time.RFC3339, query.text("after")) // the zero time without the parameter
 	entries := slices.DeleteFunc(s.Account("alpaca").Ledger("", after), func(e engine.Entry) bool {
@@ -114,10 +114,15 @@ func alpacaTransfers(s *Server, query fields) list {
 	})
 	return describeAll(entries[:min(len(entries), 100)], func(e engine.Entry) object {
 		activity := object{"id": strconv.Itoa(e.ID), "activity_type": "CSD", "date": e.Time.UTC().Format(time.DateOnly), "net_amount": decimal(e.Amount), "status": "executed"}
-		if e.Asset != "USD" {
+		switch {
+		case e.Cause == engine.Split:
+			activity["activity_type"], activity["net_amount"], activity["symbol"], activity["qty"] = "SPLIT", "0", e.Asset, decimal(e.Amount)
+		case e.Asset != "USD":
 			activity["activity_type"], activity["net_amount"], activity["symbol"], activity["qty"] = "OCT", "0", e.Asset+"USD", decimal(e.Amount)
 			activity["price"] = decimal(s.Market().AssetPrice(e.Asset))
-		} else if e.Amount < 0 {
+		case e.Cause == engine.Reward:
+			activity["activity_type"] = "INT"
+		case e.Amount < 0:
 			activity["activity_type"] = "CSW"
 		}
 		return activity

@@ -12,6 +12,9 @@ import (
 	"warder/internal/stubexchange/engine"
 )
 
+// alpacaSpreads is the engine's market for orders with several legs.
+const alpacaSpreads = "spreads"
+
 // placeAlpacaOrder places a simple order, or one with a take-profit and a stop-loss. Orders for shares can borrow; those for coins cannot.
 func placeAlpacaOrder(a *engine.Account, body fields) (engine.Order, error) {
 	i, err := alpacaInstrument(a, body.text("symbol"))
@@ -144,8 +147,11 @@ func alpacaOrder(o engine.Order) object {
 			status = "partially_filled"
 		}
 	}
-	if o.Market == "shares" {
+	switch o.Market {
+	case "shares":
 		class = "us_equity"
+	case alpacaSpreads:
+		class = ""
 	}
 	return object{
 		"id": strconv.Itoa(o.ID), "client_order_id": o.ClientID, "symbol": o.Symbol, "asset_class": class, "side": o.Side, "status": status,

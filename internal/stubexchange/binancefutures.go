@@ -72,11 +72,14 @@ func (c binanceCall) serveFuturesAccount() (any, error) {
 		return object{"assets": describeAll(c.Balances(c.market), binanceFuturesBalance), "positions": describeAll(c.Positions(c.market), c.describePosition)}, nil
 	case "GET income":
 		types := map[engine.EntryType]string{engine.Transfer: "TRANSFER", engine.Profit: "REALIZED_PNL", engine.Fee: "COMMISSION"}
+		typeOf := func(e engine.Entry) string {
+			return cmp.Or(map[engine.Cause]string{engine.Reward: "WELCOME_BONUS"}[e.Cause], types[e.Type])
+		}
 		entries := slices.DeleteFunc(c.Ledger(c.market, c.startTime()), func(e engine.Entry) bool {
-			return cmp.Or(c.params.text("incomeType"), types[e.Type]) != types[e.Type]
+			return cmp.Or(c.params.text("incomeType"), typeOf(e)) != typeOf(e)
 		})
 		return describeAll(binancePage(entries, c.params), func(e engine.Entry) object {
-			return object{"tranId": e.ID, "incomeType": types[e.Type], "income": decimal(e.Amount), "asset": e.Asset, "time": e.Time.UnixMilli()}
+			return object{"tranId": e.ID, "incomeType": typeOf(e), "income": decimal(e.Amount), "asset": e.Asset, "time": e.Time.UnixMilli()}
 		}), nil
 	case "GET leverageBracket":
 		return describeAll(c.Instruments(c.market), func(i engine.Instrument) object {

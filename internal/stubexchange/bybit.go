@@ -202,8 +202,9 @@ func (a bybitAccount) transactions(f fields) (object, error) {
 	return bybitPage(f, a.Ledger(bybitWallet, bybitStart(f)), func(e engine.Entry) object {
 		kind := "TRADE"
 		if e.Type == engine.Transfer {
-			if kind = "TRANSFER_IN"; e.Amount < 0 {
-				kind = "TRANSFER_OUT"
+			kinds := map[engine.Cause]string{engine.Savings: "FLEXIBLE_STAKING_REDEMPTION", engine.Reward: "AIRDROP"}
+			if kind = cmp.Or(kinds[e.Cause], "TRANSFER_IN"); e.Amount < 0 {
+				kind = map[bool]string{true: "FLEXIBLE_STAKING_SUBSCRIPTION", false: "TRANSFER_OUT"}[e.Cause == engine.Savings]
 			}
 		}
 		return object{

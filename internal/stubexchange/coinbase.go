@@ -64,16 +64,22 @@ func serveCoinbase(s *Server, key Key, r *Request) Response {
 	case "GET /api/v3/brokerage/orders/historical/batch":
 		return Response{http.StatusOK, object{"orders": describeAll(a.Open(engine.Filter{}), coinbaseOrder), "has_next": false}}
 	}
+	if o, found := a.Find(engine.Filter{ID: parseID(strings.TrimPrefix(r.Path, "/api/v3/brokerage/orders/historical/"))}); found {
+		return Response{http.StatusOK, object{"order": coinbaseOrder(o)}}
+	}
 	return notFound(r)
 }
 
-// placeCoinbaseOrder places a limit order or a market order.
+// placeCoinbaseOrder places a limit order, a market order or a stop with a limit.
 func placeCoinbaseOrder(a *engine.Account, r *Request) Response {
 	f := r.bodyFields()
 	o := engine.Order{Side: strings.ToLower(f.text("side")), ClientID: f.text("client_order_id"), FeeInQuote: true}
 	for kind := range f.object("order_configuration") {
 		sizes := f.object("order_configuration").object(kind)
 		o.Qty, o.Money, o.Price = sizes.number("base_size"), sizes.number("quote_size"), sizes.number("limit_price")
+		if o.Trigger = sizes.number("stop_price"); o.Trigger > 0 {
+			o.When, o.LocksFunds = map[string]engine.Direction{"STOP_DIRECTION_STOP_UP": engine.Rises, "STOP_DIRECTION_STOP_DOWN": engine.Falls}[sizes.text("stop_direction")], true
+		}
 	}
 	var err error
 	if o.Instrument, err = a.Instrument("spot", f.text("product_id")); err == nil {
@@ -86,7 +92,7 @@ func placeCoinbaseOrder(a *engine.Account, r *Request) Response {
 }
 
 func coinbaseOrder(o engine.Order) object {
-	status := map[engine.Status]string{engine.Resting: "OPEN", engine.Filled: "FILLED"}[o.Status]
+	status := map[engine.Status]string{engine.Resting: "OPEN", engine.Waiting: "OPEN", engine.Filled: "FILLED"}[o.Status]
 	return object{
 		"order_id": strconv.Itoa(o.ID), "client_order_id": o.ClientID, "product_id": o.Symbol, "side": strings.ToUpper(o.Side),
 		"status": cmp.Or(status, "CANCELLED"), "cumulative_quantity": decimal(o.Filled), "creation_time": o.Created.UTC(),

@@ -87,6 +87,11 @@ func callDeribit(a *engine.Account, method string, f fields) (any, *deribitError
 			return deribitOrder(canceled[0]), nil
 		}
 		return nil, deribitProblem(engine.ErrNotFound)
+	case "private/get_order_state":
+		if o, found := a.Find(engine.Filter{ID: parseID(f.text("order_id"))}); found {
+			return deribitOrder(o), nil
+		}
+		return nil, deribitProblem(engine.ErrNotFound)
 	case "private/cancel_all", "private/cancel_all_by_instrument":
 		return len(a.Cancel(engine.Filter{Symbol: f.text("instrument_name")})), nil
 	case "private/edit":

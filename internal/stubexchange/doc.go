@@ -3,4 +3,7 @@
 // Clients reach it through an HTTP proxy, under the exchanges' real names. For each exchange it verifies signatures as the exchange
 // documents them, with code of its own, and answers in the exchange's format. Exchanges that list instruments keep their books in
 // package engine; the others execute every valid order at once. So a test can count what was bought and sold.
+//
+// [Server.AddFault] makes endpoints slow or lets them fail. [Server.Weights] charges the published weights. In virtual time, clients use
+// [Server.RoundTrip] or [Server.Dial] instead of the proxy.
 package stubexchange

@@ -157,6 +157,9 @@ func gateSpotOrder(o engine.Order) object {
 		"filled_amount": decimal(o.Filled), "filled_total": decimal(o.Cost), "avg_deal_price": decimal(o.AveragePrice), "fee": decimal(o.Fee), "fee_currency": o.FeeAsset,
 		"create_time": strconv.FormatInt(o.Created.Unix(), 10), "create_time_ms": o.Created.UnixMilli(),
 	})
+	if o.FeeAsset == "GT" { // it has a field of its own
+		row["fee"], row["fee_currency"], row["gt_fee"] = "0", map[string]string{engine.Buy: o.Base, engine.Sell: o.Quote}[o.Side], decimal(o.Fee)
+	}
 	if o.Borrow {
 		row["account"] = "margin"
 	}

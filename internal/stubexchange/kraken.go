@@ -67,6 +67,9 @@ func serveKraken(s *Server, key Key, r *Request) Response {
 		for _, b := range a.Balances("") {
 			balances[krakenAssetID(b.Asset)] = object{"balance": decimal(b.Total), "hold_trade": decimal(b.Locked)}
 		}
+		for _, b := range a.Balances(engine.SavingsWallet) {
+			balances[b.Asset+".B"] = object{"balance": decimal(b.Total), "hold_trade": "0"}
+		}
 		return krakenResult(balances)
 	case "TradeBalance":
 		var unrealized float64
@@ -168,11 +171,17 @@ func krakenLedger(a *engine.Account, f fields) Response {
 	entries, rows := a.Ledger("", time.Unix(int64(f.number("start")), 0)), object{}
 	for _, e := range krakenPage(entries, f) {
 		kind := map[engine.EntryType]string{engine.Transfer: "deposit", engine.Trade: "trade", engine.Fee: "trade", engine.Profit: "margin"}[e.Type]
-		if e.Type == engine.Transfer && e.Amount < 0 {
+		subtype := ""
+		switch {
+		case e.Cause == engine.Savings:
+			kind, subtype = "earn", map[bool]string{true: "allocation", false: "deallocation"}[e.Amount < 0]
+		case e.Cause == engine.Reward:
+			kind, subtype = "earn", "reward"
+		case e.Type == engine.Transfer && e.Amount < 0:
 			kind = "withdrawal"
 		}
 		rows["L"+strconv.Itoa(e.ID)] = object{
-			"time": krakenTime(e.Time), "type": kind, "asset": krakenAssetID(e.Asset), "amount": decimal(e.Amount), "fee": "0", "balance": decimal(e.Balance),
+			"time": krakenTime(e.Time), "type": kind, "subtype": subtype, "asset": krakenAssetID(e.Asset), "amount": decimal(e.Amount), "fee": "0", "balance": decimal(e.Balance),
 		}
 	}
 	return krakenResult(object{"ledger": rows, "count": len(entries)})

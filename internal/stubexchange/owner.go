@@ -17,10 +17,15 @@ func (s *Server) Withdraw(name, asset string, amount float64) {
 	s.Account(name).Deposit(cmp.Or(e.withdrawsFrom, e.instruments[0].Wallet), asset, -amount)
 }
 
+// OpenOptionSpread adds an open order with several legs at Alpaca, as if someone had used the website. Its row has no symbol and no side.
+func (s *Server) OpenOptionSpread() {
+	s.Account("alpaca").Rest(engine.Order{Instrument: engine.Instrument{Market: alpacaSpreads}, Qty: 1, Price: 0.5})
+}
+
 // withdrawals returns what has left a wallet since a time, oldest first and with positive amounts.
 func withdrawals(a *engine.Account, wallet string, since time.Time) (entries []engine.Entry) {
 	for _, e := range a.Ledger(wallet, since) {
-		if e.Type == engine.Transfer && e.Amount < 0 {
+		if e.Type == engine.Transfer && e.Cause == "" && e.Amount < 0 {
 			e.Amount = -e.Amount
 			entries = append(entries, e)
 		}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"compress/zlib"
+	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
@@ -108,6 +109,9 @@ type Server struct {
 	// before the first request.
 	Header func(*Request) http.Header
 
+	// Weights, if set, charges the weights that exchanges publish, and refuses requests above their limits. Set it before the first request.
+	Weights *Weights
+
 	hyperliquidNonces sync.Map // the signers and nonces accepted so far
 	logins            sync.Map // *Logins by exchange
 
@@ -120,6 +124,7 @@ type Server struct {
 	orders       []Order
 	open         []Order
 	addedKeys    []addedKey
+	faults       []*activeFault
 	lastOpen     int               // number of orders that were ever open
 	prices       map[string]string // by symbol; see SetPrice
 
@@ -187,23 +192,41 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if _, err := io.WriteString(conn, "HTTP/1.1 200 Connection established\r\n\r\n"); err != nil {
 		return
 	}
-	secure := tls.Server(bufferedConn{conn, buffered.Reader}, s.TLSConfig(host))
-	reader := bufio.NewReader(secure)
+	s.serveConnection(host, tls.Server(bufferedConn{conn, buffered.Reader}, s.TLSConfig(host)))
+}
+
+// Dial returns a connection in memory to an exchange's host:port, for tests with virtual time. It has no TLS.
+func (s *Server) Dial(_ context.Context, address string) (net.Conn, error) {
+	host, _, _ := strings.Cut(address, ":")
+	if s.exchangeForHost(host) == nil {
+		return nil, errors.New("no exchange has the name " + host)
+	}
+	client, server := net.Pipe()
+	go func() {
+		defer server.Close()
+		s.serveConnection(host, server)
+	}()
+	return client, nil
+}
+
+// serveConnection answers requests until the connection ends.
+func (s *Server) serveConnection(host string, conn net.Conn) {
+	reader := bufio.NewReader(conn)
 	for {
 		request, err := http.ReadRequest(reader)
 		if err != nil {
 			return // the client has closed the connection
 		}
 		if e := s.exchangeForHost(host); e.sockets.hosts[host] != "" && request.Header.Get("Upgrade") != "" {
-			s.serveSocket(e, host, request, secure, reader)
+			s.serveSocket(e, host, request, conn, reader)
 			return
 		}
 		if e := s.exchangeForHost(host); isAlpacaEvents(e, request) {
-			s.serveAlpacaEvents(e, host, request, secure, reader)
+			s.serveAlpacaEvents(e, host, request, conn, reader)
 			return
 		}
 		response, ok := s.answer(host, request) //nolint:bodyclose // it is in memory
-		if !ok || response.Write(secure) != nil {
+		if !ok || response.Write(conn) != nil {
 			return
 		}
 	}
@@ -261,13 +284,23 @@ func (s *Server) answer(host string, request *http.Request) (response *http.Resp
 	if s.Intercept != nil && !s.Intercept(&got) {
 		return nil, false
 	}
-	answer := s.serve(&got)
-	if s.LoseAnswer != nil && s.LoseAnswer(&got) {
+	var answer Response
+	fault, header := s.faultFor(&got), http.Header{}
+	switch name := s.exchangeForHost(host).name; {
+	case fault.Failure == Disconnected:
+	case fault.Failure == Busy:
+		answer = busyAnswer(name)
+	case fault.Failure == RateLimited, !s.Weights.charge(&got, header):
+		answer = rateLimitAnswer(name)
+	default:
+		answer = s.serve(&got)
+	}
+	time.Sleep(fault.Delay)
+	if fault.Failure == Disconnected || fault.Failure == AnswerLost || s.LoseAnswer != nil && s.LoseAnswer(&got) {
 		return nil, false
 	}
-	header := http.Header{}
 	if s.Header != nil {
-		header = s.Header(&got)
+		maps.Copy(header, s.Header(&got))
 	}
 	if own, hasHeader := answer.Body.(withHeader); hasHeader {
 		maps.Copy(header, own.header)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,7 +15,7 @@ const FeeRate = 0.001
 // Account is the account of one API key at one exchange.
 type Account struct {
 	market      *Market
-	instruments []Instrument
+	instruments atomic.Pointer[[]Instrument]
 	onFill      func(Fill)
 
 	strict    bool // guarded by market.mu, like the fields below
@@ -32,6 +33,9 @@ type Account struct {
 	accepted  []Accepted
 	timers    map[timerKey]timer
 	changed   chan struct{} // closed when orders change; nil if no watcher waits
+
+	feeAsset    string
+	positionLag time.Duration
 }
 
 // NewAccount opens an account. Each wallet starts with 100,000 of every dollar currency that its instruments quote, and with the owner's
@@ -40,9 +44,10 @@ type Account struct {
 // Until [Account.SetStrict], the account accepts any symbol and checks no balance. A limit order for a symbol without a price fills at once.
 func (m *Market) NewAccount(instruments []Instrument, onFill func(Fill)) *Account {
 	a := &Account{
-		market: m, instruments: instruments, onFill: onFill, fillShare: 1,
+		market: m, onFill: onFill, fillShare: 1,
 		wallets: map[string]map[string]float64{}, leverage: map[Instrument]float64{}, settings: map[string]string{}, timers: map[timerKey]timer{},
 	}
+	a.instruments.Store(&instruments)
 	defer a.lock()()
 	for _, i := range instruments {
 		assets := []string{i.SettlesIn()}
@@ -155,18 +160,23 @@ func (p Position) profit(qty, price float64) float64 {
 // Positions returns the open positions of the named markets, or of all markets.
 func (a *Account) Positions(markets ...string) []Position {
 	defer a.lock()()
-	return slices.DeleteFunc(a.markPositions(), func(p Position) bool { return len(markets) > 0 && !slices.Contains(markets, p.Market) })
+	return slices.DeleteFunc(a.latePositions(), func(p Position) bool { return len(markets) > 0 && !slices.Contains(markets, p.Market) })
 }
 
 func (a *Account) markPositions() (open []Position) {
 	for _, p := range a.positions {
 		if p.Qty != 0 {
-			p.MarkPrice = cmp.Or(a.market.price(p.Instrument), p.EntryPrice)
-			p.Unrealized = round(p.profit(p.Qty, p.MarkPrice))
-			open = append(open, *p)
+			open = append(open, a.mark(*p))
 		}
 	}
 	return open
+}
+
+// mark values a position at the market's price.
+func (a *Account) mark(p Position) Position {
+	p.MarkPrice = cmp.Or(a.market.price(p.Instrument), p.EntryPrice)
+	p.Unrealized = round(p.profit(p.Qty, p.MarkPrice))
+	return p
 }
 
 func (a *Account) position(o *Order) *Position {
@@ -265,6 +275,7 @@ type Entry struct {
 	ID              int
 	Time            time.Time
 	Type            EntryType
+	Cause           Cause // only of some transfers
 	Wallet, Asset   string
 	Amount, Balance float64 // the signed change, and the balance after it
 }

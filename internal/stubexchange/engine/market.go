@@ -117,7 +117,7 @@ func (a *Account) Price(i Instrument) float64 {
 
 // Instruments returns the listed instruments of the named markets, or of all markets.
 func (a *Account) Instruments(markets ...string) []Instrument {
-	return slices.DeleteFunc(slices.Clone(a.instruments), func(i Instrument) bool { return len(markets) > 0 && !slices.Contains(markets, i.Market) })
+	return slices.DeleteFunc(slices.Clone(*a.instruments.Load()), func(i Instrument) bool { return len(markets) > 0 && !slices.Contains(markets, i.Market) })
 }
 
 // Tickers returns the prices of a market by symbol. Unless the account is strict, they include every symbol of [Market.SetPrice].

@@ -114,6 +114,8 @@ func (a *Account) fill(o *Order, price, marketPrice float64) {
 	}
 	if f.Fee = round(f.Value * rate); o.FeeAsset == o.Base {
 		f.Fee = round(f.Value / price * rate)
+	} else if o.FeeAsset != o.Quote {
+		f.Fee = round(f.Value * rate * a.market.assets[o.Quote] / a.market.assets[o.FeeAsset])
 	}
 	if o.Kind == Spot {
 		f.Borrowed = a.exchangeAssets(o, f)

@@ -164,6 +164,9 @@ func (a *Account) prepare(o *Order, price float64) {
 	if o.FeeAsset = o.SettlesIn(); o.Kind == Spot && o.Side == Buy && !o.FeeInQuote {
 		o.FeeAsset = o.Base
 	}
+	if a.market.assets[a.feeAsset] > 0 && a.wallet(o.Wallet)[a.feeAsset] > 0 {
+		o.FeeAsset = a.feeAsset
+	}
 }
 
 // check returns why the exchange refuses a new or amended order.
