@@ -267,11 +267,12 @@ func (n *testNode) createBaselineAccount(t *testing.T) []recordedCall {
 	const request, kraken = `{` + name + `}`, `"namespace":"trading","name":"kraken"`
 	n.callJSON(t, "CredentialService/PutCredential", `{`+kraken+`,"profile":"kraken","fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"YTJWNQ=="}]}`)
 	n.callJSON(t, "RiskService/SetLimit", `{"limit":{`+kraken+`,"deadMan":"60s"}}`)
+	wide := n.callJSON(t, "RiskService/AssignCoins", `{`+name+`,`+owner+`,"symbol":"ETHUSDT","quantity":"1000000000000000"}`)
 	return []recordedCall{
 		{"RiskService/GetLimit", `{` + kraken + `}`, map[string]any{"limit": map[string]any{"deadMan": "60s"}}},
 		{"CredentialService/GetCredential", request, map[string]any{"credential": map[string]any{"environment": "production"}}},
 		{"RiskService/GetLimit", request, map[string]any{"limit": map[string]any{"markets": []any{"spot"}, "maxPosition": "5000", "noBorrowing": true}}},
-		{"RiskService/GetAccount", request, map[string]any{"coins": []any{assigned["coins"]}}},
+		{"RiskService/GetAccount", request, map[string]any{"coins": []any{assigned["coins"], wide["coins"]}}},
 	}
 }
 

@@ -128,9 +128,8 @@ func addOrders(r *detect.Request, o *gateway.Observed) {
 		facts := &orders[i]
 		order := detect.Order{Market: call.Host(), Symbol: detect.Shorten(facts.Symbol), Cancels: cancels}
 		if !cancels {
-			const one = 1e8
-			order.Side, order.Qty, order.Money, order.Price = facts.Side, float64(facts.Qty)/one, float64(facts.QuoteQty)/one, float64(facts.Price)/one
-			order.Filled = facts.AtMarket && facts.Trigger == "" || settled.Order != nil && settled.Order.Filled > 0
+			order.Side, order.Qty, order.Money, order.Price = facts.Side, facts.Qty.Float64(), facts.QuoteQty.Float64(), facts.Price.Float64()
+			order.Filled = facts.AtMarket && facts.Trigger == "" || settled.Order != nil && settled.Order.Filled.Sign() > 0
 			if order.ID = detect.Shorten(settled.OrderID); len(orders) > 1 {
 				order.ID = ""
 			}

@@ -203,5 +203,5 @@ func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
 	}
 	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
 	return err == nil && (slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != broker.Spot }) ||
-		slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty > 0 && c.Owner.String() == bot }))
+		slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty.Sign() > 0 && c.Owner.String() == bot }))
 }

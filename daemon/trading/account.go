@@ -35,7 +35,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 		response.RefreshError = strings.ToValidUTF8(status.Unread.Error(), "?")
 	}
 	if !status.LossSince.IsZero() {
-		response.Loss, response.LossSince = risk.Amount(status.Loss).String(), rpc.Timestamp(status.LossSince)
+		response.Loss, response.LossSince = status.Loss.String(), rpc.Timestamp(status.LossSince)
 	}
 	if request.GetWithLossHistory() {
 		response.LossHistory = rpc.ConvertAll(status.LossHistory, fromSample)
@@ -57,18 +57,18 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	if err != nil {
 		return nil, fmt.Errorf("quantity: %w", err)
 	}
-	coins, before, err := s.controls.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), int64(quantity))
-	return &warderv1.AssignCoinsResponse{Coins: fromCoins(coins), PreviousQuantity: risk.Amount(before).String()}, err
+	coins, before, err := s.controls.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), quantity)
+	return &warderv1.AssignCoinsResponse{Coins: fromCoins(coins), PreviousQuantity: before.String()}, err
 }
 
 func fromSample(s ledger.Sample) *warderv1.LossSample {
-	return &warderv1.LossSample{ReadAt: rpc.Timestamp(s.At), Loss: risk.Amount(s.Loss).String()}
+	return &warderv1.LossSample{ReadAt: rpc.Timestamp(s.At), Loss: s.Loss.String()}
 }
 
 func fromPosition(p ledger.Position) *warderv1.AccountPosition {
 	position := &warderv1.AccountPosition{
 		Symbol: p.Symbol, Market: string(p.Kind), Side: p.Side,
-		Value: risk.Amount(p.Value).String(), UnknownOutcomeValue: fromAmount(risk.Amount(p.UnknownOutcome)),
+		Value: p.Value.String(), UnknownOutcomeValue: fromAmount(p.UnknownOutcome),
 	}
 	if p.Owner != (identity.Principal{}) {
 		position.Identity = rpc.FromPrincipal(p.Owner)
@@ -78,7 +78,7 @@ func fromPosition(p ledger.Position) *warderv1.AccountPosition {
 
 func fromCoins(c ledger.Coins) *warderv1.OwnCoins {
 	return &warderv1.OwnCoins{
-		Identity: rpc.FromPrincipal(c.Owner), Symbol: c.Symbol, Quantity: risk.Amount(c.Qty).String(),
-		InOpenSales: fromAmount(risk.Amount(c.InOpenSales)), UnconfirmedValue: fromAmount(risk.Amount(c.Unconfirmed)),
+		Identity: rpc.FromPrincipal(c.Owner), Symbol: c.Symbol, Quantity: c.Qty.String(),
+		InOpenSales: fromAmount(c.InOpenSales), UnconfirmedValue: fromAmount(c.Unconfirmed),
 	}
 }

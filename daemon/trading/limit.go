@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
@@ -88,7 +89,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 func mergeBounds(own *risk.SymbolLimit, message *warderv1.SymbolLimit) (err error) {
 	for _, number := range []struct {
 		text string
-		to   *risk.Amount
+		to   *money.Amount
 	}{
 		{message.GetMaxQuantity(), &own.MaxQuantity},
 		{message.GetMinPrice(), &own.MinPrice},
@@ -180,7 +181,7 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 	l = risk.Limit{
 		Credential: credential.Handle{Namespace: resource.Namespace, Name: resource.Name}, Symbols: message.GetSymbols(), NoMarketOrders: message.GetNoMarketOrders(),
 		Currency: message.GetCurrency(), MarginModes: message.GetMarginModes(), NoBorrowing: message.GetNoBorrowing(),
-		BySymbol: map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]risk.Amount{}, DeadMan: message.GetDeadMan().AsDuration(),
+		BySymbol: map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]money.Amount{}, DeadMan: message.GetDeadMan().AsDuration(),
 	}
 	for _, kind := range message.GetMarkets() {
 		l.Markets = append(l.Markets, broker.MarketKind(kind))
@@ -190,7 +191,7 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 	}
 	for _, amount := range []struct {
 		name, text string
-		to         *risk.Amount
+		to         *money.Amount
 	}{
 		{"max_order_value", message.GetMaxOrderValue(), &l.MaxValue},
 		{"max_price_deviation", message.GetMaxPriceDeviation(), &l.MaxPriceDeviation},
@@ -223,8 +224,8 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 }
 
 // fromAmount formats an amount for the API. Zero means unset and becomes "".
-func fromAmount(a risk.Amount) string {
-	if a == 0 {
+func fromAmount(a money.Amount) string {
+	if a.IsZero() {
 		return ""
 	}
 	return a.String()
@@ -254,7 +255,7 @@ func fromLimit(l risk.Limit) *warderv1.TradingLimit {
 		}
 	}
 	for _, rate := range risk.Rates() {
-		if limit := l.Rates[rate]; limit != 0 {
+		if limit := l.Rates[rate]; !limit.IsZero() {
 			one := &warderv1.TradingRate{Kind: rateKinds.Wire(rate), Limit: limit.String()}
 			if used, known := l.Used[rate]; known {
 				one.Used = used.String()

@@ -1,5 +1,6 @@
 package version
 
+
 // AccountLimits is the feature for limits on positions, losses, leverage, markets and borrowing. It also covers the record of what a
 // credential's account holds, the environment of a credential, and the attributes of policies that describe these things.
 // Release 0.1.0 would permit what such a limit forbids, so the feature is not reversible.
@@ -44,6 +45,14 @@ const OwnProfiles = "own-profiles"
 // not reversible.
 const Alerts = "alerts"
 
+// WideAmounts is the feature for amounts in trading limits and accounts that are above 92 billion or have more than eight decimals. Earlier
+// releases cannot read them, so the feature is not reversible.
+const WideAmounts = "wide-amounts"
+
+// ProfileKeys is the feature for stored profiles with keys that release 0.2.0 does not know. That release cannot load them, so the feature is
+// not reversible.
+const ProfileKeys = "profile-keys"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -58,4 +67,6 @@ var features = []Feature{
 	{Name: BrokerLogins, Release: "0.2.0"},
 	{Name: OwnProfiles, Release: "0.2.0"},
 	{Name: Alerts, Release: "0.2.0"},
+	{Name: WideAmounts, Release: "0.3.0"},
+	{Name: ProfileKeys, Release: "0.3.0"},
 }

@@ -58,7 +58,7 @@ func New(cfg Config) (*Manager, error) {
 			return nil, fmt.Errorf("the feature %s is reversible, but no function converts its records back", feature.Name)
 		}
 	}
-	return &Manager{cfg: cfg, watcher: cfg.DB.Watch(stateKey())}, nil
+	return &Manager{cfg: cfg, watcher: cfg.DB.Watch(StateKey())}, nil
 }
 
 // State returns the features in use and the hold, as far as this node has applied them.
@@ -183,7 +183,7 @@ func (m *Manager) switchOff(ctx context.Context, state State, feature string) er
 // saveIfUnchanged stores state and logs the event. It does nothing if the record has changed since it was read; Run then decides again.
 func (m *Manager) saveIfUnchanged(ctx context.Context, state State, event, feature string) error {
 	err := m.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		tx.ExpectRevision(stateKey(), state.revision)
+		tx.ExpectRevision(StateKey(), state.revision)
 		return state.put(tx)
 	})
 	if errors.Is(err, kv.ErrConflict) {

@@ -22,7 +22,8 @@ var (
 
 const stateFormat = 1
 
-func stateKey() kv.Key { return kv.K("upgrade", "state") }
+// StateKey is the key of the [State]. Watch it to learn when a feature is switched on.
+func StateKey() kv.Key { return kv.K("upgrade", "state") }
 
 // State is the replicated record of the features in use. A cluster without this record uses the formats of release 0.1.0.
 type State struct {
@@ -101,7 +102,7 @@ func (s State) unused(build version.Build) []version.Feature {
 }
 
 func readState(tx *kv.Tx) (State, error) {
-	text, revision, err := tx.Get(stateKey())
+	text, revision, err := tx.Get(StateKey())
 	if errors.Is(err, kv.ErrNotFound) {
 		return State{Format: stateFormat}, nil
 	}
@@ -120,5 +121,5 @@ func readState(tx *kv.Tx) (State, error) {
 }
 
 func (s State) put(tx *kv.Tx) error {
-	return kvjson.Put(tx, stateKey(), s)
+	return kvjson.Put(tx, StateKey(), s)
 }

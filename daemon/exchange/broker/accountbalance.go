@@ -3,9 +3,9 @@ package broker
 import (
 	"errors"
 	"fmt"
-	"math/big"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 )
 
@@ -45,7 +45,7 @@ func (s *PositionSpec) NameOf(row Row) (OrderName, error) {
 func (s *PositionSpec) Read(name OrderName) (Position, error) {
 	r := name.row.reader()
 	qty := r.exact("qty", &s.Position.Qty, true)
-	if r.err == nil && qty.Sign() == 0 { // brokers write many things for the side of a closed position
+	if r.err == nil && qty.IsZero() { // brokers write many things for the side of a closed position
 		return Position{}, nil
 	}
 	position := Position{s.Position.facts(r, name)}
@@ -57,7 +57,7 @@ func (s *PositionSpec) Read(name OrderName) (Position, error) {
 	case position.Side == "":
 		position.Side = "buy"
 	}
-	position.setQty(qty.Abs(qty))
+	position.Qty = roundUp(qty.Abs())
 	position.AtMarket = true
 	if r.err != nil {
 		return Position{}, fmt.Errorf("the position in %q: %w", name.Symbol, r.err)
@@ -104,19 +104,18 @@ func (s *EquitySpec) compile(sc *scope) error {
 	return errors.Join(errs...)
 }
 
-// Read returns the value of the rows in whole hundred-millionths, rounded down.
-func (s *EquitySpec) Read(rows []Row) (int64, error) {
-	r, total := &rowReader{}, new(big.Rat)
+// Read returns the value of the rows, rounded down.
+func (s *EquitySpec) Read(rows []Row) (money.Amount, error) {
+	r, total := &rowReader{}, money.Amount{}
 	for _, row := range rows {
 		if r.evaluation.answer = row; !r.isTrue(&s.Skip) {
 			if currency := r.text(&s.Currency); s.Currency.source != "" && !symbol.IsDollar(currency) {
 				r.failf("%w, but in %.8q", ErrNotInDollars, currency)
 			}
-			total.Add(total, r.exact("the equity", &s.Value, true))
+			total = total.Add(r.exact("the equity", &s.Value, true))
 		}
 	}
-	value := r.fitting("the equity", total, roundDown)
-	return value, r.err
+	return roundDown(total), r.err
 }
 
 // FlowSpec says how Warder reads deposits, withdrawals and transfers.
@@ -151,11 +150,11 @@ func (s *FlowSpec) Read(rows []Row, a Arguments) (flows []Flow, err error) {
 		if at := r.time("time", &s.Time); !at.IsZero() && at.Before(a.Since) {
 			continue
 		}
-		flow := Flow{Asset: r.text(&s.Asset), Amount: r.fitting("amount", r.exact("amount", &s.Amount, true), roundUp)}
+		flow := Flow{Asset: r.text(&s.Asset), Amount: roundUp(r.exact("amount", &s.Amount, true))}
 		if !isSafeIdentifier(flow.Asset) {
 			r.failf("asset is not valid")
 		}
-		if flow.Amount != 0 {
+		if !flow.Amount.IsZero() {
 			flows = append(flows, flow)
 		}
 	}

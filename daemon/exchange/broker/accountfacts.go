@@ -1,18 +1,22 @@
 package broker
 
-import "time"
+import (
+	"time"
 
-// ListedOrder is what a broker reports about an order or a running strategy. Numbers are whole hundred-millionths.
+	"warder/daemon/exchange/money"
+)
+
+// ListedOrder is what a broker reports about an order or a running strategy. Quantities and sums of money have eight decimals.
 type ListedOrder struct {
 	// OrderFacts describe the whole order as it was placed, with its filled part. Effect is Reduces or Increases.
 	OrderFacts
 	ID      string
 	Created time.Time // zero if the broker does not say
 
-	Filled   int64 // in the unit of Qty, also if the order states an amount of money; rounded down
-	Cost     int64 // of the filled part, in the quote currency and without fees
-	Fee      int64 // the fees that were paid in the coin that the order buys or sells; rounded up
-	QuoteFee int64 // the fees that were paid in the quote currency
+	Filled   money.Amount // in the unit of Qty, also if the order states an amount of money; rounded down
+	Cost     money.Amount // of the filled part, in the quote currency and without fees
+	Fee      money.Amount // the fees that were paid in the coin that the order buys or sells; rounded up
+	QuoteFee money.Amount // the fees that were paid in the quote currency
 	// FeesUnknown means that the broker reports the fees elsewhere, and they were not read.
 	FeesUnknown bool
 
@@ -29,7 +33,7 @@ type Position struct{ OrderFacts }
 
 // Equity is the value of an account's money and positions together.
 type Equity struct {
-	Value int64 // in hundred-millionths of a dollar, or of a coin that stands for one; can be negative
+	Value money.Amount // in dollars, or in a coin that stands for one; can be negative
 	// IncludesSpot means that the value includes the coins that spot orders buy.
 	IncludesSpot bool
 	// Markets names the markets whose accounts could be read. Two values are comparable only if it is the same.
@@ -39,7 +43,7 @@ type Equity struct {
 // Flow is a deposit, a withdrawal or a transfer: a change of the equity that trading has not caused.
 type Flow struct {
 	Asset  string
-	Amount int64 // in hundred-millionths; negative if it left the account
+	Amount money.Amount // negative if it left the account
 }
 
 // Placement is what a broker's answer says about the order of a request.

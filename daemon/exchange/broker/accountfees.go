@@ -2,7 +2,8 @@ package broker
 
 import (
 	"errors"
-	"math/big"
+
+	"warder/daemon/exchange/money"
 )
 
 // FeeSpec says how Warder reads the fees of an order from a list, such as that of its fills. A fee is positive if the account has paid it.
@@ -31,25 +32,23 @@ func (s *FeeSpec) compile(sc *scope) error {
 
 // SetFees sets an order's fees to the sum of those of its fills. Brokers list fills with a delay. While fills are missing, the fees stay unknown.
 func (s *FeeSpec) SetFees(o *ListedOrder, fills []Row) error {
-	var fee, quoteFee, qty, cost big.Rat
+	var fee, quoteFee, qty, cost money.Amount
 	r, count := &rowReader{}, 0
 	for _, fill := range fills {
 		if r.evaluation.answer = fill; r.isTrue(&s.Skip) {
 			continue
 		}
 		count++
-		fee.Add(&fee, r.exact("fee", &s.Fee, false))
-		quoteFee.Add(&quoteFee, r.exact("quote_fee", &s.QuoteFee, false))
-		cost.Add(&cost, r.unsigned("cost", &s.Cost, s.Cost.source != ""))
-		qty.Add(&qty, r.unsigned("qty", &s.Qty, s.Qty.source != ""))
+		fee = fee.Add(r.exact("fee", &s.Fee, false))
+		quoteFee = quoteFee.Add(r.exact("quote_fee", &s.QuoteFee, false))
+		cost = cost.Add(r.unsigned("cost", &s.Cost, s.Cost.source != ""))
+		qty = qty.Add(r.unsigned("qty", &s.Qty, s.Qty.source != ""))
 	}
-	inCoins, inQuote := r.fitting("fee", &fee, roundUp), r.fitting("quote_fee", &quoteFee, roundUp)
-	total := r.fitting("cost", &cost, roundUp)
-	lacksFills := count == 0 && s.Request != nil || s.Qty.source != "" && roundUp.round(&qty) < o.Filled
+	lacksFills := count == 0 && s.Request != nil || s.Qty.source != "" && roundUp(qty).Less(o.Filled)
 	if r.err == nil && !lacksFills {
-		o.Fee, o.QuoteFee, o.FeesUnknown = inCoins, inQuote, false
+		o.Fee, o.QuoteFee, o.FeesUnknown = roundUp(fee), roundUp(quoteFee), false
 		if s.Cost.source != "" {
-			o.Cost = total
+			o.Cost = roundUp(cost)
 		}
 	}
 	return within("a fill", r.err)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"warder/daemon/exchange/money"
 )
 
 // Outflow is a withdrawal, or a transfer out of an account in which bots trade.
@@ -16,8 +18,8 @@ type Outflow struct {
 	// ID is the same in each reading. It is the broker's ID, or a digest of the entry if the profile reads none.
 	ID     string
 	Asset  string
-	Amount int64     // in hundred-millionths; positive
-	Time   time.Time // zero if the broker does not say
+	Amount money.Amount // positive
+	Time   time.Time    // zero if the broker does not say
 }
 
 // ListedKey is an API key of an account.
@@ -40,7 +42,7 @@ func (s *FlowSpec) ReadOutflows(rows []Row, a Arguments) (outflows []Outflow, er
 		}
 		at := r.time("time", &s.Time)
 		o := Outflow{ID: r.text(&s.ID), Asset: r.text(&s.Asset), Time: cmp.Or(at, r.time("booked", &s.Booked))}
-		o.Amount = -r.fitting("amount", r.exact("amount", &s.Amount, true), roundDown)
+		o.Amount = roundUp(r.exact("amount", &s.Amount, true).Neg())
 		if !isSafeIdentifier(o.Asset) {
 			r.failf("asset is not valid")
 		}
@@ -48,7 +50,7 @@ func (s *FlowSpec) ReadOutflows(rows []Row, a Arguments) (outflows []Outflow, er
 			entry, _ := json.Marshal([]any{row.key, row.fields}) // the fields come from JSON
 			o.ID = shortDigest(cmp.Or(o.ID, string(entry)))
 		}
-		if err = cmp.Or(err, r.err); r.err == nil && o.Amount > 0 && (at.IsZero() || !at.Before(a.Since)) {
+		if err = cmp.Or(err, r.err); r.err == nil && o.Amount.Sign() > 0 && (at.IsZero() || !at.Before(a.Since)) {
 			outflows = append(outflows, o)
 		}
 	}

@@ -1,29 +1,18 @@
 package broker
 
 import (
-	"math"
-	"math/big"
 	"strconv"
 	"strings"
 	"time"
+
+	"warder/daemon/exchange/money"
 )
-
-// parseAnswerNumber parses a decimal number, which can have a sign and an exponent. An empty text is not a number.
-func parseAnswerNumber(text string) (*big.Rat, bool) {
-	n, err := parseDecimal([]byte(text))
-	return n, err == nil && text != ""
-}
-
-func plainDecimal(n *big.Rat) string {
-	decimals, _ := n.FloatPrec()
-	return n.FloatString(decimals)
-}
 
 // plainText writes a number such as 1e-8 as a plain decimal. It returns any other text as it is.
 func plainText(text string) string {
 	if strings.ContainsAny(text, "eE") {
-		if n, ok := parseAnswerNumber(text); ok {
-			return plainDecimal(n)
+		if n, ok := money.Parse(text); ok {
+			return n.String()
 		}
 	}
 	return text
@@ -34,15 +23,8 @@ func (r Row) number(pointer string) string {
 	if found, _ := ValueAt(r.fields, pointer); found == nil || found == "" {
 		return "0"
 	}
-	text := TextAt(r.fields, pointer)
-	if _, _, isShort := parseShortDecimal(text); isShort && (text[0] != '0' || strings.HasPrefix(text+".", "0.")) { // needs no arithmetic
-		if strings.Contains(text, ".") {
-			return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
-		}
-		return text
-	}
-	if n, ok := parseAnswerNumber(text); ok {
-		return plainDecimal(n)
+	if n, ok := money.Parse(TextAt(r.fields, pointer)); ok {
+		return n.String()
 	}
 	return notANumber
 }
@@ -56,62 +38,33 @@ func (r Row) sum(list string, pointers []string) string {
 	if err != nil {
 		return notANumber
 	}
-	total := new(big.Rat)
+	var total money.Amount
 	for _, row := range rows {
-		product := big.NewRat(1, 1)
+		product := money.Int(1)
 		for _, pointer := range pointers {
-			n, ok := parseAnswerNumber(row.number(pointer))
+			n, ok := money.Parse(row.number(pointer))
 			if !ok {
 				return notANumber
 			}
-			product.Mul(product, n)
+			product = product.Mul(n)
 		}
-		total.Add(total, product)
+		total = total.Add(product)
 	}
-	return plainDecimal(total)
-}
-
-// rounding is the direction in which a number with more than eight decimals is rounded.
-type rounding bool
-
-const (
-	roundUp   rounding = true  // towards positive infinity
-	roundDown rounding = false // towards negative infinity
-)
-
-// round converts a number to whole hundred-millionths. If it does not fit, the result is math.MaxInt64 or its negative.
-func (direction rounding) round(n *big.Rat) int64 {
-	if n.Sign() == 0 {
-		return 0
-	}
-	if a, b := n.Num(), n.Denom(); a.BitLen() <= 36 && b.IsInt64() && fixedPointOne%b.Int64() == 0 { // most numbers fit, and need no rounding
-		return a.Int64() * (fixedPointOne / b.Int64())
-	}
-	whole, rest := new(big.Int).DivMod(new(big.Int).Mul(n.Num(), big.NewInt(fixedPointOne)), n.Denom(), new(big.Int))
-	if direction == roundUp && rest.Sign() != 0 {
-		whole.Add(whole, big.NewInt(1))
-	}
-	if whole.BitLen() > 63 {
-		return int64(whole.Sign()) * math.MaxInt64
-	}
-	return whole.Int64()
+	return total.String()
 }
 
 // exact returns the number that an expression yields. It returns 0 for an empty text, unless the number is required.
-func (r *rowReader) exact(name string, x *expression, isRequired bool) *big.Rat {
+func (r *rowReader) exact(name string, x *expression, isRequired bool) money.Amount {
 	text := r.text(x)
-	n, ok := parseAnswerNumber(text)
-	if ok {
-		return n
-	}
-	if text != "" || isRequired {
+	n, ok := money.Parse(text)
+	if !ok && (text != "" || isRequired) {
 		r.failf("%s is not a number", name)
 	}
-	return new(big.Rat)
+	return n
 }
 
 // unsigned is exact for a number that cannot be negative.
-func (r *rowReader) unsigned(name string, x *expression, isRequired bool) *big.Rat {
+func (r *rowReader) unsigned(name string, x *expression, isRequired bool) money.Amount {
 	n := r.exact(name, x, isRequired)
 	if n.Sign() < 0 {
 		r.failf("%s is negative", name)
@@ -119,22 +72,9 @@ func (r *rowReader) unsigned(name string, x *expression, isRequired bool) *big.R
 	return n
 }
 
-// fitting converts a number to whole hundred-millionths, and fails if it does not fit.
-func (r *rowReader) fitting(name string, n *big.Rat, direction rounding) int64 {
-	rounded := direction.round(n)
-	if rounded == math.MaxInt64 || rounded == -math.MaxInt64 {
-		r.failf("%s is too large", name)
-	}
-	return rounded
-}
-
-// decimalUnlessZero returns a number as a plain decimal, or "" for 0.
-func decimalUnlessZero(n *big.Rat) string {
-	if n.Sign() == 0 {
-		return ""
-	}
-	return plainDecimal(n)
-}
+// roundUp and roundDown round a quantity or a sum of money to the decimals with which Warder counts.
+func roundUp(n money.Amount) money.Amount   { return n.Round(money.Decimals, money.Up) }
+func roundDown(n money.Amount) money.Amount { return n.Round(money.Decimals, money.Down) }
 
 // time returns the time that an expression yields: RFC 3339, a date and a time in UTC, or a Unix time in any unit from seconds to
 // nanoseconds. It can be absent.

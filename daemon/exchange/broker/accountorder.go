@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
-	"math/big"
 	"slices"
 	"strings"
+
+	"warder/daemon/exchange/money"
 )
 
 // OrderListSpec says how Warder reads and cancels one list of a broker's orders.
@@ -297,34 +297,26 @@ func (x *orderExpressions) readOrder(list string, name OrderName, fees *FeeSpec)
 }
 
 func (x *orderExpressions) readSizeAndPrices(r *rowReader, f *OrderFacts) {
-	qty, price := r.unsigned("qty", &x.Qty, false), r.unsigned("price", &x.Price, false)
-	f.setQty(qty)
-	f.QuoteQty = roundUp.round(r.unsigned("quote_qty", &x.QuoteQty, false))
-	if f.Qty == 0 && f.Effect != Reduces && r.text(&x.Qty)+r.text(&x.QuoteQty) == "" {
+	qty := r.unsigned("qty", &x.Qty, false)
+	f.Qty, f.Price, f.QuoteQty = roundUp(qty), r.unsigned("price", &x.Price, false), roundUp(r.unsigned("quote_qty", &x.QuoteQty, false))
+	if f.Qty.IsZero() && f.Effect != Reduces && r.text(&x.Qty)+r.text(&x.QuoteQty) == "" {
 		r.failf("qty is missing")
 	}
-	f.Price, f.ExactPrice, f.Notional = roundUp.round(price), decimalUnlessZero(price), f.QuoteQty
-	if f.QtyInCoins {
-		f.Notional = max(f.Notional, roundUp.round(new(big.Rat).Mul(qty, price)))
+	if f.Notional = f.QuoteQty; f.QtyInCoins {
+		f.Notional = money.Max(f.Notional, roundUp(qty.Mul(f.Price)))
 	}
-	f.AtMarket = r.isTrue(&x.AtMarket) || x.AtMarket.source == "" && f.Price == 0
-	if f.Trigger = decimalUnlessZero(r.unsigned("trigger", &x.Trigger, false)); f.Trigger != "" {
+	f.AtMarket = r.isTrue(&x.AtMarket) || x.AtMarket.source == "" && f.Price.IsZero()
+	if f.Trigger = emptyIfZero(r.unsigned("trigger", &x.Trigger, false).String()); f.Trigger != "" {
 		f.TriggerWhen = toTriggerCondition(r.text(&x.TriggerWhen))
 	}
 	f.NoValue = r.isTrue(&x.NoValue)
 }
 
-func (f *OrderFacts) setQty(qty *big.Rat) {
-	if f.Qty = roundUp.round(qty); f.Qty == math.MaxInt64 {
-		f.LargeQty = plainDecimal(qty)
-	}
-}
-
 // readFills reads what has been executed. An order that has ended must state it, or the coins that it has bought would not count.
 func (x *orderExpressions) readFills(r *rowReader, o *ListedOrder) {
-	o.Filled = r.fitting("filled", r.unsigned("filled", &x.Filled, o.Ended && x.Filled.source != ""), roundDown)
-	o.Cost = r.fitting("cost", r.unsigned("cost", &x.Cost, false), roundUp)
-	o.Fee = r.fitting("fee", r.exact("fee", &x.Fee, false), roundUp)
-	o.QuoteFee = r.fitting("quote_fee", r.exact("quote_fee", &x.QuoteFee, false), roundUp)
-	o.FeesUnknown = o.Filled > 0 && x.Fee.source+x.QuoteFee.source == ""
+	o.Filled = roundDown(r.unsigned("filled", &x.Filled, o.Ended && x.Filled.source != ""))
+	o.Cost = roundUp(r.unsigned("cost", &x.Cost, false))
+	o.Fee = roundUp(r.exact("fee", &x.Fee, false))
+	o.QuoteFee = roundUp(r.exact("quote_fee", &x.QuoteFee, false))
+	o.FeesUnknown = o.Filled.Sign() > 0 && x.Fee.source+x.QuoteFee.source == ""
 }

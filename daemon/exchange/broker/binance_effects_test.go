@@ -18,16 +18,16 @@ func orderSummary(f broker.OrderFacts) string {
 			words = append(words, fmt.Sprintf(format, args...))
 		}
 	}
-	add(f.Qty > 0, "%g", float64(f.Qty)/1e8)
-	add(f.Qty > 0 && !f.QtyInCoins, "contracts")
-	add(f.QuoteQty > 0, "for %g", float64(f.QuoteQty)/1e8)
-	add(f.ExactPrice != "", "at %s", f.ExactPrice)
+	add(f.Qty.Sign() > 0, "%g", f.Qty.Float64())
+	add(f.Qty.Sign() > 0 && !f.QtyInCoins, "contracts")
+	add(f.QuoteQty.Sign() > 0, "for %g", f.QuoteQty.Float64())
+	add(!f.Price.IsZero(), "at %s", f.Price)
 	add(f.AtMarket, "at market")
 	add(f.Trigger != "", "if %v %s", f.TriggerWhen, f.Trigger)
 	add(f.NoValue, "no-value")
 	add(f.Borrows, "borrows")
 	add(f.Amends, "amends")
-	add(f.Leverage > 0, "leverage %g", float64(f.Leverage)/1e8)
+	add(f.Leverage.Sign() > 0, "leverage %g", f.Leverage.Float64())
 	add(f.MarginMode != "", "%s", f.MarginMode)
 	add(f.List != "", "in %s", f.List)
 	for _, other := range f.Alternatives {

@@ -139,7 +139,7 @@ func (c *Call) policyContext(order OrderFacts, effect Effect) map[string]any {
 	setUnlessZero(context, "account", string(cmp.Or(order.Account, c.accountType())))
 	if c.Class() == ClassTrade {
 		setUnlessZero(context, "market", string(order.Kind))
-		setUnlessZero(context, "leverage", order.Leverage)
+		setUnlessZero(context, "leverage", order.Leverage.Units())
 		if order.Borrows || c.profile.Supports(ControlNoBorrowing) {
 			context["borrows"] = order.Borrows
 		}

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"warder/daemon/exchange/money"
 )
 
 // maxFutureOffset is how far in the future a request's timestamp may be. Brokers compute the end of a request's validity from its
@@ -119,8 +121,8 @@ func (e *evaluation) checkValidityWindow(written string) error {
 	if written == "" {
 		return nil
 	}
-	asked, ok := toFixedPoint(written)
-	if allowed := e.profile.Clock.Window; !ok || asked > allowed.Milliseconds()*1e8 {
+	asked, ok := money.ParsePlain(written)
+	if allowed := e.profile.Clock.Window; !ok || money.Int(allowed.Milliseconds()).Less(asked) {
 		return fmt.Errorf("%w: the request asks the exchange to accept it for longer than %s", ErrClock, allowed)
 	}
 	return nil
@@ -130,7 +132,7 @@ func (e *evaluation) checkValidityWindow(written string) error {
 // While a lease is verified, the request keeps the window that the caller has signed.
 func (e *evaluation) shortenValidityWindow(at place, written string) error {
 	err := e.checkValidityWindow(written)
-	if _, isNumber := toFixedPoint(written); err == nil || !isNumber || e.purpose == signing {
+	if _, isNumber := money.ParsePlain(written); err == nil || !isNumber || e.purpose == signing {
 		return err
 	}
 	if e.purpose == verifying {

@@ -2,7 +2,6 @@ package broker
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -140,7 +139,7 @@ func (c *Call) CrossHostPolicyContexts() []map[string]any {
 		}
 		there := &Call{profile: c.profile, request: &moved, endpoint: row}
 		if _, there.common, there.orders, err = c.profile.readOrders(&moved, row); err != nil {
-			there.common = OrderFacts{Borrows: true, Leverage: math.MaxInt64} // nothing is certain
+			there.common = OrderFacts{Borrows: true, Leverage: UnknownLeverage} // nothing is certain
 		}
 		context := there.PolicyContext()
 		c.common.addToContext(context)

@@ -92,13 +92,13 @@ func describeOrders(orders []broker.OrderFacts) string {
 				words = append(words, word)
 			}
 		}
-		add(o.ExactPrice != "", "at "+o.ExactPrice)
+		add(!o.Price.IsZero(), "at "+o.Price.String())
 		add(o.AtMarket, "at market")
 		add(o.Trigger != "", "when "+cmp.Or(string(o.TriggerWhen), "reached")+" "+o.Trigger)
 		add(o.ReducesInMode != "", "unless "+o.ReducesInMode)
 		add(o.Borrows, "borrows")
-		add(o.Leverage == math.MaxInt64, "any leverage")
-		add(o.Leverage != 0 && o.Leverage != math.MaxInt64, fmt.Sprint(float64(o.Leverage)/1e8, "x"))
+		add(o.Leverage == broker.UnknownLeverage, "any leverage")
+		add(!o.Leverage.IsZero() && o.Leverage != broker.UnknownLeverage, fmt.Sprint(o.Leverage.Float64(), "x"))
 		add(o.NoValue, "no value")
 		add(len(o.Alternatives) > 0, "or ("+describeOrders(o.Alternatives)+")")
 		add(len(o.Attached) > 0, "with ("+describeOrders(o.Attached)+")")
@@ -233,7 +233,7 @@ func TestValuesAreRoundedOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := call.Orders()[0]; got.Qty != c.wantQty || got.Notional != c.wantNotional || got.QtyIsRounded != (c.qty == "0.123456781") {
+		if got := call.Orders()[0]; got.Qty.Units() != c.wantQty || got.Notional.Units() != c.wantNotional || got.QtyIsRounded != (c.qty == "0.123456781") {
 			t.Errorf("%s at %s: got %+v, want the quantity %d and the value %d", c.qty, c.price, got, c.wantQty, c.wantNotional)
 		}
 	}

@@ -43,14 +43,8 @@ func IndexJSON(text []byte) error {
 	return err
 }
 
-// ToFixedPoint converts a decimal number to whole hundred-millionths.
-func ToFixedPoint(s string) (int64, bool) { return toFixedPoint(s) }
-
 // EncodeBase58 encodes a seed.
 func EncodeBase58(seed [32]byte) []byte { return encodeBase58(seed) }
-
-// Multiply multiplies two numbers that count hundred-millionths.
-func Multiply(a, b int64) int64 { return multiplyFixedPoint(a, b) }
 
 // Operations returns the names of all operations.
 func Operations() []string {

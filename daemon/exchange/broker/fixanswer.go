@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/core/cache"
+	"warder/daemon/exchange/money"
 )
 
 // fixAnswers says how to find and read the answer to an order. Its expressions read a broker's message as an object with the first value of
@@ -268,7 +269,7 @@ func differInFIX(a, b string) bool {
 	if a == b || a == "" || b == "" {
 		return false
 	}
-	x, isNumber := toFixedPoint(a)
-	y, isOtherNumber := toFixedPoint(b)
-	return !isNumber || !isOtherNumber || x != y && y != 0
+	x, isNumber := money.ParsePlain(a)
+	y, isOtherNumber := money.ParsePlain(b)
+	return !isNumber || !isOtherNumber || x != y && !y.IsZero()
 }

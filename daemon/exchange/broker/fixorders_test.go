@@ -3,7 +3,6 @@ package broker_test
 import (
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -18,10 +17,9 @@ func describeFIXOrder(o broker.OrderFacts) string {
 			words = append(words, word)
 		}
 	}
-	number := func(n int64) string { return strconv.FormatFloat(float64(n)/1e8, 'f', -1, 64) }
-	add(o.Qty != 0, "qty="+number(o.Qty))
-	add(o.Price != 0, "at="+number(o.Price))
-	add(o.Notional != 0, "value="+number(o.Notional))
+	add(!o.Qty.IsZero(), "qty="+o.Qty.String())
+	add(!o.Price.IsZero(), "at="+o.Price.String())
+	add(!o.Notional.IsZero(), "value="+o.Notional.String())
 	add(o.AtMarket, "market")
 	add(o.Trigger != "", "trigger="+o.Trigger+string(o.TriggerWhen))
 	if o.Market != nil {

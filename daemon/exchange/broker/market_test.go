@@ -18,7 +18,7 @@ func TestMarketsOfRealOrders(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, order := range call.Orders() {
-			if order.Market != nil && order.AtMarket && order.ExactPrice == "" {
+			if order.Market != nil && order.AtMarket && order.Price.IsZero() {
 				found[fmt.Sprint(call.PolicyContext()["broker"], " ", v.Market)] = true
 			}
 		}

@@ -8,7 +8,11 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 )
+
+// multiply multiplies two numbers as policies see them, in hundred-millionths.
+func multiply(a, b int64) int64 { return money.FromUnits(a).Mul(money.FromUnits(b)).Units() }
 
 // The product of two fixed-point numbers must be exact or rounded up. If it does not fit, it must be the largest int64. The test compares
 // it with the result of math/big.
@@ -26,11 +30,11 @@ func TestMultiplyFixedPoint(t *testing.T) {
 		a, b := pick(), pick()
 		want := new(big.Int).Mul(big.NewInt(a), big.NewInt(b))
 		want.Add(want, big.NewInt(99999999)).Quo(want, big.NewInt(100000000))
-		if isUnbounded := max(a, b) == math.MaxInt64 && want.Sign() > 0; isUnbounded || !want.IsInt64() {
+		if !want.IsInt64() {
 			want.SetInt64(math.MaxInt64)
 			saturated++
 		}
-		if got := broker.Multiply(a, b); got != want.Int64() {
+		if got := multiply(a, b); got != want.Int64() {
 			t.Fatalf("%d × %d: got %d, want %s", a, b, got, want)
 		}
 	}
@@ -144,7 +148,7 @@ func TestNotionalOfRealOrders(t *testing.T) {
 			if exists {
 				t.Errorf("phemex %s: the notional is %v, want none", call.Path(), got)
 			}
-		case v.Market == "spot" && got != broker.Multiply(qty, price):
+		case v.Market == "spot" && got != multiply(qty, price):
 			t.Errorf("%s %s: the notional is %v, want the product of %d and %d", v.Broker, call.Path(), got, qty, price)
 		case v.Market == "inverse" && exists:
 			t.Errorf("%s %s: the notional of an inverse contract is %v, want none", v.Broker, call.Path(), got)

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"math/big"
+	"regexp"
 	"testing"
 )
 
@@ -13,6 +14,7 @@ func FuzzDecimal(f *testing.F) {
 	} {
 		f.Add(text)
 	}
+	decimalPattern := regexp.MustCompile(`^[+-]?[0-9]{1,64}(\.[0-9]{1,64})?([eE][+-]?[0-9]{1,2})?$`)
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := parseDecimal([]byte(text))
 		if isValid := text == "" || decimalPattern.MatchString(text); isValid != (err == nil) {
@@ -21,7 +23,8 @@ func FuzzDecimal(f *testing.F) {
 		if err != nil || text == "" {
 			return
 		}
-		if want, _ := new(big.Rat).SetString(text); got.Cmp(want) != 0 {
+		want, _ := new(big.Rat).SetString(text)
+		if decimals, _ := want.FloatPrec(); got.String() != want.FloatString(decimals) {
 			t.Errorf("%q: got %v, want %v", text, got, want)
 		}
 	})

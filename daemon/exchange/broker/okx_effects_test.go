@@ -3,7 +3,6 @@ package broker_test
 import (
 	"errors"
 	"fmt"
-	"math"
 	"strings"
 	"testing"
 
@@ -18,9 +17,9 @@ func factsInWords(f broker.OrderFacts) string {
 			words = append(words, fmt.Sprintf(format, args...))
 		}
 	}
-	add(f.Qty != 0, "%g", float64(f.Qty)/1e8)
-	add(f.QuoteQty != 0, "for %g", float64(f.QuoteQty)/1e8)
-	add(f.ExactPrice != "", "at %s", f.ExactPrice)
+	add(!f.Qty.IsZero(), "%g", f.Qty.Float64())
+	add(!f.QuoteQty.IsZero(), "for %g", f.QuoteQty.Float64())
+	add(!f.Price.IsZero(), "at %s", f.Price)
 	add(f.AtMarket, "at market")
 	add(f.Trigger != "", "when %v %s", map[broker.TriggerCondition]string{
 		broker.WhenReached: "reached", broker.WhenFalls: "falls", broker.WhenRises: "rises", broker.WhenUnknown: "unknown",
@@ -28,8 +27,8 @@ func factsInWords(f broker.OrderFacts) string {
 	add(f.NoValue, "no-value")
 	add(f.ReducesInMode != "", "mode=%s", f.ReducesInMode)
 	add(f.Borrows, "borrows")
-	add(f.Leverage == math.MaxInt64, "leverage=unknown")
-	add(f.Leverage != 0 && f.Leverage != math.MaxInt64, "leverage=%g", float64(f.Leverage)/1e8)
+	add(f.Leverage == broker.UnknownLeverage, "leverage=unknown")
+	add(!f.Leverage.IsZero() && f.Leverage != broker.UnknownLeverage, "leverage=%g", f.Leverage.Float64())
 	add(true, "%s", f.MarginMode)
 	add(f.ChangesAccountMode, "changes-mode")
 	add(f.Amends, "amends")

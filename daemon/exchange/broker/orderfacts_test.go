@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 )
 
 // A limit weighs each order of a batch, so each must have its own value.
@@ -17,8 +18,8 @@ func TestOrdersOfABatch(t *testing.T) {
 	}
 	spot := call.Orders()[0].Market
 	want := []broker.OrderFacts{
-		{Symbol: "BTC-USDT", Side: "buy", Qty: 2e8, Price: 3e8, Notional: 6e8, ExactPrice: "3", QtyInCoins: true, Market: spot, Effect: broker.Increases, Kind: broker.Spot, List: "orders"},
-		{Symbol: "ETH-USDT", Side: "sell", Qty: 1e8, AtMarket: true, QtyInCoins: true, Market: spot, Effect: broker.Increases, Kind: broker.Spot, List: "orders"},
+		{Symbol: "BTC-USDT", Side: "buy", Qty: money.Int(2), Price: money.Int(3), Notional: money.Int(6), QtyInCoins: true, Market: spot, Effect: broker.Increases, Kind: broker.Spot, List: "orders"},
+		{Symbol: "ETH-USDT", Side: "sell", Qty: money.Int(1), AtMarket: true, QtyInCoins: true, Market: spot, Effect: broker.Increases, Kind: broker.Spot, List: "orders"},
 	}
 	if !reflect.DeepEqual(call.Orders(), want) || spot == nil {
 		t.Errorf("got %+v, want %+v", call.Orders(), want)

@@ -1,6 +1,12 @@
 package broker
 
-import "math"
+import (
+	"cmp"
+	"math"
+	"strings"
+
+	"warder/daemon/exchange/money"
+)
 
 // Order is what a request says about an order or a transfer, in the broker's notation. Quantities are in the broker's unit for the
 // symbol (coins or contracts). A value is empty if the request does not state it, or if the orders of a batch differ in it.
@@ -12,15 +18,18 @@ type Order struct {
 	QuoteQty string `json:"quote_qty"` // an amount of money instead of a quantity
 }
 
-// OrderFacts are what Warder knows for certain about one order. Numbers are whole hundred-millionths, rounded up. They are 0 if the
-// request does not state them, and math.MaxInt64 if they are too large.
+// UnknownLeverage stands for a leverage that is not certain. Policies see it as their largest number.
+var UnknownLeverage = money.FromUnits(math.MaxInt64)
+
+// OrderFacts are what Warder knows for certain about one order. Prices are exact; quantities and values are rounded up to eight decimals.
+// A number is 0 if the request does not state it.
 type OrderFacts struct {
-	Symbol   string // as the broker writes it
-	Side     string // buy or sell
-	Qty      int64  // in the broker's unit for the symbol
-	Price    int64  // the limit price; a market order has none
-	QuoteQty int64  // an amount of money instead of a quantity
-	Notional int64  // the order's value in the quote currency
+	Symbol   string       // as the broker writes it
+	Side     string       // buy or sell
+	Qty      money.Amount // in the broker's unit for the symbol
+	Price    money.Amount // the limit price; a market order has none
+	QuoteQty money.Amount // an amount of money instead of a quantity
+	Notional money.Amount // the order's value in the quote currency
 
 	// Effect is Reduces only if the broker guarantees that the order cannot open or enlarge a position. It is "" for a request that neither
 	// trades nor cancels.
@@ -34,10 +43,10 @@ type OrderFacts struct {
 	SideInMode    string     // the order's side in the mode ReducesInMode, if Side is empty because it depends on the mode
 	Kind          MarketKind // "" if the profile does not say
 	Borrows       bool       // the broker may lend money or coins for the order, or the setting allows that
-	// Leverage is the leverage that the request sets. It is math.MaxInt64 if the request sets one that is not certain.
-	Leverage   int64
+	// Leverage is the leverage that the request sets. It is UnknownLeverage if the request sets one that is not certain.
+	Leverage   money.Amount
 	MarginMode string // that the request sets: isolated, cross, or ""
-	// RemovesMargin means that the request takes margin out of a position. That raises its leverage, so Leverage is math.MaxInt64.
+	// RemovesMargin means that the request takes margin out of a position. That raises its leverage, so Leverage is UnknownLeverage.
 	RemovesMargin bool
 	// Replaces is the ID of an order that the request cancels. The broker places the new order only if it has cancelled that one without a fill.
 	Replaces string
@@ -61,13 +70,10 @@ type OrderFacts struct {
 	NoValue bool
 	// QtyIsRounded means that the request states more than eight decimals, so that its quantity is a little below Qty.
 	QtyIsRounded bool
-	// LargeQty is the quantity as the request states it, if Qty is math.MaxInt64. Cheap coins are traded by the trillion.
-	LargeQty    string
-	QtyInCoins  bool   // Qty counts coins or shares; otherwise it counts the contracts of Market
-	AtMarket    bool   // the order is filled at the market's price: at once, or when the market reaches Trigger
-	ExactPrice  string // Price as the request states it; Price is rounded
-	Trigger     string // the price that the market must reach first; "" if there is none
-	TriggerWhen TriggerCondition
+	QtyInCoins   bool   // Qty counts coins or shares; otherwise it counts the contracts of Market
+	AtMarket     bool   // the order is filled at the market's price: at once, or when the market reaches Trigger
+	Trigger      string // the price that the market must reach first; "" if there is none
+	TriggerWhen  TriggerCondition
 	// Market says where the broker publishes the symbol's price. It is nil if the profile does not say so.
 	Market *Market
 }
@@ -96,43 +102,43 @@ func toTriggerCondition(text string) TriggerCondition {
 	return WhenUnknown
 }
 
-// facts converts the order's numbers to whole hundred-millionths. valueIsPriceTimesQty says whether price times quantity is the value of the
-// order in the quote currency.
-func (o Order) facts(valueIsPriceTimesQty bool) (OrderFacts, error) {
-	f := OrderFacts{Symbol: o.Symbol, Side: o.Side, QtyInCoins: valueIsPriceTimesQty, ExactPrice: o.Price}
+// facts parses the order's numbers. valueIsPriceTimesQty says whether price times quantity is the value of the order in the quote currency.
+// finerQuantities is from the profile.
+func (o Order) facts(valueIsPriceTimesQty, finerQuantities bool) (OrderFacts, error) {
+	f := OrderFacts{Symbol: o.Symbol, Side: o.Side, QtyInCoins: valueIsPriceTimesQty}
 	for _, number := range []struct {
 		name, text string
-		to         *int64
-	}{{"qty", o.Qty, &f.Qty}, {"price", o.Price, &f.Price}, {"quote_qty", o.QuoteQty, &f.QuoteQty}} {
-		if number.text == "" {
-			continue
-		}
-		n, ok := toFixedPoint(number.text)
-		if !ok || number.name != "price" && hasMoreThan8Decimals(number.text) { // cheap coins have prices with more decimals
+		to         *money.Amount
+		canBeFiner bool
+	}{{"qty", o.Qty, &f.Qty, finerQuantities}, {"price", o.Price, &f.Price, true}, {"quote_qty", o.QuoteQty, &f.QuoteQty, false}} {
+		n, ok := money.ParsePlain(cmp.Or(number.text, "0"))
+		if !ok || !number.canBeFiner && roundUp(n) != n {
 			return OrderFacts{}, malformed("%s must be a plain decimal number with at most 8 decimals", number.name)
 		}
 		*number.to = n
 	}
-	if f.Qty == math.MaxInt64 {
-		f.LargeQty = o.Qty
+	counted := roundUp(f.Qty)
+	f.Qty, f.QtyIsRounded = counted, counted != f.Qty
+	if f.Notional = f.QuoteQty; valueIsPriceTimesQty {
+		f.Notional = money.Max(f.Notional, roundUp(f.Qty.Mul(f.Price)))
 	}
-	switch {
-	case !valueIsPriceTimesQty || f.Qty == 0 || f.Price == 0:
-	case max(f.Qty, f.Price) == math.MaxInt64 || hasMoreThan8Decimals(o.Price):
-		f.Notional = multiplyDecimals(o.Qty, o.Price)
-	default:
-		f.Notional = multiplyFixedPoint(f.Qty, f.Price)
-	}
-	f.Notional = max(f.Notional, f.QuoteQty)
 	return f, nil
+}
+
+// emptyIfZero returns "" if a number is zero, because brokers read zero as "everything" or as "not given".
+func emptyIfZero(number string) string {
+	if strings.Trim(number, "-0.") == "" {
+		return ""
+	}
+	return number
 }
 
 // certainFacts returns the facts that hold whichever of the order and its alternatives is filled.
 func (f OrderFacts) certainFacts() OrderFacts {
 	for _, other := range f.Alternatives {
-		f.Price, f.ExactPrice, f.Notional = 0, "", 0
+		f.Price, f.Notional = money.Amount{}, money.Amount{}
 		if other.Qty != f.Qty || other.QuoteQty != f.QuoteQty {
-			f.Qty, f.QuoteQty = 0, 0
+			f.Qty, f.QuoteQty = money.Amount{}, money.Amount{}
 		}
 		f.Side = valueIfEqual(f.Side, other.Side)
 	}
@@ -142,20 +148,18 @@ func (f OrderFacts) certainFacts() OrderFacts {
 // inCommonWith returns the facts of a batch of two orders. A batch has no quantity: policies limit what a whole request does, and the quantity
 // of one order would be too small.
 func (f OrderFacts) inCommonWith(other OrderFacts) OrderFacts {
-	batch := OrderFacts{
-		Symbol: valueIfEqual(f.Symbol, other.Symbol), Side: valueIfEqual(f.Side, other.Side), ExactPrice: valueIfEqual(f.ExactPrice, other.ExactPrice),
-		Kind: valueIfEqual(f.Kind, other.Kind), Borrows: f.Borrows || other.Borrows, Leverage: max(f.Leverage, other.Leverage),
+	return OrderFacts{
+		Symbol: valueIfEqual(f.Symbol, other.Symbol), Side: valueIfEqual(f.Side, other.Side), Price: valueIfEqual(f.Price, other.Price),
+		Kind: valueIfEqual(f.Kind, other.Kind), Borrows: f.Borrows || other.Borrows, Leverage: money.Max(f.Leverage, other.Leverage),
 	}
-	if batch.ExactPrice != "" {
-		batch.Price = f.Price
-	}
-	return batch
 }
 
 // limitedTo returns o without the values that the facts of the whole request do not have.
 func (o Order) limitedTo(f OrderFacts) Order {
-	o.Symbol, o.Side, o.Price = f.Symbol, f.Side, f.ExactPrice
-	if f.Qty == 0 && f.QuoteQty == 0 {
+	if o.Symbol, o.Side = f.Symbol, f.Side; f.Price.IsZero() {
+		o.Price = ""
+	}
+	if f.Qty.IsZero() && f.QuoteQty.IsZero() {
 		o.Qty, o.QuoteQty = "", ""
 	}
 	return o
@@ -165,10 +169,10 @@ func (o Order) limitedTo(f OrderFacts) Order {
 func (f OrderFacts) addToContext(context map[string]any) {
 	setUnlessZero(context, "symbol", f.Symbol)
 	setUnlessZero(context, "side", f.Side)
-	setUnlessZero(context, "qty", f.Qty)
-	setUnlessZero(context, "price", f.Price)
-	setUnlessZero(context, "quote_qty", f.QuoteQty)
-	setUnlessZero(context, "notional", f.Notional)
+	setUnlessZero(context, "qty", f.Qty.Units())
+	setUnlessZero(context, "price", f.Price.Units())
+	setUnlessZero(context, "quote_qty", f.QuoteQty.Units())
+	setUnlessZero(context, "notional", f.Notional.Units())
 }
 
 func setUnlessZero[T string | int64](context map[string]any, name string, value T) {

@@ -20,6 +20,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 )
 
 // small is the text of a small valid profile. Tests replace parts of it.
@@ -285,13 +286,13 @@ func TestStaticProfileAcceptsAnyFieldAndCannotSign(t *testing.T) {
 func TestToFixedPoint(t *testing.T) {
 	for s, want := range map[string]int64{"0": 0, "1": 1e8, "0.1": 1e7, "0.00000001": 1, "1.50000000000": 15e7, "9999999999.99999999": 999999999999999999, "007": 7e8,
 		"0.0000088123": 882, "0.000000000000000001": 1, "1.123456789": 112345679, "30000000000": 3e18, "92233720368.54775807": math.MaxInt64, "92233720368.547758070001": math.MaxInt64, "99999999999999999999.5": math.MaxInt64} {
-		if got, ok := broker.ToFixedPoint(s); !ok || got != want {
-			t.Errorf("%s: got %d, %v; want %d", s, got, ok, want)
+		if got, ok := money.ParsePlain(s); !ok || got.Units() != want {
+			t.Errorf("%s: got %s, %v; want %d", s, got, ok, want)
 		}
 	}
 	for _, s := range []string{"", ".", ".5", "5.", "1e3", "-1", "+1", "1,5", " 1", "0x1", "1_000", "1.2.3", "NaN", "٣"} {
-		if got, ok := broker.ToFixedPoint(s); ok {
-			t.Errorf("%q: got %d; want it refused", s, got)
+		if got, ok := money.ParsePlain(s); ok {
+			t.Errorf("%q: got %s; want it refused", s, got)
 		}
 	}
 }

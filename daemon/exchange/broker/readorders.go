@@ -3,12 +3,13 @@ package broker
 import (
 	"cmp"
 	"errors"
-	"math"
 	"net/url"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"warder/daemon/exchange/money"
 )
 
 // maxAttribute is the largest length of a value that is read from an order, in bytes.
@@ -29,7 +30,7 @@ func (p *Profile) readOrders(r *parsedRequest, row *endpoint) (common Order, see
 		if common, facts = reader.read(row.Attributes.expressions, &OrderFacts{Effect: row.Effect}, object); reader.err != nil {
 			return Order{}, OrderFacts{}, nil, reader.err
 		}
-		if row.Effect == Reduces && facts.ExactPrice == "" { // closes a position at any price
+		if row.Effect == Reduces && facts.Price.IsZero() { // closes a position at any price
 			facts.AtMarket = true
 		}
 		all = append(append(all, facts), reader.additional...)
@@ -44,10 +45,10 @@ func (p *Profile) readOrders(r *parsedRequest, row *endpoint) (common Order, see
 	return common.limitedTo(seen), seen, all, nil
 }
 
-// valueIfEqual returns a if both texts are equal, and "" if they differ.
-func valueIfEqual[T ~string](a, b T) T {
+// valueIfEqual returns a if both values are equal, and the zero value if they differ.
+func valueIfEqual[T comparable](a, b T) (zero T) {
 	if a != b {
-		return ""
+		return zero
 	}
 	return a
 }
@@ -85,13 +86,8 @@ func (r *orderReader) read(x *attributeExpressions, inherited *OrderFacts, objec
 	if r.holds(&x.QtyInQuote) {
 		o.Qty, o.QuoteQty = "", o.Qty
 	}
-	counted := o
-	if r.profile.FinerQuantities && hasMoreThan8Decimals(o.Qty) {
-		counted.Qty = roundUpTo8Decimals(o.Qty)
-	}
-	f, err := counted.facts(r.holds(&x.QtyInCoins) || x.QtyInCoins.evaluate == nil && inherited.QtyInCoins)
+	f, err := o.facts(r.holds(&x.QtyInCoins) || x.QtyInCoins.evaluate == nil && inherited.QtyInCoins, r.profile.FinerQuantities)
 	r.fail(err)
-	f.QtyIsRounded = counted.Qty != o.Qty
 	r.readMarket(x, inherited, &f)
 	r.readEffect(x, inherited, &f)
 	r.readStake(x, &f)
@@ -155,13 +151,11 @@ func (r *orderReader) readEffect(x *attributeExpressions, inherited, f *OrderFac
 		f.SideInMode = r.side(&x.SideInMode)
 	}
 	if leverage := r.text(&x.Leverage); leverage != "" {
-		var ok bool
-		if f.Leverage, ok = toFixedPoint(leverage); !ok || f.Leverage == 0 { // some brokers read 0 as the highest leverage
-			f.Leverage = math.MaxInt64
-		}
+		stated, _ := money.ParsePlain(leverage)
+		f.Leverage = cmp.Or(money.Min(roundUp(stated), UnknownLeverage), UnknownLeverage) // some brokers read 0 as the highest leverage
 	}
 	if f.RemovesMargin = r.holds(&x.RemovesMargin); f.RemovesMargin {
-		f.Leverage = math.MaxInt64
+		f.Leverage = UnknownLeverage
 	}
 	f.ByID = r.holds(&x.ByID)
 	f.Replaces, f.ExitsInMode = r.text(&x.Replaces), r.text(&x.ExitsInMode)
@@ -193,7 +187,7 @@ func (r *orderReader) readPart(part *orderPart, order *OrderFacts) {
 			object.outer = nil // the order's own price is not the price of its stop
 		}
 		_, f := r.read(part.Attributes.expressions, &inherited, object)
-		isPriced := f.ExactPrice != "" || f.Trigger != "" || f.AtMarket
+		isPriced := !f.Price.IsZero() || f.Trigger != "" || f.AtMarket
 		if !isPriced && (!hasCondition || part.Role == roleAttached) {
 			continue
 		}

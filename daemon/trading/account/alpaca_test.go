@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
@@ -44,7 +45,7 @@ func TestAlpacaFeesAreEstimated(t *testing.T) {
 				"status":"filled","qty":"2","notional":null,"limit_price":"100","filled_qty":"2","created_at":"2026-01-02T03:04:05.1Z",
 				"asset_class":"` + c.class + `","filled_avg_price":"` + c.price + `","updated_at":"2026-01-02T03:04:` + c.updated + `Z"}`)}
 		}
-		if got, err := x.LookUp(t.Context(), "orders", "BTC/USD", "1"); err != nil || got.Fee != c.want || got.FeesUnknown {
+		if got, err := x.LookUp(t.Context(), "orders", "BTC/USD", "1"); err != nil || got.Fee != money.FromUnits(c.want) || got.FeesUnknown {
 			t.Errorf("%s: got %+v, %v; want a fee of %d", c.name, got, err, c.want)
 		}
 	}
@@ -54,7 +55,7 @@ func TestAlpacaValuesTransfersOfCoins(t *testing.T) {
 	x, since := openStub(t, "alpaca", "live"), time.Now().Add(-time.Minute)
 	x.books.Deposit("", "USD", -300)
 	x.books.Deposit("", "BTC", 0.5)
-	want := []broker.Flow{{Asset: "USD", Amount: -300e8}, {Asset: "USD", Amount: 25000e8}}
+	want := []broker.Flow{{Asset: "USD", Amount: money.Int(-300)}, {Asset: "USD", Amount: money.Int(25000)}}
 	if got, err := x.Flows(t.Context(), account.Filter{}, since); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}

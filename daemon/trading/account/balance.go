@@ -31,7 +31,7 @@ func (c Client) Positions(ctx context.Context, f Filter) ([]broker.Position, err
 		}
 		return readAll(names, s.Read)
 	})
-	return slices.DeleteFunc(positions, func(p broker.Position) bool { return p.Qty == 0 }), err
+	return slices.DeleteFunc(positions, func(p broker.Position) bool { return p.Qty.IsZero() }), err
 }
 
 // equities returns the entries of the profile's equity that include a market of the selected kinds.
@@ -58,11 +58,7 @@ func (c Client) Equity(ctx context.Context, f Filter) (total broker.Equity, err 
 		return []broker.Equity{{Value: value, IncludesSpot: s.IncludesSpot, Markets: fmt.Sprint(s.Markets)}}, err
 	})
 	for _, part := range parts {
-		sum := total.Value + part.Value
-		if (sum < total.Value) != (part.Value < 0) {
-			return broker.Equity{}, errors.New("the equity is too large")
-		}
-		total = broker.Equity{Value: sum, IncludesSpot: total.IncludesSpot || part.IncludesSpot, Markets: total.Markets + part.Markets}
+		total = broker.Equity{Value: total.Value.Add(part.Value), IncludesSpot: total.IncludesSpot || part.IncludesSpot, Markets: total.Markets + part.Markets}
 	}
 	return total, err
 }

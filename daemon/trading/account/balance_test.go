@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 )
 
@@ -20,7 +21,7 @@ func TestPositions(t *testing.T) {
 		positions, err := c.Positions(t.Context(), account.Filter{Symbols: []string{"BTC/USDT"}})
 		var got []string
 		for _, p := range positions {
-			got = append(got, fmt.Sprintf("%s %s %d %s %t", p.Symbol, p.Side, p.Qty, p.Kind, p.QtyInCoins))
+			got = append(got, fmt.Sprintf("%s %s %d %s %t", p.Symbol, p.Side, p.Qty.Units(), p.Kind, p.QtyInCoins))
 		}
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("got %q, %v; want %q", got, err, want)
@@ -37,12 +38,12 @@ func TestPositions(t *testing.T) {
 
 func TestEquity(t *testing.T) {
 	for _, test := range []struct{ wallets, total, want string }{
-		{`[{"usd":"100.000000019"},{"usd":-1}]`, `[{"usd":1},{"usd":"2"},{}]`, "{10200000001 true [swap][margin]}"},
-		{`[{"usd":"-0.000000001"}]`, noAccess, "{-1 false [swap]}"},
+		{`[{"usd":"100.000000019"},{"usd":-1}]`, `[{"usd":1},{"usd":"2"},{}]`, "{102.00000001 true [swap][margin]}"},
+		{`[{"usd":"-0.000000001"}]`, noAccess, "{-0.00000001 false [swap]}"},
 		{`[{"usd":""}]`, `[]`, "error"},
 		{`[]`, `[{"usd":"much"}]`, "error"},
 		{`[]`, `200 {"code":0}`, "error"},
-		{`[{"usd":9e10}]`, `[{"usd":9e10}]`, "error"},
+		{`[{"usd":9e10}]`, `[{"usd":9e10}]`, "{180000000000 true [swap][margin]}"},
 	} {
 		c, _ := newClient(t, answers{"/read/wallets": {test.wallets}, "/read/total": {test.total}})
 		equity, err := c.Equity(t.Context(), account.Filter{})
@@ -58,7 +59,7 @@ func TestFlowsAreRoundedSoThatLossesDoNotLookSmaller(t *testing.T) {
 		`/read/ledger {"since":1800000000,"page":"2"}`: {`[{"coin":"BTC","amount":"-2.000000009"}]`},
 	})
 	got, err := c.Flows(t.Context(), account.Filter{}, now())
-	if want := []broker.Flow{{Asset: "USDT", Amount: 1e8 + 1}, {Asset: "BTC", Amount: -2e8}}; err != nil || !slices.Equal(got, want) {
+	if want := []broker.Flow{{Asset: "USDT", Amount: money.FromUnits(1e8 + 1)}, {Asset: "BTC", Amount: money.Int(-2)}}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }

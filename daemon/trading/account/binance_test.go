@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -22,7 +23,7 @@ func TestBinanceReportsFeesInTheCoinAndInMoney(t *testing.T) {
 	x := openStub(t, "binance", "us")
 	for side, want := range map[string][2]int64{engine.Buy: {0.00001e8, 0}, engine.Sell: {0, 0.5e8}} {
 		got, err := x.LookUp(t.Context(), "spot", "BTCUSDT", x.place(t, "spot", "BTCUSDT", engine.Order{Side: side, Qty: 0.01}))
-		if err != nil || !got.Ended || got.Filled != 0.01e8 || got.Cost != 500e8 || [2]int64{got.Fee, got.QuoteFee} != want || got.FeesUnknown {
+		if err != nil || !got.Ended || got.Filled != money.FromUnits(0.01e8) || got.Cost != money.Int(500) || [2]int64{got.Fee.Units(), got.QuoteFee.Units()} != want || got.FeesUnknown {
 			t.Errorf("%s: got %+v, %v", side, got, err)
 		}
 	}
@@ -37,7 +38,7 @@ func TestBinanceAnswersToOrders(t *testing.T) {
 	}
 	const filled = `{"symbol":"BTCUSDT","orderId":7,"side":"BUY","status":"FILLED","price":"0.00","origQty":"2","executedQty":"2","cummulativeQuoteQty":"100",
 		"transactTime":1507725176595,"fills":[{"qty":"1","commission":"0.001","commissionAsset":"BTC"},{"qty":"1","commission":"5","commissionAsset":"BNB"}]}`
-	if o := profile.PlacementOf(call, 200, []byte(filled)).Order; o == nil || !o.Ended || o.Filled != 2e8 || o.Fee != 0.001e8 || o.QuoteFee != 0 || o.FeesUnknown {
+	if o := profile.PlacementOf(call, 200, []byte(filled)).Order; o == nil || !o.Ended || o.Filled != money.Int(2) || o.Fee != money.FromUnits(0.001e8) || !o.QuoteFee.IsZero() || o.FeesUnknown {
 		t.Errorf("a filled order: got %+v", o)
 	}
 	for _, c := range []struct {
@@ -78,10 +79,10 @@ func TestBinanceEquityHasAllDollarCoinsAndNoCollateral(t *testing.T) {
 	x.books.Deposit("um", "USDT", -300)
 	x.books.Deposit("um", "BTC", 5)
 	x.stub.Market().SetAssetPrice("BTC", 49000)
-	if got, err := x.Equity(t.Context(), account.Filter{}); err != nil || got.Value != (100000-50+700-300-1000)*1e8 {
+	if got, err := x.Equity(t.Context(), account.Filter{}); err != nil || got.Value != money.Int(100000-50+700-300-1000) {
 		t.Errorf("got the equity %+v, %v", got, err)
 	}
-	want := []broker.Flow{{Asset: "USD", Amount: 700e8}, {Asset: "USD", Amount: -300e8}}
+	want := []broker.Flow{{Asset: "USD", Amount: money.Int(700)}, {Asset: "USD", Amount: money.Int(-300)}}
 	if got, err := x.Flows(t.Context(), account.Filter{}, since); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got the flows %+v, %v; want %+v", got, err, want)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -60,11 +61,11 @@ func TestBitgetFollowsAStopToTheOrderThatItPlaces(t *testing.T) {
 			t.Errorf("%s, the cancelled stop: got %+v, %v", kind, got, err)
 		}
 		got, err := x.LookUp(t.Context(), lists[1], "BTCUSDT", fired)
-		if err != nil || !got.Ended || got.Filled != 0 {
+		if err != nil || !got.Ended || !got.Filled.IsZero() {
 			t.Fatalf("%s, the stop that has fired: got %+v, %v", kind, got, err)
 		}
 		sale, err := x.LookUp(t.Context(), got.SuccessorList, "BTCUSDT", got.Successor)
-		if err != nil || !sale.Ended || sale.Filled != 0.01e8 || sale.Fee != 0 || sale.QuoteFee != 0.45e8 || sale.FeesUnknown {
+		if err != nil || !sale.Ended || sale.Filled != money.FromUnits(0.01e8) || !sale.Fee.IsZero() || sale.QuoteFee != money.FromUnits(0.45e8) || sale.FeesUnknown {
 			t.Errorf("%s, the sale: got %+v, %v", kind, sale, err)
 		}
 		for _, list := range []string{lists[1], got.SuccessorList} {
@@ -94,10 +95,10 @@ func TestBitgetReadsHedgedPositionsAndTransfers(t *testing.T) {
 		if open, err := x.OpenOrders(t.Context(), account.Filter{}); err != nil || len(open) != 1 || open[0].Effect != broker.Reduces || open[0].Side != "sell" {
 			t.Errorf("%s: got %+v, %v; want one sale that reduces", kind, open, err)
 		}
-		if after, err := x.Equity(t.Context(), account.Filter{}); err != nil || before.Value-after.Value != 310e8 || after.IncludesSpot != (kind == "unified") {
+		if after, err := x.Equity(t.Context(), account.Filter{}); err != nil || before.Value.Sub(after.Value) != money.Int(310) || after.IncludesSpot != (kind == "unified") {
 			t.Errorf("%s: the equity went from %+v to %+v, %v; want 300 and fees of 10 less", kind, before, after, err)
 		}
-		if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USDT", Amount: -300e8}}) {
+		if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USDT", Amount: money.Int(-300)}}) {
 			t.Errorf("%s: got the flows %+v, %v", kind, flows, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
@@ -17,7 +18,7 @@ func TestBybitListsAnAmountOfMoneyAsMoney(t *testing.T) {
 	x := openStub(t, "bybit", "production")
 	x.place(t, "spot", "BTCUSDT", engine.Order{List: "StopOrder", Side: engine.Buy, Money: 100, Trigger: 51000})
 	open, err := x.OpenOrders(t.Context(), account.Filter{})
-	if err != nil || len(open) != 1 || open[0].Qty != 0 || open[0].Notional != 100e8 {
+	if err != nil || len(open) != 1 || !open[0].Qty.IsZero() || open[0].Notional != money.Int(100) {
 		t.Errorf("got %+v, %v; want one order for 100 USDT", open, err)
 	}
 }
@@ -56,7 +57,7 @@ func TestBybitReportsTheFeeOfAPurchaseInCoins(t *testing.T) {
 	x := openStub(t, "bybit", "production")
 	id := x.place(t, "spot", "BTCUSDT", engine.Order{Side: engine.Buy, Money: 500})
 	found, err := x.LookUp(t.Context(), "spot", "BTCUSDT", id)
-	if err != nil || !found.Ended || found.Filled != 0.01e8 || found.Cost != 500e8 || found.Fee != 0.00001e8 || found.QuoteFee != 0 || found.FeesUnknown {
+	if err != nil || !found.Ended || found.Filled != money.FromUnits(0.01e8) || found.Cost != money.Int(500) || found.Fee != money.FromUnits(0.00001e8) || !found.QuoteFee.IsZero() || found.FeesUnknown {
 		t.Errorf("got %+v, %v", found, err)
 	}
 	if recent, err := x.Recent(t.Context(), "spot", "BTCUSDT", time.Now().Add(-time.Hour)); err != nil || len(recent) != 1 || recent[0].ID != id {
@@ -113,7 +114,7 @@ func TestBybitFlowsHideNoLoss(t *testing.T) {
 	x.stub.Answer = func(*stubexchange.Request) *stubexchange.Response {
 		return &stubexchange.Response{Status: http.StatusOK, Body: map[string]any{"retCode": 0, "result": map[string]any{"list": ledger}}}
 	}
-	want := []broker.Flow{{Asset: "USDT", Amount: 1e8}, {Asset: "USDT", Amount: -2e8}, {Asset: "USDT", Amount: 6e8}}
+	want := []broker.Flow{{Asset: "USDT", Amount: money.Int(1)}, {Asset: "USDT", Amount: money.Int(-2)}, {Asset: "USDT", Amount: money.Int(6)}}
 	if got, err := x.Flows(t.Context(), account.Filter{}, time.Now()); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -47,11 +48,11 @@ func TestGateFollowsAStopToTheOrderThatItPlaces(t *testing.T) {
 	id := x.place(t, "spot", "BTC_USDT", engine.Order{List: "price_orders", SuccessorList: engine.Plain, Side: engine.Sell, Qty: 0.01, Trigger: 45000})
 	x.stub.Market().SetAssetPrice("BTC", 40000)
 	stop, err := x.LookUp(t.Context(), "spot-stops", "BTC_USDT", id)
-	if err != nil || !stop.Ended || stop.Filled != 0 {
+	if err != nil || !stop.Ended || !stop.Filled.IsZero() {
 		t.Fatalf("the stop: got %+v, %v", stop, err)
 	}
 	sale, err := x.LookUp(t.Context(), stop.SuccessorList, "BTC_USDT", stop.Successor)
-	if err != nil || !sale.Ended || sale.Filled != 0.01e8 || sale.Fee != 0 || sale.QuoteFee != sale.Cost/1000 || sale.Cost == 0 {
+	if err != nil || !sale.Ended || sale.Filled != money.FromUnits(0.01e8) || !sale.Fee.IsZero() || sale.QuoteFee != sale.Cost.Div(money.Int(1000), money.Down) || sale.Cost.IsZero() {
 		t.Errorf("the sale: got %+v, %v", sale, err)
 	}
 	for _, list := range []string{"spot", "spot-stops"} {
@@ -75,7 +76,7 @@ func TestGateReadsFractionsOfContracts(t *testing.T) {
 		t.Fatalf("got %+v, %v; want two orders", open, err)
 	}
 	for _, o := range open {
-		if o.Qty != 0.5e8 || o.Side != "sell" || o.Filled != 0 || o.QtyInCoins {
+		if o.Qty != money.FromUnits(0.5e8) || o.Side != "sell" || !o.Filled.IsZero() || o.QtyInCoins {
 			t.Errorf("got %+v, want a sale of 0.5 contracts", o)
 		}
 	}
@@ -86,7 +87,7 @@ func TestGateEquityIgnoresTransfers(t *testing.T) {
 	x.place(t, "usdt", "BTC_USDT", engine.Order{Side: engine.Buy, Qty: 200}) // worth 1,000, for a fee of 1
 	x.stub.Market().SetAssetPrice("BTC", 45000)
 	x.books.Deposit("usdt", "USDT", 5000)
-	if equity, err := x.Equity(t.Context(), account.Filter{}); err != nil || equity.Value != -101e8 {
+	if equity, err := x.Equity(t.Context(), account.Filter{}); err != nil || equity.Value != money.Int(-101) {
 		t.Errorf("got %+v, %v; want -101", equity, err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -18,8 +19,8 @@ func (x stubAccount) wantFills(t *testing.T, symbols []string, want ...string) {
 	orders, err := x.RecentOrders(t.Context(), symbols, time.Now().Add(-time.Minute))
 	var got []string
 	for _, o := range orders {
-		if o.Filled > 0 {
-			got = append(got, fmt.Sprintf("%s %s %g %s", o.Symbol, o.Side, float64(o.Filled)/1e8, o.ClientID))
+		if o.Filled.Sign() > 0 {
+			got = append(got, fmt.Sprintf("%s %s %g %s", o.Symbol, o.Side, o.Filled.Float64(), o.ClientID))
 			if o.ID == "" || o.Created.IsZero() || !o.Ended || o.Derived {
 				t.Errorf("got %+v, want a plain order that has ended, with an ID and a time", o)
 			}
@@ -40,7 +41,7 @@ func (x stubAccount) wantOutflows(t *testing.T, want ...string) {
 	outflows, err := x.Outflows(t.Context(), since)
 	var got []string
 	for _, o := range outflows {
-		got = append(got, fmt.Sprintf("%g %s", float64(o.Amount)/1e8, o.Asset))
+		got = append(got, fmt.Sprintf("%g %s", o.Amount.Float64(), o.Asset))
 		if o.ID == "" || o.Time.IsZero() != (x.Profile.Name == "alpaca") {
 			t.Errorf("got %+v, want an ID and a time", o)
 		}
@@ -235,7 +236,7 @@ func TestConversionsAndStakingAreNoOutflows(t *testing.T) {
 	} {
 		x := openStub(t, c.exchange, "production")
 		x.replaced[c.request] = fixedAnswer{200, c.answer}
-		if got, err := x.Outflows(t.Context(), time.Now()); err != nil || len(got) != 1 || got[0].Amount != 7e8 {
+		if got, err := x.Outflows(t.Context(), time.Now()); err != nil || len(got) != 1 || got[0].Amount != money.Int(7) {
 			t.Errorf("%s: got %+v, %v; want one outflow of 7", c.exchange, got, err)
 		}
 	}

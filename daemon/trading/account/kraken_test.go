@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
@@ -23,7 +24,7 @@ func TestKrakenReadsFeesInCoinsAndInMoney(t *testing.T) {
 		{engine.Order{Side: engine.Buy, Money: 1000}, 0.00002e8, 0},
 	} {
 		got, err := x.LookUp(t.Context(), "orders", "XXBTZUSD", x.place(t, "spot", "XBTUSD", c.order))
-		if err != nil || !got.Ended || got.Kind != broker.Spot || got.Filled != 0.02e8 || got.Fee != c.fee || got.QuoteFee != c.quoteFee {
+		if err != nil || !got.Ended || got.Kind != broker.Spot || got.Filled != money.FromUnits(0.02e8) || got.Fee != money.FromUnits(c.fee) || got.QuoteFee != money.FromUnits(c.quoteFee) {
 			t.Errorf("got %+v, %v; want fees of %d and %d", got, err, c.fee, c.quoteFee)
 		}
 	}
@@ -44,7 +45,7 @@ func TestKrakenFillThatIsStatedInMoney(t *testing.T) {
 			"oflags": "fciq,viqc", "vol": "1000", "vol_exec": "1000", "cost": "1000", "price": "50000", "fee": "1",
 		}}}}
 	}
-	if got, err := x.LookUp(t.Context(), "orders", "XBTUSD", "A"); err != nil || got.Filled != 0.02e8 {
+	if got, err := x.LookUp(t.Context(), "orders", "XBTUSD", "A"); err != nil || got.Filled != money.FromUnits(0.02e8) {
 		t.Errorf("got %+v, %v; want a fill of 0.02", got, err)
 	}
 }
@@ -60,11 +61,11 @@ func TestKrakenReadsPositionsAndTransfers(t *testing.T) {
 		x.books.Deposit(c.wallet, "USD", -300)
 
 		x.wantPositions(t, "sell 6")
-		if after, err := x.Equity(t.Context(), account.Filter{}); err != nil || after.Value-before.Value != 185e8 {
+		if after, err := x.Equity(t.Context(), account.Filter{}); err != nil || after.Value.Sub(before.Value) != money.Int(185) {
 			t.Errorf("%s: the equity went from %+v to %+v, %v; want 200 more, minus fees of 15", c.exchange, before, after, err)
 		}
 		flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour))
-		if err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USD", Amount: -300e8}, {Asset: "BTC", Amount: 0.01e8}}) {
+		if err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USD", Amount: money.Int(-300)}, {Asset: "BTC", Amount: money.FromUnits(0.01e8)}}) {
 			t.Errorf("%s: got the flows %+v, %v", c.exchange, flows, err)
 		}
 	}

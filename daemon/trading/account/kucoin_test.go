@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -44,7 +45,7 @@ func TestKuCoinFollowsAStopUntilItEnds(t *testing.T) {
 		sale := engine.Order{Side: engine.Sell, Qty: 0.01, Trigger: 45000}
 		canceled := x.place(t, "spot", "BTC-USDT", sale)
 		x.books.Cancel(engine.Filter{})
-		if got, err := x.LookUp(t.Context(), "spot", "BTC-USDT", canceled); err != nil || !got.Ended || got.Filled != 0 {
+		if got, err := x.LookUp(t.Context(), "spot", "BTC-USDT", canceled); err != nil || !got.Ended || !got.Filled.IsZero() {
 			t.Errorf("a canceled stop: got %+v, %v", got, err)
 		}
 		id := x.place(t, "spot", "BTC-USDT", sale)
@@ -52,7 +53,7 @@ func TestKuCoinFollowsAStopUntilItEnds(t *testing.T) {
 			t.Errorf("a waiting stop: got %+v, %v", got, err)
 		}
 		x.stub.Market().SetAssetPrice("BTC", 40000)
-		if got, err := x.LookUp(t.Context(), "spot", "BTC-USDT", id); err != nil || !got.Ended || got.Filled != 0.01e8 || got.Cost != 450e8 || got.QuoteFee != 0.45e8 {
+		if got, err := x.LookUp(t.Context(), "spot", "BTC-USDT", id); err != nil || !got.Ended || got.Filled != money.FromUnits(0.01e8) || got.Cost != money.Int(450) || got.QuoteFee != money.FromUnits(0.45e8) {
 			t.Errorf("a stop that has fired: got %+v, %v", got, err)
 		}
 		recent, err := x.Recent(t.Context(), "spot", "BTC-USDT", time.Now().Add(-time.Hour))
@@ -69,7 +70,7 @@ func TestKuCoinReadsPositionsAndTransfers(t *testing.T) {
 			x.place(t, "futures", "XBTUSDTM", engine.Order{Side: engine.Sell, Qty: 1})
 		}
 		x.wantPositions(t, "sell 60")
-		if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USDT", Amount: -7e8}}) {
+		if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USDT", Amount: money.Int(-7)}}) {
 			t.Errorf("got the flows %v, %v", flows, err)
 		}
 	})

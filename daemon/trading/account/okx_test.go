@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -30,11 +31,11 @@ func TestOKXFollowsAStopToTheOrderThatItPlaces(t *testing.T) {
 	id := x.place(t, "SPOT", "BTC-USDT", engine.Order{List: "conditional", SuccessorList: engine.Plain, Side: engine.Buy, Qty: 0.01, Trigger: 55000})
 	x.stub.Market().SetAssetPrice("BTC", 60000)
 	stop, err := x.LookUp(t.Context(), "stops", "BTC-USDT", id)
-	if err != nil || !stop.Ended || stop.Filled != 0 {
+	if err != nil || !stop.Ended || !stop.Filled.IsZero() {
 		t.Fatalf("the stop: got %+v, %v", stop, err)
 	}
 	purchase, err := x.LookUp(t.Context(), stop.SuccessorList, "BTC-USDT", stop.Successor)
-	if err != nil || !purchase.Ended || purchase.Filled != 0.01e8 || purchase.Fee != 0.00001e8 || purchase.Cost != 550e8 {
+	if err != nil || !purchase.Ended || purchase.Filled != money.FromUnits(0.01e8) || purchase.Fee != money.FromUnits(0.00001e8) || purchase.Cost != money.Int(550) {
 		t.Errorf("the purchase: got %+v, %v", purchase, err)
 	}
 	for _, list := range []string{"orders", "stops"} {
@@ -73,7 +74,7 @@ func TestOKXReadsTransfersAndTheRightToWithdraw(t *testing.T) {
 	x := openStub(t, "okx", "production")
 	x.place(t, "SPOT", "BTC-USDT", engine.Order{Side: engine.Buy, Qty: 0.01})
 	x.books.Deposit("", "BTC", -1)
-	if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "BTC", Amount: -1e8}}) {
+	if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "BTC", Amount: money.Int(-1)}}) {
 		t.Errorf("got the flows %v, %v", flows, err)
 	}
 	for rights, want := range map[string]bool{"read_only,trade": false, "read_only,withdraw,trade": true} {

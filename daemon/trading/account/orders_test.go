@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/virtualtime"
 )
@@ -24,9 +25,9 @@ func TestOpenOrderHasAllFacts(t *testing.T) {
 		`[{"id":12345678901234567890,"client":"c","symbol":"BTC-USDT","side":"SELL","qty":"2","price":"10.5","stop":11,"when":"falls","filled":"0.5","cost":"5.25","time":1800000000000}]`,
 	}})
 	got, err := c.OpenOrders(t.Context(), account.Filter{})
-	want := []broker.ListedOrder{{ID: "12345678901234567890", Created: now(), Filled: 0.5e8, Cost: 5.25e8, FeesUnknown: true, OrderFacts: broker.OrderFacts{
-		Symbol: "BTC-USDT", Side: "sell", Qty: 2e8, Price: 10.5e8, Notional: 21e8, Effect: broker.Increases, Kind: broker.Spot, ClientID: "c", List: "spot",
-		QtyInCoins: true, ExactPrice: "10.5", Trigger: "11", TriggerWhen: broker.WhenFalls, Market: c.Market("spot"),
+	want := []broker.ListedOrder{{ID: "12345678901234567890", Created: now(), Filled: money.FromUnits(0.5e8), Cost: money.FromUnits(5.25e8), FeesUnknown: true, OrderFacts: broker.OrderFacts{
+		Symbol: "BTC-USDT", Side: "sell", Qty: money.Int(2), Price: money.FromUnits(10.5e8), Notional: money.Int(21), Effect: broker.Increases, Kind: broker.Spot, ClientID: "c", List: "spot",
+		QtyInCoins: true, Trigger: "11", TriggerWhen: broker.WhenFalls, Market: c.Market("spot"),
 	}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
@@ -43,7 +44,7 @@ func TestNumbersAreRoundedSoThatOrdersDoNotLookSmaller(t *testing.T) {
 	} {
 		c, _ := newClient(t, answers{"/read/open": {`[{"id":1,"symbol":"A-B","side":"buy",` + fields + `}]`}})
 		got, err := c.OpenOrders(t.Context(), account.Filter{})
-		if err != nil || len(got) != 1 || [3]int64{got[0].Qty, got[0].Filled, got[0].Notional} != want {
+		if err != nil || len(got) != 1 || [3]int64{got[0].Qty.Units(), got[0].Filled.Units(), got[0].Notional.Units()} != want {
 			t.Errorf("%s: got %+v, %v; want %v", fields, got, err, want)
 		}
 	}
@@ -66,7 +67,7 @@ func unclearAnswers() []string {
 		lostAnswer, `200 `, `200 <html>`, `200 null`, `200 {"code":0}`, `200 {"code":0,"data":[]} {}`, `200 {"code":7,"data":[]}`, `400 {"code":0,"data":[]}`,
 		`503 {"code":"no-access"}`, `429 {"code":"no-access"}`, `"text"`, `7`, `[7]`, `[null]`, `["A-B"]`, `{"error":"busy"}`, `[{}]`,
 		order(`"id":null`), order(`"symbol":""`), order(`"side":"long"`), order(`"side":null`), order(`"qty":null`), order(`"qty":{}`), order(`"qty":-1`),
-		order(`"qty":"1/2"`), order(`"qty":1e999`), order(`"price":"NaN"`), order(`"filled":1e12`), order(`"state":"done"`), order(`"time":"today"`), order(`"time":17`),
+		order(`"qty":"1/2"`), order(`"qty":1e999`), order(`"price":"NaN"`), order(`"filled":1e999`), order(`"state":"done"`), order(`"time":"today"`), order(`"time":17`),
 	}
 }
 
@@ -189,7 +190,7 @@ func TestLookUp(t *testing.T) {
 	} {
 		c, _ := newClient(t, test.answers)
 		order, err := c.LookUp(t.Context(), "spot", "BTC-USDT", "7")
-		got := fmt.Sprint("fee ", order.Fee)
+		got := fmt.Sprint("fee ", order.Fee.Units())
 		switch {
 		case errors.Is(err, account.ErrNotFound):
 			got = "not found"
@@ -198,7 +199,7 @@ func TestLookUp(t *testing.T) {
 		case order.FeesUnknown:
 			got = "fees unknown"
 		}
-		if got != test.want || err == nil && (!order.Ended || order.Filled != 2e8) {
+		if got != test.want || err == nil && (!order.Ended || order.Filled != money.Int(2)) {
 			t.Errorf("%s: got %s (%+v, %v), want %s", name, got, order, err, test.want)
 		}
 	}
@@ -252,7 +253,7 @@ func TestPlacement(t *testing.T) {
 		p := c.Profile.PlacementOf(parseOrder(t, c.Profile), test.status, []byte(test.body))
 		got := fmt.Sprint(p.OrderID, " ", p.Rejected)
 		if p.Order != nil {
-			got += fmt.Sprint(" ", p.Order.Filled, p.Order.Fee, p.Order.FeesUnknown)
+			got += fmt.Sprint(" ", p.Order.Filled.Units(), p.Order.Fee.Units(), p.Order.FeesUnknown)
 		}
 		if got != test.want {
 			t.Errorf("%d %s: got %q, want %q", test.status, test.body, got, test.want)
@@ -276,12 +277,12 @@ func FuzzAnswers(f *testing.F) {
 			listed = append(listed, order)
 		}
 		for _, o := range listed {
-			if o.ID == "" || o.Symbol == "" || o.Side == "" && o.Effect != broker.Reduces || min(o.Qty, o.QuoteQty, o.Price, o.Notional, o.Filled, o.Cost) < 0 {
+			if o.ID == "" || o.Symbol == "" || o.Side == "" && o.Effect != broker.Reduces || min(o.Qty.Sign(), o.QuoteQty.Sign(), o.Price.Sign(), o.Notional.Sign(), o.Filled.Sign(), o.Cost.Sign()) < 0 {
 				t.Errorf("invalid order %+v", o)
 			}
 		}
 		positions, _ := c.Positions(t.Context(), account.Filter{})
-		if slices.ContainsFunc(positions, func(p broker.Position) bool { return p.Qty <= 0 || p.Side != "buy" && p.Side != "sell" }) {
+		if slices.ContainsFunc(positions, func(p broker.Position) bool { return p.Qty.Sign() <= 0 || p.Side != "buy" && p.Side != "sell" }) {
 			t.Errorf("invalid positions %+v", positions)
 		}
 		flows, _ := c.Flows(t.Context(), account.Filter{}, now())

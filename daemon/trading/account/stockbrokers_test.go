@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -23,10 +24,10 @@ func TestSchwabListsAndCancelsChildOrders(t *testing.T) {
 	parent.Then = []engine.Order{schwabOrder(engine.Sell, "SELL", 220)}
 	id := x.place(t, "shares", "AAPL", parent)
 	open, err := x.OpenOrders(t.Context(), account.Filter{})
-	if err != nil || len(open) != 1 || open[0].Side != "sell" || open[0].Notional != 440e8 || open[0].Created.IsZero() {
+	if err != nil || len(open) != 1 || open[0].Side != "sell" || open[0].Notional != money.Int(440) || open[0].Created.IsZero() {
 		t.Fatalf("got %+v, %v; want the child", open, err)
 	}
-	if filled, err := x.LookUp(t.Context(), "orders", "AAPL", id); err != nil || !filled.Ended || filled.Filled != 2e8 || filled.Cost != 400e8 || filled.FeesUnknown {
+	if filled, err := x.LookUp(t.Context(), "orders", "AAPL", id); err != nil || !filled.Ended || filled.Filled != money.Int(2) || filled.Cost != money.Int(400) || filled.FeesUnknown {
 		t.Errorf("got %+v, %v; want 2 shares for 400", filled, err)
 	}
 	if recent, err := x.Recent(t.Context(), "orders", "AAPL", time.Now().Add(-time.Minute)); err != nil || len(recent) != 1 || recent[0].ID != id {
@@ -66,7 +67,7 @@ func TestSchwabListsTransfers(t *testing.T) {
 	x.books.Deposit("", "USD", -300)
 	after, afterErr := x.Equity(t.Context(), account.Filter{})
 	flows, flowsErr := x.Flows(t.Context(), account.Filter{}, since)
-	if err := errors.Join(err, afterErr, flowsErr); err != nil || before.Value-after.Value != 300e8 || !slices.Equal(flows, []broker.Flow{{Asset: "USD", Amount: -300e8}}) {
+	if err := errors.Join(err, afterErr, flowsErr); err != nil || before.Value.Sub(after.Value) != money.Int(300) || !slices.Equal(flows, []broker.Flow{{Asset: "USD", Amount: money.Int(-300)}}) {
 		t.Errorf("got %+v, %+v, %+v, %v", before, after, flows, err)
 	}
 }
@@ -94,7 +95,7 @@ func TestOandaReadsBothSidesAndOnlyTheResult(t *testing.T) {
 	x.replaced["/openPositions"] = fixedAnswer{http.StatusOK, `{"positions":[{"instrument":"EUR_USD","long":{"units":"5"},"short":{"units":"-2"}}]}`}
 	x.wantPositions(t, "buy 5", "sell 2")
 	x.replaced["/summary"] = fixedAnswer{http.StatusOK, `{"account":{"currency":"USD","NAV":"9000","pl":"-50","unrealizedPL":"7","financing":"-2","commission":"3"}}`}
-	if equity, err := x.Equity(t.Context(), account.Filter{}); err != nil || equity.Value != -48e8 {
+	if equity, err := x.Equity(t.Context(), account.Filter{}); err != nil || equity.Value != money.Int(-48) {
 		t.Errorf("got %+v, %v; want -48", equity, err)
 	}
 	x.replaced["/summary"] = fixedAnswer{http.StatusOK, `{"account":{"currency":"USD","NAV":"9000"}}`}

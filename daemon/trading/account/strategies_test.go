@@ -62,12 +62,12 @@ func describeStrategy(o broker.ListedOrder) string {
 	switch {
 	case o.Effect == broker.Reduces:
 		return "reduces"
-	case o.NoValue || o.Qty+o.QuoteQty == 0:
+	case o.NoValue || o.Qty.Add(o.QuoteQty).IsZero():
 		return "unknown"
-	case o.Qty == 0:
-		return fmt.Sprintf("%s %s: for %d", o.Kind, o.Side, o.QuoteQty/1e8)
+	case o.Qty.IsZero():
+		return fmt.Sprintf("%s %s: for %s", o.Kind, o.Side, o.QuoteQty)
 	}
-	return fmt.Sprintf("%s %s: %d at %d", o.Kind, o.Side, (o.Qty-o.Filled)/1e8, o.Price/1e8)
+	return fmt.Sprintf("%s %s: %s at %s", o.Kind, o.Side, o.Qty.Sub(o.Filled), o.Price)
 }
 
 func TestListOfStrategiesIsEmptyOnlyWithoutAccess(t *testing.T) {

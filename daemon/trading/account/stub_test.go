@@ -127,7 +127,7 @@ func (x stubAccount) wantPositions(t *testing.T, want ...string) {
 	positions, err := x.Positions(t.Context(), account.Filter{})
 	var got []string
 	for _, p := range positions {
-		got = append(got, fmt.Sprintf("%s %g", p.Side, float64(p.Qty)/1e8))
+		got = append(got, fmt.Sprintf("%s %g", p.Side, p.Qty.Float64()))
 	}
 	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got the positions %q, %v; want %q", got, err, want)

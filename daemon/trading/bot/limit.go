@@ -8,17 +8,17 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/trading/risk"
 )
 
-const (
-	one       risk.Amount = 1e8
-	minBudget             = one / 1e6 // a fifth of it must not be rounded to 0, which means no limit
-	maxBudget             = 1e9 * one // 20 times as much must fit into an Amount
+var (
+	minBudget = money.FromUnits(100) // a fifth of it must not be rounded to 0, which means no limit
+	maxBudget = money.Int(1e9)       // the limit must not need the feature wide-amounts
 
-	collar      = 5 * one // per cent
-	maxLeverage = 3 * one
+	collar      = money.Int(5) // per cent
+	maxLeverage = money.Int(3)
 )
 
 // Request describes what a bot shall trade.
@@ -27,7 +27,7 @@ type Request struct {
 	// Markets can be empty. Then contracts are traded as futures, and other symbols as spot.
 	Markets []broker.MarketKind
 	// Budget is how much the bot may hold, in the quote currency of its symbols.
-	Budget risk.Amount
+	Budget money.Amount
 	// Identity is set if the limit is for one identity, because others use the credential too.
 	Identity identity.Principal
 }
@@ -35,7 +35,7 @@ type Request struct {
 // DefaultLimit returns a limit with safe defaults, without a credential. It leaves out the controls that the broker does not support, and
 // explains each in notes. Errors wrap [risk.ErrInvalid].
 func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, err error) {
-	if r.Budget < minBudget || r.Budget > maxBudget {
+	if r.Budget.Less(minBudget) || maxBudget.Less(r.Budget) {
 		return l, nil, fmt.Errorf("%w: the budget must be from %s to %s", risk.ErrInvalid, minBudget, maxBudget)
 	}
 	if p.TakesStakes() {
@@ -46,8 +46,8 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 		return l, nil, err
 	}
 	l = risk.Limit{
-		Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget + r.Budget/10, // a market order counts 5 % more than it costs
-		Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 20 * r.Budget},
+		Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget.Add(r.Budget.Div(money.Int(10), money.Down)), // a market order counts 5 % more than it costs
+		Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: r.Budget.Mul(money.Int(20))},
 	}
 	controls := Controls(p, markets)
 	supports := func(control, consequence string) bool {
@@ -80,7 +80,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	case !symbol.IsDollar(l.CurrencyAt(p)) && !slices.Equal(markets, []broker.MarketKind{broker.Spot}):
 		notes = append(notes, fmt.Sprintf("the bot gets no daily loss limit, because %s reports the equity in dollars, and the symbols have another currency", p.Title))
 	default:
-		l.MaxDailyLoss = r.Budget / 5
+		l.MaxDailyLoss = r.Budget.Div(money.Int(5), money.Down)
 	}
 	err = l.FitTo(p)
 	return l, append(notes, l.MissingExits(p)...), err

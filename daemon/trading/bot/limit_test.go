@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
 )
 
 func TestDefaultLimitFitsEveryExchange(t *testing.T) {
-	const budget risk.Amount = 1000e8
+	budget := money.Int(1000)
 	profiles, err := broker.Builtin()
 	if err != nil {
 		t.Fatal(err)
@@ -31,8 +32,8 @@ func TestDefaultLimitFitsEveryExchange(t *testing.T) {
 			t.Errorf("%s: the budget bounds neither the position nor the turnover: %+v", name, l)
 		}
 		for flag, isSet := range map[string]bool{
-			bot.MaxPosition: l.MaxPosition != 0, bot.MaxDailyLoss: l.MaxDailyLoss != 0, bot.MaxPriceDeviation: l.MaxPriceDeviation != 0,
-			bot.MaxLeverage: l.MaxLeverage != 0, bot.Markets: len(l.Markets) > 0, bot.NoBorrowing: l.NoBorrowing,
+			bot.MaxPosition: !l.MaxPosition.IsZero(), bot.MaxDailyLoss: !l.MaxDailyLoss.IsZero(), bot.MaxPriceDeviation: !l.MaxPriceDeviation.IsZero(),
+			bot.MaxLeverage: !l.MaxLeverage.IsZero(), bot.Markets: len(l.Markets) > 0, bot.NoBorrowing: l.NoBorrowing,
 		} {
 			if strings.Contains(strings.Join(notes, "\n"), flag) == isSet {
 				t.Errorf("%s: %s must be either set or named, but it is set: %v, with the notes %q", name, flag, isSet, notes)

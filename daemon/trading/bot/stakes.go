@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 )
 
@@ -14,7 +15,7 @@ func stakeLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, err
 	if slices.ContainsFunc(r.Markets, func(kind broker.MarketKind) bool { return kind != broker.Options }) {
 		return l, nil, fmt.Errorf("%w: bots trade only options at %s; leave out --markets", risk.ErrInvalid, p.Title)
 	}
-	l = risk.Limit{Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget, Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: r.Budget}}
+	l = risk.Limit{Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: r.Budget}}
 	missing := []string{MaxPosition, MaxDailyLoss, MaxPriceDeviation, MaxLeverage, Markets, NoBorrowing}
 	return l, []string{
 		"the budget counts in the account's currency, whichever that is; the bot's stakes may add up to one budget in each day (UTC), won or lost",

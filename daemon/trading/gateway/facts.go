@@ -9,8 +9,8 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/trading/risk"
 )
 
 func resourceOf(h credential.Handle) policy.Resource {
@@ -36,15 +36,15 @@ func describeBatch(orders []broker.OrderFacts) (texts []string) {
 	if len(orders) < 2 {
 		return nil
 	}
-	amount := func(before string, n int64) string {
-		if n == 0 {
+	amount := func(before string, n money.Amount) string {
+		if n.IsZero() {
 			return ""
 		}
-		return before + risk.Amount(n).String()
+		return before + n.String()
 	}
 	// Put the largest orders first, because the audit log truncates the list.
 	largestFirst := func(a, b broker.OrderFacts) int {
-		return cmp.Compare(cmp.Or(b.Notional, math.MaxInt64), cmp.Or(a.Notional, math.MaxInt64))
+		return cmp.Compare(cmp.Or(b.Notional.Units(), math.MaxInt64), cmp.Or(a.Notional.Units(), math.MaxInt64))
 	}
 	for _, o := range slices.SortedStableFunc(slices.Values(orders), largestFirst) {
 		texts = append(texts, strings.TrimSpace(o.Side+amount(" ", o.Qty)+" "+o.Symbol+amount(" for ", o.QuoteQty)+amount(" at ", o.Price)))

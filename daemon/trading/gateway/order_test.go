@@ -23,6 +23,7 @@ import (
 	"warder/daemon/core/audit"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/risk"
 )
@@ -151,7 +152,7 @@ func TestUnconfirmedOrderStaysInTheOpenExposure(t *testing.T) {
 		n := newTestNode(t, "binance")
 		n.answerHTTP(noOpenOrders)
 		must(n.cfg.Risk.SetLimit(t.Context(), risk.Limit{
-			Credential: n.credential, Symbols: []string{"BTCUSDT"}, Rates: map[risk.Rate]risk.Amount{risk.OpenExposure: 50e8},
+			Credential: n.credential, Symbols: []string{"BTCUSDT"}, Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(50)},
 		}, nil))
 		if got := n.send(c.transport, n.binanceOrder()); got.Err != nil {
 			t.Fatalf("%s: the first order: %v", name, got.Err)
@@ -168,7 +169,7 @@ func TestWhileAnOrderWaitsForAReading(t *testing.T) {
 	n := newTestNode(t, "binance")
 	n.access.Lanes = ratelimit.NewLanes(map[ratelimit.Lane]ratelimit.LaneLimits{ratelimit.Local: {Slots: 1}})
 	must(n.cfg.Risk.SetLimit(t.Context(), risk.Limit{
-		Credential: n.credential, Symbols: []string{"BTCUSDT"}, Rates: map[risk.Rate]risk.Amount{risk.OpenExposure: 50e8},
+		Credential: n.credential, Symbols: []string{"BTCUSDT"}, Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(50)},
 	}, nil))
 	meanwhile := sync.OnceFunc(func() {
 		if got := n.send(placing, n.binance("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=7")); got.Outcome != protocol.Answered {

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
@@ -118,7 +119,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 // statedPrices is a market in which each order is worth what it states.
 type statedPrices struct{ risk.Market }
 
-func (statedPrices) Value(_ context.Context, order broker.OrderFacts, _ int64) (int64, error) {
+func (statedPrices) Value(_ context.Context, order broker.OrderFacts, _ money.Amount) (money.Amount, error) {
 	return order.Notional, nil
 }
 
@@ -174,7 +175,7 @@ func (n *testNode) send(transport Transport, request Request) Result {
 
 // allowOneOrder limits the credential to one order.
 func (n *testNode) allowOneOrder() {
-	must(n.cfg.Risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.credential, Rates: map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 1e8}}, nil))
+	must(n.cfg.Risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.credential, Rates: map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(1)}}, nil))
 }
 
 // waitForQueue waits until so many requests wait for a nonce.

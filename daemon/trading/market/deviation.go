@@ -3,43 +3,43 @@ package market
 import (
 	"context"
 	"errors"
-	"math/big"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 )
 
 // Deviation returns by how many per cent the limit price of an order is worse than the market's price: higher if the order buys, and lower if it
-// sells. If the side is unknown, both count. The result is in hundred-millionths, rounded up, and 0 for an order without a limit price that is
+// sells. If the side is unknown, both count. The result is rounded up to eight decimals, and 0 for an order without a limit price that is
 // filled at the market's price.
 //
 // A limit price behind a trigger is compared with the price at which the trigger fires. An order with alternatives or attached orders has the
 // largest of their deviations and its own.
 //
 // The error wraps [ErrUnknown] if the prices are not known.
-func (s *Prices) Deviation(ctx context.Context, o broker.OrderFacts) (int64, error) {
+func (s *Prices) Deviation(ctx context.Context, o broker.OrderFacts) (money.Amount, error) {
 	deviation, err := largestDeviation(&o, s.pricesNow(ctx, &o))
 	return deviation, unknown(err)
 }
 
 // largestDeviation checks an order with all its parts. before is where the market is when the order becomes active.
-func largestDeviation(o *broker.OrderFacts, before lazyRange) (int64, error) {
+func largestDeviation(o *broker.OrderFacts, before lazyRange) (money.Amount, error) {
 	largest, err := ownDeviation(o, before)
 	if err != nil {
-		return 0, err
+		return money.Amount{}, err
 	}
 	for i := range o.Alternatives {
 		deviation, err := largestDeviation(&o.Alternatives[i], before)
 		if err != nil {
-			return 0, err
+			return money.Amount{}, err
 		}
-		largest = max(largest, deviation)
+		largest = money.Max(largest, deviation)
 	}
 	for i := range o.Attached {
 		deviation, err := largestDeviation(&o.Attached[i], func() (priceRange, error) { return pricesWhenFilled(o, before) })
 		if err != nil {
-			return 0, err
+			return money.Amount{}, err
 		}
-		largest = max(largest, deviation)
+		largest = money.Max(largest, deviation)
 	}
 	return largest, nil
 }
@@ -51,48 +51,37 @@ func pricesWhenFilled(o *broker.OrderFacts, before lazyRange) (priceRange, error
 		return before()
 	}
 	placed, err := pricesWhenPlaced(o, before)
-	if err != nil || o.AtMarket || o.ExactPrice == "" || o.Side == "" {
+	if err != nil || o.AtMarket || o.Price.IsZero() || o.Side == "" {
 		return placed, err
 	}
-	limit, err := parsePositive(o.ExactPrice)
-	if err != nil {
-		return priceRange{}, err
-	}
 	if o.Side == "buy" {
-		return placed.atMost(limit), nil
+		return placed.atMost(o.Price), nil
 	}
-	return placed.atLeast(limit), nil
+	return placed.atLeast(o.Price), nil
 }
 
-func ownDeviation(o *broker.OrderFacts, before lazyRange) (int64, error) {
-	if o.ExactPrice == "" {
+func ownDeviation(o *broker.OrderFacts, before lazyRange) (money.Amount, error) {
+	if o.Price.IsZero() {
 		if o.AtMarket || o.Effect == broker.Setting || o.Effect == broker.Stops {
-			return 0, nil
+			return money.Amount{}, nil
 		}
-		return 0, errors.New("the request states no limit price")
-	}
-	limit, err := parsePositive(o.ExactPrice)
-	if err != nil {
-		return 0, err
+		return money.Amount{}, errors.New("the request states no limit price")
 	}
 	placed, err := pricesWhenPlaced(o, before)
 	if err != nil {
-		return 0, err
+		return money.Amount{}, err
 	}
-	var deviation int64
-	if o.Side != "sell" {
-		deviation = ceilQuotient(percentAbove(limit, placed.low))
+	var deviation money.Amount
+	if o.Side != "sell" && placed.low.Less(o.Price) {
+		deviation = percentOff(o.Price, placed.low)
 	}
-	if o.Side != "buy" {
-		above, denominator := percentAbove(limit, placed.high)
-		deviation = max(deviation, ceilQuotient(above.Neg(above), denominator))
+	if o.Side != "buy" && o.Price.Less(placed.high) {
+		deviation = money.Max(deviation, percentOff(o.Price, placed.high))
 	}
 	return deviation, nil
 }
 
-// percentAbove returns by how many hundred-millionths of a per cent price is above reference, as a fraction.
-func percentAbove(price, reference *big.Rat) (numerator, denominator *big.Int) {
-	denominator = new(big.Int).Mul(price.Denom(), reference.Num())
-	numerator = new(big.Int).Mul(price.Num(), reference.Denom())
-	return numerator.Sub(numerator, denominator).Mul(numerator, big.NewInt(100*one)), denominator
+// percentOff returns by how many per cent price differs from reference, rounded up.
+func percentOff(price, reference money.Amount) money.Amount {
+	return price.Sub(reference).Abs().Mul(hundred).Div(reference, money.Up)
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/market"
 	"warder/internal/stubexchange"
 	"warder/internal/virtualtime"
@@ -185,9 +186,9 @@ func TestValue(t *testing.T) {
 				for _, symbol := range symbols {
 					e.SetPrice(symbol, "50000")
 				}
-				got, err := e.Value(t.Context(), order, 5*percent)
-				if got != int64(math.Round(c.want*1e8)) || errors.Is(err, market.ErrUnknown) != (c.want == 0) {
-					t.Errorf("got %d, %v, want %v", got, err, c.want)
+				got, err := e.Value(t.Context(), order, money.FromUnits(5*percent))
+				if got != money.FromUnits(int64(math.Round(c.want*1e8))) || errors.Is(err, market.ErrUnknown) != (c.want == 0) {
+					t.Errorf("got %s, %v, want %v", got, err, c.want)
 				}
 			})
 		})
@@ -202,9 +203,9 @@ func TestPricesAreFresh(t *testing.T) {
 		value := func(want int64, wait time.Duration) {
 			t.Helper()
 			began := time.Now()
-			got, err := e.Value(t.Context(), order, 0)
-			if got != want*1e8 || (err != nil) != (want == 0) || time.Since(began) != wait {
-				t.Errorf("after %s: got %d, %v, want %d after %s", time.Since(began), got, err, want, wait)
+			got, err := e.Value(t.Context(), order, money.Amount{})
+			if got != money.Int(want) || (err != nil) != (want == 0) || time.Since(began) != wait {
+				t.Errorf("after %s: got %s, %v, want %d after %s", time.Since(began), got, err, want, wait)
 			}
 			if err != nil && strings.Contains(err.Error(), "10.0.0.1") {
 				t.Errorf("the error contains an address: %v", err)
@@ -248,7 +249,7 @@ func TestRateOfRequests(t *testing.T) {
 		e := open(t)
 		for _, order := range orders {
 			e.SetPrice(order.Symbol, "1")
-			if _, err := e.Value(t.Context(), order, 0); err != nil {
+			if _, err := e.Value(t.Context(), order, money.Amount{}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -267,12 +268,12 @@ func TestOrderBeforeRun(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		e := newExchanges(t)
 		e.SetPrice("BTCUSDT", "100")
-		if got, err := e.Value(t.Context(), order, 0); !errors.Is(err, market.ErrUnknown) {
-			t.Errorf("before Run: got %d, %v", got, err)
+		if got, err := e.Value(t.Context(), order, money.Amount{}); !errors.Is(err, market.ErrUnknown) {
+			t.Errorf("before Run: got %s, %v", got, err)
 		}
 		e.run(t)
-		if got, err := e.Value(t.Context(), order, 0); got != 100e8 || err != nil {
-			t.Errorf("after Run: got %d, %v", got, err)
+		if got, err := e.Value(t.Context(), order, money.Amount{}); got != money.Int(100) || err != nil {
+			t.Errorf("after Run: got %s, %v", got, err)
 		}
 	})
 }
@@ -284,8 +285,8 @@ func TestCachedPricesAreOld(t *testing.T) {
 		e := open(t)
 		e.SetPrice("BTCUSDT", "100")
 		e.age = 5 * time.Second
-		if got, err := e.Value(t.Context(), order, 0); !errors.Is(err, market.ErrUnknown) {
-			t.Errorf("got %d, %v", got, err)
+		if got, err := e.Value(t.Context(), order, money.Amount{}); !errors.Is(err, market.ErrUnknown) {
+			t.Errorf("got %s, %v", got, err)
 		}
 		if len(e.Requests()) > 1 {
 			t.Errorf("the order has caused %d requests", len(e.Requests()))
@@ -304,8 +305,8 @@ func TestContractsAreFetchedAgain(t *testing.T) {
 		check := func(o broker.OrderFacts, isKnown bool, requests int) {
 			t.Helper()
 			before := len(e.Requests())
-			if got, err := e.Value(t.Context(), o, 0); (err == nil) != isKnown || isKnown && got != 1e8 {
-				t.Errorf("%s: got %d, %v", o.Symbol, got, err)
+			if got, err := e.Value(t.Context(), o, money.Amount{}); (err == nil) != isKnown || isKnown && got != money.Int(1) {
+				t.Errorf("%s: got %s, %v", o.Symbol, got, err)
 			}
 			if got := len(e.Requests()) - before; got != requests {
 				t.Errorf("%s: %d requests, want %d", o.Symbol, got, requests)
@@ -340,8 +341,8 @@ func TestDeviation(t *testing.T) {
 		virtualtime.Test(t, func(t *testing.T) {
 			e := open(t)
 			e.SetPrice("BTCUSDT", "100")
-			if got, err := e.Deviation(t.Context(), order); err != nil || got != want {
-				t.Errorf("%s: got %d, %v, want %d", params, got, err, want)
+			if got, err := e.Deviation(t.Context(), order); err != nil || got.Units() != want {
+				t.Errorf("%s: got %s, %v, want %d", params, got, err, want)
 			}
 		})
 	}
@@ -393,8 +394,8 @@ func TestUnusualPrices(t *testing.T) {
 		virtualtime.Test(t, func(t *testing.T) {
 			e := open(t)
 			e.SetPrice("BTCUSDT", price)
-			if got, err := e.Value(t.Context(), order, 0); got != want || errors.Is(err, market.ErrUnknown) != (want == 0) {
-				t.Errorf("%q: got %d, %v, want %d", price, got, err, want)
+			if got, err := e.Value(t.Context(), order, money.Amount{}); got.Units() != want || errors.Is(err, market.ErrUnknown) != (want == 0) {
+				t.Errorf("%q: got %s, %v, want %d", price, got, err, want)
 			}
 		})
 	}

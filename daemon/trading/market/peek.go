@@ -2,7 +2,6 @@ package market
 
 import (
 	"fmt"
-	"strconv"
 
 	"warder/daemon/exchange/broker"
 )
@@ -26,11 +25,8 @@ func (s *Prices) Peek(credential fmt.Stringer, market *broker.Market, symbol str
 	}
 	latest, _ := p.state()
 	if row := latest.rows.find(symbol); row != nil && p.isFresh(latest) {
-		if text := broker.TextAt(row.fields, market.Ticker.Price); text != "" && text[0] >= '0' && text[0] <= '9' { // neither negative, NaN nor infinite
-			if price, err := strconv.ParseFloat(text, 64); err == nil {
-				return price, true
-			}
-		}
+		price, _ := parsePositive(broker.TextAt(row.fields, market.Ticker.Price))
+		return price.Float64(), true
 	}
 	return 0, true
 }

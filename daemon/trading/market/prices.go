@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/big"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 )
 
 // ErrUnknown means that an order cannot be valued, or its price cannot be checked.
@@ -190,15 +190,15 @@ func (s *Prices) getOrAddPage(l *broker.Listing, key pageKey, pace refreshSchedu
 	return p, isNew
 }
 
-// lastPrice returns the price of the symbol's last trade. Callers must not modify it.
-func (s *Prices) lastPrice(ctx context.Context, market *broker.Market, symbol string) (*big.Rat, error) {
+// lastPrice returns the price of the symbol's last trade.
+func (s *Prices) lastPrice(ctx context.Context, market *broker.Market, symbol string) (none money.Amount, err error) {
 	if market == nil {
-		return nil, errNoMarket
+		return none, errNoMarket
 	}
 	ticker := &market.Ticker
 	row, err := s.lookUpSymbol(ctx, &ticker.Listing, priceSchedule(ticker.Refresh), symbol)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	price, err := row.parseOnce(ticker.Price, func() (parsedNumber, error) {
 		number, err := parsePositive(broker.TextAt(row.fields, ticker.Price))

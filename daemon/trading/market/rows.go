@@ -3,11 +3,10 @@ package market
 import (
 	"errors"
 	"fmt"
-	"math/big"
-	"regexp"
 	"sync/atomic"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 )
 
@@ -38,7 +37,7 @@ type symbolRow struct {
 // parsedNumber is a price, or the size of a contract.
 type parsedNumber struct {
 	name      string // tells apart the numbers of one row
-	number    *big.Rat
+	number    money.Amount
 	isInverse bool // the size is an amount of money
 }
 
@@ -100,17 +99,11 @@ func readList(l *broker.Listing, root any) map[string]*symbolRow {
 	return rows
 }
 
-// numberPattern matches the numbers that brokers write. It bounds the exponent, because the exact form of 1e999999999 needs much memory.
-var numberPattern = regexp.MustCompile(`^[0-9]{1,40}(\.[0-9]{1,40})?([eE][+-]?[0-9]{1,2})?$`)
-
-// parsePositive parses a decimal number above 0.
-func parsePositive(text string) (*big.Rat, error) {
-	if !numberPattern.MatchString(text) {
-		return nil, fmt.Errorf("%.32q is not a positive number", text)
-	}
-	n, ok := new(big.Rat).SetString(text)
-	if !ok || n.Sign() <= 0 {
-		return nil, fmt.Errorf("%.32q is not a positive number", text)
+// parsePositive parses a decimal number above 0. It refuses a plus sign, which marks a distance from the market's price at some brokers.
+func parsePositive(text string) (money.Amount, error) {
+	n, _ := money.Parse(text)
+	if n.Sign() <= 0 || text[0] == '+' {
+		return money.Amount{}, fmt.Errorf("%.32q is not a positive number", text)
 	}
 	return n, nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/market"
 	"warder/internal/virtualtime"
 )
@@ -58,7 +59,8 @@ const keyedPrices = `{"error":[],"result":{
 
 // coins returns an order for two coins whose last price is 100. An empty price makes it a market order.
 func coins(side, price string, changes ...func(*broker.OrderFacts)) broker.OrderFacts {
-	o := broker.OrderFacts{Symbol: "COIN", Side: side, Qty: 2e8, QtyInCoins: true, ExactPrice: price, AtMarket: price == "", Market: keyedMarket(), Effect: broker.Increases}
+	limit, _ := money.Parse(price)
+	o := broker.OrderFacts{Symbol: "COIN", Side: side, Qty: money.Int(2), QtyInCoins: true, Price: limit, AtMarket: price == "", Market: keyedMarket(), Effect: broker.Increases}
 	for _, change := range changes {
 		change(&o)
 	}
@@ -82,10 +84,10 @@ func atMarket(o *broker.OrderFacts) { o.AtMarket = true }
 // unknownResult stands for an error that wraps market.ErrUnknown.
 const unknownResult = -1
 
-func checkResult(t *testing.T, name string, got int64, err error, want float64) {
+func checkResult(t *testing.T, name string, got money.Amount, err error, want float64) {
 	t.Helper()
-	if want == unknownResult && !errors.Is(err, market.ErrUnknown) || want != unknownResult && (err != nil || got != int64(math.Round(want*1e8))) {
-		t.Errorf("%s: got %d, %v; want %v", name, got, err, want)
+	if want == unknownResult && !errors.Is(err, market.ErrUnknown) || want != unknownResult && (err != nil || got != money.FromUnits(int64(math.Round(want*1e8)))) {
+		t.Errorf("%s: got %s, %v; want %v", name, got, err, want)
 	}
 }
 
@@ -111,10 +113,10 @@ func TestValueAndDeviationOfPartsAndTriggers(t *testing.T) {
 		{"a low price that the broker may ignore", coins("buy", "1", atMarket), 210, 0},
 		{"a high price that the broker may use", coins("buy", "500", atMarket), 1000, 400},
 		{"neither a price nor the market's", coins("buy", "", func(o *broker.OrderFacts) { o.AtMarket = false }), unknownResult, unknownResult},
-		{"no value", coins("buy", "100", func(o *broker.OrderFacts) { o.Notional, o.NoValue = 200e8, true }), unknownResult, 0},
+		{"no value", coins("buy", "100", func(o *broker.OrderFacts) { o.Notional, o.NoValue = money.Int(200), true }), unknownResult, 0},
 		{"a larger alternative", coins("buy", "90", or(coins("buy", "165", when(rises, "150")))), 330, 10},
 		{"a smaller alternative", coins("sell", "150", or(coins("sell", "", when(falls, "50")))), 300, 0},
-		{"an alternative without a quantity", coins("buy", "90", or(coins("buy", "95", func(o *broker.OrderFacts) { o.Qty = 0 }))), unknownResult, 0},
+		{"an alternative without a quantity", coins("buy", "90", or(coins("buy", "95", func(o *broker.OrderFacts) { o.Qty = money.FromUnits(0) }))), unknownResult, 0},
 		{"an attached sale far below the market", coins("buy", "100", with(coins("sell", "1"))), 200, 99},
 		{"an attached stop", coins("buy", "100", with(coins("sell", "49", when(falls, "50")))), 200, 2},
 		{"an attached take-profit that fires at once", coins("buy", "", with(coins("sell", "1", when(rises, "1")))), 210, 99},
@@ -125,7 +127,7 @@ func TestValueAndDeviationOfPartsAndTriggers(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		prices := runPrices(t, &publicAPI{body: keyedPrices})
 		for _, c := range cases {
-			value, err := prices.Value(t.Context(), c.order, 5*percent)
+			value, err := prices.Value(t.Context(), c.order, money.FromUnits(5*percent))
 			checkResult(t, c.name+", value", value, err, c.value)
 			deviation, err := prices.Deviation(t.Context(), c.order)
 			checkResult(t, c.name+", deviation", deviation, err, c.deviation)
@@ -135,7 +137,7 @@ func TestValueAndDeviationOfPartsAndTriggers(t *testing.T) {
 
 // The limit price of a sale says little about its value. Only if no price can ever be known may an operator's lowest price stand in.
 func TestSaleWithoutAMarketPrice(t *testing.T) {
-	stated := func(o *broker.OrderFacts) { o.Notional = 2e8 }
+	stated := func(o *broker.OrderFacts) { o.Notional = money.Int(2) }
 	noMarket := func(o *broker.OrderFacts) { o.Market = nil }
 	virtualtime.Test(t, func(t *testing.T) {
 		prices := runPrices(t, &publicAPI{body: "{}"})
@@ -146,14 +148,14 @@ func TestSaleWithoutAMarketPrice(t *testing.T) {
 			isNoMarketPrice bool
 		}{
 			{"a purchase", coins("buy", "1", stated, noMarket), 2, false},
-			{"an amount of money", broker.OrderFacts{Side: "sell", QuoteQty: 2e8, Notional: 2e8}, 2, false},
+			{"an amount of money", broker.OrderFacts{Side: "sell", QuoteQty: money.Int(2), Notional: money.Int(2)}, 2, false},
 			{"a sale", coins("sell", "1", stated, noMarket), unknownResult, true},
 			{"a sale while the broker does not answer", coins("sell", "1", stated), unknownResult, false},
 			{"a sale at the market", coins("sell", "1", stated, noMarket, atMarket), unknownResult, false},
 			{"a sale with an alternative", coins("sell", "1", stated, noMarket, or(coins("sell", "9", stated, noMarket))), unknownResult, false},
 			{"a purchase whose alternative sells", coins("buy", "1", stated, noMarket, or(coins("sell", "9", stated, noMarket))), unknownResult, false},
 		} {
-			value, err := prices.Value(t.Context(), c.order, 0)
+			value, err := prices.Value(t.Context(), c.order, money.Amount{})
 			if checkResult(t, c.name, value, err, c.want); errors.Is(err, market.ErrNoMarketPrice) != c.isNoMarketPrice {
 				t.Errorf("%s: got %v; want %v: %t", c.name, err, market.ErrNoMarketPrice, c.isNoMarketPrice)
 			}
@@ -170,7 +172,7 @@ func TestCheapCoinsAreRoundedOnce(t *testing.T) {
 	} {
 		order := parse(t, "gate", "api.gateio.ws/api/v4/spot/orders", `{"currency_pair":"CHEAP_USDT",`+body)
 		virtualtime.Test(t, func(t *testing.T) {
-			value, err := runPrices(t, &publicAPI{body: `[{"last":"0.0000000006"}]`}).Value(t.Context(), order, 0)
+			value, err := runPrices(t, &publicAPI{body: `[{"last":"0.0000000006"}]`}).Value(t.Context(), order, money.Amount{})
 			checkResult(t, body, value, err, want)
 		})
 	}
@@ -188,7 +190,7 @@ func TestWorthAndPrice(t *testing.T) {
 			{"coins, whatever their order states", coins("buy", "1", when(broker.WhenReached, "7")), 200},
 			{"linear contracts", coins("sell", "", contracts), 20},
 			{"inverse contracts", coins("sell", "", contracts, func(o *broker.OrderFacts) { o.Symbol = "INVERSE" }), 20},
-			{"cheap coins", coins("buy", "", func(o *broker.OrderFacts) { o.Symbol, o.Qty = "CHEAP", 20e9*1e8 }), 12},
+			{"cheap coins", coins("buy", "", func(o *broker.OrderFacts) { o.Symbol, o.Qty = "CHEAP", money.FromUnits(20e9*1e8) }), 12},
 			{"no market", coins("buy", "1", func(o *broker.OrderFacts) { o.Market = nil }), unknownResult},
 		} {
 			worth, err := prices.Worth(t.Context(), c.order)
@@ -270,7 +272,7 @@ func BenchmarkValueAndDeviation(b *testing.B) {
 	order := coins("sell", "100.25")
 	b.ReportAllocs()
 	for b.Loop() {
-		_, valueErr := prices.Value(b.Context(), order, 5*percent)
+		_, valueErr := prices.Value(b.Context(), order, money.FromUnits(5*percent))
 		if _, err := prices.Deviation(b.Context(), order); err != nil || valueErr != nil {
 			b.Fatal(valueErr, err)
 		}

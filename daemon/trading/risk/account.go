@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/exchange/money"
 	"warder/keystore/kv"
 )
 
@@ -46,13 +47,19 @@ type quotaAccount struct {
 
 // windowQuota is the amount of a limit that this node has reserved for one time window.
 type windowQuota struct {
-	left    Amount // can be spent
-	surplus Amount // will be returned
-	size    Amount // of the last reservation
-	isUsed  bool   // something was spent since the last call of markUnusedAsSurplus
+	left    money.Amount // can be spent
+	surplus money.Amount // will be returned
+	size    money.Amount // of the last reservation
+	isUsed  bool         // something was spent since the last call of markUnusedAsSurplus
 	// confirmed holds orders that the broker has accepted. They keep their OpenExposure quota until a later list of open orders accounts for them.
 	confirmed []confirmedOrder
 }
+
+// isLow reports whether less than half of the last reservation is left.
+func (p *windowQuota) isLow() bool { return p.left.Add(p.left).Less(p.size) }
+
+// giveUp marks the unspent quota as surplus.
+func (p *windowQuota) giveUp() { p.left, p.surplus = money.Amount{}, p.surplus.Add(p.left) }
 
 // accountKey identifies an account of a node.
 type accountKey struct {
@@ -73,8 +80,8 @@ func (a *quotaAccount) usageKey() kv.Key {
 }
 
 // rates yields each rate that this account tracks, such as orders per minute, with the maximum that l sets for it.
-func (a *quotaAccount) rates(l *Limit) iter.Seq2[Rate, Amount] {
-	return func(yield func(Rate, Amount) bool) {
+func (a *quotaAccount) rates(l *Limit) iter.Seq2[Rate, money.Amount] {
+	return func(yield func(Rate, money.Amount) bool) {
 		for rate, limit := range l.Rates {
 			if (rate == SameOrderPerMinute) == (a.order != "") && !yield(rate, limit) {
 				return
@@ -88,7 +95,7 @@ type spentQuota struct {
 	account  *quotaAccount
 	usageID  string // as in account
 	revision uint64
-	slots    map[rateWindow]Amount
+	slots    map[rateWindow]money.Amount
 	isOver   atomic.Bool // release was called
 }
 
@@ -98,21 +105,21 @@ func (a *quotaAccount) spend(l *Limit, sum orderTotals, now time.Time) (spent *s
 	defer a.mu.Unlock()
 	a.adoptLimitRevision(l.Revision)
 	for rate := range a.rates(l) {
-		if p, need := a.parts[rate.windowAt(now)], sum.amountFor(rate); need > 0 && (p == nil || p.left < need) {
+		if p, need := a.parts[rate.windowAt(now)], sum.amountFor(rate); need.Sign() > 0 && (p == nil || p.left.Less(need)) {
 			return nil, false
 		}
 	}
-	spent = &spentQuota{account: a, usageID: a.usageID, revision: l.Revision, slots: map[rateWindow]Amount{}}
+	spent = &spentQuota{account: a, usageID: a.usageID, revision: l.Revision, slots: map[rateWindow]money.Amount{}}
 	for rate := range a.rates(l) {
 		s := rate.windowAt(now)
 		p := a.parts[s]
 		if p == nil {
 			continue // nothing is needed
 		}
-		p.left -= sum.amountFor(rate)
+		p.left = p.left.Sub(sum.amountFor(rate))
 		p.isUsed = true
 		spent.slots[s] = sum.amountFor(rate)
-		isLow = isLow || p.left < p.size/2 || a.parts[s.next()] == nil && s.endsSoon(now)
+		isLow = isLow || p.isLow() || a.parts[s.next()] == nil && s.endsSoon(now)
 	}
 	return spent, isLow && a.order == "" // most orders are not repeated
 }
@@ -124,7 +131,7 @@ func (a *quotaAccount) adoptLimitRevision(revision uint64) {
 	}
 	a.revision = revision
 	for _, p := range a.parts {
-		p.left, p.surplus = 0, p.surplus+p.left
+		p.giveUp()
 	}
 }
 
@@ -142,9 +149,9 @@ func (s *spentQuota) release() {
 		switch p := s.account.parts[slot]; {
 		case p == nil: // the window has ended
 		case s.revision == s.account.revision:
-			p.left += amount
+			p.left = p.left.Add(amount)
 		default:
-			p.surplus += amount
+			p.surplus = p.surplus.Add(amount)
 		}
 	}
 }
@@ -156,8 +163,8 @@ type usageUpdate struct {
 	usageRevision uint64 // the transaction fails if the usage record or the limit has another revision
 	limitRevision uint64
 	record        []byte // the new usage record
-	reserved      map[rateWindow]Amount
-	returned      map[rateWindow]Amount
+	reserved      map[rateWindow]money.Amount
+	returned      map[rateWindow]money.Amount
 }
 
 var (
@@ -221,7 +228,7 @@ func (a *quotaAccount) prepareUsageUpdate(tx *kv.Tx, sum orderTotals, now time.T
 			return last, nil
 		}
 	}
-	t := &usageUpdate{id: rand.Text(), usageID: u.ID, usageRevision: u.revision, limitRevision: revision, reserved: map[rateWindow]Amount{}, returned: map[rateWindow]Amount{}}
+	t := &usageUpdate{id: rand.Text(), usageID: u.ID, usageRevision: u.revision, limitRevision: revision, reserved: map[rateWindow]money.Amount{}, returned: map[rateWindow]money.Amount{}}
 	if err := a.planReservations(t, &limit, u, sum, now); err != nil {
 		return nil, err
 	}
@@ -247,8 +254,8 @@ func (a *quotaAccount) planReservations(t *usageUpdate, l *Limit, u *usage, sum 
 		if err := a.planWindowReservation(t, l, u, s, sum.amountFor(rate), now); err != nil {
 			return err
 		}
-		if p := a.parts[s]; a.order == "" && s.endsSoon(now) && a.parts[s.next()] == nil && (sum.orders > 0 || p != nil && p.isUsed) {
-			t.reserve(u, s.next(), rate.reservationSize(limit-u.Reserved[rate][s.number+1]))
+		if p := a.parts[s]; a.order == "" && s.endsSoon(now) && a.parts[s.next()] == nil && (sum.orders.Sign() > 0 || p != nil && p.isUsed) {
+			t.reserve(u, s.next(), rate.reservationSize(limit.Sub(u.Reserved[rate][s.number+1])))
 		}
 	}
 	return nil
@@ -263,30 +270,30 @@ func (a *quotaAccount) planSurplusRelease(t *usageUpdate, u *usage, now time.Tim
 			continue
 		}
 		if hasEnded {
-			p.left, p.surplus = 0, p.surplus+p.left
+			p.giveUp()
 		}
 		if !u.Listing.hasFutureTimestamp(now) {
 			p.releaseConfirmedOrders(u.Listing)
 		}
-		if p.surplus > 0 && !u.hasDroppedWindow(s) {
+		if p.surplus.Sign() > 0 && !u.hasDroppedWindow(s) {
 			t.returned[s] = p.surplus
-			u.add(s, -p.surplus)
+			u.add(s, p.surplus.Neg())
 		}
 	}
 }
 
 // planWindowReservation reserves quota in one time window, if the node has less than the request needs or has used most of its last reservation.
-func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage, s rateWindow, need Amount, now time.Time) error {
+func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage, s rateWindow, need money.Amount, now time.Time) error {
 	p := a.parts[s]
 	if p == nil {
 		p = &windowQuota{}
 	}
-	if need <= p.left && (!p.isUsed || p.left >= p.size/2) {
+	if !p.left.Less(need) && (!p.isUsed || !p.isLow()) {
 		return nil
 	}
-	missing := need - p.left
+	missing := need.Sub(p.left)
 	if s.rate == OpenExposure && !u.Listing.isYoungerThan(maxListingAge, l, now) {
-		if missing <= 0 {
+		if missing.Sign() <= 0 {
 			return nil
 		}
 		return staleOpenOrdersError{l.exceededError("the open exposure is limited, and Warder has no recent list of the open orders")}
@@ -294,21 +301,21 @@ func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage,
 	if u.hasDroppedWindow(s) {
 		return fmt.Errorf("%w: the clock is behind the clocks of other nodes", ErrClock)
 	}
-	free := max(0, l.Rates[s.rate]-u.used(s)) // the limit may have been lowered
-	if missing > free {
+	free := money.Max(money.Amount{}, l.Rates[s.rate].Sub(u.used(s))) // the limit may have been lowered
+	if free.Less(missing) {
 		err := l.exceededError("%s: at most %s, of which %s is used, and the request needs %s",
-			strings.ReplaceAll(string(s.rate), "-", " "), l.Rates[s.rate], u.used(s)-p.left, need)
+			strings.ReplaceAll(string(s.rate), "-", " "), l.Rates[s.rate], u.used(s).Sub(p.left), need)
 		if s.rate == OpenExposure && !u.Listing.isYoungerThan(minListingAge, l, now) {
 			return staleOpenOrdersError{err}
 		}
 		return err
 	}
-	t.reserve(u, s, max(missing, s.rate.reservationSize(free)))
+	t.reserve(u, s, money.Max(missing, s.rate.reservationSize(free)))
 	return nil
 }
 
-func (t *usageUpdate) reserve(u *usage, s rateWindow, amount Amount) {
-	if amount > 0 {
+func (t *usageUpdate) reserve(u *usage, s rateWindow, amount money.Amount) {
+	if amount.Sign() > 0 {
 		t.reserved[s] = amount
 		u.add(s, amount)
 	}
@@ -323,7 +330,7 @@ func (a *quotaAccount) applyCommitted(t *usageUpdate) {
 	}
 	for s, amount := range t.returned {
 		if p := a.parts[s]; p != nil {
-			p.surplus -= amount
+			p.surplus = p.surplus.Sub(amount)
 		}
 	}
 	for s, amount := range t.reserved {
@@ -333,9 +340,9 @@ func (a *quotaAccount) applyCommitted(t *usageUpdate) {
 			a.parts[s] = p
 		}
 		if t.limitRevision == a.revision {
-			p.left, p.size = p.left+amount, amount
+			p.left, p.size = p.left.Add(amount), amount
 		} else {
-			p.surplus += amount
+			p.surplus = p.surplus.Add(amount)
 		}
 	}
 }
@@ -364,20 +371,20 @@ func (a *quotaAccount) markUnusedAsSurplus(all bool) bool {
 	found := false
 	for _, p := range a.parts {
 		if all || !p.isUsed {
-			p.left, p.surplus = 0, p.surplus+p.left
+			p.giveUp()
 		}
 		p.isUsed = false
-		found = found || p.surplus > 0 || len(p.confirmed) > 0
+		found = found || p.surplus.Sign() > 0 || len(p.confirmed) > 0
 	}
 	return found
 }
 
 // unspent returns the quota that this node has reserved for a time window and not spent.
-func (a *quotaAccount) unspent(s rateWindow) Amount {
+func (a *quotaAccount) unspent(s rateWindow) money.Amount {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if p := a.parts[s]; p != nil {
-		return p.left + p.surplus
+		return p.left.Add(p.surplus)
 	}
-	return 0
+	return money.Amount{}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/exchange/money"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -90,12 +91,12 @@ func (c *cancelCounter) total(tx *kv.Tx, o limitScope, now time.Time) (sum Count
 
 // check refuses an order if too many orders were cancelled.
 func (c *cancelCounter) check(ctx context.Context, l *Limit, now time.Time) error {
-	if l.MaxCancelRatio == 0 {
+	if l.MaxCancelRatio.IsZero() {
 		return nil
 	}
 	return c.db.View(ctx, func(tx *kv.Tx) error {
 		sum, err := c.total(tx, l.limitScope(), now)
-		if err != nil || sum.Orders < minRatioOrders || float64(sum.Cancels)*100*one <= float64(sum.Orders)*float64(l.MaxCancelRatio) {
+		if err != nil || sum.Orders < minRatioOrders || !money.Int(sum.Orders).Mul(l.MaxCancelRatio).Less(money.Int(100*sum.Cancels)) {
 			return err
 		}
 		return l.exceededError("at most %s%% of the orders may be cancelled, and there were %d cancellations for %d orders; orders are allowed again at %s UTC",

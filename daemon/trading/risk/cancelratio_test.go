@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
@@ -18,7 +19,7 @@ import (
 // sendMany sends requests of a class, which must all be allowed.
 func sendMany(t testing.TB, n *node, class broker.Class, count int) {
 	t.Helper()
-	r := request(order(1e8))
+	r := request(order(money.Int(1)))
 	r.Class = class
 	for i := range count {
 		used, err := n.Reserve(t.Context(), r)
@@ -31,7 +32,7 @@ func sendMany(t testing.TB, n *node, class broker.Class, count int) {
 
 func limitCancelRatio(t testing.TB, n *node) {
 	t.Helper()
-	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxCancelRatio: 80e8}, nil); err != nil {
+	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxCancelRatio: money.Int(80)}, nil); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -42,7 +43,7 @@ func TestCancelRatio(t *testing.T) {
 	sendMany(t, n, broker.ClassCancel, 80) // the ratio does not apply to the first orders
 	sendMany(t, n, broker.ClassTrade, 101)
 	sendMany(t, n, broker.ClassCancel, 1)
-	_, err := n.Reserve(t.Context(), request(order(1e8)))
+	_, err := n.Reserve(t.Context(), request(order(money.Int(1))))
 	if !errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), "81 cancellations for 101 orders; orders are allowed again at 12:10 UTC") {
 		t.Errorf("an order above the ratio: got %v", err)
 	}
@@ -68,7 +69,7 @@ func TestCancelRatioCountsAllNodes(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		for name, n := range map[string]*node{"one": one, "two": two, "a restarted node": newNamedNode(t, db, "one")} {
-			if _, err := n.Reserve(t.Context(), request(order(1e8))); err == nil || !strings.Contains(err.Error(), "81 cancellations for 100 orders") {
+			if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err == nil || !strings.Contains(err.Error(), "81 cancellations for 100 orders") {
 				t.Errorf("%s: got %v", name, err)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 )
 
@@ -28,15 +29,15 @@ func (e *exchange) buyUntilRefused(n *risk.Controls) (spent int) {
 // A node reserves a quarter of a limit with its first order, which is for 10 dollars here. Then another node changes the limit.
 func TestAChangedLimitAppliesToWhatANodeHasReserved(t *testing.T) {
 	type limits = []risk.Limit
-	position := func(dollars risk.Amount) risk.Limit { return risk.Limit{MaxPosition: dollars * 1e8} }
-	ofBot := func(dollars risk.Amount) risk.Limit {
-		return risk.Limit{Identity: bot("one"), MaxPosition: dollars * 1e8}
+	position := func(dollars int64) risk.Limit { return risk.Limit{MaxPosition: money.Int(dollars)} }
+	ofBot := func(dollars int64) risk.Limit {
+		return risk.Limit{Identity: bot("one"), MaxPosition: money.Int(dollars)}
 	}
-	ofSymbol := func(dollars risk.Amount) risk.Limit {
-		return risk.Limit{BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPosition: dollars * 1e8}}}
+	ofSymbol := func(dollars int64) risk.Limit {
+		return risk.Limit{BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPosition: money.Int(dollars)}}}
 	}
-	rate := func(r risk.Rate, highest risk.Amount) risk.Limit {
-		return risk.Limit{Rates: map[risk.Rate]risk.Amount{r: highest * 1e8}}
+	rate := func(r risk.Rate, highest int64) risk.Limit {
+		return risk.Limit{Rates: map[risk.Rate]money.Amount{r: money.Int(highest)}}
 	}
 	for name, c := range map[string]struct {
 		before, after limits
@@ -80,27 +81,27 @@ func TestAChangedLimitAppliesToWhatANodeHasReserved(t *testing.T) {
 
 func TestALoweredOpenExposureAppliesToWhatANodeHasReserved(t *testing.T) {
 	n, book := openNode(t), &orderBook{}
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OpenExposure: 1000e8})
-	if _, isAllowed := book.check(t, n, listedOrder(1e8)); !isAllowed {
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(1000)})
+	if _, isAllowed := book.check(t, n, listedOrder(money.Int(1))); !isAllowed {
 		t.Fatal("the first order was refused")
 	}
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OpenExposure: 5e8})
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(5)})
 	book.fill(t, n, "after the limit was lowered from 1000 to 5", 4)
 }
 
 func TestAnUnsentOrderFreesNoMoreThanALoweredLimitAllows(t *testing.T) {
-	for name, limit := range map[string]func(risk.Amount) risk.Limit{
-		"position": func(a risk.Amount) risk.Limit { return risk.Limit{MaxPosition: a} },
-		"value per day": func(a risk.Amount) risk.Limit {
-			return risk.Limit{Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: a}}
+	for name, limit := range map[string]func(money.Amount) risk.Limit{
+		"position": func(a money.Amount) risk.Limit { return risk.Limit{MaxPosition: a} },
+		"value per day": func(a money.Amount) risk.Limit {
+			return risk.Limit{Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: a}}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := openExchange(t)
 			n := e.node()
-			e.limit(n, limit(1000e8))
+			e.limit(n, limit(money.Int(1000)))
 			unsent := e.reserve(n, bot("one"), futures("buy", 50), "")
-			e.limit(n, limit(55e8))
+			e.limit(n, limit(money.Int(55)))
 			e.refuse(n, futures("buy", 1), "at most 55")
 			unsent.Settle(e.now(), risk.Settlement{})
 			if spent := e.buyUntilRefused(n); spent != 50 {

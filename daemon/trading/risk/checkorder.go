@@ -1,8 +1,8 @@
 package risk
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -79,15 +79,15 @@ func (l *Limit) checkSymbol(o *order) (entry string, err error) {
 }
 
 func (l *Limit) checkLeverage(o *order) error {
-	switch leverage := Amount(o.Leverage); {
+	switch {
 	case l.NoBorrowing && o.Borrows:
 		return l.exceededError("borrowing is not allowed")
-	case l.MaxLeverage != 0 && o.RemovesMargin:
+	case !l.MaxLeverage.IsZero() && o.RemovesMargin:
 		return l.exceededError("the leverage may be at most %s, and taking margin out of a position raises it", l.MaxLeverage)
-	case l.MaxLeverage != 0 && leverage == math.MaxInt64:
+	case !l.MaxLeverage.IsZero() && o.Leverage == broker.UnknownLeverage:
 		return l.exceededError("the leverage may be at most %s, and the request does not state it with certainty", l.MaxLeverage)
-	case l.MaxLeverage != 0 && leverage > l.MaxLeverage:
-		return l.exceededError("the leverage may be at most %s, and the request sets %s", l.MaxLeverage, leverage)
+	case !l.MaxLeverage.IsZero() && l.MaxLeverage.Less(o.Leverage):
+		return l.exceededError("the leverage may be at most %s, and the request sets %s", l.MaxLeverage, o.Leverage)
 	case len(l.MarginModes) > 0 && o.MarginMode != "" && !slices.Contains(l.MarginModes, o.MarginMode):
 		return l.exceededError("the margin mode %s is not allowed, only %s", o.MarginMode, strings.Join(l.MarginModes, " and "))
 	}
@@ -97,12 +97,12 @@ func (l *Limit) checkLeverage(o *order) error {
 func (l *Limit) checkQuantity(o *broker.OrderFacts, entry string) error {
 	highest := l.BySymbol[entry].MaxQuantity
 	switch {
-	case highest == 0:
+	case highest.IsZero():
 		return nil
-	case o.Qty == 0 || o.NoValue:
+	case o.Qty.IsZero() || o.NoValue:
 		return l.exceededError("an order for %s: the quantity must be at most %s, and the request does not state it", o.Symbol, highest)
-	case Amount(o.Qty) > highest:
-		return l.exceededError("an order for %s: the quantity must be at most %s, and is %s", o.Symbol, highest, Amount(o.Qty))
+	case highest.Less(o.Qty):
+		return l.exceededError("an order for %s: the quantity must be at most %s, and is %s", o.Symbol, highest, o.Qty)
 	}
 	for i := range o.Alternatives {
 		if err := l.checkQuantity(&o.Alternatives[i], entry); err != nil {
@@ -114,16 +114,16 @@ func (l *Limit) checkQuantity(o *broker.OrderFacts, entry string) error {
 
 // checkPrices checks the limit prices of an order and of its parts. A range of prices does not refuse a market order that only reduces.
 func (l *Limit) checkPrices(o *broker.OrderFacts, entry string, isEntry bool) error {
-	bounds, price, wrong := l.BySymbol[entry], Amount(o.Price), ""
+	bounds, price, wrong := l.BySymbol[entry], o.Price, ""
 	isOnlyParts := !isEntry && !o.AtMarket && len(o.Attached) > 0 // such as a request that sets the stops of a position
 	switch {
-	case price == 0 && l.NoMarketOrders && !isOnlyParts:
+	case price.IsZero() && l.NoMarketOrders && !isOnlyParts:
 		return l.exceededError("market orders are not allowed, and the request does not state a limit price")
-	case price == 0 && isEntry && bounds.MinPrice+bounds.MaxPrice != 0:
+	case price.IsZero() && isEntry && !cmp.Or(bounds.MinPrice, bounds.MaxPrice).IsZero():
 		wrong = "the price must be within a range, and the request does not state a limit price"
-	case price != 0 && price < bounds.MinPrice:
+	case !price.IsZero() && price.Less(bounds.MinPrice):
 		wrong = fmt.Sprintf("the price must be at least %s, and is %s", bounds.MinPrice, price)
-	case bounds.MaxPrice != 0 && price > bounds.MaxPrice:
+	case !bounds.MaxPrice.IsZero() && bounds.MaxPrice.Less(price):
 		wrong = fmt.Sprintf("the price must be at most %s, and is %s", bounds.MaxPrice, price)
 	}
 	if wrong != "" {
@@ -160,13 +160,13 @@ func isOtherCurrency(a, b string) bool {
 // checkVisible refuses an entry whose result the limit needs to read from the broker, if Warder cannot read it.
 func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	const plain = "send a plain limit, market or stop order"
-	if l.Rates[OpenExposure] != 0 && o.List == "" {
+	if !l.Rates[OpenExposure].IsZero() && o.List == "" {
 		return l.exceededError("the open exposure is limited, and Warder cannot see whether this kind of order is still open; %s", plain)
 	}
 	limitsPositions, what := l.limitsPositions(), "the daily loss"
 	if limitsPositions {
 		what = "the position"
-	} else if l.MaxDailyLoss == 0 {
+	} else if l.MaxDailyLoss.IsZero() {
 		return nil
 	}
 	switch {
@@ -177,7 +177,7 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	case o.Kind == broker.Spot:
 		return nil
 	case o.Kind == "" || o.Market == nil || o.Market.Kind == broker.Spot && o.Kind != broker.Margin,
-		limitsPositions && !p.HasPositions(o.Market.Name), l.MaxDailyLoss != 0 && !p.HasEquity(o.Market.Name):
+		limitsPositions && !p.HasPositions(o.Market.Name), !l.MaxDailyLoss.IsZero() && !p.HasEquity(o.Market.Name):
 		return l.exceededError("%s is limited, and Warder cannot read it in the market of this request", what)
 	case limitsPositions && o.List == "":
 		return l.exceededError("the position is limited, and Warder cannot see whether this kind of order is still open; %s", plain)

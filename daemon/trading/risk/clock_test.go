@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 )
 
 func rates(rates ...risk.Rate) risk.Limit {
-	l := risk.Limit{Rates: map[risk.Rate]risk.Amount{}}
+	l := risk.Limit{Rates: map[risk.Rate]money.Amount{}}
 	for _, rate := range rates {
-		l.Rates[rate] = 1000e8
+		l.Rates[rate] = money.Int(1000)
 	}
 	return l
 }
@@ -31,9 +32,9 @@ func TestToleratedClockError(t *testing.T) {
 		"value per day":          {rates(risk.ValuePerDay), 6 * time.Hour},
 		"open exposure":          {rates(risk.OpenExposure), halfSecond},
 		"the strictest of three": {rates(risk.ValuePerDay, risk.OpenExposure, risk.OrdersPerMinute), halfSecond},
-		"position":               {risk.Limit{MaxPosition: 1000e8}, halfSecond},
-		"position in one symbol": {risk.Limit{BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPosition: 1000e8}}}, halfSecond},
-		"daily loss":             {risk.Limit{MaxDailyLoss: 1000e8}, halfSecond},
+		"position":               {risk.Limit{MaxPosition: money.Int(1000)}, halfSecond},
+		"position in one symbol": {risk.Limit{BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPosition: money.Int(1000)}}}, halfSecond},
+		"daily loss":             {risk.Limit{MaxDailyLoss: money.Int(1000)}, halfSecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := openExchange(t)

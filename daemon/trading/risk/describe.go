@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
 )
@@ -26,8 +27,8 @@ func (c *Controls) LimitsOf(of credential.Handle) (found []Limit) {
 // previous is the limit that it has replaced, or the zero value.
 func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-	noteRemoval := func(name string, was, is Amount) {
-		if was != 0 && is == 0 {
+	noteRemoval := func(name string, was, is money.Amount) {
+		if !was.IsZero() && is.IsZero() {
 			warn("removed the bound %s, which was %s", name, was)
 		}
 	}
@@ -49,11 +50,11 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	}
 	for _, rate := range Rates() {
 		noteRemoval(rate.words(), previous.Rates[rate], l.Rates[rate])
-		if previous.Rates[rate] == 0 && l.Rates[rate] != 0 && rate.window().countsValue && rate != OpenExposure {
+		if previous.Rates[rate].IsZero() && !l.Rates[rate].IsZero() && rate.window().countsValue && rate != OpenExposure {
 			warn("%s counts from now on; earlier orders are not counted", rate.words())
 		}
 	}
-	if previous.MaxDailyLoss == 0 && l.MaxDailyLoss != 0 {
+	if previous.MaxDailyLoss.IsZero() && !l.MaxDailyLoss.IsZero() {
 		warn("max daily loss counts from now on; earlier losses are not counted")
 	}
 	for _, part := range []struct {
@@ -88,8 +89,8 @@ func (l *Limit) exitWarnings(previous *Limit, account ledger.Status) (warnings [
 		}
 	}
 	for _, c := range account.Coins {
-		if c.Qty > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) && isLost(c.Symbol, broker.Spot) {
-			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s has %s); %s%[1]s", c.Symbol, c.Owner, Amount(c.Qty), advice))
+		if c.Qty.Sign() > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) && isLost(c.Symbol, broker.Spot) {
+			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s has %s); %s%[1]s", c.Symbol, c.Owner, c.Qty, advice))
 		}
 	}
 	if lost := l.noLongerAllowed(previous); len(warnings) == 0 && len(lost) > 0 { // Warder may not have read the account lately
@@ -133,10 +134,10 @@ func (l *Limit) NotLimited(p *broker.Profile, all []Limit) (gaps []string) {
 	}{
 		{"symbols", "--symbols", true, func(l *Limit) bool { return len(l.Symbols) > 0 }},
 		{"positions" + l.withoutPositionLimit(), "--max-position", len(PositionMarkets(p)) > 0, func(l *Limit) bool { return l.limitsPositions() && l.withoutPositionLimit() == "" }},
-		{"the daily loss", "--max-daily-loss", len(LossMarkets(p)) > 0, func(l *Limit) bool { return l.MaxDailyLoss != 0 }},
-		{"prices far from the market", "--max-price-deviation", len(p.Markets) > 0, func(l *Limit) bool { return l.MaxPriceDeviation != 0 }},
+		{"the daily loss", "--max-daily-loss", len(LossMarkets(p)) > 0, func(l *Limit) bool { return !l.MaxDailyLoss.IsZero() }},
+		{"prices far from the market", "--max-price-deviation", len(p.Markets) > 0, func(l *Limit) bool { return !l.MaxPriceDeviation.IsZero() }},
 		{"leverage", "--max-leverage", p.Supports(broker.ControlMaxLeverage), func(l *Limit) bool {
-			return l.MaxLeverage != 0 || !hasLeverage || !l.allowsMarket(broker.Futures) && !l.allowsMarket(broker.Margin)
+			return !l.MaxLeverage.IsZero() || !hasLeverage || !l.allowsMarket(broker.Futures) && !l.allowsMarket(broker.Margin)
 		}},
 		{"borrowing", "--no-borrowing", p.Supports(broker.ControlNoBorrowing), func(l *Limit) bool {
 			return l.NoBorrowing || !l.allowsMarket(broker.Spot) && !l.allowsMarket(broker.Margin)
@@ -158,8 +159,8 @@ func (l *Limit) NotLimited(p *broker.Profile, all []Limit) (gaps []string) {
 
 // withoutPositionLimit returns a text such as " in ETHUSDT" if only the limit's other symbols have a position limit, and otherwise "".
 func (l *Limit) withoutPositionLimit() string {
-	open := slices.DeleteFunc(slices.Clone(l.Symbols), func(name string) bool { return l.BySymbol[name].MaxPosition != 0 })
-	if l.MaxPosition != 0 || len(open) == 0 || len(open) == len(l.Symbols) {
+	open := slices.DeleteFunc(slices.Clone(l.Symbols), func(name string) bool { return !l.BySymbol[name].MaxPosition.IsZero() })
+	if !l.MaxPosition.IsZero() || len(open) == 0 || len(open) == len(l.Symbols) {
 		return ""
 	}
 	return " in " + strings.Join(open, ", ")

@@ -2,12 +2,12 @@ package risk_test
 
 import (
 	"errors"
-	"math"
 	"strings"
 	"testing"
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 )
 
@@ -17,8 +17,8 @@ func TestExitsAlwaysPass(t *testing.T) {
 		"a used limit": func(e *exchange, n *risk.Controls) {
 			hours, _ := risk.ParseHours("sun 00:00-01:00 UTC")
 			e.limit(n, risk.Limit{
-				MaxValue: 1e8, MaxPriceDeviation: 5e8, Hours: hours, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1, MinPrice: 1e8}},
-				Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 1e8, risk.OrdersPerMinute: 1e8, risk.SameOrderPerMinute: 1e8, risk.OpenExposure: 1e8},
+				MaxValue: money.Int(1), MaxPriceDeviation: money.Int(5), Hours: hours, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.FromUnits(1), MinPrice: money.Int(1)}},
+				Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1), risk.OrdersPerMinute: money.Int(1), risk.SameOrderPerMinute: money.Int(1), risk.OpenExposure: money.Int(1)},
 			})
 			e.clockSkew = time.Minute
 		},
@@ -37,7 +37,7 @@ func TestExitsAlwaysPass(t *testing.T) {
 				t.Fatal("an entry has passed")
 			}
 			for range 60 {
-				e.rest(n, broker.OrderFacts{Symbol: "BTCUSDT", Effect: broker.Setting, Leverage: 2e8}).Ended = true
+				e.rest(n, broker.OrderFacts{Symbol: "BTCUSDT", Effect: broker.Setting, Leverage: money.Int(2)}).Ended = true
 				e.rest(n, reducing(futures("sell", 0))).Ended = true
 				e.rest(n, spot("sell", 90)).Ended = true
 			}
@@ -53,9 +53,9 @@ func TestExitsMeetSymbolsAndPrices(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	e.trade(n, spot("buy", 10))
-	e.limit(n, risk.Limit{MaxPriceDeviation: 5e8, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: 50e8}}})
+	e.limit(n, risk.Limit{MaxPriceDeviation: money.Int(5), BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: money.Int(50)}}})
 	at := func(price int64) func(*broker.OrderFacts) {
-		return func(o *broker.OrderFacts) { o.Price, o.AtMarket = price, false }
+		return func(o *broker.OrderFacts) { o.Price, o.AtMarket = money.FromUnits(price), false }
 	}
 	e.refuse(n, with(spot("sell", 10), at(90e8)), "10% worse")
 	e.refuse(n, with(reducing(futures("sell", 10)), at(90e8)), "10% worse")
@@ -63,7 +63,7 @@ func TestExitsMeetSymbolsAndPrices(t *testing.T) {
 	entry := with(futures("buy", 10), at(100e8))
 	entry.Attached = []broker.OrderFacts{with(futures("sell", 10), at(1e8))}
 	e.refuse(n, entry, "at least 50, and is 1")
-	e.limit(n, risk.Limit{MaxValue: 1000e8})
+	e.limit(n, risk.Limit{MaxValue: money.Int(1000)})
 	e.refuse(n, reducing(spot("", 0)), "what the bot has not bought")
 	e.limit(n, risk.Limit{NoMarketOrders: true})
 	e.refuse(n, reducing(futures("sell", 10)), "market orders are not allowed")
@@ -73,7 +73,7 @@ func TestExitsMeetSymbolsAndPrices(t *testing.T) {
 func TestExitsHaveARateOfTheirOwn(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{Rates: map[risk.Rate]risk.Amount{risk.OrdersPerSecond: 1e8}})
+	e.limit(n, risk.Limit{Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Int(1)}})
 	for range 20 {
 		e.rest(n, reducing(futures("sell", 1)))
 	}
@@ -87,22 +87,22 @@ func TestExitsHaveARateOfTheirOwn(t *testing.T) {
 func TestLeverageMarketsAndBorrowing(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxLeverage: 3e8, MarginModes: []string{"isolated"}, NoBorrowing: true, Markets: []broker.MarketKind{broker.Futures, broker.Margin}})
+	e.limit(n, risk.Limit{MaxLeverage: money.Int(3), MarginModes: []string{"isolated"}, NoBorrowing: true, Markets: []broker.MarketKind{broker.Futures, broker.Margin}})
 	setting := func(o broker.OrderFacts) broker.OrderFacts { o.Effect = broker.Setting; return o }
 	for _, c := range []struct {
 		order   broker.OrderFacts
 		refusal string
 	}{
-		{setting(broker.OrderFacts{Symbol: "BTCUSDT", Leverage: 3e8, MarginMode: "isolated"}), ""},
+		{setting(broker.OrderFacts{Symbol: "BTCUSDT", Leverage: money.Int(3), MarginMode: "isolated"}), ""},
 		{setting(broker.OrderFacts{}), ""},
-		{setting(broker.OrderFacts{Leverage: 3e8 + 1}), "at most 3, and the request sets 3.00000001"},
-		{setting(broker.OrderFacts{Leverage: math.MaxInt64}), "with certainty"},
+		{setting(broker.OrderFacts{Leverage: money.FromUnits(3e8 + 1)}), "at most 3, and the request sets 3.00000001"},
+		{setting(broker.OrderFacts{Leverage: broker.UnknownLeverage}), "with certainty"},
 		{setting(broker.OrderFacts{MarginMode: "cross"}), "cross is not allowed"},
 		{setting(broker.OrderFacts{Symbol: "XRPUSDT"}), "XRPUSDT is not allowed"},
 		{setting(broker.OrderFacts{Borrows: true}), "borrowing"},
-		{with(futures("buy", 1), func(o *broker.OrderFacts) { o.Leverage = 5e8 }), "sets 5"},
+		{with(futures("buy", 1), func(o *broker.OrderFacts) { o.Leverage = money.Int(5) }), "sets 5"},
 		{with(spot("buy", 1), func(o *broker.OrderFacts) { o.Kind, o.Borrows = broker.Margin, true }), "borrowing"},
-		{with(reducing(futures("sell", 1)), func(o *broker.OrderFacts) { o.Leverage, o.Borrows = 5e8, true }), ""},
+		{with(reducing(futures("sell", 1)), func(o *broker.OrderFacts) { o.Leverage, o.Borrows = money.Int(5), true }), ""},
 		{spot("buy", 1), "the market spot is not allowed"},
 		{with(spot("buy", 1), func(o *broker.OrderFacts) { o.Kind = "" }), "none of them"},
 	} {
@@ -159,24 +159,24 @@ func TestLimitMustFitItsBroker(t *testing.T) {
 		limit           risk.Limit
 		problem         string
 	}{
-		{"binance", "BTCUSDT eth/usdt", risk.Limit{MaxValue: 1e8, MaxPosition: 1e8, MaxDailyLoss: 1e8, MaxLeverage: 1e8, NoBorrowing: true}, ""},
-		{"binance", "ETHBTC BTCUSDT", risk.Limit{MaxValue: 1e8}, "in USDT, but ETHBTC is priced in BTC"},
-		{"binance", "BTCUSDT BTCUSDC", risk.Limit{MaxPosition: 1e8}, "priced in USDC"},
+		{"binance", "BTCUSDT eth/usdt", risk.Limit{MaxValue: money.Int(1), MaxPosition: money.Int(1), MaxDailyLoss: money.Int(1), MaxLeverage: money.Int(1), NoBorrowing: true}, ""},
+		{"binance", "ETHBTC BTCUSDT", risk.Limit{MaxValue: money.Int(1)}, "in USDT, but ETHBTC is priced in BTC"},
+		{"binance", "BTCUSDT BTCUSDC", risk.Limit{MaxPosition: money.Int(1)}, "priced in USDC"},
 		{"binance", "BTCUSDT ETHBTC", risk.Limit{NoMarketOrders: true}, ""},
-		{"binance", "BTCUSDT", risk.Limit{MaxValue: 1e8, Currency: "eur"}, "in EUR, but"},
-		{"binance", "BTCXYZ ETHXYZ", risk.Limit{MaxValue: 1e8}, "cannot tell in which currency"},
-		{"binance", "BTCXYZ ETHXYZ", risk.Limit{MaxValue: 1e8, Currency: "XYZ"}, ""},
+		{"binance", "BTCUSDT", risk.Limit{MaxValue: money.Int(1), Currency: "eur"}, "in EUR, but"},
+		{"binance", "BTCXYZ ETHXYZ", risk.Limit{MaxValue: money.Int(1)}, "cannot tell in which currency"},
+		{"binance", "BTCXYZ ETHXYZ", risk.Limit{MaxValue: money.Int(1), Currency: "XYZ"}, ""},
 		{"binance", "BTCUSDT,ETHUSDT", risk.Limit{}, "not one symbol"},
-		{"binance", "BTCEUR", risk.Limit{MaxDailyLoss: 1e8}, "in dollars"},
-		{"binance", "BTCUSDT", risk.Limit{MaxDailyLoss: 1e8, Identity: bot("one")}, "all identities together"},
-		{"binance", "BTCUSDT", risk.Limit{MaxPosition: 1e8, Markets: []broker.MarketKind{broker.Options}}, "in the market options"},
+		{"binance", "BTCEUR", risk.Limit{MaxDailyLoss: money.Int(1)}, "in dollars"},
+		{"binance", "BTCUSDT", risk.Limit{MaxDailyLoss: money.Int(1), Identity: bot("one")}, "all identities together"},
+		{"binance", "BTCUSDT", risk.Limit{MaxPosition: money.Int(1), Markets: []broker.MarketKind{broker.Options}}, "in the market options"},
 		{"binance", "BTCUSDT", risk.Limit{Markets: []broker.MarketKind{"swap"}}, "unknown market"},
-		{"alpaca", "AAPL GBTC BTC/USD", risk.Limit{MaxValue: 1e8}, ""},
-		{"upbit", "KRW-BTC KRW-ETH", risk.Limit{MaxValue: 1e8}, ""},
-		{"luno", "XBTZAR", risk.Limit{MaxPosition: 1e8}, "cannot read positions at"},
-		{"luno", "XBTZAR", risk.Limit{MaxDailyLoss: 1e8}, "Luno"},
-		{"deriv", "R_100", risk.Limit{MaxDailyLoss: 1e8}, "cannot read gains and losses at Deriv"},
-		{"luno", "XBTZAR", risk.Limit{MaxPriceDeviation: 1e8}, "price collar"},
+		{"alpaca", "AAPL GBTC BTC/USD", risk.Limit{MaxValue: money.Int(1)}, ""},
+		{"upbit", "KRW-BTC KRW-ETH", risk.Limit{MaxValue: money.Int(1)}, ""},
+		{"luno", "XBTZAR", risk.Limit{MaxPosition: money.Int(1)}, "cannot read positions at"},
+		{"luno", "XBTZAR", risk.Limit{MaxDailyLoss: money.Int(1)}, "Luno"},
+		{"deriv", "R_100", risk.Limit{MaxDailyLoss: money.Int(1)}, "cannot read gains and losses at Deriv"},
+		{"luno", "XBTZAR", risk.Limit{MaxPriceDeviation: money.Int(1)}, "price collar"},
 	} {
 		c.limit.Symbols = strings.Fields(c.symbols)
 		if err := c.limit.FitTo(profile(c.broker)); (c.problem == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrInvalid) || !strings.Contains(err.Error(), c.problem)) {
@@ -188,16 +188,16 @@ func TestLimitMustFitItsBroker(t *testing.T) {
 // Release 0.1.0 stored limits whose symbols have different currencies, and it would ignore a position limit.
 func TestLimitsAndTheFirstRelease(t *testing.T) {
 	n := openNode(t)
-	limit := risk.Limit{Credential: binance, Symbols: []string{"ETHBTC", "BTCUSDT", "BTCUSDC"}, MaxValue: 1000e8}
+	limit := risk.Limit{Credential: binance, Symbols: []string{"ETHBTC", "BTCUSDT", "BTCUSDC"}, MaxValue: money.Int(1000)}
 	if _, err := n.SetLimit(t.Context(), limit, nil); err != nil {
 		t.Fatal(err)
 	}
 	for name, isAllowed := range map[string]bool{"ETHBTC": false, "BTCUSDT": true, "BTCUSDC": true} {
-		if _, err := n.Reserve(t.Context(), request(with(order(1e8), func(o *broker.OrderFacts) { o.Symbol = name }))); (err == nil) != isAllowed {
+		if _, err := n.Reserve(t.Context(), request(with(order(money.Int(1)), func(o *broker.OrderFacts) { o.Symbol = name }))); (err == nil) != isAllowed {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	limit.MaxPosition = 1e8
+	limit.MaxPosition = money.Int(1)
 	if _, err := n.SetLimit(t.Context(), limit, nil); !errors.Is(err, risk.ErrOldCluster) {
 		t.Errorf("a position limit before all nodes know it: %v", err)
 	}

@@ -1,6 +1,7 @@
 package risk_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -13,6 +14,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	prices "warder/daemon/trading/market"
@@ -31,7 +33,8 @@ type exchange struct {
 
 	mu         sync.Mutex
 	now        func() time.Time
-	price      int64 // in whole dollars
+	price      int64        // in whole dollars
+	exactPrice money.Amount // replaces price
 	orders     []*broker.ListedOrder
 	equity     int64
 	accounts   string // what the equity is made of
@@ -91,21 +94,25 @@ func (e *exchange) limit(n *risk.Controls, l risk.Limit) {
 	}
 }
 
-func (e *exchange) Value(ctx context.Context, o broker.OrderFacts, _ int64) (int64, error) {
+func (e *exchange) Value(ctx context.Context, o broker.OrderFacts, _ money.Amount) (money.Amount, error) {
 	return e.Worth(ctx, o)
 }
 
-func (e *exchange) Worth(_ context.Context, o broker.OrderFacts) (int64, error) {
+func (e *exchange) Worth(_ context.Context, o broker.OrderFacts) (money.Amount, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return o.Qty * e.price, nil
+	return o.Qty.Mul(cmp.Or(e.exactPrice, money.Int(e.price))), nil
 }
 
-func (e *exchange) Deviation(_ context.Context, o broker.OrderFacts) (int64, error) {
-	if o.Price == 0 {
-		return 0, nil
+func (e *exchange) Price(ctx context.Context, _ *broker.Market, _ string) (money.Amount, error) {
+	return e.Worth(ctx, broker.OrderFacts{Qty: money.Int(1)})
+}
+
+func (e *exchange) Deviation(_ context.Context, o broker.OrderFacts) (money.Amount, error) {
+	if o.Price == (money.Amount{}) {
+		return money.Amount{}, nil
 	}
-	return max(0, (e.price*1e8-o.Price)*100/e.price), nil
+	return money.FromUnits(max(0, (e.price*1e8-o.Price.Units())*100/e.price)), nil
 }
 
 // NewDirectory is not called.
@@ -150,14 +157,14 @@ func (e *exchange) Positions(context.Context, account.Filter) (positions []broke
 	sizes := map[[2]string]int64{}
 	for _, o := range filled {
 		if o.Effect == broker.Reduces {
-			sizes[[2]string{o.Symbol, map[string]string{"buy": "sell", "sell": "buy"}[o.Side]}] -= o.Filled
+			sizes[[2]string{o.Symbol, map[string]string{"buy": "sell", "sell": "buy"}[o.Side]}] -= o.Filled.Units()
 		} else {
-			sizes[[2]string{o.Symbol, o.Side}] += o.Filled
+			sizes[[2]string{o.Symbol, o.Side}] += o.Filled.Units()
 		}
 	}
 	for at, size := range sizes {
 		if size > 0 {
-			positions = append(positions, broker.Position{OrderFacts: broker.OrderFacts{Symbol: at[0], Side: at[1], Qty: size, Kind: broker.Futures}})
+			positions = append(positions, broker.Position{OrderFacts: broker.OrderFacts{Symbol: at[0], Side: at[1], Qty: money.FromUnits(size), Kind: broker.Futures}})
 		}
 	}
 	e.mu.Lock()
@@ -169,7 +176,7 @@ func (e *exchange) Positions(context.Context, account.Filter) (positions []broke
 func (e *exchange) Equity(context.Context, account.Filter) (broker.Equity, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return broker.Equity{Value: e.equity, Markets: e.accounts}, e.err
+	return broker.Equity{Value: money.FromUnits(e.equity), Markets: e.accounts}, e.err
 }
 
 func (e *exchange) Flows(_ context.Context, _ account.Filter, since time.Time) (flows []broker.Flow, err error) {
@@ -190,7 +197,7 @@ func (e *exchange) Modes(context.Context) ([]string, error) { return e.modes, e.
 func (e *exchange) place(o broker.OrderFacts) *broker.ListedOrder {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	o.Notional = o.Qty * e.price
+	o.Notional = o.Qty.Mul(cmp.Or(e.exactPrice, money.Int(e.price)))
 	placed := &broker.ListedOrder{OrderFacts: o, ID: strconv.Itoa(len(e.orders) + 1), Created: e.now()}
 	e.orders = append(e.orders, placed)
 	return placed
@@ -199,16 +206,16 @@ func (e *exchange) place(o broker.OrderFacts) *broker.ListedOrder {
 func (e *exchange) fill(o *broker.ListedOrder) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	o.Filled, o.Cost, o.Ended = o.Qty, o.Qty*e.price, true
+	o.Filled, o.Cost, o.Ended = o.Qty, o.Qty.Mul(cmp.Or(e.exactPrice, money.Int(e.price))), true
 	if e.feeShare != 0 && o.Side == "buy" {
-		o.Fee = o.Qty / e.feeShare
+		o.Fee = o.Qty.Div(money.Int(e.feeShare), money.Down)
 	}
 }
 
 // spot and futures return market orders for BTCUSDT. The quantity is in tenths of a coin.
 func spot(side string, tenths int64) broker.OrderFacts {
 	return broker.OrderFacts{
-		Symbol: "BTCUSDT", Side: side, Qty: tenths * 1e7, QtyInCoins: true, AtMarket: true, Effect: broker.Increases,
+		Symbol: "BTCUSDT", Side: side, Qty: money.FromUnits(tenths * 1e7), QtyInCoins: true, AtMarket: true, Effect: broker.Increases,
 		Kind: broker.Spot, List: "spot", Market: profile("binance").Market("api.binance.com", "spot"),
 	}
 }
@@ -237,7 +244,7 @@ func (e *exchange) reserve(n *risk.Controls, who identity.Principal, o broker.Or
 	reserved, err := n.Reserve(e.t.Context(), r)
 	isRefusal := errors.Is(err, risk.ErrLimit) || errors.Is(err, risk.ErrHalted)
 	if (refusal == "") != (err == nil) || err != nil && (!isRefusal || !strings.Contains(err.Error(), refusal)) {
-		e.t.Fatalf("%s %s of %s: got %v, want %q", o.Side, risk.Amount(o.Qty), o.Kind, err, refusal)
+		e.t.Fatalf("%s %s of %s: got %v, want %q", o.Side, o.Qty, o.Kind, err, refusal)
 	}
 	return reserved
 }

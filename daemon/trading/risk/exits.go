@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -30,7 +31,7 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 			} else {
 				o.Effect, o.Side = broker.Reduces, cmp.Or(o.SideInMode, o.Side)
 			}
-		case o.Effect != broker.Setting && o.Kind == broker.Spot && o.Side == "sell" && o.Qty != 0 && o.canFollow(a.request.Profile):
+		case o.Effect != broker.Setting && o.Kind == broker.Spot && o.Side == "sell" && !o.Qty.IsZero() && o.canFollow(a.request.Profile):
 			if err := a.sellOwnCoins(ctx, current, i); err != nil {
 				return err
 			}
@@ -65,23 +66,23 @@ func (o *order) describeOwnCoins() string {
 		return "the order must state a quantity of coins"
 	case e.Unread != nil:
 		return fmt.Sprintf("it has %s of %s for certain, of which open orders sell %s, and Warder cannot read its other orders: %s",
-			Amount(e.Own), o.Symbol, Amount(e.InOpenSales), e.Unread)
-	case e.Own >= o.Qty && e.Own-e.InUnknownSales < o.Qty:
+			e.Own, o.Symbol, e.InOpenSales, e.Unread)
+	case !e.Own.Less(o.Qty) && e.Own.Sub(e.InUnknownSales).Less(o.Qty):
 		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s, counting %s in sales of unknown outcome; "+
 			"unless the exchange lists these sales, their coins are free in about %s",
-			Amount(e.Own), o.Symbol, Amount(e.InOpenSales), Amount(e.InUnknownSales), e.UnknownFor.Truncate(time.Second)+time.Second)
-	case e.Own >= o.Qty:
+			e.Own, o.Symbol, e.InOpenSales, e.InUnknownSales, e.UnknownFor.Truncate(time.Second)+time.Second)
+	case !e.Own.Less(o.Qty):
 		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s; cancel these orders first, also a stop-loss",
-			Amount(e.Own), o.Symbol, Amount(e.InOpenSales))
+			e.Own, o.Symbol, e.InOpenSales)
 	default:
 		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s, and this order sells %s; an operator can assign coins with `warder limit assign`",
-			Amount(e.Own), o.Symbol, Amount(e.InOpenSales), Amount(o.Qty))
+			e.Own, o.Symbol, e.InOpenSales, o.Qty)
 	}
 }
 
 // canRefuseForLong reports whether the limit can refuse an entry for longer than a minute, although it has admitted the opposite one.
 func (l *Limit) canRefuseForLong() bool {
-	return l.hasMoney() || l.MaxCancelRatio != 0 || l.Hours.String() != ""
+	return l.hasMoney() || !l.MaxCancelRatio.IsZero() || l.Hours.String() != ""
 }
 
 // checkExitsExist refuses an entry if the orders that protect or close it would count as entries too. It does not where that would end all
@@ -152,7 +153,7 @@ type exitKey struct {
 
 type exitCount struct {
 	window rateWindow
-	sent   Amount
+	sent   money.Amount
 }
 
 func (c *exitCounter) count(l *Limit, orders int, sender identity.Principal, now time.Time) error {
@@ -166,17 +167,17 @@ func (c *exitCounter) count(l *Limit, orders int, sender identity.Principal, now
 	}
 	for _, least := range []struct {
 		rate   Rate
-		orders Amount
-	}{{OrdersPerSecond, minExitsPerSecond * one}, {OrdersPerMinute, minExitsPerMinute * one}} {
-		if l.Rates[least.rate] == 0 {
+		orders money.Amount
+	}{{OrdersPerSecond, money.Int(minExitsPerSecond)}, {OrdersPerMinute, money.Int(minExitsPerMinute)}} {
+		if l.Rates[least.rate].IsZero() {
 			continue
 		}
-		key, allowance := exitKey{l.limitScope(), sender, least.rate}, max(l.Rates[least.rate], least.orders)
-		next := exitCount{window: least.rate.windowAt(now), sent: Amount(orders) * one}
+		key, allowance := exitKey{l.limitScope(), sender, least.rate}, money.Max(l.Rates[least.rate], least.orders)
+		next := exitCount{window: least.rate.windowAt(now), sent: money.Int(int64(orders))}
 		if before := c.counts[key]; before.window == next.window {
-			next.sent += before.sent
+			next.sent = next.sent.Add(before.sent)
 		}
-		if next.sent > allowance {
+		if allowance.Less(next.sent) {
 			return l.exceededError("%s: at most %s that reduce a position or change a setting", least.rate, allowance)
 		}
 		c.counts[key] = next

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/kv"
@@ -34,8 +35,8 @@ const (
 
 // openOrdersTotal is the total value of the orders that a broker has listed as open.
 type openOrdersTotal struct {
-	Value Amount    `json:"value"`
-	Began time.Time `json:"began"` // when the node began to read the list
+	Value money.Amount `json:"value"`
+	Began time.Time    `json:"began"` // when the node began to read the list
 	// LimitRevision identifies the limit whose symbols were counted.
 	LimitRevision uint64 `json:"limit_revision"`
 }
@@ -63,7 +64,7 @@ func (e staleOpenOrdersError) Unwrap() error { return e.error }
 // confirmedOrder is an order that a broker has accepted.
 type confirmedOrder struct {
 	at    time.Time
-	value Amount
+	value money.Amount
 }
 
 // confirm notes that the broker has accepted a request's orders.
@@ -83,7 +84,7 @@ func (p *windowQuota) releaseConfirmedOrders(latest openOrdersTotal) {
 	p.confirmed = slices.DeleteFunc(p.confirmed, func(order confirmedOrder) bool {
 		isListed := latest.Began.Sub(order.at) >= listingDelay
 		if isListed {
-			p.surplus += order.value
+			p.surplus = p.surplus.Add(order.value)
 		}
 		return isListed
 	})
@@ -134,14 +135,14 @@ func (c *Controls) fetchOpenOrdersTotal(ctx context.Context, l *Limit) (err erro
 }
 
 // valueOpenOrders returns the value of the unfilled parts of the open orders that can increase a position.
-func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum Amount, err error) {
+func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amount, err error) {
 	reader, _, err := c.cfg.OpenAccount(ctx, l.Credential)
 	if err != nil {
-		return 0, err
+		return money.Amount{}, err
 	}
 	open, err := reader.OpenOrders(ctx, account.Filter{Symbols: l.Symbols, Kinds: l.Markets})
 	if err != nil {
-		return 0, err
+		return money.Amount{}, err
 	}
 	for i := range open {
 		order := &open[i]
@@ -149,13 +150,16 @@ func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum Amount, e
 			order.Kind == broker.Spot && c.ledger.IsOwnSale(l.Credential, order.Symbol, order.ID) {
 			continue
 		}
-		value, err := ledger.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, int64(l.marketOrderMargin()))
+		value, err := ledger.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, l.marketOrderMargin())
 		if err != nil {
-			return 0, err
+			return money.Amount{}, err
 		}
-		sum = sum.add(Amount(value))
+		sum = sum.Add(value)
 	}
-	return min(sum, math.MaxInt64-1), nil // the largest number cannot be stored
+	if !l.Rates[OpenExposure].IsWide() { // a larger sum would refuse the same orders, and release 0.2.0 could not read it
+		sum = money.Min(sum, money.FromUnits(math.MaxInt64-1))
+	}
+	return sum, nil
 }
 
 // storeOpenOrdersTotal stores the total value of the open orders, unless the limit has changed or another node has stored a newer total.
@@ -169,6 +173,6 @@ func storeOpenOrdersTotal(tx *kv.Tx, o limitScope, next openOrdersTotal, now tim
 		return err
 	}
 	u.Listing = next
-	maps.DeleteFunc(u.Reserved[OpenExposure], func(number int64, _ Amount) bool { return next.covers(rateWindow{OpenExposure, number}) })
+	maps.DeleteFunc(u.Reserved[OpenExposure], func(number int64, _ money.Amount) bool { return next.covers(rateWindow{OpenExposure, number}) })
 	return kvjson.Put(tx, o.key(usagePrefix), u)
 }

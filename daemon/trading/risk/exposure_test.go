@@ -16,6 +16,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
@@ -62,11 +63,11 @@ func (b *orderBook) fill(t testing.TB, n *node, when string, want int) {
 	t.Helper()
 	placed := 0
 	for ; placed <= want; placed++ {
-		used, isAllowed := b.check(t, n, listedOrder(1e8))
+		used, isAllowed := b.check(t, n, listedOrder(money.Int(1)))
 		if !isAllowed {
 			break
 		}
-		b.open = append(b.open, listedOrder(1e8))
+		b.open = append(b.open, listedOrder(money.Int(1)))
 		used.Settle(n.now, sent(true))
 	}
 	if placed != want {
@@ -74,7 +75,7 @@ func (b *orderBook) fill(t testing.TB, n *node, when string, want int) {
 	}
 }
 
-func listedOrder(value risk.Amount) broker.OrderFacts {
+func listedOrder(value money.Amount) broker.OrderFacts {
 	o := order(value)
 	o.List = "spot"
 	return o
@@ -84,7 +85,7 @@ func listedOrder(value risk.Amount) broker.OrderFacts {
 func exposureNodes(t testing.TB) (one, two *node) {
 	db, _ := keystoretest.Open(t)
 	one, two = newNamedNode(t, db, "one"), newNamedNode(t, db, "two")
-	limitRates(t, one, map[risk.Rate]risk.Amount{risk.OpenExposure: 10e8})
+	limitRates(t, one, map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(10)})
 	return one, two
 }
 
@@ -96,7 +97,7 @@ func advance(d time.Duration, nodes ...*node) {
 
 func TestOrdersCountWhileTheyAreOpen(t *testing.T) {
 	n, _ := exposureNodes(t)
-	book := &orderBook{open: []broker.OrderFacts{order(3e8), {Symbol: "ETHBTC", Notional: 50e8}}}
+	book := &orderBook{open: []broker.OrderFacts{order(money.Int(3)), {Symbol: "ETHBTC", Notional: money.Int(50)}}}
 	book.fill(t, n, "with an order that was placed without Warder", 7)
 	if book.listings != 1 {
 		t.Errorf("the node has read the open orders %d times, want once", book.listings)
@@ -108,7 +109,7 @@ func TestOrdersCountWhileTheyAreOpen(t *testing.T) {
 		advance(later, n)
 		book.fill(t, n, later.String()+" later", 0)
 	}
-	if l, err := n.Limit(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil || l.Used[risk.OpenExposure] != 10e8 {
+	if l, err := n.Limit(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil || l.Used[risk.OpenExposure] != money.Int(10) {
 		t.Errorf("the limit shows %v as used (%v), want 10", l.Used, err)
 	}
 	book.open, book.err = nil, errors.New("the broker is down")
@@ -123,7 +124,7 @@ func TestOrdersCountWhileTheyAreOpen(t *testing.T) {
 func TestUnconfirmedOrdersCountUntilTheyExpire(t *testing.T) {
 	one, two := exposureNodes(t)
 	book := &orderBook{}
-	used, _ := book.check(t, one, listedOrder(10e8))
+	used, _ := book.check(t, one, listedOrder(money.Int(10)))
 	used.Settle(one.now, sent(false))
 	advance(90*time.Second, one, two)
 	book.fill(t, one, "while the order may arrive", 0)
@@ -145,7 +146,7 @@ func TestSlowListingDoesNotReplaceANewerOne(t *testing.T) {
 
 func TestOrdersThatTheBrokerDoesNotList(t *testing.T) {
 	n, _ := exposureNodes(t)
-	book, stop := &orderBook{}, order(1e8)
+	book, stop := &orderBook{}, order(money.Int(1))
 	if _, isAllowed := book.check(t, n, stop); isAllowed {
 		t.Error("an order was allowed that no listing would count")
 	}
@@ -161,7 +162,7 @@ func TestOpenExposureIsNeverExceeded(t *testing.T) {
 	db, _ := keystoretest.Open(t)
 	seedtest.Check(t, func(r *rapid.T) {
 		nodes := []*node{newNamedNode(t, db, "0"), newNamedNode(t, db, "1")}
-		limitRates(t, nodes[0], map[risk.Rate]risk.Amount{risk.OpenExposure: 10e8})
+		limitRates(t, nodes[0], map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(10)})
 		defer nodes[0].DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{})
 		type lateOrder struct {
 			broker.OrderFacts
@@ -170,7 +171,7 @@ func TestOpenExposureIsNeverExceeded(t *testing.T) {
 		var late []lateOrder
 		book, anyNode := &orderBook{}, rapid.IntRange(0, 1)
 		for range 30 {
-			i, o := anyNode.Draw(r, "node"), listedOrder(risk.Amount(rapid.IntRange(1, 4).Draw(r, "value"))*1e8)
+			i, o := anyNode.Draw(r, "node"), listedOrder(money.Int(rapid.Int64Range(1, 4).Draw(r, "value")))
 			now := nodes[i].now
 			if used, isAllowed := book.check(t, nodes[i], o); isAllowed {
 				delay := rapid.SampledFrom([]time.Duration{time.Second, time.Second, 90 * time.Second}).Draw(r, "delay")
@@ -188,17 +189,17 @@ func TestOpenExposureIsNeverExceeded(t *testing.T) {
 			var sum int64
 			late = slices.DeleteFunc(late, func(o lateOrder) bool {
 				if o.listedAt.After(nodes[0].now) {
-					sum += o.Notional
+					sum += o.Notional.Units()
 					return false
 				}
 				book.open = append(book.open, o.OrderFacts)
 				return true
 			})
 			for _, o := range book.open {
-				sum += o.Notional
+				sum += o.Notional.Units()
 			}
 			if sum > 10e8 {
-				r.Fatalf("orders with a value of %s are open, and the limit is 10", risk.Amount(sum))
+				r.Fatalf("orders with a value of %s are open, and the limit is 10", money.FromUnits(sum))
 			}
 		}
 	})
@@ -206,7 +207,7 @@ func TestOpenExposureIsNeverExceeded(t *testing.T) {
 
 func TestHugeOpenOrderDoesNotDamageTheLimit(t *testing.T) {
 	n, _ := exposureNodes(t)
-	book := &orderBook{open: []broker.OrderFacts{order(math.MaxInt64)}}
+	book := &orderBook{open: []broker.OrderFacts{order(money.FromUnits(math.MaxInt64))}}
 	book.fill(t, n, "with an order whose value does not fit", 0)
 	book.open = nil
 	advance(time.Minute, n)
@@ -220,7 +221,7 @@ func TestFloodOfOrdersCausesOneListing(t *testing.T) {
 		var sending sync.WaitGroup
 		var busy atomic.Int32
 		book := &orderBook{err: errors.New("the broker is down"), meanwhile: synctest.Wait}
-		r := request(listedOrder(1e8))
+		r := request(listedOrder(money.Int(1)))
 		n.account = book
 		for range 200 {
 			sending.Go(func() {

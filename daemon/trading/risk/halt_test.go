@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/keystore/keystoretest"
 )
@@ -38,14 +39,14 @@ func TestScopesOfHalts(t *testing.T) {
 			if _, err := n.Halt(t.Context(), risk.Halt{Scope: c.scope, Reason: "the test"}); err != nil {
 				t.Fatal(err)
 			}
-			_, err := n.Reserve(t.Context(), request(order(1e8)))
+			_, err := n.Reserve(t.Context(), request(order(money.Int(1))))
 			if errors.Is(err, risk.ErrHalted) != c.stops || err != nil && !strings.Contains(err.Error(), "the test") {
 				t.Errorf("an order: %v", err)
 			}
 			if err := n.Resume(t.Context(), c.scope); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := n.Reserve(t.Context(), request(order(1e8))); err != nil {
+			if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 				t.Errorf("an order after trading was resumed: %v", err)
 			}
 		})
@@ -75,7 +76,7 @@ func TestHaltedClasses(t *testing.T) {
 // TestReduceOnlyHalt checks that every order of a request must reduce a position, and that such a halt does not weaken a complete one.
 func TestReduceOnlyHalt(t *testing.T) {
 	n := openNode(t)
-	reducing, opening := order(1e8), order(1e8)
+	reducing, opening := order(money.Int(1)), order(money.Int(1))
 	reducing.Effect = broker.Reduces
 	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test", ReduceOnly: true}); err != nil {
 		t.Fatal(err)
@@ -109,7 +110,7 @@ func TestSymbolHaltStopsUnknownSymbols(t *testing.T) {
 	if _, err := n.Reserve(t.Context(), request(other)); err != nil {
 		t.Errorf("another symbol: %v", err)
 	}
-	for _, r := range []risk.Request{request(), request(broker.OrderFacts{}), request(other, order(1e8))} {
+	for _, r := range []risk.Request{request(), request(broker.OrderFacts{}), request(other, order(money.Int(1)))} {
 		if _, err := n.Reserve(t.Context(), r); !errors.Is(err, risk.ErrHalted) {
 			t.Errorf("%+v: %v", r.Orders, err)
 		}
@@ -124,13 +125,13 @@ func TestHaltAppliesOnOtherNodes(t *testing.T) {
 	if _, err := one.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := two.Reserve(t.Context(), request(order(1e8))); !errors.Is(err, risk.ErrHalted) {
+	if _, err := two.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, risk.ErrHalted) {
 		t.Errorf("an order at the other node: %v", err)
 	}
 	if err := two.Resume(t.Context(), risk.Scope{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := one.Reserve(t.Context(), request(order(1e8))); err != nil {
+	if _, err := one.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 		t.Errorf("an order after the other node has resumed trading: %v", err)
 	}
 }
@@ -140,13 +141,13 @@ func TestNodeThatCannotDecideRefuses(t *testing.T) {
 	db, log := keystoretest.Open(t)
 	n := newNode(t, db)
 	n.currentErr = errors.New("not up to date")
-	if _, err := n.Reserve(t.Context(), request(order(1e8))); !errors.Is(err, n.currentErr) {
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, n.currentErr) {
 		t.Errorf("an order at a node that is not up to date: %v", err)
 	}
 	n.currentErr = nil
 	log.Keys().Clear()
 	db.WakeWatchers()
-	if _, err := n.Reserve(t.Context(), request(order(1e8))); err == nil {
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err == nil {
 		t.Error("a sealed node allows an order")
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
@@ -28,25 +29,25 @@ type Limit struct {
 
 	Symbols        []string               `json:"symbols,omitempty"` // orders for other symbols are refused
 	BySymbol       map[string]SymbolLimit `json:"by_symbol,omitempty"`
-	MaxValue       Amount                 `json:"max_value,omitempty"`        // of one order
+	MaxValue       money.Amount           `json:"max_value,omitzero"`         // of one order
 	NoMarketOrders bool                   `json:"no_market_orders,omitempty"` // refuses orders without a limit price
 	// MarketOrderMargin is the percentage added to the last price to value a market order, which can fill at a worse price. 0 selects the default, 5.
-	MarketOrderMargin Amount `json:"market_order_margin,omitempty"`
+	MarketOrderMargin money.Amount `json:"market_order_margin,omitzero"`
 	// MaxPriceDeviation is how many per cent worse than the last price a limit price may be.
-	MaxPriceDeviation Amount          `json:"max_price_deviation,omitempty"`
-	Hours             Hours           `json:"hours,omitzero"`
-	Rates             map[Rate]Amount `json:"rates,omitempty"` // of all orders in a window of time together
+	MaxPriceDeviation money.Amount          `json:"max_price_deviation,omitzero"`
+	Hours             Hours                 `json:"hours,omitzero"`
+	Rates             map[Rate]money.Amount `json:"rates,omitempty"` // of all orders in a window of time together
 	// MaxCancelRatio is how many per cent of the orders in ten minutes may be cancelled. Above it, orders are refused, but never cancellations.
-	MaxCancelRatio Amount `json:"max_cancel_ratio,omitempty"`
+	MaxCancelRatio money.Amount `json:"max_cancel_ratio,omitzero"`
 
 	// The fields of this group, and SymbolLimit.MaxPosition, need the feature [version.AccountLimits].
 
 	Currency string `json:"currency,omitempty"` // set only if the symbols do not show it
 	// MaxPosition bounds the value of all long positions together, and of all short ones, with the orders that can increase them.
-	MaxPosition Amount `json:"max_position,omitempty"`
+	MaxPosition money.Amount `json:"max_position,omitzero"`
 	// MaxDailyLoss is the loss in one day in UTC at which the credential is halted as reduce-only.
-	MaxDailyLoss Amount              `json:"max_daily_loss,omitempty"`
-	MaxLeverage  Amount              `json:"max_leverage,omitempty"`
+	MaxDailyLoss money.Amount        `json:"max_daily_loss,omitzero"`
+	MaxLeverage  money.Amount        `json:"max_leverage,omitzero"`
 	Markets      []broker.MarketKind `json:"markets,omitempty"`      // empty allows all
 	MarginModes  []string            `json:"margin_modes,omitempty"` // that a request may set; empty allows all
 	NoBorrowing  bool                `json:"no_borrowing,omitempty"`
@@ -58,21 +59,23 @@ type Limit struct {
 
 	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits
 	// SameOrderPerMinute.
-	Revision uint64          `json:"-"`
-	Used     map[Rate]Amount `json:"-"`
-	Sent     Counts          `json:"-"` // in the present window of MaxCancelRatio; set only in results
+	Revision uint64                `json:"-"`
+	Used     map[Rate]money.Amount `json:"-"`
+	Sent     Counts                `json:"-"` // in the present window of MaxCancelRatio; set only in results
 
 	pairs []symbol.Pair // of Symbols; set when the limit is decoded
+	// hasWideFeature means that the cluster used the feature [version.WideAmounts] when the node loaded the limit.
+	hasWideFeature bool
 }
 
 // SymbolLimit bounds one order for a symbol. 0 means that there is no bound.
 type SymbolLimit struct {
-	MaxQuantity Amount `json:"max_quantity,omitempty"` // in the broker's unit
+	MaxQuantity money.Amount `json:"max_quantity,omitzero"` // in the broker's unit
 	// MinPrice and MaxPrice bound an order's limit price. If either is set, entries without a limit price are refused.
-	MinPrice Amount `json:"min_price,omitempty"`
-	MaxPrice Amount `json:"max_price,omitempty"`
+	MinPrice money.Amount `json:"min_price,omitzero"`
+	MaxPrice money.Amount `json:"max_price,omitzero"`
 	// MaxPosition is like Limit.MaxPosition, for this symbol alone.
-	MaxPosition Amount `json:"max_position,omitempty"`
+	MaxPosition money.Amount `json:"max_position,omitzero"`
 }
 
 // limitScope names whose orders a limit applies to. It is part of the limit's key.
@@ -106,27 +109,27 @@ func (l *Limit) needsOrderValues() bool {
 			return true
 		}
 	}
-	return l.MaxValue != 0 || l.limitsPositions()
+	return !l.MaxValue.IsZero() || l.limitsPositions()
 }
 
 func (l *Limit) limitsPositions() bool {
 	for _, own := range l.BySymbol {
-		if own.MaxPosition != 0 {
+		if !own.MaxPosition.IsZero() {
 			return true
 		}
 	}
-	return l.MaxPosition != 0
+	return !l.MaxPosition.IsZero()
 }
 
 // needsReading reports whether checking the limit requires a reading of the account.
-func (l *Limit) needsReading() bool { return l.MaxDailyLoss != 0 || l.limitsPositions() }
+func (l *Limit) needsReading() bool { return !l.MaxDailyLoss.IsZero() || l.limitsPositions() }
 
 // hasMoney reports whether the limit has an amount of money.
-func (l *Limit) hasMoney() bool { return l.needsOrderValues() || l.MaxDailyLoss != 0 }
+func (l *Limit) hasMoney() bool { return l.needsOrderValues() || !l.MaxDailyLoss.IsZero() }
 
 // needsFeature reports whether the limit has a part that release 0.1.0 would ignore.
 func (l *Limit) needsFeature() bool {
-	return l.limitsPositions() || l.MaxDailyLoss != 0 || l.MaxLeverage != 0 || len(l.Markets)+len(l.MarginModes) > 0 || l.NoBorrowing || l.Currency != ""
+	return l.limitsPositions() || !l.MaxDailyLoss.IsZero() || !l.MaxLeverage.IsZero() || len(l.Markets)+len(l.MarginModes) > 0 || l.NoBorrowing || l.Currency != ""
 }
 
 // find returns the entry of Symbols that names a symbol in a kind of market.

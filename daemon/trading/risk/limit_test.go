@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/keystore/kv"
 )
@@ -20,38 +21,38 @@ func TestLimitsOfOneOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	market := broker.OrderFacts{Symbol: "BTCUSDT", Qty: 1e8}
-	forMoney := broker.OrderFacts{Symbol: "BTCUSDT", QuoteQty: 5e8, Notional: 5e8}
+	market := broker.OrderFacts{Symbol: "BTCUSDT", Qty: money.Int(1)}
+	forMoney := broker.OrderFacts{Symbol: "BTCUSDT", QuoteQty: money.Int(5), Notional: money.Int(5)}
 	for _, c := range []struct {
 		name    string
 		limit   risk.Limit
 		order   broker.OrderFacts
 		refusal string // part of the error; empty if the order is allowed
 	}{
-		{"an allowed symbol", risk.Limit{Symbols: symbols}, order(1e8), ""},
+		{"an allowed symbol", risk.Limit{Symbols: symbols}, order(money.Int(1)), ""},
 		{"another symbol", risk.Limit{Symbols: symbols}, broker.OrderFacts{Symbol: "XRPUSDT"}, "symbol XRPUSDT is not allowed"},
-		{"another notation has the same bounds", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1}}}, broker.OrderFacts{Symbol: "xbt/usdt", Qty: 2}, "at most 0.00000001"},
+		{"another notation has the same bounds", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.FromUnits(1)}}}, broker.OrderFacts{Symbol: "xbt/usdt", Qty: money.FromUnits(2)}, "at most 0.00000001"},
 		{"a contract for an allowed pair", risk.Limit{Symbols: symbols}, broker.OrderFacts{Symbol: "BTC-USDT-SWAP"}, "BTC-USDT-SWAP is not allowed"},
 		{"the pair of an allowed contract", risk.Limit{Symbols: []string{"BTC/USDT:USDT", "BTC-USDT-SWAP"}}, broker.OrderFacts{Symbol: "BTCUSDT", Kind: broker.Spot}, "BTCUSDT is not allowed"},
 		{"no symbol", risk.Limit{Symbols: symbols}, broker.OrderFacts{}, "does not state one"},
-		{"the largest quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1e8}}}, order(1e8), ""},
-		{"a larger quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1e8 - 1}}}, order(1e8), "at most 0.99999999, and is 1"},
-		{"a quantity of another symbol", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"ETHUSDT": {MaxQuantity: 1}}}, order(1e8), ""},
-		{"no quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: 1e8}}}, forMoney, "the request does not state it"},
-		{"the lowest price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: 5e8}}}, order(5e8), ""},
-		{"a lower price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: 5e8}}}, order(4e8), "at least 5, and is 4"},
-		{"the highest price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: 5e8}}}, order(5e8), ""},
-		{"a higher price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: 5e8}}}, order(6e8), "at most 5, and is 6"},
-		{"no price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: 5e8}}}, market, "does not state a limit price"},
-		{"the largest value", risk.Limit{Symbols: symbols, MaxValue: 5e8}, order(5e8), ""},
-		{"a larger value", risk.Limit{Symbols: symbols, MaxValue: 5e8}, order(5e8 + 1), "at most 5, and this one has 5.00000001"},
-		{"a value that is too large to count", risk.Limit{Symbols: symbols, MaxValue: 5e8}, order(math.MaxInt64), "at most 5"},
-		{"a market order with a limit in money", risk.Limit{Symbols: symbols, MaxValue: 5e8}, market, "no certain value"},
-		{"a market order with a limit in money per day", risk.Limit{Symbols: symbols, Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 1e8}}, market, "no certain value"},
-		{"a market order for money", risk.Limit{Symbols: symbols, MaxValue: 5e8}, forMoney, ""},
+		{"the largest quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.Int(1)}}}, order(money.Int(1)), ""},
+		{"a larger quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.FromUnits(1e8 - 1)}}}, order(money.Int(1)), "at most 0.99999999, and is 1"},
+		{"a quantity of another symbol", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"ETHUSDT": {MaxQuantity: money.FromUnits(1)}}}, order(money.Int(1)), ""},
+		{"no quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.Int(1)}}}, forMoney, "the request does not state it"},
+		{"the lowest price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: money.Int(5)}}}, order(money.Int(5)), ""},
+		{"a lower price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: money.Int(5)}}}, order(money.Int(4)), "at least 5, and is 4"},
+		{"the highest price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: money.Int(5)}}}, order(money.Int(5)), ""},
+		{"a higher price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: money.Int(5)}}}, order(money.Int(6)), "at most 5, and is 6"},
+		{"no price", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: money.Int(5)}}}, market, "does not state a limit price"},
+		{"the largest value", risk.Limit{Symbols: symbols, MaxValue: money.Int(5)}, order(money.Int(5)), ""},
+		{"a larger value", risk.Limit{Symbols: symbols, MaxValue: money.Int(5)}, order(money.FromUnits(5e8 + 1)), "at most 5, and this one has 5.00000001"},
+		{"a value that is too large to count", risk.Limit{Symbols: symbols, MaxValue: money.Int(5)}, order(money.FromUnits(math.MaxInt64)), "at most 5"},
+		{"a market order with a limit in money", risk.Limit{Symbols: symbols, MaxValue: money.Int(5)}, market, "no certain value"},
+		{"a market order with a limit in money per day", risk.Limit{Symbols: symbols, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1)}}, market, "no certain value"},
+		{"a market order for money", risk.Limit{Symbols: symbols, MaxValue: money.Int(5)}, forMoney, ""},
 		{"a market order", risk.Limit{NoMarketOrders: true}, market, "market orders are not allowed"},
-		{"a limit order", risk.Limit{NoMarketOrders: true}, order(1e8), ""},
-		{"during the trading hours", risk.Limit{Hours: hours}, order(1e8), ""},
+		{"a limit order", risk.Limit{NoMarketOrders: true}, order(money.Int(1)), ""},
+		{"during the trading hours", risk.Limit{Hours: hours}, order(money.Int(1)), ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n := openNode(t)
@@ -63,7 +64,7 @@ func TestLimitsOfOneOrder(t *testing.T) {
 			if (c.refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), c.refusal)) {
 				t.Errorf("got %v, want %q", err, c.refusal)
 			}
-			if _, err := n.Reserve(t.Context(), request(order(1), c.order)); c.refusal != "" && !errors.Is(err, risk.ErrLimit) {
+			if _, err := n.Reserve(t.Context(), request(order(money.FromUnits(1)), c.order)); c.refusal != "" && !errors.Is(err, risk.ErrLimit) {
 				t.Errorf("the second order of a list: %v", err)
 			}
 		})
@@ -75,9 +76,9 @@ func TestLimitOfOneIdentity(t *testing.T) {
 	n := openNode(t)
 	of := handle("trading", "binance")
 	for _, l := range []risk.Limit{
-		{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: 5e8},
-		{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: 2e8, Identity: bot("two")},
-		{Credential: handle("trading", "okx"), Symbols: []string{"BTCUSDT"}, MaxValue: 1},
+		{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(5)},
+		{Credential: of, Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(2), Identity: bot("two")},
+		{Credential: handle("trading", "okx"), Symbols: []string{"BTCUSDT"}, MaxValue: money.FromUnits(1)},
 	} {
 		if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
 			t.Fatal(err)
@@ -85,9 +86,9 @@ func TestLimitOfOneIdentity(t *testing.T) {
 	}
 	for _, c := range []struct {
 		who   string
-		value risk.Amount
+		value money.Amount
 		ok    bool
-	}{{"one", 5e8, true}, {"one", 6e8, false}, {"two", 2e8, true}, {"two", 3e8, false}} {
+	}{{"one", money.Int(5), true}, {"one", money.Int(6), false}, {"two", money.Int(2), true}, {"two", money.Int(3), false}} {
 		r := request(order(c.value))
 		r.Principal = bot(c.who)
 		if _, err := n.Reserve(t.Context(), r); (err == nil) != c.ok {
@@ -139,7 +140,7 @@ func TestTradingHours(t *testing.T) {
 		if n.now, err = time.Parse(time.RFC3339, c.at); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Reserve(t.Context(), request(order(1e8))); (err == nil) != c.ok {
+		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); (err == nil) != c.ok {
 			t.Errorf("%s at %s: %v", c.hours, c.at, err)
 		}
 	}
@@ -154,13 +155,13 @@ func TestInvalidLimits(t *testing.T) {
 	n := openNode(t)
 	for name, l := range map[string]risk.Limit{
 		"nothing":                            {},
-		"money without symbols":              {MaxValue: 1},
-		"money per day without symbols":      {Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 1}},
-		"a quantity for another symbol":      {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"B": {MaxQuantity: 1}}},
-		"a quantity of 0":                    {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MaxQuantity: 0}}},
-		"a lowest price above the highest":   {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MinPrice: 2, MaxPrice: 1}}},
-		"an unknown rate":                    {Rates: map[risk.Rate]risk.Amount{"orders-per-year": 1}},
-		"no orders":                          {Rates: map[risk.Rate]risk.Amount{risk.OrdersPerSecond: 0}},
+		"money without symbols":              {MaxValue: money.FromUnits(1)},
+		"money per day without symbols":      {Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.FromUnits(1)}},
+		"a quantity for another symbol":      {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"B": {MaxQuantity: money.FromUnits(1)}}},
+		"a quantity of 0":                    {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MaxQuantity: money.Amount{}}}},
+		"a lowest price above the highest":   {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MinPrice: money.FromUnits(2), MaxPrice: money.FromUnits(1)}}},
+		"an unknown rate":                    {Rates: map[risk.Rate]money.Amount{"orders-per-year": money.FromUnits(1)}},
+		"no orders":                          {Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Amount{}}},
 		"a symbol with white space":          {Symbols: []string{"A B"}},
 		"more symbols than a limit can have": {Symbols: make([]string, risk.MaxSymbols+1)},
 	} {
@@ -174,7 +175,7 @@ func TestInvalidLimits(t *testing.T) {
 // TestChangesOfLimits checks that a limit can be replaced, listed and deleted, and that a change can depend on the limit's revision.
 func TestChangesOfLimits(t *testing.T) {
 	n := openNode(t)
-	l := risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: 1e8}
+	l := risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(1)}
 	none := uint64(0)
 	stored, err := n.SetLimit(t.Context(), l, &none)
 	if err != nil {
@@ -183,11 +184,11 @@ func TestChangesOfLimits(t *testing.T) {
 	if _, err := n.SetLimit(t.Context(), l, &none); !errors.Is(err, kv.ErrConflict) {
 		t.Errorf("create a limit that exists: %v", err)
 	}
-	l.MaxValue = 2e8
+	l.MaxValue = money.Int(2)
 	if _, err := n.SetLimit(t.Context(), l, &stored.Revision); err != nil {
 		t.Error(err)
 	}
-	if all, err := n.Limits(t.Context(), identity.MustName("trading")); err != nil || len(all) != 1 || all[0].MaxValue != 2e8 {
+	if all, err := n.Limits(t.Context(), identity.MustName("trading")); err != nil || len(all) != 1 || all[0].MaxValue != money.Int(2) {
 		t.Errorf("got %+v, %v", all, err)
 	}
 	if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); err != nil {
@@ -196,7 +197,7 @@ func TestChangesOfLimits(t *testing.T) {
 	if err := n.DeleteLimit(t.Context(), l.Credential, identity.Principal{}); !errors.Is(err, risk.ErrNotFound) {
 		t.Errorf("delete a limit twice: %v", err)
 	}
-	if _, err := n.Reserve(t.Context(), request(order(9e8))); err != nil {
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(9)))); err != nil {
 		t.Errorf("an order after the limit was deleted: %v", err)
 	}
 }
@@ -212,34 +213,34 @@ func TestSigningWithALimit(t *testing.T) {
 			t.Errorf("class %s, could trade %v: got %v, want %v", r.Class, couldTrade, err, want)
 		}
 	}
-	check(request(order(1)), false, nil)
+	check(request(order(money.FromUnits(1))), false, nil)
 	check(read, true, nil)
 	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}}, nil); err != nil {
 		t.Fatal(err)
 	}
-	check(request(order(1)), false, risk.ErrLimit)
+	check(request(order(money.FromUnits(1))), false, risk.ErrLimit)
 	check(read, true, risk.ErrLimit)
 	check(read, false, nil)
 	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test"}); err != nil {
 		t.Fatal(err)
 	}
-	check(request(order(1)), false, risk.ErrHalted)
+	check(request(order(money.FromUnits(1))), false, risk.ErrHalted)
 	check(read, true, risk.ErrHalted)
 	check(read, false, nil)
 }
 
 func TestAmounts(t *testing.T) {
-	for text, want := range map[string]risk.Amount{"": 0, "0": 0, "1": 1e8, "0.00000001": 1, "12.50": 125e7, "92233720368": 92233720368e8} {
+	for text, want := range map[string]money.Amount{"": money.Amount{}, "0": money.Amount{}, "1": money.Int(1), "0.00000001": money.FromUnits(1), "12.50": money.FromUnits(125e7), "92233720368": money.Int(92233720368)} {
 		if got := amount(t, text); got != want {
-			t.Errorf("%q: got %d, want %d", text, got, want)
+			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
 	}
-	for _, bad := range []string{"-1", "1e3", "1.", ".5", "1,000", "0.000000001", "92233720369", "0.0", "92233720368.54775807"} {
+	for _, bad := range []string{"-1", "1e3", "1.", ".5", "1,000", "0.0", "+1", "0." + strings.Repeat("1", 65), strings.Repeat("1", 65)} {
 		if got, err := risk.ParseAmount(bad); !errors.Is(err, risk.ErrInvalid) {
-			t.Errorf("%q: got %d, %v", bad, got, err)
+			t.Errorf("%q: got %s, %v", bad, got, err)
 		}
 	}
-	for _, text := range []string{"1", "0.00000001", "12.5", "92233720368"} {
+	for _, text := range []string{"1", "0.00000001", "12.5", "92233720368", "0.000000001", "92233720369", "92233720368.54775807"} {
 		if got := amount(t, text).String(); got != text {
 			t.Errorf("got %s, want %s", got, text)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -30,6 +31,9 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 		}
 		if err := l.requireDeadManFeature(tx); err != nil {
 			return err
+		}
+		if isWide, err := upgrade.Enabled(tx, version.WideAmounts); err != nil || !isWide && l.hasWideAmount() {
+			return cmp.Or(err, ErrWideAmount)
 		}
 		l.KnowsEffects = isEnabled
 		if expected != nil {
@@ -160,10 +164,10 @@ func (c *Controls) fillUsage(ctx context.Context, l *Limit) error {
 		if err != nil {
 			return err
 		}
-		l.Used = map[Rate]Amount{}
+		l.Used = map[Rate]money.Amount{}
 		for rate := range shared.rates(l) {
 			now := rate.windowAt(c.cfg.Clock())
-			l.Used[rate] = max(0, u.used(now)-shared.unspent(now))
+			l.Used[rate] = money.Max(money.Amount{}, u.used(now).Sub(shared.unspent(now)))
 		}
 		l.Sent, err = c.cancels.total(tx, l.limitScope(), c.cfg.Clock())
 		return err

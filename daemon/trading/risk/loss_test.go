@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/internal/virtualtime"
 )
@@ -17,13 +18,13 @@ const byLossLimit = "the daily loss"
 func TestLossLimitHaltsUntilAnOperatorResumes(t *testing.T) {
 	e, _ := openExchange(t)
 	n, other := e.node(), e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: 200e8})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
 	e.trade(n, futures("buy", 10))
 	e.refuse(n, spot("sell", 1), ownCoins)
 	for _, step := range []struct {
 		equity int64
 		flow   broker.Flow
-	}{{-5000e8, broker.Flow{Asset: "USDT", Amount: -5000e8}}, {-199e8 + 300e8, broker.Flow{Asset: "BTC", Amount: 3e8}}} {
+	}{{-5000e8, broker.Flow{Asset: "USDT", Amount: money.Int(-5000)}}, {-199e8 + 300e8, broker.Flow{Asset: "BTC", Amount: money.Int(3)}}} {
 		e.equity, e.flows[e.now().Add(time.Second)] = e.equity+step.equity, step.flow
 		e.wait(2 * time.Minute)
 		e.trade(n, futures("buy", 1))
@@ -56,18 +57,18 @@ func TestLossIsCountedForOneDay(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	e.setTime(start.Add(23*time.Hour + 50*time.Minute))
-	e.limit(n, risk.Limit{MaxDailyLoss: 200e8})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
 	lose := func(amount int64, wait time.Duration, want int64) {
 		t.Helper()
 		e.equity -= amount
-		if e.wait(wait); e.status(n).Loss != want {
-			t.Fatalf("at %s, the loss is %s, want %s", e.now(), risk.Amount(e.status(n).Loss), risk.Amount(want))
+		if e.wait(wait); e.status(n).Loss != money.FromUnits(want) {
+			t.Fatalf("at %s, the loss is %s, want %s", e.now(), e.status(n).Loss, money.FromUnits(want))
 		}
 	}
 	lose(0, 0, 0)
 	lose(150e8, 9*time.Minute, 150e8)
 	lose(100e8, 2*time.Minute, 100e8) // what was lost around midnight counts for the new day
-	e.limit(n, risk.Limit{MaxDailyLoss: 200e8, Symbols: []string{"BTCUSDT"}})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), Symbols: []string{"BTCUSDT"}})
 	lose(0, time.Minute, 100e8) // a change of the limit forgets nothing
 	lose(-250e8, time.Minute, -150e8)
 }
@@ -77,7 +78,7 @@ func TestHistoryOfTheLoss(t *testing.T) {
 	e, _ := openExchange(t)
 	n, other := e.node(), e.node()
 	e.setTime(start.Add(23*time.Hour + 56*time.Minute))
-	e.limit(n, risk.Limit{MaxDailyLoss: 200e8})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
 	loseEvery30Seconds := func(times int, want ...int64) {
 		t.Helper()
 		if err := other.Reload(t.Context()); err != nil {
@@ -92,7 +93,7 @@ func TestHistoryOfTheLoss(t *testing.T) {
 			}
 			got = nil
 			for _, sample := range status.LossHistory {
-				got = append(got, sample.Loss/1e8)
+				got = append(got, sample.Loss.Units()/1e8)
 			}
 			e.equity -= 1e8
 			e.wait(30 * time.Second)
@@ -103,7 +104,7 @@ func TestHistoryOfTheLoss(t *testing.T) {
 	}
 	loseEvery30Seconds(8, 0, 2, 4, 6)
 	loseEvery30Seconds(3, 1, 3) // a new day
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	loseEvery30Seconds(1)
 }
 
@@ -111,14 +112,14 @@ func TestHistoryOfTheLoss(t *testing.T) {
 func TestLossWhenAnAccountAppears(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: 200e8})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
 	for _, step := range []struct {
 		accounts     string
 		change, want int64
 	}{{"", 0, 0}, {"", -50e8, 50e8}, {"futures", 100_000e8, 50e8}, {"futures", -100e8, 150e8}, {"", -99_900e8, 150e8}} {
 		e.accounts, e.equity = step.accounts, e.equity+step.change
-		if e.wait(time.Minute); e.status(n).Loss != step.want {
-			t.Fatalf("after %+v, the loss is %s", step, risk.Amount(e.status(n).Loss))
+		if e.wait(time.Minute); e.status(n).Loss != money.FromUnits(step.want) {
+			t.Fatalf("after %+v, the loss is %s", step, e.status(n).Loss)
 		}
 	}
 	e.trade(n, futures("buy", 1))
@@ -128,14 +129,14 @@ func TestLossWhenAnAccountAppears(t *testing.T) {
 func TestLossWithManyTransfers(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: 200e8})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
 	began := e.status(n).LossSince
 	for step := int64(1); step <= 30; step++ {
 		amount := (step%3 - 1) * step * 10e8
-		e.equity, e.flows[e.now().Add(time.Second)] = e.equity+amount-1e8, broker.Flow{Asset: "USDC", Amount: amount}
+		e.equity, e.flows[e.now().Add(time.Second)] = e.equity+amount-1e8, broker.Flow{Asset: "USDC", Amount: money.FromUnits(amount)}
 		e.wait(4 * time.Minute)
-		if s := e.status(n); s.Loss != step*1e8 || !s.LossSince.Equal(began) || e.now().Sub(e.flowsSince) > 30*time.Minute {
-			t.Fatalf("step %d: the loss is %s since %s, and the ledger was read from %s on", step, risk.Amount(s.Loss), s.LossSince, e.flowsSince)
+		if s := e.status(n); s.Loss != money.Int(step) || !s.LossSince.Equal(began) || e.now().Sub(e.flowsSince) > 30*time.Minute {
+			t.Fatalf("step %d: the loss is %s since %s, and the ledger was read from %s on", step, s.Loss, s.LossSince, e.flowsSince)
 		}
 	}
 }
@@ -143,17 +144,17 @@ func TestLossWithManyTransfers(t *testing.T) {
 func TestLossOfOwnCoins(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: 200e8, MaxPosition: 5000e8, Markets: []broker.MarketKind{broker.Spot}})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), MaxPosition: money.Int(5000), Markets: []broker.MarketKind{broker.Spot}})
 	e.trade(n, spot("buy", 100))
 	e.equity, e.price = 0, 90 // the equity is that of the owner's futures
 	e.trade(n, spot("sell", 50))
 	e.wait(time.Minute)
 	e.status(n)
-	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", 20e8); err != nil {
+	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(20)); err != nil {
 		t.Fatal(err)
 	}
-	if e.wait(time.Minute); e.status(n).Loss != 100e8 {
-		t.Fatalf("the loss is %s, want 100", risk.Amount(e.status(n).Loss))
+	if e.wait(time.Minute); e.status(n).Loss != money.Int(100) {
+		t.Fatalf("the loss is %s, want 100", e.status(n).Loss)
 	}
 	e.price = 85
 	e.wait(time.Minute)
@@ -165,7 +166,7 @@ func TestLossOfOwnCoins(t *testing.T) {
 func TestLossDuringAHalt(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: 200e8})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
 	e.status(n)
 	if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Namespace: binance.Namespace, Credential: binance.Name}, Reason: "a test"}); err != nil {
 		t.Fatal(err)
@@ -185,7 +186,7 @@ func TestRunningNode(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error)
 		go func() { ended <- n.Run(ctx) }()
-		e.limit(n, risk.Limit{MaxPosition: 1000e8, MaxDailyLoss: 200e8})
+		e.limit(n, risk.Limit{MaxPosition: money.Int(1000), MaxDailyLoss: money.Int(200)})
 		e.trade(n, spot("buy", 10))
 		time.Sleep(time.Millisecond)
 		e.trade(other, spot("sell", 10))

@@ -1,11 +1,13 @@
 package risk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk/ledger"
@@ -15,14 +17,12 @@ import (
 type Market interface {
 	ledger.Prices
 	// Deviation returns by how many per cent the limit price of an order is worse than the last price.
-	Deviation(ctx context.Context, order broker.OrderFacts) (int64, error)
+	Deviation(ctx context.Context, order broker.OrderFacts) (money.Amount, error)
 	NewDirectory(fetchWithKey market.FetchFunc) *market.Directory
 }
 
-const (
-	defaultMargin   = 5 * one         // the MarketOrderMargin of a limit that has none
-	longestWeighing = 5 * time.Second // how long the orders of a request wait for prices together
-)
+// longestWeighing is how long the orders of a request wait for prices together.
+const longestWeighing = 5 * time.Second
 
 // withKey returns a context in which the market can read prices with a credential's key.
 func (c *Controls) withKey(ctx context.Context, of credential.Handle) context.Context {
@@ -42,10 +42,10 @@ func (c *Controls) NewDirectory(of credential.Handle) *market.Directory {
 // that can increase a position, and sets their Notional to the value that counts. If two limits have different margins for market orders, the larger
 // one counts for both.
 func (a *admission) checkPricesAndValues(ctx context.Context) (entries []broker.OrderFacts, err error) {
-	var margin Amount
+	var margin money.Amount
 	for _, l := range a.limits {
 		if l.needsOrderValues() {
-			margin = max(margin, l.marketOrderMargin())
+			margin = money.Max(margin, l.marketOrderMargin())
 		}
 	}
 	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), longestWeighing)
@@ -63,7 +63,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []broker.
 		if o.Effect != broker.Increases {
 			continue
 		}
-		if margin != 0 {
+		if !margin.IsZero() {
 			if o.Notional, err = a.value(ctx, &o.OrderFacts, margin); err != nil {
 				return nil, err
 			}
@@ -77,20 +77,20 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []broker.
 }
 
 // value returns an entry's value, unless a limit refuses it.
-func (a *admission) value(ctx context.Context, o *broker.OrderFacts, margin Amount) (int64, error) {
-	value, err := a.cfg.Market.Value(ctx, *o, int64(margin))
-	if errors.Is(err, market.ErrNoMarketPrice) && o.Notional != 0 && len(o.Alternatives) == 0 && a.hasLowestPrice(o) {
+func (a *admission) value(ctx context.Context, o *broker.OrderFacts, margin money.Amount) (money.Amount, error) {
+	value, err := a.cfg.Market.Value(ctx, *o, margin)
+	if errors.Is(err, market.ErrNoMarketPrice) && !o.Notional.IsZero() && len(o.Alternatives) == 0 && a.hasLowestPrice(o) {
 		value, err = o.Notional, nil
 	}
 	for _, l := range a.limits {
 		switch {
 		case !l.needsOrderValues():
 		case errors.Is(err, market.ErrNoMarketPrice):
-			return 0, l.exceededError("the value of orders is limited, and this order has no certain value: %w; an operator can allow sales with --price-range", err)
+			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w; an operator can allow sales with --price-range", err)
 		case err != nil:
-			return 0, l.exceededError("the value of orders is limited, and this order has no certain value: %w", err)
-		case l.MaxValue != 0 && Amount(value) > l.MaxValue:
-			return 0, l.exceededError("one order may have a value of at most %s, and this one has %s", l.MaxValue, Amount(value))
+			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w", err)
+		case !l.MaxValue.IsZero() && l.MaxValue.Less(value):
+			return money.Amount{}, l.exceededError("one order may have a value of at most %s, and this one has %s", l.MaxValue, value)
 		}
 	}
 	return value, nil
@@ -100,31 +100,26 @@ func (a *admission) value(ctx context.Context, o *broker.OrderFacts, margin Amou
 // limit does not count for another, because adding a limit must never admit more orders.
 func (a *admission) hasLowestPrice(o *broker.OrderFacts) bool {
 	for _, l := range a.limits {
-		if entry, _ := l.find(o.Symbol, o.Kind); l.needsOrderValues() && l.BySymbol[entry].MinPrice == 0 {
+		if entry, _ := l.find(o.Symbol, o.Kind); l.needsOrderValues() && l.BySymbol[entry].MinPrice.IsZero() {
 			return false
 		}
 	}
 	return true
 }
 
-func (l *Limit) marketOrderMargin() Amount {
-	if l.MarketOrderMargin == 0 {
-		return defaultMargin
-	}
-	return l.MarketOrderMargin
-}
+func (l *Limit) marketOrderMargin() money.Amount { return cmp.Or(l.MarketOrderMargin, money.Int(5)) }
 
 // checkCollar refuses an order with a limit price that is too far from the market's price.
 func (l *Limit) checkCollar(ctx context.Context, prices Market, order *broker.OrderFacts) error {
-	if l.MaxPriceDeviation == 0 {
+	if l.MaxPriceDeviation.IsZero() {
 		return nil
 	}
 	deviation, err := prices.Deviation(ctx, *order)
 	if err != nil {
 		return l.exceededError("the price of orders is limited, and the price of this order cannot be checked: %w", err)
 	}
-	if Amount(deviation) > l.MaxPriceDeviation {
-		return l.exceededError("a price may be at most %s%% worse than the market's price, and this one is %s%% worse", l.MaxPriceDeviation, Amount(deviation))
+	if l.MaxPriceDeviation.Less(deviation) {
+		return l.exceededError("a price may be at most %s%% worse than the market's price, and this one is %s%% worse", l.MaxPriceDeviation, deviation)
 	}
 	return nil
 }

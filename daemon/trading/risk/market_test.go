@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 )
 
@@ -14,44 +15,48 @@ import (
 type market struct {
 	risk.Market // NewDirectory is not called
 
-	last     risk.Amount
+	last     money.Amount
 	onAccess func() // called before each answer, if it is set
 }
 
-func (m *market) read() (risk.Amount, error) {
+func (m *market) read() (money.Amount, error) {
 	if m.onAccess != nil {
 		m.onAccess()
 	}
-	if m.last == 0 {
-		return 0, errors.New("the price is unknown")
+	if m.last == (money.Amount{}) {
+		return money.Amount{}, errors.New("the price is unknown")
 	}
 	return m.last, nil
 }
 
-func (m *market) Value(_ context.Context, o broker.OrderFacts, margin int64) (int64, error) {
-	if o.Notional != 0 {
+func (m *market) Value(_ context.Context, o broker.OrderFacts, margin money.Amount) (money.Amount, error) {
+	if o.Notional != (money.Amount{}) {
 		return o.Notional, nil
 	}
 	last, err := m.read()
-	return o.Qty / 1e8 * int64(last) / 100 * (100 + margin/1e8), err
+	return o.Qty.Mul(last).Mul(money.Int(100).Add(margin)).Div(money.Int(100), money.Up), err
 }
 
-func (m *market) Worth(ctx context.Context, o broker.OrderFacts) (int64, error) {
-	o.Notional = 0
-	return m.Value(ctx, o, 0)
+func (m *market) Worth(ctx context.Context, o broker.OrderFacts) (money.Amount, error) {
+	o.Notional = money.Amount{}
+	return m.Value(ctx, o, money.Amount{})
 }
 
-func (m *market) Deviation(_ context.Context, o broker.OrderFacts) (int64, error) {
+func (m *market) Price(context.Context, *broker.Market, string) (money.Amount, error) {
+	return m.read()
+}
+
+func (m *market) Deviation(_ context.Context, o broker.OrderFacts) (money.Amount, error) {
 	last, err := m.read()
 	if err != nil {
-		return 0, err
+		return money.Amount{}, err
 	}
-	return max(0, (o.Price-int64(last))*100/int64(last)*1e8), nil
+	return money.Int(max(0, o.Price.Sub(last).Units()*100/last.Units())), nil
 }
 
 // marketOrder buys 1 BTCUSDT at any price.
 func marketOrder() broker.OrderFacts {
-	return broker.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: 1e8}
+	return broker.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(1)}
 }
 
 // TestValueOfMarketOrders checks that market orders count with a margin, for one order and for all orders of a day.
@@ -61,15 +66,15 @@ func TestValueOfMarketOrders(t *testing.T) {
 		limit   risk.Limit
 		allowed int // how many market orders pass
 	}{
-		{"one order, below its value with the default margin", risk.Limit{MaxValue: 104e8}, 0},
-		{"one order, at its value with the default margin", risk.Limit{MaxValue: 105e8}, 4},
-		{"one order, below its value with a larger margin", risk.Limit{MaxValue: 119e8, MarketOrderMargin: 20e8}, 0},
-		{"one order, at its value with a smaller margin", risk.Limit{MaxValue: 101e8, MarketOrderMargin: 1e8}, 4},
-		{"a day", risk.Limit{Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 330e8}}, 3},
+		{"one order, below its value with the default margin", risk.Limit{MaxValue: money.Int(104)}, 0},
+		{"one order, at its value with the default margin", risk.Limit{MaxValue: money.Int(105)}, 4},
+		{"one order, below its value with a larger margin", risk.Limit{MaxValue: money.Int(119), MarketOrderMargin: money.Int(20)}, 0},
+		{"one order, at its value with a smaller margin", risk.Limit{MaxValue: money.Int(101), MarketOrderMargin: money.Int(1)}, 4},
+		{"a day", risk.Limit{Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(330)}}, 3},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n := openNode(t)
-			n.market.last = 100e8
+			n.market.last = money.Int(100)
 			c.limit.Credential, c.limit.Symbols = handle("trading", "binance"), []string{"BTCUSDT"}
 			if _, err := n.SetLimit(t.Context(), c.limit, nil); err != nil {
 				t.Fatal(err)
@@ -86,27 +91,27 @@ func TestValueOfMarketOrders(t *testing.T) {
 // TestPriceCollar checks that a price that is too far from the market's is refused, and every price if the market's is unknown.
 func TestPriceCollar(t *testing.T) {
 	n := openNode(t)
-	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxPriceDeviation: 10e8}, nil); err != nil {
+	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), MaxPriceDeviation: money.Int(10)}, nil); err != nil {
 		t.Fatal(err)
 	}
-	check := func(price risk.Amount, refusal string) {
+	check := func(price money.Amount, refusal string) {
 		t.Helper()
-		_, err := n.Reserve(t.Context(), request(order(1e8), order(price)))
+		_, err := n.Reserve(t.Context(), request(order(money.Int(1)), order(price)))
 		if (refusal == "") != (err == nil) || err != nil && (!errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), refusal)) {
 			t.Errorf("an order at %s: got %v, want %q", price, err, refusal)
 		}
 	}
-	check(100e8, "the price is unknown")
-	n.market.last = 100e8
-	check(110e8, "")
-	check(111e8, "at most 10% worse than the market's price, and this one is 11% worse")
+	check(money.Int(100), "the price is unknown")
+	n.market.last = money.Int(100)
+	check(money.Int(110), "")
+	check(money.Int(111), "at most 10% worse than the market's price, and this one is 11% worse")
 }
 
 // TestHaltWhileWaitingForAPrice checks that an order is refused if trading is halted while the node fetches the price.
 func TestHaltWhileWaitingForAPrice(t *testing.T) {
 	n := openNode(t)
-	n.market.last = 1e8
-	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: 100e8}, nil); err != nil {
+	n.market.last = money.Int(1)
+	if _, err := n.SetLimit(t.Context(), risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, MaxValue: money.Int(100)}, nil); err != nil {
 		t.Fatal(err)
 	}
 	n.market.onAccess = func() {

@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/ledger"
@@ -40,10 +41,10 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Ne
 			all[l.Credential] = needs
 		}
 		needs.Filter.Symbols, needs.Filter.Kinds = sortedSet(needs.Filter.Symbols, l.Symbols), sortedSet(needs.Filter.Kinds, l.Markets)
-		needs.Positions, needs.Margin = needs.Positions || l.limitsPositions(), max(needs.Margin, int64(l.marketOrderMargin()))
+		needs.Positions, needs.Margin = needs.Positions || l.limitsPositions(), money.Max(needs.Margin, l.marketOrderMargin())
 		needsAllKinds[l.Credential] = needsAllKinds[l.Credential] || len(l.Markets) == 0
-		if l.MaxDailyLoss != 0 {
-			needs.MaxLoss, needs.LossFilter = int64(l.MaxDailyLoss), account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
+		if !l.MaxDailyLoss.IsZero() {
+			needs.MaxLoss, needs.LossFilter = l.MaxDailyLoss, account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
 		}
 	}
 	for of, needs := range all {
@@ -126,7 +127,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 			if exceeded, ok := errors.AsType[*ledger.ExceededError](err); ok {
 				b := bounds()[exceeded.Index]
 				return b.limit.exceededError("%s: at most %s, of which %s is held, ordered or reserved, and the request needs %s",
-					b.name, Amount(b.Max), Amount(exceeded.Used), Amount(o.Notional))
+					b.name, b.Max, exceeded.Used, o.Notional)
 			} else if err != nil {
 				return a.limits[at].explainReading(err)
 			}
@@ -139,7 +140,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 // explainReading turns an error of the ledger into a refusal. It returns errors of the cluster unchanged.
 func (l *Limit) explainReading(err error) error {
 	if loss, ok := errors.AsType[*ledger.LossError](err); ok {
-		return l.exceededError("the daily loss may be at most %s, and is %s; only orders that reduce a position are allowed", l.MaxDailyLoss, Amount(loss.Loss))
+		return l.exceededError("the daily loss may be at most %s, and is %s; only orders that reduce a position are allowed", l.MaxDailyLoss, loss.Loss)
 	}
 	if errors.Is(err, ledger.ErrUnread) || errors.Is(err, ledger.ErrTooManyOrders) {
 		return l.exceededError("only orders that reduce a position are allowed at present: %w", err)
@@ -169,8 +170,8 @@ func positionBounds(limits []*Limit, name string, kind broker.MarketKind, side s
 				isOwn := l.Identity == (identity.Principal{}) || slot.Kind != broker.Spot || slot.Owner == l.Identity
 				return slot.Side == side && isListed && isOwn && l.allowsMarket(slot.Kind) && (only == "" || entry == only)
 			}
-			if highest != 0 {
-				bounds = append(bounds, positionBound{ledger.Bound{Max: int64(highest), Covers: covers}, l, title})
+			if !highest.IsZero() {
+				bounds = append(bounds, positionBound{ledger.Bound{Max: highest, Covers: covers}, l, title})
 			}
 		}
 	}
@@ -190,12 +191,12 @@ func credentialHalt(tx *kv.Tx, of credential.Handle) (h Halt, exists bool, err e
 }
 
 // haltForLoss halts a credential as reduce-only. If an operator has halted it already, that halt stays as strict as it is, and names the loss too.
-func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, loss int64, needs *ledger.Needs) error {
+func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, loss money.Amount, needs *ledger.Needs) error {
 	h, exists, err := credentialHalt(tx, of)
 	if err != nil {
 		return err
 	}
-	reason := fmt.Sprintf("the day's loss of %s has reached the limit of %s", Amount(loss), Amount(needs.MaxLoss))
+	reason := fmt.Sprintf("the day's loss of %s has reached the limit of %s", loss, needs.MaxLoss)
 	if exists {
 		reason = h.Reason + "; " + reason
 	} else {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/kv"
@@ -17,7 +18,7 @@ const ownCoins = "may sell only its own coins"
 func TestPositionLimitCountsEachSide(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8, BySymbol: map[string]risk.SymbolLimit{"ETHUSDT": {MaxPosition: 100e8}}})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000), BySymbol: map[string]risk.SymbolLimit{"ETHUSDT": {MaxPosition: money.Int(100)}}})
 	e.fill(e.place(futures("buy", 30))) // without Warder
 	resting := e.rest(n, futures("buy", 40))
 	e.trade(n, futures("buy", 30))
@@ -38,7 +39,7 @@ func TestPositionLimitCountsEachSide(t *testing.T) {
 func TestRisingPriceEndsAnAllowance(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.fill(e.place(futures("buy", 50)))
 	e.trade(n, futures("buy", 1))
 	e.price = 200
@@ -50,7 +51,7 @@ func TestRisingPriceEndsAnAllowance(t *testing.T) {
 func TestOnlyTheFirstEntryWaits(t *testing.T) {
 	e, log := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 100_000e8, MaxDailyLoss: 100e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(100_000), MaxDailyLoss: money.Int(100)})
 	e.trade(n, futures("buy", 1))
 	readings, proposals := e.readings, log.Proposals()
 	for range 100 {
@@ -64,7 +65,7 @@ func TestOnlyTheFirstEntryWaits(t *testing.T) {
 func TestWithoutAReadingOnlyExitsPass(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.trade(n, spot("buy", 10))
 	e.trade(n, futures("buy", 10))
 	e.status(n)
@@ -83,7 +84,7 @@ func TestWithoutAReadingOnlyExitsPass(t *testing.T) {
 func TestPositionLimitRefusesWhatItCannotSee(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.trade(n, spot("buy", 10))
 	for refusal, orders := range map[string][]broker.OrderFacts{
 		"cannot follow": {
@@ -98,7 +99,7 @@ func TestPositionLimitRefusesWhatItCannotSee(t *testing.T) {
 		"still open":                  {with(futures("buy", 1), func(o *broker.OrderFacts) { o.List = "" })},
 		"what the bot has not bought": {reducing(spot("", 0))},
 		ownCoins: {
-			with(spot("sell", 0), func(o *broker.OrderFacts) { o.QuoteQty = 1e8 }),
+			with(spot("sell", 0), func(o *broker.OrderFacts) { o.QuoteQty = money.Int(1) }),
 		},
 	} {
 		for _, o := range orders {
@@ -111,7 +112,7 @@ func TestBotSellsOnlyItsOwnCoins(t *testing.T) {
 	e, _ := openExchange(t)
 	e.feeShare = 10
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.fill(e.place(spot("buy", 500))) // the owner's savings
 	e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
 	open := e.rest(n, spot("buy", 100))
@@ -122,11 +123,11 @@ func TestBotSellsOnlyItsOwnCoins(t *testing.T) {
 	stop := e.rest(n, spot("sell", 90))
 	e.refuse(e.node(), spot("sell", 1), "open orders sell 9")
 	stop.Ended = true // cancelled
-	e.limit(n, risk.Limit{MaxPosition: 1e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1)})
 	e.trade(n, spot("sell", 90))
 	e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
 
-	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTC/USDT", 2e8); err != nil {
+	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTC/USDT", money.Int(2)); err != nil {
 		t.Fatal(err)
 	}
 	e.refuse(n, spot("sell", 21), ownCoins)
@@ -141,7 +142,7 @@ func TestBotSellsOnlyItsOwnCoins(t *testing.T) {
 func TestOutcomeOfASale(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.trade(n, spot("buy", 10))
 	for _, s := range []risk.Settlement{{}, {IsSent: true, Placement: broker.Placement{Rejected: true}}, {IsSent: true}} {
 		e.reserve(n, bot("one"), spot("sell", 10), "").Settle(e.now(), s)
@@ -155,13 +156,13 @@ func TestOutcomeOfASale(t *testing.T) {
 func TestTriggeredStopIsFollowed(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.trade(n, spot("buy", 10))
 	stop := e.rest(n, spot("sell", 10))
 	child := e.place(spot("sell", 10))
 	stop.Ended, stop.Successor = true, child.ID
 	e.refuse(n, spot("sell", 1), "open orders sell 1")
-	child.Filled, child.Ended = 4e7, true
+	child.Filled, child.Ended = money.FromUnits(4e7), true
 	e.refuse(n, spot("sell", 7), "it has 0.6 of BTCUSDT")
 	e.trade(n, spot("sell", 6))
 }
@@ -174,7 +175,7 @@ func TestPurchaseWithALostAnswerIsFound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e, _ := openExchange(t)
 			n := e.node()
-			e.limit(n, risk.Limit{MaxPosition: 1000e8})
+			e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 			e.fill(e.place(spot("buy", 60))) // the owner's, before
 			e.wait(time.Minute)
 			purchase := with(spot("buy", 60), func(o *broker.OrderFacts) { o.ClientID = c.clientID })
@@ -197,7 +198,7 @@ func TestPurchaseWithALostAnswerIsFound(t *testing.T) {
 func TestPurchaseAfterACrashIsUnconfirmed(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.fill(e.place(spot("buy", 10))) // before
 	e.wait(time.Minute)
 	e.reserve(n, bot("one"), spot("buy", 60), "")
@@ -210,10 +211,10 @@ func TestPurchaseAfterACrashIsUnconfirmed(t *testing.T) {
 		e.refuse(n, spot("buy", 41), "at most 1000")
 		e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
 	}
-	if coins := e.status(n).Coins; len(coins) != 1 || coins[0].Unconfirmed != 600e8 {
+	if coins := e.status(n).Coins; len(coins) != 1 || coins[0].Unconfirmed != money.Int(600) {
 		t.Errorf("got %+v, want an unconfirmed value of 600", coins)
 	}
-	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", 6e8); err != nil {
+	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", money.Int(6)); err != nil {
 		t.Fatal(err)
 	}
 	e.trade(n, spot("sell", 60))
@@ -224,12 +225,12 @@ func TestPurchaseAfterACrashIsUnconfirmed(t *testing.T) {
 func TestStatusNamesUnknownOutcomes(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	want := func(when string, isUnknown func(value int64) bool) {
 		t.Helper()
 		status := e.status(n)
 		for _, got := range [][]ledger.Position{status.Positions, status.OfBots} {
-			if len(got) != 1 || got[0].Value-got[0].UnknownOutcome != 100e8 || !isUnknown(got[0].UnknownOutcome) {
+			if len(got) != 1 || got[0].Value.Sub(got[0].UnknownOutcome) != money.Int(100) || !isUnknown(got[0].UnknownOutcome.Units()) {
 				t.Errorf("%s: got %+v", when, got)
 			}
 		}
@@ -249,12 +250,12 @@ func TestStatusNamesUnknownOutcomes(t *testing.T) {
 
 // A lost purchase for an amount of money has no quantity by which Warder could recognize it.
 func TestLostPurchaseIsFoundByItsAmountOfMoney(t *testing.T) {
-	for money, want := range map[int64]string{100e8: "it has 1 of BTCUSDT", 99e8: "it has 0 of BTCUSDT", 0: "it has 0 of BTCUSDT"} {
+	for spent, want := range map[int64]string{100e8: "it has 1 of BTCUSDT", 99e8: "it has 0 of BTCUSDT", 0: "it has 0 of BTCUSDT"} {
 		e, _ := openExchange(t)
 		n := e.node()
-		purchase := with(spot("buy", 0), func(o *broker.OrderFacts) { o.QuoteQty, o.Notional = 100e8, 100e8 })
+		purchase := with(spot("buy", 0), func(o *broker.OrderFacts) { o.QuoteQty, o.Notional = money.Int(100), money.Int(100) })
 		e.reserve(n, bot("one"), purchase, "").Settle(e.now(), risk.Settlement{IsSent: true})
-		e.fill(e.place(with(spot("buy", 10), func(o *broker.OrderFacts) { o.QuoteQty = money })))
+		e.fill(e.place(with(spot("buy", 10), func(o *broker.OrderFacts) { o.QuoteQty = money.FromUnits(spent) })))
 		e.haltEntries(n)
 		e.wait(time.Hour)
 		e.refuse(n, spot("sell", 11), want)
@@ -263,7 +264,7 @@ func TestLostPurchaseIsFoundByItsAmountOfMoney(t *testing.T) {
 
 // A bot can read the client ID of the owner's order, and repeat it in an order whose answer gets lost.
 func TestClientIDOfALargerPurchaseBringsNoCoins(t *testing.T) {
-	for _, size := range []broker.OrderFacts{{Qty: 1e7}, {QuoteQty: 10e8}} {
+	for _, size := range []broker.OrderFacts{{Qty: money.FromUnits(1e7)}, {QuoteQty: money.Int(10)}} {
 		e, _ := openExchange(t)
 		n := e.node()
 		owners := with(spot("buy", 500), func(o *broker.OrderFacts) { o.ClientID = "web-1" })
@@ -279,7 +280,7 @@ func TestClientIDOfALargerPurchaseBringsNoCoins(t *testing.T) {
 func TestOlderPurchaseBringsNoCoins(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	purchase := with(spot("buy", 10), func(o *broker.OrderFacts) { o.ClientID = "web-1" })
 	e.wait(100 * time.Millisecond)
 	e.fill(e.place(purchase))
@@ -289,7 +290,7 @@ func TestOlderPurchaseBringsNoCoins(t *testing.T) {
 		e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
 		e.wait(2 * time.Minute)
 	}
-	if coins := e.status(n).Coins; len(coins) != 1 || coins[0].Unconfirmed != 100e8 {
+	if coins := e.status(n).Coins; len(coins) != 1 || coins[0].Unconfirmed != money.Int(100) {
 		t.Errorf("got %+v, want an unconfirmed value of 100", coins)
 	}
 }
@@ -298,7 +299,7 @@ func TestOlderPurchaseBringsNoCoins(t *testing.T) {
 func TestBatchIDsInAnotherSequence(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	reserved, err := n.Reserve(t.Context(), request(spot("buy", 40), spot("buy", 10), spot("buy", 20)))
 	if err != nil {
 		t.Fatal(err)
@@ -333,7 +334,7 @@ func TestSameClientIDWithAnotherSizeIsAnotherOrder(t *testing.T) {
 	for side, refusal := range map[string]string{"sell": ownCoins, "buy": "at most 1000"} {
 		e, _ := openExchange(t)
 		n := e.node()
-		e.limit(n, risk.Limit{MaxPosition: 1000e8})
+		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 		e.trade(n, spot("buy", 50))
 		named := func(tenths int64) broker.OrderFacts {
 			return with(spot(side, tenths), func(o *broker.OrderFacts) { o.ClientID = "same" })
@@ -352,7 +353,7 @@ func TestSameClientIDWithAnotherSizeIsAnotherOrder(t *testing.T) {
 func TestRepeatedClientIDBringsNoCoins(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	purchase := with(spot("buy", 10), func(o *broker.OrderFacts) { o.ClientID = "same" })
 	e.trade(n, purchase)
 	e.status(n)
@@ -367,8 +368,8 @@ func TestRepeatedClientIDBringsNoCoins(t *testing.T) {
 func TestTwoPositionLimits(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
-	e.limit(n, risk.Limit{Identity: bot("two"), MaxPosition: 300e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
+	e.limit(n, risk.Limit{Identity: bot("two"), MaxPosition: money.Int(300)})
 	e.trade(n, spot("buy", 60))
 	e.trade(n, futures("buy", 10))
 	e.wait(time.Minute)
@@ -383,7 +384,7 @@ func TestPositionLimitIsNeverExceeded(t *testing.T) {
 	for seed := range uint64(4) {
 		e, log := openExchange(t)
 		random := rand.New(rand.NewPCG(seed, 0))
-		e.limit(e.node(), risk.Limit{MaxPosition: 1000e8})
+		e.limit(e.node(), risk.Limit{MaxPosition: money.Int(1000)})
 		newNode := func() *risk.Controls {
 			return e.nodeWith(kv.New(e.db.Store(), &lossyLog{Log: log, random: rand.New(rand.NewPCG(seed, random.Uint64()))}, log.Keys()))
 		}
@@ -391,7 +392,7 @@ func TestPositionLimitIsNeverExceeded(t *testing.T) {
 		var late []broker.OrderFacts
 		for step := range 150 {
 			o := []broker.OrderFacts{spot("buy", 0), spot("sell", 0), futures("buy", 0)}[random.IntN(3)]
-			o.Qty = (1 + random.Int64N(15)) * 1e7
+			o.Qty = money.FromUnits((1 + random.Int64N(15)) * 1e7)
 			i := random.IntN(len(nodes))
 			if reserved, err := nodes[i].Reserve(t.Context(), request(o)); err == nil {
 				admitted++
@@ -425,23 +426,23 @@ func TestPositionLimitIsNeverExceeded(t *testing.T) {
 			late = nil
 			coins, held, selling := int64(0), int64(0), int64(0)
 			for _, o := range e.orders {
-				open := map[bool]int64{false: o.Qty}[o.Ended]
+				open, filled := map[bool]int64{false: o.Qty.Units()}[o.Ended], o.Filled.Units()
 				switch {
 				case o.Side == "sell":
-					coins, held, selling = coins-o.Filled, held-o.Filled, selling+open
+					coins, held, selling = coins-filled, held-filled, selling+open
 				case o.Kind == broker.Spot:
-					coins, held = coins+o.Filled, held+o.Filled+open
+					coins, held = coins+filled, held+filled+open
 				default:
-					held += o.Filled + open
+					held += filled + open
 				}
 			}
 			if held*e.price > 1000e8 || selling > coins {
-				t.Fatalf("seed %d, step %d: the position is %s; %s coins are for sale, and the bot has %s", seed, step, risk.Amount(held*e.price), risk.Amount(selling), risk.Amount(coins))
+				t.Fatalf("seed %d, step %d: the position is %s; %s coins are for sale, and the bot has %s", seed, step, money.FromUnits(held*e.price), money.FromUnits(selling), money.FromUnits(coins))
 			}
 			if step%25 == 0 { // the futures are closed
 				for _, o := range e.orders {
 					if o.Kind == broker.Futures && o.Ended {
-						o.Filled = 0
+						o.Filled = money.Amount{}
 					}
 				}
 			}
@@ -457,12 +458,12 @@ func TestNumberOfFollowedOrdersIsBounded(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	for range 300 {
-		e.rest(n, with(spot("buy", 1), func(o *broker.OrderFacts) { o.Notional = 1e8 }))
+		e.rest(n, with(spot("buy", 1), func(o *broker.OrderFacts) { o.Notional = money.Int(1) }))
 	}
-	if got := e.status(n).Positions; len(got) != 1 || got[0].Value != 250e8 {
+	if got := e.status(n).Positions; len(got) != 1 || got[0].Value != money.Int(250) {
 		t.Errorf("without a limit, the followed orders are %+v, want 250", got)
 	}
-	e.limit(n, risk.Limit{MaxDailyLoss: 100e8})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(100)})
 	for range ledger.MaxOrders - 250 {
 		e.rest(n, spot("buy", 1))
 	}

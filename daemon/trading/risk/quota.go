@@ -74,10 +74,10 @@ func (c *Controls) charges(l *Limit, orders []broker.OrderFacts) []quotaCharge {
 	repeats := map[string]int{} // the positions in all
 	for _, order := range orders {
 		all[0].sum.add(order)
-		if l.Rates[SameOrderPerMinute] == 0 {
+		if l.Rates[SameOrderPerMinute].IsZero() {
 			continue
 		}
-		same := orderFingerprint(order)
+		same := l.orderFingerprint(order)
 		if _, found := repeats[same]; !found {
 			repeats[same] = len(all)
 			all = append(all, quotaCharge{limit: l, account: c.getOrAddAccount(accountKey{l.limitScope(), same})})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 )
 
 // Rate names a limit on the total of all orders in a time window.
@@ -89,24 +90,24 @@ func (s rateWindow) endsSoon(now time.Time) bool {
 	return s.rate != OpenExposure && s.end().Sub(now) < min(lookAhead, s.rate.window().length/2)
 }
 
-// reservationSize returns how much of the free quota a node reserves in one transaction. It is at least 1 if any quota is free.
-func (r Rate) reservationSize(free Amount) Amount {
-	unit := Amount(one)
-	if r.window().countsValue {
-		unit = 1
+// reservationSize returns how much of the free quota a node reserves in one transaction. It is above 0 if any quota is free.
+func (r Rate) reservationSize(free money.Amount) money.Amount {
+	size := free.Div(money.Int(share), money.Up)
+	if !r.window().countsValue {
+		size = size.Round(0, money.Up)
 	}
-	return (free/unit + share - 1) / share * unit
+	return money.Min(size, free)
 }
 
 // orderTotals sums a request's entries for trading limits.
-type orderTotals struct{ orders, value Amount }
+type orderTotals struct{ orders, value money.Amount }
 
 func (t *orderTotals) add(order broker.OrderFacts) {
-	t.orders = t.orders.add(one)
-	t.value = t.value.add(Amount(order.Notional))
+	t.orders = t.orders.Add(one)
+	t.value = t.value.Add(order.Notional)
 }
 
-func (t orderTotals) amountFor(r Rate) Amount {
+func (t orderTotals) amountFor(r Rate) money.Amount {
 	if r.window().countsValue {
 		return t.value
 	}
@@ -114,7 +115,11 @@ func (t orderTotals) amountFor(r Rate) Amount {
 }
 
 // orderFingerprint returns a hash of the order's symbol, side, quantities and price, to detect repeated orders.
-func orderFingerprint(o broker.OrderFacts) string {
-	digest := sha256.Sum256(fmt.Appendf(nil, "%q %s %d %d %d", o.Symbol, o.Side, o.Qty, o.Price, o.QuoteQty))
+func (l *Limit) orderFingerprint(o broker.OrderFacts) string {
+	text := fmt.Appendf(nil, "%q %s %d %d %d", o.Symbol, o.Side, o.Qty.Units(), o.Price.Units(), o.QuoteQty.Units())
+	if l.hasWideFeature && (o.Qty.IsWide() || o.Price.IsWide() || o.QuoteQty.IsWide()) { // all nodes must compute the same hash
+		text = fmt.Append(text, " ", o.Qty, o.Price, o.QuoteQty)
+	}
+	digest := sha256.Sum256(text)
 	return hex.EncodeToString(digest[:16])
 }

@@ -13,6 +13,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
@@ -20,7 +21,7 @@ import (
 )
 
 // limitRates stores a limit for the credential trading/binance.
-func limitRates(t testing.TB, n *node, rates map[risk.Rate]risk.Amount) {
+func limitRates(t testing.TB, n *node, rates map[risk.Rate]money.Amount) {
 	t.Helper()
 	l := risk.Limit{Credential: handle("trading", "binance"), Symbols: []string{"BTCUSDT"}, Rates: rates}
 	if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
@@ -32,7 +33,7 @@ func limitRates(t testing.TB, n *node, rates map[risk.Rate]risk.Amount) {
 func fill(t testing.TB, n *node) int {
 	t.Helper()
 	for sent := range 100_000 {
-		if _, err := n.Reserve(t.Context(), request(order(1e8))); errors.Is(err, risk.ErrLimit) {
+		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); errors.Is(err, risk.ErrLimit) {
 			return sent
 		} else if err != nil {
 			t.Fatal(err)
@@ -50,7 +51,7 @@ func TestOneNodeCanUseTheWholeLimit(t *testing.T) {
 	} {
 		n := openNode(t)
 		n.now = start
-		limitRates(t, n, map[risk.Rate]risk.Amount{rate: 37e8})
+		limitRates(t, n, map[risk.Rate]money.Amount{rate: money.Int(37)})
 		if sent := fill(t, n); sent != 37 {
 			t.Errorf("%s: %d orders are allowed, want 37", rate, sent)
 		}
@@ -68,15 +69,15 @@ func TestOneNodeCanUseTheWholeLimit(t *testing.T) {
 // TestRefusalSaysWhatIsUsed checks that the error has the limit, what is used of it, and what the request needs.
 func TestRefusalSaysWhatIsUsed(t *testing.T) {
 	n := openNode(t)
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.ValuePerDay: 50_000e8, risk.OrdersPerMinute: 10e8})
-	if _, err := n.Reserve(t.Context(), request(order(30_000e8), order(12_000e8))); err != nil {
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(50_000), risk.OrdersPerMinute: money.Int(10)})
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(30_000)), order(money.Int(12_000)))); err != nil {
 		t.Fatal(err)
 	}
-	_, err := n.Reserve(t.Context(), request(order(8_000e8), order(1)))
+	_, err := n.Reserve(t.Context(), request(order(money.Int(8_000)), order(money.FromUnits(1))))
 	if !errors.Is(err, risk.ErrLimit) || !strings.Contains(err.Error(), "value per day: at most 50000, of which 42000 is used, and the request needs 8000.00000001") {
 		t.Errorf("got %v", err)
 	}
-	if _, err := n.Reserve(t.Context(), request(order(8_000e8))); err != nil {
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(8_000)))); err != nil {
 		t.Errorf("an order for exactly the rest: %v", err)
 	}
 }
@@ -84,11 +85,11 @@ func TestRefusalSaysWhatIsUsed(t *testing.T) {
 // TestHugeOrdersAreRefused checks that sums that do not fit into an int64 are refused.
 func TestHugeOrdersAreRefused(t *testing.T) {
 	n := openNode(t)
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.ValuePerDay: 9e18})
-	if _, err := n.Reserve(t.Context(), request(order(5e18), order(5e18))); !errors.Is(err, risk.ErrLimit) {
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(90000000000)})
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(50000000000)), order(money.Int(50000000000)))); !errors.Is(err, risk.ErrLimit) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := n.Reserve(t.Context(), request(order(9e18))); err != nil {
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(90000000000)))); err != nil {
 		t.Errorf("the largest order: %v", err)
 	}
 }
@@ -96,8 +97,8 @@ func TestHugeOrdersAreRefused(t *testing.T) {
 // TestRelease checks that a request that was not sent does not count, and that it is given back only once.
 func TestRelease(t *testing.T) {
 	n := openNode(t)
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 10e8, risk.ValuePerDay: 100e8})
-	used, err := n.Reserve(t.Context(), request(order(1e8), order(1e8)))
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10), risk.ValuePerDay: money.Int(100)})
+	used, err := n.Reserve(t.Context(), request(order(money.Int(1)), order(money.Int(1))))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,13 +114,13 @@ func TestRelease(t *testing.T) {
 // TestRefusedRequestUsesNothing checks that the credential's limit does not count a request that the identity's limit refuses.
 func TestRefusedRequestUsesNothing(t *testing.T) {
 	n := openNode(t)
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 10e8})
-	l := risk.Limit{Credential: handle("trading", "binance"), Identity: bot("two"), Rates: map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 3e8}}
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10)})
+	l := risk.Limit{Credential: handle("trading", "binance"), Identity: bot("two"), Rates: map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(3)}}
 	if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 20 {
-		r := request(order(1e8))
+		r := request(order(money.Int(1)))
 		r.Principal = bot("two")
 		if _, err := n.Reserve(t.Context(), r); (err == nil) != (i < 3) {
 			t.Fatalf("order %d of the limited bot: %v", i+1, err)
@@ -133,28 +134,28 @@ func TestRefusedRequestUsesNothing(t *testing.T) {
 // TestChangedLimit checks that what was used before a change counts afterwards.
 func TestChangedLimit(t *testing.T) {
 	n := openNode(t)
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 1000e8})
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(1000)})
 	for range 3 {
-		if _, err := n.Reserve(t.Context(), request(order(1e8))); err != nil {
+		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 5e8})
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(5)})
 	if sent := fill(t, n); sent != 2 {
 		t.Errorf("%d orders are allowed after the limit was lowered from 1000 to 5, want 2", sent)
 	}
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 2e8})
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(2)})
 	if sent := fill(t, n); sent != 0 {
 		t.Errorf("%d orders are allowed after the limit was lowered below what is used", sent)
 	}
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 20e8})
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(20)})
 	if sent := fill(t, n); sent != 15 {
 		t.Errorf("%d orders are allowed after the limit was raised to 20, want 15", sent)
 	}
 	if err := n.DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil {
 		t.Fatal(err)
 	}
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 20e8})
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(20)})
 	if sent := fill(t, n); sent != 20 {
 		t.Errorf("%d orders are allowed by a new limit, want 20", sent)
 	}
@@ -165,11 +166,11 @@ func TestUnansweredReservations(t *testing.T) {
 	for _, fault := range []keystoretest.Fault{keystoretest.NotDone, keystoretest.DoneButFailed} {
 		db, log := keystoretest.Open(t)
 		n := newNode(t, db)
-		limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 100e8})
+		limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(100)})
 		sent := 0
 		for {
 			log.FailNext(fault, fault, keystoretest.None)
-			if _, err := n.Reserve(t.Context(), request(order(1e8))); errors.Is(err, risk.ErrLimit) {
+			if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); errors.Is(err, risk.ErrLimit) {
 				break
 			} else if err == nil {
 				sent++
@@ -185,11 +186,11 @@ func TestUnansweredReservations(t *testing.T) {
 func TestStoppedNodeReturnsItsPart(t *testing.T) {
 	db, _ := keystoretest.Open(t)
 	one, two := newNode(t, db), newNamedNode(t, db, "two")
-	limitRates(t, one, map[risk.Rate]risk.Amount{risk.ValuePerDay: 100e8})
+	limitRates(t, one, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(100)})
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- one.Run(ctx) }()
-	if _, err := one.Reserve(t.Context(), request(order(1e8))); err != nil {
+	if _, err := one.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 		t.Fatal(err)
 	}
 	stop()
@@ -205,10 +206,10 @@ func TestStoppedNodeReturnsItsPart(t *testing.T) {
 func TestOrdersSeldomWaitForTheCluster(t *testing.T) {
 	db, log := keystoretest.Open(t)
 	n := newNode(t, db)
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.ValuePerDay: 1_000_000e8, risk.OrdersPerMinute: 20_000e8})
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1_000_000), risk.OrdersPerMinute: money.Int(20_000)})
 	before := log.Proposals()
 	for range 10_000 {
-		if _, err := n.Reserve(t.Context(), request(order(1e8))); err != nil {
+		if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -221,12 +222,12 @@ func TestOrdersSeldomWaitForTheCluster(t *testing.T) {
 func TestInexactClock(t *testing.T) {
 	n := openNode(t)
 	n.clockOffset = -2 * time.Second
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 10e8})
-	if _, err := n.Reserve(t.Context(), request(order(1e8))); err != nil {
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10)})
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 		t.Errorf("a limit per minute: %v", err)
 	}
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerSecond: 10e8})
-	if _, err := n.Reserve(t.Context(), request(order(1e8))); !errors.Is(err, risk.ErrClock) {
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Int(10)})
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); !errors.Is(err, risk.ErrClock) {
 		t.Errorf("a limit per second: %v", err)
 	}
 }
@@ -269,7 +270,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 	const nodes, senders, lives = 4, 4, 5
 	for seed := range uint64(6) {
 		db, log := keystoretest.Open(t)
-		limitRates(t, newNode(t, db), map[risk.Rate]risk.Amount{risk.ValuePerDay: 3000e8, risk.OrdersPerMinute: 900e8})
+		limitRates(t, newNode(t, db), map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(3000), risk.OrdersPerMinute: money.Int(900)})
 		var orders, value atomic.Int64
 		var running sync.WaitGroup
 		for id := range uint64(nodes) {
@@ -288,7 +289,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 		}
 		running.Wait()
 		if orders.Load() > 900 || value.Load() > 3000e8 {
-			t.Errorf("seed %d: %d orders with a value of %s were allowed; at most 900 and 3000 may be", seed, orders.Load(), risk.Amount(value.Load()))
+			t.Errorf("seed %d: %d orders with a value of %s were allowed; at most 900 and 3000 may be", seed, orders.Load(), money.FromUnits(value.Load()))
 		}
 		if orders.Load() < 100 {
 			t.Errorf("seed %d: only %d orders were allowed, so the test proves little", seed, orders.Load())
@@ -298,7 +299,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 
 func sendOrders(t *testing.T, n *node, random *rand.Rand, orders, value *atomic.Int64) {
 	for range 40 {
-		one := order(risk.Amount(1 + random.Int64N(5e8)))
+		one := order(money.FromUnits(1 + random.Int64N(5e8)))
 		r := request([]broker.OrderFacts{one, one}[:1+random.IntN(2)]...)
 		used, err := n.Reserve(t.Context(), r)
 		switch {
@@ -306,7 +307,7 @@ func sendOrders(t *testing.T, n *node, random *rand.Rand, orders, value *atomic.
 			used.Settle(start, risk.Settlement{})
 		case err == nil:
 			orders.Add(int64(len(r.Orders)))
-			value.Add(one.Notional * int64(len(r.Orders)))
+			value.Add(one.Notional.Units() * int64(len(r.Orders)))
 		case !errors.Is(err, risk.ErrLimit) && !errors.Is(err, errLost) && !errors.Is(err, kv.ErrConflict):
 			t.Error(err)
 		}
@@ -317,14 +318,14 @@ func sendOrders(t *testing.T, n *node, random *rand.Rand, orders, value *atomic.
 func TestSameOrderPerMinute(t *testing.T) {
 	db, log := keystoretest.Open(t)
 	one, two := newNode(t, db), newNamedNode(t, db, "two")
-	limitRates(t, one, map[risk.Rate]risk.Amount{risk.SameOrderPerMinute: 3e8})
+	limitRates(t, one, map[risk.Rate]money.Amount{risk.SameOrderPerMinute: money.Int(3)})
 	check := func(n *node, want error, orders ...broker.OrderFacts) {
 		t.Helper()
 		if _, err := n.Reserve(t.Context(), request(orders...)); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
 		}
 	}
-	same, other := order(1e8), order(2e8)
+	same, other := order(money.Int(1)), order(money.Int(2))
 	check(one, nil, same)
 	check(two, nil, same)
 	check(one, nil, other)
@@ -360,16 +361,16 @@ func TestSameOrderPerMinute(t *testing.T) {
 func TestReleaseAfterTheLimitWasReplaced(t *testing.T) {
 	db, _ := keystoretest.Open(t)
 	n, other := newNode(t, db), newNamedNode(t, db, "two")
-	limitRates(t, n, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 10e8})
-	used, err := n.Reserve(t.Context(), request(order(1e8), order(1e8), order(1e8)))
+	limitRates(t, n, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10)})
+	used, err := n.Reserve(t.Context(), request(order(money.Int(1)), order(money.Int(1)), order(money.Int(1))))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := other.DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{}); err != nil {
 		t.Fatal(err)
 	}
-	limitRates(t, other, map[risk.Rate]risk.Amount{risk.OrdersPerMinute: 10e8})
-	if _, err := n.Reserve(t.Context(), request(order(1e8))); err != nil {
+	limitRates(t, other, map[risk.Rate]money.Amount{risk.OrdersPerMinute: money.Int(10)})
+	if _, err := n.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 		t.Fatal(err)
 	}
 	used.Settle(start, risk.Settlement{})
@@ -383,13 +384,13 @@ func TestIdleNodeReturnsItsPart(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		db, log := keystoretest.Open(t)
 		one, two := newNode(t, db), newNamedNode(t, db, "two")
-		limitRates(t, one, map[risk.Rate]risk.Amount{risk.ValuePerDay: 100e8})
+		limitRates(t, one, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(100)})
 		ctx, stop := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		running.Go(func() { _ = one.Run(ctx) }) // returns the context's error
 		before := log.Proposals()
 		for range 20 { // of the first part, which has 25
-			if _, err := one.Reserve(t.Context(), request(order(1e8))); err != nil {
+			if _, err := one.Reserve(t.Context(), request(order(money.Int(1)))); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -410,8 +411,8 @@ func TestIdleNodeReturnsItsPart(t *testing.T) {
 // BenchmarkCheck measures the decision about an order with limits that the node has reserved before.
 func BenchmarkCheck(b *testing.B) {
 	n := openNode(b)
-	limitRates(b, n, map[risk.Rate]risk.Amount{risk.ValuePerDay: 9e18, risk.OrdersPerSecond: 9e9 * 1e8})
-	r := request(order(1))
+	limitRates(b, n, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(90000000000), risk.OrdersPerSecond: money.FromUnits(9e9 * 1e8)})
+	r := request(order(money.FromUnits(1)))
 	for b.Loop() {
 		if _, err := n.Reserve(b.Context(), r); err != nil {
 			b.Fatal(err)

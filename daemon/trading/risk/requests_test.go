@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 )
 
@@ -60,7 +61,7 @@ func haltedWithOneCoin(t *testing.T) (*exchange, *risk.Controls) {
 	t.Helper()
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.trade(n, spot("buy", 10))
 	e.status(n)
 	e.haltEntries(n)
@@ -87,7 +88,7 @@ func TestTakingMarginOutOfAPositionRaisesItsLeverage(t *testing.T) {
 		if isHalted {
 			e.haltEntries(n)
 		} else {
-			e.limit(n, risk.Limit{Symbols: []string{}, MaxLeverage: 3e8})
+			e.limit(n, risk.Limit{Symbols: []string{}, MaxLeverage: money.Int(3)})
 		}
 		for _, c := range requests {
 			e.deny(n, c.request+c.removes, "taking margin out of a position")
@@ -138,7 +139,7 @@ func TestOCOSaleOfOwnCoins(t *testing.T) {
 		if !n.Ledger().IsOwnSale(binance, "BTCUSDT", "2") || !n.Ledger().IsOwnSale(binance, "BTCUSDT", "3") {
 			t.Error("an order of the pair counts as open exposure")
 		}
-		legs[filled].Filled, legs[1-filled].Ended = 4e7, true
+		legs[filled].Filled, legs[1-filled].Ended = money.FromUnits(4e7), true
 		e.refuse(n, spot("sell", 1), "open orders sell 0.6")
 		legs[filled].Ended = true // cancelled
 		e.refuse(n, spot("sell", 7), "it has 0.6 of BTCUSDT")
@@ -209,7 +210,7 @@ func TestClosingAPositionOfOwnShares(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	e.trade(n, with(spot("buy", 20), func(o *broker.OrderFacts) { o.Symbol = "AAPL" }))
-	e.limit(n, risk.Limit{Symbols: []string{"AAPL"}, MaxValue: 1e8})
+	e.limit(n, risk.Limit{Symbols: []string{"AAPL"}, MaxValue: money.Int(1)})
 	for _, params := range []string{"", "?percentage=50", "?qty=3"} {
 		e.deny(n, closing+params, "what the bot has not bought")
 	}
@@ -220,7 +221,7 @@ func TestClosingAPositionOfOwnShares(t *testing.T) {
 
 // Warder cannot tell whether a margin order reduces. So a limit on positions or losses lets a bot open no position with one.
 func TestMarginOrdersOpenNothingThatTheyCouldNotClose(t *testing.T) {
-	for _, l := range []risk.Limit{{MaxPosition: 1000e8}, {MaxDailyLoss: 100e8}} {
+	for _, l := range []risk.Limit{{MaxPosition: money.Int(1000)}, {MaxDailyLoss: money.Int(100)}} {
 		e, _ := openExchange(t)
 		n := e.node()
 		e.limit(n, l)
@@ -263,7 +264,7 @@ func TestEntryWithoutAnExitIsRefused(t *testing.T) {
 		alpacaOrder + `"symbol":"ETH/USD","side":"sell"}`,
 	}
 	hours, _ := risk.ParseHours("mon 09:00-17:00 UTC")
-	for _, l := range []risk.Limit{{MaxValue: 1000e8}, {Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 9000e8}}, {Hours: hours}, {MaxCancelRatio: 90e8}} {
+	for _, l := range []risk.Limit{{MaxValue: money.Int(1000)}, {Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(9000)}}, {Hours: hours}, {MaxCancelRatio: money.Int(90)}} {
 		e, _ := openExchange(t)
 		n := e.node()
 		l.Symbols = []string{"BTCUSDT", "ETHUSDT", "ETH/USD", "AAPL"}
@@ -285,7 +286,7 @@ func TestEntryWithoutAnExitIsRefused(t *testing.T) {
 	}
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{Symbols: []string{}, Rates: map[risk.Rate]risk.Amount{risk.OrdersPerSecond: 99e8}}) // only delays an order
+	e.limit(n, risk.Limit{Symbols: []string{}, Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Int(99)}}) // only delays an order
 	for _, text := range append(onMargin, notFollowed...) {
 		e.send(n, text, "")
 	}
@@ -297,7 +298,7 @@ func TestEntryNeedsAModeWithExits(t *testing.T) {
 	const swap, margin = order + `"instId":"BTC-USDT-SWAP"}`, order + `"instId":"BTC-USDT"}`
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{Symbols: []string{"BTC-USDT", "BTC-USDT-SWAP"}, MaxValue: 1000e8})
+	e.limit(n, risk.Limit{Symbols: []string{"BTC-USDT", "BTC-USDT-SWAP"}, MaxValue: money.Int(1000)})
 	e.deny(n, swap, "the account's mode")
 	e.send(n, order+`"instId":"BTC-USDT-SWAP","posSide":"long"}`, "")
 	e.modes = []string{"net"}
@@ -322,7 +323,7 @@ func TestLimitNamesTheMarketsWithoutExits(t *testing.T) {
 		{"htx", nil, "in the market spot"},
 		{"luno", nil, "in any market"},
 	} {
-		l := risk.Limit{MaxValue: 1e8, Markets: c.markets}
+		l := risk.Limit{MaxValue: money.Int(1), Markets: c.markets}
 		if got := strings.Join(l.MissingExits(profile(c.exchange)), "\n"); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s %s: got %q, want %q", c.exchange, c.markets, got, c.want)
 		}
@@ -343,7 +344,7 @@ func TestStopThatLocksNoCoinsStillNeedsThem(t *testing.T) {
 func TestOpenExposureRefusesOrdersThatNoListShows(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{Symbols: []string{"BTCUSDT", "BTCUSD"}, Rates: map[risk.Rate]risk.Amount{risk.OpenExposure: 1000e8}})
+	e.limit(n, risk.Limit{Symbols: []string{"BTCUSDT", "BTCUSD"}, Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(1000)}})
 	const binanceOrder, kucoinOrder = "?symbol=BTCUSDT&side=BUY&type=LIMIT&price=99&quantity=1", ` {"symbol":"BTC-USDT","side":"buy","size":"1","price":"99"`
 	for _, text := range []string{
 		"binance POST api.binance.com/sapi/v1/margin/order" + binanceOrder,

@@ -225,7 +225,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		return
 	}
 	for _, l := range a.limits {
-		if l.MaxCancelRatio != 0 {
+		if !l.MaxCancelRatio.IsZero() {
 			a.cancels.add(l.limitScope(), a.counts, now)
 		}
 	}

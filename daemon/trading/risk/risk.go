@@ -13,9 +13,11 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
+	"warder/internal/version"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -31,6 +33,8 @@ var (
 	ErrBusy     = ledger.ErrBusy
 	// ErrOldCluster means that some node runs a release that would ignore the new limit.
 	ErrOldCluster = ledger.ErrOldCluster
+	// ErrWideAmount means that some node runs a release that could not read an amount.
+	ErrWideAmount = ledger.ErrWideAmount
 	ErrClock      = problem.Public(problem.Stale, "this node's clock is not exact enough for a trading limit")
 )
 
@@ -86,7 +90,7 @@ type rules struct {
 
 // New returns the controls that are stored in the database. Call [Controls.Run]; until it has loaded them, every order is refused.
 func New(cfg Config) *Controls {
-	c := &Controls{cfg: cfg, watcher: cfg.DB.Watch(kv.K(haltPrefix), kv.K(limitPrefix)), refills: make(chan *quotaAccount, 64), accounts: map[accountKey]*quotaAccount{}}
+	c := &Controls{cfg: cfg, watcher: cfg.DB.Watch(kv.K(haltPrefix), kv.K(limitPrefix), upgrade.StateKey()), refills: make(chan *quotaAccount, 64), accounts: map[accountKey]*quotaAccount{}}
 	c.cancels = &cancelCounter{db: cfg.DB, id: rand.Text(), byOwner: map[limitScope]localCounts{}}
 	c.ledger = c.newLedger()
 	c.rules.Store(&rules{err: errors.New("the halts and limits are not loaded yet")})
@@ -167,10 +171,15 @@ func (c *Controls) Reload(ctx context.Context) error {
 		if next.halts, err = readHalts(tx); err != nil {
 			return err
 		}
+		isWide, err := upgrade.Enabled(tx, version.WideAmounts)
+		if err != nil {
+			return err
+		}
 		for limit, err := range readLimits(tx, kv.K(limitPrefix)) {
 			if err != nil {
 				return err
 			}
+			limit.hasWideFeature = isWide
 			next.limits[limit.limitScope()] = &limit
 		}
 		return nil

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 )
 
@@ -17,8 +18,8 @@ func inETH(o broker.OrderFacts) broker.OrderFacts {
 
 func TestOpenOrdersWithTheSameIDAreAllCounted(t *testing.T) {
 	for name, limit := range map[string]risk.Limit{
-		"position":      {MaxPosition: 1000e8},
-		"open exposure": {Rates: map[risk.Rate]risk.Amount{risk.OpenExposure: 1000e8}},
+		"position":      {MaxPosition: money.Int(1000)},
+		"open exposure": {Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(1000)}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := openExchange(t)
@@ -36,14 +37,14 @@ func TestOpenOrdersWithTheSameIDAreAllCounted(t *testing.T) {
 func TestABotsOrdersWithTheSameIDAreFollowedApart(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	for _, o := range []broker.OrderFacts{spot("buy", 10), inETH(spot("buy", 20))} {
 		o.ClientID = "same"
 		reserved := e.reserve(n, bot("one"), o, "")
 		e.place(o).ID = "1"
 		reserved.Settle(e.now(), sent(true))
 	}
-	e.orders[1].Filled = 5e7
+	e.orders[1].Filled = money.FromUnits(5e7)
 	e.wait(time.Minute)
 	e.refuse(n, futures("buy", 71), "of which 300 is")
 	e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
@@ -54,7 +55,7 @@ func TestABotsOrdersWithTheSameIDAreFollowedApart(t *testing.T) {
 func TestAnOrderCountsUntilItIsListedItself(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxPosition: 1000e8})
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.place(inETH(futures("buy", 20)))
 	e.status(n)
 	e.wait(2 * time.Second)
@@ -69,7 +70,7 @@ func TestACancelledOrderEndsWhileAnotherWithItsIDIsOpen(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e, _ := openExchange(t)
 			n := e.node()
-			e.limit(n, risk.Limit{MaxPosition: 1000e8})
+			e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 			cancelled := e.rest(n, spot("buy", 50))
 			e.place(other).ID = cancelled.ID
 			cancelled.Ended = true

@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
@@ -64,8 +65,8 @@ func bot(name string) identity.Principal {
 }
 
 // order returns a limit order for BTCUSDT with a quantity of 1 and the given price.
-func order(price risk.Amount) broker.OrderFacts {
-	return broker.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: 1e8, Price: int64(price), Notional: int64(price)}
+func order(price money.Amount) broker.OrderFacts {
+	return broker.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(1), Price: price, Notional: price}
 }
 
 // request returns a request of trading's bot "one" with the credential trading/binance.
@@ -73,7 +74,7 @@ func request(orders ...broker.OrderFacts) risk.Request {
 	return risk.Request{Principal: bot("one"), Credential: handle("trading", "binance"), Profile: profile("binance"), Class: broker.ClassTrade, Orders: orders}
 }
 
-func amount(t testing.TB, text string) risk.Amount {
+func amount(t testing.TB, text string) money.Amount {
 	t.Helper()
 	a, err := risk.ParseAmount(text)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	prices "warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 )
@@ -28,39 +29,39 @@ func TestSecondLimitWeakensNoPart(t *testing.T) {
 	bySymbol := func(l risk.SymbolLimit) risk.Limit {
 		return risk.Limit{BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": l}}
 	}
-	small := with(futures("buy", 10), func(o *facts) { o.AtMarket, o.Price = false, 100e8 })
+	small := with(futures("buy", 10), func(o *facts) { o.AtMarket, o.Price = false, money.Int(100) })
 	changed := func(change func(*facts)) facts { return with(small, change) }
-	large, cheap := changed(func(o *facts) { o.Qty *= 2 }), changed(func(o *facts) { o.Price = 80e8 })
+	large, cheap := changed(func(o *facts) { o.Qty = o.Qty.Add(o.Qty) }), changed(func(o *facts) { o.Price = money.Int(80) })
 
-	weak := bySymbol(risk.SymbolLimit{MaxQuantity: 1e14, MaxPosition: 1e14})
-	weak.MaxValue, weak.MaxPosition, weak.MaxPriceDeviation, weak.MaxLeverage = 1e14, 1e14, 50e8, 100e8
+	weak := bySymbol(risk.SymbolLimit{MaxQuantity: money.Int(1000000), MaxPosition: money.Int(1000000)})
+	weak.MaxValue, weak.MaxPosition, weak.MaxPriceDeviation, weak.MaxLeverage = money.Int(1000000), money.Int(1000000), money.Int(50), money.Int(100)
 	weak.Markets, weak.MarginModes = []broker.MarketKind{broker.Spot, broker.Futures}, []string{"isolated", "cross"}
-	weak.Rates = map[risk.Rate]risk.Amount{}
+	weak.Rates = map[risk.Rate]money.Amount{}
 	type testCase struct {
 		strict  risk.Limit
 		refused facts
 	}
 	cases := map[string]testCase{
 		"symbols":         {risk.Limit{Symbols: []string{"BTCUSDT"}}, changed(func(o *facts) { o.Symbol = "ETHUSDT" })},
-		"value":           {risk.Limit{MaxValue: 100e8}, large},
-		"quantity":        {bySymbol(risk.SymbolLimit{MaxQuantity: 1e8}), large},
-		"lowest price":    {bySymbol(risk.SymbolLimit{MinPrice: 100e8}), cheap},
-		"highest price":   {bySymbol(risk.SymbolLimit{MaxPrice: 100e8}), changed(func(o *facts) { o.Price++ })},
-		"collar":          {risk.Limit{MaxPriceDeviation: 5e8}, cheap},
+		"value":           {risk.Limit{MaxValue: money.Int(100)}, large},
+		"quantity":        {bySymbol(risk.SymbolLimit{MaxQuantity: money.Int(1)}), large},
+		"lowest price":    {bySymbol(risk.SymbolLimit{MinPrice: money.Int(100)}), cheap},
+		"highest price":   {bySymbol(risk.SymbolLimit{MaxPrice: money.Int(100)}), changed(func(o *facts) { o.Price = o.Price.Add(money.FromUnits(1)) })},
+		"collar":          {risk.Limit{MaxPriceDeviation: money.Int(5)}, cheap},
 		"market orders":   {risk.Limit{NoMarketOrders: true}, futures("buy", 10)},
-		"position":        {risk.Limit{MaxPosition: 150e8}, small},
-		"symbol position": {bySymbol(risk.SymbolLimit{MaxPosition: 150e8}), small},
-		"leverage":        {risk.Limit{MaxLeverage: 3e8}, changed(func(o *facts) { o.Leverage = 4e8 })},
+		"position":        {risk.Limit{MaxPosition: money.Int(150)}, small},
+		"symbol position": {bySymbol(risk.SymbolLimit{MaxPosition: money.Int(150)}), small},
+		"leverage":        {risk.Limit{MaxLeverage: money.Int(3)}, changed(func(o *facts) { o.Leverage = money.Int(4) })},
 		"markets":         {risk.Limit{Markets: []broker.MarketKind{broker.Futures}}, spot("buy", 10)},
 		"margin modes":    {risk.Limit{MarginModes: []string{"isolated"}}, changed(func(o *facts) { o.MarginMode = "cross" })},
 		"borrowing":       {risk.Limit{NoBorrowing: true}, changed(func(o *facts) { o.Borrows = true })},
 	}
-	for rate, most := range map[risk.Rate]risk.Amount{
-		risk.OrdersPerSecond: 1e8, risk.OrdersPerMinute: 1e8, risk.SameOrderPerMinute: 1e8,
-		risk.ValuePerMinute: 150e8, risk.ValuePerHour: 150e8, risk.ValuePerDay: 150e8,
+	for rate, most := range map[risk.Rate]money.Amount{
+		risk.OrdersPerSecond: money.Int(1), risk.OrdersPerMinute: money.Int(1), risk.SameOrderPerMinute: money.Int(1),
+		risk.ValuePerMinute: money.Int(150), risk.ValuePerHour: money.Int(150), risk.ValuePerDay: money.Int(150),
 	} {
-		weak.Rates[rate] = 1000e8
-		cases[string(rate)] = testCase{risk.Limit{Rates: map[risk.Rate]risk.Amount{rate: most}}, small}
+		weak.Rates[rate] = money.Int(1000)
+		cases[string(rate)] = testCase{risk.Limit{Rates: map[risk.Rate]money.Amount{rate: most}}, small}
 	}
 	for name, c := range cases {
 		inBothOrders(t, name, c.strict, weak, func(t *testing.T, limits []risk.Limit) {
@@ -84,14 +85,14 @@ func TestLargerMarginCounts(t *testing.T) {
 		strict  risk.Limit
 		allowed int
 	}{
-		{risk.Limit{MarketOrderMargin: 20e8, MaxValue: 119e8}, 0},
-		{risk.Limit{MarketOrderMargin: 20e8, MaxValue: 120e8}, 4},
-		{risk.Limit{MaxValue: 104e8}, 0},
-		{risk.Limit{MarketOrderMargin: 20e8, Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 359e8}}, 2},
+		{risk.Limit{MarketOrderMargin: money.Int(20), MaxValue: money.Int(119)}, 0},
+		{risk.Limit{MarketOrderMargin: money.Int(20), MaxValue: money.Int(120)}, 4},
+		{risk.Limit{MaxValue: money.Int(104)}, 0},
+		{risk.Limit{MarketOrderMargin: money.Int(20), Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(359)}}, 2},
 	} {
-		inBothOrders(t, fmt.Sprint(c.strict.MaxValue, c.strict.Rates), c.strict, risk.Limit{MarketOrderMargin: 1e8, MaxValue: 1000e8}, func(t *testing.T, limits []risk.Limit) {
+		inBothOrders(t, fmt.Sprint(c.strict.MaxValue, c.strict.Rates), c.strict, risk.Limit{MarketOrderMargin: money.Int(1), MaxValue: money.Int(1000)}, func(t *testing.T, limits []risk.Limit) {
 			n := openNode(t)
-			n.market.last = 100e8
+			n.market.last = money.Int(100)
 			for _, l := range limits {
 				l.Credential, l.Symbols = binance, []string{"BTCUSDT"}
 				if _, err := n.SetLimit(t.Context(), l, nil); err != nil {
@@ -111,8 +112,8 @@ func TestLargerMarginCounts(t *testing.T) {
 func TestLimitOfAnIdentityLeavesTheBoundsOfTheAccount(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: 100e8, Rates: map[risk.Rate]risk.Amount{risk.OpenExposure: 150e8}})
-	e.limit(n, risk.Limit{MaxValue: 1e14, MaxPosition: 1e14, Identity: bot("one")})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(100), Rates: map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(150)}})
+	e.limit(n, risk.Limit{MaxValue: money.Int(1000000), MaxPosition: money.Int(1000000), Identity: bot("one")})
 	e.rest(n, futures("buy", 10))
 	e.refuse(n, futures("buy", 10), "exposure")
 	e.equity -= 100e8
@@ -125,26 +126,26 @@ func TestLimitOfAnIdentityLeavesTheBoundsOfTheAccount(t *testing.T) {
 // unpricedMarket is the market of a broker that publishes no prices.
 type unpricedMarket struct{ risk.Market }
 
-func (unpricedMarket) Value(context.Context, broker.OrderFacts, int64) (int64, error) {
-	return 0, prices.ErrNoMarketPrice
+func (unpricedMarket) Value(context.Context, broker.OrderFacts, money.Amount) (money.Amount, error) {
+	return money.Amount{}, prices.ErrNoMarketPrice
 }
 
 // Without a market price, a limit accepts the stated value of a sale only if that limit has a lowest price.
 func TestLowestPriceOfAnotherLimitGivesASaleNoValue(t *testing.T) {
-	from := func(price risk.Amount) map[string]risk.SymbolLimit {
+	from := func(price money.Amount) map[string]risk.SymbolLimit {
 		return map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: price}}
 	}
-	inBothOrders(t, "value", risk.Limit{MaxValue: 100e8}, risk.Limit{BySymbol: from(1)}, func(t *testing.T, limits []risk.Limit) {
+	inBothOrders(t, "value", risk.Limit{MaxValue: money.Int(100)}, risk.Limit{BySymbol: from(money.FromUnits(1))}, func(t *testing.T, limits []risk.Limit) {
 		e, _ := openExchange(t)
 		n := risk.New(risk.Config{
 			DB: e.db, Current: func() error { return nil }, Market: unpricedMarket{}, Node: "one", Clock: e.now, Logger: slog.New(slog.DiscardHandler),
 		})
-		sale := with(order(90e8), func(o *broker.OrderFacts) { o.Side = "sell" })
+		sale := with(order(money.Int(90)), func(o *broker.OrderFacts) { o.Side = "sell" })
 		e.limit(n, limits[0])
 		e.refuse(n, sale, "--price-range")
 		e.limit(n, limits[1])
 		e.refuse(n, sale, "--price-range")
-		limits[0].BySymbol, limits[1].BySymbol, limits[1].NoMarketOrders = from(90e8), nil, true
+		limits[0].BySymbol, limits[1].BySymbol, limits[1].NoMarketOrders = from(money.Int(90)), nil, true
 		e.limit(n, limits[0])
 		e.limit(n, limits[1])
 		e.refuse(n, sale, "")
@@ -154,11 +155,11 @@ func TestLowestPriceOfAnotherLimitGivesASaleNoValue(t *testing.T) {
 func TestOrdersOfAllIdentitiesUseTheCredentialsLimit(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	perDay := func(most risk.Amount) map[risk.Rate]risk.Amount {
-		return map[risk.Rate]risk.Amount{risk.ValuePerDay: most}
+	perDay := func(most money.Amount) map[risk.Rate]money.Amount {
+		return map[risk.Rate]money.Amount{risk.ValuePerDay: most}
 	}
-	e.limit(n, risk.Limit{Rates: perDay(300e8)})
-	e.limit(n, risk.Limit{Rates: perDay(100e8), Identity: bot("one")})
+	e.limit(n, risk.Limit{Rates: perDay(money.Int(300))})
+	e.limit(n, risk.Limit{Rates: perDay(money.Int(100)), Identity: bot("one")})
 	e.rest(n, futures("buy", 10))
 	e.refuse(n, futures("buy", 10), "and identity") // must use nothing of the credential's limit
 	e.reserve(n, bot("two"), futures("buy", 20), "")

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/exchange/money"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -24,8 +25,8 @@ const maxWindows = 8
 // usage is the replicated record of a limit's reserved quota, summed over all nodes. The first reservation creates it. It is deleted with the limit.
 type usage struct {
 	// ID is random, so that a node notices if the limit was deleted and created again.
-	ID       string                    `json:"id"`
-	Reserved map[Rate]map[int64]Amount `json:"reserved"` // by the windows' numbers
+	ID       string                          `json:"id"`
+	Reserved map[Rate]map[int64]money.Amount `json:"reserved"` // by the windows' numbers
 	// Last holds the ID of each node's last transaction. After a lost reply, a node reads it to learn whether the transaction committed.
 	Last map[string]string `json:"last"`
 	// Listing is the latest total of the broker's open orders, if the limit has the rate OpenExposure.
@@ -50,9 +51,9 @@ func readUsage(tx *kv.Tx, key kv.Key) (*usage, error) {
 	for _, rate := range Rates() {
 		if u.Reserved[rate] == nil {
 			if u.Reserved == nil {
-				u.Reserved = map[Rate]map[int64]Amount{}
+				u.Reserved = map[Rate]map[int64]money.Amount{}
 			}
-			u.Reserved[rate] = map[int64]Amount{}
+			u.Reserved[rate] = map[int64]money.Amount{}
 		}
 	}
 	if u.Last == nil {
@@ -62,13 +63,13 @@ func readUsage(tx *kv.Tx, key kv.Key) (*usage, error) {
 }
 
 // used returns the quota that is in use in a time window.
-func (u *usage) used(s rateWindow) Amount {
+func (u *usage) used(s rateWindow) money.Amount {
 	if s.rate != OpenExposure {
 		return u.Reserved[s.rate][s.number]
 	}
 	sum := u.Listing.Value
 	for _, reserved := range u.Reserved[OpenExposure] {
-		sum = sum.add(reserved)
+		sum = sum.Add(reserved)
 	}
 	return sum
 }
@@ -86,9 +87,9 @@ func (u *usage) hasDroppedWindow(s rateWindow) bool {
 }
 
 // add adds change to the amount reserved in a time window, and removes the oldest window if there are too many.
-func (u *usage) add(s rateWindow, change Amount) {
+func (u *usage) add(s rateWindow, change money.Amount) {
 	windows := u.Reserved[s.rate]
-	windows[s.number] = max(0, windows[s.number]+change)
+	windows[s.number] = money.Max(money.Amount{}, windows[s.number].Add(change))
 	if len(windows) > maxWindows {
 		delete(windows, slices.Min(slices.Collect(maps.Keys(windows))))
 	}

@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
 )
@@ -21,10 +22,10 @@ func invalid(text string, args ...any) error {
 // validate returns an error if the limit is useless, too large, or could be evaded.
 func (l *Limit) validate() error {
 	for rate, limit := range l.Rates {
-		if !slices.Contains(Rates(), rate) || limit <= 0 {
+		if !slices.Contains(Rates(), rate) || limit.Sign() <= 0 {
 			return invalid("the limit %.64q is unknown or not greater than 0", rate)
 		}
-		if !rate.window().countsValue && limit%one != 0 {
+		if !rate.window().countsValue && limit.Round(0, money.Down) != limit {
 			return invalid("the limit %s must be a whole number", rate)
 		}
 	}
@@ -53,23 +54,23 @@ func (l *Limit) validate() error {
 		if !slices.Contains(l.Symbols, name) {
 			return invalid("the limit for %.64q needs the symbol in the list of allowed symbols", name)
 		}
-		if own == (SymbolLimit{}) || own.MaxPrice != 0 && own.MaxPrice < own.MinPrice {
+		if own == (SymbolLimit{}) || !own.MaxPrice.IsZero() && own.MaxPrice.Less(own.MinPrice) {
 			return invalid("the limit for %s has no value greater than 0, or its lowest price is above the highest", name)
 		}
 	}
-	if l.MarketOrderMargin < 0 || l.MarketOrderMargin > 100*one || l.MaxPriceDeviation < 0 {
+	if l.MarketOrderMargin.Sign() < 0 || hundred.Less(l.MarketOrderMargin) || l.MaxPriceDeviation.Sign() < 0 {
 		return invalid("the margin of market orders must be at most 100 per cent, and no percentage can be negative")
 	}
-	if l.MaxCancelRatio < 0 || l.MaxCancelRatio > 100*one {
+	if l.MaxCancelRatio.Sign() < 0 || hundred.Less(l.MaxCancelRatio) {
 		return invalid("the cancel ratio must be at most 100 per cent")
 	}
-	if l.Rates[OpenExposure] != 0 && l.Identity != (identity.Principal{}) {
+	if !l.Rates[OpenExposure].IsZero() && l.Identity != (identity.Principal{}) {
 		return invalid("the open exposure can be limited only for all identities together, because exchanges do not know which one has sent an order")
 	}
-	if l.MaxDailyLoss != 0 && l.Identity != (identity.Principal{}) {
+	if !l.MaxDailyLoss.IsZero() && l.Identity != (identity.Principal{}) {
 		return invalid("the daily loss can be limited only for all identities together, because they share the account's equity")
 	}
-	if l.MaxLeverage != 0 && l.MaxLeverage < one {
+	if !l.MaxLeverage.IsZero() && l.MaxLeverage.Less(one) {
 		return invalid("the maximum leverage must be at least 1")
 	}
 	for _, kind := range l.Markets {
@@ -82,7 +83,7 @@ func (l *Limit) validate() error {
 			return invalid("unknown margin mode %.32q; use isolated or cross", mode)
 		}
 	}
-	if len(l.Symbols)+len(l.Rates) == 0 && !l.needsFeature() && l.DeadMan == 0 && l.MaxCancelRatio == 0 && !l.NoMarketOrders && l.MaxPriceDeviation == 0 && l.Hours.String() == "" {
+	if len(l.Symbols)+len(l.Rates) == 0 && !l.needsFeature() && l.DeadMan == 0 && l.MaxCancelRatio.IsZero() && !l.NoMarketOrders && l.MaxPriceDeviation.IsZero() && l.Hours.String() == "" {
 		return invalid("nothing is limited; to remove the limit, delete it")
 	}
 	return nil
@@ -139,11 +140,11 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 		isSet, isSupported bool
 		what               string
 	}{
-		{l.Rates[OpenExposure] != 0, p.ListsOpenOrders(), "read the value of open orders"},
-		{l.MaxPriceDeviation != 0, len(p.Markets) > 0, "read the prices that a price collar needs"},
+		{!l.Rates[OpenExposure].IsZero(), p.ListsOpenOrders(), "read the value of open orders"},
+		{!l.MaxPriceDeviation.IsZero(), len(p.Markets) > 0, "read the prices that a price collar needs"},
 		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},
 		{l.NoBorrowing, p.Supports(broker.ControlNoBorrowing), "see whether an order borrows"},
-		{l.MaxLeverage != 0 || len(l.MarginModes) > 0, p.Supports(broker.ControlMaxLeverage), "see which leverage and margin mode a request sets"},
+		{!l.MaxLeverage.IsZero() || len(l.MarginModes) > 0, p.Supports(broker.ControlMaxLeverage), "see which leverage and margin mode a request sets"},
 	} {
 		if part.isSet && !part.isSupported {
 			return invalid("Warder cannot %s at %s; docs/reference/exchanges.md says what works where", part.what, p.Title)
@@ -154,7 +155,7 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 			return err
 		}
 	}
-	if l.MaxDailyLoss == 0 {
+	if l.MaxDailyLoss.IsZero() {
 		return nil
 	}
 	if err := l.checkMarkets(p, "gains and losses", LossMarkets(p)); err != nil {

@@ -46,7 +46,7 @@ func (a *admission) checkThrottle() error {
 
 // checkPriceFeed refuses an entry if a limit has relied on a suspect price.
 func (a *admission) checkPriceFeed(o *order) error {
-	at := slices.IndexFunc(a.limits, func(l *Limit) bool { return l.needsOrderValues() || l.MaxPriceDeviation != 0 })
+	at := slices.IndexFunc(a.limits, func(l *Limit) bool { return l.needsOrderValues() || !l.MaxPriceDeviation.IsZero() })
 	if at < 0 || a.cfg.Watcher == nil || o.Market == nil {
 		return nil
 	}

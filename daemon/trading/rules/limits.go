@@ -8,6 +8,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/trading/risk"
 )
@@ -102,7 +103,7 @@ func (l *oldLimit) checkCurrencies(p *broker.Profile) {
 	if !l.hasMoney() {
 		return
 	}
-	currency := (&risk.Limit{Symbols: l.GetSymbols(), MaxValue: 1}).CurrencyAt(p)
+	currency := (&risk.Limit{Symbols: l.GetSymbols(), MaxValue: money.Int(1)}).CurrencyAt(p)
 	var refused, tolerated []string
 	for _, name := range l.GetSymbols() {
 		switch quote := p.QuoteCurrency(name); {

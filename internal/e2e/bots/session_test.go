@@ -20,6 +20,7 @@ import (
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
 	"warder/internal/stubexchange"
@@ -36,7 +37,7 @@ func (e *exchange) exampleLimit() *warderv1.TradingLimit {
 
 // defaultLimit returns the limit that "warder bot add" sets.
 func (e *exchange) defaultLimit() *warderv1.TradingLimit {
-	wanted := bot.Request{Symbols: e.Symbols, Budget: budget * 1e8}
+	wanted := bot.Request{Symbols: e.Symbols, Budget: money.Int(budget)}
 	for _, market := range e.profile.Markets {
 		if market.Kind == broker.Spot || market.Kind == broker.Futures {
 			wanted.Markets = append(wanted.Markets, market.Kind)
@@ -50,7 +51,7 @@ func (e *exchange) defaultLimit() *warderv1.TradingLimit {
 		Symbols: l.Symbols, MaxPosition: l.MaxPosition.String(), MaxOrderValue: l.MaxValue.String(), Rates: valuePerDay(amount(l.Rates[risk.ValuePerDay].String())),
 		MaxDailyLoss: l.MaxDailyLoss.String(), MaxPriceDeviation: l.MaxPriceDeviation.String(), NoBorrowing: l.NoBorrowing,
 	}
-	if l.MaxLeverage != 0 {
+	if !l.MaxLeverage.IsZero() {
 		message.MaxLeverage = l.MaxLeverage.String()
 	}
 	for _, kind := range l.Markets {

@@ -35,7 +35,7 @@ func (v *review) passOn(orders []broker.ListedOrder) {
 	var listed []detect.ListedOrder
 	since := latest(v.known.Began, v.now.Add(-detect.MaxListedAge))
 	for i := range orders {
-		if o := &orders[i]; !v.isFirst && !o.Derived && !o.Created.Before(since) && (!o.Ended || o.Filled > 0) {
+		if o := &orders[i]; !v.isFirst && !o.Derived && !o.Created.Before(since) && (!o.Ended || o.Filled.Sign() > 0) {
 			listed = append(listed, detect.ListedOrder{ID: o.ID, Symbol: o.Symbol, Side: o.Side, Created: o.Created})
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
-	"warder/daemon/trading/risk"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -79,7 +78,7 @@ func (v *review) judgeOutflows(ctx context.Context, outflows []broker.Outflow) e
 	if len(outflows) > 0 {
 		o := outflows[0]
 		v.report(detect.ForeignTransfer, "%s %s left the account of %s by the withdrawal or transfer %s%s, which did not come through Warder; usually all do.",
-			risk.Amount(o.Amount), o.Asset, v.account.Credential, o.ID, detect.AndMore(len(outflows)))
+			o.Amount, o.Asset, v.account.Credential, o.ID, detect.AndMore(len(outflows)))
 	}
 	return nil
 }

@@ -24,6 +24,7 @@ import (
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
@@ -71,7 +72,7 @@ type slowPrices struct {
 	sync.RWMutex
 }
 
-func (p *slowPrices) Value(_ context.Context, order broker.OrderFacts, _ int64) (int64, error) {
+func (p *slowPrices) Value(_ context.Context, order broker.OrderFacts, _ money.Amount) (money.Amount, error) {
 	p.RLock()
 	defer p.RUnlock()
 	return order.Notional, nil
@@ -336,6 +337,6 @@ func trade(bot, exchange *peer, id string) {
 }
 
 // limitTurnover allows orders of this value in a day.
-func (n *node) limitTurnover(value risk.Amount) {
-	must(n.risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.credential, Symbols: []string{"BTC-USD"}, Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: value * 1e8}}, nil))
+func (n *node) limitTurnover(value int64) {
+	must(n.risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.credential, Symbols: []string{"BTC-USD"}, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(value)}}, nil))
 }

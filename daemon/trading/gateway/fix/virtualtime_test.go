@@ -15,6 +15,7 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
 	"warder/daemon/trading/gateway/gatewaytest"
@@ -34,7 +35,7 @@ type memoryNode struct {
 // latePrices is a market that takes four seconds for each order.
 type latePrices struct{ risk.Market }
 
-func (latePrices) Value(_ context.Context, order broker.OrderFacts, _ int64) (int64, error) {
+func (latePrices) Value(_ context.Context, order broker.OrderFacts, _ money.Amount) (money.Amount, error) {
 	time.Sleep(4 * time.Second)
 	return order.Notional, nil
 }
@@ -58,7 +59,7 @@ func (n *memoryNode) DialStream(context.Context, string) (net.Conn, error) {
 
 // slowDownOrders sets a limit that needs the price of each order.
 func (n *memoryNode) slowDownOrders() {
-	must(n.Risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.Credential, Symbols: []string{"BTC-USD"}, Rates: map[risk.Rate]risk.Amount{risk.ValuePerDay: 1000e8}}, nil))
+	must(n.Risk.SetLimit(n.t.Context(), risk.Limit{Credential: n.Credential, Symbols: []string{"BTC-USD"}, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}}, nil))
 }
 
 func (n *memoryNode) logOn(l gatewaytest.Lease) (bot, exchange *peer) {

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/exchange/money"
 	"warder/keystore/kv"
 )
 
@@ -31,27 +31,27 @@ var ErrTooManyOrders = problem.Internal(fmt.Sprintf("%d orders are open, or Ward
 // ExceededError means that an order would take a position past a limit.
 type ExceededError struct {
 	Index int // of the bound
-	Used  int64
+	Used  money.Amount
 }
 
 func (e *ExceededError) Error() string { return "the order would exceed a position limit" }
 
 // allowance is the part of the position limits that this node has reserved for one slot.
 type allowance struct {
-	left     int64 // can be spent
-	inFlight int64 // the value of the orders that are not settled yet
-	size     int64 // of the last reservation
+	left     money.Amount // can be spent
+	inFlight money.Amount // the value of the orders that are not settled yet
+	size     money.Amount // of the last reservation
 	terms    uint64
 	bounds   []Bound
 	lastUsed time.Time
-	lastCost int64     // the value of the last order
-	since    time.Time // when inFlight last rose from 0
+	lastCost money.Amount // the value of the last order
+	since    time.Time    // when inFlight last rose from 0
 }
 
-func (a *allowance) isLow() bool { return a.left < a.size/2 }
+func (a *allowance) isLow() bool { return a.left.Add(a.left).Less(a.size) }
 
 func (a *allowance) isIdle(now time.Time) bool {
-	return a.inFlight == 0 && now.Sub(a.lastUsed).Abs() >= idleTime
+	return a.inFlight.IsZero() && now.Sub(a.lastUsed).Abs() >= idleTime
 }
 
 // Terms are the position limits that apply to an order.
@@ -91,10 +91,10 @@ func (b *book) spend(t *Ticket, terms Terms) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	a := b.allowances[t.order.place]
-	if a == nil || a.terms != terms.Revision || a.left < max(1, t.order.Value) || now.Sub(b.renewed).Abs() >= allowanceLife {
+	if a == nil || a.terms != terms.Revision || a.left.IsZero() || a.left.Less(t.order.Value) || now.Sub(b.renewed).Abs() >= allowanceLife {
 		return false
 	}
-	a.left -= t.order.Value
+	a.left = a.left.Sub(t.order.Value)
 	a.start(t, now)
 	if a.isLow() {
 		b.askToPublish()
@@ -103,10 +103,10 @@ func (b *book) spend(t *Ticket, terms Terms) bool {
 }
 
 func (a *allowance) start(t *Ticket, now time.Time) {
-	if a.inFlight == 0 {
+	if a.inFlight.IsZero() {
 		a.since = now
 	}
-	a.inFlight += t.order.Value
+	a.inFlight = a.inFlight.Add(t.order.Value)
 	a.lastUsed, a.lastCost, t.allowance, t.order.Sent = now, t.order.Value, a, now
 }
 
@@ -124,17 +124,17 @@ func (b *book) reserve(ctx context.Context, t *Ticket, terms Terms) error {
 	err := b.updateInTurn(ctx, func(_ *kv.Tx, r *record) error {
 		own := r.Nodes[b.process]
 		free, tightest := r.free(g.bounds)
-		if free < need { // this node's other allowances may be in the way
+		if free.Less(need) { // this node's other allowances may be in the way
 			b.dropUnused()
 			b.addOwnState(r)
 			free, tightest = r.free(g.bounds)
 		}
 		switch refusal = nil; {
-		case free < need:
+		case free.Less(need) && len(g.bounds) > 0:
 			refusal = &ExceededError{Index: tightest, Used: r.used(g.bounds[tightest])}
 		default:
-			g.value = extra(free-need, need)
-			own.grant(g.place, need+g.value, b.cfg.Clock())
+			g.value = extra(free.Sub(need), need)
+			own.grant(g.place, need.Add(g.value), b.cfg.Clock())
 		}
 		return nil
 	})
@@ -155,18 +155,19 @@ func (b *book) reserve(ctx context.Context, t *Ticket, terms Terms) error {
 
 // extra returns how much a node reserves in advance. That is nothing if it would not be enough for another order like the last one: a
 // reservation keeps a part of the limit from the other nodes.
-func extra(free, lastCost int64) int64 {
-	if free/share < lastCost {
-		return 0
+func extra(free, lastCost money.Amount) money.Amount {
+	part := free.Div(money.Int(share), money.Down)
+	if part.Less(lastCost) {
+		return zero
 	}
-	return free / share
+	return part
 }
 
 // free returns what is left of the tightest bound, and that bound's index.
-func (r *record) free(bounds []Bound) (free int64, tightest int) {
-	free = math.MaxInt64
+func (r *record) free(bounds []Bound) (free money.Amount, tightest int) {
+	free = largestOld
 	for i, bound := range bounds {
-		if left := bound.Max - r.used(bound); left < free {
+		if left := bound.Max.Sub(r.used(bound)); i == 0 || left.Less(free) {
 			free, tightest = left, i
 		}
 	}
@@ -176,18 +177,18 @@ func (r *record) free(bounds []Bound) (free int64, tightest int) {
 // grant is an addition to an allowance. The node may use it once the transaction has committed.
 type grant struct {
 	place  place
-	value  int64
+	value  money.Amount
 	terms  uint64
 	bounds []Bound
 }
 
-func (n *node) grant(at place, value int64, now time.Time) {
+func (n *node) grant(at place, value money.Amount, now time.Time) {
 	n.Grants, n.Updated = n.Grants+1, now
 	i := slices.IndexFunc(n.Allowances, func(a reserved) bool { return a.place == at })
 	if i < 0 {
 		i, n.Allowances = len(n.Allowances), append(n.Allowances, reserved{place: at, Since: now})
 	}
-	n.Allowances[i].Value += value
+	n.Allowances[i].Value = n.Allowances[i].Value.Add(value)
 }
 
 func (b *book) addGrants(grants []grant) {
@@ -200,9 +201,9 @@ func (b *book) addGrants(grants []grant) {
 			b.allowances[g.place] = a
 		}
 		if a.terms != g.terms {
-			a.left = 0
+			a.left = zero
 		}
-		a.left, a.size, a.terms, a.bounds = a.left+g.value, g.value, g.terms, g.bounds
+		a.left, a.size, a.terms, a.bounds = a.left.Add(g.value), g.value, g.terms, g.bounds
 	}
 }
 
@@ -216,7 +217,7 @@ func (b *book) planRefills(r *record) (grants []grant) {
 		}
 		g := grant{place: at, terms: a.terms, bounds: a.bounds}
 		free, _ := r.free(a.bounds)
-		g.value = extra(max(0, free), a.lastCost)
+		g.value = extra(money.Max(zero, free), a.lastCost)
 		r.Nodes[b.process].grant(at, g.value, b.cfg.Clock())
 		grants = append(grants, g)
 	}
@@ -228,9 +229,9 @@ func (b *book) dropUnused() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, a := range b.allowances {
-		a.left, a.size = 0, 0
+		a.left, a.size = zero, zero
 	}
-	maps.DeleteFunc(b.allowances, func(_ place, a *allowance) bool { return a.inFlight == 0 })
+	maps.DeleteFunc(b.allowances, func(_ place, a *allowance) bool { return a.inFlight.IsZero() })
 }
 
 // outstanding returns this node's allowances as the record must have them, and gives up the idle and expired ones. The caller holds mu.
@@ -241,13 +242,13 @@ func (b *book) outstanding(now time.Time) (list []reserved) {
 			continue
 		}
 		if now.Sub(b.renewed).Abs() >= allowanceLife {
-			a.left = 0
+			a.left = zero
 		}
 		since := now.Truncate(time.Second) // so that an update without news changes nothing
-		if a.inFlight > 0 {
+		if a.inFlight.Sign() > 0 {
 			since = slices.MaxFunc([]time.Time{a.since, since.Add(-longestAnswer)}, time.Time.Compare)
 		}
-		if value := a.left + a.inFlight; value > 0 {
+		if value := a.left.Add(a.inFlight); value.Sign() > 0 {
 			list = append(list, reserved{at, value, since})
 		}
 	}

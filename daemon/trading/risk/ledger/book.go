@@ -3,7 +3,6 @@ package ledger
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -93,8 +92,8 @@ func (b *book) setCopy(r *record, revision uint64) {
 	b.copy, b.revision = r, revision
 	b.history.add(r)
 	for _, a := range b.allowances {
-		if slices.ContainsFunc(a.bounds, func(bound Bound) bool { return r.used(bound) > bound.Max }) {
-			a.left = 0
+		if slices.ContainsFunc(a.bounds, func(bound Bound) bool { return bound.Max.Less(r.used(bound)) }) {
+			a.left = zero
 		}
 	}
 }
@@ -170,7 +169,10 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 		if err != nil {
 			return err
 		}
-		before, err := json.Marshal(r)
+		if r.hasWideFeature, err = upgrade.Enabled(tx, version.WideAmounts); err != nil {
+			return err
+		}
+		before, err := r.encode()
 		if err != nil {
 			return err
 		}
@@ -179,7 +181,7 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 			return err
 		}
 		own = *r.Nodes[b.process]
-		after, err := json.Marshal(r)
+		after, err := r.encode()
 		if err == nil && !bytes.Equal(before, after) {
 			tx.Put(recordKey(b.of), after)
 		}

@@ -24,5 +24,5 @@
 //
 // A sale of a bot's own coins is stored before it is sent. Otherwise two nodes could sell the same coins, or a node could forget the sale.
 //
-// Numbers are whole hundred-millionths, as in package broker.
+// Prices are exact. Quantities and values have eight decimals, as in package broker.
 package ledger

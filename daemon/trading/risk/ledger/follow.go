@@ -95,7 +95,7 @@ func appendNew[T comparable](list []T, v T) []T {
 func (p *orderReport) lookUp(ctx context.Context, reader Account, orders []*order) error {
 	described := map[string][]string{} // the symbols for each ID, because some brokers number the orders of each symbol separately
 	for i := range p.open {
-		if o := &p.open[i]; o.Kind == broker.Spot && o.ID != "" && (!o.FeesUnknown || o.Filled == 0) {
+		if o := &p.open[i]; o.Kind == broker.Spot && o.ID != "" && (!o.FeesUnknown || o.Filled.IsZero()) {
 			described[o.ID] = append(described[o.ID], o.Symbol)
 		}
 	}
@@ -172,7 +172,7 @@ func (r *record) applySearch(o *order, listed []broker.ListedOrder, isPartial bo
 	}
 	if isAllowance && !isPartial {
 		o.Value = r.possibleValue(o, listed)
-		isComplete = o.Value == 0
+		isComplete = o.Value.IsZero()
 	}
 	if isComplete && !isPartial {
 		r.remove(o)

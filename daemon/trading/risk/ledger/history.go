@@ -1,6 +1,10 @@
 package ledger
 
-import "time"
+import (
+	"time"
+
+	"warder/daemon/exchange/money"
+)
 
 // maxSamples is the number of minutes in a day.
 const maxSamples = 24 * 60
@@ -8,7 +12,7 @@ const maxSamples = 24 * 60
 // Sample is the day's loss at one reading.
 type Sample struct {
 	At   time.Time
-	Loss int64
+	Loss money.Amount
 }
 
 // lossHistory has the first reading of each minute that this node has seen since the count of the loss began. It is not stored, because

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
@@ -33,9 +34,11 @@ type Account interface {
 // Prices values orders and positions. Package market implements it.
 type Prices interface {
 	// Value returns the most that an order can cost. A market order is valued at margin per cent more than the last price.
-	Value(ctx context.Context, order broker.OrderFacts, margin int64) (int64, error)
+	Value(ctx context.Context, order broker.OrderFacts, margin money.Amount) (money.Amount, error)
 	// Worth returns the value of an order's quantity at the last price.
-	Worth(ctx context.Context, order broker.OrderFacts) (int64, error)
+	Worth(ctx context.Context, order broker.OrderFacts) (money.Amount, error)
+	// Price returns the price of a symbol's last trade.
+	Price(ctx context.Context, market *broker.Market, symbol string) (money.Amount, error)
 }
 
 // Config configures a Ledger. Every field but SawOpenOrders is required.
@@ -50,7 +53,7 @@ type Config struct {
 	Needs func(credential.Handle) *Needs
 	// Halt halts a credential whose loss has reached the limit, and IsHalted reports whether that halt is still in force. Both run in the
 	// transaction that stores a reading.
-	Halt     func(tx *kv.Tx, of credential.Handle, loss int64, needs *Needs) error
+	Halt     func(tx *kv.Tx, of credential.Handle, loss money.Amount, needs *Needs) error
 	IsHalted func(tx *kv.Tx, of credential.Handle) (bool, error)
 	// SawOpenOrders, if set, gets the open orders of each reading. It must neither block nor keep them.
 	SawOpenOrders func(credential.Handle, []broker.ListedOrder)

@@ -10,13 +10,14 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
 )
 
 // LossError means that the last reading shows the daily loss limit reached.
-type LossError struct{ Loss int64 }
+type LossError struct{ Loss money.Amount }
 
 func (e *LossError) Error() string { return "the daily loss limit is reached" }
 
@@ -26,22 +27,22 @@ type day struct {
 	Scope string    `json:"scope"` // what the worth is made of; a change starts a new count, to which the loss so far carries over
 	Began time.Time `json:"began"`
 	// Start is the valuation from which the inflow is read. It moves on to Next, an earlier reading, so that the broker's ledger stays short.
-	Start valuation `json:"start"`
-	Next  valuation `json:"next,omitzero"`
-	Last  valuation `json:"last"` // of the latest reading
-	Loss  int64     `json:"loss"`
+	Start valuation    `json:"start"`
+	Next  valuation    `json:"next,omitzero"`
+	Last  valuation    `json:"last"` // of the latest reading
+	Loss  money.Amount `json:"loss"`
 	// Carried is the loss before Start, on the same day.
-	Carried int64 `json:"carried,omitempty"`
+	Carried money.Amount `json:"carried,omitzero"`
 	// Inflow is the net inflow since Start, as the broker reported it at FlowsRead.At. FlowsRead.Worth is the equity at that time.
-	Inflow    int64     `json:"inflow,omitempty"`
-	FlowsRead valuation `json:"flows_read,omitzero"`
+	Inflow    money.Amount `json:"inflow,omitzero"`
+	FlowsRead valuation    `json:"flows_read,omitzero"`
 	// IsHalted means that Warder has halted the credential. When an operator resumes, the count begins again.
 	IsHalted bool `json:"halted,omitempty"`
 }
 
 type valuation struct {
-	At    time.Time `json:"at"`
-	Worth int64     `json:"worth"`
+	At    time.Time    `json:"at"`
+	Worth money.Amount `json:"worth"`
 }
 
 // longestGap is how old the last reading of a day may be to serve as the start of the next day.
@@ -69,11 +70,11 @@ type equityReading struct {
 	at     time.Time
 	scope  string
 	since  time.Time // the start of inflow; zero if the count begins with this reading
-	inflow int64
+	inflow money.Amount
 	// flowsRead is the time and the equity at which inflow was read.
 	flowsRead valuation
 	// inflowSinceNext is the part of inflow after day.Next. It is set if the count can move on to that valuation.
-	inflowSinceNext *int64
+	inflowSinceNext *money.Amount
 }
 
 // startStep is how old a valuation must be to become the start. The broker's ledger then has all entries before it.
@@ -101,7 +102,7 @@ func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *b
 	}
 	next.applyReport(&s.orders, b.cfg.Clock())
 	next.revalueCoins(s.coinPrice)
-	if next.countLoss(needs, s.equity); next.Day.Loss >= needs.MaxLoss {
+	if next.countLoss(needs, s.equity); !next.Day.Loss.Less(needs.MaxLoss) {
 		count := r.Day
 		count.FlowsRead = valuation{}
 		if again, err := b.readEquity(ctx, reader, profile, needs, count); err == nil { // otherwise the first reading counts
@@ -114,7 +115,8 @@ func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *b
 func (r *record) clone() (next *record, err error) {
 	text, err := json.Marshal(r)
 	if err == nil {
-		err = json.Unmarshal(text, &next)
+		next = &record{hasWideFeature: true} // the copy is not stored
+		err = json.Unmarshal(text, next)
 	}
 	return next, err
 }
@@ -145,13 +147,15 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 	if e.since = count.Start.At; !hasEquity {
 		return e, nil
 	}
-	moved := add(e.Value, -count.FlowsRead.Worth)
-	if profile.ReadingInterval() > cheapInterval && e.at.Sub(count.FlowsRead.At) < flowsLife && max(moved, -moved) <= needs.MaxLoss/10 {
+	moved := e.Value.Sub(count.FlowsRead.Worth).Abs()
+	if profile.ReadingInterval() > cheapInterval && e.at.Sub(count.FlowsRead.At) < flowsLife && !needs.MaxLoss.Less(moved.Mul(money.Int(10))) {
 		e.inflow, e.flowsRead = count.Inflow, count.FlowsRead
 		return e, nil
 	}
 	e.flowsRead = valuation{e.at, e.Value}
-	inflowSince := func(start valuation) (int64, error) { return b.readInflow(ctx, reader, profile, filter, start.At) }
+	inflowSince := func(start valuation) (money.Amount, error) {
+		return b.readInflow(ctx, reader, profile, filter, start.At)
+	}
 	if count.Next.At.IsZero() || e.at.Sub(count.Next.At) < startStep {
 		e.inflow, err = inflowSince(count.Start)
 		return e, err
@@ -164,36 +168,36 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 	return e, err
 }
 
-func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.Profile, filter account.Filter, since time.Time) (inflow int64, err error) {
+func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.Profile, filter account.Filter, since time.Time) (inflow money.Amount, err error) {
 	flows, err := reader.Flows(ctx, filter, since)
 	if err != nil {
-		return 0, fmt.Errorf("deposits and transfers: %w", err)
+		return zero, fmt.Errorf("deposits and transfers: %w", err)
 	}
 	for _, flow := range flows {
 		value, err := b.inDollars(ctx, reader, profile, flow)
-		if err != nil && flow.Amount > 0 { // without its value, an inflow could hide a loss
-			return 0, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
+		if err != nil && flow.Amount.Sign() > 0 { // without its value, an inflow could hide a loss
+			return zero, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
 		}
-		inflow = add(inflow, value)
+		inflow = inflow.Add(value)
 	}
 	return inflow, nil
 }
 
 // inDollars returns the value of a flow at the present price.
-func (b *book) inDollars(ctx context.Context, reader Account, profile *broker.Profile, flow broker.Flow) (int64, error) {
+func (b *book) inDollars(ctx context.Context, reader Account, profile *broker.Profile, flow broker.Flow) (money.Amount, error) {
 	if symbol.IsDollar(flow.Asset) {
 		return flow.Amount, nil
 	}
 	err := errors.New("the exchange's profile has no market for it")
 	for _, market := range marketsOf(reader, profile, broker.Spot, broker.Futures) {
 		for _, quote := range []string{"USDT", "USD"} {
-			var price int64
-			if price, err = b.lotPrice(ctx, market, market.Spell(flow.Asset, quote)); err == nil {
-				return scale(price, flow.Amount, lot), nil
+			var price money.Amount
+			if price, err = b.cfg.Prices.Price(ctx, market, market.Spell(flow.Asset, quote)); err == nil {
+				return valueAt(price, flow.Amount), nil
 			}
 		}
 	}
-	return 0, err
+	return zero, err
 }
 
 // countLoss brings the day's loss up to date.
@@ -201,7 +205,7 @@ func (r *record) countLoss(needs *Needs, e *equityReading) {
 	now := valuation{At: e.at, Worth: e.Value}
 	for _, c := range r.Coins {
 		if !e.IncludesSpot && selects(needs.LossFilter, c.Symbol, broker.Spot) {
-			now.Worth = add(now.Worth, add(c.Value, c.Cash))
+			now.Worth = now.Worth.Add(c.Value).Add(c.Cash)
 		}
 	}
 	d, isContinued := r.Day.continued(e.scope, e.at)
@@ -214,19 +218,22 @@ func (r *record) countLoss(needs *Needs, e *equityReading) {
 		d.Inflow, d.FlowsRead = e.inflow, e.flowsRead
 	}
 	if recent := e.inflowSinceNext; recent != nil && isContinued {
-		d.Carried = add(add(d.Carried, add(d.Inflow, -*recent)), add(d.Start.Worth, -d.Next.Worth))
+		d.Carried = d.Carried.Add(d.Inflow.Sub(*recent)).Add(d.Start.Worth.Sub(d.Next.Worth))
 		d.Start, d.Inflow, d.Next = d.Next, *recent, valuation{}
 	}
 	d.Next = cmp.Or(d.Next, now)
-	d.Last, d.Loss = now, add(add(d.Carried, d.Inflow), add(d.Start.Worth, -now.Worth))
+	d.Last, d.Loss = now, d.Carried.Add(d.Inflow).Add(d.Start.Worth.Sub(now.Worth))
 	r.Day = d
 }
 
 // storeLoss counts the loss, and halts the credential if it has reached the limit.
 func (b *book) storeLoss(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
-	if needs.MaxLoss == 0 {
+	if needs.MaxLoss.IsZero() {
 		r.Day = day{}
 		return nil
+	}
+	if !r.canStore(s.equity.Value, s.equity.inflow) {
+		return fmt.Errorf("the equity is too large: %w", ErrWideAmount)
 	}
 	if r.Day.IsHalted {
 		if isHalted, err := b.cfg.IsHalted(tx, b.of); err != nil {
@@ -235,7 +242,7 @@ func (b *book) storeLoss(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error 
 			r.Day = day{}
 		}
 	}
-	if r.countLoss(needs, s.equity); r.Day.Loss < needs.MaxLoss || r.Day.IsHalted {
+	if r.countLoss(needs, s.equity); r.Day.Loss.Less(needs.MaxLoss) || r.Day.IsHalted {
 		return nil
 	}
 	r.Day.IsHalted = true

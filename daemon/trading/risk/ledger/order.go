@@ -2,11 +2,11 @@ package ledger
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 )
 
 const (
@@ -35,9 +35,9 @@ const (
 type order struct {
 	Key string `json:"key"` // unique in the record
 	place
-	Qty   int64 `json:"qty,omitempty"`   // 0 if the request states an amount of money
-	Money int64 `json:"money,omitempty"` // that amount
-	Value int64 `json:"value"`           // the most that the order can cost
+	Qty   money.Amount `json:"qty,omitzero"`   // 0 if the request states an amount of money
+	Money money.Amount `json:"money,omitzero"` // that amount
+	Value money.Amount `json:"value"`          // the most that the order can cost
 	// IsLimited means that the order was admitted under a limit on positions or losses.
 	IsLimited bool   `json:"limited,omitempty"`
 	IsOwnSale bool   `json:"own_sale,omitempty"` // stored before it was sent
@@ -65,18 +65,18 @@ type order struct {
 
 // fills is the filled part of a spot order, as in [broker.ListedOrder].
 type fills struct {
-	Filled   int64 `json:"filled,omitempty"`
-	Cost     int64 `json:"cost,omitempty"`
-	Fee      int64 `json:"fee,omitempty"`
-	QuoteFee int64 `json:"quote_fee,omitempty"`
+	Filled   money.Amount `json:"filled,omitzero"`
+	Cost     money.Amount `json:"cost,omitzero"`
+	Fee      money.Amount `json:"fee,omitzero"`
+	QuoteFee money.Amount `json:"quote_fee,omitzero"`
 }
 
 // exposure returns how much the order can still add to a position.
-func (o *order) exposure() int64 {
+func (o *order) exposure() money.Amount {
 	if o.Kind == broker.Spot && o.Side != buy {
-		return 0
+		return zero
 	}
-	return max(0, o.Value-o.Cost)
+	return rest(o.Value, o.Cost)
 }
 
 // lastArrival returns the time after which the broker would no longer accept the order.
@@ -142,13 +142,16 @@ func (r *record) remove(o *order) {
 // advance brings a spot order, and its owner's coins, up to the state that the broker has reported.
 func (r *record) advance(o *order, state *broker.ListedOrder, now time.Time) {
 	o.Seen = now
-	if state.Filled < o.Filled || state.FeesUnknown && state.Filled > 0 { // an older report, or one without the fees
+	if state.Filled.Less(o.Filled) || state.FeesUnknown && state.Filled.Sign() > 0 { // an older report, or one without the fees
 		return
 	}
-	if o.Side == sell {
-		o.Qty = max(o.Qty, state.Qty) // the order may have been amended
+	if !r.canStoreFills(o, state) { // the order keeps counting in full
+		return
 	}
-	r.addFills(o, fills{state.Filled, max(o.Cost, state.Cost), max(o.Fee, state.Fee), max(o.QuoteFee, state.QuoteFee)})
+	if o.Side == sell || o.Qty == largestOld {
+		o.Qty = money.Max(o.Qty, state.Qty) // the order may have been amended, or stored in the old format
+	}
+	r.addFills(o, fills{state.Filled, money.Max(o.Cost, state.Cost), money.Max(o.Fee, state.Fee), money.Max(o.QuoteFee, state.QuoteFee)})
 	if !state.Ended {
 		return
 	}
@@ -159,27 +162,27 @@ func (r *record) advance(o *order, state *broker.ListedOrder, now time.Time) {
 		return
 	}
 	o.ID, o.List = next, cmp.Or(state.SuccessorList, o.List)
-	o.Qty, o.Value, o.fills = max(0, o.Qty-o.Filled), max(0, o.Value-o.Cost), fills{}
+	o.Qty, o.Value, o.fills = rest(o.Qty, o.Filled), rest(o.Value, o.Cost), fills{}
 }
 
 // addFills changes the owner's coins by the difference between total and what they include already.
 func (r *record) addFills(o *order, total fills) {
-	if total.Cost == 0 {
+	if total.Cost.IsZero() {
 		total.Cost = scale(o.Value, total.Filled, o.Qty)
 	}
 	if total == o.fills {
 		return
 	}
 	c := r.getOrAddCoins(o.place)
-	qty, cost, fee, quoteFee := total.Filled-o.Filled, total.Cost-o.Cost, total.Fee-o.Fee, total.QuoteFee-o.QuoteFee
+	qty, cost, fee, quoteFee := total.Filled.Sub(o.Filled), total.Cost.Sub(o.Cost), total.Fee.Sub(o.Fee), total.QuoteFee.Sub(o.QuoteFee)
 	o.fills = total
 	if o.Side == buy {
-		c.Qty, c.Value, c.Cash = add(c.Qty, qty), add(c.Value, cost), add(c.Cash, -add(cost, quoteFee))
+		c.Qty, c.Value, c.Cash = c.Qty.Add(qty), c.Value.Add(cost), c.Cash.Sub(cost).Sub(quoteFee)
 		c.remove(fee)
 		return
 	}
-	if sold := add(qty, fee); sold > 0 { // without a position limit, a bot can sell more than its own coins
-		c.Cash = add(c.Cash, scale(cost-quoteFee, c.remove(sold), sold))
+	if sold := qty.Add(fee); sold.Sign() > 0 { // without a position limit, a bot can sell more than its own coins
+		c.Cash = c.Cash.Add(scale(cost.Sub(quoteFee), c.remove(sold), sold))
 	}
 }
 
@@ -190,20 +193,20 @@ func (r *record) writeOff(o *order) {
 	if o.HasTwoIDs { // a search for another order must not find those of the pair
 		r.Ended.forget(o.lastArrival())
 	}
-	value := max(0, o.Value-o.Cost)
+	value := rest(o.Value, o.Cost)
 	if o.Side == sell {
 		c := r.findCoins(o.Owner, o.Symbol)
 		if c == nil {
 			return
 		}
 		before := c.Value
-		c.remove(cmp.Or(o.Qty, math.MaxInt64) - o.Filled)
-		value = before - c.Value
-		c.Cash = add(c.Cash, value)
+		c.remove(cmp.Or(o.Qty, c.Qty.Add(o.Filled)).Sub(o.Filled))
+		value = before.Sub(c.Value)
+		c.Cash = c.Cash.Add(value)
 	}
 	if o.IsLimited {
 		c := r.getOrAddCoins(o.place)
-		c.Unconfirmed = add(c.Unconfirmed, value)
+		c.Unconfirmed = c.Unconfirmed.Add(value)
 	}
 }
 
@@ -213,16 +216,16 @@ func (o *order) couldBe(listed *broker.ListedOrder) bool {
 	isSameName := o.ClientID != "" && listed.ClientID == o.ClientID
 	isOtherName := o.ClientID != "" && listed.ClientID != "" && !isSameName
 	return listed.ID != "" && listed.Side == o.Side && isSamePair(listed.Symbol, o.Symbol) && !isOtherName &&
-		(isInTime || listed.Created.IsZero() && isSameName) && (isSameName || o.Qty == 0 || o.Qty == listed.Qty)
+		(isInTime || listed.Created.IsZero() && isSameName) && (isSameName || o.Qty.IsZero() || o.Qty == listed.Qty)
 }
 
 // hasSizeOf reports whether a listed order has this order's size, apart from rounding. A client ID proves nothing: a bot can repeat or copy it.
 func (o *order) hasSizeOf(listed *broker.ListedOrder) bool {
-	if o.Qty != 0 {
-		return listed.Qty == o.Qty || listed.Qty-1 == o.Qty
+	if !o.Qty.IsZero() {
+		return listed.Qty == o.Qty || listed.Qty == o.Qty.Add(money.FromUnits(1))
 	}
-	difference := cmp.Or(listed.QuoteQty, listed.Cost) - o.Money
-	return max(difference, -difference) <= o.Money/100
+	difference := cmp.Or(listed.QuoteQty, listed.Cost).Sub(o.Money).Abs()
+	return !o.Money.Less(difference.Mul(money.Int(100)))
 }
 
 // isNewerThan reports whether this order was sent after the broker had created a listed one. Some brokers state only whole seconds.
@@ -249,7 +252,7 @@ func (r *record) identify(o *order, listed []broker.ListedOrder, now time.Time) 
 		mayBeOthers := holder >= 0 || o.NeedsProof || o.isNewerThan(candidate)
 		mayBeForgotten := !r.Ended.Forgotten.IsZero() && !candidate.Created.After(r.Ended.Forgotten.Add(brokerClockError))
 		mayBeUnpublished := !isSameName && now.Sub(candidate.Created) < publishDelay // by another node
-		mayBeOwners := !isSameName && o.Side == buy && o.Qty == 0 && (o.Money == 0 || candidate.QuoteQty != o.Money)
+		mayBeOwners := !isSameName && o.Side == buy && o.Qty.IsZero() && (o.Money.IsZero() || candidate.QuoteQty != o.Money)
 		mayBeOfPair := slices.ContainsFunc(r.Orders, func(pair *order) bool { return pair.HasTwoIDs && pair.ID == "" && pair.couldBe(candidate) })
 		if !isProved && (mayBeOthers || mayBeUnpublished || mayBeOwners) || mayBeForgotten || mayBeOfPair || !o.hasSizeOf(candidate) {
 			isComplete = false
@@ -266,19 +269,19 @@ func (r *record) identify(o *order, listed []broker.ListedOrder, now time.Time) 
 }
 
 // possibleValue returns the value of the listed orders that a dead node may have sent with its allowance. They may also be the owner's.
-func (r *record) possibleValue(allowance *order, listed []broker.ListedOrder) (sum int64) {
+func (r *record) possibleValue(allowance *order, listed []broker.ListedOrder) (sum money.Amount) {
 	for i := range listed {
 		candidate := &listed[i]
-		value := cmp.Or(max(candidate.Notional, candidate.Cost), allowance.Value)
-		if !allowance.couldBe(candidate) || r.knows(candidate.Symbol, candidate.ID) || value > allowance.Value {
+		value := cmp.Or(money.Max(candidate.Notional, candidate.Cost), allowance.Value)
+		if !allowance.couldBe(candidate) || r.knows(candidate.Symbol, candidate.ID) || allowance.Value.Less(value) {
 			continue
 		}
-		if candidate.Ended && (candidate.Filled == 0 || candidate.Cost != 0) && candidate.Successor == "" {
+		if candidate.Ended && (candidate.Filled.IsZero() || !candidate.Cost.IsZero()) && candidate.Successor == "" {
 			value = candidate.Cost
 		}
-		sum = add(sum, value)
+		sum = sum.Add(value)
 	}
-	return min(sum, allowance.Value)
+	return money.Min(sum, allowance.Value)
 }
 
 // expireNodes turns the allowances of other nodes that no longer renew them into orders of unknown outcome.

@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
@@ -41,17 +42,17 @@ var (
 type Needs struct {
 	Filter    account.Filter // the symbols and kinds of markets of all limits on positions and losses
 	Positions bool           // a position is limited
-	MaxLoss   int64          // in a day; 0 for no limit
+	MaxLoss   money.Amount   // in a day; 0 for no limit
 	// LossFilter selects the symbols and kinds of markets whose results count for MaxLoss.
 	LossFilter account.Filter
-	Margin     int64 // for open market orders, as in [Prices]
+	Margin     money.Amount // for open market orders, as in [Prices]
 	// Scope identifies what is read. A reading counts only for the scope for which it was made.
 	Scope string
 }
 
 // SetScope computes Scope from the other fields.
 func (n *Needs) SetScope() {
-	digest := sha256.Sum256(fmt.Append(nil, n.Filter, n.Positions, n.MaxLoss != 0, n.LossFilter, n.Margin))
+	digest := sha256.Sum256(fmt.Append(nil, n.Filter, n.Positions, !n.MaxLoss.IsZero(), n.LossFilter, n.Margin.Units()))
 	n.Scope = hex.EncodeToString(digest[:8])
 }
 
@@ -94,7 +95,7 @@ func (r *record) admitsEntries(needs *Needs, now time.Time) error {
 	if r.Reading.Scope != needs.Scope || now.Sub(r.Reading.Began).Abs() > freshIntervals*r.Reading.Interval {
 		return ErrUnread
 	}
-	if needs.MaxLoss != 0 && r.Day.Loss >= needs.MaxLoss {
+	if !needs.MaxLoss.IsZero() && !r.Day.Loss.Less(needs.MaxLoss) {
 		return &LossError{r.Day.Loss}
 	}
 	if len(r.Orders) >= MaxOrders {
@@ -132,7 +133,7 @@ func (b *book) isReadingDue(now time.Time) bool {
 		return min(age, sinceAttempt) >= interval
 	}
 	hasOldOrder := slices.ContainsFunc(r.Orders, func(o *order) bool { return now.Sub(o.Sent) >= IdleInterval })
-	return (hasOldOrder || needs != nil && needs.MaxLoss != 0) && min(age, sinceAttempt) >= IdleInterval
+	return (hasOldOrder || needs != nil && !needs.MaxLoss.IsZero()) && min(age, sinceAttempt) >= IdleInterval
 }
 
 // read reads the account and stores the result. Callers that arrive during a reading share the next one. After a failure, the broker is not
@@ -182,7 +183,7 @@ type snapshot struct {
 	reading
 	orders    orderReport
 	entries   []valuedOrder // the open orders that can increase a position
-	coinPrice map[string]int64
+	coinPrice map[string]money.Amount
 	equity    *equityReading
 }
 
@@ -213,7 +214,7 @@ func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
 	if err := b.readCoinPrices(ctx, reader, needs, before, s); err != nil {
 		return err
 	}
-	if needs.MaxLoss != 0 {
+	if !needs.MaxLoss.IsZero() {
 		if err := b.readEquityForLoss(ctx, reader, profile, needs, before, s); err != nil {
 			return err
 		}
@@ -259,15 +260,15 @@ func (b *book) readOrders(ctx context.Context, reader Account, needs *Needs, r *
 }
 
 // UnfilledValue returns the most that the rest of an open order can cost.
-func UnfilledValue(ctx context.Context, prices Prices, o *broker.ListedOrder, margin int64) (int64, error) {
-	if o.NoValue || o.Qty == 0 && o.Notional == 0 {
-		return 0, fmt.Errorf("the exchange does not say how much the order or strategy %s for %s (%s) can cost; stop it at the exchange", o.ID, o.Symbol, o.List)
+func UnfilledValue(ctx context.Context, prices Prices, o *broker.ListedOrder, margin money.Amount) (money.Amount, error) {
+	if o.NoValue || o.Qty.IsZero() && o.Notional.IsZero() {
+		return zero, fmt.Errorf("the exchange does not say how much the order or strategy %s for %s (%s) can cost; stop it at the exchange", o.ID, o.Symbol, o.List)
 	}
 	value, err := prices.Value(ctx, o.OrderFacts, margin)
 	if err != nil {
-		return 0, fmt.Errorf("the open order %s for %s: %w", o.ID, o.Symbol, err)
+		return zero, fmt.Errorf("the open order %s for %s: %w", o.ID, o.Symbol, err)
 	}
-	return value - scale(value, min(o.Filled, o.Qty), o.Qty), nil
+	return value.Sub(scale(value, money.Min(o.Filled, o.Qty), o.Qty)), nil
 }
 
 // Sides returns the sides on which an order counts: its own, or both if it is unknown.
@@ -298,14 +299,11 @@ func (b *book) readPositions(ctx context.Context, reader Account, needs *Needs, 
 
 func (r *reading) addExposure(e Exposure) {
 	if i := slices.IndexFunc(r.Exposures, func(other Exposure) bool { return other.Slot == e.Slot }); i >= 0 {
-		r.Exposures[i].Value = add(r.Exposures[i].Value, e.Value)
+		r.Exposures[i].Value = r.Exposures[i].Value.Add(e.Value)
 		return
 	}
 	r.Exposures = append(r.Exposures, e)
 }
-
-// lot is the quantity whose value stands for a coin's price. It is large, because some prices have more than eight decimals.
-const lot = 10_000e8
 
 // readCoinPrices reads the prices of the coins that bots own or are buying, for the symbols of the limits.
 func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs, r *record, s *snapshot) error {
@@ -316,26 +314,22 @@ func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs,
 		}
 	}
 	for _, c := range r.Coins {
-		if c.Qty > 0 {
+		if c.Qty.Sign() > 0 {
 			markets[c.Symbol] = c.Market
 		}
 	}
-	s.coinPrice = map[string]int64{}
+	s.coinPrice = map[string]money.Amount{}
 	for name, market := range markets {
 		if !selects(needs.Filter, name, broker.Spot) {
 			continue
 		}
-		price, err := b.lotPrice(ctx, reader.Market(market), name)
+		price, err := b.cfg.Prices.Price(ctx, reader.Market(market), name)
 		if err != nil {
 			return fmt.Errorf("the price of %s: %w", name, err)
 		}
 		s.coinPrice[name] = price
 	}
 	return nil
-}
-
-func (b *book) lotPrice(ctx context.Context, market *broker.Market, name string) (int64, error) {
-	return b.cfg.Prices.Worth(ctx, broker.OrderFacts{Symbol: name, Qty: lot, QtyInCoins: true, Market: market})
 }
 
 // selects reports whether a filter, which has symbols, includes a symbol in a kind of market.
@@ -362,10 +356,10 @@ func (b *book) store(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
 	return b.storeLoss(tx, r, needs, s)
 }
 
-func (r *record) revalueCoins(lotPrices map[string]int64) {
+func (r *record) revalueCoins(prices map[string]money.Amount) {
 	for _, c := range r.Coins {
-		if price, isKnown := lotPrices[c.Symbol]; isKnown {
-			c.Value = scale(price, c.Qty, lot)
+		if price, isKnown := prices[c.Symbol]; isKnown {
+			c.Value = valueAt(price, c.Qty)
 		}
 	}
 }

@@ -2,13 +2,12 @@ package ledger
 
 import (
 	"errors"
-	"math"
-	"math/big"
 	"slices"
 	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
@@ -32,6 +31,8 @@ type record struct {
 	Coins      []*coins          `json:"coins,omitempty"`
 	// Nodes are by the random ID of a process, so that a restarted node does not overwrite what it had reserved.
 	Nodes map[string]*node `json:"nodes,omitempty"`
+
+	hasWideFeature bool // the transaction that changes the record may write the feature [version.WideAmounts]
 }
 
 // readRecord returns a credential's record and its revision. If there is none, it returns an empty record and 0.
@@ -69,7 +70,7 @@ type Slot struct {
 // Exposure is a value that counts against position limits.
 type Exposure struct {
 	Slot
-	Value int64 `json:"value"`
+	Value money.Amount `json:"value"`
 }
 
 // node is what one process has reserved and published.
@@ -86,8 +87,8 @@ type node struct {
 // reserved is an allowance as other nodes see it.
 type reserved struct {
 	place
-	Value int64     `json:"value"`
-	Since time.Time `json:"since"` // no order that the allowance covers was sent before
+	Value money.Amount `json:"value"`
+	Since time.Time    `json:"since"` // no order that the allowance covers was sent before
 }
 
 // place is a slot, with the names that the broker's profile has for its market and its list of orders.
@@ -102,12 +103,12 @@ type coins struct {
 	Owner  identity.Principal `json:"owner"`
 	Symbol string             `json:"symbol"`
 	Market string             `json:"market"`
-	Qty    int64              `json:"qty"`
-	Value  int64              `json:"value"` // at the last reading's price, or at the price of a later purchase
+	Qty    money.Amount       `json:"qty"`
+	Value  money.Amount       `json:"value"` // at the last reading's price, or at the price of a later purchase
 	// Cash is what the bot's sales have brought in, minus what its purchases have cost. Assigned coins count as bought.
-	Cash int64 `json:"cash"`
+	Cash money.Amount `json:"cash"`
 	// Unconfirmed is the value of orders whose end is unknown for good. It counts as a position, but the bot cannot sell it.
-	Unconfirmed int64 `json:"unconfirmed,omitempty"`
+	Unconfirmed money.Amount `json:"unconfirmed,omitzero"`
 }
 
 // findCoins returns a bot's own coins of a symbol, or nil.
@@ -130,18 +131,18 @@ func (r *record) getOrAddCoins(at place) *coins {
 }
 
 // remove takes up to qty coins away, and returns how many there were.
-func (c *coins) remove(qty int64) (removed int64) {
-	removed = min(qty, c.Qty)
-	c.Value -= scale(c.Value, removed, c.Qty)
-	c.Qty -= removed
+func (c *coins) remove(qty money.Amount) (removed money.Amount) {
+	removed = money.Min(qty, c.Qty)
+	c.Value = c.Value.Sub(scale(c.Value, removed, c.Qty))
+	c.Qty = c.Qty.Sub(removed)
 	return removed
 }
 
 // inOpenSales returns how many coins a bot's open or unsettled orders sell.
-func (r *record) inOpenSales(owner identity.Principal, name string) (qty int64) {
+func (r *record) inOpenSales(owner identity.Principal, name string) (qty money.Amount) {
 	for _, o := range r.spotOrdersOf(owner, name) {
 		if o.Side == sell {
-			qty = add(qty, max(0, o.Qty-o.Filled))
+			qty = qty.Add(rest(o.Qty, o.Filled))
 		}
 	}
 	return qty
@@ -160,27 +161,30 @@ func (r *record) exposures() []Exposure {
 		all = append(all, Exposure{o.Slot, o.exposure()})
 	}
 	for _, c := range r.Coins {
-		all = append(all, Exposure{Slot{c.Owner, c.Symbol, broker.Spot, buy}, add(c.Value, c.Unconfirmed)})
+		all = append(all, Exposure{Slot{c.Owner, c.Symbol, broker.Spot, buy}, c.Value.Add(c.Unconfirmed)})
 	}
 	return all
 }
 
 // Bound is one position limit.
 type Bound struct {
-	Max int64
+	Max money.Amount
 	// Covers reports whether a slot counts against the bound.
 	Covers func(Slot) bool
 }
 
 // used returns how much of a bound is in use or reserved.
-func (r *record) used(b Bound) (sum int64) {
+func (r *record) used(b Bound) (sum money.Amount) {
 	covered := map[Slot]bool{}
-	count := func(slot Slot, value int64) {
+	count := func(slot Slot, value money.Amount) {
 		if _, known := covered[slot]; !known {
 			covered[slot] = b.Covers(slot)
 		}
+		if value == largestOld { // the true value may be larger
+			value = money.Max(value, b.Max)
+		}
 		if covered[slot] {
-			sum = add(sum, value)
+			sum = sum.Add(value)
 		}
 	}
 	for _, e := range r.exposures() {
@@ -202,26 +206,22 @@ const (
 
 func isSamePair(a, b string) bool { return a == b || symbol.Key(a) == symbol.Key(b) }
 
-// add returns a + b, or the nearest number that fits.
-func add(a, b int64) int64 {
-	switch sum := a + b; {
-	case b > 0 && sum < a:
-		return math.MaxInt64
-	case b < 0 && sum > a:
-		return -math.MaxInt64
-	default:
-		return sum
+var zero money.Amount
+
+// rest returns what a part leaves of a whole, and 0 if the part is larger.
+func rest(whole, part money.Amount) money.Amount { return money.Max(zero, whole.Sub(part)) }
+
+// scale returns value × part / whole, rounded towards 0. It returns 0 if whole is 0, which must not be negative.
+func scale(value, part, whole money.Amount) money.Amount {
+	product := value.Mul(part)
+	switch {
+	case whole.IsZero():
+		return zero
+	case product.Sign() < 0:
+		return product.Div(whole, money.Up)
 	}
+	return product.Div(whole, money.Down)
 }
 
-// scale returns value × part / whole, or the nearest number that fits. It returns 0 if whole is 0.
-func scale(value, part, whole int64) int64 {
-	if whole == 0 {
-		return 0
-	}
-	n := big.NewInt(value)
-	if n.Quo(n.Mul(n, big.NewInt(part)), big.NewInt(whole)); !n.IsInt64() {
-		return int64(n.Sign()) * math.MaxInt64
-	}
-	return n.Int64()
-}
+// valueAt returns the value of a quantity at a price, rounded towards 0.
+func valueAt(price, qty money.Amount) money.Amount { return scale(price, qty, money.Int(1)) }

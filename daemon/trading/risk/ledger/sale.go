@@ -8,15 +8,16 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )
 
 // NotOwnError means that a sale is for more coins than the bot has.
 type NotOwnError struct {
-	Own, InOpenSales int64
+	Own, InOpenSales money.Amount
 	// InUnknownSales is the part of InOpenSales that the broker has not confirmed. Warder searches for these sales for the time UnknownFor.
-	InUnknownSales int64
+	InUnknownSales money.Amount
 	UnknownFor     time.Duration
 	// Unread is why Warder could not read the state of the bot's orders, or nil.
 	Unread error
@@ -30,8 +31,8 @@ func (l *Ledger) Sell(ctx context.Context, o Order) (*Ticket, error) {
 	b := l.book(o.Credential)
 	t := b.newTicket(o)
 	t.order.IsOwnSale = true
-	if o.Facts.QtyIsRounded && o.Facts.Qty > 1 { // the bot's own coins are rounded down too
-		t.order.Qty--
+	if unit := money.FromUnits(1); o.Facts.QtyIsRounded && unit.Less(o.Facts.Qty) { // the bot's own coins are rounded down too
+		t.order.Qty = t.order.Qty.Sub(unit)
 	}
 	b.mu.Lock()
 	b.lastNumber++
@@ -62,12 +63,12 @@ func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string) error 
 	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
 		sale := t.order
 		refusal = &NotOwnError{InOpenSales: r.inOpenSales(sale.Owner, sale.Symbol)}
-		if old := r.findSpotOrder(sale.Symbol, replaces); old != nil && old.Owner == sale.Owner && old.Side == sell && old.Filled == 0 {
-			refusal.InOpenSales -= old.Qty
+		if old := r.findSpotOrder(sale.Symbol, replaces); old != nil && old.Owner == sale.Owner && old.Side == sell && old.Filled.IsZero() {
+			refusal.InOpenSales = refusal.InOpenSales.Sub(old.Qty)
 		}
 		for _, o := range r.spotOrdersOf(sale.Owner, sale.Symbol) {
 			if o.Side == sell && o.ID == "" {
-				refusal.InUnknownSales = add(refusal.InUnknownSales, o.Qty)
+				refusal.InUnknownSales = refusal.InUnknownSales.Add(o.Qty)
 				refusal.UnknownFor = max(refusal.UnknownFor, o.lastArrival().Add(publishDelay).Sub(b.cfg.Clock()))
 			}
 		}
@@ -76,7 +77,7 @@ func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string) error 
 		}
 		if sales := slices.DeleteFunc(r.spotOrdersOf(sale.Owner, sale.Symbol), func(o *order) bool { return o.Side != sell }); len(sales) >= maxSales {
 			refusal.Unread = fmt.Errorf("it has %d open sales", len(sales))
-		} else if sale.Qty > 0 && sale.Qty <= refusal.Own-refusal.InOpenSales {
+		} else if sale.Qty.Sign() > 0 && !refusal.Own.Sub(refusal.InOpenSales).Less(sale.Qty) {
 			sale.Sent = b.cfg.Clock()
 			r.Orders, refusal = append(r.Orders, &sale), nil
 			t.order.Sent, t.isStored = sale.Sent, true

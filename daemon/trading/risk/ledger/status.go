@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
@@ -25,7 +26,7 @@ type Status struct {
 	Positions   []Position // of all bots together, sorted
 	OfBots      []Position // each bot's part of the spot positions, sorted
 	Coins       []Coins    // sorted
-	Loss        int64
+	Loss        money.Amount
 	LossSince   time.Time // zero without a loss limit
 	LossHistory []Sample  // since LossSince, as far as this node has seen it; the caller must not change it
 }
@@ -33,20 +34,20 @@ type Status struct {
 // Position is what counts against position limits in one slot.
 type Position struct {
 	Exposure
-	UnknownOutcome int64 // the part of Value for orders without an ID, and for those that a dead node may have sent
+	UnknownOutcome money.Amount // the part of Value for orders without an ID, and for those that a dead node may have sent
 }
 
 // positions sums up the record for each slot, in a fixed order. group returns the slot for which a value counts, or false to leave it out.
 func (r *record) positions(group func(Slot) (Slot, bool)) []Position {
 	sums := map[Slot]Position{}
-	count := func(e Exposure, unknown int64) {
-		if slot, counts := group(e.Slot); counts && (e.Value != 0 || unknown != 0) {
+	count := func(e Exposure, unknown money.Amount) {
+		if slot, counts := group(e.Slot); counts && (!e.Value.IsZero() || !unknown.IsZero()) {
 			sum := sums[slot]
-			sums[slot] = Position{Exposure{slot, add(sum.Value, e.Value)}, add(sum.UnknownOutcome, unknown)}
+			sums[slot] = Position{Exposure{slot, sum.Value.Add(e.Value)}, sum.UnknownOutcome.Add(unknown)}
 		}
 	}
 	for _, e := range r.exposures() {
-		count(e, 0)
+		count(e, zero)
 	}
 	for _, o := range r.Orders {
 		if o.ID == "" {
@@ -60,8 +61,8 @@ func (r *record) positions(group func(Slot) (Slot, bool)) []Position {
 type Coins struct {
 	Owner            identity.Principal
 	Symbol           string
-	Qty, InOpenSales int64
-	Unconfirmed      int64 // the value of orders whose end is unknown
+	Qty, InOpenSales money.Amount
+	Unconfirmed      money.Amount // the value of orders whose end is unknown
 }
 
 func (r *record) describe(c *coins) Coins {
@@ -86,11 +87,11 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 	s.OfBots = r.positions(func(slot Slot) (Slot, bool) {
 		return slot, slot.Kind == broker.Spot && slot.Owner != identity.Principal{}
 	})
-	if needs != nil && needs.MaxLoss != 0 {
+	if needs != nil && !needs.MaxLoss.IsZero() {
 		s.Loss, s.LossSince, s.LossHistory = r.Day.Loss, r.Day.Began, samples
 	}
 	for _, c := range r.Coins {
-		if c.Qty != 0 || c.Unconfirmed != 0 {
+		if !c.Qty.IsZero() || !c.Unconfirmed.IsZero() {
 			s.Coins = append(s.Coins, r.describe(c))
 		}
 	}
@@ -102,36 +103,39 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 var ErrNoSpotSymbol = problem.Public(problem.InvalidArgument, "cannot assign the coins")
 
 // Assign sets a bot's own coins of a symbol, and returns them with their quantity before. The change is neither a gain nor a loss.
-func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identity.Principal, name string, qty int64) (now Coins, before int64, err error) {
+func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identity.Principal, name string, qty money.Amount) (now Coins, before money.Amount, err error) {
 	b := l.book(of)
 	if err := b.reload(ctx); err != nil {
-		return now, 0, err
+		return now, before, err
 	}
-	at, price := place{Slot: Slot{Owner: owner, Symbol: name}}, int64(0)
-	if known := b.current().findCoins(owner, name); known == nil || qty > 0 { // coins can be taken away although the broker does not answer
+	at, price := place{Slot: Slot{Owner: owner, Symbol: name}}, zero
+	if known := b.current().findCoins(owner, name); known == nil || qty.Sign() > 0 { // coins can be taken away although the broker does not answer
 		if at, price, err = b.findSpotSymbol(ctx, at); err != nil {
-			return now, 0, err
+			return now, before, err
 		}
 	}
 	err = b.update(ctx, func(_ *kv.Tx, r *record) error {
+		if !r.canStore(qty) {
+			return ErrWideAmount
+		}
 		c := r.getOrAddCoins(at)
-		value := scale(price, qty, lot)
-		if c.Qty > 0 { // at the price with which the loss was last counted
+		value := valueAt(price, qty)
+		if c.Qty.Sign() > 0 { // at the price with which the loss was last counted
 			value = scale(c.Value, qty, c.Qty)
 		}
-		before, c.Cash = c.Qty, add(c.Cash, c.Value-value)
-		c.Qty, c.Value, c.Unconfirmed = qty, value, 0
+		before, c.Cash = c.Qty, c.Cash.Add(c.Value.Sub(value))
+		c.Qty, c.Value, c.Unconfirmed = qty, value, zero
 		now = r.describe(c)
 		return nil
 	})
 	return now, before, err
 }
 
-// findSpotSymbol returns the place with the broker's spelling of its symbol and its market, and the price of a lot.
-func (b *book) findSpotSymbol(ctx context.Context, at place) (found place, price int64, err error) {
+// findSpotSymbol returns the place with the broker's spelling of its symbol and its market, and its price.
+func (b *book) findSpotSymbol(ctx context.Context, at place) (found place, price money.Amount, err error) {
 	reader, profile, err := b.cfg.Open(ctx, b.of)
 	if err != nil {
-		return at, 0, err
+		return at, price, err
 	}
 	pair := symbol.Parse(at.Symbol)
 	err = errors.New("Warder does not follow spot orders at " + profile.Title)
@@ -140,13 +144,13 @@ func (b *book) findSpotSymbol(ctx context.Context, at place) (found place, price
 			if !isSamePair(name, at.Symbol) || pair.IsContract || !profile.FollowsMarket(market.Name) {
 				continue
 			}
-			if price, err = b.lotPrice(b.cfg.WithKey(ctx, b.of), market, name); err == nil {
+			if price, err = b.cfg.Prices.Price(b.cfg.WithKey(ctx, b.of), market, name); err == nil {
 				at.Symbol, at.Market = name, market.Name
 				return at, price, nil
 			}
 		}
 	}
-	return at, 0, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, at.Symbol, err) //nolint:errorlint // the caller gets only this package's error
+	return at, price, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, at.Symbol, err) //nolint:errorlint // the caller gets only this package's error
 }
 
 // marketsOf returns an account's markets of some kinds, in the order of the kinds.
@@ -173,7 +177,7 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 			return err
 		}
 		for _, c := range before.Coins {
-			if left := after.findCoins(c.Owner, c.Symbol); left == nil || left.Qty < c.Qty {
+			if left := after.findCoins(c.Owner, c.Symbol); left == nil || left.Qty.Less(c.Qty) {
 				report(fmt.Sprintf("own coins of %s in %s at %s", c.Owner, c.Symbol, after.Credential), "were sold or taken away")
 			}
 		}

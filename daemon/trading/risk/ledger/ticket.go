@@ -105,7 +105,7 @@ func (t *Ticket) Settle(result Settlement) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if t.allowance != nil {
-		t.allowance.inFlight -= t.order.Value
+		t.allowance.inFlight = t.allowance.inFlight.Sub(t.order.Value)
 	}
 	if s.isVoid && !s.isStored {
 		return
