@@ -22,6 +22,7 @@ import (
 	"warder/daemon/core/config"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/profile"
 )
 
 // names lists what a program accepts. A key is a subject, such as "command warder key sign"; its value lists the subject's parts,
@@ -54,6 +55,18 @@ func TestProfileLanguage(t *testing.T) {
 	}
 	recordBaseline(t, profilesSuffix, current.encode())
 	checkReleases(t, profilesSuffix, "profiles", current.breaks)
+
+	old, err := os.ReadFile(releases + "/0.2.0" + profilesSuffix)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for subject := range current {
+		_, key, isKey := strings.Cut(subject, " key ")
+		isGuarded := slices.ContainsFunc(profile.NewKeys, func(guarded string) bool { return strings.HasPrefix(key+".", guarded+".") })
+		if isKey && !isGuarded && !strings.Contains("\n"+string(old), "\n"+subject+":") {
+			t.Errorf("release 0.2.0 cannot load the %s; add it to profile.NewKeys", subject)
+		}
+	}
 }
 
 // addCommand adds a command and its subcommands under all their names, hidden or not.

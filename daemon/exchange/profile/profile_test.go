@@ -152,3 +152,21 @@ func TestLimitOfVersions(t *testing.T) {
 		t.Error("the cache has dropped a stored version, which would close its connections")
 	}
 }
+
+func TestNewKeysWaitForTheirFeature(t *testing.T) {
+	f, old := open(t), version.Current()
+	old.Features = slices.DeleteFunc(old.Features, func(f version.Feature) bool { return f.HeldBackBy("0.2.0") })
+	for i, member := range []string{
+		"clients: {no_ccxt: true}", "clients: null", "sample_url: 'https://one.example.com/items'", "notes: {}", "<<: {notes: {}}",
+		`account: {key_rejected: "eq(status, '403')"}`,
+	} {
+		name := fmt.Sprint("shop", i)
+		text := strings.Replace(file(name, "one"), "title: Shop", "title: Shop, "+member, 1)
+		f.expect(nil, f.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, old) }))
+		_, _, err := f.Profiles().Put(t.Context(), text, "alice", time.Now())
+		f.expect(profile.ErrNewKey, err)
+		f.put(file(name, "one"), name+"@1")
+		f.expect(nil, f.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
+		f.put(text, name+"@2")
+	}
+}

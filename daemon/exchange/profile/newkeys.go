@@ -1,0 +1,35 @@
+package profile
+
+import (
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// NewKeys are the keys of profiles that need the feature [version.ProfileKeys], because release 0.2.0 cannot load a file with one of them.
+// A point separates the levels.
+var NewKeys = []string{"clients", "sample_url", "notes", "account.key_rejected"}
+
+// findNewKey returns the first of [NewKeys] that a valid file has, even without a value, or "".
+func findNewKey(file string) string {
+	for decoder := yaml.NewDecoder(strings.NewReader(file)); ; {
+		var document any
+		if decoder.Decode(&document) != nil {
+			return ""
+		}
+		if i := slices.IndexFunc(NewKeys, func(key string) bool { return hasKey(document, key) }); i >= 0 {
+			return NewKeys[i]
+		}
+	}
+}
+
+func hasKey(value any, key string) bool {
+	if list, isList := value.([]any); isList {
+		return slices.ContainsFunc(list, func(item any) bool { return hasKey(item, key) })
+	}
+	object, _ := value.(map[string]any)
+	name, rest, isNested := strings.Cut(key, ".")
+	member, exists := object[name]
+	return exists && (!isNested || hasKey(member, rest))
+}
