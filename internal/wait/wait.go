@@ -1,0 +1,35 @@
+// Package wait has pauses and periodic loops that end with their context.
+package wait
+
+import (
+	"context"
+	"time"
+)
+
+// Sleep waits for d. It returns ctx.Err() if ctx ends first.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// Repeat calls step now, after each interval, and after each signal on changes, which may be nil. It returns the first error of step, or
+// nil when ctx ends.
+func Repeat(ctx context.Context, interval time.Duration, changes <-chan struct{}, step func() error) error {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for {
+		if err := step(); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changes:
+		case <-tick.C:
+		}
+	}
+}

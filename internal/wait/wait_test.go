@@ -1,0 +1,51 @@
+package wait_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"warder/internal/virtualtime"
+	"warder/internal/wait"
+)
+
+func TestSleepEndsAfterItsDurationOrWithItsContext(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		start := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
+		defer cancel()
+		if err := wait.Sleep(ctx, time.Minute); err != nil || time.Since(start) != time.Minute {
+			t.Errorf("the first sleep returned %v at %v, want nil at 1m", err, time.Since(start))
+		}
+		if err := wait.Sleep(ctx, time.Minute); !errors.Is(err, context.DeadlineExceeded) || time.Since(start) != 90*time.Second {
+			t.Errorf("the second sleep returned %v at %v, want the context's error at 1m30s", err, time.Since(start))
+		}
+	})
+}
+
+func TestRepeatStepsAtOnceOnChangesAndInEachInterval(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		start := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), 150*time.Second)
+		defer cancel()
+		changes := make(chan struct{}, 1)
+		time.AfterFunc(time.Second, func() { changes <- struct{}{} })
+		var steps []time.Duration
+		err := wait.Repeat(ctx, time.Minute, changes, func() error {
+			steps = append(steps, time.Since(start))
+			return nil
+		})
+		if want := []time.Duration{0, time.Second, time.Minute, 2 * time.Minute}; err != nil || !slices.Equal(steps, want) {
+			t.Errorf("Repeat returned %v after steps at %v, want nil after steps at %v", err, steps, want)
+		}
+	})
+}
+
+func TestRepeatReturnsTheErrorOfAStep(t *testing.T) {
+	failure := errors.New("the step failed")
+	if err := wait.Repeat(t.Context(), time.Hour, nil, func() error { return failure }); !errors.Is(err, failure) {
+		t.Errorf("Repeat returned %v, want %v", err, failure)
+	}
+}
