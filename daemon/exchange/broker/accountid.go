@@ -24,10 +24,14 @@ type accountPlaces struct {
 	Header string `yaml:"header"`
 }
 
-func (a *accountPlaces) check(p *Profile) error {
-	if a != nil && (p.SecretFields[AccountIDField] != fieldText || len(a.After) == 0 && a.Member+a.Header == "") {
+func (a *accountPlaces) compile(p *Profile) error {
+	if a == nil {
+		return nil
+	}
+	if p.SecretFields[AccountIDField] != fieldText || len(a.After) == 0 && a.Member+a.Header == "" {
 		return errors.New("account_id needs after, member or header, and the secret field account_id of type utf8")
 	}
+	p.accountHeader = a.Header
 	return nil
 }
 

@@ -20,11 +20,7 @@ func (p *parsedRequest) readMethodHeader(header string) error {
 }
 
 // checkHeaderSpellings refuses another spelling of the headers that choose the method or the account. Many servers do not distinguish _ and -.
-func (p *parsedRequest) checkHeaderSpellings(profile *Profile) error {
-	headers := []string{profile.MethodHeader, ""}
-	if profile.AccountID != nil {
-		headers[1] = profile.AccountID.Header
-	}
+func (p *parsedRequest) checkHeaderSpellings(headers ...string) error {
 	for _, header := range headers {
 		if header == "" {
 			continue

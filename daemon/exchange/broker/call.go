@@ -3,7 +3,6 @@ package broker
 import (
 	"cmp"
 	"crypto/hmac"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,12 +11,13 @@ import (
 
 // Call is a parsed and classified broker request. It is immutable, so Warder signs exactly the request that the policies allowed.
 type Call struct {
-	profile  *Profile
-	request  *parsedRequest
-	endpoint *endpoint
-	order    Order
-	orders   []OrderFacts
-	common   OrderFacts // the facts that all orders share
+	profile      *Profile
+	request      *parsedRequest
+	endpoint     *endpoint
+	order        Order
+	orders       []OrderFacts
+	common       OrderFacts // the facts that all orders share
+	lacksSymbols bool       // an order names its symbol by an ID, and there was no lookup
 
 	standIns StandIns // set by WithStandIns, like tokens
 	tokens   []token
@@ -36,11 +36,11 @@ func (p *Profile) Parse(r Request) (*Call, error) {
 }
 
 // readCall checks the parameters of a classified request, and reads its orders.
-func (p *Profile) readCall(c *Call) (_ *Call, err error) {
+func (p *Profile) readCall(c *Call) (*Call, error) {
 	if err := p.checkParams(c.request, c.endpoint); err != nil {
 		return nil, p.withParamHint(c.request, c.endpoint, err)
 	}
-	if c.order, c.common, c.orders, err = p.readOrders(c.request, c.endpoint); err != nil {
+	if err := c.readOrders(nil); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -66,30 +66,6 @@ func (p *Profile) parseAndClassify(r Request) (*Call, error) {
 		return nil, err
 	}
 	return &Call{profile: p, request: request, endpoint: row}, nil
-}
-
-// parseRequest parses a request in the way that the broker reads it.
-func (p *Profile) parseRequest(r Request) (*parsedRequest, error) {
-	isBase64 := false
-	if p.BodyInBase64 && len(r.Body) <= MaxBody {
-		if decoded, err := base64.StdEncoding.Strict().DecodeString(string(r.Body)); err == nil && len(decoded) > 0 {
-			r.Body, isBase64 = decoded, true
-		}
-	}
-	request, err := parseRequest(r, p)
-	if err != nil {
-		return nil, err
-	}
-	request.isBase64 = isBase64
-	return request, request.readPayloadHeader(p.PayloadHeader)
-}
-
-// defaultBodyType returns how the broker reads the body of a request that does not declare its type.
-func (p *Profile) defaultBodyType(r *parsedRequest) bodyKind {
-	if slices.ContainsFunc(p.UntypedJSON, func(pattern pathPattern) bool { return pattern.matches(r.segments) }) {
-		return contentJSON
-	}
-	return p.UntypedBody
 }
 
 // Class returns the endpoint's class.

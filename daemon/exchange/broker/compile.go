@@ -68,6 +68,9 @@ type evaluation struct {
 	placed []string
 	// callerSignature is the signature that the caller made with a lease. It is set only while a lease is verified.
 	callerSignature []byte
+	// symbols finds the symbol for an ID in an order. If it is nil, an expression that needs it sets lacksSymbols.
+	symbols      SymbolLookup
+	lacksSymbols bool
 
 	work      int     // see meter
 	arguments []value // a stack with the arguments of the running operations

@@ -138,7 +138,7 @@ func (c *Call) CrossHostPolicyContexts() []map[string]any {
 			continue // the same host, or one without this endpoint
 		}
 		there := &Call{profile: c.profile, request: &moved, endpoint: row}
-		if _, there.common, there.orders, err = c.profile.readOrders(&moved, row); err != nil {
+		if there.readOrders(nil) != nil {
 			there.common = OrderFacts{Borrows: true, Leverage: UnknownLeverage} // nothing is certain
 		}
 		context := there.PolicyContext()

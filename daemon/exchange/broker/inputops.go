@@ -41,52 +41,19 @@ func addInputOperations(ops map[string]operation) {
 		return textOrAbsent(v, v != "")
 	}}
 	ops["stripped"] = operation{params: one, result: typeText, bind: compileStripped}
-	ops["json"] = operation{params: one, result: typeText, check: checkJSONPointers, run: func(e *evaluation, a []value) (value, error) {
-		if e.request.json == nil {
-			return value{}, errAbsent
-		}
-		return textOrAbsent(e.request.json.value(string(a[0].bytes)))
-	}}
-	ops["json_raw"] = operation{params: one, result: typeText, check: checkJSONPointers, run: func(e *evaluation, a []value) (value, error) {
-		if !e.request.has(place{placeJSON, string(a[0].bytes)}) {
-			return value{}, errAbsent
-		}
-		return textValue(e.request.json.raw(e.request.json.byPointer[string(a[0].bytes)])), nil
-	}}
-	ops["json_flat"] = operation{params: one, result: typeText, check: checkJSONPointers, run: func(e *evaluation, a []value) (value, error) {
-		if e.request.json == nil {
-			return value{}, errAbsent
-		}
-		s, err := e.request.json.flattenValue(string(a[0].bytes))
-		return textValue(s), err
-	}}
-	ops["json_form"] = operation{params: one, result: typeText, check: checkJSONPointers, run: func(e *evaluation, a []value) (value, error) {
-		if e.request.json == nil {
-			return value{}, errAbsent
-		}
-		s, err := e.request.json.objectAsForm(string(a[0].bytes))
-		return textValue(s), err
-	}}
-	ops["json_query"] = operation{params: two, result: typeText, check: checkJSONPointers, run: func(e *evaluation, a []value) (value, error) {
-		if e.request.json == nil {
-			return value{}, errAbsent
-		}
-		s, err := e.request.json.objectAsSortedQuery(string(a[0].bytes), string(a[1].bytes))
-		return textValue(s), err
-	}}
-	ops["json_queries"] = operation{params: []valueType{typeText}, result: typeText, run: func(e *evaluation, a []value) (value, error) {
-		if e.request.json == nil {
-			return value{}, errAbsent
-		}
-		s, err := e.request.json.bodyAsPrefixedQueries(string(a[0].bytes))
-		return textValue(s), err
-	}}
-	ops["json_pairs"] = operation{params: two, variadic: true, result: typeText, run: func(e *evaluation, a []value) (value, error) {
-		if e.request.json == nil {
-			return value{}, errAbsent
-		}
-		s, err := e.request.json.bodyAsPairs(string(a[0].bytes), a[1:])
-		return textValue(s), err
+	ops["json"] = jsonOp(one, checkJSONPointers, func(x *jsonIndex, a []value) (string, error) { return orAbsent(x.value(string(a[0].bytes))) })
+	ops["json_raw"] = jsonOp(one, checkJSONPointers, func(x *jsonIndex, a []value) (string, error) {
+		i, exists := x.byPointer[string(a[0].bytes)]
+		return orAbsent(x.raw(i), exists)
+	})
+	ops["json_flat"] = jsonOp(one, checkJSONPointers, func(x *jsonIndex, a []value) (string, error) { return x.flattenValue(string(a[0].bytes)) })
+	ops["json_form"] = jsonOp(one, checkJSONPointers, func(x *jsonIndex, a []value) (string, error) { return x.objectAsForm(string(a[0].bytes)) })
+	ops["json_query"] = jsonOp(two, checkJSONPointers, func(x *jsonIndex, a []value) (string, error) {
+		return x.objectAsSortedQuery(string(a[0].bytes), string(a[1].bytes))
+	})
+	ops["json_queries"] = jsonOp([]valueType{typeText}, nil, func(x *jsonIndex, a []value) (string, error) { return x.bodyAsPrefixedQueries(string(a[0].bytes)) })
+	ops["json_pairs"] = operation{params: two, variadic: true, result: typeText, bind: func(literals []string) (operationFunc, error) {
+		return jsonOp(nil, nil, func(x *jsonIndex, _ []value) (string, error) { return x.bodyAsPairs(literals[0], literals[1:]) }).run, nil
 	}}
 	ops["query_sorted_with"] = operation{params: []valueType{typeLiteral, typeText}, result: typeText, check: checkParamName, run: func(e *evaluation, a []value) (value, error) {
 		q := paramList{slices.Clone(e.request.query.pairs)}
@@ -122,12 +89,28 @@ func addInputOperations(ops map[string]operation) {
 	ops["bit"] = operation{params: two, result: typeBool, check: checkBitMask, run: (*evaluation).paramHasBit}
 }
 
+// jsonOp makes an operation that reads the request's JSON body. Its value is absent if there is no such body.
+func jsonOp(params []valueType, check func([]string) error, read func(*jsonIndex, []value) (string, error)) operation {
+	return operation{params: params, result: typeText, check: check, run: func(e *evaluation, a []value) (value, error) {
+		if e.request.json == nil {
+			return value{}, errAbsent
+		}
+		s, err := read(e.request.json, a)
+		return textValue(s), err
+	}}
+}
+
+func orAbsent(s string, ok bool) (string, error) {
+	if !ok {
+		return "", errAbsent
+	}
+	return s, nil
+}
+
 // textOrAbsent returns s as a value, or errAbsent if ok is false.
 func textOrAbsent(s string, ok bool) (value, error) {
-	if !ok {
-		return value{}, errAbsent
-	}
-	return textValue(s), nil
+	s, err := orAbsent(s, ok)
+	return textValue(s), err
 }
 
 // param returns the named parameter of the order being read. If no order is being read, it looks in the request's query and form.
@@ -229,4 +212,12 @@ func compileStripped(literals []string) (operationFunc, error) {
 		}
 		return value{}, errAbsent
 	}, err
+}
+
+// recall implements the operation recall(key, 'name'). The value is absent if the connection has not stored it.
+func (e *evaluation) recall(a []value) (value, error) {
+	if e.request.memory == nil {
+		return value{}, errAbsent
+	}
+	return textOrAbsent(e.request.memory.recall(string(a[0].bytes), string(a[1].bytes)))
 }

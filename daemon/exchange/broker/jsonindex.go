@@ -261,14 +261,14 @@ func (x *jsonIndex) bodyAsPrefixedQueries(prefix string) (string, error) {
 // bodyAsPairs formats the JSON object as Independent Reserve signs it: name=value pairs in their original order. It omits the names in skip.
 // separator joins the pairs, and also the elements of a list. Values must not contain separator, and list elements must not contain "=".
 // Otherwise two objects could produce the same text.
-func (x *jsonIndex) bodyAsPairs(separator string, skip []value) (string, error) {
+func (x *jsonIndex) bodyAsPairs(separator string, skip []string) (string, error) {
 	if x.nodes[0].kind != jsonObject {
 		return "", malformed("the JSON body must be an object")
 	}
 	var pairs []string
 	for _, member := range x.children(0) {
 		node := x.nodes[member]
-		if slices.ContainsFunc(skip, func(name value) bool { return string(name.bytes) == node.name }) {
+		if slices.Contains(skip, node.name) {
 			continue
 		}
 		values, forbidden := []string{node.value}, separator

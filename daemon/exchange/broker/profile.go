@@ -27,9 +27,6 @@ type Profile struct {
 	Experimental bool `yaml:"experimental"`
 	takesStakes  bool // an entry of Attributes has account; set when the profile is loaded
 
-	// Port is a port besides 443 at which the broker accepts requests too. 0 means none.
-	Port uint16 `yaml:"port"`
-
 	// SecretFields are the fields of a credential. A credential needs exactly one field of each group in OneOf, and all fields
 	// that are in no group.
 	SecretFields map[string]fieldType `yaml:"secret_fields"`
@@ -42,33 +39,12 @@ type Profile struct {
 		Window time.Duration `yaml:"window"` // how long the broker accepts a signed request
 	} `yaml:"clock"`
 
-	// MaxBody, if set, raises the body size limit above the default (the constant MaxBody). It counts bytes and can be at most LargestBody.
-	MaxBody int `yaml:"max_body"`
-	// UntypedBody is the type of a body without Content-Type, or with text/plain: json or form. Without UntypedBody, Warder refuses such a
-	// body.
-	UntypedBody bodyKind `yaml:"untyped_body"`
-	// IgnoresContentType says that the broker reads every body as UntypedBody, whatever its Content-Type is.
-	IgnoresContentType bool `yaml:"ignores_content_type"`
-	// FormsDeclaredAsJSON says that clients send forms with the Content-Type of JSON. Warder corrects the header.
-	FormsDeclaredAsJSON bool `yaml:"forms_declared_as_json"`
-	// UntypedJSON lists exceptions to UntypedBody. At these paths, the broker reads an untyped body as JSON.
-	UntypedJSON []pathPattern `yaml:"untyped_json"`
+	dialect `yaml:",inline"`
 	// QueryParams names the parameters that may appear in the URL's query even if the request has a body.
 	QueryParams []string `yaml:"query_params"`
-	// PayloadHeader is the header from which the broker reads the parameters, as JSON in base64. The broker ignores the body then.
-	PayloadHeader string `yaml:"payload_header"`
-
-	// MethodHeader is a header with which a POST asks to be read as a DELETE.
-	MethodHeader string `yaml:"method_header"`
 	// AccountID is nil unless one login opens several accounts, which requests name.
 	AccountID *accountPlaces `yaml:"account_id"`
 
-	// EscapedSlashes says that clients write %2F for a slash within a path value, such as a file name.
-	// Warder accepts such a path only if its escaped and unescaped forms match the same endpoint.
-	EscapedSlashes bool `yaml:"escaped_slashes"`
-
-	// BodyInBase64 says that clients can send a JSON body in base64. Expressions read the JSON.
-	BodyInBase64 bool `yaml:"body_in_base64"`
 	// RPCMethod locates the method name in the body of an RPC-style request. It is either a JSON pointer or the name of a form parameter.
 	RPCMethod string   `yaml:"rpc_method"`
 	Schemes   []scheme `yaml:"schemes"`
@@ -94,8 +70,7 @@ type Profile struct {
 	// NoExits lists the kinds of markets, other than spot, in which no order can be proved to reduce a position.
 	NoExits []MarketKind `yaml:"no_exits"`
 	// Endpoints classifies requests. The first endpoint that matches a request is used.
-	Endpoints    []endpoint `yaml:"endpoints"`
-	acceptsOther bool       // an endpoint accepts bodies that are neither forms nor JSON; set when the profile is loaded
+	Endpoints []endpoint `yaml:"endpoints"`
 
 	// Refusals are the broker's responses to refused requests. Warder uses the first entry that matches the request, or the last if none matches.
 	// Every broker needs at least one.
@@ -211,14 +186,8 @@ func (p *Profile) compile() error {
 	if p.Clock.Window <= 0 || p.Clock.Window > time.Hour {
 		return fmt.Errorf("clock: the window must be longer than 0 and at most 1h")
 	}
-	if p.MaxBody = max(p.MaxBody, MaxBody); p.MaxBody > LargestBody {
-		return fmt.Errorf("max_body must be at most %d", LargestBody)
-	}
-	if p.UntypedBody != "" && p.UntypedBody != contentJSON && p.UntypedBody != contentForm {
-		return fmt.Errorf("untyped_body must be json or form")
-	}
-	if p.IgnoresContentType && p.UntypedBody == "" {
-		return fmt.Errorf("ignores_content_type requires untyped_body, the type of all bodies")
+	if err := p.dialect.compile(); err != nil {
+		return err
 	}
 	for name := range p.SecretFields {
 		if !fieldName.MatchString(name) {
@@ -231,7 +200,7 @@ func (p *Profile) compile() error {
 	if p.LeaseKey != "" && !strings.Contains(p.LeaseKey, leasePlaceholder) {
 		return fmt.Errorf("lease_key must contain %s", leasePlaceholder)
 	}
-	if err := p.AccountID.check(p); err != nil {
+	if err := p.AccountID.compile(p); err != nil {
 		return err
 	}
 	if err := p.compileLogins(); err != nil {

@@ -15,34 +15,39 @@ import (
 // maxAttribute is the largest length of a value that is read from an order, in bytes.
 const maxAttribute = 128
 
-// readOrders reads the orders of a request. It also returns the facts that policies see: for a batch, what all orders have in common.
-func (p *Profile) readOrders(r *parsedRequest, row *endpoint) (common Order, seen OrderFacts, all []OrderFacts, err error) {
+// readOrders sets the request's orders, and the facts that policies see: for a batch, what all orders have in common. symbols can be nil.
+func (c *Call) readOrders(symbols SymbolLookup) error {
+	row := c.endpoint
 	if row.Attributes.expressions == nil {
-		return Order{}, OrderFacts{}, nil, nil
+		return nil
 	}
-	objects, err := row.Attributes.findOrders(rootObject(r))
+	objects, err := row.Attributes.findOrders(rootObject(c.request))
 	if err != nil {
-		return Order{}, OrderFacts{}, nil, err
+		return err
 	}
+	var last Order
+	var all []OrderFacts
 	for _, object := range objects {
-		reader := orderReader{row: row, evaluation: evaluation{profile: p, request: r}}
+		reader := orderReader{row: row, evaluation: evaluation{profile: c.profile, request: c.request, symbols: symbols}}
 		var facts OrderFacts
-		if common, facts = reader.read(row.Attributes.expressions, &OrderFacts{Effect: row.Effect}, object); reader.err != nil {
-			return Order{}, OrderFacts{}, nil, reader.err
+		if last, facts = reader.read(row.Attributes.expressions, &OrderFacts{Effect: row.Effect}, object); reader.err != nil {
+			return reader.err
 		}
 		if row.Effect == Reduces && facts.Price.IsZero() { // closes a position at any price
 			facts.AtMarket = true
 		}
+		c.lacksSymbols = c.lacksSymbols || reader.lacksSymbols
 		all = append(append(all, facts), reader.additional...)
 	}
 	if len(all) == 0 {
-		return Order{}, OrderFacts{}, nil, nil
+		return nil
 	}
-	seen = all[0].certainFacts()
+	seen := all[0].certainFacts()
 	for _, next := range all[1:] {
 		seen = seen.inCommonWith(next.certainFacts())
 	}
-	return common.limitedTo(seen), seen, all, nil
+	c.order, c.common, c.orders = last.limitedTo(seen), seen, all
+	return nil
 }
 
 // valueIfEqual returns a if both values are equal, and the zero value if they differ.

@@ -81,6 +81,8 @@ func (l *language) addKeys(name, prefix string, t reflect.Type) {
 		}
 		switch key := field.Tag.Get("yaml"); {
 		case key == "" || key == "-":
+		case key == ",inline" && strings.EqualFold(inner.Name(), "dialect"): // users know them as keys of the profile
+			l.addKeys(name, prefix, inner)
 		case key == ",inline":
 			l.includes[name] = "It also has the keys of " + l.link(inner) + ".\n\n"
 		case inner.Kind() == reflect.Struct && inner.Name() == "":

@@ -47,10 +47,13 @@ type parsedRequest struct {
 	hasPayload bool // the broker ignores the body
 	isBase64   bool // the caller sent the JSON body in base64
 
-	symbols      SymbolLookup  // set only while Call.WithSymbols reads the orders
-	lacksSymbols bool          // an order names its symbol by an ID, and there was no lookup
-	messageName  string        // of a message on a [Stream]
-	memory       *streamMemory // of that stream, or nil
+	messageName string           // of a message on a WebSocket or in a FIX session
+	memory      connectionMemory // of that WebSocket, or nil
+}
+
+// connectionMemory has values from the broker's earlier frames, to which a message can refer.
+type connectionMemory interface {
+	recall(key, name string) (text string, ok bool)
 }
 
 // isRefusedHeader reports whether a header could make the broker read the request differently from Warder.
@@ -73,27 +76,6 @@ func isDroppedHeader(name string) bool {
 	return false
 }
 
-// parseRequest parses a request in the way that the broker of the profile reads it.
-func parseRequest(r Request, profile *Profile) (*parsedRequest, error) {
-	p := &parsedRequest{}
-	if err := p.setMethod(r.Method); err != nil {
-		return nil, err
-	}
-	if err := p.setURL(r.URL, profile); err != nil {
-		return nil, err
-	}
-	if p.base = r.Base; r.Base != "" && !agentURL.MatchString(r.Base) {
-		return nil, malformed("the base URL must be the agent's address followed by /x/, such as http://127.0.0.1:8450/x/")
-	}
-	if err := p.setHeader(r.Header); err != nil {
-		return nil, err
-	}
-	if err := cmp.Or(p.checkHeaderSpellings(profile), p.readMethodHeader(profile.MethodHeader), p.setBody(r.Body, profile)); err != nil {
-		return nil, err
-	}
-	return p, nil
-}
-
 // malformed returns an error that wraps ErrMalformed.
 func malformed(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrMalformed, fmt.Sprintf(format, args...))
@@ -109,8 +91,8 @@ func (p *parsedRequest) setMethod(method string) error {
 }
 
 // setURL parses scheme "://" host path [ "?" query ]. It refuses a URL with a port, user or fragment, and paths that two servers
-// could read differently. profile says which port is allowed, and whether the path can contain %2F.
-func (p *parsedRequest) setURL(raw string, profile *Profile) error {
+// could read differently. d says which port is allowed, and whether the path can contain %2F.
+func (p *parsedRequest) setURL(raw string, d *dialect) error {
 	if len(raw) > MaxURL {
 		return malformed("the URL is longer than %d bytes", MaxURL)
 	}
@@ -130,7 +112,7 @@ func (p *parsedRequest) setURL(raw string, profile *Profile) error {
 		return malformed("the URL has no path")
 	}
 	p.scheme, p.host = scheme, rest[:slash]
-	if port := ":" + strconv.Itoa(int(profile.Port)); profile.Port != 0 && strings.HasSuffix(p.host, port) {
+	if port := ":" + strconv.Itoa(int(d.Port)); d.Port != 0 && strings.HasSuffix(p.host, port) {
 		p.host, p.port = strings.TrimSuffix(p.host, port), port
 	}
 	if !validHost(p.host) {
@@ -139,7 +121,7 @@ func (p *parsedRequest) setURL(raw string, profile *Profile) error {
 	var query string
 	p.path, query, p.hasQuery = strings.Cut(rest[slash:], "?")
 	readable := p.path
-	if profile.EscapedSlashes {
+	if d.EscapedSlashes {
 		readable = p.pathWithUnescapedSlashes()
 	}
 	if err := checkPath(readable); err != nil {
@@ -249,16 +231,16 @@ func validHeader(name string, values []string) bool {
 // isControl reports whether r is a control character (RFC 9110 section 5.5) or invalid UTF-8.
 func isControl(r rune) bool { return r < ' ' || r == 0x7f || r == utf8.RuneError }
 
-func (p *parsedRequest) setBody(body []byte, profile *Profile) error {
+func (p *parsedRequest) setBody(body []byte, d *dialect) error {
 	p.content = contentNone
-	if limit := max(profile.MaxBody, MaxBody); len(body) > limit {
+	if limit := max(d.MaxBody, MaxBody); len(body) > limit {
 		return malformed("the body is longer than %d bytes", limit)
 	}
 	if len(body) == 0 {
 		return nil
 	}
-	err := p.parseBody(body, profile)
-	if err == nil || !profile.acceptsOther {
+	err := p.parseBody(body, d)
+	if err == nil || !d.acceptsOther {
 		return err
 	}
 	p.content, p.json, p.form = contentOther, nil, paramList{}
@@ -267,12 +249,12 @@ func (p *parsedRequest) setBody(body []byte, profile *Profile) error {
 }
 
 // parseBody parses a body that is a form or JSON.
-func (p *parsedRequest) parseBody(body []byte, profile *Profile) error {
-	kind, err := p.bodyType(profile)
+func (p *parsedRequest) parseBody(body []byte, d *dialect) error {
+	kind, err := p.bodyType(d)
 	if err != nil {
 		return err
 	}
-	if kind == contentJSON && profile.FormsDeclaredAsJSON && p.method != "WS" && body[0] >= 'a' && body[0] <= 'z' {
+	if kind == contentJSON && d.FormsDeclaredAsJSON && p.method != "WS" && body[0] >= 'a' && body[0] <= 'z' {
 		kind = contentForm
 		p.header.Set("Content-Type", "application/x-www-form-urlencoded") // so that the broker reads what Warder has read
 	}
@@ -290,12 +272,12 @@ func (p *parsedRequest) parseBody(body []byte, profile *Profile) error {
 
 // bodyType returns the type of the body, as the header Content-Type declares it. If the header is missing or says text/plain, as many
 // HTTP clients write by default, the profile says what the type is.
-func (p *parsedRequest) bodyType(profile *Profile) (bodyKind, error) {
+func (p *parsedRequest) bodyType(d *dialect) (bodyKind, error) {
 	if p.method == "WS" {
 		return contentJSON, nil
 	}
-	declared, untyped := p.header.Get("Content-Type"), profile.defaultBodyType(p)
-	if untyped != "" && (declared == "" || profile.IgnoresContentType) {
+	declared, untyped := p.header.Get("Content-Type"), d.defaultBodyType(p)
+	if untyped != "" && (declared == "" || d.IgnoresContentType) {
 		return untyped, nil
 	}
 	media, args, err := mime.ParseMediaType(declared)

@@ -73,12 +73,8 @@ func (m *streamMemory) put(key string, values map[string]string, keep bool) {
 	m.kept[key] = values
 }
 
-// recall implements the operation recall(key, 'name'). The value is absent if the connection has not stored it.
-func (e *evaluation) recall(a []value) (value, error) {
-	m, key := e.request.memory, string(a[0].bytes)
-	if m == nil {
-		return value{}, errAbsent
-	}
+// recall returns a value that the connection has stored.
+func (m *streamMemory) recall(key, name string) (text string, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	values := m.kept[key]
@@ -87,6 +83,6 @@ func (e *evaluation) recall(a []value) (value, error) {
 			m.recent.Put(key, values, maxRemembered)
 		}
 	}
-	text, ok := values[string(a[1].bytes)]
-	return textOrAbsent(text, ok)
+	text, ok = values[name]
+	return text, ok
 }

@@ -130,16 +130,13 @@ func PublicRequest(address, body string) Request {
 }
 
 // LacksSymbols reports whether the request names a symbol by its ID. Its orders then have no symbol until [Call.WithSymbols].
-func (c *Call) LacksSymbols() bool { return c.request.lacksSymbols }
+func (c *Call) LacksSymbols() bool { return c.lacksSymbols }
 
 // WithSymbols returns the call with the symbols for its IDs. A cancellation needs no symbol, so it stays as it is if the lookup fails.
 func (c *Call) WithSymbols(lookup SymbolLookup) (*Call, error) {
 	named := *c
-	named.request = c.request.clone()
-	named.request.symbols, named.request.lacksSymbols = lookup, false
-	var err error
-	named.order, named.common, named.orders, err = c.profile.readOrders(named.request, c.endpoint)
-	named.request.symbols = nil
+	named.order, named.common, named.orders, named.lacksSymbols = Order{}, OrderFacts{}, nil, false
+	err := named.readOrders(lookup)
 	if err != nil && c.Effect() == Stops {
 		return c, nil
 	}
@@ -148,11 +145,11 @@ func (c *Call) WithSymbols(lookup SymbolLookup) (*Call, error) {
 
 // symbolOf implements the operation symbol_of(id).
 func symbolOf(e *evaluation, a []value) (value, error) {
-	if e.request.symbols == nil {
-		e.request.lacksSymbols = true
+	if e.symbols == nil {
+		e.lacksSymbols = true
 		return value{}, errAbsent
 	}
-	row, err := e.request.symbols(ListedSymbol{ID: string(a[0].bytes)})
+	row, err := e.symbols(ListedSymbol{ID: string(a[0].bytes)})
 	return textValue(row.Symbol), err
 }
 
