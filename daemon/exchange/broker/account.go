@@ -48,12 +48,18 @@ type ModeSpec struct {
 func (s *ModeSpec) Read(rows []Row) (modes []string, err error) {
 	r := &rowReader{}
 	for _, row := range rows {
-		r.evaluation.answer = row
+		r.row = row
 		if mode := r.text(&s.Mode); mode != "" {
 			modes = append(modes, mode)
 		}
 	}
 	return modes, r.err
+}
+
+// accountScope is the scope of the account's expressions.
+type accountScope struct {
+	*scope
+	profile *Profile
 }
 
 // compileAccount compiles the account's requests. It needs the compiled endpoints, to check that the requests only read or cancel.
@@ -73,7 +79,7 @@ func (p *Profile) compileAccount() error {
 	if a.Interval < 0 {
 		return errors.New("interval must not be negative")
 	}
-	sc := newRowScope(p)
+	sc := &accountScope{newRowScope(p.isOwn), p}
 	errs := []error{sc.compileAll(typeBool, &a.OK, &a.NoAccess, &a.Rejected, &a.KeyRejected), p.compileTimers(sc)}
 	for i := range a.Key {
 		a.Key[i].Request.keyRejected = &a.KeyRejected

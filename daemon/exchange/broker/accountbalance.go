@@ -21,7 +21,7 @@ type PositionSpec struct {
 	profile *Profile
 }
 
-func (s *PositionSpec) compile(sc *scope) error {
+func (s *PositionSpec) compile(sc *accountScope) error {
 	s.profile = sc.profile
 	s.Position.inherit(&orderExpressions{Skip: s.Skip})
 	if s.Position.Qty.source == "" || s.Market+s.Position.Market.source == "" {
@@ -92,7 +92,7 @@ type EquitySpec struct {
 	Flows        []FlowSpec `yaml:"flows"`
 }
 
-func (s *EquitySpec) compile(sc *scope) error {
+func (s *EquitySpec) compile(sc *accountScope) error {
 	if len(s.Markets) == 0 {
 		return errors.New("markets is missing")
 	}
@@ -108,7 +108,7 @@ func (s *EquitySpec) compile(sc *scope) error {
 func (s *EquitySpec) Read(rows []Row) (money.Amount, error) {
 	r, total := &rowReader{}, money.Amount{}
 	for _, row := range rows {
-		if r.evaluation.answer = row; !r.isTrue(&s.Skip) {
+		if r.row = row; !r.isTrue(&s.Skip) {
 			if currency := r.text(&s.Currency); s.Currency.source != "" && !symbol.IsDollar(currency) {
 				r.failf("%w, but in %.8q", ErrNotInDollars, currency)
 			}
@@ -134,7 +134,7 @@ type FlowSpec struct {
 	NotOutflow expression `yaml:"not_outflow"`
 }
 
-func (s *FlowSpec) compile(sc *scope) error {
+func (s *FlowSpec) compile(sc *accountScope) error {
 	s.Request.stopAtOlderRows(&s.Time)
 	return errors.Join(s.Request.compile(sc, listOfRows, "since_ms", "since_s", "since_iso"), sc.compile(&s.Asset, typeText),
 		sc.compile(&s.Amount, typeText), sc.compileAll(typeText, &s.Time, &s.Booked, &s.ID), sc.compileAll(typeBool, &s.Skip, &s.NotOutflow))
@@ -144,7 +144,7 @@ func (s *FlowSpec) compile(sc *scope) error {
 func (s *FlowSpec) Read(rows []Row, a Arguments) (flows []Flow, err error) {
 	r := &rowReader{}
 	for _, row := range rows {
-		if r.evaluation.answer = row; r.isTrue(&s.Skip) {
+		if r.row = row; r.isTrue(&s.Skip) {
 			continue
 		}
 		if at := r.time("time", &s.Time); !at.IsZero() && at.Before(a.Since) {

@@ -25,7 +25,7 @@ type Cancellation struct {
 	Orders []OrderName
 }
 
-func (l *OrderListSpec) compileCancel(sc *scope) error {
+func (l *OrderListSpec) compileCancel(sc *accountScope) error {
 	if len(l.Cancel) == 0 && l.CancelEvery == nil {
 		return errors.New("cancel or cancel_every is required")
 	}
@@ -43,7 +43,7 @@ func (l *OrderListSpec) compileCancel(sc *scope) error {
 	return within("cancel_every", l.CancelEvery.check(""))
 }
 
-func (c *cancelSpec) compile(sc *scope) error {
+func (c *cancelSpec) compile(sc *accountScope) error {
 	if (c.Order != "") != (c.Batch > 0) || (c.Order != "") != c.uses("{orders}") {
 		return errors.New("the settings order and batch and the placeholder {orders} must be used together")
 	}

@@ -19,7 +19,7 @@ type FeeSpec struct {
 	Skip     expression `yaml:"skip"`
 }
 
-func (s *FeeSpec) compile(sc *scope) error {
+func (s *FeeSpec) compile(sc *accountScope) error {
 	if (s.Request == nil) == (s.Rows == "") {
 		return errors.New("set either request or rows")
 	}
@@ -35,7 +35,7 @@ func (s *FeeSpec) SetFees(o *ListedOrder, fills []Row) error {
 	var fee, quoteFee, qty, cost money.Amount
 	r, count := &rowReader{}, 0
 	for _, fill := range fills {
-		if r.evaluation.answer = fill; r.isTrue(&s.Skip) {
+		if r.row = fill; r.isTrue(&s.Skip) {
 			continue
 		}
 		count++

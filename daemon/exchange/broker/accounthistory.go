@@ -71,7 +71,7 @@ type KeyListSpec struct {
 	Skip    expression `yaml:"skip"`
 }
 
-func (s *KeyListSpec) compile(sc *scope) error {
+func (s *KeyListSpec) compile(sc *accountScope) error {
 	return errors.Join(s.Request.compile(sc, listOfRows), within("id", sc.compile(&s.ID, typeText)),
 		sc.compileAll(typeText, &s.Name, &s.Created), sc.compileAll(typeBool, &s.Skip))
 }
@@ -80,7 +80,7 @@ func (s *KeyListSpec) compile(sc *scope) error {
 func (s *KeyListSpec) Read(rows []Row) (keys []ListedKey, err error) {
 	r := &rowReader{}
 	for _, row := range rows {
-		if r.evaluation.answer = row; r.isTrue(&s.Skip) {
+		if r.row = row; r.isTrue(&s.Skip) {
 			continue
 		}
 		id, name := r.text(&s.ID), r.text(&s.Name)

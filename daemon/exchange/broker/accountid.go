@@ -42,7 +42,7 @@ var plainAccountID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,128}$`)
 
 // checkID refuses an ID that could change the meaning of a path, such as a list of IDs.
 func (a *accountPlaces) checkID(f *Fields) error {
-	if a != nil && !plainAccountID.Match(f.values[AccountIDField].bytes) {
+	if a != nil && !plainAccountID.Match(f.get(AccountIDField).bytes) {
 		return fmt.Errorf("%w: %s must be the ID of one account: letters, digits and dashes", ErrField, AccountIDField)
 	}
 	return nil
@@ -53,7 +53,7 @@ func (a *accountPlaces) bind(r *parsedRequest, f *Fields) error {
 	if a == nil {
 		return nil
 	}
-	own := string(f.values[AccountIDField].bytes)
+	own := string(f.get(AccountIDField).bytes)
 	check := func(named string) error {
 		if named != own && named != ThisAccount {
 			return malformed("the request is for another account than the credential's; name that one, or write %s for it", ThisAccount)

@@ -33,7 +33,7 @@ type KeyRights struct {
 // maxKeyText bounds the lists of permissions and addresses, in bytes.
 const maxKeyText = 1000
 
-func (s *KeySpec) compile(sc *scope) error {
+func (s *KeySpec) compile(sc *accountScope) error {
 	markGuards(&s.MayWithdraw)
 	return errors.Join(sc.compileAll(typeBool, &s.MayWithdraw), sc.compileAll(typeText, &s.Permissions, &s.Addresses, &s.Expires))
 }
@@ -42,7 +42,7 @@ func (s *KeySpec) compile(sc *scope) error {
 func (s *KeySpec) Read(rows []Row) (KeyRights, error) {
 	rights, r := KeyRights{IsKnown: s.MayWithdraw.source != "" && len(rows) > 0}, &rowReader{}
 	for _, row := range rows {
-		r.evaluation.answer = row
+		r.row = row
 		rights.MayWithdraw = rights.MayWithdraw || r.isTrue(&s.MayWithdraw)
 		details := row.reader() // a detail that Warder cannot read is unknown, and the key still works
 		rights.Permissions = shownList(details.text(&s.Permissions))

@@ -87,7 +87,7 @@ func (x *orderExpressions) conditions() []*expression {
 }
 
 // compile compiles the expressions, and checks the names that they can yield.
-func (x *orderExpressions) compile(sc *scope) error {
+func (x *orderExpressions) compile(sc *accountScope) error {
 	p := sc.profile
 	markGuards(&x.NoValue, &x.AtMarket, &x.Trigger)
 	isMarket := func(name string) bool { _, exists := p.Markets[name]; return exists }
@@ -118,7 +118,7 @@ func (x *expression) checkTexts(what string, exists func(name string) bool) erro
 	return nil
 }
 
-func (l *OrderListSpec) compile(sc *scope) error {
+func (l *OrderListSpec) compile(sc *accountScope) error {
 	l.profile = sc.profile
 	l.CancelOnly = !l.isReadable()
 	switch {
@@ -224,7 +224,7 @@ type OrderName struct {
 
 // NameOf reads the name of the order in a row of one of the list's queries.
 func (l *OrderListSpec) NameOf(row Row) (OrderName, error) {
-	return row.query.Order.readName(l.profile, l.Market, row)
+	return row.query.(*Query).Order.readName(l.profile, l.Market, row)
 }
 
 func (x *orderExpressions) readName(p *Profile, fallbackMarket string, row Row) (OrderName, error) {
@@ -266,7 +266,7 @@ const bothSides = "both"
 
 // Read reads the order with a name that [OrderListSpec.NameOf] has returned.
 func (l *OrderListSpec) Read(name OrderName) (ListedOrder, error) {
-	return name.row.query.Order.readOrder(l.Name, name, l.Fees)
+	return name.row.query.(*Query).Order.readOrder(l.Name, name, l.Fees)
 }
 
 func (x *orderExpressions) readOrder(list string, name OrderName, fees *FeeSpec) (ListedOrder, error) {

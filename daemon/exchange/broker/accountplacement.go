@@ -17,7 +17,7 @@ type placementSpec struct {
 	Fees  *FeeSpec         `yaml:"fees"`  // overrides those of the list
 }
 
-func (s *placementSpec) compile(sc *scope, listed *orderExpressions) error {
+func (s *placementSpec) compile(sc *accountScope, listed *orderExpressions) error {
 	errs := []error{s.Order.compile(sc), checkJSONPointers([]string{s.Rows, s.Row})}
 	s.Order.inherit(listed)
 	if s.Fees != nil {
@@ -60,7 +60,7 @@ func (c *Call) Succeeded(status int, body []byte) bool {
 	if c.profile.Account.OK.source != "" && len(body) <= maxErrorAnswer {
 		ok, root = &c.profile.Account.OK, DecodeAnswer(body)
 	}
-	return Row{answer: &answer{status: status, root: root, path: c.Path()}, fields: root}.reader().isSuccess(ok, status)
+	return (&answer{status: status, root: root, path: c.Path()}).whole().reader().isSuccess(ok, status)
 }
 
 // BatchIDs returns the IDs in the answer to a request with several orders, or nil if there are none. The list has a place for each order, which

@@ -79,7 +79,7 @@ type Page struct {
 	Next    string
 }
 
-func (q *Query) compile(sc *scope, expects answerShape, placeholders ...string) error {
+func (q *Query) compile(sc *accountScope, expects answerShape, placeholders ...string) error {
 	account, next := &sc.profile.Account, &q.NextPage
 	q.expects, q.pageParam = expects, next.Param+next.Number+next.Offset
 	q.OK.source, q.NoAccess.source = cmp.Or(q.OK.source, account.OK.source), cmp.Or(q.NoAccess.source, account.NoAccess.source)

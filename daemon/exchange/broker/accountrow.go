@@ -31,7 +31,7 @@ type Row struct {
 	answer *answer
 	fields any
 	key    string // the row's name, if the rows are the members of an object
-	query  *Query
+	query  any    // the request that has listed the row, for whoever reads it later
 
 	symbol, id string // of the order that the request or the enclosing row is about; they can be empty
 }
@@ -48,6 +48,9 @@ func DecodeAnswer(body []byte) (root any) {
 	}
 	return root
 }
+
+// whole returns the whole answer as a row.
+func (a *answer) whole() Row { return Row{answer: a, fields: a.root} }
 
 // at returns a row of the same answer with other fields.
 func (r Row) at(fields any, key string) Row {
@@ -129,11 +132,11 @@ func TextAt(value any, pointer string) string {
 
 // rowReader evaluates expressions on a row. It keeps the first error, so that its caller checks once.
 type rowReader struct {
-	evaluation evaluation
-	err        error
+	evaluation
+	err error
 }
 
-func (r Row) reader() *rowReader { return &rowReader{evaluation: evaluation{answer: r}} }
+func (r Row) reader() *rowReader { return &rowReader{evaluation: evaluation{row: r}} }
 
 func (r *rowReader) failf(format string, args ...any) {
 	if r.err == nil {
@@ -158,21 +161,17 @@ func (r *rowReader) text(x *expression) string { return string(r.evaluate(x).byt
 func (r *rowReader) isTrue(x *expression) bool { return r.evaluate(x).isTrue }
 
 // newRowScope returns the scope of expressions that read answers. They cannot read a request or the credential.
-func newRowScope(p *Profile) *scope {
-	all, ofRequests := operations(), map[string]operation{}
-	addInputOperations(ofRequests)
-	addKeyOperations(ofRequests)
-	maps.DeleteFunc(all, func(name string, _ operation) bool { _, found := ofRequests[name]; return found })
-
+func newRowScope(isMetered bool) *scope {
+	all := operations()
 	input := func(params []valueType, read func(r Row, literals []string) string) operation {
 		return operation{params: params, result: typeText, bind: func(pointers []string) (operationFunc, error) {
-			return func(e *evaluation, _ []value) (value, error) { return textValue(read(e.answer.(Row), pointers)), nil }, checkJSONPointers(pointers)
+			return func(e *evaluation, _ []value) (value, error) { return textValue(read(e.row, pointers)), nil }, checkJSONPointers(pointers)
 		}}
 	}
 	condition := func(params []valueType, holds func(r Row, pointer string, texts []string) bool) operation {
 		return operation{params: params, variadic: len(params) > 1, result: typeBool, bind: func(literals []string) (operationFunc, error) {
 			return func(e *evaluation, _ []value) (value, error) {
-				return boolValue(holds(e.answer.(Row), literals[0], literals[1:])), nil
+				return boolValue(holds(e.row, literals[0], literals[1:])), nil
 			}, checkJSONPointers(literals[:1])
 		}}
 	}
@@ -205,7 +204,7 @@ func newRowScope(p *Profile) *scope {
 		}),
 	})
 	addSymbolRowOperations(all)
-	return &scope{profile: p, operations: all, noSecrets: true}
+	return &scope{operations: all, isMetered: isMetered}
 }
 
 // firstField implements the operation field(pointer, …). It returns the first value that is not empty.

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 )
@@ -27,13 +28,7 @@ func (p *parsedRequest) agentHostsAndPaths() []hostAndPath {
 
 // signedHostAndPath returns the URL host and path that the signature covers: the broker's, unless the client signed the agent's URL.
 func (e *evaluation) signedHostAndPath() hostAndPath {
-	if e.written != nil {
-		return *e.written
-	}
-	if e.order != nil { // an added host changes no fact of an order
-		return hostAndPath{e.profile.listedHost(e.request.host), e.request.path}
-	}
-	return hostAndPath{e.request.host, e.request.path}
+	return cmp.Or(e.seen, hostAndPath{e.request.host, e.request.path})
 }
 
 // origin returns the signed URL without path and query.

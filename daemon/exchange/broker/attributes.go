@@ -87,9 +87,9 @@ func (x *attributeExpressions) compile(p *Profile) error {
 	if x == nil {
 		return errors.New("the entry is empty")
 	}
-	sc := &scope{profile: p, operations: operations(), noSecrets: true, readsOrders: true}
-	if len(p.SymbolIDs) > 0 {
-		sc.operations["symbol_of"] = operation{params: []valueType{typeText}, result: typeText, run: symbolOf}
+	sc := newRequestScope(p.isOwn)
+	if sc.visit = p.noteFactNames; len(p.SymbolIDs) > 0 {
+		sc.allowSymbolOf()
 	}
 	// Without the other values, limits refuse an order or assume the worst.
 	markGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
@@ -130,7 +130,7 @@ func (x *attributeExpressions) compile(p *Profile) error {
 		errs = append(errs, sc.compileOptional(&part.If, typeBool), part.Attributes.resolve(p))
 	}
 	for i := range x.Groups {
-		errs = append(errs, x.Groups[i].compile(sc))
+		errs = append(errs, x.Groups[i].compile(p, sc))
 	}
 	if x.hasPartsDeeperThan(p, maxPartDepth) {
 		errs = append(errs, fmt.Errorf("parts contain themselves, or are nested deeper than %d", maxPartDepth))

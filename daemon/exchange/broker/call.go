@@ -136,7 +136,7 @@ func (c *Call) BatchPolicyContexts() (contexts []map[string]any) {
 
 // Sign signs the request with a credential. If the caller sent an API key or a signature, Sign replaces it.
 func (c *Call) Sign(credential *Fields, now time.Time) (Request, error) {
-	r, _, err := c.sign(credential, now, signing, nil)
+	r, _, err := c.sign(credential, now, signing, hostAndPath{})
 	if err != nil {
 		return Request{}, err
 	}
@@ -153,10 +153,10 @@ func (c *Call) Verify(lease *Fields, now time.Time) (LeasedCall, error) {
 	if c.tokenCall != nil {
 		return c.verifyTokenRequest(lease)
 	}
-	err := c.verify(lease, now, nil)
+	err := c.verify(lease, now, hostAndPath{})
 	for _, written := range c.request.agentHostsAndPaths() {
 		if errors.Is(err, ErrLease) {
-			err = c.verify(lease, now, &written)
+			err = c.verify(lease, now, written)
 		}
 	}
 	if err != nil {
@@ -165,7 +165,7 @@ func (c *Call) Verify(lease *Fields, now time.Time) (LeasedCall, error) {
 	return LeasedCall{c}, nil
 }
 
-func (c *Call) verify(lease *Fields, now time.Time, written *hostAndPath) error {
+func (c *Call) verify(lease *Fields, now time.Time, written hostAndPath) error {
 	expected, _, err := c.sign(lease, now, verifying, written)
 	if err == nil && !expected.equals(c.request) {
 		err = ErrLease
@@ -175,7 +175,7 @@ func (c *Call) verify(lease *Fields, now time.Time, written *hostAndPath) error 
 
 // Resign signs the request with the credential instead of the lease. Timestamp and nonce stay as the caller wrote them.
 func (c LeasedCall) Resign(credential *Fields, now time.Time) (Signed, error) {
-	r, placed, err := c.sign(credential, now, resigning, nil)
+	r, placed, err := c.sign(credential, now, resigning, hostAndPath{})
 	if err != nil {
 		return Signed{}, err
 	}
@@ -194,10 +194,10 @@ const (
 	resigning                       // for Resign; expressions can read the caller's signature, because it was verified
 )
 
-// sign returns a signed copy of the request, with the keys and signatures that it contains. If written is not nil, sign uses that host and path
+// sign returns a signed copy of the request, with the keys and signatures that it contains. If written is not zero, sign uses that host and path
 // instead of the broker's.
-func (c *Call) sign(f *Fields, now time.Time, purpose signingPurpose, written *hostAndPath) (signed *parsedRequest, placed []string, err error) {
-	if f == nil || f.profile != c.profile.Name || f.version != c.profile.Version {
+func (c *Call) sign(f *Fields, now time.Time, purpose signingPurpose, written hostAndPath) (signed *parsedRequest, placed []string, err error) {
+	if !f.isFor(c.profile.Name, c.profile.Version) {
 		return nil, nil, fmt.Errorf("%w: the credential does not belong to %s", ErrField, c.profile.ID())
 	}
 	if c.tokenCall != nil {
@@ -216,7 +216,7 @@ func (c *Call) sign(f *Fields, now time.Time, purpose signingPurpose, written *h
 	if err != nil {
 		return nil, nil, err
 	}
-	e := &evaluation{profile: c.profile, request: request, fields: f, now: now, purpose: purpose, written: written}
+	e := &signer{profile: c.profile, purpose: purpose, evaluation: evaluation{request: request, fields: f, now: now, timeUnit: c.profile.Clock.Unit, seen: written}}
 	if err := s.sign(e); errors.Is(err, errAbsent) {
 		return nil, nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	} else if err != nil {

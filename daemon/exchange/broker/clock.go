@@ -80,7 +80,7 @@ func checkTimeUnit(literals []string) error {
 }
 
 // checkTimestamp refuses a timestamp that is older than the broker accepts or more than maxFutureOffset in the future.
-func (e *evaluation) checkTimestamp(written string) error {
+func (e *signer) checkTimestamp(written string) error {
 	clock := e.profile.Clock
 	t, err := parseTime(clock.Unit, written)
 	if err != nil && clock.Unit == unitAny {
@@ -100,7 +100,7 @@ func (e *evaluation) checkTimestamp(written string) error {
 }
 
 // checkExpiry refuses a request that has expired, or that the broker would accept for longer than the profile allows.
-func (e *evaluation) checkExpiry(written string) error {
+func (e *signer) checkExpiry(written string) error {
 	clock := e.profile.Clock
 	t, err := parseTime(clock.Unit, written)
 	if err != nil {
@@ -117,7 +117,7 @@ func (e *evaluation) checkExpiry(written string) error {
 
 // checkValidityWindow refuses a request whose validity window is longer than the profile allows.
 // written is the requested window in milliseconds, or "" if the request sets none.
-func (e *evaluation) checkValidityWindow(written string) error {
+func (e *signer) checkValidityWindow(written string) error {
 	if written == "" {
 		return nil
 	}
@@ -130,7 +130,7 @@ func (e *evaluation) checkValidityWindow(written string) error {
 
 // shortenValidityWindow lowers the validity window at a place to the longest that the profile allows. written is the window in milliseconds.
 // While a lease is verified, the request keeps the window that the caller has signed.
-func (e *evaluation) shortenValidityWindow(at place, written string) error {
+func (e *signer) shortenValidityWindow(at place, written string) error {
 	err := e.checkValidityWindow(written)
 	if _, isNumber := money.ParsePlain(written); err == nil || !isNumber || e.purpose == signing {
 		return err

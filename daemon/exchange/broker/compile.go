@@ -51,21 +51,18 @@ func textValue(s string) value { return value{bytes: []byte(s)} }
 
 func boolValue(isTrue bool) value { return value{isTrue: isTrue} }
 
-// evaluation is the state that expressions read and set while one request is signed, or while orders are read from it.
+// evaluation is what expressions read while one request is signed, while orders are read from it, or while an answer is read.
 type evaluation struct {
-	profile *Profile
-	request *parsedRequest
-	order   *paramObject // the order that is being read; nil while signing
-	answer  any          // the part of a broker's answer that is being read
-	fields  *Fields      // the credential; nil while an order is read
-	now     time.Time
-	purpose signingPurpose
-	written *hostAndPath // the host and path that the client signed; nil if they are the broker's
+	request  *parsedRequest
+	order    *paramObject // the order that is being read; nil while signing
+	row      Row          // the part of a broker's answer that is being read
+	fields   *Fields      // the credential; nil while an order is read
+	now      time.Time
+	timeUnit string      // of the broker's timestamps
+	seen     hostAndPath // what expressions see instead of the request's host and path; can be zero
 	// stripped holds the caller's own key and signature, which were removed from the request before signing.
 	stripped []strippedValue
 	vars     []value // in the order of their definitions
-	// placed are the keys and signatures that the scheme has written into the request.
-	placed []string
 	// callerSignature is the signature that the caller made with a lease. It is set only while a lease is verified.
 	callerSignature []byte
 	// symbols finds the symbol for an ID in an order. If it is nil, an expression that needs it sets lacksSymbols.
@@ -111,14 +108,32 @@ type operationFunc func(e *evaluation, args []value) (value, error)
 
 // scope contains the names that an expression can use.
 type scope struct {
-	profile     *Profile
-	operations  map[string]operation
-	vars        map[string]expression
-	login       *Login // whose tokens the expressions have used
-	noSecrets   bool   // the expression must not read the credential, because policies see its value
-	readsOrders bool
-	inGuard     bool
+	// secret returns the type of a credential's field, and whether it is a login's token. Without it, expressions cannot read the credential.
+	secret func(name string) (t fieldType, isToken bool, err error)
+	// visit, if set, is called for each name and call in an expression.
+	visit func(exprNode)
+
+	operations map[string]operation
+	vars       map[string]expression
+	isMetered  bool
+	inGuard    bool
 }
+
+// newRequestScope returns the scope of expressions that read requests. isMetered bounds their work, which a stored profile needs.
+func newRequestScope(isMetered bool) *scope {
+	s := &scope{operations: operations(), vars: map[string]expression{}, isMetered: isMetered}
+	addInputOperations(s.operations)
+	addKeyOperations(s.operations)
+	return s
+}
+
+// allowSymbolOf adds the operation symbol_of.
+func (s *scope) allowSymbolOf() {
+	s.operations["symbol_of"] = operation{params: []valueType{typeText}, result: typeText, run: symbolOf}
+}
+
+// forbid removes an operation.
+func (s *scope) forbid(name string) { delete(s.operations, name) }
 
 // addVariable declares a variable, and assigns it the next free index in evaluation.vars.
 func (s *scope) addVariable(name string, t valueType) {
@@ -167,10 +182,10 @@ func (s *scope) compileNode(n exprNode) (expression, error) {
 			return expression{}, err
 		}
 	}
-	if s.readsOrders {
-		s.profile.noteFactNames(n)
+	if s.visit != nil {
+		s.visit(n)
 	}
-	if s.profile != nil && s.profile.isOwn {
+	if s.isMetered {
 		meter(n.name, args)
 	}
 	if n.isCall {
@@ -245,22 +260,22 @@ func (op operation) compile(n exprNode, args []expression) (expression, error) {
 
 // compileCred compiles cred(name), which returns a field of the credential.
 func (s *scope) compileCred(n exprNode) (expression, error) {
-	if len(n.args) != 1 || !n.args[0].isString || s.noSecrets {
+	if len(n.args) != 1 || !n.args[0].isString || s.secret == nil {
 		return expression{}, fmt.Errorf("cred requires the name of a secret field, and cannot be used to read orders")
 	}
 	name := n.args[0].text
-	fieldType, ok := s.profile.typeOfField(name)
-	if !ok {
-		return expression{}, fmt.Errorf("secret_fields has no field %q", name)
-	}
-	if err := s.useToken(name); err != nil {
+	t, isToken, err := s.secret(name)
+	if err != nil {
 		return expression{}, err
 	}
-	return expression{result: fieldType.valueType(), evaluate: func(e *evaluation) (value, error) {
-		if v, ok := e.fields.values[name]; ok {
-			return v, nil
+	result := map[fieldType]valueType{fieldText: typeText, fieldBase64: typeBytes,
+		fieldEd25519: typeEd25519, fieldEd25519Seed: typeEd25519, fieldEd25519Start: typeEd25519, fieldEd25519Base58: typeEd25519,
+		fieldRSA: typeRSA, fieldP256: typeP256, fieldWallet: typeWallet}[t]
+	return expression{result: result, evaluate: func(e *evaluation) (value, error) {
+		if v := e.fields.get(name); e.fields.has(name) {
+			return value{bytes: v.bytes, key: v.key}, nil
 		}
-		if e.profile.loginWithToken(name) != nil {
+		if isToken {
 			return value{}, fmt.Errorf("%w: a login's token never leaves the cluster; send the request with a lease", ErrField)
 		}
 		return value{}, fmt.Errorf("%w: the credential has no field %s", ErrField, name)
@@ -307,7 +322,7 @@ func Functions() (onRequests, onAnswers map[string]string) {
 		}
 		return all
 	}
-	onRequests = signatures(operations())
+	onRequests = signatures(newRequestScope(false).operations)
 	onRequests["cred"], onRequests["symbol_of"] = "[a literal string] -> that of the field", "[text] -> text"
-	return onRequests, signatures(newRowScope(nil).operations)
+	return onRequests, signatures(newRowScope(false).operations)
 }

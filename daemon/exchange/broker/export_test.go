@@ -13,14 +13,15 @@ import (
 )
 
 // Eval evaluates one expression, as the sign step of a scheme would. types and values are the fields of the credential.
-func Eval(expr string, r Request, types map[string]string, values map[string][]byte, now time.Time) ([]byte, error) {
+func Eval(source string, r Request, types map[string]string, values map[string][]byte, now time.Time) ([]byte, error) {
 	p := &Profile{Name: "test", SecretFields: map[string]fieldType{}}
-	p.Clock.Unit = "ms"
 	for name, written := range types {
 		p.SecretFields[name] = fieldType(written)
 	}
-	x := expression{source: expr}
-	if err := (&scope{profile: p, operations: operations()}).compile(&x, typeBytes); err != nil {
+	x := expression{source: source}
+	sc := newRequestScope(false)
+	sc.secret = func(name string) (fieldType, bool, error) { return new(scheme).useField(p, name) }
+	if err := sc.compile(&x, typeBytes); err != nil {
 		return nil, err
 	}
 	request, err := (&Profile{}).parseRequest(r)
@@ -33,7 +34,7 @@ func Eval(expr string, r Request, types map[string]string, values map[string][]b
 			return nil, err
 		}
 	}
-	v, err := x.evaluate(&evaluation{profile: p, request: request, fields: fields, now: now})
+	v, err := x.evaluate(&evaluation{request: request, fields: fields, now: now, timeUnit: "ms"})
 	return v.bytes, err
 }
 
@@ -48,7 +49,9 @@ func EncodeBase58(seed [32]byte) []byte { return encodeBase58(seed) }
 
 // Operations returns the names of all operations.
 func Operations() []string {
-	return append(slices.Collect(maps.Keys(operations())), "cred", "if", "opt")
+	onRequests, _ := Functions()
+	delete(onRequests, "symbol_of") // only orders have it
+	return slices.Collect(maps.Keys(onRequests))
 }
 
 // VerifyP256 verifies a signature that a caller made with a lease.

@@ -41,25 +41,37 @@ const (
 // UnmarshalText parses a field type in a profile.
 func (t *fieldType) UnmarshalText(text []byte) error {
 	*t = fieldType(text)
-	if t.valueType() == 0 {
+	if t.leaseKeyType() == "" && *t != fieldRSA && *t != fieldWallet {
 		return fmt.Errorf("unknown field type %q; use utf8, b64, seed, seed start, seed base58, pem ed25519, pem rsa, pem p256 or secp256k1", text)
 	}
 	return nil
-}
-
-// valueType returns the type that the field has in expressions.
-func (t fieldType) valueType() valueType {
-	return map[fieldType]valueType{fieldText: typeText, fieldBase64: typeBytes,
-		fieldEd25519: typeEd25519, fieldEd25519Seed: typeEd25519, fieldEd25519Start: typeEd25519, fieldEd25519Base58: typeEd25519,
-		fieldRSA: typeRSA, fieldP256: typeP256, fieldWallet: typeWallet}[t]
 }
 
 // Fields are the decoded fields of one credential. They can be used for any number of signatures.
 type Fields struct {
 	profile string
 	version uint32 // of the profile
-	values  map[string]value
+	values  map[string]fieldValue
 }
+
+// fieldValue is a decoded field: text or bytes, or a private key.
+type fieldValue struct {
+	bytes []byte
+	key   crypto.Signer
+}
+
+// newFields returns decoded fields for one version of a profile.
+func newFields(profile string, version uint32, values map[string]fieldValue) *Fields {
+	return &Fields{profile, version, values}
+}
+
+// isFor reports whether the fields were decoded for this version of a profile.
+func (f *Fields) isFor(profile string, version uint32) bool {
+	return f != nil && f.profile == profile && f.version == version
+}
+
+// get returns a field, which is zero if the credential lacks it. Callers must not modify it.
+func (f *Fields) get(name string) fieldValue { return f.values[name] }
 
 // HasPrivateKey reports whether one of the fields is an RSA, Ed25519, P-256 or secp256k1 key.
 func (f *Fields) HasPrivateKey() bool {
@@ -79,6 +91,7 @@ func (f *Fields) MarshalJSON() ([]byte, error) {
 	return nil, errors.New("credential fields must not be written to JSON")
 }
 
+// has reports whether the credential has a field.
 func (f *Fields) has(name string) bool {
 	_, ok := f.values[name]
 	return ok
@@ -94,7 +107,7 @@ func (f *Fields) Wipe() {
 // DecodeFields checks the fields of a credential against the profile, and decodes them. Its errors wrap [ErrField]. They contain the
 // field's name, but never its value.
 func (p *Profile) DecodeFields(given map[string][]byte) (*Fields, error) {
-	f := &Fields{profile: p.Name, version: p.Version, values: map[string]value{}}
+	values := map[string]fieldValue{}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		fieldType, known := p.typeOfField(name)
 		if p.AnyFields {
@@ -110,7 +123,11 @@ func (p *Profile) DecodeFields(given map[string][]byte) (*Fields, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
 		}
-		f.values[name] = decoded
+		values[name] = decoded
+	}
+	f := newFields(p.Name, p.Version, values)
+	if p.AnyFields && len(values) == 0 {
+		return nil, fmt.Errorf("%w: a credential needs at least one field", ErrField)
 	}
 	if err := p.checkComplete(f); err != nil {
 		return nil, err
@@ -130,53 +147,51 @@ func (p *Profile) checkComplete(f *Fields) error {
 			return fmt.Errorf("%w: give exactly one of %s", ErrField, strings.Join(group, ", "))
 		}
 	}
-	if len(f.values) == 0 {
-		return fmt.Errorf("%w: a credential needs at least one field", ErrField)
-	}
 	return errors.Join(p.checkSettings(f), p.AccountID.checkID(f))
 }
 
 // decode decodes a field's value. It never converts a secret to a string, because strings cannot be wiped.
-func (t fieldType) decode(raw []byte) (value, error) {
+func (t fieldType) decode(raw []byte) (fieldValue, error) {
 	if t != fieldAny && (len(raw) == 0 || len(raw) > MaxField) {
-		return value{}, fmt.Errorf("the value is empty or longer than %d bytes", MaxField)
+		return fieldValue{}, fmt.Errorf("the value is empty or longer than %d bytes", MaxField)
 	}
 	switch t {
 	case fieldAny:
-		return value{bytes: slices.Clone(raw)}, nil
+		return fieldValue{bytes: slices.Clone(raw)}, nil
 	case fieldText:
 		if !utf8.Valid(raw) || bytes.ContainsFunc(raw, isControl) || len(bytes.TrimSpace(raw)) != len(raw) {
-			return value{}, fmt.Errorf("the value must be one line of text, without spaces at its ends")
+			return fieldValue{}, fmt.Errorf("the value must be one line of text, without spaces at its ends")
 		}
-		return value{bytes: slices.Clone(raw)}, nil
+		return fieldValue{bytes: slices.Clone(raw)}, nil
 	case fieldBase64:
 		decoded, err := base64.StdEncoding.Strict().AppendDecode(nil, raw)
 		if err != nil || len(decoded) == 0 {
-			return value{}, fmt.Errorf("the value must be in standard base64 with padding")
+			return fieldValue{}, fmt.Errorf("the value must be in standard base64 with padding")
 		}
-		return value{bytes: decoded}, nil
+		return fieldValue{bytes: decoded}, nil
 	case fieldWallet:
-		return parseWalletKey(raw)
+		key, err := parseWalletKey(raw)
+		return fieldValue{key: key}, err
 	case fieldEd25519Seed:
 		key, err := parseSeed(raw)
-		return value{key: key}, err
+		return fieldValue{key: key}, err
 	case fieldEd25519Start:
 		decoded, err := base64.StdEncoding.AppendDecode(nil, raw)
 		defer clear(decoded)
 		if err != nil || len(decoded) < ed25519.SeedSize {
-			return value{}, fmt.Errorf("the value must be an Ed25519 seed: at least 32 bytes in base64")
+			return fieldValue{}, fmt.Errorf("the value must be an Ed25519 seed: at least 32 bytes in base64")
 		}
-		return value{key: ed25519.NewKeyFromSeed(decoded[:ed25519.SeedSize])}, nil
+		return fieldValue{key: ed25519.NewKeyFromSeed(decoded[:ed25519.SeedSize])}, nil
 	case fieldEd25519Base58:
 		decoded, ok := decodeBase58(bytes.TrimPrefix(raw, []byte(base58Prefix)))
 		defer clear(decoded[:])
 		if !ok {
-			return value{}, fmt.Errorf("the value must be an Ed25519 seed: 32 bytes in base58")
+			return fieldValue{}, fmt.Errorf("the value must be an Ed25519 seed: 32 bytes in base58")
 		}
-		return value{key: ed25519.NewKeyFromSeed(decoded[:])}, nil
+		return fieldValue{key: ed25519.NewKeyFromSeed(decoded[:])}, nil
 	}
 	key, err := t.parsePEM(raw)
-	return value{key: key}, err
+	return fieldValue{key: key}, err
 }
 
 func (t fieldType) parsePEM(text []byte) (crypto.Signer, error) {
@@ -215,7 +230,7 @@ func (t fieldType) parsePEM(text []byte) (crypto.Signer, error) {
 			return key, nil
 		}
 	}
-	return nil, fmt.Errorf("the key has the wrong type; the field requires %s", t.valueType())
+	return nil, fmt.Errorf("the key has the wrong type; the field requires %s", map[fieldType]string{fieldEd25519: "an Ed25519 key", fieldRSA: "an RSA key", fieldP256: "a P-256 key"}[t])
 }
 
 func parseSeed(text []byte) (crypto.Signer, error) {

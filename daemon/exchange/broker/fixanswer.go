@@ -46,7 +46,7 @@ func (a *fixAnswers) compile(p *Profile) error {
 	if a.Repeats == nil {
 		a.Repeats = []int{55, 54, 38, 44}
 	}
-	sc := newRowScope(p)
+	sc := newRowScope(p.isOwn)
 	markGuards(&a.Unknown, &a.Fill)
 	return cmp.Or(sc.compileAll(typeText, &a.ID, &a.IDOfChange, &a.OrderID), sc.compileAll(typeBool, &a.Rejected, &a.Unknown, &a.Fill, &p.Account.Rejected))
 }
@@ -181,7 +181,7 @@ func (s *FIXSession) Read(m FIXMessage) FIXIncoming {
 	for _, f := range slices.Backward(m) {
 		fields[strconv.Itoa(f.Tag)] = f.Value
 	}
-	reader := Row{answer: &answer{status: http.StatusOK, root: fields, host: s.host}, fields: fields}.reader()
+	reader := (&answer{status: http.StatusOK, root: fields, host: s.host}).whole().reader()
 	in := FIXIncoming{IsFill: reader.isTrue(&spec.Fill)}
 	if m.mayBeRepeated() {
 		return in

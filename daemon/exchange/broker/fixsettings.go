@@ -30,7 +30,7 @@ func (p *Profile) compileSettings() (err error) {
 // checkSettings returns an error if a setting of a complete credential has an invalid value.
 func (p *Profile) checkSettings(f *Fields) error {
 	for _, name := range p.SettingNames() {
-		if s := p.Settings[name]; !s.pattern.Match(f.values[name].bytes) {
+		if s := p.Settings[name]; !s.pattern.Match(f.get(name).bytes) {
 			return fmt.Errorf("%w: %s: the value must be %s", ErrField, name, s.Means)
 		}
 	}

@@ -22,7 +22,7 @@ func addInputOperations(ops map[string]operation) {
 		"query_decoded": func(e *evaluation) string { return e.request.query.decoded() },
 		"body":          func(e *evaluation) string { return string(e.request.body()) },
 		"body_sorted":   func(e *evaluation) string { return e.request.form.sorted() },
-		"ts":            func(e *evaluation) string { return formatTime(e.profile.Clock.Unit, e.now) },
+		"ts":            func(e *evaluation) string { return formatTime(e.timeUnit, e.now) },
 		"rand":          func(*evaluation) string { return hex.EncodeToString(randomBytes()) },
 		"uuid":          func(*evaluation) string { return newUUID() },
 	}

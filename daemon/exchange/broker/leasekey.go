@@ -8,12 +8,12 @@ import (
 
 // leaseKeyType returns the name by which users choose a key of this field type, or "" if no lease can have such a key.
 func (t fieldType) leaseKeyType() string {
-	switch t.valueType() {
-	case typeText, typeBytes:
+	switch t {
+	case fieldText, fieldBase64:
 		return "hmac"
-	case typeEd25519:
+	case fieldEd25519, fieldEd25519Seed, fieldEd25519Start, fieldEd25519Base58:
 		return "ed25519"
-	case typeP256:
+	case fieldP256:
 		return "ecdsa"
 	default:
 		return ""

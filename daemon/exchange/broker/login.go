@@ -88,17 +88,20 @@ func (p *Profile) typeOfField(name string) (t fieldType, isKnown bool) {
 	return t, isKnown
 }
 
-// useToken notes that a scheme reads a field, which can be a login's token.
-func (s *scope) useToken(name string) error {
-	l := s.profile.loginWithToken(name)
-	if l == nil {
-		return nil
-	}
-	if name == RefreshToken || s.login != nil && s.login != l {
-		return errors.New("a scheme can use the tokens of only one login, and no refresh token")
+// useField returns the type of a field that the scheme reads. If it is a login's token, useField notes that login.
+func (s *scheme) useField(p *Profile, name string) (t fieldType, isToken bool, err error) {
+	t, isKnown := p.typeOfField(name)
+	l := p.loginWithToken(name)
+	switch {
+	case !isKnown:
+		return t, false, fmt.Errorf("secret_fields has no field %q", name)
+	case l == nil:
+		return t, false, nil
+	case name == RefreshToken || s.login != nil && s.login != l:
+		return t, false, errors.New("a scheme can use the tokens of only one login, and no refresh token")
 	}
 	s.login = l
-	return nil
+	return t, true, nil
 }
 
 // Login returns the recipe whose tokens the request needs with this credential, or nil.
@@ -121,7 +124,7 @@ func (f *Fields) WithTokens(tokens map[string]string) *Fields {
 	with := *f
 	with.values = maps.Clone(f.values)
 	for name, token := range tokens {
-		with.values[name] = textValue(token)
+		with.values[name] = fieldValue{bytes: []byte(token)}
 	}
 	return &with
 }

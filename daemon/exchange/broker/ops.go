@@ -18,8 +18,7 @@ import (
 	"strings"
 )
 
-// operations returns everything that expressions can use, besides cred, if and opt. Further operations are in inputops.go,
-// keyops.go and numberops.go.
+// operations returns what all expressions can use, besides if and opt.
 func operations() map[string]operation {
 	ops := map[string]operation{
 		"cat":       {params: []valueType{typeText}, variadic: true, result: typeText, run: concat},
@@ -70,8 +69,6 @@ func operations() map[string]operation {
 			return value{bytes: digest(hash, a[0].bytes)}, nil
 		}}
 	}
-	addInputOperations(ops)
-	addKeyOperations(ops)
 	addNumberOperations(ops)
 	return ops
 }

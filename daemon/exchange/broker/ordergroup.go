@@ -15,12 +15,12 @@ type orderGroup struct {
 	OneFills expression `yaml:"one_fills"`
 }
 
-func (g *orderGroup) compile(sc *scope) error {
+func (g *orderGroup) compile(p *Profile, sc *scope) error {
 	if g.If.source == "" || !g.Attributes.isList || len(g.Attributes.path) == 0 || g.Attributes.name == "" {
 		return errors.New("each entry of groups needs if, and attributes such as orders[order]")
 	}
 	markGuards(&g.If)
-	return errors.Join(sc.compile(&g.If, typeBool), sc.compileOptional(&g.OneFills, typeBool), g.Attributes.resolve(sc.profile))
+	return errors.Join(sc.compile(&g.If, typeBool), sc.compileOptional(&g.OneFills, typeBool), g.Attributes.resolve(p))
 }
 
 // readGroups reads the orders of the groups that apply to an object. It returns the first. The others become its alternatives, or additional
@@ -39,7 +39,7 @@ func (r *orderReader) readGroups(groups []orderGroup, object *paramObject) (orde
 		for _, member := range members {
 			member.outer = nil
 			before := len(r.additional)
-			o, f := r.read(group.Attributes.expressions, &OrderFacts{Effect: r.row.Effect}, member)
+			o, f := r.read(group.Attributes.expressions, &OrderFacts{Effect: r.endpoint.Effect}, member)
 			switch count++; {
 			case count == 1:
 				order, first = o, f

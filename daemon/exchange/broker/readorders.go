@@ -25,10 +25,12 @@ func (c *Call) readOrders(symbols SymbolLookup) error {
 	if err != nil {
 		return err
 	}
+	input := evaluation{request: c.request, timeUnit: c.profile.Clock.Unit, symbols: symbols}
+	input.seen = hostAndPath{c.profile.listedHost(c.request.host), c.request.path} // an added host changes no fact of an order
 	var last Order
 	var all []OrderFacts
 	for _, object := range objects {
-		reader := orderReader{row: row, evaluation: evaluation{profile: c.profile, request: c.request, symbols: symbols}}
+		reader := orderReader{profile: c.profile, endpoint: row, evaluation: input}
 		var facts OrderFacts
 		if last, facts = reader.read(row.Attributes.expressions, &OrderFacts{Effect: row.Effect}, object); reader.err != nil {
 			return reader.err
@@ -61,7 +63,8 @@ func valueIfEqual[T comparable](a, b T) (zero T) {
 // orderReader reads one order of a request, with its parts. After the first error, its results have no meaning.
 type orderReader struct {
 	evaluation
-	row        *endpoint
+	profile    *Profile
+	endpoint   *endpoint
 	additional []OrderFacts // the parts that are orders of their own
 	err        error
 }
@@ -130,7 +133,7 @@ func (r *orderReader) readMarket(x *attributeExpressions, inherited, f *OrderFac
 	} else if kind != "" {
 		f.Kind = ""
 	}
-	f.NoValue = r.row.Value == valueNone || r.holds(&x.NoValue)
+	f.NoValue = r.endpoint.Value == valueNone || r.holds(&x.NoValue)
 	f.AtMarket = r.holds(&x.AtMarket)
 	if f.Trigger = emptyIfZero(r.word("trigger", &x.Trigger)); f.Trigger != "" {
 		f.TriggerWhen = WhenUnknown // if the request lacks the parameter that the expression reads
@@ -144,12 +147,12 @@ func (r *orderReader) readMarket(x *attributeExpressions, inherited, f *OrderFac
 // readEffect reads what the order does to the account.
 func (r *orderReader) readEffect(x *attributeExpressions, inherited, f *OrderFacts) {
 	f.Effect, f.ReducesInMode = inherited.Effect, inherited.ReducesInMode
-	if r.row.Effect == Increases && (x.ReduceOnly.evaluate != nil || x.ReducesInMode.evaluate != nil) {
+	if r.endpoint.Effect == Increases && (x.ReduceOnly.evaluate != nil || x.ReducesInMode.evaluate != nil) {
 		if f.Effect, f.ReducesInMode = Increases, r.text(&x.ReducesInMode); r.holds(&x.ReduceOnly) {
 			f.Effect, f.ReducesInMode = Reduces, ""
 		}
 	}
-	if r.row.Effect == Setting {
+	if r.endpoint.Effect == Setting {
 		f.ReducesInMode = r.text(&x.ReducesInMode)
 	}
 	if f.ReducesInMode != "" {
@@ -179,7 +182,7 @@ func (r *orderReader) readPart(part *orderPart, order *OrderFacts) {
 	}
 	objects, err := part.Attributes.findOrders(r.order)
 	r.fail(err)
-	inherited := OrderFacts{Symbol: order.Symbol, Side: order.Side, Market: order.Market, Kind: order.Kind, QtyInCoins: order.QtyInCoins, Effect: r.row.Effect}
+	inherited := OrderFacts{Symbol: order.Symbol, Side: order.Side, Market: order.Market, Kind: order.Kind, QtyInCoins: order.QtyInCoins, Effect: r.endpoint.Effect}
 	switch part.Role {
 	case roleAttached:
 		inherited.Side = oppositeSide(order.Side)
@@ -257,7 +260,7 @@ func (r *orderReader) word(name string, x *expression) string {
 	if len(text) <= maxAttribute && !strings.ContainsFunc(text, unicode.IsSpace) {
 		return text
 	}
-	if r.row.Class.movesMoney() {
+	if r.endpoint.Class.movesMoney() {
 		r.fail(malformed("%s is longer than %d bytes or contains white space", name, maxAttribute))
 	}
 	return ""
@@ -283,7 +286,7 @@ func (r *orderReader) evaluate(x *expression) (v value, ok bool) {
 	if err == nil {
 		return v, true
 	}
-	if !errors.Is(err, errAbsent) && r.row.Class != ClassRead {
+	if !errors.Is(err, errAbsent) && r.endpoint.Class != ClassRead {
 		r.fail(err)
 	}
 	return value{}, false

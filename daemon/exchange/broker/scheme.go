@@ -81,7 +81,8 @@ func (s *scheme) compile(p *Profile) error {
 	if err := errors.Join(s.Match.check(p), p.checkFieldNames(s.Needs)); err != nil {
 		return err
 	}
-	sc := &scope{profile: p, operations: operations(), vars: map[string]expression{}}
+	sc := newRequestScope(p.isOwn)
+	sc.secret = func(name string) (fieldType, bool, error) { return s.useField(p, name) }
 	var errs []error
 	for i := range s.Drop {
 		errs = append(errs, sc.compile(&s.Drop[i].If, typeBool))
@@ -108,7 +109,6 @@ func (s *scheme) compile(p *Profile) error {
 	} else if len(s.Place) == 0 {
 		errs = append(errs, fmt.Errorf("place is required: it says where the signature goes"))
 	}
-	s.login = sc.login
 	s.markSecretAssignments()
 	return errors.Join(errs...)
 }
@@ -163,8 +163,16 @@ func (p *Profile) schemeFor(r *parsedRequest, f *Fields) (*scheme, error) {
 	return nil, ErrNoScheme
 }
 
+// signer is the state of signing one request.
+type signer struct {
+	evaluation
+	profile *Profile
+	purpose signingPurpose
+	placed  []string // the keys and signatures that the scheme has written into the request
+}
+
 // sign signs e.request in place.
-func (s *scheme) sign(e *evaluation) error {
+func (s *scheme) sign(e *signer) error {
 	e.stripped = make([]strippedValue, 0, len(s.Strip))
 	for _, at := range s.Strip {
 		v, ok, err := e.request.remove(at)
@@ -200,16 +208,16 @@ func (s *scheme) sign(e *evaluation) error {
 	return e.assign(s.Place)
 }
 
-func (e *evaluation) setNextVariable(x expression) error {
-	v, err := x.evaluate(e)
+func (e *signer) setNextVariable(x expression) error {
+	v, err := x.evaluate(&e.evaluation)
 	e.vars = append(e.vars, v)
 	return err
 }
 
 // check refuses a request that does not meet the scheme's conditions, or that the broker would accept for too long.
-func (s *scheme) check(e *evaluation) error {
+func (s *scheme) check(e *signer) error {
 	for _, required := range s.Require {
-		v, err := required.evaluate(e)
+		v, err := required.evaluate(&e.evaluation)
 		if err != nil {
 			return err
 		}
@@ -218,14 +226,14 @@ func (s *scheme) check(e *evaluation) error {
 		}
 	}
 	if s.CallerSignature.evaluate != nil && e.purpose == verifying {
-		v, err := s.CallerSignature.evaluate(e)
+		v, err := s.CallerSignature.evaluate(&e.evaluation)
 		if err != nil {
 			return err
 		}
 		e.callerSignature = v.bytes
 	}
 	if s.Time.evaluate != nil {
-		v, err := s.Time.evaluate(e)
+		v, err := s.Time.evaluate(&e.evaluation)
 		if errors.Is(err, errAbsent) {
 			return malformed("%s requires a nonce that is the current time; add one to the request", e.profile.Title)
 		}
@@ -237,7 +245,7 @@ func (s *scheme) check(e *evaluation) error {
 		}
 	}
 	if s.Expires.evaluate != nil {
-		v, err := s.Expires.evaluate(e)
+		v, err := s.Expires.evaluate(&e.evaluation)
 		if err != nil {
 			return err
 		}
@@ -248,7 +256,7 @@ func (s *scheme) check(e *evaluation) error {
 	if s.Window.evaluate == nil {
 		return nil
 	}
-	v, err := s.Window.evaluate(e)
+	v, err := s.Window.evaluate(&e.evaluation)
 	if err != nil {
 		return err
 	}
@@ -259,12 +267,12 @@ func (s *scheme) check(e *evaluation) error {
 }
 
 // drop removes the values of each step whose condition holds.
-func (e *evaluation) drop(steps []removal) error {
+func (e *signer) drop(steps []removal) error {
 	if e.purpose == verifying {
 		return nil
 	}
 	for _, step := range steps {
-		applies, err := step.If.evaluate(e)
+		applies, err := step.If.evaluate(&e.evaluation)
 		if err != nil {
 			return err
 		}
@@ -281,19 +289,19 @@ func (e *evaluation) drop(steps []removal) error {
 }
 
 // assign writes each value to its place in the request.
-func (e *evaluation) assign(list []assignment) error {
+func (e *signer) assign(list []assignment) error {
 	for _, a := range list {
 		if a.IfAbsent && e.request.has(a.At) || a.IfPresent && !e.request.has(a.At) || a.ForCredential && e.purpose == verifying {
 			continue
 		}
 		if a.If.evaluate != nil {
-			if applies, err := a.If.evaluate(e); err != nil {
+			if applies, err := a.If.evaluate(&e.evaluation); err != nil {
 				return err
 			} else if !applies.isTrue {
 				continue
 			}
 		}
-		v, err := a.Value.evaluate(e)
+		v, err := a.Value.evaluate(&e.evaluation)
 		if err != nil {
 			return err
 		}

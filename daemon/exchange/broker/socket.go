@@ -85,7 +85,7 @@ func (s *socket) compile(parent *Profile) error {
 	p := s.profile
 	errs := []error{
 		s.compileHosts(parent), checkTimeUnit([]string{p.Clock.Unit}), checkJSONPointers([]string{s.ID}), within("incoming", s.Incoming.compile(p)),
-		(&scope{profile: p, operations: operations(), noSecrets: true}).compileOptional(&s.MessageName, typeText),
+		newRequestScope(p.isOwn).compileOptional(&s.MessageName, typeText),
 	}
 	for i := range p.Schemes {
 		p.Schemes[i].Covers = new(RequestParts) // these signatures never leave the node

@@ -28,7 +28,7 @@ func (p *Profile) ExperimentalNote() string {
 
 // readStake reads from which account the order's stake comes.
 func (r *orderReader) readStake(x *attributeExpressions, f *OrderFacts) {
-	if x.Account.evaluate != nil || r.profile.takesStakes && r.row.Class == ClassTrade {
+	if x.Account.evaluate != nil || r.profile.takesStakes && r.endpoint.Class == ClassTrade {
 		if f.Account = AccountType(r.text(&x.Account)); f.Account != DemoAccount {
 			f.Account = RealAccount
 		}

@@ -129,7 +129,7 @@ func (s *Stream) readMessage(f Frame) (*parsedRequest, error) {
 	}
 	request.memory = &s.memory
 	if x := &s.socket.MessageName; x.evaluate != nil {
-		name, err := x.evaluate(&evaluation{profile: s.socket.profile, request: request})
+		name, err := x.evaluate(&evaluation{request: request, timeUnit: s.socket.profile.Clock.Unit})
 		if err != nil && !errors.Is(err, errAbsent) {
 			return nil, err
 		}

@@ -34,7 +34,7 @@ type incomingSpec struct {
 
 // compile compiles the expressions, and lets the socket's profile read answers with them.
 func (s *incomingSpec) compile(p *Profile) error {
-	sc := newRowScope(p)
+	sc := newRowScope(p.isOwn)
 	markGuards(&s.Fill, &s.Login.Refused)
 	errs := []error{
 		sc.compileAll(typeText, &s.ID, &s.Status), sc.compileAll(typeBool, &s.OK, &s.Rejected, &s.Greeting, &s.Fill), checkJSONPointers(slices.Concat(s.Body, s.OrderID)),
@@ -82,7 +82,7 @@ func (s *Stream) Read(f Frame) Incoming {
 	if root == nil {
 		return Incoming{}
 	}
-	row := Row{answer: &answer{status: http.StatusOK, root: root, path: s.path, host: s.api.host}, fields: root}
+	row := (&answer{status: http.StatusOK, root: root, path: s.path, host: s.api.host}).whole()
 	for i := range spec.Remember {
 		spec.Remember[i].apply(row, &s.memory)
 	}

@@ -46,8 +46,8 @@ func (p *Profile) compileSymbolIDs() error {
 	if len(p.SymbolIDs) == 0 {
 		return nil
 	}
-	sc := newRowScope(p)
-	delete(sc.operations, "symbol_named")
+	sc := newRowScope(p.isOwn)
+	sc.forbid("symbol_named")
 	var errs []error
 	for i := range p.SymbolIDs {
 		l := &p.SymbolIDs[i]
@@ -104,7 +104,7 @@ func (p *Profile) ReadSymbolIDs(e *Environment, fetch func(Request) ([]byte, err
 // read returns the rows that have an ID and a symbol. One unusual row must not stop the trade in all other symbols.
 func (l *SymbolIDList) read(body []byte) (listed []ListedSymbol, err error) {
 	root := DecodeAnswer(body)
-	rows, err := Row{answer: &answer{root: root}, fields: root}.rowsAt(l.Rows)
+	rows, err := (&answer{root: root}).whole().rowsAt(l.Rows)
 	if err != nil {
 		return nil, err
 	}
@@ -156,13 +156,13 @@ func symbolOf(e *evaluation, a []value) (value, error) {
 // addSymbolRowOperations adds the operations on answers that lists of symbols need.
 func addSymbolRowOperations(ops map[string]operation) {
 	ops["symbol_named"] = operation{params: []valueType{typeText}, result: typeText, run: func(e *evaluation, a []value) (value, error) {
-		row, err := e.answer.(Row).lookUpSymbol(ListedSymbol{Name: string(a[0].bytes)})
+		row, err := e.row.lookUpSymbol(ListedSymbol{Name: string(a[0].bytes)})
 		return textValue(row.Symbol), err
 	}}
 	// find(list, pointer, text, result) reads the element of a list in the whole answer that has the text at the pointer.
 	ops["find"] = operation{params: []valueType{typeLiteral, typeLiteral, typeText, typeLiteral}, result: typeText, check: checkJSONPointers,
 		run: func(e *evaluation, a []value) (value, error) {
-			found, _ := ValueAt(e.answer.(Row).answer.root, string(a[0].bytes))
+			found, _ := ValueAt(e.row.answer.root, string(a[0].bytes))
 			elements, _ := found.([]any)
 			at, wanted := string(a[1].bytes), string(a[2].bytes)
 			i := slices.IndexFunc(elements, func(element any) bool { return TextAt(element, at) == wanted })

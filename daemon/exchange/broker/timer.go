@@ -42,7 +42,7 @@ func (t Timer) String() string { return cmp.Or(t.Symbol, t.Name) }
 // SetsTimer reports whether the request can arm, change or stop a cancel-all timer.
 func (c *Call) SetsTimer() bool { return c.endpoint.SetsTimer }
 
-func (p *Profile) compileTimers(sc *scope) error {
+func (p *Profile) compileTimers(sc *accountScope) error {
 	for i := range p.Account.Timers {
 		s := &p.Account.Timers[i]
 		if s.Name == "" || p.TimerSpec(s.Name) != s || len(s.Markets) == 0 || slices.Contains(s.Markets, "") {
@@ -55,7 +55,7 @@ func (p *Profile) compileTimers(sc *scope) error {
 	return nil
 }
 
-func (s *TimerSpec) compile(sc *scope) error {
+func (s *TimerSpec) compile(sc *accountScope) error {
 	s.Shortest, s.Longest, s.Disarm = cmp.Or(s.Shortest, shortestTimeout), cmp.Or(s.Longest, longestTimeout), cmp.Or(s.Disarm, &s.Arm)
 	for _, request := range []*requestTemplate{&s.Arm, s.Disarm} {
 		if err := request.compile(sc.profile, ClassCancel, "symbol", "timeout_s", "timeout_ms", "deadline_ms"); err != nil {

@@ -24,16 +24,16 @@ type walletKey struct {
 	public  *secp256k1.PublicKey
 }
 
-func parseWalletKey(text []byte) (value, error) {
+func parseWalletKey(text []byte) (walletKey, error) {
 	raw, err := hex.AppendDecode(nil, bytes.TrimPrefix(text, []byte("0x")))
 	defer clear(raw)
 	var number secp256k1.ModNScalar
 	defer number.Zero()
 	if err != nil || len(raw) != 32 || number.SetByteSlice(raw) || number.IsZero() {
-		return value{}, errors.New("the value must be a wallet's private key: 0x and 64 hexadecimal digits")
+		return walletKey{}, errors.New("the value must be a wallet's private key: 0x and 64 hexadecimal digits")
 	}
 	private := secp256k1.NewPrivateKey(&number)
-	return value{key: walletKey{private, private.PubKey()}}, nil
+	return walletKey{private, private.PubKey()}, nil
 }
 
 // Public implements crypto.Signer.
@@ -48,6 +48,11 @@ func (k walletKey) Sign(_ io.Reader, digest []byte, _ crypto.SignerOpts) ([]byte
 func (k walletKey) hasSigned(digest, signature []byte) bool {
 	signer, _, err := ecdsa.RecoverCompact(signature, digest)
 	return err == nil && signer.IsEqual(k.public)
+}
+
+// address returns the wallet's address in lower case.
+func (k walletKey) address() string {
+	return "0x" + hex.EncodeToString(keccak(k.public.SerializeUncompressed()[1:])[12:])
 }
 
 // keccak returns the Keccak-256 digest of the joined parts.
@@ -76,8 +81,7 @@ func addWalletOperations(ops map[string]operation) {
 		return textValue(address), err
 	}}
 	ops["address_of"] = operation{params: []valueType{typeWallet}, result: typeText, run: func(_ *evaluation, a []value) (value, error) {
-		point := a[0].key.(walletKey).public.SerializeUncompressed()[1:]
-		return textValue("0x" + hex.EncodeToString(keccak(point)[12:])), nil
+		return textValue(a[0].key.(walletKey).address()), nil
 	}}
 }
 

@@ -33,9 +33,9 @@ func (w *walletAction) compile(p *Profile) error {
 }
 
 // sign signs the request in place. While a lease is verified, it checks the caller's signature instead.
-func (w *walletAction) sign(e *evaluation) error {
+func (w *walletAction) sign(e *signer) error {
 	r := e.request
-	key, hasKey := e.fields.values[w.Key].key.(walletKey)
+	key, hasKey := e.fields.get(w.Key).key.(walletKey)
 	if r.json == nil || !hasKey {
 		return errAbsent
 	}
