@@ -56,7 +56,7 @@ func (p *Profile) parseAndClassify(r Request) (*Call, error) {
 	if !slices.Contains(p.Hosts, request.host) {
 		return nil, fmt.Errorf("%w: %s is not a host of %s", ErrHost, request.host, p.Name)
 	}
-	if found := p.findTokenCall(request); found != nil {
+	if found := findTokenCall(p.Logins, p.Environments, p.listedHost(request.host), request); found != nil {
 		return &Call{profile: p, request: request, endpoint: tokenEndpoint, tokenCall: found}, nil
 	}
 	row, err := p.classify(request)
@@ -151,7 +151,11 @@ type LeasedCall struct{ *Call }
 // Verify signs a copy of the request with the lease, and returns [ErrLease] if the copy differs from the original.
 func (c *Call) Verify(lease *Fields, now time.Time) (LeasedCall, error) {
 	if c.tokenCall != nil {
-		return c.verifyTokenRequest(lease)
+		verified, err := *c, error(nil)
+		if verified.tokenCall, err = c.tokenCall.verify(c.request, lease); err != nil {
+			return LeasedCall{}, err
+		}
+		return LeasedCall{&verified}, nil
 	}
 	err := c.verify(lease, now, hostAndPath{})
 	for _, written := range c.request.agentHostsAndPaths() {

@@ -9,11 +9,13 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/base64"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -244,4 +246,23 @@ func parseSeed(text []byte) (crypto.Signer, error) {
 		return nil, fmt.Errorf("the public key in the value does not belong to the seed")
 	}
 	return key, nil
+}
+
+// escapedForms returns each form in which a response could contain a secret. It returns none for one that is shorter than minHidden.
+func escapedForms(secret string) []string {
+	if len(secret) < minHidden {
+		return nil
+	}
+	quoted, _ := json.Marshal(secret) // cannot fail for a string
+	return []string{secret, url.QueryEscape(secret), strings.ReplaceAll(secret, "/", `\/`), string(quoted[1 : len(quoted)-1])}
+}
+
+// escapedSecrets returns the escapedForms of all fields but the account's ID.
+func (f *Fields) escapedSecrets() (forms []string) {
+	for name := range f.values {
+		if name != AccountIDField {
+			forms = append(forms, escapedForms(f.text(name))...)
+		}
+	}
+	return forms
 }

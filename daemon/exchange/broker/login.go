@@ -154,7 +154,7 @@ func (p *Profile) compileLogins() error {
 		if !profileName.MatchString(l.Name) || len(l.Name) > 63 || p.LoginNamed(l.Name) != l {
 			return fmt.Errorf("login %d needs a unique name of a-z, 0-9 and single hyphens", i+1)
 		}
-		if err := l.compile(p); err != nil {
+		if err := l.compile(&loginProfile{p.Name, p.Hosts, p.SecretFields, p.OneOf, p.NamesAccount()}); err != nil {
 			return within("login "+l.Name, err)
 		}
 		if l.NeedsPerson() && len(p.Logins) > 1 {
@@ -172,7 +172,17 @@ func (p *Profile) compileLogins() error {
 	return nil
 }
 
-func (l *Login) compile(p *Profile) error {
+// loginProfile is what a recipe needs to know of the profile around it.
+type loginProfile struct {
+	Name         string
+	Hosts        []string
+	SecretFields map[string]fieldType
+	OneOf        [][]string
+	NamesAccount bool
+}
+
+// compile checks the recipe, and writes the requests of OAuth.
+func (l *Login) compile(p *loginProfile) error {
 	if l.TokenLifetime < minTokenLifetime || l.Lifetime < 0 || l.RotatingLifetime < 0 {
 		return fmt.Errorf("token_lifetime is required and must be at least %s; no lifetime can be negative", minTokenLifetime)
 	}
@@ -195,7 +205,7 @@ func (l *Login) compile(p *Profile) error {
 }
 
 // compileOAuth writes the requests that RFC 6749 defines.
-func (l *Login) compileOAuth(p *Profile) error {
+func (l *Login) compileOAuth(p *loginProfile) error {
 	if len(l.JSON)+len(l.Form)+len(l.Tokens)+len(l.Public)+len(l.ExpiresIn) > 0 || l.Refresh != nil {
 		return errors.New("json, form, tokens, expires_in, public and refresh need the grant password")
 	}
@@ -228,7 +238,7 @@ func (l *Login) compileOAuth(p *Profile) error {
 	return cmp.Or(within("redirect_url", CheckRedirectURL(l.RedirectURL)), within("token_file", checkPlaceholders(l.TokenFile, []string{accessToken, RefreshToken})))
 }
 
-func (l *Login) checkPassword(p *Profile) error {
+func (l *Login) checkPassword(p *loginProfile) error {
 	if l.ClientAuth != "" || len(l.Scopes)+len(l.Params) > 0 {
 		return errors.New("client_auth, scopes and params need an OAuth grant")
 	}

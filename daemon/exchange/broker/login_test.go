@@ -95,7 +95,7 @@ func TestTokenRequestsNeedAllValuesOfTheLease(t *testing.T) {
 		if err != nil || !call.IsTokenRequest() {
 			t.Fatalf("%s: %v", c.url, err)
 		}
-		if status, _, body := call.TokenResponse(nil); status != http.StatusOK || !strings.Contains(string(body), string(values[c.standIn])) {
+		if status, _, body := call.TokenCall().Response(nil); status != http.StatusOK || !strings.Contains(string(body), string(values[c.standIn])) {
 			t.Errorf("%s: %d %s", c.url, status, body)
 		}
 		if _, err := call.Resign(lease, time.Now()); err == nil {

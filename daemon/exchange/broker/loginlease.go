@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -50,14 +51,15 @@ type tokenCall struct {
 var tokenEndpoint = &endpoint{Class: ClassRead}
 
 // findTokenCall returns the recipe that a request is for, or nil. Among recipes with one URL, constant headers such as a version decide.
-func (p *Profile) findTokenCall(r *parsedRequest) (found *tokenCall) {
+// host is the request's host as the environments list it.
+func findTokenCall(logins []Login, environments []Environment, host string, r *parsedRequest) (found *tokenCall) {
 	if r.method != http.MethodPost && r.method != http.MethodDelete {
 		return nil
 	}
-	for i := range p.Logins {
-		l := &p.Logins[i]
+	for i := range logins {
+		l := &logins[i]
 		for _, t := range []*tokenRequest{&l.tokenRequest, l.Refresh} {
-			if t == nil || !t.isAt(p, r) {
+			if t == nil || !t.isAt(environments, host, r) {
 				continue
 			}
 			call := &tokenCall{login: l, template: t, isLogout: r.method == http.MethodDelete || r.header.Get("_method") == http.MethodDelete}
@@ -73,16 +75,9 @@ func (p *Profile) findTokenCall(r *parsedRequest) (found *tokenCall) {
 }
 
 // isAt reports whether a request goes to the token URL in some environment. It ignores the differences that some servers ignore.
-func (t *tokenRequest) isAt(p *Profile, r *parsedRequest) bool {
-	if !pathPattern(normalizePath(strings.Split(t.path[1:], "/"))).matches(normalizePath(r.segments)) {
-		return false
-	}
-	for i := range p.Environments {
-		if p.Environments[i].hostFor(t.host, t.path) == p.listedHost(r.host) {
-			return true
-		}
-	}
-	return false
+func (t *tokenRequest) isAt(environments []Environment, host string, r *parsedRequest) bool {
+	return pathPattern(normalizePath(strings.Split(t.path[1:], "/"))).matches(normalizePath(r.segments)) &&
+		slices.ContainsFunc(environments, func(e Environment) bool { return e.hostFor(t.host, t.path) == host })
 }
 
 func (t *tokenRequest) hasConstantHeaders(r *parsedRequest) bool {
@@ -98,29 +93,22 @@ func (t *tokenRequest) hasConstantHeaders(r *parsedRequest) bool {
 var oauthRefusal = refusalTemplate{Status: http.StatusBadRequest, Body: `{"error":"invalid_request","error_description":"{message}"}`}
 
 func (p *Profile) isOAuthRequest(r *parsedRequest) bool {
-	call := p.findTokenCall(r)
+	call := findTokenCall(p.Logins, p.Environments, p.listedHost(r.host), r)
 	return call != nil && call.login.Grant != GrantPassword
 }
 
-// IsTokenRequest reports whether the request logs in, refreshes or logs out. The node answers it with [LeasedCall.TokenResponse].
+// IsTokenRequest reports whether the request logs in, refreshes or logs out. The node answers it itself, see [LeasedCall.TokenCall].
 func (c *Call) IsTokenRequest() bool { return c.tokenCall != nil }
 
 // IsLogout reports whether a token request ends the bot's session. That must not end the login, which other bots share.
 func (c *Call) IsLogout() bool { return c.tokenCall != nil && c.tokenCall.isLogout }
 
-// verifyTokenRequest checks that the request has the lease's values wherever the node's own request has secrets.
-func (c *Call) verifyTokenRequest(lease *Fields) (LeasedCall, error) {
-	check := c.tokenCall.checkOAuth
-	if c.tokenCall.login.Grant == GrantPassword {
-		check = c.tokenCall.checkPassword
+// verify checks that the request has the lease's values wherever the node's own request has secrets. It returns a copy that can be answered.
+func (t tokenCall) verify(r *parsedRequest, lease *Fields) (*tokenCall, error) {
+	if t.lease = lease; t.login.Grant == GrantPassword {
+		return &t, t.checkPassword(r, lease)
 	}
-	if err := check(c.request, lease); err != nil {
-		return LeasedCall{}, err
-	}
-	verified := *c
-	verified.tokenCall = new(*c.tokenCall)
-	verified.tokenCall.lease = lease
-	return LeasedCall{&verified}, nil
+	return &t, t.checkOAuth(r, lease)
 }
 
 // checkValue returns an error unless a request has the lease's value.
@@ -158,7 +146,7 @@ func (t *tokenCall) checkPassword(r *parsedRequest, lease *Fields) (err error) {
 	check := func(templates map[string]string, read func(name string) string) {
 		for name, template := range templates {
 			if err == nil && placeholder.MatchString(template) {
-				err = checkValue(name, read(name), lease.fill(template))
+				err = checkValue(name, read(name), fillFields(template, lease))
 			}
 		}
 	}
@@ -171,26 +159,29 @@ func (t *tokenCall) checkPassword(r *parsedRequest, lease *Fields) (err error) {
 	return err
 }
 
-// TokenResponse returns the answer to a verified token request: the lease's stand-ins, and the public values of the broker's real answer.
-func (c LeasedCall) TokenResponse(public map[string]json.RawMessage) (status int, header http.Header, body []byte) {
-	if c.tokenCall.isLogout {
+// TokenCall returns the verified token request. Call it only if [Call.IsTokenRequest] reports true.
+func (c LeasedCall) TokenCall() *tokenCall { return c.tokenCall }
+
+// Response returns the answer to a verified token request: the lease's stand-ins, and the public values of the broker's real answer.
+func (t *tokenCall) Response(public map[string]json.RawMessage) (status int, header http.Header, body []byte) {
+	if t.isLogout {
 		return http.StatusNoContent, nil, nil
 	}
-	l, t, root := c.tokenCall.login, c.tokenCall.template, map[string]any{}
+	l, request, root := t.login, t.template, map[string]any{}
 	header = http.Header{"Content-Type": {"application/json"}, "Cache-Control": {"no-store"}}
 	if l.Grant != GrantPassword {
 		root["token_type"] = "Bearer"
 	}
-	if t.ExpiresIn != "" {
-		setAt(root, t.ExpiresIn, int64(l.TokenLifetime.Seconds()))
+	if request.ExpiresIn != "" {
+		setAt(root, request.ExpiresIn, int64(l.TokenLifetime.Seconds()))
 	}
-	for _, pointer := range t.publicPointers() {
+	for _, pointer := range request.publicPointers() {
 		if value, exists := public[memberName(pointer)]; exists {
 			setAt(root, pointer, value)
 		}
 	}
-	for name, at := range t.Tokens {
-		if standIn := c.tokenCall.lease.text(name); at.kind == placeHeader {
+	for name, at := range request.Tokens {
+		if standIn := t.lease.text(name); at.kind == placeHeader {
 			header.Set(at.name, standIn)
 		} else {
 			setAt(root, at.name, standIn)

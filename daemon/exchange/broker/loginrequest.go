@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -40,13 +39,13 @@ type tokenRequest struct {
 	hasBasicAuth bool
 }
 
-func (t *tokenRequest) compile(p *Profile) error {
+func (t *tokenRequest) compile(p *loginProfile) error {
 	rest, isHTTPS := strings.CutPrefix(t.TokenURL, "https://")
 	t.host, t.path, _ = strings.Cut(rest, "/")
 	if t.path = "/" + t.path; !isHTTPS || !slices.Contains(p.Hosts, t.host) || checkPath(t.path) != nil || strings.ContainsAny(t.path, "?#") {
 		return fmt.Errorf("token_url %q must consist of https://, one of the profile's hosts, and a path", t.TokenURL)
 	}
-	if t.Account != "" && (!p.NamesAccount() || checkJSONPointers([]string{t.Account}) != nil) {
+	if t.Account != "" && (!p.NamesAccount || checkJSONPointers([]string{t.Account}) != nil) {
 		return errors.New("account must be a JSON pointer, and needs the profile's account_id")
 	}
 	if len(t.JSON) > 0 && len(t.Form) > 0 || len(t.Tokens) == 0 {
@@ -102,7 +101,8 @@ func (t *tokenRequest) publicPointers() []string {
 // memberName returns the last name in a JSON pointer.
 func memberName(pointer string) string { return pointer[strings.LastIndexByte(pointer, '/')+1:] }
 
-func (f *Fields) fill(template string) string {
+// fillFields replaces each {name} in a template by that field.
+func fillFields(template string, f *Fields) string {
 	return placeholder.ReplaceAllStringFunc(template, func(name string) string { return f.text(strings.Trim(name, "{}")) })
 }
 
@@ -132,10 +132,10 @@ func (l *Login) exchange(t *tokenRequest, e *Environment, f *Fields, more url.Va
 	form, members := url.Values{}, map[string]string{}
 	maps.Copy(form, more)
 	for name, template := range t.Form {
-		form.Set(name, f.fill(template))
+		form.Set(name, fillFields(template, f))
 	}
 	for name, template := range t.JSON {
-		members[name] = f.fill(template)
+		members[name] = fillFields(template, f)
 	}
 	if len(members) > 0 {
 		r.Body, _ = json.Marshal(members) // cannot fail for strings
@@ -148,7 +148,7 @@ func (l *Login) exchange(t *tokenRequest, e *Environment, f *Fields, more url.Va
 		r.Header.Set(name, value)
 	}
 	for name, template := range t.Headers {
-		r.Header.Set(name, f.fill(template))
+		r.Header.Set(name, fillFields(template, f))
 	}
 	if t.hasBasicAuth { // RFC 6749, section 2.3.1
 		pair := url.QueryEscape(f.ClientID()) + ":" + url.QueryEscape(f.text(clientSecretField))
@@ -187,16 +187,9 @@ func (x *TokenExchange) ReadAnswer(header http.Header, body []byte) TokenAnswer 
 	if seconds, err := strconv.ParseFloat(TextAt(root, x.template.ExpiresIn), 64); err == nil && seconds > 0 {
 		a.Lifetime = max(minTokenLifetime, time.Duration(min(seconds, maxTokenLifetime.Seconds()))*time.Second)
 	}
-	var secrets Signed
-	for _, f := range []*Fields{x.fields, x.fields.WithTokens(a.Tokens)} {
-		for name := range f.values {
-			if name != AccountIDField {
-				secrets.addSecretToRedact(f.text(name))
-			}
-		}
-	}
+	secrets := slices.Concat(x.fields.escapedSecrets(), x.fields.WithTokens(a.Tokens).escapedSecrets())
 	hasSecret := func(text []byte) bool {
-		return slices.ContainsFunc(secrets.hidden, func(secret []byte) bool { return bytes.Contains(text, secret) })
+		return slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(string(text), secret) })
 	}
 	for _, pointer := range x.template.publicPointers() {
 		found, exists := ValueAt(root, pointer)

@@ -84,11 +84,7 @@ func longestAlphanumericRun(secret string) string {
 
 // addSecretToRedact adds a secret to those that RedactSecrets removes, in every form in which a response could contain it.
 func (s *Signed) addSecretToRedact(secret string) {
-	if len(secret) < minHidden {
-		return
-	}
-	quoted, _ := json.Marshal(secret) // cannot fail for a string
-	for _, form := range []string{secret, url.QueryEscape(secret), strings.ReplaceAll(secret, "/", `\/`), string(quoted[1 : len(quoted)-1])} {
+	for _, form := range escapedForms(secret) {
 		if !slices.ContainsFunc(s.hidden, func(known []byte) bool { return string(known) == form }) {
 			s.hidden = append(s.hidden, []byte(form))
 		}

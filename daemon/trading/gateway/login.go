@@ -45,9 +45,9 @@ func (o *order) answerTokenRequest(ctx context.Context, decision access.Decision
 	}
 	result := Result{Outcome: protocol.Answered, Reason: "unspecified"}
 	if o.session == nil {
-		result.Status, result.Header, result.Body = o.call.TokenResponse(nil)
+		result.Status, result.Header, result.Body = o.call.TokenCall().Response(nil)
 	} else {
-		result.Status, result.Header, result.Body = o.call.TokenResponse(o.session.Public)
+		result.Status, result.Header, result.Body = o.call.TokenCall().Response(o.session.Public)
 	}
 	return result
 }
