@@ -22,7 +22,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 		return nil, err
 	}
 	rpc.Release(ctx) // the broker may be slow
-	refresh := request.GetRefresh() && profile.ListsOpenOrders()
+	refresh := request.GetRefresh() && profile.Account.ListsOpenOrders()
 	if refresh && profile.HasNonces() && !s.isLeader() {
 		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", profile.Title, cluster.ErrNoLeader)
 	}
@@ -30,7 +30,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	if err != nil {
 		return nil, err
 	}
-	response := &warderv1.GetAccountResponse{ReadAt: rpc.Timestamp(status.ReadAt), ReadingIntervalSeconds: int64(profile.ReadingInterval() / time.Second)}
+	response := &warderv1.GetAccountResponse{ReadAt: rpc.Timestamp(status.ReadAt), ReadingIntervalSeconds: int64(profile.Account.ReadingInterval() / time.Second)}
 	if status.Unread != nil {
 		response.RefreshError = strings.ToValidUTF8(status.Unread.Error(), "?")
 	}

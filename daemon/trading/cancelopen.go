@@ -34,7 +34,7 @@ func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpe
 	caller := rpc.CallerOf(ctx)
 	for _, c := range found {
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
-		if c.profile.CancelsOpenOrders() && c.profile.HasNonces() && !caller.Local() && !s.isLeader() {
+		if c.profile.Account.CancelsOpenOrders() && c.profile.HasNonces() && !caller.Local() && !s.isLeader() {
 			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.profile.Title, cluster.ErrNoLeader)
 		}
 	}
@@ -61,11 +61,11 @@ const (
 
 func (s riskService) cancelCredentialOrders(ctx context.Context, by *access.Request, c tradingCredential, scope risk.Scope) *warderv1.OpenOrdersResult {
 	result := &warderv1.OpenOrdersResult{Namespace: c.Namespace.String(), Name: c.Name.String(), Outcome: warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_NOT_SUPPORTED}
-	if !c.profile.CancelsOpenOrders() {
+	if !c.profile.Account.CancelsOpenOrders() {
 		return result
 	}
 	symbols, err := s.cancelOpen(ctx, by, c.Handle, c.profile, scope)
-	result.Symbols, result.NotCovered = symbols, c.profile.NotCovered()
+	result.Symbols, result.NotCovered = symbols, c.profile.Account.NotCovered
 	switch {
 	case err != nil:
 		result.Outcome, result.Error = warderv1.OpenOrdersOutcome_OPEN_ORDERS_OUTCOME_FAILED, strings.ToValidUTF8(err.Error(), "?")

@@ -63,7 +63,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err := limit.FitTo(profile); err != nil {
 		return nil, err
 	}
-	if limit.DeadMan != 0 || profile.HasAccountCurrencies() {
+	if limit.DeadMan != 0 || profile.Account.HasAccountCurrencies() {
 		rpc.Release(ctx) // the broker may be slow
 	}
 	if err := s.controls.CheckNewTimers(ctx, &limit, &previous, profile); err != nil {

@@ -56,31 +56,52 @@ func (s *ModeSpec) Read(rows []Row) (modes []string, err error) {
 	return modes, r.err
 }
 
+// accountProfile is what the account's requests need to know of the profile around them.
+type accountProfile struct {
+	Account      *AccountSpec
+	Environments []Environment
+	Markets      map[string]Market
+	Market       func(host, name string) *Market
+	IsMetered    bool // the work of expressions is bounded
+	// Check returns an error unless the profile's endpoints confirm that a request only reads or cancels, and that it sets a timer if it must.
+	Check func(t *RequestTemplate, e *Environment, a Arguments, setsTimer bool) error
+}
+
 // accountScope is the scope of the account's expressions.
 type accountScope struct {
 	*scope
-	profile *Profile
+	profile *accountProfile
 }
 
-// compileAccount compiles the account's requests. It needs the compiled endpoints, to check that the requests only read or cancel.
+// compileAccount compiles the lists of symbols and the account's requests. It needs the compiled endpoints.
 func (p *Profile) compileAccount() error {
-	a := &p.Account
+	around := &accountProfile{Account: &p.Account, Environments: p.Environments, Markets: p.Markets, Market: p.Market, IsMetered: p.isOwn, Check: p.checkOwnCall}
+	if err := compileSymbolIDs(p.SymbolIDs, around); err != nil {
+		return err
+	}
 	for name, attributes := range p.Attributes {
-		isRead := func(list string) bool {
-			return p.hasOrderList(func(l *OrderListSpec) bool { return l.Name == list && l.isReadable() })
-		}
-		if err := attributes.ListedIn.checkTexts("list with quantities named", isRead); err != nil {
-			return fmt.Errorf("listed_in of the attributes %s: %w", name, err)
+		if err := attributes.ListedIn.checkTexts("list with quantities named", p.Account.readsList); err != nil {
+			return fmt.Errorf("account: listed_in of the attributes %s: %w", name, err)
 		}
 	}
+	return within("account", p.Account.compile(around))
+}
+
+// readsList reports whether readings of the account include a list of orders.
+func (a *AccountSpec) readsList(name string) bool {
+	return a.hasOrderList(func(l *OrderListSpec) bool { return l.Name == name && l.isReadable() })
+}
+
+// compile compiles the account's requests and expressions.
+func (a *AccountSpec) compile(p *accountProfile) error {
 	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals) == 0 && a.Keys == nil && a.Rejected.source == "" {
 		return nil
 	}
 	if a.Interval < 0 {
 		return errors.New("interval must not be negative")
 	}
-	sc := &accountScope{newRowScope(p.isOwn), p}
-	errs := []error{sc.compileAll(typeBool, &a.OK, &a.NoAccess, &a.Rejected, &a.KeyRejected), p.compileTimers(sc)}
+	sc := &accountScope{newRowScope(p.IsMetered), p}
+	errs := []error{sc.compileAll(typeBool, &a.OK, &a.NoAccess, &a.Rejected, &a.KeyRejected), a.compileTimers(sc)}
 	for i := range a.Key {
 		a.Key[i].Request.keyRejected = &a.KeyRejected
 		errs = append(errs, within("key", a.Key[i].Request.compile(sc, listOrObject), a.Key[i].compile(sc)))
@@ -110,7 +131,7 @@ func (p *Profile) compileAccount() error {
 }
 
 // checkMarketNames returns an error if a name is neither empty nor in Markets.
-func (p *Profile) checkMarketNames(names ...string) error {
+func (p *accountProfile) checkMarketNames(names ...string) error {
 	for _, name := range names {
 		if _, exists := p.Markets[name]; !exists && name != "" {
 			return fmt.Errorf("there is no market %q", name)
@@ -120,14 +141,14 @@ func (p *Profile) checkMarketNames(names ...string) error {
 }
 
 // ReadingInterval returns the time between two readings of an account while its bots trade.
-func (p *Profile) ReadingInterval() time.Duration {
-	return cmp.Or(p.Account.Interval, defaultReadingInterval)
+func (a *AccountSpec) ReadingInterval() time.Duration {
+	return cmp.Or(a.Interval, defaultReadingInterval)
 }
 
 // HasPositions reports whether Warder can read the positions in a market.
-func (p *Profile) HasPositions(market string) bool {
-	for i := range p.Account.Positions {
-		if slices.Contains(p.Account.Positions[i].Markets(), market) {
+func (a *AccountSpec) HasPositions(market string) bool {
+	for i := range a.Positions {
+		if slices.Contains(a.Positions[i].Markets(), market) {
 			return true
 		}
 	}
@@ -135,18 +156,18 @@ func (p *Profile) HasPositions(market string) bool {
 }
 
 // HasEquity reports whether Warder can read an equity that includes the results of a market.
-func (p *Profile) HasEquity(market string) bool {
-	for i := range p.Account.Equity {
-		if slices.Contains(p.Account.Equity[i].Markets, market) {
+func (a *AccountSpec) HasEquity(market string) bool {
+	for i := range a.Equity {
+		if slices.Contains(a.Equity[i].Markets, market) {
 			return true
 		}
 	}
 	return false
 }
 
-func (p *Profile) hasOrderList(matches func(*OrderListSpec) bool) bool {
-	for i := range p.Account.Orders {
-		if matches(&p.Account.Orders[i]) {
+func (a *AccountSpec) hasOrderList(matches func(*OrderListSpec) bool) bool {
+	for i := range a.Orders {
+		if matches(&a.Orders[i]) {
 			return true
 		}
 	}
@@ -154,14 +175,14 @@ func (p *Profile) hasOrderList(matches func(*OrderListSpec) bool) bool {
 }
 
 // FollowsOrders reports whether Warder can look up an order of a list, also after the order has ended.
-func (p *Profile) FollowsOrders(list string) bool {
-	return p.hasOrderList(func(l *OrderListSpec) bool { return l.Name == list && len(l.Lookup) > 0 })
+func (a *AccountSpec) FollowsOrders(list string) bool {
+	return a.hasOrderList(func(l *OrderListSpec) bool { return l.Name == list && len(l.Lookup) > 0 })
 }
 
 // OCO returns how Warder follows an OCO pair in a list, or nil if it cannot.
-func (p *Profile) OCO(list string) *OCOSpec {
-	for i := range p.Account.Orders {
-		if l := &p.Account.Orders[i]; l.Name == list && l.OCO != nil {
+func (a *AccountSpec) OCO(list string) *OCOSpec {
+	for i := range a.Orders {
+		if l := &a.Orders[i]; l.Name == list && l.OCO != nil {
 			return l.OCO
 		}
 	}
@@ -169,29 +190,26 @@ func (p *Profile) OCO(list string) *OCOSpec {
 }
 
 // FollowsMarket reports whether Warder can look up the orders of a list of a market.
-func (p *Profile) FollowsMarket(market string) bool {
-	return p.hasOrderList(func(l *OrderListSpec) bool { return len(l.Lookup) > 0 && slices.Contains(l.Markets(), market) })
+func (a *AccountSpec) FollowsMarket(market string) bool {
+	return a.hasOrderList(func(l *OrderListSpec) bool { return len(l.Lookup) > 0 && slices.Contains(l.Markets(), market) })
 }
 
 // ListsOpenOrders reports whether Warder can read the sizes of open orders.
-func (p *Profile) ListsOpenOrders() bool {
-	return p.hasOrderList((*OrderListSpec).isReadable)
+func (a *AccountSpec) ListsOpenOrders() bool {
+	return a.hasOrderList((*OrderListSpec).isReadable)
 }
 
-// CancelsOpenOrders reports whether Warder can cancel open orders, except those that [Profile.NotCovered] names.
-func (p *Profile) CancelsOpenOrders() bool { return len(p.Account.Orders) > 0 }
+// CancelsOpenOrders reports whether Warder can cancel open orders, except those that NotCovered names.
+func (a *AccountSpec) CancelsOpenOrders() bool { return len(a.Orders) > 0 }
 
-// NotCovered names the kinds of orders that Warder cannot cancel. Callers must not modify the result.
-func (p *Profile) NotCovered() []string { return p.Account.NotCovered }
-
-// NotCounted names the kinds of orders that readings do not see: those that Warder only cancels, and those of [Profile.NotCovered].
-func (p *Profile) NotCounted() (kinds []string) {
-	for i := range p.Account.Orders {
-		if kind := p.Account.Orders[i].NotCounted; kind != "" && !slices.Contains(kinds, kind) {
+// NotCounted names the kinds of orders that readings do not see: those that Warder only cancels, and those of NotCovered.
+func (a *AccountSpec) NotCounted() (kinds []string) {
+	for i := range a.Orders {
+		if kind := a.Orders[i].NotCounted; kind != "" && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}
-	return append(kinds, p.NotCovered()...)
+	return append(kinds, a.NotCovered...)
 }
 
 // MarketIn returns a market with the prices of an environment. It returns nil if the environment has no such market.
@@ -216,4 +234,33 @@ func (p *Profile) MarketIn(e *Environment, name string) *Market {
 		return nil
 	}
 	return p.Market(e.Hosts[0], name)
+}
+
+// OwnCall returns a request that Warder makes itself. It creates a LeasedCall without verifying a lease, so it checks that the request only
+// reads or cancels.
+func (p *Profile) OwnCall(t *RequestTemplate, e *Environment, a Arguments) (LeasedCall, error) {
+	r, err := t.build(e, a)
+	if err != nil {
+		return LeasedCall{}, err
+	}
+	call, err := p.Parse(r)
+	if err != nil {
+		return LeasedCall{}, err
+	}
+	class, fits := ClassRead, call.OnlyReads()
+	if t.Cancels() { // some brokers stop their strategies at endpoints of the class trade
+		class, fits = ClassCancel, call.Class() == ClassCancel || call.Effect() == Stops
+	}
+	if !fits {
+		return LeasedCall{}, fmt.Errorf("%w: %s %s has the class %s instead of %s", ErrProfile, call.Method(), call.Path(), call.Class(), class)
+	}
+	return LeasedCall{call}, nil
+}
+
+func (p *Profile) checkOwnCall(t *RequestTemplate, e *Environment, a Arguments, setsTimer bool) error {
+	call, err := p.OwnCall(t, e, a)
+	if err == nil && setsTimer && !call.SetsTimer() {
+		return fmt.Errorf("the endpoint %s needs sets_timer, or bots could stop the timer", call.Path())
+	}
+	return err
 }

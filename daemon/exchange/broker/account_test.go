@@ -101,9 +101,9 @@ func controlsTable(profiles []*broker.Profile) string {
 	others := map[string][]string{} // the exchanges without prices and lists, by what they support
 	for _, p := range profiles {
 		for _, name := range slices.Sorted(maps.Keys(p.Markets)) {
-			kind, position, loss := p.Markets[name].Kind, p.HasPositions(name), p.HasEquity(name)
+			kind, position, loss := p.Markets[name].Kind, p.Account.HasPositions(name), p.Account.HasEquity(name)
 			if kind == broker.Spot {
-				position, loss = p.FollowsMarket(name), p.FollowsMarket(name)
+				position, loss = p.Account.FollowsMarket(name), p.Account.FollowsMarket(name)
 			}
 			label := name
 			if name != string(kind) {
@@ -113,8 +113,8 @@ func controlsTable(profiles []*broker.Profile) string {
 		}
 		switch {
 		case len(p.Markets) > 0:
-		case p.CancelsOpenOrders():
-			addRow(p, "all", false, p.ListsOpenOrders(), true, false, false)
+		case p.Account.CancelsOpenOrders():
+			addRow(p, "all", false, p.Account.ListsOpenOrders(), true, false, false)
 		default:
 			var columns []string
 			for control, column := range map[broker.Control]string{broker.ControlMaxLeverage: "leverage", broker.ControlMarkets: "markets", broker.ControlNoBorrowing: "no borrowing"} {
@@ -164,7 +164,7 @@ func notCountedTable(t *testing.T, profiles []*broker.Profile) string {
 	t.Helper()
 	table := "| exchange | not counted |\n| --- | --- |\n"
 	for _, p := range profiles {
-		if !p.ListsOpenOrders() {
+		if !p.Account.ListsOpenOrders() {
 			continue
 		}
 		for _, list := range p.Account.Orders {
@@ -172,7 +172,7 @@ func notCountedTable(t *testing.T, profiles []*broker.Profile) string {
 				t.Errorf("%s: readings leave out the list %s, so it needs not_counted", p.Name, list.Name)
 			}
 		}
-		if kinds := p.NotCounted(); len(kinds) > 0 {
+		if kinds := p.Account.NotCounted(); len(kinds) > 0 {
 			table += fmt.Sprintf("| `%s` | %s |\n", p.Name, strings.Join(kinds, "; "))
 		}
 	}
@@ -181,8 +181,8 @@ func notCountedTable(t *testing.T, profiles []*broker.Profile) string {
 
 func notCoveredList(profiles []*broker.Profile) (list string) {
 	for _, p := range profiles {
-		if len(p.NotCovered()) > 0 {
-			list += fmt.Sprintf("- `%s`: %s\n", p.Name, strings.Join(p.NotCovered(), "; "))
+		if len(p.Account.NotCovered) > 0 {
+			list += fmt.Sprintf("- `%s`: %s\n", p.Name, strings.Join(p.Account.NotCovered, "; "))
 		}
 	}
 	return list

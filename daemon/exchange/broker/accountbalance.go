@@ -18,7 +18,7 @@ type PositionSpec struct {
 	Position orderExpressions `yaml:"position"`
 	Skip     expression       `yaml:"skip"` // the same as skip in Position
 
-	profile *Profile
+	profile *accountProfile
 }
 
 func (s *PositionSpec) compile(sc *accountScope) error {
@@ -69,9 +69,9 @@ func (s *PositionSpec) Read(name OrderName) (Position, error) {
 var ErrNotInDollars = problem.Internal("the account is not kept in dollars")
 
 // HasAccountCurrencies reports whether the equity of some accounts at the broker is not in dollars.
-func (p *Profile) HasAccountCurrencies() bool {
-	for i := range p.Account.Equity {
-		if p.Account.Equity[i].Currency.source != "" {
+func (a *AccountSpec) HasAccountCurrencies() bool {
+	for i := range a.Equity {
+		if a.Equity[i].Currency.source != "" {
 			return true
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // cancelSpec is a request that cancels one order, a batch of orders, or the orders of a symbol.
 type cancelSpec struct {
-	requestTemplate `yaml:",inline"`
+	RequestTemplate `yaml:",inline"`
 	// If selects the orders that the request applies to. Without it, the request applies to all.
 	If expression `yaml:"if"`
 	// Order is the template for one order in the placeholder {orders}. Batch is the largest number of orders in a request.
@@ -21,8 +21,9 @@ type cancelSpec struct {
 
 // Cancellation is a request that cancels orders.
 type Cancellation struct {
-	Call   LeasedCall
-	Orders []OrderName
+	Request   *RequestTemplate
+	Arguments Arguments
+	Orders    []OrderName
 }
 
 func (l *OrderListSpec) compileCancel(sc *accountScope) error {
@@ -37,7 +38,7 @@ func (l *OrderListSpec) compileCancel(sc *accountScope) error {
 	if l.CancelEvery == nil {
 		return nil
 	}
-	if err := l.CancelEvery.compile(sc.profile, ClassCancel); err != nil {
+	if err := l.CancelEvery.compile(sc.profile, cancels); err != nil {
 		return fmt.Errorf("cancel_every: %w", err)
 	}
 	return within("cancel_every", l.CancelEvery.check(""))
@@ -50,7 +51,7 @@ func (c *cancelSpec) compile(sc *accountScope) error {
 	if text := c.URL + c.Body + c.Order; !strings.Contains(text, "{symbol}") && !strings.Contains(text, "{id}") && !strings.Contains(text, "{field:") {
 		return errors.New("a request that cancels orders must name their symbol or IDs, because a halt can be for one symbol")
 	}
-	if err := c.requestTemplate.compile(sc.profile, ClassCancel, "symbol", "symbol_id", "id", "field", "orders"); err != nil {
+	if err := c.RequestTemplate.compile(sc.profile, cancels, "symbol", "symbol_id", "id", "field", "orders"); err != nil {
 		return err
 	}
 	markGuards(&c.If)
@@ -69,7 +70,7 @@ func (l *OrderListSpec) Cancellations(e *Environment, orders []OrderName, now ti
 				selected, isCovered[j] = append(selected, order), true
 			}
 		}
-		some, failed := spec.cancellations(e, selected, now)
+		some, failed := spec.cancellations(selected, now)
 		all, err = append(all, some...), cmp.Or(err, failed)
 	}
 	if i := slices.Index(isCovered, false); i >= 0 {
@@ -78,7 +79,7 @@ func (l *OrderListSpec) Cancellations(e *Environment, orders []OrderName, now ti
 	return all, err
 }
 
-func (c *cancelSpec) cancellations(e *Environment, orders []OrderName, now time.Time) (all []Cancellation, err error) {
+func (c *cancelSpec) cancellations(orders []OrderName, now time.Time) (all []Cancellation, err error) {
 	// Orders share a request if it is the same for them, apart from {orders}.
 	var requests []string
 	groups := map[string][]OrderName{}
@@ -96,26 +97,16 @@ func (c *cancelSpec) cancellations(e *Environment, orders []OrderName, now time.
 	}
 	for _, request := range requests {
 		for batch := range slices.Chunk(groups[request], cmp.Or(c.Batch, len(orders))) {
-			call, failed := c.callFor(e, batch, now)
-			if err = cmp.Or(err, failed); failed == nil {
-				all = append(all, Cancellation{Call: call, Orders: batch})
+			items := make([]string, len(batch))
+			for i, order := range batch {
+				items[i], _ = c.arguments(order, now).fill(c.Order, c.hasJSONBody()) // checked above
 			}
+			arguments := c.arguments(batch[0], now)
+			arguments.orders = strings.Join(items, ",")
+			all = append(all, Cancellation{Request: &c.RequestTemplate, Arguments: arguments, Orders: batch})
 		}
 	}
 	return all, err
-}
-
-// callFor returns one request that cancels a batch of orders.
-func (c *cancelSpec) callFor(e *Environment, batch []OrderName, now time.Time) (call LeasedCall, err error) {
-	items := make([]string, len(batch))
-	for i, order := range batch {
-		if items[i], err = c.arguments(order, now).fill(c.Order, c.hasJSONBody()); err != nil {
-			return LeasedCall{}, err
-		}
-	}
-	arguments := c.arguments(batch[0], now)
-	arguments.orders = strings.Join(items, ",")
-	return c.Call(e, arguments)
 }
 
 func (c *cancelSpec) arguments(n OrderName, now time.Time) Arguments {

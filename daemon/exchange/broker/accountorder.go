@@ -35,9 +35,9 @@ type OrderListSpec struct {
 	OCO     *OCOSpec         `yaml:"oco"`
 
 	Cancel      oneOrMany[cancelSpec] `yaml:"cancel"`
-	CancelEvery *requestTemplate      `yaml:"cancel_every"` // cancels the list's orders of all symbols
+	CancelEvery *RequestTemplate      `yaml:"cancel_every"` // cancels the list's orders of all symbols
 
-	profile *Profile
+	profile *accountProfile
 }
 
 // OCOSpec says that the broker fills only one order of a one-cancels-the-other pair, and that lookups find what it has filled.
@@ -94,7 +94,7 @@ func (x *orderExpressions) compile(sc *accountScope) error {
 	return errors.Join(sc.compileAll(typeText, x.texts()...), sc.compileAll(typeBool, x.conditions()...),
 		x.Market.checkTexts("market", isMarket),
 		x.Kind.checkTexts("kind", func(kind string) bool { return slices.Contains(MarketKinds(), MarketKind(kind)) }),
-		x.SuccessorList.checkTexts("list of orders", p.FollowsOrders))
+		x.SuccessorList.checkTexts("list of orders", p.Account.FollowsOrders))
 }
 
 // inherit copies the compiled expressions that x does not have.
@@ -176,7 +176,7 @@ func (l *OrderListSpec) Markets() []string { return l.Open.Order.markets(l.profi
 func (l *OrderListSpec) Kinds() []MarketKind { return l.Open.Order.kinds(l.profile, l.Market) }
 
 // markets returns the names of the markets that rows can belong to. fallback is the market of the rows that name none.
-func (x *orderExpressions) markets(p *Profile, fallback string) []string {
+func (x *orderExpressions) markets(p *accountProfile, fallback string) []string {
 	names, isComplete := x.Market.possibleTexts()
 	if !isComplete {
 		names = nil
@@ -190,7 +190,7 @@ func (x *orderExpressions) markets(p *Profile, fallback string) []string {
 }
 
 // kinds returns the kinds of markets that rows can belong to. It returns all kinds if the profile does not say.
-func (x *orderExpressions) kinds(p *Profile, fallbackMarket string) (kinds []MarketKind) {
+func (x *orderExpressions) kinds(p *accountProfile, fallbackMarket string) (kinds []MarketKind) {
 	names, isComplete := x.Kind.possibleTexts()
 	if len(names) == 0 || slices.Contains(names, "") {
 		for _, market := range x.markets(p, fallbackMarket) {
@@ -227,7 +227,7 @@ func (l *OrderListSpec) NameOf(row Row) (OrderName, error) {
 	return row.query.(*Query).Order.readName(l.profile, l.Market, row)
 }
 
-func (x *orderExpressions) readName(p *Profile, fallbackMarket string, row Row) (OrderName, error) {
+func (x *orderExpressions) readName(p *accountProfile, fallbackMarket string, row Row) (OrderName, error) {
 	r := row.reader()
 	if r.isTrue(&x.Skip) {
 		return OrderName{IsSkipped: true}, r.err

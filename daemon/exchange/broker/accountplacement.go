@@ -42,10 +42,10 @@ func (p *Profile) PlacementOf(call *Call, status int, body []byte) Placement {
 	if placement.Rejected = status < 500 && r.isTrue(&p.Account.Rejected); placement.Rejected { // after a 5xx, the order may exist whatever the body says
 		return placement
 	}
-	if oco := p.OCO(orders[0].List); oco != nil && oco.SecondID != "" {
+	if oco := p.Account.OCO(orders[0].List); oco != nil && oco.SecondID != "" {
 		placement.SecondOrderID = TextAt(root, oco.SecondID)
 	}
-	if list := p.listWithAnswer(&orders[0]); list != nil && r.isSuccess(&p.Account.OK, status) {
+	if list := p.Account.listWithAnswer(&orders[0]); list != nil && r.isSuccess(&p.Account.OK, status) {
 		placement.Order = list.readPlaced(whole)
 	}
 	return placement
@@ -106,9 +106,9 @@ func (p *Profile) orderIDIn(root any, index int) string {
 }
 
 // listWithAnswer returns the list that can read the answer to an order, or nil.
-func (p *Profile) listWithAnswer(order *OrderFacts) *OrderListSpec {
-	for i := range p.Account.Orders {
-		l := &p.Account.Orders[i]
+func (a *AccountSpec) listWithAnswer(order *OrderFacts) *OrderListSpec {
+	for i := range a.Orders {
+		l := &a.Orders[i]
 		if l.Answer != nil && l.Name == order.List && (l.Market == "" || order.Market == nil || l.Market == order.Market.Name) {
 			return l
 		}

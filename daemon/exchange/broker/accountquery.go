@@ -24,7 +24,7 @@ var (
 
 // Query is a request that reads a part of an account, with the rules for reading its answer.
 type Query struct {
-	requestTemplate `yaml:",inline"`
+	RequestTemplate `yaml:",inline"`
 
 	// Rows points to a list of rows, or to an object whose members are the rows. Row points to a single row. Without both, the answer is a list
 	// of rows, or a single row if the query does not expect a list.
@@ -80,7 +80,7 @@ type Page struct {
 }
 
 func (q *Query) compile(sc *accountScope, expects answerShape, placeholders ...string) error {
-	account, next := &sc.profile.Account, &q.NextPage
+	account, next := sc.profile.Account, &q.NextPage
 	q.expects, q.pageParam = expects, next.Param+next.Number+next.Offset
 	q.OK.source, q.NoAccess.source = cmp.Or(q.OK.source, account.OK.source), cmp.Or(q.NoAccess.source, account.NoAccess.source)
 	switch {
@@ -96,7 +96,7 @@ func (q *Query) compile(sc *accountScope, expects answerShape, placeholders ...s
 			return fmt.Errorf("%q must be a JSON pointer", *pointer)
 		}
 	}
-	if err := q.requestTemplate.compile(sc.profile, ClassRead, placeholders...); err != nil {
+	if err := q.RequestTemplate.compile(sc.profile, reads, placeholders...); err != nil {
 		return err
 	}
 	markGuards(&next.More)

@@ -28,28 +28,33 @@ type Arguments struct {
 	orders   string // the text for {orders}
 }
 
-// requestTemplate is a request that Warder makes itself. Its URL has a host of the default environment.
-type requestTemplate struct {
+// RequestTemplate is a request that Warder makes itself. Its URL has a host of the default environment.
+type RequestTemplate struct {
 	Method  string            `yaml:"method"`
 	URL     string            `yaml:"url"`
 	Body    string            `yaml:"body"`
 	Headers map[string]string `yaml:"headers"`
 
-	profile    *Profile
-	class      Class
+	profile    *accountProfile
+	purpose    requestPurpose
 	host, path string
 	pageParam  string
 }
 
+// requestPurpose says what one of Warder's own requests may do.
+type requestPurpose bool
+
+const reads, cancels requestPurpose = false, true
+
 var placeholder = regexp.MustCompile(`\{([a-z_]+)(?::(/[^{}"]*))?\}`)
 
-// compile prepares a request of a class. The request may use only the allowed placeholders, and those for the present time.
-func (t *requestTemplate) compile(p *Profile, class Class, allowed ...string) error {
-	t.profile, t.class, t.Method = p, class, cmp.Or(t.Method, http.MethodGet)
+// compile prepares a request. The request may use only the allowed placeholders, and those for the present time.
+func (t *RequestTemplate) compile(p *accountProfile, purpose requestPurpose, allowed ...string) error {
+	t.profile, t.purpose, t.Method = p, purpose, cmp.Or(t.Method, http.MethodGet)
 	address, _, _ := strings.Cut(strings.TrimPrefix(t.URL, "https://"), "?")
 	t.host, t.path, _ = strings.Cut(address, "/")
 	t.path = "/" + t.path
-	if !slices.Contains(p.DefaultEnvironment().Hosts, t.host) {
+	if !slices.Contains(p.Environments[0].Hosts, t.host) {
 		return fmt.Errorf("the url %q must begin with https:// and a host of the first environment", t.URL)
 	}
 	return checkPlaceholders(t.URL+t.Body, append([]string{"nonce", "now_ms", "day_time", "day"}, allowed...))
@@ -65,7 +70,7 @@ func checkPlaceholders(text string, allowed []string) error {
 }
 
 // check builds the request for each environment, with made-up values. orders is the template of one order in a batch.
-func (t *requestTemplate) check(orders string) error {
+func (t *RequestTemplate) check(orders string) error {
 	example := *t
 	example.URL, example.Body = withExampleValues(t.URL), withExampleValues(t.Body)
 	for i := range t.profile.Environments {
@@ -77,7 +82,7 @@ func (t *requestTemplate) check(orders string) error {
 		if t.pageParam != "" {
 			arguments.Page = "2"
 		}
-		if _, err := example.Call(e, arguments); err != nil {
+		if err := t.profile.Check(&example, e, arguments, false); err != nil {
 			return fmt.Errorf("in the environment %s: %w", e.Name, err)
 		}
 	}
@@ -94,34 +99,36 @@ func withExampleValues(text string) string {
 }
 
 // ExistsIn reports whether an environment serves the request.
-func (t *requestTemplate) ExistsIn(e *Environment) bool { return t.HostIn(e) != "" }
+func (t *RequestTemplate) ExistsIn(e *Environment) bool { return t.HostIn(e) != "" }
 
 // HostIn returns the host that serves the request in an environment, or "".
-func (t *requestTemplate) HostIn(e *Environment) string { return e.hostFor(t.host, t.path) }
+func (t *RequestTemplate) HostIn(e *Environment) string { return e.hostFor(t.host, t.path) }
 
 // PerSymbol reports whether the request is for one symbol.
-func (t *requestTemplate) PerSymbol() bool { return t.uses("{symbol}") }
+func (t *RequestTemplate) PerSymbol() bool { return t.uses("{symbol}") }
 
 // PerOrder reports whether the request is for one order.
-func (t *requestTemplate) PerOrder() bool { return t.uses("{id}") }
+func (t *RequestTemplate) PerOrder() bool { return t.uses("{id}") }
 
-func (t *requestTemplate) uses(text string) bool { return strings.Contains(t.URL+t.Body, text) }
+func (t *RequestTemplate) uses(text string) bool { return strings.Contains(t.URL+t.Body, text) }
 
-func (t *requestTemplate) hasJSONBody() bool {
+func (t *RequestTemplate) hasJSONBody() bool {
 	return strings.HasPrefix(t.Body, `{"`) || strings.HasPrefix(t.Body, "[") || t.Body == "{}"
 }
 
-// Call fills in the placeholders. It creates a LeasedCall without verifying a lease, so it checks that the request only reads
-// or cancels.
-func (t *requestTemplate) Call(e *Environment, a Arguments) (LeasedCall, error) {
+// Cancels reports whether the request cancels orders. Otherwise it only reads.
+func (t *RequestTemplate) Cancels() bool { return t.purpose == cancels }
+
+// build fills in the placeholders.
+func (t *RequestTemplate) build(e *Environment, a Arguments) (Request, error) {
 	host := t.HostIn(e)
 	if host == "" {
-		return LeasedCall{}, fmt.Errorf("%s%s does not exist in the environment %s", t.host, t.path, e.Name)
+		return Request{}, fmt.Errorf("%s%s does not exist in the environment %s", t.host, t.path, e.Name)
 	}
 	target, urlErr := a.fill(strings.Replace(t.URL, t.host, host, 1), false)
 	body, bodyErr := a.fill(t.Body, t.hasJSONBody())
 	if err := cmp.Or(urlErr, bodyErr); err != nil {
-		return LeasedCall{}, err
+		return Request{}, err
 	}
 	r := Request{Method: t.Method, URL: target, Header: http.Header{}, Body: []byte(body)}
 	for _, headers := range []map[string]string{t.profile.Account.Headers, t.Headers, e.Headers} {
@@ -134,23 +141,12 @@ func (t *requestTemplate) Call(e *Environment, a Arguments) (LeasedCall, error) 
 	} else if body != "" {
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
-	if err := t.setPage(&r, a.Page); err != nil {
-		return LeasedCall{}, err
-	}
-	call, err := t.profile.Parse(r)
-	if err != nil {
-		return LeasedCall{}, err
-	}
-	// Some brokers stop their strategies at endpoints of the class trade.
-	stops, reads := t.class == ClassCancel && call.Effect() == Stops, t.class == ClassRead && call.OnlyReads()
-	if call.Class() != t.class && !stops && !reads {
-		return LeasedCall{}, fmt.Errorf("%w: %s %s has the class %s instead of %s", ErrProfile, call.Method(), call.Path(), call.Class(), t.class)
-	}
-	return LeasedCall{call}, nil
+	err := t.setPage(&r, a.Page)
+	return r, err
 }
 
 // setPage adds the parameter that selects a page to the body, or to the query if there is no body.
-func (t *requestTemplate) setPage(r *Request, page string) error {
+func (t *RequestTemplate) setPage(r *Request, page string) error {
 	if page == "" {
 		return nil
 	}

@@ -99,10 +99,10 @@ func (p *Profile) RecognizesExits() bool {
 			return true
 		}
 	}
-	return p.FollowsSpot() || slices.ContainsFunc(p.Endpoints, func(row endpoint) bool { return row.Effect == Reduces })
+	return p.Account.FollowsSpot() || slices.ContainsFunc(p.Endpoints, func(row endpoint) bool { return row.Effect == Reduces })
 }
 
 // FollowsSpot reports whether Warder can look up spot orders. Only then does a bot have own coins.
-func (p *Profile) FollowsSpot() bool {
-	return p.hasOrderList(func(l *OrderListSpec) bool { return len(l.Lookup) > 0 })
+func (a *AccountSpec) FollowsSpot() bool {
+	return a.hasOrderList(func(l *OrderListSpec) bool { return len(l.Lookup) > 0 })
 }

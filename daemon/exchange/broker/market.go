@@ -95,8 +95,8 @@ type Listing struct {
 	OnDemand bool `yaml:"on_demand"`
 	// Refresh is the pause between two requests for prices, if the broker allows less than one request a second.
 	Refresh time.Duration `yaml:"refresh"`
-	// Own is the listing's profile, unless the listing is built in. Another profile may read the same URL in another way.
-	Own *Profile `yaml:"-"`
+	// Own is the listing's *broker.Profile, unless the listing is built in. Another profile may read the same URL in another way.
+	Own any `yaml:"-"`
 }
 
 // Ticker says where a broker publishes the price of the last trade.

@@ -108,7 +108,7 @@ var tablesWithNotes = []struct {
 			return nil
 		}
 		account := "no"
-		if p.ListsOpenOrders() {
+		if p.Account.ListsOpenOrders() {
 			account = "as over REST"
 		}
 		if p.Notes["fix_value"] == "" {

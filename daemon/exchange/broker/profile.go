@@ -248,11 +248,8 @@ func (p *Profile) compile() error {
 	if err := p.checkLoginHosts(); err != nil {
 		return err
 	}
-	if err := p.compileSymbolIDs(); err != nil {
-		return err
-	}
 	if err := p.compileAccount(); err != nil {
-		return within("account", err)
+		return err
 	}
 	return errors.Join(p.compileSockets(), p.compileFIX())
 }

@@ -30,7 +30,7 @@ type SymbolIDList struct {
 	Symbol expression `yaml:"symbol"`
 	Name   expression `yaml:"name"` // what the broker's answers call the symbol, if that differs from Symbol
 
-	request requestTemplate
+	request RequestTemplate
 }
 
 // ListedSymbol is a row of a [SymbolIDList]. As the key of a lookup, it has exactly one of its fields.
@@ -42,17 +42,15 @@ type SymbolTable map[ListedSymbol]ListedSymbol
 // SymbolLookup returns the row for a key. It may wait for the broker. The error is [ErrSymbolID] if there is no such row.
 type SymbolLookup func(key ListedSymbol) (ListedSymbol, error)
 
-func (p *Profile) compileSymbolIDs() error {
-	if len(p.SymbolIDs) == 0 {
-		return nil
-	}
-	sc := newRowScope(p.isOwn)
+// compileSymbolIDs compiles a profile's lists of symbols.
+func compileSymbolIDs(lists []SymbolIDList, p *accountProfile) error {
+	sc := newRowScope(p.IsMetered)
 	sc.forbid("symbol_named")
 	var errs []error
-	for i := range p.SymbolIDs {
-		l := &p.SymbolIDs[i]
+	for i := range lists {
+		l := &lists[i]
 		l.request.URL = l.URL
-		errs = append(errs, l.request.compile(p, ClassRead), checkJSONPointers([]string{l.Rows}),
+		errs = append(errs, l.request.compile(p, reads), checkJSONPointers([]string{l.Rows}),
 			sc.compile(&l.ID, typeText), sc.compile(&l.Symbol, typeText), sc.compileOptional(&l.Name, typeText))
 	}
 	return within("symbol_ids", errs...)
@@ -60,10 +58,10 @@ func (p *Profile) compileSymbolIDs() error {
 
 // ReadSymbolIDs reads the broker's lists of IDs in an environment. fetch sends a request without a signature, and returns the body of a
 // successful response. The table leaves out rows that share a key, because it is not certain which of them the broker means.
-func (p *Profile) ReadSymbolIDs(e *Environment, fetch func(Request) ([]byte, error)) (SymbolTable, error) {
+func ReadSymbolIDs(lists []SymbolIDList, e *Environment, fetch func(Request) ([]byte, error)) (SymbolTable, error) {
 	var rows []ListedSymbol
-	for i := range p.SymbolIDs {
-		l := &p.SymbolIDs[i]
+	for i := range lists {
+		l := &lists[i]
 		if !l.request.ExistsIn(e) {
 			continue
 		}

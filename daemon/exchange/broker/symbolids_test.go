@@ -28,7 +28,7 @@ func TestSymbolIDs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table, err := p.ReadSymbolIDs(&p.Environments[1], func(r broker.Request) ([]byte, error) {
+	table, err := broker.ReadSymbolIDs(p.SymbolIDs, &p.Environments[1], func(r broker.Request) ([]byte, error) {
 		if r.Header.Get("X-Demo") != "1" {
 			t.Errorf("the request lacks the environment's header: %v", r.Header)
 		}

@@ -3,7 +3,6 @@ package broker
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -25,8 +24,8 @@ type TimerSpec struct {
 	Shortest time.Duration `yaml:"shortest"`
 	Longest  time.Duration `yaml:"longest"`
 	// Arm starts the timer again. With {symbol}, each symbol has its own timer. Disarm stops it; the default is Arm with a timeout of 0.
-	Arm    requestTemplate  `yaml:"arm"`
-	Disarm *requestTemplate `yaml:"disarm"`
+	Arm    RequestTemplate  `yaml:"arm"`
+	Disarm *RequestTemplate `yaml:"disarm"`
 	// Check, if set, is a read that fails if the account cannot have the timer.
 	Check *Query `yaml:"check"`
 }
@@ -42,10 +41,10 @@ func (t Timer) String() string { return cmp.Or(t.Symbol, t.Name) }
 // SetsTimer reports whether the request can arm, change or stop a cancel-all timer.
 func (c *Call) SetsTimer() bool { return c.endpoint.SetsTimer }
 
-func (p *Profile) compileTimers(sc *accountScope) error {
-	for i := range p.Account.Timers {
-		s := &p.Account.Timers[i]
-		if s.Name == "" || p.TimerSpec(s.Name) != s || len(s.Markets) == 0 || slices.Contains(s.Markets, "") {
+func (a *AccountSpec) compileTimers(sc *accountScope) error {
+	for i := range a.Timers {
+		s := &a.Timers[i]
+		if s.Name == "" || a.TimerSpec(s.Name) != s || len(s.Markets) == 0 || slices.Contains(s.Markets, "") {
 			return errors.New("timers: each entry needs markets and a unique name")
 		}
 		if err := s.compile(sc); err != nil {
@@ -57,16 +56,12 @@ func (p *Profile) compileTimers(sc *accountScope) error {
 
 func (s *TimerSpec) compile(sc *accountScope) error {
 	s.Shortest, s.Longest, s.Disarm = cmp.Or(s.Shortest, shortestTimeout), cmp.Or(s.Longest, longestTimeout), cmp.Or(s.Disarm, &s.Arm)
-	for _, request := range []*requestTemplate{&s.Arm, s.Disarm} {
-		if err := request.compile(sc.profile, ClassCancel, "symbol", "timeout_s", "timeout_ms", "deadline_ms"); err != nil {
+	for _, request := range []*RequestTemplate{&s.Arm, s.Disarm} {
+		if err := request.compile(sc.profile, cancels, "symbol", "timeout_s", "timeout_ms", "deadline_ms"); err != nil {
 			return err
 		}
-		call, err := request.Call(sc.profile.DefaultEnvironment(), Arguments{Symbol: "A", Now: time.Unix(1, 0), Timeout: s.Shortest})
-		if err != nil {
+		if err := sc.profile.Check(request, &sc.profile.Environments[0], Arguments{Symbol: "A", Now: time.Unix(1, 0), Timeout: s.Shortest}, true); err != nil {
 			return err
-		}
-		if !call.SetsTimer() {
-			return fmt.Errorf("the endpoint %s needs sets_timer, or bots could stop the timer", call.Path())
 		}
 	}
 	if s.Check != nil {
@@ -78,9 +73,9 @@ func (s *TimerSpec) compile(sc *accountScope) error {
 }
 
 // TimerSpec returns the description of the timers with a name, or nil.
-func (p *Profile) TimerSpec(name string) *TimerSpec {
-	for i := range p.Account.Timers {
-		if s := &p.Account.Timers[i]; s.Name == name {
+func (a *AccountSpec) TimerSpec(name string) *TimerSpec {
+	for i := range a.Timers {
+		if s := &a.Timers[i]; s.Name == name {
 			return s
 		}
 	}
@@ -88,13 +83,13 @@ func (p *Profile) TimerSpec(name string) *TimerSpec {
 }
 
 // HasTimer reports whether a timer cancels the orders of a market.
-func (p *Profile) HasTimer(market string) bool {
-	return slices.ContainsFunc(p.Account.Timers, func(s TimerSpec) bool { return slices.Contains(s.Markets, market) })
+func (a *AccountSpec) HasTimer(market string) bool {
+	return slices.ContainsFunc(a.Timers, func(s TimerSpec) bool { return slices.Contains(s.Markets, market) })
 }
 
 // MarketsWithTimers returns the sorted names of the markets whose orders a timer cancels.
 func (p *Profile) MarketsWithTimers() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.Markets)), func(name string) bool { return !p.HasTimer(name) })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.Markets)), func(name string) bool { return !p.Account.HasTimer(name) })
 }
 
 // Timers returns the timers for the orders in some kinds of markets, or in all if kinds is empty. The symbols can have any spelling. They

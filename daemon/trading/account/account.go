@@ -143,7 +143,7 @@ func (c Client) readPage(ctx context.Context, q *broker.Query, a broker.Argument
 	if a.Now = c.Clock(); c.Symbols != nil {
 		a.Symbols = c.Symbols(ctx, c.Profile, c.environment())
 	}
-	call, err := q.Call(c.environment(), a)
+	call, err := c.Profile.OwnCall(&q.RequestTemplate, c.environment(), a)
 	if err != nil {
 		return broker.Page{}, err
 	}

@@ -117,9 +117,13 @@ func (w *canceller) cancel(ctx context.Context, open []broker.OrderName, isLastA
 		body   []byte
 	}
 	answers, errs := inParallel(requests, maxConcurrent, func(r broker.Cancellation) ([]answered, error) {
-		_, body, err := w.Send(ctx, r.Call)
+		call, err := w.Profile.OwnCall(r.Request, w.environment(), r.Arguments)
 		if err != nil {
-			return nil, fmt.Errorf("%s%s: %w", r.Call.Host(), r.Call.Path(), err)
+			return nil, err
+		}
+		_, body, err := w.Send(ctx, call)
+		if err != nil {
+			return nil, fmt.Errorf("%s%s: %w", call.Host(), call.Path(), err)
 		}
 		return []answered{{r.Orders, body}}, nil
 	})
@@ -136,9 +140,5 @@ func (w *canceller) requests(open []broker.OrderName, isLastAttempt bool) ([]bro
 	if every == nil || !every.ExistsIn(w.environment()) || !selectsAll || isLastAttempt && len(w.list.Cancel) > 0 {
 		return w.list.Cancellations(w.environment(), open, w.Clock())
 	}
-	call, err := every.Call(w.environment(), broker.Arguments{Now: w.Clock()})
-	if err != nil {
-		return nil, err
-	}
-	return []broker.Cancellation{{Call: call, Orders: open}}, nil
+	return []broker.Cancellation{{Request: every, Arguments: broker.Arguments{Now: w.Clock()}, Orders: open}}, nil
 }

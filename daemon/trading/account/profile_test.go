@@ -65,7 +65,7 @@ func TestWhatAProfileSupports(t *testing.T) {
 	c, _ := newClient(t, nil)
 	for market, want := range map[string]string{"spot": "true true false false", "swap": "false false true true", "other": "false false false false"} {
 		p := c.Profile
-		if got := fmt.Sprint(p.FollowsOrders(market), p.FollowsMarket(market), p.HasPositions(market), p.HasEquity(market)); got != want {
+		if got := fmt.Sprint(p.Account.FollowsOrders(market), p.Account.FollowsMarket(market), p.Account.HasPositions(market), p.Account.HasEquity(market)); got != want {
 			t.Errorf("%s: got %s, want %s", market, got, want)
 		}
 	}

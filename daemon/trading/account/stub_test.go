@@ -93,7 +93,7 @@ func openStub(t *testing.T, exchange, environment string) stubAccount {
 		body, err := io.ReadAll(response.Body)
 		return response.StatusCode, signed.RedactBody(body), err
 	}
-	symbols, err := profile.ReadSymbolIDs(site, func(r broker.Request) ([]byte, error) {
+	symbols, err := broker.ReadSymbolIDs(profile.SymbolIDs, site, func(r broker.Request) ([]byte, error) {
 		response, err := stub.RoundTrip(httptest.NewRequestWithContext(t.Context(), r.Method, r.URL, bytes.NewReader(r.Body)))
 		if err != nil {
 			return nil, err

@@ -11,7 +11,7 @@ import (
 
 // SetTimer makes the broker cancel the account's open orders after the timeout, unless the timer is set again. A timeout of 0 stops the timer.
 func (c Client) SetTimer(ctx context.Context, timer broker.Timer, timeout time.Duration) error {
-	spec := c.Profile.TimerSpec(timer.Name)
+	spec := c.Profile.Account.TimerSpec(timer.Name)
 	if spec == nil {
 		return c.unsupported("set the timer " + timer.Name)
 	}
@@ -19,7 +19,7 @@ func (c Client) SetTimer(ctx context.Context, timer broker.Timer, timeout time.D
 	if timeout == 0 {
 		request = spec.Disarm
 	}
-	call, err := request.Call(c.environment(), broker.Arguments{Symbol: timer.Symbol, Now: c.Clock(), Timeout: timeout})
+	call, err := c.Profile.OwnCall(request, c.environment(), broker.Arguments{Symbol: timer.Symbol, Now: c.Clock(), Timeout: timeout})
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (c Client) SetTimer(ctx context.Context, timer broker.Timer, timeout time.D
 func (c Client) CheckTimers(ctx context.Context, timers []broker.Timer) error {
 	c = c.forOneCall(ctx)
 	_, errs := inParallel(timers, maxConcurrent, func(timer broker.Timer) (none []struct{}, err error) {
-		switch spec := c.Profile.TimerSpec(timer.Name); {
+		switch spec := c.Profile.Account.TimerSpec(timer.Name); {
 		case !spec.Arm.ExistsIn(c.environment()):
 			err = fmt.Errorf("it does not exist in the environment %s", c.environment().Name)
 		case spec.Check != nil:

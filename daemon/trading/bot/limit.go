@@ -75,7 +75,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	case !supports(MaxDailyLoss, "losses do not stop the bot"):
 	case r.Identity != identity.Principal{}:
 		notes = append(notes, "the bot gets no daily loss limit of its own, because that limit applies to all bots of a credential together")
-	case p.HasAccountCurrencies():
+	case p.Account.HasAccountCurrencies():
 		notes = append(notes, `the bot gets no daily loss limit; if its account is kept in dollars, set one with "warder limit set --max-daily-loss"`)
 	case !symbol.IsDollar(l.CurrencyAt(p)) && !slices.Equal(markets, []broker.MarketKind{broker.Spot}):
 		notes = append(notes, fmt.Sprintf("the bot gets no daily loss limit, because %s reports the equity in dollars, and the symbols have another currency", p.Title))

@@ -343,7 +343,7 @@ func TestReaderListsKeysButManagesNone(t *testing.T) {
 	n := newTestNode(t, "gate")
 	n.answerHTTP(func(*http.Request) string { return httpResponse("", `[{"key":"a*****","name":"laptop"}]`) })
 	send := n.Reader(Account{Credential: n.credential, Profile: n.profile})
-	call := must(n.profile.Account.Keys.Request.Call(n.profile.DefaultEnvironment(), broker.Arguments{}))
+	call := must(n.profile.OwnCall(&n.profile.Account.Keys.Request.RequestTemplate, n.profile.DefaultEnvironment(), broker.Arguments{}))
 	if _, body, err := send(t.Context(), call); err != nil || !strings.Contains(string(body), "laptop") {
 		t.Errorf("the list of keys: %s, %v", body, err)
 	}

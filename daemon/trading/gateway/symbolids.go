@@ -72,7 +72,7 @@ func (c *Connections) symbolTable(ctx context.Context, p *broker.Profile, e *bro
 	return cache.(*symbolCache).get(key, func() (broker.SymbolTable, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), symbolsTimeout) // other requests wait for the result too
 		defer cancel()
-		return p.ReadSymbolIDs(e, func(r broker.Request) ([]byte, error) {
+		return broker.ReadSymbolIDs(p.SymbolIDs, e, func(r broker.Request) ([]byte, error) {
 			response, err := c.sendPublic(ctx, r)
 			if err == nil && response.Status != http.StatusOK {
 				err = market.StatusError{URL: r.URL, Status: response.Status}

@@ -28,7 +28,7 @@ type page struct {
 // pageKey identifies a page. The credential is empty for a public one.
 type pageKey struct {
 	url, credential string
-	own             *broker.Profile // see broker.Listing.Own
+	own             any // see broker.Listing.Own
 }
 
 // refreshSchedule says how often a page is fetched.

@@ -177,7 +177,7 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	case o.Kind == broker.Spot:
 		return nil
 	case o.Kind == "" || o.Market == nil || o.Market.Kind == broker.Spot && o.Kind != broker.Margin,
-		limitsPositions && !p.HasPositions(o.Market.Name), !l.MaxDailyLoss.IsZero() && !p.HasEquity(o.Market.Name):
+		limitsPositions && !p.Account.HasPositions(o.Market.Name), !l.MaxDailyLoss.IsZero() && !p.Account.HasEquity(o.Market.Name):
 		return l.exceededError("%s is limited, and Warder cannot read it in the market of this request", what)
 	case limitsPositions && o.List == "":
 		return l.exceededError("the position is limited, and Warder cannot see whether this kind of order is still open; %s", plain)

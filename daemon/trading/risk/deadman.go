@@ -77,7 +77,7 @@ func (l *Limit) checkDeadMan(p *broker.Profile) error {
 		return invalid("%s has a timer for each symbol, so a dead-man switch needs --symbols", p.Title)
 	}
 	for _, timer := range timers {
-		spec := p.TimerSpec(timer.Name)
+		spec := p.Account.TimerSpec(timer.Name)
 		if l.DeadMan < spec.Shortest || l.DeadMan > spec.Longest || l.DeadMan%time.Second != 0 {
 			return invalid("a dead-man switch at %s needs whole seconds, from %.0fs to %.0fs", p.Title, spec.Shortest.Seconds(), spec.Longest.Seconds())
 		}
@@ -132,7 +132,7 @@ func (l *Limit) DeadManWarnings(previous *Limit, p *broker.Profile) []string {
 
 // checkTimerCovers refuses an entry that would stay open after the timers of a dead-man switch have ended.
 func (l *Limit) checkTimerCovers(o *order, p *broker.Profile) error {
-	if l.DeadMan == 0 || o.Amends || o.Market != nil && o.Kind == o.Market.Kind && p.HasTimer(o.Market.Name) {
+	if l.DeadMan == 0 || o.Amends || o.Market != nil && o.Kind == o.Market.Kind && p.Account.HasTimer(o.Market.Name) {
 		return nil
 	}
 	return l.exceededError("the dead-man switch would not cancel this order; it covers only the markets %s", strings.Join(p.MarketsWithTimers(), ", "))

@@ -103,7 +103,7 @@ func (a *admission) checkExitsExist(ctx context.Context, l *Limit) error {
 		case hasNone && !slices.Contains(l.Markets, kind):
 			return l.exceededError("this order can open a position that the bot could not close once entries stop, because Warder recognizes no exit for it; "+
 				"an operator can accept that by naming %s in --markets", kind)
-		case o.Kind == broker.Spot && o.Side == "buy" && !o.canFollow(p) && p.FollowsSpot():
+		case o.Kind == broker.Spot && o.Side == "buy" && !o.canFollow(p) && p.Account.FollowsSpot():
 			return l.exceededError("Warder cannot follow this kind of purchase, so the bot could not sell its coins once entries stop; " +
 				"send a plain limit, market or stop order, and the stop-loss as an order of its own")
 		case o.ExitsInMode != "" && !slices.ContainsFunc(strings.Split(o.ExitsInMode, ","), hadMode):
@@ -125,7 +125,7 @@ func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
 	}
 	hasOnlyFutures := len(p.Markets) > 0 && !p.HasMarket(broker.Spot)
 	for _, kind := range broker.MarketKinds() {
-		if kind == broker.Spot && l.allowsMarket(kind) && !p.FollowsSpot() && !hasOnlyFutures || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
+		if kind == broker.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
 			warnings = append(warnings, fmt.Sprintf(text, p.Title, "the market "+string(kind)))
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // CheckLossCurrency refuses a new daily loss limit for an account that is not kept in dollars. If the broker does not answer, the limit is
 // accepted: each reading checks the currency too, and entries need a reading.
 func (c *Controls) CheckLossCurrency(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
-	if l.MaxDailyLoss.IsZero() || !previous.MaxDailyLoss.IsZero() || !p.HasAccountCurrencies() {
+	if l.MaxDailyLoss.IsZero() || !previous.MaxDailyLoss.IsZero() || !p.Account.HasAccountCurrencies() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, timerCheckTimeout)

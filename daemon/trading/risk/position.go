@@ -63,17 +63,17 @@ func sortedSet[T ~string](lists ...[]T) []T {
 // canFollow reports whether Warder can find out how much of a spot order is filled, and whether nothing else is bought or sold because of it.
 func (o *order) canFollow(p *broker.Profile) bool {
 	for i := range o.Alternatives { // an OCO sale needs its coins only once
-		if other := &o.Alternatives[i]; i > 0 || o.Side != "sell" || other.Side != o.Side || other.Qty != o.Qty || p.OCO(o.List) == nil {
+		if other := &o.Alternatives[i]; i > 0 || o.Side != "sell" || other.Side != o.Side || other.Qty != o.Qty || p.Account.OCO(o.List) == nil {
 			return false
 		}
 	}
-	return o.Side != "" && !o.Amends && len(o.Attached) == 0 && p.FollowsOrders(o.List)
+	return o.Side != "" && !o.Amends && len(o.Attached) == 0 && p.Account.FollowsOrders(o.List)
 }
 
 func (a *admission) ledgerOrder(o *order, side string) ledger.Order {
 	entry := ledger.Order{Credential: a.request.Credential, Owner: a.request.Principal, Facts: &o.OrderFacts, Side: side, IsLimited: slices.ContainsFunc(a.limits, (*Limit).needsReading)}
 	if len(o.Alternatives) > 0 && o.canFollow(a.request.Profile) {
-		entry.HasTwoIDs = a.request.Profile.OCO(o.List).SecondID != ""
+		entry.HasTwoIDs = a.request.Profile.Account.OCO(o.List).SecondID != ""
 	}
 	return entry
 }
@@ -86,7 +86,7 @@ func (a *admission) followSpotOrders() {
 		case o.Kind != broker.Spot || o.Effect == broker.Setting || len(o.tickets) > 0 || o.Amends:
 		case o.canFollow(a.request.Profile) && o.Effect == broker.Increases:
 			o.tickets = append(o.tickets, a.ledger.Follow(a.ledgerOrder(o, o.Side)))
-		case (o.Side == "sell" || o.Effect == broker.Reduces) && o.Market != nil && a.request.Profile.FollowsMarket(o.Market.Name):
+		case (o.Side == "sell" || o.Effect == broker.Reduces) && o.Market != nil && a.request.Profile.Account.FollowsMarket(o.Market.Name):
 			o.tickets = append(o.tickets, a.ledger.WriteOff(a.ledgerOrder(o, "sell")))
 		}
 	}

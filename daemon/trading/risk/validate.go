@@ -140,7 +140,7 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 		isSet, isSupported bool
 		what               string
 	}{
-		{!l.Rates[OpenExposure].IsZero(), p.ListsOpenOrders(), "read the value of open orders"},
+		{!l.Rates[OpenExposure].IsZero(), p.Account.ListsOpenOrders(), "read the value of open orders"},
 		{!l.MaxPriceDeviation.IsZero(), len(p.Markets) > 0, "read the prices that a price collar needs"},
 		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},
 		{l.NoBorrowing, p.Supports(broker.ControlNoBorrowing), "see whether an order borrows"},
@@ -180,16 +180,18 @@ func (l *Limit) checkMarkets(p *broker.Profile, what string, supported []broker.
 }
 
 // PositionMarkets returns the kinds of markets in which a position limit works at a broker.
-func PositionMarkets(p *broker.Profile) []broker.MarketKind { return kindsWith(p, p.HasPositions) }
+func PositionMarkets(p *broker.Profile) []broker.MarketKind {
+	return kindsWith(p, p.Account.HasPositions)
+}
 
 // LossMarkets returns the kinds of markets in which a daily loss limit works at a broker.
-func LossMarkets(p *broker.Profile) []broker.MarketKind { return kindsWith(p, p.HasEquity) }
+func LossMarkets(p *broker.Profile) []broker.MarketKind { return kindsWith(p, p.Account.HasEquity) }
 
 // kindsWith returns the kinds of the markets that Warder can read. It reads a spot market by following the bots' orders.
 func kindsWith(p *broker.Profile, isRead func(market string) bool) []broker.MarketKind {
 	return slices.DeleteFunc(broker.MarketKinds(), func(kind broker.MarketKind) bool {
 		for name, market := range p.Markets {
-			if market.Kind == kind && (kind == broker.Spot && p.FollowsMarket(name) || kind != broker.Spot && isRead(name)) {
+			if market.Kind == kind && (kind == broker.Spot && p.Account.FollowsMarket(name) || kind != broker.Spot && isRead(name)) {
 				return false
 			}
 		}

@@ -29,7 +29,7 @@ func (o *order) mayBeUnrecognizedExit(r *Request) bool {
 	if r.Class != broker.ClassTrade || p.TakesStakes() { // a binary option ends by itself
 		return false
 	}
-	return !p.RecognizesExits() || slices.Contains(p.NoExits, o.Kind) || o.Kind == broker.Spot && !p.FollowsSpot()
+	return !p.RecognizesExits() || slices.Contains(p.NoExits, o.Kind) || o.Kind == broker.Spot && !p.Account.FollowsSpot()
 }
 
 func (a *admission) isThrottled() bool {

@@ -131,7 +131,7 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 	filter.Kinds = slices.DeleteFunc(slices.Clone(filter.Kinds), func(kind broker.MarketKind) bool { return kind == broker.Spot })
 	hasEquity := false
 	for name, market := range profile.Markets {
-		hasEquity = hasEquity || profile.HasEquity(name) && len(filter.Kinds) > 0 && (market.Kind == broker.Spot || slices.Contains(filter.Kinds, market.Kind))
+		hasEquity = hasEquity || profile.Account.HasEquity(name) && len(filter.Kinds) > 0 && (market.Kind == broker.Spot || slices.Contains(filter.Kinds, market.Kind))
 	}
 	if hasEquity {
 		e.Equity, err = reader.Equity(ctx, filter)
@@ -148,7 +148,7 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 		return e, nil
 	}
 	moved := e.Value.Sub(count.FlowsRead.Worth).Abs()
-	if profile.ReadingInterval() > cheapInterval && e.at.Sub(count.FlowsRead.At) < flowsLife && !needs.MaxLoss.Less(moved.Mul(money.Int(10))) {
+	if profile.Account.ReadingInterval() > cheapInterval && e.at.Sub(count.FlowsRead.At) < flowsLife && !needs.MaxLoss.Less(moved.Mul(money.Int(10))) {
 		e.inflow, e.flowsRead = count.Inflow, count.FlowsRead
 		return e, nil
 	}

@@ -202,7 +202,7 @@ func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
 		return err
 	}
 	before := b.current()
-	s := &snapshot{reading: reading{Began: b.cfg.Clock(), Scope: needs.Scope, By: b.process, Interval: profile.ReadingInterval()}}
+	s := &snapshot{reading: reading{Began: b.cfg.Clock(), Scope: needs.Scope, By: b.process, Interval: profile.Account.ReadingInterval()}}
 	s.orders.began = s.Began
 	// Orders come before positions. An order that is filled in between then counts twice, and not never.
 	if err := b.readOrders(ctx, reader, needs, before, s); err != nil {

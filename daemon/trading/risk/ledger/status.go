@@ -141,7 +141,7 @@ func (b *book) findSpotSymbol(ctx context.Context, at place) (found place, price
 	err = errors.New("Warder does not follow spot orders at " + profile.Title)
 	for _, market := range marketsOf(reader, profile, broker.Spot) {
 		for _, name := range slices.Compact([]string{market.Spell(pair.Base, pair.Quote), at.Symbol}) {
-			if !isSamePair(name, at.Symbol) || pair.IsContract || !profile.FollowsMarket(market.Name) {
+			if !isSamePair(name, at.Symbol) || pair.IsContract || !profile.Account.FollowsMarket(market.Name) {
 				continue
 			}
 			if price, err = b.cfg.Prices.Price(b.cfg.WithKey(ctx, b.of), market, name); err == nil {
