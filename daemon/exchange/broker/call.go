@@ -93,6 +93,9 @@ func (c *Call) Path() string { return c.request.path }
 // Method returns the HTTP method, or "WS" for a WebSocket message.
 func (c *Call) Method() string { return c.request.method }
 
+// JSON returns the JSON body, or nil. Callers must not modify it.
+func (c *Call) JSON() *jsonIndex { return c.request.json }
+
 // Order returns the order details that the request states, such as symbol, side and quantity.
 func (c *Call) Order() Order { return c.order }
 

@@ -13,7 +13,7 @@ import (
 // FIXSession is what Warder knows about one FIX connection of a bot. It converts messages. Its caller adds their headers and sends them.
 // It is safe for concurrent use.
 //
-//	s, err := profile.NewFIXSession(address, logon)
+//	s, err := NewFIXSession(profile, address, logon)
 //	call, err := s.ParseLogon()                       // the order path verifies the lease
 //	leased, err = s.RealLogon(leased, seq, reset, now) // the order path signs it
 //	address, logon, err := s.Open(signed)
@@ -40,7 +40,7 @@ const maxFIXFields = 2048
 
 // NewFIXSession returns the session that a bot's Logon begins at host:port. It connects to nothing, and verifies nothing.
 // The errors are [ErrHost] and [ErrMalformed].
-func (p *Profile) NewFIXSession(address string, logon FIXMessage) (*FIXSession, error) {
+func NewFIXSession(p *Profile, address string, logon FIXMessage) (*FIXSession, error) {
 	g, host, err := p.findFIX(address)
 	if err != nil {
 		return nil, err
@@ -70,13 +70,13 @@ func (s *FIXSession) ParseLogon() (*Call, error) {
 	fields := slices.DeleteFunc(slices.Clone(s.logon), func(f FIXField) bool {
 		return f.Tag == tagRawDataLength || isSessionTag(f.Tag) && !slices.Contains([]int{tagBeginString, tagMsgSeqNum, tagSender, tagSendingTime, tagTarget}, f.Tag)
 	})
-	return s.parse(fields, &s.gateway.profile.Endpoints[0])
+	return s.gateway.parse(s.host, fields, &s.gateway.profile.Endpoints[0])
 }
 
 // RealLogon returns the verified Logon with the number and the time of the broker's session. reset asks the broker to begin again at 1.
 // A broker that does not keep numbers is always asked.
 func (s *FIXSession) RealLogon(c LeasedCall, seq int, reset bool, sendingTime time.Time) (LeasedCall, error) {
-	fields := appendFIXFields(nil, c.request.json, 0)
+	fields := appendFIXFields(nil, c.JSON(), 0)
 	set := func(tag int, value string) {
 		if at := slices.IndexFunc(fields, func(f FIXField) bool { return f.Tag == tag }); at >= 0 {
 			fields[at].Value = value
@@ -93,7 +93,7 @@ func (s *FIXSession) RealLogon(c LeasedCall, seq int, reset bool, sendingTime ti
 	case fields.Get(tagResetSeqNum) != "":
 		set(tagResetSeqNum, "N")
 	}
-	call, err := s.parse(slices.DeleteFunc(fields, func(f FIXField) bool { return f.Tag == tagRawDataLength }), c.endpoint)
+	call, err := s.gateway.parse(s.host, slices.DeleteFunc(fields, func(f FIXField) bool { return f.Tag == tagRawDataLength }), &s.gateway.profile.Endpoints[0])
 	return LeasedCall{call}, err
 }
 
@@ -116,7 +116,7 @@ func (s *FIXSession) Open(signed *Signed) (address string, logon FIXMessage, err
 		}
 	}
 	secrets := slices.Clone(*s.secrets.Load()) // of an earlier attempt
-	for _, secret := range signed.hidden {
+	for _, secret := range signed.Secrets() {
 		secrets = append(secrets, string(secret))
 	}
 	for _, tag := range []int{tagUsername, tagPassword, tagRawData} { // also if they are short
@@ -141,37 +141,28 @@ func (s *FIXSession) Parse(m FIXMessage) (*Call, error) {
 	}
 	const fix50SP2 = "9"
 	fields := slices.DeleteFunc(m.Body(), func(f FIXField) bool { return f == FIXField{tagApplVerID, fix50SP2} })
-	call, err := s.parse(fields, &rows[at])
-	if err == nil && call.Class() == ClassTrade && rows[at].Attributes.expressions != nil && len(call.orders) == 0 {
+	call, err := s.gateway.parse(s.host, fields, &rows[at])
+	if err == nil && call.Class() == ClassTrade && rows[at].Attributes.expressions != nil && len(call.Orders()) == 0 {
 		return nil, malformed("the message has no order")
 	}
 	return call, err
 }
 
-func (s *FIXSession) parse(fields FIXMessage, row *endpoint) (*Call, error) {
-	if len(fields) > maxFIXFields {
-		return nil, malformed("the message has more than %d fields", maxFIXFields)
-	}
-	c := fixToJSON{firstTags: s.gateway.Groups, rest: fields, text: append(make([]byte, 0, 256), '{')}
-	if err := c.members(row.params.set, 0); err != nil {
-		return nil, err
-	}
-	if len(c.text) >= MaxBody {
-		return nil, malformed("the message is longer than %d bytes", MaxBody)
-	}
-	x, err := indexJSON(append(c.text, '}'))
+// parse returns the call for a message of one of the gateway's rows. host is that of the REST API.
+func (g *fixGateway) parse(host string, fields FIXMessage, row *endpoint) (*Call, error) {
+	x, err := fields.toJSON(row.params.set, g.Groups)
 	if err != nil {
 		return nil, err
 	}
-	p := s.gateway.profile
+	p := g.profile
 	return p.readCall(&Call{profile: p, endpoint: row, request: &parsedRequest{
-		method: methodFIX, scheme: "fix", host: s.host, path: "/" + s.gateway.Name, segments: row.Paths[0], content: contentJSON, json: x, messageName: fields.Type(),
+		method: methodFIX, scheme: "fix", host: host, path: "/" + g.Name, segments: row.Paths[0], content: contentJSON, json: x, messageName: fields.Type(),
 	}})
 }
 
 // Outgoing returns the type and the body that the broker gets for a signed application message.
 func (s *FIXSession) Outgoing(signed *Signed) FIXMessage {
-	x := signed.call.request.json
+	x := signed.Call().JSON()
 	if !bytes.Equal(x.text, signed.Body) {
 		x, _ = indexJSON(signed.Body) // cannot fail, because signing has indexed it
 	}

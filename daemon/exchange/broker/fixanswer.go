@@ -105,7 +105,7 @@ type fixPending struct {
 // The bot chooses its IDs. So an answer proves nothing if another recent message has the same ID, and the outcome is then unknown.
 func (s *FIXSession) Expect(signed *Signed, seq int) *FIXRequest {
 	fields := s.Outgoing(signed)
-	r := &FIXRequest{seq: seq, done: make(chan struct{}), isAmend: slices.ContainsFunc(signed.call.orders, func(o OrderFacts) bool { return o.Amends })}
+	r := &FIXRequest{seq: seq, done: make(chan struct{}), isAmend: slices.ContainsFunc(signed.Call().Orders(), func(o OrderFacts) bool { return o.Amends })}
 	for _, f := range fields {
 		if slices.Contains(s.gateway.Answers.IDTags, f.Tag) {
 			r.ids = append(r.ids, f.Value)
@@ -113,8 +113,8 @@ func (s *FIXSession) Expect(signed *Signed, seq int) *FIXRequest {
 	}
 	r.orders = fields.orders()
 	r.orderIDs = make([]string, len(r.orders))
-	effect := signed.call.Effect()
-	return s.pending.add(r, effect == Increases || effect == Reduces, signed.at)
+	effect := signed.Call().Effect()
+	return s.pending.add(r, effect == Increases || effect == Reduces, signed.At())
 }
 
 func (p *fixPending) add(r *FIXRequest, needsAnswer bool, now time.Time) *FIXRequest {

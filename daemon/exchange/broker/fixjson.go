@@ -24,6 +24,21 @@ type fixToJSON struct {
 	text      []byte
 }
 
+// toJSON converts a bot's fields. groups maps the tag that counts a group's entries to the tag with which each begins.
+func (m FIXMessage) toJSON(allowed *paramSet, groups map[int]int) (*jsonIndex, error) {
+	if len(m) > maxFIXFields {
+		return nil, malformed("the message has more than %d fields", maxFIXFields)
+	}
+	c := fixToJSON{firstTags: groups, rest: m, text: append(make([]byte, 0, 256), '{')}
+	if err := c.members(allowed, 0); err != nil {
+		return nil, err
+	}
+	if len(c.text) >= MaxBody {
+		return nil, malformed("the message is longer than %d bytes", MaxBody)
+	}
+	return indexJSON(append(c.text, '}'))
+}
+
 // members converts fields for as long as they belong to one object. first is the tag with which a group's entries begin, or 0 for the message.
 func (c *fixToJSON) members(set *paramSet, first int) error {
 	seen := make([]int, 0, 32)

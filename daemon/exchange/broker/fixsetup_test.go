@@ -74,7 +74,7 @@ func newFIXRig(t testing.TB, c fixCase) (*fixRig, error) {
 		return fields
 	}
 	r := &fixRig{t: t, lease: decode(p.DecodeLeaseFields, c.lease), credential: decode(p.DecodeFields, c.credential), seq: 1}
-	r.FIXSession, err = p.NewFIXSession(c.address, fixOf(c.logon))
+	r.FIXSession, err = broker.NewFIXSession(p, c.address, fixOf(c.logon))
 	return r, err
 }
 

@@ -154,11 +154,11 @@ func (g *fixGateway) compileMessage(row *endpoint, isLogon bool) error {
 		return err
 	}
 	row.Methods = []string{methodFIX}
-	return g.checkTags(row.params.set)
+	return checkTags(row.params.set, g.Groups)
 }
 
 // checkTags checks that a set of parameters has only tags, and that the first tag of each group is known.
-func (g *fixGateway) checkTags(set *paramSet) error {
+func checkTags(set *paramSet, groups map[int]int) error {
 	if set.allowsAny {
 		return errors.New("params must list each tag")
 	}
@@ -172,13 +172,13 @@ func (g *fixGateway) checkTags(set *paramSet) error {
 		case param.set == nil:
 			continue
 		}
-		if _, ok := param.set.params[strconv.Itoa(g.Groups[tag])]; isTag && !ok {
+		if _, ok := param.set.params[strconv.Itoa(groups[tag])]; isTag && !ok {
 			return fmt.Errorf("groups must say with which of its tags each entry of %d begins", tag)
 		}
 		if next := param.set.params[nextEntry].set; next != nil && !maps.EqualFunc(withoutNext(next), withoutNext(param.set), func(a, b allowedParam) bool { return a.isList == b.isList }) {
 			return fmt.Errorf("params: all entries of %s must have the same tags", name)
 		}
-		if err := g.checkTags(param.set); err != nil {
+		if err := checkTags(param.set, groups); err != nil {
 			return err
 		}
 	}

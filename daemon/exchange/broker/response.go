@@ -159,3 +159,12 @@ func (p *Profile) compileRedact() *regexp.Regexp {
 	}
 	return regexp.MustCompile(`((?i:"(?:` + strings.Join(names, "|") + `)"\s*:\s*"|\\"(?:` + strings.Join(names, "|") + `)\\"\s*:\s*\\"))(?:[^"\\]|\\[^"])*`)
 }
+
+// Call returns the call that was signed.
+func (s *Signed) Call() *Call { return s.call }
+
+// At returns the time of signing.
+func (s *Signed) At() time.Time { return s.at }
+
+// Secrets returns the request's keys and signatures, in every form in which a response could repeat them. Callers must not modify them.
+func (s *Signed) Secrets() [][]byte { return s.hidden }

@@ -18,7 +18,7 @@ func FuzzBareSignature(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		stream, err := profiles.NewStream("wss://wsapi.kucoin.com/v1/private")
+		stream, err := broker.NewStream("wss://wsapi.kucoin.com/v1/private", profiles.All())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,7 +22,7 @@ func streamAt(t testing.TB, address string) *broker.Stream {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := profiles.NewStream("wss://" + address)
+	stream, err := broker.NewStream("wss://"+address, profiles.All())
 	if err != nil {
 		t.Fatal(err)
 	}

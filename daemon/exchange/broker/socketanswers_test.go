@@ -41,7 +41,7 @@ func TestOnlyCertainRejectionsOnSockets(t *testing.T) {
 		{okx, `{"id":"7","op":"order","code":"1","data":[{"ordId":"","sCode":"51149"}]}`, "unknown"},
 		{okx, `{"id":"7","op":"order","code":"50004","data":[]}`, "unknown"},
 	} {
-		stream, err := profiles.NewStream(c.url)
+		stream, err := broker.NewStream(c.url, profiles.All())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -86,7 +86,7 @@ func TestBitgetBatchIsNoExit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := profiles.NewStream("wss://ws.bitget.com/v3/ws/private")
+	stream, err := broker.NewStream("wss://ws.bitget.com/v3/ws/private", profiles.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import "bytes"
 type eventFraming struct{}
 
 // IsEventStream reports whether the broker serves the stream as server-sent events, and not as a WebSocket.
-func (s *Stream) IsEventStream() bool { return s.framing == eventFraming{} }
+func (s *Stream) IsEventStream() bool { return s.socket.Framing == framingEvents }
 
 func (eventFraming) readOutgoing(Frame) ([]byte, error) {
 	return nil, malformed("a stream of events takes no messages")

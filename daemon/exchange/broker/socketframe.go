@@ -22,6 +22,9 @@ type framing interface {
 // framingName is the name of a framing in a profile. The default is json.
 type framingName string
 
+// The framings that need more than a conversion of frames.
+const framingSBE, framingEvents framingName = "binance-sbe", "events"
+
 // UnmarshalText parses a framing in a profile.
 func (n *framingName) UnmarshalText(text []byte) error {
 	if *n = framingName(text); n.newFraming() == nil {
@@ -37,11 +40,11 @@ func (n framingName) newFraming() framing {
 		return jsonFraming{}
 	case "bare-signature":
 		return signatureFraming{}
-	case "binance-sbe":
+	case framingSBE:
 		return sbeFraming{}
 	case "msgpack":
 		return messagePackFraming{}
-	case "events":
+	case framingEvents:
 		return eventFraming{}
 	case "socket.io":
 		return &socketIOFraming{}

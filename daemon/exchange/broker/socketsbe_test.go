@@ -17,7 +17,7 @@ const sbeAck = "\x08\x00\x2c\x01\x03\x00\x04\x00" + "\x39\x30\x00\x00\x00\x00\x0
 
 func newSBEStream(t testing.TB) *broker.Stream {
 	registry, _ := socketURLs(t)
-	stream, err := registry.NewStream("wss://ws-api.binance.com/ws-api/v3")
+	stream, err := broker.NewStream("wss://ws-api.binance.com/ws-api/v3", registry.All())
 	if err != nil {
 		t.Fatal(err)
 	}

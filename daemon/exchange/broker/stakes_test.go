@@ -60,7 +60,7 @@ func TestProposalsDoNotDisplaceTheLogin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := profiles.NewStream("wss://ws.derivws.com/websockets/v3?app_id=1")
+	stream, err := broker.NewStream("wss://ws.derivws.com/websockets/v3?app_id=1", profiles.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,14 +25,7 @@ type Stream struct {
 
 // NewStream returns the stream for a URL such as wss://stream.bybit.com/v5/private. It connects to nothing.
 // The error is [ErrUnclassified] if no profile lists the URL.
-func (r *Registry) NewStream(url string) (*Stream, error) { return newStream(url, r.All()) }
-
-// NewStream is [Registry.NewStream] for the sockets of one profile.
-func (p *Profile) NewStream(url string) (*Stream, error) {
-	return newStream(url, slices.Values([]*Profile{p}))
-}
-
-func newStream(url string, profiles iter.Seq[*Profile]) (*Stream, error) {
+func NewStream(url string, profiles iter.Seq[*Profile]) (*Stream, error) {
 	rest, isSecure := strings.CutPrefix(url, "wss://")
 	if !isSecure || len(url) > MaxURL {
 		return nil, malformed("the URL must begin with wss:// and have at most %d bytes", MaxURL)
@@ -68,11 +61,7 @@ func (s *Stream) ParseOpening(given http.Header) (*Call, error) {
 			header[http.CanonicalHeaderKey(name)] = values
 		}
 	}
-	call, err := s.socket.profile.Parse(Request{Method: "WS", URL: "wss://" + s.api.host + s.target, Header: header})
-	if err != nil {
-		return nil, err
-	}
-	return call, nil
+	return s.socket.profile.Parse(Request{Method: "WS", URL: "wss://" + s.api.host + s.target, Header: header})
 }
 
 func (s *Stream) environmentHeader() http.Header {
@@ -103,12 +92,16 @@ func (s *Stream) Parse(f Frame) (*Call, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := s.socket.profile
-	row := p.findEndpoint(request)
+	return s.socket.classify(request, s.address)
+}
+
+// classify returns the call for a message that was sent to an address. The call owns the message from then on.
+func (s *socket) classify(message *parsedRequest, address string) (*Call, error) {
+	row := s.profile.findEndpoint(message)
 	if row == nil {
-		return nil, fmt.Errorf("%w: the message %s at %s", ErrUnclassified, nameForError(request.messageName), s.address)
+		return nil, fmt.Errorf("%w: the message %s at %s", ErrUnclassified, nameForError(message.messageName), address)
 	}
-	return p.readCall(&Call{profile: p, request: request, endpoint: row})
+	return s.profile.readCall(&Call{profile: s.profile, request: message, endpoint: row})
 }
 
 // readMessage parses a bot's message, and finds its name.
@@ -178,12 +171,13 @@ func (c LeasedCall) LogsIn() bool {
 	return len(c.tokens) > 0 || slices.ContainsFunc(c.profile.Schemes, func(s scheme) bool { return s.logsIn() && s.Match.matches(c.profile, c.request) })
 }
 
-// WithID returns a message with another ID, which consists of digits. previous is the bot's ID as it is written, without quotes; it is
+// WithID returns a WebSocket message with another ID, which consists of digits. previous is the bot's ID as it is written, without quotes; it is
 // "0" if the message has none.
-func (s *Stream) WithID(c LeasedCall, digits string) (_ LeasedCall, previous string, err error) {
-	x, isNumber := c.request.json, s.socket.NumericID
+func (c LeasedCall) WithID(digits string) (_ LeasedCall, previous string, err error) {
+	s := c.profile.socket
+	x, isNumber := c.request.json, s.NumericID
 	previous = "0"
-	if i, hasID := x.byPointer[s.socket.ID]; hasID && !x.isNull(i) {
+	if i, hasID := x.byPointer[s.ID]; hasID && !x.isNull(i) {
 		if previous = x.raw(i); x.nodes[i].kind > jsonString || len(previous) > maxAttribute {
 			return c, "", malformed("the message's ID must be a number, or a text of at most %d bytes", maxAttribute)
 		}
@@ -193,8 +187,8 @@ func (s *Stream) WithID(c LeasedCall, digits string) (_ LeasedCall, previous str
 	}
 	changed := *c.Call
 	changed.request = c.request.clone()
-	if err = changed.request.put(place{placeJSON, s.socket.ID}, digits); err == nil && isNumber {
-		node := changed.request.json.nodes[changed.request.json.byPointer[s.socket.ID]]
+	if err = changed.request.put(place{placeJSON, s.ID}, digits); err == nil && isNumber {
+		node := changed.request.json.nodes[changed.request.json.byPointer[s.ID]]
 		changed.request.json, err = indexJSON(changed.request.json.replace(node.start, node.end, digits))
 	}
 	return LeasedCall{&changed}, previous, err

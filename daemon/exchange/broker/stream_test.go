@@ -50,7 +50,7 @@ func FuzzStream(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, at uint8, data []byte, isBinary bool) {
-		stream, err := registry.NewStream(urls[int(at)%len(urls)])
+		stream, err := broker.NewStream(urls[int(at)%len(urls)], registry.All())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -70,7 +70,7 @@ func FuzzStream(f *testing.F) {
 		if err != nil || call.Class() == broker.ClassRead {
 			return
 		}
-		if changed, _, err := stream.WithID(broker.LeasedCall{Call: call}, "123456789012345"); err == nil && changed.Effect() != call.Effect() {
+		if changed, _, err := (broker.LeasedCall{Call: call}).WithID("123456789012345"); err == nil && changed.Effect() != call.Effect() {
 			t.Errorf("the ID has changed the effect to %s", changed.Effect())
 		}
 	})
@@ -79,7 +79,7 @@ func FuzzStream(f *testing.F) {
 // TestStreamRemovesSecretsLater checks that a login's secrets stay hidden after many other signed messages, and after time has passed.
 func TestStreamRemovesSecretsLater(t *testing.T) {
 	registry, _ := socketURLs(t)
-	stream, err := registry.NewStream("wss://stream.bybit.com/v5/private")
+	stream, err := broker.NewStream("wss://stream.bybit.com/v5/private", registry.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,7 +82,7 @@ func (b *botSocket) newStream() (*broker.Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return profiles.NewStream(b.url)
+	return broker.NewStream(b.url, profiles.All())
 }
 
 func (b *botSocket) close() {

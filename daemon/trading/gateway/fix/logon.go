@@ -139,7 +139,7 @@ func nextAttempt(number uint32, text string, hasHungUp bool) uint32 {
 func (o *opening) Parse(p *broker.Profile) (_ *broker.Call, err error) {
 	if o.fix == nil {
 		logon := slices.DeleteFunc(o.withoutToken(slices.Clone(o.logon.FIXMessage)), func(f broker.FIXField) bool { return f.Tag == tagNextExpected })
-		if o.fix, err = p.NewFIXSession(o.address, logon); err != nil {
+		if o.fix, err = broker.NewFIXSession(p, o.address, logon); err != nil {
 			return nil, err
 		}
 	}

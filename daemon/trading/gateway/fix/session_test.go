@@ -47,7 +47,7 @@ func TestEachSessionHasItsOwnNumbers(t *testing.T) {
 func TestResendsNeverRepeatAnOrder(t *testing.T) {
 	bot, exchange := newNode(t).logOn(quiet)
 	before := inFIX(time.Now())
-	trade(bot, exchange, "a")
+	placeOrder(bot, exchange, "a")
 	exchange.send("35=2|7=1|16=0")
 	exchange.expect("35=4|34=1|43=Y|123=Y|36=3")
 
@@ -77,7 +77,7 @@ func TestResendsNeverRepeatAnOrder(t *testing.T) {
 
 func TestTheBotGetsItsReportsAgain(t *testing.T) {
 	bot, exchange := newNode(t).logOn(quiet)
-	trade(bot, exchange, "a")
+	placeOrder(bot, exchange, "a")
 	bot.expectNothing()
 	bot.send("35=2|7=1|16=0")
 	bot.expect("35=4|34=1|123=Y|36=2")
@@ -102,7 +102,7 @@ func TestAGapOfTheExchangeIsFilledInOrder(t *testing.T) {
 func TestABotWithLastingNumbersReconnects(t *testing.T) {
 	n := newNode(t)
 	first, exchange := n.logOn(quiet)
-	trade(first, exchange, "a")
+	placeOrder(first, exchange, "a")
 	first.close()
 	exchange.expectEnd() // without a Logout, so that a cancel on disconnect fires
 
@@ -273,7 +273,7 @@ func TestAnOrderWithoutAnAnswerCounts(t *testing.T) {
 func TestAHaltKeepsTheSessionOpenForCancellations(t *testing.T) {
 	n := newNode(t)
 	bot, exchange := n.logOn(quiet)
-	trade(bot, exchange, "a")
+	placeOrder(bot, exchange, "a")
 	must(n.risk.Halt(t.Context(), risk.Halt{Reason: "a test"}))
 	bot.send("35=E|66=list|394=3|68=2|73=2|11=b|55=BTC-USD|54=1|152=10|40=1|11=c|55=BTC-USD|54=2|152=10|40=1")
 	bot.expect("35=8|11=b|39=8|58~halt")
@@ -344,7 +344,7 @@ func TestAFaultEndsOnlyItsSession(t *testing.T) {
 		t.Fatal(err)
 	}
 	bot.expect("35=5|58~from the exchange")
-	trade(other, otherExchange, "a")
+	placeOrder(other, otherExchange, "a")
 }
 
 func TestTheExchangesLogoutReachesTheBot(t *testing.T) {

@@ -327,8 +327,8 @@ func accepted(id string) string {
 
 func cancel(id string) string { return "35=F|11=c" + id + "|41=" + id + "|55=BTC-USD|54=1" }
 
-// trade places an order, and checks that it is the next message on both sides.
-func trade(bot, exchange *peer, id string) {
+// placeOrder places an order, and checks that it is the next message on both sides.
+func placeOrder(bot, exchange *peer, id string) {
 	bot.t.Helper()
 	bot.send(order(id))
 	exchange.expect(order(id))

@@ -114,7 +114,7 @@ func TestOnlyOrdersCanWaitTooLong(t *testing.T) {
 				bot.expect("35=8|11=late|39=8|58~waited too long")
 				exchange.expect(late)
 				bot.expectNothing()
-				trade(bot, exchange, "fresh")
+				placeOrder(bot, exchange, "fresh")
 			})
 		})
 	}
@@ -172,6 +172,6 @@ func TestRevokingALeaseEndsExactlyItsSessions(t *testing.T) {
 		bot.expect("35=5|58~the lease was revoked")
 		exchange.expect("35=5")
 		time.Sleep(10 * gateway.CheckInterval)
-		trade(other, otherExchange, "a")
+		placeOrder(other, otherExchange, "a")
 	})
 }

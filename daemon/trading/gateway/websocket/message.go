@@ -94,7 +94,7 @@ func (m *message) Prepare(v gateway.Verified) (call broker.LeasedCall, err error
 		return call, err
 	}
 	m.id = m.answers.newID()
-	call, m.botID, err = m.stream.WithID(v.Call, m.id)
+	call, m.botID, err = v.Call.WithID(m.id)
 	return call, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,7 +54,7 @@ func (r *Relay) newConnection(request *http.Request) *connection {
 func (c *connection) connect(request *http.Request) (result gateway.Result) {
 	ctx := request.Context()
 	var err error
-	if c.stream, err = c.cfg.Profiles.NewStream(request.Header.Get(protocol.URLHeader)); err != nil {
+	if c.stream, err = broker.NewStream(request.Header.Get(protocol.URLHeader), c.cfg.Profiles.All()); err != nil {
 		return c.entry.Refuse(ctx, c.NewRequest(c.ID, nil), err)
 	}
 	if !strings.EqualFold(request.Header.Get("Upgrade"), "websocket") {
@@ -99,7 +100,7 @@ type opening struct {
 // Parse implements [gateway.Message].
 func (o *opening) Parse(p *broker.Profile) (*broker.Call, error) {
 	if own := o.stream.Profile(); p != own {
-		pinned, err := p.NewStream(o.header.Get(protocol.URLHeader)) // several profiles and versions can list the URL
+		pinned, err := broker.NewStream(o.header.Get(protocol.URLHeader), slices.Values([]*broker.Profile{p})) // several profiles and versions can list the URL
 		if err != nil {
 			return nil, fmt.Errorf("%w: the WebSocket belongs to %s, and the lease to %s (%s)", broker.ErrHost, own.Title, p.Title, p.ID())
 		}
