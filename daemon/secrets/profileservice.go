@@ -103,7 +103,7 @@ func (s profileService) describe(ctx context.Context, pin profile.Pin, v profile
 		_, message := rpc.PublicReasonAndMessage(err)
 		described.Problems = []string{message}
 	} else {
-		described.Exchange, described.Problems = exchange.DescribeBroker(p), p.Misfits()
+		described.Exchange, described.Problems = exchange.DescribeBroker(p), p.Misfits
 	}
 	return described
 }

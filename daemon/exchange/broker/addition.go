@@ -25,7 +25,7 @@ type addedHost struct {
 	Like string `yaml:"like"`
 }
 
-// extend applies the decoder's next document. It notes each entry that does not fit in p.misfits.
+// extend applies the decoder's next document. It notes each entry that does not fit in p.Misfits.
 func (p *Profile) extend(decoder *yaml.Decoder, document *yaml.Node) error {
 	var a Addition
 	if err := decoder.Decode(&a); err != nil {
@@ -53,7 +53,7 @@ func (p *Profile) extend(decoder *yaml.Decoder, document *yaml.Node) error {
 		if list := memberOf(document, key); list != nil && i < len(list.Content) {
 			at = list.Content[i].Line
 		}
-		p.misfits = append(p.misfits, fmt.Sprintf("line %d: %s: %.600s", at, key, err))
+		p.Misfits = append(p.Misfits, fmt.Sprintf("line %d: %s: %.600s", at, key, err))
 	}
 	for i, host := range a.Hosts {
 		note("hosts", i, p.addHost(host))

@@ -49,19 +49,31 @@ func (v VectorRequest) Request() Request {
 	return r
 }
 
-// CheckVector tests the broker's profile with a vector. The profile must accept the inbound request, and [LeasedCall.Resign] must produce exactly
-// the bytes of the outbound request. If the vector has an order, the profile must read exactly this order. A vector without one tests
-// only the signature: its parameters can be invented, so Check does not compare them with the profile's.
+// CheckVector is [Profile.CheckVector] for the built-in profile that has test_fields for the vector's broker.
 func (r *Registry) CheckVector(v Vector) (*Call, error) {
 	for _, p := range r.profiles {
-		if fields, ok := p.TestFields[v.Broker]; ok {
-			return p.checkVector(v, fields)
+		if _, ok := p.TestFields[v.Broker]; ok {
+			return p.CheckVector(v)
 		}
 	}
 	return nil, fmt.Errorf("%w: no profile has test_fields for %q", ErrUnknownProfile, v.Broker)
 }
 
-func (p *Profile) checkVector(v Vector, testFields map[string]string) (*Call, error) {
+// CheckVector tests the profile with a vector. The profile must accept the inbound request, and [LeasedCall.Resign] must produce exactly
+// the bytes of the outbound request. If the vector has an order, the profile must read exactly this order. A vector without one tests
+// only the signature: its parameters can be invented, so CheckVector does not compare them with the profile's.
+// A profile without test_fields reads the vector's fields by their own names.
+func (p *Profile) CheckVector(v Vector) (*Call, error) {
+	testFields, ok := p.TestFields[v.Broker]
+	if !ok && v.Broker != p.Name {
+		return nil, fmt.Errorf("%w: the vector is for %q, and the profile is %s", ErrUnknownProfile, v.Broker, p.Name)
+	}
+	if !ok {
+		testFields = map[string]string{}
+		for name := range v.Credential {
+			testFields[name] = name
+		}
+	}
 	lease, err := p.selectFields(v.Lease, testFields)
 	if err != nil {
 		return nil, fmt.Errorf("the vector's lease: %w", err)

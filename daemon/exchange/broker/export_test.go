@@ -157,10 +157,10 @@ func (row *endpoint) ParamNames() []string {
 	if row.params == nil {
 		return nil
 	}
-	return row.params.names("")
+	return paramNames(*row.params, "")
 }
 
-func (p allowedParam) names(at string) []string {
+func paramNames(p allowedParam, at string) []string {
 	if p.isList {
 		at += "[]"
 	}
@@ -175,7 +175,7 @@ func (p allowedParam) names(at string) []string {
 		names = append(names, strings.TrimPrefix(at+".*", "."))
 	}
 	for name, member := range p.set.params {
-		names = append(names, member.names(strings.TrimPrefix(at+"."+name, "."))...)
+		names = append(names, paramNames(member, strings.TrimPrefix(at+"."+name, "."))...)
 	}
 	if p.set.pair != "" {
 		names = append(names, strings.TrimPrefix(at+".@"+p.set.pair, "."))
@@ -188,4 +188,7 @@ func (p allowedParam) names(at string) []string {
 }
 
 // OrderID returns the ID of a new order in the exchange's response, or "".
-func (s *Signed) OrderID(body []byte) string { return s.profile.orderIDIn(DecodeAnswer(body), 0) }
+func (s *Signed) OrderID(body []byte) string { return s.profile.OrderIDIn(body) }
+
+// OrderIDIn returns the ID of a new order in a response of the profile's exchange, or "".
+func (p *Profile) OrderIDIn(body []byte) string { return p.orderIDIn(DecodeAnswer(body), 0) }

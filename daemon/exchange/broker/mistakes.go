@@ -10,7 +10,7 @@ import (
 
 // Mistakes returns the rules of the profile that do less than they seem to: guards that an absent value turns off, and names that refer to
 // nothing. They do not keep a profile from loading, because earlier releases have stored such profiles. [Registry.CheckFile] refuses them.
-func (p *Profile) Mistakes() []string {
+func Mistakes(p *Profile) []string {
 	r := &review{profile: p, objects: map[*attributeExpressions][]*objectRule{}, readers: map[string][]*objectRule{}, foundParts: map[string]bool{}}
 	r.addEndpoints(p.Endpoints, "endpoints")
 	for i := range p.Sockets {
@@ -139,19 +139,20 @@ func (r *review) checkMatch(m *match, at string) {
 	for i := range r.endpoints {
 		if row := &r.endpoints[i]; len(row.RPCMethods) > 0 {
 			known = append(known, row.RPCMethods...)
-		} else if slices.ContainsFunc(m.Paths, row.hasPath) {
+		} else if hasOverlap(m.Paths, row.Paths) {
 			return
 		}
 	}
 	r.checkNames(at, "endpoint with the RPC method", m.RPCMethods, known)
 }
 
-func (row *endpoint) hasPath(path pathPattern) bool {
-	return slices.ContainsFunc(row.Paths, path.overlaps)
+// hasOverlap reports whether some path could match a pattern of each list.
+func hasOverlap(a, b []pathPattern) bool {
+	return slices.ContainsFunc(a, func(path pathPattern) bool { return slices.ContainsFunc(b, path.overlaps) })
 }
 
 func (r *review) checkPaths(at string, paths ...pathPattern) {
-	if len(paths) > 0 && !slices.ContainsFunc(r.endpoints, func(row endpoint) bool { return slices.ContainsFunc(paths, row.hasPath) }) {
+	if len(paths) > 0 && !slices.ContainsFunc(r.endpoints, func(row endpoint) bool { return hasOverlap(paths, row.Paths) }) {
 		r.addf(at, "no endpoint has the path %s; correct it, or add the endpoint", paths[0])
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 func TestBuiltinProfilesHaveNoMistakes(t *testing.T) {
 	for p := range builtinProfiles(t).All() {
-		for _, mistake := range p.Mistakes() {
+		for _, mistake := range broker.Mistakes(p) {
 			t.Errorf("%s: %s", p.Name, mistake)
 		}
 	}
@@ -77,7 +77,7 @@ func TestMistakesAreRefusedButKeepLoading(t *testing.T) {
 		if _, err := builtinProfiles(t).CheckFile([]byte(c.file)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("want %q, got %v", c.want, err)
 		}
-		if p, err := builtinProfiles(t).LoadStored([]byte(c.file), 1); err != nil || len(p.Misfits()) == 0 {
+		if p, err := builtinProfiles(t).LoadStored([]byte(c.file), 1); err != nil || len(p.Misfits) == 0 {
 			t.Errorf("%s: the stored profile must load, and name its mistake: %v", c.want, err)
 		}
 	}

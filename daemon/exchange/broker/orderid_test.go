@@ -1,8 +1,10 @@
-package broker
+package broker_test
 
 import (
 	"strings"
 	"testing"
+
+	"warder/daemon/exchange/broker"
 )
 
 // orderResponses lists minimal responses to new orders, separated by white space. The order's ID is always 7; a response without a 7 has no ID.
@@ -100,13 +102,16 @@ var orderResponses = map[string]string{
 }
 
 func TestOrderIDOfEveryExchange(t *testing.T) {
-	registry, err := Builtin()
+	registry, err := broker.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range registry.Names() {
-		signed := Signed{profile: registry.profiles[name]}
-		if signed.profile.SupportsTrading() && (len(signed.profile.FIX) == 0 || len(signed.profile.Endpoints) > 0) && orderResponses[name] == "" && signed.profile.OrderIDHeader == "" {
+		p, err := registry.Get(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p.SupportsTrading() && (len(p.FIX) == 0 || len(p.Endpoints) > 0) && orderResponses[name] == "" && p.OrderIDHeader == "" {
 			t.Errorf("%s has no row in orderResponses", name)
 		}
 		for response := range strings.FieldsSeq(orderResponses[name]) {
@@ -114,7 +119,7 @@ func TestOrderIDOfEveryExchange(t *testing.T) {
 			if strings.Contains(response, "7") {
 				want = "7"
 			}
-			if got := signed.OrderID([]byte(response)); got != want {
+			if got := p.OrderIDIn([]byte(response)); got != want {
 				t.Errorf("%s: OrderID returned %q for %s, want %q", name, got, response, want)
 			}
 		}

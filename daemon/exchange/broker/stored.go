@@ -25,7 +25,8 @@ type storedParts struct {
 	factNames map[string]bool   // the parameters that attributes read, see plainName
 	likeHosts map[string]string // for each added host, the host that it is like
 	additions int               // see maxAdditions
-	misfits   []string
+	// Misfits says why this release would not store the profile again: its mistakes, and the additions that no longer fit the built-in profile.
+	Misfits []string
 }
 
 // IsProfileName reports whether a profile can have this name.
@@ -41,9 +42,6 @@ func (p *Profile) ID() string {
 
 // ExtendsBuiltin reports whether the profile is a built-in one with stored additions.
 func (p *Profile) ExtendsBuiltin() bool { return p.Version > 0 && !p.isOwn }
-
-// Misfits returns why this release would not store the profile again: its [Profile.Mistakes], and the additions that no longer fit the built-in profile.
-func (p *Profile) Misfits() []string { return p.misfits }
 
 // Source returns the YAML of a built-in profile.
 func (p *Profile) Source() string { return string(p.source) }
@@ -81,15 +79,15 @@ func (r *Registry) CheckFile(text []byte) (*Profile, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case len(p.misfits) > 0:
-		return nil, errors.New(strings.Join(p.misfits[:min(len(p.misfits), 5)], "\n"))
+	case len(p.Misfits) > 0:
+		return nil, errors.New(strings.Join(p.Misfits[:min(len(p.Misfits), 5)], "\n"))
 	case p.isOwn && r.profiles[p.Name] != nil:
 		return nil, fmt.Errorf("name: %s is a built-in profile; choose another name, or add to it with \"extends: %[1]s\"", p.Name)
 	}
 	return p, nil
 }
 
-// LoadStored compiles a stored version. An addition that does not fit has no effect, and the rest keeps working; see [Profile.Misfits].
+// LoadStored compiles a stored version. An addition that does not fit has no effect, and the rest keeps working; see Misfits.
 func (r *Registry) LoadStored(text []byte, version uint32) (*Profile, error) {
 	documents, err := readDocuments(text)
 	if err != nil {
@@ -122,7 +120,7 @@ func (r *Registry) LoadStored(text []byte, version uint32) (*Profile, error) {
 		return nil, errors.New("the file is empty; it needs \"name:\" for a new profile, or \"extends:\" for an addition")
 	}
 	if p.isOwn {
-		p.misfits = append(p.misfits, p.Mistakes()...)
+		p.Misfits = append(p.Misfits, Mistakes(p)...)
 	}
 	return p, nil
 }
@@ -131,6 +129,7 @@ func isEmptyDocument(document *yaml.Node) bool {
 	return len(document.Content) == 0 || document.Content[0].Tag == "!!null"
 }
 
+// loadOwn reads a whole profile that an administrator has stored. The caller must have bounded the size of the document.
 func loadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
 	p := &Profile{Version: version, storedParts: storedParts{isOwn: true}}
 	if err := decoder.Decode(p); err != nil {
@@ -155,12 +154,17 @@ func loadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
 	return p, nil
 }
 
-// copyOf compiles a built-in profile again, so that additions can change the copy.
+// copyOf returns a copy of a built-in profile that additions can change.
 func (r *Registry) copyOf(name string, version uint32) (*Profile, error) {
 	builtin := r.profiles[name]
 	if builtin == nil || builtin.AnyFields {
 		return nil, fmt.Errorf("%.64q is no built-in profile of an exchange; see warder exchange list, or append these lines to the file of your own profile", name)
 	}
+	return loadCopy(builtin, version)
+}
+
+// loadCopy compiles a built-in profile again, so that additions can change the copy.
+func loadCopy(builtin *Profile, version uint32) (*Profile, error) {
 	p, err := load(builtin.source, version)
 	if err != nil {
 		return nil, err

@@ -163,7 +163,7 @@ func TestMisfitsKeepTheExits(t *testing.T) {
 hosts: [{name: new.example.com, like: gone.example.com}]
 endpoints: [{methods: [POST], paths: [/*, /pay/*], class: cancel}]
 params: [{method: POST, path: /order, allow: [howMany, tag]}]`)), 1)
-	if err != nil || len(p.Misfits()) != 3 {
+	if err != nil || len(p.Misfits) != 3 {
 		t.Fatalf("%v, %v", p, err)
 	}
 	expectClasses(t, p, map[string]broker.Class{
