@@ -89,7 +89,7 @@ func (p *Profile) compileAccount() error {
 
 // readsList reports whether readings of the account include a list of orders.
 func (a *AccountSpec) readsList(name string) bool {
-	return a.hasOrderList(func(l *OrderListSpec) bool { return l.Name == name && l.isReadable() })
+	return findIn(a.Orders, func(l *OrderListSpec) bool { return l.Name == name && l.isReadable() }) != nil
 }
 
 // compile compiles the account's requests and expressions.
@@ -147,56 +147,35 @@ func (a *AccountSpec) ReadingInterval() time.Duration {
 
 // HasPositions reports whether Warder can read the positions in a market.
 func (a *AccountSpec) HasPositions(market string) bool {
-	for i := range a.Positions {
-		if slices.Contains(a.Positions[i].Markets(), market) {
-			return true
-		}
-	}
-	return false
+	return findIn(a.Positions, func(s *PositionSpec) bool { return slices.Contains(s.Markets(), market) }) != nil
 }
 
 // HasEquity reports whether Warder can read an equity that includes the results of a market.
 func (a *AccountSpec) HasEquity(market string) bool {
-	for i := range a.Equity {
-		if slices.Contains(a.Equity[i].Markets, market) {
-			return true
-		}
-	}
-	return false
-}
-
-func (a *AccountSpec) hasOrderList(matches func(*OrderListSpec) bool) bool {
-	for i := range a.Orders {
-		if matches(&a.Orders[i]) {
-			return true
-		}
-	}
-	return false
+	return findIn(a.Equity, func(s *EquitySpec) bool { return slices.Contains(s.Markets, market) }) != nil
 }
 
 // FollowsOrders reports whether Warder can look up an order of a list, also after the order has ended.
 func (a *AccountSpec) FollowsOrders(list string) bool {
-	return a.hasOrderList(func(l *OrderListSpec) bool { return l.Name == list && len(l.Lookup) > 0 })
+	return findIn(a.Orders, func(l *OrderListSpec) bool { return l.Name == list && len(l.Lookup) > 0 }) != nil
 }
 
 // OCO returns how Warder follows an OCO pair in a list, or nil if it cannot.
 func (a *AccountSpec) OCO(list string) *OCOSpec {
-	for i := range a.Orders {
-		if l := &a.Orders[i]; l.Name == list && l.OCO != nil {
-			return l.OCO
-		}
+	if l := findIn(a.Orders, func(l *OrderListSpec) bool { return l.Name == list && l.OCO != nil }); l != nil {
+		return l.OCO
 	}
 	return nil
 }
 
 // FollowsMarket reports whether Warder can look up the orders of a list of a market.
 func (a *AccountSpec) FollowsMarket(market string) bool {
-	return a.hasOrderList(func(l *OrderListSpec) bool { return len(l.Lookup) > 0 && slices.Contains(l.Markets(), market) })
+	return findIn(a.Orders, func(l *OrderListSpec) bool { return len(l.Lookup) > 0 && slices.Contains(l.Markets(), market) }) != nil
 }
 
 // ListsOpenOrders reports whether Warder can read the sizes of open orders.
 func (a *AccountSpec) ListsOpenOrders() bool {
-	return a.hasOrderList((*OrderListSpec).isReadable)
+	return findIn(a.Orders, (*OrderListSpec).isReadable) != nil
 }
 
 // CancelsOpenOrders reports whether Warder can cancel open orders, except those that NotCovered names.

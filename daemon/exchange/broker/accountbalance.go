@@ -70,12 +70,7 @@ var ErrNotInDollars = problem.Internal("the account is not kept in dollars")
 
 // HasAccountCurrencies reports whether the equity of some accounts at the broker is not in dollars.
 func (a *AccountSpec) HasAccountCurrencies() bool {
-	for i := range a.Equity {
-		if a.Equity[i].Currency.source != "" {
-			return true
-		}
-	}
-	return false
+	return findIn(a.Equity, func(s *EquitySpec) bool { return s.Currency.source != "" }) != nil
 }
 
 // EquitySpec says how Warder reads the value of one account in dollars, and what has moved into it or out of it.

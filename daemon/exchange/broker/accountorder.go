@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -179,10 +180,7 @@ func (l *OrderListSpec) Kinds() []MarketKind { return l.Open.Order.kinds(l.profi
 func (x *orderExpressions) markets(p *accountProfile, fallback string) []string {
 	names, isComplete := x.Market.possibleTexts()
 	if !isComplete {
-		names = nil
-		for name := range p.Markets {
-			names = append(names, name)
-		}
+		names = slices.Collect(maps.Keys(p.Markets))
 	}
 	names = slices.DeleteFunc(append(names, fallback), func(name string) bool { return name == "" })
 	slices.Sort(names)

@@ -107,13 +107,9 @@ func (p *Profile) orderIDIn(root any, index int) string {
 
 // listWithAnswer returns the list that can read the answer to an order, or nil.
 func (a *AccountSpec) listWithAnswer(order *OrderFacts) *OrderListSpec {
-	for i := range a.Orders {
-		l := &a.Orders[i]
-		if l.Answer != nil && l.Name == order.List && (l.Market == "" || order.Market == nil || l.Market == order.Market.Name) {
-			return l
-		}
-	}
-	return nil
+	return findIn(a.Orders, func(l *OrderListSpec) bool {
+		return l.Answer != nil && l.Name == order.List && (l.Market == "" || order.Market == nil || l.Market == order.Market.Name)
+	})
 }
 
 // readPlaced returns the order in the answer to its request. It returns nil if the answer does not describe it, as a mere acknowledgement does not.

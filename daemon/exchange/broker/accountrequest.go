@@ -189,8 +189,6 @@ func (a Arguments) fill(text string, isJSON bool) (filled string, err error) {
 	return filled, err
 }
 
-const millisecondTime = "2006-01-02T15:04:05.000Z"
-
 func (a Arguments) valueOf(name, pointer string) string {
 	switch name {
 	case "symbol":
@@ -208,13 +206,13 @@ func (a Arguments) valueOf(name, pointer string) string {
 	case "since_iso":
 		return a.Since.UTC().Format(time.RFC3339)
 	case "since_time":
-		return a.Since.UTC().Format(millisecondTime)
+		return a.Since.UTC().Format(layoutMS)
 	case "day", "day_time": // {day:/-7} is the date of seven days ago
 		days, err := strconv.Atoi(strings.TrimPrefix(pointer, "/"))
 		if at := a.Now.UTC().AddDate(0, 0, days); err == nil && name == "day" {
 			return at.Format(time.DateOnly)
 		} else if err == nil {
-			return at.Format(millisecondTime)
+			return at.Format(layoutMS)
 		}
 	case "now_ms":
 		return strconv.FormatInt(a.Now.UnixMilli(), 10)
@@ -257,6 +255,16 @@ func (l *oneOrMany[T]) UnmarshalYAML(decode func(any) error) error {
 func within(part string, errs ...error) error {
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("%s: %w", part, err)
+	}
+	return nil
+}
+
+// findIn returns the first entry of a list that matches, or nil. It copies no entry, because those of a profile are large.
+func findIn[T any](list []T, matches func(*T) bool) *T {
+	for i := range list {
+		if matches(&list[i]) {
+			return &list[i]
+		}
 	}
 	return nil
 }

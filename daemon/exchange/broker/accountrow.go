@@ -197,7 +197,7 @@ func newRowScope(isMetered bool) *scope {
 			return found != nil
 		}),
 		"is": condition(two, func(r Row, at string, texts []string) bool { return r.equalsAny(at, texts...) }),
-		"on": condition(one, func(r Row, at string, _ []string) bool { return !r.equalsAny(at, "", "false", "0", "no", "n", "off") }),
+		"on": condition(one, func(r Row, at string, _ []string) bool { return !r.equalsAny(at, offTexts...) }),
 		"contains": condition(two, func(r Row, at string, texts []string) bool {
 			found := strings.ToLower(r.joinedTexts(at))
 			return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(found, strings.ToLower(text)) })
@@ -233,11 +233,13 @@ func (r Row) equalsAny(pointer string, texts ...string) bool {
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.EqualFold(found, text) })
 }
 
-// compileAll compiles optional expressions of one type.
+// compileAll compiles expressions of one type that a profile can leave out.
 func (s *scope) compileAll(want valueType, expressions ...*expression) error {
 	var errs []error
 	for _, x := range expressions {
-		errs = append(errs, s.compileOptional(x, want))
+		if x.source != "" {
+			errs = append(errs, s.compile(x, want))
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -94,15 +94,10 @@ func (x *attributeExpressions) compile(p *Profile) error {
 	// Without the other values, limits refuse an order or assume the worst.
 	markGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
 		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.Currency)
-	var errs []error
-	for _, text := range []*expression{
-		&x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage, &x.MarginMode,
-		&x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency,
-	} {
-		errs = append(errs, sc.compileOptional(text, typeText))
-	}
-	for _, condition := range []*expression{&x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends} {
-		errs = append(errs, sc.compileOptional(condition, typeBool))
+	errs := []error{
+		sc.compileAll(typeText, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
+			&x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
+		sc.compileAll(typeBool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends),
 	}
 	p.takesStakes = p.takesStakes || x.Account.source != ""
 	for name, value := range x.Derived {
@@ -127,7 +122,7 @@ func (x *attributeExpressions) compile(p *Profile) error {
 			return errors.New("each entry of parts needs attributes, and the role attached, alternative or additional")
 		}
 		markGuards(&part.If)
-		errs = append(errs, sc.compileOptional(&part.If, typeBool), part.Attributes.resolve(p))
+		errs = append(errs, sc.compileAll(typeBool, &part.If), part.Attributes.resolve(p))
 	}
 	for i := range x.Groups {
 		errs = append(errs, x.Groups[i].compile(p, sc))

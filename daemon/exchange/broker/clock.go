@@ -115,28 +115,18 @@ func (e *signer) checkExpiry(written string) error {
 	return nil
 }
 
-// checkValidityWindow refuses a request whose validity window is longer than the profile allows.
-// written is the requested window in milliseconds, or "" if the request sets none.
-func (e *signer) checkValidityWindow(written string) error {
-	if written == "" {
+// limitValidityWindow refuses a request whose validity window is longer than the profile allows. written is the window in milliseconds, or ""
+// if the request sets none. If the window's place is known, the gateway shortens it instead, after the lease has been verified.
+func (e *signer) limitValidityWindow(at *place, written string) error {
+	asked, isNumber := money.ParsePlain(written)
+	switch allowed := e.profile.Clock.Window; {
+	case written == "" || isNumber && !money.Int(allowed.Milliseconds()).Less(asked):
 		return nil
-	}
-	asked, ok := money.ParsePlain(written)
-	if allowed := e.profile.Clock.Window; !ok || money.Int(allowed.Milliseconds()).Less(asked) {
+	case at == nil || !isNumber || e.purpose == signing:
 		return fmt.Errorf("%w: the request asks the exchange to accept it for longer than %s", ErrClock, allowed)
-	}
-	return nil
-}
-
-// shortenValidityWindow lowers the validity window at a place to the longest that the profile allows. written is the window in milliseconds.
-// While a lease is verified, the request keeps the window that the caller has signed.
-func (e *signer) shortenValidityWindow(at place, written string) error {
-	err := e.checkValidityWindow(written)
-	if _, isNumber := money.ParsePlain(written); err == nil || !isNumber || e.purpose == signing {
-		return err
-	}
-	if e.purpose == verifying {
+	case e.purpose == verifying:
 		return nil
+	default:
+		return e.request.put(*at, strconv.FormatInt(allowed.Milliseconds(), 10))
 	}
-	return e.request.put(at, strconv.FormatInt(e.profile.Clock.Window.Milliseconds(), 10))
 }

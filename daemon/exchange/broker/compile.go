@@ -159,14 +159,6 @@ func (s *scope) compile(x *expression, want valueType) error {
 	return nil
 }
 
-// compileOptional compiles an expression that a profile can leave out.
-func (s *scope) compileOptional(x *expression, want valueType) error {
-	if x.source == "" {
-		return nil
-	}
-	return s.compile(x, want)
-}
-
 func (s *scope) compileNode(n exprNode) (expression, error) {
 	if n.isString {
 		literal := textValue(n.text)

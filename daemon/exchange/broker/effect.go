@@ -104,5 +104,5 @@ func (p *Profile) RecognizesExits() bool {
 
 // FollowsSpot reports whether Warder can look up spot orders. Only then does a bot have own coins.
 func (a *AccountSpec) FollowsSpot() bool {
-	return a.hasOrderList(func(l *OrderListSpec) bool { return len(l.Lookup) > 0 })
+	return findIn(a.Orders, func(l *OrderListSpec) bool { return len(l.Lookup) > 0 }) != nil
 }

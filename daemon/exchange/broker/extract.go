@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"regexp"
@@ -35,7 +34,7 @@ func (p *Profile) ExtractField(name string, given []byte) ([]byte, error) {
 	var err error
 	switch {
 	case t.isPEM() && privateKeyType(given) != "":
-		value = pem.EncodeToMemory(&pem.Block{Type: privateKeyType(given), Bytes: given})
+		value = encodePEM(privateKeyType(given), given)
 	case name == apiKeyField && p.hasQuotesInKey():
 		value, err = extractSession(text)
 	case strings.Contains(name, "passphrase"), name == "password":
@@ -101,7 +100,7 @@ func fromKeyFile(name string, text []byte) ([]byte, error) {
 	if err := json.Unmarshal(text, &file); err != nil || file.PrivateKey == "" || file.Name+file.ID == "" {
 		return nil, errors.New(`the value looks like JSON, but not like a key file with "name" and "privateKey"; give the value alone`)
 	}
-	if name == "api_key" {
+	if name == apiKeyField {
 		return []byte(cmp.Or(file.Name, file.ID)), nil
 	}
 	return []byte(file.PrivateKey), nil
@@ -158,7 +157,7 @@ func findPrivateKey(text []byte) ([]byte, error) {
 	der, err := base64.StdEncoding.AppendDecode(nil, encoded)
 	defer clear(der)
 	if label := privateKeyType(der); err == nil && label != "" {
-		return pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der}), nil
+		return encodePEM(label, der), nil
 	}
 	if _, err := x509.ParsePKIXPublicKey(der); err == nil {
 		return nil, errPublicKey
@@ -173,14 +172,10 @@ var errPublicKey = errors.New("the value is a public key; the exchange gets that
 
 // privateKeyType returns the type of the PEM block for a private key in DER, or "" if der is none.
 func privateKeyType(der []byte) string {
-	if _, err := x509.ParsePKCS8PrivateKey(der); err == nil {
-		return "PRIVATE KEY"
-	}
-	if _, err := x509.ParseECPrivateKey(der); err == nil {
-		return "EC PRIVATE KEY"
-	}
-	if _, err := x509.ParsePKCS1PrivateKey(der); err == nil {
-		return "RSA PRIVATE KEY"
+	for _, label := range []string{"PRIVATE KEY", "EC PRIVATE KEY", "RSA PRIVATE KEY"} {
+		if _, err := parsePrivateKey(label, der); err == nil {
+			return label
+		}
 	}
 	return ""
 }

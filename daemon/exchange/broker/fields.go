@@ -201,16 +201,7 @@ func (t fieldType) parsePEM(text []byte) (crypto.Signer, error) {
 	if block == nil || len(bytes.TrimSpace(rest)) > 0 {
 		return nil, fmt.Errorf("the value must be one PEM block, such as -----BEGIN PRIVATE KEY-----")
 	}
-	var key any
-	err := errors.New("unknown type of PEM block")
-	switch block.Type {
-	case "PRIVATE KEY":
-		key, err = x509.ParsePKCS8PrivateKey(block.Bytes)
-	case "EC PRIVATE KEY":
-		key, err = x509.ParseECPrivateKey(block.Bytes)
-	case "RSA PRIVATE KEY":
-		key, err = x509.ParsePKCS1PrivateKey(block.Bytes)
-	}
+	key, err := parsePrivateKey(block.Type, block.Bytes)
 	if err != nil {
 		return nil, fmt.Errorf("the PEM block does not contain a readable private key; decrypt the key first if it is encrypted")
 	}
@@ -233,6 +224,18 @@ func (t fieldType) parsePEM(text []byte) (crypto.Signer, error) {
 		}
 	}
 	return nil, fmt.Errorf("the key has the wrong type; the field requires %s", map[fieldType]string{fieldEd25519: "an Ed25519 key", fieldRSA: "an RSA key", fieldP256: "a P-256 key"}[t])
+}
+
+func parsePrivateKey(label string, der []byte) (any, error) {
+	switch label {
+	case "PRIVATE KEY":
+		return x509.ParsePKCS8PrivateKey(der)
+	case "EC PRIVATE KEY":
+		return x509.ParseECPrivateKey(der)
+	case "RSA PRIVATE KEY":
+		return x509.ParsePKCS1PrivateKey(der)
+	}
+	return nil, errors.New("unknown type of PEM block")
 }
 
 func parseSeed(text []byte) (crypto.Signer, error) {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"warder/internal/fixwire"
 )
 
 // FIXSession is what Warder knows about one FIX connection of a bot. It converts messages. Its caller adds their headers and sends them.
@@ -85,7 +87,7 @@ func (s *FIXSession) RealLogon(c LeasedCall, seq int, reset bool, sendingTime ti
 		}
 	}
 	set(tagMsgSeqNum, strconv.Itoa(seq))
-	set(tagSendingTime, sendingTime.UTC().Format(fixTimeLayout))
+	set(tagSendingTime, sendingTime.UTC().Format(fixwire.TimeFormat))
 	switch rules := s.gateway.Rules; {
 	case rules.NoResetFlag:
 	case reset || !rules.KeepsNumbers:

@@ -40,9 +40,6 @@ const (
 	tagApplVerID     = 1128
 )
 
-// fixTimeLayout is a UTCTimestamp with milliseconds. Coinbase accepts no other precision.
-const fixTimeLayout = "20060102-15:04:05.000"
-
 // isSessionTag reports whether a field of the header belongs to one of the two sessions, so that it never reaches the other one.
 func isSessionTag(tag int) bool {
 	const origSendingTime, lastMsgSeqNumProcessed = 122, 369

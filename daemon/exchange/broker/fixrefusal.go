@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"warder/internal/fixwire"
 )
 
 // fixRefusal describes the messages with which a broker refuses a bot's message. Warder uses the first entry that matches.
@@ -109,7 +111,7 @@ func fillFIXTemplate(template string, refused FIXMessage, message string, now ti
 		case value == "{uuid}":
 			value = newUUID()
 		case value == "{now}":
-			value = now.UTC().Format(fixTimeLayout)
+			value = now.UTC().Format(fixwire.TimeFormat)
 		case isTag && value[0] == '{':
 			value = copyOf(other)
 		}

@@ -200,16 +200,6 @@ func (p *Profile) FIXAddresses() (addresses []string) {
 	return addresses
 }
 
-// ForFIXAddress returns a profile with a FIX gateway at host:port, or nil. The address of the profile "fix" is in each credential.
-func (r *Registry) ForFIXAddress(address string) *Profile {
-	for p := range r.All() {
-		if slices.Contains(p.FIXAddresses(), address) {
-			return p
-		}
-	}
-	return nil
-}
-
 // findFIX returns the gateway at an address, and the host that policies see.
 func (p *Profile) findFIX(address string) (*fixGateway, string, error) {
 	for i := range p.FIX {

@@ -10,6 +10,9 @@ import (
 	"strings"
 )
 
+// offTexts are the values for which the operation on is false.
+var offTexts = []string{"", "false", "0", "no", "n", "off"}
+
 // addInputOperations adds the operations that read the request or the time, or return random values.
 func addInputOperations(ops map[string]operation) {
 	inputs := map[string]func(*evaluation) string{
@@ -61,11 +64,7 @@ func addInputOperations(ops map[string]operation) {
 		return textValue(q.sorted()), nil
 	}}
 	ops["only"] = operation{params: one, result: typeText, run: func(e *evaluation, a []value) (value, error) {
-		o := e.order
-		if o == nil {
-			o = rootObject(e.request)
-		}
-		return textOrAbsent(o.onlyElement(string(a[0].bytes)))
+		return textOrAbsent(e.object().onlyElement(string(a[0].bytes)))
 	}}
 	ops["count"] = operation{params: one, result: typeText, run: (*evaluation).countElements}
 	ops["param"] = operation{params: one, variadic: true, result: typeText, bind: func(names []string) (operationFunc, error) {
@@ -79,9 +78,8 @@ func addInputOperations(ops map[string]operation) {
 		return strings.Contains(strings.ToLower(param), strings.ToLower(text))
 	})}
 	ops["on"] = operation{params: one, result: typeBool, bind: func(name []string) (operationFunc, error) {
-		off := []string{"", "false", "0", "no", "n", "off"}
 		return func(e *evaluation, _ []value) (value, error) {
-			isOff, err := e.paramMatches(name[0], off, strings.EqualFold)
+			isOff, err := e.paramMatches(name[0], offTexts, strings.EqualFold)
 			return boolValue(!isOff), err
 		}, nil
 	}}
@@ -111,6 +109,14 @@ func orAbsent(s string, ok bool) (string, error) {
 func textOrAbsent(s string, ok bool) (value, error) {
 	s, err := orAbsent(s, ok)
 	return textValue(s), err
+}
+
+// object returns the order that is being read, or else the whole request.
+func (e *evaluation) object() *paramObject {
+	if e.order != nil {
+		return e.order
+	}
+	return rootObject(e.request)
 }
 
 // param returns the named parameter of the order being read. If no order is being read, it looks in the request's query and form.

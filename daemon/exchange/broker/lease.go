@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
@@ -9,6 +10,7 @@ import (
 	"encoding/hex"
 	"encoding/pem"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,13 +31,19 @@ func (p *Profile) LeaseFields(text string, derive func(field string) [64]byte) (
 	if p.AnyFields {
 		return nil, fmt.Errorf("%w: the profile %s has no exchange, so there are no leases for it", ErrField, p.Name)
 	}
-	fields := map[string][]byte{apiKeyField: []byte(strings.NewReplacer(leasePlaceholder, text, "{length}", strconv.Itoa(len(text))).Replace(p.leaseKeyTemplate()))}
-	alternatives := slices.Concat(p.OneOf...)
-	for name, fieldType := range p.SecretFields {
-		if name == apiKeyField || slices.Contains(alternatives, name) || p.Settings[name] != nil {
-			continue
+	fields := map[string][]byte{apiKeyField: []byte(strings.NewReplacer(leasePlaceholder, text, "{length}", strconv.Itoa(len(text))).Replace(cmp.Or(p.LeaseKey, leasePlaceholder)))}
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(p.SecretFields)), func(name string) bool {
+		return name == apiKeyField || slices.Contains(slices.Concat(p.OneOf...), name) || p.Settings[name] != nil
+	})
+	for _, group := range p.OneOf {
+		i := slices.IndexFunc(group, func(name string) bool { return p.SecretFields[name] != fieldRSA })
+		if i < 0 {
+			return nil, fmt.Errorf("%w: %s accepts only RSA keys, for which there are no leases", ErrField, p.Title)
 		}
-		value, err := fieldType.deriveValue(derive(name))
+		names = append(names, group[i])
+	}
+	for _, name := range names {
+		value, err := p.SecretFields[name].deriveValue(derive(name))
 		if err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
 		}
@@ -44,26 +52,8 @@ func (p *Profile) LeaseFields(text string, derive func(field string) [64]byte) (
 	if p.NamesAccount() {
 		fields[AccountIDField] = []byte(ThisAccount)
 	}
-	for _, group := range p.OneOf {
-		i := slices.IndexFunc(group, func(name string) bool { return p.SecretFields[name] != fieldRSA })
-		if i < 0 {
-			return nil, fmt.Errorf("%w: %s accepts only RSA keys, for which there are no leases", ErrField, p.Title)
-		}
-		value, err := p.SecretFields[group[i]].deriveValue(derive(group[i]))
-		if err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", ErrField, group[i], err)
-		}
-		fields[group[i]] = value
-	}
 	p.addTokenStandIns(fields, text, derive)
 	return fields, nil
-}
-
-func (p *Profile) leaseKeyTemplate() string {
-	if p.LeaseKey == "" {
-		return leasePlaceholder
-	}
-	return p.LeaseKey
 }
 
 // deriveValue returns a value of the field type that depends only on seed.

@@ -62,22 +62,12 @@ func (l *Login) HostIn(e *Environment) string { return e.hostFor(l.host, l.path)
 
 // LoginNamed returns a recipe of the profile, or nil.
 func (p *Profile) LoginNamed(name string) *Login {
-	for i := range p.Logins {
-		if p.Logins[i].Name == name {
-			return &p.Logins[i]
-		}
-	}
-	return nil
+	return findIn(p.Logins, func(l *Login) bool { return l.Name == name })
 }
 
 // loginWithToken returns the first recipe that issues a token, or nil.
 func (p *Profile) loginWithToken(name string) *Login {
-	for i := range p.Logins {
-		if _, issues := p.Logins[i].Tokens[name]; issues {
-			return &p.Logins[i]
-		}
-	}
-	return nil
+	return findIn(p.Logins, func(l *Login) bool { _, issues := l.Tokens[name]; return issues })
 }
 
 // typeOfField returns the type of a secret field, or of a login's token.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"warder/daemon/exchange/symbol"
 )
@@ -137,10 +136,7 @@ const maxMarketSymbol = 64
 
 // URLFor returns the URL that describes a symbol. The symbol is untrusted input, so URLFor accepts only letters, digits and the characters "-_.:/".
 func (l *Listing) URLFor(name string) (string, error) {
-	isForeign := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.:/", r)
-	}
-	if name == "" || len(name) > maxMarketSymbol || strings.ContainsFunc(name, isForeign) || strings.ContainsRune("-_.:/", rune(name[0])) {
+	if !isSafeIdentifier(name) || len(name) > maxMarketSymbol || strings.ContainsRune("-_.:/", rune(name[0])) {
 		return "", malformed("the symbol is not valid")
 	}
 	return strings.ReplaceAll(l.URL, symbolPlaceholder, url.QueryEscape(name)), nil

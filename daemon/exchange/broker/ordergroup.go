@@ -20,7 +20,7 @@ func (g *orderGroup) compile(p *Profile, sc *scope) error {
 		return errors.New("each entry of groups needs if, and attributes such as orders[order]")
 	}
 	markGuards(&g.If)
-	return errors.Join(sc.compile(&g.If, typeBool), sc.compileOptional(&g.OneFills, typeBool), g.Attributes.resolve(p))
+	return errors.Join(sc.compile(&g.If, typeBool), sc.compileAll(typeBool, &g.OneFills), g.Attributes.resolve(p))
 }
 
 // readGroups reads the orders of the groups that apply to an object. It returns the first. The others become its alternatives, or additional
@@ -58,10 +58,7 @@ func (r *orderReader) readGroups(groups []orderGroup, object *paramObject) (orde
 
 // countElements implements the operation count(name). It returns the number of elements in a JSON list or object of the order, or 0.
 func (e *evaluation) countElements(a []value) (value, error) {
-	o, count := e.order, 0
-	if o == nil {
-		o = rootObject(e.request)
-	}
+	o, count := e.object(), 0
 	if o.json != nil {
 		for _, i := range o.json.find(o.node, strings.Split(string(a[0].bytes), "/")) {
 			count += o.json.nodes[i].members

@@ -108,14 +108,12 @@ func (p *parsedRequest) remove(at place) (removed string, ok bool, err error) {
 }
 
 // putNumber writes n at the given location in the request. If the old value is an unquoted JSON number, so is the new one.
-func (p *parsedRequest) putNumber(at place, n uint64) (err error) {
+func (p *parsedRequest) putNumber(at place, n uint64) error {
 	digits := strconv.FormatUint(n, 10)
 	if at.kind != placeJSON || p.json.nodes[p.json.byPointer[at.name]].kind == jsonString {
 		return p.put(at, digits)
 	}
-	node := p.json.nodes[p.json.byPointer[at.name]]
-	p.json, err = indexJSON(p.json.replace(node.start, node.end, digits))
-	return err
+	return p.putJSON(at.name, digits)
 }
 
 // put writes a value at a place. It refuses a value that would change other parts of the request.

@@ -185,7 +185,7 @@ func (r *orderReader) readPart(part *orderPart, order *OrderFacts) {
 	inherited := OrderFacts{Symbol: order.Symbol, Side: order.Side, Market: order.Market, Kind: order.Kind, QtyInCoins: order.QtyInCoins, Effect: r.endpoint.Effect}
 	switch part.Role {
 	case roleAttached:
-		inherited.Side = oppositeSide(order.Side)
+		inherited.Side = oppositeSides[order.Side]
 	case roleAlternative:
 		inherited.Effect, inherited.ReducesInMode = order.Effect, order.ReducesInMode
 	case roleAdditional:
@@ -227,15 +227,7 @@ func (f *OrderFacts) addAlternative(other OrderFacts) {
 	}
 }
 
-func oppositeSide(side string) string {
-	switch side {
-	case "buy":
-		return "sell"
-	case "sell":
-		return "buy"
-	}
-	return ""
-}
+var oppositeSides = map[string]string{"buy": "sell", "sell": "buy"}
 
 // unescapeNonASCII decodes a symbol from a URL's path if it has letters outside of ASCII. Limits and policies then see it as they do in a parameter.
 func unescapeNonASCII(symbol string) string {

@@ -96,8 +96,7 @@ func (s *scheme) compile(p *Profile) error {
 	for i := range s.Require {
 		errs = append(errs, sc.compile(&s.Require[i], typeBool))
 	}
-	errs = append(errs, sc.compileOptional(&s.Time, typeText), sc.compileOptional(&s.Expires, typeText), sc.compileOptional(&s.Window, typeText),
-		sc.compileOptional(&s.CallerSignature, typeBytes), sc.compileOptional(&s.Sign, typeBytes))
+	errs = append(errs, sc.compileAll(typeText, &s.Time, &s.Expires, &s.Window), sc.compileAll(typeBytes, &s.CallerSignature, &s.Sign))
 	if s.Sign.evaluate != nil {
 		sc.addVariable("signature", s.Sign.result)
 	}
@@ -114,7 +113,7 @@ func (s *scheme) compile(p *Profile) error {
 }
 
 func (a *assignment) compile(sc *scope) error {
-	return errors.Join(sc.compile(&a.Value, typeText), sc.compileOptional(&a.If, typeBool))
+	return errors.Join(sc.compile(&a.Value, typeText), sc.compileAll(typeBool, &a.If))
 }
 
 // markSecretAssignments sets isSecret on each assignment whose value depends on the credential.
@@ -232,38 +231,27 @@ func (s *scheme) check(e *signer) error {
 		}
 		e.callerSignature = v.bytes
 	}
-	if s.Time.evaluate != nil {
-		v, err := s.Time.evaluate(&e.evaluation)
-		if errors.Is(err, errAbsent) {
-			return malformed("%s requires a nonce that is the current time; add one to the request", e.profile.Title)
-		}
-		if err != nil {
-			return err
-		}
-		if err := e.checkTimestamp(string(v.bytes)); err != nil {
-			return err
-		}
+	if err := e.checkText(&s.Time, e.checkTimestamp); errors.Is(err, errAbsent) {
+		return malformed("%s requires a nonce that is the current time; add one to the request", e.profile.Title)
+	} else if err != nil {
+		return err
 	}
-	if s.Expires.evaluate != nil {
-		v, err := s.Expires.evaluate(&e.evaluation)
-		if err != nil {
-			return err
-		}
-		if err := e.checkExpiry(string(v.bytes)); err != nil {
-			return err
-		}
+	if err := e.checkText(&s.Expires, e.checkExpiry); err != nil {
+		return err
 	}
-	if s.Window.evaluate == nil {
+	return e.checkText(&s.Window, func(written string) error { return e.limitValidityWindow(s.WindowAt, written) })
+}
+
+// checkText checks the value of an expression, if the scheme has it.
+func (e *signer) checkText(x *expression, check func(string) error) error {
+	if x.evaluate == nil {
 		return nil
 	}
-	v, err := s.Window.evaluate(&e.evaluation)
+	v, err := x.evaluate(&e.evaluation)
 	if err != nil {
 		return err
 	}
-	if s.WindowAt != nil {
-		return e.shortenValidityWindow(*s.WindowAt, string(v.bytes))
-	}
-	return e.checkValidityWindow(string(v.bytes))
+	return check(string(v.bytes))
 }
 
 // drop removes the values of each step whose condition holds.

@@ -85,7 +85,7 @@ func (s *socket) compile(parent *Profile) error {
 	p := s.profile
 	errs := []error{
 		s.compileHosts(parent), checkTimeUnit([]string{p.Clock.Unit}), checkJSONPointers([]string{s.ID}), within("incoming", s.Incoming.compile(p)),
-		newRequestScope(p.isOwn).compileOptional(&s.MessageName, typeText),
+		newRequestScope(p.isOwn).compileAll(typeText, &s.MessageName),
 	}
 	for i := range p.Schemes {
 		p.Schemes[i].Covers = new(RequestParts) // these signatures never leave the node
@@ -167,12 +167,8 @@ func (p *Profile) SocketAddresses() []string {
 // findSocket returns the socket at a host, port and path, or nil. port is empty if the URL has none.
 func (p *Profile) findSocket(host, port, path string) *socket {
 	segments := strings.Split(strings.TrimPrefix(path, "/"), "/")
-	for i := range p.Sockets {
-		s := &p.Sockets[i]
-		if s.Hosts[host] != "" && (port == "" || port == "443" || slices.Contains(s.Ports, port)) &&
-			slices.ContainsFunc(s.Paths, func(pattern pathPattern) bool { return pattern.matches(segments) }) {
-			return s
-		}
-	}
-	return nil
+	return findIn(p.Sockets, func(s *socket) bool {
+		return s.Hosts[host] != "" && (port == "" || port == "443" || slices.Contains(s.Ports, port)) &&
+			slices.ContainsFunc(s.Paths, func(pattern pathPattern) bool { return pattern.matches(segments) })
+	})
 }

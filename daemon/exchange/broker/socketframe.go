@@ -35,22 +35,10 @@ func (n *framingName) UnmarshalText(text []byte) error {
 
 // newFraming returns the framing for one connection, or nil if the name is unknown.
 func (n framingName) newFraming() framing {
-	switch n {
-	case "", "json":
-		return jsonFraming{}
-	case "bare-signature":
-		return signatureFraming{}
-	case framingSBE:
-		return sbeFraming{}
-	case "msgpack":
-		return messagePackFraming{}
-	case framingEvents:
-		return eventFraming{}
-	case "socket.io":
-		return &socketIOFraming{}
-	default:
-		return nil
-	}
+	return map[framingName]framing{
+		"": jsonFraming{}, "json": jsonFraming{}, "bare-signature": signatureFraming{}, "msgpack": messagePackFraming{}, "socket.io": &socketIOFraming{},
+		framingSBE: sbeFraming{}, framingEvents: eventFraming{},
+	}[n]
 }
 
 // jsonFraming has one JSON text in each frame.

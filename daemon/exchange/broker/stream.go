@@ -187,9 +187,9 @@ func (c LeasedCall) WithID(digits string) (_ LeasedCall, previous string, err er
 	}
 	changed := *c.Call
 	changed.request = c.request.clone()
-	if err = changed.request.put(place{placeJSON, s.ID}, digits); err == nil && isNumber {
-		node := changed.request.json.nodes[changed.request.json.byPointer[s.ID]]
-		changed.request.json, err = indexJSON(changed.request.json.replace(node.start, node.end, digits))
+	if !isNumber {
+		digits = quoteJSON(digits)
 	}
+	err = changed.request.putJSON(s.ID, digits)
 	return LeasedCall{&changed}, previous, err
 }

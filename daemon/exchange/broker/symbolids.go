@@ -51,7 +51,7 @@ func compileSymbolIDs(lists []SymbolIDList, p *accountProfile) error {
 		l := &lists[i]
 		l.request.URL = l.URL
 		errs = append(errs, l.request.compile(p, reads), checkJSONPointers([]string{l.Rows}),
-			sc.compile(&l.ID, typeText), sc.compile(&l.Symbol, typeText), sc.compileOptional(&l.Name, typeText))
+			sc.compile(&l.ID, typeText), sc.compile(&l.Symbol, typeText), sc.compileAll(typeText, &l.Name))
 	}
 	return within("symbol_ids", errs...)
 }

@@ -74,12 +74,7 @@ func (s *TimerSpec) compile(sc *accountScope) error {
 
 // TimerSpec returns the description of the timers with a name, or nil.
 func (a *AccountSpec) TimerSpec(name string) *TimerSpec {
-	for i := range a.Timers {
-		if s := &a.Timers[i]; s.Name == name {
-			return s
-		}
-	}
-	return nil
+	return findIn(a.Timers, func(s *TimerSpec) bool { return s.Name == name })
 }
 
 // HasTimer reports whether a timer cancels the orders of a market.
