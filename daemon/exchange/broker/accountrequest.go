@@ -228,7 +228,7 @@ func (a Arguments) valueOf(name, pointer string) string {
 	return ""
 }
 
-// maxIdentifier is the largest length of a symbol or an ID in an answer, in bytes.
+// maxIdentifier is the largest length of a symbol, an ID or another value that Warder reads from an order or an answer, in bytes.
 const maxIdentifier = 128
 
 // isSafeIdentifier reports whether a symbol or an ID has only characters that mean the same in every part of a request. An empty text is not

@@ -19,6 +19,9 @@ type Addition struct {
 	Params    []addedParams `yaml:"params"`
 }
 
+// maxAdditions bounds the entries, paths and parameters of all additions together.
+const maxAdditions = 256
+
 // addedHost is a further name for a host. It has that host's endpoints, environment, prices and rate limits.
 type addedHost struct {
 	Name string `yaml:"name"`

@@ -57,11 +57,17 @@ type Request struct {
 var (
 	ErrUnknownProfile = problem.Public(problem.InvalidArgument, "unknown exchange profile")
 	ErrProfile        = problem.Internal("invalid exchange profile")
-	ErrMalformed      = problem.Public(problem.InvalidArgument, "invalid request")
 	ErrHost           = problem.Public(problem.EndpointUnknown, "the host does not belong to the exchange")
 	ErrUnclassified   = problem.Public(problem.EndpointUnknown, "the exchange's profile does not list this endpoint")
 	ErrNoScheme       = problem.Public(problem.EndpointUnknown, "the exchange's profile has no signing scheme for this request and credential")
-	ErrField          = problem.Public(problem.InvalidArgument, "invalid credential field")
 	ErrClock          = problem.Public(problem.InvalidArgument, "invalid timestamp or validity period")
-	ErrLease          = problem.Public(problem.LeaseInvalid, "the request is not signed with the lease")
 )
+
+// ErrLease means that a request does not have the signature or the values of its lease.
+var ErrLease = problem.Public(problem.LeaseInvalid, "the request is not signed with the lease")
+
+// ErrMalformed means that a request or a message is invalid. Its messages contain names of parameters, but never values.
+var ErrMalformed = problem.Public(problem.InvalidArgument, "invalid request")
+
+// ErrField means that a field of a credential is missing or invalid. Its messages contain the field's name, but never its value.
+var ErrField = problem.Public(problem.InvalidArgument, "invalid credential field")

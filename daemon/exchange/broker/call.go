@@ -211,7 +211,7 @@ func (c *Call) sign(f *Fields, now time.Time, purpose signingPurpose, written ho
 		return nil, nil, fmt.Errorf("%w: only the cluster itself logs in", ErrNoScheme)
 	}
 	request := c.request.clone()
-	if err := request.putTokens(c.tokens); err != nil || c.isUnsigned() {
+	if err := putTokens(request, c.tokens); err != nil || c.isUnsigned() {
 		return request, nil, err
 	}
 	if purpose != verifying {

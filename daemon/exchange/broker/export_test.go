@@ -192,3 +192,5 @@ func (s *Signed) OrderID(body []byte) string { return s.profile.OrderIDIn(body) 
 
 // OrderIDIn returns the ID of a new order in a response of the profile's exchange, or "".
 func (p *Profile) OrderIDIn(body []byte) string { return p.orderIDIn(DecodeAnswer(body), 0) }
+
+var ExtractSession = extractSession

@@ -40,7 +40,7 @@ func (p *Profile) ExtractField(name string, given []byte) ([]byte, error) {
 	case strings.Contains(name, "passphrase"), name == "password":
 		value, err = extractPassphrase(text)
 	default:
-		value, err = p.extractKey(name, text)
+		value, err = extractKey(name, t, text, p.misplacedPEMError)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
@@ -62,8 +62,8 @@ func extractPassphrase(text []byte) ([]byte, error) {
 // namedValue matches the start of a line such as BINANCE_SECRET=abc, or "API Key: abc". A value in base64 has "=" only at its end.
 var namedValue = regexp.MustCompile(`(?i)^[\w ]*(key|secret|token)\w*\s*[=:]\s*[^=\s]`)
 
-// extractKey is for a value that the exchange or openssl has generated.
-func (p *Profile) extractKey(name string, text []byte) ([]byte, error) {
+// extractKey is for a value that the exchange or openssl has generated. misplacedPEM returns the error for a PEM block in a field of another type.
+func extractKey(name string, t fieldType, text []byte, misplacedPEM func() error) ([]byte, error) {
 	if err := usertext.Check(text); err != nil {
 		return nil, err
 	}
@@ -77,11 +77,11 @@ func (p *Profile) extractKey(name string, text []byte) ([]byte, error) {
 	}
 	value, _ = usertext.Unquote(value)
 	value = usertext.Trim(value)
-	switch t := p.SecretFields[name]; {
+	switch {
 	case t.isPEM():
 		return findPrivateKey(value)
 	case pemBlock.Match(value):
-		return nil, p.misplacedPEMError()
+		return nil, misplacedPEM()
 	case namedValue.Match(value):
 		return nil, errors.New("the value begins with a name, as in NAME=VALUE; give the value alone")
 	case bytes.ContainsAny(value, `"“”„‘’`) || bytes.HasPrefix(value, []byte("'")) || bytes.HasSuffix(value, []byte("'")):

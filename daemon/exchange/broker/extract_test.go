@@ -133,3 +133,15 @@ func FuzzExtractField(f *testing.F) {
 		}
 	})
 }
+
+func TestSessionsAreFoundAsPeopleCopyThem(t *testing.T) {
+	const session, escaped = `a:1:{s:2:"id";s:3:"a/b";}f0`, `a:1:{s:2:\"id\";s:3:\"a\/b\";}f0`
+	for given, want := range map[string]string{
+		session + "\n": session, escaped: session, `"` + escaped + `"`: session, `'42["auth",{"session":"` + escaped + `","isDemo":0}]'`: session, "demo123": "demo123",
+		`42["auth",{"sessionToken":"a"}]`: "", `42["auth",{"session":"a"`: "",
+	} {
+		if got, err := broker.ExtractSession([]byte(given)); string(got) != want || (err != nil) != (want == "") {
+			t.Errorf("%s: got %s and the error %v, want %s", given, got, err, want)
+		}
+	}
+}

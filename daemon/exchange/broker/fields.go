@@ -16,6 +16,7 @@ import (
 	"io"
 	"maps"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -37,6 +38,7 @@ const (
 	// fieldEd25519Start is for brokers whose clients ignore everything after the first 32 bytes.
 	fieldEd25519Start  fieldType = "seed start"  // at least 32 bytes in base64
 	fieldEd25519Base58 fieldType = "seed base58" // 32 bytes in base58, with or without the prefix "ed25519:"
+	fieldWallet        fieldType = "secp256k1"   // an Ethereum wallet's key: 32 bytes in hexadecimal digits, with or without "0x"
 	fieldAny           fieldType = "any"         // any bytes; the type of all fields of a profile with any_fields
 )
 
@@ -105,6 +107,9 @@ func (f *Fields) Wipe() {
 		clear(v.bytes)
 	}
 }
+
+// anyFieldName allows the names of environment variables and files.
+var anyFieldName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 // DecodeFields checks the fields of a credential against the profile, and decodes them. Its errors wrap [ErrField]. They contain the
 // field's name, but never its value.

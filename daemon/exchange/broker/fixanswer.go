@@ -258,7 +258,7 @@ func (r *FIXRequest) read(m FIXMessage, id string, spec *fixAnswers, reader *row
 	r.orders[at], r.answered = nil, r.answered+1
 	if isRejected {
 		r.rejected++
-	} else if orderID := reader.text(&spec.OrderID); len(orderID) <= maxAttribute {
+	} else if orderID := reader.text(&spec.OrderID); len(orderID) <= maxIdentifier {
 		r.orderIDs[at] = orderID
 	}
 	return true

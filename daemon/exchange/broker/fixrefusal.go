@@ -98,7 +98,7 @@ func (s *FIXSession) Refusal(refused FIXMessage, message string, now time.Time) 
 
 func fillFIXTemplate(template string, refused FIXMessage, message string, now time.Time) (m FIXMessage) {
 	copyOf := func(tag int) string {
-		if value := refused.Get(tag); len(value) <= maxAttribute && !strings.ContainsFunc(value, isControl) {
+		if value := refused.Get(tag); len(value) <= maxIdentifier && !strings.ContainsFunc(value, isControl) {
 			return value
 		}
 		return ""

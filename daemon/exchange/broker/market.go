@@ -151,9 +151,9 @@ func (p *Profile) PriceCall(address string) (LeasedCall, error) {
 	return LeasedCall{call}, err
 }
 
-func (l *Listing) check(p *Profile) error {
-	target, err := url.Parse(strings.NewReplacer(hostPlaceholder, p.Hosts[0], symbolPlaceholder, "A").Replace(l.URL))
-	if err != nil || target.Scheme != "https" || !slices.Contains(p.Hosts, target.Host) {
+func (l *Listing) check(hosts []string) error {
+	target, err := url.Parse(strings.NewReplacer(hostPlaceholder, hosts[0], symbolPlaceholder, "A").Replace(l.URL))
+	if err != nil || target.Scheme != "https" || !slices.Contains(hosts, target.Host) {
 		return fmt.Errorf("url must begin with https:// and a host of the profile, or {host}")
 	}
 	if isList := l.Symbol != "" || l.Keyed; l.PerSymbol() == isList || l.PerSymbol() && l.List != "" || l.Symbol != "" && l.Keyed {
@@ -165,17 +165,18 @@ func (l *Listing) check(p *Profile) error {
 	return checkJSONPointers([]string{l.List, l.Symbol, l.Error})
 }
 
-func (m *Market) check(p *Profile) error {
+// check checks one of a profile's markets, given its hosts and all its markets.
+func (m *Market) check(hosts []string, all map[string]Market) error {
 	if !slices.Contains(MarketKinds(), m.Kind) {
 		return errors.New("kind must be spot, margin, futures or options")
 	}
 	if m.Symbol != "" && !strings.Contains(m.Symbol, "{base}") {
 		return errors.New("symbol must contain {base}, as in {base}-{quote}")
 	}
-	if err := m.Ticker.check(p); err != nil || m.Ticker.Price == "" {
+	if err := m.Ticker.check(hosts); err != nil || m.Ticker.Price == "" {
 		return fmt.Errorf("ticker: %w", cmp.Or(err, errors.New("the setting price is missing")))
 	}
-	for _, other := range p.Markets {
+	for _, other := range all {
 		if other.Ticker.URL == m.Ticker.URL && (other.Ticker.Body != m.Ticker.Body || other.Ticker.ByName != m.Ticker.ByName) {
 			return errors.New("ticker: markets with the same url need the same body and by_name")
 		}
@@ -183,7 +184,7 @@ func (m *Market) check(p *Profile) error {
 	if m.Contracts.URL == "" {
 		return nil
 	}
-	if err := m.Contracts.check(p); err != nil || m.Contracts.Size == "" {
+	if err := m.Contracts.check(hosts); err != nil || m.Contracts.Size == "" {
 		return fmt.Errorf("contracts: %w", cmp.Or(err, errors.New("the setting size is missing")))
 	}
 	if (m.Contracts.Type == "") != (len(m.Contracts.Linear)+len(m.Contracts.Inverse) == 0) {
@@ -196,7 +197,7 @@ func (m *Market) check(p *Profile) error {
 func (p *Profile) compileMarkets() error {
 	p.marketsOfHost = map[string]map[string]*Market{}
 	for name, m := range p.Markets {
-		if err := m.check(p); err != nil {
+		if err := m.check(p.Hosts, p.Markets); err != nil {
 			return fmt.Errorf("market %s: %w", name, err)
 		}
 		for _, host := range p.Hosts {

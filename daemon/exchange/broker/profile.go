@@ -155,10 +155,10 @@ func load(text []byte, version uint32) (*Profile, error) {
 	return p, nil
 }
 
+// The patterns of names in a profile.
 var (
-	fieldName    = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
-	anyFieldName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`) // allows the names of environment variables and files
-	profileName  = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+	fieldName   = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
+	profileName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 )
 
 // compile checks the profile and compiles its expressions.

@@ -12,9 +12,6 @@ import (
 	"warder/daemon/exchange/money"
 )
 
-// maxAttribute is the largest length of a value that is read from an order, in bytes.
-const maxAttribute = 128
-
 // readOrders sets the request's orders, and the facts that policies see: for a batch, what all orders have in common. symbols can be nil.
 func (c *Call) readOrders(symbols SymbolLookup) error {
 	row := c.endpoint
@@ -169,7 +166,7 @@ func (r *orderReader) readEffect(x *attributeExpressions, inherited, f *OrderFac
 	f.Replaces, f.ExitsInMode = r.text(&x.Replaces), r.text(&x.ExitsInMode)
 	f.MarginMode = strings.ToLower(r.word("margin_mode", &x.MarginMode))
 	f.Borrows, f.ChangesAccountMode, f.Amends = r.holds(&x.Borrows), r.holds(&x.ChangesAccountMode), r.holds(&x.Amends)
-	if id := r.text(&x.ClientID); len(id) <= maxAttribute {
+	if id := r.text(&x.ClientID); len(id) <= maxIdentifier {
 		f.ClientID = id
 	}
 }
@@ -249,11 +246,11 @@ func (r *orderReader) side(x *expression) string {
 // word returns a value that policies or logs can show. It refuses a request that moves money if the value is too long or contains white space.
 func (r *orderReader) word(name string, x *expression) string {
 	text := r.text(x)
-	if len(text) <= maxAttribute && !strings.ContainsFunc(text, unicode.IsSpace) {
+	if len(text) <= maxIdentifier && !strings.ContainsFunc(text, unicode.IsSpace) {
 		return text
 	}
 	if r.endpoint.Class.movesMoney() {
-		r.fail(malformed("%s is longer than %d bytes or contains white space", name, maxAttribute))
+		r.fail(malformed("%s is longer than %d bytes or contains white space", name, maxIdentifier))
 	}
 	return ""
 }

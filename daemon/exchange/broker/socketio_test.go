@@ -30,18 +30,6 @@ func TestSocketIOReadsFramesOfTheBroker(t *testing.T) {
 	}
 }
 
-func TestSessionsAreFoundAsPeopleCopyThem(t *testing.T) {
-	const session, escaped = `a:1:{s:2:"id";s:3:"a/b";}f0`, `a:1:{s:2:\"id\";s:3:\"a\/b\";}f0`
-	for given, want := range map[string]string{
-		session + "\n": session, escaped: session, `"` + escaped + `"`: session, `'42["auth",{"session":"` + escaped + `","isDemo":0}]'`: session, "demo123": "demo123",
-		`42["auth",{"sessionToken":"a"}]`: "", `42["auth",{"session":"a"`: "",
-	} {
-		if got, err := extractSession([]byte(given)); string(got) != want || (err != nil) != (want == "") {
-			t.Errorf("%s: got %s and the error %v, want %s", given, got, err, want)
-		}
-	}
-}
-
 // The broker must get the event that the profile has read, and no other.
 func FuzzSocketIO(f *testing.F) {
 	for _, seed := range []string{`42["a",{"b":1e2}]`, `42[ "a" , null ] `, `42["a",1,2]`, `421["a"]`, `451-["a",{}]`, `42["a"]["b"]`, `42[1]`, "40"} {

@@ -80,7 +80,7 @@ func (c LeasedCall) WithStandIns(standIns StandIns) (LeasedCall, error) {
 }
 
 // putTokens replaces the stand-ins in a request.
-func (p *parsedRequest) putTokens(tokens []token) error {
+func putTokens(p *parsedRequest, tokens []token) error {
 	for _, t := range tokens {
 		text := t.real
 		switch t.at.kind {

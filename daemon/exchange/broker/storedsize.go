@@ -17,8 +17,6 @@ const (
 	maxExpandedWords = 500_000 // in all lists of parameters, with each set replaced by its words
 	maxStoredHosts   = 64
 	maxStoredParts   = 16
-	maxAdditions     = 256 // entries, paths and parameters of all additions together
-	maxExprWork      = 64 << 20
 )
 
 // fileSize measures a file before it is compiled. Aliases and sets of parameters can each grow exponentially.
@@ -98,6 +96,9 @@ func (s *fileSize) addWords(list string, depth int) bool {
 	}
 	return s.words <= maxExpandedWords
 }
+
+// maxExprWork is how many bytes the expressions of a stored profile may process for one request.
+const maxExprWork = 64 << 20
 
 // meter counts the bytes that the arguments of an operation have. In a stored profile, variables and nested encodings could double a
 // value again and again.

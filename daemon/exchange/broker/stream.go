@@ -178,8 +178,8 @@ func (c LeasedCall) WithID(digits string) (_ LeasedCall, previous string, err er
 	x, isNumber := c.request.json, s.NumericID
 	previous = "0"
 	if i, hasID := x.byPointer[s.ID]; hasID && !x.isNull(i) {
-		if previous = x.raw(i); x.nodes[i].kind > jsonString || len(previous) > maxAttribute {
-			return c, "", malformed("the message's ID must be a number, or a text of at most %d bytes", maxAttribute)
+		if previous = x.raw(i); x.nodes[i].kind > jsonString || len(previous) > maxIdentifier {
+			return c, "", malformed("the message's ID must be a number, or a text of at most %d bytes", maxIdentifier)
 		}
 		if isNumber = x.nodes[i].kind != jsonString; !isNumber {
 			previous = previous[1 : len(previous)-1]

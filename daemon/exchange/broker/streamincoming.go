@@ -89,7 +89,7 @@ func (s *Stream) Read(f Frame) Incoming {
 	r := row.reader()
 	return Incoming{
 		AnswerTo: r.text(&spec.ID), IsGreeting: r.isTrue(&spec.Greeting), IsFill: r.isTrue(&spec.Fill), spec: spec, row: row, text: text,
-		IsReady: r.isTrue(&spec.Ready), Login: spec.Login.read(r),
+		IsReady: r.isTrue(&spec.Ready), Login: readLogin(&spec.Login, r),
 	}
 }
 

@@ -29,7 +29,7 @@ const (
 	LoginRefused
 )
 
-func (s *loginSpec) read(r *rowReader) LoginAnswer {
+func readLogin(s *loginSpec, r *rowReader) LoginAnswer {
 	switch {
 	case r.isTrue(&s.Refused):
 		return LoginRefused
@@ -64,7 +64,7 @@ func (s *scheme) logsIn() bool {
 // hasQuotesInKey reports whether the API key is a record with quotes, as the session of Pocket Option is.
 func (p *Profile) hasQuotesInKey() bool { return strings.Contains(p.LeaseKey, `"`) }
 
-// extractSession is [Profile.extractKey] for such a key.
+// extractSession is extractKey for a session that a person has copied from a browser.
 func extractSession(text []byte) ([]byte, error) {
 	if err := usertext.Check(text); err != nil {
 		return nil, err

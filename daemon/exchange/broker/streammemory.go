@@ -39,10 +39,10 @@ func (m *memoryRule) apply(frame Row, memory *streamMemory) {
 	for _, row := range rows {
 		r := row.reader()
 		key, values := r.text(&m.Key), map[string]string{}
-		fits := key != "" && len(key) <= maxAttribute
+		fits := key != "" && len(key) <= maxIdentifier
 		for name, x := range m.Values {
 			values[name] = r.text(x)
-			fits = fits && len(values[name]) <= maxAttribute
+			fits = fits && len(values[name]) <= maxIdentifier
 		}
 		if fits && r.err == nil {
 			memory.put(key, values, m.Keep)

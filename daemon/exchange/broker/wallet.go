@@ -15,9 +15,6 @@ import (
 	"golang.org/x/crypto/sha3"
 )
 
-// fieldWallet is the private key of an Ethereum wallet: 32 bytes in hexadecimal digits, with or without "0x".
-const fieldWallet fieldType = "secp256k1"
-
 // walletKey is a private key on the curve secp256k1.
 type walletKey struct {
 	private *secp256k1.PrivateKey

@@ -14,11 +14,6 @@ import (
 
 // walletAction is the signing step for Hyperliquid's trading actions. It signs an object with the members action and nonce, and writes
 // expiresAfter and signature into it. It refuses a vaultAddress: limits would read another account than the one that trades.
-//
-//	h      = Keccak-256(MessagePack(action) │ nonce u64 │ 0 │ [0 │ expiresAfter u64])
-//	digest = EIP-712 of Agent(string source, bytes32 connectionId) with h, in the domain Exchange, version 1, chain 1337, contract 0
-//
-// The source is "a" for the main network and "b" for the test network (hyperliquid-python-sdk, utils/signing.py).
 type walletAction struct {
 	At        string   `yaml:"at"`  // a JSON pointer to the object
 	Key       string   `yaml:"key"` // the name of a secret field
@@ -44,9 +39,11 @@ func (w *walletAction) sign(e *signer) error {
 		slices.Reverse(sources)
 	}
 	if e.purpose == verifying {
-		hash, err := w.hash(r.json)
+		hash, err := actionHash(r.json, w.At)
 		// The Python SDK signs for the test network whenever its base URL is not the real one.
-		isSigned := func(source string) bool { return key.hasSigned(agentDigest(source, hash), w.callerSignature(r.json)) }
+		isSigned := func(source string) bool {
+			return key.hasSigned(agentDigest(source, hash), callerSignature(r.json, w.At))
+		}
 		if err == nil && !slices.ContainsFunc(sources, isSigned) {
 			return ErrLease
 		}
@@ -59,7 +56,7 @@ func (w *walletAction) sign(e *signer) error {
 	if err := r.putJSON(w.At+"/expiresAfter", strconv.FormatInt(expires, 10)); err != nil {
 		return err
 	}
-	hash, err := w.hash(r.json)
+	hash, err := actionHash(r.json, w.At)
 	if err != nil {
 		return err
 	}
@@ -69,9 +66,9 @@ func (w *walletAction) sign(e *signer) error {
 	return r.putJSON(w.At+"/signature", fmt.Sprintf(`{"r":"0x%s","s":"0x%s","v":%d}`, first, second, signature[0]))
 }
 
-// callerSignature returns the request's signature as v │ r │ s, or nil. Some clients leave out the leading zeros of r and s.
-func (w *walletAction) callerSignature(x *jsonIndex) (signature []byte) {
-	switch v, _ := x.value(w.At + "/signature/v"); v {
+// callerSignature returns the signature in the object at a pointer as v │ r │ s, or nil. Some clients leave out the leading zeros of r and s.
+func callerSignature(x *jsonIndex, at string) (signature []byte) {
+	switch v, _ := x.value(at + "/signature/v"); v {
 	case "27":
 		signature = []byte{27}
 	case "28":
@@ -80,7 +77,7 @@ func (w *walletAction) callerSignature(x *jsonIndex) (signature []byte) {
 		return nil
 	}
 	for _, name := range []string{"r", "s"} {
-		text, _ := x.value(w.At + "/signature/" + name)
+		text, _ := x.value(at + "/signature/" + name)
 		digits := strings.TrimPrefix(text, "0x")
 		number, err := hex.DecodeString(strings.Repeat("0", max(0, 64-len(digits))) + digits)
 		if err != nil || len(number) != 32 {
@@ -91,10 +88,15 @@ func (w *walletAction) callerSignature(x *jsonIndex) (signature []byte) {
 	return signature
 }
 
-// hash returns h.
-func (w *walletAction) hash(x *jsonIndex) ([]byte, error) {
+// actionHash returns h for the object at a pointer.
+//
+//	h      = Keccak-256(MessagePack(action) │ nonce u64 │ 0 │ [0 │ expiresAfter u64])
+//	digest = EIP-712 of Agent(string source, bytes32 connectionId) with h, in the domain Exchange, version 1, chain 1337, contract 0
+//
+// The source is "a" for the main network and "b" for the test network (hyperliquid-python-sdk, utils/signing.py).
+func actionHash(x *jsonIndex, at string) ([]byte, error) {
 	member := func(name string) (i int, isSet bool) {
-		i, exists := x.byPointer[w.At+"/"+name]
+		i, exists := x.byPointer[at+"/"+name]
 		return i, exists && !x.isNull(i)
 	}
 	action, hasAction := member("action")
@@ -128,6 +130,7 @@ var (
 		keccak([]byte("Exchange")), keccak([]byte("1")), binary.BigEndian.AppendUint64(make([]byte, 24), 1337), make([]byte, 32))
 )
 
+// agentDigest returns the digest that a wallet signs, for the result of actionHash.
 func agentDigest(source string, hash []byte) []byte {
 	return keccak([]byte{0x19, 1}, exchangeDomain, keccak(agentType, keccak([]byte(source)), hash))
 }
