@@ -73,20 +73,6 @@ type accountScope struct {
 	profile *accountProfile
 }
 
-// compileAccount compiles the lists of symbols and the account's requests. It needs the compiled endpoints.
-func (p *Profile) compileAccount() error {
-	around := &accountProfile{Account: &p.Account, Environments: p.Environments, Markets: p.Markets, Market: p.Market, IsMetered: p.isOwn, Check: p.checkOwnCall}
-	if err := compileSymbolIDs(p.SymbolIDs, around); err != nil {
-		return err
-	}
-	for name, attributes := range p.Attributes {
-		if err := attributes.ListedIn.checkTexts("list with quantities named", p.Account.readsList); err != nil {
-			return fmt.Errorf("account: listed_in of the attributes %s: %w", name, err)
-		}
-	}
-	return within("account", p.Account.compile(around))
-}
-
 // readsList reports whether readings of the account include a list of orders.
 func (a *AccountSpec) readsList(name string) bool {
 	return findIn(a.Orders, func(l *OrderListSpec) bool { return l.Name == name && l.isReadable() }) != nil
@@ -191,55 +177,12 @@ func (a *AccountSpec) NotCounted() (kinds []string) {
 	return append(kinds, a.NotCovered...)
 }
 
-// MarketIn returns a market with the prices of an environment. It returns nil if the environment has no such market.
-func (p *Profile) MarketIn(e *Environment, name string) *Market {
-	var requests []*Query
-	for i := range p.Account.Orders {
-		if l := &p.Account.Orders[i]; slices.Contains(l.Markets(), name) {
-			requests = append(requests, &l.Open)
-		}
-	}
-	for i := range p.Account.Positions {
-		if s := &p.Account.Positions[i]; slices.Contains(s.Markets(), name) {
-			requests = append(requests, &s.Request)
-		}
-	}
-	for _, request := range requests { // the host that has a market's orders also has its prices
-		if host := request.HostIn(e); host != "" {
-			return p.Market(host, name)
-		}
-	}
-	if len(requests) > 0 || len(e.Hosts) == 0 {
-		return nil
-	}
-	return p.Market(e.Hosts[0], name)
+// HasAccountCurrencies reports whether the equity of some accounts at the broker is not in dollars.
+func (a *AccountSpec) HasAccountCurrencies() bool {
+	return findIn(a.Equity, func(s *EquitySpec) bool { return s.Currency.source != "" }) != nil
 }
 
-// OwnCall returns a request that Warder makes itself. It creates a LeasedCall without verifying a lease, so it checks that the request only
-// reads or cancels.
-func (p *Profile) OwnCall(t *RequestTemplate, e *Environment, a Arguments) (LeasedCall, error) {
-	r, err := t.build(e, a)
-	if err != nil {
-		return LeasedCall{}, err
-	}
-	call, err := p.Parse(r)
-	if err != nil {
-		return LeasedCall{}, err
-	}
-	class, fits := ClassRead, call.OnlyReads()
-	if t.Cancels() { // some brokers stop their strategies at endpoints of the class trade
-		class, fits = ClassCancel, call.Class() == ClassCancel || call.Effect() == Stops
-	}
-	if !fits {
-		return LeasedCall{}, fmt.Errorf("%w: %s %s has the class %s instead of %s", ErrProfile, call.Method(), call.Path(), call.Class(), class)
-	}
-	return LeasedCall{call}, nil
-}
-
-func (p *Profile) checkOwnCall(t *RequestTemplate, e *Environment, a Arguments, setsTimer bool) error {
-	call, err := p.OwnCall(t, e, a)
-	if err == nil && setsTimer && !call.SetsTimer() {
-		return fmt.Errorf("the endpoint %s needs sets_timer, or bots could stop the timer", call.Path())
-	}
-	return err
+// FollowsSpot reports whether Warder can look up spot orders. Only then does a bot have own coins.
+func (a *AccountSpec) FollowsSpot() bool {
+	return findIn(a.Orders, func(l *OrderListSpec) bool { return len(l.Lookup) > 0 }) != nil
 }

@@ -1,6 +1,10 @@
 package broker
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -67,11 +71,6 @@ func (s *PositionSpec) Read(name OrderName) (Position, error) {
 
 // ErrNotInDollars means that a daily loss limit cannot work, because it counts dollars.
 var ErrNotInDollars = problem.Internal("the account is not kept in dollars")
-
-// HasAccountCurrencies reports whether the equity of some accounts at the broker is not in dollars.
-func (a *AccountSpec) HasAccountCurrencies() bool {
-	return findIn(a.Equity, func(s *EquitySpec) bool { return s.Currency.source != "" }) != nil
-}
 
 // EquitySpec says how Warder reads the value of one account in dollars, and what has moved into it or out of it.
 type EquitySpec struct {
@@ -154,4 +153,36 @@ func (s *FlowSpec) Read(rows []Row, a Arguments) (flows []Flow, err error) {
 		}
 	}
 	return flows, within("an entry of the ledger", r.err)
+}
+
+// HasOutflows reports whether an entry can be an outflow.
+func (s *FlowSpec) HasOutflows() bool { return s.NotOutflow.source != "yes" }
+
+// ReadOutflows returns the rows with a negative amount, for a request with these arguments. With an error, it returns those that it could read.
+func (s *FlowSpec) ReadOutflows(rows []Row, a Arguments) (outflows []Outflow, err error) {
+	for _, row := range rows {
+		r := row.reader()
+		if r.isTrue(&s.Skip) || r.isTrue(&s.NotOutflow) {
+			continue
+		}
+		at := r.time("time", &s.Time)
+		o := Outflow{ID: r.text(&s.ID), Asset: r.text(&s.Asset), Time: cmp.Or(at, r.time("booked", &s.Booked))}
+		o.Amount = roundUp(r.exact("amount", &s.Amount, true).Neg())
+		if !isSafeIdentifier(o.Asset) {
+			r.failf("asset is not valid")
+		}
+		if !isSafeIdentifier(o.ID) {
+			entry, _ := json.Marshal([]any{row.key, row.fields}) // the fields come from JSON
+			o.ID = shortDigest(cmp.Or(o.ID, string(entry)))
+		}
+		if err = cmp.Or(err, r.err); r.err == nil && o.Amount.Sign() > 0 && (at.IsZero() || !at.Before(a.Since)) {
+			outflows = append(outflows, o)
+		}
+	}
+	return outflows, within("a withdrawal or a transfer", err)
+}
+
+func shortDigest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:12])
 }

@@ -56,3 +56,31 @@ type Placement struct {
 	// Order is the state of the order, if the request has one order and the answer describes it.
 	Order *ListedOrder
 }
+
+// Outflow is a withdrawal, or a transfer out of an account in which bots trade.
+type Outflow struct {
+	// ID is the same in each reading. It is the broker's ID, or a digest of the entry if the profile reads none.
+	ID     string
+	Asset  string
+	Amount money.Amount // positive
+	Time   time.Time    // zero if the broker does not say
+}
+
+// ListedKey is an API key of an account.
+type ListedKey struct {
+	// ID is the same in each reading. It is a digest, because a broker can list the key itself.
+	ID      string
+	Name    string    // for people; it can be empty, and whoever has created the key has chosen it
+	Created time.Time // zero if the broker does not say
+}
+
+// KeyRights is what a broker says about an API key. It is stored as JSON.
+type KeyRights struct {
+	MayWithdraw bool `json:"may_withdraw,omitempty"`
+	// IsKnown is false if the broker does not say whether the key may withdraw.
+	IsKnown bool `json:"withdrawal_known,omitempty"`
+	// These are empty if the broker does not say. Addresses is "any" for a key without a list.
+	Permissions string    `json:"permissions,omitempty"`
+	Addresses   string    `json:"addresses,omitempty"`
+	Expires     time.Time `json:"expires,omitzero"`
+}

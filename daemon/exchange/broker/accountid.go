@@ -8,9 +8,6 @@ import (
 	"strings"
 )
 
-// AccountIDField is the field of a credential that names its account, at a broker where one login opens several.
-const AccountIDField = "account_id"
-
 // ThisAccount stands for the credential's account in a request. It is also the account_id of a lease.
 const ThisAccount = "this_account"
 

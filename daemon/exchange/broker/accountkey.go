@@ -3,10 +3,7 @@ package broker
 import (
 	"cmp"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
-	"time"
 	"unicode"
 )
 
@@ -17,17 +14,6 @@ type KeySpec struct {
 	Permissions expression `yaml:"permissions"`
 	Addresses   expression `yaml:"addresses"` // its value is empty or "*" if the key works from everywhere
 	Expires     expression `yaml:"expires"`
-}
-
-// KeyRights is what a broker says about an API key. It is stored as JSON.
-type KeyRights struct {
-	MayWithdraw bool `json:"may_withdraw,omitempty"`
-	// IsKnown is false if the broker does not say whether the key may withdraw.
-	IsKnown bool `json:"withdrawal_known,omitempty"`
-	// These are empty if the broker does not say. Addresses is "any" for a key without a list.
-	Permissions string    `json:"permissions,omitempty"`
-	Addresses   string    `json:"addresses,omitempty"`
-	Expires     time.Time `json:"expires,omitzero"`
 }
 
 // maxKeyText bounds the lists of permissions and addresses, in bytes.
@@ -62,24 +48,34 @@ func shownList(text string) string {
 	return strings.ToValidUTF8(strings.Join(items, ", "), "?")
 }
 
-// list implements the operation list(pointer). It joins all texts in a value with commas.
-func (r Row) list(pointers []string) string {
-	found, _ := ValueAt(r.fields, pointers[0])
-	return strings.Join(textsIn(found), ",")
+// KeyListSpec says how Warder lists the API keys of an account.
+type KeyListSpec struct {
+	Request Query      `yaml:"request"`
+	ID      expression `yaml:"id"`
+	Name    expression `yaml:"name"`
+	Created expression `yaml:"created"`
+	Skip    expression `yaml:"skip"`
 }
 
-func textsIn(value any) (texts []string) {
-	switch value := value.(type) {
-	case string:
-		return []string{value}
-	case []any:
-		for _, element := range value {
-			texts = append(texts, textsIn(element)...)
+func (s *KeyListSpec) compile(sc *accountScope) error {
+	return errors.Join(s.Request.compile(sc, listOfRows), within("id", sc.compile(&s.ID, typeText)),
+		sc.compileAll(typeText, &s.Name, &s.Created), sc.compileAll(typeBool, &s.Skip))
+}
+
+// Read returns the keys in the rows.
+func (s *KeyListSpec) Read(rows []Row) (keys []ListedKey, err error) {
+	r := &rowReader{}
+	for _, row := range rows {
+		if r.row = row; r.isTrue(&s.Skip) {
+			continue
 		}
-	case map[string]any:
-		for _, name := range slices.Sorted(maps.Keys(value)) {
-			texts = append(texts, textsIn(value[name])...)
+		id, name := r.text(&s.ID), r.text(&s.Name)
+		if id == "" {
+			r.failf("id is missing")
 		}
+		created := row.reader().time("created", &s.Created) // a time that Warder cannot read must not hide the key
+		words := strings.FieldsFunc(strings.ToValidUTF8(name[:min(len(name), maxIdentifier)], ""), func(r rune) bool { return !unicode.IsPrint(r) })
+		keys = append(keys, ListedKey{ID: shortDigest(id), Name: strings.Join(words, " "), Created: created})
 	}
-	return texts
+	return keys, within("a key", r.err)
 }

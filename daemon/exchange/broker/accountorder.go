@@ -108,17 +108,6 @@ func (x *orderExpressions) inherit(from *orderExpressions) {
 	}
 }
 
-// checkTexts returns an error if the expression can yield a literal name that does not exist.
-func (x *expression) checkTexts(what string, exists func(name string) bool) error {
-	names, _ := x.possibleTexts()
-	for _, name := range names {
-		if name != "" && !exists(name) {
-			return fmt.Errorf("there is no %s %q", what, name)
-		}
-	}
-	return nil
-}
-
 func (l *OrderListSpec) compile(sc *accountScope) error {
 	l.profile = sc.profile
 	l.CancelOnly = !l.isReadable()
@@ -317,4 +306,103 @@ func (x *orderExpressions) readFills(r *rowReader, o *ListedOrder) {
 	o.Fee = roundUp(r.exact("fee", &x.Fee, false))
 	o.QuoteFee = roundUp(r.exact("quote_fee", &x.QuoteFee, false))
 	o.FeesUnknown = o.Filled.Sign() > 0 && x.Fee.source+x.QuoteFee.source == ""
+}
+
+// FeeSpec says how Warder reads the fees of an order from a list, such as that of its fills. A fee is positive if the account has paid it.
+type FeeSpec struct {
+	// Request lists the fills of an order. Rows points to a list within the order's own row instead.
+	Request *Query `yaml:"request"`
+	Rows    string `yaml:"rows"`
+
+	Fee      expression `yaml:"fee"`
+	QuoteFee expression `yaml:"quote_fee"`
+	Qty      expression `yaml:"qty"`  // optional; it shows whether fills are missing
+	Cost     expression `yaml:"cost"` // optional; the sum replaces the order's cost
+	Skip     expression `yaml:"skip"`
+}
+
+func (s *FeeSpec) compile(sc *accountScope) error {
+	if (s.Request == nil) == (s.Rows == "") {
+		return errors.New("set either request or rows")
+	}
+	errs := []error{checkJSONPointers([]string{s.Rows}), sc.compileAll(typeText, &s.Fee, &s.QuoteFee, &s.Qty, &s.Cost), sc.compileAll(typeBool, &s.Skip)}
+	if s.Request != nil {
+		errs = append(errs, s.Request.compile(sc, listOfRows, "symbol", "id"))
+	}
+	return errors.Join(errs...)
+}
+
+// SetFees sets an order's fees to the sum of those of its fills. Brokers list fills with a delay. While fills are missing, the fees stay unknown.
+func (s *FeeSpec) SetFees(o *ListedOrder, fills []Row) error {
+	var fee, quoteFee, qty, cost money.Amount
+	r, count := &rowReader{}, 0
+	for _, fill := range fills {
+		if r.row = fill; r.isTrue(&s.Skip) {
+			continue
+		}
+		count++
+		fee = fee.Add(r.exact("fee", &s.Fee, false))
+		quoteFee = quoteFee.Add(r.exact("quote_fee", &s.QuoteFee, false))
+		cost = cost.Add(r.unsigned("cost", &s.Cost, s.Cost.source != ""))
+		qty = qty.Add(r.unsigned("qty", &s.Qty, s.Qty.source != ""))
+	}
+	lacksFills := count == 0 && s.Request != nil || s.Qty.source != "" && roundUp(qty).Less(o.Filled)
+	if r.err == nil && !lacksFills {
+		o.Fee, o.QuoteFee, o.FeesUnknown = roundUp(fee), roundUp(quoteFee), false
+		if s.Cost.source != "" {
+			o.Cost = roundUp(cost)
+		}
+	}
+	return within("a fill", r.err)
+}
+
+// readInRow sets an order's fees from the list in its row. If that list is missing or unreadable, the fees stay unknown.
+func (s *FeeSpec) readInRow(o *ListedOrder, row Row) {
+	if fills, err := row.rowsAt(s.Rows); err == nil {
+		_ = s.SetFees(o, fills) // leaves the fees unknown after an error
+	}
+}
+
+// placementSpec says how the answer to a new order describes the order's state.
+type placementSpec struct {
+	// Rows or Row points to the order, or to a list with only this order.
+	Rows  string           `yaml:"rows"`
+	Row   string           `yaml:"row"`
+	Order orderExpressions `yaml:"order"` // overrides expressions of the list's order
+	Fees  *FeeSpec         `yaml:"fees"`  // overrides those of the list
+}
+
+func (s *placementSpec) compile(sc *accountScope, listed *orderExpressions) error {
+	errs := []error{s.Order.compile(sc), checkJSONPointers([]string{s.Rows, s.Row})}
+	s.Order.inherit(listed)
+	if s.Fees != nil {
+		errs = append(errs, s.Fees.compile(sc))
+	}
+	return errors.Join(errs...)
+}
+
+// listWithAnswer returns the list that can read the answer to an order, or nil.
+func (a *AccountSpec) listWithAnswer(order *OrderFacts) *OrderListSpec {
+	return findIn(a.Orders, func(l *OrderListSpec) bool {
+		return l.Answer != nil && l.Name == order.List && (l.Market == "" || order.Market == nil || l.Market == order.Market.Name)
+	})
+}
+
+// readPlaced returns the order in the answer to its request. It returns nil if the answer does not describe it, as a mere acknowledgement does not.
+func (l *OrderListSpec) readPlaced(whole Row) *ListedOrder {
+	spec := l.Answer
+	fields, _ := ValueAt(whole.fields, cmp.Or(spec.Row, spec.Rows))
+	if list, isList := fields.([]any); isList && len(list) == 1 {
+		fields = list[0]
+	}
+	row := whole.at(fields, "")
+	name, err := spec.Order.readName(l.profile, l.Market, row)
+	if err != nil || name.ID == "" {
+		return nil
+	}
+	order, err := spec.Order.readOrder(l.Name, name, cmp.Or(spec.Fees, l.Fees))
+	if err != nil {
+		return nil
+	}
+	return &order
 }

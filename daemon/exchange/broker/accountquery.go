@@ -176,14 +176,6 @@ func isPassingFault(status int) bool {
 	return status >= http.StatusInternalServerError || status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
 }
 
-// isSuccess reports whether an answer has a status of success, and meets the profile's condition if there is one.
-func (r *rowReader) isSuccess(ok *expression, status int) bool {
-	if ok.source == "" {
-		return status == http.StatusOK
-	}
-	return status >= http.StatusOK && status < http.StatusMultipleChoices && r.isTrue(ok)
-}
-
 func (q *Query) rowsOf(whole Row) ([]Row, error) {
 	_, isObject := whole.fields.(map[string]any)
 	_, isText := whole.fields.(string)

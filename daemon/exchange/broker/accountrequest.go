@@ -2,16 +2,13 @@ package broker
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 )
 
 // Arguments are the values for the placeholders of a request that Warder makes itself.
@@ -46,8 +43,6 @@ type requestPurpose bool
 
 const reads, cancels requestPurpose = false, true
 
-var placeholder = regexp.MustCompile(`\{([a-z_]+)(?::(/[^{}"]*))?\}`)
-
 // compile prepares a request. The request may use only the allowed placeholders, and those for the present time.
 func (t *RequestTemplate) compile(p *accountProfile, purpose requestPurpose, allowed ...string) error {
 	t.profile, t.purpose, t.Method = p, purpose, cmp.Or(t.Method, http.MethodGet)
@@ -58,15 +53,6 @@ func (t *RequestTemplate) compile(p *accountProfile, purpose requestPurpose, all
 		return fmt.Errorf("the url %q must begin with https:// and a host of the first environment", t.URL)
 	}
 	return checkPlaceholders(t.URL+t.Body, append([]string{"nonce", "now_ms", "day_time", "day"}, allowed...))
-}
-
-func checkPlaceholders(text string, allowed []string) error {
-	for _, found := range placeholder.FindAllStringSubmatch(text, -1) {
-		if !slices.Contains(allowed, strings.Replace(found[1], "since_time", "since_iso", 1)) {
-			return fmt.Errorf("the placeholder %s cannot be used here", found[0])
-		}
-	}
-	return nil
 }
 
 // check builds the request for each environment, with made-up values. orders is the template of one order in a batch.
@@ -226,45 +212,4 @@ func (a Arguments) valueOf(name, pointer string) string {
 		return strconv.FormatInt(a.Now.UnixMicro(), 10)
 	}
 	return ""
-}
-
-// maxIdentifier is the largest length of a symbol, an ID or another value that Warder reads from an order or an answer, in bytes.
-const maxIdentifier = 128
-
-// isSafeIdentifier reports whether a symbol or an ID has only characters that mean the same in every part of a request. An empty text is not
-// safe: brokers read it as "all".
-func isSafeIdentifier(text string) bool {
-	return text != "" && len(text) <= maxIdentifier && !strings.ContainsFunc(text, func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.:/", r)
-	})
-}
-
-// oneOrMany is a list that a profile can also write as a single entry.
-type oneOrMany[T any] []T
-
-// UnmarshalYAML has the older signature, because only that keeps the decoder's check for unknown fields.
-func (l *oneOrMany[T]) UnmarshalYAML(decode func(any) error) error {
-	if decode(new([]any)) == nil {
-		return decode((*[]T)(l))
-	}
-	*l = make([]T, 1)
-	return decode(&(*l)[0])
-}
-
-// within names the part of a profile that has an error. It returns nil for nil.
-func within(part string, errs ...error) error {
-	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("%s: %w", part, err)
-	}
-	return nil
-}
-
-// findIn returns the first entry of a list that matches, or nil. It copies no entry, because those of a profile are large.
-func findIn[T any](list []T, matches func(*T) bool) *T {
-	for i := range list {
-		if matches(&list[i]) {
-			return &list[i]
-		}
-	}
-	return nil
 }

@@ -1,20 +1,18 @@
 package broker
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 )
-
-// maxAnswer is the largest answer about an account that Warder parses, in bytes.
-const maxAnswer = 16 << 20
 
 // answer is a broker's response about an account. It is untrusted.
 type answer struct {
@@ -34,19 +32,6 @@ type Row struct {
 	query  any    // the request that has listed the row, for whoever reads it later
 
 	symbol, id string // of the order that the request or the enclosing row is about; they can be empty
-}
-
-// DecodeAnswer returns the value of a JSON text, or nil if the text is anything else. Numbers keep their digits.
-func DecodeAnswer(body []byte) (root any) {
-	if len(body) > maxAnswer {
-		return nil
-	}
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	decoder.UseNumber()
-	if decoder.Decode(&root) != nil || len(bytes.TrimLeft(body[decoder.InputOffset():], " \t\r\n")) > 0 {
-		return nil
-	}
-	return root
 }
 
 // whole returns the whole answer as a row.
@@ -89,47 +74,6 @@ func (r Row) rowsAt(pointer string) (rows []Row, err error) {
 	return joined, nil
 }
 
-// ValueAt returns the value at a JSON pointer, in a result of [DecodeAnswer]. "*" is the only member of an object or element of a list.
-func ValueAt(value any, pointer string) (found any, ok bool) {
-	if pointer == "" {
-		return value, true
-	}
-	for name := range strings.SplitSeq(pointer[1:], "/") {
-		switch parent := value.(type) {
-		case map[string]any:
-			if name == "*" && len(parent) == 1 {
-				name = slices.Collect(maps.Keys(parent))[0]
-			}
-			value, ok = parent[name]
-		case []any:
-			i, err := strconv.Atoi(name) // 0 for "*"
-			if ok = err == nil && i >= 0 && i < len(parent) || name == "*" && len(parent) == 1; ok {
-				value = parent[i]
-			}
-		default:
-			ok = false
-		}
-		if !ok {
-			return nil, false
-		}
-	}
-	return value, true
-}
-
-// TextAt returns the string, number or boolean at a JSON pointer, or "". It writes a number without an exponent.
-func TextAt(value any, pointer string) string {
-	found, _ := ValueAt(value, pointer)
-	switch found := found.(type) {
-	case string:
-		return found
-	case json.Number:
-		return plainText(found.String())
-	case bool:
-		return strconv.FormatBool(found)
-	}
-	return ""
-}
-
 // rowReader evaluates expressions on a row. It keeps the first error, so that its caller checks once.
 type rowReader struct {
 	evaluation
@@ -159,6 +103,55 @@ func (r *rowReader) evaluate(x *expression) value {
 func (r *rowReader) text(x *expression) string { return string(r.evaluate(x).bytes) }
 
 func (r *rowReader) isTrue(x *expression) bool { return r.evaluate(x).isTrue }
+
+// exact returns the number that an expression yields. It returns 0 for an empty text, unless the number is required.
+func (r *rowReader) exact(name string, x *expression, isRequired bool) money.Amount {
+	text := r.text(x)
+	n, ok := money.Parse(text)
+	if !ok && (text != "" || isRequired) {
+		r.failf("%s is not a number", name)
+	}
+	return n
+}
+
+// unsigned is exact for a number that cannot be negative.
+func (r *rowReader) unsigned(name string, x *expression, isRequired bool) money.Amount {
+	n := r.exact(name, x, isRequired)
+	if n.Sign() < 0 {
+		r.failf("%s is negative", name)
+	}
+	return n
+}
+
+// time returns the time that an expression yields: RFC 3339, a date and a time in UTC, or a Unix time in any unit from seconds to
+// nanoseconds. It can be absent.
+func (r *rowReader) time(name string, x *expression) time.Time {
+	text := plainText(r.text(x))
+	if emptyIfZero(text) == "" {
+		return time.Time{}
+	}
+	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05-0700", time.DateTime} {
+		if at, err := time.Parse(layout, text); err == nil {
+			return at
+		}
+	}
+	// From the year 2001 to 2262, the seconds have ten digits. The digits after them are the fraction, with or without a point.
+	whole, fraction, _ := strings.Cut(text, ".")
+	nanoseconds, err := strconv.ParseUint((whole + fraction + strings.Repeat("0", 19))[:19], 10, 63)
+	if err != nil || len(whole) < 10 || len(whole) > 19 || len(whole)%3 != 1 {
+		r.failf("%s is not a time", name)
+		return time.Time{}
+	}
+	return time.Unix(0, int64(nanoseconds)).UTC()
+}
+
+// isSuccess reports whether an answer has a status of success, and meets the profile's condition if there is one.
+func (r *rowReader) isSuccess(ok *expression, status int) bool {
+	if ok.source == "" {
+		return status == http.StatusOK
+	}
+	return status >= http.StatusOK && status < http.StatusMultipleChoices && r.isTrue(ok)
+}
 
 // newRowScope returns the scope of expressions that read answers. They cannot read a request or the credential.
 func newRowScope(isMetered bool) *scope {
@@ -233,40 +226,86 @@ func (r Row) equalsAny(pointer string, texts ...string) bool {
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.EqualFold(found, text) })
 }
 
-// compileAll compiles expressions of one type that a profile can leave out.
-func (s *scope) compileAll(want valueType, expressions ...*expression) error {
-	var errs []error
-	for _, x := range expressions {
-		if x.source != "" {
-			errs = append(errs, s.compile(x, want))
-		}
-	}
-	return errors.Join(errs...)
+// list implements the operation list(pointer). It joins all texts in a value with commas.
+func (r Row) list(pointers []string) string {
+	found, _ := ValueAt(r.fields, pointers[0])
+	return strings.Join(textsIn(found), ",")
 }
 
-// possibleTexts returns the literal texts that an expression can have as its value. isComplete is false if it can have others too.
-func (x *expression) possibleTexts() (texts []string, isComplete bool) {
-	root, err := parseExpr(x.source)
-	if err != nil {
-		return nil, x.source == ""
-	}
-	isComplete = true
-	var visit func(n exprNode)
-	visit = func(n exprNode) {
-		switch {
-		case n.isString:
-			texts = append(texts, n.text)
-		case n.name == "if" && len(n.args) == 3:
-			visit(n.args[1])
-			visit(n.args[2])
-		case n.name == "lookup":
-			for i := 1; i < len(n.args); i += 2 {
-				visit(n.args[i])
-			}
-		default:
-			isComplete = false
+func textsIn(value any) (texts []string) {
+	switch value := value.(type) {
+	case string:
+		return []string{value}
+	case []any:
+		for _, element := range value {
+			texts = append(texts, textsIn(element)...)
+		}
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(value)) {
+			texts = append(texts, textsIn(value[name])...)
 		}
 	}
-	visit(root)
-	return texts, isComplete
+	return texts
+}
+
+// number implements the operation number(pointer). A value that is absent or empty counts as 0.
+func (r Row) number(pointer string) string {
+	if found, _ := ValueAt(r.fields, pointer); found == nil || found == "" {
+		return "0"
+	}
+	if n, ok := money.Parse(TextAt(r.fields, pointer)); ok {
+		return n.String()
+	}
+	return notANumber
+}
+
+// notANumber is the result of number and sum for a value that they cannot read. It makes the reading of the row fail.
+const notANumber = "NaN"
+
+// sum implements the operation sum(list, pointer, …). It adds a number of each element of a list, or the product of several.
+func (r Row) sum(list string, pointers []string) string {
+	rows, err := r.rowsAt(list)
+	if err != nil {
+		return notANumber
+	}
+	var total money.Amount
+	for _, row := range rows {
+		product := money.Int(1)
+		for _, pointer := range pointers {
+			n, ok := money.Parse(row.number(pointer))
+			if !ok {
+				return notANumber
+			}
+			product = product.Mul(n)
+		}
+		total = total.Add(product)
+	}
+	return total.String()
+}
+
+// addSymbolRowOperations adds the operations on answers that lists of symbols need.
+func addSymbolRowOperations(ops map[string]operation) {
+	ops["symbol_named"] = operation{params: []valueType{typeText}, result: typeText, run: func(e *evaluation, a []value) (value, error) {
+		row, err := e.row.lookUpSymbol(ListedSymbol{Name: string(a[0].bytes)})
+		return textValue(row.Symbol), err
+	}}
+	// find(list, pointer, text, result) reads the element of a list in the whole answer that has the text at the pointer.
+	ops["find"] = operation{params: []valueType{typeLiteral, typeLiteral, typeText, typeLiteral}, result: typeText, check: checkJSONPointers,
+		run: func(e *evaluation, a []value) (value, error) {
+			found, _ := ValueAt(e.row.answer.root, string(a[0].bytes))
+			elements, _ := found.([]any)
+			at, wanted := string(a[1].bytes), string(a[2].bytes)
+			i := slices.IndexFunc(elements, func(element any) bool { return TextAt(element, at) == wanted })
+			if i < 0 {
+				return value{}, errAbsent
+			}
+			return textValue(TextAt(elements[i], string(a[3].bytes))), nil
+		}}
+}
+
+func (r Row) lookUpSymbol(key ListedSymbol) (ListedSymbol, error) {
+	if r.answer == nil || r.answer.symbols == nil {
+		return ListedSymbol{}, ErrSymbolID
+	}
+	return r.answer.symbols(key)
 }

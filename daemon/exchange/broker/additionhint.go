@@ -8,49 +8,6 @@ import (
 	"strings"
 )
 
-// This file writes the addition that would allow a refused request. An administrator will paste it, so it repeats only harmless
-// characters of the request, and quotes them.
-
-// unknownParamError is the refusal of a parameter that the profile does not list.
-type unknownParamError struct {
-	error
-	path     []string // the enclosing objects, and the parameter's name
-	isList   bool
-	isObject bool
-}
-
-func (e *unknownParamError) Unwrap() error { return e.error }
-
-// unknownInForm returns the error for a parameter of a query or form, such as a[b][].
-func unknownInForm(name string) error {
-	path := strings.FieldsFunc(name, func(r rune) bool { return r == '[' || r == ']' })
-	isList := strings.HasSuffix(name, "[]")
-	if last := len(path) - 1; last > 0 && strings.Trim(path[last], "0123456789") == "" {
-		path, isList = path[:last], true
-	}
-	return &unknownParamError{error: paramNotAllowedError(name), path: path, isList: isList}
-}
-
-// unknownInJSON returns the error for the member at node i.
-func unknownInJSON(x *jsonIndex, i int) error {
-	node := x.nodes[i]
-	e := &unknownParamError{error: paramNotAllowedError(node.name), isList: node.kind == jsonArray, isObject: node.kind == jsonObject}
-	for ; node.parent >= 0; node = x.nodes[node.parent] {
-		if x.nodes[node.parent].kind == jsonObject {
-			e.path = slices.Insert(e.path, 0, node.name)
-		}
-	}
-	return e
-}
-
-// insideParam adds the parameter whose value is the JSON text with the error.
-func insideParam(name string, err error) error {
-	if unknown, ok := errors.AsType[*unknownParamError](err); ok {
-		unknown.path = slices.Insert(unknown.path, 0, name)
-	}
-	return err
-}
-
 // maxHintParams is the largest number of parameters in a hint.
 const maxHintParams = 16
 

@@ -215,3 +215,19 @@ func (l *attributeSource) findInEach(list *paramObject, path []string) (orders [
 	}
 	return orders, err
 }
+
+// orderGroup says that an object is no order itself, but contains orders: the legs of a spread, or orders that cancel each other.
+type orderGroup struct {
+	If         expression      `yaml:"if"`
+	Attributes attributeSource `yaml:"attributes"` // relative to the object
+	// OneFills is the condition under which the broker fills only one of the orders.
+	OneFills expression `yaml:"one_fills"`
+}
+
+func (g *orderGroup) compile(p *Profile, sc *scope) error {
+	if g.If.source == "" || !g.Attributes.isList || len(g.Attributes.path) == 0 || g.Attributes.name == "" {
+		return errors.New("each entry of groups needs if, and attributes such as orders[order]")
+	}
+	markGuards(&g.If)
+	return errors.Join(sc.compile(&g.If, typeBool), sc.compileAll(typeBool, &g.OneFills), g.Attributes.resolve(p))
+}

@@ -1,7 +1,9 @@
 package broker
 
 import (
-	"net/http"
+	"errors"
+	"fmt"
+	"slices"
 
 	"warder/daemon/core/problem"
 )
@@ -33,26 +35,6 @@ func (c Class) valid() bool {
 // that a request may have.
 func (c Class) movesMoney() bool { return c == ClassTrade || c == ClassTransfer || c == ClassWithdraw }
 
-// Limits of a request. They are checked before the request is parsed.
-const (
-	MaxURL         = 8 << 10   // bytes
-	MaxBody        = 256 << 10 // bytes; a profile can allow more
-	LargestBody    = 8 << 20   // bytes that a profile can allow
-	MaxHeaders     = 64
-	MaxHeaderBytes = 8 << 10 // bytes in the value of one header
-)
-
-// Request is an HTTP request to a broker, or a WebSocket message. For a message, Method is "WS", URL is the URL of the
-// connection, and Body is the message.
-type Request struct {
-	Method string
-	URL    string
-	Header http.Header
-	Body   []byte
-	// Base is the local agent's base URL, if the caller wrote it in place of https://. Some clients sign the agent's URL instead of the broker's.
-	Base string
-}
-
 // Errors of this package. Their messages contain names of fields and parameters, but never values.
 var (
 	ErrUnknownProfile = problem.Public(problem.InvalidArgument, "unknown exchange profile")
@@ -63,11 +45,73 @@ var (
 	ErrClock          = problem.Public(problem.InvalidArgument, "invalid timestamp or validity period")
 )
 
-// ErrLease means that a request does not have the signature or the values of its lease.
-var ErrLease = problem.Public(problem.LeaseInvalid, "the request is not signed with the lease")
+// valuation says how the orders of an endpoint are valued in money.
+type valuation string
 
-// ErrMalformed means that a request or a message is invalid. Its messages contain names of parameters, but never values.
-var ErrMalformed = problem.Public(problem.InvalidArgument, "invalid request")
+const (
+	valueAtMarket valuation = "market" // with the prices of the order's market
+	valueAsStated valuation = "stated" // no price is known: only an amount of money, or a purchase with a limit price, has a value
+	valueNone     valuation = "none"   // limits in money refuse the orders
+)
 
-// ErrField means that a field of a credential is missing or invalid. Its messages contain the field's name, but never its value.
-var ErrField = problem.Public(problem.InvalidArgument, "invalid credential field")
+// compileEffect checks that a trade endpoint says what it does and how it is valued, and sets the effect of a cancel endpoint.
+func (row *endpoint) compileEffect() error {
+	if row.Class != ClassTrade {
+		if row.Effect != "" || row.Value != "" {
+			return fmt.Errorf("only the class trade has effect and value, not the class %s", row.Class)
+		}
+		if row.Class == ClassCancel {
+			row.Effect = Stops
+		}
+		return nil
+	}
+	if !slices.Contains([]Effect{Increases, Reduces, Setting, Stops}, row.Effect) {
+		return errors.New("the class trade requires an effect: increases, reduces, setting or stops")
+	}
+	x := row.Attributes.expressions
+	namesMarket := x != nil && (x.Market.source != "" || slices.ContainsFunc(x.Groups, func(g orderGroup) bool { return g.Attributes.expressions.Market.source != "" }))
+	switch {
+	case row.Effect != Increases && row.Value != "":
+		return fmt.Errorf("only the effect increases has a value, not the effect %s", row.Effect)
+	case row.Effect != Increases:
+		return nil
+	case !slices.Contains([]valuation{valueAtMarket, valueAsStated, valueNone}, row.Value):
+		return errors.New("the effect increases requires a value: market, stated or none")
+	case row.Value == valueAtMarket && !namesMarket:
+		return errors.New("the value market requires attributes that name a market")
+	case row.Value == valueAsStated && (x == nil || namesMarket):
+		return errors.New("the value stated requires attributes without a market; use market if they name one, and none if there are no attributes")
+	}
+	return nil
+}
+
+// Control is a kind of limit that works only if all trade endpoints of a profile state certain facts.
+type Control string
+
+// The controls that a profile can support.
+const (
+	ControlMarkets     Control = "markets"      // needs [OrderFacts.Kind]
+	ControlNoBorrowing Control = "no-borrowing" // needs [OrderFacts.Borrows]
+	ControlMaxLeverage Control = "max-leverage" // needs [OrderFacts.Leverage] and [OrderFacts.MarginMode]
+)
+
+// UnmarshalText parses a control in a profile.
+func (c *Control) UnmarshalText(text []byte) error {
+	if *c = Control(text); *c != ControlMarkets && *c != ControlNoBorrowing && *c != ControlMaxLeverage {
+		return fmt.Errorf("unknown control %q; use markets, no-borrowing or max-leverage", text)
+	}
+	return nil
+}
+
+// Supports reports whether all trade endpoints of the profile state the facts that a control needs.
+func (p *Profile) Supports(c Control) bool { return slices.Contains(p.Controls, c) }
+
+// RecognizesExits reports whether Warder can prove for some orders at the broker that they only reduce a position.
+func (p *Profile) RecognizesExits() bool {
+	for _, order := range p.Attributes {
+		if order.ReduceOnly.evaluate != nil || order.ReducesInMode.evaluate != nil {
+			return true
+		}
+	}
+	return p.Account.FollowsSpot() || slices.ContainsFunc(p.Endpoints, func(row endpoint) bool { return row.Effect == Reduces })
+}

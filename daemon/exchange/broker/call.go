@@ -2,7 +2,6 @@ package broker
 
 import (
 	"cmp"
-	"crypto/hmac"
 	"errors"
 	"fmt"
 	"slices"
@@ -232,12 +231,27 @@ func (c *Call) sign(f *Fields, now time.Time, purpose signingPurpose, written ho
 	return e.request, e.placed, nil
 }
 
-// equals reports whether two requests are the same. It takes the same time wherever they differ, so that nobody can guess a signature
-// byte by byte.
-func (p *parsedRequest) equals(q *parsedRequest) bool {
-	equal := hmac.Equal([]byte(p.url()), []byte(q.url())) && hmac.Equal(p.body(), q.body()) && len(p.header) == len(q.header)
-	for name, values := range p.header {
-		equal = hmac.Equal([]byte(values[0]), []byte(q.header.Get(name))) && equal
+// accountType returns the type of account that policies see, or "". A request is for a demo account only if each of its orders is.
+func (c *Call) accountType() AccountType {
+	switch {
+	case !c.profile.takesStakes || c.Class() != ClassTrade && (c.endpoint.Attributes.expressions == nil || c.endpoint.Attributes.expressions.Account.evaluate == nil):
+		return ""
+	case len(c.orders) == 0 || slices.ContainsFunc(c.orders, func(o OrderFacts) bool { return o.Account != DemoAccount }):
+		return RealAccount
 	}
-	return equal
+	return DemoAccount
+}
+
+// LacksSymbols reports whether the request names a symbol by its ID. Its orders then have no symbol until [Call.WithSymbols].
+func (c *Call) LacksSymbols() bool { return c.lacksSymbols }
+
+// WithSymbols returns the call with the symbols for its IDs. A cancellation needs no symbol, so it stays as it is if the lookup fails.
+func (c *Call) WithSymbols(lookup SymbolLookup) (*Call, error) {
+	named := *c
+	named.order, named.common, named.orders, named.lacksSymbols = Order{}, OrderFacts{}, nil, false
+	err := named.readOrders(lookup)
+	if err != nil && c.Effect() == Stops {
+		return c, nil
+	}
+	return &named, err
 }

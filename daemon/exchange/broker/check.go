@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"crypto/sha512"
 	"fmt"
 	"maps"
 	"net/http"
@@ -47,16 +48,6 @@ func (v VectorRequest) Request() Request {
 		r.Body = []byte(*v.Body)
 	}
 	return r
-}
-
-// CheckVector is [Profile.CheckVector] for the built-in profile that has test_fields for the vector's broker.
-func (r *Registry) CheckVector(v Vector) (*Call, error) {
-	for _, p := range r.profiles {
-		if _, ok := p.TestFields[v.Broker]; ok {
-			return p.CheckVector(v)
-		}
-	}
-	return nil, fmt.Errorf("%w: no profile has test_fields for %q", ErrUnknownProfile, v.Broker)
 }
 
 // CheckVector tests the profile with a vector. The profile must accept the inbound request, and [LeasedCall.Resign] must produce exactly
@@ -159,4 +150,21 @@ func compareRequests(got, want Request) error {
 		return nil
 	}
 	return fmt.Errorf("the outbound request differs in: %s", strings.Join(differences, ", "))
+}
+
+// Try parses an unsigned request, and checks that a scheme can sign it. The key is made up.
+func (p *Profile) Try(r Request, now time.Time) (*Call, error) {
+	call, err := p.Parse(r)
+	if err != nil {
+		return nil, err
+	}
+	values, err := p.LeaseFields("EXAMPLE", func(field string) [64]byte { return sha512.Sum512([]byte(field)) })
+	if err != nil {
+		return nil, err
+	}
+	fields, err := p.DecodeFields(values)
+	if err == nil {
+		_, err = call.Sign(fields, now)
+	}
+	return call, err
 }

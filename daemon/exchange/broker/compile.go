@@ -318,3 +318,57 @@ func Functions() (onRequests, onAnswers map[string]string) {
 	onRequests["cred"], onRequests["symbol_of"] = "[a literal string] -> that of the field", "[text] -> text"
 	return onRequests, signatures(newRowScope(false).operations)
 }
+
+// compileAll compiles expressions of one type that a profile can leave out.
+func (s *scope) compileAll(want valueType, expressions ...*expression) error {
+	var errs []error
+	for _, x := range expressions {
+		if x.source != "" {
+			errs = append(errs, s.compile(x, want))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+type variable struct {
+	Name string     `yaml:"name"`
+	Is   expression `yaml:"is"`
+}
+
+// define compiles a variable, which later expressions can use.
+func (s *scope) define(v *variable) error {
+	_, isOperation := s.operations[v.Name]
+	_, isVariable := s.vars[v.Name]
+	if !fieldName.MatchString(v.Name) || isOperation || isVariable || v.Name == "signature" {
+		return fmt.Errorf("let: the name %q is invalid or already used", v.Name)
+	}
+	if err := s.compile(&v.Is, typeAny); err != nil {
+		return err
+	}
+	s.addVariable(v.Name, v.Is.result)
+	return nil
+}
+
+// maxExprWork is how many bytes the expressions of a stored profile may process for one request.
+const maxExprWork = 64 << 20
+
+// meter counts the bytes that the arguments of an operation have. In a stored profile, variables and nested encodings could double a
+// value again and again.
+func meter(name string, args []expression) {
+	for i := range args {
+		evaluate, copies := args[i].evaluate, 1
+		if name == "join" && i == 0 {
+			copies = len(args)
+		}
+		args[i].evaluate = func(e *evaluation) (value, error) {
+			v, err := evaluate(e)
+			if e.work += 16 + copies*len(v.bytes); v.key != nil {
+				e.work += maxExprWork / 32
+			}
+			if e.work > maxExprWork {
+				return value{}, malformed("the profile's expressions process more than %d MiB for this request", maxExprWork>>20)
+			}
+			return v, err
+		}
+	}
+}

@@ -73,18 +73,6 @@ func (c *Call) signatureCoverage() (covered RequestParts, containsSecret bool) {
 	return covered, containsSecret
 }
 
-// queryCanMoveToBody reports whether somebody could move the end of the query into the body without making the signature invalid. Most
-// exchanges sign query and body as one text. Some also read the body of a DELETE, but only if it is JSON.
-func (p *parsedRequest) queryCanMoveToBody() bool {
-	switch p.method {
-	case "GET":
-		return false
-	case "DELETE":
-		return strings.Contains(p.query.decoded(), "{")
-	}
-	return len(p.query.pairs) > 0
-}
-
 // ContainsSecret reports whether the signed request contains the credential's secret. Anyone who sees such a request can sign any
 // other.
 func (c *Call) ContainsSecret() bool {
@@ -114,13 +102,6 @@ func (c *Call) UnsignedParts() RequestParts {
 		covered &^= PartQuery
 	}
 	return decisive &^ (covered &^ row.NotCovered)
-}
-
-// hasEscapedSeparator reports whether a value contains an escaped & or =. Some brokers sign the decoded query. Anyone who has the signed
-// request could then unescape the separator and so add a parameter, and the signature would still be valid.
-func (p *paramList) hasEscapedSeparator() bool {
-	query := strings.ToUpper(p.String())
-	return strings.Contains(query, "%26") || strings.Contains(query, "%3D")
 }
 
 // CrossHostPolicyContexts returns the policy context that the request would have at each other host of the profile that accepts its

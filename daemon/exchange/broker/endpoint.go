@@ -6,6 +6,49 @@ import (
 	"strings"
 )
 
+// match selects the requests that a scheme or an endpoint applies to. An empty list matches every request.
+type match struct {
+	Methods    []string      `yaml:"methods"`
+	Hosts      []string      `yaml:"hosts"`
+	Paths      []pathPattern `yaml:"paths"`
+	Content    []bodyKind    `yaml:"content"`
+	RPCMethods []string      `yaml:"rpc_methods"` // names of RPC methods in the body, see Profile.RPCMethod
+	Headers    []string      `yaml:"headers"`     // the request must have all of these
+	Has        []place       `yaml:"has"`         // the request must have a value at each of these places
+}
+
+// check returns an error if the conditions do not fit the profile, for example because of an unknown host.
+func (m *match) check(p *Profile) error {
+	for _, method := range m.Methods {
+		if (&parsedRequest{}).setMethod(method) != nil {
+			return fmt.Errorf("unknown method %q", method)
+		}
+	}
+	for _, host := range m.Hosts {
+		if !slices.Contains(p.Hosts, host) {
+			return fmt.Errorf("the profile's hosts do not include %q", host)
+		}
+	}
+	for _, c := range m.Content {
+		if c != contentNone && c != contentForm && c != contentJSON && c != contentOther {
+			return fmt.Errorf("unknown content %q; use none, form, json or other", c)
+		}
+	}
+	if len(m.RPCMethods) > 0 && p.RPCMethod == "" {
+		return fmt.Errorf("rpc_methods requires the profile's rpc_method, a JSON pointer or the name of a form's parameter")
+	}
+	return nil
+}
+
+// matches reports whether the request meets all conditions.
+func (m *match) matches(p *Profile, r *parsedRequest) bool {
+	return emptyOrContains(m.Methods, r.method) && emptyOrContains(m.Hosts, p.listedHost(r.host)) && emptyOrContains(m.Content, r.content) &&
+		(len(m.Paths) == 0 || slices.ContainsFunc(m.Paths, func(pattern pathPattern) bool { return pattern.matches(r.segments) })) &&
+		(len(m.RPCMethods) == 0 || slices.Contains(m.RPCMethods, r.rpcMethod(p.RPCMethod))) &&
+		!slices.ContainsFunc(m.Has, func(at place) bool { return !r.has(at) }) &&
+		!slices.ContainsFunc(m.Headers, func(name string) bool { return r.header.Get(name) == "" })
+}
+
 // endpoint is one row of a profile's endpoint table.
 type endpoint struct {
 	match      `yaml:",inline"`
@@ -121,17 +164,6 @@ func (p *Profile) hasSimilarEndpoint(r *parsedRequest, found *endpoint) bool {
 	return false
 }
 
-// normalizePath returns a path without the differences that some servers ignore: case, spaces, and a slash or an extension such as .json at the end.
-func normalizePath(segments []string) []string {
-	plain := strings.Split(strings.ToLower(strings.ReplaceAll(strings.Join(segments, "/"), "%20", "")), "/")
-	if last := len(plain) - 1; last > 0 && plain[last] == "" {
-		plain = plain[:last]
-	}
-	last := len(plain) - 1
-	plain[last], _, _ = strings.Cut(plain[last], ".")
-	return plain
-}
-
 // findEndpoint returns the first row that matches the request, or nil.
 func (p *Profile) findEndpoint(r *parsedRequest) *endpoint {
 	for i := range p.Endpoints {
@@ -142,4 +174,99 @@ func (p *Profile) findEndpoint(r *parsedRequest) *endpoint {
 		}
 	}
 	return nil
+}
+
+// checkParams refuses a request that has parameters both in its query and in its body, that repeats a parameter, or that has a
+// parameter which the endpoint does not allow. Parameters that the signing schemes set or remove are exempt.
+func (p *Profile) checkParams(r *parsedRequest, row *endpoint) error {
+	signed := p.placesChangedBySigning(r)
+	err := row.checkQueryAndForm(r, signed, slices.Concat(p.QueryParams, row.QueryParams))
+	if err == nil && row.params != nil && r.json != nil {
+		err = row.params.checkJSON(r.json, signed)
+	}
+	if err != nil {
+		return fmt.Errorf("%w, in %s %s", err, r.method, r.path)
+	}
+	return nil
+}
+
+// checkQueryAndForm checks the parameters in the query and the form. If the request has a body, only the parameters in queryParams may be in its query.
+func (row *endpoint) checkQueryAndForm(r *parsedRequest, signed []place, queryParams []string) error {
+	hasBodyParams := r.json != nil && r.json.nodes[0].members > 0 || len(r.form.pairs) > 0
+	mayBeInQuery := func(name string) bool {
+		return slices.Contains(signed, place{placeQuery, name}) || row.queryRepeatsBodyParam(r, name) || slices.Contains(queryParams, name)
+	}
+	seen := map[string]bool{}
+	for _, list := range []*paramList{&r.query, &r.form} {
+		for _, pair := range list.pairs {
+			if pair.raw == "" { // "a=1&&b=2" has an empty part, which every server ignores
+				continue
+			}
+			if list == &r.query && hasBodyParams && !mayBeInQuery(pair.name) {
+				return malformed("the request has parameters both in its query and in its body; put all of them in one place")
+			}
+			if seen[pair.name] && row.Class != ClassRead && !row.params.isScalarList(pair.name) && !strings.HasSuffix(pair.name, "[]") {
+				return malformed("the parameter %s is given twice", nameForError(pair.name))
+			}
+			seen[pair.name] = true
+			if row.params == nil || slices.Contains(signed, place{placeQuery, pair.name}) || slices.Contains(signed, place{placeForm, pair.name}) {
+				continue
+			}
+			if strings.Contains(pair.raw, ";") { // some servers treat a semicolon as a separator, like &
+				return malformed("the parameter %s contains a semicolon; write it as %%3B", nameForError(pair.name))
+			}
+			if err := row.params.set.checkQueryOrFormParam(pair.name, list); err != nil {
+				return err
+			}
+		}
+	}
+	if row.params == nil {
+		return nil
+	}
+	return row.params.set.checkExclusive(func(name string) bool {
+		inQuery, _ := r.query.get(name)
+		inForm, _ := r.form.get(name)
+		return inQuery+inForm != ""
+	})
+}
+
+// queryRepeatsBodyParam reports whether the JSON body has the same value for a parameter as the query, and the endpoint allows this repetition.
+func (row *endpoint) queryRepeatsBodyParam(r *parsedRequest, name string) bool {
+	if !row.QueryRepeatsBody || r.json == nil {
+		return false
+	}
+	inQuery, _ := r.query.get(name)
+	inBody, ok := r.json.value("/" + escapePointer.Replace(name))
+	return ok && inBody == inQuery
+}
+
+// placesChangedBySigning returns the headers, parameters and JSON fields that signing can set or remove in this request.
+func (p *Profile) placesChangedBySigning(r *parsedRequest) []place {
+	places := make([]place, 0, 4)
+	add := func(at place) {
+		if at.kind == placeParam && r.content == contentForm {
+			at.kind = placeForm
+		} else if at.kind == placeParam {
+			at.kind = placeQuery
+		}
+		if !slices.Contains(places, at) {
+			places = append(places, at)
+		}
+	}
+	for i := range p.Schemes {
+		s := &p.Schemes[i]
+		if !s.Match.matches(p, r) {
+			continue
+		}
+		for _, at := range s.Strip {
+			add(at)
+		}
+		for _, a := range s.Insert {
+			add(a.At)
+		}
+		for _, a := range s.Place {
+			add(a.At)
+		}
+	}
+	return places
 }

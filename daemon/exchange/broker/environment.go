@@ -2,7 +2,6 @@ package broker
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -11,18 +10,6 @@ import (
 
 // ErrEnvironment means that a broker has no such environment, or that a request belongs to another environment than its credential.
 var ErrEnvironment = problem.Public(problem.InvalidArgument, "wrong environment")
-
-// Environment is an installation of a broker with its own accounts and keys, such as a regional site or a demo.
-type Environment struct {
-	Name  string   `yaml:"name"`
-	Hosts []string `yaml:"hosts"`
-	// Replace maps hosts of the default environment to those that serve the same requests here.
-	Replace map[string]string `yaml:"replace"`
-	// Headers select the environment at a host that serves several.
-	Headers map[string]string `yaml:"headers"`
-	// WithoutPaths lists the paths of Warder's own requests that do not exist here.
-	WithoutPaths []pathPattern `yaml:"without_paths"`
-}
 
 // DefaultEnvironment returns the broker's first environment, or nil if the profile has no hosts.
 func (p *Profile) DefaultEnvironment() *Environment {
@@ -86,39 +73,6 @@ func (c *Call) Environments() (reached []*Environment) {
 		}
 	}
 	return reached
-}
-
-// Address says in words how a client reaches the environment.
-func (e *Environment) Address() string {
-	const maxHosts = 3
-	address := strings.Join(e.Hosts[:min(len(e.Hosts), maxHosts)], ", ")
-	if len(e.Hosts) > maxHosts {
-		address += " or another of its hosts"
-	}
-	for _, line := range e.HeaderLines() {
-		address += " with the header " + line
-	}
-	return address
-}
-
-// HeaderLines returns the environment's headers as "name: value", sorted.
-func (e *Environment) HeaderLines() (lines []string) {
-	for _, name := range slices.Sorted(maps.Keys(e.Headers)) {
-		lines = append(lines, name+": "+e.Headers[name])
-	}
-	return lines
-}
-
-// hostFor returns the host that serves a request of the default environment here, or "" if the request does not exist here.
-func (e *Environment) hostFor(host, path string) string {
-	segments := strings.Split(strings.TrimPrefix(path, "/"), "/")
-	if slices.ContainsFunc(e.WithoutPaths, func(pattern pathPattern) bool { return pattern.matches(segments) }) {
-		return ""
-	}
-	if replaced := e.Replace[host]; replaced != "" || !slices.Contains(e.Hosts, host) {
-		return replaced
-	}
-	return host
 }
 
 // compileEnvironments checks the environments. A profile that lists none gets one with all its hosts.

@@ -134,3 +134,51 @@ func (p *exprParser) parseString() (exprNode, error) {
 	}
 	return exprNode{}, fmt.Errorf("a string has no closing quote")
 }
+
+// comparedWith returns the literal texts with which eq or lookup compares an argument.
+func (n exprNode) comparedWith(arg exprNode) (texts []string) {
+	for i, other := range n.args {
+		if other.isString && arg.name != "" && (n.name == "eq" || n.name == "lookup" && i%2 == 0 && i > 0) {
+			texts = append(texts, other.text)
+		}
+	}
+	return texts
+}
+
+// possibleTexts returns the literal texts that an expression can have as its value. isComplete is false if it can have others too.
+func (x *expression) possibleTexts() (texts []string, isComplete bool) {
+	root, err := parseExpr(x.source)
+	if err != nil {
+		return nil, x.source == ""
+	}
+	isComplete = true
+	var visit func(n exprNode)
+	visit = func(n exprNode) {
+		switch {
+		case n.isString:
+			texts = append(texts, n.text)
+		case n.name == "if" && len(n.args) == 3:
+			visit(n.args[1])
+			visit(n.args[2])
+		case n.name == "lookup":
+			for i := 1; i < len(n.args); i += 2 {
+				visit(n.args[i])
+			}
+		default:
+			isComplete = false
+		}
+	}
+	visit(root)
+	return texts, isComplete
+}
+
+// checkTexts returns an error if the expression can yield a literal name that does not exist.
+func (x *expression) checkTexts(what string, exists func(name string) bool) error {
+	names, _ := x.possibleTexts()
+	for _, name := range names {
+		if name != "" && !exists(name) {
+			return fmt.Errorf("there is no %s %q", what, name)
+		}
+	}
+	return nil
+}

@@ -16,40 +16,6 @@ import (
 	"warder/internal/usertext"
 )
 
-// ExtractField returns the value of a field without what an editor, openssl or the exchange's download has put around it. It returns a
-// copy, which the caller must wipe. The fields of a profile with any_fields stay byte for byte.
-//
-// Apply it once, to a user's input. Errors wrap [ErrField], and contain nothing of the value.
-func (p *Profile) ExtractField(name string, given []byte) ([]byte, error) {
-	if p.loginWithToken(name) != nil {
-		return nil, fmt.Errorf("%w: %s: the cluster gets its own tokens; leave out the field, and run warder credential login", ErrField, name)
-	}
-	t, isKnown := p.SecretFields[name]
-	if p.AnyFields || !isKnown { // DecodeFields names the known fields
-		return slices.Clone(given), nil
-	}
-	text := usertext.Normalize(given)
-	defer clear(text)
-	var value []byte
-	var err error
-	switch {
-	case t.isPEM() && privateKeyType(given) != "":
-		value = encodePEM(privateKeyType(given), given)
-	case name == apiKeyField && p.hasQuotesInKey():
-		value, err = extractSession(text)
-	case strings.Contains(name, "passphrase"), name == "password":
-		value, err = extractPassphrase(text)
-	default:
-		value, err = extractKey(name, t, text, p.misplacedPEMError)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
-	}
-	return value, nil
-}
-
-func (t fieldType) isPEM() bool { return t == fieldEd25519 || t == fieldRSA || t == fieldP256 }
-
 // extractPassphrase is for a value that the user has chosen. Any character can belong to it, so quotes are ambiguous.
 func extractPassphrase(text []byte) ([]byte, error) {
 	value, isQuoted := usertext.Unquote(usertext.Trim(text))
@@ -104,19 +70,6 @@ func fromKeyFile(name string, text []byte) ([]byte, error) {
 		return []byte(cmp.Or(file.Name, file.ID)), nil
 	}
 	return []byte(file.PrivateKey), nil
-}
-
-func (p *Profile) misplacedPEMError() error {
-	var names []string
-	for name, t := range p.SecretFields {
-		if t.isPEM() {
-			names = append(names, name)
-		}
-	}
-	if slices.Sort(names); len(names) == 0 {
-		return fmt.Errorf("the value is a key in PEM format, which the profile %s does not support", p.Name)
-	}
-	return fmt.Errorf("the value is a key in PEM format; give it as the field %s", strings.Join(names, " or "))
 }
 
 // pemBlock matches a block of RFC 7468, also if it is indented or has lost its line ends.
@@ -178,4 +131,36 @@ func privateKeyType(der []byte) string {
 		}
 	}
 	return ""
+}
+
+// extractSession is extractKey for a session that a person has copied from a browser.
+func extractSession(text []byte) ([]byte, error) {
+	if err := usertext.Check(text); err != nil {
+		return nil, err
+	}
+	value := usertext.Trim(text)
+	if last := len(value) - 1; last > 0 && value[0] == value[last] && (value[0] == '"' || value[0] == '\'') {
+		value = value[1:last]
+	}
+	session, ok := sessionInLogin(value)
+	if !ok {
+		return nil, errors.New(`the value has no readable session; copy the whole message that begins with 42["auth",{"session":`)
+	}
+	return session, nil
+}
+
+// sessionInLogin returns a copy of the session in what a person has copied from a browser: the session itself, the session with the escapes
+// of JSON, or the whole event 42["auth",{"session":"…"}].
+func sessionInLogin(text []byte) ([]byte, bool) {
+	var login struct{ Session string }
+	if list, isEvent := bytes.CutPrefix(text, []byte(socketIOEvent+"[")); isEvent {
+		p, ok := parseSocketIOEvent(slices.Concat([]byte("["), list))
+		ok = ok && json.Unmarshal(p.Data, &login) == nil && login.Session != ""
+		return []byte(login.Session), ok
+	}
+	if bytes.Contains(text, []byte(`\"`)) {
+		err := json.Unmarshal(slices.Concat([]byte(`"`), text, []byte(`"`)), &login.Session)
+		return []byte(login.Session), err == nil
+	}
+	return slices.Clone(text), true
 }

@@ -1,112 +1,17 @@
 package broker
 
 import (
-	"bytes"
-	"crypto"
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/elliptic"
-	"crypto/rsa"
-	"crypto/x509"
-	"encoding/base64"
-	"encoding/json"
-	"encoding/pem"
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
-	"unicode/utf8"
+
+	"warder/internal/usertext"
 )
-
-// MaxField is the largest size of one field of an exchange's credential, in bytes.
-const MaxField = 16 << 10
-
-// fieldType says how the value of a credential's field is encoded.
-type fieldType string
-
-const (
-	fieldText        fieldType = "utf8" // one line of text
-	fieldBase64      fieldType = "b64"
-	fieldEd25519     fieldType = "pem ed25519" // a private key
-	fieldRSA         fieldType = "pem rsa"
-	fieldP256        fieldType = "pem p256"
-	fieldEd25519Seed fieldType = "seed" // 32 bytes in base64, or 64 bytes with the public key
-	// fieldEd25519Start is for brokers whose clients ignore everything after the first 32 bytes.
-	fieldEd25519Start  fieldType = "seed start"  // at least 32 bytes in base64
-	fieldEd25519Base58 fieldType = "seed base58" // 32 bytes in base58, with or without the prefix "ed25519:"
-	fieldWallet        fieldType = "secp256k1"   // an Ethereum wallet's key: 32 bytes in hexadecimal digits, with or without "0x"
-	fieldAny           fieldType = "any"         // any bytes; the type of all fields of a profile with any_fields
-)
-
-// UnmarshalText parses a field type in a profile.
-func (t *fieldType) UnmarshalText(text []byte) error {
-	*t = fieldType(text)
-	if t.leaseKeyType() == "" && *t != fieldRSA && *t != fieldWallet {
-		return fmt.Errorf("unknown field type %q; use utf8, b64, seed, seed start, seed base58, pem ed25519, pem rsa, pem p256 or secp256k1", text)
-	}
-	return nil
-}
-
-// Fields are the decoded fields of one credential. They can be used for any number of signatures.
-type Fields struct {
-	profile string
-	version uint32 // of the profile
-	values  map[string]fieldValue
-}
-
-// fieldValue is a decoded field: text or bytes, or a private key.
-type fieldValue struct {
-	bytes []byte
-	key   crypto.Signer
-}
-
-// newFields returns decoded fields for one version of a profile.
-func newFields(profile string, version uint32, values map[string]fieldValue) *Fields {
-	return &Fields{profile, version, values}
-}
-
-// isFor reports whether the fields were decoded for this version of a profile.
-func (f *Fields) isFor(profile string, version uint32) bool {
-	return f != nil && f.profile == profile && f.version == version
-}
-
-// get returns a field, which is zero if the credential lacks it. Callers must not modify it.
-func (f *Fields) get(name string) fieldValue { return f.values[name] }
-
-// HasPrivateKey reports whether one of the fields is an RSA, Ed25519, P-256 or secp256k1 key.
-func (f *Fields) HasPrivateKey() bool {
-	for _, v := range f.values {
-		if v.key != nil {
-			return true
-		}
-	}
-	return false
-}
-
-// Format prints a placeholder instead of the fields, so that they never appear in logs or errors.
-func (f *Fields) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "[credential fields]") }
-
-// MarshalJSON returns an error, so that the fields never appear in JSON.
-func (f *Fields) MarshalJSON() ([]byte, error) {
-	return nil, errors.New("credential fields must not be written to JSON")
-}
-
-// has reports whether the credential has a field.
-func (f *Fields) has(name string) bool {
-	_, ok := f.values[name]
-	return ok
-}
-
-// Wipe overwrites the decoded values. Private keys stay in memory until they are garbage-collected.
-func (f *Fields) Wipe() {
-	for _, v := range f.values {
-		clear(v.bytes)
-	}
-}
 
 // anyFieldName allows the names of environment variables and files.
 var anyFieldName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
@@ -157,120 +62,171 @@ func (p *Profile) checkComplete(f *Fields) error {
 	return errors.Join(p.checkSettings(f), p.AccountID.checkID(f))
 }
 
-// decode decodes a field's value. It never converts a secret to a string, because strings cannot be wiped.
-func (t fieldType) decode(raw []byte) (fieldValue, error) {
-	if t != fieldAny && (len(raw) == 0 || len(raw) > MaxField) {
-		return fieldValue{}, fmt.Errorf("the value is empty or longer than %d bytes", MaxField)
+// ExtractField returns the value of a field without what an editor, openssl or the exchange's download has put around it. It returns a
+// copy, which the caller must wipe. The fields of a profile with any_fields stay byte for byte.
+//
+// Apply it once, to a user's input. Errors wrap [ErrField], and contain nothing of the value.
+func (p *Profile) ExtractField(name string, given []byte) ([]byte, error) {
+	if p.loginWithToken(name) != nil {
+		return nil, fmt.Errorf("%w: %s: the cluster gets its own tokens; leave out the field, and run warder credential login", ErrField, name)
 	}
-	switch t {
-	case fieldAny:
-		return fieldValue{bytes: slices.Clone(raw)}, nil
-	case fieldText:
-		if !utf8.Valid(raw) || bytes.ContainsFunc(raw, isControl) || len(bytes.TrimSpace(raw)) != len(raw) {
-			return fieldValue{}, fmt.Errorf("the value must be one line of text, without spaces at its ends")
-		}
-		return fieldValue{bytes: slices.Clone(raw)}, nil
-	case fieldBase64:
-		decoded, err := base64.StdEncoding.Strict().AppendDecode(nil, raw)
-		if err != nil || len(decoded) == 0 {
-			return fieldValue{}, fmt.Errorf("the value must be in standard base64 with padding")
-		}
-		return fieldValue{bytes: decoded}, nil
-	case fieldWallet:
-		key, err := parseWalletKey(raw)
-		return fieldValue{key: key}, err
-	case fieldEd25519Seed:
-		key, err := parseSeed(raw)
-		return fieldValue{key: key}, err
-	case fieldEd25519Start:
-		decoded, err := base64.StdEncoding.AppendDecode(nil, raw)
-		defer clear(decoded)
-		if err != nil || len(decoded) < ed25519.SeedSize {
-			return fieldValue{}, fmt.Errorf("the value must be an Ed25519 seed: at least 32 bytes in base64")
-		}
-		return fieldValue{key: ed25519.NewKeyFromSeed(decoded[:ed25519.SeedSize])}, nil
-	case fieldEd25519Base58:
-		decoded, ok := decodeBase58(bytes.TrimPrefix(raw, []byte(base58Prefix)))
-		defer clear(decoded[:])
-		if !ok {
-			return fieldValue{}, fmt.Errorf("the value must be an Ed25519 seed: 32 bytes in base58")
-		}
-		return fieldValue{key: ed25519.NewKeyFromSeed(decoded[:])}, nil
+	t, isKnown := p.SecretFields[name]
+	if p.AnyFields || !isKnown { // DecodeFields names the known fields
+		return slices.Clone(given), nil
 	}
-	key, err := t.parsePEM(raw)
-	return fieldValue{key: key}, err
-}
-
-func (t fieldType) parsePEM(text []byte) (crypto.Signer, error) {
-	block, rest := pem.Decode(text)
-	if block == nil || len(bytes.TrimSpace(rest)) > 0 {
-		return nil, fmt.Errorf("the value must be one PEM block, such as -----BEGIN PRIVATE KEY-----")
+	text := usertext.Normalize(given)
+	defer clear(text)
+	var value []byte
+	var err error
+	switch {
+	case t.isPEM() && privateKeyType(given) != "":
+		value = encodePEM(privateKeyType(given), given)
+	case name == apiKeyField && p.hasQuotesInKey():
+		value, err = extractSession(text)
+	case strings.Contains(name, "passphrase"), name == "password":
+		value, err = extractPassphrase(text)
+	default:
+		value, err = extractKey(name, t, text, p.misplacedPEMError)
 	}
-	key, err := parsePrivateKey(block.Type, block.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("the PEM block does not contain a readable private key; decrypt the key first if it is encrypted")
+		return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
 	}
-	switch key := key.(type) {
-	case ed25519.PrivateKey:
-		if t == fieldEd25519 {
-			return key, nil
-		}
-	case *ecdsa.PrivateKey:
-		if t == fieldP256 && key.Curve == elliptic.P256() {
-			return key, nil
-		}
-	case *rsa.PrivateKey:
-		bits := key.N.BitLen()
-		if t == fieldRSA && (bits < 2048 || bits > 4096) { // shorter keys are insecure, longer ones slow
-			return nil, fmt.Errorf("the RSA key has %d bits; use one with 2048 to 4096", bits)
-		}
-		if t == fieldRSA {
-			return key, nil
-		}
-	}
-	return nil, fmt.Errorf("the key has the wrong type; the field requires %s", map[fieldType]string{fieldEd25519: "an Ed25519 key", fieldRSA: "an RSA key", fieldP256: "a P-256 key"}[t])
+	return value, nil
 }
 
-func parsePrivateKey(label string, der []byte) (any, error) {
-	switch label {
-	case "PRIVATE KEY":
-		return x509.ParsePKCS8PrivateKey(der)
-	case "EC PRIVATE KEY":
-		return x509.ParseECPrivateKey(der)
-	case "RSA PRIVATE KEY":
-		return x509.ParsePKCS1PrivateKey(der)
-	}
-	return nil, errors.New("unknown type of PEM block")
-}
-
-func parseSeed(text []byte) (crypto.Signer, error) {
-	decoded, err := base64.StdEncoding.AppendDecode(nil, text)
-	defer clear(decoded)
-	if err != nil || len(decoded) != ed25519.SeedSize && len(decoded) != ed25519.PrivateKeySize {
-		return nil, fmt.Errorf("the value must be an Ed25519 seed: 32 or 64 bytes in base64")
-	}
-	key := ed25519.NewKeyFromSeed(decoded[:ed25519.SeedSize])
-	if len(decoded) == ed25519.PrivateKeySize && !key.Equal(ed25519.PrivateKey(decoded)) {
-		return nil, fmt.Errorf("the public key in the value does not belong to the seed")
-	}
-	return key, nil
-}
-
-// escapedForms returns each form in which a response could contain a secret. It returns none for one that is shorter than minHidden.
-func escapedForms(secret string) []string {
-	if len(secret) < minHidden {
-		return nil
-	}
-	quoted, _ := json.Marshal(secret) // cannot fail for a string
-	return []string{secret, url.QueryEscape(secret), strings.ReplaceAll(secret, "/", `\/`), string(quoted[1 : len(quoted)-1])}
-}
-
-// escapedSecrets returns the escapedForms of all fields but the account's ID.
-func (f *Fields) escapedSecrets() (forms []string) {
-	for name := range f.values {
-		if name != AccountIDField {
-			forms = append(forms, escapedForms(f.text(name))...)
+func (p *Profile) misplacedPEMError() error {
+	var names []string
+	for name, t := range p.SecretFields {
+		if t.isPEM() {
+			names = append(names, name)
 		}
 	}
-	return forms
+	if slices.Sort(names); len(names) == 0 {
+		return fmt.Errorf("the value is a key in PEM format, which the profile %s does not support", p.Name)
+	}
+	return fmt.Errorf("the value is a key in PEM format; give it as the field %s", strings.Join(names, " or "))
+}
+
+// hasQuotesInKey reports whether the API key is a record with quotes, as the session of Pocket Option is.
+func (p *Profile) hasQuotesInKey() bool { return strings.Contains(p.LeaseKey, `"`) }
+
+// WalletAddressField is the field of a lease that has the account's address. Clients need it to read the account.
+const WalletAddressField = "wallet_address"
+
+// UsesWallet reports whether a wallet signs the broker's requests. The credential's API key is then the account's address, which is public.
+func (p *Profile) UsesWallet() bool {
+	for _, t := range p.SecretFields {
+		if t == fieldWallet {
+			return true
+		}
+	}
+	return false
+}
+
+// setting describes a field of a credential that says where and how the node connects, such as the host of a FIX gateway.
+// It is no secret, and a lease does not have it.
+type setting struct {
+	Pattern string `yaml:"pattern"` // must match the whole value
+	Means   string `yaml:"means"`   // completes "the value must be"
+	pattern *regexp.Regexp
+}
+
+func (p *Profile) compileSettings() (err error) {
+	for name, s := range p.Settings {
+		if s == nil || s.Means == "" || p.SecretFields[name] != fieldText || name == apiKeyField {
+			return fmt.Errorf("settings: %s needs pattern and means, and the type %s in secret_fields", name, fieldText)
+		}
+		if s.pattern, err = regexp.Compile("^(?:" + s.Pattern + ")$"); err != nil {
+			return fmt.Errorf("settings: %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// checkSettings returns an error if a setting of a complete credential has an invalid value.
+func (p *Profile) checkSettings(f *Fields) error {
+	for _, name := range p.SettingNames() {
+		if s := p.Settings[name]; !s.pattern.Match(f.get(name).bytes) {
+			return fmt.Errorf("%w: %s: the value must be %s", ErrField, name, s.Means)
+		}
+	}
+	return nil
+}
+
+// SettingNames returns the fields of a credential that decide where its secrets are sent, sorted.
+func (p *Profile) SettingNames() []string { return slices.Sorted(maps.Keys(p.Settings)) }
+
+// DecodeLeaseFields is [Profile.DecodeFields] for the result of [Profile.LeaseFields], which has no settings.
+func (p *Profile) DecodeLeaseFields(given map[string][]byte) (*Fields, error) {
+	if len(p.Settings) == 0 {
+		return p.DecodeFields(given)
+	}
+	ofLease := *p
+	ofLease.Settings, ofLease.SecretFields = nil, maps.Clone(p.SecretFields)
+	maps.DeleteFunc(ofLease.SecretFields, func(name string, _ fieldType) bool { return p.Settings[name] != nil })
+	return ofLease.DecodeFields(given)
+}
+
+// leasePlaceholder stands for the lease's text in a profile's lease_key.
+const leasePlaceholder = "{lease}"
+
+// LeaseFields returns a lease's fields in the form that the broker's clients expect. The field api_key contains the encoded lease.
+// It builds every other field from derive(name).
+//
+// Where a credential can have one of several keys, a lease has the first of them that can be derived. The lease's key can have another
+// type than the credential's.
+func (p *Profile) LeaseFields(text string, derive func(field string) [64]byte) (map[string][]byte, error) {
+	if p.AnyFields {
+		return nil, fmt.Errorf("%w: the profile %s has no exchange, so there are no leases for it", ErrField, p.Name)
+	}
+	fields := map[string][]byte{apiKeyField: []byte(strings.NewReplacer(leasePlaceholder, text, "{length}", strconv.Itoa(len(text))).Replace(cmp.Or(p.LeaseKey, leasePlaceholder)))}
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(p.SecretFields)), func(name string) bool {
+		return name == apiKeyField || slices.Contains(slices.Concat(p.OneOf...), name) || p.Settings[name] != nil
+	})
+	for _, group := range p.OneOf {
+		i := slices.IndexFunc(group, func(name string) bool { return p.SecretFields[name] != fieldRSA })
+		if i < 0 {
+			return nil, fmt.Errorf("%w: %s accepts only RSA keys, for which there are no leases", ErrField, p.Title)
+		}
+		names = append(names, group[i])
+	}
+	for _, name := range names {
+		value, err := p.SecretFields[name].deriveValue(derive(name))
+		if err != nil {
+			return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
+		}
+		fields[name] = value
+	}
+	if p.NamesAccount() {
+		fields[AccountIDField] = []byte(ThisAccount)
+	}
+	p.addTokenStandIns(fields, text, derive)
+	return fields, nil
+}
+
+// LeaseKeyTypes returns the types of keys that a lease can have, the default first. It returns none if the profile has no alternative keys.
+func (p *Profile) LeaseKeyTypes() (types []string) {
+	for _, name := range slices.Concat(p.OneOf...) {
+		if keyType := p.SecretFields[name].leaseKeyType(); keyType != "" && !slices.Contains(types, keyType) {
+			types = append(types, keyType)
+		}
+	}
+	return types
+}
+
+// ReplaceLeaseKey replaces the default key in the result of [Profile.LeaseFields] by a key of one of [Profile.LeaseKeyTypes].
+func (p *Profile) ReplaceLeaseKey(fields map[string][]byte, keyType string, derive func(field string) [64]byte) (err error) {
+	for _, group := range p.OneOf {
+		if i := slices.IndexFunc(group, func(name string) bool { return p.SecretFields[name].leaseKeyType() == keyType }); i >= 0 {
+			for _, name := range group {
+				delete(fields, name)
+			}
+			fields[group[i]], err = p.SecretFields[group[i]].deriveValue(derive(group[i]))
+			return err
+		}
+	}
+	if types := p.LeaseKeyTypes(); len(types) > 1 {
+		return fmt.Errorf("%w: a lease for %s cannot have the key type %.20q; use %s", ErrField, p.Title, keyType, strings.Join(types, " or "))
+	}
+	return fmt.Errorf("%w: leases for %s have only one type of key; leave out the key type", ErrField, p.Title)
 }

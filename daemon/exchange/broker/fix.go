@@ -2,6 +2,7 @@ package broker
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -36,9 +37,6 @@ type FIXSession struct {
 	secrets atomic.Pointer[[]string] // of the real Logon, the longest first
 	pending fixPending
 }
-
-// maxFIXFields is how many fields a bot's message can have.
-const maxFIXFields = 2048
 
 // NewFIXSession returns the session that a bot's Logon begins at host:port. It connects to nothing, and verifies nothing.
 // The errors are [ErrHost] and [ErrMalformed].
@@ -150,18 +148,6 @@ func (s *FIXSession) Parse(m FIXMessage) (*Call, error) {
 	return call, err
 }
 
-// parse returns the call for a message of one of the gateway's rows. host is that of the REST API.
-func (g *fixGateway) parse(host string, fields FIXMessage, row *endpoint) (*Call, error) {
-	x, err := fields.toJSON(row.params.set, g.Groups)
-	if err != nil {
-		return nil, err
-	}
-	p := g.profile
-	return p.readCall(&Call{profile: p, endpoint: row, request: &parsedRequest{
-		method: methodFIX, scheme: "fix", host: host, path: "/" + g.Name, segments: row.Paths[0], content: contentJSON, json: x, messageName: fields.Type(),
-	}})
-}
-
 // Outgoing returns the type and the body that the broker gets for a signed application message.
 func (s *FIXSession) Outgoing(signed *Signed) FIXMessage {
 	x := signed.Call().JSON()
@@ -211,4 +197,61 @@ func (s *FIXSession) Redact(m FIXMessage) FIXMessage {
 		cleaned = append(cleaned, f)
 	}
 	return cleaned
+}
+
+// maxRefusedOrders is the largest number of reports for one list. A longer list gets the refusal of other messages.
+const maxRefusedOrders = 100
+
+// Refusal returns the types and bodies of the messages with which the broker would refuse a bot's whole message. That message can be one
+// that [FIXSession.Parse] does not accept. If it says that it may be a repetition, the result says nothing about the state of its orders.
+func (s *FIXSession) Refusal(refused FIXMessage, message string, now time.Time) (messages []FIXMessage) {
+	orders := refused.orders()
+	row := s.gateway.Refusals[slices.IndexFunc(s.gateway.Refusals, func(r fixRefusal) bool {
+		fits := !refused.mayBeRepeated() && (r.EachOrder == "" || len(orders) > 0 && len(orders) <= maxRefusedOrders)
+		return emptyOrContains(r.Versions, s.logon.Get(tagBeginString)) && (len(r.Types) == 0 || fits && slices.Contains(r.Types, refused.Type()))
+	})]
+	message = strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' {
+			return ' '
+		}
+		return r
+	}, message)
+	const listID = 66
+	list := FIXField{listID, refused.Get(listID)}
+	for i := 0; i < len(orders) && row.EachOrder != ""; i++ {
+		messages = append(messages, fillFIXTemplate(row.EachOrder, append(slices.Clip(orders[i]), list), message, now))
+	}
+	if row.Once != "" {
+		messages = append(messages, fillFIXTemplate(row.Once, refused, message, now))
+	}
+	return messages
+}
+
+func fillFIXTemplate(template string, refused FIXMessage, message string, now time.Time) (m FIXMessage) {
+	copyOf := func(tag int) string {
+		if value := refused.Get(tag); len(value) <= maxIdentifier && !strings.ContainsFunc(value, isControl) {
+			return value
+		}
+		return ""
+	}
+	for word := range strings.FieldsSeq(template) {
+		tag, copies, value := cutFIXTemplate(word)
+		switch other, isTag := fixNumber(strings.Trim(value, "{}")); {
+		case value == messagePlaceholder:
+			value = message
+		case value == "{uuid}":
+			value = newUUID()
+		case value == "{now}":
+			value = now.UTC().Format(fixwire.TimeFormat)
+		case isTag && value[0] == '{':
+			value = copyOf(other)
+		}
+		if copies {
+			value = cmp.Or(copyOf(tag), value)
+		}
+		if value != "" {
+			m = append(m, FIXField{tag, value})
+		}
+	}
+	return m
 }

@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"cmp"
 	"encoding/json"
 	"hash/maphash"
 	"net/http"
@@ -13,43 +12,6 @@ import (
 	"warder/daemon/core/cache"
 	"warder/daemon/exchange/money"
 )
-
-// fixAnswers says how to find and read the answer to an order. Its expressions read a broker's message as an object with the first value of
-// each tag. Each field has a default that follows the FIX standard.
-type fixAnswers struct {
-	// IDTags lists the tags of a bot's message whose values the broker can repeat where ID reads.
-	IDTags []int `yaml:"id_tags"`
-	// ID reads the bot's name for the order, list or quote that the message is about. It is empty for a message that answers no order.
-	ID expression `yaml:"id"`
-	// IDOfChange is a second place, for the answer to a change of an order.
-	IDOfChange expression `yaml:"id_of_change"`
-	OrderID    expression `yaml:"order_id"`
-	Rejected   expression `yaml:"rejected"`
-	// Unknown is the condition under which the broker may have placed the order, although it rejects the message.
-	Unknown expression `yaml:"unknown"`
-	Fill    expression `yaml:"fill"` // the message reports a fill, or the end of an order
-	// Repeats lists the tags in which a report must agree with the order, if both have them.
-	Repeats []int `yaml:"repeats"`
-}
-
-func (a *fixAnswers) compile(p *Profile) error {
-	// Reports on request (150=I, in FIX 4.2 20=3) and about a cancellation answer no order.
-	const isAside = "any(is('/150', 'I', '6'), is('/20', '3'), all(is('/150', '4'), has('/41'), not(eq(field('/41'), field('/11')))))"
-	a.ID.source = cmp.Or(a.ID.source,
-		"if(all(is('/35', '8', '9'), not("+isAside+")), field('/11'), if(eq(field('/35'), 'N'), field('/66'), if(single(field('/35'), '^(AI|b)$'), field('/117'), '')))")
-	a.OrderID.source = cmp.Or(a.OrderID.source, "if(is('/37', 'NONE'), '', field('/37'))")
-	a.Rejected.source = cmp.Or(a.Rejected.source, "any(is('/150', '8'), is('/35', '9'), is('/431', '7'), is('/297', '5'))")
-	a.Fill.source = cmp.Or(a.Fill.source, "all(is('/35', '8'), not(is('/150', 'I')), is('/39', '1', '2', '3', '4', 'C'))")
-	if a.IDTags == nil {
-		a.IDTags = []int{tagClOrdID, 66, 117}
-	}
-	if a.Repeats == nil {
-		a.Repeats = []int{55, 54, 38, 44}
-	}
-	sc := newRowScope(p.isOwn)
-	markGuards(&a.Unknown, &a.Fill)
-	return cmp.Or(sc.compileAll(typeText, &a.ID, &a.IDOfChange, &a.OrderID), sc.compileAll(typeBool, &a.Rejected, &a.Unknown, &a.Fill, &p.Account.Rejected))
-}
 
 // FIXRequest is a message whose answer the trading limits need.
 type FIXRequest struct {

@@ -1,11 +1,17 @@
 package broker
 
 import (
+	"errors"
+	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 )
+
+// maxFIXFields is how many fields a bot's message can have.
+const maxFIXFields = 2048
 
 // Profiles see a FIX message as a JSON object whose member names are the tags, so that params, attributes and schemes work as for REST:
 //
@@ -140,4 +146,38 @@ func appendFIXFields(m FIXMessage, x *jsonIndex, i int) FIXMessage {
 		}
 	}
 	return m
+}
+
+// checkTags checks that a set of parameters has only tags, and that the first tag of each group is known.
+func checkTags(set *paramSet, groups map[int]int) error {
+	if set.allowsAny {
+		return errors.New("params must list each tag")
+	}
+	for name, param := range set.params {
+		tag, isTag := fixNumber(name)
+		switch {
+		case (!isTag || name[0] == '0') && (name != nextEntry || param.set == nil || param.isList):
+			return fmt.Errorf("params: %q is no tag", name)
+		case dataTagOf(tag) != 0 || param.isAny || param.listOfLists || param.isList && param.set == nil:
+			return fmt.Errorf("params: the tag %s must be a plain value or a group, and not the length of a data field", name)
+		case param.set == nil:
+			continue
+		}
+		if _, ok := param.set.params[strconv.Itoa(groups[tag])]; isTag && !ok {
+			return fmt.Errorf("groups must say with which of its tags each entry of %d begins", tag)
+		}
+		if next := param.set.params[nextEntry].set; next != nil && !maps.EqualFunc(withoutNext(next), withoutNext(param.set), func(a, b allowedParam) bool { return a.isList == b.isList }) {
+			return fmt.Errorf("params: all entries of %s must have the same tags", name)
+		}
+		if err := checkTags(param.set, groups); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func withoutNext(set *paramSet) map[string]allowedParam {
+	params := maps.Clone(set.params)
+	delete(params, nextEntry)
+	return params
 }

@@ -1,11 +1,11 @@
 package broker
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // FIXField is one tag=value field of a FIX message.
@@ -170,11 +170,59 @@ func (m FIXMessage) orders() (orders []FIXMessage) {
 	return orders
 }
 
-// fixMilliseconds implements the operation fix_ms(text). It converts a UTCTimestamp to milliseconds since 1970.
-func fixMilliseconds(_ *evaluation, a []value) (value, error) {
-	t, err := time.Parse("20060102-15:04:05", string(a[0].bytes)) // Parse also accepts a fraction of a second
-	if err != nil {
-		return value{}, malformed("SendingTime (52) must be a time in UTC, such as 20270115-08:05:00.000")
+// fixRefusal describes the messages with which a broker refuses a bot's message. Warder uses the first entry that matches.
+type fixRefusal struct {
+	Types    []string `yaml:"types"`    // of the bot's message; empty for all
+	Versions []string `yaml:"versions"` // empty for all
+	// EachOrder is sent once for each ClOrdID (11) of the bot's message, and Once after that. Both list fields, beginning with the type:
+	// "39=8" is a value, "55" copies the bot's field if there is one, and "37?NONE" has a value in case there is none.
+	// A value can be {message}, {uuid}, {now}, or the bot's field with another tag, such as {34}.
+	EachOrder string `yaml:"each_order"`
+	Once      string `yaml:"once"`
+}
+
+// standardFIXRefusals returns the refusals of the FIX standard. The last one applies to all messages.
+func standardFIXRefusals() []fixRefusal {
+	const report = "37=NONE 11 66 17={uuid} 150=8 39=8 1 55?NONE 54?1 38 152 40 44 151=0 14=0 6=0 60={now} 58={message}"
+	orders, old := []string{"D", "E"}, []string{"FIX.4.2"}
+	return []fixRefusal{
+		{Types: orders, Versions: old, EachOrder: "35=8 20=0 103=0 " + report},
+		{Types: orders, EachOrder: "35=8 103=99 " + report},
+		{Types: []string{"F"}, Once: "35=9 37?NONE 11?NONE 41?NONE 39=8 434=1 102=2 58={message}"},
+		{Types: []string{"G"}, Once: "35=9 37?NONE 11?NONE 41?NONE 39=8 434=2 102=2 58={message}"},
+		{Types: []string{"q"}, Once: "35=r 11 37=NONE 530?7 531=0 532=99 58={message}"},
+		{Types: []string{"S", "i"}, Versions: old, Once: "35=b 117 297=5 58={message}"},
+		{Types: []string{"S"}, Once: "35=AI 131 117?NONE 55?NONE 297=5 58={message}"},
+		{Types: []string{"i"}, Once: "35=b 117 297=5 300=99 58={message}"},
+		{Once: "35=j 45={34} 372={35} 379={11} 380=0 58={message}"},
 	}
-	return textValue(strconv.FormatInt(t.UnixMilli(), 10)), nil
+}
+
+func (r *fixRefusal) compile() error {
+	if !strings.Contains(r.EachOrder+r.Once, messagePlaceholder) {
+		return fmt.Errorf("a refusal needs each_order or once, with %s", messagePlaceholder)
+	}
+	for _, template := range []string{r.EachOrder, r.Once} {
+		if template != "" && !strings.HasPrefix(template, "35=") {
+			return errors.New("a refusal must begin with its type, such as 35=8")
+		}
+		for word := range strings.FieldsSeq(template) {
+			if tag, _, _ := cutFIXTemplate(word); tag == 0 {
+				return fmt.Errorf("cannot parse %q; write TAG, TAG=VALUE or TAG?VALUE", word)
+			}
+		}
+	}
+	return nil
+}
+
+// cutFIXTemplate parses one field of a refusal. The tag is 0 if it is invalid.
+func cutFIXTemplate(word string) (tag int, copies bool, value string) {
+	name, value, isFixed := strings.Cut(word, "=")
+	if !isFixed {
+		name, value, _ = strings.Cut(word, "?")
+	}
+	if tag, ok := fixNumber(name); ok {
+		return tag, !isFixed, value
+	}
+	return 0, false, ""
 }

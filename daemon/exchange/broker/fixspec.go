@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -157,40 +156,6 @@ func (g *fixGateway) compileMessage(row *endpoint, isLogon bool) error {
 	return checkTags(row.params.set, g.Groups)
 }
 
-// checkTags checks that a set of parameters has only tags, and that the first tag of each group is known.
-func checkTags(set *paramSet, groups map[int]int) error {
-	if set.allowsAny {
-		return errors.New("params must list each tag")
-	}
-	for name, param := range set.params {
-		tag, isTag := fixNumber(name)
-		switch {
-		case (!isTag || name[0] == '0') && (name != nextEntry || param.set == nil || param.isList):
-			return fmt.Errorf("params: %q is no tag", name)
-		case dataTagOf(tag) != 0 || param.isAny || param.listOfLists || param.isList && param.set == nil:
-			return fmt.Errorf("params: the tag %s must be a plain value or a group, and not the length of a data field", name)
-		case param.set == nil:
-			continue
-		}
-		if _, ok := param.set.params[strconv.Itoa(groups[tag])]; isTag && !ok {
-			return fmt.Errorf("groups must say with which of its tags each entry of %d begins", tag)
-		}
-		if next := param.set.params[nextEntry].set; next != nil && !maps.EqualFunc(withoutNext(next), withoutNext(param.set), func(a, b allowedParam) bool { return a.isList == b.isList }) {
-			return fmt.Errorf("params: all entries of %s must have the same tags", name)
-		}
-		if err := checkTags(param.set, groups); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func withoutNext(set *paramSet) map[string]allowedParam {
-	params := maps.Clone(set.params)
-	delete(params, nextEntry)
-	return params
-}
-
 // FIXAddresses returns the host:port of each of the broker's FIX gateways, sorted. It lacks a gateway whose address is in the credential.
 func (p *Profile) FIXAddresses() (addresses []string) {
 	for i := range p.FIX {
@@ -211,4 +176,53 @@ func (p *Profile) findFIX(address string) (*fixGateway, string, error) {
 		return nil, "", fmt.Errorf("%w: the lease is for %s, whose profile has no FIX gateway", ErrHost, p.Title)
 	}
 	return nil, "", fmt.Errorf("%w: the lease is for %s; use one of its FIX gateways: %s", ErrHost, p.Title, strings.Join(p.FIXAddresses(), ", "))
+}
+
+// parse returns the call for a message of one of the gateway's rows. host is that of the REST API.
+func (g *fixGateway) parse(host string, fields FIXMessage, row *endpoint) (*Call, error) {
+	x, err := fields.toJSON(row.params.set, g.Groups)
+	if err != nil {
+		return nil, err
+	}
+	p := g.profile
+	return p.readCall(&Call{profile: p, endpoint: row, request: &parsedRequest{
+		method: methodFIX, scheme: "fix", host: host, path: "/" + g.Name, segments: row.Paths[0], content: contentJSON, json: x, messageName: fields.Type(),
+	}})
+}
+
+// fixAnswers says how to find and read the answer to an order. Its expressions read a broker's message as an object with the first value of
+// each tag. Each field has a default that follows the FIX standard.
+type fixAnswers struct {
+	// IDTags lists the tags of a bot's message whose values the broker can repeat where ID reads.
+	IDTags []int `yaml:"id_tags"`
+	// ID reads the bot's name for the order, list or quote that the message is about. It is empty for a message that answers no order.
+	ID expression `yaml:"id"`
+	// IDOfChange is a second place, for the answer to a change of an order.
+	IDOfChange expression `yaml:"id_of_change"`
+	OrderID    expression `yaml:"order_id"`
+	Rejected   expression `yaml:"rejected"`
+	// Unknown is the condition under which the broker may have placed the order, although it rejects the message.
+	Unknown expression `yaml:"unknown"`
+	Fill    expression `yaml:"fill"` // the message reports a fill, or the end of an order
+	// Repeats lists the tags in which a report must agree with the order, if both have them.
+	Repeats []int `yaml:"repeats"`
+}
+
+func (a *fixAnswers) compile(p *Profile) error {
+	// Reports on request (150=I, in FIX 4.2 20=3) and about a cancellation answer no order.
+	const isAside = "any(is('/150', 'I', '6'), is('/20', '3'), all(is('/150', '4'), has('/41'), not(eq(field('/41'), field('/11')))))"
+	a.ID.source = cmp.Or(a.ID.source,
+		"if(all(is('/35', '8', '9'), not("+isAside+")), field('/11'), if(eq(field('/35'), 'N'), field('/66'), if(single(field('/35'), '^(AI|b)$'), field('/117'), '')))")
+	a.OrderID.source = cmp.Or(a.OrderID.source, "if(is('/37', 'NONE'), '', field('/37'))")
+	a.Rejected.source = cmp.Or(a.Rejected.source, "any(is('/150', '8'), is('/35', '9'), is('/431', '7'), is('/297', '5'))")
+	a.Fill.source = cmp.Or(a.Fill.source, "all(is('/35', '8'), not(is('/150', 'I')), is('/39', '1', '2', '3', '4', 'C'))")
+	if a.IDTags == nil {
+		a.IDTags = []int{tagClOrdID, 66, 117}
+	}
+	if a.Repeats == nil {
+		a.Repeats = []int{55, 54, 38, 44}
+	}
+	sc := newRowScope(p.isOwn)
+	markGuards(&a.Unknown, &a.Fill)
+	return cmp.Or(sc.compileAll(typeText, &a.ID, &a.IDOfChange, &a.OrderID), sc.compileAll(typeBool, &a.Rejected, &a.Unknown, &a.Fill, &p.Account.Rejected))
 }

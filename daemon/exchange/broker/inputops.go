@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -180,15 +181,6 @@ func checkBitMask(literals []string) error {
 	return nil
 }
 
-func checkJSONPointers(literals []string) error {
-	for _, pointer := range literals {
-		if pointer != "" && !strings.HasPrefix(pointer, "/") {
-			return fmt.Errorf("%q must be a JSON pointer", pointer)
-		}
-	}
-	return nil
-}
-
 func checkParamName(literals []string) error {
 	return new(place).UnmarshalText([]byte("query:" + literals[0]))
 }
@@ -226,4 +218,38 @@ func (e *evaluation) recall(a []value) (value, error) {
 		return value{}, errAbsent
 	}
 	return textOrAbsent(e.request.memory.recall(string(a[0].bytes), string(a[1].bytes)))
+}
+
+// signedHostAndPath returns the URL host and path that the signature covers: the broker's, unless the client signed the agent's URL.
+func (e *evaluation) signedHostAndPath() hostAndPath {
+	return cmp.Or(e.seen, hostAndPath{e.request.host, e.request.path})
+}
+
+// origin returns the signed URL without path and query.
+func (e *evaluation) origin() string {
+	if host := e.signedHostAndPath().host; strings.HasPrefix(host, "http://") {
+		return host
+	}
+	return e.request.scheme + "://" + e.signedHostAndPath().host + e.request.port
+}
+
+// countElements implements the operation count(name). It returns the number of elements in a JSON list or object of the order, or 0.
+func (e *evaluation) countElements(a []value) (value, error) {
+	o, count := e.object(), 0
+	if o.json != nil {
+		for _, i := range o.json.find(o.node, strings.Split(string(a[0].bytes), "/")) {
+			count += o.json.nodes[i].members
+		}
+	}
+	return textValue(strconv.Itoa(count)), nil
+}
+
+// symbolOf implements the operation symbol_of(id).
+func symbolOf(e *evaluation, a []value) (value, error) {
+	if e.symbols == nil {
+		e.lacksSymbols = true
+		return value{}, errAbsent
+	}
+	row, err := e.symbols(ListedSymbol{ID: string(a[0].bytes)})
+	return textValue(row.Symbol), err
 }

@@ -3,11 +3,13 @@ package broker
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/tinylib/msgp/msgp"
 )
 
 const (
@@ -332,5 +334,128 @@ func (x *jsonIndex) writeFlat(b *strings.Builder, i int) {
 	}
 }
 
-// errAbsent means that the request does not have a value that an expression reads. Optional expressions ignore it.
-var errAbsent = errors.New("the request lacks a value that the signature needs")
+// at is find for a path with slashes. It allocates nothing for a single name, because an order has dozens of expressions.
+func (x *jsonIndex) at(i int, path string) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		if strings.ContainsAny(path, "/*") || x.nodes[i].members > 64 {
+			for _, found := range x.find(i, strings.Split(path, "/")) {
+				if !yield(found) {
+					break
+				}
+			}
+			return
+		}
+		for child := i + 1; child < x.nodes[i].after && x.nodes[i].kind == jsonObject; child = x.nodes[child].after {
+			if x.nodes[child].name == path && !yield(child) {
+				return
+			}
+		}
+	}
+}
+
+// find returns the positions of the values at a path below node i.
+func (x *jsonIndex) find(i int, path []string) []int {
+	if len(path) == 0 {
+		return []int{i}
+	}
+	if x.nodes[i].kind != jsonObject && (x.nodes[i].kind != jsonArray || path[0] == "*") {
+		return nil
+	}
+	var out []int
+	if path[0] != "*" {
+		if child, ok := x.byPointer[x.nodes[i].pointer+"/"+escapePointer.Replace(path[0])]; ok {
+			out = x.find(child, path[1:])
+		}
+		return out
+	}
+	for _, child := range x.children(i) {
+		out = append(out, x.find(child, path[1:])...)
+	}
+	return out
+}
+
+// scalarText returns the text of a string, a number, true or false. ok is false for null, objects and arrays.
+func (x *jsonIndex) scalarText(i int) (text string, ok bool, err error) {
+	node := x.nodes[i]
+	switch {
+	case node.kind > jsonString || x.isNull(i):
+		return "", false, nil
+	case node.kind == jsonString:
+		return node.value, true, nil
+	}
+	text, err = withoutExponent(node.value)
+	return text, err == nil, err
+}
+
+// withoutExponent writes a JSON number without exponent, and without rounding.
+func withoutExponent(number string) (string, error) {
+	at := strings.IndexAny(number, "eE")
+	if at < 0 || number == "true" || number == "false" {
+		return number, nil
+	}
+	exponent, err := strconv.Atoi(number[at+1:])
+	if err != nil || exponent < -32 || exponent > 32 {
+		return "", malformed("a number has an exponent greater than 32 or less than -32")
+	}
+	digits, isNegative := strings.CutPrefix(number[:at], "-")
+	whole, fraction, _ := strings.Cut(digits, ".")
+	point := len(whole) + exponent
+	digits = whole + fraction
+	if point <= 0 {
+		digits, point = strings.Repeat("0", 1-point)+digits, 1
+	}
+	if point > len(digits) {
+		digits += strings.Repeat("0", point-len(digits))
+	}
+	whole, fraction = strings.TrimLeft(digits[:point], "0"), strings.TrimRight(digits[point:], "0")
+	if whole == "" {
+		whole = "0"
+	}
+	if fraction != "" {
+		whole += "." + fraction
+	}
+	if isNegative {
+		whole = "-" + whole
+	}
+	return whole, nil
+}
+
+// appendMessagePack appends a JSON value as MessagePack, with the members of objects in the order of the text.
+func (x *jsonIndex) appendMessagePack(out []byte, i int) (_ []byte, err error) {
+	node := x.nodes[i]
+	switch {
+	case node.kind == jsonString:
+		return msgp.AppendString(out, node.value), nil
+	case node.kind == jsonLiteral:
+		return appendLiteral(out, node.value)
+	case node.kind == jsonObject:
+		out = msgp.AppendMapHeader(out, uint32(node.members)) //nolint:gosec // indexJSON bounds the number of values
+	default:
+		out = msgp.AppendArrayHeader(out, uint32(node.members)) //nolint:gosec // as above
+	}
+	for _, child := range x.children(i) {
+		if node.kind == jsonObject {
+			out = msgp.AppendString(out, x.nodes[child].name)
+		}
+		if out, err = x.appendMessagePack(out, child); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+func appendLiteral(out []byte, literal string) ([]byte, error) {
+	switch literal {
+	case "null":
+		return msgp.AppendNil(out), nil
+	case "true", "false":
+		return msgp.AppendBool(out, literal == "true"), nil
+	}
+	if n, err := strconv.ParseUint(literal, 10, 64); err == nil {
+		return msgp.AppendUint64(out, n), nil
+	}
+	if n, err := strconv.ParseInt(literal, 10, 64); err == nil {
+		return msgp.AppendInt64(out, n), nil
+	}
+	return nil, malformed("the numbers in an action must be whole; write prices and sizes as strings")
+}

@@ -78,3 +78,14 @@ func (e *evaluation) jwt(a []value) (value, error) {
 	signature, err := e.sign([]value{a[0], textValue(input)})
 	return textValue(input + "." + b64.EncodeToString(signature.bytes)), err
 }
+
+// addWalletOperations adds address(text) and address_of(key).
+func addWalletOperations(ops map[string]operation) {
+	ops["address"] = operation{params: []valueType{typeText}, result: typeText, run: func(_ *evaluation, a []value) (value, error) {
+		address, err := normalizeAddress(a[0].bytes)
+		return textValue(address), err
+	}}
+	ops["address_of"] = operation{params: []valueType{typeWallet}, result: typeText, run: func(_ *evaluation, a []value) (value, error) {
+		return textValue(a[0].key.(walletKey).address()), nil
+	}}
+}

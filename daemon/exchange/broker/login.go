@@ -54,113 +54,8 @@ type Login struct {
 // NeedsPerson reports whether only a person can begin the login.
 func (l *Login) NeedsPerson() bool { return l.Grant == GrantAuthorizationCode }
 
-// NeedsPerson reports whether a credential works only after a person has logged in.
-func (p *Profile) NeedsPerson() bool { return len(p.Logins) > 0 && p.Logins[0].NeedsPerson() }
-
 // HostIn returns the host that issues the tokens for an environment.
 func (l *Login) HostIn(e *Environment) string { return e.hostFor(l.host, l.path) }
-
-// LoginNamed returns a recipe of the profile, or nil.
-func (p *Profile) LoginNamed(name string) *Login {
-	return findIn(p.Logins, func(l *Login) bool { return l.Name == name })
-}
-
-// loginWithToken returns the first recipe that issues a token, or nil.
-func (p *Profile) loginWithToken(name string) *Login {
-	return findIn(p.Logins, func(l *Login) bool { _, issues := l.Tokens[name]; return issues })
-}
-
-// typeOfField returns the type of a secret field, or of a login's token.
-func (p *Profile) typeOfField(name string) (t fieldType, isKnown bool) {
-	if t, isKnown = p.SecretFields[name]; !isKnown && p.loginWithToken(name) != nil {
-		return fieldText, true
-	}
-	return t, isKnown
-}
-
-// useField returns the type of a field that the scheme reads. If it is a login's token, useField notes that login.
-func (s *scheme) useField(p *Profile, name string) (t fieldType, isToken bool, err error) {
-	t, isKnown := p.typeOfField(name)
-	l := p.loginWithToken(name)
-	switch {
-	case !isKnown:
-		return t, false, fmt.Errorf("secret_fields has no field %q", name)
-	case l == nil:
-		return t, false, nil
-	case name == RefreshToken || s.login != nil && s.login != l:
-		return t, false, errors.New("a scheme can use the tokens of only one login, and no refresh token")
-	}
-	s.login = l
-	return t, true, nil
-}
-
-// Login returns the recipe whose tokens the request needs with this credential, or nil.
-func (c *Call) Login(credential *Fields) *Login {
-	if c.tokenCall != nil {
-		return c.tokenCall.login
-	}
-	if len(c.profile.Logins) == 0 || c.isUnsigned() {
-		return nil
-	}
-	s, err := c.profile.schemeFor(c.request, credential)
-	if err != nil {
-		return nil // signing returns this error
-	}
-	return s.login
-}
-
-// WithTokens returns a copy of the fields that also has a login's tokens.
-func (f *Fields) WithTokens(tokens map[string]string) *Fields {
-	with := *f
-	with.values = maps.Clone(f.values)
-	for name, token := range tokens {
-		with.values[name] = fieldValue{bytes: []byte(token)}
-	}
-	return &with
-}
-
-func (f *Fields) text(name string) string { return string(f.values[name].bytes) }
-
-// ClientID returns the OAuth client ID of a credential. It is part of the address that a person opens to log in.
-func (f *Fields) ClientID() string { return f.text(apiKeyField) }
-
-// isTokenHeader reports whether a login's answer has a token in this header. Other responses can have new tokens there too.
-func (p *Profile) isTokenHeader(name string) bool {
-	for i := range p.Logins {
-		for _, at := range p.Logins[i].Tokens {
-			if at.kind == placeHeader && strings.EqualFold(at.name, name) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// compileLogins checks the recipes. Call it before the schemes and the pattern for Redact are compiled.
-func (p *Profile) compileLogins() error {
-	for i := range p.Logins {
-		l := &p.Logins[i]
-		l.Name = cmp.Or(l.Name, "default")
-		if !profileName.MatchString(l.Name) || len(l.Name) > 63 || p.LoginNamed(l.Name) != l {
-			return fmt.Errorf("login %d needs a unique name of a-z, 0-9 and single hyphens", i+1)
-		}
-		if err := l.compile(&loginProfile{p.Name, p.Hosts, p.SecretFields, p.OneOf, p.NamesAccount()}); err != nil {
-			return within("login "+l.Name, err)
-		}
-		if l.NeedsPerson() && len(p.Logins) > 1 {
-			return errors.New("login: a profile with the grant authorization_code can have no other login")
-		}
-		for _, name := range slices.Sorted(maps.Keys(l.Tokens)) {
-			if _, isField := p.SecretFields[name]; isField || !fieldName.MatchString(name) || name != RefreshToken && p.loginWithToken(name) != l {
-				return fmt.Errorf("login %s: the token %q needs a name of a-z, 0-9 and _ that no secret field and no other login has", l.Name, name)
-			}
-			if at := l.Tokens[name]; at.kind == placeJSON && !slices.Contains(p.Redact, memberName(at.name)) {
-				p.Redact = append(p.Redact, memberName(at.name))
-			}
-		}
-	}
-	return nil
-}
 
 // loginProfile is what a recipe needs to know of the profile around it.
 type loginProfile struct {
@@ -240,20 +135,6 @@ func (l *Login) checkPassword(p *loginProfile) error {
 	}
 	if !l.uses(apiKeyField) || l.uses(RefreshToken) || l.Refresh != nil && !l.Refresh.uses(RefreshToken) {
 		return fmt.Errorf("the login's request must contain {api_key}, which carries the lease for %s; only its refresh must contain {refresh_token}", p.Name)
-	}
-	return nil
-}
-
-// checkLoginHosts returns an error unless each environment has a host for each token request.
-func (p *Profile) checkLoginHosts() error {
-	for i := range p.Logins {
-		for _, t := range []*tokenRequest{&p.Logins[i].tokenRequest, p.Logins[i].Refresh} {
-			for j := range p.Environments {
-				if e := &p.Environments[j]; t != nil && e.hostFor(t.host, t.path) == "" {
-					return fmt.Errorf("login %s: the environment %s must list or replace the host %s", p.Logins[i].Name, e.Name, t.host)
-				}
-			}
-		}
 	}
 	return nil
 }

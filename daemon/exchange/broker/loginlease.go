@@ -1,16 +1,103 @@
 package broker
 
 import (
-	"crypto/hmac"
+	"cmp"
 	"encoding/base32"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 )
+
+// compileLogins checks the recipes. Call it before the schemes and the pattern for Redact are compiled.
+func (p *Profile) compileLogins() error {
+	for i := range p.Logins {
+		l := &p.Logins[i]
+		l.Name = cmp.Or(l.Name, "default")
+		if !profileName.MatchString(l.Name) || len(l.Name) > 63 || p.LoginNamed(l.Name) != l {
+			return fmt.Errorf("login %d needs a unique name of a-z, 0-9 and single hyphens", i+1)
+		}
+		if err := l.compile(&loginProfile{p.Name, p.Hosts, p.SecretFields, p.OneOf, p.NamesAccount()}); err != nil {
+			return within("login "+l.Name, err)
+		}
+		if l.NeedsPerson() && len(p.Logins) > 1 {
+			return errors.New("login: a profile with the grant authorization_code can have no other login")
+		}
+		for _, name := range slices.Sorted(maps.Keys(l.Tokens)) {
+			if _, isField := p.SecretFields[name]; isField || !fieldName.MatchString(name) || name != RefreshToken && p.loginWithToken(name) != l {
+				return fmt.Errorf("login %s: the token %q needs a name of a-z, 0-9 and _ that no secret field and no other login has", l.Name, name)
+			}
+			if at := l.Tokens[name]; at.kind == placeJSON && !slices.Contains(p.Redact, memberName(at.name)) {
+				p.Redact = append(p.Redact, memberName(at.name))
+			}
+		}
+	}
+	return nil
+}
+
+// checkLoginHosts returns an error unless each environment has a host for each token request.
+func (p *Profile) checkLoginHosts() error {
+	for i := range p.Logins {
+		for _, t := range []*tokenRequest{&p.Logins[i].tokenRequest, p.Logins[i].Refresh} {
+			for j := range p.Environments {
+				if e := &p.Environments[j]; t != nil && e.hostFor(t.host, t.path) == "" {
+					return fmt.Errorf("login %s: the environment %s must list or replace the host %s", p.Logins[i].Name, e.Name, t.host)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// NeedsPerson reports whether a credential works only after a person has logged in.
+func (p *Profile) NeedsPerson() bool { return len(p.Logins) > 0 && p.Logins[0].NeedsPerson() }
+
+// LoginNamed returns a recipe of the profile, or nil.
+func (p *Profile) LoginNamed(name string) *Login {
+	return findIn(p.Logins, func(l *Login) bool { return l.Name == name })
+}
+
+// loginWithToken returns the first recipe that issues a token, or nil.
+func (p *Profile) loginWithToken(name string) *Login {
+	return findIn(p.Logins, func(l *Login) bool { _, issues := l.Tokens[name]; return issues })
+}
+
+// typeOfField returns the type of a secret field, or of a login's token.
+func (p *Profile) typeOfField(name string) (t fieldType, isKnown bool) {
+	if t, isKnown = p.SecretFields[name]; !isKnown && p.loginWithToken(name) != nil {
+		return fieldText, true
+	}
+	return t, isKnown
+}
+
+// isTokenHeader reports whether a login's answer has a token in this header. Other responses can have new tokens there too.
+func (p *Profile) isTokenHeader(name string) bool {
+	for i := range p.Logins {
+		for _, at := range p.Logins[i].Tokens {
+			if at.kind == placeHeader && strings.EqualFold(at.name, name) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Login returns the recipe whose tokens the request needs with this credential, or nil.
+func (c *Call) Login(credential *Fields) *Login {
+	if c.tokenCall != nil {
+		return c.tokenCall.login
+	}
+	if len(c.profile.Logins) == 0 || c.isUnsigned() {
+		return nil
+	}
+	s, err := c.profile.schemeFor(c.request, credential)
+	if err != nil {
+		return nil // signing returns this error
+	}
+	return s.login
+}
 
 // TokenFileField is the field of a new lease that has the content of the client library's token file.
 const TokenFileField = "token_file"
@@ -39,55 +126,8 @@ func (p *Profile) ShowLoginFields(fields map[string][]byte) {
 	}
 }
 
-// tokenCall is a bot's request to a token endpoint. The node answers it, and never sends it.
-type tokenCall struct {
-	login    *Login
-	template *tokenRequest
-	isLogout bool
-	lease    *Fields // set by Verify
-}
-
 // tokenEndpoint classifies requests for stand-ins. They only read, because Warder decides about each use of a stand-in.
 var tokenEndpoint = &endpoint{Class: ClassRead}
-
-// findTokenCall returns the recipe that a request is for, or nil. Among recipes with one URL, constant headers such as a version decide.
-// host is the request's host as the environments list it.
-func findTokenCall(logins []Login, environments []Environment, host string, r *parsedRequest) (found *tokenCall) {
-	if r.method != http.MethodPost && r.method != http.MethodDelete {
-		return nil
-	}
-	for i := range logins {
-		l := &logins[i]
-		for _, t := range []*tokenRequest{&l.tokenRequest, l.Refresh} {
-			if t == nil || !t.isAt(environments, host, r) {
-				continue
-			}
-			call := &tokenCall{login: l, template: t, isLogout: r.method == http.MethodDelete || r.header.Get("_method") == http.MethodDelete}
-			if t.hasConstantHeaders(r) {
-				return call
-			}
-			if found == nil {
-				found = call
-			}
-		}
-	}
-	return found
-}
-
-// isAt reports whether a request goes to the token URL in some environment. It ignores the differences that some servers ignore.
-func (t *tokenRequest) isAt(environments []Environment, host string, r *parsedRequest) bool {
-	return pathPattern(normalizePath(strings.Split(t.path[1:], "/"))).matches(normalizePath(r.segments)) &&
-		slices.ContainsFunc(environments, func(e Environment) bool { return e.hostFor(t.host, t.path) == host })
-}
-
-func (t *tokenRequest) hasConstantHeaders(r *parsedRequest) bool {
-	for name, value := range t.Headers {
-		if !placeholder.MatchString(value) && r.header.Get(name) != value {
-			return false
-		}
-	}
-	return true
-}
 
 // oauthRefusal is the form in which OAuth libraries show a message (RFC 6749, section 5.2). After invalid_grant, some would delete their tokens.
 var oauthRefusal = refusalTemplate{Status: http.StatusBadRequest, Body: `{"error":"invalid_request","error_description":"{message}"}`}
@@ -103,105 +143,5 @@ func (c *Call) IsTokenRequest() bool { return c.tokenCall != nil }
 // IsLogout reports whether a token request ends the bot's session. That must not end the login, which other bots share.
 func (c *Call) IsLogout() bool { return c.tokenCall != nil && c.tokenCall.isLogout }
 
-// verify checks that the request has the lease's values wherever the node's own request has secrets. It returns a copy that can be answered.
-func (t tokenCall) verify(r *parsedRequest, lease *Fields) (*tokenCall, error) {
-	if t.lease = lease; t.login.Grant == GrantPassword {
-		return &t, t.checkPassword(r, lease)
-	}
-	return &t, t.checkOAuth(r, lease)
-}
-
-// checkValue returns an error unless a request has the lease's value.
-func checkValue(name, got, want string) error {
-	if !hmac.Equal([]byte(got), []byte(want)) {
-		return fmt.Errorf("%w: %s must be the value that warder lease create has shown", ErrLease, name)
-	}
-	return nil
-}
-
-// checkOAuth accepts both ways to authenticate the client, because libraries try both.
-func (t *tokenCall) checkOAuth(r *parsedRequest, lease *Fields) error {
-	form, _ := url.ParseQuery(string(r.body())) // a missing value is refused below
-	grant := string(GrantClientCredentials)
-	if t.login.NeedsPerson() {
-		grant = RefreshToken
-	}
-	if t.isLogout || form.Get("grant_type") != grant {
-		return malformed("a bot must post a form with grant_type=%s and its lease; a person logs in with warder credential login", grant)
-	}
-	id, secret, hasBasicAuth := (&http.Request{Header: r.header}).BasicAuth()
-	if !hasBasicAuth {
-		id, secret = form.Get("client_id"), form.Get("client_secret")
-	}
-	if err := checkValue("the client ID", id, lease.ClientID()); err != nil {
-		return err
-	}
-	if err := checkValue("the client secret", secret, lease.text(clientSecretField)); err != nil || grant != RefreshToken {
-		return err
-	}
-	return checkValue("the refresh token", form.Get(RefreshToken), lease.text(RefreshToken))
-}
-
-func (t *tokenCall) checkPassword(r *parsedRequest, lease *Fields) (err error) {
-	check := func(templates map[string]string, read func(name string) string) {
-		for name, template := range templates {
-			if err == nil && placeholder.MatchString(template) {
-				err = checkValue(name, read(name), fillFields(template, lease))
-			}
-		}
-	}
-	check(t.template.Headers, r.header.Get)
-	if !t.isLogout {
-		form, _ := url.ParseQuery(string(r.body())) // a missing value is refused
-		check(t.template.Form, form.Get)
-		check(t.template.JSON, func(name string) string { return r.jsonText("/" + name) })
-	}
-	return err
-}
-
 // TokenCall returns the verified token request. Call it only if [Call.IsTokenRequest] reports true.
 func (c LeasedCall) TokenCall() *tokenCall { return c.tokenCall }
-
-// Response returns the answer to a verified token request: the lease's stand-ins, and the public values of the broker's real answer.
-func (t *tokenCall) Response(public map[string]json.RawMessage) (status int, header http.Header, body []byte) {
-	if t.isLogout {
-		return http.StatusNoContent, nil, nil
-	}
-	l, request, root := t.login, t.template, map[string]any{}
-	header = http.Header{"Content-Type": {"application/json"}, "Cache-Control": {"no-store"}}
-	if l.Grant != GrantPassword {
-		root["token_type"] = "Bearer"
-	}
-	if request.ExpiresIn != "" {
-		setAt(root, request.ExpiresIn, int64(l.TokenLifetime.Seconds()))
-	}
-	for _, pointer := range request.publicPointers() {
-		if value, exists := public[memberName(pointer)]; exists {
-			setAt(root, pointer, value)
-		}
-	}
-	for name, at := range request.Tokens {
-		if standIn := t.lease.text(name); at.kind == placeHeader {
-			header.Set(at.name, standIn)
-		} else {
-			setAt(root, at.name, standIn)
-		}
-	}
-	body, _ = json.Marshal(root) // all values were read from JSON
-	return http.StatusOK, header, body
-}
-
-// setAt sets the value at a JSON pointer, and creates the objects above it.
-func setAt(object map[string]any, pointer string, value any) {
-	name, rest, isNested := strings.Cut(pointer[1:], "/")
-	if !isNested {
-		object[name] = value
-		return
-	}
-	inner, exists := object[name].(map[string]any)
-	if !exists {
-		inner = map[string]any{}
-		object[name] = inner
-	}
-	setAt(inner, "/"+rest, value)
-}

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/url"
@@ -9,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/exchange/symbol"
+	"warder/daemon/core/problem"
 )
 
 // Market is a group of symbols, such as spot or futures, whose prices the broker publishes in the same way.
@@ -25,40 +26,6 @@ type Market struct {
 	Ticker Ticker `yaml:"ticker"`
 	// Contracts says where the broker publishes contract sizes. It is empty if all quantities count coins.
 	Contracts ContractSizeSource `yaml:"contracts"`
-}
-
-// Market returns the market with a name, for orders at a host. It returns nil if the profile has no such market or host.
-func (p *Profile) Market(host, name string) *Market { return p.marketsOfHost[host][name] }
-
-// HasMarket reports whether the profile lists a market of a kind.
-func (p *Profile) HasMarket(kind MarketKind) bool {
-	for _, m := range p.Markets {
-		if m.Kind == kind {
-			return true
-		}
-	}
-	return false
-}
-
-// IsShare reports whether a symbol names a share, and not a pair of coins.
-func (p *Profile) IsShare(name string) bool {
-	_, afterSlash, _ := strings.Cut(name, "/") // BRK/B is a class of shares
-	return p.ShareCurrency != "" && name != "" && len(afterSlash) < 2
-}
-
-// QuoteCurrency returns the currency of a symbol's prices, with its usual name in upper case. It returns "" if the symbol does not show it.
-func (p *Profile) QuoteCurrency(name string) string {
-	if p.takesStakes { // a stake on EURUSD is in the currency of the account
-		return ""
-	}
-	if p.IsShare(name) {
-		return p.ShareCurrency
-	}
-	pair := symbol.Parse(name)
-	if p.QuoteFirst && pair.Quote != "" {
-		return pair.Base
-	}
-	return pair.Quote
 }
 
 // Spell returns the broker's symbol for a pair of coins, such as BTC and USDT. It returns "" if the profile does not have the form.
@@ -142,15 +109,6 @@ func (l *Listing) URLFor(name string) (string, error) {
 	return strings.ReplaceAll(l.URL, symbolPlaceholder, url.QueryEscape(name)), nil
 }
 
-// PriceCall returns the request for a URL that [Listing.URLFor] has returned, to be signed with a credential. It must only read.
-func (p *Profile) PriceCall(address string) (LeasedCall, error) {
-	call, err := p.Parse(Request{Method: "GET", URL: address})
-	if err == nil && call.Class() != ClassRead {
-		return LeasedCall{}, fmt.Errorf("%w: the prices at %s have the class %s", ErrProfile, call.Path(), call.Class())
-	}
-	return LeasedCall{call}, err
-}
-
 func (l *Listing) check(hosts []string) error {
 	target, err := url.Parse(strings.NewReplacer(hostPlaceholder, hosts[0], symbolPlaceholder, "A").Replace(l.URL))
 	if err != nil || target.Scheme != "https" || !slices.Contains(hosts, target.Host) {
@@ -193,25 +151,33 @@ func (m *Market) check(hosts []string, all map[string]Market) error {
 	return nil
 }
 
-// compileMarkets checks the markets, and makes a copy of each market for each host, with {host} filled in.
-func (p *Profile) compileMarkets() error {
-	p.marketsOfHost = map[string]map[string]*Market{}
-	for name, m := range p.Markets {
-		if err := m.check(p.Hosts, p.Markets); err != nil {
-			return fmt.Errorf("market %s: %w", name, err)
-		}
-		for _, host := range p.Hosts {
-			if p.marketsOfHost[host] == nil {
-				p.marketsOfHost[host] = map[string]*Market{}
-			}
-			there := m
-			if there.Name = name; p.isOwn {
-				there.Ticker.Own, there.Contracts.Own = p, p
-			}
-			there.Ticker.URL = strings.ReplaceAll(m.Ticker.URL, hostPlaceholder, host)
-			there.Contracts.URL = strings.ReplaceAll(m.Contracts.URL, hostPlaceholder, host)
-			p.marketsOfHost[host][name] = &there
+// ErrSymbolID means that a request names its symbol by an ID that the broker's lists do not have.
+var ErrSymbolID = problem.Public(problem.InvalidArgument, "the exchange's lists of symbols do not have the ID in the request")
+
+// ListedSymbol is a row of a [SymbolIDList]. As the key of a lookup, it has exactly one of its fields.
+type ListedSymbol struct{ ID, Name, Symbol string }
+
+// SymbolTable has the rows of a broker's lists, under each of their keys.
+type SymbolTable map[ListedSymbol]ListedSymbol
+
+// SymbolLookup returns the row for a key. It may wait for the broker. The error is [ErrSymbolID] if there is no such row.
+type SymbolLookup func(key ListedSymbol) (ListedSymbol, error)
+
+// KeyBySymbol converts a JSON object of prices by name to one of objects by symbol: {"@1": "2"} becomes {"A/B": {"price": "2"}}. It leaves out
+// unknown names.
+func (t SymbolTable) KeyBySymbol(body []byte) ([]byte, error) {
+	var byName map[string]json.RawMessage
+	if err := json.Unmarshal(body, &byName); err != nil {
+		return nil, errors.New("the response is not a JSON object")
+	}
+	type row struct {
+		Price json.RawMessage `json:"price"`
+	}
+	bySymbol := make(map[string]row, len(byName))
+	for name, price := range byName {
+		if listed, isKnown := t[ListedSymbol{Name: name}]; isKnown {
+			bySymbol[listed.Symbol] = row{price}
 		}
 	}
-	return nil
+	return json.Marshal(bySymbol)
 }

@@ -8,6 +8,40 @@ import (
 	"warder/daemon/exchange/money"
 )
 
+// Effect says what a request does to the risk of an account. It decides which halts and limits apply.
+type Effect string
+
+// The effects of requests.
+const (
+	Increases Effect = "increases" // an order that is not proved to reduce a position
+	Reduces   Effect = "reduces"   // an order that the broker lets only reduce or close a position
+	Setting   Effect = "setting"   // changes the leverage or another setting, or only tests an order
+	Stops     Effect = "stops"     // cancels orders, or stops a strategy that the broker runs
+)
+
+// MarketKind says what an order buys or sells.
+type MarketKind string
+
+// The kinds of markets.
+const (
+	Spot    MarketKind = "spot"    // coins or shares, which then belong to the account
+	Margin  MarketKind = "margin"  // coins in a margin account
+	Futures MarketKind = "futures" // futures and perpetual contracts
+	Options MarketKind = "options"
+)
+
+// MarketKinds returns all kinds of markets.
+func MarketKinds() []MarketKind { return []MarketKind{Spot, Margin, Futures, Options} }
+
+// AccountType says whether an order at a broker for binary options risks real money.
+type AccountType string
+
+// The types of accounts.
+const (
+	DemoAccount AccountType = "demo"
+	RealAccount AccountType = "real" // also an account whose type Warder does not know
+)
+
 // Order is what a request says about an order or a transfer, in the broker's notation. Quantities are in the broker's unit for the
 // symbol (coins or contracts). A value is empty if the request does not state it, or if the orders of a batch differ in it.
 type Order struct {
@@ -181,3 +215,28 @@ func setUnlessZero[T string | int64](context map[string]any, name string, value 
 		context[name] = value
 	}
 }
+
+// addAlternative adds an order that can be filled instead of f. The pair reduces a position only if both orders do.
+func (f *OrderFacts) addAlternative(other OrderFacts) {
+	f.Alternatives = append(f.Alternatives, other)
+	f.Borrows = f.Borrows || other.Borrows
+	switch {
+	case other.Effect != Increases:
+	case f.Effect == Reduces:
+		f.Effect, f.ReducesInMode = Increases, other.ReducesInMode
+	default:
+		f.ReducesInMode = valueIfEqual(f.ReducesInMode, other.ReducesInMode)
+	}
+}
+
+// valueIfEqual returns a if both values are equal, and the zero value if they differ.
+func valueIfEqual[T comparable](a, b T) (zero T) {
+	if a != b {
+		return zero
+	}
+	return a
+}
+
+// roundUp and roundDown round a quantity or a sum of money to the decimals with which Warder counts.
+func roundUp(n money.Amount) money.Amount   { return n.Round(money.Decimals, money.Up) }
+func roundDown(n money.Amount) money.Amount { return n.Round(money.Decimals, money.Down) }

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -136,4 +137,25 @@ func (p *paramList) decoded() string {
 		return p.String()
 	}
 	return decoded
+}
+
+// hasEscapedSeparator reports whether a value contains an escaped & or =. Some brokers sign the decoded query. Anyone who has the signed
+// request could then unescape the separator and so add a parameter, and the signature would still be valid.
+func (p *paramList) hasEscapedSeparator() bool {
+	query := strings.ToUpper(p.String())
+	return strings.Contains(query, "%26") || strings.Contains(query, "%3D")
+}
+
+// percentEncode escapes every character that is not unreserved (RFC 3986 section 2.3).
+func percentEncode(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
+
+var usualName = regexp.MustCompile(`^[A-Za-z0-9_.\[\]/-]{1,48}$`)
+
+// nameForError returns a parameter's name for an error message, or a placeholder if the name looks unusual. If the caller sends other text
+// as a form, parseParams reads all of it as one long name, and it may contain a secret.
+func nameForError(name string) string {
+	if !usualName.MatchString(name) {
+		return "(name not shown)"
+	}
+	return name
 }

@@ -2,9 +2,7 @@ package broker
 
 import (
 	"errors"
-	"iter"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -161,90 +159,4 @@ func (o *paramObject) onlyObject() (*paramObject, error) {
 		return nil, malformed("the list of arguments must have exactly one object")
 	}
 	return all[0], nil
-}
-
-// at is find for a path with slashes. It allocates nothing for a single name, because an order has dozens of expressions.
-func (x *jsonIndex) at(i int, path string) iter.Seq[int] {
-	return func(yield func(int) bool) {
-		if strings.ContainsAny(path, "/*") || x.nodes[i].members > 64 {
-			for _, found := range x.find(i, strings.Split(path, "/")) {
-				if !yield(found) {
-					break
-				}
-			}
-			return
-		}
-		for child := i + 1; child < x.nodes[i].after && x.nodes[i].kind == jsonObject; child = x.nodes[child].after {
-			if x.nodes[child].name == path && !yield(child) {
-				return
-			}
-		}
-	}
-}
-
-// find returns the positions of the values at a path below node i.
-func (x *jsonIndex) find(i int, path []string) []int {
-	if len(path) == 0 {
-		return []int{i}
-	}
-	if x.nodes[i].kind != jsonObject && (x.nodes[i].kind != jsonArray || path[0] == "*") {
-		return nil
-	}
-	var out []int
-	if path[0] != "*" {
-		if child, ok := x.byPointer[x.nodes[i].pointer+"/"+escapePointer.Replace(path[0])]; ok {
-			out = x.find(child, path[1:])
-		}
-		return out
-	}
-	for _, child := range x.children(i) {
-		out = append(out, x.find(child, path[1:])...)
-	}
-	return out
-}
-
-// scalarText returns the text of a string, a number, true or false. ok is false for null, objects and arrays.
-func (x *jsonIndex) scalarText(i int) (text string, ok bool, err error) {
-	node := x.nodes[i]
-	switch {
-	case node.kind > jsonString || x.isNull(i):
-		return "", false, nil
-	case node.kind == jsonString:
-		return node.value, true, nil
-	}
-	text, err = withoutExponent(node.value)
-	return text, err == nil, err
-}
-
-// withoutExponent writes a JSON number without exponent, and without rounding.
-func withoutExponent(number string) (string, error) {
-	at := strings.IndexAny(number, "eE")
-	if at < 0 || number == "true" || number == "false" {
-		return number, nil
-	}
-	exponent, err := strconv.Atoi(number[at+1:])
-	if err != nil || exponent < -32 || exponent > 32 {
-		return "", malformed("a number has an exponent greater than 32 or less than -32")
-	}
-	digits, isNegative := strings.CutPrefix(number[:at], "-")
-	whole, fraction, _ := strings.Cut(digits, ".")
-	point := len(whole) + exponent
-	digits = whole + fraction
-	if point <= 0 {
-		digits, point = strings.Repeat("0", 1-point)+digits, 1
-	}
-	if point > len(digits) {
-		digits += strings.Repeat("0", point-len(digits))
-	}
-	whole, fraction = strings.TrimLeft(digits[:point], "0"), strings.TrimRight(digits[point:], "0")
-	if whole == "" {
-		whole = "0"
-	}
-	if fraction != "" {
-		whole += "." + fraction
-	}
-	if isNegative {
-		whole = "-" + whole
-	}
-	return whole, nil
 }

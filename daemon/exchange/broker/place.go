@@ -152,3 +152,18 @@ func (p *parsedRequest) put(at place, value string) error {
 	list.set(at.name, value)
 	return nil
 }
+
+// putJSON writes a JSON value at a pointer in the body.
+func (p *parsedRequest) putJSON(pointer, value string) (err error) {
+	if _, exists := p.json.byPointer[pointer]; !exists {
+		if err := p.put(place{placeJSON, pointer}, ""); err != nil {
+			return err
+		}
+	}
+	i, exists := p.json.byPointer[pointer]
+	if !exists {
+		return errors.New("the pointer has characters that need an escape")
+	}
+	p.json, err = indexJSON(p.json.replace(p.json.nodes[i].start, p.json.nodes[i].end, value))
+	return err
+}

@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"warder/internal/publicip"
 )
 
 // Profile describes a broker's API. [Load] reads it from YAML. It must not be modified, because concurrent requests share it.
@@ -155,12 +158,6 @@ func load(text []byte, version uint32) (*Profile, error) {
 	return p, nil
 }
 
-// The patterns of names in a profile.
-var (
-	fieldName   = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
-	profileName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
-)
-
 // compile checks the profile and compiles its expressions.
 func (p *Profile) compile() error {
 	if !IsProfileName(p.Name) || p.Title == "" {
@@ -254,11 +251,6 @@ func (p *Profile) compile() error {
 	return errors.Join(p.compileSockets(), p.compileFIX())
 }
 
-// HasNonces reports whether some requests to the broker need a nonce that is greater than all earlier ones.
-func (p *Profile) HasNonces() bool {
-	return slices.ContainsFunc(p.Schemes, func(s scheme) bool { return s.Nonce != nil })
-}
-
 // SupportsTrading reports whether orders to buy and sell can be placed at the broker. Services such as GitHub have none.
 func (p *Profile) SupportsTrading() bool {
 	for _, order := range p.Attributes {
@@ -277,4 +269,104 @@ func (p *Profile) checkFieldNames(names []string) error {
 		}
 	}
 	return nil
+}
+
+// This file reads the files that administrators store. A file has YAML documents: a profile, additions to a built-in profile, or a
+// profile and additions to it.
+
+// storedParts are the fields of a [Profile] that stored files need.
+type storedParts struct {
+	source    []byte            // the YAML of a built-in profile
+	isOwn     bool              // the whole profile is stored
+	factNames map[string]bool   // the parameters that attributes read, see plainName
+	likeHosts map[string]string // for each added host, the host that it is like
+	additions int               // see maxAdditions
+	// Misfits says why this release would not store the profile again: its mistakes, and the additions that no longer fit the built-in profile.
+	Misfits []string
+}
+
+// ID returns "name@version", or the name of a built-in profile.
+func (p *Profile) ID() string {
+	if p.Version == 0 {
+		return p.Name
+	}
+	return fmt.Sprintf("%s@%d", p.Name, p.Version)
+}
+
+// ExtendsBuiltin reports whether the profile is a built-in one with stored additions.
+func (p *Profile) ExtendsBuiltin() bool { return p.Version > 0 && !p.isOwn }
+
+// Source returns the YAML of a built-in profile.
+func (p *Profile) Source() string { return string(p.source) }
+
+// loadOwn reads a whole profile that an administrator has stored. The caller must have bounded the size of the document.
+func loadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
+	p := &Profile{Version: version, storedParts: storedParts{isOwn: true}}
+	if err := decoder.Decode(p); err != nil {
+		return nil, err
+	}
+	if p.AnyFields {
+		return nil, errors.New("any_fields: use the built-in profile static for secrets that Warder does not send")
+	}
+	if err := p.compile(); err != nil {
+		return nil, err
+	}
+	hosts := slices.Clone(p.Hosts)
+	for _, address := range slices.Concat(p.SocketAddresses(), p.FIXAddresses()) {
+		host, _, _ := strings.Cut(strings.Replace(address, ":", "/", 1), "/")
+		hosts = append(hosts, host)
+	}
+	for _, host := range hosts {
+		if err := checkStoredHost(host); err != nil {
+			return nil, fmt.Errorf("hosts: %w", err)
+		}
+	}
+	return p, nil
+}
+
+// loadCopy compiles a built-in profile again, so that additions can change the copy.
+func loadCopy(builtin *Profile, version uint32) (*Profile, error) {
+	p, err := load(builtin.source, version)
+	if err != nil {
+		return nil, err
+	}
+	// The node counts requests for each *RateLimit, and the broker counts those of all versions together.
+	p.RateLimits = builtin.RateLimits
+	for i := range p.Sockets {
+		p.Sockets[i].profile.RateLimits = builtin.Sockets[i].profile.RateLimits
+	}
+	for i := range p.FIX {
+		p.FIX[i].profile.RateLimits = builtin.FIX[i].profile.RateLimits
+	}
+	return p, nil
+}
+
+// dnsName matches the names that certificates can have. The last label begins with a letter: proxies read 0xa.1 as an address.
+var dnsName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+
+func checkStoredHost(host string) error {
+	if ip, err := netip.ParseAddr(host); err == nil && ip.Is4() {
+		return publicip.Check(ip, netip.MustParsePrefix("0.0.0.0/0")) // only each node knows its private networks
+	}
+	if !validHost(host) || !dnsName.MatchString(host) {
+		return fmt.Errorf("%.260q must be a full name in lower case or an IPv4 address, without a port", host)
+	}
+	return nil
+}
+
+// TakesStakes reports whether the profile describes a broker for binary options. There, an order's value is its stake in the currency of
+// the account, and one secret can open both demo and real accounts.
+func (p *Profile) TakesStakes() bool { return p.takesStakes }
+
+// ExperimentalNote returns what users must know about an experimental profile, or "" for any other.
+func (p *Profile) ExperimentalNote() string {
+	if !p.Experimental {
+		return ""
+	}
+	return "the interface of " + p.Title + " is unofficial and can change at any time, and its terms may forbid bots"
+}
+
+// HasNonces reports whether some requests to the broker need a nonce that is greater than all earlier ones.
+func (p *Profile) HasNonces() bool {
+	return slices.ContainsFunc(p.Schemes, func(s scheme) bool { return s.Nonce != nil })
 }

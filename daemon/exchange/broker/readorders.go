@@ -49,14 +49,6 @@ func (c *Call) readOrders(symbols SymbolLookup) error {
 	return nil
 }
 
-// valueIfEqual returns a if both values are equal, and the zero value if they differ.
-func valueIfEqual[T comparable](a, b T) (zero T) {
-	if a != b {
-		return zero
-	}
-	return a
-}
-
 // orderReader reads one order of a request, with its parts. After the first error, its results have no meaning.
 type orderReader struct {
 	evaluation
@@ -211,19 +203,6 @@ func (r *orderReader) readPart(part *orderPart, order *OrderFacts) {
 	}
 }
 
-// addAlternative adds an order that can be filled instead of f. The pair reduces a position only if both orders do.
-func (f *OrderFacts) addAlternative(other OrderFacts) {
-	f.Alternatives = append(f.Alternatives, other)
-	f.Borrows = f.Borrows || other.Borrows
-	switch {
-	case other.Effect != Increases:
-	case f.Effect == Reduces:
-		f.Effect, f.ReducesInMode = Increases, other.ReducesInMode
-	default:
-		f.ReducesInMode = valueIfEqual(f.ReducesInMode, other.ReducesInMode)
-	}
-}
-
 var oppositeSides = map[string]string{"buy": "sell", "sell": "buy"}
 
 // unescapeNonASCII decodes a symbol from a URL's path if it has letters outside of ASCII. Limits and policies then see it as they do in a parameter.
@@ -286,4 +265,47 @@ func (r *orderReader) fail(err error) {
 	if r.err == nil {
 		r.err = err
 	}
+}
+
+// readStake reads from which account the order's stake comes.
+func (r *orderReader) readStake(x *attributeExpressions, f *OrderFacts) {
+	if x.Account.evaluate != nil || r.profile.takesStakes && r.endpoint.Class == ClassTrade {
+		if f.Account = AccountType(r.text(&x.Account)); f.Account != DemoAccount {
+			f.Account = RealAccount
+		}
+	}
+	f.Currency = strings.ToUpper(r.word("currency", &x.Currency))
+}
+
+// readGroups reads the orders of the groups that apply to an object. It returns the first. The others become its alternatives, or additional
+// orders. isGroup is false if no group applies.
+func (r *orderReader) readGroups(groups []orderGroup, object *paramObject) (order Order, first OrderFacts, isGroup bool) {
+	count := 0
+	for i := range groups {
+		group := &groups[i]
+		if r.order = object; !r.holds(&group.If) {
+			continue
+		}
+		oneFills := r.holds(&group.OneFills) && !isGroup
+		members, err := group.Attributes.findOrders(object)
+		r.fail(err)
+		isGroup = true
+		for _, member := range members {
+			member.outer = nil
+			before := len(r.additional)
+			o, f := r.read(group.Attributes.expressions, &OrderFacts{Effect: r.endpoint.Effect}, member)
+			switch count++; {
+			case count == 1:
+				order, first = o, f
+			case oneFills && f.Symbol == first.Symbol && f.Side == first.Side && f.Kind == first.Kind && f.List == first.List && len(f.Alternatives) == 0:
+				first.addAlternative(f) // limits check only the first order's symbol, side and market
+			default:
+				r.additional = slices.Insert(r.additional, before, f)
+			}
+		}
+	}
+	if isGroup && count == 0 {
+		r.fail(malformed("a group of orders must contain an order"))
+	}
+	return order, first, isGroup
 }

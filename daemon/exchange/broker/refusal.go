@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -21,9 +22,6 @@ type refusalTemplate struct {
 }
 
 const whenClock, whenRateLimit = "clock", "rate-limit"
-
-// messagePlaceholder stands for the reason in the body of a refusal.
-const messagePlaceholder = "{message}"
 
 func (r *refusalTemplate) compile(p *Profile) error {
 	if err := r.check(p); err != nil {
@@ -90,4 +88,44 @@ func (u *UnknownOutcomeResponse) compile(p *Profile) error {
 	}
 	u.Hosts = slices.DeleteFunc(slices.Clone(p.Hosts), func(host string) bool { return slices.Contains(u.ExceptHosts, host) })
 	return (&match{Hosts: u.ExceptHosts}).check(p)
+}
+
+// socketRefusal describes the frames with which a broker refuses a message. Warder uses the first entry that matches, or else the last.
+type socketRefusal struct {
+	match `yaml:",inline"`
+	// When is as in refusalTemplate. "rate-limit" applies to each refusal after which the bot may try again.
+	When string `yaml:"when"`
+	// Before, if set, is a text frame that announces Body. Body is then a binary frame, as in Socket.IO.
+	Before string `yaml:"before"`
+	// Body is JSON with {message} inside a string. The string "{json:/id}" stands for that value of the bot's message, or for null.
+	// {name} stands for the message's name.
+	Body string `yaml:"body"`
+}
+
+var refusalPlaceholder = regexp.MustCompile(`\{message\}|\{name\}|"\{json:(/[^"{}]*)?\}"`)
+
+func (r *socketRefusal) compile(p *Profile, isLast bool) error {
+	if r.When != "" && (r.When != whenClock && r.When != whenRateLimit || isLast) {
+		return errors.New("when must be clock or rate-limit, and the last refusal cannot have it")
+	}
+	if !strings.Contains(r.Body, messagePlaceholder) || !json.Valid([]byte(r.Body)) {
+		return fmt.Errorf("a refusal needs a body in JSON that contains %s", messagePlaceholder)
+	}
+	return r.check(p)
+}
+
+func (r *socketRefusal) bodyFor(refused any, name, message string) []byte {
+	return refusalPlaceholder.ReplaceAllFunc([]byte(r.Body), func(placeholder []byte) []byte {
+		pointer, isValue := strings.CutPrefix(strings.TrimSuffix(string(placeholder), `}"`), `"{json:`)
+		if !isValue {
+			quoted := quoteJSON(message)
+			if string(placeholder) == "{name}" {
+				quoted = quoteJSON(name)
+			}
+			return []byte(quoted[1 : len(quoted)-1])
+		}
+		value, _ := ValueAt(refused, pointer)
+		text, _ := json.Marshal(value) // cannot fail for decoded JSON
+		return text
+	})
 }

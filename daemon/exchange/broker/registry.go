@@ -91,3 +91,13 @@ func (r *Registry) ForHost(host string) *Profile {
 	}
 	return nil
 }
+
+// CheckVector is [Profile.CheckVector] for the built-in profile that has test_fields for the vector's broker.
+func (r *Registry) CheckVector(v Vector) (*Call, error) {
+	for _, p := range r.profiles {
+		if _, ok := p.TestFields[v.Broker]; ok {
+			return p.CheckVector(v)
+		}
+	}
+	return nil, fmt.Errorf("%w: no profile has test_fields for %q", ErrUnknownProfile, v.Broker)
+}

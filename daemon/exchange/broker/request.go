@@ -1,12 +1,12 @@
 package broker
 
 import (
-	"bytes"
 	"cmp"
+	"crypto/hmac"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"maps"
-	"mime"
 	"net/http"
 	"slices"
 	"strconv"
@@ -14,7 +14,43 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/net/http/httpguts"
+
+	"warder/daemon/core/problem"
 )
+
+// Request is an HTTP request to a broker, or a WebSocket message. For a message, Method is "WS", URL is the URL of the
+// connection, and Body is the message.
+type Request struct {
+	Method string
+	URL    string
+	Header http.Header
+	Body   []byte
+	// Base is the local agent's base URL, if the caller wrote it in place of https://. Some clients sign the agent's URL instead of the broker's.
+	Base string
+}
+
+// Limits of a request. They are checked before the request is parsed.
+const (
+	MaxURL         = 8 << 10   // bytes
+	MaxBody        = 256 << 10 // bytes; a profile can allow more
+	LargestBody    = 8 << 20   // bytes that a profile can allow
+	MaxHeaders     = 64
+	MaxHeaderBytes = 8 << 10 // bytes in the value of one header
+)
+
+// ErrMalformed means that a request or a message is invalid. Its messages contain names of parameters, but never values.
+var ErrMalformed = problem.Public(problem.InvalidArgument, "invalid request")
+
+// ErrLease means that a request does not have the signature or the values of its lease.
+var ErrLease = problem.Public(problem.LeaseInvalid, "the request is not signed with the lease")
+
+// malformed returns an error that wraps ErrMalformed.
+func malformed(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrMalformed, fmt.Sprintf(format, args...))
+}
+
+// errAbsent means that the request does not have a value that an expression reads. Optional expressions ignore it.
+var errAbsent = errors.New("the request lacks a value that the signature needs")
 
 // bodyKind is the type of a request's body.
 type bodyKind string
@@ -74,11 +110,6 @@ func isDroppedHeader(name string) bool {
 		return true
 	}
 	return false
-}
-
-// malformed returns an error that wraps ErrMalformed.
-func malformed(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrMalformed, fmt.Sprintf(format, args...))
 }
 
 func (p *parsedRequest) setMethod(method string) error {
@@ -150,49 +181,6 @@ func validHost(host string) bool {
 	return true
 }
 
-// checkPath refuses a path that two servers could read differently: one with dot segments, empty segments or path parameters, or
-// with escapes of separators or of characters that need no escape.
-func checkPath(path string) error {
-	for i, segment := range strings.Split(path[1:], "/") {
-		last := i == strings.Count(path, "/")-1
-		if segment == "." || segment == ".." || segment == "" && !last {
-			return malformed("the path must not have empty segments, \".\" or \"..\"")
-		}
-	}
-	for i := 0; i < len(path); i++ {
-		c := path[i]
-		switch {
-		case c == '%':
-			if i+2 >= len(path) || !isHarmlessEscape(path[i+1:i+3]) {
-				return malformed("the path has an invalid percent escape, or one for a letter, digit, dot or separator")
-			}
-			i += 2
-		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', c >= utf8.RuneSelf, strings.IndexByte("/-._~:@!$&'()*+,=", c) >= 0:
-		default:
-			return malformed("the path has a character that must be percent-encoded")
-		}
-	}
-	return nil
-}
-
-// isHarmlessEscape reports whether a percent escape in a path, given by its two digits, means the same to every server. That is not so for
-// separators, and for characters that need no escape.
-func isHarmlessEscape(hex string) bool {
-	var c byte
-	for i := range 2 {
-		digit := strings.IndexByte("0123456789ABCDEF", hex[i])
-		if digit < 0 {
-			return false
-		}
-		c = c<<4 | byte(digit)
-	}
-	switch {
-	case c < ' ', c == 0x7f, c >= '0' && c <= '9', c >= 'A' && c <= 'Z', c >= 'a' && c <= 'z':
-		return false
-	}
-	return strings.IndexByte("/\\%.-_~;?#", c) < 0
-}
-
 func (p *parsedRequest) setHeader(given http.Header) error {
 	if len(given) > MaxHeaders {
 		return malformed("the request has more than %d headers", MaxHeaders)
@@ -230,107 +218,6 @@ func validHeader(name string, values []string) bool {
 
 // isControl reports whether r is a control character (RFC 9110 section 5.5) or invalid UTF-8.
 func isControl(r rune) bool { return r < ' ' || r == 0x7f || r == utf8.RuneError }
-
-func (p *parsedRequest) setBody(body []byte, d *dialect) error {
-	p.content = contentNone
-	if limit := max(d.MaxBody, MaxBody); len(body) > limit {
-		return malformed("the body is longer than %d bytes", limit)
-	}
-	if len(body) == 0 {
-		return nil
-	}
-	err := p.parseBody(body, d)
-	if err == nil || !d.acceptsOther {
-		return err
-	}
-	p.content, p.json, p.form = contentOther, nil, paramList{}
-	p.otherBody, p.otherReason = slices.Clone(body), err
-	return nil
-}
-
-// parseBody parses a body that is a form or JSON.
-func (p *parsedRequest) parseBody(body []byte, d *dialect) error {
-	kind, err := p.bodyType(d)
-	if err != nil {
-		return err
-	}
-	if kind == contentJSON && d.FormsDeclaredAsJSON && p.method != "WS" && body[0] >= 'a' && body[0] <= 'z' {
-		kind = contentForm
-		p.header.Set("Content-Type", "application/x-www-form-urlencoded") // so that the broker reads what Warder has read
-	}
-	p.content = kind
-	if kind == contentJSON {
-		p.json, err = indexJSON(slices.Clone(body))
-		return err
-	}
-	if !utf8.Valid(body) || bytes.ContainsFunc(body, isControl) {
-		return malformed("the form must be UTF-8 without control characters")
-	}
-	p.form, err = parseParams(string(body))
-	return err
-}
-
-// bodyType returns the type of the body, as the header Content-Type declares it. If the header is missing or says text/plain, as many
-// HTTP clients write by default, the profile says what the type is.
-func (p *parsedRequest) bodyType(d *dialect) (bodyKind, error) {
-	if p.method == "WS" {
-		return contentJSON, nil
-	}
-	declared, untyped := p.header.Get("Content-Type"), d.defaultBodyType(p)
-	if untyped != "" && (declared == "" || d.IgnoresContentType) {
-		return untyped, nil
-	}
-	media, args, err := mime.ParseMediaType(declared)
-	if err != nil {
-		return "", malformed("a request with a body needs the header Content-Type")
-	}
-	if charset := args["charset"]; charset != "" && !strings.EqualFold(charset, "utf-8") {
-		return "", malformed("the body must be in UTF-8")
-	}
-	if media == "text/plain" && untyped != "" {
-		return untyped, nil
-	}
-	switch media {
-	case "application/json":
-		return contentJSON, nil
-	case "application/x-www-form-urlencoded":
-		return contentForm, nil
-	}
-	return "", malformed("the body must be a form or JSON")
-}
-
-// readPayloadHeader reads the parameters from a header that holds base64-encoded JSON. The broker ignores the body, but many clients send one.
-// The body may only repeat parameters from the header, with the same values.
-func (p *parsedRequest) readPayloadHeader(header string) error {
-	written := p.header.Get(header)
-	if header == "" || written == "" {
-		return nil
-	}
-	text, err := base64.StdEncoding.Strict().DecodeString(written)
-	if err != nil {
-		return malformed("the header %s must be in standard base64 with padding", header)
-	}
-	payload, err := indexJSON(text)
-	if err != nil {
-		return fmt.Errorf("the header %s: %w", header, err)
-	}
-	repeated := p.json
-	if repeated == nil {
-		repeated = &jsonIndex{}
-	}
-	for pointer, i := range repeated.byPointer {
-		j, ok := payload.byPointer[pointer]
-		if pointer != "" && (!ok || payload.raw(j) != repeated.raw(i)) {
-			return malformed("the body has parameters that differ from those in the header %s", header)
-		}
-	}
-	if p.content == contentForm || p.content == contentOther {
-		return malformed("the body must be empty or JSON; the exchange ignores it, and reads the parameters from the header %s", header)
-	}
-	p.unreadBody, p.hasPayload = p.body(), true
-	p.json, p.content = payload, contentJSON
-	return nil
-}
 
 // param returns a parameter of the query or the form. It refuses a parameter that is given twice, because servers differ in which
 // one they use.
@@ -407,4 +294,26 @@ func (p *parsedRequest) toRequest() Request {
 		body = base64.StdEncoding.AppendEncode(nil, body)
 	}
 	return Request{Method: cmp.Or(p.sentMethod, p.method), URL: p.url(), Header: p.header, Body: body}
+}
+
+// equals reports whether two requests are the same. It takes the same time wherever they differ, so that nobody can guess a signature
+// byte by byte.
+func (p *parsedRequest) equals(q *parsedRequest) bool {
+	equal := hmac.Equal([]byte(p.url()), []byte(q.url())) && hmac.Equal(p.body(), q.body()) && len(p.header) == len(q.header)
+	for name, values := range p.header {
+		equal = hmac.Equal([]byte(values[0]), []byte(q.header.Get(name))) && equal
+	}
+	return equal
+}
+
+// queryCanMoveToBody reports whether somebody could move the end of the query into the body without making the signature invalid. Most
+// exchanges sign query and body as one text. Some also read the body of a DELETE, but only if it is JSON.
+func (p *parsedRequest) queryCanMoveToBody() bool {
+	switch p.method {
+	case "GET":
+		return false
+	case "DELETE":
+		return strings.Contains(p.query.decoded(), "{")
+	}
+	return len(p.query.pairs) > 0
 }

@@ -68,11 +68,6 @@ type removal struct {
 	At []place    `yaml:"at"`
 }
 
-type variable struct {
-	Name string     `yaml:"name"`
-	Is   expression `yaml:"is"`
-}
-
 // compile checks the scheme and compiles its expressions.
 func (s *scheme) compile(p *Profile) error {
 	if s.Covers == nil {
@@ -134,20 +129,6 @@ func (s *scheme) markSecretAssignments() {
 	mark(s.Place)
 }
 
-// define compiles a variable, which later expressions can use.
-func (s *scope) define(v *variable) error {
-	_, isOperation := s.operations[v.Name]
-	_, isVariable := s.vars[v.Name]
-	if !fieldName.MatchString(v.Name) || isOperation || isVariable || v.Name == "signature" {
-		return fmt.Errorf("let: the name %q is invalid or already used", v.Name)
-	}
-	if err := s.compile(&v.Is, typeAny); err != nil {
-		return err
-	}
-	s.addVariable(v.Name, v.Is.result)
-	return nil
-}
-
 // schemeFor returns the scheme that signs the request.
 func (p *Profile) schemeFor(r *parsedRequest, f *Fields) (*scheme, error) {
 	for i := range p.Schemes {
@@ -162,144 +143,23 @@ func (p *Profile) schemeFor(r *parsedRequest, f *Fields) (*scheme, error) {
 	return nil, ErrNoScheme
 }
 
-// signer is the state of signing one request.
-type signer struct {
-	evaluation
-	profile *Profile
-	purpose signingPurpose
-	placed  []string // the keys and signatures that the scheme has written into the request
+// useField returns the type of a field that the scheme reads. If it is a login's token, useField notes that login.
+func (s *scheme) useField(p *Profile, name string) (t fieldType, isToken bool, err error) {
+	t, isKnown := p.typeOfField(name)
+	l := p.loginWithToken(name)
+	switch {
+	case !isKnown:
+		return t, false, fmt.Errorf("secret_fields has no field %q", name)
+	case l == nil:
+		return t, false, nil
+	case name == RefreshToken || s.login != nil && s.login != l:
+		return t, false, errors.New("a scheme can use the tokens of only one login, and no refresh token")
+	}
+	s.login = l
+	return t, true, nil
 }
 
-// sign signs e.request in place.
-func (s *scheme) sign(e *signer) error {
-	e.stripped = make([]strippedValue, 0, len(s.Strip))
-	for _, at := range s.Strip {
-		v, ok, err := e.request.remove(at)
-		if err != nil {
-			return err
-		}
-		if ok && e.purpose != signing {
-			e.stripped = append(e.stripped, strippedValue{at, v})
-		}
-	}
-	if err := e.drop(s.Drop); err != nil {
-		return err
-	}
-	if err := e.assign(s.Insert); err != nil {
-		return err
-	}
-	for _, v := range s.Let {
-		if err := e.setNextVariable(v.Is); err != nil {
-			return err
-		}
-	}
-	if err := s.check(e); err != nil {
-		return err
-	}
-	if s.WalletAction != nil {
-		return s.WalletAction.sign(e)
-	}
-	if s.Sign.evaluate != nil {
-		if err := e.setNextVariable(s.Sign); err != nil {
-			return err
-		}
-	}
-	return e.assign(s.Place)
-}
-
-func (e *signer) setNextVariable(x expression) error {
-	v, err := x.evaluate(&e.evaluation)
-	e.vars = append(e.vars, v)
-	return err
-}
-
-// check refuses a request that does not meet the scheme's conditions, or that the broker would accept for too long.
-func (s *scheme) check(e *signer) error {
-	for _, required := range s.Require {
-		v, err := required.evaluate(&e.evaluation)
-		if err != nil {
-			return err
-		}
-		if !v.isTrue {
-			return malformed("the signing scheme %s requires %s", s.Name, required.source)
-		}
-	}
-	if s.CallerSignature.evaluate != nil && e.purpose == verifying {
-		v, err := s.CallerSignature.evaluate(&e.evaluation)
-		if err != nil {
-			return err
-		}
-		e.callerSignature = v.bytes
-	}
-	if err := e.checkText(&s.Time, e.checkTimestamp); errors.Is(err, errAbsent) {
-		return malformed("%s requires a nonce that is the current time; add one to the request", e.profile.Title)
-	} else if err != nil {
-		return err
-	}
-	if err := e.checkText(&s.Expires, e.checkExpiry); err != nil {
-		return err
-	}
-	return e.checkText(&s.Window, func(written string) error { return e.limitValidityWindow(s.WindowAt, written) })
-}
-
-// checkText checks the value of an expression, if the scheme has it.
-func (e *signer) checkText(x *expression, check func(string) error) error {
-	if x.evaluate == nil {
-		return nil
-	}
-	v, err := x.evaluate(&e.evaluation)
-	if err != nil {
-		return err
-	}
-	return check(string(v.bytes))
-}
-
-// drop removes the values of each step whose condition holds.
-func (e *signer) drop(steps []removal) error {
-	if e.purpose == verifying {
-		return nil
-	}
-	for _, step := range steps {
-		applies, err := step.If.evaluate(&e.evaluation)
-		if err != nil {
-			return err
-		}
-		if !applies.isTrue {
-			continue
-		}
-		for _, at := range step.At {
-			if _, _, err := e.request.remove(at); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// assign writes each value to its place in the request.
-func (e *signer) assign(list []assignment) error {
-	for _, a := range list {
-		if a.IfAbsent && e.request.has(a.At) || a.IfPresent && !e.request.has(a.At) || a.ForCredential && e.purpose == verifying {
-			continue
-		}
-		if a.If.evaluate != nil {
-			if applies, err := a.If.evaluate(&e.evaluation); err != nil {
-				return err
-			} else if !applies.isTrue {
-				continue
-			}
-		}
-		v, err := a.Value.evaluate(&e.evaluation)
-		if err != nil {
-			return err
-		}
-		text := string(v.bytes)
-		if err := e.request.put(a.At, text); err != nil {
-			return err
-		}
-		if a.isSecret && !a.Public {
-			e.placed = append(e.placed, text)
-		}
-	}
-	return nil
+// logsIn reports whether the scheme writes something that the bot has to prove with its lease.
+func (s *scheme) logsIn() bool {
+	return s.WalletAction != nil || slices.ContainsFunc(s.Place, func(a assignment) bool { return !a.ForCredential })
 }

@@ -172,3 +172,64 @@ func (p *Profile) findSocket(host, port, path string) *socket {
 			slices.ContainsFunc(s.Paths, func(pattern pathPattern) bool { return pattern.matches(segments) })
 	})
 }
+
+// classify returns the call for a message that was sent to an address. The call owns the message from then on.
+func (s *socket) classify(message *parsedRequest, address string) (*Call, error) {
+	row := s.profile.findEndpoint(message)
+	if row == nil {
+		return nil, fmt.Errorf("%w: the message %s at %s", ErrUnclassified, nameForError(message.messageName), address)
+	}
+	return s.profile.readCall(&Call{profile: s.profile, request: message, endpoint: row})
+}
+
+// namingMember returns the first member of a message that names a listed message, or else its first member. The params of that message
+// decide whether it may have the others.
+func (s *socket) namingMember(x *jsonIndex) (first string) {
+	for _, i := range x.children(0) {
+		name := x.nodes[i].name
+		if slices.ContainsFunc(s.Messages, func(row endpoint) bool { return slices.Contains(row.RPCMethods, name) }) {
+			return name
+		}
+		if first == "" && "/"+name != s.ID {
+			first = name
+		}
+	}
+	return first
+}
+
+// MessageName returns the name of a WebSocket message, such as "order.create", or "".
+func (c *Call) MessageName() string { return c.request.messageName }
+
+// isUnsigned reports whether the call is a WebSocket message, or an opening request, that needs no signature.
+func (c *Call) isUnsigned() bool {
+	p := c.profile
+	return p.socket != nil && !slices.ContainsFunc(p.Schemes, func(s scheme) bool { return s.Match.matches(p, c.request) })
+}
+
+// LogsIn reports whether a call on a WebSocket has a signature or a token.
+func (c LeasedCall) LogsIn() bool {
+	return len(c.tokens) > 0 || slices.ContainsFunc(c.profile.Schemes, func(s scheme) bool { return s.logsIn() && s.Match.matches(c.profile, c.request) })
+}
+
+// WithID returns a WebSocket message with another ID, which consists of digits. previous is the bot's ID as it is written, without quotes; it is
+// "0" if the message has none.
+func (c LeasedCall) WithID(digits string) (_ LeasedCall, previous string, err error) {
+	s := c.profile.socket
+	x, isNumber := c.request.json, s.NumericID
+	previous = "0"
+	if i, hasID := x.byPointer[s.ID]; hasID && !x.isNull(i) {
+		if previous = x.raw(i); x.nodes[i].kind > jsonString || len(previous) > maxIdentifier {
+			return c, "", malformed("the message's ID must be a number, or a text of at most %d bytes", maxIdentifier)
+		}
+		if isNumber = x.nodes[i].kind != jsonString; !isNumber {
+			previous = previous[1 : len(previous)-1]
+		}
+	}
+	changed := *c.Call
+	changed.request = c.request.clone()
+	if !isNumber {
+		digits = quoteJSON(digits)
+	}
+	err = changed.request.putJSON(s.ID, digits)
+	return LeasedCall{&changed}, previous, err
+}

@@ -1,6 +1,10 @@
 package broker
 
-import "fmt"
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+)
 
 // Frame is one message on a WebSocket, as it is sent.
 type Frame struct {
@@ -51,3 +55,44 @@ func (jsonFraming) write(like Frame, json []byte) (Frame, error) {
 }
 
 func (jsonFraming) readIncoming(f Frame) []byte { return f.Data }
+
+// signatureFraming is jsonFraming, except that a frame can be a bare HMAC-SHA256 in base64. KuCoin's clients answer its challenge so.
+// Profiles see that frame as {"signature": "…"}.
+type signatureFraming struct{ jsonFraming }
+
+var bareSignature = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
+
+func (signatureFraming) readOutgoing(f Frame) ([]byte, error) {
+	if bareSignature.Match(f.Data) {
+		return []byte(`{"signature":"` + string(f.Data) + `"}`), nil
+	}
+	return f.Data, nil
+}
+
+func (signatureFraming) write(like Frame, json []byte) (Frame, error) {
+	if bareSignature.Match(like.Data) {
+		if signature := TextAt(DecodeAnswer(json), "/signature"); signature != "" { // a refusal has none
+			json = []byte(signature)
+		}
+	}
+	return Frame{json, like.IsBinary}, nil
+}
+
+// eventFraming is for server-sent events (html.spec.whatwg.org, section 9.2): a response to GET that does not end. Each of its lines is a frame.
+type eventFraming struct{}
+
+func (eventFraming) readOutgoing(Frame) ([]byte, error) {
+	return nil, malformed("a stream of events takes no messages")
+}
+
+func (eventFraming) write(_ Frame, json []byte) (Frame, error) { return Frame{Data: json}, nil }
+
+func (eventFraming) readIncoming(f Frame) []byte {
+	if data, isData := bytes.CutPrefix(f.Data, []byte("data:")); isData {
+		return data
+	}
+	return nil
+}
+
+// maxIncoming is the size in bytes above which Warder passes a frame on without parsing it.
+const maxIncoming = 1 << 20

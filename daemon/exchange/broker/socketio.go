@@ -91,19 +91,3 @@ func (s *socketIOFraming) readIncoming(f Frame) []byte {
 	}
 	return nil
 }
-
-// sessionInLogin returns a copy of the session in what a person has copied from a browser: the session itself, the session with the escapes
-// of JSON, or the whole event 42["auth",{"session":"…"}].
-func sessionInLogin(text []byte) ([]byte, bool) {
-	var login struct{ Session string }
-	if list, isEvent := bytes.CutPrefix(text, []byte(socketIOEvent+"[")); isEvent {
-		p, ok := parseSocketIOEvent(slices.Concat([]byte("["), list))
-		ok = ok && json.Unmarshal(p.Data, &login) == nil && login.Session != ""
-		return []byte(login.Session), ok
-	}
-	if bytes.Contains(text, []byte(`\"`)) {
-		err := json.Unmarshal(slices.Concat([]byte(`"`), text, []byte(`"`)), &login.Session)
-		return []byte(login.Session), err == nil
-	}
-	return slices.Clone(text), true
-}

@@ -116,14 +116,6 @@ func (m sbeMessage) result() map[string]any {
 	return map[string]any{}
 }
 
-// ReplaceIDs returns a broker's frame after replace has changed the IDs of messages in it.
-func (s *Stream) ReplaceIDs(f Frame, replace func([]byte) []byte) Frame {
-	if s.socket.Framing == framingSBE && f.IsBinary {
-		return replaceIDInSBE(f, replace)
-	}
-	return Frame{replace(f.Data), f.IsBinary}
-}
-
 // replaceIDInSBE returns a binary frame after replace has changed the ID in it.
 func replaceIDInSBE(f Frame, replace func([]byte) []byte) Frame {
 	_, id, rest, ok := parseSBE(f.Data).readResponse()

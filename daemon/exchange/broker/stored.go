@@ -5,46 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/netip"
 	"regexp"
-	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
-
-	"warder/internal/publicip"
 )
-
-// This file reads the files that administrators store. A file has YAML documents: a profile, additions to a built-in profile, or a
-// profile and additions to it.
-
-// storedParts are the fields of a [Profile] that stored files need.
-type storedParts struct {
-	source    []byte            // the YAML of a built-in profile
-	isOwn     bool              // the whole profile is stored
-	factNames map[string]bool   // the parameters that attributes read, see plainName
-	likeHosts map[string]string // for each added host, the host that it is like
-	additions int               // see maxAdditions
-	// Misfits says why this release would not store the profile again: its mistakes, and the additions that no longer fit the built-in profile.
-	Misfits []string
-}
-
-// IsProfileName reports whether a profile can have this name.
-func IsProfileName(name string) bool { return len(name) <= 63 && profileName.MatchString(name) }
-
-// ID returns "name@version", or the name of a built-in profile.
-func (p *Profile) ID() string {
-	if p.Version == 0 {
-		return p.Name
-	}
-	return fmt.Sprintf("%s@%d", p.Name, p.Version)
-}
-
-// ExtendsBuiltin reports whether the profile is a built-in one with stored additions.
-func (p *Profile) ExtendsBuiltin() bool { return p.Version > 0 && !p.isOwn }
-
-// Source returns the YAML of a built-in profile.
-func (p *Profile) Source() string { return string(p.source) }
 
 // NameInFile returns the name of the profile that a file defines or extends, or "". It checks nothing else.
 func NameInFile(text []byte) string {
@@ -58,19 +23,6 @@ func NameInFile(text []byte) string {
 		}
 	}
 	return ""
-}
-
-// memberOf returns the value of a key at the top of a document, or nil.
-func memberOf(document *yaml.Node, key string) *yaml.Node {
-	if len(document.Content) == 0 || document.Content[0].Kind != yaml.MappingNode {
-		return nil
-	}
-	for pair := range slices.Chunk(document.Content[0].Content, 2) {
-		if pair[0].Value == key {
-			return pair[1]
-		}
-	}
-	return nil
 }
 
 // CheckFile compiles a file that an administrator wants to store. Its errors name the line or the key.
@@ -129,31 +81,6 @@ func isEmptyDocument(document *yaml.Node) bool {
 	return len(document.Content) == 0 || document.Content[0].Tag == "!!null"
 }
 
-// loadOwn reads a whole profile that an administrator has stored. The caller must have bounded the size of the document.
-func loadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
-	p := &Profile{Version: version, storedParts: storedParts{isOwn: true}}
-	if err := decoder.Decode(p); err != nil {
-		return nil, err
-	}
-	if p.AnyFields {
-		return nil, errors.New("any_fields: use the built-in profile static for secrets that Warder does not send")
-	}
-	if err := p.compile(); err != nil {
-		return nil, err
-	}
-	hosts := slices.Clone(p.Hosts)
-	for _, address := range slices.Concat(p.SocketAddresses(), p.FIXAddresses()) {
-		host, _, _ := strings.Cut(strings.Replace(address, ":", "/", 1), "/")
-		hosts = append(hosts, host)
-	}
-	for _, host := range hosts {
-		if err := checkStoredHost(host); err != nil {
-			return nil, fmt.Errorf("hosts: %w", err)
-		}
-	}
-	return p, nil
-}
-
 // copyOf returns a copy of a built-in profile that additions can change.
 func (r *Registry) copyOf(name string, version uint32) (*Profile, error) {
 	builtin := r.profiles[name]
@@ -161,36 +88,6 @@ func (r *Registry) copyOf(name string, version uint32) (*Profile, error) {
 		return nil, fmt.Errorf("%.64q is no built-in profile of an exchange; see warder exchange list, or append these lines to the file of your own profile", name)
 	}
 	return loadCopy(builtin, version)
-}
-
-// loadCopy compiles a built-in profile again, so that additions can change the copy.
-func loadCopy(builtin *Profile, version uint32) (*Profile, error) {
-	p, err := load(builtin.source, version)
-	if err != nil {
-		return nil, err
-	}
-	// The node counts requests for each *RateLimit, and the broker counts those of all versions together.
-	p.RateLimits = builtin.RateLimits
-	for i := range p.Sockets {
-		p.Sockets[i].profile.RateLimits = builtin.Sockets[i].profile.RateLimits
-	}
-	for i := range p.FIX {
-		p.FIX[i].profile.RateLimits = builtin.FIX[i].profile.RateLimits
-	}
-	return p, nil
-}
-
-// dnsName matches the names that certificates can have. The last label begins with a letter: proxies read 0xa.1 as an address.
-var dnsName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
-
-func checkStoredHost(host string) error {
-	if ip, err := netip.ParseAddr(host); err == nil && ip.Is4() {
-		return publicip.Check(ip, netip.MustParsePrefix("0.0.0.0/0")) // only each node knows its private networks
-	}
-	if !validHost(host) || !dnsName.MatchString(host) {
-		return fmt.Errorf("%.260q must be a full name in lower case or an IPv4 address, without a port", host)
-	}
-	return nil
 }
 
 // readDocuments parses a file, and checks that compiling it needs little time and memory.
@@ -231,4 +128,94 @@ func withoutGoTypes(err error) error {
 		lines[i] = fmt.Sprintf("%.600s", wrongType.ReplaceAllString(line, "the key cannot have the value $1"))
 	}
 	return errors.New(strings.Join(lines, "\n"))
+}
+
+// MaxStoredFile is the largest size of a stored file, in bytes.
+const MaxStoredFile = 128 << 10
+
+// Limits of the work that a stored file can cause.
+const (
+	maxExpandedFile  = 1 << 20 // bytes, with each alias replaced by its value
+	maxFileDepth     = 32
+	maxExpandedWords = 500_000 // in all lists of parameters, with each set replaced by its words
+	maxStoredHosts   = 64
+	maxStoredParts   = 16
+)
+
+// fileSize measures a file before it is compiled. Aliases and sets of parameters can each grow exponentially.
+type fileSize struct {
+	bytes, words int
+	sets         paramSets
+	lists        []*yaml.Node // of parameters
+}
+
+func (s *fileSize) addDocument(document *yaml.Node) error {
+	s.lists = nil
+	if err := s.add(document, "", 0); err != nil {
+		return err
+	}
+	if !isEmptyDocument(document) && memberOf(document, "extends") == nil {
+		var top struct{ Params paramSets }
+		if err := document.Decode(&top); err != nil {
+			return err
+		}
+		s.sets = top.Params
+		for name := range s.sets {
+			if !setName.MatchString(name) {
+				return fmt.Errorf("params: the name %.64q may have only letters, digits, _ and -", name)
+			}
+		}
+	}
+	for _, list := range s.lists {
+		if !s.addWords(list.Value, 0) {
+			return fmt.Errorf("line %d: the sets of parameters include each other too often", list.Line)
+		}
+	}
+	return nil
+}
+
+// add counts a value and all that it contains. key is the value's key in its mapping.
+func (s *fileSize) add(node *yaml.Node, key string, depth int) error {
+	if s.bytes += 4 + len(node.Value); s.bytes > maxExpandedFile || depth > maxFileDepth {
+		return fmt.Errorf("line %d: with its aliases replaced, the file is larger than %d bytes or nested deeper than %d", node.Line, maxExpandedFile, maxFileDepth)
+	}
+	if longest := map[string]int{"hosts": maxStoredHosts, "parts": maxStoredParts}[key]; longest > 0 && node.Kind == yaml.SequenceNode && len(node.Content) > longest {
+		return fmt.Errorf("line %d: %s can have at most %d entries", node.Line, key, longest)
+	}
+	switch {
+	case node.Tag == "!!binary": // it would hide its text from this check
+		return fmt.Errorf("line %d: write text instead of !!binary", node.Line)
+	case node.Kind == yaml.AliasNode:
+		return s.add(node.Alias, key, depth+1)
+	case node.Kind == yaml.ScalarNode && (key == "params" || key == "query"):
+		s.lists = append(s.lists, node)
+	}
+	for i, child := range node.Content {
+		childKey := ""
+		if node.Kind == yaml.MappingNode && i%2 == 1 {
+			if childKey = node.Content[i-1].Value; node.Content[i-1].Kind != yaml.ScalarNode {
+				return fmt.Errorf("line %d: a key must be a plain text", child.Line)
+			}
+		}
+		if err := s.add(child, childKey, depth+1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var (
+	setName      = regexp.MustCompile(`^[\w-]+$`)
+	setReference = regexp.MustCompile(`[+\[{][\]]*([\w-]+)`)
+)
+
+// addWords counts the words of a list of parameters, and of the sets that it refers to. It reports whether they are within the limit.
+func (s *fileSize) addWords(list string, depth int) bool {
+	s.words += 1 + len(list)/4
+	for _, reference := range setReference.FindAllStringSubmatch(list, -1) {
+		if depth <= maxSetDepth && (s.words > maxExpandedWords || !s.addWords(s.sets[reference[1]], depth+1)) {
+			return false
+		}
+	}
+	return s.words <= maxExpandedWords
 }

@@ -1,11 +1,13 @@
 package broker
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -95,15 +97,6 @@ func (s *Stream) Parse(f Frame) (*Call, error) {
 	return s.socket.classify(request, s.address)
 }
 
-// classify returns the call for a message that was sent to an address. The call owns the message from then on.
-func (s *socket) classify(message *parsedRequest, address string) (*Call, error) {
-	row := s.profile.findEndpoint(message)
-	if row == nil {
-		return nil, fmt.Errorf("%w: the message %s at %s", ErrUnclassified, nameForError(message.messageName), address)
-	}
-	return s.profile.readCall(&Call{profile: s.profile, request: message, endpoint: row})
-}
-
 // readMessage parses a bot's message, and finds its name.
 func (s *Stream) readMessage(f Frame) (*parsedRequest, error) {
 	if len(f.Data) > MaxBody {
@@ -134,21 +127,6 @@ func (s *Stream) readMessage(f Frame) (*parsedRequest, error) {
 	return request, nil
 }
 
-// namingMember returns the first member of a message that names a listed message, or else its first member. The params of that message
-// decide whether it may have the others.
-func (s *socket) namingMember(x *jsonIndex) (first string) {
-	for _, i := range x.children(0) {
-		name := x.nodes[i].name
-		if slices.ContainsFunc(s.Messages, func(row endpoint) bool { return slices.Contains(row.RPCMethods, name) }) {
-			return name
-		}
-		if first == "" && "/"+name != s.ID {
-			first = name
-		}
-	}
-	return first
-}
-
 // Outgoing returns the frame that the broker gets for the bot's frame. From then on, [Stream.Redact] removes the secrets in it.
 func (s *Stream) Outgoing(original Frame, signed *Signed) (Frame, error) {
 	if err := s.secrets.add(signed); err != nil {
@@ -157,39 +135,131 @@ func (s *Stream) Outgoing(original Frame, signed *Signed) (Frame, error) {
 	return s.framing.write(original, signed.Body)
 }
 
-// MessageName returns the name of a WebSocket message, such as "order.create", or "".
-func (c *Call) MessageName() string { return c.request.messageName }
+// IsEventStream reports whether the broker serves the stream as server-sent events, and not as a WebSocket.
+func (s *Stream) IsEventStream() bool { return s.socket.Framing == framingEvents }
 
-// isUnsigned reports whether the call is a WebSocket message, or an opening request, that needs no signature.
-func (c *Call) isUnsigned() bool {
-	p := c.profile
-	return p.socket != nil && !slices.ContainsFunc(p.Schemes, func(s scheme) bool { return s.Match.matches(p, c.request) })
+// ReplaceIDs returns a broker's frame after replace has changed the IDs of messages in it.
+func (s *Stream) ReplaceIDs(f Frame, replace func([]byte) []byte) Frame {
+	if s.socket.Framing == framingSBE && f.IsBinary {
+		return replaceIDInSBE(f, replace)
+	}
+	return Frame{replace(f.Data), f.IsBinary}
 }
 
-// LogsIn reports whether a call on a WebSocket has a signature or a token.
-func (c LeasedCall) LogsIn() bool {
-	return len(c.tokens) > 0 || slices.ContainsFunc(c.profile.Schemes, func(s scheme) bool { return s.logsIn() && s.Match.matches(c.profile, c.request) })
-}
-
-// WithID returns a WebSocket message with another ID, which consists of digits. previous is the bot's ID as it is written, without quotes; it is
-// "0" if the message has none.
-func (c LeasedCall) WithID(digits string) (_ LeasedCall, previous string, err error) {
-	s := c.profile.socket
-	x, isNumber := c.request.json, s.NumericID
-	previous = "0"
-	if i, hasID := x.byPointer[s.ID]; hasID && !x.isNull(i) {
-		if previous = x.raw(i); x.nodes[i].kind > jsonString || len(previous) > maxIdentifier {
-			return c, "", malformed("the message's ID must be a number, or a text of at most %d bytes", maxIdentifier)
-		}
-		if isNumber = x.nodes[i].kind != jsonString; !isNumber {
-			previous = previous[1 : len(previous)-1]
+// Refusal returns the frames with which the broker would refuse a bot's frame. The frame can be one that [Stream.Parse] does not accept.
+// cause is as in [Profile.RefusalResponse]. mayRetry means that the same message can succeed later.
+func (s *Stream) Refusal(refused Frame, cause error, mayRetry bool, message string) []Frame {
+	rows := s.socket.Refusals
+	row, name := &rows[len(rows)-1], ""
+	if request, err := s.readMessage(refused); err == nil {
+		name = request.messageName
+		if at := slices.IndexFunc(rows, func(r socketRefusal) bool {
+			return (r.When == "" || r.When == whenRateLimit && mayRetry || r.When == whenClock && errors.Is(cause, ErrClock)) && r.matches(s.socket.profile, request)
+		}); at >= 0 {
+			row = &rows[at]
 		}
 	}
-	changed := *c.Call
-	changed.request = c.request.clone()
-	if !isNumber {
-		digits = quoteJSON(digits)
+	text, _ := s.framing.readOutgoing(refused) // without a text, the values are null
+	body := row.bodyFor(DecodeAnswer(text), name, message)
+	if row.Before != "" {
+		return []Frame{{Data: []byte(row.Before)}, {Data: body, IsBinary: true}}
 	}
-	err = changed.request.putJSON(s.ID, digits)
-	return LeasedCall{&changed}, previous, err
+	frame, err := s.framing.write(refused, body)
+	if err != nil || string(frame.Data) == string(body) { // brokers send plain JSON as text
+		frame = Frame{Data: body}
+	}
+	return []Frame{frame}
 }
+
+// Redact returns a broker's frame without the connection's keys and signatures, and with stand-ins for its tokens.
+func (s *Stream) Redact(f Frame) Frame {
+	return Frame{s.socket.profile.redactFields(s.secrets.remove(f)), f.IsBinary}
+}
+
+// Incoming is what a broker's frame says. The zero value is a frame that Warder need not know.
+type Incoming struct {
+	AnswerTo           string // the ID of the message that the frame answers, or ""
+	IsGreeting, IsFill bool
+	IsReady            bool
+	Login              LoginAnswer
+
+	spec *incomingSpec
+	row  Row
+	text []byte
+}
+
+// Read reads the broker's next frame. Call it for each frame, before [Stream.Redact].
+func (s *Stream) Read(f Frame) Incoming {
+	spec, text := &s.socket.Incoming, s.framing.readIncoming(f)
+	if len(text) == 0 || len(text) > maxIncoming {
+		return Incoming{}
+	}
+	root := DecodeAnswer(text)
+	if root == nil {
+		return Incoming{}
+	}
+	row := (&answer{status: http.StatusOK, root: root, path: s.path, host: s.api.host}).whole()
+	for i := range spec.Remember {
+		spec.Remember[i].apply(row, &s.memory)
+	}
+	r := row.reader()
+	return Incoming{
+		AnswerTo: r.text(&spec.ID), IsGreeting: r.isTrue(&spec.Greeting), IsFill: r.isTrue(&spec.Fill), spec: spec, row: row, text: text,
+		IsReady: r.isTrue(&spec.Ready), Login: readLogin(&spec.Login, r),
+	}
+}
+
+// Answer returns the answer to a message in the form of a response to a request. Call it only if AnswerTo is set.
+func (in Incoming) Answer() (status int, body []byte) {
+	status = http.StatusOK
+	if text := in.row.reader().text(&in.spec.Status); text != "" {
+		var err error
+		if status, err = strconv.Atoi(text); err != nil || http.StatusText(status) == "" {
+			status = http.StatusInternalServerError
+		}
+	}
+	for _, pointer := range in.spec.Body {
+		if part, _ := ValueAt(in.row.fields, pointer); part != nil {
+			body, _ = json.Marshal(part) // cannot fail for decoded JSON
+			return status, body
+		}
+	}
+	return status, in.text
+}
+
+// LoginAnswer is what a broker says about a session.
+type LoginAnswer uint8
+
+// The answers to a login.
+const (
+	LoginUnanswered LoginAnswer = iota
+	LoginAccepted
+	LoginRefused
+)
+
+func readLogin(s *loginSpec, r *rowReader) LoginAnswer {
+	switch {
+	case r.isTrue(&s.Refused):
+		return LoginRefused
+	case r.isTrue(&s.Accepted):
+		return LoginAccepted
+	}
+	return LoginUnanswered
+}
+
+// LoginAtOpening returns what the answer to an opening request with a login says. status counts only if the connection is not open.
+func (s *Stream) LoginAtOpening(isOpen bool, status int) LoginAnswer {
+	switch refusals := s.socket.Incoming.Login.RefusedStatus; {
+	case isOpen && len(refusals) > 0:
+		return LoginAccepted
+	case slices.Contains(refusals, status):
+		return LoginRefused
+	}
+	return LoginUnanswered
+}
+
+// RefusesLoginByClosing reports whether the broker closes the connection if the session has ended.
+func (s *Stream) RefusesLoginByClosing() bool { return s.socket.Incoming.Login.RefusedByClosing }
+
+// NeedsReadyFrame reports whether the broker takes messages only after a frame with [Incoming.IsReady].
+func (s *Stream) NeedsReadyFrame() bool { return s.socket.Incoming.Ready.source != "" }

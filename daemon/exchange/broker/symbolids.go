@@ -2,19 +2,12 @@ package broker
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
-
-	"warder/daemon/core/problem"
 )
-
-// ErrSymbolID means that a request names its symbol by an ID that the broker's lists do not have.
-var ErrSymbolID = problem.Public(problem.InvalidArgument, "the exchange's lists of symbols do not have the ID in the request")
 
 // SymbolIDList is a public list that gives the symbol for each ID, at a broker whose orders can name their symbol by an ID.
 type SymbolIDList struct {
@@ -32,15 +25,6 @@ type SymbolIDList struct {
 
 	request RequestTemplate
 }
-
-// ListedSymbol is a row of a [SymbolIDList]. As the key of a lookup, it has exactly one of its fields.
-type ListedSymbol struct{ ID, Name, Symbol string }
-
-// SymbolTable has the rows of a broker's lists, under each of their keys.
-type SymbolTable map[ListedSymbol]ListedSymbol
-
-// SymbolLookup returns the row for a key. It may wait for the broker. The error is [ErrSymbolID] if there is no such row.
-type SymbolLookup func(key ListedSymbol) (ListedSymbol, error)
 
 // compileSymbolIDs compiles a profile's lists of symbols.
 func compileSymbolIDs(lists []SymbolIDList, p *accountProfile) error {
@@ -125,85 +109,4 @@ func PublicRequest(address, body string) Request {
 		return Request{Method: http.MethodGet, URL: address, Header: http.Header{}}
 	}
 	return Request{Method: http.MethodPost, URL: address, Header: http.Header{"Content-Type": {"application/json"}}, Body: []byte(body)}
-}
-
-// LacksSymbols reports whether the request names a symbol by its ID. Its orders then have no symbol until [Call.WithSymbols].
-func (c *Call) LacksSymbols() bool { return c.lacksSymbols }
-
-// WithSymbols returns the call with the symbols for its IDs. A cancellation needs no symbol, so it stays as it is if the lookup fails.
-func (c *Call) WithSymbols(lookup SymbolLookup) (*Call, error) {
-	named := *c
-	named.order, named.common, named.orders, named.lacksSymbols = Order{}, OrderFacts{}, nil, false
-	err := named.readOrders(lookup)
-	if err != nil && c.Effect() == Stops {
-		return c, nil
-	}
-	return &named, err
-}
-
-// symbolOf implements the operation symbol_of(id).
-func symbolOf(e *evaluation, a []value) (value, error) {
-	if e.symbols == nil {
-		e.lacksSymbols = true
-		return value{}, errAbsent
-	}
-	row, err := e.symbols(ListedSymbol{ID: string(a[0].bytes)})
-	return textValue(row.Symbol), err
-}
-
-// addSymbolRowOperations adds the operations on answers that lists of symbols need.
-func addSymbolRowOperations(ops map[string]operation) {
-	ops["symbol_named"] = operation{params: []valueType{typeText}, result: typeText, run: func(e *evaluation, a []value) (value, error) {
-		row, err := e.row.lookUpSymbol(ListedSymbol{Name: string(a[0].bytes)})
-		return textValue(row.Symbol), err
-	}}
-	// find(list, pointer, text, result) reads the element of a list in the whole answer that has the text at the pointer.
-	ops["find"] = operation{params: []valueType{typeLiteral, typeLiteral, typeText, typeLiteral}, result: typeText, check: checkJSONPointers,
-		run: func(e *evaluation, a []value) (value, error) {
-			found, _ := ValueAt(e.row.answer.root, string(a[0].bytes))
-			elements, _ := found.([]any)
-			at, wanted := string(a[1].bytes), string(a[2].bytes)
-			i := slices.IndexFunc(elements, func(element any) bool { return TextAt(element, at) == wanted })
-			if i < 0 {
-				return value{}, errAbsent
-			}
-			return textValue(TextAt(elements[i], string(a[3].bytes))), nil
-		}}
-}
-
-func (r Row) lookUpSymbol(key ListedSymbol) (ListedSymbol, error) {
-	if r.answer == nil || r.answer.symbols == nil {
-		return ListedSymbol{}, ErrSymbolID
-	}
-	return r.answer.symbols(key)
-}
-
-// TickerAt returns the ticker with this URL, and the environment of its host. It returns nil if there is none.
-func (p *Profile) TickerAt(host, address string) (*Ticker, *Environment) {
-	for _, m := range p.marketsOfHost[host] {
-		if m.Ticker.URL == address {
-			i := slices.IndexFunc(p.Environments, func(e Environment) bool { return slices.Contains(e.Hosts, host) })
-			return &m.Ticker, &p.Environments[i]
-		}
-	}
-	return nil, nil
-}
-
-// KeyBySymbol converts a JSON object of prices by name to one of objects by symbol: {"@1": "2"} becomes {"A/B": {"price": "2"}}. It leaves out
-// unknown names.
-func (t SymbolTable) KeyBySymbol(body []byte) ([]byte, error) {
-	var byName map[string]json.RawMessage
-	if err := json.Unmarshal(body, &byName); err != nil {
-		return nil, errors.New("the response is not a JSON object")
-	}
-	type row struct {
-		Price json.RawMessage `json:"price"`
-	}
-	bySymbol := make(map[string]row, len(byName))
-	for name, price := range byName {
-		if listed, isKnown := t[ListedSymbol{Name: name}]; isKnown {
-			bySymbol[listed.Symbol] = row{price}
-		}
-	}
-	return json.Marshal(bySymbol)
 }

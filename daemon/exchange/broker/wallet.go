@@ -3,11 +3,11 @@ package broker
 import (
 	"bytes"
 	"crypto"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
-	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/decred/dcrd/dcrec/secp256k1/v4"
@@ -61,41 +61,71 @@ func keccak(parts ...[]byte) []byte {
 	return h.Sum(nil)
 }
 
-var addressPattern = regexp.MustCompile(`^0x[0-9a-fA-F]{40}$`)
-
-// normalizeAddress returns an address in lower case. It refuses any other text, which could be a secret in the wrong field.
-func normalizeAddress(text []byte) (string, error) {
-	if !addressPattern.Match(text) {
-		return "", fmt.Errorf("%w: %s must be the account's address: 0x and 40 hexadecimal digits", ErrField, apiKeyField)
+// actionHash returns h for the object at a pointer.
+//
+//	h      = Keccak-256(MessagePack(action) │ nonce u64 │ 0 │ [0 │ expiresAfter u64])
+//	digest = EIP-712 of Agent(string source, bytes32 connectionId) with h, in the domain Exchange, version 1, chain 1337, contract 0
+//
+// The source is "a" for the main network and "b" for the test network (hyperliquid-python-sdk, utils/signing.py).
+func actionHash(x *jsonIndex, at string) ([]byte, error) {
+	member := func(name string) (i int, isSet bool) {
+		i, exists := x.byPointer[at+"/"+name]
+		return i, exists && !x.isNull(i)
 	}
-	return strings.ToLower(string(text)), nil
-}
-
-// addWalletOperations adds address(text) and address_of(key).
-func addWalletOperations(ops map[string]operation) {
-	ops["address"] = operation{params: []valueType{typeText}, result: typeText, run: func(_ *evaluation, a []value) (value, error) {
-		address, err := normalizeAddress(a[0].bytes)
-		return textValue(address), err
-	}}
-	ops["address_of"] = operation{params: []valueType{typeWallet}, result: typeText, run: func(_ *evaluation, a []value) (value, error) {
-		return textValue(a[0].key.(walletKey).address()), nil
-	}}
-}
-
-// WalletAddressField is the field of a lease that has the account's address. Clients need it to read the account.
-const WalletAddressField = "wallet_address"
-
-// UsesWallet reports whether a wallet signs the broker's requests. The credential's API key is then the account's address, which is public.
-func (p *Profile) UsesWallet() bool {
-	for _, t := range p.SecretFields {
-		if t == fieldWallet {
-			return true
+	action, hasAction := member("action")
+	nonce, hasNonce := member("nonce")
+	if !hasAction || !hasNonce {
+		return nil, errAbsent
+	}
+	if _, isSet := member("vaultAddress"); isSet {
+		return nil, malformed("vaultAddress is not supported: Warder trades only for the account that owns the API wallet")
+	}
+	text, err := x.appendMessagePack(nil, action)
+	appendTime := func(i int) {
+		milliseconds, parseErr := strconv.ParseUint(x.raw(i), 10, 64)
+		if text = binary.BigEndian.AppendUint64(text, milliseconds); parseErr != nil {
+			err = malformed("nonce and expiresAfter must be whole numbers")
 		}
 	}
-	return false
+	appendTime(nonce)
+	text = append(text, 0) // no vault
+	if expires, isSet := member("expiresAfter"); isSet {
+		text = append(text, 0)
+		appendTime(expires)
+	}
+	return keccak(text), err
 }
 
-// WalletAddress returns the account's address in a credential for a broker that uses a wallet.
-func (f *Fields) WalletAddress() (string, error) {
-	return normalizeAddress(f.values[apiKeyField].bytes)
+// callerSignature returns the signature in the object at a pointer as v │ r │ s, or nil. Some clients leave out the leading zeros of r and s.
+func callerSignature(x *jsonIndex, at string) (signature []byte) {
+	switch v, _ := x.value(at + "/signature/v"); v {
+	case "27":
+		signature = []byte{27}
+	case "28":
+		signature = []byte{28}
+	default:
+		return nil
+	}
+	for _, name := range []string{"r", "s"} {
+		text, _ := x.value(at + "/signature/" + name)
+		digits := strings.TrimPrefix(text, "0x")
+		number, err := hex.DecodeString(strings.Repeat("0", max(0, 64-len(digits))) + digits)
+		if err != nil || len(number) != 32 {
+			return nil
+		}
+		signature = append(signature, number...)
+	}
+	return signature
+}
+
+// The constant parts of the EIP-712 message.
+var (
+	agentType      = keccak([]byte("Agent(string source,bytes32 connectionId)"))
+	exchangeDomain = keccak(keccak([]byte("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)")),
+		keccak([]byte("Exchange")), keccak([]byte("1")), binary.BigEndian.AppendUint64(make([]byte, 24), 1337), make([]byte, 32))
+)
+
+// agentDigest returns the digest that a wallet signs, for the result of actionHash.
+func agentDigest(source string, hash []byte) []byte {
+	return keccak([]byte{0x19, 1}, exchangeDomain, keccak(agentType, keccak([]byte(source)), hash))
 }

@@ -2,9 +2,9 @@ package broker
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -142,121 +142,11 @@ func (s paramSets) compileParam(definition string, depth int) (string, allowedPa
 	return definition[:at], p, err
 }
 
-// checkParams refuses a request that has parameters both in its query and in its body, that repeats a parameter, or that has a
-// parameter which the endpoint does not allow. Parameters that the signing schemes set or remove are exempt.
-func (p *Profile) checkParams(r *parsedRequest, row *endpoint) error {
-	signed := p.placesChangedBySigning(r)
-	err := row.checkQueryAndForm(r, signed, slices.Concat(p.QueryParams, row.QueryParams))
-	if err == nil && row.params != nil && r.json != nil {
-		err = row.params.checkJSON(r.json, signed)
-	}
-	if err != nil {
-		return fmt.Errorf("%w, in %s %s", err, r.method, r.path)
-	}
-	return nil
-}
-
-// checkQueryAndForm checks the parameters in the query and the form. If the request has a body, only the parameters in queryParams may be in its query.
-func (row *endpoint) checkQueryAndForm(r *parsedRequest, signed []place, queryParams []string) error {
-	hasBodyParams := r.json != nil && r.json.nodes[0].members > 0 || len(r.form.pairs) > 0
-	mayBeInQuery := func(name string) bool {
-		return slices.Contains(signed, place{placeQuery, name}) || row.queryRepeatsBodyParam(r, name) || slices.Contains(queryParams, name)
-	}
-	seen := map[string]bool{}
-	for _, list := range []*paramList{&r.query, &r.form} {
-		for _, pair := range list.pairs {
-			if pair.raw == "" { // "a=1&&b=2" has an empty part, which every server ignores
-				continue
-			}
-			if list == &r.query && hasBodyParams && !mayBeInQuery(pair.name) {
-				return malformed("the request has parameters both in its query and in its body; put all of them in one place")
-			}
-			if seen[pair.name] && row.Class != ClassRead && !row.params.isScalarList(pair.name) && !strings.HasSuffix(pair.name, "[]") {
-				return malformed("the parameter %s is given twice", nameForError(pair.name))
-			}
-			seen[pair.name] = true
-			if row.params == nil || slices.Contains(signed, place{placeQuery, pair.name}) || slices.Contains(signed, place{placeForm, pair.name}) {
-				continue
-			}
-			if strings.Contains(pair.raw, ";") { // some servers treat a semicolon as a separator, like &
-				return malformed("the parameter %s contains a semicolon; write it as %%3B", nameForError(pair.name))
-			}
-			if err := row.params.set.checkQueryOrFormParam(pair.name, list); err != nil {
-				return err
-			}
-		}
-	}
-	if row.params == nil {
-		return nil
-	}
-	return row.params.set.checkExclusive(func(name string) bool {
-		inQuery, _ := r.query.get(name)
-		inForm, _ := r.form.get(name)
-		return inQuery+inForm != ""
-	})
-}
-
-// queryRepeatsBodyParam reports whether the JSON body has the same value for a parameter as the query, and the endpoint allows this repetition.
-func (row *endpoint) queryRepeatsBodyParam(r *parsedRequest, name string) bool {
-	if !row.QueryRepeatsBody || r.json == nil {
-		return false
-	}
-	inQuery, _ := r.query.get(name)
-	inBody, ok := r.json.value("/" + escapePointer.Replace(name))
-	return ok && inBody == inQuery
-}
-
-// isScalarList reports whether a parameter is a list of plain values. A query or a form may write such a list by repeating the
-// parameter.
-func (p *allowedParam) isScalarList(name string) bool {
-	return p != nil && p.set.params[name].isList && p.set.params[name].set == nil
-}
-
-// placesChangedBySigning returns the headers, parameters and JSON fields that signing can set or remove in this request.
-func (p *Profile) placesChangedBySigning(r *parsedRequest) []place {
-	places := make([]place, 0, 4)
-	add := func(at place) {
-		if at.kind == placeParam && r.content == contentForm {
-			at.kind = placeForm
-		} else if at.kind == placeParam {
-			at.kind = placeQuery
-		}
-		if !slices.Contains(places, at) {
-			places = append(places, at)
-		}
-	}
-	for i := range p.Schemes {
-		s := &p.Schemes[i]
-		if !s.Match.matches(p, r) {
-			continue
-		}
-		for _, at := range s.Strip {
-			add(at)
-		}
-		for _, a := range s.Insert {
-			add(a.At)
-		}
-		for _, a := range s.Place {
-			add(a.At)
-		}
-	}
-	return places
-}
-
-// paramNotAllowedError returns the error for a parameter that the profile does not list.
-func paramNotAllowedError(name string) error {
-	return malformed("the parameter %s is not allowed: the exchange's profile does not list it for this endpoint", nameForError(name))
-}
-
-var usualName = regexp.MustCompile(`^[A-Za-z0-9_.\[\]/-]{1,48}$`)
-
-// nameForError returns a parameter's name for an error message, or a placeholder if the name looks unusual. If the caller sends other text
-// as a form, parseParams reads all of it as one long name, and it may contain a secret.
-func nameForError(name string) string {
-	if !usualName.MatchString(name) {
-		return "(name not shown)"
-	}
-	return name
+// ownSet replaces the parameter's set by a copy, and returns the copy.
+func (a *allowedParam) ownSet() *paramSet {
+	own := *a.set
+	own.params, a.set = maps.Clone(own.params), &own
+	return &own
 }
 
 // checkQueryOrFormParam checks a parameter of a query or a form against the set of allowed parameters.
@@ -319,6 +209,12 @@ func (s *paramSet) checkExclusive(has func(name string) bool) error {
 	return nil
 }
 
+// isScalarList reports whether a parameter is a list of plain values. A query or a form may write such a list by repeating the
+// parameter.
+func (p *allowedParam) isScalarList(name string) bool {
+	return p != nil && p.set.params[name].isList && p.set.params[name].set == nil
+}
+
 // checkJSON checks every value of a JSON text against the allowed parameters.
 func (p allowedParam) checkJSON(x *jsonIndex, signed []place) error {
 	allowed := make([]allowedParam, len(x.nodes)) // what is allowed for each value; an object or list comes before its contents
@@ -377,4 +273,52 @@ func (p allowedParam) ruleForMember(x *jsonIndex, i int, signed []place) (allowe
 		return allowed, unknownInJSON(x, i)
 	}
 	return allowed, nil
+}
+
+// This file writes the addition that would allow a refused request. An administrator will paste it, so it repeats only harmless
+// characters of the request, and quotes them.
+
+// unknownParamError is the refusal of a parameter that the profile does not list.
+type unknownParamError struct {
+	error
+	path     []string // the enclosing objects, and the parameter's name
+	isList   bool
+	isObject bool
+}
+
+func (e *unknownParamError) Unwrap() error { return e.error }
+
+// paramNotAllowedError returns the error for a parameter that the profile does not list.
+func paramNotAllowedError(name string) error {
+	return malformed("the parameter %s is not allowed: the exchange's profile does not list it for this endpoint", nameForError(name))
+}
+
+// unknownInForm returns the error for a parameter of a query or form, such as a[b][].
+func unknownInForm(name string) error {
+	path := strings.FieldsFunc(name, func(r rune) bool { return r == '[' || r == ']' })
+	isList := strings.HasSuffix(name, "[]")
+	if last := len(path) - 1; last > 0 && strings.Trim(path[last], "0123456789") == "" {
+		path, isList = path[:last], true
+	}
+	return &unknownParamError{error: paramNotAllowedError(name), path: path, isList: isList}
+}
+
+// unknownInJSON returns the error for the member at node i.
+func unknownInJSON(x *jsonIndex, i int) error {
+	node := x.nodes[i]
+	e := &unknownParamError{error: paramNotAllowedError(node.name), isList: node.kind == jsonArray, isObject: node.kind == jsonObject}
+	for ; node.parent >= 0; node = x.nodes[node.parent] {
+		if x.nodes[node.parent].kind == jsonObject {
+			e.path = slices.Insert(e.path, 0, node.name)
+		}
+	}
+	return e
+}
+
+// insideParam adds the parameter whose value is the JSON text with the error.
+func insideParam(name string, err error) error {
+	if unknown, ok := errors.AsType[*unknownParamError](err); ok {
+		unknown.path = slices.Insert(unknown.path, 0, name)
+	}
+	return err
 }

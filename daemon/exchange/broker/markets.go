@@ -1,0 +1,101 @@
+package broker
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"warder/daemon/exchange/symbol"
+)
+
+// compileMarkets checks the markets, and makes a copy of each market for each host, with {host} filled in.
+func (p *Profile) compileMarkets() error {
+	p.marketsOfHost = map[string]map[string]*Market{}
+	for name, m := range p.Markets {
+		if err := m.check(p.Hosts, p.Markets); err != nil {
+			return fmt.Errorf("market %s: %w", name, err)
+		}
+		for _, host := range p.Hosts {
+			if p.marketsOfHost[host] == nil {
+				p.marketsOfHost[host] = map[string]*Market{}
+			}
+			there := m
+			if there.Name = name; p.isOwn {
+				there.Ticker.Own, there.Contracts.Own = p, p
+			}
+			there.Ticker.URL = strings.ReplaceAll(m.Ticker.URL, hostPlaceholder, host)
+			there.Contracts.URL = strings.ReplaceAll(m.Contracts.URL, hostPlaceholder, host)
+			p.marketsOfHost[host][name] = &there
+		}
+	}
+	return nil
+}
+
+// Market returns the market with a name, for orders at a host. It returns nil if the profile has no such market or host.
+func (p *Profile) Market(host, name string) *Market { return p.marketsOfHost[host][name] }
+
+// MarketIn returns a market with the prices of an environment. It returns nil if the environment has no such market.
+func (p *Profile) MarketIn(e *Environment, name string) *Market {
+	var requests []*Query
+	for i := range p.Account.Orders {
+		if l := &p.Account.Orders[i]; slices.Contains(l.Markets(), name) {
+			requests = append(requests, &l.Open)
+		}
+	}
+	for i := range p.Account.Positions {
+		if s := &p.Account.Positions[i]; slices.Contains(s.Markets(), name) {
+			requests = append(requests, &s.Request)
+		}
+	}
+	for _, request := range requests { // the host that has a market's orders also has its prices
+		if host := request.HostIn(e); host != "" {
+			return p.Market(host, name)
+		}
+	}
+	if len(requests) > 0 || len(e.Hosts) == 0 {
+		return nil
+	}
+	return p.Market(e.Hosts[0], name)
+}
+
+// HasMarket reports whether the profile lists a market of a kind.
+func (p *Profile) HasMarket(kind MarketKind) bool {
+	for _, m := range p.Markets {
+		if m.Kind == kind {
+			return true
+		}
+	}
+	return false
+}
+
+// TickerAt returns the ticker with this URL, and the environment of its host. It returns nil if there is none.
+func (p *Profile) TickerAt(host, address string) (*Ticker, *Environment) {
+	for _, m := range p.marketsOfHost[host] {
+		if m.Ticker.URL == address {
+			i := slices.IndexFunc(p.Environments, func(e Environment) bool { return slices.Contains(e.Hosts, host) })
+			return &m.Ticker, &p.Environments[i]
+		}
+	}
+	return nil, nil
+}
+
+// IsShare reports whether a symbol names a share, and not a pair of coins.
+func (p *Profile) IsShare(name string) bool {
+	_, afterSlash, _ := strings.Cut(name, "/") // BRK/B is a class of shares
+	return p.ShareCurrency != "" && name != "" && len(afterSlash) < 2
+}
+
+// QuoteCurrency returns the currency of a symbol's prices, with its usual name in upper case. It returns "" if the symbol does not show it.
+func (p *Profile) QuoteCurrency(name string) string {
+	if p.takesStakes { // a stake on EURUSD is in the currency of the account
+		return ""
+	}
+	if p.IsShare(name) {
+		return p.ShareCurrency
+	}
+	pair := symbol.Parse(name)
+	if p.QuoteFirst && pair.Quote != "" {
+		return pair.Base
+	}
+	return pair.Quote
+}

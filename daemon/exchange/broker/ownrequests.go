@@ -1,0 +1,186 @@
+package broker
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"warder/daemon/exchange/symbol"
+)
+
+// compileAccount compiles the lists of symbols and the account's requests. It needs the compiled endpoints.
+func (p *Profile) compileAccount() error {
+	around := &accountProfile{Account: &p.Account, Environments: p.Environments, Markets: p.Markets, Market: p.Market, IsMetered: p.isOwn, Check: p.checkOwnCall}
+	if err := compileSymbolIDs(p.SymbolIDs, around); err != nil {
+		return err
+	}
+	for name, attributes := range p.Attributes {
+		if err := attributes.ListedIn.checkTexts("list with quantities named", p.Account.readsList); err != nil {
+			return fmt.Errorf("account: listed_in of the attributes %s: %w", name, err)
+		}
+	}
+	return within("account", p.Account.compile(around))
+}
+
+// OwnCall returns a request that Warder makes itself. It creates a LeasedCall without verifying a lease, so it checks that the request only
+// reads or cancels.
+func (p *Profile) OwnCall(t *RequestTemplate, e *Environment, a Arguments) (LeasedCall, error) {
+	r, err := t.build(e, a)
+	if err != nil {
+		return LeasedCall{}, err
+	}
+	call, err := p.Parse(r)
+	if err != nil {
+		return LeasedCall{}, err
+	}
+	class, fits := ClassRead, call.OnlyReads()
+	if t.Cancels() { // some brokers stop their strategies at endpoints of the class trade
+		class, fits = ClassCancel, call.Class() == ClassCancel || call.Effect() == Stops
+	}
+	if !fits {
+		return LeasedCall{}, fmt.Errorf("%w: %s %s has the class %s instead of %s", ErrProfile, call.Method(), call.Path(), call.Class(), class)
+	}
+	return LeasedCall{call}, nil
+}
+
+func (p *Profile) checkOwnCall(t *RequestTemplate, e *Environment, a Arguments, setsTimer bool) error {
+	call, err := p.OwnCall(t, e, a)
+	if err == nil && setsTimer && !call.SetsTimer() {
+		return fmt.Errorf("the endpoint %s needs sets_timer, or bots could stop the timer", call.Path())
+	}
+	return err
+}
+
+// PriceCall returns the request for a URL that [Listing.URLFor] has returned, to be signed with a credential. It must only read.
+func (p *Profile) PriceCall(address string) (LeasedCall, error) {
+	call, err := p.Parse(Request{Method: "GET", URL: address})
+	if err == nil && call.Class() != ClassRead {
+		return LeasedCall{}, fmt.Errorf("%w: the prices at %s have the class %s", ErrProfile, call.Path(), call.Class())
+	}
+	return LeasedCall{call}, err
+}
+
+// SetsTimer reports whether the request can arm, change or stop a cancel-all timer.
+func (c *Call) SetsTimer() bool { return c.endpoint.SetsTimer }
+
+// MarketsWithTimers returns the sorted names of the markets whose orders a timer cancels.
+func (p *Profile) MarketsWithTimers() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.Markets)), func(name string) bool { return !p.Account.HasTimer(name) })
+}
+
+// Timers returns the timers for the orders in some kinds of markets, or in all if kinds is empty. The symbols can have any spelling. They
+// matter only where each symbol has its own timer.
+func (p *Profile) Timers(kinds []MarketKind, symbols []string) (timers []Timer) {
+	for i := range p.Account.Timers {
+		s := &p.Account.Timers[i]
+		if len(kinds) > 0 && !slices.ContainsFunc(s.Markets, func(name string) bool { return slices.Contains(kinds, p.Markets[name].Kind) }) {
+			continue
+		}
+		if !s.Arm.PerSymbol() {
+			timers = append(timers, Timer{Name: s.Name})
+			continue
+		}
+		market := p.Markets[s.Markets[0]]
+		for _, name := range symbols {
+			if pair := symbol.Parse(name); pair.Quote != "" && pair.Rest == "" {
+				name = market.Spell(pair.Base, pair.Quote)
+			}
+			if timer := (Timer{s.Name, name}); !slices.Contains(timers, timer) {
+				timers = append(timers, timer)
+			}
+		}
+	}
+	return timers
+}
+
+// PlacementOf returns what the broker's answer says about the orders of a request. What Warder does not understand stays unknown.
+func (p *Profile) PlacementOf(call *Call, status int, body []byte) Placement {
+	if len(p.OrderID) == 0 && p.Account.Rejected.source == "" {
+		return Placement{}
+	}
+	root := DecodeAnswer(body)
+	placement := Placement{OrderID: p.orderIDIn(root, 0)}
+	orders := call.Orders()
+	if len(orders) != 1 || root == nil {
+		return placement
+	}
+	whole := Row{answer: &answer{status: status, root: root, path: call.Path(), host: call.Host()}, fields: root, symbol: orders[0].Symbol}
+	r := whole.reader()
+	if placement.Rejected = status < 500 && r.isTrue(&p.Account.Rejected); placement.Rejected { // after a 5xx, the order may exist whatever the body says
+		return placement
+	}
+	if oco := p.Account.OCO(orders[0].List); oco != nil && oco.SecondID != "" {
+		placement.SecondOrderID = TextAt(root, oco.SecondID)
+	}
+	if list := p.Account.listWithAnswer(&orders[0]); list != nil && r.isSuccess(&p.Account.OK, status) {
+		placement.Order = list.readPlaced(whole)
+	}
+	return placement
+}
+
+// maxErrorAnswer is the size in bytes above which an answer is too long for an error message.
+const maxErrorAnswer = 64 << 10
+
+// Succeeded reports whether the broker's answer to the request reports success. Some brokers report errors with the status 200.
+func (c *Call) Succeeded(status int, body []byte) bool {
+	ok, root := &expression{}, any(nil)
+	if c.profile.Account.OK.source != "" && len(body) <= maxErrorAnswer {
+		ok, root = &c.profile.Account.OK, DecodeAnswer(body)
+	}
+	return (&answer{status: status, root: root, path: c.Path()}).whole().reader().isSuccess(ok, status)
+}
+
+// BatchIDs returns the IDs in the answer to a request with several orders, or nil if there are none. The list has a place for each order, which
+// is "" if an ID is missing. Its sequence need not be that of the request.
+func (c *Call) BatchIDs(body []byte) []string {
+	count := len(c.Orders())
+	if count < 2 {
+		return nil
+	}
+	ids, root := make([]string, count), DecodeAnswer(body)
+	for i := range ids {
+		ids[i] = c.profile.orderIDIn(root, i)
+	}
+	if slices.Max(ids) == "" {
+		return nil
+	}
+	return ids
+}
+
+// orderIDIn returns the ID of a new order in the broker's answer, or "". index is its place in the answer to a batch.
+func (p *Profile) orderIDIn(root any, index int) string {
+	for _, pointer := range p.OrderID {
+		if index > 0 {
+			if !strings.Contains(pointer, "/0") {
+				continue
+			}
+			pointer = strings.Replace(pointer, "/0", "/"+strconv.Itoa(index), 1)
+		}
+		switch found, exists := ValueAt(root, pointer); found.(type) {
+		case map[string]any, []any:
+		default:
+			if !exists {
+				continue
+			}
+			// Brokers write these in place of an ID, for example if they refuse the order.
+			if id := TextAt(found, ""); !slices.Contains([]string{"null", "true", "false", "0"}, id) {
+				return id
+			}
+			return ""
+		}
+	}
+	return ""
+}
+
+// OrderIDInHeader returns the ID of a new order from the headers of the broker's response, or "".
+func (p *Profile) OrderIDInHeader(status int, header http.Header) string {
+	address := header.Get(p.OrderIDHeader)
+	if id := path.Base(address); address != "" && status/100 == 2 && strings.Trim(id, "0123456789") == "" && len(id) <= maxIdentifier {
+		return id
+	}
+	return ""
+}
