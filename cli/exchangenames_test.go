@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 )
 
 // What differs between exchanges belongs in their profiles, so that a new exchange needs no change in the commands.
 func TestCommandsNameNoExchange(t *testing.T) {
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	must(t, err)
 	otherMeanings := []string{"static", "fix", "github"} // a kind of secret, a protocol, and a platform to sign in from
 	words := regexp.MustCompile(`[A-Z]+[a-z]*|[a-z]+|[0-9]+|[,;:]`)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 )
 
 // CheckBrokerProfiles tests the built-in broker profiles with test vectors in JSON, see [broker.Vector]. It returns the number of vectors,
@@ -14,7 +15,7 @@ func CheckBrokerProfiles(text []byte) (total int, failures []error, err error) {
 	if err := json.Unmarshal(text, &vectors); err != nil {
 		return 0, nil, fmt.Errorf("the file must have a JSON array of test vectors: %w", err)
 	}
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		return 0, nil, err
 	}

@@ -12,12 +12,14 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 )
 
 // CheckProfile compiles a file as "warder exchange put" does, and tries it. Each request has the form "METHOD URL [BODY]". vectors is
 // empty, or as for [CheckBrokerProfiles]. It returns a line for the file and for each test that passes, and an error for each that fails.
 func CheckProfile(file []byte, requests []string, vectors []byte) (passed []string, failures []error, err error) {
-	builtin, err := broker.Builtin()
+	builtin, err := catalog.Builtin()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -53,10 +55,10 @@ func CheckProfile(file []byte, requests []string, vectors []byte) (passed []stri
 }
 
 // exampleRequest parses "METHOD URL [BODY]". A body is JSON if it begins like JSON, and otherwise a form.
-func exampleRequest(text string) broker.Request {
+func exampleRequest(text string) wire.Request {
 	method, rest, _ := strings.Cut(strings.TrimSpace(text), " ")
 	url, body, _ := strings.Cut(strings.TrimSpace(rest), " ")
-	r := broker.Request{Method: method, URL: url, Header: http.Header{}}
+	r := wire.Request{Method: method, URL: url, Header: http.Header{}}
 	if body = strings.TrimSpace(body); body != "" {
 		r.Body = []byte(body)
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")

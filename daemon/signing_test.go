@@ -17,7 +17,8 @@ import (
 
 	"warder/api/client"
 	"warder/api/gateway"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 )
 
 // sentRequest is a signed request as an exchange receives it. An attacker can change every part of it.
@@ -233,7 +234,7 @@ func sentRequestOf(t *testing.T, got answer) sentRequest {
 	return w
 }
 
-func toSentRequest(t *testing.T, r broker.Request) sentRequest {
+func toSentRequest(t *testing.T, r wire.Request) sentRequest {
 	t.Helper()
 	to, err := url.Parse(r.URL)
 	if err != nil {
@@ -311,7 +312,7 @@ func TestSignatureCannotBeUsedForAnotherRequest(t *testing.T) {
 func TestAttacksThroughTheGateway(t *testing.T) {
 	t.Parallel()
 	n, exchange := startTradingNode(t)
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -333,7 +334,7 @@ func TestAttacksThroughTheGateway(t *testing.T) {
 			}
 			method, rest, _ := strings.Cut(r.request, " ")
 			target, body, _ := strings.Cut(rest, " ")
-			unsigned := broker.Request{Method: method, URL: target, Body: []byte(body), Header: http.Header{}}
+			unsigned := wire.Request{Method: method, URL: target, Body: []byte(body), Header: http.Header{}}
 			if body != "" {
 				unsigned.Header.Set("Content-Type", "application/json")
 			}

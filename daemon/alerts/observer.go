@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/market"
@@ -119,8 +120,8 @@ func (w *Observer) SawRequest(o gateway.Observed) {
 
 func addOrders(r *detect.Request, o *gateway.Observed) {
 	call, settled := o.Call, &o.Settlement
-	orders, cancels := call.Orders(), call.Class() == broker.ClassCancel || call.Effect() == broker.Stops
-	if !cancels && (call.Class() != broker.ClassTrade || call.Effect() == broker.Setting) {
+	orders, cancels := call.Orders(), call.Class() == broker.ClassCancel || call.Effect() == trade.Stops
+	if !cancels && (call.Class() != broker.ClassTrade || call.Effect() == trade.Setting) {
 		return
 	}
 	r.SpawnsOrders = !cancels && len(orders) == 0
@@ -144,7 +145,7 @@ func addOrders(r *detect.Request, o *gateway.Observed) {
 }
 
 // SawOpenOrders implements [risk.Watcher].
-func (w *Observer) SawOpenOrders(of credential.Handle, orders []broker.ListedOrder) {
+func (w *Observer) SawOpenOrders(of credential.Handle, orders []trade.ListedOrder) {
 	name, now := of.String(), w.clock()
 	for i := range orders {
 		if o := &orders[i]; o.ID != "" && !o.Derived {
@@ -162,7 +163,7 @@ type priceObserver struct {
 }
 
 // CheckPrice implements [risk.Watcher].
-func (w priceObserver) CheckPrice(of credential.Handle, profile *broker.Profile, market *broker.Market, name string) error {
+func (w priceObserver) CheckPrice(of credential.Handle, profile *broker.Profile, market *trade.Market, name string) error {
 	source := detect.Source{Credential: of.String(), Exchange: profile.Name, Market: market.Ticker.URL, Symbol: name}
 	suspicion := w.feeds.Check(source, w.clock(), func() (string, detect.Peek) {
 		return string(market.Kind) + " " + symbol.Key(name), func() (float64, bool) { return w.prices.Peek(of, market, name) }

@@ -18,7 +18,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
 	"warder/daemon/trading/risk/ledger"
@@ -202,6 +202,6 @@ func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
 		return false
 	}
 	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
-	return err == nil && (slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != broker.Spot }) ||
+	return err == nil && (slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != trade.Spot }) ||
 		slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty.Sign() > 0 && c.Owner.String() == bot }))
 }

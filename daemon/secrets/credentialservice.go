@@ -24,6 +24,8 @@ import (
 	"warder/daemon/core/token"
 	"warder/daemon/exchange"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
 	"warder/keystore"
@@ -267,13 +269,13 @@ func parseBrokerRequest(profile *broker.Profile, request *warderv1.HttpRequest) 
 	if err != nil {
 		return nil, err
 	}
-	unsigned := broker.Request{Method: method, URL: request.GetUrl(), Header: http.Header{}, Body: request.GetBody()}
+	unsigned := wire.Request{Method: method, URL: request.GetUrl(), Header: http.Header{}, Body: request.GetBody()}
 	for _, header := range request.GetHeaders() {
 		unsigned.Header.Add(header.GetName(), header.GetValue())
 	}
 	call, err := profile.Parse(unsigned)
 	if err == nil && call.LacksSymbols() { // policies would not see the symbol
-		return nil, fmt.Errorf("%w: it names a symbol by its ID; send it through the agent with a lease", broker.ErrMalformed)
+		return nil, fmt.Errorf("%w: it names a symbol by its ID; send it through the agent with a lease", wire.ErrMalformed)
 	}
 	return call, err
 }
@@ -335,13 +337,13 @@ func (s credentialService) maySign(caller access.Caller, credential policy.Resou
 // effectFacts returns the combinations of effect and market that a request of a class can have. None of them borrows.
 func effectFacts(class broker.Class) (all []map[string]any) {
 	if class == broker.ClassCancel {
-		return []map[string]any{{"effect": string(broker.Stops)}}
+		return []map[string]any{{"effect": string(trade.Stops)}}
 	}
 	if class != broker.ClassTrade {
 		return []map[string]any{{}}
 	}
-	for _, effect := range []broker.Effect{broker.Increases, broker.Reduces, broker.Setting, broker.Stops} {
-		for _, market := range broker.MarketKinds() {
+	for _, effect := range []trade.Effect{trade.Increases, trade.Reduces, trade.Setting, trade.Stops} {
+		for _, market := range trade.MarketKinds() {
 			all = append(all, map[string]any{"effect": string(effect), "market": string(market), "borrows": false, "leverage": int64(0), "account": "demo"})
 		}
 	}
@@ -388,7 +390,7 @@ var httpMethods = rpc.Enum[warderv1.HttpMethod, string]{
 	warderv1.HttpMethod_HTTP_METHOD_DELETE: http.MethodDelete,
 }
 
-func fromBrokerRequest(signed broker.Request) *warderv1.HttpRequest {
+func fromBrokerRequest(signed wire.Request) *warderv1.HttpRequest {
 	message := &warderv1.HttpRequest{Method: httpMethods.Wire(signed.Method), Url: signed.URL, Body: signed.Body}
 	for _, name := range slices.Sorted(maps.Keys(signed.Header)) {
 		for _, value := range signed.Header[name] {

@@ -15,13 +15,14 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 )
 
-func newServer(t testing.TB) (*rpctest.Server, *broker.Registry) {
+func newServer(t testing.TB) (*rpctest.Server, *catalog.Registry) {
 	t.Helper()
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +39,7 @@ func TestATokenToSignShowsNoSecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	signed, err := alpaca.Parse(broker.Request{Method: "GET", URL: "https://api.alpaca.markets/v2/account"})
+	signed, err := alpaca.Parse(wire.Request{Method: "GET", URL: "https://api.alpaca.markets/v2/account"})
 	if err != nil {
 		t.Fatal(err)
 	}

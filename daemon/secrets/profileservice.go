@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
@@ -28,7 +29,7 @@ const maxListedCredentials = 100
 
 type profileService struct {
 	profiles    *profile.Store
-	registry    *broker.Registry
+	registry    *catalog.Registry
 	credentials *credential.Store
 	limits      Limits
 	clock       func() time.Time
@@ -169,7 +170,7 @@ func changeProfileTarget(ctx context.Context, caller access.Caller, message any)
 	target, err := rpc.ClusterTarget(ctx, caller, message)
 	switch request := message.(type) {
 	case *warderv1.PutExchangeProfileRequest:
-		target.Notes = map[string]string{verify.NoteProfile: broker.NameInFile([]byte(request.GetFile())), verify.NoteDigest: profile.Digest(request.GetFile())}
+		target.Notes = map[string]string{verify.NoteProfile: catalog.NameInFile([]byte(request.GetFile())), verify.NoteDigest: profile.Digest(request.GetFile())}
 	case *warderv1.DeleteExchangeProfileRequest:
 		target.Notes = map[string]string{verify.NoteProfile: profile.Pin{Name: request.GetName(), Version: request.GetVersion()}.String()}
 	}

@@ -9,7 +9,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
@@ -34,7 +34,7 @@ type Stores struct {
 
 // Open returns the stores of a node.
 func Open(n *feature.Node) (Stores, error) {
-	builtin, err := broker.Builtin()
+	builtin, err := catalog.Builtin()
 	if err != nil {
 		return Stores{}, fmt.Errorf("the built-in profiles of exchanges: %w", err)
 	}

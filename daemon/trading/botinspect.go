@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 )
@@ -116,7 +117,7 @@ func (s botService) addOtherCredentials(ctx context.Context, response *warderv1.
 // addControls adds the controls that work in the markets that the bot's limits allow.
 func (s botService) addControls(ctx context.Context, response *warderv1.InspectBotResponse, of credential.Handle, profile *broker.Profile, who identity.Principal) error {
 	limits, err := s.controls.Limits(ctx, of.Namespace)
-	var markets []broker.MarketKind
+	var markets []trade.MarketKind
 	for _, l := range limits { // an identity's limit comes after the credential's
 		if l.Credential == of && (l.Identity == who || l.Identity == identity.Principal{}) && len(l.Markets) > 0 {
 			markets = l.Markets

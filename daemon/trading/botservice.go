@@ -18,7 +18,8 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -113,7 +114,7 @@ func (s botService) checkSharedLimit(ctx context.Context, site bot.Site, own ris
 func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err error) {
 	wanted.Symbols = request.GetSymbols()
 	for _, kind := range request.GetMarkets() {
-		wanted.Markets = append(wanted.Markets, broker.MarketKind(kind))
+		wanted.Markets = append(wanted.Markets, trade.MarketKind(kind))
 	}
 	if wanted.Budget, err = risk.ParseAmount(request.GetBudget()); err != nil {
 		return wanted, fmt.Errorf("budget: %w", err)
@@ -123,7 +124,7 @@ func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err err
 }
 
 // accountToCheck returns the account of the request's key, or of the stored credential. The environment is nil if none is stated.
-func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBotRequest, values credential.Values) (of gateway.Account, in *broker.Environment, err error) {
+func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBotRequest, values credential.Values) (of gateway.Account, in *wire.Environment, err error) {
 	of.Credential = secrets.AuthorizedCredential(ctx)
 	if len(values) == 0 {
 		var d credential.Destination
@@ -145,7 +146,7 @@ func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBo
 }
 
 // checkAtBroker checks the key and the limit's symbols, and adds the results to the response.
-func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, stated *broker.Environment, limit risk.Limit, response *warderv1.PlanBotResponse) error {
+func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, stated *wire.Environment, limit risk.Limit, response *warderv1.PlanBotResponse) error {
 	environment, rights, err := s.orders.CheckKey(ctx, of, stated)
 	switch {
 	case errors.Is(err, account.ErrUnsupported):

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/token"
 	"warder/daemon/exchange"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/lease"
@@ -27,14 +28,14 @@ import (
 type leaseService struct {
 	leases      *lease.Service
 	credentials *credential.Store
-	profiles    *broker.Registry
+	profiles    *catalog.Registry
 	policies    *policy.Store
 	tokens      *token.Service
 	identities  *registry.Registry
 }
 
 // NewLeaseService returns warder.v1.LeaseService.
-func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *broker.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry) *rpc.Service {
+func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry) *rpc.Service {
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities}
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
 		"CreateLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: s.createLeaseTarget},

@@ -14,8 +14,8 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
@@ -184,7 +184,7 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 		BySymbol: map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]money.Amount{}, DeadMan: message.GetDeadMan().AsDuration(),
 	}
 	for _, kind := range message.GetMarkets() {
-		l.Markets = append(l.Markets, broker.MarketKind(kind))
+		l.Markets = append(l.Markets, trade.MarketKind(kind))
 	}
 	if l.Identity, err = rpc.ToOptionalPrincipal(message.GetIdentity()); err != nil {
 		return risk.Limit{}, err

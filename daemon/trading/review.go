@@ -11,7 +11,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/policy"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/rules"
@@ -28,7 +28,7 @@ func credentialProfiles(ctx context.Context, store *credential.Store) (map[polic
 	return profiles, err
 }
 
-func policyReviewer(registered *registry.Registry, profiles *broker.Registry, credentials map[policy.Resource]string) *policy.Reviewer {
+func policyReviewer(registered *registry.Registry, profiles *catalog.Registry, credentials map[policy.Resource]string) *policy.Reviewer {
 	var identities []policy.Subject
 	for known := range registered.All() {
 		identities = append(identities, policy.Subject{Principal: known.Principal, Groups: known.Groups})
@@ -46,7 +46,7 @@ func PolicyReviewer(identities *registry.Registry, store *credential.Store) core
 
 // DiagnoseRules names the stored policies, limits and halts that do not do what their authors meant. It only counts those that the
 // caller may not read.
-func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *broker.Registry, controls *risk.Controls) diagnose.Findings {
+func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *credential.Store, profiles *catalog.Registry, controls *risk.Controls) diagnose.Findings {
 	credentials, err := credentialProfiles(ctx, store)
 	if errors.Is(err, keyring.ErrSealed) {
 		return nil

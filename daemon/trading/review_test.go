@@ -15,7 +15,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
 	"warder/daemon/exchange"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"
@@ -125,10 +125,10 @@ func TestPoliciesCanNameEveryRealValue(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	terms = nil
-	for _, effect := range []broker.Effect{broker.Increases, broker.Reduces, broker.Setting, broker.Stops} {
+	for _, effect := range []trade.Effect{trade.Increases, trade.Reduces, trade.Setting, trade.Stops} {
 		add("credential.use", "effect", effect)
 	}
-	for _, kind := range broker.MarketKinds() {
+	for _, kind := range trade.MarketKinds() {
 		add("credential.use", "market", kind)
 	}
 	if got := s.putPolicy(t, operator, strings.Join(terms, "\n")); !strings.Contains(got.Message, "account-limits") {

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 )
@@ -24,7 +25,7 @@ import (
 type riskService struct {
 	controls    *risk.Controls
 	credentials *credential.Store
-	profiles    *broker.Registry
+	profiles    *catalog.Registry
 	identities  *registry.Registry
 	cancelOpen  CancelOpenFunc
 	isLeader    func() bool
@@ -35,7 +36,7 @@ type riskService struct {
 type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) (symbols []string, err error)
 
 // NewRiskService returns warder.v1.RiskService.
-func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *broker.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool) *rpc.Service {
+func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool) *rpc.Service {
 	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/rpc/rpctest"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
@@ -24,7 +25,7 @@ import (
 // testServer serves limits, halts and leases, and the services of other products that they affect. Its node is not the leader.
 type testServer struct {
 	*rpctest.Server
-	Profiles    *broker.Registry
+	Profiles    *catalog.Registry
 	Credentials *credential.Store
 	Risk        *risk.Controls
 	CancelOpen  CancelOpenFunc
@@ -32,7 +33,7 @@ type testServer struct {
 
 func newServer(t testing.TB) *testServer {
 	t.Helper()
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}

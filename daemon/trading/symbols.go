@@ -16,6 +16,8 @@ import (
 	"warder/daemon/core/spelling"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
@@ -30,13 +32,13 @@ const (
 )
 
 // marketsOf returns the markets with prices in a credential's environment, spot first. Empty kinds select all.
-func (s riskService) marketsOf(ctx context.Context, of credential.Handle, kinds []broker.MarketKind) (found []*broker.Market) {
+func (s riskService) marketsOf(ctx context.Context, of credential.Handle, kinds []trade.MarketKind) (found []*trade.Market) {
 	d, err := s.credentials.Destination(ctx, of)
 	if err != nil {
 		return nil
 	}
-	environment := cmp.Or(d.Environment, d.Profile.DefaultEnvironment(), &broker.Environment{Hosts: d.Profile.Hosts})
-	for _, kind := range broker.MarketKinds() {
+	environment := cmp.Or(d.Environment, d.Profile.DefaultEnvironment(), &wire.Environment{Hosts: d.Profile.Hosts})
+	for _, kind := range trade.MarketKinds() {
 		for _, name := range slices.Sorted(maps.Keys(d.Profile.Markets)) {
 			if m := d.Profile.MarketIn(environment, name); m != nil && m.Kind == kind && (len(kinds) == 0 || slices.Contains(kinds, kind)) {
 				found = append(found, m)
@@ -95,7 +97,7 @@ func (s riskService) findAtBrokers(ctx context.Context, scope risk.Scope, creden
 	defer stop()
 	var searching sync.WaitGroup
 	var findings []*market.Finding
-	isSearched := map[*broker.Market]bool{} // by the first market of an environment
+	isSearched := map[*trade.Market]bool{} // by the first market of an environment
 	for _, c := range credentials {
 		markets := s.marketsOf(ctx, c.Handle, nil)
 		if isSearched[cmp.Or(markets...)] {
@@ -105,7 +107,7 @@ func (s riskService) findAtBrokers(ctx context.Context, scope risk.Scope, creden
 		finding := &market.Finding{}
 		findings = append(findings, finding)
 		searching.Go(func() {
-			*finding = s.controls.NewDirectory(c.Handle).Find(ctx, markets, scope.Symbol, func(name string, _ broker.MarketKind) bool { return scope.HasSymbol(name) })
+			*finding = s.controls.NewDirectory(c.Handle).Find(ctx, markets, scope.Symbol, func(name string, _ trade.MarketKind) bool { return scope.HasSymbol(name) })
 			if len(finding.Names) > 0 {
 				stop()
 			}
@@ -138,8 +140,8 @@ func (s riskService) symbolWarnings(ctx context.Context, l, previous *risk.Limit
 	for i, entry := range added[:min(len(added), maxSearchedSymbols)] {
 		searching.Go(func() error {
 			pair := symbol.Parse(entry)
-			findings[i] = directory.Find(ctx, markets, entry, func(name string, kind broker.MarketKind) bool {
-				return pair.Names(symbol.Parse(name), kind == broker.Futures)
+			findings[i] = directory.Find(ctx, markets, entry, func(name string, kind trade.MarketKind) bool {
+				return pair.Names(symbol.Parse(name), kind == trade.Futures)
 			})
 			return nil
 		})

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/signin"
@@ -137,7 +138,7 @@ func (t *Trading) openAccount(ctx context.Context, of credential.Handle) (ledger
 	return client, client.Profile, err
 }
 
-func (t *Trading) checkTimers(ctx context.Context, of credential.Handle, timers []broker.Timer) error {
+func (t *Trading) checkTimers(ctx context.Context, of credential.Handle, timers []accountspec.Timer) error {
 	client, err := t.Orders.Account(ctx, of)
 	if err != nil {
 		return err

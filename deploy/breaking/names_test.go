@@ -22,6 +22,7 @@ import (
 	"warder/daemon/core/config"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/profile"
 )
 
@@ -47,7 +48,7 @@ func TestProfileLanguage(t *testing.T) {
 	current := names{}
 	current.addKeys("profile key ", reflect.TypeFor[broker.Profile]())
 	current.addKeys("addition key ", reflect.TypeFor[broker.Addition]())
-	onRequests, onAnswers := broker.Functions()
+	onRequests, onAnswers := expr.Functions()
 	for group, functions := range map[string]map[string]string{"requests": onRequests, "answers": onAnswers} {
 		for name, signature := range functions {
 			current["function on "+group+" "+name] = []string{strings.ReplaceAll(signature, " ", "_")}

@@ -16,6 +16,8 @@ import (
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/internal/e2e/testcluster"
 )
 
@@ -55,7 +57,7 @@ func TestCcxtRecognizesUnknownOutcomes(t *testing.T) {
 // After InvalidOrder for a stop-loss, freqtrade sells the position. So ccxt must raise InvalidNonce if only the bot's clock is wrong.
 func TestCcxtRecognizesWrongClocks(t *testing.T) {
 	t.Parallel()
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +68,7 @@ func TestCcxtRecognizesWrongClocks(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, host := range p.Hosts {
-			request := broker.Request{Method: "POST", URL: "https://" + host + "/order"}
+			request := wire.Request{Method: "POST", URL: "https://" + host + "/order"}
 			const message = "Warder: invalid timestamp or validity period: the request is 1m30s old; at most 1m0s is allowed"
 			status, body := p.RefusalResponse(request, broker.ErrClock, message)
 			if _, usual := p.RefusalResponse(request, nil, message); !bytes.Equal(body, usual) {

@@ -7,11 +7,11 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/oldnode"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 )
 
 func TestBotsGetTheSameSettingsFromOldAndNewNodes(t *testing.T) {
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}

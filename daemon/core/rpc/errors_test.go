@@ -11,7 +11,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/risk"
 	"warder/hsm"
 	"warder/keystore/keyring"
@@ -68,7 +68,7 @@ func TestWhichOfTwoErrorsDecides(t *testing.T) {
 		{access.ErrAudit, access.ErrDenied, problem.AuditUnavailable},
 		{access.ErrStale, ratelimit.ErrOverloaded, problem.Overloaded},
 		{access.ErrDenied, ratelimit.ErrLimited, problem.RateLimited},
-		{risk.ErrLimit, broker.ErrMalformed, problem.InvalidArgument},
+		{risk.ErrLimit, wire.ErrMalformed, problem.InvalidArgument},
 		{risk.ErrLimit, context.DeadlineExceeded, problem.LimitExceeded},
 		{problem.Internal("no kind"), kv.ErrConflict, problem.Conflict},
 		{kv.ErrNotFound, kv.ErrStopped, problem.ShuttingDown},

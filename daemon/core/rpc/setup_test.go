@@ -13,7 +13,7 @@ import (
 	"warder/daemon/core/seal"
 	"warder/daemon/core/token"
 	"warder/daemon/devices"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
@@ -29,7 +29,7 @@ type testServer struct {
 
 func newServer(t testing.TB, methods ...func(*registry.Registry, *token.Service) []access.Authenticator) *testServer {
 	t.Helper()
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,188 +1,191 @@
 package broker
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
+	"maps"
+	"net/http"
+	"path"
 	"slices"
-	"time"
+	"strconv"
+	"strings"
+
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
-// AccountSpec says how Warder reads an account and cancels its orders. Package account sends the requests. ACCOUNTS.md describes the fields.
-type AccountSpec struct {
-	// Interval is the time between two readings while bots trade.
-	Interval time.Duration `yaml:"interval"`
-
-	OK       expression `yaml:"ok"`        // an answer reports success; the default is the status 200
-	NoAccess expression `yaml:"no_access"` // the key or the account has no such market
-	Rejected expression `yaml:"rejected"`  // the broker has certainly not placed a bot's single order
-	// KeyRejected means that a request of Key has failed because of the key. The default is the status 401.
-	KeyRejected expression `yaml:"key_rejected"`
-
-	// Headers are added to each of Warder's own requests.
-	Headers map[string]string `yaml:"headers"`
-
-	Key       oneOrMany[KeySpec] `yaml:"key"` // the first that exists in the environment is used
-	Modes     []ModeSpec         `yaml:"modes"`
-	Orders    []OrderListSpec    `yaml:"orders"`
-	Positions []PositionSpec     `yaml:"positions"`
-	Equity    []EquitySpec       `yaml:"equity"`
-	Timers    []TimerSpec        `yaml:"timers"`
-	// Withdrawals lists the withdrawals that the flows of Equity lack.
-	Withdrawals []FlowSpec   `yaml:"withdrawals"`
-	Keys        *KeyListSpec `yaml:"keys"`
-	// NotCovered names the kinds of orders that no entry of Orders cancels.
-	NotCovered []string `yaml:"not_covered"`
-}
-
-// defaultReadingInterval applies to profiles that state no interval.
-const defaultReadingInterval = 5 * time.Second
-
-// ModeSpec says how Warder reads a mode of the account, for the attribute reduces_in_mode.
-type ModeSpec struct {
-	Request Query      `yaml:"request"`
-	Mode    expression `yaml:"mode"`
-}
-
-// Read returns the modes that the rows of the answer state.
-func (s *ModeSpec) Read(rows []Row) (modes []string, err error) {
-	r := &rowReader{}
-	for _, row := range rows {
-		r.row = row
-		if mode := r.text(&s.Mode); mode != "" {
-			modes = append(modes, mode)
+// compileAccount compiles the lists of symbols and the account's requests. It needs the compiled endpoints.
+func (p *Profile) compileAccount() error {
+	around := &accountspec.Profile{Account: &p.Account, Environments: p.Environments, Markets: p.Markets, Market: p.Market, IsMetered: p.IsOwn, Check: p.checkOwnCall}
+	if err := accountspec.CompileSymbolIDs(p.SymbolIDs, around); err != nil {
+		return err
+	}
+	for name, attributes := range p.Attributes {
+		if err := attributes.ListedIn.CheckTexts("list with quantities named", p.Account.ReadsList); err != nil {
+			return fmt.Errorf("account: listed_in of the attributes %s: %w", name, err)
 		}
 	}
-	return modes, r.err
+	return syntax.Within("account", p.Account.Compile(around))
 }
 
-// accountProfile is what the account's requests need to know of the profile around them.
-type accountProfile struct {
-	Account      *AccountSpec
-	Environments []Environment
-	Markets      map[string]Market
-	Market       func(host, name string) *Market
-	IsMetered    bool // the work of expressions is bounded
-	// Check returns an error unless the profile's endpoints confirm that a request only reads or cancels, and that it sets a timer if it must.
-	Check func(t *RequestTemplate, e *Environment, a Arguments, setsTimer bool) error
+// OwnCall returns a request that Warder makes itself. It creates a LeasedCall without verifying a lease, so it checks that the request only
+// reads or cancels.
+func (p *Profile) OwnCall(t *accountspec.RequestTemplate, e *wire.Environment, a accountspec.Arguments) (LeasedCall, error) {
+	r, err := t.Build(e, a)
+	if err != nil {
+		return LeasedCall{}, err
+	}
+	call, err := p.Parse(r)
+	if err != nil {
+		return LeasedCall{}, err
+	}
+	class, fits := ClassRead, call.OnlyReads()
+	if t.Cancels() { // some brokers stop their strategies at endpoints of the class trade
+		class, fits = ClassCancel, call.Class() == ClassCancel || call.Effect() == trade.Stops
+	}
+	if !fits {
+		return LeasedCall{}, fmt.Errorf("%w: %s %s has the class %s instead of %s", ErrProfile, call.Method(), call.Path(), call.Class(), class)
+	}
+	return LeasedCall{call}, nil
 }
 
-// accountScope is the scope of the account's expressions.
-type accountScope struct {
-	*scope
-	profile *accountProfile
+func (p *Profile) checkOwnCall(t *accountspec.RequestTemplate, e *wire.Environment, a accountspec.Arguments, setsTimer bool) error {
+	call, err := p.OwnCall(t, e, a)
+	if err == nil && setsTimer && !call.SetsTimer() {
+		return fmt.Errorf("the endpoint %s needs sets_timer, or bots could stop the timer", call.Path())
+	}
+	return err
 }
 
-// readsList reports whether readings of the account include a list of orders.
-func (a *AccountSpec) readsList(name string) bool {
-	return findIn(a.Orders, func(l *OrderListSpec) bool { return l.Name == name && l.isReadable() }) != nil
+// PriceCall returns the request for a URL that [trade.Listing.URLFor] has returned, to be signed with a credential. It must only read.
+func (p *Profile) PriceCall(address string) (LeasedCall, error) {
+	call, err := p.Parse(wire.Request{Method: "GET", URL: address})
+	if err == nil && call.Class() != ClassRead {
+		return LeasedCall{}, fmt.Errorf("%w: the prices at %s have the class %s", ErrProfile, call.Path(), call.Class())
+	}
+	return LeasedCall{call}, err
 }
 
-// compile compiles the account's requests and expressions.
-func (a *AccountSpec) compile(p *accountProfile) error {
-	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals) == 0 && a.Keys == nil && a.Rejected.source == "" {
+// SetsTimer reports whether the request can arm, change or stop a cancel-all timer.
+func (c *Call) SetsTimer() bool { return c.endpoint.SetsTimer }
+
+// MarketsWithTimers returns the sorted names of the markets whose orders a timer cancels.
+func (p *Profile) MarketsWithTimers() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.Markets)), func(name string) bool { return !p.Account.HasTimer(name) })
+}
+
+// Timers returns the timers for the orders in some kinds of markets, or in all if kinds is empty. The symbols can have any spelling. They
+// matter only where each symbol has its own timer.
+func (p *Profile) Timers(kinds []trade.MarketKind, symbols []string) (timers []accountspec.Timer) {
+	for i := range p.Account.Timers {
+		s := &p.Account.Timers[i]
+		if len(kinds) > 0 && !slices.ContainsFunc(s.Markets, func(name string) bool { return slices.Contains(kinds, p.Markets[name].Kind) }) {
+			continue
+		}
+		if !s.Arm.PerSymbol() {
+			timers = append(timers, accountspec.Timer{Name: s.Name})
+			continue
+		}
+		market := p.Markets[s.Markets[0]]
+		for _, name := range symbols {
+			if pair := symbol.Parse(name); pair.Quote != "" && pair.Rest == "" {
+				name = market.Spell(pair.Base, pair.Quote)
+			}
+			if timer := (accountspec.Timer{Name: s.Name, Symbol: name}); !slices.Contains(timers, timer) {
+				timers = append(timers, timer)
+			}
+		}
+	}
+	return timers
+}
+
+// PlacementOf returns what the broker's answer says about the orders of a request. What Warder does not understand stays unknown.
+func (p *Profile) PlacementOf(call *Call, status int, body []byte) trade.Placement {
+	if len(p.OrderID) == 0 && p.Account.Rejected.Source == "" {
+		return trade.Placement{}
+	}
+	root := wire.DecodeAnswer(body)
+	placement := trade.Placement{OrderID: p.orderIDIn(root, 0)}
+	orders := call.Orders()
+	if len(orders) != 1 || root == nil {
+		return placement
+	}
+	whole := expr.Row{Answer: &expr.Answer{Status: status, Root: root, Path: call.Path(), Host: call.Host()}, Fields: root, Symbol: orders[0].Symbol}
+	r := whole.Reader()
+	if placement.Rejected = status < 500 && r.IsTrue(&p.Account.Rejected); placement.Rejected { // after a 5xx, the order may exist whatever the body says
+		return placement
+	}
+	if oco := p.Account.OCO(orders[0].List); oco != nil && oco.SecondID != "" {
+		placement.SecondOrderID = wire.TextAt(root, oco.SecondID)
+	}
+	if list := p.Account.ListWithAnswer(&orders[0]); list != nil && r.IsSuccess(&p.Account.OK, status) {
+		placement.Order = list.ReadPlaced(whole)
+	}
+	return placement
+}
+
+// maxErrorAnswer is the size in bytes above which an answer is too long for an error message.
+const maxErrorAnswer = 64 << 10
+
+// Succeeded reports whether the broker's answer to the request reports success. Some brokers report errors with the status 200.
+func (c *Call) Succeeded(status int, body []byte) bool {
+	ok, root := &expr.Expression{}, any(nil)
+	if c.profile.Account.OK.Source != "" && len(body) <= maxErrorAnswer {
+		ok, root = &c.profile.Account.OK, wire.DecodeAnswer(body)
+	}
+	return (&expr.Answer{Status: status, Root: root, Path: c.Path()}).Whole().Reader().IsSuccess(ok, status)
+}
+
+// BatchIDs returns the IDs in the answer to a request with several orders, or nil if there are none. The list has a place for each order, which
+// is "" if an ID is missing. Its sequence need not be that of the request.
+func (c *Call) BatchIDs(body []byte) []string {
+	count := len(c.Orders())
+	if count < 2 {
 		return nil
 	}
-	if a.Interval < 0 {
-		return errors.New("interval must not be negative")
+	ids, root := make([]string, count), wire.DecodeAnswer(body)
+	for i := range ids {
+		ids[i] = c.profile.orderIDIn(root, i)
 	}
-	sc := &accountScope{newRowScope(p.IsMetered), p}
-	errs := []error{sc.compileAll(typeBool, &a.OK, &a.NoAccess, &a.Rejected, &a.KeyRejected), a.compileTimers(sc)}
-	for i := range a.Key {
-		a.Key[i].Request.keyRejected = &a.KeyRejected
-		errs = append(errs, within("key", a.Key[i].Request.compile(sc, listOrObject), a.Key[i].compile(sc)))
+	if slices.Max(ids) == "" {
+		return nil
 	}
-	for i := range a.Modes {
-		if a.Modes[i].Request.InMode != "" {
-			return errors.New("modes: a request that reads a mode cannot depend on one")
-		}
-		errs = append(errs, within("modes", a.Modes[i].Request.compile(sc, listOrObject), sc.compile(&a.Modes[i].Mode, typeText)))
-	}
-	for i := range a.Orders {
-		errs = append(errs, within(fmt.Sprintf("orders %d (%s)", i+1, a.Orders[i].Name), a.Orders[i].compile(sc)))
-	}
-	for i := range a.Positions {
-		errs = append(errs, within(fmt.Sprintf("positions %d", i+1), a.Positions[i].compile(sc)))
-	}
-	for i := range a.Equity {
-		errs = append(errs, within(fmt.Sprintf("equity %d", i+1), a.Equity[i].compile(sc)))
-	}
-	for i := range a.Withdrawals {
-		errs = append(errs, within(fmt.Sprintf("withdrawals %d", i+1), a.Withdrawals[i].compile(sc)))
-	}
-	if a.Keys != nil {
-		errs = append(errs, within("keys", a.Keys.compile(sc)))
-	}
-	return errors.Join(errs...)
+	return ids
 }
 
-// checkMarketNames returns an error if a name is neither empty nor in Markets.
-func (p *accountProfile) checkMarketNames(names ...string) error {
-	for _, name := range names {
-		if _, exists := p.Markets[name]; !exists && name != "" {
-			return fmt.Errorf("there is no market %q", name)
+// orderIDIn returns the ID of a new order in the broker's answer, or "". index is its place in the answer to a batch.
+func (p *Profile) orderIDIn(root any, index int) string {
+	for _, pointer := range p.OrderID {
+		if index > 0 {
+			if !strings.Contains(pointer, "/0") {
+				continue
+			}
+			pointer = strings.Replace(pointer, "/0", "/"+strconv.Itoa(index), 1)
+		}
+		switch found, exists := wire.ValueAt(root, pointer); found.(type) {
+		case map[string]any, []any:
+		default:
+			if !exists {
+				continue
+			}
+			// Brokers write these in place of an ID, for example if they refuse the order.
+			if id := wire.TextAt(found, ""); !slices.Contains([]string{"null", "true", "false", "0"}, id) {
+				return id
+			}
+			return ""
 		}
 	}
-	return nil
+	return ""
 }
 
-// ReadingInterval returns the time between two readings of an account while its bots trade.
-func (a *AccountSpec) ReadingInterval() time.Duration {
-	return cmp.Or(a.Interval, defaultReadingInterval)
-}
-
-// HasPositions reports whether Warder can read the positions in a market.
-func (a *AccountSpec) HasPositions(market string) bool {
-	return findIn(a.Positions, func(s *PositionSpec) bool { return slices.Contains(s.Markets(), market) }) != nil
-}
-
-// HasEquity reports whether Warder can read an equity that includes the results of a market.
-func (a *AccountSpec) HasEquity(market string) bool {
-	return findIn(a.Equity, func(s *EquitySpec) bool { return slices.Contains(s.Markets, market) }) != nil
-}
-
-// FollowsOrders reports whether Warder can look up an order of a list, also after the order has ended.
-func (a *AccountSpec) FollowsOrders(list string) bool {
-	return findIn(a.Orders, func(l *OrderListSpec) bool { return l.Name == list && len(l.Lookup) > 0 }) != nil
-}
-
-// OCO returns how Warder follows an OCO pair in a list, or nil if it cannot.
-func (a *AccountSpec) OCO(list string) *OCOSpec {
-	if l := findIn(a.Orders, func(l *OrderListSpec) bool { return l.Name == list && l.OCO != nil }); l != nil {
-		return l.OCO
+// OrderIDInHeader returns the ID of a new order from the headers of the broker's response, or "".
+func (p *Profile) OrderIDInHeader(status int, header http.Header) string {
+	address := header.Get(p.OrderIDHeader)
+	if id := path.Base(address); address != "" && status/100 == 2 && strings.Trim(id, "0123456789") == "" && len(id) <= wire.MaxIdentifier {
+		return id
 	}
-	return nil
-}
-
-// FollowsMarket reports whether Warder can look up the orders of a list of a market.
-func (a *AccountSpec) FollowsMarket(market string) bool {
-	return findIn(a.Orders, func(l *OrderListSpec) bool { return len(l.Lookup) > 0 && slices.Contains(l.Markets(), market) }) != nil
-}
-
-// ListsOpenOrders reports whether Warder can read the sizes of open orders.
-func (a *AccountSpec) ListsOpenOrders() bool {
-	return findIn(a.Orders, (*OrderListSpec).isReadable) != nil
-}
-
-// CancelsOpenOrders reports whether Warder can cancel open orders, except those that NotCovered names.
-func (a *AccountSpec) CancelsOpenOrders() bool { return len(a.Orders) > 0 }
-
-// NotCounted names the kinds of orders that readings do not see: those that Warder only cancels, and those of NotCovered.
-func (a *AccountSpec) NotCounted() (kinds []string) {
-	for i := range a.Orders {
-		if kind := a.Orders[i].NotCounted; kind != "" && !slices.Contains(kinds, kind) {
-			kinds = append(kinds, kind)
-		}
-	}
-	return append(kinds, a.NotCovered...)
-}
-
-// HasAccountCurrencies reports whether the equity of some accounts at the broker is not in dollars.
-func (a *AccountSpec) HasAccountCurrencies() bool {
-	return findIn(a.Equity, func(s *EquitySpec) bool { return s.Currency.source != "" }) != nil
-}
-
-// FollowsSpot reports whether Warder can look up spot orders. Only then does a bot have own coins.
-func (a *AccountSpec) FollowsSpot() bool {
-	return findIn(a.Orders, func(l *OrderListSpec) bool { return len(l.Lookup) > 0 }) != nil
+	return ""
 }

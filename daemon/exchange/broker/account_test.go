@@ -11,13 +11,16 @@ import (
 	"strings"
 	"testing"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/trade"
 )
 
 // tradingProfiles returns the built-in profiles of exchanges, sorted by name.
 func tradingProfiles(t *testing.T) (profiles []*broker.Profile) {
 	t.Helper()
-	registry, err := broker.Builtin()
+	registry, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,10 +41,10 @@ func TestEveryEnvironmentIsComplete(t *testing.T) {
 	for _, p := range tradingProfiles(t) {
 		for i := 0; i < len(p.Environments) && len(p.Environments) > 1; i++ {
 			e := &p.Environments[i]
-			if !slices.ContainsFunc(p.Account.Key, func(key broker.KeySpec) bool { return key.Request.ExistsIn(e) }) {
+			if !slices.ContainsFunc(p.Account.Key, func(key accountspec.KeySpec) bool { return key.Request.ExistsIn(e) }) {
 				t.Errorf("%s, %s: no request checks a key", p.Name, e.Name)
 			}
-			if !slices.ContainsFunc(p.Account.Orders, func(list broker.OrderListSpec) bool { return list.Open.ExistsIn(e) }) {
+			if !slices.ContainsFunc(p.Account.Orders, func(list accountspec.OrderListSpec) bool { return list.Open.ExistsIn(e) }) {
 				t.Errorf("%s, %s: no request lists open orders", p.Name, e.Name)
 			}
 			for name := range p.Markets {
@@ -57,7 +60,7 @@ func TestEveryEnvironmentIsComplete(t *testing.T) {
 
 // hasList reports whether a profile lists the open orders of a market.
 func hasList(p *broker.Profile, market string, withSizes bool) bool {
-	return slices.ContainsFunc(p.Account.Orders, func(list broker.OrderListSpec) bool {
+	return slices.ContainsFunc(p.Account.Orders, func(list accountspec.OrderListSpec) bool {
 		return slices.Contains(list.Markets(), market) && !(withSizes && list.CancelOnly)
 	})
 }
@@ -102,7 +105,7 @@ func controlsTable(profiles []*broker.Profile) string {
 	for _, p := range profiles {
 		for _, name := range slices.Sorted(maps.Keys(p.Markets)) {
 			kind, position, loss := p.Markets[name].Kind, p.Account.HasPositions(name), p.Account.HasEquity(name)
-			if kind == broker.Spot {
+			if kind == trade.Spot {
 				position, loss = p.Account.FollowsMarket(name), p.Account.FollowsMarket(name)
 			}
 			label := name

@@ -4,7 +4,8 @@ import (
 	"net/http"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 )
 
 // The answers have the fields of "New order" in rest-api.md of github.com/binance/binance-spot-api-docs.
@@ -12,7 +13,7 @@ func BenchmarkPlacementOf(b *testing.B) {
 	const order = `{"symbol":"BTCUSDT","orderId":28,"orderListId":-1,"clientOrderId":"x-TKT5PX2F4c1b6e0a9d3f7b2e8a5c01","transactTime":1507725176595,` +
 		`"price":"50000.00000000","origQty":"0.00100000","origQuoteOrderQty":"0.00000000","timeInForce":"GTC","type":"LIMIT","side":"BUY",` +
 		`"workingTime":1507725176595,"selfTradePreventionMode":"NONE",`
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -20,7 +21,7 @@ func BenchmarkPlacementOf(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	call, err := profile.Parse(broker.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order?symbol=BTCUSDT&side=BUY&type=LIMIT&quantity=0.001&price=50000"})
+	call, err := profile.Parse(wire.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order?symbol=BTCUSDT&side=BUY&type=LIMIT&quantity=0.001&price=50000"})
 	if err != nil {
 		b.Fatal(err)
 	}

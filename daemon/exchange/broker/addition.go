@@ -9,6 +9,11 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"warder/daemon/exchange/allowlist"
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/wire"
 )
 
 // Addition adds hosts, endpoints and parameters to a profile. It has no other keys, so it cannot change how requests are signed, how
@@ -16,7 +21,7 @@ import (
 type Addition struct {
 	Extends   string        `yaml:"extends"`
 	Hosts     []addedHost   `yaml:"hosts"`
-	Endpoints []endpoint    `yaml:"endpoints"`
+	Endpoints []Endpoint    `yaml:"endpoints"`
 	Params    []addedParams `yaml:"params"`
 }
 
@@ -29,8 +34,8 @@ type addedHost struct {
 	Like string `yaml:"like"`
 }
 
-// extend applies the decoder's next document. It notes each entry that does not fit in p.Misfits.
-func (p *Profile) extend(decoder *yaml.Decoder, document *yaml.Node) error {
+// Extend applies the decoder's next document. It notes each entry that does not fit in p.Misfits.
+func (p *Profile) Extend(decoder *yaml.Decoder, document *yaml.Node) error {
 	var a Addition
 	if err := decoder.Decode(&a); err != nil {
 		return err
@@ -54,7 +59,7 @@ func (p *Profile) extend(decoder *yaml.Decoder, document *yaml.Node) error {
 			return
 		}
 		at := line
-		if list := memberOf(document, key); list != nil && i < len(list.Content) {
+		if list := syntax.MemberOf(document, key); list != nil && i < len(list.Content) {
 			at = list.Content[i].Line
 		}
 		p.Misfits = append(p.Misfits, fmt.Sprintf("line %d: %s: %.600s", at, key, err))
@@ -109,7 +114,7 @@ func (p *Profile) addHost(h addedHost) error {
 
 // addEndpoint appends a row. A row that overlaps the profile's own is a misfit, but stays: its other requests may be a bot's exit, and
 // [Profile.classify] refuses each request in the overlap.
-func (p *Profile) addEndpoint(row endpoint) error {
+func (p *Profile) addEndpoint(row Endpoint) error {
 	if err := row.compile(p); err != nil {
 		return err
 	}
@@ -121,20 +126,20 @@ func (p *Profile) addEndpoint(row endpoint) error {
 	}
 	row.isAdded = true
 	p.Endpoints = append(p.Endpoints, row)
-	p.acceptsOther = p.acceptsOther || slices.Contains(row.Content, contentOther)
+	p.AcceptsOther = p.AcceptsOther || slices.Contains(row.Content, wire.ContentOther)
 	return p.checkNoOverlap(&row)
 }
 
 // checkNoOverlap returns an error if the broker could take a request to an added row for one to a row of the profile itself. It ignores
 // hosts, bodies and headers, because a broker may do so.
-func (p *Profile) checkNoOverlap(added *endpoint) error {
+func (p *Profile) checkNoOverlap(added *Endpoint) error {
 	for i := range p.Endpoints {
 		row := &p.Endpoints[i]
 		if row.isAdded || !row.sharesMethodWith(added) || !shareRPCMethod(row.RPCMethods, added.RPCMethods) {
 			continue
 		}
 		for j, path := range row.plainPaths {
-			if k := slices.IndexFunc(added.plainPaths, path.overlaps); k >= 0 {
+			if k := slices.IndexFunc(added.plainPaths, path.Overlaps); k >= 0 {
 				return fmt.Errorf("%s overlaps %s %s, which has the class %s in the profile %s; an addition cannot change that",
 					added.Paths[k], strings.Join(row.Methods, " or "), row.Paths[j], row.Class, p.Name)
 			}
@@ -144,7 +149,7 @@ func (p *Profile) checkNoOverlap(added *endpoint) error {
 }
 
 // sharesMethodWith also reports true for GET and POST if the row changes something: many servers accept either.
-func (row *endpoint) sharesMethodWith(added *endpoint) bool {
+func (row *Endpoint) sharesMethodWith(added *Endpoint) bool {
 	isGetOrPost := func(method string) bool { return method == "GET" || method == "POST" }
 	return slices.ContainsFunc(row.Methods, func(method string) bool {
 		return slices.Contains(added.Methods, method) || row.Class != ClassRead && isGetOrPost(method) && slices.ContainsFunc(added.Methods, isGetOrPost)
@@ -158,20 +163,20 @@ func shareRPCMethod(a, b []string) bool {
 }
 
 // rowOf returns a row that matches only this request.
-func (p *Profile) rowOf(r *parsedRequest) *endpoint {
-	row := &endpoint{match: match{Methods: []string{r.method}, Paths: []pathPattern{r.segments}}, plainPaths: []pathPattern{normalizePath(r.segments)}}
-	if p.RPCMethod != "" && r.rpcMethod(p.RPCMethod) != "" {
-		row.RPCMethods = []string{r.rpcMethod(p.RPCMethod)}
+func (p *Profile) rowOf(r *wire.Parsed) *Endpoint {
+	row := &Endpoint{Match: Match{Methods: []string{r.Method}, Paths: []wire.PathPattern{r.Segments}}, plainPaths: []wire.PathPattern{wire.NormalizePath(r.Segments)}}
+	if p.RPCMethod != "" && r.RPCMethod(p.RPCMethod) != "" {
+		row.RPCMethods = []string{r.RPCMethod(p.RPCMethod)}
 	}
 	return row
 }
 
 // addedParams allows further parameters at one endpoint, or in one WebSocket message.
 type addedParams struct {
-	Method    string      `yaml:"method"`
-	Path      pathPattern `yaml:"path"`
-	Socket    string      `yaml:"socket"` // instead of Method and Path
-	RPCMethod string      `yaml:"rpc_method"`
+	Method    string           `yaml:"method"`
+	Path      wire.PathPattern `yaml:"path"`
+	Socket    string           `yaml:"socket"` // instead of Method and Path
+	RPCMethod string           `yaml:"rpc_method"`
 	// Allow lists the parameters: "name" has a plain value, "name[]" a list of them, and "orders/name" is in the object or objects of orders.
 	Allow []string `yaml:"allow"`
 }
@@ -179,8 +184,8 @@ type addedParams struct {
 // addParams gives the endpoint a row of its own, so that the other paths of its row get no new parameter.
 func (p *Profile) addParams(entry addedParams) error {
 	table := p
-	if i := slices.IndexFunc(p.Sockets, func(s socket) bool { return s.Name == entry.Socket }); i >= 0 {
-		table = p.Sockets[i].profile
+	if i := slices.IndexFunc(p.Sockets, func(s Socket) bool { return s.Name == entry.Socket }); i >= 0 {
+		table = p.Sockets[i].Profile
 	} else if entry.Socket != "" {
 		return fmt.Errorf("the profile has no socket %q", entry.Socket)
 	}
@@ -188,7 +193,7 @@ func (p *Profile) addParams(entry addedParams) error {
 	if len(entry.Allow) == 0 || isMessage != (entry.Method == "") || isMessage != (entry.Path == nil) || isMessage && entry.RPCMethod == "" {
 		return errors.New("an entry needs allow, and either method and path, or socket and rpc_method")
 	}
-	var rows []endpoint
+	var rows []Endpoint
 	var errs []error
 	isListed, isShadowed := false, false
 	for _, row := range table.Endpoints {
@@ -212,20 +217,20 @@ func (p *Profile) addParams(entry addedParams) error {
 
 // selects reports whether a row lists the parameters of the entry's requests. With match_params, a new parameter would move requests
 // into another class.
-func (a *addedParams) selects(row *endpoint) bool {
-	isOpening := a.Socket != "" && slices.Contains(row.Content, contentNone)
-	if row.params == nil || row.MatchParams || isOpening || len(row.RPCMethods) > 0 && !slices.Contains(row.RPCMethods, a.RPCMethod) {
+func (a *addedParams) selects(row *Endpoint) bool {
+	isOpening := a.Socket != "" && slices.Contains(row.Content, wire.ContentNone)
+	if row.Allowed == nil || row.MatchParams || isOpening || len(row.RPCMethods) > 0 && !slices.Contains(row.RPCMethods, a.RPCMethod) {
 		return false
 	}
-	return a.Socket != "" || slices.Contains(row.Methods, a.Method) && slices.ContainsFunc(row.Paths, func(path pathPattern) bool {
-		return slices.Equal(path, a.Path) || path.matches(a.Path) && !slices.Contains(a.Path, "**")
+	return a.Socket != "" || slices.Contains(row.Methods, a.Method) && slices.ContainsFunc(row.Paths, func(path wire.PathPattern) bool {
+		return slices.Equal(path, a.Path) || path.Matches(a.Path) && !slices.Contains(a.Path, "**")
 	})
 }
 
 // narrow returns a copy of the row for only the entry's requests, with those of its parameters that are safe.
-func (a *addedParams) narrow(p *Profile, row endpoint) (_ endpoint, refused []error) {
+func (a *addedParams) narrow(p *Profile, row Endpoint) (_ Endpoint, refused []error) {
 	if row.isNarrowed = true; a.Socket == "" {
-		row.Methods, row.Paths, row.plainPaths = []string{a.Method}, []pathPattern{a.Path}, []pathPattern{normalizePath(a.Path)}
+		row.Methods, row.Paths, row.plainPaths = []string{a.Method}, []wire.PathPattern{a.Path}, []wire.PathPattern{wire.NormalizePath(a.Path)}
 	}
 	if a.RPCMethod != "" && p.RPCMethod != "" {
 		row.RPCMethods = []string{a.RPCMethod}
@@ -241,30 +246,30 @@ func (a *addedParams) narrow(p *Profile, row endpoint) (_ endpoint, refused []er
 var addedParam = regexp.MustCompile(`^([A-Za-z0-9][\w.-]{0,47}/){0,4}[A-Za-z][\w-]{0,47}(\[\])?$`)
 
 // allowParam adds a parameter to a row. It changes no set that other rows share.
-func (p *Profile) allowParam(row *endpoint, text string) error {
+func (p *Profile) allowParam(row *Endpoint, text string) error {
 	if !addedParam.MatchString(text) {
 		return fmt.Errorf("write %.64q as name, name[] or object/name; a name has letters, digits, _ and -", text)
 	}
 	text, isList := strings.CutSuffix(text, "[]")
 	path := strings.Split(text, "/")
 	name := path[len(path)-1]
-	root := *row.params
-	set := root.ownSet()
+	root := *row.Allowed
+	set := root.OwnSet()
 	for _, outer := range path[:len(path)-1] {
-		inner, ok := set.find(outer)
-		if inner.isAny {
+		inner, ok := set.Find(outer)
+		if inner.IsAny {
 			return nil
 		}
-		if !ok || inner.set == nil {
+		if !ok || inner.Set == nil {
 			return fmt.Errorf("the endpoint has no object %s", outer)
 		}
-		own := inner.ownSet()
-		set.params[outer], set = inner, own
+		own := inner.OwnSet()
+		set.Params[outer], set = inner, own
 	}
-	if _, isAllowed := set.find(name); isAllowed { // a later release may have added it
+	if _, isAllowed := set.Find(name); isAllowed { // a later release may have added it
 		return nil
 	}
-	for listed := range set.params {
+	for listed := range set.Params {
 		if plainName(listed) == plainName(name) {
 			return fmt.Errorf("%s is another spelling of the parameter %s", name, listed)
 		}
@@ -272,7 +277,7 @@ func (p *Profile) allowParam(row *endpoint, text string) error {
 	if p.couldBeFact(row, name) {
 		return fmt.Errorf("%s could change what the request does, and policies and limits would not see that; only a new release or a profile of your own can allow it", name)
 	}
-	set.params[name], row.params = allowedParam{isList: isList}, &root
+	set.Params[name], row.Allowed = allowlist.Param{IsList: isList}, &root
 	return nil
 }
 
@@ -288,15 +293,15 @@ var (
 func plainName(name string) string { return nameSeparators.Replace(strings.ToLower(name)) }
 
 // couldBeFact reports whether a broker could read a parameter as the choice of another endpoint, or as a fact that policies and limits see.
-func (p *Profile) couldBeFact(row *endpoint, name string) bool {
+func (p *Profile) couldBeFact(row *Endpoint, name string) bool {
 	plain := plainName(name)
-	selectsRow := func(other endpoint) bool {
-		return slices.ContainsFunc(other.Has, func(at place) bool { return plainName(at.name) == plain })
+	selectsRow := func(other Endpoint) bool {
+		return slices.ContainsFunc(other.Has, func(at wire.Place) bool { return plainName(at.Name) == plain })
 	}
 	if plain == "method" || plain == plainName(p.RPCMethod) || slices.ContainsFunc(p.Endpoints, selectsRow) {
 		return true
 	}
-	if p.socket != nil && p.socket.NameIsMember && slices.ContainsFunc(p.Endpoints, func(other endpoint) bool {
+	if p.socket != nil && p.socket.NameIsMember && slices.ContainsFunc(p.Endpoints, func(other Endpoint) bool {
 		return len(other.RPCMethods) > 0 && shareRPCMethod(other.RPCMethods, []string{name})
 	}) {
 		return true
@@ -309,9 +314,9 @@ func (p *Profile) couldBeFact(row *endpoint, name string) bool {
 }
 
 // noteFactNames notes the parameters that an expression on orders reads. Each operation has the name or pointer as its first argument.
-func (p *Profile) noteFactNames(n exprNode) {
-	if len(n.args) > 0 && n.args[0].isString {
-		for name := range strings.SplitSeq(n.args[0].text, "/") {
+func (p *Profile) noteFactNames(n expr.Node) {
+	if len(n.Args) > 0 && n.Args[0].IsString {
+		for name := range strings.SplitSeq(n.Args[0].Text, "/") {
 			p.factNames[plainName(name)] = true
 		}
 	}

@@ -6,6 +6,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"warder/daemon/exchange/allowlist"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // maxHintParams is the largest number of parameters in a hint.
@@ -14,30 +18,30 @@ const maxHintParams = 16
 var harmlessText = regexp.MustCompile(`^[\w./:-]{1,200}$`)
 
 // withParamHint adds the lines that would allow a request's unknown parameters to its refusal. It tries them on a copy of the row first.
-func (p *Profile) withParamHint(r *parsedRequest, listed *endpoint, refusal error) error {
+func (p *Profile) withParamHint(r *wire.Parsed, listed *Endpoint, refusal error) error {
 	if p.socket != nil && p.socket.Name == "" { // a FIX gateway, which no addition can change
 		return refusal
 	}
-	row, entry, where := *listed, addedParams{Method: r.method}, ""
+	row, entry, where := *listed, addedParams{Method: r.Method}, ""
 	if p.socket != nil {
 		entry, where = addedParams{Socket: p.socket.Name}, fmt.Sprintf("socket: '%s'", p.socket.Name)
-	} else if i := slices.IndexFunc(row.Paths, func(path pathPattern) bool { return path.matches(r.segments) }); i >= 0 {
-		entry.Path, where = row.Paths[i], fmt.Sprintf("method: %s, path: '%s'", r.method, strings.ReplaceAll(row.Paths[i].String(), "'", "''"))
+	} else if i := slices.IndexFunc(row.Paths, func(path wire.PathPattern) bool { return path.Matches(r.Segments) }); i >= 0 {
+		entry.Path, where = row.Paths[i], fmt.Sprintf("method: %s, path: '%s'", r.Method, strings.ReplaceAll(row.Paths[i].String(), "'", "''"))
 	}
 	if len(row.RPCMethods) > 0 || p.socket != nil {
-		entry.RPCMethod = r.rpcMethod(p.RPCMethod)
+		entry.RPCMethod = r.RPCMethod(p.RPCMethod)
 		where += fmt.Sprintf(", rpc_method: '%s'", entry.RPCMethod)
 	}
 	if !entry.selects(&row) || (entry.RPCMethod != "" || p.socket != nil) && !harmlessText.MatchString(entry.RPCMethod) {
 		return refusal
 	}
 	for err := refusal; err != nil; err = p.checkParams(r, &row) {
-		unknown, ok := errors.AsType[*unknownParamError](err)
-		if !ok || unknown.isObject || len(entry.Allow) == maxHintParams || strings.Contains(strings.Join(unknown.path, ""), "/") {
+		unknown, ok := errors.AsType[*allowlist.UnknownError](err)
+		if !ok || unknown.IsObject || len(entry.Allow) == maxHintParams || strings.Contains(strings.Join(unknown.Path, ""), "/") {
 			return refusal
 		}
-		name := strings.Join(unknown.path, "/")
-		if unknown.isList {
+		name := strings.Join(unknown.Path, "/")
+		if unknown.IsList {
 			name += "[]"
 		}
 		if !addedParam.MatchString(name) {
@@ -53,25 +57,25 @@ func (p *Profile) withParamHint(r *parsedRequest, listed *endpoint, refusal erro
 
 // withEndpointHint adds the lines that would list a request's endpoint to its refusal. Nobody knows what the request does. So only a GET
 // counts as a read, and only at a broker where no GET changes anything. Any other request is a trade that limits in money refuse.
-func (p *Profile) withEndpointHint(r *parsedRequest, refusal error) error {
+func (p *Profile) withEndpointHint(r *wire.Parsed, refusal error) error {
 	row := p.rowOf(r)
-	isSigned := slices.ContainsFunc(p.Schemes, func(s scheme) bool { return s.Match.matches(p, r) })
-	if p.socket != nil || r.method == "WS" || !isSigned || !harmlessText.MatchString(r.path+strings.Join(row.RPCMethods, "")) || p.checkNoOverlap(row) != nil {
+	isSigned := slices.ContainsFunc(p.Schemes, func(s Scheme) bool { return s.Match.Matches(p, r) })
+	if p.socket != nil || r.Method == "WS" || !isSigned || !harmlessText.MatchString(r.Path+strings.Join(row.RPCMethods, "")) || p.checkNoOverlap(row) != nil {
 		return refusal
 	}
-	line := fmt.Sprintf("methods: [%s], paths: ['%s']", r.method, r.path)
+	line := fmt.Sprintf("methods: [%s], paths: ['%s']", r.Method, r.Path)
 	if len(row.RPCMethods) > 0 {
 		line += fmt.Sprintf(", rpc_methods: ['%s']", row.RPCMethods[0])
 	}
-	getChanges := func(other endpoint) bool { return other.Class.movesMoney() && slices.Contains(other.Methods, "GET") }
-	if r.method == "GET" && len(row.RPCMethods) == 0 && !slices.ContainsFunc(p.Endpoints, getChanges) {
+	getChanges := func(other Endpoint) bool { return other.Class.MovesMoney() && slices.Contains(other.Methods, "GET") }
+	if r.Method == "GET" && len(row.RPCMethods) == 0 && !slices.ContainsFunc(p.Endpoints, getChanges) {
 		row.Class, line = ClassRead, line+", class: read"
 	} else {
 		params, ok := p.paramsOf(r)
 		if !ok {
 			return refusal
 		}
-		row.Class, row.Effect, row.Value, row.Params = ClassTrade, Increases, valueNone, &params
+		row.Class, row.Effect, row.Value, row.Params = ClassTrade, trade.Increases, valueNone, &params
 		line += fmt.Sprintf(", class: trade, effect: increases, value: none, params: '%s'", params)
 	}
 	if row.compile(p) != nil || p.checkParams(r, row) != nil || p.hasSimilarEndpoint(r, row) {
@@ -83,7 +87,7 @@ func (p *Profile) withEndpointHint(r *parsedRequest, refusal error) error {
 var harmlessName = regexp.MustCompile(`^\w[\w.-]{0,47}$`)
 
 // paramsOf returns a list of parameters that allows those of the request.
-func (p *Profile) paramsOf(r *parsedRequest) (list string, ok bool) {
+func (p *Profile) paramsOf(r *wire.Parsed) (list string, ok bool) {
 	var words []string
 	ok = true
 	add := func(name, suffix string) {
@@ -91,19 +95,19 @@ func (p *Profile) paramsOf(r *parsedRequest) (list string, ok bool) {
 			words = append(words, name+suffix)
 		}
 	}
-	for _, pair := range slices.Concat(r.query.pairs, r.form.pairs) {
-		if name, _, isNested := strings.Cut(pair.name, "["); isNested {
+	for _, pair := range slices.Concat(r.Query.Pairs, r.Form.Pairs) {
+		if name, _, isNested := strings.Cut(pair.Name, "["); isNested {
 			add(name, "{*}")
-		} else if pair.raw != "" {
+		} else if pair.Raw != "" {
 			add(name, "")
 		}
 	}
-	if r.json != nil {
-		for _, node := range r.json.nodes {
-			if node.parent == 0 && node.kind > jsonString {
-				add(node.name, "{*}")
-			} else if node.parent == 0 {
-				add(node.name, "")
+	if r.JSON != nil {
+		for _, node := range r.JSON.Nodes {
+			if node.Parent == 0 && node.Kind > wire.JSONString {
+				add(node.Name, "{*}")
+			} else if node.Parent == 0 {
+				add(node.Name, "")
 			}
 		}
 	}

@@ -4,52 +4,55 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/wire"
 )
 
-// attributeExpressions say how to read an order from a request. [OrderFacts] explains the values.
-type attributeExpressions struct {
+// Attributes say how to read an order from a request. [trade.OrderFacts] explains the values.
+type Attributes struct {
 	// Derived computes parameters that a request states in another way, so that the other expressions can stay the same.
-	Derived map[string]*expression `yaml:"derived"`
+	Derived map[string]*expr.Expression `yaml:"derived"`
 
-	Symbol   expression `yaml:"symbol"`
-	Side     expression `yaml:"side"`
-	Qty      expression `yaml:"qty"`
-	Price    expression `yaml:"price"`
-	QuoteQty expression `yaml:"quote_qty"`
+	Symbol   expr.Expression `yaml:"symbol"`
+	Side     expr.Expression `yaml:"side"`
+	Qty      expr.Expression `yaml:"qty"`
+	Price    expr.Expression `yaml:"price"`
+	QuoteQty expr.Expression `yaml:"quote_qty"`
 	// QtyInQuote is the condition under which Qty is an amount of money.
-	QtyInQuote expression `yaml:"qty_in_quote"`
+	QtyInQuote expr.Expression `yaml:"qty_in_quote"`
 	// QtyInCoins is the condition under which Qty counts coins or shares, and Price is the price of one of them. Only then is price
 	// times quantity the value of the order: one contract can stand for any number of coins.
-	QtyInCoins expression `yaml:"qty_in_coins"`
+	QtyInCoins expr.Expression `yaml:"qty_in_coins"`
 
 	// Market is the name of the symbol's market in the profile's Markets. Kind overrides the kind of that market.
-	Market      expression `yaml:"market"`
-	Kind        expression `yaml:"kind"`
-	AtMarket    expression `yaml:"at_market"`
-	Trigger     expression `yaml:"trigger"`
-	TriggerWhen expression `yaml:"trigger_when"`
+	Market      expr.Expression `yaml:"market"`
+	Kind        expr.Expression `yaml:"kind"`
+	AtMarket    expr.Expression `yaml:"at_market"`
+	Trigger     expr.Expression `yaml:"trigger"`
+	TriggerWhen expr.Expression `yaml:"trigger_when"`
 	// NoValue is the condition under which nothing bounds the order's cost, as for a trailing stop without a limit price.
-	NoValue expression `yaml:"no_value"`
+	NoValue expr.Expression `yaml:"no_value"`
 
 	// ReduceOnly is the condition under which the broker guarantees that the order cannot open or enlarge a position.
-	ReduceOnly         expression `yaml:"reduce_only"`
-	ByID               expression `yaml:"by_id"`
-	ReducesInMode      expression `yaml:"reduces_in_mode"`
-	ExitsInMode        expression `yaml:"exits_in_mode"`
-	SideInMode         expression `yaml:"side_in_mode"`
-	Borrows            expression `yaml:"borrows"`
-	Leverage           expression `yaml:"leverage"`
-	MarginMode         expression `yaml:"margin_mode"`
-	RemovesMargin      expression `yaml:"removes_margin"`
-	ChangesAccountMode expression `yaml:"changes_account_mode"`
-	Amends             expression `yaml:"amends"`
-	Replaces           expression `yaml:"replaces"`
-	ClientID           expression `yaml:"client_id"`
-	ListedIn           expression `yaml:"listed_in"`
+	ReduceOnly         expr.Expression `yaml:"reduce_only"`
+	ByID               expr.Expression `yaml:"by_id"`
+	ReducesInMode      expr.Expression `yaml:"reduces_in_mode"`
+	ExitsInMode        expr.Expression `yaml:"exits_in_mode"`
+	SideInMode         expr.Expression `yaml:"side_in_mode"`
+	Borrows            expr.Expression `yaml:"borrows"`
+	Leverage           expr.Expression `yaml:"leverage"`
+	MarginMode         expr.Expression `yaml:"margin_mode"`
+	RemovesMargin      expr.Expression `yaml:"removes_margin"`
+	ChangesAccountMode expr.Expression `yaml:"changes_account_mode"`
+	Amends             expr.Expression `yaml:"amends"`
+	Replaces           expr.Expression `yaml:"replaces"`
+	ClientID           expr.Expression `yaml:"client_id"`
+	ListedIn           expr.Expression `yaml:"listed_in"`
 
 	// Account is "demo" for an order that risks no real money. Currency is that of the stake. Both are only for brokers of binary options.
-	Account  expression `yaml:"account"`
-	Currency expression `yaml:"currency"`
+	Account  expr.Expression `yaml:"account"`
+	Currency expr.Expression `yaml:"currency"`
 
 	Refuse []contradiction `yaml:"refuse"`
 	Parts  []orderPart     `yaml:"parts"`
@@ -60,15 +63,15 @@ type attributeExpressions struct {
 
 // contradiction describes parameters that cannot be combined. Warder refuses them, because it cannot know which of them the broker ignores.
 type contradiction struct {
-	If      expression `yaml:"if"`
-	Because string     `yaml:"because"`
+	If      expr.Expression `yaml:"if"`
+	Because string          `yaml:"because"`
 }
 
 // orderPart is a further priced part of an order.
 type orderPart struct {
 	Role       partRole        `yaml:"role"`
-	If         expression      `yaml:"if"`         // optional; reads the order
-	Attributes attributeSource `yaml:"attributes"` // relative to the order
+	If         expr.Expression `yaml:"if"`         // optional; reads the order
+	Attributes AttributeSource `yaml:"attributes"` // relative to the order
 }
 
 type partRole string
@@ -83,46 +86,46 @@ const (
 const maxPartDepth = 3
 
 // compile compiles the expressions. They cannot read the credential.
-func (x *attributeExpressions) compile(p *Profile) error {
+func (x *Attributes) compile(p *Profile) error {
 	if x == nil {
 		return errors.New("the entry is empty")
 	}
-	sc := newRequestScope(p.isOwn)
-	if sc.visit = p.noteFactNames; len(p.SymbolIDs) > 0 {
-		sc.allowSymbolOf()
+	sc := expr.NewRequestScope(p.IsOwn)
+	if sc.Visit = p.noteFactNames; len(p.SymbolIDs) > 0 {
+		sc.AllowSymbolOf()
 	}
 	// Without the other values, limits refuse an order or assume the worst.
-	markGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
+	expr.MarkGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
 		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.Currency)
 	errs := []error{
-		sc.compileAll(typeText, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
+		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
 			&x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
-		sc.compileAll(typeBool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends),
+		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends),
 	}
-	p.takesStakes = p.takesStakes || x.Account.source != ""
+	p.takesStakes = p.takesStakes || x.Account.Source != ""
 	for name, value := range x.Derived {
 		if value == nil {
 			return fmt.Errorf("derived: %s has no expression", name)
 		}
-		markGuards(value)
-		errs = append(errs, sc.compile(value, typeText))
+		expr.MarkGuards(value)
+		errs = append(errs, sc.Compile(value, expr.Text))
 	}
-	x.symbolIsInPath = x.Symbol.tree.mentions(map[string]bool{"path": true})
+	x.symbolIsInPath = x.Symbol.Tree.Mentions(map[string]bool{"path": true})
 	for i := range x.Refuse {
 		rule := &x.Refuse[i]
-		if rule.If.source == "" || rule.Because == "" {
+		if rule.If.Source == "" || rule.Because == "" {
 			return errors.New("each entry of refuse needs if and because")
 		}
-		markGuards(&rule.If)
-		errs = append(errs, sc.compile(&rule.If, typeBool))
+		expr.MarkGuards(&rule.If)
+		errs = append(errs, sc.Compile(&rule.If, expr.Bool))
 	}
 	for i := range x.Parts {
 		part := &x.Parts[i]
-		if part.Role != roleAttached && part.Role != roleAlternative && part.Role != roleAdditional || part.Attributes.name == "" {
+		if part.Role != roleAttached && part.Role != roleAlternative && part.Role != roleAdditional || part.Attributes.Name == "" {
 			return errors.New("each entry of parts needs attributes, and the role attached, alternative or additional")
 		}
-		markGuards(&part.If)
-		errs = append(errs, sc.compileAll(typeBool, &part.If), part.Attributes.resolve(p))
+		expr.MarkGuards(&part.If)
+		errs = append(errs, sc.CompileAll(expr.Bool, &part.If), part.Attributes.resolve(p))
 	}
 	for i := range x.Groups {
 		errs = append(errs, x.Groups[i].compile(p, sc))
@@ -133,13 +136,13 @@ func (x *attributeExpressions) compile(p *Profile) error {
 	return errors.Join(errs...)
 }
 
-func (x *attributeExpressions) hasPartsDeeperThan(p *Profile, depth int) bool {
+func (x *Attributes) hasPartsDeeperThan(p *Profile, depth int) bool {
 	var names []string
 	for _, part := range x.Parts {
-		names = append(names, part.Attributes.name)
+		names = append(names, part.Attributes.Name)
 	}
 	for _, group := range x.Groups {
-		names = append(names, group.Attributes.name)
+		names = append(names, group.Attributes.Name)
 	}
 	for _, name := range names {
 		if inner := p.Attributes[name]; depth == 0 || inner != nil && inner.hasPartsDeeperThan(p, depth-1) {
@@ -149,65 +152,65 @@ func (x *attributeExpressions) hasPartsDeeperThan(p *Profile, depth int) bool {
 	return false
 }
 
-// attributeSource says which objects of a request are orders, and how to read them. In a profile, "spot" reads the whole request with
+// AttributeSource says which objects of a request are orders, and how to read them. In a profile, "spot" reads the whole request with
 // the expressions of that name, "params{spot}" the object in the parameter params, and "request[spot]" each object of the list in the
 // parameter request. In "args/0/request[spot]", 0 is the only object of the list args. * is each object of a list.
-type attributeSource struct {
-	name        string
-	path        []string
+type AttributeSource struct {
+	Name        string   `yaml:"-"`
+	Path        []string `yaml:"-"`
 	isList      bool
-	expressions *attributeExpressions // nil if the endpoint has no orders
+	Expressions *Attributes `yaml:"-"` // nil if the endpoint has no orders
 }
 
 // UnmarshalText parses the attributes of an endpoint in a profile.
-func (l *attributeSource) UnmarshalText(text []byte) error {
-	l.name = string(text)
-	if at := strings.IndexAny(l.name, "[{"); at >= 0 {
+func (l *AttributeSource) UnmarshalText(text []byte) error {
+	l.Name = string(text)
+	if at := strings.IndexAny(l.Name, "[{"); at >= 0 {
 		if at > 0 {
-			l.path = strings.Split(l.name[:at], "/")
+			l.Path = strings.Split(l.Name[:at], "/")
 		}
-		l.isList = l.name[at] == '['
-		l.name = strings.Trim(l.name[at:], "[]{}")
+		l.isList = l.Name[at] == '['
+		l.Name = strings.Trim(l.Name[at:], "[]{}")
 	}
 	return nil
 }
 
 // resolve looks up the expressions that the source names.
-func (l *attributeSource) resolve(p *Profile) error {
-	if l.expressions = p.Attributes[l.name]; l.expressions == nil && l.name != "" {
-		return fmt.Errorf("the profile's attributes have no entry %q", l.name)
+func (l *AttributeSource) resolve(p *Profile) error {
+	if l.Expressions = p.Attributes[l.Name]; l.Expressions == nil && l.Name != "" {
+		return fmt.Errorf("the profile's attributes have no entry %q", l.Name)
 	}
 	return nil
 }
 
 // findOrders returns the objects in o that are orders. It returns none if o does not have the parameter that should contain them.
-func (l *attributeSource) findOrders(o *paramObject) ([]*paramObject, error) {
-	for i, name := range l.path {
+func (l *AttributeSource) findOrders(o *wire.Object) ([]*wire.Object, error) {
+	for i, name := range l.Path {
 		var err error
 		if name == "*" {
-			return l.findInEach(o, l.path[i+1:])
+			return l.findInEach(o, l.Path[i+1:])
 		}
 		if name == "0" {
-			if o, err = o.onlyObject(); err != nil {
+			if o, err = o.OnlyObject(); err != nil {
 				return nil, err
 			}
-		} else if o, err = o.member(name); errors.Is(err, errAbsent) {
+		} else if o, err = o.Member(name); errors.Is(err, wire.ErrAbsent) {
 			return nil, nil
 		} else if err != nil {
 			return nil, fmt.Errorf("read the orders in the parameter %s: %w", name, err)
 		}
 	}
 	if !l.isList {
-		return []*paramObject{o}, nil
+		return []*wire.Object{o}, nil
 	}
-	return o.elements()
+	return o.Elements()
 }
 
 // findInEach returns the orders at a path in each object of a list.
-func (l *attributeSource) findInEach(list *paramObject, path []string) (orders []*paramObject, err error) {
-	objects, err := list.elements()
+func (l *AttributeSource) findInEach(list *wire.Object, path []string) (orders []*wire.Object, err error) {
+	objects, err := list.Elements()
 	for _, object := range objects {
-		found, err := (&attributeSource{path: path, isList: l.isList}).findOrders(object)
+		found, err := (&AttributeSource{Path: path, isList: l.isList}).findOrders(object)
 		if err != nil {
 			return nil, err
 		}
@@ -218,16 +221,16 @@ func (l *attributeSource) findInEach(list *paramObject, path []string) (orders [
 
 // orderGroup says that an object is no order itself, but contains orders: the legs of a spread, or orders that cancel each other.
 type orderGroup struct {
-	If         expression      `yaml:"if"`
-	Attributes attributeSource `yaml:"attributes"` // relative to the object
+	If         expr.Expression `yaml:"if"`
+	Attributes AttributeSource `yaml:"attributes"` // relative to the object
 	// OneFills is the condition under which the broker fills only one of the orders.
-	OneFills expression `yaml:"one_fills"`
+	OneFills expr.Expression `yaml:"one_fills"`
 }
 
-func (g *orderGroup) compile(p *Profile, sc *scope) error {
-	if g.If.source == "" || !g.Attributes.isList || len(g.Attributes.path) == 0 || g.Attributes.name == "" {
+func (g *orderGroup) compile(p *Profile, sc *expr.Scope) error {
+	if g.If.Source == "" || !g.Attributes.isList || len(g.Attributes.Path) == 0 || g.Attributes.Name == "" {
 		return errors.New("each entry of groups needs if, and attributes such as orders[order]")
 	}
-	markGuards(&g.If)
-	return errors.Join(sc.compile(&g.If, typeBool), sc.compileAll(typeBool, &g.OneFills), g.Attributes.resolve(p))
+	expr.MarkGuards(&g.If)
+	return errors.Join(sc.Compile(&g.If, expr.Bool), sc.CompileAll(expr.Bool, &g.OneFills), g.Attributes.resolve(p))
 }

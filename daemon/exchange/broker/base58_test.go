@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 )
 
 // The first two texts are 32 bytes of which the last ones are 0 and 255. The others have another length or invalid characters.
@@ -20,7 +21,7 @@ func TestSeedsInBase58(t *testing.T) {
 		zeros[1:]: false, zeros + "1": false, "0" + zeros[1:]: false, strings.Repeat("z", 44): false, "1" + strings.Repeat("1", 31) + "5Q": false,
 	} {
 		_, err := p.DecodeFields(map[string][]byte{"api_key": []byte("k"), "secret": []byte("AAAA"), "seed": []byte(text)})
-		if valid != (err == nil) || err != nil && !errors.Is(err, broker.ErrField) {
+		if valid != (err == nil) || err != nil && !errors.Is(err, secretfield.ErrInvalid) {
 			t.Errorf("%s: got %v; want valid: %v", text, err, valid)
 		}
 	}

@@ -7,11 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // orderSummary returns the facts of an order that limits use, in a few words.
-func orderSummary(f broker.OrderFacts) string {
+func orderSummary(f trade.OrderFacts) string {
 	words := []string{string(f.Effect), string(f.Kind), f.Side}
 	add := func(applies bool, format string, args ...any) {
 		if applies {
@@ -45,11 +46,11 @@ func checkOrderSummaries(t *testing.T, name string, cases [][2]string) {
 	p := profile(t, name)
 	for _, c := range cases {
 		parts := append(strings.Fields(c[0]), "")
-		r := broker.Request{Method: parts[0], URL: "https://" + parts[1], Body: []byte(parts[2]), Header: http.Header{}}
+		r := wire.Request{Method: parts[0], URL: "https://" + parts[1], Body: []byte(parts[2]), Header: http.Header{}}
 		call, err := p.Parse(r)
 		var summaries []string
 		switch {
-		case errors.Is(err, broker.ErrMalformed):
+		case errors.Is(err, wire.ErrMalformed):
 			summaries = []string{"refused"}
 		case err != nil:
 			t.Fatalf("%s: %v", c[0], err)

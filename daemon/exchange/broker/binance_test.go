@@ -14,11 +14,13 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 func binance(t testing.TB) *broker.Profile { return profile(t, "binance") }
 
-func binanceFields(t testing.TB, values map[string]string) *broker.Fields {
+func binanceFields(t testing.TB, values map[string]string) *secretfield.Fields {
 	t.Helper()
 	m := map[string][]byte{}
 	for name, v := range values {
@@ -41,12 +43,12 @@ const (
 
 func testTime() time.Time { return time.UnixMilli(1499827319559) }
 
-func hmacFields(t testing.TB) *broker.Fields {
+func hmacFields(t testing.TB) *secretfield.Fields {
 	return binanceFields(t, map[string]string{"api_key": apiKey, "secret": secret})
 }
 
-func orderRequest() broker.Request {
-	return broker.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order", Body: []byte(order),
+func orderRequest() wire.Request {
+	return wire.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order", Body: []byte(order),
 		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}}
 }
 
@@ -82,12 +84,12 @@ func TestSignDocumentedOrder(t *testing.T) {
 
 // The parameters of an order can be in the query instead of the body. Warder adds a timestamp if the caller sent none.
 func TestParametersInTheQueryAreSigned(t *testing.T) {
-	r := broker.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order?" + order}
+	r := wire.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order?" + order}
 	signed, call, err := binance(t).Sign(r, hmacFields(t), testTime())
 	if err != nil || call.Class() != broker.ClassTrade || signed.URL != r.URL+"&signature="+orderSig {
 		t.Errorf("%s %v", signed.URL, err)
 	}
-	r = broker.Request{Method: "GET", URL: "https://api.binance.com/api/v3/account"}
+	r = wire.Request{Method: "GET", URL: "https://api.binance.com/api/v3/account"}
 	signed, call, err = binance(t).Sign(r, hmacFields(t), testTime())
 	if err != nil || call.Class() != broker.ClassRead || !strings.HasPrefix(signed.URL, r.URL+"?timestamp=1499827319559&signature=") {
 		t.Errorf("%s %v", signed.URL, err)
@@ -118,7 +120,7 @@ func TestLeaseOfGoBinance(t *testing.T) {
 		t.Errorf("got %s %s, %v", signed.URL, signed.Body, err)
 	}
 	r.URL = orderRequest().URL + "?" + sign("timestamp=1499827319559", "lease") + "&timestamp=1499827319560"
-	if _, err := binance(t).Parse(r); !errors.Is(err, broker.ErrMalformed) {
+	if _, err := binance(t).Parse(r); !errors.Is(err, wire.ErrMalformed) {
 		t.Errorf("two timestamps: got %v", err)
 	}
 }
@@ -161,73 +163,73 @@ func TestSignReplacesTheCallersSignature(t *testing.T) {
 }
 
 func TestInvalidRequestsAreRefused(t *testing.T) {
-	with := func(change func(*broker.Request)) broker.Request {
+	with := func(change func(*wire.Request)) wire.Request {
 		r := orderRequest()
 		change(&r)
 		return r
 	}
-	to := func(u string) broker.Request { return with(func(r *broker.Request) { r.URL = u }) }
-	body := func(b string) broker.Request { return with(func(r *broker.Request) { r.Body = []byte(b) }) }
-	header := func(name, v string) broker.Request {
-		return with(func(r *broker.Request) { r.Header[name] = []string{v} })
+	to := func(u string) wire.Request { return with(func(r *wire.Request) { r.URL = u }) }
+	body := func(b string) wire.Request { return with(func(r *wire.Request) { r.Body = []byte(b) }) }
+	header := func(name, v string) wire.Request {
+		return with(func(r *wire.Request) { r.Header[name] = []string{v} })
 	}
 	const base = "https://api.binance.com"
 	cases := []struct {
 		name    string
-		request broker.Request
+		request wire.Request
 		want    error
 	}{
 		{"host that begins with the broker's", to("https://api.binance.com.evil.example/api/v3/order"), broker.ErrHost},
 		{"another broker", to("https://api.kraken.com/0/private/AddOrder"), broker.ErrHost},
 		{"loopback", to("https://127.0.0.1/api/v3/order"), broker.ErrHost},
-		{"user", to("https://api.binance.com@evil.example/api/v3/order"), broker.ErrMalformed},
-		{"port", to("https://api.binance.com:443/api/v3/order"), broker.ErrMalformed},
-		{"capitals", to("https://API.binance.com/api/v3/order"), broker.ErrMalformed},
-		{"trailing dot", to("https://api.binance.com./api/v3/order"), broker.ErrMalformed},
-		{"http", to("http://api.binance.com/api/v3/order"), broker.ErrMalformed},
-		{"wss without WS", to("wss://ws-api.binance.com/ws-api/v3"), broker.ErrMalformed},
-		{"fragment", to(base + "/api/v3/order#x"), broker.ErrMalformed},
-		{"no path", to(base), broker.ErrMalformed},
-		{"dots", to(base + "/api/v3/account/../order"), broker.ErrMalformed},
-		{"escaped dots", to(base + "/api/v3/%2e%2e/order"), broker.ErrMalformed},
-		{"escaped slash", to(base + "/api/v3%2Forder"), broker.ErrMalformed},
-		{"escaped letter", to(base + "/api/v3/%6Frder"), broker.ErrMalformed},
-		{"lower-case escape", to(base + "/api/v3/order%c3"), broker.ErrMalformed},
-		{"broken escape", to(base + "/api/v3/order%4"), broker.ErrMalformed},
-		{"path parameter", to(base + "/api/v3/order;x=1"), broker.ErrMalformed},
-		{"dot", to(base + "/api/./order"), broker.ErrMalformed},
-		{"an id twice in a cancellation", broker.Request{Method: "DELETE", URL: base + "/api/v3/order?symbol=LTCBTC&orderId=1&orderId=2&timestamp=1499827319559"}, broker.ErrMalformed},
-		{"double slash", to(base + "/api//v3/order"), broker.ErrMalformed},
-		{"backslash", to(base + `/api\v3\order`), broker.ErrMalformed},
-		{"new line", to(base + "/api/v3/order?a=\r\nb"), broker.ErrMalformed},
-		{"bad escape in the query", to(base + "/api/v3/order?a=%zz"), broker.ErrMalformed},
-		{"long URL", to(base + "/api/v3/order?a=" + strings.Repeat("x", broker.MaxURL)), broker.ErrMalformed},
+		{"user", to("https://api.binance.com@evil.example/api/v3/order"), wire.ErrMalformed},
+		{"port", to("https://api.binance.com:443/api/v3/order"), wire.ErrMalformed},
+		{"capitals", to("https://API.binance.com/api/v3/order"), wire.ErrMalformed},
+		{"trailing dot", to("https://api.binance.com./api/v3/order"), wire.ErrMalformed},
+		{"http", to("http://api.binance.com/api/v3/order"), wire.ErrMalformed},
+		{"wss without WS", to("wss://ws-api.binance.com/ws-api/v3"), wire.ErrMalformed},
+		{"fragment", to(base + "/api/v3/order#x"), wire.ErrMalformed},
+		{"no path", to(base), wire.ErrMalformed},
+		{"dots", to(base + "/api/v3/account/../order"), wire.ErrMalformed},
+		{"escaped dots", to(base + "/api/v3/%2e%2e/order"), wire.ErrMalformed},
+		{"escaped slash", to(base + "/api/v3%2Forder"), wire.ErrMalformed},
+		{"escaped letter", to(base + "/api/v3/%6Frder"), wire.ErrMalformed},
+		{"lower-case escape", to(base + "/api/v3/order%c3"), wire.ErrMalformed},
+		{"broken escape", to(base + "/api/v3/order%4"), wire.ErrMalformed},
+		{"path parameter", to(base + "/api/v3/order;x=1"), wire.ErrMalformed},
+		{"dot", to(base + "/api/./order"), wire.ErrMalformed},
+		{"an id twice in a cancellation", wire.Request{Method: "DELETE", URL: base + "/api/v3/order?symbol=LTCBTC&orderId=1&orderId=2&timestamp=1499827319559"}, wire.ErrMalformed},
+		{"double slash", to(base + "/api//v3/order"), wire.ErrMalformed},
+		{"backslash", to(base + `/api\v3\order`), wire.ErrMalformed},
+		{"new line", to(base + "/api/v3/order?a=\r\nb"), wire.ErrMalformed},
+		{"bad escape in the query", to(base + "/api/v3/order?a=%zz"), wire.ErrMalformed},
+		{"long URL", to(base + "/api/v3/order?a=" + strings.Repeat("x", wire.MaxURL)), wire.ErrMalformed},
 		{"unlisted endpoint", to(base + "/sapi/v1/mining/payment/list"), broker.ErrUnclassified},
-		{"unlisted method", with(func(r *broker.Request) { r.Method = "PUT" }), broker.ErrUnclassified},
+		{"unlisted method", with(func(r *wire.Request) { r.Method = "PUT" }), broker.ErrUnclassified},
 		{"trailing slash", to(base + "/api/v3/order/"), broker.ErrUnclassified},
 		{"capital path", to(base + "/api/V3/order"), broker.ErrUnclassified},
-		{"method", with(func(r *broker.Request) { r.Method = "post" }), broker.ErrMalformed},
-		{"CONNECT", with(func(r *broker.Request) { r.Method = "CONNECT" }), broker.ErrMalformed},
-		{"symbol twice", body(order + "&symbol=BTCUSDT"), broker.ErrMalformed},
-		{"symbol twice, escaped", body(order + "&%73ymbol=BTCUSDT"), broker.ErrMalformed},
-		{"symbol in query and body", to(base + "/api/v3/order?symbol=BTCUSDT"), broker.ErrMalformed},
-		{"control character in the form", body(order + "&a=\n"), broker.ErrMalformed},
-		{"not UTF-8", body(order + "&a=\xff"), broker.ErrMalformed},
-		{"quantity with an exponent", body("symbol=X&side=BUY&quantity=1e9"), broker.ErrMalformed},
-		{"quantity with nine decimals", body("symbol=X&side=BUY&quantity=0.123456789"), broker.ErrMalformed},
-		{"negative quantity", body("symbol=X&side=BUY&quantity=-1"), broker.ErrMalformed},
-		{"large body", body("a=" + strings.Repeat("x", broker.MaxBody)), broker.ErrMalformed},
-		{"many parameters", body(order + strings.Repeat("&", 5000)), broker.ErrMalformed},
-		{"no content type", with(func(r *broker.Request) { r.Header = nil }), broker.ErrMalformed},
-		{"multipart", header("Content-Type", "multipart/form-data; boundary=x"), broker.ErrMalformed},
-		{"charset", header("Content-Type", "application/x-www-form-urlencoded; charset=utf-7"), broker.ErrMalformed},
-		{"method override", header("X-HTTP-Method-Override", "DELETE"), broker.ErrMalformed},
-		{"method override with underscores", header("X_HTTP_Method_Override", "DELETE"), broker.ErrMalformed},
-		{"compressed", header("Content-Encoding", "gzip"), broker.ErrMalformed},
-		{"header with a new line", header("X-A", "a\r\nb"), broker.ErrMalformed},
-		{"header name", header("X A", "a"), broker.ErrMalformed},
-		{"header twice", with(func(r *broker.Request) { r.Header["X-A"] = []string{"1", "2"} }), broker.ErrMalformed},
-		{"header in two spellings", with(func(r *broker.Request) { r.Header["X-A"], r.Header["x-a"] = []string{"1"}, []string{"2"} }), broker.ErrMalformed},
+		{"method", with(func(r *wire.Request) { r.Method = "post" }), wire.ErrMalformed},
+		{"CONNECT", with(func(r *wire.Request) { r.Method = "CONNECT" }), wire.ErrMalformed},
+		{"symbol twice", body(order + "&symbol=BTCUSDT"), wire.ErrMalformed},
+		{"symbol twice, escaped", body(order + "&%73ymbol=BTCUSDT"), wire.ErrMalformed},
+		{"symbol in query and body", to(base + "/api/v3/order?symbol=BTCUSDT"), wire.ErrMalformed},
+		{"control character in the form", body(order + "&a=\n"), wire.ErrMalformed},
+		{"not UTF-8", body(order + "&a=\xff"), wire.ErrMalformed},
+		{"quantity with an exponent", body("symbol=X&side=BUY&quantity=1e9"), wire.ErrMalformed},
+		{"quantity with nine decimals", body("symbol=X&side=BUY&quantity=0.123456789"), wire.ErrMalformed},
+		{"negative quantity", body("symbol=X&side=BUY&quantity=-1"), wire.ErrMalformed},
+		{"large body", body("a=" + strings.Repeat("x", wire.MaxBody)), wire.ErrMalformed},
+		{"many parameters", body(order + strings.Repeat("&", 5000)), wire.ErrMalformed},
+		{"no content type", with(func(r *wire.Request) { r.Header = nil }), wire.ErrMalformed},
+		{"multipart", header("Content-Type", "multipart/form-data; boundary=x"), wire.ErrMalformed},
+		{"charset", header("Content-Type", "application/x-www-form-urlencoded; charset=utf-7"), wire.ErrMalformed},
+		{"method override", header("X-HTTP-Method-Override", "DELETE"), wire.ErrMalformed},
+		{"method override with underscores", header("X_HTTP_Method_Override", "DELETE"), wire.ErrMalformed},
+		{"compressed", header("Content-Encoding", "gzip"), wire.ErrMalformed},
+		{"header with a new line", header("X-A", "a\r\nb"), wire.ErrMalformed},
+		{"header name", header("X A", "a"), wire.ErrMalformed},
+		{"header twice", with(func(r *wire.Request) { r.Header["X-A"] = []string{"1", "2"} }), wire.ErrMalformed},
+		{"header in two spellings", with(func(r *wire.Request) { r.Header["X-A"], r.Header["x-a"] = []string{"1"}, []string{"2"} }), wire.ErrMalformed},
 	}
 	profile := binance(t)
 	for _, c := range cases {
@@ -242,8 +244,8 @@ func TestInvalidRequestsAreRefused(t *testing.T) {
 // If a request has two timestamps, the broker may use the one that Warder did not compare with the clock.
 func TestTwoTimestampsAreRefused(t *testing.T) {
 	const now = "https://api.binance.com/api/v3/account?timestamp=1499827319559"
-	for url, want := range map[string]error{now: nil, now + "&timestamp=1999827319559": broker.ErrMalformed} {
-		if _, _, err := binance(t).Sign(broker.Request{Method: "GET", URL: url}, hmacFields(t), testTime()); !errors.Is(err, want) || want == nil && err != nil {
+	for url, want := range map[string]error{now: nil, now + "&timestamp=1999827319559": wire.ErrMalformed} {
+		if _, _, err := binance(t).Sign(wire.Request{Method: "GET", URL: url}, hmacFields(t), testTime()); !errors.Is(err, want) || want == nil && err != nil {
 			t.Errorf("%s: got %v, want %v", url, err, want)
 		}
 	}
@@ -256,9 +258,9 @@ func TestSignRefusesInvalidInput(t *testing.T) {
 		now  time.Time
 		want error
 	}{
-		{"two signatures", order + "&signature=a&signature=b", testTime(), broker.ErrMalformed},
-		{"two timestamps", order + "&timestamp=1", testTime(), broker.ErrMalformed},
-		{"timestamp without a number", "symbol=X&timestamp=x", testTime(), broker.ErrMalformed},
+		{"two signatures", order + "&signature=a&signature=b", testTime(), wire.ErrMalformed},
+		{"two timestamps", order + "&timestamp=1", testTime(), wire.ErrMalformed},
+		{"timestamp without a number", "symbol=X&timestamp=x", testTime(), wire.ErrMalformed},
 		{"two minutes old", order, testTime().Add(2 * time.Minute), broker.ErrClock},
 		{"six seconds in the future", order, testTime().Add(-6 * time.Second), broker.ErrClock},
 		{"five seconds in the future", order, testTime().Add(-5 * time.Second), nil},
@@ -283,16 +285,16 @@ func TestSignRefusesInvalidInput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := call.Sign(f, testTime()); !errors.Is(err, broker.ErrField) {
-		t.Errorf("signing with a credential of another broker: got %v, want %v", err, broker.ErrField)
+	if _, err := call.Sign(f, testTime()); !errors.Is(err, secretfield.ErrInvalid) {
+		t.Errorf("signing with a credential of another broker: got %v, want %v", err, secretfield.ErrInvalid)
 	}
-	if _, err := call.Sign(nil, testTime()); !errors.Is(err, broker.ErrField) {
-		t.Errorf("signing without a credential: got %v, want %v", err, broker.ErrField)
+	if _, err := call.Sign(nil, testTime()); !errors.Is(err, secretfield.ErrInvalid) {
+		t.Errorf("signing without a credential: got %v, want %v", err, secretfield.ErrInvalid)
 	}
-	r := broker.Request{Method: "POST", URL: "https://api.kraken.com/0/private/AddOrder", Body: []byte("pair=XBTUSD"),
+	r := wire.Request{Method: "POST", URL: "https://api.kraken.com/0/private/AddOrder", Body: []byte("pair=XBTUSD"),
 		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}}
-	if _, _, err := kraken.Sign(r, f, testTime()); !errors.Is(err, broker.ErrMalformed) || !strings.Contains(err.Error(), "requires a nonce") {
-		t.Errorf("signing a request without a nonce: got %v, want %v", err, broker.ErrMalformed)
+	if _, _, err := kraken.Sign(r, f, testTime()); !errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), "requires a nonce") {
+		t.Errorf("signing a request without a nonce: got %v, want %v", err, wire.ErrMalformed)
 	}
 	r.Body = append(r.Body, "&nonce="+nonce...)
 	if _, _, err := kraken.Sign(r, f, testTime()); err != nil {
@@ -304,7 +306,7 @@ func TestSignRefusesInvalidInput(t *testing.T) {
 // have the class keymgmt, whatever their method is.
 func TestClassesOfTokensAndKeys(t *testing.T) {
 	p := binance(t)
-	signed, call, err := p.Sign(broker.Request{Method: "POST", URL: "https://api.binance.com/api/v3/userDataStream"}, hmacFields(t), testTime())
+	signed, call, err := p.Sign(wire.Request{Method: "POST", URL: "https://api.binance.com/api/v3/userDataStream"}, hmacFields(t), testTime())
 	if err != nil || call.Class() != broker.ClassToken || signed.URL != "https://api.binance.com/api/v3/userDataStream" || signed.Header.Get("X-MBX-APIKEY") != apiKey {
 		t.Errorf("%s %v", signed.URL, err)
 	}
@@ -328,7 +330,7 @@ func TestClassesOfTokensAndKeys(t *testing.T) {
 		"POST /sapi/v1/userListenToken":                        broker.ClassToken,
 	} {
 		method, path, _ := strings.Cut(target, " ")
-		call, err := p.Parse(broker.Request{Method: method, URL: "https://api.binance.com" + path})
+		call, err := p.Parse(wire.Request{Method: method, URL: "https://api.binance.com" + path})
 		if err != nil || call.Class() != want {
 			t.Errorf("%s: got %v; want the class %s", target, err, want)
 		}
@@ -346,7 +348,7 @@ func TestBatchesHaveNoQuantity(t *testing.T) {
 		"api.binance.com/api/v3/orderList/oto?symbol=BTCUSDT&workingSide=BUY&workingQuantity=0.001&pendingQuantity=1000": false,
 		"api.binance.com/sapi/v1/convert/getQuote?fromAsset=BTC&toAsset=USDT&fromAmount=1000":                            false,
 	} {
-		call, err := binance(t).Parse(broker.Request{Method: "POST", URL: "https://" + target})
+		call, err := binance(t).Parse(wire.Request{Method: "POST", URL: "https://" + target})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -370,9 +372,9 @@ func TestAmbiguousJSONIsRefused(t *testing.T) {
 		strings.Repeat(`{"a":`, 20) + "1" + strings.Repeat("}", 20): false,
 		`[` + strings.Repeat("1,", 5000) + `1]`:                     false,
 	} {
-		_, err := bybit.Parse(broker.Request{Method: "POST", URL: "https://api.bybit.com/v5/order/create", Body: []byte(body),
+		_, err := bybit.Parse(wire.Request{Method: "POST", URL: "https://api.bybit.com/v5/order/create", Body: []byte(body),
 			Header: http.Header{"Content-Type": {"application/json"}}})
-		if (err == nil) != ok || err != nil && !errors.Is(err, broker.ErrMalformed) {
+		if (err == nil) != ok || err != nil && !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%.60q: got %v; want it accepted: %v", body, err, ok)
 		}
 	}
@@ -381,8 +383,8 @@ func TestAmbiguousJSONIsRefused(t *testing.T) {
 // The index of a JSON text has a pointer for each value. With a long name above many values, a small request would need gigabytes.
 func TestLongNamesInJSONAreRefused(t *testing.T) {
 	text := `{"` + strings.Repeat("a", 200<<10) + `":[` + strings.Repeat("0,", 4000) + `0]}`
-	if err := broker.IndexJSON([]byte(text)); !errors.Is(err, broker.ErrMalformed) {
-		t.Errorf("got %v, want %v", err, broker.ErrMalformed)
+	if err := broker.IndexJSON([]byte(text)); !errors.Is(err, wire.ErrMalformed) {
+		t.Errorf("got %v, want %v", err, wire.ErrMalformed)
 	}
 }
 
@@ -413,7 +415,7 @@ func BenchmarkSignEd25519(b *testing.B) {
 	benchmarkSign(b, binanceFields(b, map[string]string{"api_key": apiKey, "ed25519_key": ed25519Key}))
 }
 
-func benchmarkSign(b *testing.B, f *broker.Fields) {
+func benchmarkSign(b *testing.B, f *secretfield.Fields) {
 	p := binance(b)
 	r := orderRequest()
 	b.ReportAllocs()

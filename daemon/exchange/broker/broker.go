@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/exchange/trade"
 )
 
 // Class says what an endpoint does to an account.
@@ -31,9 +32,9 @@ func (c Class) valid() bool {
 	return false
 }
 
-// movesMoney reports whether a request of the class can cost money. For these classes, the profile must list every parameter
+// MovesMoney reports whether a request of the class can cost money. For these classes, the profile must list every parameter
 // that a request may have.
-func (c Class) movesMoney() bool { return c == ClassTrade || c == ClassTransfer || c == ClassWithdraw }
+func (c Class) MovesMoney() bool { return c == ClassTrade || c == ClassTransfer || c == ClassWithdraw }
 
 // Errors of this package. Their messages contain names of fields and parameters, but never values.
 var (
@@ -55,25 +56,25 @@ const (
 )
 
 // compileEffect checks that a trade endpoint says what it does and how it is valued, and sets the effect of a cancel endpoint.
-func (row *endpoint) compileEffect() error {
+func (row *Endpoint) compileEffect() error {
 	if row.Class != ClassTrade {
 		if row.Effect != "" || row.Value != "" {
 			return fmt.Errorf("only the class trade has effect and value, not the class %s", row.Class)
 		}
 		if row.Class == ClassCancel {
-			row.Effect = Stops
+			row.Effect = trade.Stops
 		}
 		return nil
 	}
-	if !slices.Contains([]Effect{Increases, Reduces, Setting, Stops}, row.Effect) {
+	if !slices.Contains([]trade.Effect{trade.Increases, trade.Reduces, trade.Setting, trade.Stops}, row.Effect) {
 		return errors.New("the class trade requires an effect: increases, reduces, setting or stops")
 	}
-	x := row.Attributes.expressions
-	namesMarket := x != nil && (x.Market.source != "" || slices.ContainsFunc(x.Groups, func(g orderGroup) bool { return g.Attributes.expressions.Market.source != "" }))
+	x := row.Attributes.Expressions
+	namesMarket := x != nil && (x.Market.Source != "" || slices.ContainsFunc(x.Groups, func(g orderGroup) bool { return g.Attributes.Expressions.Market.Source != "" }))
 	switch {
-	case row.Effect != Increases && row.Value != "":
+	case row.Effect != trade.Increases && row.Value != "":
 		return fmt.Errorf("only the effect increases has a value, not the effect %s", row.Effect)
-	case row.Effect != Increases:
+	case row.Effect != trade.Increases:
 		return nil
 	case !slices.Contains([]valuation{valueAtMarket, valueAsStated, valueNone}, row.Value):
 		return errors.New("the effect increases requires a value: market, stated or none")
@@ -90,9 +91,9 @@ type Control string
 
 // The controls that a profile can support.
 const (
-	ControlMarkets     Control = "markets"      // needs [OrderFacts.Kind]
-	ControlNoBorrowing Control = "no-borrowing" // needs [OrderFacts.Borrows]
-	ControlMaxLeverage Control = "max-leverage" // needs [OrderFacts.Leverage] and [OrderFacts.MarginMode]
+	ControlMarkets     Control = "markets"      // needs [trade.OrderFacts.Kind]
+	ControlNoBorrowing Control = "no-borrowing" // needs [trade.OrderFacts.Borrows]
+	ControlMaxLeverage Control = "max-leverage" // needs [trade.OrderFacts.Leverage] and [trade.OrderFacts.MarginMode]
 )
 
 // UnmarshalText parses a control in a profile.
@@ -109,9 +110,9 @@ func (p *Profile) Supports(c Control) bool { return slices.Contains(p.Controls, 
 // RecognizesExits reports whether Warder can prove for some orders at the broker that they only reduce a position.
 func (p *Profile) RecognizesExits() bool {
 	for _, order := range p.Attributes {
-		if order.ReduceOnly.evaluate != nil || order.ReducesInMode.evaluate != nil {
+		if order.ReduceOnly.Evaluate != nil || order.ReducesInMode.Evaluate != nil {
 			return true
 		}
 	}
-	return p.Account.FollowsSpot() || slices.ContainsFunc(p.Endpoints, func(row endpoint) bool { return row.Effect == Reduces })
+	return p.Account.FollowsSpot() || slices.ContainsFunc(p.Endpoints, func(row Endpoint) bool { return row.Effect == trade.Reduces })
 }

@@ -6,27 +6,33 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/loginspec"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // Call is a parsed and classified broker request. It is immutable, so Warder signs exactly the request that the policies allowed.
 type Call struct {
 	profile      *Profile
-	request      *parsedRequest
-	endpoint     *endpoint
-	order        Order
-	orders       []OrderFacts
-	common       OrderFacts // the facts that all orders share
-	lacksSymbols bool       // an order names its symbol by an ID, and there was no lookup
+	request      *wire.Parsed
+	endpoint     *Endpoint
+	order        trade.Order
+	orders       []trade.OrderFacts
+	common       trade.OrderFacts // the facts that all orders share
+	lacksSymbols bool             // an order names its symbol by an ID, and there was no lookup
 
 	standIns StandIns // set by WithStandIns, like tokens
 	tokens   []token
 
-	tokenCall *tokenCall // nil unless the node answers the request itself
+	tokenCall *loginspec.TokenCall // nil unless the node answers the request itself
 }
 
-// Parse parses a request, classifies its endpoint and reads the attributes that policies see. Its errors are [ErrMalformed],
+// Parse parses a request, classifies its endpoint and reads the attributes that policies see. Its errors are [wire.ErrMalformed],
 // [ErrHost] and [ErrUnclassified]. Only a request that Parse accepts can be signed.
-func (p *Profile) Parse(r Request) (*Call, error) {
+func (p *Profile) Parse(r wire.Request) (*Call, error) {
 	c, err := p.parseAndClassify(r)
 	if err != nil {
 		return nil, err
@@ -47,15 +53,15 @@ func (p *Profile) readCall(c *Call) (*Call, error) {
 
 // parseAndClassify parses a request and finds its endpoint, but does not check or read the parameters. The call's context has only
 // broker, class, host and method.
-func (p *Profile) parseAndClassify(r Request) (*Call, error) {
-	request, err := p.parseRequest(r)
+func (p *Profile) parseAndClassify(r wire.Request) (*Call, error) {
+	request, err := p.ParseRequest(r)
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Contains(p.Hosts, request.host) {
-		return nil, fmt.Errorf("%w: %s is not a host of %s", ErrHost, request.host, p.Name)
+	if !slices.Contains(p.Hosts, request.Host) {
+		return nil, fmt.Errorf("%w: %s is not a host of %s", ErrHost, request.Host, p.Name)
 	}
-	if found := findTokenCall(p.Logins, p.Environments, p.listedHost(request.host), request); found != nil {
+	if found := loginspec.FindTokenCall(p.Logins, p.Environments, p.listedHost(request.Host), request); found != nil {
 		return &Call{profile: p, request: request, endpoint: tokenEndpoint, tokenCall: found}, nil
 	}
 	row, err := p.classify(request)
@@ -76,31 +82,31 @@ func (c *Call) OnlyReads() bool {
 }
 
 // Effect returns the request's effect, or "" if it neither trades nor cancels. A request with several orders reduces only if each of them does.
-func (c *Call) Effect() Effect {
-	if len(c.orders) > 0 && !slices.ContainsFunc(c.orders, func(o OrderFacts) bool { return o.Effect != Reduces }) {
-		return Reduces
+func (c *Call) Effect() trade.Effect {
+	if len(c.orders) > 0 && !slices.ContainsFunc(c.orders, func(o trade.OrderFacts) bool { return o.Effect != trade.Reduces }) {
+		return trade.Reduces
 	}
 	return c.endpoint.Effect
 }
 
 // Host returns the host that the request goes to.
-func (c *Call) Host() string { return c.request.host }
+func (c *Call) Host() string { return c.request.Host }
 
 // Path returns the URL's path, without the query.
-func (c *Call) Path() string { return c.request.path }
+func (c *Call) Path() string { return c.request.Path }
 
 // Method returns the HTTP method, or "WS" for a WebSocket message.
-func (c *Call) Method() string { return c.request.method }
+func (c *Call) Method() string { return c.request.Method }
 
 // JSON returns the JSON body, or nil. Callers must not modify it.
-func (c *Call) JSON() *jsonIndex { return c.request.json }
+func (c *Call) JSON() *wire.JSON { return c.request.JSON }
 
 // Order returns the order details that the request states, such as symbol, side and quantity.
-func (c *Call) Order() Order { return c.order }
+func (c *Call) Order() trade.Order { return c.order }
 
 // Orders returns the facts of each order in the request. It returns none if the profile does not say where the endpoint's orders are.
 // Callers must not modify the result.
-func (c *Call) Orders() []OrderFacts { return c.orders }
+func (c *Call) Orders() []trade.OrderFacts { return c.orders }
 
 // PolicyContext returns the policy context of the action credential.sign. It always contains broker, class, host and method. It contains
 // symbol, side, qty, price, quote_qty and notional only if the request states them. A request that trades or cancels has effect. One that
@@ -109,15 +115,15 @@ func (c *Call) PolicyContext() map[string]any {
 	return c.policyContext(c.common, c.Effect())
 }
 
-func (c *Call) policyContext(order OrderFacts, effect Effect) map[string]any {
+func (c *Call) policyContext(order trade.OrderFacts, effect trade.Effect) map[string]any {
 	context := make(map[string]any, 14) // with room for the order's facts
 	context["broker"], context["class"], context["host"], context["method"] = c.profile.Name, string(c.Class()), c.Host(), c.Method()
-	order.addToContext(context)
-	setUnlessZero(context, "effect", string(effect))
-	setUnlessZero(context, "account", string(cmp.Or(order.Account, c.accountType())))
+	order.AddToContext(context)
+	trade.SetUnlessZero(context, "effect", string(effect))
+	trade.SetUnlessZero(context, "account", string(cmp.Or(order.Account, c.accountType())))
 	if c.Class() == ClassTrade {
-		setUnlessZero(context, "market", string(order.Kind))
-		setUnlessZero(context, "leverage", order.Leverage.Units())
+		trade.SetUnlessZero(context, "market", string(order.Kind))
+		trade.SetUnlessZero(context, "leverage", order.Leverage.Units())
 		if order.Borrows || c.profile.Supports(ControlNoBorrowing) {
 			context["borrows"] = order.Borrows
 		}
@@ -131,37 +137,37 @@ func (c *Call) BatchPolicyContexts() (contexts []map[string]any) {
 		return nil
 	}
 	for _, order := range c.orders {
-		contexts = append(contexts, c.policyContext(order.certainFacts(), order.Effect))
+		contexts = append(contexts, c.policyContext(order.CertainFacts(), order.Effect))
 	}
 	return contexts
 }
 
 // Sign signs the request with a credential. If the caller sent an API key or a signature, Sign replaces it.
-func (c *Call) Sign(credential *Fields, now time.Time) (Request, error) {
-	r, _, err := c.sign(credential, now, signing, hostAndPath{})
+func (c *Call) Sign(credential *secretfield.Fields, now time.Time) (wire.Request, error) {
+	r, _, err := c.sign(credential, now, signing, wire.HostAndPath{})
 	if err != nil {
-		return Request{}, err
+		return wire.Request{}, err
 	}
-	return r.toRequest(), nil
+	return r.ToRequest(), nil
 }
 
 // LeasedCall is a Call that the node may sign with the credential and send. [Call.Verify] returns one for a request with a valid lease signature.
-// The node also builds its own to list or cancel open orders; see [AccountSpec].
+// The node also builds its own to list or cancel open orders; see [accountspec.Spec].
 type LeasedCall struct{ *Call }
 
 // Verify checks that the request is signed with a lease. A lease is a key pair that has the broker's format but works only with Warder.
-// Verify signs a copy of the request with the lease, and returns [ErrLease] if the copy differs from the original.
-func (c *Call) Verify(lease *Fields, now time.Time) (LeasedCall, error) {
+// Verify signs a copy of the request with the lease, and returns [wire.ErrLease] if the copy differs from the original.
+func (c *Call) Verify(lease *secretfield.Fields, now time.Time) (LeasedCall, error) {
 	if c.tokenCall != nil {
 		verified, err := *c, error(nil)
-		if verified.tokenCall, err = c.tokenCall.verify(c.request, lease); err != nil {
+		if verified.tokenCall, err = c.tokenCall.Verify(c.request, lease); err != nil {
 			return LeasedCall{}, err
 		}
 		return LeasedCall{&verified}, nil
 	}
-	err := c.verify(lease, now, hostAndPath{})
-	for _, written := range c.request.agentHostsAndPaths() {
-		if errors.Is(err, ErrLease) {
+	err := c.verify(lease, now, wire.HostAndPath{})
+	for _, written := range c.request.AgentHostsAndPaths() {
+		if errors.Is(err, wire.ErrLease) {
 			err = c.verify(lease, now, written)
 		}
 	}
@@ -171,17 +177,17 @@ func (c *Call) Verify(lease *Fields, now time.Time) (LeasedCall, error) {
 	return LeasedCall{c}, nil
 }
 
-func (c *Call) verify(lease *Fields, now time.Time, written hostAndPath) error {
+func (c *Call) verify(lease *secretfield.Fields, now time.Time, written wire.HostAndPath) error {
 	expected, _, err := c.sign(lease, now, verifying, written)
-	if err == nil && !expected.equals(c.request) {
-		err = ErrLease
+	if err == nil && !expected.Equals(c.request) {
+		err = wire.ErrLease
 	}
 	return err
 }
 
 // Resign signs the request with the credential instead of the lease. Timestamp and nonce stay as the caller wrote them.
-func (c LeasedCall) Resign(credential *Fields, now time.Time) (Signed, error) {
-	r, placed, err := c.sign(credential, now, resigning, hostAndPath{})
+func (c LeasedCall) Resign(credential *secretfield.Fields, now time.Time) (Signed, error) {
+	r, placed, err := c.sign(credential, now, resigning, wire.HostAndPath{})
 	if err != nil {
 		return Signed{}, err
 	}
@@ -202,14 +208,14 @@ const (
 
 // sign returns a signed copy of the request, with the keys and signatures that it contains. If written is not zero, sign uses that host and path
 // instead of the broker's.
-func (c *Call) sign(f *Fields, now time.Time, purpose signingPurpose, written hostAndPath) (signed *parsedRequest, placed []string, err error) {
-	if !f.isFor(c.profile.Name, c.profile.Version) {
-		return nil, nil, fmt.Errorf("%w: the credential does not belong to %s", ErrField, c.profile.ID())
+func (c *Call) sign(f *secretfield.Fields, now time.Time, purpose signingPurpose, written wire.HostAndPath) (signed *wire.Parsed, placed []string, err error) {
+	if !f.IsFor(c.profile.Name, c.profile.Version) {
+		return nil, nil, fmt.Errorf("%w: the credential does not belong to %s", secretfield.ErrInvalid, c.profile.ID())
 	}
 	if c.tokenCall != nil {
 		return nil, nil, fmt.Errorf("%w: only the cluster itself logs in", ErrNoScheme)
 	}
-	request := c.request.clone()
+	request := c.request.Clone()
 	if err := putTokens(request, c.tokens); err != nil || c.isUnsigned() {
 		return request, nil, err
 	}
@@ -222,35 +228,35 @@ func (c *Call) sign(f *Fields, now time.Time, purpose signingPurpose, written ho
 	if err != nil {
 		return nil, nil, err
 	}
-	e := &signer{profile: c.profile, purpose: purpose, evaluation: evaluation{request: request, fields: f, now: now, timeUnit: c.profile.Clock.Unit, seen: written}}
-	if err := s.sign(e); errors.Is(err, errAbsent) {
-		return nil, nil, fmt.Errorf("%w: %w", ErrMalformed, err)
+	e := &signer{profile: c.profile, purpose: purpose, Evaluation: expr.Evaluation{Request: request, Fields: f, Now: now, TimeUnit: c.profile.Clock.Unit, Seen: written}}
+	if err := s.sign(e); errors.Is(err, wire.ErrAbsent) {
+		return nil, nil, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
 	} else if err != nil {
 		return nil, nil, err
 	}
-	return e.request, e.placed, nil
+	return e.Request, e.placed, nil
 }
 
 // accountType returns the type of account that policies see, or "". A request is for a demo account only if each of its orders is.
-func (c *Call) accountType() AccountType {
+func (c *Call) accountType() trade.AccountType {
 	switch {
-	case !c.profile.takesStakes || c.Class() != ClassTrade && (c.endpoint.Attributes.expressions == nil || c.endpoint.Attributes.expressions.Account.evaluate == nil):
+	case !c.profile.takesStakes || c.Class() != ClassTrade && (c.endpoint.Attributes.Expressions == nil || c.endpoint.Attributes.Expressions.Account.Evaluate == nil):
 		return ""
-	case len(c.orders) == 0 || slices.ContainsFunc(c.orders, func(o OrderFacts) bool { return o.Account != DemoAccount }):
-		return RealAccount
+	case len(c.orders) == 0 || slices.ContainsFunc(c.orders, func(o trade.OrderFacts) bool { return o.Account != trade.DemoAccount }):
+		return trade.RealAccount
 	}
-	return DemoAccount
+	return trade.DemoAccount
 }
 
 // LacksSymbols reports whether the request names a symbol by its ID. Its orders then have no symbol until [Call.WithSymbols].
 func (c *Call) LacksSymbols() bool { return c.lacksSymbols }
 
 // WithSymbols returns the call with the symbols for its IDs. A cancellation needs no symbol, so it stays as it is if the lookup fails.
-func (c *Call) WithSymbols(lookup SymbolLookup) (*Call, error) {
+func (c *Call) WithSymbols(lookup trade.SymbolLookup) (*Call, error) {
 	named := *c
-	named.order, named.common, named.orders, named.lacksSymbols = Order{}, OrderFacts{}, nil, false
+	named.order, named.common, named.orders, named.lacksSymbols = trade.Order{}, trade.OrderFacts{}, nil, false
 	err := named.readOrders(lookup)
-	if err != nil && c.Effect() == Stops {
+	if err != nil && c.Effect() == trade.Stops {
 		return c, nil
 	}
 	return &named, err

@@ -8,6 +8,10 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // This file checks profiles against test vectors. Operators use it to test a profile: warder exchange check.
@@ -25,9 +29,9 @@ type Vector struct {
 	Market     string            `json:"type"`    // spot, swap, inverse or account
 	// Class and Order are what the profile must read from the request. They are optional. ClassAlso lists other classes that are
 	// correct too.
-	Class     Class   `json:"class"`
-	ClassAlso []Class `json:"class_also"`
-	Order     *Order  `json:"facts"`
+	Class     Class        `json:"class"`
+	ClassAlso []Class      `json:"class_also"`
+	Order     *trade.Order `json:"facts"`
 }
 
 // VectorRequest is a request of a [Vector]. Body is nil if it has none.
@@ -39,8 +43,8 @@ type VectorRequest struct {
 }
 
 // Request returns the vector's request in the form that [Profile.Parse] accepts.
-func (v VectorRequest) Request() Request {
-	r := Request{Method: v.Method, URL: v.URL, Header: http.Header{}}
+func (v VectorRequest) Request() wire.Request {
+	r := wire.Request{Method: v.Method, URL: v.URL, Header: http.Header{}}
 	for name, value := range v.Headers {
 		r.Header.Set(name, value)
 	}
@@ -99,17 +103,17 @@ func (p *Profile) CheckVector(v Vector) (*Call, error) {
 }
 
 // resign verifies the request with the lease and signs it again with the credential.
-func (c *Call) resign(lease, credential *Fields, now time.Time) (Request, error) {
+func (c *Call) resign(lease, credential *secretfield.Fields, now time.Time) (wire.Request, error) {
 	verified, err := c.Verify(lease, now)
 	if err != nil {
-		return Request{}, err
+		return wire.Request{}, err
 	}
 	signed, err := verified.Resign(credential, now)
 	return signed.Request, err
 }
 
 // selectFields returns the fields of a vector's credential under the names that the profile uses.
-func (p *Profile) selectFields(given, testFields map[string]string) (*Fields, error) {
+func (p *Profile) selectFields(given, testFields map[string]string) (*secretfield.Fields, error) {
 	selected := make(map[string][]byte, len(testFields))
 	for field, name := range testFields {
 		selected[field] = []byte(given[name])
@@ -119,7 +123,7 @@ func (p *Profile) selectFields(given, testFields map[string]string) (*Fields, er
 
 // equalExceptSignature reports whether two signed requests differ only in their signatures, and both signatures are valid: ES256 has many
 // valid signatures for one message. resign verifies want's signature and replaces it by Warder's own, so the result must equal got.
-func (p *Profile) equalExceptSignature(got, want Request, credential *Fields, now time.Time) bool {
+func (p *Profile) equalExceptSignature(got, want wire.Request, credential *secretfield.Fields, now time.Time) bool {
 	call, err := p.parseAndClassify(want)
 	if err != nil {
 		return false
@@ -131,7 +135,7 @@ func (p *Profile) equalExceptSignature(got, want Request, credential *Fields, no
 
 // compareRequests returns an error if two requests differ. It names the parts that differ. It does not contain their values, which include
 // signatures and keys.
-func compareRequests(got, want Request) error {
+func compareRequests(got, want wire.Request) error {
 	var differences []string
 	if got.Method != want.Method || got.URL != want.URL {
 		differences = append(differences, "URL")
@@ -153,7 +157,7 @@ func compareRequests(got, want Request) error {
 }
 
 // Try parses an unsigned request, and checks that a scheme can sign it. The key is made up.
-func (p *Profile) Try(r Request, now time.Time) (*Call, error) {
+func (p *Profile) Try(r wire.Request, now time.Time) (*Call, error) {
 	call, err := p.Parse(r)
 	if err != nil {
 		return nil, err

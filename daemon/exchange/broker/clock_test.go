@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 // Warder refuses to sign a request that the broker would accept for longer than usual. Such a request would still work after
@@ -20,7 +21,7 @@ func TestSignedRequestsExpire(t *testing.T) {
 	now := nonce
 	cases := []struct {
 		name, profile string
-		request       broker.Request
+		request       wire.Request
 		want          error
 	}{
 		{"Bybit's header", "bybit", withOnlyHeader(getRequest("api.bybit.com/v5/order/realtime?category=spot"), "X-BAPI-RECV-WINDOW", thirtyYears), broker.ErrClock},
@@ -30,7 +31,7 @@ func TestSignedRequestsExpire(t *testing.T) {
 		{"Bybit's parameter", "bybit", getRequest("api.bybit.com/v2/private/wallet/fund/records?recv_window=" + thirtyYears), broker.ErrClock},
 		{"Binance", "binance", getRequest("api.binance.com/api/v3/account?recvWindow=60001"), broker.ErrClock},
 		{"Binance with a fraction", "binance", getRequest("api.binance.com/api/v3/account?recvWindow=5000.25"), nil},
-		{"Binance's socket", "binance", broker.Request{Method: "WS", URL: "wss://ws-api.binance.com/ws-api/v3", Body: []byte(`{"id":"1","method":"account.status","params":{"recvWindow":` + thirtyYears + `,"timestamp":` + now + `}}`)}, broker.ErrClock},
+		{"Binance's socket", "binance", wire.Request{Method: "WS", URL: "wss://ws-api.binance.com/ws-api/v3", Body: []byte(`{"id":"1","method":"account.status","params":{"recvWindow":` + thirtyYears + `,"timestamp":` + now + `}}`)}, broker.ErrClock},
 		{"MEXC", "mexc", getRequest("api.mexc.com/api/v3/account?recvWindow=" + thirtyYears), broker.ErrClock},
 		{"MEXC v2", "mexc", withOnlyHeader(getRequest("www.mexc.com/open/api/v2/order/list?states=NEW"), "Recv-Window", thirtyYears), broker.ErrClock},
 		{"Bitvavo", "bitvavo", withOnlyHeader(getRequest("api.bitvavo.com/v2/balance"), "BITVAVO-ACCESS-WINDOW", thirtyYears), broker.ErrClock},
@@ -40,13 +41,13 @@ func TestSignedRequestsExpire(t *testing.T) {
 		// refuse every later request with this key.
 		{"Kraken's nonce", "kraken", postRequest("api.kraken.com/0/private/Balance", "form", "nonce="+farNonce), broker.ErrClock},
 		{"Kraken's nonce in microseconds", "kraken", postRequest("api.kraken.com/0/private/Balance", "form", "nonce="+now+"000"), nil},
-		{"Kraken's nonce from a counter", "kraken", postRequest("api.kraken.com/0/private/Balance", "form", "nonce=12"), broker.ErrMalformed},
+		{"Kraken's nonce from a counter", "kraken", postRequest("api.kraken.com/0/private/Balance", "form", "nonce=12"), wire.ErrMalformed},
 		{"Kraken's nonce in JSON", "kraken", postRequest("api.kraken.com/0/private/CancelOrderBatch", "json", `{"nonce":"`+farNonce+`","orders":["O1"]}`), broker.ErrClock},
 		{"Bitfinex's nonce", "bitfinex", withHeader(postRequest("api.bitfinex.com/v2/auth/r/wallets", "json", json), "bfx-nonce", farNonce), broker.ErrClock},
 		{"HollaEx, until 60 seconds from now", "hollaex", withOnlyHeader(getRequest("api.hollaex.com/v2/user"), "api-expires", strconv.FormatInt(testTime().Unix()+60, 10)), nil},
 		{"HollaEx, until 61 seconds from now", "hollaex", withOnlyHeader(getRequest("api.hollaex.com/v2/user"), "api-expires", strconv.FormatInt(testTime().Unix()+61, 10)), broker.ErrClock},
 		{"HollaEx, until one second ago", "hollaex", withOnlyHeader(getRequest("api.hollaex.com/v2/user"), "api-expires", strconv.FormatInt(testTime().Unix()-1, 10)), broker.ErrClock},
-		{"HollaEx, until a time that is no number", "hollaex", withOnlyHeader(getRequest("api.hollaex.com/v2/user"), "api-expires", "never"), broker.ErrMalformed},
+		{"HollaEx, until a time that is no number", "hollaex", withOnlyHeader(getRequest("api.hollaex.com/v2/user"), "api-expires", "never"), wire.ErrMalformed},
 		{"Kraken Futures' nonce", "kraken-futures", withOnlyHeader(getRequest("futures.kraken.com/derivatives/api/v3/accounts"), "Nonce", farNonce), broker.ErrClock},
 	}
 	for _, c := range cases {
@@ -67,7 +68,7 @@ func TestSignedRequestsExpire(t *testing.T) {
 }
 
 // withOnlyHeader returns the request with one header and no others.
-func withOnlyHeader(r broker.Request, name, value string) broker.Request {
+func withOnlyHeader(r wire.Request, name, value string) wire.Request {
 	r.Header = map[string][]string{}
 	return withHeader(r, name, value)
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"warder/daemon/exchange/trade"
 )
 
 // RequestParts is a set of parts of a request, such as its path and its body. Each part is one bit.
@@ -58,11 +60,11 @@ func (c *Call) signatureCoverage() (covered RequestParts, containsSecret bool) {
 	covered = allParts()
 	for i := range c.profile.Schemes {
 		s := &c.profile.Schemes[i]
-		if !s.Match.matches(c.profile, c.request) {
+		if !s.Match.Matches(c.profile, c.request) {
 			continue
 		}
 		covered &= *s.Covers
-		if !s.SeparatesBody && c.request.queryCanMoveToBody() {
+		if !s.SeparatesBody && c.request.QueryCanMoveToBody() {
 			covered &^= PartQuery | PartBody
 		}
 		containsSecret = containsSecret || s.ContainsSecret
@@ -88,17 +90,17 @@ func (c *Call) ContainsSecret() bool {
 func (c *Call) UnsignedParts() RequestParts {
 	decisive := PartMethod | PartPath
 	row := c.endpoint
-	if row.Attributes.expressions != nil || row.Class.movesMoney() || row.Class == ClassKeyManagement {
+	if row.Attributes.Expressions != nil || row.Class.MovesMoney() || row.Class == ClassKeyManagement {
 		decisive |= PartQuery | PartBody
 	}
-	if c.request.method == "GET" {
+	if c.request.Method == "GET" {
 		decisive &^= PartBody // a GET body has no meaning (RFC 9110 section 9.3.1)
 	}
 	if len(row.RPCMethods) > 0 {
 		decisive |= PartBody
 	}
 	covered, _ := c.signatureCoverage()
-	if c.request.query.hasEscapedSeparator() {
+	if c.request.Query.HasEscapedSeparator() {
 		covered &^= PartQuery
 	}
 	return decisive &^ (covered &^ row.NotCovered)
@@ -113,17 +115,17 @@ func (c *Call) CrossHostPolicyContexts() []map[string]any {
 	var others []map[string]any
 	for _, host := range c.profile.Hosts {
 		moved := *c.request
-		moved.host = host
+		moved.Host = host
 		row, err := c.profile.classify(&moved)
-		if host == c.request.host || err != nil {
+		if host == c.request.Host || err != nil {
 			continue // the same host, or one without this endpoint
 		}
 		there := &Call{profile: c.profile, request: &moved, endpoint: row}
 		if there.readOrders(nil) != nil {
-			there.common = OrderFacts{Borrows: true, Leverage: UnknownLeverage} // nothing is certain
+			there.common = trade.OrderFacts{Borrows: true, Leverage: trade.UnknownLeverage} // nothing is certain
 		}
 		context := there.PolicyContext()
-		c.common.addToContext(context)
+		c.common.AddToContext(context)
 		others = append(others, context)
 	}
 	return others

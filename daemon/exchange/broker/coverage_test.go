@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 // changedRequests returns variants of a signed request. The map's key says in which parts they differ from the original.
@@ -165,7 +166,7 @@ func TestDocumentedCoverage(t *testing.T) {
 }
 
 // parseWith loads a profile and parses a request with it.
-func parseWith(t *testing.T, profile string, r broker.Request) *broker.Call {
+func parseWith(t *testing.T, profile string, r wire.Request) *broker.Call {
 	t.Helper()
 	p, err := broker.Load([]byte(profile))
 	if err != nil {

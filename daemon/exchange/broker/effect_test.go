@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // withEffects is a profile that uses every attribute about effects, and every kind of part.
@@ -75,7 +77,7 @@ func loadProfile(t *testing.T, text string) *broker.Profile {
 }
 
 // formOrJSON returns a POST request whose type follows from its body.
-func formOrJSON(target, body string) broker.Request {
+func formOrJSON(target, body string) wire.Request {
 	if strings.HasPrefix(body, "{") {
 		return postRequest(target, "json", body)
 	}
@@ -83,7 +85,7 @@ func formOrJSON(target, body string) broker.Request {
 }
 
 // describeOrders writes the facts about effects in a short form, with alternatives after "or" and attached orders after "with".
-func describeOrders(orders []broker.OrderFacts) string {
+func describeOrders(orders []trade.OrderFacts) string {
 	var all []string
 	for _, o := range orders {
 		words := []string{string(o.Effect), o.Side, o.Symbol, string(o.Kind), o.MarginMode}
@@ -97,8 +99,8 @@ func describeOrders(orders []broker.OrderFacts) string {
 		add(o.Trigger != "", "when "+cmp.Or(string(o.TriggerWhen), "reached")+" "+o.Trigger)
 		add(o.ReducesInMode != "", "unless "+o.ReducesInMode)
 		add(o.Borrows, "borrows")
-		add(o.Leverage == broker.UnknownLeverage, "any leverage")
-		add(!o.Leverage.IsZero() && o.Leverage != broker.UnknownLeverage, fmt.Sprint(o.Leverage.Float64(), "x"))
+		add(o.Leverage == trade.UnknownLeverage, "any leverage")
+		add(!o.Leverage.IsZero() && o.Leverage != trade.UnknownLeverage, fmt.Sprint(o.Leverage.Float64(), "x"))
 		add(o.NoValue, "no value")
 		add(len(o.Alternatives) > 0, "or ("+describeOrders(o.Alternatives)+")")
 		add(len(o.Attached) > 0, "with ("+describeOrders(o.Attached)+")")
@@ -112,46 +114,46 @@ func TestEffectsAndParts(t *testing.T) {
 	p := loadProfile(t, withEffects)
 	for _, c := range []struct {
 		path, body string
-		effect     broker.Effect
+		effect     trade.Effect
 		orders     string
 	}{
-		{"/order", buy, broker.Increases, "increases buy A spot at 5"},
-		{"/order", buy + "&reduce=1", broker.Reduces, "reduces buy A spot at 5"},
-		{"/order", buy + "&close=1", broker.Increases, "increases buy A spot at 5 unless hedge"},
-		{"/order", buy + "&close=1&reduce=1", broker.Reduces, "reduces buy A spot at 5"},
-		{"/order", buy + "&kind=margin&borrow=1&leverage=2.5", broker.Increases, "increases buy A margin at 5 borrows 2.5x"},
-		{"/order", buy + "&kind=other", broker.Increases, "increases buy A at 5"},
-		{"/order", buy + "&trailing=1", broker.Increases, "increases buy A spot at 5 no value"},
-		{"/order", buy + "&trigger=4&when=falls", broker.Increases, "increases buy A spot at 5 when falls 4"},
-		{"/order", buy + "&trigger=4&when=reached", broker.Increases, "increases buy A spot at 5 when reached 4"},
-		{"/order", buy + "&trigger=4&when=soon", broker.Increases, "increases buy A spot at 5 when unknown 4"},
-		{"/order", buy + "&trigger=4", broker.Increases, "increases buy A spot at 5 when unknown 4"},
-		{"/order", buy + "&trigger=0.0", broker.Increases, "increases buy A spot at 5"},
-		{"/strategy", buy, broker.Increases, "increases buy A spot at 5 no value"},
+		{"/order", buy, trade.Increases, "increases buy A spot at 5"},
+		{"/order", buy + "&reduce=1", trade.Reduces, "reduces buy A spot at 5"},
+		{"/order", buy + "&close=1", trade.Increases, "increases buy A spot at 5 unless hedge"},
+		{"/order", buy + "&close=1&reduce=1", trade.Reduces, "reduces buy A spot at 5"},
+		{"/order", buy + "&kind=margin&borrow=1&leverage=2.5", trade.Increases, "increases buy A margin at 5 borrows 2.5x"},
+		{"/order", buy + "&kind=other", trade.Increases, "increases buy A at 5"},
+		{"/order", buy + "&trailing=1", trade.Increases, "increases buy A spot at 5 no value"},
+		{"/order", buy + "&trigger=4&when=falls", trade.Increases, "increases buy A spot at 5 when falls 4"},
+		{"/order", buy + "&trigger=4&when=reached", trade.Increases, "increases buy A spot at 5 when reached 4"},
+		{"/order", buy + "&trigger=4&when=soon", trade.Increases, "increases buy A spot at 5 when unknown 4"},
+		{"/order", buy + "&trigger=4", trade.Increases, "increases buy A spot at 5 when unknown 4"},
+		{"/order", buy + "&trigger=0.0", trade.Increases, "increases buy A spot at 5"},
+		{"/strategy", buy, trade.Increases, "increases buy A spot at 5 no value"},
 
-		{"/order", buy + "&stop%5Bprice%5D=1", broker.Increases, "increases buy A spot at 5 with (reduces sell A spot at 1)"},
-		{"/order", buy + `&stop={"trigger":"2"}`, broker.Increases, "increases buy A spot at 5 with (reduces sell A spot when reached 2)"},
-		{"/order", `{"symbol":"A","side":"sell","price":5,"stop":null,"stops":[{"price":6},{},{"price":7}]}`, broker.Increases,
+		{"/order", buy + "&stop%5Bprice%5D=1", trade.Increases, "increases buy A spot at 5 with (reduces sell A spot at 1)"},
+		{"/order", buy + `&stop={"trigger":"2"}`, trade.Increases, "increases buy A spot at 5 with (reduces sell A spot when reached 2)"},
+		{"/order", `{"symbol":"A","side":"sell","price":5,"stop":null,"stops":[{"price":6},{},{"price":7}]}`, trade.Increases,
 			"increases sell A spot at 5 with (reduces buy A spot at 6; reduces buy A spot at 7)"},
-		{"/order", buy + "&otherPrice=9", broker.Increases, "increases buy A spot at 5 or (increases buy A spot at 9)"},
-		{"/order", buy + "&otherPrice=9&reduce=1", broker.Reduces, "reduces buy A spot at 5 or (reduces buy A spot at 9)"},
-		{"/order", buy + "&opening[price]=9&reduce=1", broker.Increases, "increases buy A spot at 5 or (increases buy A spot at 9)"},
-		{"/order", buy + "&opening[price]=9&close=1", broker.Increases, "increases buy A spot at 5 or (increases buy A spot at 9)"},
-		{"/order", buy + "&then=sell&thenPrice=9&reduce=1", broker.Increases, "reduces buy A spot at 5; increases sell A spot at 9"},
-		{"/order", buy + "&then=sell", broker.Increases, "increases buy A spot at 5; increases sell A spot"},
-		{"/orders", `{"orders":[{"symbol":"A","reduce":1},{"symbol":"B","reduce":1}]}`, broker.Reduces, "reduces A spot; reduces B spot"},
-		{"/orders", `{"orders":[{"symbol":"A","reduce":1},{"symbol":"B"}]}`, broker.Increases, "reduces A spot; increases B spot"},
-		{"/orders", `{"orders":[]}`, broker.Increases, ""},
+		{"/order", buy + "&otherPrice=9", trade.Increases, "increases buy A spot at 5 or (increases buy A spot at 9)"},
+		{"/order", buy + "&otherPrice=9&reduce=1", trade.Reduces, "reduces buy A spot at 5 or (reduces buy A spot at 9)"},
+		{"/order", buy + "&opening[price]=9&reduce=1", trade.Increases, "increases buy A spot at 5 or (increases buy A spot at 9)"},
+		{"/order", buy + "&opening[price]=9&close=1", trade.Increases, "increases buy A spot at 5 or (increases buy A spot at 9)"},
+		{"/order", buy + "&then=sell&thenPrice=9&reduce=1", trade.Increases, "reduces buy A spot at 5; increases sell A spot at 9"},
+		{"/order", buy + "&then=sell", trade.Increases, "increases buy A spot at 5; increases sell A spot"},
+		{"/orders", `{"orders":[{"symbol":"A","reduce":1},{"symbol":"B","reduce":1}]}`, trade.Reduces, "reduces A spot; reduces B spot"},
+		{"/orders", `{"orders":[{"symbol":"A","reduce":1},{"symbol":"B"}]}`, trade.Increases, "reduces A spot; increases B spot"},
+		{"/orders", `{"orders":[]}`, trade.Increases, ""},
 
-		{"/close/A", "", broker.Reduces, "reduces A at market"},
-		{"/close/%E6%B5%8B_USDT", "", broker.Reduces, "reduces 测_USDT at market"},
-		{"/close/测_USDT", "", broker.Reduces, "reduces 测_USDT at market"},
-		{"/close", "", broker.Reduces, ""},
-		{"/leverage/A", "leverage=3&mode=ISOLATED", broker.Setting, "setting A isolated 3x"},
-		{"/leverage/A", "leverage=0", broker.Setting, "setting A any leverage"},
-		{"/leverage/A", "leverage=1e3", broker.Setting, "setting A any leverage"},
-		{"/stop", "", broker.Stops, ""},
-		{"/cancel/A", "", broker.Stops, "stops A"},
+		{"/close/A", "", trade.Reduces, "reduces A at market"},
+		{"/close/%E6%B5%8B_USDT", "", trade.Reduces, "reduces 测_USDT at market"},
+		{"/close/测_USDT", "", trade.Reduces, "reduces 测_USDT at market"},
+		{"/close", "", trade.Reduces, ""},
+		{"/leverage/A", "leverage=3&mode=ISOLATED", trade.Setting, "setting A isolated 3x"},
+		{"/leverage/A", "leverage=0", trade.Setting, "setting A any leverage"},
+		{"/leverage/A", "leverage=1e3", trade.Setting, "setting A any leverage"},
+		{"/stop", "", trade.Stops, ""},
+		{"/cancel/A", "", trade.Stops, "stops A"},
 		{"/read/A", "", "", "A"},
 	} {
 		call, err := p.Parse(formOrJSON("api.effects.example"+c.path, c.body))
@@ -168,8 +170,8 @@ func TestEffectsAndParts(t *testing.T) {
 		buy + "&stop[price]=1&stop[symbol]=B":     "same symbol",
 		buy + "&then=hold":                        "side",
 	} {
-		if _, err := p.Parse(formOrJSON("api.effects.example/order", body)); !errors.Is(err, broker.ErrMalformed) || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: got %v, want %v that contains %q", body, err, broker.ErrMalformed, says)
+		if _, err := p.Parse(formOrJSON("api.effects.example/order", body)); !errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), says) {
+			t.Errorf("%s: got %v, want %v that contains %q", body, err, wire.ErrMalformed, says)
 		}
 	}
 }
@@ -265,7 +267,7 @@ func TestEffectsAtExchanges(t *testing.T) {
 	} {
 		call, err := profile(t, c.profile).Parse(formOrJSON(c.target, c.body))
 		switch {
-		case c.want == "" && !errors.Is(err, broker.ErrMalformed):
+		case c.want == "" && !errors.Is(err, wire.ErrMalformed):
 			t.Errorf("%s %s: got %v, want that the contradiction is refused", c.target, c.body, err)
 		case c.want != "" && err != nil:
 			t.Errorf("%s %s: %v", c.target, c.body, err)
@@ -279,8 +281,8 @@ func TestEffectsAtExchanges(t *testing.T) {
 func TestMalformedBracketsAreRefused(t *testing.T) {
 	const order = "nonce=1&pair=XBTUSD&type=buy&ordertype=limit&price=5&volume=1&"
 	for _, attached := range []string{"close[ordertype]x=limit&close[price]x=1", "close[ordertype=limit&close[price=1", "close[ordertype]]=limit&close[price]]=1"} {
-		if call, err := profile(t, "kraken").Parse(formOrJSON("api.kraken.com/0/private/AddOrder", order+attached)); !errors.Is(err, broker.ErrMalformed) {
-			t.Errorf("%s: got %+v, %v; want %v", attached, call, err, broker.ErrMalformed)
+		if call, err := profile(t, "kraken").Parse(formOrJSON("api.kraken.com/0/private/AddOrder", order+attached)); !errors.Is(err, wire.ErrMalformed) {
+			t.Errorf("%s: got %+v, %v; want %v", attached, call, err, wire.ErrMalformed)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 var update = flag.Bool("update", false, "write the generated files again")
@@ -72,17 +73,17 @@ func endpointTable(t *testing.T, p *broker.Profile) []string {
 }
 
 // sampleRequests yields one request for each method, path and RPC method of a row, with a description such as "POST /v2/orders".
-func sampleRequests[P fmt.Stringer](p *broker.Profile, hosts []string, paths []P, methods, rpcMethods, headers []string) iter.Seq2[string, broker.Request] {
+func sampleRequests[P fmt.Stringer](p *broker.Profile, hosts []string, paths []P, methods, rpcMethods, headers []string) iter.Seq2[string, wire.Request] {
 	host := append(slices.Clone(hosts), p.Hosts[0])[0]
 	if len(rpcMethods) == 0 {
 		rpcMethods = []string{""}
 	}
-	return func(yield func(string, broker.Request) bool) {
+	return func(yield func(string, wire.Request) bool) {
 		for _, path := range paths {
 			for _, method := range methods {
 				for _, rpcMethod := range rpcMethods {
 					target := strings.Join(strings.Fields(strings.Join([]string{method, strings.Join(hosts, ","), path.String(), rpcMethod, strings.Join(headers, " ")}, " ")), " ")
-					r := broker.Request{Method: method, URL: "https://" + host + strings.ReplaceAll(strings.ReplaceAll(path.String(), "**", "x/x"), "*", "x"), Header: http.Header{}}
+					r := wire.Request{Method: method, URL: "https://" + host + strings.ReplaceAll(strings.ReplaceAll(path.String(), "**", "x/x"), "*", "x"), Header: http.Header{}}
 					for _, name := range headers {
 						r.Header.Set(name, "x")
 					}
@@ -160,7 +161,7 @@ func TestTwoMethodsInAFormAreRefused(t *testing.T) {
 	if call, err := p.Parse(postRequest("api.zaif.jp/tapi", "form", "method=get_info&nonce=1")); err != nil || call.Class() != broker.ClassRead {
 		t.Fatalf("got %+v, %v; want the class %s", call, err, broker.ClassRead)
 	}
-	for _, r := range []broker.Request{
+	for _, r := range []wire.Request{
 		postRequest("api.zaif.jp/tapi", "form", "method=get_info&nonce=1&method=withdraw"),
 		postRequest("api.zaif.jp/tapi", "form", "method=get_info&nonce=1&%20method=withdraw"), // PHP ignores the space
 		postRequest("api.zaif.jp/tapi", "form", "method=get_info&nonce=1&METHOD=withdraw"),
@@ -179,7 +180,7 @@ func TestSimilarHostsAreRefused(t *testing.T) {
 		p := profile(t, name)
 		for _, host := range p.Hosts {
 			for _, other := range []string{"evil" + host, "evil." + host, host + ".evil.example", host + "evil", strings.TrimPrefix(host, "api.") + ".example"} {
-				if _, err := p.Parse(broker.Request{Method: "GET", URL: "https://" + other + "/"}); !errors.Is(err, broker.ErrHost) {
+				if _, err := p.Parse(wire.Request{Method: "GET", URL: "https://" + other + "/"}); !errors.Is(err, broker.ErrHost) {
 					t.Errorf("%s: host %s: got %v, want %v", name, other, err, broker.ErrHost)
 				}
 			}
@@ -195,11 +196,11 @@ func TestSimilarPathsAreRefused(t *testing.T) {
 		"binance": {"https://api.binance.com/sapi/v1/margin/", "apiKey", "apiKey/", "APIKEY", "apiKey.x"},
 	} {
 		p := profile(t, name)
-		if class, err := p.Classify(broker.Request{Method: "GET", URL: paths[0] + paths[1]}); err != nil || class == broker.ClassRead {
+		if class, err := p.Classify(wire.Request{Method: "GET", URL: paths[0] + paths[1]}); err != nil || class == broker.ClassRead {
 			t.Errorf("%s: the class of %s is %s (%v)", name, paths[1], class, err)
 		}
 		for _, path := range paths[2:] {
-			if class, err := p.Classify(broker.Request{Method: "GET", URL: paths[0] + path}); !errors.Is(err, broker.ErrUnclassified) {
+			if class, err := p.Classify(wire.Request{Method: "GET", URL: paths[0] + path}); !errors.Is(err, broker.ErrUnclassified) {
 				t.Errorf("%s: the class of %s is %s (%v)", name, path, class, err)
 			}
 		}

@@ -6,13 +6,15 @@ import (
 	"strings"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/wire"
 )
 
 // ErrEnvironment means that a broker has no such environment, or that a request belongs to another environment than its credential.
 var ErrEnvironment = problem.Public(problem.InvalidArgument, "wrong environment")
 
 // DefaultEnvironment returns the broker's first environment, or nil if the profile has no hosts.
-func (p *Profile) DefaultEnvironment() *Environment {
+func (p *Profile) DefaultEnvironment() *wire.Environment {
 	if len(p.Environments) == 0 {
 		return nil
 	}
@@ -29,7 +31,7 @@ func (p *Profile) EnvironmentNames() []string {
 }
 
 // Environment returns the environment with a name, or [ErrEnvironment] with the names that exist.
-func (p *Profile) Environment(name string) (*Environment, error) {
+func (p *Profile) Environment(name string) (*wire.Environment, error) {
 	names := p.EnvironmentNames()
 	if i := slices.Index(names, name); i >= 0 {
 		return &p.Environments[i], nil
@@ -41,7 +43,7 @@ func (p *Profile) Environment(name string) (*Environment, error) {
 }
 
 // IsIn reports whether the request goes to an environment. Some hosts, such as those for market data, belong to several.
-func (c *Call) IsIn(e *Environment) bool {
+func (c *Call) IsIn(e *wire.Environment) bool {
 	if !slices.Contains(e.Hosts, c.Host()) {
 		return false
 	}
@@ -56,9 +58,9 @@ func (c *Call) IsIn(e *Environment) bool {
 	return true
 }
 
-func (c *Call) hasHeadersOf(e *Environment) bool {
+func (c *Call) hasHeadersOf(e *wire.Environment) bool {
 	for name, value := range e.Headers {
-		if c.request.header.Get(name) != value {
+		if c.request.Header.Get(name) != value {
 			return false
 		}
 	}
@@ -66,7 +68,7 @@ func (c *Call) hasHeadersOf(e *Environment) bool {
 }
 
 // Environments returns the environments that the request can go to.
-func (c *Call) Environments() (reached []*Environment) {
+func (c *Call) Environments() (reached []*wire.Environment) {
 	for i := range c.profile.Environments {
 		if e := &c.profile.Environments[i]; c.IsIn(e) {
 			reached = append(reached, e)
@@ -78,14 +80,14 @@ func (c *Call) Environments() (reached []*Environment) {
 // compileEnvironments checks the environments. A profile that lists none gets one with all its hosts.
 func (p *Profile) compileEnvironments() error {
 	if len(p.Environments) == 0 {
-		p.Environments = []Environment{{Name: "production", Hosts: p.Hosts}}
+		p.Environments = []wire.Environment{{Name: "production", Hosts: p.Hosts}}
 	}
 	var hosts []string
 	for i, e := range p.Environments {
-		if !profileName.MatchString(e.Name) || slices.Index(p.EnvironmentNames(), e.Name) != i || len(e.Hosts) == 0 {
+		if !syntax.Name.MatchString(e.Name) || slices.Index(p.EnvironmentNames(), e.Name) != i || len(e.Hosts) == 0 {
 			return fmt.Errorf("entry %d needs hosts, and a unique name of a-z, 0-9 and single hyphens", i+1)
 		}
-		if err := (&match{Hosts: e.Hosts}).check(p); err != nil {
+		if err := (&Match{Hosts: e.Hosts}).check(p); err != nil {
 			return fmt.Errorf("%s: %w", e.Name, err)
 		}
 		for from, to := range e.Replace {

@@ -13,12 +13,12 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 // asianExchanges returns the signing schemes of exchanges in Japan, Korea and other countries of Asia.
 func asianExchanges() []exchange {
-	bitbank := []broker.Request{getRequest("api.bitbank.cc/v1/user/spot/active_orders?pair=btc_jpy"), postRequest("api.bitbank.cc/v1/user/spot/order", "json", `{"pair":"btc_jpy","side":"buy","type":"limit","amount":"1","price":"1"}`)}
+	bitbank := []wire.Request{getRequest("api.bitbank.cc/v1/user/spot/active_orders?pair=btc_jpy"), postRequest("api.bitbank.cc/v1/user/spot/order", "json", `{"pair":"btc_jpy","side":"buy","type":"limit","amount":"1","price":"1"}`)}
 	bitbankNonce := slices.Clone(bitbank)
 	for i := range bitbankNonce {
 		bitbankNonce[i].Header = maps.Clone(bitbank[i].Header)
@@ -33,67 +33,67 @@ func asianExchanges() []exchange {
 		{profile: "bitbank", scheme: "time-window", requests: bitbank, verify: verifyBitbank("ACCESS-REQUEST-TIME", "ACCESS-TIME-WINDOW")},
 		{profile: "bitbank", scheme: "nonce", requests: bitbankNonce, verify: verifyBitbank("ACCESS-NONCE")},
 		// BigONE wants a JWT with the key and the time (open.bigone.com/docs/guides/authentication).
-		{profile: "bigone", scheme: "jwt", requests: []broker.Request{getRequest("big.one/api/v3/viewer/accounts"), postRequest("big.one/api/v3/viewer/orders", "json", `{"asset_pair_name":"BTC-USDT","side":"BID","type":"LIMIT","amount":"1","price":"1"}`)},
+		{profile: "bigone", scheme: "jwt", requests: []wire.Request{getRequest("big.one/api/v3/viewer/accounts"), postRequest("big.one/api/v3/viewer/orders", "json", `{"asset_pair_name":"BTC-USDT","side":"BID","type":"LIMIT","amount":"1","price":"1"}`)},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				claims, ok := verifyHS256(s)
 				return ok && claims["type"] == "OpenAPIV2" && claims["sub"] == testKey && claims["nonce"] != nil
 			}},
 		// Bithumb wants a JWT with the SHA-512 hash of the query, or of the JSON body written as a query
 		// (apidocs.bithumb.com/docs/인증-헤더-만들기). The JWT does not name the method and the path.
-		{profile: "bithumb", scheme: "jwt", requests: []broker.Request{getRequest("api.bithumb.com/v2/orders/pending?market=KRW-BTC"), postRequest("api.bithumb.com/v2/orders", "json", `{"market":"KRW-BTC","side":"bid","order_type":"limit","volume":"1","price":"1"}`)},
+		{profile: "bithumb", scheme: "jwt", requests: []wire.Request{getRequest("api.bithumb.com/v2/orders/pending?market=KRW-BTC"), postRequest("api.bithumb.com/v2/orders", "json", `{"market":"KRW-BTC","side":"bid","order_type":"limit","volume":"1","price":"1"}`)},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				return verifyQueryHash(s, strings.Trim(s.query+"&"+membersAsQuery(s.bodyAsRead(), url.QueryEscape), "&"))
 			}},
 		// Bithumb's API 1 signs path, body and nonce, with zero bytes between them
 		// (apidocs.bithumb.com/v1.2.0/docs/인증-헤더-만들기). It accepts only POST.
-		{profile: "bithumb", scheme: "v1", requests: []broker.Request{postRequest("api.bithumb.com/info/balance", "form", "endpoint=%2Finfo%2Fbalance&currency=BTC")},
+		{profile: "bithumb", scheme: "v1", requests: []wire.Request{postRequest("api.bithumb.com/info/balance", "form", "endpoint=%2Finfo%2Fbalance&currency=BTC")},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				message := strings.Join([]string{s.path, s.body, s.get("Api-Nonce")}, "\x00")
 				return s.method == "POST" && s.get("Api-Sign") == b64([]byte(hex.EncodeToString(computeHMAC(sha512.New, testSecret, message))))
 			}},
 		// BitoPro signs the header X-BITOPRO-PAYLOAD (github.com/bitoex/bitopro-offical-api-docs). The documentation does not say that it compares
 		// the header with the body.
-		{profile: "bitopro", scheme: "nonce", requests: []broker.Request{getRequest("api.bitopro.com/v3/accounts/balance"), {Method: "DELETE", URL: "https://api.bitopro.com/v3/orders/btc_twd/1"}}, verify: verifyBitoPro},
-		{profile: "bitopro", scheme: "body", requests: []broker.Request{postRequest("api.bitopro.com/v3/orders/btc_twd", "json", `{"action":"BUY","type":"LIMIT","amount":"1","price":"1"}`)}, verify: verifyBitoPro},
+		{profile: "bitopro", scheme: "nonce", requests: []wire.Request{getRequest("api.bitopro.com/v3/accounts/balance"), {Method: "DELETE", URL: "https://api.bitopro.com/v3/orders/btc_twd/1"}}, verify: verifyBitoPro},
+		{profile: "bitopro", scheme: "body", requests: []wire.Request{postRequest("api.bitopro.com/v3/orders/btc_twd", "json", `{"action":"BUY","type":"LIMIT","amount":"1","price":"1"}`)}, verify: verifyBitoPro},
 		// Upbit wants a JWT with the SHA-512 hash of the decoded query, or of the JSON body written as a query
 		// (docs.upbit.com/kr/reference/auth). The JWT does not name the method and the path.
-		{profile: "upbit", scheme: "jwt", requests: []broker.Request{getRequest("api.upbit.com/v1/orders/open?market=KRW-BTC"), postRequest("api.upbit.com/v1/orders", "json", `{"market":"KRW-BTC","side":"bid","ord_type":"limit","volume":"1","price":"1"}`)},
+		{profile: "upbit", scheme: "jwt", requests: []wire.Request{getRequest("api.upbit.com/v1/orders/open?market=KRW-BTC"), postRequest("api.upbit.com/v1/orders", "json", `{"market":"KRW-BTC","side":"bid","ord_type":"limit","volume":"1","price":"1"}`)},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				query, err := url.PathUnescape(s.query)
 				return err == nil && verifyQueryHash(s, strings.Trim(query+"&"+membersAsQuery(s.bodyAsRead(), strings.Clone), "&"))
 			}},
 		// bitFlyer signs timestamp + method + path with query + body (lightning.bitflyer.com/docs#authentication).
-		{profile: "bitflyer", scheme: "v1", requests: []broker.Request{getRequest("api.bitflyer.com/v1/me/getchildorders?product_code=BTC_JPY"), postRequest("api.bitflyer.com/v1/me/sendchildorder", "json", `{"product_code":"BTC_JPY","child_order_type":"LIMIT","side":"BUY","price":1,"size":1}`)},
+		{profile: "bitflyer", scheme: "v1", requests: []wire.Request{getRequest("api.bitflyer.com/v1/me/getchildorders?product_code=BTC_JPY"), postRequest("api.bitflyer.com/v1/me/sendchildorder", "json", `{"product_code":"BTC_JPY","child_order_type":"LIMIT","side":"BUY","price":1,"size":1}`)},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				return s.get("ACCESS-SIGN") == hex.EncodeToString(computeHMAC(sha256.New, testSecret, s.get("ACCESS-TIMESTAMP")+s.method+s.target()+s.bodyAsRead()))
 			}},
-		{profile: "coincheck", scheme: "v1", requests: []broker.Request{getRequest("coincheck.com/api/withdraws?limit=25"), postRequest("coincheck.com/api/exchange/orders", "form", "pair=btc_jpy&order_type=buy&rate=1&amount=1")},
+		{profile: "coincheck", scheme: "v1", requests: []wire.Request{getRequest("coincheck.com/api/withdraws?limit=25"), postRequest("coincheck.com/api/exchange/orders", "form", "pair=btc_jpy&order_type=buy&rate=1&amount=1")},
 			verify: verifyNonceURLBody("ACCESS-")}, // coincheck.com/documents/exchange/api
 		// Coinone signs the header X-COINONE-PAYLOAD, and accepts only POST (docs.coinone.co.kr/docs/about-private-api). The documentation
 		// does not say that it compares the header with the body.
-		{profile: "coinone", scheme: "v2.1", requests: []broker.Request{postRequest("api.coinone.co.kr/v2.1/order", "json", `{"quote_currency":"KRW","target_currency":"BTC","type":"LIMIT","side":"BUY","price":"1","qty":"1"}`)}, verify: verifyCoinone},
-		{profile: "coinone", scheme: "v2", requests: []broker.Request{postRequest("api.coinone.co.kr/v2/order/limit_buy", "json", `{"currency":"btc","price":1,"qty":1}`)}, verify: verifyCoinone},
+		{profile: "coinone", scheme: "v2.1", requests: []wire.Request{postRequest("api.coinone.co.kr/v2.1/order", "json", `{"quote_currency":"KRW","target_currency":"BTC","type":"LIMIT","side":"BUY","price":"1","qty":"1"}`)}, verify: verifyCoinone},
+		{profile: "coinone", scheme: "v2", requests: []wire.Request{postRequest("api.coinone.co.kr/v2/order/limit_buy", "json", `{"currency":"btc","price":1,"qty":1}`)}, verify: verifyCoinone},
 		// Cryptomus signs the MD5 hash of the body in base64 and the API key (doc.cryptomus.com/personal/general/request-format).
-		{profile: "cryptomus", scheme: "md5", requests: []broker.Request{getRequest("api.cryptomus.com/v2/user-api/exchange/orders?market=BTC_USDT"), postRequest("api.cryptomus.com/v2/user-api/exchange/orders", "json", `{"market":"BTC_USDT","direction":"buy","quantity":"1","price":1}`)},
+		{profile: "cryptomus", scheme: "md5", requests: []wire.Request{getRequest("api.cryptomus.com/v2/user-api/exchange/orders?market=BTC_USDT"), postRequest("api.cryptomus.com/v2/user-api/exchange/orders", "json", `{"market":"BTC_USDT","direction":"buy","quantity":"1","price":1}`)},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				sum := md5.Sum([]byte(b64([]byte(s.bodyAsRead())) + testSecret))
 				return s.get("sign") == hex.EncodeToString(sum[:])
 			}},
 		// Indodax signs the query and the body, without a separator between them, and accepts only POST
 		// (github.com/btcid/indodax-official-api-docs/blob/master/Private-RestAPI.md).
-		{profile: "indodax", scheme: "form", requests: []broker.Request{postRequest("indodax.com/tapi", "form", "method=trade&pair=btc_idr&type=sell&price=1&btc=1")},
+		{profile: "indodax", scheme: "form", requests: []wire.Request{postRequest("indodax.com/tapi", "form", "method=trade&pair=btc_idr&type=sell&price=1&btc=1")},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				return s.method == "POST" && s.get("Sign") == hex.EncodeToString(computeHMAC(sha512.New, testSecret, s.query+s.body))
 			}},
 		// LATOKEN signs method + path + parameters, which are the query, or the JSON body written as a query (api.latoken.com).
-		{profile: "latoken", scheme: "v2", requests: []broker.Request{getRequest("api.latoken.com/v2/auth/trade?page=1&size=10"), postRequest("api.latoken.com/v2/auth/order/place", "json", `{"baseCurrency":"BTC","quoteCurrency":"USDT","side":"BUY","condition":"GTC","type":"LIMIT","quantity":"1","price":"1"}`)},
+		{profile: "latoken", scheme: "v2", requests: []wire.Request{getRequest("api.latoken.com/v2/auth/trade?page=1&size=10"), postRequest("api.latoken.com/v2/auth/order/place", "json", `{"baseCurrency":"BTC","quoteCurrency":"USDT","side":"BUY","condition":"GTC","type":"LIMIT","quantity":"1","price":"1"}`)},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				message := s.method + s.path + strings.Trim(s.query+"&"+membersAsQuery(s.bodyAsRead(), url.QueryEscape), "&")
 				return s.get("X-LA-SIGNATURE") == hex.EncodeToString(computeHMAC(sha512.New, testSecret, message))
 			}},
 		// LBank signs the upper-case MD5 hash of all parameters and three headers, sorted by name (www.lbank.com/docs/index.html). The
 		// documentation does not exclude parameters in the query.
-		{profile: "lbank", scheme: "hmac", requests: []broker.Request{postRequest("api.lbank.info/v2/supplement/create_order.do", "form", "symbol=btc_usdt&type=buy&price=1&amount=1")},
+		{profile: "lbank", scheme: "hmac", requests: []wire.Request{postRequest("api.lbank.info/v2/supplement/create_order.do", "form", "symbol=btc_usdt&type=buy&price=1&amount=1")},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				params, signature := removeParam(strings.Trim(s.query+"&"+s.bodyAsRead(), "&"), "sign")
 				for _, name := range []string{"timestamp", "signature_method", "echostr"} {
@@ -103,22 +103,22 @@ func asianExchanges() []exchange {
 				return signature == hex.EncodeToString(computeHMAC(sha256.New, testSecret, strings.ToUpper(hex.EncodeToString(sum[:]))))
 			}},
 		// Mercado Bitcoin signs path + "?" + body, and accepts only POST (www.mercadobitcoin.com.br/trade-api).
-		{profile: "mercado-bitcoin", scheme: "tapi", requests: []broker.Request{postRequest("www.mercadobitcoin.net/tapi/v3/", "form", "tapi_method=place_buy_order&tapi_nonce="+nonce+"&coin_pair=BTC-BRL&quantity=1&limit_price=1")},
+		{profile: "mercado-bitcoin", scheme: "tapi", requests: []wire.Request{postRequest("www.mercadobitcoin.net/tapi/v3/", "form", "tapi_method=place_buy_order&tapi_nonce="+nonce+"&coin_pair=BTC-BRL&quantity=1&limit_price=1")},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				return s.method == "POST" && s.get("TAPI-MAC") == hex.EncodeToString(computeHMAC(sha512.New, testSecret, s.path+"?"+s.body))
 			}},
 		// Mudrex requires only the API secret (docs.trade.mudrex.com/docs/authentication-rate-limits).
-		{profile: "mudrex", scheme: "header", field: "api_key", requests: []broker.Request{getRequest("trade.mudrex.com/fapi/v1/futures/orders"), postRequest("trade.mudrex.com/fapi/v1/futures/BTCUSDT/order?is_symbol=1", "json", `{"leverage":"1","quantity":"1","order_price":"1","order_type":"LONG","trigger_type":"LIMIT"}`)},
+		{profile: "mudrex", scheme: "header", field: "api_key", requests: []wire.Request{getRequest("trade.mudrex.com/fapi/v1/futures/orders"), postRequest("trade.mudrex.com/fapi/v1/futures/BTCUSDT/order?is_symbol=1", "json", `{"leverage":"1","quantity":"1","order_price":"1","order_type":"LONG","trigger_type":"LIMIT"}`)},
 			verify: func(s receivedRequest, _ privateKeys) bool { return s.get("X-Authentication") == testKey }},
 		// Zaif signs the body (techbureau-api-document.readthedocs.io/ja/latest/trade/1_common.html). It accepts only POST.
-		{profile: "zaif", scheme: "form", requests: []broker.Request{postRequest("api.zaif.jp/tapi", "form", "method=trade&nonce="+nonce+"&currency_pair=btc_jpy&action=bid&amount=1&price=1")},
+		{profile: "zaif", scheme: "form", requests: []wire.Request{postRequest("api.zaif.jp/tapi", "form", "method=trade&nonce="+nonce+"&currency_pair=btc_jpy&action=bid&amount=1&price=1")},
 			verify: func(s receivedRequest, _ privateKeys) bool {
 				return s.method == "POST" && s.get("Sign") == hex.EncodeToString(computeHMAC(sha512.New, testSecret, s.body))
 			}},
 		// ZebPay signs the query of a GET or DELETE, and otherwise the body (build.zebpay.com/Home/KeyManagement). For futures, a DELETE has a
 		// body too.
-		{profile: "zebpay", scheme: "query", requests: []broker.Request{getRequest("sapi.zebpay.com/api/v2/ex/orders?symbol=BTC-INR")}, verify: verifyZebPay},
-		{profile: "zebpay", scheme: "body", requests: []broker.Request{postRequest("sapi.zebpay.com/api/v2/ex/orders", "json", `{"symbol":"BTC-INR","side":"BUY","type":"LIMIT","amount":"1","price":"1"}`)}, verify: verifyZebPay},
+		{profile: "zebpay", scheme: "query", requests: []wire.Request{getRequest("sapi.zebpay.com/api/v2/ex/orders?symbol=BTC-INR")}, verify: verifyZebPay},
+		{profile: "zebpay", scheme: "body", requests: []wire.Request{postRequest("sapi.zebpay.com/api/v2/ex/orders", "json", `{"symbol":"BTC-INR","side":"BUY","type":"LIMIT","amount":"1","price":"1"}`)}, verify: verifyZebPay},
 	}
 }
 

@@ -10,67 +10,72 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"warder/daemon/exchange/allowlist"
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // Eval evaluates one expression, as the sign step of a scheme would. types and values are the fields of the credential.
-func Eval(source string, r Request, types map[string]string, values map[string][]byte, now time.Time) ([]byte, error) {
-	p := &Profile{Name: "test", SecretFields: map[string]fieldType{}}
+func Eval(source string, r wire.Request, types map[string]string, values map[string][]byte, now time.Time) ([]byte, error) {
+	p := &Profile{Name: "test", SecretFields: map[string]secretfield.Type{}}
 	for name, written := range types {
-		p.SecretFields[name] = fieldType(written)
+		p.SecretFields[name] = secretfield.Type(written)
 	}
-	x := expression{source: source}
-	sc := newRequestScope(false)
-	sc.secret = func(name string) (fieldType, bool, error) { return new(scheme).useField(p, name) }
-	if err := sc.compile(&x, typeBytes); err != nil {
+	x := expr.Expression{Source: source}
+	sc := expr.NewRequestScope(false)
+	sc.Secret = func(name string) (secretfield.Type, bool, error) { return new(Scheme).useField(p, name) }
+	if err := sc.Compile(&x, expr.Bytes); err != nil {
 		return nil, err
 	}
-	request, err := (&Profile{}).parseRequest(r)
+	request, err := (&Profile{}).ParseRequest(r)
 	if err != nil {
 		return nil, err
 	}
-	fields := &Fields{}
+	fields := &secretfield.Fields{}
 	if len(values) > 0 {
 		if fields, err = p.DecodeFields(values); err != nil {
 			return nil, err
 		}
 	}
-	v, err := x.evaluate(&evaluation{request: request, fields: fields, now: now, timeUnit: "ms"})
-	return v.bytes, err
+	v, err := x.Evaluate(&expr.Evaluation{Request: request, Fields: fields, Now: now, TimeUnit: "ms"})
+	return v.Bytes, err
 }
 
 // IndexJSON parses a JSON text in the same way as the body of a request.
 func IndexJSON(text []byte) error {
-	_, err := indexJSON(text)
+	_, err := wire.ParseJSON(text)
 	return err
 }
 
 // EncodeBase58 encodes a seed.
-func EncodeBase58(seed [32]byte) []byte { return encodeBase58(seed) }
+func EncodeBase58(seed [32]byte) []byte { return secretfield.EncodeBase58(seed) }
 
 // Operations returns the names of all operations.
 func Operations() []string {
-	onRequests, _ := Functions()
+	onRequests, _ := expr.Functions()
 	delete(onRequests, "symbol_of") // only orders have it
 	return slices.Collect(maps.Keys(onRequests))
 }
 
 // VerifyP256 verifies a signature that a caller made with a lease.
 func VerifyP256(key *ecdsa.PublicKey, message, signature []byte) bool {
-	return verifyP256(key, digest(crypto.SHA256, message), signature)
+	return expr.VerifyP256(key, expr.Digest(crypto.SHA256, message), signature)
 }
 
 // Sign parses and signs a request in one step.
-func (p *Profile) Sign(r Request, f *Fields, now time.Time) (Request, *Call, error) {
+func (p *Profile) Sign(r wire.Request, f *secretfield.Fields, now time.Time) (wire.Request, *Call, error) {
 	c, err := p.Parse(r)
 	if err != nil {
-		return Request{}, nil, err
+		return wire.Request{}, nil, err
 	}
 	signed, err := c.Sign(f, now)
 	return signed, c, err
 }
 
 // VerifyAndResign verifies the request with the lease and signs it again with the credential.
-func (c *Call) VerifyAndResign(lease, credential *Fields, now time.Time) (Request, error) {
+func (c *Call) VerifyAndResign(lease, credential *secretfield.Fields, now time.Time) (wire.Request, error) {
 	return c.resign(lease, credential, now)
 }
 
@@ -78,7 +83,7 @@ func (c *Call) VerifyAndResign(lease, credential *Fields, now time.Time) (Reques
 func (c *Call) Endpoint() any { return c.endpoint }
 
 // AllowsAnyParam reports whether the endpoint allows parameters that the profile does not list.
-func (c *Call) AllowsAnyParam() bool { return c.endpoint.params.set.allowsAny }
+func (c *Call) AllowsAnyParam() bool { return c.endpoint.Allowed.Set.AllowsAny }
 
 // Covers returns the parts of the request that its signature covers, as the profile declares.
 func (c *Call) Covers() RequestParts {
@@ -87,7 +92,7 @@ func (c *Call) Covers() RequestParts {
 }
 
 // Scheme returns the name of the scheme that signs the request.
-func (c *Call) Scheme(f *Fields) string {
+func (c *Call) Scheme(f *secretfield.Fields) string {
 	s, err := c.profile.schemeFor(c.request, f)
 	if err != nil {
 		return ""
@@ -96,7 +101,7 @@ func (c *Call) Scheme(f *Fields) string {
 }
 
 // Classify returns the class of a request without checking its parameters.
-func (p *Profile) Classify(r Request) (Class, error) {
+func (p *Profile) Classify(r wire.Request) (Class, error) {
 	c, err := p.parseAndClassify(r)
 	if err != nil {
 		return "", err
@@ -105,7 +110,7 @@ func (p *Profile) Classify(r Request) (Class, error) {
 }
 
 // DescribeEffect returns the endpoint's class, and for the class trade its effect and valuation.
-func (row *endpoint) DescribeEffect() string {
+func (row *Endpoint) DescribeEffect() string {
 	if row.SetsTimer {
 		return string(row.Class) + "(timer)"
 	}
@@ -116,71 +121,71 @@ func (row *endpoint) DescribeEffect() string {
 }
 
 // DescribeAttributes returns a line for each expression that reads the endpoint's orders and their parts.
-func (row *endpoint) DescribeAttributes() []string { return row.Attributes.describe("") }
+func (row *Endpoint) DescribeAttributes() []string { return row.Attributes.describe("") }
 
-func (l *attributeSource) describe(outer string) (lines []string) {
-	if l.expressions == nil {
+func (l *AttributeSource) describe(outer string) (lines []string) {
+	if l.Expressions == nil {
 		return nil
 	}
-	location := l.name
+	location := l.Name
 	if l.isList {
-		location = strings.Join(l.path, "/") + "[" + l.name + "]"
-	} else if len(l.path) > 0 {
-		location = strings.Join(l.path, "/") + "{" + l.name + "}"
+		location = strings.Join(l.Path, "/") + "[" + l.Name + "]"
+	} else if len(l.Path) > 0 {
+		location = strings.Join(l.Path, "/") + "{" + l.Name + "}"
 	}
 	location = outer + location
-	for field, v := range reflect.ValueOf(*l.expressions).Fields() {
+	for field, v := range reflect.ValueOf(*l.Expressions).Fields() {
 		if !field.IsExported() {
 			continue
 		}
-		if x, ok := v.Interface().(expression); ok && x.source != "" {
-			lines = append(lines, fmt.Sprintf("reads %s of %s: %s", field.Tag.Get("yaml"), location, x.source))
+		if x, ok := v.Interface().(expr.Expression); ok && x.Source != "" {
+			lines = append(lines, fmt.Sprintf("reads %s of %s: %s", field.Tag.Get("yaml"), location, x.Source))
 		}
 	}
 	slices.Sort(lines)
-	for _, rule := range l.expressions.Refuse {
-		lines = append(lines, fmt.Sprintf("refuses %s if: %s", location, rule.If.source))
+	for _, rule := range l.Expressions.Refuse {
+		lines = append(lines, fmt.Sprintf("refuses %s if: %s", location, rule.If.Source))
 	}
-	for _, group := range l.expressions.Groups {
-		lines = append(lines, fmt.Sprintf("is a group of %s if: %s; one fills if: %s", group.Attributes.name, group.If.source, cmp.Or(group.OneFills.source, "never")))
+	for _, group := range l.Expressions.Groups {
+		lines = append(lines, fmt.Sprintf("is a group of %s if: %s; one fills if: %s", group.Attributes.Name, group.If.Source, cmp.Or(group.OneFills.Source, "never")))
 		lines = append(lines, group.Attributes.describe(location+".")...)
 	}
-	for _, part := range l.expressions.Parts {
-		lines = append(lines, fmt.Sprintf("has the %s part %s if: %s", part.Role, part.Attributes.name, cmp.Or(part.If.source, "it has a price")))
+	for _, part := range l.Expressions.Parts {
+		lines = append(lines, fmt.Sprintf("has the %s part %s if: %s", part.Role, part.Attributes.Name, cmp.Or(part.If.Source, "it has a price")))
 		lines = append(lines, part.Attributes.describe(location+".")...)
 	}
 	return lines
 }
 
 // ParamNames returns the names of all parameters that the endpoint allows, sorted. It returns nil if it allows any.
-func (row *endpoint) ParamNames() []string {
-	if row.params == nil {
+func (row *Endpoint) ParamNames() []string {
+	if row.Allowed == nil {
 		return nil
 	}
-	return paramNames(*row.params, "")
+	return paramNames(*row.Allowed, "")
 }
 
-func paramNames(p allowedParam, at string) []string {
-	if p.isList {
+func paramNames(p allowlist.Param, at string) []string {
+	if p.IsList {
 		at += "[]"
 	}
-	if p.isAny {
+	if p.IsAny {
 		return []string{at + "{*}"}
 	}
-	if p.set == nil {
+	if p.Set == nil {
 		return []string{at}
 	}
 	names := []string{}
-	if p.set.allowsAny {
+	if p.Set.AllowsAny {
 		names = append(names, strings.TrimPrefix(at+".*", "."))
 	}
-	for name, member := range p.set.params {
+	for name, member := range p.Set.Params {
 		names = append(names, paramNames(member, strings.TrimPrefix(at+"."+name, "."))...)
 	}
-	if p.set.pair != "" {
-		names = append(names, strings.TrimPrefix(at+".@"+p.set.pair, "."))
+	if p.Set.Pair != "" {
+		names = append(names, strings.TrimPrefix(at+".@"+p.Set.Pair, "."))
 	}
-	for _, group := range p.set.exclusive {
+	for _, group := range p.Set.Exclusive {
 		names = append(names, strings.TrimPrefix(at+"."+strings.Join(group, "|"), "."))
 	}
 	slices.Sort(names)
@@ -191,6 +196,6 @@ func paramNames(p allowedParam, at string) []string {
 func (s *Signed) OrderID(body []byte) string { return s.profile.OrderIDIn(body) }
 
 // OrderIDIn returns the ID of a new order in a response of the profile's exchange, or "".
-func (p *Profile) OrderIDIn(body []byte) string { return p.orderIDIn(DecodeAnswer(body), 0) }
+func (p *Profile) OrderIDIn(body []byte) string { return p.orderIDIn(wire.DecodeAnswer(body), 0) }
 
-var ExtractSession = extractSession
+var ExtractSession = secretfield.ExtractSession

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/internal/usertext/usertexttest"
 )
 
@@ -109,7 +110,7 @@ func TestAmbiguousFieldsNameTheCause(t *testing.T) {
 		{"coinbase ec_key", "s3cr3t", "must be a private key in PEM format"},
 	} {
 		_, err := extract(t, c.field, []byte(c.text))
-		if !errors.Is(err, broker.ErrField) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "s3cr3t") {
+		if !errors.Is(err, secretfield.ErrInvalid) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "s3cr3t") {
 			t.Errorf("%s, %q: got %v, want %q", c.field, c.text, err, c.want)
 		}
 	}
@@ -124,7 +125,7 @@ func FuzzExtractField(f *testing.F) {
 		original := bytes.Clone(given)
 		for _, field := range []string{"okx passphrase", "okx secret", "kraken secret", "coinbase ec_key"} {
 			value, err := extract(t, field, given)
-			if !bytes.Equal(given, original) || err != nil && !errors.Is(err, broker.ErrField) {
+			if !bytes.Equal(given, original) || err != nil && !errors.Is(err, secretfield.ErrInvalid) {
 				t.Fatalf("%s: %q is now %q; %v", field, original, given, err)
 			}
 			if again, _ := extract(t, field, []byte(value)); field == "coinbase ec_key" && again != value {

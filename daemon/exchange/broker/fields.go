@@ -10,36 +10,37 @@ import (
 	"strconv"
 	"strings"
 
+	"warder/daemon/exchange/secretfield"
 	"warder/internal/usertext"
 )
 
 // anyFieldName allows the names of environment variables and files.
 var anyFieldName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
-// DecodeFields checks the fields of a credential against the profile, and decodes them. Its errors wrap [ErrField]. They contain the
+// DecodeFields checks the fields of a credential against the profile, and decodes them. Its errors wrap [secretfield.ErrInvalid]. They contain the
 // field's name, but never its value.
-func (p *Profile) DecodeFields(given map[string][]byte) (*Fields, error) {
-	values := map[string]fieldValue{}
+func (p *Profile) DecodeFields(given map[string][]byte) (*secretfield.Fields, error) {
+	values := map[string]secretfield.Value{}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		fieldType, known := p.typeOfField(name)
 		if p.AnyFields {
-			fieldType, known = fieldAny, true
+			fieldType, known = secretfield.Any, true
 			if !anyFieldName.MatchString(name) {
-				return nil, fmt.Errorf("%w: name %q must have 1 to 63 letters, digits, dots, dashes or underscores, and begin with a letter or digit", ErrField, name)
+				return nil, fmt.Errorf("%w: name %q must have 1 to 63 letters, digits, dots, dashes or underscores, and begin with a letter or digit", secretfield.ErrInvalid, name)
 			}
 		}
 		if !known {
-			return nil, fmt.Errorf("%w: profile %s has no field %q; its fields are %s", ErrField, p.Name, name, strings.Join(slices.Sorted(maps.Keys(p.SecretFields)), ", "))
+			return nil, fmt.Errorf("%w: profile %s has no field %q; its fields are %s", secretfield.ErrInvalid, p.Name, name, strings.Join(slices.Sorted(maps.Keys(p.SecretFields)), ", "))
 		}
-		decoded, err := fieldType.decode(given[name])
+		decoded, err := fieldType.Decode(given[name])
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
+			return nil, fmt.Errorf("%w: %s: %w", secretfield.ErrInvalid, name, err)
 		}
 		values[name] = decoded
 	}
-	f := newFields(p.Name, p.Version, values)
+	f := secretfield.New(p.Name, p.Version, values)
 	if p.AnyFields && len(values) == 0 {
-		return nil, fmt.Errorf("%w: a credential needs at least one field", ErrField)
+		return nil, fmt.Errorf("%w: a credential needs at least one field", secretfield.ErrInvalid)
 	}
 	if err := p.checkComplete(f); err != nil {
 		return nil, err
@@ -48,15 +49,15 @@ func (p *Profile) DecodeFields(given map[string][]byte) (*Fields, error) {
 }
 
 // checkComplete returns an error if a required field is missing, or if a group in one_of does not have exactly one field.
-func (p *Profile) checkComplete(f *Fields) error {
+func (p *Profile) checkComplete(f *secretfield.Fields) error {
 	for _, name := range slices.Sorted(maps.Keys(p.SecretFields)) {
-		if !slices.Contains(slices.Concat(p.OneOf...), name) && !f.has(name) {
-			return fmt.Errorf("%w: %s is missing", ErrField, name)
+		if !slices.Contains(slices.Concat(p.OneOf...), name) && !f.Has(name) {
+			return fmt.Errorf("%w: %s is missing", secretfield.ErrInvalid, name)
 		}
 	}
 	for _, group := range p.OneOf {
-		if found := slices.DeleteFunc(slices.Clone(group), func(name string) bool { return !f.has(name) }); len(found) != 1 {
-			return fmt.Errorf("%w: give exactly one of %s", ErrField, strings.Join(group, ", "))
+		if found := slices.DeleteFunc(slices.Clone(group), func(name string) bool { return !f.Has(name) }); len(found) != 1 {
+			return fmt.Errorf("%w: give exactly one of %s", secretfield.ErrInvalid, strings.Join(group, ", "))
 		}
 	}
 	return errors.Join(p.checkSettings(f), p.AccountID.checkID(f))
@@ -65,10 +66,10 @@ func (p *Profile) checkComplete(f *Fields) error {
 // ExtractField returns the value of a field without what an editor, openssl or the exchange's download has put around it. It returns a
 // copy, which the caller must wipe. The fields of a profile with any_fields stay byte for byte.
 //
-// Apply it once, to a user's input. Errors wrap [ErrField], and contain nothing of the value.
+// Apply it once, to a user's input. Errors wrap [secretfield.ErrInvalid], and contain nothing of the value.
 func (p *Profile) ExtractField(name string, given []byte) ([]byte, error) {
 	if p.loginWithToken(name) != nil {
-		return nil, fmt.Errorf("%w: %s: the cluster gets its own tokens; leave out the field, and run warder credential login", ErrField, name)
+		return nil, fmt.Errorf("%w: %s: the cluster gets its own tokens; leave out the field, and run warder credential login", secretfield.ErrInvalid, name)
 	}
 	t, isKnown := p.SecretFields[name]
 	if p.AnyFields || !isKnown { // DecodeFields names the known fields
@@ -79,17 +80,17 @@ func (p *Profile) ExtractField(name string, given []byte) ([]byte, error) {
 	var value []byte
 	var err error
 	switch {
-	case t.isPEM() && privateKeyType(given) != "":
-		value = encodePEM(privateKeyType(given), given)
-	case name == apiKeyField && p.hasQuotesInKey():
-		value, err = extractSession(text)
+	case t.IsPEM() && secretfield.PrivateKeyType(given) != "":
+		value = secretfield.EncodePEM(secretfield.PrivateKeyType(given), given)
+	case name == secretfield.APIKey && p.hasQuotesInKey():
+		value, err = secretfield.ExtractSession(text)
 	case strings.Contains(name, "passphrase"), name == "password":
-		value, err = extractPassphrase(text)
+		value, err = secretfield.ExtractPassphrase(text)
 	default:
-		value, err = extractKey(name, t, text, p.misplacedPEMError)
+		value, err = secretfield.ExtractKey(name, t, text, p.misplacedPEMError)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
+		return nil, fmt.Errorf("%w: %s: %w", secretfield.ErrInvalid, name, err)
 	}
 	return value, nil
 }
@@ -97,7 +98,7 @@ func (p *Profile) ExtractField(name string, given []byte) ([]byte, error) {
 func (p *Profile) misplacedPEMError() error {
 	var names []string
 	for name, t := range p.SecretFields {
-		if t.isPEM() {
+		if t.IsPEM() {
 			names = append(names, name)
 		}
 	}
@@ -116,7 +117,7 @@ const WalletAddressField = "wallet_address"
 // UsesWallet reports whether a wallet signs the broker's requests. The credential's API key is then the account's address, which is public.
 func (p *Profile) UsesWallet() bool {
 	for _, t := range p.SecretFields {
-		if t == fieldWallet {
+		if t == secretfield.Wallet {
 			return true
 		}
 	}
@@ -133,8 +134,8 @@ type setting struct {
 
 func (p *Profile) compileSettings() (err error) {
 	for name, s := range p.Settings {
-		if s == nil || s.Means == "" || p.SecretFields[name] != fieldText || name == apiKeyField {
-			return fmt.Errorf("settings: %s needs pattern and means, and the type %s in secret_fields", name, fieldText)
+		if s == nil || s.Means == "" || p.SecretFields[name] != secretfield.Text || name == secretfield.APIKey {
+			return fmt.Errorf("settings: %s needs pattern and means, and the type %s in secret_fields", name, secretfield.Text)
 		}
 		if s.pattern, err = regexp.Compile("^(?:" + s.Pattern + ")$"); err != nil {
 			return fmt.Errorf("settings: %s: %w", name, err)
@@ -144,10 +145,10 @@ func (p *Profile) compileSettings() (err error) {
 }
 
 // checkSettings returns an error if a setting of a complete credential has an invalid value.
-func (p *Profile) checkSettings(f *Fields) error {
+func (p *Profile) checkSettings(f *secretfield.Fields) error {
 	for _, name := range p.SettingNames() {
-		if s := p.Settings[name]; !s.pattern.Match(f.get(name).bytes) {
-			return fmt.Errorf("%w: %s: the value must be %s", ErrField, name, s.Means)
+		if s := p.Settings[name]; !s.pattern.Match(f.Get(name).Bytes) {
+			return fmt.Errorf("%w: %s: the value must be %s", secretfield.ErrInvalid, name, s.Means)
 		}
 	}
 	return nil
@@ -157,13 +158,13 @@ func (p *Profile) checkSettings(f *Fields) error {
 func (p *Profile) SettingNames() []string { return slices.Sorted(maps.Keys(p.Settings)) }
 
 // DecodeLeaseFields is [Profile.DecodeFields] for the result of [Profile.LeaseFields], which has no settings.
-func (p *Profile) DecodeLeaseFields(given map[string][]byte) (*Fields, error) {
+func (p *Profile) DecodeLeaseFields(given map[string][]byte) (*secretfield.Fields, error) {
 	if len(p.Settings) == 0 {
 		return p.DecodeFields(given)
 	}
 	ofLease := *p
 	ofLease.Settings, ofLease.SecretFields = nil, maps.Clone(p.SecretFields)
-	maps.DeleteFunc(ofLease.SecretFields, func(name string, _ fieldType) bool { return p.Settings[name] != nil })
+	maps.DeleteFunc(ofLease.SecretFields, func(name string, _ secretfield.Type) bool { return p.Settings[name] != nil })
 	return ofLease.DecodeFields(given)
 }
 
@@ -177,28 +178,28 @@ const leasePlaceholder = "{lease}"
 // type than the credential's.
 func (p *Profile) LeaseFields(text string, derive func(field string) [64]byte) (map[string][]byte, error) {
 	if p.AnyFields {
-		return nil, fmt.Errorf("%w: the profile %s has no exchange, so there are no leases for it", ErrField, p.Name)
+		return nil, fmt.Errorf("%w: the profile %s has no exchange, so there are no leases for it", secretfield.ErrInvalid, p.Name)
 	}
-	fields := map[string][]byte{apiKeyField: []byte(strings.NewReplacer(leasePlaceholder, text, "{length}", strconv.Itoa(len(text))).Replace(cmp.Or(p.LeaseKey, leasePlaceholder)))}
+	fields := map[string][]byte{secretfield.APIKey: []byte(strings.NewReplacer(leasePlaceholder, text, "{length}", strconv.Itoa(len(text))).Replace(cmp.Or(p.LeaseKey, leasePlaceholder)))}
 	names := slices.DeleteFunc(slices.Collect(maps.Keys(p.SecretFields)), func(name string) bool {
-		return name == apiKeyField || slices.Contains(slices.Concat(p.OneOf...), name) || p.Settings[name] != nil
+		return name == secretfield.APIKey || slices.Contains(slices.Concat(p.OneOf...), name) || p.Settings[name] != nil
 	})
 	for _, group := range p.OneOf {
-		i := slices.IndexFunc(group, func(name string) bool { return p.SecretFields[name] != fieldRSA })
+		i := slices.IndexFunc(group, func(name string) bool { return p.SecretFields[name] != secretfield.RSA })
 		if i < 0 {
-			return nil, fmt.Errorf("%w: %s accepts only RSA keys, for which there are no leases", ErrField, p.Title)
+			return nil, fmt.Errorf("%w: %s accepts only RSA keys, for which there are no leases", secretfield.ErrInvalid, p.Title)
 		}
 		names = append(names, group[i])
 	}
 	for _, name := range names {
-		value, err := p.SecretFields[name].deriveValue(derive(name))
+		value, err := p.SecretFields[name].DeriveValue(derive(name))
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", ErrField, name, err)
+			return nil, fmt.Errorf("%w: %s: %w", secretfield.ErrInvalid, name, err)
 		}
 		fields[name] = value
 	}
 	if p.NamesAccount() {
-		fields[AccountIDField] = []byte(ThisAccount)
+		fields[secretfield.AccountID] = []byte(ThisAccount)
 	}
 	p.addTokenStandIns(fields, text, derive)
 	return fields, nil
@@ -207,7 +208,7 @@ func (p *Profile) LeaseFields(text string, derive func(field string) [64]byte) (
 // LeaseKeyTypes returns the types of keys that a lease can have, the default first. It returns none if the profile has no alternative keys.
 func (p *Profile) LeaseKeyTypes() (types []string) {
 	for _, name := range slices.Concat(p.OneOf...) {
-		if keyType := p.SecretFields[name].leaseKeyType(); keyType != "" && !slices.Contains(types, keyType) {
+		if keyType := p.SecretFields[name].LeaseKeyType(); keyType != "" && !slices.Contains(types, keyType) {
 			types = append(types, keyType)
 		}
 	}
@@ -217,16 +218,16 @@ func (p *Profile) LeaseKeyTypes() (types []string) {
 // ReplaceLeaseKey replaces the default key in the result of [Profile.LeaseFields] by a key of one of [Profile.LeaseKeyTypes].
 func (p *Profile) ReplaceLeaseKey(fields map[string][]byte, keyType string, derive func(field string) [64]byte) (err error) {
 	for _, group := range p.OneOf {
-		if i := slices.IndexFunc(group, func(name string) bool { return p.SecretFields[name].leaseKeyType() == keyType }); i >= 0 {
+		if i := slices.IndexFunc(group, func(name string) bool { return p.SecretFields[name].LeaseKeyType() == keyType }); i >= 0 {
 			for _, name := range group {
 				delete(fields, name)
 			}
-			fields[group[i]], err = p.SecretFields[group[i]].deriveValue(derive(group[i]))
+			fields[group[i]], err = p.SecretFields[group[i]].DeriveValue(derive(group[i]))
 			return err
 		}
 	}
 	if types := p.LeaseKeyTypes(); len(types) > 1 {
-		return fmt.Errorf("%w: a lease for %s cannot have the key type %.20q; use %s", ErrField, p.Title, keyType, strings.Join(types, " or "))
+		return fmt.Errorf("%w: a lease for %s cannot have the key type %.20q; use %s", secretfield.ErrInvalid, p.Title, keyType, strings.Join(types, " or "))
 	}
-	return fmt.Errorf("%w: leases for %s have only one type of key; leave out the key type", ErrField, p.Title)
+	return fmt.Errorf("%w: leases for %s have only one type of key; leave out the key type", secretfield.ErrInvalid, p.Title)
 }

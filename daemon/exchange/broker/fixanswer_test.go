@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixsession"
 )
 
 func TestAnswersToFIXOrders(t *testing.T) {
@@ -50,7 +51,7 @@ func TestAnswersToFIXOrders(t *testing.T) {
 		{"Deribit's change", "deribit", []string{"> 35=G|41=7|38=2", "35=8|11=7|41=a|37=7|150=I|39=0"}, "status 200"},
 		{"mass quote", "deribit", []string{"> 35=i|117=q|296=1|302=s|295=1|299=1|55=X|132=1|134=1", "35=b|117=q|297=0"}, "status 200"},
 	} {
-		r, request, signed, call := openFIX(t, c.profile), (*broker.FIXRequest)(nil), (*broker.Signed)(nil), (*broker.Call)(nil)
+		r, request, signed, call := openFIX(t, c.profile), (*fixsession.Request)(nil), (*broker.Signed)(nil), (*broker.Call)(nil)
 		for _, line := range c.lines {
 			message, isBots := strings.CutPrefix(line, "> ")
 			if !isBots {
@@ -73,7 +74,7 @@ func TestAnswersToFIXOrders(t *testing.T) {
 }
 
 // describeFIXAnswer writes what the order path learns.
-func describeFIXAnswer(request *broker.FIXRequest, signed *broker.Signed, call *broker.Call) string {
+func describeFIXAnswer(request *fixsession.Request, signed *broker.Signed, call *broker.Call) string {
 	select {
 	case <-request.Done():
 	default:

@@ -17,6 +17,9 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixmsg"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // fixCases returns a Logon for each profile. The tests sign it by their own code.
@@ -138,14 +141,14 @@ func TestFIXLogonsNeedTheLeaseAndTheTime(t *testing.T) {
 			other := c
 			other.lease = maps.Clone(c.lease)
 			other.lease[field] = c.credential[field]
-			if err := try(other, fixNow); !errors.Is(err, broker.ErrLease) {
+			if err := try(other, fixNow); !errors.Is(err, wire.ErrLease) {
 				t.Errorf("%s with another %s: got %v", name, field, err)
 			}
 		}
 		for _, more := range []string{"|925=new-password", "|108=5", "|115=OTHER"} {
 			other := c
 			other.logon += more
-			if err := try(other, fixNow); !errors.Is(err, broker.ErrMalformed) {
+			if err := try(other, fixNow); !errors.Is(err, wire.ErrMalformed) {
 				t.Errorf("%s with %s: got %v", name, more, err)
 			}
 		}
@@ -210,7 +213,7 @@ func TestSettingsOfFIXCredentialsAreChecked(t *testing.T) {
 			given[name] = []byte(text)
 		}
 		given[field] = []byte(value)
-		if _, err := p.DecodeFields(given); !errors.Is(err, broker.ErrField) || !strings.Contains(err.Error(), field) {
+		if _, err := p.DecodeFields(given); !errors.Is(err, secretfield.ErrInvalid) || !strings.Contains(err.Error(), field) {
 			t.Errorf("%s=%s: got %v", field, value, err)
 		}
 	}
@@ -230,8 +233,8 @@ func TestNoSecretOfAFIXLogonReachesTheBot(t *testing.T) {
 		}
 		text := fixText(logon)
 		echo := append(logon, fixOf("354=0")...)
-		echo = append(echo, broker.FIXField{Tag: 355, Value: text}, broker.FIXField{Tag: 58, Value: text})
-		got, err := broker.ParseFIX(r.Redact(echo).Encode())
+		echo = append(echo, fixmsg.Field{Tag: 355, Value: text}, fixmsg.Field{Tag: 58, Value: text})
+		got, err := fixmsg.Parse(r.Redact(echo).Encode())
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

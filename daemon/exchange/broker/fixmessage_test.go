@@ -8,7 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixmsg"
+	"warder/daemon/exchange/wire"
 )
 
 // fixFrame adds the length and the checksum to a body, in which "|" is the separator.
@@ -32,7 +33,7 @@ func TestParseFIX(t *testing.T) {
 		string(fixFrame("35=A|95=10|96=a|10=000|b|98=0|")): "8=FIX.4.4|35=A|95=10|96=a\x0110=000\x01b|98=0",
 		string(fixFrame("35=A|96=a=b|58=|")):               "8=FIX.4.4|35=A|96=a=b|58=",
 	} {
-		if m, err := broker.ParseFIX([]byte(frame)); err != nil || fixText(m) != want {
+		if m, err := fixmsg.Parse([]byte(frame)); err != nil || fixText(m) != want {
 			t.Errorf("%q: got %q, %v", frame, fixText(m), err)
 		}
 	}
@@ -41,7 +42,7 @@ func TestParseFIX(t *testing.T) {
 		fixFrame("35=0|4294967334=1|"), fixFrame("35=A|95=9|96=a|"), fixFrame("35=A|95=-1|96=a|"), fixFrame("35=A|95=1|96=ab|"), fixFrame("35=0"),
 		withFIXChecksum("8=FIX.4.4|9=6|35=0|"), bytes.Replace(fixFrame("35=0|"), []byte("35=0"), []byte("35=1"), 1),
 	} {
-		if _, err := broker.ParseFIX(frame); !errors.Is(err, broker.ErrMalformed) {
+		if _, err := fixmsg.Parse(frame); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%q: got %v", frame, err)
 		}
 	}
@@ -55,28 +56,28 @@ func FuzzFIX(f *testing.F) {
 	}
 	cases := fixCases()
 	f.Fuzz(func(t *testing.T, profile uint8, body, answer string) {
-		_, _ = broker.ParseFIX([]byte(body))
-		m, err := broker.ParseFIX(fixFrame(body))
+		_, _ = fixmsg.Parse([]byte(body))
+		m, err := fixmsg.Parse(fixFrame(body))
 		if err != nil {
 			return
 		}
-		if again, err := broker.ParseFIX(m.Encode()); err != nil || !slices.Equal(again, m) {
+		if again, err := fixmsg.Parse(m.Encode()); err != nil || !slices.Equal(again, m) {
 			t.Fatalf("encoding changes the message: %v", err)
 		}
 		r, _ := newFIXRig(t, cases[names[int(profile)%len(names)]])
 		for _, refusal := range r.Refusal(m, "no", fixNow) {
-			if _, err := broker.ParseFIX(append(fixOf("8=FIX.4.4"), refusal...).Encode()); err != nil {
+			if _, err := fixmsg.Parse(append(fixOf("8=FIX.4.4"), refusal...).Encode()); err != nil {
 				t.Fatalf("the refusal is invalid: %v", err)
 			}
 		}
 		if _, signed, err := r.sign(m); err == nil {
-			isReplaced := func(f broker.FIXField) bool { return f.Tag == 1128 || f.Tag == 553 || f.Tag == 9407 }
+			isReplaced := func(f fixmsg.Field) bool { return f.Tag == 1128 || f.Tag == 553 || f.Tag == 9407 }
 			if sent := r.Outgoing(signed); !slices.Equal(slices.DeleteFunc(sent, isReplaced), slices.DeleteFunc(m.Body(), isReplaced)) {
 				t.Fatalf("the exchange gets %q", fixText(sent))
 			}
 			r.Expect(signed, 2)
 		}
-		if report, err := broker.ParseFIX(fixFrame(answer)); err == nil {
+		if report, err := fixmsg.Parse(fixFrame(answer)); err == nil {
 			r.Read(report)
 			r.Read(report)
 			r.Redact(report).Encode()
@@ -89,11 +90,11 @@ func BenchmarkFIXOrder(b *testing.B) {
 	order := fixFrame("35=D|34=2|49=BOT|52=" + fixTime + "|56=SPOT|11=a|38=5|40=2|44=10|54=1|55=LTCBNB|59=4|")
 	report := fixFrame("35=8|34=2|49=SPOT|52=" + fixTime + "|56=BOT|11=a|14=0|17=144|32=0|37=76|38=5.0|39=0|40=2|44=10.0|54=1|55=LTCBNB|59=4|150=0|151=5|636=Y|")
 	for b.Loop() {
-		m, _ := broker.ParseFIX(order)
+		m, _ := fixmsg.Parse(order)
 		_, signed, _ := r.sign(m)
 		request := r.Expect(signed, 2)
 		r.Outgoing(signed)
-		m, _ = broker.ParseFIX(report)
+		m, _ = fixmsg.Parse(report)
 		r.Read(m)
 		r.Redact(m)
 		signed.Placement(request.Answer())

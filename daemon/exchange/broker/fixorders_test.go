@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // describeFIXOrder writes the facts that the limits read.
-func describeFIXOrder(o broker.OrderFacts) string {
+func describeFIXOrder(o trade.OrderFacts) string {
 	words := []string{o.Side, o.Symbol}
 	add := func(holds bool, word string) {
 		if holds {
@@ -186,7 +188,7 @@ func TestUnclearFIXMessagesAreRefused(t *testing.T) {
 		{"fix", "35=BE|553=bob|925=new", "type BE"},
 	} {
 		_, _, err := openFIX(t, row[0]).sign(fixOf(row[1]))
-		if !errors.Is(err, broker.ErrMalformed) && !errors.Is(err, broker.ErrUnclassified) || !strings.Contains(err.Error(), row[2]) {
+		if !errors.Is(err, wire.ErrMalformed) && !errors.Is(err, broker.ErrUnclassified) || !strings.Contains(err.Error(), row[2]) {
 			t.Errorf("%s %s: got %v, want %q", row[0], row[1], err, row[2])
 		}
 	}

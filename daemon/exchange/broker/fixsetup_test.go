@@ -8,6 +8,10 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/fixmsg"
+	"warder/daemon/exchange/fixsession"
+	"warder/daemon/exchange/secretfield"
 )
 
 var fixNow = time.Date(2024, 6, 27, 11, 17, 25, 223e6, time.UTC)
@@ -19,16 +23,16 @@ const (
 )
 
 // fixOf parses fields that are separated by "|".
-func fixOf(text string) (m broker.FIXMessage) {
+func fixOf(text string) (m fixmsg.Message) {
 	for field := range strings.SplitSeq(text, "|") {
 		name, value, _ := strings.Cut(field, "=")
 		tag, _ := strconv.Atoi(name)
-		m = append(m, broker.FIXField{Tag: tag, Value: value})
+		m = append(m, fixmsg.Field{Tag: tag, Value: value})
 	}
 	return m
 }
 
-func fixText(m broker.FIXMessage) string {
+func fixText(m fixmsg.Message) string {
 	var fields []string
 	for _, f := range m {
 		fields = append(fields, fmt.Sprintf("%d=%s", f.Tag, f.Value))
@@ -46,15 +50,15 @@ type fixCase struct {
 
 // fixRig is a session with its keys.
 type fixRig struct {
-	*broker.FIXSession
+	*fixsession.Session
 	t                 testing.TB
-	lease, credential *broker.Fields
+	lease, credential *secretfield.Fields
 	seq               int
 }
 
 func newFIXRig(t testing.TB, c fixCase) (*fixRig, error) {
 	t.Helper()
-	registry, err := broker.Builtin()
+	registry, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +66,7 @@ func newFIXRig(t testing.TB, c fixCase) (*fixRig, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	decode := func(decode func(map[string][]byte) (*broker.Fields, error), texts map[string]string) *broker.Fields {
+	decode := func(decode func(map[string][]byte) (*secretfield.Fields, error), texts map[string]string) *secretfield.Fields {
 		values := map[string][]byte{}
 		for name, text := range texts {
 			values[name] = []byte(text)
@@ -74,12 +78,12 @@ func newFIXRig(t testing.TB, c fixCase) (*fixRig, error) {
 		return fields
 	}
 	r := &fixRig{t: t, lease: decode(p.DecodeLeaseFields, c.lease), credential: decode(p.DecodeFields, c.credential), seq: 1}
-	r.FIXSession, err = broker.NewFIXSession(p, c.address, fixOf(c.logon))
+	r.Session, err = fixsession.New(p, c.address, fixOf(c.logon))
 	return r, err
 }
 
 // logOn takes the Logon through the steps of the order path.
-func (r *fixRig) logOn(seq int, reset bool, now time.Time) (address string, logon broker.FIXMessage, err error) {
+func (r *fixRig) logOn(seq int, reset bool, now time.Time) (address string, logon fixmsg.Message, err error) {
 	call, err := r.ParseLogon()
 	if err != nil {
 		return "", nil, err
@@ -112,7 +116,7 @@ func openFIX(t testing.TB, name string) *fixRig {
 }
 
 // sign takes an application message through the steps of the order path.
-func (r *fixRig) sign(m broker.FIXMessage) (*broker.Call, *broker.Signed, error) {
+func (r *fixRig) sign(m fixmsg.Message) (*broker.Call, *broker.Signed, error) {
 	call, err := r.Parse(m)
 	if err != nil {
 		return nil, nil, err

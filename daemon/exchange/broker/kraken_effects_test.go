@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 // checkEffects is like checkOrderSummaries, for requests with a Content-Type. It also shows what depends on the account's mode.
@@ -26,7 +27,7 @@ func checkEffects(t *testing.T, name, prefix string, cases [][2]string) {
 		got := "refused"
 		if err == nil {
 			got = summarizeWithModes(call)
-		} else if !errors.Is(err, broker.ErrMalformed) {
+		} else if !errors.Is(err, wire.ErrMalformed) {
 			t.Fatalf("%s: %v", c[0], err)
 		}
 		if got != c[1] {

@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 )
 
 // Warder cannot make the signature of another partner than ccxt, so it sends the request without that partner's headers.
 func TestKuCoinAcceptsAnyPartner(t *testing.T) {
 	p := profile(t, "kucoin")
-	key := func(name string) *broker.Fields {
+	key := func(name string) *secretfield.Fields {
 		fields, err := p.DecodeFields(map[string][]byte{"api_key": []byte(name), "secret": []byte(name), "passphrase": []byte(name)})
 		if err != nil {
 			t.Fatal(err)

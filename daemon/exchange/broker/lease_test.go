@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // Every lease must be a valid credential of its profile.
@@ -20,7 +22,7 @@ func TestLeaseFields(t *testing.T) {
 	for _, name := range registry(t).Names() {
 		p := profile(t, name)
 		fields, err := p.LeaseFields("WARDERLEASE", derive)
-		if errors.Is(err, broker.ErrField) {
+		if errors.Is(err, secretfield.ErrInvalid) {
 			continue // there are no leases for this profile
 		}
 		if err == nil {
@@ -51,15 +53,15 @@ func TestLeaseForCoinbase(t *testing.T) {
 		want               error
 	}{
 		{"coinbase-api", `{"alg":"EdDSA","kid":"WARDERLEASE","nonce":"n"}`, `{"iss":"cdp","nbf":1499827319,"exp":1499827439,"sub":"WARDERLEASE","uri":"` + target + `"}`, nil},
-		{"another request", `{"alg":"EdDSA","kid":"WARDERLEASE","nonce":"n"}`, `{"iss":"cdp","nbf":1499827319,"sub":"WARDERLEASE","uri":"` + target + `/1"}`, broker.ErrLease},
-		{"no request", `{"alg":"EdDSA","kid":"WARDERLEASE","nonce":"n"}`, `{"iss":"cdp","nbf":1499827319,"sub":"WARDERLEASE"}`, broker.ErrLease},
-		{"another key", `{"alg":"EdDSA","kid":"x","nonce":"n"}`, `{"iss":"cdp","nbf":1499827319,"sub":"x","uri":"` + target + `"}`, broker.ErrLease},
+		{"another request", `{"alg":"EdDSA","kid":"WARDERLEASE","nonce":"n"}`, `{"iss":"cdp","nbf":1499827319,"sub":"WARDERLEASE","uri":"` + target + `/1"}`, wire.ErrLease},
+		{"no request", `{"alg":"EdDSA","kid":"WARDERLEASE","nonce":"n"}`, `{"iss":"cdp","nbf":1499827319,"sub":"WARDERLEASE"}`, wire.ErrLease},
+		{"another key", `{"alg":"EdDSA","kid":"x","nonce":"n"}`, `{"iss":"cdp","nbf":1499827319,"sub":"x","uri":"` + target + `"}`, wire.ErrLease},
 		{"an old token", `{"alg":"EdDSA","kid":"WARDERLEASE","nonce":"n"}`, `{"iss":"cdp","nbf":1499827000,"sub":"WARDERLEASE","uri":"` + target + `"}`, broker.ErrClock},
 	} {
 		input := base64.RawURLEncoding.EncodeToString([]byte(c.head)) + "." + base64.RawURLEncoding.EncodeToString([]byte(c.claims))
 		signature := ed25519.Sign(private, []byte(input))
 		send := func(signature []byte) error {
-			call, err := p.Parse(broker.Request{Method: "GET", URL: "https://api.coinbase.com/api/v3/brokerage/accounts", Header: http.Header{
+			call, err := p.Parse(wire.Request{Method: "GET", URL: "https://api.coinbase.com/api/v3/brokerage/accounts", Header: http.Header{
 				"Authorization": {"Bearer " + input + "." + base64.RawURLEncoding.EncodeToString(signature)},
 			}})
 			if err != nil {
@@ -95,12 +97,12 @@ func TestLeaseWithBaseURL(t *testing.T) {
 		{"the broker's URL, although there is a base URL", "", base, nil},
 		{"the base URL", base, base, nil},
 		{"the base URL without its scheme", "127.0.0.1:8450/x/", base, nil},
-		{"the URL of another agent", "http://127.0.0.1:1/x/", base, broker.ErrLease},
-		{"a base URL that the agent did not see", base, "", broker.ErrLease},
-		{"a base URL that is no agent's", "www.bitstamp.net/api/v2/sell/btcusd/", "www.bitstamp.net/api/v2/sell/btcusd/", broker.ErrMalformed},
+		{"the URL of another agent", "http://127.0.0.1:1/x/", base, wire.ErrLease},
+		{"a base URL that the agent did not see", base, "", wire.ErrLease},
+		{"a base URL that is no agent's", "www.bitstamp.net/api/v2/sell/btcusd/", "www.bitstamp.net/api/v2/sell/btcusd/", wire.ErrMalformed},
 	} {
 		message := "BITSTAMP " + key + "POST" + c.signed + "www.bitstamp.net/api/v2/buy/btcusd/" + form + nonce + timestamp + "v2" + body
-		call, err := p.Parse(broker.Request{
+		call, err := p.Parse(wire.Request{
 			Method: "POST", URL: "https://www.bitstamp.net/api/v2/buy/btcusd/", Base: c.base, Body: []byte(body), Header: http.Header{
 				"X-Auth": {"BITSTAMP " + key}, "X-Auth-Nonce": {nonce}, "X-Auth-Timestamp": {timestamp}, "X-Auth-Version": {"v2"}, "Content-Type": {form},
 				"X-Auth-Signature": {hex.EncodeToString(computeHMAC(sha256.New, "lease", message))},

@@ -2,150 +2,151 @@ package broker
 
 import (
 	"cmp"
+	"encoding/base32"
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
+	"net/http"
 	"slices"
 	"strings"
-	"time"
+
+	"warder/daemon/exchange/loginspec"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/wire"
 )
 
-// LoginGrant is a way to get tokens from a broker.
-type LoginGrant string
-
-// The grants of a [Login].
-const (
-	GrantAuthorizationCode LoginGrant = "authorization_code" // RFC 6749, section 4.1, with PKCE (RFC 7636)
-	GrantClientCredentials LoginGrant = "client_credentials" // RFC 6749, section 4.4
-	GrantPassword          LoginGrant = "password"           // a request of the broker's own form
-)
-
-// The names of OAuth's tokens, and of the field with the client's secret. The client's ID is the field api_key.
-const (
-	accessToken       = "access_token"
-	RefreshToken      = "refresh_token"
-	clientSecretField = "secret"
-)
-
-// Login is a recipe for getting the tokens that a profile's schemes place. LOGINS.md describes the fields.
-type Login struct {
-	Name         string     `yaml:"name"`
-	Grant        LoginGrant `yaml:"grant"`
-	tokenRequest `yaml:",inline"`
-	// Refresh exchanges the refresh token. OAuth defines it, so only the grant password can state it.
-	Refresh *tokenRequest `yaml:"refresh"`
-
-	AuthorizeURL string            `yaml:"authorize_url"`
-	RedirectURL  string            `yaml:"redirect_url"` // the default
-	ClientAuth   string            `yaml:"client_auth"`  // basic or form
-	Scopes       []string          `yaml:"scopes"`
-	Params       map[string]string `yaml:"params"`
-
-	// TokenLifetime applies if the broker's answer does not state one.
-	TokenLifetime time.Duration `yaml:"token_lifetime"`
-	// Lifetime is the time after which a person must log in again, or 0. RotatingLifetime replaces it if the broker rotates refresh tokens.
-	Lifetime         time.Duration `yaml:"lifetime"`
-	RotatingLifetime time.Duration `yaml:"rotating_lifetime"`
-	// TokenFile is the template of a file from which client libraries read their tokens.
-	TokenFile string `yaml:"token_file"`
-}
-
-// NeedsPerson reports whether only a person can begin the login.
-func (l *Login) NeedsPerson() bool { return l.Grant == GrantAuthorizationCode }
-
-// HostIn returns the host that issues the tokens for an environment.
-func (l *Login) HostIn(e *Environment) string { return e.hostFor(l.host, l.path) }
-
-// loginProfile is what a recipe needs to know of the profile around it.
-type loginProfile struct {
-	Name         string
-	Hosts        []string
-	SecretFields map[string]fieldType
-	OneOf        [][]string
-	NamesAccount bool
-}
-
-// compile checks the recipe, and writes the requests of OAuth.
-func (l *Login) compile(p *loginProfile) error {
-	if l.TokenLifetime < minTokenLifetime || l.Lifetime < 0 || l.RotatingLifetime < 0 {
-		return fmt.Errorf("token_lifetime is required and must be at least %s; no lifetime can be negative", minTokenLifetime)
-	}
-	if !l.NeedsPerson() && (l.AuthorizeURL+l.RedirectURL+l.TokenFile != "" || l.Lifetime+l.RotatingLifetime != 0) {
-		return errors.New("authorize_url, redirect_url, lifetime, rotating_lifetime and token_file need the grant authorization_code")
-	}
-	var err error
-	switch l.Grant {
-	case GrantAuthorizationCode, GrantClientCredentials:
-		err = l.compileOAuth(p)
-	case GrantPassword:
-		err = l.checkPassword(p)
-	default:
-		err = errors.New("grant must be authorization_code, client_credentials or password")
-	}
-	if err = cmp.Or(err, l.tokenRequest.compile(p)); err != nil || l.Refresh == nil {
-		return err
-	}
-	return within("refresh", l.Refresh.compile(p))
-}
-
-// compileOAuth writes the requests that RFC 6749 defines.
-func (l *Login) compileOAuth(p *loginProfile) error {
-	if len(l.JSON)+len(l.Form)+len(l.Tokens)+len(l.Public)+len(l.ExpiresIn) > 0 || l.Refresh != nil {
-		return errors.New("json, form, tokens, expires_in, public and refresh need the grant password")
-	}
-	hasSecret := p.SecretFields[clientSecretField] == fieldText
-	if l.ClientAuth != "basic" && l.ClientAuth != "form" || !hasSecret && (l.ClientAuth == "basic" || !l.NeedsPerson()) {
-		return errors.New("client_auth must be basic or form; basic and client_credentials need the secret field secret of type utf8")
-	}
-	l.hasBasicAuth, l.ExpiresIn, l.Public = l.ClientAuth == "basic", "/expires_in", []string{"/token_type", "/scope"}
-	l.Tokens, l.Form = map[string]place{accessToken: {placeJSON, "/" + accessToken}}, map[string]string{"grant_type": string(l.Grant)}
-	if !l.hasBasicAuth {
-		l.Form["client_id"] = "{api_key}"
-	}
-	if !l.hasBasicAuth && hasSecret {
-		l.Form["client_secret"] = "{secret}"
-	}
-	if !l.NeedsPerson() {
-		maps.Copy(l.Form, l.Params)
-		if len(l.Scopes) > 0 {
-			l.Form["scope"] = strings.Join(l.Scopes, " ")
+// compileLogins checks the recipes. Call it before the schemes and the pattern for Redact are compiled.
+func (p *Profile) compileLogins() error {
+	for i := range p.Logins {
+		l := &p.Logins[i]
+		l.Name = cmp.Or(l.Name, "default")
+		if !syntax.Name.MatchString(l.Name) || len(l.Name) > 63 || p.LoginNamed(l.Name) != l {
+			return fmt.Errorf("login %d needs a unique name of a-z, 0-9 and single hyphens", i+1)
 		}
-		return nil
-	}
-	l.Tokens[RefreshToken] = place{placeJSON, "/" + RefreshToken}
-	l.Refresh = new(l.tokenRequest)
-	l.Refresh.Form = maps.Clone(l.Form)
-	l.Refresh.Form["grant_type"], l.Refresh.Form[RefreshToken] = RefreshToken, "{refresh_token}"
-	if address, err := url.Parse(l.AuthorizeURL); err != nil || address.Scheme != "https" || !validHost(address.Host) {
-		return errors.New("authorize_url must begin with https:// and a host")
-	}
-	return cmp.Or(within("redirect_url", CheckRedirectURL(l.RedirectURL)), within("token_file", checkPlaceholders(l.TokenFile, []string{accessToken, RefreshToken})))
-}
-
-func (l *Login) checkPassword(p *loginProfile) error {
-	if l.ClientAuth != "" || len(l.Scopes)+len(l.Params) > 0 {
-		return errors.New("client_auth, scopes and params need an OAuth grant")
-	}
-	if _, hasRefreshToken := l.Tokens[RefreshToken]; hasRefreshToken != (l.Refresh != nil) {
-		return errors.New("refresh and the token refresh_token need each other")
-	}
-	if l.Refresh != nil && !slices.Equal(slices.Sorted(maps.Keys(l.Tokens)), slices.Sorted(maps.Keys(l.Refresh.Tokens))) {
-		return errors.New("refresh must name the same tokens as the login")
-	}
-	if !l.uses(apiKeyField) || l.uses(RefreshToken) || l.Refresh != nil && !l.Refresh.uses(RefreshToken) {
-		return fmt.Errorf("the login's request must contain {api_key}, which carries the lease for %s; only its refresh must contain {refresh_token}", p.Name)
+		if err := l.Compile(&loginspec.Profile{Name: p.Name, Hosts: p.Hosts, SecretFields: p.SecretFields, OneOf: p.OneOf, NamesAccount: p.NamesAccount()}); err != nil {
+			return syntax.Within("login "+l.Name, err)
+		}
+		if l.NeedsPerson() && len(p.Logins) > 1 {
+			return errors.New("login: a profile with the grant authorization_code can have no other login")
+		}
+		for _, name := range slices.Sorted(maps.Keys(l.Tokens)) {
+			if _, isField := p.SecretFields[name]; isField || !syntax.FieldName.MatchString(name) || name != loginspec.RefreshToken && p.loginWithToken(name) != l {
+				return fmt.Errorf("login %s: the token %q needs a name of a-z, 0-9 and _ that no secret field and no other login has", l.Name, name)
+			}
+			if at := l.Tokens[name]; at.Kind == wire.InJSON && !slices.Contains(p.Redact, loginspec.MemberName(at.Name)) {
+				p.Redact = append(p.Redact, loginspec.MemberName(at.Name))
+			}
+		}
 	}
 	return nil
 }
 
-// CheckRedirectURL returns an error unless an authorization code may be sent to the address: with TLS, or to this machine (RFC 8252, section 7.3).
-func CheckRedirectURL(text string) error {
-	address, err := url.Parse(text)
-	if err == nil && address.Hostname() != "" && address.User == nil && !strings.Contains(text, "#") {
-		if address.Scheme == "https" || address.Scheme == "http" && slices.Contains([]string{"127.0.0.1", "::1", "localhost"}, address.Hostname()) {
-			return nil
+// checkLoginHosts returns an error unless each environment has a host for each token request.
+func (p *Profile) checkLoginHosts() error {
+	for i := range p.Logins {
+		for _, t := range []*loginspec.TokenRequest{&p.Logins[i].TokenRequest, p.Logins[i].Refresh} {
+			for j := range p.Environments {
+				if e := &p.Environments[j]; t != nil && e.HostFor(t.Host, t.Path) == "" {
+					return fmt.Errorf("login %s: the environment %s must list or replace the host %s", p.Logins[i].Name, e.Name, t.Host)
+				}
+			}
 		}
 	}
-	return errors.New("the address must begin with https://, http://127.0.0.1 or http://localhost, and have no user and no fragment")
+	return nil
 }
+
+// NeedsPerson reports whether a credential works only after a person has logged in.
+func (p *Profile) NeedsPerson() bool { return len(p.Logins) > 0 && p.Logins[0].NeedsPerson() }
+
+// LoginNamed returns a recipe of the profile, or nil.
+func (p *Profile) LoginNamed(name string) *loginspec.Login {
+	return syntax.Find(p.Logins, func(l *loginspec.Login) bool { return l.Name == name })
+}
+
+// loginWithToken returns the first recipe that issues a token, or nil.
+func (p *Profile) loginWithToken(name string) *loginspec.Login {
+	return syntax.Find(p.Logins, func(l *loginspec.Login) bool { _, issues := l.Tokens[name]; return issues })
+}
+
+// typeOfField returns the type of a secret field, or of a login's token.
+func (p *Profile) typeOfField(name string) (t secretfield.Type, isKnown bool) {
+	if t, isKnown = p.SecretFields[name]; !isKnown && p.loginWithToken(name) != nil {
+		return secretfield.Text, true
+	}
+	return t, isKnown
+}
+
+// isTokenHeader reports whether a login's answer has a token in this header. Other responses can have new tokens there too.
+func (p *Profile) isTokenHeader(name string) bool {
+	for i := range p.Logins {
+		for _, at := range p.Logins[i].Tokens {
+			if at.Kind == wire.InHeader && strings.EqualFold(at.Name, name) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Login returns the recipe whose tokens the request needs with this credential, or nil.
+func (c *Call) Login(credential *secretfield.Fields) *loginspec.Login {
+	if c.tokenCall != nil {
+		return c.tokenCall.Login
+	}
+	if len(c.profile.Logins) == 0 || c.isUnsigned() {
+		return nil
+	}
+	s, err := c.profile.schemeFor(c.request, credential)
+	if err != nil {
+		return nil // signing returns this error
+	}
+	return s.login
+}
+
+// TokenFileField is the field of a new lease that has the content of the client library's token file.
+const TokenFileField = "token_file"
+
+// addTokenStandIns adds a stand-in for each token to a lease's fields. A stand-in begins with the lease, so that the agent finds it.
+// It stays the same for the lease's whole life, however often the real token changes.
+func (p *Profile) addTokenStandIns(fields map[string][]byte, lease string, derive func(field string) [64]byte) {
+	for i := range p.Logins {
+		for name := range p.Logins[i].Tokens {
+			secret := derive(name)
+			fields[name] = []byte(lease + "0" + base32.StdEncoding.EncodeToString(secret[:20]))
+		}
+	}
+}
+
+// ShowLoginFields adapts a new lease's fields to what the bot's library needs. A library that logs in by itself needs no tokens.
+func (p *Profile) ShowLoginFields(fields map[string][]byte) {
+	for i := range p.Logins {
+		l := &p.Logins[i]
+		if l.TokenFile != "" {
+			fields[TokenFileField] = syntax.Placeholder.ReplaceAllFunc([]byte(l.TokenFile), func(name []byte) []byte { return fields[string(name[1:len(name)-1])] })
+		}
+		if !l.NeedsPerson() {
+			maps.DeleteFunc(fields, func(name string, _ []byte) bool { return l.Tokens[name] != wire.Place{} })
+		}
+	}
+}
+
+// tokenEndpoint classifies requests for stand-ins. They only read, because Warder decides about each use of a stand-in.
+var tokenEndpoint = &Endpoint{Class: ClassRead}
+
+// oauthRefusal is the form in which OAuth libraries show a message (RFC 6749, section 5.2). After invalid_grant, some would delete their tokens.
+var oauthRefusal = refusalTemplate{Status: http.StatusBadRequest, Body: `{"error":"invalid_request","error_description":"{message}"}`}
+
+func (p *Profile) isOAuthRequest(r *wire.Parsed) bool {
+	call := loginspec.FindTokenCall(p.Logins, p.Environments, p.listedHost(r.Host), r)
+	return call != nil && call.Login.Grant != loginspec.GrantPassword
+}
+
+// IsTokenRequest reports whether the request logs in, refreshes or logs out. The node answers it itself, see [LeasedCall.TokenCall].
+func (c *Call) IsTokenRequest() bool { return c.tokenCall != nil }
+
+// IsLogout reports whether a token request ends the bot's session. That must not end the login, which other bots share.
+func (c *Call) IsLogout() bool { return c.tokenCall != nil && c.tokenCall.IsLogout }
+
+// TokenCall returns the verified token request. Call it only if [Call.IsTokenRequest] reports true.
+func (c LeasedCall) TokenCall() *loginspec.TokenCall { return c.tokenCall }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // documentedLogins returns the two examples of LOGINS.md as complete profiles.
@@ -30,7 +32,7 @@ endpoints: [{methods: [GET, POST, DELETE], paths: [/**], class: read}]
 schemes: [{name: s, signature_covers: [], strip: ["header:X-Session"], place: [{at: "header:X-Session", value: cred('session')}]}]`
 }
 
-func loadLogin(t testing.TB, text string) (p *broker.Profile, values map[string][]byte, lease *broker.Fields) {
+func loadLogin(t testing.TB, text string) (p *broker.Profile, values map[string][]byte, lease *secretfield.Fields) {
 	p, err := broker.Load([]byte(text))
 	if err == nil {
 		values, err = p.LeaseFields("WARDERLEASEAB", func(field string) [64]byte { return sha512.Sum512([]byte(field)) })
@@ -80,14 +82,14 @@ func TestTokenRequestsNeedAllValuesOfTheLease(t *testing.T) {
 			for name, value := range values {
 				body = strings.ReplaceAll(body, "{"+name+"}", string(value))
 			}
-			call, err := p.Parse(broker.Request{Method: "POST", URL: c.url, Header: http.Header{"Content-Type": {c.contentType}, "X-Key": {string(values["api_key"])}}, Body: []byte(body)})
+			call, err := p.Parse(wire.Request{Method: "POST", URL: c.url, Header: http.Header{"Content-Type": {c.contentType}, "X-Key": {string(values["api_key"])}}, Body: []byte(body)})
 			if err != nil {
 				t.Fatal(err)
 			}
 			return call.Verify(lease, time.Now())
 		}
 		for name := range values {
-			if _, err := verify(name); strings.Contains(c.body, "{"+name+"}") && !errors.Is(err, broker.ErrLease) {
+			if _, err := verify(name); strings.Contains(c.body, "{"+name+"}") && !errors.Is(err, wire.ErrLease) {
 				t.Errorf("%s with a wrong %s: %v", c.url, name, err)
 			}
 		}
@@ -107,11 +109,11 @@ func TestTokenRequestsNeedAllValuesOfTheLease(t *testing.T) {
 func TestTokensCannotBeStoredOrSignedOut(t *testing.T) {
 	oauth, _ := documentedLogins(t)
 	p, _, _ := loadLogin(t, oauth)
-	if _, err := p.ExtractField("access_token", []byte("mine")); !errors.Is(err, broker.ErrField) {
+	if _, err := p.ExtractField("access_token", []byte("mine")); !errors.Is(err, secretfield.ErrInvalid) {
 		t.Errorf("a token as a field: %v", err)
 	}
 	credential, _ := p.DecodeFields(map[string][]byte{"api_key": []byte("id"), "secret": []byte("secret")})
-	call, _ := p.Parse(broker.Request{Method: "GET", URL: "https://api.example.com/a"})
+	call, _ := p.Parse(wire.Request{Method: "GET", URL: "https://api.example.com/a"})
 	if _, err := call.Sign(credential, time.Now()); err == nil || !strings.Contains(err.Error(), "with a lease") {
 		t.Errorf("Sign: %v", err)
 	}
@@ -120,7 +122,7 @@ func TestTokensCannotBeStoredOrSignedOut(t *testing.T) {
 func TestOAuthLibrariesCanShowARefusal(t *testing.T) {
 	oauth, _ := documentedLogins(t)
 	p, _, _ := loadLogin(t, oauth)
-	status, body := p.RefusalResponse(broker.Request{Method: "POST", URL: "https://signin.example.com/oauth/token"}, broker.ErrLease, "why")
+	status, body := p.RefusalResponse(wire.Request{Method: "POST", URL: "https://signin.example.com/oauth/token"}, wire.ErrLease, "why")
 	if status != http.StatusBadRequest || !strings.Contains(string(body), `"error_description":"why"`) {
 		t.Errorf("%d %s", status, body)
 	}

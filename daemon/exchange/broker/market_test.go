@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // The large exchanges must say where the price of an ordinary market order's symbol is, so that limits in money can value the order.
@@ -35,14 +37,14 @@ func TestMarketsOfRealOrders(t *testing.T) {
 
 // A caller chooses the symbol, so it must not change the meaning of the URL from which the node reads the price.
 func TestURLOfAPrice(t *testing.T) {
-	l := broker.Listing{URL: "https://api.example.com/price?s={symbol}"}
+	l := trade.Listing{URL: "https://api.example.com/price?s={symbol}"}
 	for symbol, want := range map[string]string{"BTC-USDT": "BTC-USDT", "BTC/USD": "BTC%2FUSD", "tBTCF0:USTF0": "tBTCF0%3AUSTF0", "币USDT": "%E5%B8%81USDT"} {
 		if got, err := l.URLFor(symbol); err != nil || got != "https://api.example.com/price?s="+want {
 			t.Errorf("%s: got %s, %v", symbol, got, err)
 		}
 	}
 	for _, symbol := range []string{"", "..", "../account", "/A", "A&b=1", "A?b", "A#b", "A%2F", "A b", "A,B", "A\n", "A@b", `A\b`, strings.Repeat("A", 65)} {
-		if got, err := l.URLFor(symbol); !errors.Is(err, broker.ErrMalformed) {
+		if got, err := l.URLFor(symbol); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%q: got %s, %v", symbol, got, err)
 		}
 	}
@@ -81,7 +83,7 @@ func TestSpellingOfSymbols(t *testing.T) {
 			t.Errorf("%s %s: got %q, want %q", c.profile, c.market, got, c.want)
 		}
 	}
-	renamed := broker.Market{Symbol: "{base}{quote}M", Coins: map[string]string{"BTC": "XBT"}}
+	renamed := trade.Market{Symbol: "{base}{quote}M", Coins: map[string]string{"BTC": "XBT"}}
 	if got := renamed.Spell("btc", "usdt"); got != "XBTUSDTM" {
 		t.Errorf("got %q, want XBTUSDTM", got)
 	}

@@ -5,26 +5,29 @@ import (
 	"slices"
 	"strings"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // compileMarkets checks the markets, and makes a copy of each market for each host, with {host} filled in.
 func (p *Profile) compileMarkets() error {
-	p.marketsOfHost = map[string]map[string]*Market{}
+	p.marketsOfHost = map[string]map[string]*trade.Market{}
 	for name, m := range p.Markets {
-		if err := m.check(p.Hosts, p.Markets); err != nil {
+		if err := m.Check(p.Hosts, p.Markets); err != nil {
 			return fmt.Errorf("market %s: %w", name, err)
 		}
 		for _, host := range p.Hosts {
 			if p.marketsOfHost[host] == nil {
-				p.marketsOfHost[host] = map[string]*Market{}
+				p.marketsOfHost[host] = map[string]*trade.Market{}
 			}
 			there := m
-			if there.Name = name; p.isOwn {
+			if there.Name = name; p.IsOwn {
 				there.Ticker.Own, there.Contracts.Own = p, p
 			}
-			there.Ticker.URL = strings.ReplaceAll(m.Ticker.URL, hostPlaceholder, host)
-			there.Contracts.URL = strings.ReplaceAll(m.Contracts.URL, hostPlaceholder, host)
+			there.Ticker.URL = strings.ReplaceAll(m.Ticker.URL, trade.HostPlaceholder, host)
+			there.Contracts.URL = strings.ReplaceAll(m.Contracts.URL, trade.HostPlaceholder, host)
 			p.marketsOfHost[host][name] = &there
 		}
 	}
@@ -32,11 +35,11 @@ func (p *Profile) compileMarkets() error {
 }
 
 // Market returns the market with a name, for orders at a host. It returns nil if the profile has no such market or host.
-func (p *Profile) Market(host, name string) *Market { return p.marketsOfHost[host][name] }
+func (p *Profile) Market(host, name string) *trade.Market { return p.marketsOfHost[host][name] }
 
 // MarketIn returns a market with the prices of an environment. It returns nil if the environment has no such market.
-func (p *Profile) MarketIn(e *Environment, name string) *Market {
-	var requests []*Query
+func (p *Profile) MarketIn(e *wire.Environment, name string) *trade.Market {
+	var requests []*accountspec.Query
 	for i := range p.Account.Orders {
 		if l := &p.Account.Orders[i]; slices.Contains(l.Markets(), name) {
 			requests = append(requests, &l.Open)
@@ -59,7 +62,7 @@ func (p *Profile) MarketIn(e *Environment, name string) *Market {
 }
 
 // HasMarket reports whether the profile lists a market of a kind.
-func (p *Profile) HasMarket(kind MarketKind) bool {
+func (p *Profile) HasMarket(kind trade.MarketKind) bool {
 	for _, m := range p.Markets {
 		if m.Kind == kind {
 			return true
@@ -69,10 +72,10 @@ func (p *Profile) HasMarket(kind MarketKind) bool {
 }
 
 // TickerAt returns the ticker with this URL, and the environment of its host. It returns nil if there is none.
-func (p *Profile) TickerAt(host, address string) (*Ticker, *Environment) {
+func (p *Profile) TickerAt(host, address string) (*trade.Ticker, *wire.Environment) {
 	for _, m := range p.marketsOfHost[host] {
 		if m.Ticker.URL == address {
-			i := slices.IndexFunc(p.Environments, func(e Environment) bool { return slices.Contains(e.Hosts, host) })
+			i := slices.IndexFunc(p.Environments, func(e wire.Environment) bool { return slices.Contains(e.Hosts, host) })
 			return &m.Ticker, &p.Environments[i]
 		}
 	}

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/trade"
 )
 
 func TestBuiltinProfilesHaveNoMistakes(t *testing.T) {
 	for p := range builtinProfiles(t).All() {
-		for _, mistake := range broker.Mistakes(p) {
+		for _, mistake := range catalog.Mistakes(p) {
 			t.Errorf("%s: %s", p.Name, mistake)
 		}
 	}
@@ -121,7 +123,7 @@ func TestStoredRulesDecideDespiteAbsentOperands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o := call.Orders()[0]; !o.Borrows || o.Effect != broker.Increases {
+	if o := call.Orders()[0]; !o.Borrows || o.Effect != trade.Increases {
 		t.Errorf("the order must borrow and must not reduce: %+v", o)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 // moveToBody returns a function that moves the end of a request's query into its body. The moved part begins with the text from.
@@ -48,7 +49,7 @@ func TestNoOtherRequestHasTheSameSignature(t *testing.T) {
 	stamp := nonce // the time in milliseconds
 	for _, c := range []struct {
 		name, scheme string
-		request      broker.Request
+		request      wire.Request
 		change       func(receivedRequest) receivedRequest
 	}{
 		{"a body in the query", "okx/v5", postRequest(`www.okx.com/api/v5/trade/order?instId=BTC-USDT&tdMode=cash&side=buy&ordType=limit&px=1&sz=1&tag={"instId":"BTC-USDT","sz":"1000"}`, "", ""), moveToBody("{", json)},
@@ -57,8 +58,8 @@ func TestNoOtherRequestHasTheSameSignature(t *testing.T) {
 		{"a body in the query", "coinbase-exchange/rest", postRequest(`api.exchange.coinbase.com/orders?product_id=BTC-USD&side=buy&size=1&price=1&client_oid={"size":"1000"}`, "", ""), moveToBody("{", json)},
 		{"a body in the query", "coinex/v2", postRequest(`api.coinex.com/v2/spot/order?market=BTCUSDT&side=buy&type=limit&amount=1&price=1&client_id={"amount":"1000"}`, "", ""), moveToBody("{", json)},
 		{"a body in the query", "kucoin/plain", postRequest(`api.kucoin.com/api/v1/orders?symbol=BTC-USDT&side=buy&size=1&price=1&clientOid={"size":"1000"}`, "", ""), moveToBody("{", json)},
-		{"a body in the query of a DELETE", "kucoin/plain", broker.Request{Method: "DELETE", URL: `https://api.kucoin.com/api/v1/orders?symbol=BTC-USDT&x={"symbol":"ETH-USDT"}`}, moveToBody("{", json)},
-		{"a symbol that becomes part of another parameter", "gate/v4", broker.Request{Method: "DELETE", URL: "https://api.gateio.ws/api/v4/spot/orders?x=1&currency_pair=BTC_USDT"}, func(s receivedRequest) receivedRequest {
+		{"a body in the query of a DELETE", "kucoin/plain", wire.Request{Method: "DELETE", URL: `https://api.kucoin.com/api/v1/orders?symbol=BTC-USDT&x={"symbol":"ETH-USDT"}`}, moveToBody("{", json)},
+		{"a symbol that becomes part of another parameter", "gate/v4", wire.Request{Method: "DELETE", URL: "https://api.gateio.ws/api/v4/spot/orders?x=1&currency_pair=BTC_USDT"}, func(s receivedRequest) receivedRequest {
 			s.query = strings.Replace(s.query, "&", "%26", 1) // the exchange signs the query decoded
 			return s
 		}},
@@ -81,7 +82,7 @@ func TestNoOtherRequestHasTheSameSignature(t *testing.T) {
 		{"a request in the nonce", "bitstamp/v2", withHeader(postRequest(bitpath, "form", "amount=1&price=1"), "X-Auth-Nonce", more+stamp+"v2amount=1000&price=1&more="), otherBitstampRequest},
 		{"an order in the query and nonce of a read", "blofin/v1", withNonce(getRequest("openapi.blofin.com/api/v1/trade/order?x=POST"+stamp), `a{"instId":"BTC-USDT","size":"1000"}`), splitBloFin("POST")},
 		{"a withdrawal in the query of a read", "woo/v3", getRequest("api.woox.io/v3/trade/orders?x=1&address=0x1&amount=1000&token=USDT|" + stamp), withdrawAtWOO},
-		{"the end of a symbol in the body", "xt/v4", broker.Request{Method: "DELETE", URL: "https://sapi.xt.com/v4/open-order?symbol=btc_usdt%23x=1"}, func(s receivedRequest) receivedRequest {
+		{"the end of a symbol in the body", "xt/v4", wire.Request{Method: "DELETE", URL: "https://sapi.xt.com/v4/open-order?symbol=btc_usdt%23x=1"}, func(s receivedRequest) receivedRequest {
 			s.query, s.body = "symbol=btc_usdt", "x=1"
 			return s
 		}},

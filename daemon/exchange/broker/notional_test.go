@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/wire"
 )
 
 // multiply multiplies two numbers as policies see them, in hundred-millionths.
@@ -45,11 +45,11 @@ func TestMultiplyFixedPoint(t *testing.T) {
 
 // The attribute notional must exist only if the request determines the order's value.
 func TestNotional(t *testing.T) {
-	order := func(target, body string) broker.Request { return postRequest(target, "json", body) }
-	form := func(target, body string) broker.Request { return postRequest(target, "form", body) }
+	order := func(target, body string) wire.Request { return postRequest(target, "json", body) }
+	form := func(target, body string) wire.Request { return postRequest(target, "form", body) }
 	cases := []struct {
 		name, profile string
-		request       broker.Request
+		request       wire.Request
 		want          int64 // 0: none
 	}{
 		{"Binance, limit", "binance", form("api.binance.com/api/v3/order", "symbol=LTCBTC&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1.5&price=0.1"), 15_000_000},
@@ -104,7 +104,7 @@ func TestNotional(t *testing.T) {
 		{"Alpaca, an option by its id", "alpaca", order("api.alpaca.markets/v2/orders", `{"symbol":"bb2d6bcd-e0bd-4f0a-9ac0-a4b2ab6a2a01","side":"buy","type":"limit","qty":"3","limit_price":"2","time_in_force":"day"}`), 0},
 		{"Alpaca, several legs", "alpaca", order("api.alpaca.markets/v2/orders", `{"order_class":"mleg","type":"limit","qty":"3","limit_price":"2","time_in_force":"day"}`), 0},
 		{"Alpaca, with a stop that fills at any price", "alpaca", order("api.alpaca.markets/v2/orders", `{"symbol":"AAPL","side":"buy","order_class":"oco","type":"limit","qty":"3","limit_price":"2","time_in_force":"gtc","take_profit":{"limit_price":"9"},"stop_loss":{"stop_price":"99"}}`), 0},
-		{"Alpaca, a change of an order that may be of an option", "alpaca", func() broker.Request {
+		{"Alpaca, a change of an order that may be of an option", "alpaca", func() wire.Request {
 			r := order("api.alpaca.markets/v2/orders/1", `{"qty":"3","limit_price":"2"}`)
 			r.Method = "PATCH"
 			return r

@@ -6,11 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // factsInWords returns the facts of an order that trading limits use, in one line.
-func factsInWords(f broker.OrderFacts) string {
+func factsInWords(f trade.OrderFacts) string {
 	words := []string{string(f.Effect), string(f.Kind), f.Side}
 	add := func(isSet bool, format string, args ...any) {
 		if isSet {
@@ -21,14 +22,14 @@ func factsInWords(f broker.OrderFacts) string {
 	add(!f.QuoteQty.IsZero(), "for %g", f.QuoteQty.Float64())
 	add(!f.Price.IsZero(), "at %s", f.Price)
 	add(f.AtMarket, "at market")
-	add(f.Trigger != "", "when %v %s", map[broker.TriggerCondition]string{
-		broker.WhenReached: "reached", broker.WhenFalls: "falls", broker.WhenRises: "rises", broker.WhenUnknown: "unknown",
+	add(f.Trigger != "", "when %v %s", map[trade.TriggerCondition]string{
+		trade.WhenReached: "reached", trade.WhenFalls: "falls", trade.WhenRises: "rises", trade.WhenUnknown: "unknown",
 	}[f.TriggerWhen], f.Trigger)
 	add(f.NoValue, "no-value")
 	add(f.ReducesInMode != "", "mode=%s", f.ReducesInMode)
 	add(f.Borrows, "borrows")
-	add(f.Leverage == broker.UnknownLeverage, "leverage=unknown")
-	add(!f.Leverage.IsZero() && f.Leverage != broker.UnknownLeverage, "leverage=%g", f.Leverage.Float64())
+	add(f.Leverage == trade.UnknownLeverage, "leverage=unknown")
+	add(!f.Leverage.IsZero() && f.Leverage != trade.UnknownLeverage, "leverage=%g", f.Leverage.Float64())
 	add(true, "%s", f.MarginMode)
 	add(f.ChangesAccountMode, "changes-mode")
 	add(f.Amends, "amends")
@@ -58,7 +59,7 @@ func checkJSONOrders(t *testing.T, profileName, prefix string, cases []jsonOrder
 			if got = strings.Join(orders, "; "); got == "" {
 				got = string(call.Effect())
 			}
-		} else if !errors.Is(err, broker.ErrMalformed) {
+		} else if !errors.Is(err, wire.ErrMalformed) {
 			got = err.Error()
 		}
 		if got != c.want {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 )
 
 // A limit weighs each order of a batch, so each must have its own value.
@@ -17,9 +17,9 @@ func TestOrdersOfABatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	spot := call.Orders()[0].Market
-	want := []broker.OrderFacts{
-		{Symbol: "BTC-USDT", Side: "buy", Qty: money.Int(2), Price: money.Int(3), Notional: money.Int(6), QtyInCoins: true, Market: spot, Effect: broker.Increases, Kind: broker.Spot, List: "orders"},
-		{Symbol: "ETH-USDT", Side: "sell", Qty: money.Int(1), AtMarket: true, QtyInCoins: true, Market: spot, Effect: broker.Increases, Kind: broker.Spot, List: "orders"},
+	want := []trade.OrderFacts{
+		{Symbol: "BTC-USDT", Side: "buy", Qty: money.Int(2), Price: money.Int(3), Notional: money.Int(6), QtyInCoins: true, Market: spot, Effect: trade.Increases, Kind: trade.Spot, List: "orders"},
+		{Symbol: "ETH-USDT", Side: "sell", Qty: money.Int(1), AtMarket: true, QtyInCoins: true, Market: spot, Effect: trade.Increases, Kind: trade.Spot, List: "orders"},
 	}
 	if !reflect.DeepEqual(call.Orders(), want) || spot == nil {
 		t.Errorf("got %+v, want %+v", call.Orders(), want)
@@ -66,7 +66,7 @@ func TestReduceOnly(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := call.Orders(); len(got) != 1 || (got[0].Effect == broker.Reduces) != c.want {
+			if got := call.Orders(); len(got) != 1 || (got[0].Effect == trade.Reduces) != c.want {
 				t.Errorf("got %+v", got)
 			}
 		})

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 )
 
 // orderResponses lists minimal responses to new orders, separated by white space. The order's ID is always 7; a response without a 7 has no ID.
@@ -102,7 +102,7 @@ var orderResponses = map[string]string{
 }
 
 func TestOrderIDOfEveryExchange(t *testing.T) {
-	registry, err := broker.Builtin()
+	registry, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}

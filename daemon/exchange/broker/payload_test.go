@@ -7,13 +7,15 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // Gemini reads the parameters from a header, and ignores the body. Policies must see those in the header, so Warder refuses a body that
 // says anything else.
 func TestParametersInAHeader(t *testing.T) {
 	const payload = `{"request":"/v1/order/new","nonce":"1","symbol":"btcusd","amount":"9","price":"2","side":"buy","type":"exchange limit"}`
-	want := broker.Order{Symbol: "btcusd", Side: "buy", Qty: "9", Price: "2"}
+	want := trade.Order{Symbol: "btcusd", Side: "buy", Qty: "9", Price: "2"}
 	for _, c := range []struct {
 		name, header, body, contentType string
 		accepted                        bool
@@ -37,8 +39,8 @@ func TestParametersInAHeader(t *testing.T) {
 			}
 			call, err := profile(t, "gemini").Parse(r)
 			if !c.accepted {
-				if !errors.Is(err, broker.ErrMalformed) {
-					t.Errorf("got %v, want %v", err, broker.ErrMalformed)
+				if !errors.Is(err, wire.ErrMalformed) {
+					t.Errorf("got %v, want %v", err, wire.ErrMalformed)
 				}
 				return
 			}
@@ -65,13 +67,13 @@ func TestBodyWithoutType(t *testing.T) {
 		for _, contentType := range []string{"", "text/plain", "text/plain;charset=UTF-8"} {
 			r := withHeader(postRequest("api.small.example/a", "json", `{"s":"A"}`), "Content-Type", contentType)
 			call, err := p.Parse(r)
-			if accepted && (err != nil || call.Order().Symbol != "A") || !accepted && !errors.Is(err, broker.ErrMalformed) {
+			if accepted && (err != nil || call.Order().Symbol != "A") || !accepted && !errors.Is(err, wire.ErrMalformed) {
 				t.Errorf("Content-Type %q, untyped_body is set: %v: got %+v, %v", contentType, accepted, call, err)
 			}
 		}
 		for _, contentType := range []string{"text/html", "text/plain;charset=UTF-16"} {
-			if _, err := p.Parse(withHeader(postRequest("api.small.example/a", "json", `{"s":"A"}`), "Content-Type", contentType)); !errors.Is(err, broker.ErrMalformed) {
-				t.Errorf("Content-Type %q: got %v, want %v", contentType, err, broker.ErrMalformed)
+			if _, err := p.Parse(withHeader(postRequest("api.small.example/a", "json", `{"s":"A"}`), "Content-Type", contentType)); !errors.Is(err, wire.ErrMalformed) {
+				t.Errorf("Content-Type %q: got %v, want %v", contentType, err, wire.ErrMalformed)
 			}
 		}
 	}

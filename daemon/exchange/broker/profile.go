@@ -13,6 +13,14 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/allowlist"
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/loginspec"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/internal/publicip"
 )
 
@@ -32,17 +40,17 @@ type Profile struct {
 
 	// SecretFields are the fields of a credential. A credential needs exactly one field of each group in OneOf, and all fields
 	// that are in no group.
-	SecretFields map[string]fieldType `yaml:"secret_fields"`
-	OneOf        [][]string           `yaml:"one_of"`
+	SecretFields map[string]secretfield.Type `yaml:"secret_fields"`
+	OneOf        [][]string                  `yaml:"one_of"`
 	// AnyFields marks a profile for secrets that do not belong to a broker: it accepts all fields, and cannot sign.
 	AnyFields bool `yaml:"any_fields"`
 
 	Clock struct {
-		Unit   string        `yaml:"unit"`   // the unit of the broker's timestamps, see formatTime
+		Unit   string        `yaml:"unit"`   // the unit of the broker's timestamps, see expr.formatTime
 		Window time.Duration `yaml:"window"` // how long the broker accepts a signed request
 	} `yaml:"clock"`
 
-	dialect `yaml:",inline"`
+	wire.Dialect `yaml:",inline"`
 	// QueryParams names the parameters that may appear in the URL's query even if the request has a body.
 	QueryParams []string `yaml:"query_params"`
 	// AccountID is nil unless one login opens several accounts, which requests name.
@@ -50,18 +58,18 @@ type Profile struct {
 
 	// RPCMethod locates the method name in the body of an RPC-style request. It is either a JSON pointer or the name of a form parameter.
 	RPCMethod string   `yaml:"rpc_method"`
-	Schemes   []scheme `yaml:"schemes"`
+	Schemes   []Scheme `yaml:"schemes"`
 	// Logins say how the cluster gets the tokens that schemes place.
-	Logins oneOrMany[Login] `yaml:"login"`
+	Logins syntax.OneOrMany[loginspec.Login] `yaml:"login"`
 
 	// Attributes says how to read the attributes that policies see. Params are sets of parameters. Endpoints refer to both by name.
-	Attributes map[string]*attributeExpressions `yaml:"attributes"`
-	Params     paramSets                        `yaml:"params"`
+	Attributes map[string]*Attributes `yaml:"attributes"`
+	Params     allowlist.Sets         `yaml:"params"`
 	// Markets say where the broker publishes prices. An order's "market" attribute selects one of them.
-	Markets       map[string]Market             `yaml:"markets"`
-	marketsOfHost map[string]map[string]*Market // by host and name, without {host}; compiled from Markets
+	Markets       map[string]trade.Market             `yaml:"markets"`
+	marketsOfHost map[string]map[string]*trade.Market // by host and name, without {host}; compiled from Markets
 	// SymbolIDs are the lists that give the symbols for the IDs in orders.
-	SymbolIDs []SymbolIDList `yaml:"symbol_ids"`
+	SymbolIDs []accountspec.SymbolIDList `yaml:"symbol_ids"`
 	// QuoteFirst means that symbols begin with the quote currency, as in KRW-BTC.
 	QuoteFirst bool `yaml:"quote_first"`
 	// ShareCurrency is the currency of the symbols without a slash, at a broker for shares.
@@ -71,9 +79,9 @@ type Profile struct {
 	// Controls lists the controls for which all trade endpoints state the facts, see [Profile.Supports].
 	Controls []Control `yaml:"controls"`
 	// NoExits lists the kinds of markets, other than spot, in which no order can be proved to reduce a position.
-	NoExits []MarketKind `yaml:"no_exits"`
+	NoExits []trade.MarketKind `yaml:"no_exits"`
 	// Endpoints classifies requests. The first endpoint that matches a request is used.
-	Endpoints []endpoint `yaml:"endpoints"`
+	Endpoints []Endpoint `yaml:"endpoints"`
 
 	// Refusals are the broker's responses to refused requests. Warder uses the first entry that matches the request, or the last if none matches.
 	// Every broker needs at least one.
@@ -87,20 +95,20 @@ type Profile struct {
 	// OrderIDHeader is a header of that response with a URL that ends with the ID.
 	OrderIDHeader string `yaml:"order_id_header"`
 	// Environments are the broker's installations with separate accounts. The first is the default.
-	Environments []Environment `yaml:"environments"`
+	Environments []wire.Environment `yaml:"environments"`
 	// Account says how a node reads an account and cancels its orders.
-	Account AccountSpec `yaml:"account"`
+	Account accountspec.Spec `yaml:"account"`
 	// Redact lists the fields of the broker's responses that contain new keys or tokens. The gateway removes their values.
 	Redact []string       `yaml:"redact"`
 	redact *regexp.Regexp // compiled from Redact
 	// Tokens lists where a request can have a stand-in for a token, such as a listen key.
-	Tokens []place `yaml:"tokens"`
+	Tokens []wire.Place `yaml:"tokens"`
 	// Sockets are the broker's WebSockets on which a bot can log in. PublicSocketHosts are the hosts of all others.
-	Sockets           []socket `yaml:"sockets"`
+	Sockets           []Socket `yaml:"sockets"`
 	PublicSocketHosts []string `yaml:"public_socket_hosts"`
-	socket            *socket  // set only in the profile that a socket derives
+	socket            *Socket  // set only in the profile that a socket derives
 	// FIX lists the broker's FIX gateways. Settings names the secret fields that say where the node connects.
-	FIX      []fixGateway        `yaml:"fix"`
+	FIX      []FIXGateway        `yaml:"fix"`
 	Settings map[string]*setting `yaml:"settings"`
 	keyHint  string              // set only in the profile that a FIX gateway derives
 	// LeaseKey is the template for a lease's API key, for clients that expect a certain key format. It contains the placeholder "{lease}".
@@ -160,7 +168,7 @@ func load(text []byte, version uint32) (*Profile, error) {
 
 // compile checks the profile and compiles its expressions.
 func (p *Profile) compile() error {
-	if !IsProfileName(p.Name) || p.Title == "" {
+	if !syntax.IsProfileName(p.Name) || p.Title == "" {
 		return fmt.Errorf("a profile needs a title, and a name of at most 63 characters: a-z, 0-9 and single hyphens")
 	}
 	p.factNames = map[string]bool{}
@@ -173,26 +181,26 @@ func (p *Profile) compile() error {
 		return nil
 	}
 	for _, host := range p.Hosts {
-		if !validHost(host) || !strings.Contains(host, ".") {
+		if !wire.ValidHost(host) || !strings.Contains(host, ".") {
 			return fmt.Errorf("host %q must be a full name in lower case, without a port", host)
 		}
 	}
-	if err := checkTimeUnit([]string{p.Clock.Unit}); err != nil {
+	if err := expr.CheckTimeUnit([]string{p.Clock.Unit}); err != nil {
 		return fmt.Errorf("clock: %w", err)
 	}
 	if p.Clock.Window <= 0 || p.Clock.Window > time.Hour {
 		return fmt.Errorf("clock: the window must be longer than 0 and at most 1h")
 	}
-	if err := p.dialect.compile(); err != nil {
+	if err := p.Dialect.Compile(); err != nil {
 		return err
 	}
 	for name := range p.SecretFields {
-		if !fieldName.MatchString(name) {
+		if !syntax.FieldName.MatchString(name) {
 			return fmt.Errorf("invalid name %q of a secret field", name)
 		}
 	}
-	if p.SecretFields[apiKeyField] != fieldText {
-		return fmt.Errorf("secret_fields needs the field %s of type %s, which identifies the key", apiKeyField, fieldText)
+	if p.SecretFields[secretfield.APIKey] != secretfield.Text {
+		return fmt.Errorf("secret_fields needs the field %s of type %s, which identifies the key", secretfield.APIKey, secretfield.Text)
 	}
 	if p.LeaseKey != "" && !strings.Contains(p.LeaseKey, leasePlaceholder) {
 		return fmt.Errorf("lease_key must contain %s", leasePlaceholder)
@@ -237,7 +245,7 @@ func (p *Profile) compile() error {
 		if err := p.Endpoints[i].compile(p); err != nil {
 			return fmt.Errorf("endpoint %d (%s): %w", i+1, p.Endpoints[i].Paths, err)
 		}
-		p.acceptsOther = p.acceptsOther || slices.Contains(p.Endpoints[i].Content, contentOther)
+		p.AcceptsOther = p.AcceptsOther || slices.Contains(p.Endpoints[i].Content, wire.ContentOther)
 	}
 	if err := p.compileEnvironments(); err != nil {
 		return fmt.Errorf("environments: %w", err)
@@ -254,7 +262,7 @@ func (p *Profile) compile() error {
 // SupportsTrading reports whether orders to buy and sell can be placed at the broker. Services such as GitHub have none.
 func (p *Profile) SupportsTrading() bool {
 	for _, order := range p.Attributes {
-		if order.Side.evaluate != nil {
+		if order.Side.Evaluate != nil {
 			return true
 		}
 	}
@@ -277,7 +285,7 @@ func (p *Profile) checkFieldNames(names []string) error {
 // storedParts are the fields of a [Profile] that stored files need.
 type storedParts struct {
 	source    []byte            // the YAML of a built-in profile
-	isOwn     bool              // the whole profile is stored
+	IsOwn     bool              // the whole profile is stored
 	factNames map[string]bool   // the parameters that attributes read, see plainName
 	likeHosts map[string]string // for each added host, the host that it is like
 	additions int               // see maxAdditions
@@ -294,14 +302,14 @@ func (p *Profile) ID() string {
 }
 
 // ExtendsBuiltin reports whether the profile is a built-in one with stored additions.
-func (p *Profile) ExtendsBuiltin() bool { return p.Version > 0 && !p.isOwn }
+func (p *Profile) ExtendsBuiltin() bool { return p.Version > 0 && !p.IsOwn }
 
 // Source returns the YAML of a built-in profile.
 func (p *Profile) Source() string { return string(p.source) }
 
-// loadOwn reads a whole profile that an administrator has stored. The caller must have bounded the size of the document.
-func loadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
-	p := &Profile{Version: version, storedParts: storedParts{isOwn: true}}
+// LoadOwn reads a whole profile that an administrator has stored. The caller must have bounded the size of the document.
+func LoadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
+	p := &Profile{Version: version, storedParts: storedParts{IsOwn: true}}
 	if err := decoder.Decode(p); err != nil {
 		return nil, err
 	}
@@ -324,8 +332,8 @@ func loadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
 	return p, nil
 }
 
-// loadCopy compiles a built-in profile again, so that additions can change the copy.
-func loadCopy(builtin *Profile, version uint32) (*Profile, error) {
+// LoadCopy compiles a built-in profile again, so that additions can change the copy.
+func LoadCopy(builtin *Profile, version uint32) (*Profile, error) {
 	p, err := load(builtin.source, version)
 	if err != nil {
 		return nil, err
@@ -333,10 +341,10 @@ func loadCopy(builtin *Profile, version uint32) (*Profile, error) {
 	// The node counts requests for each *RateLimit, and the broker counts those of all versions together.
 	p.RateLimits = builtin.RateLimits
 	for i := range p.Sockets {
-		p.Sockets[i].profile.RateLimits = builtin.Sockets[i].profile.RateLimits
+		p.Sockets[i].Profile.RateLimits = builtin.Sockets[i].Profile.RateLimits
 	}
 	for i := range p.FIX {
-		p.FIX[i].profile.RateLimits = builtin.FIX[i].profile.RateLimits
+		p.FIX[i].Profile.RateLimits = builtin.FIX[i].Profile.RateLimits
 	}
 	return p, nil
 }
@@ -348,7 +356,7 @@ func checkStoredHost(host string) error {
 	if ip, err := netip.ParseAddr(host); err == nil && ip.Is4() {
 		return publicip.Check(ip, netip.MustParsePrefix("0.0.0.0/0")) // only each node knows its private networks
 	}
-	if !validHost(host) || !dnsName.MatchString(host) {
+	if !wire.ValidHost(host) || !dnsName.MatchString(host) {
 		return fmt.Errorf("%.260q must be a full name in lower case or an IPv4 address, without a port", host)
 	}
 	return nil
@@ -368,5 +376,5 @@ func (p *Profile) ExperimentalNote() string {
 
 // HasNonces reports whether some requests to the broker need a nonce that is greater than all earlier ones.
 func (p *Profile) HasNonces() bool {
-	return slices.ContainsFunc(p.Schemes, func(s scheme) bool { return s.Nonce != nil })
+	return slices.ContainsFunc(p.Schemes, func(s Scheme) bool { return s.Nonce != nil })
 }

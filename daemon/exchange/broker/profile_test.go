@@ -21,6 +21,8 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // small is the text of a small valid profile. Tests replace parts of it.
@@ -161,7 +163,7 @@ func TestPathPatterns(t *testing.T) {
 	}
 	for path, matches := range map[string]bool{"/a": true, "/a/": false, "/ab": false, "/b": false, "/b/x": true, "/b/": false,
 		"/b/x/y": false, "/c": false, "/c/": false, "/c/x": true, "/c/x/y": true, "/": false} {
-		_, err := p.Parse(broker.Request{Method: "GET", URL: "https://api.small.example" + path})
+		_, err := p.Parse(wire.Request{Method: "GET", URL: "https://api.small.example" + path})
 		if (err == nil) != matches || err != nil && !errors.Is(err, broker.ErrUnclassified) {
 			t.Errorf("%s: got %v; want it to match: %v", path, err, matches)
 		}
@@ -235,8 +237,8 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 				m[name] = []byte(v)
 			}
 			f, err := p.DecodeFields(m)
-			if !errors.Is(err, broker.ErrField) || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), canary) || f != nil {
-				t.Errorf("got %v; want %v that contains %q and not the value", err, broker.ErrField, c.says)
+			if !errors.Is(err, secretfield.ErrInvalid) || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), canary) || f != nil {
+				t.Errorf("got %v; want %v that contains %q and not the value", err, secretfield.ErrInvalid, c.says)
 			}
 		})
 	}
@@ -251,7 +253,7 @@ func TestFieldErrorsDoNotContainTheValue(t *testing.T) {
 			t.Fatalf("%s: %v", kind, err)
 		}
 		_, err = p.DecodeFields(map[string][]byte{"api_key": []byte("k"), "secret": []byte("AAAA"), "other": []byte(canary)})
-		if !errors.Is(err, broker.ErrField) || strings.Contains(err.Error(), "cAnArY") {
+		if !errors.Is(err, secretfield.ErrInvalid) || strings.Contains(err.Error(), "cAnArY") {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
@@ -322,7 +324,7 @@ func FuzzParse(f *testing.F) {
 	p := binance(f)
 	fields := hmacFields(f)
 	f.Fuzz(func(t *testing.T, method, url, contentType, body string) {
-		r := broker.Request{Method: method, URL: url, Body: []byte(body), Header: map[string][]string{}}
+		r := wire.Request{Method: method, URL: url, Body: []byte(body), Header: map[string][]string{}}
 		if contentType != "" {
 			r.Header.Set("Content-Type", contentType)
 		}

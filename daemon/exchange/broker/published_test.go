@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 // published is a row of testdata/published.json.
@@ -54,22 +55,22 @@ func (p published) in(t testing.TB, name string) string {
 }
 
 // message returns a request with a text that expressions can read as json('/m').
-func message(s string) broker.Request {
+func message(s string) wire.Request {
 	quoted, err := json.Marshal(map[string]string{"m": s})
 	if err != nil {
 		panic(err)
 	}
-	return broker.Request{Method: "POST", URL: "https://broker.example/x", Body: quoted,
+	return wire.Request{Method: "POST", URL: "https://broker.example/x", Body: quoted,
 		Header: http.Header{"Content-Type": {"application/json"}}}
 }
 
-func form(path, body string) broker.Request {
-	return broker.Request{Method: "POST", URL: "https://broker.example" + path, Body: []byte(body),
+func form(path, body string) wire.Request {
+	return wire.Request{Method: "POST", URL: "https://broker.example" + path, Body: []byte(body),
 		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}}
 }
 
-func get(target string) broker.Request {
-	return broker.Request{Method: "GET", URL: "https://broker.example" + target}
+func get(target string) wire.Request {
+	return wire.Request{Method: "GET", URL: "https://broker.example" + target}
 }
 
 // TestPublishedVectors evaluates an expression for each published vector, as the broker's signing scheme would. Some vectors have a
@@ -81,7 +82,7 @@ func TestPublishedVectors(t *testing.T) {
 	cases := []struct {
 		row     int
 		expr    string
-		request broker.Request
+		request wire.Request
 		types   map[string]string
 		values  map[string][]byte
 	}{
@@ -151,7 +152,7 @@ func TestPublishedWebSocket(t *testing.T) {
 			t.Fatal(err)
 		}
 		fields := binanceFields(t, map[string]string{"api_key": p.in(t, "api_key"), "secret": p.in(t, "secret")})
-		signed, call, err := profile.Sign(broker.Request{Method: "WS", URL: "wss://ws-api.binance.com/ws-api/v3", Body: body},
+		signed, call, err := profile.Sign(wire.Request{Method: "WS", URL: "wss://ws-api.binance.com/ws-api/v3", Body: body},
 			fields, time.UnixMilli(1645423376532))
 		if err != nil || call.Class() != broker.ClassTrade || call.Order().Side == "" {
 			t.Fatalf("published vector %d cannot be signed: %v, %+v", row, err, call)
@@ -208,13 +209,13 @@ func TestP256IsDeterministic(t *testing.T) {
 // TestOperations tests every operation that no published vector covers.
 func TestOperations(t *testing.T) {
 	form := form("/a/b?b=2&a=%2F1", "y=2&x=%41")
-	object := broker.Request{Method: "POST", URL: "https://broker.example/x", Body: []byte(`{"b":{"z":[1,"q"],"a":"v"},"a":true}`),
+	object := wire.Request{Method: "POST", URL: "https://broker.example/x", Body: []byte(`{"b":{"z":[1,"q"],"a":"v"},"a":true}`),
 		Header: http.Header{"Content-Type": {"application/json"}, "X-Id": {"7"}}}
 	flat := postRequest("broker.example/x", "json", `{"d":1,"a":2,"d2":["x","y"]}`)
 	flatObject := postRequest("broker.example/x", "json", `{"d":1,"a":2}`)
 	cases := []struct {
 		expr    string
-		request broker.Request
+		request wire.Request
 		want    string
 	}{
 		{`upper('abC')`, form, "ABC"},
@@ -286,8 +287,8 @@ func TestOperations(t *testing.T) {
 // Independent Reserve signs parameters without escaping them. If a value contained a separator, the same text could belong to other parameters.
 func TestAmbiguousPairsAreRefused(t *testing.T) {
 	for _, body := range []string{`{"a":"1,volume=2"}`, `{"a,volume":"1"}`, `{"a":["x,volume=2"]}`, `{"a":["volume=2"]}`, `{"a":{"b":1}}`, `{"a":[[1]]}`, `["a"]`} {
-		if got, err := broker.Eval(`json_pairs(',', 'skip')`, postRequest("broker.example/x", "json", body), nil, nil, time.Time{}); !errors.Is(err, broker.ErrMalformed) {
-			t.Errorf("%s: got %q, %v; want %v", body, got, err, broker.ErrMalformed)
+		if got, err := broker.Eval(`json_pairs(',', 'skip')`, postRequest("broker.example/x", "json", body), nil, nil, time.Time{}); !errors.Is(err, wire.ErrMalformed) {
+			t.Errorf("%s: got %q, %v; want %v", body, got, err, wire.ErrMalformed)
 		}
 	}
 }
@@ -295,8 +296,8 @@ func TestAmbiguousPairsAreRefused(t *testing.T) {
 // Backpack signs parameters without escaping them, too.
 func TestAmbiguousQueriesAreRefused(t *testing.T) {
 	for _, body := range []string{`{"a":"1&quantity=2"}`, `{"a&quantity":"1"}`, `{"a":"1%26quantity=2"}`, `{"a":["x"]}`, `[{"a":"1"},2]`, `"a"`} {
-		if got, err := broker.Eval(`json_queries('')`, postRequest("broker.example/x", "json", body), nil, nil, time.Time{}); !errors.Is(err, broker.ErrMalformed) {
-			t.Errorf("%s: got %q, %v; want %v", body, got, err, broker.ErrMalformed)
+		if got, err := broker.Eval(`json_queries('')`, postRequest("broker.example/x", "json", body), nil, nil, time.Time{}); !errors.Is(err, wire.ErrMalformed) {
+			t.Errorf("%s: got %q, %v; want %v", body, got, err, wire.ErrMalformed)
 		}
 	}
 }

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/trade"
 )
 
 // RateScope says which requests share a rate limit.
@@ -23,12 +26,12 @@ const (
 
 // RateLimit describes a rate limit of a broker. The listed hosts share the limit. Without a list, each host has its own.
 type RateLimit struct {
-	match   `yaml:",inline"`
-	Classes []Class       `yaml:"classes"` // empty for all classes
-	Effects []Effect      `yaml:"effects"` // empty for all requests
-	Per     RateScope     `yaml:"per"`
-	Limit   int64         `yaml:"limit"` // in each Window; 0 if the profile does not know it
-	Window  time.Duration `yaml:"window"`
+	Match   `yaml:",inline"`
+	Classes []Class        `yaml:"classes"` // empty for all classes
+	Effects []trade.Effect `yaml:"effects"` // empty for all requests
+	Per     RateScope      `yaml:"per"`
+	Limit   int64          `yaml:"limit"` // in each Window; 0 if the profile does not know it
+	Window  time.Duration  `yaml:"window"`
 	// Refills means that the broker's counter falls steadily, by Limit in each Window. Otherwise a request counts for a whole Window.
 	Refills bool `yaml:"refills"`
 	// Response names the headers that report the state of the limit.
@@ -61,12 +64,12 @@ func (l *RateLimit) compile(p *Profile) error {
 		return errors.New("exceeded needs an HTTP status and a text that the body contains")
 	}
 	for _, effect := range l.Effects {
-		if !slices.Contains([]Effect{Increases, Reduces, Setting, Stops}, effect) {
+		if !slices.Contains([]trade.Effect{trade.Increases, trade.Reduces, trade.Setting, trade.Stops}, effect) {
 			return fmt.Errorf("unknown effect %q", effect)
 		}
 	}
 	for _, class := range l.Classes {
-		if !slices.ContainsFunc(p.Endpoints, func(e endpoint) bool { return e.Class == class }) {
+		if !slices.ContainsFunc(p.Endpoints, func(e Endpoint) bool { return e.Class == class }) {
 			return fmt.Errorf("no endpoint has the class %q", class)
 		}
 	}
@@ -93,7 +96,7 @@ func (c *Call) RateLimits() (limits []*RateLimit) {
 		if l.isReportedInHeaders() && slices.ContainsFunc(limits, (*RateLimit).isReportedInHeaders) {
 			continue
 		}
-		if emptyOrContains(l.Classes, c.Class()) && emptyOrContains(l.Effects, c.Effect()) && l.matches(c.profile, c.request) {
+		if syntax.EmptyOrContains(l.Classes, c.Class()) && syntax.EmptyOrContains(l.Effects, c.Effect()) && l.Matches(c.profile, c.request) {
 			limits = append(limits, l)
 		}
 	}
@@ -103,7 +106,7 @@ func (c *Call) RateLimits() (limits []*RateLimit) {
 // PublicRateLimits returns the limits that apply to requests without a credential.
 func (p *Profile) PublicRateLimits(host string) (limits []*RateLimit) {
 	for i := range p.RateLimits {
-		if l := &p.RateLimits[i]; l.Per == PerAddress && emptyOrContains(l.Hosts, p.listedHost(host)) {
+		if l := &p.RateLimits[i]; l.Per == PerAddress && syntax.EmptyOrContains(l.Hosts, p.listedHost(host)) {
 			limits = append(limits, l)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/expr"
 )
 
 const referenceIntroduction = `# Keys and functions of profiles
@@ -121,7 +122,7 @@ func (l *language) describe(t reflect.Type) string {
 
 // addFunctions adds the functions. One that both kinds of expressions have belongs to the group "everywhere" if it is described there.
 func (l *language) addFunctions() {
-	onRequests, onAnswers := broker.Functions()
+	onRequests, onAnswers := expr.Functions()
 	shared := l.sections[slices.IndexFunc(l.sections, func(s *section) bool { return s.name == "everywhere" })]
 	l.types["everywhere"] = map[string]string{}
 	for group, functions := range map[string]map[string]string{"requests": onRequests, "answers": onAnswers} {

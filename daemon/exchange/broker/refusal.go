@@ -8,12 +8,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/wire"
 )
 
 // refusalTemplate describes the response with which a broker refuses a request for good. Warder answers in the same form when it refuses a request,
 // so that a client library raises the right error. Many libraries send a request again after an error that they do not know.
 type refusalTemplate struct {
-	match `yaml:",inline"`
+	Match `yaml:",inline"`
 	// When is "clock" for the broker's error about timestamps. Such a row applies only to refusals with [ErrClock].
 	// It is "rate-limit" for the row of [Profile.RateLimitResponse].
 	When   string `yaml:"when"`
@@ -21,17 +24,17 @@ type refusalTemplate struct {
 	Body   string `yaml:"body"` // JSON, with {message} inside a string
 }
 
-const whenClock, whenRateLimit = "clock", "rate-limit"
+const WhenClock, WhenRateLimit = "clock", "rate-limit"
 
 func (r *refusalTemplate) compile(p *Profile) error {
 	if err := r.check(p); err != nil {
 		return err
 	}
-	if r.When != "" && (r.When != whenClock && r.When != whenRateLimit || r == &p.Refusals[len(p.Refusals)-1]) {
+	if r.When != "" && (r.When != WhenClock && r.When != WhenRateLimit || r == &p.Refusals[len(p.Refusals)-1]) {
 		return errors.New("when must be clock or rate-limit, and the last refusal cannot have it")
 	}
-	if http.StatusText(r.Status) == "" || r.Status >= 500 || !strings.Contains(r.Body, messagePlaceholder) || !json.Valid([]byte(r.Body)) {
-		return fmt.Errorf("a refusal needs an HTTP status below 500, and a body in JSON that contains %s", messagePlaceholder)
+	if http.StatusText(r.Status) == "" || r.Status >= 500 || !strings.Contains(r.Body, syntax.MessagePlaceholder) || !json.Valid([]byte(r.Body)) {
+		return fmt.Errorf("a refusal needs an HTTP status below 500, and a body in JSON that contains %s", syntax.MessagePlaceholder)
 	}
 	return nil
 }
@@ -39,17 +42,17 @@ func (r *refusalTemplate) compile(p *Profile) error {
 // RefusalResponse returns the response that the broker would send if it refused the request for good: an HTTP status and a body in JSON. The
 // request can be one that [Profile.Parse] does not accept. If cause wraps [ErrClock], the response is the broker's error about timestamps: bots
 // answer that by trying again, but an invalid stop-loss by selling at once.
-func (p *Profile) RefusalResponse(r Request, cause error, message string) (status int, body []byte) {
-	parsed, err := p.parseRequest(r)
+func (p *Profile) RefusalResponse(r wire.Request, cause error, message string) (status int, body []byte) {
+	parsed, err := p.ParseRequest(r)
 	if err == nil && p.isOAuthRequest(parsed) {
 		return oauthRefusal.Status, oauthRefusal.bodyWith(message)
 	}
 	for i := range p.Refusals {
 		row := &p.Refusals[i]
-		if row.When == whenRateLimit || row.When == whenClock && !errors.Is(cause, ErrClock) {
+		if row.When == WhenRateLimit || row.When == WhenClock && !errors.Is(cause, ErrClock) {
 			continue
 		}
-		if last := i == len(p.Refusals)-1; last || err == nil && row.matches(p, parsed) {
+		if last := i == len(p.Refusals)-1; last || err == nil && row.Matches(p, parsed) {
 			return row.Status, row.bodyWith(message)
 		}
 	}
@@ -59,7 +62,7 @@ func (p *Profile) RefusalResponse(r Request, cause error, message string) (statu
 // RateLimitResponse returns the broker's response to too many requests. The body is nil if client libraries recognize the status 429 alone.
 func (p *Profile) RateLimitResponse(message string) (status int, body []byte) {
 	for i := range p.Refusals {
-		if row := &p.Refusals[i]; row.When == whenRateLimit {
+		if row := &p.Refusals[i]; row.When == WhenRateLimit {
 			return row.Status, row.bodyWith(message)
 		}
 	}
@@ -68,7 +71,7 @@ func (p *Profile) RateLimitResponse(message string) (status int, body []byte) {
 
 func (r *refusalTemplate) bodyWith(message string) []byte {
 	quoted, _ := json.Marshal(message) // cannot fail for a string
-	return []byte(strings.ReplaceAll(r.Body, messagePlaceholder, string(quoted[1:len(quoted)-1])))
+	return []byte(strings.ReplaceAll(r.Body, syntax.MessagePlaceholder, string(quoted[1:len(quoted)-1])))
 }
 
 // UnknownOutcomeResponse describes the response with which a broker says that it may have executed a request.
@@ -83,16 +86,16 @@ func (u *UnknownOutcomeResponse) compile(p *Profile) error {
 	if u == nil {
 		return nil
 	}
-	if u.Status < 500 || u.Status > 599 || !strings.Contains(u.Body, messagePlaceholder) || !json.Valid([]byte(u.Body)) {
-		return fmt.Errorf("the status must be from 500 to 599, and the body must be JSON that contains %s", messagePlaceholder)
+	if u.Status < 500 || u.Status > 599 || !strings.Contains(u.Body, syntax.MessagePlaceholder) || !json.Valid([]byte(u.Body)) {
+		return fmt.Errorf("the status must be from 500 to 599, and the body must be JSON that contains %s", syntax.MessagePlaceholder)
 	}
 	u.Hosts = slices.DeleteFunc(slices.Clone(p.Hosts), func(host string) bool { return slices.Contains(u.ExceptHosts, host) })
-	return (&match{Hosts: u.ExceptHosts}).check(p)
+	return (&Match{Hosts: u.ExceptHosts}).check(p)
 }
 
-// socketRefusal describes the frames with which a broker refuses a message. Warder uses the first entry that matches, or else the last.
-type socketRefusal struct {
-	match `yaml:",inline"`
+// SocketRefusal describes the frames with which a broker refuses a message. Warder uses the first entry that matches, or else the last.
+type SocketRefusal struct {
+	Match `yaml:",inline"`
 	// When is as in refusalTemplate. "rate-limit" applies to each refusal after which the bot may try again.
 	When string `yaml:"when"`
 	// Before, if set, is a text frame that announces Body. Body is then a binary frame, as in Socket.IO.
@@ -104,27 +107,27 @@ type socketRefusal struct {
 
 var refusalPlaceholder = regexp.MustCompile(`\{message\}|\{name\}|"\{json:(/[^"{}]*)?\}"`)
 
-func (r *socketRefusal) compile(p *Profile, isLast bool) error {
-	if r.When != "" && (r.When != whenClock && r.When != whenRateLimit || isLast) {
+func (r *SocketRefusal) compile(p *Profile, isLast bool) error {
+	if r.When != "" && (r.When != WhenClock && r.When != WhenRateLimit || isLast) {
 		return errors.New("when must be clock or rate-limit, and the last refusal cannot have it")
 	}
-	if !strings.Contains(r.Body, messagePlaceholder) || !json.Valid([]byte(r.Body)) {
-		return fmt.Errorf("a refusal needs a body in JSON that contains %s", messagePlaceholder)
+	if !strings.Contains(r.Body, syntax.MessagePlaceholder) || !json.Valid([]byte(r.Body)) {
+		return fmt.Errorf("a refusal needs a body in JSON that contains %s", syntax.MessagePlaceholder)
 	}
 	return r.check(p)
 }
 
-func (r *socketRefusal) bodyFor(refused any, name, message string) []byte {
+func (r *SocketRefusal) BodyFor(refused any, name, message string) []byte {
 	return refusalPlaceholder.ReplaceAllFunc([]byte(r.Body), func(placeholder []byte) []byte {
 		pointer, isValue := strings.CutPrefix(strings.TrimSuffix(string(placeholder), `}"`), `"{json:`)
 		if !isValue {
-			quoted := quoteJSON(message)
+			quoted := wire.QuoteJSON(message)
 			if string(placeholder) == "{name}" {
-				quoted = quoteJSON(name)
+				quoted = wire.QuoteJSON(name)
 			}
 			return []byte(quoted[1 : len(quoted)-1])
 		}
-		value, _ := ValueAt(refused, pointer)
+		value, _ := wire.ValueAt(refused, pointer)
 		text, _ := json.Marshal(value) // cannot fail for decoded JSON
 		return text
 	})

@@ -10,12 +10,17 @@ import (
 	"sync"
 	"time"
 	"unicode"
+
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // Signed is a signed request that must stay hidden from the caller. [Signed.RedactSecrets] removes from the broker's response what would
 // reveal it.
 type Signed struct {
-	Request
+	wire.Request
 	Class   Class // of the endpoint
 	profile *Profile
 	call    *Call
@@ -27,13 +32,13 @@ type Signed struct {
 }
 
 // newSigned returns a signed request. placed are the keys and signatures that signing has written into it.
-func newSigned(c *Call, r *parsedRequest, placed []string) Signed {
-	s := Signed{Request: r.toRequest(), Class: c.Class(), profile: c.profile, call: c}
+func newSigned(c *Call, r *wire.Parsed, placed []string) Signed {
+	s := Signed{Request: r.ToRequest(), Class: c.Class(), profile: c.profile, call: c}
 	for _, t := range c.tokens {
 		s.addToken(t)
 	}
 	for _, text := range placed {
-		if len(text) >= minHidden && isAlphanumeric(text) { // as most keys and signatures are; no encoding changes such a text
+		if len(text) >= secretfield.MinHidden && isAlphanumeric(text) { // as most keys and signatures are; no encoding changes such a text
 			s.hidden = append(s.hidden, []byte(text))
 			continue
 		}
@@ -71,7 +76,7 @@ func longestAlphanumericRun(secret string) string {
 			withDigit = word
 		}
 	}
-	if len(withDigit) < minHidden {
+	if len(withDigit) < secretfield.MinHidden {
 		return longest
 	}
 	return withDigit
@@ -79,7 +84,7 @@ func longestAlphanumericRun(secret string) string {
 
 // addSecretToRedact adds a secret to those that RedactSecrets removes, in every form in which a response could contain it.
 func (s *Signed) addSecretToRedact(secret string) {
-	for _, form := range escapedForms(secret) {
+	for _, form := range secretfield.EscapedForms(secret) {
 		if !slices.ContainsFunc(s.hidden, func(known []byte) bool { return string(known) == form }) {
 			s.hidden = append(s.hidden, []byte(form))
 		}
@@ -92,17 +97,17 @@ func (s *Signed) RedactSecrets(text []byte) []byte {
 	text = s.putStandIns(text)
 	for _, secret := range s.hidden {
 		if bytes.Contains(text, secret) {
-			text = bytes.ReplaceAll(text, secret, []byte(removed))
+			text = bytes.ReplaceAll(text, secret, []byte(secretfield.Removed))
 		}
 	}
 	if s.mayContainUnknownToken() { // the token's name and position differ between brokers
-		text = longValue.ReplaceAll(text, []byte(`"`+removed+"${1}"))
+		text = longValue.ReplaceAll(text, []byte(`"`+secretfield.Removed+"${1}"))
 	}
-	return s.profile.redactFields(text)
+	return s.profile.RedactFields(text)
 }
 
-// redactFields removes the values of the fields in Redact.
-func (p *Profile) redactFields(text []byte) []byte {
+// RedactFields removes the values of the fields in Redact.
+func (p *Profile) RedactFields(text []byte) []byte {
 	for _, name := range p.Redact {
 		if bytes.Contains(text, []byte(name)) {
 			return p.redact.ReplaceAllFunc(text, func(field []byte) []byte {
@@ -110,7 +115,7 @@ func (p *Profile) redactFields(text []byte) []byte {
 				if isStandIn(string(field[len(start):])) {
 					return field
 				}
-				return slices.Concat(start, []byte(removed))
+				return slices.Concat(start, []byte(secretfield.Removed))
 			})
 		}
 	}
@@ -132,7 +137,7 @@ func (s *Signed) IsSecretInName(name string) bool {
 // So RedactBody withholds such a body: some brokers write XML if the request asks for it.
 func (s *Signed) RedactBody(body []byte) []byte {
 	if (s.mayContainUnknownToken() || s.Class == ClassKeyManagement) && len(body) > 0 && !json.Valid(body) {
-		return []byte(removed)
+		return []byte(secretfield.Removed)
 	}
 	return s.RedactSecrets(body)
 }
@@ -141,7 +146,7 @@ func (s *Signed) RedactBody(body []byte) []byte {
 var longValue = regexp.MustCompile(`"(?:[^"\\\s]|\\[^"]){16,}(\\?"\s*(?:[^:\s]|$))`)
 
 // Placement returns what the broker's response says about the request's orders.
-func (s *Signed) Placement(status int, body []byte) Placement {
+func (s *Signed) Placement(status int, body []byte) trade.Placement {
 	return s.profile.PlacementOf(s.call, status, body)
 }
 
@@ -173,10 +178,10 @@ const (
 	maxSecrets = 16384
 )
 
-// streamSecrets are the keys, signatures and tokens that a broker's frames could repeat. It is safe for concurrent use.
-type streamSecrets struct {
+// StreamSecrets are the keys, signatures and tokens that a broker's frames could repeat. It is safe for concurrent use.
+type StreamSecrets struct {
 	mu      sync.Mutex
-	byStart map[[minHidden]byte][]*streamSecret // guarded by mu, like the fields below
+	byStart map[[secretfield.MinHidden]byte][]*streamSecret // guarded by mu, like the fields below
 	count   int
 	swept   time.Time
 }
@@ -187,8 +192,8 @@ type streamSecret struct {
 	expires     time.Time // zero if the secret is kept
 }
 
-// add adds the secrets in a signed message.
-func (s *streamSecrets) add(signed *Signed) error {
+// Add adds the secrets in a signed message.
+func (s *StreamSecrets) Add(signed *Signed) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := signed.at
@@ -196,23 +201,23 @@ func (s *streamSecrets) add(signed *Signed) error {
 		s.sweep(now)
 	}
 	if len(signed.hidden) > 0 && s.count >= maxSecrets {
-		return malformed("the connection has sent too many signed messages in a minute")
+		return wire.Malformedf("the connection has sent too many signed messages in a minute")
 	}
 	for _, token := range signed.tokens {
 		s.addOne([]byte(token.real), token.standIn, time.Time{}) // it outlives any signature
 	}
 	for _, text := range signed.hidden {
-		s.addOne(text, removed, now.Add(secretLife))
+		s.addOne(text, secretfield.Removed, now.Add(secretLife))
 	}
 	return nil
 }
 
 // addOne adds a secret. With a zero time, it is kept.
-func (s *streamSecrets) addOne(text []byte, replacement string, expires time.Time) {
-	if len(text) < minHidden {
+func (s *StreamSecrets) addOne(text []byte, replacement string, expires time.Time) {
+	if len(text) < secretfield.MinHidden {
 		return
 	}
-	start := [minHidden]byte(text)
+	start := [secretfield.MinHidden]byte(text)
 	list := s.byStart[start]
 	at := slices.IndexFunc(list, func(known *streamSecret) bool { return bytes.Equal(known.text, text) })
 	if at >= 0 {
@@ -226,14 +231,14 @@ func (s *streamSecrets) addOne(text []byte, replacement string, expires time.Tim
 		added.expires = expires
 	}
 	if s.byStart == nil {
-		s.byStart = map[[minHidden]byte][]*streamSecret{}
+		s.byStart = map[[secretfield.MinHidden]byte][]*streamSecret{}
 	}
 	list = append(list, added)
 	slices.SortStableFunc(list, func(a, b *streamSecret) int { return len(b.text) - len(a.text) }) // a secret can begin with another one
 	s.byStart[start] = list
 }
 
-func (s *streamSecrets) sweep(now time.Time) {
+func (s *StreamSecrets) sweep(now time.Time) {
 	s.swept = now
 	for start, list := range s.byStart {
 		left := slices.DeleteFunc(list, func(secret *streamSecret) bool { return !secret.expires.IsZero() && now.After(secret.expires) })
@@ -244,14 +249,14 @@ func (s *streamSecrets) sweep(now time.Time) {
 	}
 }
 
-// remove returns the frame's data without the secrets. A binary frame keeps its length, because its format can state lengths.
-func (s *streamSecrets) remove(f Frame) []byte {
+// Remove returns the frame's data without the secrets. A binary frame keeps its length, because its format can state lengths.
+func (s *StreamSecrets) Remove(f framing.Frame) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var cleaned []byte
 	copied := 0
-	for at := 0; at+minHidden <= len(f.Data); at++ {
-		for _, secret := range s.byStart[[minHidden]byte(f.Data[at:])] {
+	for at := 0; at+secretfield.MinHidden <= len(f.Data); at++ {
+		for _, secret := range s.byStart[[secretfield.MinHidden]byte(f.Data[at:])] {
 			if !bytes.HasPrefix(f.Data[at:], secret.text) {
 				continue
 			}

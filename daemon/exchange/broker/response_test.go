@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // resignVector signs a vector's request again with the credential.
@@ -39,7 +41,7 @@ func resignVector(t *testing.T, v broker.Vector) broker.Signed {
 	return broker.Signed{}
 }
 
-func profileFields(t *testing.T, p *broker.Profile, given, fieldNames map[string]string) *broker.Fields {
+func profileFields(t *testing.T, p *broker.Profile, given, fieldNames map[string]string) *secretfield.Fields {
 	t.Helper()
 	values := map[string][]byte{}
 	for field, name := range fieldNames {
@@ -53,7 +55,7 @@ func profileFields(t *testing.T, p *broker.Profile, given, fieldNames map[string
 }
 
 // requestText returns everything that a request contains, without percent-encoding.
-func requestText(r broker.Request) string {
+func requestText(r wire.Request) string {
 	text := r.URL + " " + string(r.Body)
 	for name, values := range r.Header {
 		text += " " + name + ": " + strings.Join(values, " ")
@@ -122,7 +124,7 @@ func TestCleanRemovesEveryToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request, _, err := p.Sign(broker.Request{Method: "GET", URL: "https://api.mexc.com/api/v3/userDataStream"}, key, now)
+	request, _, err := p.Sign(wire.Request{Method: "GET", URL: "https://api.mexc.com/api/v3/userDataStream"}, key, now)
 	if err != nil {
 		t.Fatal(err)
 	}

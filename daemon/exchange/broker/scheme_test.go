@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // withSteps is a profile whose scheme has a timestamp, a validity window and the signature of a partner.
@@ -36,7 +38,7 @@ refusals:
   - {status: 403, body: '{"error":"{message}"}'}
 `
 
-func keyPair(t *testing.T, p *broker.Profile, name string) *broker.Fields {
+func keyPair(t *testing.T, p *broker.Profile, name string) *secretfield.Fields {
 	t.Helper()
 	fields, err := p.DecodeFields(map[string][]byte{"api_key": []byte(name), "secret": []byte(name + "-secret")})
 	if err != nil {
@@ -68,7 +70,7 @@ func TestTimestampsInOtherUnits(t *testing.T) {
 }
 
 // resign signs a request as a bot does with the secret of its lease, and returns what the gateway sends.
-func resign(t *testing.T, query string, header http.Header) (broker.Request, error) {
+func resign(t *testing.T, query string, header http.Header) (wire.Request, error) {
 	t.Helper()
 	p := loadProfile(t, withSteps)
 	query = "time=" + strconv.FormatInt(testTime().UnixMilli(), 10) + query
@@ -77,7 +79,7 @@ func resign(t *testing.T, query string, header http.Header) (broker.Request, err
 		t.Fatal(err)
 	}
 	header.Set("X-Sign", string(signature))
-	call, err := p.Parse(broker.Request{Method: "GET", URL: "https://api.steps.example/a?" + query, Header: header})
+	call, err := p.Parse(wire.Request{Method: "GET", URL: "https://api.steps.example/a?" + query, Header: header})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +116,7 @@ func TestRefusalForAWrongClock(t *testing.T) {
 	p := loadProfile(t, withSteps)
 	request := getRequest("api.steps.example/a?time=1")
 	_, _, wrongClock := p.Sign(request, keyPair(t, p, "key"), testTime())
-	for cause, want := range map[error]string{wrongClock: `{"clock":"no"}`, broker.ErrLease: `{"error":"no"}`, nil: `{"error":"no"}`} {
+	for cause, want := range map[error]string{wrongClock: `{"clock":"no"}`, wire.ErrLease: `{"error":"no"}`, nil: `{"error":"no"}`} {
 		if _, body := p.RefusalResponse(request, cause, "no"); string(body) != want {
 			t.Errorf("%v: got %s, want %s", cause, body, want)
 		}

@@ -7,26 +7,28 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // services returns the signing schemes of profiles whose APIs require only a key in a header. Most are not exchanges.
 func services() []exchange {
 	bearer := func(s receivedRequest, _ privateKeys) bool { return s.get("Authorization") == "Bearer "+testKey }
-	messages := func() broker.Request {
+	messages := func() wire.Request {
 		return postRequest("api.anthropic.com/v1/messages", "json", `{"model":"claude-sonnet-4-5","max_tokens":1}`)
 	}
 	return []exchange{
 		// docs.github.com/en/rest/authentication/authenticating-to-the-rest-api
-		{profile: "github", scheme: "token", field: "api_key", requests: []broker.Request{getRequest("api.github.com/repos/acme/app"), postRequest("api.github.com/repos/acme/app/issues", "json", `{"title":"a"}`)}, verify: bearer},
+		{profile: "github", scheme: "token", field: "api_key", requests: []wire.Request{getRequest("api.github.com/repos/acme/app"), postRequest("api.github.com/repos/acme/app/issues", "json", `{"title":"a"}`)}, verify: bearer},
 		// docs.stripe.com/api/authentication
-		{profile: "stripe", scheme: "bearer", field: "api_key", requests: []broker.Request{getRequest("api.stripe.com/v1/balance"), postRequest("api.stripe.com/v1/refunds", "form", "charge=ch_1")}, verify: bearer},
+		{profile: "stripe", scheme: "bearer", field: "api_key", requests: []wire.Request{getRequest("api.stripe.com/v1/balance"), postRequest("api.stripe.com/v1/refunds", "form", "charge=ch_1")}, verify: bearer},
 		// schemas/rest-api-openapi.json in github.com/deriv-com/deriv-api-schemas
-		{profile: "deriv", scheme: "bearer", field: "api_key", requests: []broker.Request{getRequest("api.derivws.com/trading/v1/options/accounts"), postRequest("api.derivws.com/trading/v1/options/accounts/DOT1/otp", "json", "{}")}, verify: bearer},
+		{profile: "deriv", scheme: "bearer", field: "api_key", requests: []wire.Request{getRequest("api.derivws.com/trading/v1/options/accounts"), postRequest("api.derivws.com/trading/v1/options/accounts/DOT1/otp", "json", "{}")}, verify: bearer},
 		// platform.openai.com/docs/api-reference/authentication
-		{profile: "openai", scheme: "bearer", field: "api_key", requests: []broker.Request{getRequest("api.openai.com/v1/models"), postRequest("api.openai.com/v1/responses", "json", `{"model":"gpt-4o","input":"a"}`)}, verify: bearer},
+		{profile: "openai", scheme: "bearer", field: "api_key", requests: []wire.Request{getRequest("api.openai.com/v1/models"), postRequest("api.openai.com/v1/responses", "json", `{"model":"gpt-4o","input":"a"}`)}, verify: bearer},
 		// platform.claude.com/docs/en/api/overview
-		{profile: "anthropic", scheme: "bearer", field: "api_key", requests: []broker.Request{getRequest("api.anthropic.com/v1/models"), messages()}, verify: bearer},
-		{profile: "anthropic", scheme: "x-api-key", field: "api_key", requests: []broker.Request{withHeader(messages(), "X-Api-Key", "another")},
+		{profile: "anthropic", scheme: "bearer", field: "api_key", requests: []wire.Request{getRequest("api.anthropic.com/v1/models"), messages()}, verify: bearer},
+		{profile: "anthropic", scheme: "x-api-key", field: "api_key", requests: []wire.Request{withHeader(messages(), "X-Api-Key", "another")},
 			verify: func(s receivedRequest, _ privateKeys) bool { return s.get("X-Api-Key") == testKey }},
 	}
 }
@@ -35,7 +37,7 @@ func services() []exchange {
 func TestClassesOfServices(t *testing.T) {
 	for _, c := range []struct {
 		name, profile string
-		request       broker.Request
+		request       wire.Request
 		want          broker.Class // "" if the request must be refused
 	}{
 		{"a payment", "stripe", postRequest("api.stripe.com/v1/payment_intents", "form", "amount=5&currency=usd"), broker.ClassTrade},
@@ -62,7 +64,7 @@ func TestClassesOfServices(t *testing.T) {
 		t.Run(c.profile+"/"+c.name, func(t *testing.T) {
 			call, err := profile(t, c.profile).Parse(c.request)
 			if c.want == "" {
-				if !errors.Is(err, broker.ErrMalformed) && !errors.Is(err, broker.ErrUnclassified) {
+				if !errors.Is(err, wire.ErrMalformed) && !errors.Is(err, broker.ErrUnclassified) {
 					t.Errorf("got %v, want a refusal", err)
 				}
 				return
@@ -80,14 +82,14 @@ func TestClassesOfServices(t *testing.T) {
 // A response can repeat the key without the word before it in the header Authorization.
 func TestCleanRemovesBareKeys(t *testing.T) {
 	p := profile(t, "anthropic")
-	key := func(text string) *broker.Fields {
+	key := func(text string) *secretfield.Fields {
 		f, err := p.DecodeFields(map[string][]byte{"api_key": []byte(text)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return f
 	}
-	call, err := p.Parse(broker.Request{Method: "GET", URL: "https://api.anthropic.com/v1/models", Header: http.Header{"Authorization": {"Bearer sk-ant-lease"}}})
+	call, err := p.Parse(wire.Request{Method: "GET", URL: "https://api.anthropic.com/v1/models", Header: http.Header{"Authorization": {"Bearer sk-ant-lease"}}})
 	if err != nil {
 		t.Fatal(err)
 	}

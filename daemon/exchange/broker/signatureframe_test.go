@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wsstream"
 )
 
 // FuzzBareSignature checks that each frame for KuCoin's orders is either parsed, or refused in JSON.
@@ -13,16 +15,16 @@ func FuzzBareSignature(f *testing.F) {
 	for _, seed := range []string{strings.Repeat("A", 43) + "=", strings.Repeat("A", 42) + `"=`, `{"signature":"a"}`, `{"id":"1","op":"ping"}`} {
 		f.Add([]byte(seed))
 	}
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		stream, err := broker.NewStream("wss://wsapi.kucoin.com/v1/private", profiles.All())
+		stream, err := wsstream.New("wss://wsapi.kucoin.com/v1/private", profiles.All())
 		if err != nil {
 			t.Fatal(err)
 		}
-		frame := broker.Frame{Data: data}
+		frame := framing.Frame{Data: data}
 		call, err := stream.Parse(frame)
 		if err == nil && !json.Valid(data) && call.MessageName() != "signature" {
 			t.Errorf("%q is no JSON, but counts as the message %s", data, call.MessageName())

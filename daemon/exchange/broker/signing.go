@@ -9,27 +9,32 @@ import (
 	"strings"
 	"time"
 
+	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/wallet"
+	"warder/daemon/exchange/wire"
 )
 
 // signer is the state of signing one request.
 type signer struct {
-	evaluation
+	expr.Evaluation
 	profile *Profile
 	purpose signingPurpose
 	placed  []string // the keys and signatures that the scheme has written into the request
 }
 
 // sign signs e.request in place.
-func (s *scheme) sign(e *signer) error {
-	e.stripped = make([]strippedValue, 0, len(s.Strip))
+func (s *Scheme) sign(e *signer) error {
+	e.Stripped = make([]expr.StrippedValue, 0, len(s.Strip))
 	for _, at := range s.Strip {
-		v, ok, err := e.request.remove(at)
+		v, ok, err := e.Request.Remove(at)
 		if err != nil {
 			return err
 		}
 		if ok && e.purpose != signing {
-			e.stripped = append(e.stripped, strippedValue{at, v})
+			e.Stripped = append(e.Stripped, expr.StrippedValue{From: at, Text: v})
 		}
 	}
 	if err := e.drop(s.Drop); err != nil {
@@ -49,7 +54,7 @@ func (s *scheme) sign(e *signer) error {
 	if s.WalletAction != nil {
 		return s.WalletAction.sign(e)
 	}
-	if s.Sign.evaluate != nil {
+	if s.Sign.Evaluate != nil {
 		if err := e.setNextVariable(s.Sign); err != nil {
 			return err
 		}
@@ -57,32 +62,32 @@ func (s *scheme) sign(e *signer) error {
 	return e.assign(s.Place)
 }
 
-func (e *signer) setNextVariable(x expression) error {
-	v, err := x.evaluate(&e.evaluation)
-	e.vars = append(e.vars, v)
+func (e *signer) setNextVariable(x expr.Expression) error {
+	v, err := x.Evaluate(&e.Evaluation)
+	e.Vars = append(e.Vars, v)
 	return err
 }
 
 // check refuses a request that does not meet the scheme's conditions, or that the broker would accept for too long.
-func (s *scheme) check(e *signer) error {
+func (s *Scheme) check(e *signer) error {
 	for _, required := range s.Require {
-		v, err := required.evaluate(&e.evaluation)
+		v, err := required.Evaluate(&e.Evaluation)
 		if err != nil {
 			return err
 		}
-		if !v.isTrue {
-			return malformed("the signing scheme %s requires %s", s.Name, required.source)
+		if !v.IsTrue {
+			return wire.Malformedf("the signing scheme %s requires %s", s.Name, required.Source)
 		}
 	}
-	if s.CallerSignature.evaluate != nil && e.purpose == verifying {
-		v, err := s.CallerSignature.evaluate(&e.evaluation)
+	if s.CallerSignature.Evaluate != nil && e.purpose == verifying {
+		v, err := s.CallerSignature.Evaluate(&e.Evaluation)
 		if err != nil {
 			return err
 		}
-		e.callerSignature = v.bytes
+		e.CallerSignature = v.Bytes
 	}
-	if err := e.checkText(&s.Time, e.checkTimestamp); errors.Is(err, errAbsent) {
-		return malformed("%s requires a nonce that is the current time; add one to the request", e.profile.Title)
+	if err := e.checkText(&s.Time, e.checkTimestamp); errors.Is(err, wire.ErrAbsent) {
+		return wire.Malformedf("%s requires a nonce that is the current time; add one to the request", e.profile.Title)
 	} else if err != nil {
 		return err
 	}
@@ -93,15 +98,15 @@ func (s *scheme) check(e *signer) error {
 }
 
 // checkText checks the value of an expression, if the scheme has it.
-func (e *signer) checkText(x *expression, check func(string) error) error {
-	if x.evaluate == nil {
+func (e *signer) checkText(x *expr.Expression, check func(string) error) error {
+	if x.Evaluate == nil {
 		return nil
 	}
-	v, err := x.evaluate(&e.evaluation)
+	v, err := x.Evaluate(&e.Evaluation)
 	if err != nil {
 		return err
 	}
-	return check(string(v.bytes))
+	return check(string(v.Bytes))
 }
 
 // drop removes the values of each step whose condition holds.
@@ -110,15 +115,15 @@ func (e *signer) drop(steps []removal) error {
 		return nil
 	}
 	for _, step := range steps {
-		applies, err := step.If.evaluate(&e.evaluation)
+		applies, err := step.If.Evaluate(&e.Evaluation)
 		if err != nil {
 			return err
 		}
-		if !applies.isTrue {
+		if !applies.IsTrue {
 			continue
 		}
 		for _, at := range step.At {
-			if _, _, err := e.request.remove(at); err != nil {
+			if _, _, err := e.Request.Remove(at); err != nil {
 				return err
 			}
 		}
@@ -129,22 +134,22 @@ func (e *signer) drop(steps []removal) error {
 // assign writes each value to its place in the request.
 func (e *signer) assign(list []assignment) error {
 	for _, a := range list {
-		if a.IfAbsent && e.request.has(a.At) || a.IfPresent && !e.request.has(a.At) || a.ForCredential && e.purpose == verifying {
+		if a.IfAbsent && e.Request.Has(a.At) || a.IfPresent && !e.Request.Has(a.At) || a.ForCredential && e.purpose == verifying {
 			continue
 		}
-		if a.If.evaluate != nil {
-			if applies, err := a.If.evaluate(&e.evaluation); err != nil {
+		if a.If.Evaluate != nil {
+			if applies, err := a.If.Evaluate(&e.Evaluation); err != nil {
 				return err
-			} else if !applies.isTrue {
+			} else if !applies.IsTrue {
 				continue
 			}
 		}
-		v, err := a.Value.evaluate(&e.evaluation)
+		v, err := a.Value.Evaluate(&e.Evaluation)
 		if err != nil {
 			return err
 		}
-		text := string(v.bytes)
-		if err := e.request.put(a.At, text); err != nil {
+		text := string(v.Bytes)
+		if err := e.Request.Put(a.At, text); err != nil {
 			return err
 		}
 		if a.isSecret && !a.Public {
@@ -161,18 +166,18 @@ const maxFutureOffset = 5 * time.Second
 // checkTimestamp refuses a timestamp that is older than the broker accepts or more than maxFutureOffset in the future.
 func (e *signer) checkTimestamp(written string) error {
 	clock := e.profile.Clock
-	t, err := parseTime(clock.Unit, written)
-	if err != nil && clock.Unit == unitAny {
-		return malformed("the nonce must be the current time in seconds or a smaller unit")
+	t, err := expr.ParseTime(clock.Unit, written)
+	if err != nil && clock.Unit == expr.UnitAny {
+		return wire.Malformedf("the nonce must be the current time in seconds or a smaller unit")
 	}
 	if err != nil {
-		return malformed("the timestamp must be in the unit that %s expects: %s", e.profile.Title, clock.Unit)
+		return wire.Malformedf("the timestamp must be in the unit that %s expects: %s", e.profile.Title, clock.Unit)
 	}
 	// Sub saturates at 292 years, and the smallest duration has no negative. So each direction needs its own subtraction.
-	if age := e.now.Sub(t); age > clock.Window {
+	if age := e.Now.Sub(t); age > clock.Window {
 		return fmt.Errorf("%w: the request is %s old; at most %s is allowed", ErrClock, age.Round(time.Millisecond), clock.Window)
 	}
-	if ahead := t.Sub(e.now); ahead > maxFutureOffset {
+	if ahead := t.Sub(e.Now); ahead > maxFutureOffset {
 		return fmt.Errorf("%w: the timestamp is %s in the future; at most %s is allowed", ErrClock, ahead.Round(time.Millisecond), maxFutureOffset)
 	}
 	return nil
@@ -181,14 +186,14 @@ func (e *signer) checkTimestamp(written string) error {
 // checkExpiry refuses a request that has expired, or that the broker would accept for longer than the profile allows.
 func (e *signer) checkExpiry(written string) error {
 	clock := e.profile.Clock
-	t, err := parseTime(clock.Unit, written)
+	t, err := expr.ParseTime(clock.Unit, written)
 	if err != nil {
-		return malformed("the end of the request's validity must be in the unit that %s expects: %s", e.profile.Title, clock.Unit)
+		return wire.Malformedf("the end of the request's validity must be in the unit that %s expects: %s", e.profile.Title, clock.Unit)
 	}
-	if ago := e.now.Sub(t); ago > 0 {
+	if ago := e.Now.Sub(t); ago > 0 {
 		return fmt.Errorf("%w: the request expired %s ago", ErrClock, ago.Round(time.Millisecond))
 	}
-	if left := t.Sub(e.now); left > clock.Window {
+	if left := t.Sub(e.Now); left > clock.Window {
 		return fmt.Errorf("%w: the request expires in %s; at most %s is allowed", ErrClock, left.Round(time.Millisecond), clock.Window)
 	}
 	return nil
@@ -196,7 +201,7 @@ func (e *signer) checkExpiry(written string) error {
 
 // limitValidityWindow refuses a request whose validity window is longer than the profile allows. written is the window in milliseconds, or ""
 // if the request sets none. If the window's place is known, the gateway shortens it instead, after the lease has been verified.
-func (e *signer) limitValidityWindow(at *place, written string) error {
+func (e *signer) limitValidityWindow(at *wire.Place, written string) error {
 	asked, isNumber := money.ParsePlain(written)
 	switch allowed := e.profile.Clock.Window; {
 	case written == "" || isNumber && !money.Int(allowed.Milliseconds()).Less(asked):
@@ -206,7 +211,7 @@ func (e *signer) limitValidityWindow(at *place, written string) error {
 	case e.purpose == verifying:
 		return nil
 	default:
-		return e.request.put(*at, strconv.FormatInt(allowed.Milliseconds(), 10))
+		return e.Request.Put(*at, strconv.FormatInt(allowed.Milliseconds(), 10))
 	}
 }
 
@@ -219,49 +224,49 @@ type walletAction struct {
 }
 
 func (w *walletAction) compile(p *Profile) error {
-	if p.SecretFields[w.Key] != fieldWallet {
-		return fmt.Errorf("wallet_action: key must name a secret field of the type %s", fieldWallet)
+	if p.SecretFields[w.Key] != secretfield.Wallet {
+		return fmt.Errorf("wallet_action: key must name a secret field of the type %s", secretfield.Wallet)
 	}
-	return within("wallet_action", checkJSONPointers([]string{w.At}), (&match{Hosts: w.TestHosts}).check(p))
+	return syntax.Within("wallet_action", syntax.CheckJSONPointers([]string{w.At}), (&Match{Hosts: w.TestHosts}).check(p))
 }
 
 // sign signs the request in place. While a lease is verified, it checks the caller's signature instead.
 func (w *walletAction) sign(e *signer) error {
-	r := e.request
-	key, hasKey := e.fields.get(w.Key).key.(walletKey)
-	if r.json == nil || !hasKey {
-		return errAbsent
+	r := e.Request
+	key, hasKey := e.Fields.Get(w.Key).Key.(wallet.Key)
+	if r.JSON == nil || !hasKey {
+		return wire.ErrAbsent
 	}
 	sources := []string{"a", "b"}
-	if slices.Contains(w.TestHosts, e.profile.listedHost(r.host)) {
+	if slices.Contains(w.TestHosts, e.profile.listedHost(r.Host)) {
 		slices.Reverse(sources)
 	}
 	if e.purpose == verifying {
-		hash, err := actionHash(r.json, w.At)
+		hash, err := wallet.ActionHash(r.JSON, w.At)
 		// The Python SDK signs for the test network whenever its base URL is not the real one.
 		isSigned := func(source string) bool {
-			return key.hasSigned(agentDigest(source, hash), callerSignature(r.json, w.At))
+			return key.HasSigned(wallet.AgentDigest(source, hash), wallet.CallerSignature(r.JSON, w.At))
 		}
 		if err == nil && !slices.ContainsFunc(sources, isSigned) {
-			return ErrLease
+			return wire.ErrLease
 		}
 		return err
 	}
-	expires := e.now.Add(e.profile.Clock.Window).UnixMilli()
-	if stated, err := strconv.ParseInt(r.jsonText(w.At+"/expiresAfter"), 10, 64); err == nil {
+	expires := e.Now.Add(e.profile.Clock.Window).UnixMilli()
+	if stated, err := strconv.ParseInt(r.JSONText(w.At+"/expiresAfter"), 10, 64); err == nil {
 		expires = min(expires, stated)
 	}
-	if err := r.putJSON(w.At+"/expiresAfter", strconv.FormatInt(expires, 10)); err != nil {
+	if err := r.PutJSON(w.At+"/expiresAfter", strconv.FormatInt(expires, 10)); err != nil {
 		return err
 	}
-	hash, err := actionHash(r.json, w.At)
+	hash, err := wallet.ActionHash(r.JSON, w.At)
 	if err != nil {
 		return err
 	}
-	signature, _ := key.Sign(nil, agentDigest(sources[0], hash), nil) // cannot fail
+	signature, _ := key.Sign(nil, wallet.AgentDigest(sources[0], hash), nil) // cannot fail
 	first, second := hex.EncodeToString(signature[1:33]), hex.EncodeToString(signature[33:])
 	e.placed = append(e.placed, strings.TrimLeft(first, "0"), strings.TrimLeft(second, "0"))
-	return r.putJSON(w.At+"/signature", fmt.Sprintf(`{"r":"0x%s","s":"0x%s","v":%d}`, first, second, signature[0]))
+	return r.PutJSON(w.At+"/signature", fmt.Sprintf(`{"r":"0x%s","s":"0x%s","v":%d}`, first, second, signature[0]))
 }
 
 // KeylessURLs returns the hosts and paths of the requests that have a signature but no API key, such as api.example.com/exchange.
@@ -276,7 +281,7 @@ func (p *Profile) KeylessURLs() (urls []string) {
 		}
 	}
 	for i := range p.Sockets {
-		urls = append(urls, p.Sockets[i].profile.KeylessURLs()...)
+		urls = append(urls, p.Sockets[i].Profile.KeylessURLs()...)
 	}
 	return urls
 }
@@ -289,13 +294,13 @@ func (c LeasedCall) Nonce() (n uint64, ok bool) {
 		return 0, false
 	}
 	var text string
-	switch at.kind {
-	case placeHeader:
-		text = c.request.header.Get(at.name)
-	case placeJSON:
-		text = c.request.jsonText(at.name)
+	switch at.Kind {
+	case wire.InHeader:
+		text = c.request.Header.Get(at.Name)
+	case wire.InJSON:
+		text = c.request.JSONText(at.Name)
 	default:
-		text, _ = c.request.param(at.name) // without a nonce, text is empty
+		text, _ = c.request.Param(at.Name) // without a nonce, text is empty
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	return n, err == nil
@@ -304,15 +309,15 @@ func (c LeasedCall) Nonce() (n uint64, ok bool) {
 // WithNonce returns the same request with another nonce.
 func (c LeasedCall) WithNonce(n uint64) (LeasedCall, error) {
 	changed := *c.Call
-	changed.request = c.request.clone()
-	err := changed.request.putNumber(*c.noncePlace(), n)
+	changed.request = c.request.Clone()
+	err := changed.request.PutNumber(*c.noncePlace(), n)
 	return LeasedCall{&changed}, err
 }
 
 // noncePlace returns where the request has its nonce, or nil.
-func (c LeasedCall) noncePlace() *place {
+func (c LeasedCall) noncePlace() *wire.Place {
 	for i := range c.profile.Schemes {
-		if s := &c.profile.Schemes[i]; s.Nonce != nil && s.Match.matches(c.profile, c.request) {
+		if s := &c.profile.Schemes[i]; s.Nonce != nil && s.Match.Matches(c.profile, c.request) {
 			return s.Nonce
 		}
 	}
@@ -321,12 +326,12 @@ func (c LeasedCall) noncePlace() *place {
 
 // HasUnorderedNonce reports whether the broker accepts the request's nonce in any order, if it is unused. Such a nonce is a time in milliseconds.
 func (c LeasedCall) HasUnorderedNonce() bool {
-	return slices.ContainsFunc(c.profile.Schemes, func(s scheme) bool {
-		return s.Nonce != nil && s.WalletAction != nil && s.Match.matches(c.profile, c.request)
+	return slices.ContainsFunc(c.profile.Schemes, func(s Scheme) bool {
+		return s.Nonce != nil && s.WalletAction != nil && s.Match.Matches(c.profile, c.request)
 	})
 }
 
 // OpensSocketWithNonces reports whether the call opens a WebSocket whose messages need the gateway's nonces.
 func (c *Call) OpensSocketWithNonces() bool {
-	return c.profile.socket != nil && c.request.content == contentNone && c.profile.HasNonces()
+	return c.profile.socket != nil && c.request.Content == wire.ContentNone && c.profile.HasNonces()
 }

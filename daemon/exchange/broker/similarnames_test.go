@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // similarNames returns names that exchanges use for the attributes of an order, and some names that no exchange uses.
@@ -23,7 +25,7 @@ func similarNames() []string {
 
 // withParameter returns copies of a request, each with one additional parameter: in the query, in the form, or in one of the JSON
 // objects.
-func withParameter(r broker.Request, name, value string) []broker.Request {
+func withParameter(r wire.Request, name, value string) []wire.Request {
 	encoded := url.QueryEscape(name) + "=" + url.QueryEscape(value)
 	separator := "?"
 	if strings.Contains(r.URL, "?") {
@@ -31,7 +33,7 @@ func withParameter(r broker.Request, name, value string) []broker.Request {
 	}
 	inQuery := r
 	inQuery.URL += separator + encoded
-	out := []broker.Request{inQuery}
+	out := []wire.Request{inQuery}
 	body := string(r.Body)
 	if body == "" {
 		return out
@@ -46,8 +48,8 @@ func withParameter(r broker.Request, name, value string) []broker.Request {
 }
 
 // withMembers returns copies of a request, each with additional members in one of the body's JSON objects.
-func withMembers(r broker.Request, members string) []broker.Request {
-	var out []broker.Request
+func withMembers(r wire.Request, members string) []wire.Request {
+	var out []wire.Request
 	for i := range r.Body {
 		if r.Body[i] != '{' {
 			continue
@@ -65,7 +67,7 @@ func withMembers(r broker.Request, members string) []broker.Request {
 
 // changedAttribute returns the name of an attribute that has another value in the changed request. A missing attribute is harmless,
 // because a policy with a limit on it then refuses the request.
-func changedAttribute(before, after broker.Order) string {
+func changedAttribute(before, after trade.Order) string {
 	for _, f := range []struct{ name, was, is string }{
 		{"symbol", before.Symbol, after.Symbol}, {"side", before.Side, after.Side}, {"qty", before.Qty, after.Qty},
 		{"price", before.Price, after.Price}, {"quote_qty", before.QuoteQty, after.QuoteQty},
@@ -79,7 +81,7 @@ func changedAttribute(before, after broker.Order) string {
 
 // testCall is a request to a broker, with the result of parsing it.
 type testCall struct {
-	request broker.Request
+	request wire.Request
 	profile *broker.Profile
 	call    *broker.Call
 }
@@ -105,7 +107,7 @@ func moneyMovingCalls(t testing.TB) []testCall {
 // change what policies see. The test adds each name in upper and lower case, at every place of a request.
 func TestSimilarParameterNames(t *testing.T) {
 	refused, harmless := 0, 0
-	try := func(c testCall, r broker.Request) {
+	try := func(c testCall, r wire.Request) {
 		call, err := c.profile.Parse(r)
 		if err != nil {
 			refused++

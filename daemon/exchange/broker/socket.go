@@ -7,16 +7,21 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/wire"
 )
 
-// socket describes one WebSocket API of a broker.
-type socket struct {
+// Socket describes one WebSocket API of a broker.
+type Socket struct {
 	Name string `yaml:"name"`
 	// Hosts maps each host to the host of the REST API for the same accounts, which policies see and which has the prices.
 	// "www.okx.com/demo" also names the environment, if headers select it.
-	Hosts map[string]string `yaml:"hosts"`
-	Ports []string          `yaml:"ports"` // besides 443
-	Paths []pathPattern     `yaml:"paths"`
+	Hosts map[string]string  `yaml:"hosts"`
+	Ports []string           `yaml:"ports"` // besides 443
+	Paths []wire.PathPattern `yaml:"paths"`
 
 	// Query lists the parameters that the URL may have, like the params of an endpoint.
 	Query string `yaml:"query"`
@@ -24,15 +29,15 @@ type socket struct {
 	Headers    []string          `yaml:"headers"`
 	AddHeaders map[string]string `yaml:"add_headers"`
 	// Tokens lists where the URL or a message has a token. A value there must be a stand-in.
-	Tokens []place `yaml:"tokens"`
+	Tokens []wire.Place `yaml:"tokens"`
 	// TokenInPath says that the path's last segment can be a token.
 	TokenInPath bool `yaml:"token_in_path"`
 
-	Framing framingName `yaml:"framing"`
+	Framing framing.Name `yaml:"framing"`
 	// KeepAlives are texts that pass without a decision, such as "ping".
 	KeepAlives []string `yaml:"keep_alives"`
 	// MessageName reads the name that rpc_methods matches.
-	MessageName expression `yaml:"message_name"`
+	MessageName expr.Expression `yaml:"message_name"`
 	// NameIsMember replaces MessageName: a message's name is that of one of its members, as in {"buy": 1, "price": 5}.
 	NameIsMember bool `yaml:"name_is_member"`
 	// ID points to the value that the broker repeats in its answer. NumericID says that it must be a number.
@@ -44,28 +49,28 @@ type socket struct {
 		Window time.Duration `yaml:"window"`
 	} `yaml:"clock"` // if it differs from the profile's
 	// Schemes sign messages, and with "content: [none]" the opening request. A message that matches no scheme has no signature.
-	Schemes []scheme `yaml:"schemes"`
+	Schemes []Scheme `yaml:"schemes"`
 	// Messages classifies the bot's messages. Each row needs params, and has no methods.
-	Messages   []endpoint      `yaml:"messages"`
-	Refusals   []socketRefusal `yaml:"refusals"`
+	Messages   []Endpoint      `yaml:"messages"`
+	Refusals   []SocketRefusal `yaml:"refusals"`
 	RateLimits []RateLimit     `yaml:"rate_limits"`
-	Incoming   incomingSpec    `yaml:"incoming"`
+	Incoming   IncomingSpec    `yaml:"incoming"`
 
-	// profile is the broker's profile with the socket's schemes and messages instead of those for REST.
-	profile *Profile
-	apis    map[string]restAPI // compiled from Hosts
+	// Profile is the broker's profile with the socket's schemes and messages instead of those for REST.
+	Profile *Profile           `yaml:"-"`
+	APIs    map[string]RestAPI `yaml:"-"` // compiled from Hosts
 }
 
-// restAPI is where the REST requests for the accounts of a socket's host go.
-type restAPI struct {
-	host    string
-	headers map[string]string // that select the environment
+// RestAPI is where the REST requests for the accounts of a socket's host go.
+type RestAPI struct {
+	Host    string
+	Headers map[string]string // that select the environment
 }
 
 // compileSockets compiles the sockets. All other parts of the profile must be compiled.
 func (p *Profile) compileSockets() error {
 	for _, host := range p.PublicSocketHosts {
-		if !validHost(host) {
+		if !wire.ValidHost(host) {
 			return fmt.Errorf("public_socket_hosts: %q must be a name in lower case, without a port", host)
 		}
 	}
@@ -77,77 +82,77 @@ func (p *Profile) compileSockets() error {
 	return nil
 }
 
-func (s *socket) compile(parent *Profile) error {
+func (s *Socket) compile(parent *Profile) error {
 	if s.Name == "" || len(s.Hosts) == 0 || len(s.Paths) == 0 || len(s.Refusals) == 0 {
 		return errors.New("a socket needs a name, hosts, paths and refusals")
 	}
-	s.profile = s.deriveProfile(parent)
-	p := s.profile
+	s.Profile = s.deriveProfile(parent)
+	p := s.Profile
 	errs := []error{
-		s.compileHosts(parent), checkTimeUnit([]string{p.Clock.Unit}), checkJSONPointers([]string{s.ID}), within("incoming", s.Incoming.compile(p)),
-		newRequestScope(p.isOwn).compileAll(typeText, &s.MessageName),
+		s.compileHosts(parent), expr.CheckTimeUnit([]string{p.Clock.Unit}), syntax.CheckJSONPointers([]string{s.ID}), syntax.Within("incoming", s.Incoming.compile(p)),
+		expr.NewRequestScope(p.IsOwn).CompileAll(expr.Text, &s.MessageName),
 	}
 	for i := range p.Schemes {
 		p.Schemes[i].Covers = new(RequestParts) // these signatures never leave the node
-		errs = append(errs, within("scheme "+p.Schemes[i].Name, p.Schemes[i].compile(p)))
+		errs = append(errs, syntax.Within("scheme "+p.Schemes[i].Name, p.Schemes[i].compile(p)))
 	}
 	for i := range p.Endpoints {
-		errs = append(errs, within(fmt.Sprintf("message %d", i), s.compileMessage(&p.Endpoints[i])))
+		errs = append(errs, syntax.Within(fmt.Sprintf("message %d", i), s.compileMessage(&p.Endpoints[i])))
 	}
 	for i := range s.Refusals {
-		errs = append(errs, within(fmt.Sprintf("refusal %d", i+1), s.Refusals[i].compile(p, i == len(s.Refusals)-1)))
+		errs = append(errs, syntax.Within(fmt.Sprintf("refusal %d", i+1), s.Refusals[i].compile(p, i == len(s.Refusals)-1)))
 	}
 	for i := range p.RateLimits {
-		errs = append(errs, within(fmt.Sprintf("rate limit %d", i+1), p.RateLimits[i].compile(p)))
+		errs = append(errs, syntax.Within(fmt.Sprintf("rate limit %d", i+1), p.RateLimits[i].compile(p)))
 	}
 	return errors.Join(errs...)
 }
 
 // deriveProfile returns a profile that parses and signs messages like requests. Its first endpoint is the opening request.
-func (s *socket) deriveProfile(parent *Profile) *Profile {
+func (s *Socket) deriveProfile(parent *Profile) *Profile {
 	p := *parent
 	p.socket, p.Sockets, p.Schemes, p.RateLimits, p.Tokens, p.Refusals = s, nil, s.Schemes, s.RateLimits, s.Tokens, nil
-	p.RPCMethod, p.PayloadHeader, p.BodyInBase64, p.acceptsOther, p.MaxBody, p.Port, p.QueryParams = "/", "", false, false, 0, 0, nil
-	p.Endpoints = append([]endpoint{{match: match{Content: []bodyKind{contentNone}}, Class: ClassRead, Params: &s.Query}}, s.Messages...)
+	p.RPCMethod, p.PayloadHeader, p.BodyInBase64, p.AcceptsOther, p.MaxBody, p.Port, p.QueryParams = "/", "", false, false, 0, 0, nil
+	p.Endpoints = append([]Endpoint{{Match: Match{Content: []wire.BodyKind{wire.ContentNone}}, Class: ClassRead, Params: &s.Query}}, s.Messages...)
 	if s.Clock != nil {
 		p.Clock = *s.Clock
 	}
 	return &p
 }
 
-func (s *socket) compileHosts(parent *Profile) error {
-	s.apis = map[string]restAPI{}
+func (s *Socket) compileHosts(parent *Profile) error {
+	s.APIs = map[string]RestAPI{}
 	for host, target := range s.Hosts {
 		restHost, name, hasEnvironment := strings.Cut(target, "/")
-		if !validHost(host) || !slices.Contains(parent.Hosts, restHost) {
+		if !wire.ValidHost(host) || !slices.Contains(parent.Hosts, restHost) {
 			return fmt.Errorf("hosts must map a name in lower case to one of the profile's hosts, not %s to %s", host, restHost)
 		}
-		api := restAPI{host: restHost}
+		api := RestAPI{Host: restHost}
 		if hasEnvironment {
 			environment, err := parent.Environment(name)
 			if err != nil {
 				return err
 			}
-			api.headers = environment.Headers
+			api.Headers = environment.Headers
 		}
-		s.apis[host] = api
+		s.APIs[host] = api
 	}
 	return nil
 }
 
-func (s *socket) compileMessage(row *endpoint) error {
+func (s *Socket) compileMessage(row *Endpoint) error {
 	switch {
 	case row.Params == nil:
 		return errors.New("params is required, because a broker could read an unlisted member, such as OP, as the message's name")
 	case row.Class == ClassToken || row.Class == ClassKeyManagement:
 		return errors.New("a message cannot return keys or tokens; give a login the class read, and list its tokens in incoming.redact")
-	case row.Class != ClassRead && (s.ID == "" || s.Incoming.ID.source == ""):
+	case row.Class != ClassRead && (s.ID == "" || s.Incoming.ID.Source == ""):
 		return errors.New("a message that changes something needs the socket's id and incoming.id")
 	}
 	if row.Methods = []string{"WS"}; len(row.Paths) == 0 {
 		row.Paths = s.Paths
 	}
-	return row.compile(s.profile)
+	return row.compile(s.Profile)
 }
 
 // SocketAddresses returns the broker's WebSockets, sorted. Each is a host with the pattern of a path, or a host alone if it is only public.
@@ -164,30 +169,30 @@ func (p *Profile) SocketAddresses() []string {
 	return slices.Compact(addresses)
 }
 
-// findSocket returns the socket at a host, port and path, or nil. port is empty if the URL has none.
-func (p *Profile) findSocket(host, port, path string) *socket {
+// FindSocket returns the socket at a host, port and path, or nil. port is empty if the URL has none.
+func (p *Profile) FindSocket(host, port, path string) *Socket {
 	segments := strings.Split(strings.TrimPrefix(path, "/"), "/")
-	return findIn(p.Sockets, func(s *socket) bool {
+	return syntax.Find(p.Sockets, func(s *Socket) bool {
 		return s.Hosts[host] != "" && (port == "" || port == "443" || slices.Contains(s.Ports, port)) &&
-			slices.ContainsFunc(s.Paths, func(pattern pathPattern) bool { return pattern.matches(segments) })
+			slices.ContainsFunc(s.Paths, func(pattern wire.PathPattern) bool { return pattern.Matches(segments) })
 	})
 }
 
-// classify returns the call for a message that was sent to an address. The call owns the message from then on.
-func (s *socket) classify(message *parsedRequest, address string) (*Call, error) {
-	row := s.profile.findEndpoint(message)
+// Classify returns the call for a message that was sent to an address. The call owns the message from then on.
+func (s *Socket) Classify(message *wire.Parsed, address string) (*Call, error) {
+	row := s.Profile.findEndpoint(message)
 	if row == nil {
-		return nil, fmt.Errorf("%w: the message %s at %s", ErrUnclassified, nameForError(message.messageName), address)
+		return nil, fmt.Errorf("%w: the message %s at %s", ErrUnclassified, wire.NameForError(message.MessageName), address)
 	}
-	return s.profile.readCall(&Call{profile: s.profile, request: message, endpoint: row})
+	return s.Profile.readCall(&Call{profile: s.Profile, request: message, endpoint: row})
 }
 
-// namingMember returns the first member of a message that names a listed message, or else its first member. The params of that message
+// NamingMember returns the first member of a message that names a listed message, or else its first member. The params of that message
 // decide whether it may have the others.
-func (s *socket) namingMember(x *jsonIndex) (first string) {
-	for _, i := range x.children(0) {
-		name := x.nodes[i].name
-		if slices.ContainsFunc(s.Messages, func(row endpoint) bool { return slices.Contains(row.RPCMethods, name) }) {
+func (s *Socket) NamingMember(x *wire.JSON) (first string) {
+	for _, i := range x.Children(0) {
+		name := x.Nodes[i].Name
+		if slices.ContainsFunc(s.Messages, func(row Endpoint) bool { return slices.Contains(row.RPCMethods, name) }) {
 			return name
 		}
 		if first == "" && "/"+name != s.ID {
@@ -198,38 +203,38 @@ func (s *socket) namingMember(x *jsonIndex) (first string) {
 }
 
 // MessageName returns the name of a WebSocket message, such as "order.create", or "".
-func (c *Call) MessageName() string { return c.request.messageName }
+func (c *Call) MessageName() string { return c.request.MessageName }
 
 // isUnsigned reports whether the call is a WebSocket message, or an opening request, that needs no signature.
 func (c *Call) isUnsigned() bool {
 	p := c.profile
-	return p.socket != nil && !slices.ContainsFunc(p.Schemes, func(s scheme) bool { return s.Match.matches(p, c.request) })
+	return p.socket != nil && !slices.ContainsFunc(p.Schemes, func(s Scheme) bool { return s.Match.Matches(p, c.request) })
 }
 
 // LogsIn reports whether a call on a WebSocket has a signature or a token.
 func (c LeasedCall) LogsIn() bool {
-	return len(c.tokens) > 0 || slices.ContainsFunc(c.profile.Schemes, func(s scheme) bool { return s.logsIn() && s.Match.matches(c.profile, c.request) })
+	return len(c.tokens) > 0 || slices.ContainsFunc(c.profile.Schemes, func(s Scheme) bool { return s.logsIn() && s.Match.Matches(c.profile, c.request) })
 }
 
 // WithID returns a WebSocket message with another ID, which consists of digits. previous is the bot's ID as it is written, without quotes; it is
 // "0" if the message has none.
 func (c LeasedCall) WithID(digits string) (_ LeasedCall, previous string, err error) {
 	s := c.profile.socket
-	x, isNumber := c.request.json, s.NumericID
+	x, isNumber := c.request.JSON, s.NumericID
 	previous = "0"
-	if i, hasID := x.byPointer[s.ID]; hasID && !x.isNull(i) {
-		if previous = x.raw(i); x.nodes[i].kind > jsonString || len(previous) > maxIdentifier {
-			return c, "", malformed("the message's ID must be a number, or a text of at most %d bytes", maxIdentifier)
+	if i, hasID := x.ByPointer[s.ID]; hasID && !x.IsNull(i) {
+		if previous = x.Raw(i); x.Nodes[i].Kind > wire.JSONString || len(previous) > wire.MaxIdentifier {
+			return c, "", wire.Malformedf("the message's ID must be a number, or a text of at most %d bytes", wire.MaxIdentifier)
 		}
-		if isNumber = x.nodes[i].kind != jsonString; !isNumber {
+		if isNumber = x.Nodes[i].Kind != wire.JSONString; !isNumber {
 			previous = previous[1 : len(previous)-1]
 		}
 	}
 	changed := *c.Call
-	changed.request = c.request.clone()
+	changed.request = c.request.Clone()
 	if !isNumber {
-		digits = quoteJSON(digits)
+		digits = wire.QuoteJSON(digits)
 	}
-	err = changed.request.putJSON(s.ID, digits)
+	err = changed.request.PutJSON(s.ID, digits)
 	return LeasedCall{&changed}, previous, err
 }

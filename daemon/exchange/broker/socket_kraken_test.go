@@ -14,15 +14,20 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
+	"warder/daemon/exchange/wsstream"
 )
 
-func streamAt(t testing.TB, address string) *broker.Stream {
+func streamAt(t testing.TB, address string) *wsstream.Stream {
 	t.Helper()
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := broker.NewStream("wss://"+address, profiles.All())
+	stream, err := wsstream.New("wss://"+address, profiles.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,10 +35,10 @@ func streamAt(t testing.TB, address string) *broker.Stream {
 }
 
 // summarizeMessage is like summarizeWithModes, and says "refused" for a malformed message.
-func summarizeMessage(t *testing.T, stream *broker.Stream, message string) string {
+func summarizeMessage(t *testing.T, stream *wsstream.Stream, message string) string {
 	t.Helper()
-	call, err := stream.Parse(broker.Frame{Data: []byte(message)})
-	if errors.Is(err, broker.ErrMalformed) {
+	call, err := stream.Parse(framing.Frame{Data: []byte(message)})
+	if errors.Is(err, wire.ErrMalformed) {
 		return "refused"
 	} else if err != nil {
 		t.Fatalf("%s: %v", message, err)
@@ -76,7 +81,7 @@ func TestMarginOrdersAndTimersOnKrakensWebSocket(t *testing.T) {
 		}
 	}
 	for path, message := range map[string]string{"/v2": `{"method":"cancel_all_orders_after","params":{"timeout":0}}`, "/": `{"event":"cancelAllOrdersAfter","timeout":0}`} {
-		if call, err := streamAt(t, "ws-auth.kraken.com"+path).Parse(broker.Frame{Data: []byte(message)}); err != nil || !call.SetsTimer() {
+		if call, err := streamAt(t, "ws-auth.kraken.com"+path).Parse(framing.Frame{Data: []byte(message)}); err != nil || !call.SetsTimer() {
 			t.Errorf("%s does not count as setting the timer: %v", message, err)
 		}
 	}
@@ -86,7 +91,7 @@ func TestDeribitsMessagesStateTheFactsOfREST(t *testing.T) {
 	stream := streamAt(t, "www.deribit.com/ws/api/v2")
 	for _, method := range []string{"private/buy", "private/sell"} {
 		for _, kind := range []string{"limit", "market", "stop_limit", "take_market", "trailing_stop"} {
-			rest, err := profile(t, "deribit").Parse(broker.Request{
+			rest, err := profile(t, "deribit").Parse(wire.Request{
 				Method: "GET", URL: "https://www.deribit.com/api/v2/" + method + "?instrument_name=BTC_USDC-PERPETUAL&amount=2&price=49&trigger_price=48&type=" + kind,
 			})
 			if err != nil {
@@ -104,7 +109,7 @@ func TestDeribitsMessagesStateTheFactsOfREST(t *testing.T) {
 func TestJSONRPCOverHTTPAtDeribit(t *testing.T) {
 	const body = `{"jsonrpc":"2.0","id":1,"method":"private/sell","params":{"instrument_name":"BTC_USDC-PERPETUAL","amount":2,"type":"limit","price":49}}`
 	p, now := profile(t, "deribit"), time.Unix(1_800_000_000, 0)
-	keyAndHeader := func(name string) (*broker.Fields, string) {
+	keyAndHeader := func(name string) (*secretfield.Fields, string) {
 		fields, err := p.DecodeFields(map[string][]byte{"api_key": []byte(name), "secret": []byte(name + "-secret")})
 		if err != nil {
 			t.Fatal(err)
@@ -144,7 +149,7 @@ func signMessageAt(t *testing.T, address, message string) (string, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	call, err := stream.Parse(broker.Frame{Data: []byte(message)})
+	call, err := stream.Parse(framing.Frame{Data: []byte(message)})
 	if err != nil {
 		return "", err
 	}
@@ -184,11 +189,11 @@ func TestMessagePackFrames(t *testing.T) {
 		subscription + "\x91\xa1\xff": false, subscription + "\x91\xc4\x01A": false, subscription + "\xdd\xff\xff\xff\xff": false,
 		subscription + strings.Repeat("\x91", 1000) + "\xc0": false, "\x81\x01\x01": false, "\x82\xa6action\xa9subscribe\xa6action\xa4auth": false,
 	} {
-		frame := broker.Frame{Data: []byte(packed), IsBinary: true}
+		frame := framing.Frame{Data: []byte(packed), IsBinary: true}
 		if _, err := stream.Parse(frame); (err == nil) != isValid {
 			t.Errorf("%q: %v", packed, err)
 		}
-		refusal := stream.Refusal(frame, broker.ErrMalformed, false, "no")[0]
+		refusal := stream.Refusal(frame, wire.ErrMalformed, false, "no")[0]
 		if want := "\x91\x83\xa1T\xa5error\xa4code\xcd\x01\x90\xa3msg\xa2no"; !refusal.IsBinary || string(refusal.Data) != want {
 			t.Errorf("%q: the refusal is %q", packed, refusal.Data)
 		}
@@ -205,7 +210,7 @@ func FuzzMessagePackFrames(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, packed []byte) {
-		frame := broker.Frame{Data: packed, IsBinary: true}
+		frame := framing.Frame{Data: packed, IsBinary: true}
 		stream.Read(frame)
 		call, err := stream.Parse(frame)
 		if err != nil || call.MessageName() == "auth" {

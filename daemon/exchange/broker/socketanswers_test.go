@@ -5,6 +5,10 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wsstream"
 )
 
 // TestOnlyCertainRejectionsOnSockets checks which answers of Gate, Bitget and OKX free what an order has used of a limit.
@@ -14,7 +18,7 @@ func TestOnlyCertainRejectionsOnSockets(t *testing.T) {
 	classic := socket{"wss://ws.bitget.com/v2/ws/private", `{"op":"trade","args":[{"instType":"SPOT","instId":"BTCUSDT","channel":"place-order","params":{"side":"buy","size":"1"}}]}`}
 	unified := socket{"wss://ws.bitget.com/v3/ws/private", `{"op":"trade","topic":"place-order","category":"spot","args":[{"symbol":"BTCUSDT","side":"buy","qty":"1"}]}`}
 	okx := socket{"wss://ws.okx.com/ws/v5/private", `{"op":"order","args":[{"instId":"BTC-USDT","side":"buy","sz":"1"}]}`}
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,11 +45,11 @@ func TestOnlyCertainRejectionsOnSockets(t *testing.T) {
 		{okx, `{"id":"7","op":"order","code":"1","data":[{"ordId":"","sCode":"51149"}]}`, "unknown"},
 		{okx, `{"id":"7","op":"order","code":"50004","data":[]}`, "unknown"},
 	} {
-		stream, err := broker.NewStream(c.url, profiles.All())
+		stream, err := wsstream.New(c.url, profiles.All())
 		if err != nil {
 			t.Fatal(err)
 		}
-		call, err := stream.Parse(broker.Frame{Data: []byte(c.order)})
+		call, err := stream.Parse(framing.Frame{Data: []byte(c.order)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -62,7 +66,7 @@ func TestOnlyCertainRejectionsOnSockets(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := "no answer"
-		if incoming := stream.Read(broker.Frame{Data: []byte(c.frame)}); incoming.AnswerTo == "7" {
+		if incoming := stream.Read(framing.Frame{Data: []byte(c.frame)}); incoming.AnswerTo == "7" {
 			switch placement := signed.Placement(incoming.Answer()); {
 			case placement.Rejected:
 				got = "rejected"
@@ -82,17 +86,17 @@ func TestOnlyCertainRejectionsOnSockets(t *testing.T) {
 
 // TestBitgetBatchIsNoExit checks that reduceOnly counts only in single orders, because a batch on the WebSocket does not have it.
 func TestBitgetBatchIsNoExit(t *testing.T) {
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := broker.NewStream("wss://ws.bitget.com/v3/ws/private", profiles.All())
+	stream, err := wsstream.New("wss://ws.bitget.com/v3/ws/private", profiles.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for topic, want := range map[string]broker.Effect{"place-order": broker.Reduces, "batch-place": broker.Increases} {
+	for topic, want := range map[string]trade.Effect{"place-order": trade.Reduces, "batch-place": trade.Increases} {
 		message := `{"op":"trade","topic":"` + topic + `","category":"usdt-futures","args":[{"symbol":"BTCUSDT","side":"sell","qty":"1","reduceOnly":"YES"}]}`
-		if call, err := stream.Parse(broker.Frame{Data: []byte(message)}); err != nil {
+		if call, err := stream.Parse(framing.Frame{Data: []byte(message)}); err != nil {
 			t.Error(err)
 		} else if call.Effect() != want {
 			t.Errorf("%s has the effect %s, want %s", topic, call.Effect(), want)

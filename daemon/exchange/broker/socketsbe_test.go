@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wsstream"
 )
 
 // sbeResponse has the status 200, one rate limit, the ID "node" and a message of fewer than 256 bytes.
@@ -15,9 +16,9 @@ func sbeResponse(message string) []byte {
 
 const sbeAck = "\x08\x00\x2c\x01\x03\x00\x04\x00" + "\x39\x30\x00\x00\x00\x00\x00\x00"
 
-func newSBEStream(t testing.TB) *broker.Stream {
+func newSBEStream(t testing.TB) *wsstream.Stream {
 	registry, _ := socketURLs(t)
-	stream, err := broker.NewStream("wss://ws-api.binance.com/ws-api/v3", registry.All())
+	stream, err := wsstream.New("wss://ws-api.binance.com/ws-api/v3", registry.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +36,7 @@ func TestAnswersInSBE(t *testing.T) {
 		sbeAck[:15]:                      `{}`,
 		sbeAck[:4] + "\x04" + sbeAck[5:]: `{}`, // another schema
 	} {
-		incoming := stream.Read(broker.Frame{Data: sbeResponse(message), IsBinary: true})
+		incoming := stream.Read(framing.Frame{Data: sbeResponse(message), IsBinary: true})
 		if incoming.AnswerTo != "node" {
 			t.Fatalf("%q answers %q", message, incoming.AnswerTo)
 		}
@@ -43,7 +44,7 @@ func TestAnswersInSBE(t *testing.T) {
 			t.Errorf("%q: got %d %s, want %s", message, status, body, want)
 		}
 	}
-	if !stream.Read(broker.Frame{Data: []byte("\x00\x00\x5b\x02\x03\x00\x04\x00"), IsBinary: true}).IsFill {
+	if !stream.Read(framing.Frame{Data: []byte("\x00\x00\x5b\x02\x03\x00\x04\x00"), IsBinary: true}).IsFill {
 		t.Error("an execution report is no fill")
 	}
 }
@@ -55,7 +56,7 @@ func FuzzSBE(f *testing.F) {
 	f.Add([]byte(sbeAck))
 	stream := newSBEStream(f)
 	f.Fuzz(func(t *testing.T, data []byte) {
-		frame, id := broker.Frame{Data: data, IsBinary: true}, []byte(nil)
+		frame, id := framing.Frame{Data: data, IsBinary: true}, []byte(nil)
 		changed := stream.ReplaceIDs(frame, func(old []byte) []byte { id = old; return []byte("of-the-bot") })
 		if stream.Read(frame).AnswerTo != "" && stream.Read(changed).AnswerTo != "of-the-bot" {
 			t.Errorf("%q has become %q", data, changed.Data)

@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wsstream"
 )
 
 const stakesProfile = `
@@ -56,26 +59,26 @@ func TestAccountIsRealUnlessKnownAsDemo(t *testing.T) {
 }
 
 func TestProposalsDoNotDisplaceTheLogin(t *testing.T) {
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := broker.NewStream("wss://ws.derivws.com/websockets/v3?app_id=1", profiles.All())
+	stream, err := wsstream.New("wss://ws.derivws.com/websockets/v3?app_id=1", profiles.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream.Read(broker.Frame{Data: []byte(`{"msg_type":"authorize","authorize":{"loginid":"VRTC1","is_virtual":1}}`)})
+	stream.Read(framing.Frame{Data: []byte(`{"msg_type":"authorize","authorize":{"loginid":"VRTC1","is_virtual":1}}`)})
 	for i := range 1100 {
-		stream.Read(broker.Frame{Data: fmt.Appendf(nil, `{"msg_type":"proposal","proposal":{"id":"p%d","ask_price":2},"echo_req":{"symbol":"R_100","basis":"stake","amount":2}}`, i)})
+		stream.Read(framing.Frame{Data: fmt.Appendf(nil, `{"msg_type":"proposal","proposal":{"id":"p%d","ask_price":2},"echo_req":{"symbol":"R_100","basis":"stake","amount":2}}`, i)})
 	}
-	call, err := stream.Parse(broker.Frame{Data: []byte(`{"buy":"p588","price":9}`)})
+	call, err := stream.Parse(framing.Frame{Data: []byte(`{"buy":"p588","price":9}`)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := call.PolicyContext(); got["account"] != "demo" || got["symbol"] != "R_100" || got["notional"] != int64(2e8) {
 		t.Errorf("the purchase has the context %v", got)
 	}
-	if _, err := stream.Parse(broker.Frame{Data: []byte(`{"buy":"p0","price":9}`)}); err == nil {
+	if _, err := stream.Parse(framing.Frame{Data: []byte(`{"buy":"p0","price":9}`)}); err == nil {
 		t.Error("the connection remembers any number of proposals")
 	}
 }

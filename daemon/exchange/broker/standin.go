@@ -7,6 +7,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // StandIns converts between a broker's tokens, such as listen keys, and the stand-ins that the holder of one lease gets for them.
@@ -17,9 +20,9 @@ type StandIns interface {
 	Token(standIn string) (string, error)
 }
 
-var standInPattern = regexp.MustCompile(`WARDERLEASE[A-Z2-7]+0[A-Z2-7]+`)
+var StandInPattern = regexp.MustCompile(`WARDERLEASE[A-Z2-7]+0[A-Z2-7]+`)
 
-func isStandIn(text string) bool { return text != "" && standInPattern.FindString(text) == text }
+func isStandIn(text string) bool { return text != "" && StandInPattern.FindString(text) == text }
 
 // pathSeparator follows a token from a URL, before that URL's path. The path can tell policies the type of account, and the broker may not
 // compare it with the token.
@@ -27,7 +30,7 @@ const pathSeparator = "\x00"
 
 // token is a broker's token in a request or a response.
 type token struct {
-	at            place // zero for the path's last segment, and in a response
+	at            wire.Place // zero for the path's last segment, and in a response
 	standIn, real string
 }
 
@@ -51,18 +54,18 @@ func (c LeasedCall) WithStandIns(standIns StandIns) (LeasedCall, error) {
 	}
 	changed := *c.Call
 	changed.standIns = standIns
-	if last := c.request.segments[len(c.request.segments)-1]; socket != nil && socket.TokenInPath && isStandIn(last) {
+	if last := c.request.Segments[len(c.request.Segments)-1]; socket != nil && socket.TokenInPath && isStandIn(last) {
 		changed.tokens = []token{{standIn: last}}
 	}
 	for _, at := range c.profile.Tokens {
-		text, found, err := c.request.clone().remove(at)
+		text, found, err := c.request.Clone().Remove(at)
 		switch {
 		case err != nil:
 			return c, err
 		case isStandIn(text):
 			changed.tokens = append(changed.tokens, token{at: at, standIn: text})
 		case found && socket != nil: // the token of another account would make the limits count that account's orders
-			return c, malformed("%s must be a token that the bot has requested through Warder with its lease", at.name)
+			return c, wire.Malformedf("%s must be a token that the bot has requested through Warder with its lease", at.Name)
 		}
 	}
 	for i := range changed.tokens {
@@ -71,8 +74,8 @@ func (c LeasedCall) WithStandIns(standIns StandIns) (LeasedCall, error) {
 			return c, err
 		}
 		text, path, isForOnePath := strings.Cut(content, pathSeparator)
-		if isForOnePath && path != c.request.path {
-			return c, malformed("the token is only for the URL with which the exchange has issued it")
+		if isForOnePath && path != c.request.Path {
+			return c, wire.Malformedf("the token is only for the URL with which the exchange has issued it")
 		}
 		changed.tokens[i].real = text
 	}
@@ -80,18 +83,18 @@ func (c LeasedCall) WithStandIns(standIns StandIns) (LeasedCall, error) {
 }
 
 // putTokens replaces the stand-ins in a request.
-func putTokens(p *parsedRequest, tokens []token) error {
+func putTokens(p *wire.Parsed, tokens []token) error {
 	for _, t := range tokens {
 		text := t.real
-		switch t.at.kind {
+		switch t.at.Kind {
 		case "":
-			p.path = strings.TrimSuffix(p.path, t.standIn) + url.PathEscape(t.real)
+			p.Path = strings.TrimSuffix(p.Path, t.standIn) + url.PathEscape(t.real)
 			continue
-		case placeQuery, placeForm, placeParam:
+		case wire.InQuery, wire.InForm, wire.InParam:
 			text = url.QueryEscape(t.real)
-		case placeHeader, placeJSON:
+		case wire.InHeader, wire.InJSON:
 		}
-		if err := p.put(t.at, text); err != nil {
+		if err := p.Put(t.at, text); err != nil {
 			return err
 		}
 	}
@@ -103,15 +106,15 @@ func (s *Signed) FindTokens(body []byte) {
 	if s.call == nil || s.call.standIns == nil || len(s.call.endpoint.StandIns) == 0 {
 		return
 	}
-	root := DecodeAnswer(body)
+	root := wire.DecodeAnswer(body)
 	for _, at := range s.call.endpoint.StandIns {
 		pointer, param, isInURL := strings.Cut(at, "?")
-		text := TextAt(root, pointer)
+		text := wire.TextAt(root, pointer)
 		validAt := ""
 		if address, err := url.Parse(text); isInURL && err == nil {
 			text, validAt = address.Query().Get(param), pathSeparator+cmp.Or(address.EscapedPath(), "/")
 		}
-		if len(text) >= minHidden {
+		if len(text) >= secretfield.MinHidden {
 			s.addToken(token{standIn: s.call.standIns.For(text + validAt), real: text})
 			s.hasFoundToken = true
 		}
@@ -119,9 +122,9 @@ func (s *Signed) FindTokens(body []byte) {
 }
 
 func (s *Signed) addToken(t token) {
-	quoted := quoteJSON(t.real)
+	quoted := wire.QuoteJSON(t.real)
 	for _, form := range []string{t.real, url.QueryEscape(t.real), strings.ReplaceAll(t.real, "/", `\/`), quoted[1 : len(quoted)-1]} {
-		if len(form) >= minHidden && !slices.ContainsFunc(s.tokens, func(known token) bool { return known.real == form }) {
+		if len(form) >= secretfield.MinHidden && !slices.ContainsFunc(s.tokens, func(known token) bool { return known.real == form }) {
 			s.tokens = append(s.tokens, token{standIn: t.standIn, real: form})
 		}
 	}
@@ -138,8 +141,8 @@ func (s *Signed) putStandIns(text []byte) []byte {
 	for _, t := range s.tokens {
 		text = bytes.ReplaceAll(text, []byte(t.real), []byte(t.standIn))
 	}
-	if s.hasFoundToken && s.call.request.base != "" {
-		base := "ws" + strings.TrimPrefix(s.call.request.base, "http")
+	if s.hasFoundToken && s.call.request.Base != "" {
+		base := "ws" + strings.TrimPrefix(s.call.request.Base, "http")
 		text = []byte(strings.NewReplacer("wss://", base, `wss:\/\/`, base).Replace(string(text)))
 	}
 	return text

@@ -7,14 +7,15 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // stockBrokers sign nothing: each request has a token. Their sources are in the profiles.
 func stockBrokers() []exchange {
 	bearer := func(s receivedRequest, _ privateKeys) bool { return s.get("Authorization") == "Bearer "+testSecret }
-	posts := func(target string, headers ...string) []broker.Request {
-		return []broker.Request{jsonRequest("POST "+target+" {}", headers...)}
+	posts := func(target string, headers ...string) []wire.Request {
+		return []wire.Request{jsonRequest("POST "+target+" {}", headers...)}
 	}
 	return []exchange{
 		{profile: "oanda", scheme: "bearer", field: "api_key", requests: posts("api-fxtrade.oanda.com/v3/accounts/this_account/orders"),
@@ -30,9 +31,9 @@ func stockBrokers() []exchange {
 }
 
 // jsonRequest parses "METHOD host/path BODY". The body can contain spaces. headers are names and values.
-func jsonRequest(text string, headers ...string) broker.Request {
+func jsonRequest(text string, headers ...string) wire.Request {
 	parts := append(strings.SplitN(text, " ", 3), "")
-	r := broker.Request{Method: parts[0], URL: "https://" + parts[1], Body: []byte(parts[2]), Header: http.Header{"Content-Type": {"application/json"}}}
+	r := wire.Request{Method: parts[0], URL: "https://" + parts[1], Body: []byte(parts[2]), Header: http.Header{"Content-Type": {"application/json"}}}
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
@@ -45,7 +46,7 @@ func checkSymbolsAndOrders(t *testing.T, name string, cases [][2]string, headers
 	for _, c := range cases {
 		call, err := profile(t, name).Parse(jsonRequest(c[0], headers...))
 		got := []string{"refused"}
-		if !errors.Is(err, broker.ErrMalformed) {
+		if !errors.Is(err, wire.ErrMalformed) {
 			if err != nil {
 				t.Fatalf("%s: %v", c[0], err)
 			}
@@ -227,11 +228,11 @@ func TestRequestsStayInTheCredentialsAccount(t *testing.T) {
 		}
 		signed, _, err := p.Sign(r, fields.WithTokens(map[string]string{"access_token": "t", "cst": "t", "security_token": "t"}), testTime())
 		got := fmt.Sprint(signed.URL, signed.Header, string(signed.Body))
-		if c.want == "" && (!errors.Is(err, broker.ErrMalformed) || !strings.Contains(err.Error(), "another account")) || c.want != "" && (err != nil || !strings.Contains(got, c.want)) {
+		if c.want == "" && (!errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), "another account")) || c.want != "" && (err != nil || !strings.Contains(got, c.want)) {
 			t.Errorf("%s %s: got %s, %v; want %q", c.request, c.header, got, err, c.want)
 		}
 		given["account_id"] = []byte("A-1/../A-2")
-		if _, err := p.DecodeFields(given); !errors.Is(err, broker.ErrField) {
+		if _, err := p.DecodeFields(given); !errors.Is(err, secretfield.ErrInvalid) {
 			t.Errorf("%s accepts a path as the account's ID: %v", c.profile, err)
 		}
 	}

@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 const ownProfile = `name: shop
@@ -30,9 +33,9 @@ endpoints:
 refusals: [{status: 403, body: '{"error":"{message}"}'}]
 `
 
-func builtinProfiles(t testing.TB) *broker.Registry {
+func builtinProfiles(t testing.TB) *catalog.Registry {
 	t.Helper()
-	r, err := broker.Builtin()
+	r, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,9 +54,9 @@ func checkedFile(t *testing.T, file string) *broker.Profile {
 func shopWith(addition string) string { return ownProfile + "---\nextends: shop\n" + addition + "\n" }
 
 // plainRequest parses "METHOD HOST/PATH [BODY]".
-func plainRequest(text string) broker.Request {
+func plainRequest(text string) wire.Request {
 	parts := append(strings.SplitN(text, " ", 3), "")
-	r := broker.Request{Method: parts[0], URL: "https://" + parts[1], Header: http.Header{}, Body: []byte(parts[2])}
+	r := wire.Request{Method: parts[0], URL: "https://" + parts[1], Header: http.Header{}, Body: []byte(parts[2])}
 	if strings.HasPrefix(parts[2], "{") {
 		r.Header.Set("Content-Type", "application/json")
 	} else if parts[2] != "" {
@@ -220,7 +223,7 @@ func TestHintsAtBuiltInProfiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		builtin, _ := builtinProfiles(t).Get(name)
-		file, before := "", map[*broker.Request]*broker.Call{}
+		file, before := "", map[*wire.Request]*broker.Call{}
 		for _, v := range vectors {
 			r := v.Inbound.Request()
 			call, err := builtin.Parse(r)
@@ -280,13 +283,13 @@ func FuzzStoredFile(f *testing.F) {
 		f.Add(strings.Replace(p.Source(), "name: "+name, "name: copy", 1))
 	}
 	f.Fuzz(func(t *testing.T, file string) {
-		broker.NameInFile([]byte(file))
+		catalog.NameInFile([]byte(file))
 		p, err := builtinProfiles(t).LoadStored([]byte(file), 1)
 		if err != nil {
 			return
 		}
 		call, err := p.Try(plainRequest(`POST shop.example.com/order {"side":"buy"}`), time.Now())
-		if err == nil && strings.HasPrefix(file, ownProfile+"---\n") && (call.Class() != broker.ClassTrade || call.Effect() != broker.Increases) {
+		if err == nil && strings.HasPrefix(file, ownProfile+"---\n") && (call.Class() != broker.ClassTrade || call.Effect() != trade.Increases) {
 			t.Errorf("an addition has changed the order to %s, %s", call.Class(), call.Effect())
 		}
 	})

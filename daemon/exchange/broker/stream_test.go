@@ -9,11 +9,15 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wire"
+	"warder/daemon/exchange/wsstream"
 )
 
 // socketURLs returns a URL for each private WebSocket of the built-in profiles.
-func socketURLs(t testing.TB) (registry *broker.Registry, urls []string) {
-	registry, err := broker.Builtin()
+func socketURLs(t testing.TB) (registry *catalog.Registry, urls []string) {
+	registry, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,11 +54,11 @@ func FuzzStream(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, at uint8, data []byte, isBinary bool) {
-		stream, err := broker.NewStream(urls[int(at)%len(urls)], registry.All())
+		stream, err := wsstream.New(urls[int(at)%len(urls)], registry.All())
 		if err != nil {
 			t.Fatal(err)
 		}
-		frame := broker.Frame{Data: data, IsBinary: isBinary}
+		frame := framing.Frame{Data: data, IsBinary: isBinary}
 		if incoming := stream.Read(frame); incoming.AnswerTo != "" {
 			incoming.Answer()
 		}
@@ -64,7 +68,7 @@ func FuzzStream(f *testing.F) {
 			t.Errorf("the refusal %+v lacks its reason", refusal)
 		}
 		call, err := stream.Parse(frame)
-		if err != nil && !errors.Is(err, broker.ErrMalformed) && !errors.Is(err, broker.ErrUnclassified) {
+		if err != nil && !errors.Is(err, wire.ErrMalformed) && !errors.Is(err, broker.ErrUnclassified) {
 			t.Errorf("an unexpected kind of error: %v", err)
 		}
 		if err != nil || call.Class() == broker.ClassRead {
@@ -79,7 +83,7 @@ func FuzzStream(f *testing.F) {
 // TestStreamRemovesSecretsLater checks that a login's secrets stay hidden after many other signed messages, and after time has passed.
 func TestStreamRemovesSecretsLater(t *testing.T) {
 	registry, _ := socketURLs(t)
-	stream, err := broker.NewStream("wss://stream.bybit.com/v5/private", registry.All())
+	stream, err := wsstream.New("wss://stream.bybit.com/v5/private", registry.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +91,7 @@ func TestStreamRemovesSecretsLater(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	now, login := time.Unix(1_800_000_000, 0), broker.Frame{Data: []byte(`{"op":"auth","args":["","1",""]}`)}
+	now, login := time.Unix(1_800_000_000, 0), framing.Frame{Data: []byte(`{"op":"auth","args":["","1",""]}`)}
 	var signatures []string
 	for range 200 {
 		now = now.Add(time.Second)
@@ -102,10 +106,10 @@ func TestStreamRemovesSecretsLater(t *testing.T) {
 	}
 	for _, secret := range []string{"real-key/0123456789", `real-key\/0123456789`, "real-key%2F0123456789", signatures[0], signatures[150], signatures[199]} {
 		echo := []byte("a " + secret + secret + " b")
-		if got := stream.Redact(broker.Frame{Data: echo}).Data; string(got) != "a removed-by-warderremoved-by-warder b" {
+		if got := stream.Redact(framing.Frame{Data: echo}).Data; string(got) != "a removed-by-warderremoved-by-warder b" {
 			t.Errorf("%s has become %s", echo, got)
 		}
-		if got := stream.Redact(broker.Frame{Data: echo, IsBinary: true}).Data; string(got) != "a "+strings.Repeat("x", 2*len(secret))+" b" {
+		if got := stream.Redact(framing.Frame{Data: echo, IsBinary: true}).Data; string(got) != "a "+strings.Repeat("x", 2*len(secret))+" b" {
 			t.Errorf("%s has become %s in a binary frame", echo, got)
 		}
 	}

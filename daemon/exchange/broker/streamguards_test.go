@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wire"
 )
 
 // numberedTokens has a token for each stand-in, which ends like it.
@@ -36,7 +38,7 @@ func TestStreamNeverForgetsTokens(t *testing.T) {
 	for i := range 50 {
 		now = now.Add(2 * time.Minute)
 		standIn := fmt.Sprintf("%s%c%c", standInStart, 'A'+i/26, 'A'+i%26)
-		message := broker.Frame{Data: fmt.Appendf(nil, `{"method":"subscribe","params":{"token":%q}}`, standIn)}
+		message := framing.Frame{Data: fmt.Appendf(nil, `{"method":"subscribe","params":{"token":%q}}`, standIn)}
 		call, parseErr := stream.Parse(message)
 		leased, tokenErr := broker.LeasedCall{Call: call}.WithStandIns(numberedTokens{})
 		signed, signErr := leased.Resign(key, now)
@@ -47,21 +49,21 @@ func TestStreamNeverForgetsTokens(t *testing.T) {
 		}
 		standIns, tokens = standIns+" "+standIn, tokens+" "+token
 	}
-	if got := stream.Redact(broker.Frame{Data: []byte(tokens)}).Data; string(got) != standIns {
+	if got := stream.Redact(framing.Frame{Data: []byte(tokens)}).Data; string(got) != standIns {
 		t.Errorf("the bot gets %s", got)
 	}
 }
 
 func TestKuCoinsSignatureHidesNoOperation(t *testing.T) {
 	stream := streamAt(t, "wsapi.kucoin.com/v1/private")
-	if _, err := stream.Parse(broker.Frame{Data: []byte(`{"id":"1","op":"unlisted","signature":"a"}`)}); !errors.Is(err, broker.ErrUnclassified) {
+	if _, err := stream.Parse(framing.Frame{Data: []byte(`{"id":"1","op":"unlisted","signature":"a"}`)}); !errors.Is(err, broker.ErrUnclassified) {
 		t.Errorf("an unlisted operation with a signature: got %v", err)
 	}
 }
 
 func TestBitgetsTimeoutIsNoRejection(t *testing.T) {
 	p := streamAt(t, "ws.bitget.com/v3/ws/private").Profile()
-	call, err := p.Parse(broker.Request{
+	call, err := p.Parse(wire.Request{
 		Method: http.MethodPost, URL: "https://api.bitget.com/api/v3/trade/place-order", Header: http.Header{"Content-Type": {"application/json"}},
 		Body: []byte(`{"category":"SPOT","symbol":"BTCUSDT","side":"buy","qty":"1"}`),
 	})

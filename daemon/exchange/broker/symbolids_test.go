@@ -4,7 +4,10 @@ import (
 	"errors"
 	"testing"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 const profileWithSymbolIDs = `
@@ -28,7 +31,7 @@ func TestSymbolIDs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table, err := broker.ReadSymbolIDs(p.SymbolIDs, &p.Environments[1], func(r broker.Request) ([]byte, error) {
+	table, err := accountspec.ReadSymbolIDs(p.SymbolIDs, &p.Environments[1], func(r wire.Request) ([]byte, error) {
 		if r.Header.Get("X-Demo") != "1" {
 			t.Errorf("the request lacks the environment's header: %v", r.Header)
 		}
@@ -37,11 +40,11 @@ func TestSymbolIDs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lookup := func(key broker.ListedSymbol) (broker.ListedSymbol, error) {
+	lookup := func(key trade.ListedSymbol) (trade.ListedSymbol, error) {
 		if row, isKnown := table[key]; isKnown {
 			return row, nil
 		}
-		return broker.ListedSymbol{}, broker.ErrSymbolID
+		return trade.ListedSymbol{}, trade.ErrSymbolID
 	}
 	for _, test := range []struct {
 		path, body, symbol string
@@ -49,12 +52,12 @@ func TestSymbolIDs(t *testing.T) {
 	}{
 		{"order", `{"code":1}`, "BTC-USDT", nil},
 		{"order", `{"symbol":"ETH-USDT"}`, "ETH-USDT", nil},
-		{"order", `{"code":2}`, "", broker.ErrSymbolID},
-		{"order", `{"code":"01"}`, "", broker.ErrSymbolID},
+		{"order", `{"code":2}`, "", trade.ErrSymbolID},
+		{"order", `{"code":"01"}`, "", trade.ErrSymbolID},
 		{"cancel", `{"code":1}`, "BTC-USDT", nil},
 		{"cancel", `{"code":3}`, "", nil},
 	} {
-		call, err := p.Parse(broker.PublicRequest("https://api.example.com/"+test.path, test.body))
+		call, err := p.Parse(accountspec.PublicRequest("https://api.example.com/"+test.path, test.body))
 		if err == nil && call.LacksSymbols() {
 			call, err = call.WithSymbols(lookup)
 		}

@@ -12,12 +12,15 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 )
 
 // builtin is loaded once, because compiling all profiles takes long under the race detector.
-var builtin = sync.OnceValues(broker.Builtin)
+var builtin = sync.OnceValues(catalog.Builtin)
 
-func registry(t testing.TB) *broker.Registry {
+func registry(t testing.TB) *catalog.Registry {
 	t.Helper()
 	r, err := builtin()
 	if err != nil {
@@ -97,7 +100,7 @@ func TestVerifyRefusesChangedRequests(t *testing.T) {
 		}
 		lease, credential := vectorFields(t, v.Lease, fields), vectorFields(t, v.Credential, fields)
 		now := time.UnixMilli(v.NowMS)
-		resign := func(r broker.Request) error {
+		resign := func(r wire.Request) error {
 			call, err := profile(t, "binance").Parse(r)
 			if err != nil {
 				return err
@@ -130,12 +133,12 @@ func TestVerifyRefusesChangedRequests(t *testing.T) {
 		other := in
 		other.Header = in.Header.Clone()
 		other.Header.Set("X-MBX-APIKEY", "LEASE-other")
-		if err := resign(other); !errors.Is(err, broker.ErrLease) {
-			t.Errorf("a request with the API key of another lease: got %v, want %v", err, broker.ErrLease)
+		if err := resign(other); !errors.Is(err, wire.ErrLease) {
+			t.Errorf("a request with the API key of another lease: got %v, want %v", err, wire.ErrLease)
 		}
 		lease, credential = credential, lease
-		if err := resign(in); !errors.Is(err, broker.ErrLease) {
-			t.Errorf("a request that was signed with another lease: got %v, want %v", err, broker.ErrLease)
+		if err := resign(in); !errors.Is(err, wire.ErrLease) {
+			t.Errorf("a request that was signed with another lease: got %v, want %v", err, wire.ErrLease)
 		}
 	}
 	if changes < 1000 {
@@ -143,7 +146,7 @@ func TestVerifyRefusesChangedRequests(t *testing.T) {
 	}
 }
 
-func vectorFields(t *testing.T, given, names map[string]string) *broker.Fields {
+func vectorFields(t *testing.T, given, names map[string]string) *secretfield.Fields {
 	t.Helper()
 	m := map[string]string{}
 	for field, name := range names {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/stubexchange"
 )
 
@@ -18,17 +19,17 @@ func walletFields() map[string][]byte {
 	return map[string][]byte{"api_key": []byte(address), "private_key": []byte(privateKey)}
 }
 
-func hyperliquidAction(body string) broker.Request {
+func hyperliquidAction(body string) wire.Request {
 	return postRequest("api.hyperliquid.xyz/exchange", "json", body)
 }
 
 func walletExchanges() []exchange {
 	cancel := hyperliquidAction(fmt.Sprintf(`{"action":{"type":"cancel","cancels":[{"a":0,"o":7}]},"nonce":%d}`, testTime().UnixMilli()))
 	return []exchange{
-		{"hyperliquid", "action", "private_key", []broker.Request{cancel}, func(s receivedRequest, _ privateKeys) bool {
+		{"hyperliquid", "action", "private_key", []wire.Request{cancel}, func(s receivedRequest, _ privateKeys) bool {
 			return s.path == "/exchange" && testWallet().HasSignedAction(s.body)
 		}},
-		{"hyperliquid", "info", "private_key", []broker.Request{postRequest("api.hyperliquid.xyz/info", "json", `{"type":"openOrders"}`)},
+		{"hyperliquid", "info", "private_key", []wire.Request{postRequest("api.hyperliquid.xyz/info", "json", `{"type":"openOrders"}`)},
 			func(receivedRequest, privateKeys) bool { return true }}, // anybody can read an account
 	}
 }
@@ -54,13 +55,13 @@ func TestVerifyWalletAction(t *testing.T) {
 		"r without its leading zero": {mainnet, 0, nil},
 		"the other network's source": {testnet, 0, nil},
 		"old":                        {mainnet, time.Minute, broker.ErrClock},
-		"another size":               {changed(`"s":"100"`, `"s":"100.0"`), 0, broker.ErrLease},
-		"another nonce":              {changed(`"nonce":0`, `"nonce":1`), 0, broker.ErrLease},
-		"an expiry":                  {changed(`"expiresAfter":null`, `"expiresAfter":5`), 0, broker.ErrLease},
-		"another v":                  {changed(`"v":27`, `"v":31`), 0, broker.ErrLease},
-		"a vault":                    {changed(`"vaultAddress":null`, `"vaultAddress":"0x01"`), 0, broker.ErrMalformed},
-		"a builder's fee":            {changed(`"na"`, `"na","builder":{"b":"0x01","f":1}`), 0, broker.ErrMalformed},
-		"a fee for priority":         {changed(`"na"`, `{"p":1}`), 0, broker.ErrMalformed},
+		"another size":               {changed(`"s":"100"`, `"s":"100.0"`), 0, wire.ErrLease},
+		"another nonce":              {changed(`"nonce":0`, `"nonce":1`), 0, wire.ErrLease},
+		"an expiry":                  {changed(`"expiresAfter":null`, `"expiresAfter":5`), 0, wire.ErrLease},
+		"another v":                  {changed(`"v":27`, `"v":31`), 0, wire.ErrLease},
+		"a vault":                    {changed(`"vaultAddress":null`, `"vaultAddress":"0x01"`), 0, wire.ErrMalformed},
+		"a builder's fee":            {changed(`"na"`, `"na","builder":{"b":"0x01","f":1}`), 0, wire.ErrMalformed},
+		"a fee for priority":         {changed(`"na"`, `{"p":1}`), 0, wire.ErrMalformed},
 		"an unlisted action":         {changed(`"order"`, `"vaultTransfer"`), 0, broker.ErrUnclassified},
 	} {
 		call, err := p.Parse(hyperliquidAction(test.body))

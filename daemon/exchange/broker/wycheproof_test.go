@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/hsm/wycheproof"
 )
 
@@ -59,7 +60,7 @@ func TestWycheproofRSA(t *testing.T) {
 			}
 			key := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: g.PKCS8})
 			got, err := sign(fmt.Sprintf("rsa_pkcs1('%s', cred('s'), hexdec(json('/m')))", hash), "pem rsa", key, v.Message)
-			if err != nil && !errors.Is(err, broker.ErrField) {
+			if err != nil && !errors.Is(err, secretfield.ErrInvalid) {
 				t.Errorf("%s, test %d: %v", name, v.ID, err)
 			}
 			return wycheproof.AcceptedIf(bytes.Equal(got, v.Sig))

@@ -11,6 +11,8 @@ import (
 
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/syntax"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -35,7 +37,7 @@ func (p Pin) String() string {
 // Store has the built-in profiles and the stored ones. It is safe for concurrent use.
 type Store struct {
 	db      *kv.DB
-	builtin *broker.Registry
+	builtin *catalog.Registry
 
 	mu sync.Mutex // guards compiled
 	// compiled has at most [MaxVersions] entries. A version stays while it is stored, because open connections and rate limits refer to it.
@@ -49,7 +51,7 @@ type cacheKey struct {
 }
 
 // New returns a store for the profiles in db.
-func New(db *kv.DB, builtin *broker.Registry) *Store {
+func New(db *kv.DB, builtin *catalog.Registry) *Store {
 	return &Store{db: db, builtin: builtin, compiled: map[cacheKey]*broker.Profile{}}
 }
 
@@ -131,7 +133,7 @@ func (s *Store) Choose(ctx context.Context, text string) (*broker.Profile, error
 func (s *Store) parsePin(tx *kv.Tx, text string) (Pin, error) {
 	name, version, hasVersion := strings.Cut(text, "@")
 	_, unknown := s.builtin.Get(name)
-	if !broker.IsProfileName(name) || version == "builtin" {
+	if !syntax.IsProfileName(name) || version == "builtin" {
 		return Pin{Name: name}, unknown
 	}
 	history, err := readHistory(tx, name)
@@ -158,7 +160,7 @@ func (s *Store) parsePin(tx *kv.Tx, text string) (Pin, error) {
 
 // Registry returns the built-in profiles together with the versions that are stored at the time of each use. It is for questions that no
 // credential belongs to, such as the list of all hosts. It leaves out what the node cannot read, for example while it is sealed.
-func (s *Store) Registry() *broker.Registry {
+func (s *Store) Registry() *catalog.Registry {
 	return s.builtin.With(func() []*broker.Profile {
 		stored, _ := kvread.View(context.Background(), s.db, func(tx *kv.Tx) (stored []*broker.Profile, err error) {
 			all, err := readHistories(tx)

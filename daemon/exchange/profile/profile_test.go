@@ -11,7 +11,10 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
 	"warder/keystore"
@@ -34,7 +37,7 @@ type fixture struct {
 // open returns a cluster of a release without built-in profiles.
 func open(t *testing.T) fixture {
 	db, _ := keystoretest.Open(t)
-	f := fixture{credential.New(db, &broker.Registry{}), t, db}
+	f := fixture{credential.New(db, &catalog.Registry{}), t, db}
 	_, _, err := f.Profiles().Put(t.Context(), file("shop", "one"), "alice", time.Now())
 	f.expect(profile.ErrOldCluster, err)
 	f.expect(nil, db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
@@ -86,18 +89,18 @@ func TestOnlySetPinMovesACredential(t *testing.T) {
 	f.expect(nil, errors.Join(err1, err2, err3))
 	f.expectHost("one")
 	old, _ := f.Profile(ctx, handle)
-	call, err := old.Parse(broker.Request{Method: "GET", URL: "https://one.example.com/items"})
+	call, err := old.Parse(wire.Request{Method: "GET", URL: "https://one.example.com/items"})
 	f.expect(nil, err)
 	_, err = f.Sign(ctx, handle, call, time.Now())
 	f.expect(nil, err)
 
-	for pin, want := range map[profile.Pin]error{{"shop", 3}: broker.ErrField, {"shop", 4}: broker.ErrUnknownProfile, {"other", 1}: credential.ErrInvalid, {"shop", 2}: nil} {
+	for pin, want := range map[profile.Pin]error{{"shop", 3}: secretfield.ErrInvalid, {"shop", 4}: broker.ErrUnknownProfile, {"other", 1}: credential.ErrInvalid, {"shop", 2}: nil} {
 		_, err = f.SetPin(ctx, handle, pin)
 		f.expect(want, err)
 	}
 	f.expectHost("two")
 	_, err = f.Sign(ctx, handle, call, time.Now()) // a request that was parsed before the move
-	f.expect(broker.ErrField, err)
+	f.expect(secretfield.ErrInvalid, err)
 }
 
 func TestNamesAndNumbersAreNotReused(t *testing.T) {
@@ -122,7 +125,7 @@ func TestLaterBuiltInProfileWithTheSameName(t *testing.T) {
 	f.put(file("binance", "own"), "binance@1")
 	_, err := f.Create(t.Context(), handle, "binance", key(), time.Now())
 	f.expect(nil, err)
-	builtin, err := broker.Builtin()
+	builtin, err := catalog.Builtin()
 	f.expect(nil, err)
 	f.Store = credential.New(f.db, builtin)
 	f.expectHost("own")

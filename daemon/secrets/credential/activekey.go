@@ -3,7 +3,7 @@ package credential
 import (
 	"fmt"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -13,7 +13,7 @@ type Key struct {
 	Destination
 	// ID differs for each version, and for a later credential of the same name. Unlike the revision, nothing else changes it.
 	ID     string
-	Fields *broker.Fields // shared; do not wipe them
+	Fields *secretfield.Fields // shared; do not wipe them
 }
 
 // ActiveKey returns a credential's active version as a transaction sees it. Its errors include [ErrNotFound] and keystore.ErrNoActiveVersion.

@@ -9,8 +9,8 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/profile"
+	"warder/daemon/exchange/wire"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -115,7 +115,7 @@ func (c Credential) DroppedFields() []string {
 
 // Signed holds a signed request and the number of the credential version that signed it.
 type Signed struct {
-	Request broker.Request
+	Request wire.Request
 	Version uint32
 }
 

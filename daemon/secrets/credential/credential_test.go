@@ -12,6 +12,9 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"
 	"warder/keystore/keystoretest"
@@ -26,7 +29,7 @@ type fixture struct {
 }
 
 // profiles are loaded once, because that takes long under the race detector.
-var profiles = sync.OnceValues(broker.Builtin)
+var profiles = sync.OnceValues(catalog.Builtin)
 
 func open(t testing.TB) *fixture {
 	t.Helper()
@@ -85,7 +88,7 @@ func (f *fixture) create(t testing.TB, h credential.Handle) credential.Credentia
 
 func (f *fixture) sign(t testing.TB, h credential.Handle) (credential.Signed, error) {
 	t.Helper()
-	call, err := f.profile.Parse(broker.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order", Body: []byte(order),
+	call, err := f.profile.Parse(wire.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order", Body: []byte(order),
 		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}})
 	if err != nil {
 		t.Fatal(err)
@@ -308,10 +311,10 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		want          error
 	}{
 		{"unknown profile", "nobody", values("secret", canary), broker.ErrUnknownProfile},
-		{"invalid key", "binance", values("api_key", "k", "ed25519_key", canary), broker.ErrField},
-		{"missing field", "binance", values("secret", canary), broker.ErrField},
-		{"unknown field", "binance", values("api_key", "k", "secret", "s", "pin", canary), broker.ErrField},
-		{"no fields", "static", nil, broker.ErrField},
+		{"invalid key", "binance", values("api_key", "k", "ed25519_key", canary), secretfield.ErrInvalid},
+		{"missing field", "binance", values("secret", canary), secretfield.ErrInvalid},
+		{"unknown field", "binance", values("api_key", "k", "secret", "s", "pin", canary), secretfield.ErrInvalid},
+		{"no fields", "static", nil, secretfield.ErrInvalid},
 		{"too large", "static", values("a", strings.Repeat(long, 64), "b", canary), credential.ErrInvalid},
 		{"64 KiB without the feature", "static", values("a", long, "b", long, "c", long, "d", long), credential.ErrFeatureOff},
 		{"a long field without the feature", "static", values("a", long+canary), credential.ErrFeatureOff},
@@ -328,8 +331,8 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		})
 	}
 	f.create(t, h)
-	if _, err := f.Rotate(ctx, h, values("api_key", "k", "rsa_key", canary), 0, now()); !errors.Is(err, broker.ErrField) || strings.Contains(err.Error(), canary) {
-		t.Errorf("rotating with an invalid field: got %v; want %v without the value", err, broker.ErrField)
+	if _, err := f.Rotate(ctx, h, values("api_key", "k", "rsa_key", canary), 0, now()); !errors.Is(err, secretfield.ErrInvalid) || strings.Contains(err.Error(), canary) {
+		t.Errorf("rotating with an invalid field: got %v; want %v without the value", err, secretfield.ErrInvalid)
 	}
 	if c, err := f.Get(ctx, h); err != nil || len(c.Versions) != 1 {
 		t.Errorf("the refused rotation changed the credential: %+v %v", c, err)
@@ -347,8 +350,8 @@ func TestStaticCredential(t *testing.T) {
 		t.Errorf("the revealed fields are not those that were stored: %v", err)
 	}
 	got.Wipe()
-	if _, err := f.sign(t, h); !errors.Is(err, broker.ErrField) {
-		t.Errorf("signing with a static credential: got %v, want %v", err, broker.ErrField)
+	if _, err := f.sign(t, h); !errors.Is(err, secretfield.ErrInvalid) {
+		t.Errorf("signing with a static credential: got %v, want %v", err, secretfield.ErrInvalid)
 	}
 	f.create(t, newHandle("trading", "binance"))
 	list, err := f.List(ctx, identity.MustName("trading"))

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/version"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -29,7 +30,7 @@ func requireFeature(tx *kv.Tx, feature, what string) error {
 type Destination struct {
 	Profile *broker.Profile
 	// Environment is nil if the credential does not state one.
-	Environment *broker.Environment
+	Environment *wire.Environment
 	// Revision is the credential's. It changes with the key, the environment and the version of the profile.
 	Revision uint64
 }

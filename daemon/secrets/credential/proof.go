@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -43,7 +44,7 @@ func (c Change) readKept(h Handle, now time.Time) func(*kv.Tx) (Values, error) {
 // AddProvedVersion is like [Store.AddVersion], but first passes the new version's key to prove, whose error stops it. If the credential
 // changes meanwhile, the proof is about another key or environment, and the error is [ErrBusy]. Profiles without hosts need no proof.
 // prove may lengthen the change's grace period.
-func (s *Store) AddProvedVersion(ctx context.Context, h Handle, change *Change, clock func() time.Time, prove func(Destination, *broker.Fields) error) (Credential, error) {
+func (s *Store) AddProvedVersion(ctx context.Context, h Handle, change *Change, clock func() time.Time, prove func(Destination, *secretfield.Fields) error) (Credential, error) {
 	d, err := s.Destination(ctx, h)
 	if err != nil {
 		return Credential{}, err
@@ -71,7 +72,7 @@ func (s *Store) AddProvedVersion(ctx context.Context, h Handle, change *Change, 
 }
 
 // newKey returns the fields that a version with these values would have. It does not change the values.
-func (s *Store) newKey(ctx context.Context, profile *broker.Profile, values Values, readKept func(*kv.Tx) (Values, error)) (*broker.Fields, error) {
+func (s *Store) newKey(ctx context.Context, profile *broker.Profile, values Values, readKept func(*kv.Tx) (Values, error)) (*secretfield.Fields, error) {
 	given := Values{}
 	defer given.Wipe()
 	for name, value := range values {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/daemon/secrets/credential"
 )
 
@@ -24,7 +24,7 @@ func TestKeptSecretsCannotBeSentElsewhere(t *testing.T) {
 		{[]string{"host", "other.example.com", "api_key", "user", "secret", "new"}, nil},
 	} {
 		isTried := false
-		_, err := f.AddProvedVersion(t.Context(), h, &credential.Change{Values: values(c.change...), Keep: true}, now, func(credential.Destination, *broker.Fields) error {
+		_, err := f.AddProvedVersion(t.Context(), h, &credential.Change{Values: values(c.change...), Keep: true}, now, func(credential.Destination, *secretfield.Fields) error {
 			isTried = true
 			return nil
 		})

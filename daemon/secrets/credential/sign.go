@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -20,11 +21,11 @@ type signer struct {
 	Destination        // when the fields were decoded
 	checkedAt   uint64 // the database's version when the revision was last read
 	version     uint32
-	fields      *broker.Fields
+	fields      *secretfield.Fields
 }
 
 // Sign signs call with the credential's active version. Pass the same call that the policies allowed.
-// Sign returns [broker.ErrField] if the call and the credential belong to different brokers, and [broker.ErrEnvironment] for different environments.
+// Sign returns [secretfield.ErrInvalid] if the call and the credential belong to different brokers, and [broker.ErrEnvironment] for different environments.
 func (s *Store) Sign(ctx context.Context, h Handle, call *broker.Call, now time.Time) (Signed, error) {
 	active, err := s.activeSigner(ctx, h)
 	if err != nil {

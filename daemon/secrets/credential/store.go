@@ -15,7 +15,9 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
+	"warder/daemon/exchange/secretfield"
 	"warder/internal/version"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -32,7 +34,7 @@ type Store struct {
 }
 
 // New returns a store for the credentials in db. Call [Store.Run] to keep its cache up to date.
-func New(db *kv.DB, builtin *broker.Registry) *Store {
+func New(db *kv.DB, builtin *catalog.Registry) *Store {
 	return &Store{db: db, profiles: profile.New(db, builtin), index: index{records: db.Follow(keystore.Prefix(Kind)), seed: maphash.MakeSeed()}, cache: map[Handle]signer{}}
 }
 
@@ -40,7 +42,7 @@ func New(db *kv.DB, builtin *broker.Registry) *Store {
 func (s *Store) Profiles() *profile.Store { return s.profiles }
 
 // Create stores a new credential, whose first version is active. It is pinned to the result of [profile.Store.Choose]. Its errors include [ErrExists], [ErrInvalid],
-// [broker.ErrUnknownProfile] and [broker.ErrField].
+// [broker.ErrUnknownProfile] and [secretfield.ErrInvalid].
 func (s *Store) Create(ctx context.Context, h Handle, profileName string, values Values, now time.Time) (Credential, error) {
 	return s.CreateIn(ctx, h, profileName, "", values, now)
 }
@@ -199,7 +201,7 @@ func (v Values) Extract(p *broker.Profile) error {
 }
 
 // Parse decodes the values as the broker's profile says.
-func (v Values) Parse(p *broker.Profile) (*broker.Fields, error) {
+func (v Values) Parse(p *broker.Profile) (*secretfield.Fields, error) {
 	revealed := make(map[string][]byte, len(v))
 	for name, value := range v {
 		revealed[name] = value.Reveal()

@@ -9,7 +9,11 @@ import (
 
 	"warder/cluster"
 	"warder/daemon/core/problem"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )
@@ -34,7 +38,7 @@ var (
 type Exchanges interface {
 	// TryKey sends a harmless request with key, or with the active version if key is nil, and returns the environment that has accepted it.
 	// If in is nil, it tries all environments. The error is [errors.ErrUnsupported] if the profile has no such request.
-	TryKey(ctx context.Context, of credential.Handle, p *broker.Profile, key *broker.Fields, in *broker.Environment) (*broker.Environment, broker.KeyRights, error)
+	TryKey(ctx context.Context, of credential.Handle, p *broker.Profile, key *secretfield.Fields, in *wire.Environment) (*wire.Environment, trade.KeyRights, error)
 }
 
 // Checker tries the keys of credentials at their exchanges, and stores the results. It is safe for concurrent use.
@@ -54,7 +58,7 @@ type attempt struct {
 
 // try sends the harmless request with key, or with the active version if key is nil. usual names the environment of the key that it
 // replaces, if that is known. The exchange's refusal is in the result, not the error.
-func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Destination, key *broker.Fields, usual string) (attempt, error) {
+func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Destination, key *secretfield.Fields, usual string) (attempt, error) {
 	if len(d.Profile.Account.Key) == 0 {
 		return attempt{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
 	}
@@ -70,7 +74,7 @@ func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Des
 	environment, rights, err := c.Exchanges.TryKey(limited, h, d.Profile, key, d.Environment)
 	// Each environment rejects the keys of the others. So the usual one decides, and if that is unknown, all must reject a new key.
 	for i := 0; i < len(d.Profile.Environments) && err != nil && key != nil && d.Environment == nil; i++ {
-		if other := &d.Profile.Environments[i]; other != environment && (other.Name == usual || usual == "" && errors.Is(err, broker.ErrKeyRejected)) {
+		if other := &d.Profile.Environments[i]; other != environment && (other.Name == usual || usual == "" && errors.Is(err, accountspec.ErrKeyRejected)) {
 			if _, found, failed := c.Exchanges.TryKey(limited, h, d.Profile, key, other); !errors.Is(failed, errors.ErrUnsupported) {
 				environment, rights, err = other, found, failed
 			}
@@ -80,9 +84,9 @@ func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Des
 	case errors.Is(err, errors.ErrUnsupported):
 		return attempt{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
 	case err != nil:
-		return attempt{KeyCheck{Failure: newFailure(c.Clock(), err.Error())}, errors.Is(err, broker.ErrKeyRejected)}, ctx.Err()
+		return attempt{KeyCheck{Failure: newFailure(c.Clock(), err.Error())}, errors.Is(err, accountspec.ErrKeyRejected)}, ctx.Err()
 	}
-	return attempt{KeyCheck: KeyCheck{Credential: h, Accepted: c.Clock().UTC(), Environment: cmp.Or(environment, &broker.Environment{}).Name, Rights: rights}}, nil
+	return attempt{KeyCheck: KeyCheck{Credential: h, Accepted: c.Clock().UTC(), Environment: cmp.Or(environment, &wire.Environment{}).Name, Rights: rights}}, nil
 }
 
 // Check tries a credential's active version, and stores the result. After a failure, the result keeps what the exchange has said before.
@@ -133,7 +137,7 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 	}
 	old, _ := c.find(ctx, before) // without it, the old key's environment is unknown
 	var result attempt
-	r.Credential, err = c.Credentials.AddProvedVersion(ctx, h, &change, c.Clock, func(d credential.Destination, key *broker.Fields) (err error) {
+	r.Credential, err = c.Credentials.AddProvedVersion(ctx, h, &change, c.Clock, func(d credential.Destination, key *secretfield.Fields) (err error) {
 		result, err = c.try(ctx, h, d, key, old.Environment)
 		switch r.IsUnproven = result.Accepted.IsZero(); {
 		case !r.IsUnproven, err != nil && (change.NeedsProof || !errors.Is(err, ErrNoCheck)):

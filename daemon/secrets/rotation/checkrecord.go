@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -24,9 +24,9 @@ type KeyCheck struct {
 	Version    uint32            `json:"version"`
 	Created    time.Time         `json:"created"` // of the version; a later credential of the same name has another time
 
-	Accepted    time.Time        `json:"accepted,omitzero"` // the last success, from which the next two fields are
-	Environment string           `json:"environment,omitempty"`
-	Rights      broker.KeyRights `json:"rights,omitzero"`
+	Accepted    time.Time       `json:"accepted,omitzero"` // the last success, from which the next two fields are
+	Environment string          `json:"environment,omitempty"`
+	Rights      trade.KeyRights `json:"rights,omitzero"`
 
 	Failure         Failure `json:"failure,omitzero"`          // of the last check
 	RefusedRotation Failure `json:"refused_rotation,omitzero"` // of the last key that should replace this version

@@ -22,14 +22,18 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // Errors of a [Client].
 var (
-	ErrNotFound    = broker.ErrNotFound
-	ErrNoAccess    = broker.ErrNoAccess
+	ErrNotFound    = accountspec.ErrNotFound
+	ErrNoAccess    = accountspec.ErrNoAccess
 	ErrUnsupported = problem.Internal("the exchange's profile has no such request")
 
 	errIncomplete = errors.New("the exchange has more entries than Warder can read")
@@ -45,12 +49,12 @@ const (
 type Client struct {
 	Profile *broker.Profile
 	// Environment is where the account is. nil means the broker's default.
-	Environment *broker.Environment
+	Environment *wire.Environment
 	// Send signs and sends a request, and returns the broker's answer without secrets. Several goroutines call it at once.
 	Send  func(context.Context, broker.LeasedCall) (status int, body []byte, err error)
 	Clock func() time.Time
 	// Symbols returns a lookup in the broker's lists of symbol IDs. Only profiles with such lists need it.
-	Symbols func(context.Context, *broker.Profile, *broker.Environment) broker.SymbolLookup
+	Symbols func(context.Context, *broker.Profile, *wire.Environment) trade.SymbolLookup
 
 	modes func() ([]string, error) // reads the account's modes, at most once in a call
 }
@@ -65,14 +69,14 @@ func (c Client) forOneCall(ctx context.Context) Client {
 // Filter selects a part of an account. An empty field selects everything.
 type Filter struct {
 	Symbols []string // in any spelling, see [symbol.Key]
-	Kinds   []broker.MarketKind
+	Kinds   []trade.MarketKind
 	Lists   []string // names of lists of orders
 	// HasSymbol, if set, decides which of the broker's symbols belong to Symbols.
 	HasSymbol func(symbol string) bool
 }
 
-func (f Filter) hasKind(kinds ...broker.MarketKind) bool {
-	return len(f.Kinds) == 0 || slices.ContainsFunc(kinds, func(kind broker.MarketKind) bool { return kind == "" || slices.Contains(f.Kinds, kind) })
+func (f Filter) hasKind(kinds ...trade.MarketKind) bool {
+	return len(f.Kinds) == 0 || slices.ContainsFunc(kinds, func(kind trade.MarketKind) bool { return kind == "" || slices.Contains(f.Kinds, kind) })
 }
 
 func (f Filter) hasSymbol(name string) bool {
@@ -88,7 +92,7 @@ func (f Filter) hasSymbol(name string) bool {
 
 // names returns the names of the selected rows, each once: a row can move to the next page while Warder reads.
 // If it cannot read a row, it returns an error and also the other names.
-func (f Filter) names(rows []broker.Row, nameOf func(broker.Row) (broker.OrderName, error)) (names []broker.OrderName, err error) {
+func (f Filter) names(rows []expr.Row, nameOf func(expr.Row) (accountspec.OrderName, error)) (names []accountspec.OrderName, err error) {
 	seen := map[orderKey]bool{}
 	for _, row := range rows {
 		name, failed := nameOf(row)
@@ -104,17 +108,17 @@ func (f Filter) names(rows []broker.Row, nameOf func(broker.Row) (broker.OrderNa
 // orderKey identifies an order in a list. Some brokers number the orders of each symbol separately.
 type orderKey struct{ symbol, id string }
 
-func keyOf(name broker.OrderName) orderKey { return orderKey{name.Symbol, name.ID} }
+func keyOf(name accountspec.OrderName) orderKey { return orderKey{name.Symbol, name.ID} }
 
-func (c Client) environment() *broker.Environment {
-	return cmp.Or(c.Environment, c.Profile.DefaultEnvironment(), &broker.Environment{})
+func (c Client) environment() *wire.Environment {
+	return cmp.Or(c.Environment, c.Profile.DefaultEnvironment(), &wire.Environment{})
 }
 
 // Market returns a market with the prices of the account's environment, or nil if there is none.
-func (c Client) Market(name string) *broker.Market { return c.Profile.MarketIn(c.environment(), name) }
+func (c Client) Market(name string) *trade.Market { return c.Profile.MarketIn(c.environment(), name) }
 
 // read returns the rows of all pages of a query. With errIncomplete, it returns the rows that it could read.
-func (c Client) read(ctx context.Context, q *broker.Query, a broker.Arguments) (rows []broker.Row, err error) {
+func (c Client) read(ctx context.Context, q *accountspec.Query, a accountspec.Arguments) (rows []expr.Row, err error) {
 	for range maxPages {
 		page, err := c.readPage(ctx, q, a)
 		if err != nil {
@@ -130,14 +134,14 @@ func (c Client) read(ctx context.Context, q *broker.Query, a broker.Arguments) (
 	return rows, fmt.Errorf("%s: %w (%d so far)", q.HostIn(c.environment()), errIncomplete, len(rows))
 }
 
-func (c Client) readPage(ctx context.Context, q *broker.Query, a broker.Arguments) (broker.Page, error) {
+func (c Client) readPage(ctx context.Context, q *accountspec.Query, a accountspec.Arguments) (accountspec.Page, error) {
 	if q.InMode != "" {
 		modes, err := c.modes()
 		if err != nil {
-			return broker.Page{}, err
+			return accountspec.Page{}, err
 		}
 		if !slices.Contains(modes, q.InMode) {
-			return broker.Page{}, fmt.Errorf("%w: the account is not in the mode %s", ErrNoAccess, q.InMode)
+			return accountspec.Page{}, fmt.Errorf("%w: the account is not in the mode %s", ErrNoAccess, q.InMode)
 		}
 	}
 	if a.Now = c.Clock(); c.Symbols != nil {
@@ -145,26 +149,26 @@ func (c Client) readPage(ctx context.Context, q *broker.Query, a broker.Argument
 	}
 	call, err := c.Profile.OwnCall(&q.RequestTemplate, c.environment(), a)
 	if err != nil {
-		return broker.Page{}, err
+		return accountspec.Page{}, err
 	}
 	status, body, err := c.Send(ctx, call)
 	if err != nil {
-		return broker.Page{}, fmt.Errorf("%s%s: %w", call.Host(), call.Path(), err)
+		return accountspec.Page{}, fmt.Errorf("%s%s: %w", call.Host(), call.Path(), err)
 	}
 	page, err := q.Parse(c.environment(), a, status, body)
 	if a.Page != "" && (errors.Is(err, ErrNoAccess) || errors.Is(err, ErrNotFound)) { // the earlier pages must not count as empty
 		err = errors.New("the exchange has refused a later page")
 	}
 	if err != nil {
-		return broker.Page{}, fmt.Errorf("%s%s: %w: %s", call.Host(), call.Path(), err, Excerpt(body))
+		return accountspec.Page{}, fmt.Errorf("%s%s: %w: %s", call.Host(), call.Path(), err, Excerpt(body))
 	}
 	return page, nil
 }
 
 // readEach returns the rows of a query for each of the symbols. With an error, it returns the rows that it could read.
-func (c Client) readEach(ctx context.Context, q *broker.Query, symbols []string) ([]broker.Row, error) {
-	rows, errs := inParallel(symbols, maxConcurrent, func(name string) ([]broker.Row, error) {
-		return c.read(ctx, q, broker.Arguments{Symbol: name})
+func (c Client) readEach(ctx context.Context, q *accountspec.Query, symbols []string) ([]expr.Row, error) {
+	rows, errs := inParallel(symbols, maxConcurrent, func(name string) ([]expr.Row, error) {
+		return c.read(ctx, q, accountspec.Arguments{Symbol: name})
 	})
 	if err := firstFailure(errs); err != nil {
 		return rows, err

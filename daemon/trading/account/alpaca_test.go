@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
@@ -55,7 +55,7 @@ func TestAlpacaValuesTransfersOfCoins(t *testing.T) {
 	x, since := openStub(t, "alpaca", "live"), time.Now().Add(-time.Minute)
 	x.books.Deposit("", "USD", -300)
 	x.books.Deposit("", "BTC", 0.5)
-	want := []broker.Flow{{Asset: "USD", Amount: money.Int(-300)}, {Asset: "USD", Amount: money.Int(25000)}}
+	want := []trade.Flow{{Asset: "USD", Amount: money.Int(-300)}, {Asset: "USD", Amount: money.Int(25000)}}
 	if got, err := x.Flows(t.Context(), account.Filter{}, since); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}

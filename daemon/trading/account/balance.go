@@ -8,16 +8,17 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/trade"
 )
 
 // Positions returns the open positions in futures and margin markets. A market without access has none.
-func (c Client) Positions(ctx context.Context, f Filter) ([]broker.Position, error) {
+func (c Client) Positions(ctx context.Context, f Filter) ([]trade.Position, error) {
 	c = c.forOneCall(ctx)
-	specs := where(c.Profile.Account.Positions, func(s *broker.PositionSpec) bool {
+	specs := where(c.Profile.Account.Positions, func(s *accountspec.PositionSpec) bool {
 		return f.hasKind(s.Kinds()...) && s.Request.ExistsIn(c.environment())
 	})
-	positions, err := gather(specs, func(s *broker.PositionSpec) (_ []broker.Position, err error) {
+	positions, err := gather(specs, func(s *accountspec.PositionSpec) (_ []trade.Position, err error) {
 		symbols := []string{""}
 		if s.Request.PerSymbol() {
 			if symbols, err = c.spell(f, s.Markets()); err != nil {
@@ -31,12 +32,12 @@ func (c Client) Positions(ctx context.Context, f Filter) ([]broker.Position, err
 		}
 		return readAll(names, s.Read)
 	})
-	return slices.DeleteFunc(positions, func(p broker.Position) bool { return p.Qty.IsZero() }), err
+	return slices.DeleteFunc(positions, func(p trade.Position) bool { return p.Qty.IsZero() }), err
 }
 
 // equities returns the entries of the profile's equity that include a market of the selected kinds.
-func (c Client) equities(f Filter) []*broker.EquitySpec {
-	return where(c.Profile.Account.Equity, func(s *broker.EquitySpec) bool {
+func (c Client) equities(f Filter) []*accountspec.EquitySpec {
+	return where(c.Profile.Account.Equity, func(s *accountspec.EquitySpec) bool {
 		isSelected := func(market string) bool { return f.hasKind(c.Profile.Markets[market].Kind) }
 		return slices.ContainsFunc(s.Markets, isSelected) && s.Request.ExistsIn(c.environment())
 	})
@@ -44,34 +45,34 @@ func (c Client) equities(f Filter) []*broker.EquitySpec {
 
 // Equity returns the value of the accounts for the selected kinds of markets. An account without access adds nothing. The error is
 // [ErrUnsupported] if Warder can read no equity at all in the environment.
-func (c Client) Equity(ctx context.Context, f Filter) (total broker.Equity, err error) {
+func (c Client) Equity(ctx context.Context, f Filter) (total trade.Equity, err error) {
 	c = c.forOneCall(ctx)
 	if len(c.equities(Filter{})) == 0 {
-		return broker.Equity{}, c.unsupported("read the equity")
+		return trade.Equity{}, c.unsupported("read the equity")
 	}
-	parts, err := gather(c.equities(f), func(s *broker.EquitySpec) ([]broker.Equity, error) {
-		rows, err := c.read(ctx, &s.Request, broker.Arguments{})
+	parts, err := gather(c.equities(f), func(s *accountspec.EquitySpec) ([]trade.Equity, error) {
+		rows, err := c.read(ctx, &s.Request, accountspec.Arguments{})
 		if err != nil {
 			return nil, err
 		}
 		value, err := s.Read(rows)
-		return []broker.Equity{{Value: value, IncludesSpot: s.IncludesSpot, Markets: fmt.Sprint(s.Markets)}}, err
+		return []trade.Equity{{Value: value, IncludesSpot: s.IncludesSpot, Markets: fmt.Sprint(s.Markets)}}, err
 	})
 	for _, part := range parts {
-		total = broker.Equity{Value: total.Value.Add(part.Value), IncludesSpot: total.IncludesSpot || part.IncludesSpot, Markets: total.Markets + part.Markets}
+		total = trade.Equity{Value: total.Value.Add(part.Value), IncludesSpot: total.IncludesSpot || part.IncludesSpot, Markets: total.Markets + part.Markets}
 	}
 	return total, err
 }
 
 // Flows returns the deposits, withdrawals and transfers since a time, for the accounts that [Client.Equity] adds.
-func (c Client) Flows(ctx context.Context, f Filter, since time.Time) ([]broker.Flow, error) {
+func (c Client) Flows(ctx context.Context, f Filter, since time.Time) ([]trade.Flow, error) {
 	c = c.forOneCall(ctx)
-	var specs []*broker.FlowSpec
+	var specs []*accountspec.FlowSpec
 	for _, equity := range c.equities(f) {
-		specs = append(specs, where(equity.Flows, func(s *broker.FlowSpec) bool { return s.Request.ExistsIn(c.environment()) })...)
+		specs = append(specs, where(equity.Flows, func(s *accountspec.FlowSpec) bool { return s.Request.ExistsIn(c.environment()) })...)
 	}
-	arguments := broker.Arguments{Since: since}
-	return gather(specs, func(s *broker.FlowSpec) ([]broker.Flow, error) {
+	arguments := accountspec.Arguments{Since: since}
+	return gather(specs, func(s *accountspec.FlowSpec) ([]trade.Flow, error) {
 		rows, err := c.read(ctx, &s.Request, arguments)
 		if err != nil {
 			return nil, err
@@ -80,11 +81,11 @@ func (c Client) Flows(ctx context.Context, f Filter, since time.Time) ([]broker.
 	})
 }
 
-// Modes returns the account's modes, sorted. [broker.OrderFacts.ReducesInMode] refers to them.
+// Modes returns the account's modes, sorted. [trade.OrderFacts.ReducesInMode] refers to them.
 func (c Client) Modes(ctx context.Context) ([]string, error) {
-	specs := where(c.Profile.Account.Modes, func(s *broker.ModeSpec) bool { return s.Request.ExistsIn(c.environment()) })
-	modes, err := gather(specs, func(s *broker.ModeSpec) ([]string, error) {
-		page, err := c.readPage(ctx, &s.Request, broker.Arguments{})
+	specs := where(c.Profile.Account.Modes, func(s *accountspec.ModeSpec) bool { return s.Request.ExistsIn(c.environment()) })
+	modes, err := gather(specs, func(s *accountspec.ModeSpec) ([]string, error) {
+		page, err := c.readPage(ctx, &s.Request, accountspec.Arguments{})
 		if err != nil {
 			return nil, err
 		}
@@ -95,16 +96,16 @@ func (c Client) Modes(ctx context.Context) ([]string, error) {
 }
 
 // KeyRights is what a broker says about an API key.
-type KeyRights = broker.KeyRights
+type KeyRights = trade.KeyRights
 
 // CheckKey sends a harmless request, and returns an error if the broker does not accept the key. The error is [ErrUnsupported] if the profile
 // has no such request.
 func (c Client) CheckKey(ctx context.Context) (rights KeyRights, err error) {
 	c = c.forOneCall(ctx)
 	err = c.unsupported("check a key")
-	for _, s := range where(c.Profile.Account.Key, func(s *broker.KeySpec) bool { return s.Request.ExistsIn(c.environment()) }) {
-		var page broker.Page
-		if page, err = c.readPage(ctx, &s.Request, broker.Arguments{}); err == nil {
+	for _, s := range where(c.Profile.Account.Key, func(s *accountspec.KeySpec) bool { return s.Request.ExistsIn(c.environment()) }) {
+		var page accountspec.Page
+		if page, err = c.readPage(ctx, &s.Request, accountspec.Arguments{}); err == nil {
 			return s.Read(page.Rows)
 		}
 		if !errors.Is(err, ErrNoAccess) { // otherwise the key can be for the market of a later request

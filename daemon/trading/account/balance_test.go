@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 )
 
@@ -27,7 +27,7 @@ func TestPositions(t *testing.T) {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 	}
-	futures := account.Filter{Kinds: []broker.MarketKind{broker.Futures}}
+	futures := account.Filter{Kinds: []trade.MarketKind{trade.Futures}}
 	for _, answer := range []string{`[{"symbol":"A"}]`, `[{"symbol":"A","side":"buy","qty":-1}]`, `[{"symbol":"A","side":"long","qty":1}]`, `[{"qty":1}]`} {
 		e.answers["/read/positions"] = []string{answer}
 		if got, err := c.Positions(t.Context(), futures); err == nil {
@@ -59,7 +59,7 @@ func TestFlowsAreRoundedSoThatLossesDoNotLookSmaller(t *testing.T) {
 		`/read/ledger {"since":1800000000,"page":"2"}`: {`[{"coin":"BTC","amount":"-2.000000009"}]`},
 	})
 	got, err := c.Flows(t.Context(), account.Filter{}, now())
-	if want := []broker.Flow{{Asset: "USDT", Amount: money.FromUnits(1e8 + 1)}, {Asset: "BTC", Amount: money.Int(-2)}}; err != nil || !slices.Equal(got, want) {
+	if want := []trade.Flow{{Asset: "USDT", Amount: money.FromUnits(1e8 + 1)}, {Asset: "BTC", Amount: money.Int(-2)}}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }

@@ -5,8 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -32,7 +33,7 @@ func TestBinanceReportsFeesInTheCoinAndInMoney(t *testing.T) {
 // The answer to a filled order has its fees, so no lookup is needed. A mere acknowledgement, and an error after which the order may exist, settle nothing.
 func TestBinanceAnswersToOrders(t *testing.T) {
 	profile := openStub(t, "binance", "production").Profile
-	call, err := profile.Parse(broker.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order?symbol=BTCUSDT&side=BUY&type=MARKET&quantity=2"})
+	call, err := profile.Parse(wire.Request{Method: "POST", URL: "https://api.binance.com/api/v3/order?symbol=BTCUSDT&side=BUY&type=MARKET&quantity=2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,15 +45,15 @@ func TestBinanceAnswersToOrders(t *testing.T) {
 	for _, c := range []struct {
 		status int
 		body   string
-		want   broker.Placement
+		want   trade.Placement
 	}{
-		{200, `{"symbol":"BTCUSDT","orderId":7,"transactTime":1507725176595}`, broker.Placement{OrderID: "7"}},
-		{400, `{"code":-2010}`, broker.Placement{Rejected: true}},
-		{400, `{"code":-1007}`, broker.Placement{}},
-		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-2010}}}`, broker.Placement{Rejected: true}},
-		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-1007}}}`, broker.Placement{}},
-		{400, `{"code":-2022,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-1007}}}`, broker.Placement{}},
-		{409, `{"code":-2021,"data":{"cancelResult":"FAILURE","newOrderResponse":{"orderId":7}}}`, broker.Placement{OrderID: "7"}},
+		{200, `{"symbol":"BTCUSDT","orderId":7,"transactTime":1507725176595}`, trade.Placement{OrderID: "7"}},
+		{400, `{"code":-2010}`, trade.Placement{Rejected: true}},
+		{400, `{"code":-1007}`, trade.Placement{}},
+		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-2010}}}`, trade.Placement{Rejected: true}},
+		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-1007}}}`, trade.Placement{}},
+		{400, `{"code":-2022,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-1007}}}`, trade.Placement{}},
+		{409, `{"code":-2021,"data":{"cancelResult":"FAILURE","newOrderResponse":{"orderId":7}}}`, trade.Placement{OrderID: "7"}},
 	} {
 		if got := profile.PlacementOf(call, c.status, []byte(c.body)); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", c.body, got, c.want)
@@ -82,7 +83,7 @@ func TestBinanceEquityHasAllDollarCoinsAndNoCollateral(t *testing.T) {
 	if got, err := x.Equity(t.Context(), account.Filter{}); err != nil || got.Value != money.Int(100000-50+700-300-1000) {
 		t.Errorf("got the equity %+v, %v", got, err)
 	}
-	want := []broker.Flow{{Asset: "USD", Amount: money.Int(700)}, {Asset: "USD", Amount: money.Int(-300)}}
+	want := []trade.Flow{{Asset: "USD", Amount: money.Int(700)}, {Asset: "USD", Amount: money.Int(-300)}}
 	if got, err := x.Flows(t.Context(), account.Filter{}, since); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got the flows %+v, %v; want %+v", got, err, want)
 	}

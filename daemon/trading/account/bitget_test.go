@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -92,13 +92,13 @@ func TestBitgetReadsHedgedPositionsAndTransfers(t *testing.T) {
 		x.books.Deposit("USDT-FUTURES", "USDT", -300)
 
 		x.wantPositions(t, "buy 2", "sell 0.1")
-		if open, err := x.OpenOrders(t.Context(), account.Filter{}); err != nil || len(open) != 1 || open[0].Effect != broker.Reduces || open[0].Side != "sell" {
+		if open, err := x.OpenOrders(t.Context(), account.Filter{}); err != nil || len(open) != 1 || open[0].Effect != trade.Reduces || open[0].Side != "sell" {
 			t.Errorf("%s: got %+v, %v; want one sale that reduces", kind, open, err)
 		}
 		if after, err := x.Equity(t.Context(), account.Filter{}); err != nil || before.Value.Sub(after.Value) != money.Int(310) || after.IncludesSpot != (kind == "unified") {
 			t.Errorf("%s: the equity went from %+v to %+v, %v; want 300 and fees of 10 less", kind, before, after, err)
 		}
-		if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USDT", Amount: money.Int(-300)}}) {
+		if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []trade.Flow{{Asset: "USDT", Amount: money.Int(-300)}}) {
 			t.Errorf("%s: got the flows %+v, %v", kind, flows, err)
 		}
 	}

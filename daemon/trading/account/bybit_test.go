@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
@@ -77,7 +77,7 @@ func TestBybitReadsBothSidesOfAHedgedPosition(t *testing.T) {
 	x.place(t, "linear", "BTCUSDT", engine.Order{Side: engine.Sell, Qty: 1, PositionSide: engine.Short})
 	x.place(t, "linear", "BTCUSDT", engine.Order{Side: engine.Sell, Qty: 2, Price: 60000, PositionSide: engine.Long})
 	x.wantPositions(t, "buy 2", "sell 1")
-	if open, err := x.OpenOrders(t.Context(), account.Filter{}); err != nil || len(open) != 1 || open[0].Effect != broker.Reduces {
+	if open, err := x.OpenOrders(t.Context(), account.Filter{}); err != nil || len(open) != 1 || open[0].Effect != trade.Reduces {
 		t.Errorf("got %+v, %v; want one order that reduces", open, err)
 	}
 }
@@ -114,7 +114,7 @@ func TestBybitFlowsHideNoLoss(t *testing.T) {
 	x.stub.Answer = func(*stubexchange.Request) *stubexchange.Response {
 		return &stubexchange.Response{Status: http.StatusOK, Body: map[string]any{"retCode": 0, "result": map[string]any{"list": ledger}}}
 	}
-	want := []broker.Flow{{Asset: "USDT", Amount: money.Int(1)}, {Asset: "USDT", Amount: money.Int(-2)}, {Asset: "USDT", Amount: money.Int(6)}}
+	want := []trade.Flow{{Asset: "USDT", Amount: money.Int(1)}, {Asset: "USDT", Amount: money.Int(-2)}, {Asset: "USDT", Amount: money.Int(6)}}
 	if got, err := x.Flows(t.Context(), account.Filter{}, time.Now()); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}

@@ -9,7 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/trade"
 )
 
 const (
@@ -30,7 +31,7 @@ func (c Client) CancelOpen(ctx context.Context, f Filter) (symbols []string, err
 	}
 	lists := c.lists(f)
 	var hadSources atomic.Bool
-	cancelList := func(l *broker.OrderListSpec) ([]broker.OrderName, error) {
+	cancelList := func(l *accountspec.OrderListSpec) ([]accountspec.OrderName, error) {
 		work := &canceller{Client: c, list: l, filter: f, seen: map[orderKey]bool{}}
 		err := work.run(ctx)
 		if len(work.seen) > 0 && (l.ReadFirst || l.CancelOnly) {
@@ -40,7 +41,7 @@ func (c Client) CancelOpen(ctx context.Context, f Filter) (symbols []string, err
 	}
 	cancelled, errs := inParallel(lists, len(lists), cancelList)
 	if hadSources.Load() { // a stop order or a strategy may have placed an order in a list that was already empty
-		var again []*broker.OrderListSpec
+		var again []*accountspec.OrderListSpec
 		for i, l := range lists {
 			if errs[i] == nil && !l.ReadFirst && !l.CancelOnly {
 				again = append(again, l)
@@ -58,11 +59,11 @@ func (c Client) CancelOpen(ctx context.Context, f Filter) (symbols []string, err
 // canceller cancels the orders of one list.
 type canceller struct {
 	Client
-	list   *broker.OrderListSpec
+	list   *accountspec.OrderListSpec
 	filter Filter
 
 	seen       map[orderKey]bool
-	cancelled  []broker.OrderName // the orders whose cancellation the broker has answered
+	cancelled  []accountspec.OrderName // the orders whose cancellation the broker has answered
 	lastAnswer string
 }
 
@@ -70,7 +71,7 @@ func (w *canceller) run(ctx context.Context) error {
 	unchanged, previous := 0, 0
 	for round := range maxRounds {
 		open, listErr := w.openIn(ctx, w.list, w.filter)
-		open = slices.DeleteFunc(open, func(order broker.OrderName) bool { return order.IsStopped })
+		open = slices.DeleteFunc(open, func(order accountspec.OrderName) bool { return order.IsStopped })
 		switch {
 		case round > 0 && errors.Is(listErr, ErrNoAccess): // the list must not count as empty
 			return fmt.Errorf("orders may still be open: %s", listErr.Error())
@@ -101,7 +102,7 @@ func (w *canceller) run(ctx context.Context) error {
 }
 
 // remember records the orders, and reports whether one of them is new.
-func (w *canceller) remember(open []broker.OrderName) bool {
+func (w *canceller) remember(open []accountspec.OrderName) bool {
 	before := len(w.seen)
 	for _, order := range open {
 		w.seen[keyOf(order)] = true
@@ -110,13 +111,13 @@ func (w *canceller) remember(open []broker.OrderName) bool {
 }
 
 // cancel sends the requests that cancel some orders. A request that fails does not hold back the others.
-func (w *canceller) cancel(ctx context.Context, open []broker.OrderName, isLastAttempt bool) error {
+func (w *canceller) cancel(ctx context.Context, open []accountspec.OrderName, isLastAttempt bool) error {
 	requests, unsafe := w.requests(open, isLastAttempt)
 	type answered struct {
-		orders []broker.OrderName
+		orders []accountspec.OrderName
 		body   []byte
 	}
-	answers, errs := inParallel(requests, maxConcurrent, func(r broker.Cancellation) ([]answered, error) {
+	answers, errs := inParallel(requests, maxConcurrent, func(r accountspec.Cancellation) ([]answered, error) {
 		call, err := w.Profile.OwnCall(r.Request, w.environment(), r.Arguments)
 		if err != nil {
 			return nil, err
@@ -134,11 +135,11 @@ func (w *canceller) cancel(ctx context.Context, open []broker.OrderName, isLastA
 }
 
 // requests prefers the one request for all symbols, because many single requests can use up the rate limit.
-func (w *canceller) requests(open []broker.OrderName, isLastAttempt bool) ([]broker.Cancellation, error) {
+func (w *canceller) requests(open []accountspec.OrderName, isLastAttempt bool) ([]accountspec.Cancellation, error) {
 	every := w.list.CancelEvery
-	selectsAll := len(w.filter.Symbols) == 0 && !slices.ContainsFunc(w.list.Kinds(), func(kind broker.MarketKind) bool { return !w.filter.hasKind(kind) })
+	selectsAll := len(w.filter.Symbols) == 0 && !slices.ContainsFunc(w.list.Kinds(), func(kind trade.MarketKind) bool { return !w.filter.hasKind(kind) })
 	if every == nil || !every.ExistsIn(w.environment()) || !selectsAll || isLastAttempt && len(w.list.Cancel) > 0 {
 		return w.list.Cancellations(w.environment(), open, w.Clock())
 	}
-	return []broker.Cancellation{{Request: every, Arguments: broker.Arguments{Now: w.Clock()}, Orders: open}}, nil
+	return []accountspec.Cancellation{{Request: every, Arguments: accountspec.Arguments{Now: w.Clock()}, Orders: open}}, nil
 }

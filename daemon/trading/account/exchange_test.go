@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 )
 
@@ -99,7 +100,7 @@ func orders(symbol string, ids ...string) string {
 	return "[" + strings.Join(rows, ",") + "]"
 }
 
-func idsOf(listed []broker.ListedOrder) string {
+func idsOf(listed []trade.ListedOrder) string {
 	ids := make([]string, len(listed))
 	for i, order := range listed {
 		ids[i] = order.ID

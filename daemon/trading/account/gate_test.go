@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -95,7 +96,7 @@ func TestGateEquityIgnoresTransfers(t *testing.T) {
 // Gate signs the path without its percent-encoding.
 func TestGateAcceptsTheSignatureOfAPathThatIsNotASCII(t *testing.T) {
 	x := openStub(t, "gate", "production")
-	call, err := x.Profile.Parse(broker.Request{Method: "POST", URL: "https://api.gateio.ws/api/v4/futures/usdt/positions/%E5%B8%81_USDT/leverage?leverage=3"})
+	call, err := x.Profile.Parse(wire.Request{Method: "POST", URL: "https://api.gateio.ws/api/v4/futures/usdt/positions/%E5%B8%81_USDT/leverage?leverage=3"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/trade"
 )
 
 // RecentOrders returns the ended orders that were placed since a time, except for liquidations that the broker marks. The result can also have
@@ -17,29 +19,29 @@ import (
 //
 // The error is [ErrUnsupported] if the broker does not list ended orders, and [ErrNoAccess] if the key may read none of the lists. With any other
 // error, RecentOrders also returns the orders that it could read.
-func (c Client) RecentOrders(ctx context.Context, symbols []string, since time.Time) ([]broker.ListedOrder, error) {
+func (c Client) RecentOrders(ctx context.Context, symbols []string, since time.Time) ([]trade.ListedOrder, error) {
 	c = c.forOneCall(ctx)
 	type history struct {
-		list  *broker.OrderListSpec
-		query *broker.Query
+		list  *accountspec.OrderListSpec
+		query *accountspec.Query
 	}
 	var histories []history
 	for _, l := range c.lists(Filter{}) {
-		for _, q := range where(l.History, func(q *broker.Query) bool { return q.ExistsIn(c.environment()) }) {
+		for _, q := range where(l.History, func(q *accountspec.Query) bool { return q.ExistsIn(c.environment()) }) {
 			histories = append(histories, history{l, q})
 		}
 	}
 	if len(histories) == 0 {
 		return nil, c.unsupported("list ended orders")
 	}
-	orders, errs := inParallel(histories, maxConcurrent, func(h history) ([]broker.ListedOrder, error) {
+	orders, errs := inParallel(histories, maxConcurrent, func(h history) ([]trade.ListedOrder, error) {
 		return c.readHistory(ctx, h.list, h.query, symbols, since)
 	})
 	return withoutRepeated(orders), cmp.Or(firstFailure(errs), noAccessAtAll(errs))
 }
 
 // readHistory returns the orders of one query. With an error, it returns those that it could read.
-func (c Client) readHistory(ctx context.Context, l *broker.OrderListSpec, q *broker.Query, symbols []string, since time.Time) (orders []broker.ListedOrder, err error) {
+func (c Client) readHistory(ctx context.Context, l *accountspec.OrderListSpec, q *accountspec.Query, symbols []string, since time.Time) (orders []trade.ListedOrder, err error) {
 	spelled := []string{""}
 	if q.PerSymbol() {
 		if len(symbols) == 0 {
@@ -49,8 +51,8 @@ func (c Client) readHistory(ctx context.Context, l *broker.OrderListSpec, q *bro
 			return nil, err
 		}
 	}
-	rows, errs := inParallel(spelled, maxConcurrent, func(symbol string) ([]broker.Row, error) {
-		rows, err := c.read(ctx, q, broker.Arguments{Symbol: symbol, Since: since})
+	rows, errs := inParallel(spelled, maxConcurrent, func(symbol string) ([]expr.Row, error) {
+		rows, err := c.read(ctx, q, accountspec.Arguments{Symbol: symbol, Since: since})
 		if errors.Is(err, ErrNotFound) { // the symbol belongs to another market
 			return nil, nil
 		}
@@ -71,9 +73,9 @@ func (c Client) readHistory(ctx context.Context, l *broker.OrderListSpec, q *bro
 // be older. Binance allows ten calls in a minute.
 //
 // The errors are those of [Client.RecentOrders].
-func (c Client) Outflows(ctx context.Context, since time.Time) ([]broker.Outflow, error) {
+func (c Client) Outflows(ctx context.Context, since time.Time) ([]trade.Outflow, error) {
 	c = c.forOneCall(ctx)
-	exists := func(s *broker.FlowSpec) bool { return s.HasOutflows() && s.Request.ExistsIn(c.environment()) }
+	exists := func(s *accountspec.FlowSpec) bool { return s.HasOutflows() && s.Request.ExistsIn(c.environment()) }
 	specs := where(c.Profile.Account.Withdrawals, exists)
 	for _, equity := range c.equities(Filter{}) {
 		specs = append(specs, where(equity.Flows, exists)...)
@@ -81,14 +83,14 @@ func (c Client) Outflows(ctx context.Context, since time.Time) ([]broker.Outflow
 	if len(specs) == 0 {
 		return nil, c.unsupported("list withdrawals or transfers")
 	}
-	arguments := broker.Arguments{Since: since.Truncate(time.Second)}
-	outflows, errs := inParallel(specs, maxConcurrent, func(s *broker.FlowSpec) ([]broker.Outflow, error) {
+	arguments := accountspec.Arguments{Since: since.Truncate(time.Second)}
+	outflows, errs := inParallel(specs, maxConcurrent, func(s *accountspec.FlowSpec) ([]trade.Outflow, error) {
 		rows, readErr := c.read(ctx, &s.Request, arguments)
 		outflows, err := s.ReadOutflows(rows, arguments)
 		return outflows, cmp.Or(readErr, err)
 	})
 	seen := map[[2]string]bool{}
-	return slices.DeleteFunc(outflows, func(o broker.Outflow) bool { // a row can move to the next page while Warder reads
+	return slices.DeleteFunc(outflows, func(o trade.Outflow) bool { // a row can move to the next page while Warder reads
 		key := [2]string{o.ID, o.Asset}
 		isRepeated := seen[key]
 		seen[key] = true
@@ -98,13 +100,13 @@ func (c Client) Outflows(ctx context.Context, since time.Time) ([]broker.Outflow
 
 // Keys returns all API keys of the account. The error is [ErrUnsupported] if the broker does not list them, and [ErrNoAccess] if this key may
 // not read them.
-func (c Client) Keys(ctx context.Context) ([]broker.ListedKey, error) {
+func (c Client) Keys(ctx context.Context) ([]trade.ListedKey, error) {
 	c = c.forOneCall(ctx)
 	s := c.Profile.Account.Keys
 	if s == nil || !s.Request.ExistsIn(c.environment()) {
 		return nil, c.unsupported("list the API keys")
 	}
-	rows, err := c.read(ctx, &s.Request, broker.Arguments{})
+	rows, err := c.read(ctx, &s.Request, accountspec.Arguments{})
 	if err != nil {
 		return nil, err
 	}

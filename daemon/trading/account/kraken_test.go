@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
@@ -24,7 +24,7 @@ func TestKrakenReadsFeesInCoinsAndInMoney(t *testing.T) {
 		{engine.Order{Side: engine.Buy, Money: 1000}, 0.00002e8, 0},
 	} {
 		got, err := x.LookUp(t.Context(), "orders", "XXBTZUSD", x.place(t, "spot", "XBTUSD", c.order))
-		if err != nil || !got.Ended || got.Kind != broker.Spot || got.Filled != money.FromUnits(0.02e8) || got.Fee != money.FromUnits(c.fee) || got.QuoteFee != money.FromUnits(c.quoteFee) {
+		if err != nil || !got.Ended || got.Kind != trade.Spot || got.Filled != money.FromUnits(0.02e8) || got.Fee != money.FromUnits(c.fee) || got.QuoteFee != money.FromUnits(c.quoteFee) {
 			t.Errorf("got %+v, %v; want fees of %d and %d", got, err, c.fee, c.quoteFee)
 		}
 	}
@@ -65,7 +65,7 @@ func TestKrakenReadsPositionsAndTransfers(t *testing.T) {
 			t.Errorf("%s: the equity went from %+v to %+v, %v; want 200 more, minus fees of 15", c.exchange, before, after, err)
 		}
 		flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour))
-		if err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USD", Amount: money.Int(-300)}, {Asset: "BTC", Amount: money.FromUnits(0.01e8)}}) {
+		if err != nil || !slices.Equal(flows, []trade.Flow{{Asset: "USD", Amount: money.Int(-300)}, {Asset: "BTC", Amount: money.FromUnits(0.01e8)}}) {
 			t.Errorf("%s: got the flows %+v, %v", c.exchange, flows, err)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -57,7 +57,7 @@ func TestKuCoinFollowsAStopUntilItEnds(t *testing.T) {
 			t.Errorf("a stop that has fired: got %+v, %v", got, err)
 		}
 		recent, err := x.Recent(t.Context(), "spot", "BTC-USDT", time.Now().Add(-time.Hour))
-		if err != nil || !slices.ContainsFunc(recent, func(o broker.ListedOrder) bool { return o.ID == id }) {
+		if err != nil || !slices.ContainsFunc(recent, func(o trade.ListedOrder) bool { return o.ID == id }) {
 			t.Errorf("recent orders: got %+v, %v", recent, err)
 		}
 	})
@@ -70,7 +70,7 @@ func TestKuCoinReadsPositionsAndTransfers(t *testing.T) {
 			x.place(t, "futures", "XBTUSDTM", engine.Order{Side: engine.Sell, Qty: 1})
 		}
 		x.wantPositions(t, "sell 60")
-		if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "USDT", Amount: money.Int(-7)}}) {
+		if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []trade.Flow{{Asset: "USDT", Amount: money.Int(-7)}}) {
 			t.Errorf("got the flows %v, %v", flows, err)
 		}
 	})

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -74,7 +74,7 @@ func TestOKXReadsTransfersAndTheRightToWithdraw(t *testing.T) {
 	x := openStub(t, "okx", "production")
 	x.place(t, "SPOT", "BTC-USDT", engine.Order{Side: engine.Buy, Qty: 0.01})
 	x.books.Deposit("", "BTC", -1)
-	if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []broker.Flow{{Asset: "BTC", Amount: money.Int(-1)}}) {
+	if flows, err := x.Flows(t.Context(), account.Filter{}, time.Now().Add(-time.Hour)); err != nil || !slices.Equal(flows, []trade.Flow{{Asset: "BTC", Amount: money.Int(-1)}}) {
 		t.Errorf("got the flows %v, %v", flows, err)
 	}
 	for rights, want := range map[string]bool{"read_only,trade": false, "read_only,withdraw,trade": true} {

@@ -8,29 +8,30 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/trade"
 )
 
 // lists returns the selected lists of orders that exist in the account's environment.
-func (c Client) lists(f Filter) []*broker.OrderListSpec {
-	return where(c.Profile.Account.Orders, func(l *broker.OrderListSpec) bool {
+func (c Client) lists(f Filter) []*accountspec.OrderListSpec {
+	return where(c.Profile.Account.Orders, func(l *accountspec.OrderListSpec) bool {
 		return (len(f.Lists) == 0 || slices.Contains(f.Lists, l.Name)) && f.hasKind(l.Kinds()...) && l.Open.ExistsIn(c.environment())
 	})
 }
 
 // OpenOrders returns the open orders, including those that only reduce a position. A market without access counts as empty. If that is so
 // for all selected markets, OpenOrders returns [ErrNoAccess].
-func (c Client) OpenOrders(ctx context.Context, f Filter) ([]broker.ListedOrder, error) {
+func (c Client) OpenOrders(ctx context.Context, f Filter) ([]trade.ListedOrder, error) {
 	c = c.forOneCall(ctx)
-	isReadable := func(l *broker.OrderListSpec) bool { return !l.CancelOnly }
+	isReadable := func(l *accountspec.OrderListSpec) bool { return !l.CancelOnly }
 	if !slices.ContainsFunc(c.lists(Filter{}), isReadable) {
 		return nil, c.unsupported("list open orders")
 	}
-	var orders []broker.ListedOrder
+	var orders []trade.ListedOrder
 	var errs []error
 	for _, isFirst := range []bool{true, false} {
-		lists := slices.DeleteFunc(c.lists(f), func(l *broker.OrderListSpec) bool { return l.CancelOnly || l.ReadFirst != isFirst })
-		more, moreErrs := inParallel(lists, len(lists), func(l *broker.OrderListSpec) ([]broker.ListedOrder, error) {
+		lists := slices.DeleteFunc(c.lists(f), func(l *accountspec.OrderListSpec) bool { return l.CancelOnly || l.ReadFirst != isFirst })
+		more, moreErrs := inParallel(lists, len(lists), func(l *accountspec.OrderListSpec) ([]trade.ListedOrder, error) {
 			names, err := c.openIn(ctx, l, f)
 			if err != nil {
 				return nil, err
@@ -43,7 +44,7 @@ func (c Client) OpenOrders(ctx context.Context, f Filter) ([]broker.ListedOrder,
 }
 
 // completeOrders returns the orders of several lists, or an error if one of the lists is missing.
-func completeOrders(orders []broker.ListedOrder, errs []error) ([]broker.ListedOrder, error) {
+func completeOrders(orders []trade.ListedOrder, errs []error) ([]trade.ListedOrder, error) {
 	if err := cmp.Or(firstFailure(errs), noAccessAtAll(errs)); err != nil {
 		return nil, err
 	}
@@ -51,9 +52,9 @@ func completeOrders(orders []broker.ListedOrder, errs []error) ([]broker.ListedO
 }
 
 // withoutRepeated keeps only the first order with a list's name, a symbol and an ID. Two of a broker's APIs can show the same order.
-func withoutRepeated(orders []broker.ListedOrder) []broker.ListedOrder {
+func withoutRepeated(orders []trade.ListedOrder) []trade.ListedOrder {
 	seen := map[[4]string]bool{}
-	return slices.DeleteFunc(orders, func(o broker.ListedOrder) bool {
+	return slices.DeleteFunc(orders, func(o trade.ListedOrder) bool {
 		key := [4]string{o.List, string(o.Kind), o.Symbol, o.ID}
 		isRepeated := seen[key]
 		seen[key] = o.ID != ""
@@ -66,7 +67,7 @@ func (c Client) unsupported(what string) error {
 }
 
 // openIn returns the names of the selected open orders in a list. With an error, it returns those that it could read.
-func (c Client) openIn(ctx context.Context, l *broker.OrderListSpec, f Filter) ([]broker.OrderName, error) {
+func (c Client) openIn(ctx context.Context, l *accountspec.OrderListSpec, f Filter) ([]accountspec.OrderName, error) {
 	symbols, symbolsErr := c.symbolsToList(ctx, l, f)
 	rows, readErr := c.readEach(ctx, &l.Open, symbols)
 	names, err := f.names(rows, l.NameOf)
@@ -74,20 +75,20 @@ func (c Client) openIn(ctx context.Context, l *broker.OrderListSpec, f Filter) (
 }
 
 // symbolsToList returns the symbols for which a list needs a request. It returns one empty symbol if one request lists all.
-func (c Client) symbolsToList(ctx context.Context, l *broker.OrderListSpec, f Filter) (symbols []string, err error) {
+func (c Client) symbolsToList(ctx context.Context, l *accountspec.OrderListSpec, f Filter) (symbols []string, err error) {
 	switch {
 	case !l.Open.PerSymbol():
 		return []string{""}, nil
 	case l.Symbols == nil:
 		return c.spell(f, l.Markets())
 	}
-	rows, readErr := c.read(ctx, l.Symbols, broker.Arguments{})
+	rows, readErr := c.read(ctx, l.Symbols, accountspec.Arguments{})
 	names, err := Filter{Symbols: f.Symbols, HasSymbol: f.HasSymbol}.names(rows, l.NameOf)
 	return symbolsOf(names), cmp.Or(readErr, err)
 }
 
 // symbolsOf returns the symbols of some orders, sorted and each once.
-func symbolsOf(names []broker.OrderName) (symbols []string) {
+func symbolsOf(names []accountspec.OrderName) (symbols []string) {
 	for _, name := range names {
 		symbols = append(symbols, name.Symbol)
 	}
@@ -95,7 +96,7 @@ func symbolsOf(names []broker.OrderName) (symbols []string) {
 	return slices.Compact(symbols)
 }
 
-func readAll[T any](names []broker.OrderName, read func(broker.OrderName) (T, error)) (all []T, err error) {
+func readAll[T any](names []accountspec.OrderName, read func(accountspec.OrderName) (T, error)) (all []T, err error) {
 	all = make([]T, len(names))
 	for i, name := range names {
 		if all[i], err = read(name); err != nil {
@@ -107,12 +108,12 @@ func readAll[T any](names []broker.OrderName, read func(broker.OrderName) (T, er
 
 // LookUp returns an order of a list, open or ended. symbol is the broker's spelling. The order has FeesUnknown if the broker has not listed
 // its fills yet. The error is [ErrNotFound] only if the broker says so.
-func (c Client) LookUp(ctx context.Context, list, symbol, id string) (broker.ListedOrder, error) {
+func (c Client) LookUp(ctx context.Context, list, symbol, id string) (trade.ListedOrder, error) {
 	c = c.forOneCall(ctx)
 	var failure, notFound error
 	for _, l := range c.lists(Filter{Lists: []string{list}}) {
-		for _, q := range where(l.Lookup, func(q *broker.Query) bool { return q.ExistsIn(c.environment()) }) {
-			order, err := c.lookUpWith(ctx, l, q, broker.Arguments{Symbol: symbol, ID: id})
+		for _, q := range where(l.Lookup, func(q *accountspec.Query) bool { return q.ExistsIn(c.environment()) }) {
+			order, err := c.lookUpWith(ctx, l, q, accountspec.Arguments{Symbol: symbol, ID: id})
 			switch {
 			case err == nil:
 				return c.withFees(ctx, l, order)
@@ -123,47 +124,47 @@ func (c Client) LookUp(ctx context.Context, list, symbol, id string) (broker.Lis
 			}
 		}
 	}
-	return broker.ListedOrder{}, cmp.Or(firstFailure([]error{failure}), notFound, failure, c.unsupported("look up an order"))
+	return trade.ListedOrder{}, cmp.Or(firstFailure([]error{failure}), notFound, failure, c.unsupported("look up an order"))
 }
 
-func (c Client) lookUpWith(ctx context.Context, l *broker.OrderListSpec, q *broker.Query, a broker.Arguments) (broker.ListedOrder, error) {
+func (c Client) lookUpWith(ctx context.Context, l *accountspec.OrderListSpec, q *accountspec.Query, a accountspec.Arguments) (trade.ListedOrder, error) {
 	rows, readErr := c.read(ctx, q, a)
 	names, err := Filter{}.names(rows, l.NameOf)
-	if i := slices.IndexFunc(names, func(name broker.OrderName) bool { return name.ID == a.ID }); i >= 0 {
+	if i := slices.IndexFunc(names, func(name accountspec.OrderName) bool { return name.ID == a.ID }); i >= 0 {
 		return l.Read(names[i])
 	}
 	if len(names) > 0 && q.PerOrder() {
 		err = fmt.Errorf("the exchange has answered with another order than %s", a.ID)
 	}
-	return broker.ListedOrder{}, cmp.Or(readErr, err, fmt.Errorf("%w %s", ErrNotFound, a.ID))
+	return trade.ListedOrder{}, cmp.Or(readErr, err, fmt.Errorf("%w %s", ErrNotFound, a.ID))
 }
 
 // withFees reads the fees of an order, if the broker reports them apart.
-func (c Client) withFees(ctx context.Context, l *broker.OrderListSpec, order broker.ListedOrder) (broker.ListedOrder, error) {
+func (c Client) withFees(ctx context.Context, l *accountspec.OrderListSpec, order trade.ListedOrder) (trade.ListedOrder, error) {
 	if !order.FeesUnknown || l.Fees == nil || l.Fees.Request == nil || !l.Fees.Request.ExistsIn(c.environment()) {
 		return order, nil
 	}
-	fills, err := c.read(ctx, l.Fees.Request, broker.Arguments{Symbol: order.Symbol, ID: order.ID})
+	fills, err := c.read(ctx, l.Fees.Request, accountspec.Arguments{Symbol: order.Symbol, ID: order.ID})
 	if err == nil || errors.Is(err, ErrNotFound) { // the order exists, but its fills are not listed yet
 		err = l.Fees.SetFees(&order, fills)
 	}
 	if err != nil {
-		return broker.ListedOrder{}, err
+		return trade.ListedOrder{}, err
 	}
 	return order, nil
 }
 
 // Recent returns the ended orders of a symbol that were placed since a time. symbol is the broker's spelling. The result can also have open and
 // older orders, and orders with FeesUnknown. The error is [ErrUnsupported] if the broker does not list ended orders.
-func (c Client) Recent(ctx context.Context, list, symbol string, since time.Time) ([]broker.ListedOrder, error) {
+func (c Client) Recent(ctx context.Context, list, symbol string, since time.Time) ([]trade.ListedOrder, error) {
 	c = c.forOneCall(ctx)
 	f := Filter{Lists: []string{list}, Symbols: []string{symbol}}
-	lists := slices.DeleteFunc(c.lists(f), func(l *broker.OrderListSpec) bool { return l.Recent == nil || !l.Recent.ExistsIn(c.environment()) })
+	lists := slices.DeleteFunc(c.lists(f), func(l *accountspec.OrderListSpec) bool { return l.Recent == nil || !l.Recent.ExistsIn(c.environment()) })
 	if len(lists) == 0 {
 		return nil, c.unsupported("list ended orders")
 	}
-	orders, errs := inParallel(lists, len(lists), func(l *broker.OrderListSpec) ([]broker.ListedOrder, error) {
-		rows, readErr := c.read(ctx, l.Recent, broker.Arguments{Symbol: symbol, Since: since})
+	orders, errs := inParallel(lists, len(lists), func(l *accountspec.OrderListSpec) ([]trade.ListedOrder, error) {
+		rows, readErr := c.read(ctx, l.Recent, accountspec.Arguments{Symbol: symbol, Since: since})
 		names, err := f.names(rows, l.NameOf)
 		if err = cmp.Or(readErr, err); err != nil {
 			return nil, err

@@ -16,6 +16,8 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
 	"warder/internal/virtualtime"
 )
@@ -25,9 +27,9 @@ func TestOpenOrderHasAllFacts(t *testing.T) {
 		`[{"id":12345678901234567890,"client":"c","symbol":"BTC-USDT","side":"SELL","qty":"2","price":"10.5","stop":11,"when":"falls","filled":"0.5","cost":"5.25","time":1800000000000}]`,
 	}})
 	got, err := c.OpenOrders(t.Context(), account.Filter{})
-	want := []broker.ListedOrder{{ID: "12345678901234567890", Created: now(), Filled: money.FromUnits(0.5e8), Cost: money.FromUnits(5.25e8), FeesUnknown: true, OrderFacts: broker.OrderFacts{
-		Symbol: "BTC-USDT", Side: "sell", Qty: money.Int(2), Price: money.FromUnits(10.5e8), Notional: money.Int(21), Effect: broker.Increases, Kind: broker.Spot, ClientID: "c", List: "spot",
-		QtyInCoins: true, Trigger: "11", TriggerWhen: broker.WhenFalls, Market: c.Market("spot"),
+	want := []trade.ListedOrder{{ID: "12345678901234567890", Created: now(), Filled: money.FromUnits(0.5e8), Cost: money.FromUnits(5.25e8), FeesUnknown: true, OrderFacts: trade.OrderFacts{
+		Symbol: "BTC-USDT", Side: "sell", Qty: money.Int(2), Price: money.FromUnits(10.5e8), Notional: money.Int(21), Effect: trade.Increases, Kind: trade.Spot, ClientID: "c", List: "spot",
+		QtyInCoins: true, Trigger: "11", TriggerWhen: trade.WhenFalls, Market: c.Market("spot"),
 	}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
@@ -98,9 +100,9 @@ func TestWhichOrdersAreListed(t *testing.T) {
 		{account.Filter{}, "1 2 3 4 5 6", 5},
 		{account.Filter{Symbols: []string{"xbt/usdt:usdt"}}, "1 2 3 4 5", 4},
 		{account.Filter{Symbols: []string{"BTC"}, HasSymbol: func(name string) bool { return strings.HasPrefix(name, "BTC") }}, "1 2 3 4 5", 4},
-		{account.Filter{Kinds: []broker.MarketKind{broker.Futures}}, "4 5 6", 3},
+		{account.Filter{Kinds: []trade.MarketKind{trade.Futures}}, "4 5 6", 3},
 		{account.Filter{Lists: []string{"spot"}}, "1 2 3", 2},
-		{account.Filter{Kinds: []broker.MarketKind{broker.Options}}, "", 0},
+		{account.Filter{Kinds: []trade.MarketKind{trade.Options}}, "", 0},
 	} {
 		c, e := newClient(t, all())
 		got, err := c.OpenOrders(t.Context(), test.filter)
@@ -227,7 +229,7 @@ func TestRecentStopsAtOlderOrders(t *testing.T) {
 
 func parseOrder(t testing.TB, profile *broker.Profile) *broker.Call {
 	t.Helper()
-	call, err := profile.Parse(broker.Request{Method: http.MethodPost, URL: "https://api.example.com/order?symbol=BTC-USDT&side=buy&qty=2"})
+	call, err := profile.Parse(wire.Request{Method: http.MethodPost, URL: "https://api.example.com/order?symbol=BTC-USDT&side=buy&qty=2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -277,19 +279,19 @@ func FuzzAnswers(f *testing.F) {
 			listed = append(listed, order)
 		}
 		for _, o := range listed {
-			if o.ID == "" || o.Symbol == "" || o.Side == "" && o.Effect != broker.Reduces || min(o.Qty.Sign(), o.QuoteQty.Sign(), o.Price.Sign(), o.Notional.Sign(), o.Filled.Sign(), o.Cost.Sign()) < 0 {
+			if o.ID == "" || o.Symbol == "" || o.Side == "" && o.Effect != trade.Reduces || min(o.Qty.Sign(), o.QuoteQty.Sign(), o.Price.Sign(), o.Notional.Sign(), o.Filled.Sign(), o.Cost.Sign()) < 0 {
 				t.Errorf("invalid order %+v", o)
 			}
 		}
 		positions, _ := c.Positions(t.Context(), account.Filter{})
-		if slices.ContainsFunc(positions, func(p broker.Position) bool { return p.Qty.Sign() <= 0 || p.Side != "buy" && p.Side != "sell" }) {
+		if slices.ContainsFunc(positions, func(p trade.Position) bool { return p.Qty.Sign() <= 0 || p.Side != "buy" && p.Side != "sell" }) {
 			t.Errorf("invalid positions %+v", positions)
 		}
 		flows, _ := c.Flows(t.Context(), account.Filter{}, now())
-		if slices.ContainsFunc(flows, func(f broker.Flow) bool { return f.Asset == "" }) {
+		if slices.ContainsFunc(flows, func(f trade.Flow) bool { return f.Asset == "" }) {
 			t.Errorf("invalid flows %+v", flows)
 		}
-		if equity, err := c.Equity(t.Context(), account.Filter{}); err != nil && equity != (broker.Equity{}) {
+		if equity, err := c.Equity(t.Context(), account.Filter{}); err != nil && equity != (trade.Equity{}) {
 			t.Errorf("got %+v together with %v", equity, err)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
 )
 
@@ -49,7 +50,7 @@ func TestEnvironmentsOfARequest(t *testing.T) {
 		{"api.example.com", "", "production"}, {"api.example.com", "0", "production"}, {"api.example.com", "1", "demo"},
 		{"futures.example.com", "1", "production"}, {"test.example.com", "", "test"},
 	} {
-		call, err := c.Profile.Parse(broker.Request{Method: http.MethodGet, URL: "https://" + test.host + "/read/x", Header: http.Header{"X-Demo": {test.demoHeader}}})
+		call, err := c.Profile.Parse(wire.Request{Method: http.MethodGet, URL: "https://" + test.host + "/read/x", Header: http.Header{"X-Demo": {test.demoHeader}}})
 		if err != nil {
 			t.Fatal(err)
 		}

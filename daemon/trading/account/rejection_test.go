@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/accountspec"
 	"warder/internal/stubexchange"
 )
 
@@ -39,14 +39,14 @@ func TestOnlyAnAnswerAboutTheKeyRejectsIt(t *testing.T) {
 			if exchange == "tradestation" { // its token outlives the key
 				x.replaced["https"] = fixedAnswer{http.StatusUnauthorized, "Unauthorized"}
 			}
-			if _, err := x.CheckKey(t.Context()); !errors.Is(err, broker.ErrKeyRejected) {
+			if _, err := x.CheckKey(t.Context()); !errors.Is(err, accountspec.ErrKeyRejected) {
 				t.Errorf("an unknown key: got %v, want a rejection", err)
 			}
 			for _, answer := range []fixedAnswer{
 				unclear, {http.StatusForbidden, "<html>blocked</html>"}, {http.StatusTooManyRequests, "{}"}, {http.StatusBadGateway, "{}"}, {http.StatusOK, ""},
 			} {
 				x.replaced["https"] = answer
-				if _, err := x.CheckKey(t.Context()); err == nil || errors.Is(err, broker.ErrKeyRejected) {
+				if _, err := x.CheckKey(t.Context()); err == nil || errors.Is(err, accountspec.ErrKeyRejected) {
 					t.Errorf("the answer %v: got %v, want an error that is no rejection", answer, err)
 				}
 			}

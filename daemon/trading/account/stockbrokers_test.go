@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -43,7 +43,7 @@ func TestSchwabListsOldOrdersByStatus(t *testing.T) {
 	x.replaced["status=AWAITING_STOP_CONDITION"] = fixedAnswer{http.StatusOK, `[{"orderId":7,"status":"AWAITING_STOP_CONDITION","orderType":"STOP","stopPrice":1,"filledQuantity":0,
 		"enteredTime":"2020-01-02T03:04:05+0000","orderLegCollection":[{"instruction":"SELL_TO_CLOSE","quantity":1,"instrument":{"assetType":"OPTION","symbol":"A     260116C00250000"}}]}]`}
 	open, err := x.OpenOrders(t.Context(), account.Filter{})
-	if err != nil || len(open) != 1 || open[0].Symbol != "A260116C00250000" || open[0].Kind != broker.Options || open[0].Effect != broker.Reduces || open[0].QtyInCoins {
+	if err != nil || len(open) != 1 || open[0].Symbol != "A260116C00250000" || open[0].Kind != trade.Options || open[0].Effect != trade.Reduces || open[0].QtyInCoins {
 		t.Errorf("got %+v, %v; want a stop for an option", open, err)
 	}
 }
@@ -67,7 +67,7 @@ func TestSchwabListsTransfers(t *testing.T) {
 	x.books.Deposit("", "USD", -300)
 	after, afterErr := x.Equity(t.Context(), account.Filter{})
 	flows, flowsErr := x.Flows(t.Context(), account.Filter{}, since)
-	if err := errors.Join(err, afterErr, flowsErr); err != nil || before.Value.Sub(after.Value) != money.Int(300) || !slices.Equal(flows, []broker.Flow{{Asset: "USD", Amount: money.Int(-300)}}) {
+	if err := errors.Join(err, afterErr, flowsErr); err != nil || before.Value.Sub(after.Value) != money.Int(300) || !slices.Equal(flows, []trade.Flow{{Asset: "USD", Amount: money.Int(-300)}}) {
 		t.Errorf("got %+v, %+v, %+v, %v", before, after, flows, err)
 	}
 }

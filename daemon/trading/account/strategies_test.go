@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange/engine"
 )
@@ -58,9 +58,9 @@ func TestStoppedGridCountsWithItsPosition(t *testing.T) {
 	}
 }
 
-func describeStrategy(o broker.ListedOrder) string {
+func describeStrategy(o trade.ListedOrder) string {
 	switch {
-	case o.Effect == broker.Reduces:
+	case o.Effect == trade.Reduces:
 		return "reduces"
 	case o.NoValue || o.Qty.Add(o.QuoteQty).IsZero():
 		return "unknown"

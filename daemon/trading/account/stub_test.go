@@ -13,7 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
@@ -47,7 +52,7 @@ func openStub(t *testing.T, exchange, environment string) stubAccount {
 	stub, err := stubexchange.New(key)
 	must(err)
 	stub.SetEnvironment(exchange, environment)
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	must(err)
 	profile, err := profiles.Get(exchange)
 	must(err)
@@ -58,7 +63,7 @@ func openStub(t *testing.T, exchange, environment string) stubAccount {
 		secrets["passphrase"] = []byte(key.Passphrase)
 	}
 	if profile.NamesAccount() {
-		secrets[broker.AccountIDField] = []byte(stubexchange.AccountID(exchange))
+		secrets[secretfield.AccountID] = []byte(stubexchange.AccountID(exchange))
 		if delete(secrets, "secret"); len(profile.Logins) > 0 {
 			secrets["secret"], secrets["access_token"] = []byte(key.Secret), []byte(stub.Logins(exchange).Issue())
 		}
@@ -93,7 +98,7 @@ func openStub(t *testing.T, exchange, environment string) stubAccount {
 		body, err := io.ReadAll(response.Body)
 		return response.StatusCode, signed.RedactBody(body), err
 	}
-	symbols, err := broker.ReadSymbolIDs(profile.SymbolIDs, site, func(r broker.Request) ([]byte, error) {
+	symbols, err := accountspec.ReadSymbolIDs(profile.SymbolIDs, site, func(r wire.Request) ([]byte, error) {
 		response, err := stub.RoundTrip(httptest.NewRequestWithContext(t.Context(), r.Method, r.URL, bytes.NewReader(r.Body)))
 		if err != nil {
 			return nil, err
@@ -102,8 +107,8 @@ func openStub(t *testing.T, exchange, environment string) stubAccount {
 		return io.ReadAll(response.Body)
 	})
 	must(err)
-	lookup := func(context.Context, *broker.Profile, *broker.Environment) broker.SymbolLookup {
-		return func(key broker.ListedSymbol) (broker.ListedSymbol, error) { return symbols[key], nil }
+	lookup := func(context.Context, *broker.Profile, *wire.Environment) trade.SymbolLookup {
+		return func(key trade.ListedSymbol) (trade.ListedSymbol, error) { return symbols[key], nil }
 	}
 	return stubAccount{account.Client{Profile: profile, Environment: site, Send: send, Clock: time.Now, Symbols: lookup}, stub, stub.Account(exchange), replaced}
 }

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 )
 
@@ -25,7 +26,7 @@ var (
 type Request struct {
 	Symbols []string
 	// Markets can be empty. Then contracts are traded as futures, and other symbols as spot.
-	Markets []broker.MarketKind
+	Markets []trade.MarketKind
 	// Budget is how much the bot may hold, in the quote currency of its symbols.
 	Budget money.Amount
 	// Identity is set if the limit is for one identity, because others use the credential too.
@@ -77,7 +78,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 		notes = append(notes, "the bot gets no daily loss limit of its own, because that limit applies to all bots of a credential together")
 	case p.Account.HasAccountCurrencies():
 		notes = append(notes, `the bot gets no daily loss limit; if its account is kept in dollars, set one with "warder limit set --max-daily-loss"`)
-	case !symbol.IsDollar(l.CurrencyAt(p)) && !slices.Equal(markets, []broker.MarketKind{broker.Spot}):
+	case !symbol.IsDollar(l.CurrencyAt(p)) && !slices.Equal(markets, []trade.MarketKind{trade.Spot}):
 		notes = append(notes, fmt.Sprintf("the bot gets no daily loss limit, because %s reports the equity in dollars, and the symbols have another currency", p.Title))
 	default:
 		l.MaxDailyLoss = r.Budget.Div(money.Int(5), money.Down)
@@ -87,26 +88,26 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 }
 
 // chooseMarkets returns the kinds of markets in which the bot trades.
-func chooseMarkets(p *broker.Profile, r Request) (markets []broker.MarketKind, err error) {
+func chooseMarkets(p *broker.Profile, r Request) (markets []trade.MarketKind, err error) {
 	for _, kind := range r.Markets {
-		if !slices.Contains(broker.MarketKinds(), kind) {
+		if !slices.Contains(trade.MarketKinds(), kind) {
 			return nil, fmt.Errorf("%w: unknown market %.32q; use spot, margin, futures or options", risk.ErrInvalid, kind)
 		}
 	}
 	markets = slices.Clone(r.Markets)
-	hasOnlyFutures := p.HasMarket(broker.Futures) && !p.HasMarket(broker.Spot)
+	hasOnlyFutures := p.HasMarket(trade.Futures) && !p.HasMarket(trade.Spot)
 	for _, name := range r.Symbols {
 		switch isContract := symbol.Parse(name).IsContract; {
-		case len(r.Markets) > 0 && isContract && !slices.Contains(markets, broker.Futures):
+		case len(r.Markets) > 0 && isContract && !slices.Contains(markets, trade.Futures):
 			return nil, fmt.Errorf("%w: %s is a futures contract, but futures are not among the markets", risk.ErrInvalid, name)
 		case len(r.Markets) > 0:
 		case isContract || hasOnlyFutures:
-			markets = append(markets, broker.Futures)
+			markets = append(markets, trade.Futures)
 		default:
-			markets = append(markets, broker.Spot)
+			markets = append(markets, trade.Spot)
 		}
 	}
-	markets = slices.DeleteFunc(broker.MarketKinds(), func(kind broker.MarketKind) bool { return !slices.Contains(markets, kind) })
+	markets = slices.DeleteFunc(trade.MarketKinds(), func(kind trade.MarketKind) bool { return !slices.Contains(markets, kind) })
 	for _, kind := range markets {
 		if p.Supports(broker.ControlMarkets) && len(p.Markets) > 0 && !p.HasMarket(kind) { // a profile without prices lists no markets
 			return nil, fmt.Errorf("%w: Warder knows no %s market at %s; docs/reference/exchanges.md lists the markets", risk.ErrInvalid, kind, p.Title)
@@ -126,9 +127,9 @@ const (
 )
 
 // Controls returns the controls that work at a broker in all of the markets.
-func Controls(p *broker.Profile, markets []broker.MarketKind) (controls []string) {
-	coversMarkets := func(supported []broker.MarketKind) bool {
-		return len(supported) > 0 && !slices.ContainsFunc(markets, func(kind broker.MarketKind) bool { return !slices.Contains(supported, kind) })
+func Controls(p *broker.Profile, markets []trade.MarketKind) (controls []string) {
+	coversMarkets := func(supported []trade.MarketKind) bool {
+		return len(supported) > 0 && !slices.ContainsFunc(markets, func(kind trade.MarketKind) bool { return !slices.Contains(supported, kind) })
 	}
 	for _, control := range []struct {
 		name  string

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
@@ -12,7 +12,7 @@ import (
 
 func TestDefaultLimitFitsEveryExchange(t *testing.T) {
 	budget := money.Int(1000)
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}

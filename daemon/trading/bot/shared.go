@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 )
 
@@ -38,8 +38,8 @@ func CheckSharedLimit(site Site, shared, own risk.Limit) error {
 }
 
 // isAllowed reports whether a limit allows a symbol in one of the markets, as it is written or as the broker writes it.
-func (s Site) isAllowed(l *risk.Limit, name string, kinds []broker.MarketKind) bool {
-	allowsAsWritten := func(kind broker.MarketKind) bool { return l.Allows(name, kind) }
+func (s Site) isAllowed(l *risk.Limit, name string, kinds []trade.MarketKind) bool {
+	allowsAsWritten := func(kind trade.MarketKind) bool { return l.Allows(name, kind) }
 	return l.Allows(name, "") || slices.ContainsFunc(kinds, allowsAsWritten) ||
 		slices.ContainsFunc(s.listingsOf(name, kinds), func(at listing) bool { return l.Allows(at.name, at.market.Kind) })
 }

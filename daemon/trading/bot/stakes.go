@@ -7,12 +7,13 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 )
 
 // stakeLimit is [DefaultLimit] for a broker of binary options. Each stake can be lost whole, so the budget bounds the stakes of a day.
 func stakeLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, err error) {
-	if slices.ContainsFunc(r.Markets, func(kind broker.MarketKind) bool { return kind != broker.Options }) {
+	if slices.ContainsFunc(r.Markets, func(kind trade.MarketKind) bool { return kind != trade.Options }) {
 		return l, nil, fmt.Errorf("%w: bots trade only options at %s; leave out --markets", risk.ErrInvalid, p.Title)
 	}
 	l = risk.Limit{Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: r.Budget}}

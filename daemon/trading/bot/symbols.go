@@ -12,6 +12,8 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 )
@@ -20,14 +22,14 @@ import (
 type Site struct {
 	Credential  fmt.Stringer
 	Profile     *broker.Profile
-	Environment *broker.Environment
+	Environment *wire.Environment
 	// Fetch reads the public API. FetchWithKey signs its requests with the bot's key.
 	Fetch, FetchWithKey market.FetchFunc
 }
 
 // CheckSymbols returns an error that wraps [risk.ErrInvalid] unless the broker publishes a price for each symbol, in one of the markets.
 // Empty markets mean all. unchecked lists the symbols of markets whose prices Warder cannot read.
-func CheckSymbols(ctx context.Context, site Site, symbols []string, markets []broker.MarketKind) (unchecked []string, err error) {
+func CheckSymbols(ctx context.Context, site Site, symbols []string, markets []trade.MarketKind) (unchecked []string, err error) {
 	// The node's own prices would go on polling for wrong symbols, and with a key that may never be stored.
 	prices := market.New(market.Config{Fetch: site.Fetch, Logger: slog.New(slog.DiscardHandler)})
 	ctx, stop := context.WithCancel(market.WithSignedFetch(ctx, site.Credential, site.FetchWithKey))
@@ -50,21 +52,21 @@ func CheckSymbols(ctx context.Context, site Site, symbols []string, markets []br
 
 // listing is a name that a market may have for a symbol.
 type listing struct {
-	market *broker.Market
+	market *trade.Market
 	name   string
 }
 
 // listingsOf returns where the broker could list a symbol, with the most likely names first.
-func (s Site) listingsOf(name string, kinds []broker.MarketKind) []listing {
+func (s Site) listingsOf(name string, kinds []trade.MarketKind) []listing {
 	var spelled, asWritten []listing
 	pair := symbol.Parse(name)
 	for _, key := range slices.Sorted(maps.Keys(s.Profile.Markets)) {
 		m := s.Profile.MarketIn(s.Environment, key)
-		if m == nil || len(kinds) > 0 && !slices.Contains(kinds, m.Kind) || pair.IsContract && m.Kind != broker.Futures {
+		if m == nil || len(kinds) > 0 && !slices.Contains(kinds, m.Kind) || pair.IsContract && m.Kind != trade.Futures {
 			continue
 		}
 		usual := m.Spell(pair.Base, pair.Quote)
-		if usual != "" && pair.Quote != "" && pair.Names(symbol.Parse(usual), m.Kind == broker.Futures) {
+		if usual != "" && pair.Quote != "" && pair.Names(symbol.Parse(usual), m.Kind == trade.Futures) {
 			spelled = append(spelled, listing{m, usual})
 		}
 		if usual != name {

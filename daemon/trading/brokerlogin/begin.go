@@ -16,7 +16,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/loginspec"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -69,7 +69,7 @@ func (k *Keeper) Begin(ctx context.Context, of credential.Handle, by, redirect s
 		return nil, k.logIn(ctx, l, nil)
 	}
 	redirect = cmp.Or(redirect, l.recipe.RedirectURL)
-	if err := broker.CheckRedirectURL(redirect); err != nil {
+	if err := loginspec.CheckRedirectURL(redirect); err != nil {
 		return nil, fmt.Errorf("%w: redirect URL: %w", ErrInvalid, err)
 	}
 	state, verifier, err := k.deriveState(l, by, redirect, fmt.Sprintf("%d-%s", k.cfg.Clock().Add(AuthorizationTime).Unix(), rand.Text()))

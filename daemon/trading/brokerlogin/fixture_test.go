@@ -16,6 +16,8 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 	"warder/internal/stubexchange"
@@ -67,7 +69,7 @@ type node struct {
 }
 
 func inCluster(t *testing.T, profile string, test func(*testing.T, *cluster)) {
-	builtin, err := broker.Builtin()
+	builtin, err := catalog.Builtin()
 	must(t, err)
 	virtualtime.Test(t, func(t *testing.T) {
 		c := &cluster{t: t, profile: profile, key: stubexchange.Key{ID: "real-client-id", Secret: "real+secret/1=", Passphrase: "real-user"}}
@@ -113,7 +115,7 @@ func (c *cluster) start(name string) *node {
 	n := &node{name: name}
 	n.Keeper = brokerlogin.New(brokerlogin.Config{
 		DB: kv.New(c.db.Store(), nodeLog{c.log, n}, c.log.Keys()), Credentials: c.credentials, Node: name, Logger: slog.New(slog.DiscardHandler),
-		Send:      func(_ context.Context, r broker.Request) (brokerlogin.Response, bool, error) { return c.send(n, r) },
+		Send:      func(_ context.Context, r wire.Request) (brokerlogin.Response, bool, error) { return c.send(n, r) },
 		IsCurrent: func() bool { return !n.isDead.Load() }, LeadsOthers: func(context.Context) bool { return name == "leader" },
 		DeriveKey: func() ([32]byte, error) { return [32]byte{1}, nil },
 		Clock:     func() time.Time { return time.Now().Add(time.Duration(c.clockOffset.Load())) },
@@ -145,7 +147,7 @@ func (l nodeLog) Propose(ctx context.Context, entry []byte) ([]byte, error) {
 	return l.Log.Propose(ctx, entry)
 }
 
-func (c *cluster) send(by *node, r broker.Request) (brokerlogin.Response, bool, error) {
+func (c *cluster) send(by *node, r wire.Request) (brokerlogin.Response, bool, error) {
 	address, _ := url.Parse(r.URL)
 	request := &stubexchange.Request{Method: r.Method, Host: address.Host, Path: address.Path, Header: r.Header, Body: string(r.Body)}
 	serve := c.broker.ServeToken
@@ -202,7 +204,7 @@ func (c *cluster) requestWith(find func(context.Context, credential.Handle, *bro
 	if err != nil {
 		return nil, err
 	}
-	call, err := profile.Parse(broker.Request{Method: http.MethodGet, URL: address, Header: header})
+	call, err := profile.Parse(wire.Request{Method: http.MethodGet, URL: address, Header: header})
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -42,7 +42,7 @@ type Config struct {
 	Credentials *credential.Store
 	Node        string
 	// Send sends a request at most once. After an error, isSent is false if the broker has certainly not received it.
-	Send func(context.Context, broker.Request) (response Response, isSent bool, err error)
+	Send func(context.Context, wire.Request) (response Response, isSent bool, err error)
 	// Audit writes the audit record of a step that the node takes by itself.
 	Audit func(ctx context.Context, of credential.Handle, step string, facts map[string]any) error
 	// IsCurrent reports whether the node may act on expiry times.

@@ -7,7 +7,8 @@ import (
 	"maps"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/loginspec"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -76,7 +77,7 @@ type claim struct {
 func (r *record) works(now time.Time) bool { return now.Before(r.Expires) }
 
 // canRenew reports whether the cluster can get new tokens without a person.
-func (r *record) canRenew() bool { return !r.NeedsPerson || r.Tokens[broker.RefreshToken] != "" }
+func (r *record) canRenew() bool { return !r.NeedsPerson || r.Tokens[loginspec.RefreshToken] != "" }
 
 // isFragile reports whether a second use of the refresh token could cost a login that only a person can begin.
 func (r *record) isFragile() bool { return r.NeedsPerson && r.Rotation != reusable }
@@ -110,7 +111,7 @@ func (r *record) isDue(now time.Time) bool {
 }
 
 // accept replaces the tokens by those of a complete answer to a request that was sent at a time.
-func (r *record) accept(answer broker.TokenAnswer, sent time.Time) {
+func (r *record) accept(answer loginspec.TokenAnswer, sent time.Time) {
 	next := record{
 		loginID: r.loginID, Environment: r.Environment, KeyID: r.KeyID, NeedsPerson: r.NeedsPerson, Rotation: r.Rotation, Rejected: r.Rejected,
 		Tokens: map[string]string{}, Public: map[string]json.RawMessage{}, Serial: rand.Text(), Began: r.Began, Renewed: sent, Expires: sent.Add(answer.Lifetime),
@@ -127,7 +128,7 @@ func (r *record) accept(answer broker.TokenAnswer, sent time.Time) {
 
 // end removes the refresh token. The other tokens work until they expire.
 func (r *record) end(why string) {
-	delete(r.Tokens, broker.RefreshToken)
+	delete(r.Tokens, loginspec.RefreshToken)
 	r.Claim, r.Problem = nil, why
 }
 
@@ -136,15 +137,15 @@ type login struct {
 	record
 	isStored    bool
 	key         credential.Key
-	recipe      *broker.Login
-	environment *broker.Environment
+	recipe      *loginspec.Login
+	environment *wire.Environment
 }
 
 // errObsolete means that a login's credential or recipe no longer exists.
 var errObsolete = errors.New("the login's credential has changed")
 
 // readLogin returns a credential's login by a recipe in an environment. A record of an earlier key counts as absent.
-func readLogin(tx *kv.Tx, h credential.Handle, key credential.Key, recipe *broker.Login, in *broker.Environment) (*login, error) {
+func readLogin(tx *kv.Tx, h credential.Handle, key credential.Key, recipe *loginspec.Login, in *wire.Environment) (*login, error) {
 	id := loginID{h, recipe.Name, recipe.HostIn(in)}
 	l := &login{key: key, recipe: recipe, environment: in}
 	found, err := kvjson.Find(tx, id.key(), &l.record)

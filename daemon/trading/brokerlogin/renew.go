@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/loginspec"
 	"warder/daemon/secrets/credential"
 )
 
@@ -25,7 +25,7 @@ const (
 
 // attempt is a finished request for tokens.
 type attempt struct {
-	broker.TokenAnswer
+	loginspec.TokenAnswer
 	outcome outcome
 	status  int
 	sent    time.Time
@@ -33,7 +33,7 @@ type attempt struct {
 }
 
 // exchange writes an audit record, sends a request for tokens once, and records the outcome.
-func (k *Keeper) exchange(ctx context.Context, of credential.Handle, step string, x broker.TokenExchange) attempt {
+func (k *Keeper) exchange(ctx context.Context, of credential.Handle, step string, x loginspec.TokenExchange) attempt {
 	host, _, _ := strings.Cut(strings.TrimPrefix(x.URL, "https://"), "/")
 	a := attempt{outcome: unsent, sent: k.cfg.Clock(), problem: "the node cannot write its audit log"}
 	if err := k.cfg.Audit(ctx, of, step, map[string]any{"host": host}); err != nil {
@@ -90,7 +90,7 @@ func (k *Keeper) renew(ctx context.Context, due *record) error {
 		}
 		l.Claim, tokens = own, maps.Clone(l.Tokens)
 		if !l.NeedsPerson { // whatever happens to this refresh, the next attempt can log in again
-			delete(l.Tokens, broker.RefreshToken)
+			delete(l.Tokens, loginspec.RefreshToken)
 		}
 		return true
 	})
@@ -108,7 +108,7 @@ func (k *Keeper) renew(ctx context.Context, due *record) error {
 		if !isOwn(l) { // stored already, or somebody has logged in or out
 			return false
 		}
-		l.settle(a, tokens[broker.RefreshToken], k.cfg.Clock())
+		l.settle(a, tokens[loginspec.RefreshToken], k.cfg.Clock())
 		return true
 	})
 	return err
@@ -126,7 +126,7 @@ func (r *record) settle(a attempt, used string, now time.Time) {
 	}
 	r.Problem, r.IsRefused, r.Failures = a.problem, a.outcome == refused, r.Failures+1
 	r.RetryAt = now.Add(min(time.Second<<min(r.Failures-1, 5), 30*time.Second))
-	switch next := a.Tokens[broker.RefreshToken]; {
+	switch next := a.Tokens[loginspec.RefreshToken]; {
 	case r.IsRefused && !r.NeedsPerson:
 		r.RetryAt = now.Add(time.Minute << (2 * min(r.Failures-1, 3))) // 1, 4, 16 and 64 minutes
 	case r.IsRefused && a.ErrorCode == "invalid_grant": // RFC 6749, section 5.2
@@ -134,20 +134,20 @@ func (r *record) settle(a attempt, used string, now time.Time) {
 	case r.IsRefused:
 		r.RetryAt = now.Add(time.Minute << min(r.Failures-1, 4))
 	case r.NeedsPerson && a.status/100 == 2 && next != "":
-		r.Tokens[broker.RefreshToken], r.IsUncertain = next, false
+		r.Tokens[loginspec.RefreshToken], r.IsUncertain = next, false
 	case a.outcome == unknown:
 		r.IsUncertain = r.isFragile()
 	}
 }
 
 func (r *record) acceptRenewal(a attempt, used string) {
-	switch next := a.Tokens[broker.RefreshToken]; {
+	switch next := a.Tokens[loginspec.RefreshToken]; {
 	case used == "":
 		r.Began = time.Time{}
 	case next != "" && next != used:
 		r.Rotation = rotates
 	default:
-		r.Rotation, a.Tokens[broker.RefreshToken] = reusable, used
+		r.Rotation, a.Tokens[loginspec.RefreshToken] = reusable, used
 	}
 	r.accept(a.TokenAnswer, a.sent)
 }

@@ -11,6 +11,8 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -34,7 +36,7 @@ const (
 
 // Session has what one request needs of a login.
 type Session struct {
-	Fields *broker.Fields // the credential's, with the tokens
+	Fields *secretfield.Fields // the credential's, with the tokens
 	// Public has the values of the broker's answer that bots may see.
 	Public map[string]json.RawMessage
 	stored *record // nil if the request uses no stored login
@@ -48,7 +50,7 @@ func checkFeature(tx *kv.Tx) error {
 	return err
 }
 
-func environmentOf(call *broker.Call, p *broker.Profile) *broker.Environment {
+func environmentOf(call *broker.Call, p *broker.Profile) *wire.Environment {
 	if reached := call.Environments(); len(reached) > 0 {
 		return reached[0]
 	}
@@ -175,12 +177,12 @@ type trial struct {
 }
 
 type trialID struct {
-	key          *broker.Fields
+	key          *secretfield.Fields
 	recipe, host string
 }
 
 // Try is [Keeper.Session] for a key that is not stored. It logs in for this key alone, and stores nothing.
-func (k *Keeper) Try(ctx context.Context, of credential.Handle, p *broker.Profile, key *broker.Fields, call *broker.Call) (*Session, error) {
+func (k *Keeper) Try(ctx context.Context, of credential.Handle, p *broker.Profile, key *secretfield.Fields, call *broker.Call) (*Session, error) {
 	recipe, in := call.Login(key), environmentOf(call, p)
 	if recipe == nil {
 		return &Session{Fields: key}, nil

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/loginspec"
 	"warder/daemon/secrets/credential"
 )
 
@@ -30,7 +30,7 @@ const maxNotice = 3 * 24 * time.Hour
 type Status struct {
 	Credential              credential.Handle
 	Profile, Recipe, Host   string
-	Grant                   broker.LoginGrant
+	Grant                   loginspec.Grant
 	State                   State
 	Began, Renewed, Expires time.Time
 	Ends                    time.Time // when a person must have logged in again

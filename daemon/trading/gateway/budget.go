@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 )
 
@@ -56,13 +57,13 @@ func (p priority) headroomPercent() int64 {
 
 func priorityOf(call *broker.Call) priority {
 	// Only package risk knows whether a spot sale closes the bot's position. Here each one counts as an exit.
-	isEntry := func(o broker.OrderFacts) bool {
-		return o.Effect != broker.Reduces && (o.Kind != broker.Spot || o.Side != "sell")
+	isEntry := func(o trade.OrderFacts) bool {
+		return o.Effect != trade.Reduces && (o.Kind != trade.Spot || o.Side != "sell")
 	}
 	switch effect := call.Effect(); {
-	case effect == broker.Stops:
+	case effect == trade.Stops:
 		return stopPriority
-	case effect == broker.Reduces, effect == broker.Increases && len(call.Orders()) > 0 && !slices.ContainsFunc(call.Orders(), isEntry):
+	case effect == trade.Reduces, effect == trade.Increases && len(call.Orders()) > 0 && !slices.ContainsFunc(call.Orders(), isEntry):
 		return exitPriority
 	case call.Class() == broker.ClassRead:
 		return readPriority

@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 )
 
@@ -18,7 +19,7 @@ import (
 type budgetTest struct {
 	*testing.T
 	*rateLimitTracker
-	profiles *broker.Registry
+	profiles *catalog.Registry
 	now      time.Time
 }
 
@@ -31,7 +32,7 @@ func (b *budgetTest) demand(request string) *rateLimitCharge {
 	b.Helper()
 	parts := strings.Fields(request)
 	url := "https://" + parts[2]
-	call, err := b.profiles.ForHost(hostOf(url)).Parse(broker.Request{Method: parts[1], URL: url})
+	call, err := b.profiles.ForHost(hostOf(url)).Parse(wire.Request{Method: parts[1], URL: url})
 	if err != nil {
 		b.Fatalf("%s: %v", request, err)
 	}

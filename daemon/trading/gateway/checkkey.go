@@ -6,16 +6,19 @@ import (
 	"errors"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 )
 
 // CheckKey sends a harmless request with an account's key, and returns the environment that has accepted it. Without an environment, it
 // tries the default one, and then all others. The error is [account.ErrUnsupported] if the profile has no such request.
-func (p *Path) CheckKey(ctx context.Context, of Account, in *broker.Environment) (*broker.Environment, broker.KeyRights, error) {
+func (p *Path) CheckKey(ctx context.Context, of Account, in *wire.Environment) (*wire.Environment, trade.KeyRights, error) {
 	client := account.Client{Profile: of.Profile, Environment: cmp.Or(in, of.Profile.DefaultEnvironment()), Send: p.Reader(of), Clock: p.cfg.Clock}
 	if of.Profile.NeedsPerson() && (of.Key != nil || p.cfg.Logins.AwaitsFirstLogin(ctx, of.Credential)) {
-		return client.Environment, broker.KeyRights{}, account.ErrUnsupported
+		return client.Environment, trade.KeyRights{}, account.ErrUnsupported
 	}
 	rights, err := client.CheckKey(ctx)
 	if err != nil && in == nil && len(of.Profile.Environments) > 1 && !errors.Is(err, account.ErrUnsupported) {
@@ -28,7 +31,7 @@ func (p *Path) CheckKey(ctx context.Context, of Account, in *broker.Environment)
 }
 
 // TryKey is [Path.CheckKey] for package rotation, which knows neither accounts nor their errors.
-func (p *Path) TryKey(ctx context.Context, of credential.Handle, profile *broker.Profile, key *broker.Fields, in *broker.Environment) (*broker.Environment, broker.KeyRights, error) {
+func (p *Path) TryKey(ctx context.Context, of credential.Handle, profile *broker.Profile, key *secretfield.Fields, in *wire.Environment) (*wire.Environment, trade.KeyRights, error) {
 	environment, rights, err := p.CheckKey(ctx, Account{Credential: of, Profile: profile, Key: key}, in)
 	if errors.Is(err, account.ErrUnsupported) {
 		err = errors.ErrUnsupported

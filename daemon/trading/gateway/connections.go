@@ -19,6 +19,8 @@ import (
 
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/market"
 	"warder/internal/http1"
@@ -29,9 +31,9 @@ import (
 type Connections struct {
 	transport *http1.Transport
 	budgets   *rateLimitTracker
-	profiles  *broker.Registry
+	profiles  *catalog.Registry
 	responses *ratelimit.Pool // bytes
-	symbols   sync.Map        // a *symbolCache for each *broker.Environment
+	symbols   sync.Map        // a *symbolCache for each *wire.Environment
 
 	mu       sync.Mutex
 	lastUsed map[string]time.Time // guarded by mu; when each host last answered a signed request
@@ -39,7 +41,7 @@ type Connections struct {
 
 // NewConnections returns a connection pool for brokers. proxy is the host:port of an HTTP proxy, or empty.
 // roots verify the brokers' certificates; nil selects the system's roots. private are the networks that hosts may be in, besides the internet.
-func NewConnections(proxy string, roots *x509.CertPool, profiles *broker.Registry, private ...netip.Prefix) *Connections {
+func NewConnections(proxy string, roots *x509.CertPool, profiles *catalog.Registry, private ...netip.Prefix) *Connections {
 	return &Connections{
 		transport: newTransport(proxy, roots, private...), budgets: newBudgets(), profiles: profiles, lastUsed: map[string]time.Time{},
 		responses: ratelimit.NewPool("room for responses of exchanges", maxResponses, maxResponsesToOneNetwork),
@@ -107,7 +109,7 @@ func (c *Connections) Fetch(ctx context.Context, address string) (body []byte, m
 }
 
 // sendPublic sends a request without a credential, if the rate limit allows it.
-func (c *Connections) sendPublic(ctx context.Context, r broker.Request) (Response, error) {
+func (c *Connections) sendPublic(ctx context.Context, r wire.Request) (Response, error) {
 	request, err := newRequest(ctx, &r)
 	if err != nil {
 		return Response{}, err

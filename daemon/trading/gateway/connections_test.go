@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 )
 
 // connectionsTo returns connections that trust a test server, and may use its private address.
 func connectionsTo(t *testing.T, server *httptest.Server) *Connections {
-	c := NewConnections("", nil, &broker.Registry{})
+	c := NewConnections("", nil, &catalog.Registry{})
 	c.transport.Dial = func(_ context.Context, address string) (net.Conn, error) {
 		return tls.Dial("tcp", address, server.Client().Transport.(*http.Transport).TLSClientConfig)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 )
@@ -31,14 +32,14 @@ type environments struct {
 type knownEnvironment struct {
 	revision uint64
 	// confirmed has accepted the key: for an order, or for the node's own check.
-	confirmed *broker.Environment
+	confirmed *wire.Environment
 	// suggested is another environment, where a bot's request has succeeded since. That proves nothing, because public endpoints accept any
 	// key. If the node believed it, a bot could direct the cancellations of a halt to an empty account.
-	suggested *broker.Environment
+	suggested *wire.Environment
 	failedAt  time.Time // when the last search found nothing
 }
 
-func (k knownEnvironment) bestGuess(profile *broker.Profile) *broker.Environment {
+func (k knownEnvironment) bestGuess(profile *broker.Profile) *wire.Environment {
 	return cmp.Or(k.confirmed, k.suggested, profile.DefaultEnvironment())
 }
 
@@ -91,7 +92,7 @@ func (o *order) noteEnvironment(response *Response) {
 
 // environmentOf returns the environment for the node's own requests with a credential. If no environment accepts the key, it returns the
 // most likely one, so that the caller gets the broker's error. Unless isUrgent, it does not search again soon after such a failure.
-func (p *Path) environmentOf(ctx context.Context, of credential.Handle, d credential.Destination, client account.Client, isUrgent bool) *broker.Environment {
+func (p *Path) environmentOf(ctx context.Context, of credential.Handle, d credential.Destination, client account.Client, isUrgent bool) *wire.Environment {
 	if d.Environment != nil || len(d.Profile.Environments) < 2 {
 		return cmp.Or(d.Environment, d.Profile.DefaultEnvironment())
 	}
@@ -115,8 +116,8 @@ func (p *Path) environmentOf(ctx context.Context, of credential.Handle, d creden
 
 // findEnvironment returns an environment that accepts the client's key, or nil. It tries first, and then falls back to an environment that is
 // already confirmed. Without one, it tries all others, and first again.
-func findEnvironment(ctx context.Context, client account.Client, first, confirmed *broker.Environment) *broker.Environment {
-	check := func(e *broker.Environment) error {
+func findEnvironment(ctx context.Context, client account.Client, first, confirmed *wire.Environment) *wire.Environment {
+	check := func(e *wire.Environment) error {
 		ctx, cancel := context.WithTimeout(ctx, keyCheckTimeout)
 		defer cancel()
 		there := client

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/core/access"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/keystore"
@@ -45,7 +45,7 @@ func (s *binanceSite) wantEnvironment(name string, mayAsk bool) {
 }
 
 func (s *binanceSite) botRequest(method, url string) Request {
-	return s.signed(broker.Request{Method: method, URL: fmt.Sprintf("%s&timestamp=%d", url, time.Now().UnixMilli())})
+	return s.signed(wire.Request{Method: method, URL: fmt.Sprintf("%s&timestamp=%d", url, time.Now().UnixMilli())})
 }
 
 func TestNodeFindsTheEnvironmentOfAKeyOnce(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 )
 
@@ -22,17 +23,17 @@ func addFacts(target *access.Target, call *broker.Call) {
 	target.Context, target.Orders = call.PolicyContext(), describeBatch(call.Orders())
 	if class := call.Class(); class == broker.ClassTrade || class == broker.ClassCancel {
 		target.Parts = call.BatchPolicyContexts()
-		target.MayExit = class == broker.ClassCancel || call.Effect() == broker.Stops || slices.ContainsFunc(call.Orders(), mayExit)
+		target.MayExit = class == broker.ClassCancel || call.Effect() == trade.Stops || slices.ContainsFunc(call.Orders(), mayExit)
 	}
 }
 
 // mayExit reports whether the trading limits could accept an order as an exit.
-func mayExit(o broker.OrderFacts) bool {
-	return o.Effect == broker.Reduces || o.ReducesInMode != "" || o.Side == "sell"
+func mayExit(o trade.OrderFacts) bool {
+	return o.Effect == trade.Reduces || o.ReducesInMode != "" || o.Side == "sell"
 }
 
 // describeBatch returns a text such as "buy 0.001 BTCUSDT at 50000" for each order, or nil for a single order.
-func describeBatch(orders []broker.OrderFacts) (texts []string) {
+func describeBatch(orders []trade.OrderFacts) (texts []string) {
 	if len(orders) < 2 {
 		return nil
 	}
@@ -43,7 +44,7 @@ func describeBatch(orders []broker.OrderFacts) (texts []string) {
 		return before + n.String()
 	}
 	// Put the largest orders first, because the audit log truncates the list.
-	largestFirst := func(a, b broker.OrderFacts) int {
+	largestFirst := func(a, b trade.OrderFacts) int {
 		return cmp.Compare(cmp.Or(b.Notional.Units(), math.MaxInt64), cmp.Or(a.Notional.Units(), math.MaxInt64))
 	}
 	for _, o := range slices.SortedStableFunc(slices.Values(orders), largestFirst) {

@@ -17,6 +17,7 @@ import (
 
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/http1"
 )
 
@@ -123,7 +124,7 @@ func (m *meteredResponseReader) Read(p []byte) (int, error) {
 func (m *meteredResponseReader) release() { m.pool.Release(m.network, m.used) }
 
 // newRequest converts a signed request to an HTTP request.
-func newRequest(ctx context.Context, signed *broker.Request) (*http.Request, error) {
+func newRequest(ctx context.Context, signed *wire.Request) (*http.Request, error) {
 	r, err := http.NewRequestWithContext(ctx, signed.Method, signed.URL, bytes.NewReader(signed.Body))
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 // Bots that request long responses at the same time must not use up the node's memory, nor prevent short responses such as those to orders.
@@ -47,7 +47,7 @@ func TestNothingFollowsTheBodyOfAGetRequest(t *testing.T) {
 	defer server.Close()
 	connections := connectionsTo(t, server)
 	for _, body := range []string{"a=DELETE /v2/positions?a=", ""} {
-		request, err := newRequest(t.Context(), &broker.Request{Method: http.MethodGet, URL: server.URL, Body: []byte(body)})
+		request, err := newRequest(t.Context(), &wire.Request{Method: http.MethodGet, URL: server.URL, Body: []byte(body)})
 		if err != nil {
 			t.Fatal(err)
 		}

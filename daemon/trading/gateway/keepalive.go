@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 const (
@@ -35,7 +35,7 @@ func (c *Connections) KeepAlive(ctx context.Context) error {
 			sending.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, keepAliveInterval)
 				defer cancel()
-				_, _ = c.sendPublic(ctx, broker.Request{Method: http.MethodHead, URL: "https://" + host + "/"}) // after an error, the next order connects again
+				_, _ = c.sendPublic(ctx, wire.Request{Method: http.MethodHead, URL: "https://" + host + "/"}) // after an error, the next order connects again
 			})
 		}
 	}

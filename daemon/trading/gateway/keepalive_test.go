@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/internal/virtualtime"
 )
 
@@ -28,7 +28,7 @@ func answerUntilIdle(conn net.Conn) {
 }
 
 func TestRareOrdersNeedNoNewConnection(t *testing.T) {
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/listener"
 	"warder/daemon/core/problem"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/lease"
 )
@@ -52,7 +52,7 @@ func NewLink(opening *http.Request, method string, connection access.Evidence) *
 	remote, _ := netip.ParseAddrPort(opening.RemoteAddr) // net/http always sets a valid one for TCP
 	header := opening.Header
 	l := &Link{ID: cmp.Or(listener.RequestID(opening.Context()), rand.Text()), request: Request{
-		Remote: remote, Connection: connection, Request: broker.Request{Method: method}, Lease: lease.Presented{Text: header.Get(protocol.LeaseHeader)},
+		Remote: remote, Connection: connection, Request: wire.Request{Method: method}, Lease: lease.Presented{Text: header.Get(protocol.LeaseHeader)},
 	}}
 	l.renewal.Store(new(header.Get(protocol.RenewalHeader)))
 	var certificate []byte

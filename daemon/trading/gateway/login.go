@@ -9,6 +9,7 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/core/access"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/brokerlogin"
 )
 
@@ -60,7 +61,7 @@ func (o *order) noteRejectedToken(ctx context.Context, response *Response) {
 }
 
 // SendForTokens implements [brokerlogin.Config.Send]. The node's own rate limits do not hold the request back, because exits need its tokens.
-func (c *Connections) SendForTokens(ctx context.Context, r broker.Request) (_ brokerlogin.Response, isSent bool, err error) {
+func (c *Connections) SendForTokens(ctx context.Context, r wire.Request) (_ brokerlogin.Response, isSent bool, err error) {
 	response, err := c.Send(ctx, &broker.Signed{Request: r, Class: broker.ClassToken}, netip.Prefix{})
 	defer response.Release()
 	return brokerlogin.Response{Status: response.Status, Header: response.Header, Body: response.Body}, !errors.Is(err, ErrNotSent), err

@@ -12,6 +12,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 )
 
@@ -97,7 +98,7 @@ func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by 
 	}
 	if _, isReplay := q.used[turn.request]; isReplay {
 		q.release()
-		return call, nil, fmt.Errorf("%w: a request with the same nonce was already sent", broker.ErrMalformed)
+		return call, nil, fmt.Errorf("%w: a request with the same nonce was already sent", wire.ErrMalformed)
 	}
 	turn.began = s.clock()
 	q.last = max(q.last+1, uint64(turn.began.UnixMilli())) //nolint:gosec // after 1970

@@ -9,6 +9,8 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/internal/virtualtime"
 )
@@ -16,7 +18,7 @@ import (
 // krakenCalls returns requests to Kraken that are signed with a lease.
 func krakenCalls(t *testing.T, count int) (calls []broker.LeasedCall) {
 	t.Helper()
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +32,7 @@ func krakenCalls(t *testing.T, count int) (calls []broker.LeasedCall) {
 	}
 	now := time.Now()
 	for i := range int64(count) {
-		unsigned, err := kraken.Parse(broker.Request{
+		unsigned, err := kraken.Parse(wire.Request{
 			Method: "POST", URL: "https://api.kraken.com/0/private/Balance", Body: fmt.Appendf(nil, "nonce=%d", now.UnixMilli()+i),
 			Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},
 		})

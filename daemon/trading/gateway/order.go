@@ -16,6 +16,8 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/risk"
@@ -35,7 +37,7 @@ type order struct {
 	credential  credential.Handle
 	profile     *broker.Profile
 	destination credential.Destination // zero for the node's own requests
-	unstoredKey *broker.Fields         // see Account.Key
+	unstoredKey *secretfield.Fields    // see Account.Key
 	call        broker.LeasedCall
 	charge      rateLimitCharge
 
@@ -254,7 +256,7 @@ func (o *order) recordOutcome(ctx context.Context, grant *access.Grant, result *
 // acquireSlot counts the request as in flight, until releaseSlot.
 func (o *order) acquireSlot() error {
 	pool := o.inFlight
-	if o.call.Effect() == broker.Stops {
+	if o.call.Effect() == trade.Stops {
 		pool = o.stopsInFlight
 	}
 	if err := pool.Acquire(o.network, 1); err != nil {

@@ -22,8 +22,10 @@ import (
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/ratelimit"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/risk"
 )
@@ -309,7 +311,7 @@ func TestSymbolInAnotherScript(t *testing.T) {
 	for _, separator := range []string{" ", "\u00a0", "\u0085", "\u2028", "\u3000", "\uff0f", "\xff"} {
 		request := n.binanceOrder()
 		request.URL += separator
-		if got := n.send(unreachable(t), request); !errors.Is(got.Err, broker.ErrMalformed) {
+		if got := n.send(unreachable(t), request); !errors.Is(got.Err, wire.ErrMalformed) {
 			t.Errorf("a URL with %q: %+v", separator, got)
 		}
 	}
@@ -343,11 +345,11 @@ func TestReaderListsKeysButManagesNone(t *testing.T) {
 	n := newTestNode(t, "gate")
 	n.answerHTTP(func(*http.Request) string { return httpResponse("", `[{"key":"a*****","name":"laptop"}]`) })
 	send := n.Reader(Account{Credential: n.credential, Profile: n.profile})
-	call := must(n.profile.OwnCall(&n.profile.Account.Keys.Request.RequestTemplate, n.profile.DefaultEnvironment(), broker.Arguments{}))
+	call := must(n.profile.OwnCall(&n.profile.Account.Keys.Request.RequestTemplate, n.profile.DefaultEnvironment(), accountspec.Arguments{}))
 	if _, body, err := send(t.Context(), call); err != nil || !strings.Contains(string(body), "laptop") {
 		t.Errorf("the list of keys: %s, %v", body, err)
 	}
-	if must(n.profile.Parse(broker.Request{Method: "GET", URL: "https://api.gateio.ws/api/v4/sub_accounts/1/keys"})).OnlyReads() {
+	if must(n.profile.Parse(wire.Request{Method: "GET", URL: "https://api.gateio.ws/api/v4/sub_accounts/1/keys"})).OnlyReads() {
 		t.Error("a request for keys without only_reads counts as a read")
 	}
 }

@@ -10,7 +10,9 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/core/access"
 	"warder/daemon/core/ratelimit"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 )
@@ -23,7 +25,7 @@ type Account struct {
 	Credential credential.Handle
 	Profile    *broker.Profile
 	// Key, if set, signs the requests instead of the stored credential, which need not exist.
-	Key *broker.Fields
+	Key *secretfield.Fields
 }
 
 // maxReadingWait is how long a request of a reading waits for room in the broker's rate limit. Orders wait for the reading.
@@ -131,7 +133,7 @@ func (o *order) ownResponse(result Result) (status int, body []byte, err error) 
 	o.cfg.Logger.Warn("cannot send the node's own request to an exchange", "request", o.request.ID, "credential", o.credential, "error", result.Err)
 	_, message := o.cfg.Explain(result.Err)
 	if o.unstoredKey != nil && errors.Is(result.Err, brokerlogin.ErrRefused) {
-		return 0, nil, fmt.Errorf("%w: %s", broker.ErrKeyRejected, message)
+		return 0, nil, fmt.Errorf("%w: %s", accountspec.ErrKeyRejected, message)
 	}
 	return 0, nil, errors.New(message)
 }

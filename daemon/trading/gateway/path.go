@@ -14,6 +14,8 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/lease"
@@ -24,7 +26,7 @@ import (
 // Config configures a Path. Every field but NoteBot and Observe is required.
 type Config struct {
 	Access      *access.Pipeline
-	Profiles    *broker.Registry
+	Profiles    *catalog.Registry
 	Credentials *credential.Store
 	Logins      *brokerlogin.Keeper
 	Risk        *risk.Controls
@@ -124,7 +126,7 @@ func (p *Path) Entry(cfg EntryConfig) *Entry {
 
 // Request is a bot's request, signed with a lease.
 type Request struct {
-	broker.Request
+	wire.Request
 	ID         string // in the node's logs
 	Lease      lease.Presented
 	Remote     netip.AddrPort
@@ -140,7 +142,7 @@ func (r *Request) evidence() *leased.Evidence {
 // Send takes a bot's request along the path. Call [Response.Release] on the result.
 func (e *Entry) Send(ctx context.Context, request Request) Result {
 	if !isSendableURL(request.URL) {
-		return e.Refuse(ctx, request, fmt.Errorf("%w: the URL has a character that must be percent-encoded", broker.ErrMalformed))
+		return e.Refuse(ctx, request, fmt.Errorf("%w: the URL has a character that must be percent-encoded", wire.ErrMalformed))
 	}
 	o := e.newOrder(request)
 	result := o.run(ctx, request.evidence())
@@ -214,12 +216,12 @@ func (o *order) verify(scope *leased.Scope) (verified broker.LeasedCall, err err
 	return verified, err
 }
 
-func (o *order) parse(r broker.Request) (*broker.Call, error) {
+func (o *order) parse(r wire.Request) (*broker.Call, error) {
 	if m := o.request.Message; m != nil {
 		return m.Parse(o.profile)
 	}
 	if r.Method == "WS" {
-		return nil, fmt.Errorf("%w: a WebSocket message cannot be sent as a request", broker.ErrMalformed)
+		return nil, fmt.Errorf("%w: a WebSocket message cannot be sent as a request", wire.ErrMalformed)
 	}
 	call, err := o.profile.Parse(r)
 	if err != nil {

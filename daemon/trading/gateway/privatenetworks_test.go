@@ -8,7 +8,8 @@ import (
 	"net/netip"
 	"testing"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 	"warder/internal/publicip"
 )
@@ -19,9 +20,9 @@ func TestTokensAndFIXNeedTheListOfPrivateNetworks(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
 	for network, want := range map[string]error{"10.0.0.0/8": publicip.ErrNotPublic, "127.0.0.0/8": nil} {
-		c := gateway.NewConnections("", roots, new(broker.Registry), netip.MustParsePrefix(network))
+		c := gateway.NewConnections("", roots, new(catalog.Registry), netip.MustParsePrefix(network))
 		defer c.Close()
-		if _, _, err := c.SendForTokens(t.Context(), broker.Request{Method: http.MethodPost, URL: server.URL + "/token", Header: http.Header{}}); !errors.Is(err, want) {
+		if _, _, err := c.SendForTokens(t.Context(), wire.Request{Method: http.MethodPost, URL: server.URL + "/token", Header: http.Header{}}); !errors.Is(err, want) {
 			t.Errorf("a request for tokens with %s: got %v, want %v", network, err, want)
 		}
 		conn, err := c.DialStream(t.Context(), server.Listener.Addr().String())

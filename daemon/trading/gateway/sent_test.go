@@ -14,6 +14,8 @@ import (
 
 	"warder/daemon/core/access"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/wire"
 	"warder/internal/http1"
 )
 
@@ -27,7 +29,7 @@ func (c recordedConn) Write(p []byte) (int, error) { return c.sent.Write(p) }
 
 // FuzzSentRequest checks that the broker receives exactly the request that Warder has parsed and signed.
 func FuzzSentRequest(f *testing.F) {
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -46,11 +48,11 @@ func FuzzSentRequest(f *testing.F) {
 		}
 		isSendable := isSendableURL(target)
 		target = access.EscapeNonASCII(target)
-		call, err := profile.Parse(broker.Request{Method: method, URL: "https://api.binance.com" + target, Header: header, Body: []byte(body)})
+		call, err := profile.Parse(wire.Request{Method: method, URL: "https://api.binance.com" + target, Header: header, Body: []byte(body)})
 		if err != nil || call.Method() == "WS" || !isSendable {
 			return // the gateway refuses such a request
 		}
-		signed := broker.Request{Method: method, URL: "https://api.binance.com" + target, Header: header, Body: []byte(body)}
+		signed := wire.Request{Method: method, URL: "https://api.binance.com" + target, Header: header, Body: []byte(body)}
 		request, err := newRequest(t.Context(), &signed)
 		if err != nil {
 			return // nothing is sent
@@ -87,7 +89,7 @@ func TestCallerDisconnectsWhileTheNodeConnects(t *testing.T) {
 			node, exchange := net.Pipe()
 			return recordedConn{node, &sent}, exchange.Close()
 		}
-		signed := &broker.Signed{Class: class, Request: broker.Request{Method: "POST", URL: "https://exchange.test/"}}
+		signed := &broker.Signed{Class: class, Request: wire.Request{Method: "POST", URL: "https://exchange.test/"}}
 		_, err := brokers.Send(ctx, signed, netip.Prefix{})
 		if (sent.Len() > 0) != wantSent || errors.Is(err, ErrNotSent) == wantSent {
 			t.Errorf("%s: %d bytes were sent, and the error is %v", class, sent.Len(), err)

@@ -21,7 +21,10 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
@@ -33,7 +36,7 @@ import (
 const realKey = "TheRealKeyOfTheAccount0123456789"
 
 // builtinProfiles are loaded once, because that takes longer than most tests.
-var builtinProfiles = sync.OnceValues(broker.Builtin)
+var builtinProfiles = sync.OnceValues(catalog.Builtin)
 
 // testNode is a path with real stores, a credential, and a bot that has a lease for it.
 type testNode struct {
@@ -119,7 +122,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 // statedPrices is a market in which each order is worth what it states.
 type statedPrices struct{ risk.Market }
 
-func (statedPrices) Value(_ context.Context, order broker.OrderFacts, _ money.Amount) (money.Amount, error) {
+func (statedPrices) Value(_ context.Context, order trade.OrderFacts, _ money.Amount) (money.Amount, error) {
 	return order.Notional, nil
 }
 
@@ -137,13 +140,13 @@ func (n *testNode) issueLease(to registry.Identity) {
 }
 
 // signed returns a request that the bot has signed with its lease.
-func (n *testNode) signed(unsigned broker.Request) Request {
+func (n *testNode) signed(unsigned wire.Request) Request {
 	signed := must(must(n.profile.Parse(unsigned)).Sign(must(n.profile.DecodeFields(n.lease)), time.Now()))
 	return Request{Request: signed, ID: "one", Connection: n.bot, Lease: lease.Presented{Text: string(n.lease["api_key"])}}
 }
 
 func (n *testNode) binance(method, path, query string) Request {
-	return n.signed(broker.Request{Method: method, URL: fmt.Sprintf("https://api.binance.com%s?%s&timestamp=%d", path, query, time.Now().UnixMilli())})
+	return n.signed(wire.Request{Method: method, URL: fmt.Sprintf("https://api.binance.com%s?%s&timestamp=%d", path, query, time.Now().UnixMilli())})
 }
 
 func (n *testNode) binanceOrder() Request {
@@ -152,7 +155,7 @@ func (n *testNode) binanceOrder() Request {
 
 func (n *testNode) kraken(method, params string) Request {
 	n.nonce = max(n.nonce+1, time.Now().UnixMilli())
-	return n.signed(broker.Request{
+	return n.signed(wire.Request{
 		Method: "POST", URL: "https://api.kraken.com/0/private/" + method, Body: fmt.Appendf(nil, "nonce=%d%s", n.nonce, params),
 		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},
 	})

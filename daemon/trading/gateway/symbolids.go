@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/market"
 )
 
@@ -31,17 +34,17 @@ type symbolCache struct {
 }
 
 type symbolReading struct {
-	table broker.SymbolTable // nil until a reading has succeeded
-	next  time.Time          // no reading before this time
+	table trade.SymbolTable // nil until a reading has succeeded
+	next  time.Time         // no reading before this time
 	stale time.Time
 	err   error // of the last reading
 }
 
 // get returns the table. It reads the lists first if the table is stale or lacks the key. The zero key is in every table.
-func (c *symbolCache) get(key broker.ListedSymbol, read func() (broker.SymbolTable, error)) *symbolReading {
+func (c *symbolCache) get(key trade.ListedSymbol, read func() (trade.SymbolTable, error)) *symbolReading {
 	last := c.latest.Load()
 	switch _, hasKey := last.table[key]; {
-	case last.table == nil || !hasKey && key != broker.ListedSymbol{}:
+	case last.table == nil || !hasKey && key != trade.ListedSymbol{}:
 		c.reading.Lock()
 	case time.Now().Before(last.stale) || !c.reading.TryLock(): // only one request waits for a routine reading
 		return last
@@ -62,17 +65,17 @@ func (c *symbolCache) get(key broker.ListedSymbol, read func() (broker.SymbolTab
 }
 
 // symbolTable returns a broker's table of symbols, see [symbolCache.get].
-func (c *Connections) symbolTable(ctx context.Context, p *broker.Profile, e *broker.Environment, key broker.ListedSymbol) *symbolReading {
+func (c *Connections) symbolTable(ctx context.Context, p *broker.Profile, e *wire.Environment, key trade.ListedSymbol) *symbolReading {
 	cache, exists := c.symbols.Load(e)
 	if !exists {
 		empty := &symbolCache{}
 		empty.latest.Store(&symbolReading{})
 		cache, _ = c.symbols.LoadOrStore(e, empty)
 	}
-	return cache.(*symbolCache).get(key, func() (broker.SymbolTable, error) {
+	return cache.(*symbolCache).get(key, func() (trade.SymbolTable, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), symbolsTimeout) // other requests wait for the result too
 		defer cancel()
-		return broker.ReadSymbolIDs(p.SymbolIDs, e, func(r broker.Request) ([]byte, error) {
+		return accountspec.ReadSymbolIDs(p.SymbolIDs, e, func(r wire.Request) ([]byte, error) {
 			response, err := c.sendPublic(ctx, r)
 			if err == nil && response.Status != http.StatusOK {
 				err = market.StatusError{URL: r.URL, Status: response.Status}
@@ -83,22 +86,22 @@ func (c *Connections) symbolTable(ctx context.Context, p *broker.Profile, e *bro
 }
 
 // symbolLookup returns a lookup in a broker's lists of symbol IDs. It reads nothing before its first use.
-func (p *Path) symbolLookup(ctx context.Context, profile *broker.Profile, e *broker.Environment) broker.SymbolLookup {
-	return func(key broker.ListedSymbol) (broker.ListedSymbol, error) {
+func (p *Path) symbolLookup(ctx context.Context, profile *broker.Profile, e *wire.Environment) trade.SymbolLookup {
+	return func(key trade.ListedSymbol) (trade.ListedSymbol, error) {
 		latest := p.cfg.Brokers.symbolTable(ctx, profile, e, key)
 		if row, isKnown := latest.table[key]; isKnown {
 			return row, nil
 		}
 		if latest.err != nil { // only the log has the cause, which can contain addresses in the node's network
 			p.cfg.Logger.WarnContext(ctx, "cannot read an exchange's lists of symbols", "exchange", profile.Name, "error", latest.err)
-			return broker.ListedSymbol{}, errSymbolLists
+			return trade.ListedSymbol{}, errSymbolLists
 		}
-		return broker.ListedSymbol{}, broker.ErrSymbolID
+		return trade.ListedSymbol{}, trade.ErrSymbolID
 	}
 }
 
 // withSymbols returns the call with the symbols for its IDs. stated is the credential's environment, or nil.
-func (p *Path) withSymbols(ctx context.Context, profile *broker.Profile, stated *broker.Environment, call *broker.Call) (*broker.Call, error) {
+func (p *Path) withSymbols(ctx context.Context, profile *broker.Profile, stated *wire.Environment, call *broker.Call) (*broker.Call, error) {
 	if stated == nil {
 		reached := call.Environments()
 		if len(reached) == 0 {
@@ -117,20 +120,20 @@ func (c *Connections) sendForPrices(ctx context.Context, address string) (Respon
 		profile = c.profiles.ForHost(host)
 	}
 	if profile == nil {
-		return c.sendPublic(ctx, broker.PublicRequest(address, ""))
+		return c.sendPublic(ctx, accountspec.PublicRequest(address, ""))
 	}
 	ticker, e := profile.TickerAt(host, address)
 	switch {
 	case ticker == nil:
-		return c.sendPublic(ctx, broker.PublicRequest(address, ""))
+		return c.sendPublic(ctx, accountspec.PublicRequest(address, ""))
 	case !ticker.ByName:
-		return c.sendPublic(ctx, broker.PublicRequest(address, ticker.Body))
+		return c.sendPublic(ctx, accountspec.PublicRequest(address, ticker.Body))
 	}
-	symbols := c.symbolTable(ctx, profile, e, broker.ListedSymbol{})
+	symbols := c.symbolTable(ctx, profile, e, trade.ListedSymbol{})
 	if symbols.table == nil {
 		return Response{}, symbols.err
 	}
-	response, err := c.sendPublic(ctx, broker.PublicRequest(address, ticker.Body))
+	response, err := c.sendPublic(ctx, accountspec.PublicRequest(address, ticker.Body))
 	if err == nil && response.Status == http.StatusOK {
 		response.Body, err = symbols.table.KeyBySymbol(response.Body)
 	}

@@ -5,21 +5,21 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/internal/virtualtime"
 )
 
 // A new symbol must become known soon, and unknown IDs must not use up the rate limit.
 func TestSymbolListsAreReadWhenNeeded(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
-		old, added := broker.ListedSymbol{ID: "1"}, broker.ListedSymbol{ID: "2"}
-		one, two := broker.SymbolTable{old: old}, broker.SymbolTable{old: old, added: added}
+		old, added := trade.ListedSymbol{ID: "1"}, trade.ListedSymbol{ID: "2"}
+		one, two := trade.SymbolTable{old: old}, trade.SymbolTable{old: old, added: added}
 		cache := &symbolCache{}
 		cache.latest.Store(&symbolReading{})
 		for i, step := range []struct {
 			after           time.Duration
-			key             broker.ListedSymbol
-			listed          broker.SymbolTable // nil if the exchange does not answer
+			key             trade.ListedSymbol
+			listed          trade.SymbolTable // nil if the exchange does not answer
 			isRead, isKnown bool
 		}{
 			{0, old, nil, true, false},
@@ -34,7 +34,7 @@ func TestSymbolListsAreReadWhenNeeded(t *testing.T) {
 		} {
 			time.Sleep(step.after)
 			isRead := false
-			_, isKnown := cache.get(step.key, func() (broker.SymbolTable, error) {
+			_, isKnown := cache.get(step.key, func() (trade.SymbolTable, error) {
 				if isRead = true; step.listed == nil {
 					return nil, errors.New("no answer")
 				}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/internal/virtualtime"
 )
@@ -18,7 +19,7 @@ func TestOnlyOneLeaderSendsARequest(t *testing.T) {
 			body := fmt.Sprintf(`{"action":{"type":"scheduleCancel"},"nonce":%d}`, signed.UnixMilli())
 			o := &order{
 				Path: &Path{cfg: Config{Clock: time.Now, LeadsFor: func() time.Duration { return time.Since(elected) }}},
-				call: broker.LeasedCall{Call: must(profile.Parse(broker.PublicRequest("https://api.hyperliquid.xyz/exchange", body)))},
+				call: broker.LeasedCall{Call: must(profile.Parse(accountspec.PublicRequest("https://api.hyperliquid.xyz/exchange", body)))},
 			}
 			return o.excludeOtherLeaders(t.Context())
 		}

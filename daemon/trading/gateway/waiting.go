@@ -5,7 +5,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 )
 
 // maxWaiting is how many cancellations of one identity may wait for their answers on a node, and how many other messages. Brokers do not
@@ -28,7 +28,7 @@ type waitingCounts struct {
 
 // CountWaiting counts a message that needs an answer, until the caller calls release. All protocols share the count.
 func (e *Entry) CountWaiting(v Verified) (release func(), err error) {
-	w, key := &e.path.waiting, waitingKey{v.Principal, v.Call.Effect() == broker.Stops}
+	w, key := &e.path.waiting, waitingKey{v.Principal, v.Call.Effect() == trade.Stops}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.counts[key] >= maxWaiting {

@@ -11,7 +11,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/daemon/trading/lease"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -55,7 +55,7 @@ func TestKeyTypes(t *testing.T) {
 	} {
 		fields, err := issue(test.exchange, test.keyType)
 		if test.refusal != "" {
-			if !errors.Is(err, broker.ErrField) || !strings.Contains(err.Error(), test.refusal) {
+			if !errors.Is(err, secretfield.ErrInvalid) || !strings.Contains(err.Error(), test.refusal) {
 				t.Errorf("%v: got %v", test, err)
 			}
 		} else if names := strings.Join(slices.Sorted(maps.Keys(fields)), " "); err != nil || names != test.fields {

@@ -11,6 +11,8 @@ import (
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/token"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/secretfield"
 	"warder/daemon/trading/lease"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -23,7 +25,7 @@ type cluster struct {
 	now        time.Time
 	identities *registry.Registry
 	tokens     *token.Service
-	profiles   *broker.Registry
+	profiles   *catalog.Registry
 }
 
 func newCluster(t testing.TB) *cluster {
@@ -39,7 +41,7 @@ func newCluster(t testing.TB) *cluster {
 	if err := errors.Join(db.Update(t.Context(), func(tx *kv.Tx) error { return token.CreateKeys(tx, c.now) }), c.tokens.Reload(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	if c.profiles, err = broker.Builtin(); err != nil {
+	if c.profiles, err = catalog.Builtin(); err != nil {
 		t.Fatal(err)
 	}
 	c.Service = lease.New(lease.Config{DB: db, Holder: log.Keys(), Revocations: c.tokens, Identities: c.identities, Clock: clock})
@@ -225,7 +227,7 @@ func TestKeyPairsAreCachedByLeaseAndBroker(t *testing.T) {
 	bot := c.workload(t, "bot")
 	_, a := c.issue(t, bot)
 	_, b := c.issue(t, bot)
-	secrets := func(of lease.Presented, brokerName string) *broker.Fields {
+	secrets := func(of lease.Presented, brokerName string) *secretfield.Fields {
 		profile, _ := c.profiles.Get(brokerName)
 		fields, err := c.Secrets(of.Text, profile)
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/token"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -58,8 +59,8 @@ type Service struct {
 	cfg Config
 	// The caches' keys are SHA-256 digests. A bot sends the same lease with each request.
 	decoded cache.Recent[*Claims]
-	renewed cache.Recent[int64]          // the expiry times in renewals
-	secrets cache.Recent[*broker.Fields] // deriving a key pair takes longer than verifying a signature
+	renewed cache.Recent[int64]               // the expiry times in renewals
+	secrets cache.Recent[*secretfield.Fields] // deriving a key pair takes longer than verifying a signature
 	misuses misuseLog
 }
 
@@ -177,13 +178,13 @@ func (s *Service) Revoke(ctx context.Context, by identity.Principal, id string) 
 }
 
 // Secrets returns the fields of the lease's key pair, with which its holder signs requests.
-func (s *Service) Secrets(text string, profile *broker.Profile) (*broker.Fields, error) {
+func (s *Service) Secrets(text string, profile *broker.Profile) (*secretfield.Fields, error) {
 	k, err := s.keys()
 	if err != nil {
 		return nil, err
 	}
 	digest := sha256.Sum256([]byte(profile.ID() + " " + text))
-	return s.secrets.FindOrCompute(digest[:], func() (*broker.Fields, error) {
+	return s.secrets.FindOrCompute(digest[:], func() (*secretfield.Fields, error) {
 		claims, err := k.decode(text)
 		if err != nil {
 			return nil, err

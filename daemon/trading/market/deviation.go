@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 )
 
 // Deviation returns by how many per cent the limit price of an order is worse than the market's price: higher if the order buys, and lower if it
@@ -16,13 +16,13 @@ import (
 // largest of their deviations and its own.
 //
 // The error wraps [ErrUnknown] if the prices are not known.
-func (s *Prices) Deviation(ctx context.Context, o broker.OrderFacts) (money.Amount, error) {
+func (s *Prices) Deviation(ctx context.Context, o trade.OrderFacts) (money.Amount, error) {
 	deviation, err := largestDeviation(&o, s.pricesNow(ctx, &o))
 	return deviation, unknown(err)
 }
 
 // largestDeviation checks an order with all its parts. before is where the market is when the order becomes active.
-func largestDeviation(o *broker.OrderFacts, before lazyRange) (money.Amount, error) {
+func largestDeviation(o *trade.OrderFacts, before lazyRange) (money.Amount, error) {
 	largest, err := ownDeviation(o, before)
 	if err != nil {
 		return money.Amount{}, err
@@ -46,8 +46,8 @@ func largestDeviation(o *broker.OrderFacts, before lazyRange) (money.Amount, err
 
 // pricesWhenFilled returns where the market is when an order's attached orders become active. The market must first reach the limit of a new
 // order. The stops of an existing order or position can be active already.
-func pricesWhenFilled(o *broker.OrderFacts, before lazyRange) (priceRange, error) {
-	if o.Effect != broker.Increases || o.Amends || len(o.Alternatives) > 0 {
+func pricesWhenFilled(o *trade.OrderFacts, before lazyRange) (priceRange, error) {
+	if o.Effect != trade.Increases || o.Amends || len(o.Alternatives) > 0 {
 		return before()
 	}
 	placed, err := pricesWhenPlaced(o, before)
@@ -60,9 +60,9 @@ func pricesWhenFilled(o *broker.OrderFacts, before lazyRange) (priceRange, error
 	return placed.atLeast(o.Price), nil
 }
 
-func ownDeviation(o *broker.OrderFacts, before lazyRange) (money.Amount, error) {
+func ownDeviation(o *trade.OrderFacts, before lazyRange) (money.Amount, error) {
 	if o.Price.IsZero() {
-		if o.AtMarket || o.Effect == broker.Setting || o.Effect == broker.Stops {
+		if o.AtMarket || o.Effect == trade.Setting || o.Effect == trade.Stops {
 			return money.Amount{}, nil
 		}
 		return money.Amount{}, errors.New("the request states no limit price")

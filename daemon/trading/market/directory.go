@@ -10,8 +10,9 @@ import (
 	"strings"
 	"sync"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // StatusError is the error of a [FetchFunc] whose request the broker has refused.
@@ -45,7 +46,7 @@ type Finding struct {
 }
 
 // Find looks for a symbol in some markets, one after the other. matches reports whether the symbol stands for a name in a kind of market.
-func (d *Directory) Find(ctx context.Context, markets []*broker.Market, wanted string, matches func(name string, kind broker.MarketKind) bool) Finding {
+func (d *Directory) Find(ctx context.Context, markets []*trade.Market, wanted string, matches func(name string, kind trade.MarketKind) bool) Finding {
 	// Brokers have options and dated futures whose prices no profile describes.
 	isAbsent := len(markets) > 0 && symbol.Parse(wanted).Rest == ""
 	var others []string
@@ -64,7 +65,7 @@ func (d *Directory) Find(ctx context.Context, markets []*broker.Market, wanted s
 }
 
 // candidates returns all symbols of a market. If the broker describes one symbol at a time, it returns a spelling of wanted that has a price.
-func (d *Directory) candidates(ctx context.Context, m *broker.Market, wanted string) (names []string, err error) {
+func (d *Directory) candidates(ctx context.Context, m *trade.Market, wanted string) (names []string, err error) {
 	if !m.Ticker.PerSymbol() {
 		rows, err := d.read(ctx, &m.Ticker.Listing, m.Ticker.URL)
 		return slices.Sorted(maps.Keys(rows.byName)), err
@@ -85,7 +86,7 @@ func (d *Directory) candidates(ctx context.Context, m *broker.Market, wanted str
 	return nil, err
 }
 
-func (d *Directory) hasPrice(ctx context.Context, ticker *broker.Ticker, name string) (bool, error) {
+func (d *Directory) hasPrice(ctx context.Context, ticker *trade.Ticker, name string) (bool, error) {
 	address, err := ticker.URLFor(name)
 	if err != nil {
 		return false, err
@@ -96,10 +97,10 @@ func (d *Directory) hasPrice(ctx context.Context, ticker *broker.Ticker, name st
 	} else if err != nil {
 		return false, err
 	}
-	return broker.TextAt(rows.only.fields, ticker.Price) != "", nil // other brokers answer with the status 200 and no price
+	return wire.TextAt(rows.only.fields, ticker.Price) != "", nil // other brokers answer with the status 200 and no price
 }
 
-func (d *Directory) read(ctx context.Context, l *broker.Listing, address string) (symbolRows, error) {
+func (d *Directory) read(ctx context.Context, l *trade.Listing, address string) (symbolRows, error) {
 	fetch := d.fetch
 	if l.NeedsKey {
 		fetch = d.fetchWithKey

@@ -14,8 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/market"
 	"warder/internal/stubexchange"
 	"warder/internal/virtualtime"
@@ -85,10 +87,10 @@ func (e *exchanges) fetch(ctx context.Context, url string) ([]byte, time.Time, e
 }
 
 // builtin loads the profiles once, because that takes long.
-var builtin = sync.OnceValues(broker.Builtin)
+var builtin = sync.OnceValues(catalog.Builtin)
 
 // parse returns the only order in a request. The body is JSON or a form, and the request has the method GET without a body.
-func parse(t *testing.T, profile, target, body string) broker.OrderFacts {
+func parse(t *testing.T, profile, target, body string) trade.OrderFacts {
 	t.Helper()
 	profiles, err := builtin()
 	if err != nil {
@@ -98,7 +100,7 @@ func parse(t *testing.T, profile, target, body string) broker.OrderFacts {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := broker.Request{Method: http.MethodPost, URL: "https://" + target, Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, Body: []byte(body)}
+	r := wire.Request{Method: http.MethodPost, URL: "https://" + target, Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, Body: []byte(body)}
 	if strings.Contains(body, "{") {
 		r.Header.Set("Content-Type", "application/json")
 	} else if body == "" {
@@ -115,7 +117,7 @@ func parse(t *testing.T, profile, target, body string) broker.OrderFacts {
 }
 
 // binance returns an order at Binance's spot market.
-func binance(t *testing.T, params string) broker.OrderFacts {
+func binance(t *testing.T, params string) trade.OrderFacts {
 	t.Helper()
 	return parse(t, "binance", "api.binance.com/api/v3/order", "symbol=BTCUSDT&"+params)
 }
@@ -241,7 +243,7 @@ func TestPricesAreFresh(t *testing.T) {
 // A bot that trades many symbols must not use up the exchange's rate limit with requests for prices.
 func TestRateOfRequests(t *testing.T) {
 	const symbols = 50
-	orders := make([]broker.OrderFacts, symbols)
+	orders := make([]trade.OrderFacts, symbols)
 	for i := range orders {
 		orders[i] = parse(t, "bybit", "api.bybit.com/v5/order/create", fmt.Sprintf(`{"category":"spot","symbol":"C%dUSDT","side":"Sell","orderType":"Market","qty":"2"}`, i))
 	}
@@ -296,13 +298,13 @@ func TestCachedPricesAreOld(t *testing.T) {
 
 // The list of contracts is fetched once an hour, and again for a contract that it does not have.
 func TestContractsAreFetchedAgain(t *testing.T) {
-	order := func(symbol string) broker.OrderFacts {
+	order := func(symbol string) trade.OrderFacts {
 		return parse(t, "okx", "www.okx.com/api/v5/trade/order", fmt.Sprintf(`{"instId":%q,"tdMode":"cross","side":"buy","ordType":"limit","px":"100","sz":"1"}`, symbol))
 	}
 	known, unknown := order("BTC-USDT-SWAP"), order("NEW-USDT-SWAP")
 	virtualtime.Test(t, func(t *testing.T) {
 		e := open(t)
-		check := func(o broker.OrderFacts, isKnown bool, requests int) {
+		check := func(o trade.OrderFacts, isKnown bool, requests int) {
 			t.Helper()
 			before := len(e.Requests())
 			if got, err := e.Value(t.Context(), o, money.Amount{}); (err == nil) != isKnown || isKnown && got != money.Int(1) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 )
 
 // page caches one response of a broker's public API. The node refreshes it while orders need its data.
@@ -15,7 +15,7 @@ type page struct {
 	pageKey
 	fetch    FetchFunc
 	host     string
-	listing  *broker.Listing
+	listing  *trade.Listing
 	pace     refreshSchedule
 	wake     chan struct{} // capacity 1; ends the pause before the next request
 	lastUsed time.Time     // guarded by Prices.mu
@@ -28,7 +28,7 @@ type page struct {
 // pageKey identifies a page. The credential is empty for a public one.
 type pageKey struct {
 	url, credential string
-	own             any // see broker.Listing.Own
+	own             any // see trade.Listing.Own
 }
 
 // refreshSchedule says how often a page is fetched.
@@ -71,7 +71,7 @@ type fetchResult struct {
 	failurePause time.Duration
 }
 
-func newPage(l *broker.Listing, key pageKey, pace refreshSchedule, fetch FetchFunc) *page {
+func newPage(l *trade.Listing, key pageKey, pace refreshSchedule, fetch FetchFunc) *page {
 	host, _, _ := strings.Cut(strings.TrimPrefix(key.url, "https://"), "/")
 	return &page{pageKey: key, fetch: fetch, host: host, listing: l, pace: pace, wake: make(chan struct{}, 1), next: make(chan struct{})}
 }

@@ -3,12 +3,13 @@ package market
 import (
 	"fmt"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // Peek returns the cached price of a symbol, or 0 if there is no fresh one. isPolled is false if no order has needed the price lately.
 // Peek neither waits nor prolongs the polling. credential matters only for prices that need a key.
-func (s *Prices) Peek(credential fmt.Stringer, market *broker.Market, symbol string) (price float64, isPolled bool) {
+func (s *Prices) Peek(credential fmt.Stringer, market *trade.Market, symbol string) (price float64, isPolled bool) {
 	address, err := market.Ticker.URLFor(symbol)
 	if err != nil {
 		return 0, false
@@ -25,7 +26,7 @@ func (s *Prices) Peek(credential fmt.Stringer, market *broker.Market, symbol str
 	}
 	latest, _ := p.state()
 	if row := latest.rows.find(symbol); row != nil && p.isFresh(latest) {
-		price, _ := parsePositive(broker.TextAt(row.fields, market.Ticker.Price))
+		price, _ := parsePositive(wire.TextAt(row.fields, market.Ticker.Price))
 		return price.Float64(), true
 	}
 	return 0, true

@@ -13,13 +13,15 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // ErrUnknown means that an order cannot be valued, or its price cannot be checked.
 var ErrUnknown = problem.Internal("there is no fresh price for the order")
 
 // ErrNoMarketPrice means that a sale states its quantity and its limit price, but the broker's profile has no market for it. The sale can be
-// filled at any higher price, so [broker.OrderFacts.Notional] is only its lowest value.
+// filled at any higher price, so [trade.OrderFacts.Notional] is only its lowest value.
 var ErrNoMarketPrice = problem.Internal("the exchange's profile does not say where the price is published, and a sale can be filled far above its limit price")
 
 const (
@@ -128,7 +130,7 @@ func (s *Prices) keepPolling(p *page) (sameHost int) {
 }
 
 // lookUpSymbol returns the description of a symbol in a listing. It waits for at most maxWait.
-func (s *Prices) lookUpSymbol(ctx context.Context, l *broker.Listing, pace refreshSchedule, symbol string) (*symbolRow, error) {
+func (s *Prices) lookUpSymbol(ctx context.Context, l *trade.Listing, pace refreshSchedule, symbol string) (*symbolRow, error) {
 	address, err := l.URLFor(symbol)
 	if err != nil {
 		return nil, err
@@ -169,7 +171,7 @@ func (s *Prices) forget(p *page) {
 }
 
 // getOrAddPage returns the page with a key. It adds a missing page, and evicts the least recently used page if the cache is full.
-func (s *Prices) getOrAddPage(l *broker.Listing, key pageKey, pace refreshSchedule, fetch FetchFunc) (p *page, isNew bool) {
+func (s *Prices) getOrAddPage(l *trade.Listing, key pageKey, pace refreshSchedule, fetch FetchFunc) (p *page, isNew bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p = s.pages[key]
@@ -191,7 +193,7 @@ func (s *Prices) getOrAddPage(l *broker.Listing, key pageKey, pace refreshSchedu
 }
 
 // lastPrice returns the price of the symbol's last trade.
-func (s *Prices) lastPrice(ctx context.Context, market *broker.Market, symbol string) (none money.Amount, err error) {
+func (s *Prices) lastPrice(ctx context.Context, market *trade.Market, symbol string) (none money.Amount, err error) {
 	if market == nil {
 		return none, errNoMarket
 	}
@@ -201,14 +203,14 @@ func (s *Prices) lastPrice(ctx context.Context, market *broker.Market, symbol st
 		return none, err
 	}
 	price, err := row.parseOnce(ticker.Price, func() (parsedNumber, error) {
-		number, err := parsePositive(broker.TextAt(row.fields, ticker.Price))
+		number, err := parsePositive(wire.TextAt(row.fields, ticker.Price))
 		return parsedNumber{number: number}, err
 	})
 	return price.number, err
 }
 
 // contract returns the size of one contract: a number of coins, or an amount of the quote currency if the contract is inverse.
-func (s *Prices) contract(ctx context.Context, market *broker.Market, symbol string) (parsedNumber, error) {
+func (s *Prices) contract(ctx context.Context, market *trade.Market, symbol string) (parsedNumber, error) {
 	contracts := &market.Contracts
 	if contracts.URL == "" {
 		return parsedNumber{}, errors.New("the exchange's profile does not say how much one contract is")
@@ -220,9 +222,9 @@ func (s *Prices) contract(ctx context.Context, market *broker.Market, symbol str
 	return row.parseOnce(market.Name, func() (parsedNumber, error) { return parseContract(contracts, row.fields) })
 }
 
-func parseContract(contracts *broker.ContractSizeSource, row any) (size parsedNumber, err error) {
+func parseContract(contracts *trade.ContractSizeSource, row any) (size parsedNumber, err error) {
 	if contracts.Type != "" {
-		kind := broker.TextAt(row, contracts.Type)
+		kind := wire.TextAt(row, contracts.Type)
 		size.isInverse = slices.Contains(contracts.Inverse, kind)
 		if !size.isInverse && !slices.Contains(contracts.Linear, kind) {
 			return parsedNumber{}, fmt.Errorf("contracts of the type %.32q are not supported", kind)
@@ -230,7 +232,7 @@ func parseContract(contracts *broker.ContractSizeSource, row any) (size parsedNu
 	}
 	text := contracts.Size
 	if strings.HasPrefix(text, "/") {
-		text = broker.TextAt(row, text)
+		text = wire.TextAt(row, text)
 	}
 	size.number, err = parsePositive(strings.TrimPrefix(text, "-")) // KuCoin writes the sizes of inverse contracts as negative numbers
 	return size, err

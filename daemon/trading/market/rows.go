@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 )
 
 // symbolRows are the descriptions of the symbols in one response.
@@ -54,13 +55,13 @@ func (r *symbolRow) parseOnce(name string, parse func() (parsedNumber, error)) (
 }
 
 // readRows parses a response. A response that reports an error or lists no symbol is an error, so that it does not replace the last prices.
-func readRows(l *broker.Listing, body []byte) (symbolRows, error) {
-	root := broker.DecodeAnswer(body)
+func readRows(l *trade.Listing, body []byte) (symbolRows, error) {
+	root := wire.DecodeAnswer(body)
 	if root == nil || l.PerSymbol() && len(body) > maxSymbolPage {
 		return symbolRows{}, errors.New("the response is too long or not valid JSON")
 	}
-	if _, hasError := broker.ValueAt(root, l.Error); hasError && l.Error != "" {
-		return symbolRows{}, fmt.Errorf("the exchange reports the error %.100q", broker.TextAt(root, l.Error))
+	if _, hasError := wire.ValueAt(root, l.Error); hasError && l.Error != "" {
+		return symbolRows{}, fmt.Errorf("the exchange reports the error %.100q", wire.TextAt(root, l.Error))
 	}
 	if l.PerSymbol() {
 		return symbolRows{only: &symbolRow{fields: root}}, nil
@@ -83,8 +84,8 @@ func readRows(l *broker.Listing, body []byte) (symbolRows, error) {
 	return rows, nil
 }
 
-func readList(l *broker.Listing, root any) map[string]*symbolRow {
-	list, _ := broker.ValueAt(root, l.List)
+func readList(l *trade.Listing, root any) map[string]*symbolRow {
+	list, _ := wire.ValueAt(root, l.List)
 	rows := map[string]*symbolRow{}
 	if members, isObject := list.(map[string]any); isObject && l.Keyed {
 		for name, member := range members {
@@ -92,7 +93,7 @@ func readList(l *broker.Listing, root any) map[string]*symbolRow {
 		}
 	} else if elements, isList := list.([]any); isList && !l.Keyed {
 		for _, element := range elements {
-			rows[broker.TextAt(element, l.Symbol)] = &symbolRow{fields: element}
+			rows[wire.TextAt(element, l.Symbol)] = &symbolRow{fields: element}
 		}
 	}
 	delete(rows, "") // some lists also have other things, such as indexes

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 )
 
 var hundred, hundredth = money.Int(100), money.FromUnits(1e6)
@@ -25,7 +25,7 @@ func withMargin(n, margin money.Amount) money.Amount {
 //
 // The error wraps [ErrUnknown] if the order has no certain value. It also wraps [ErrNoMarketPrice] if the order is a sale with a limit price in
 // a market whose prices the profile does not know.
-func (s *Prices) Value(ctx context.Context, o broker.OrderFacts, margin money.Amount) (money.Amount, error) {
+func (s *Prices) Value(ctx context.Context, o trade.OrderFacts, margin money.Amount) (money.Amount, error) {
 	value, err := s.largestValue(ctx, &o, margin)
 	return value, unknown(err)
 }
@@ -38,7 +38,7 @@ func unknown(err error) error {
 	return fmt.Errorf("%w: %w", ErrUnknown, err)
 }
 
-func (s *Prices) largestValue(ctx context.Context, o *broker.OrderFacts, margin money.Amount) (money.Amount, error) {
+func (s *Prices) largestValue(ctx context.Context, o *trade.OrderFacts, margin money.Amount) (money.Amount, error) {
 	largest, err := s.ownValue(ctx, o, margin)
 	for i := 0; i < len(o.Alternatives) && err == nil; i++ {
 		var value money.Amount
@@ -52,14 +52,14 @@ func (s *Prices) largestValue(ctx context.Context, o *broker.OrderFacts, margin 
 }
 
 // ownValue returns the value of an order without its alternatives.
-func (s *Prices) ownValue(ctx context.Context, o *broker.OrderFacts, margin money.Amount) (money.Amount, error) {
+func (s *Prices) ownValue(ctx context.Context, o *trade.OrderFacts, margin money.Amount) (money.Amount, error) {
 	hasStatedValue := o.QtyInCoins && !o.Price.IsZero() && !o.Notional.IsZero() && !o.AtMarket
 	switch {
 	case o.NoValue:
 		return money.Amount{}, errors.New("the request does not say how much it can cost")
 	case o.Qty.IsZero() && o.Notional.IsZero():
 		return money.Amount{}, errNoQuantity
-	case o.Qty.IsZero() && o.AtMarket && o.Kind == broker.Futures: // the broker converts the amount to contracts before it fills them
+	case o.Qty.IsZero() && o.AtMarket && o.Kind == trade.Futures: // the broker converts the amount to contracts before it fills them
 		return withMargin(o.Notional, margin).Round(money.Decimals, money.Up), nil
 	case o.Qty.IsZero() || hasStatedValue && o.Side == "buy":
 		return o.Notional, nil
@@ -79,7 +79,7 @@ var (
 
 // Worth returns what the quantity of an order or a position is worth at the last price, in the quote currency. It is rounded up to
 // eight decimals. The error wraps [ErrUnknown].
-func (s *Prices) Worth(ctx context.Context, o broker.OrderFacts) (money.Amount, error) {
+func (s *Prices) Worth(ctx context.Context, o trade.OrderFacts) (money.Amount, error) {
 	if o.Qty.IsZero() {
 		return o.QuoteQty, nil
 	}
@@ -91,14 +91,14 @@ func (s *Prices) Worth(ctx context.Context, o broker.OrderFacts) (money.Amount, 
 }
 
 // Price returns the exact price of a symbol's last trade. The error wraps [ErrUnknown].
-func (s *Prices) Price(ctx context.Context, market *broker.Market, symbol string) (money.Amount, error) {
+func (s *Prices) Price(ctx context.Context, market *trade.Market, symbol string) (money.Amount, error) {
 	price, err := s.lastPrice(ctx, market, symbol)
 	return price, unknown(err)
 }
 
 // quantityTimes multiplies an order's quantity in coins by a price. It does not ask for the price of an inverse contract, which is an amount of
 // money.
-func (s *Prices) quantityTimes(ctx context.Context, o *broker.OrderFacts, price func() (money.Amount, error)) (money.Amount, error) {
+func (s *Prices) quantityTimes(ctx context.Context, o *trade.OrderFacts, price func() (money.Amount, error)) (money.Amount, error) {
 	qty := o.Qty
 	if !o.QtyInCoins {
 		contract, err := s.contract(ctx, o.Market, o.Symbol)
@@ -111,7 +111,7 @@ func (s *Prices) quantityTimes(ctx context.Context, o *broker.OrderFacts, price 
 }
 
 // highestFillPrice returns the highest price at which an order can be expected to be filled.
-func (s *Prices) highestFillPrice(ctx context.Context, o *broker.OrderFacts, margin money.Amount) (money.Amount, error) {
+func (s *Prices) highestFillPrice(ctx context.Context, o *trade.OrderFacts, margin money.Amount) (money.Amount, error) {
 	if o.Price.IsZero() && !o.AtMarket {
 		return money.Amount{}, errors.New("the request does not say at which price the order is filled")
 	}
@@ -134,7 +134,7 @@ type priceRange struct{ low, high money.Amount }
 // lazyRange returns a range of prices. An order waits for the broker's prices only if it needs them.
 type lazyRange func() (priceRange, error)
 
-func (s *Prices) pricesNow(ctx context.Context, o *broker.OrderFacts) lazyRange {
+func (s *Prices) pricesNow(ctx context.Context, o *trade.OrderFacts) lazyRange {
 	return func() (priceRange, error) {
 		last, err := s.lastPrice(ctx, o.Market, o.Symbol)
 		return priceRange{last, last}, err
@@ -143,7 +143,7 @@ func (s *Prices) pricesNow(ctx context.Context, o *broker.OrderFacts) lazyRange 
 
 // pricesWhenPlaced returns where the market is when the broker places an order. before is where it is when the order begins to wait for its
 // trigger.
-func pricesWhenPlaced(o *broker.OrderFacts, before lazyRange) (priceRange, error) {
+func pricesWhenPlaced(o *trade.OrderFacts, before lazyRange) (priceRange, error) {
 	if o.Trigger == "" {
 		return before()
 	}
@@ -151,16 +151,16 @@ func pricesWhenPlaced(o *broker.OrderFacts, before lazyRange) (priceRange, error
 	if err != nil {
 		return priceRange{}, errors.New("the request does not say at which price its trigger fires")
 	}
-	if o.TriggerWhen == broker.WhenReached {
+	if o.TriggerWhen == trade.WhenReached {
 		return priceRange{trigger, trigger}, nil
 	}
 	market, err := before()
 	switch {
 	case err != nil:
 		return priceRange{}, err
-	case o.TriggerWhen == broker.WhenFalls:
+	case o.TriggerWhen == trade.WhenFalls:
 		return market.atMost(trigger), nil
-	case o.TriggerWhen == broker.WhenRises:
+	case o.TriggerWhen == trade.WhenRises:
 		return market.atLeast(trigger), nil
 	}
 	return priceRange{money.Min(market.low, trigger), money.Max(market.high, trigger)}, nil

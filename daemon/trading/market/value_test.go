@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"
 	"warder/internal/virtualtime"
 )
@@ -45,11 +45,11 @@ func runPrices(t *testing.T, api *publicAPI) *market.Prices {
 }
 
 // keyedMarket publishes all prices and contract sizes in one object, and errors with the status 200.
-func keyedMarket() *broker.Market {
-	listing := broker.Listing{URL: "https://api.example.com/prices", List: "/result", Keyed: true, OtherSpellings: true, Error: "/error/0"}
-	m := &broker.Market{Name: "keyed", Ticker: broker.Ticker{Listing: listing, Price: "/last"}}
+func keyedMarket() *trade.Market {
+	listing := trade.Listing{URL: "https://api.example.com/prices", List: "/result", Keyed: true, OtherSpellings: true, Error: "/error/0"}
+	m := &trade.Market{Name: "keyed", Ticker: trade.Ticker{Listing: listing, Price: "/last"}}
 	listing.URL = "https://api.example.com/contracts"
-	m.Contracts = broker.ContractSizeSource{Listing: listing, Size: "/size", Type: "/type", Linear: []string{"linear"}, Inverse: []string{"inverse"}}
+	m.Contracts = trade.ContractSizeSource{Listing: listing, Size: "/size", Type: "/type", Linear: []string{"linear"}, Inverse: []string{"inverse"}}
 	return m
 }
 
@@ -58,28 +58,28 @@ const keyedPrices = `{"error":[],"result":{
 	"XXBTZUSD":{"last":"50000"}, "ETH-USD":{"last":"1"}, "ETH-USD-SWAP":{"last":"2"}}}`
 
 // coins returns an order for two coins whose last price is 100. An empty price makes it a market order.
-func coins(side, price string, changes ...func(*broker.OrderFacts)) broker.OrderFacts {
+func coins(side, price string, changes ...func(*trade.OrderFacts)) trade.OrderFacts {
 	limit, _ := money.Parse(price)
-	o := broker.OrderFacts{Symbol: "COIN", Side: side, Qty: money.Int(2), QtyInCoins: true, Price: limit, AtMarket: price == "", Market: keyedMarket(), Effect: broker.Increases}
+	o := trade.OrderFacts{Symbol: "COIN", Side: side, Qty: money.Int(2), QtyInCoins: true, Price: limit, AtMarket: price == "", Market: keyedMarket(), Effect: trade.Increases}
 	for _, change := range changes {
 		change(&o)
 	}
 	return o
 }
 
-func when(condition broker.TriggerCondition, trigger string) func(*broker.OrderFacts) {
-	return func(o *broker.OrderFacts) { o.TriggerWhen, o.Trigger = condition, trigger }
+func when(condition trade.TriggerCondition, trigger string) func(*trade.OrderFacts) {
+	return func(o *trade.OrderFacts) { o.TriggerWhen, o.Trigger = condition, trigger }
 }
 
-func or(other broker.OrderFacts) func(*broker.OrderFacts) {
-	return func(o *broker.OrderFacts) { o.Alternatives = append(o.Alternatives, other) }
+func or(other trade.OrderFacts) func(*trade.OrderFacts) {
+	return func(o *trade.OrderFacts) { o.Alternatives = append(o.Alternatives, other) }
 }
 
-func with(stop broker.OrderFacts) func(*broker.OrderFacts) {
-	return func(o *broker.OrderFacts) { o.Attached = append(o.Attached, stop) }
+func with(stop trade.OrderFacts) func(*trade.OrderFacts) {
+	return func(o *trade.OrderFacts) { o.Attached = append(o.Attached, stop) }
 }
 
-func atMarket(o *broker.OrderFacts) { o.AtMarket = true }
+func atMarket(o *trade.OrderFacts) { o.AtMarket = true }
 
 // unknownResult stands for an error that wraps market.ErrUnknown.
 const unknownResult = -1
@@ -92,10 +92,10 @@ func checkResult(t *testing.T, name string, got money.Amount, err error, want fl
 }
 
 func TestValueAndDeviationOfPartsAndTriggers(t *testing.T) {
-	falls, rises, reached, either := broker.WhenFalls, broker.WhenRises, broker.WhenReached, broker.WhenUnknown
+	falls, rises, reached, either := trade.WhenFalls, trade.WhenRises, trade.WhenReached, trade.WhenUnknown
 	cases := []struct {
 		name             string
-		order            broker.OrderFacts
+		order            trade.OrderFacts
 		value, deviation float64
 	}{
 		{"an honest stop-limit", coins("sell", "89.1", when(falls, "90")), 180, 1},
@@ -112,16 +112,16 @@ func TestValueAndDeviationOfPartsAndTriggers(t *testing.T) {
 		{"an unknown side", coins("", "80"), 200, 20},
 		{"a low price that the broker may ignore", coins("buy", "1", atMarket), 210, 0},
 		{"a high price that the broker may use", coins("buy", "500", atMarket), 1000, 400},
-		{"neither a price nor the market's", coins("buy", "", func(o *broker.OrderFacts) { o.AtMarket = false }), unknownResult, unknownResult},
-		{"no value", coins("buy", "100", func(o *broker.OrderFacts) { o.Notional, o.NoValue = money.Int(200), true }), unknownResult, 0},
+		{"neither a price nor the market's", coins("buy", "", func(o *trade.OrderFacts) { o.AtMarket = false }), unknownResult, unknownResult},
+		{"no value", coins("buy", "100", func(o *trade.OrderFacts) { o.Notional, o.NoValue = money.Int(200), true }), unknownResult, 0},
 		{"a larger alternative", coins("buy", "90", or(coins("buy", "165", when(rises, "150")))), 330, 10},
 		{"a smaller alternative", coins("sell", "150", or(coins("sell", "", when(falls, "50")))), 300, 0},
-		{"an alternative without a quantity", coins("buy", "90", or(coins("buy", "95", func(o *broker.OrderFacts) { o.Qty = money.FromUnits(0) }))), unknownResult, 0},
+		{"an alternative without a quantity", coins("buy", "90", or(coins("buy", "95", func(o *trade.OrderFacts) { o.Qty = money.FromUnits(0) }))), unknownResult, 0},
 		{"an attached sale far below the market", coins("buy", "100", with(coins("sell", "1"))), 200, 99},
 		{"an attached stop", coins("buy", "100", with(coins("sell", "49", when(falls, "50")))), 200, 2},
 		{"an attached take-profit that fires at once", coins("buy", "", with(coins("sell", "1", when(rises, "1")))), 210, 99},
 		{"a take-profit between the entry and the market", coins("buy", "80", with(coins("sell", "90", when(rises, "90")))), 160, 0},
-		{"the same take-profit for a changed order", coins("buy", "80", with(coins("sell", "90", when(rises, "90"))), func(o *broker.OrderFacts) { o.Amends = true }), 160, 10},
+		{"the same take-profit for a changed order", coins("buy", "80", with(coins("sell", "90", when(rises, "90"))), func(o *trade.OrderFacts) { o.Amends = true }), 160, 10},
 		{"a stop that is attached to an alternative", coins("buy", "90", or(coins("buy", "100", with(coins("sell", "50"))))), 200, 50},
 	}
 	virtualtime.Test(t, func(t *testing.T) {
@@ -137,18 +137,18 @@ func TestValueAndDeviationOfPartsAndTriggers(t *testing.T) {
 
 // The limit price of a sale says little about its value. Only if no price can ever be known may an operator's lowest price stand in.
 func TestSaleWithoutAMarketPrice(t *testing.T) {
-	stated := func(o *broker.OrderFacts) { o.Notional = money.Int(2) }
-	noMarket := func(o *broker.OrderFacts) { o.Market = nil }
+	stated := func(o *trade.OrderFacts) { o.Notional = money.Int(2) }
+	noMarket := func(o *trade.OrderFacts) { o.Market = nil }
 	virtualtime.Test(t, func(t *testing.T) {
 		prices := runPrices(t, &publicAPI{body: "{}"})
 		for _, c := range []struct {
 			name            string
-			order           broker.OrderFacts
+			order           trade.OrderFacts
 			want            float64
 			isNoMarketPrice bool
 		}{
 			{"a purchase", coins("buy", "1", stated, noMarket), 2, false},
-			{"an amount of money", broker.OrderFacts{Side: "sell", QuoteQty: money.Int(2), Notional: money.Int(2)}, 2, false},
+			{"an amount of money", trade.OrderFacts{Side: "sell", QuoteQty: money.Int(2), Notional: money.Int(2)}, 2, false},
 			{"a sale", coins("sell", "1", stated, noMarket), unknownResult, true},
 			{"a sale while the broker does not answer", coins("sell", "1", stated), unknownResult, false},
 			{"a sale at the market", coins("sell", "1", stated, noMarket, atMarket), unknownResult, false},
@@ -179,19 +179,19 @@ func TestCheapCoinsAreRoundedOnce(t *testing.T) {
 }
 
 func TestWorthAndPrice(t *testing.T) {
-	contracts := func(o *broker.OrderFacts) { o.QtyInCoins = false }
+	contracts := func(o *trade.OrderFacts) { o.QtyInCoins = false }
 	virtualtime.Test(t, func(t *testing.T) {
 		prices := runPrices(t, &publicAPI{body: keyedPrices})
 		for _, c := range []struct {
 			name  string
-			order broker.OrderFacts
+			order trade.OrderFacts
 			want  float64
 		}{
-			{"coins, whatever their order states", coins("buy", "1", when(broker.WhenReached, "7")), 200},
+			{"coins, whatever their order states", coins("buy", "1", when(trade.WhenReached, "7")), 200},
 			{"linear contracts", coins("sell", "", contracts), 20},
-			{"inverse contracts", coins("sell", "", contracts, func(o *broker.OrderFacts) { o.Symbol = "INVERSE" }), 20},
-			{"cheap coins", coins("buy", "", func(o *broker.OrderFacts) { o.Symbol, o.Qty = "CHEAP", money.FromUnits(20e9*1e8) }), 12},
-			{"no market", coins("buy", "1", func(o *broker.OrderFacts) { o.Market = nil }), unknownResult},
+			{"inverse contracts", coins("sell", "", contracts, func(o *trade.OrderFacts) { o.Symbol = "INVERSE" }), 20},
+			{"cheap coins", coins("buy", "", func(o *trade.OrderFacts) { o.Symbol, o.Qty = "CHEAP", money.FromUnits(20e9*1e8) }), 12},
+			{"no market", coins("buy", "1", func(o *trade.OrderFacts) { o.Market = nil }), unknownResult},
 		} {
 			worth, err := prices.Worth(t.Context(), c.order)
 			checkResult(t, c.name, worth, err, c.want)

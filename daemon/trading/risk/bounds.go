@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"warder/daemon/core/spelling"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 )
 
 // ChangeBounds applies change to the bounds of a listed symbol, which name can spell in any usual way. previous is the limit that l replaces.
@@ -48,7 +48,7 @@ func (l *Limit) entriesFor(name string, previous *Limit) []string {
 }
 
 // Allows reports whether the symbols and markets of a stored limit include a symbol in a kind of market.
-func (l *Limit) Allows(name string, kind broker.MarketKind) bool {
+func (l *Limit) Allows(name string, kind trade.MarketKind) bool {
 	_, isListed := l.find(name, kind)
 	return (isListed || len(l.Symbols) == 0) && l.allowsMarket(kind)
 }

@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 )
 
 // checkOrder applies the parts of the limit that depend on neither market prices nor other orders. It refuses an order that omits a value
@@ -19,13 +20,13 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 		return err
 	}
 	switch o.Effect {
-	case broker.Setting:
+	case trade.Setting:
 		if o.ChangesAccountMode {
 			return l.exceededError("the account's mode decides which orders only reduce a position, so a bot may not change it; change it at the exchange")
 		}
 		return l.checkLeverage(o)
-	case broker.Reduces:
-		if o.Kind == broker.Spot && len(o.tickets) == 0 && l.hasMoney() {
+	case trade.Reduces:
+		if o.Kind == trade.Spot && len(o.tickets) == 0 && l.hasMoney() {
 			return l.exceededError("this request could also sell what the bot has not bought; send an order to sell with a quantity")
 		}
 		return l.checkPrices(&o.OrderFacts, entry, false)
@@ -56,16 +57,16 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 
 // checkSymbol returns the entry of Symbols that allows the order, or "" if the limit has none.
 func (l *Limit) checkSymbol(o *order) (entry string, err error) {
-	if !l.allowsMarket(o.Kind) && (o.Kind != "" || o.Effect == broker.Increases) {
+	if !l.allowsMarket(o.Kind) && (o.Kind != "" || o.Effect == trade.Increases) {
 		if o.Kind == "" {
 			return "", l.exceededError("only the markets %s are allowed, and the request is for none of them", joinKinds(l.Markets))
 		}
 		return "", l.exceededError("the market %s is not allowed, only %s", o.Kind, joinKinds(l.Markets))
 	}
-	if len(l.Symbols) == 0 || o.Effect == broker.Setting && o.Symbol == "" { // some settings are for the whole account
+	if len(l.Symbols) == 0 || o.Effect == trade.Setting && o.Symbol == "" { // some settings are for the whole account
 		return "", nil
 	}
-	if (o.Account != "" || o.ByID) && o.Effect == broker.Reduces && o.Symbol == "" { // a binary option or a CFD is closed by its ID
+	if (o.Account != "" || o.ByID) && o.Effect == trade.Reduces && o.Symbol == "" { // a binary option or a CFD is closed by its ID
 		return "", nil
 	}
 	entry, isAllowed := l.find(o.Symbol, o.Kind)
@@ -84,7 +85,7 @@ func (l *Limit) checkLeverage(o *order) error {
 		return l.exceededError("borrowing is not allowed")
 	case !l.MaxLeverage.IsZero() && o.RemovesMargin:
 		return l.exceededError("the leverage may be at most %s, and taking margin out of a position raises it", l.MaxLeverage)
-	case !l.MaxLeverage.IsZero() && o.Leverage == broker.UnknownLeverage:
+	case !l.MaxLeverage.IsZero() && o.Leverage == trade.UnknownLeverage:
 		return l.exceededError("the leverage may be at most %s, and the request does not state it with certainty", l.MaxLeverage)
 	case !l.MaxLeverage.IsZero() && l.MaxLeverage.Less(o.Leverage):
 		return l.exceededError("the leverage may be at most %s, and the request sets %s", l.MaxLeverage, o.Leverage)
@@ -94,7 +95,7 @@ func (l *Limit) checkLeverage(o *order) error {
 	return nil
 }
 
-func (l *Limit) checkQuantity(o *broker.OrderFacts, entry string) error {
+func (l *Limit) checkQuantity(o *trade.OrderFacts, entry string) error {
 	highest := l.BySymbol[entry].MaxQuantity
 	switch {
 	case highest.IsZero():
@@ -113,7 +114,7 @@ func (l *Limit) checkQuantity(o *broker.OrderFacts, entry string) error {
 }
 
 // checkPrices checks the limit prices of an order and of its parts. A range of prices does not refuse a market order that only reduces.
-func (l *Limit) checkPrices(o *broker.OrderFacts, entry string, isEntry bool) error {
+func (l *Limit) checkPrices(o *trade.OrderFacts, entry string, isEntry bool) error {
 	bounds, price, wrong := l.BySymbol[entry], o.Price, ""
 	isOnlyParts := !isEntry && !o.AtMarket && len(o.Attached) > 0 // such as a request that sets the stops of a position
 	switch {
@@ -170,13 +171,13 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 		return nil
 	}
 	switch {
-	case o.Kind == broker.Spot && !o.canFollow(p):
+	case o.Kind == trade.Spot && !o.canFollow(p):
 		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s without attached orders, and replace an order instead of amending it", what, plain)
-	case o.Kind == broker.Spot && o.Side == "sell": // the result of selling other coins, or of selling short, would not be counted
+	case o.Kind == trade.Spot && o.Side == "sell": // the result of selling other coins, or of selling short, would not be counted
 		return l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
-	case o.Kind == broker.Spot:
+	case o.Kind == trade.Spot:
 		return nil
-	case o.Kind == "" || o.Market == nil || o.Market.Kind == broker.Spot && o.Kind != broker.Margin,
+	case o.Kind == "" || o.Market == nil || o.Market.Kind == trade.Spot && o.Kind != trade.Margin,
 		limitsPositions && !p.Account.HasPositions(o.Market.Name), !l.MaxDailyLoss.IsZero() && !p.Account.HasEquity(o.Market.Name):
 		return l.exceededError("%s is limited, and Warder cannot read it in the market of this request", what)
 	case limitsPositions && o.List == "":

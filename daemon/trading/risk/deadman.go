@@ -10,7 +10,9 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/deadman"
 	"warder/internal/version"
@@ -55,7 +57,7 @@ func (l *Limit) checkDeadMan(p *broker.Profile) error {
 	if l.DeadMan == 0 {
 		return nil
 	}
-	var covered []broker.MarketKind
+	var covered []trade.MarketKind
 	for _, name := range p.MarketsWithTimers() {
 		if kind := p.Markets[name].Kind; !slices.Contains(covered, kind) {
 			covered = append(covered, kind)
@@ -67,7 +69,7 @@ func (l *Limit) checkDeadMan(p *broker.Profile) error {
 	case l.Identity != (identity.Principal{}):
 		return invalid("a dead-man switch can be set only for all identities together, because the exchange's timer is for the whole account")
 	}
-	for _, kind := range broker.MarketKinds() {
+	for _, kind := range trade.MarketKinds() {
 		if (slices.Contains(l.Markets, kind) || len(l.Markets) == 0 && p.HasMarket(kind)) && !slices.Contains(covered, kind) {
 			return invalid("no timer of %s cancels orders in the market %s; with a dead-man switch, --markets can allow only %s", p.Title, kind, joinKinds(covered))
 		}
@@ -94,7 +96,7 @@ func (l *Limit) checkDeadMan(p *broker.Profile) error {
 // must work while the broker is down.
 func (c *Controls) CheckNewTimers(ctx context.Context, l, previous *Limit, p *broker.Profile) error {
 	known := previous.timers(p)
-	added := slices.DeleteFunc(l.timers(p), func(t broker.Timer) bool { return slices.Contains(known, t) })
+	added := slices.DeleteFunc(l.timers(p), func(t accountspec.Timer) bool { return slices.Contains(known, t) })
 	if len(added) == 0 {
 		return nil
 	}
@@ -106,7 +108,7 @@ func (c *Controls) CheckNewTimers(ctx context.Context, l, previous *Limit, p *br
 	return nil
 }
 
-func (l *Limit) timers(p *broker.Profile) []broker.Timer {
+func (l *Limit) timers(p *broker.Profile) []accountspec.Timer {
 	if l.DeadMan == 0 {
 		return nil
 	}

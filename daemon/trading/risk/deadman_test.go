@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/internal/version"
 	"warder/keystore/keystoretest"
@@ -24,7 +25,7 @@ func TestDeadManSwitchProtectsTheTimer(t *testing.T) {
 	if err := db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }); err != nil {
 		t.Fatal(err)
 	}
-	cancel := risk.Request{Principal: bot("one"), Credential: limit.Credential, Profile: profile("kraken"), Class: broker.ClassCancel, Effect: broker.Stops}
+	cancel := risk.Request{Principal: bot("one"), Credential: limit.Credential, Profile: profile("kraken"), Class: broker.ClassCancel, Effect: trade.Stops}
 	timer, login := cancel, cancel
 	timer.SetsTimer, login.Class, login.Effect = true, broker.ClassToken, ""
 	queued, err := n.Reserve(t.Context(), timer)

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
 )
@@ -80,16 +81,16 @@ func (r Rate) words() string { return strings.ReplaceAll(string(r), "-", " ") }
 // exitWarnings names the positions that bots can no longer close, because the limit has fewer symbols or markets than before.
 func (l *Limit) exitWarnings(previous *Limit, account ledger.Status) (warnings []string) {
 	const advice = "close it at the exchange, or allow it again and use: warder halt --reduce-only --symbol "
-	isLost := func(name string, kind broker.MarketKind) bool {
+	isLost := func(name string, kind trade.MarketKind) bool {
 		return previous.Allows(name, kind) && !l.Allows(name, kind)
 	}
 	for _, p := range account.Positions {
-		if p.Kind != broker.Spot && isLost(p.Symbol, p.Kind) {
+		if p.Kind != trade.Spot && isLost(p.Symbol, p.Kind) {
 			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s%[1]s", p.Symbol, p.Kind, advice))
 		}
 	}
 	for _, c := range account.Coins {
-		if c.Qty.Sign() > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) && isLost(c.Symbol, broker.Spot) {
+		if c.Qty.Sign() > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) && isLost(c.Symbol, trade.Spot) {
 			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s has %s); %s%[1]s", c.Symbol, c.Owner, c.Qty, advice))
 		}
 	}
@@ -112,7 +113,7 @@ func (l *Limit) noLongerAllowed(previous *Limit) (lost []string) {
 			lost = append(lost, name)
 		}
 	}
-	for _, kind := range broker.MarketKinds() {
+	for _, kind := range trade.MarketKinds() {
 		if previous.allowsMarket(kind) && !l.allowsMarket(kind) {
 			lost = append(lost, "the market "+string(kind))
 		}
@@ -125,7 +126,7 @@ func (l *Limit) noLongerAllowed(previous *Limit) (lost []string) {
 func (l *Limit) NotLimited(p *broker.Profile, all []Limit) (gaps []string) {
 	hasLeverage := !p.Supports(broker.ControlMarkets)
 	for _, market := range p.Markets {
-		hasLeverage = hasLeverage || market.Kind != broker.Spot
+		hasLeverage = hasLeverage || market.Kind != trade.Spot
 	}
 	for _, control := range []struct {
 		what, flag  string
@@ -137,10 +138,10 @@ func (l *Limit) NotLimited(p *broker.Profile, all []Limit) (gaps []string) {
 		{"the daily loss", "--max-daily-loss", len(LossMarkets(p)) > 0, func(l *Limit) bool { return !l.MaxDailyLoss.IsZero() }},
 		{"prices far from the market", "--max-price-deviation", len(p.Markets) > 0, func(l *Limit) bool { return !l.MaxPriceDeviation.IsZero() }},
 		{"leverage", "--max-leverage", p.Supports(broker.ControlMaxLeverage), func(l *Limit) bool {
-			return !l.MaxLeverage.IsZero() || !hasLeverage || !l.allowsMarket(broker.Futures) && !l.allowsMarket(broker.Margin)
+			return !l.MaxLeverage.IsZero() || !hasLeverage || !l.allowsMarket(trade.Futures) && !l.allowsMarket(trade.Margin)
 		}},
 		{"borrowing", "--no-borrowing", p.Supports(broker.ControlNoBorrowing), func(l *Limit) bool {
-			return l.NoBorrowing || !l.allowsMarket(broker.Spot) && !l.allowsMarket(broker.Margin)
+			return l.NoBorrowing || !l.allowsMarket(trade.Spot) && !l.allowsMarket(trade.Margin)
 		}},
 	} {
 		isShared := func(other Limit) bool { return other.Identity == identity.Principal{} && control.isSet(&other) }

@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 )
 
@@ -37,7 +38,7 @@ func TestExitsAlwaysPass(t *testing.T) {
 				t.Fatal("an entry has passed")
 			}
 			for range 60 {
-				e.rest(n, broker.OrderFacts{Symbol: "BTCUSDT", Effect: broker.Setting, Leverage: money.Int(2)}).Ended = true
+				e.rest(n, trade.OrderFacts{Symbol: "BTCUSDT", Effect: trade.Setting, Leverage: money.Int(2)}).Ended = true
 				e.rest(n, reducing(futures("sell", 0))).Ended = true
 				e.rest(n, spot("sell", 90)).Ended = true
 			}
@@ -54,14 +55,14 @@ func TestExitsMeetSymbolsAndPrices(t *testing.T) {
 	n := e.node()
 	e.trade(n, spot("buy", 10))
 	e.limit(n, risk.Limit{MaxPriceDeviation: money.Int(5), BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: money.Int(50)}}})
-	at := func(price int64) func(*broker.OrderFacts) {
-		return func(o *broker.OrderFacts) { o.Price, o.AtMarket = money.FromUnits(price), false }
+	at := func(price int64) func(*trade.OrderFacts) {
+		return func(o *trade.OrderFacts) { o.Price, o.AtMarket = money.FromUnits(price), false }
 	}
 	e.refuse(n, with(spot("sell", 10), at(90e8)), "10% worse")
 	e.refuse(n, with(reducing(futures("sell", 10)), at(90e8)), "10% worse")
-	e.refuse(n, with(reducing(futures("sell", 10)), func(o *broker.OrderFacts) { o.Symbol = "XRPUSDT" }), "XRPUSDT is not allowed")
+	e.refuse(n, with(reducing(futures("sell", 10)), func(o *trade.OrderFacts) { o.Symbol = "XRPUSDT" }), "XRPUSDT is not allowed")
 	entry := with(futures("buy", 10), at(100e8))
-	entry.Attached = []broker.OrderFacts{with(futures("sell", 10), at(1e8))}
+	entry.Attached = []trade.OrderFacts{with(futures("sell", 10), at(1e8))}
 	e.refuse(n, entry, "at least 50, and is 1")
 	e.limit(n, risk.Limit{MaxValue: money.Int(1000)})
 	e.refuse(n, reducing(spot("", 0)), "what the bot has not bought")
@@ -87,29 +88,29 @@ func TestExitsHaveARateOfTheirOwn(t *testing.T) {
 func TestLeverageMarketsAndBorrowing(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxLeverage: money.Int(3), MarginModes: []string{"isolated"}, NoBorrowing: true, Markets: []broker.MarketKind{broker.Futures, broker.Margin}})
-	setting := func(o broker.OrderFacts) broker.OrderFacts { o.Effect = broker.Setting; return o }
+	e.limit(n, risk.Limit{MaxLeverage: money.Int(3), MarginModes: []string{"isolated"}, NoBorrowing: true, Markets: []trade.MarketKind{trade.Futures, trade.Margin}})
+	setting := func(o trade.OrderFacts) trade.OrderFacts { o.Effect = trade.Setting; return o }
 	for _, c := range []struct {
-		order   broker.OrderFacts
+		order   trade.OrderFacts
 		refusal string
 	}{
-		{setting(broker.OrderFacts{Symbol: "BTCUSDT", Leverage: money.Int(3), MarginMode: "isolated"}), ""},
-		{setting(broker.OrderFacts{}), ""},
-		{setting(broker.OrderFacts{Leverage: money.FromUnits(3e8 + 1)}), "at most 3, and the request sets 3.00000001"},
-		{setting(broker.OrderFacts{Leverage: broker.UnknownLeverage}), "with certainty"},
-		{setting(broker.OrderFacts{MarginMode: "cross"}), "cross is not allowed"},
-		{setting(broker.OrderFacts{Symbol: "XRPUSDT"}), "XRPUSDT is not allowed"},
-		{setting(broker.OrderFacts{Borrows: true}), "borrowing"},
-		{with(futures("buy", 1), func(o *broker.OrderFacts) { o.Leverage = money.Int(5) }), "sets 5"},
-		{with(spot("buy", 1), func(o *broker.OrderFacts) { o.Kind, o.Borrows = broker.Margin, true }), "borrowing"},
-		{with(reducing(futures("sell", 1)), func(o *broker.OrderFacts) { o.Leverage, o.Borrows = money.Int(5), true }), ""},
+		{setting(trade.OrderFacts{Symbol: "BTCUSDT", Leverage: money.Int(3), MarginMode: "isolated"}), ""},
+		{setting(trade.OrderFacts{}), ""},
+		{setting(trade.OrderFacts{Leverage: money.FromUnits(3e8 + 1)}), "at most 3, and the request sets 3.00000001"},
+		{setting(trade.OrderFacts{Leverage: trade.UnknownLeverage}), "with certainty"},
+		{setting(trade.OrderFacts{MarginMode: "cross"}), "cross is not allowed"},
+		{setting(trade.OrderFacts{Symbol: "XRPUSDT"}), "XRPUSDT is not allowed"},
+		{setting(trade.OrderFacts{Borrows: true}), "borrowing"},
+		{with(futures("buy", 1), func(o *trade.OrderFacts) { o.Leverage = money.Int(5) }), "sets 5"},
+		{with(spot("buy", 1), func(o *trade.OrderFacts) { o.Kind, o.Borrows = trade.Margin, true }), "borrowing"},
+		{with(reducing(futures("sell", 1)), func(o *trade.OrderFacts) { o.Leverage, o.Borrows = money.Int(5), true }), ""},
 		{spot("buy", 1), "the market spot is not allowed"},
-		{with(spot("buy", 1), func(o *broker.OrderFacts) { o.Kind = "" }), "none of them"},
+		{with(spot("buy", 1), func(o *trade.OrderFacts) { o.Kind = "" }), "none of them"},
 	} {
 		e.refuse(n, c.order, c.refusal)
 	}
 	for _, borrows := range []bool{false, true} {
-		transfer := request(broker.OrderFacts{Symbol: "USDT", Borrows: borrows})
+		transfer := request(trade.OrderFacts{Symbol: "USDT", Borrows: borrows})
 		transfer.Class = broker.ClassTransfer
 		if _, err := n.Reserve(t.Context(), transfer); errors.Is(err, risk.ErrLimit) != borrows {
 			t.Errorf("a transfer that borrows (%t): %v", borrows, err)
@@ -123,22 +124,22 @@ func TestFlagThatDependsOnTheAccountsMode(t *testing.T) {
 	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "a test", ReduceOnly: true}); err != nil {
 		t.Fatal(err)
 	}
-	in := func(mode string, effect broker.Effect) broker.OrderFacts {
-		return with(futures("sell", 1), func(o *broker.OrderFacts) {
-			o.ReducesInMode, o.Effect, o.ChangesAccountMode = mode, effect, effect == broker.Setting
+	in := func(mode string, effect trade.Effect) trade.OrderFacts {
+		return with(futures("sell", 1), func(o *trade.OrderFacts) {
+			o.ReducesInMode, o.Effect, o.ChangesAccountMode = mode, effect, effect == trade.Setting
 		})
 	}
 	e.modes = []string{"hedge"}
-	e.refuse(n, in("one-way", broker.Increases), "halted")
-	e.refuse(n, in("one-way", broker.Setting), "halted")
-	e.rest(n, in("hedge", broker.Setting))
-	e.rest(n, in("hedge", broker.Increases))
+	e.refuse(n, in("one-way", trade.Increases), "halted")
+	e.refuse(n, in("one-way", trade.Setting), "halted")
+	e.rest(n, in("hedge", trade.Setting))
+	e.rest(n, in("hedge", trade.Increases))
 	e.modes = []string{"one-way"} // by the owner
 	e.wait(2 * time.Minute)
-	e.refuse(n, in("hedge", broker.Increases), "halted")
+	e.refuse(n, in("hedge", trade.Increases), "halted")
 	e.err = errors.New("the exchange is down")
 	e.wait(time.Hour)
-	e.rest(e.node(), in("one-way", broker.Increases))
+	e.rest(e.node(), in("one-way", trade.Increases))
 }
 
 func TestStoppingAStrategyIsNeverRefused(t *testing.T) {
@@ -147,7 +148,7 @@ func TestStoppingAStrategyIsNeverRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := request()
-	r.Effect, n.currentErr = broker.Stops, errors.New("the node is stale")
+	r.Effect, n.currentErr = trade.Stops, errors.New("the node is stale")
 	if _, err := n.Reserve(t.Context(), r); err != nil {
 		t.Error(err)
 	}
@@ -169,8 +170,8 @@ func TestLimitMustFitItsBroker(t *testing.T) {
 		{"binance", "BTCUSDT,ETHUSDT", risk.Limit{}, "not one symbol"},
 		{"binance", "BTCEUR", risk.Limit{MaxDailyLoss: money.Int(1)}, "in dollars"},
 		{"binance", "BTCUSDT", risk.Limit{MaxDailyLoss: money.Int(1), Identity: bot("one")}, "all identities together"},
-		{"binance", "BTCUSDT", risk.Limit{MaxPosition: money.Int(1), Markets: []broker.MarketKind{broker.Options}}, "in the market options"},
-		{"binance", "BTCUSDT", risk.Limit{Markets: []broker.MarketKind{"swap"}}, "unknown market"},
+		{"binance", "BTCUSDT", risk.Limit{MaxPosition: money.Int(1), Markets: []trade.MarketKind{trade.Options}}, "in the market options"},
+		{"binance", "BTCUSDT", risk.Limit{Markets: []trade.MarketKind{"swap"}}, "unknown market"},
 		{"alpaca", "AAPL GBTC BTC/USD", risk.Limit{MaxValue: money.Int(1)}, ""},
 		{"upbit", "KRW-BTC KRW-ETH", risk.Limit{MaxValue: money.Int(1)}, ""},
 		{"luno", "XBTZAR", risk.Limit{MaxPosition: money.Int(1)}, "cannot read positions at"},
@@ -193,7 +194,7 @@ func TestLimitsAndTheFirstRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, isAllowed := range map[string]bool{"ETHBTC": false, "BTCUSDT": true, "BTCUSDC": true} {
-		if _, err := n.Reserve(t.Context(), request(with(order(money.Int(1)), func(o *broker.OrderFacts) { o.Symbol = name }))); (err == nil) != isAllowed {
+		if _, err := n.Reserve(t.Context(), request(with(order(money.Int(1)), func(o *trade.OrderFacts) { o.Symbol = name }))); (err == nil) != isAllowed {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	prices "warder/daemon/trading/market"
@@ -35,10 +36,10 @@ type exchange struct {
 	now        func() time.Time
 	price      int64        // in whole dollars
 	exactPrice money.Amount // replaces price
-	orders     []*broker.ListedOrder
+	orders     []*trade.ListedOrder
 	equity     int64
 	accounts   string // what the equity is made of
-	flows      map[time.Time]broker.Flow
+	flows      map[time.Time]trade.Flow
 	flowsSince time.Time // of the last request
 	modes      []string
 	feeShare   int64 // purchases pay 1/feeShare of their coins
@@ -58,7 +59,7 @@ func openExchange(t testing.TB) (*exchange, *keystoretest.FaultyLog) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := &exchange{t: t, db: db, price: 100, flows: map[time.Time]broker.Flow{}, equity: 10_000e8}
+	e := &exchange{t: t, db: db, price: 100, flows: map[time.Time]trade.Flow{}, equity: 10_000e8}
 	e.setTime(start.Add(12 * time.Hour))
 	return e, log
 }
@@ -94,21 +95,21 @@ func (e *exchange) limit(n *risk.Controls, l risk.Limit) {
 	}
 }
 
-func (e *exchange) Value(ctx context.Context, o broker.OrderFacts, _ money.Amount) (money.Amount, error) {
+func (e *exchange) Value(ctx context.Context, o trade.OrderFacts, _ money.Amount) (money.Amount, error) {
 	return e.Worth(ctx, o)
 }
 
-func (e *exchange) Worth(_ context.Context, o broker.OrderFacts) (money.Amount, error) {
+func (e *exchange) Worth(_ context.Context, o trade.OrderFacts) (money.Amount, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return o.Qty.Mul(cmp.Or(e.exactPrice, money.Int(e.price))), nil
 }
 
-func (e *exchange) Price(ctx context.Context, _ *broker.Market, _ string) (money.Amount, error) {
-	return e.Worth(ctx, broker.OrderFacts{Qty: money.Int(1)})
+func (e *exchange) Price(ctx context.Context, _ *trade.Market, _ string) (money.Amount, error) {
+	return e.Worth(ctx, trade.OrderFacts{Qty: money.Int(1)})
 }
 
-func (e *exchange) Deviation(_ context.Context, o broker.OrderFacts) (money.Amount, error) {
+func (e *exchange) Deviation(_ context.Context, o trade.OrderFacts) (money.Amount, error) {
 	if o.Price == (money.Amount{}) {
 		return money.Amount{}, nil
 	}
@@ -118,11 +119,11 @@ func (e *exchange) Deviation(_ context.Context, o broker.OrderFacts) (money.Amou
 // NewDirectory is not called.
 func (*exchange) NewDirectory(prices.FetchFunc) *prices.Directory { return nil }
 
-func (e *exchange) Market(name string) *broker.Market {
+func (e *exchange) Market(name string) *trade.Market {
 	return profile("binance").Market("api.binance.com", name)
 }
 
-func (e *exchange) list(wanted func(*broker.ListedOrder) bool) (found []broker.ListedOrder, err error) {
+func (e *exchange) list(wanted func(*trade.ListedOrder) bool) (found []trade.ListedOrder, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, o := range e.orders {
@@ -133,30 +134,30 @@ func (e *exchange) list(wanted func(*broker.ListedOrder) bool) (found []broker.L
 	return found, e.err
 }
 
-func (e *exchange) OpenOrders(context.Context, account.Filter) ([]broker.ListedOrder, error) {
-	return e.list(func(o *broker.ListedOrder) bool { return !o.Ended })
+func (e *exchange) OpenOrders(context.Context, account.Filter) ([]trade.ListedOrder, error) {
+	return e.list(func(o *trade.ListedOrder) bool { return !o.Ended })
 }
 
-func (e *exchange) Recent(_ context.Context, _, name string, since time.Time) ([]broker.ListedOrder, error) {
-	return e.list(func(o *broker.ListedOrder) bool {
-		return o.Ended && o.Kind == broker.Spot && o.Symbol == name && !o.Created.Before(since)
+func (e *exchange) Recent(_ context.Context, _, name string, since time.Time) ([]trade.ListedOrder, error) {
+	return e.list(func(o *trade.ListedOrder) bool {
+		return o.Ended && o.Kind == trade.Spot && o.Symbol == name && !o.Created.Before(since)
 	})
 }
 
-func (e *exchange) LookUp(_ context.Context, _, _, id string) (broker.ListedOrder, error) {
-	found, err := e.list(func(o *broker.ListedOrder) bool { return o.ID == id })
+func (e *exchange) LookUp(_ context.Context, _, _, id string) (trade.ListedOrder, error) {
+	found, err := e.list(func(o *trade.ListedOrder) bool { return o.ID == id })
 	if len(found) == 0 {
-		return broker.ListedOrder{}, errors.Join(err, account.ErrNotFound)
+		return trade.ListedOrder{}, errors.Join(err, account.ErrNotFound)
 	}
 	return found[0], err
 }
 
 // Positions returns long and short positions apart, as in hedge mode.
-func (e *exchange) Positions(context.Context, account.Filter) (positions []broker.Position, err error) {
-	filled, err := e.list(func(o *broker.ListedOrder) bool { return o.Kind == broker.Futures })
+func (e *exchange) Positions(context.Context, account.Filter) (positions []trade.Position, err error) {
+	filled, err := e.list(func(o *trade.ListedOrder) bool { return o.Kind == trade.Futures })
 	sizes := map[[2]string]int64{}
 	for _, o := range filled {
-		if o.Effect == broker.Reduces {
+		if o.Effect == trade.Reduces {
 			sizes[[2]string{o.Symbol, map[string]string{"buy": "sell", "sell": "buy"}[o.Side]}] -= o.Filled.Units()
 		} else {
 			sizes[[2]string{o.Symbol, o.Side}] += o.Filled.Units()
@@ -164,7 +165,7 @@ func (e *exchange) Positions(context.Context, account.Filter) (positions []broke
 	}
 	for at, size := range sizes {
 		if size > 0 {
-			positions = append(positions, broker.Position{OrderFacts: broker.OrderFacts{Symbol: at[0], Side: at[1], Qty: money.FromUnits(size), Kind: broker.Futures}})
+			positions = append(positions, trade.Position{OrderFacts: trade.OrderFacts{Symbol: at[0], Side: at[1], Qty: money.FromUnits(size), Kind: trade.Futures}})
 		}
 	}
 	e.mu.Lock()
@@ -173,13 +174,13 @@ func (e *exchange) Positions(context.Context, account.Filter) (positions []broke
 	return positions, err
 }
 
-func (e *exchange) Equity(context.Context, account.Filter) (broker.Equity, error) {
+func (e *exchange) Equity(context.Context, account.Filter) (trade.Equity, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return broker.Equity{Value: money.FromUnits(e.equity), Markets: e.accounts}, e.err
+	return trade.Equity{Value: money.FromUnits(e.equity), Markets: e.accounts}, e.err
 }
 
-func (e *exchange) Flows(_ context.Context, _ account.Filter, since time.Time) (flows []broker.Flow, err error) {
+func (e *exchange) Flows(_ context.Context, _ account.Filter, since time.Time) (flows []trade.Flow, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.flowsSince = since
@@ -194,16 +195,16 @@ func (e *exchange) Flows(_ context.Context, _ account.Filter, since time.Time) (
 func (e *exchange) Modes(context.Context) ([]string, error) { return e.modes, e.err }
 
 // place adds an open order, and returns it.
-func (e *exchange) place(o broker.OrderFacts) *broker.ListedOrder {
+func (e *exchange) place(o trade.OrderFacts) *trade.ListedOrder {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	o.Notional = o.Qty.Mul(cmp.Or(e.exactPrice, money.Int(e.price)))
-	placed := &broker.ListedOrder{OrderFacts: o, ID: strconv.Itoa(len(e.orders) + 1), Created: e.now()}
+	placed := &trade.ListedOrder{OrderFacts: o, ID: strconv.Itoa(len(e.orders) + 1), Created: e.now()}
 	e.orders = append(e.orders, placed)
 	return placed
 }
 
-func (e *exchange) fill(o *broker.ListedOrder) {
+func (e *exchange) fill(o *trade.ListedOrder) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	o.Filled, o.Cost, o.Ended = o.Qty, o.Qty.Mul(cmp.Or(e.exactPrice, money.Int(e.price))), true
@@ -213,31 +214,31 @@ func (e *exchange) fill(o *broker.ListedOrder) {
 }
 
 // spot and futures return market orders for BTCUSDT. The quantity is in tenths of a coin.
-func spot(side string, tenths int64) broker.OrderFacts {
-	return broker.OrderFacts{
-		Symbol: "BTCUSDT", Side: side, Qty: money.FromUnits(tenths * 1e7), QtyInCoins: true, AtMarket: true, Effect: broker.Increases,
-		Kind: broker.Spot, List: "spot", Market: profile("binance").Market("api.binance.com", "spot"),
+func spot(side string, tenths int64) trade.OrderFacts {
+	return trade.OrderFacts{
+		Symbol: "BTCUSDT", Side: side, Qty: money.FromUnits(tenths * 1e7), QtyInCoins: true, AtMarket: true, Effect: trade.Increases,
+		Kind: trade.Spot, List: "spot", Market: profile("binance").Market("api.binance.com", "spot"),
 	}
 }
 
-func futures(side string, tenths int64) broker.OrderFacts {
+func futures(side string, tenths int64) trade.OrderFacts {
 	o := spot(side, tenths)
-	o.Kind, o.List, o.Market = broker.Futures, "um", profile("binance").Market("fapi.binance.com", "um")
+	o.Kind, o.List, o.Market = trade.Futures, "um", profile("binance").Market("fapi.binance.com", "um")
 	return o
 }
 
-func with(o broker.OrderFacts, change func(*broker.OrderFacts)) broker.OrderFacts {
+func with(o trade.OrderFacts, change func(*trade.OrderFacts)) trade.OrderFacts {
 	change(&o)
 	return o
 }
 
-func reducing(o broker.OrderFacts) broker.OrderFacts {
-	o.Effect = broker.Reduces
+func reducing(o trade.OrderFacts) trade.OrderFacts {
+	o.Effect = trade.Reduces
 	return o
 }
 
 // reserve asks a node to admit an order of a bot. It fails unless the answer contains refusal, or is no error if refusal is "".
-func (e *exchange) reserve(n *risk.Controls, who identity.Principal, o broker.OrderFacts, refusal string) risk.Reservation {
+func (e *exchange) reserve(n *risk.Controls, who identity.Principal, o trade.OrderFacts, refusal string) risk.Reservation {
 	e.t.Helper()
 	r := request(o)
 	r.Principal = who
@@ -249,21 +250,21 @@ func (e *exchange) reserve(n *risk.Controls, who identity.Principal, o broker.Or
 	return reserved
 }
 
-func (e *exchange) refuse(n *risk.Controls, o broker.OrderFacts, refusal string) {
+func (e *exchange) refuse(n *risk.Controls, o trade.OrderFacts, refusal string) {
 	e.t.Helper()
 	e.reserve(n, bot("one"), o, refusal)
 }
 
 // rest sends an order of the bot "one" that stays open.
-func (e *exchange) rest(n *risk.Controls, o broker.OrderFacts) *broker.ListedOrder {
+func (e *exchange) rest(n *risk.Controls, o trade.OrderFacts) *trade.ListedOrder {
 	e.t.Helper()
 	reserved, placed := e.reserve(n, bot("one"), o, ""), e.place(o)
-	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: broker.Placement{OrderID: placed.ID}})
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: placed.ID}})
 	return placed
 }
 
 // trade sends an order of the bot "one" that is filled at once.
-func (e *exchange) trade(n *risk.Controls, o broker.OrderFacts) {
+func (e *exchange) trade(n *risk.Controls, o trade.OrderFacts) {
 	e.t.Helper()
 	e.fill(e.rest(n, o))
 }

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -21,17 +22,17 @@ import (
 func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 	for i := range a.orders {
 		o := &a.orders[i]
-		if o.Effect == broker.Reduces && o.Kind == broker.Spot && o.Side == "" && o.List != "" { // closing a position sells what a bot has bought
+		if o.Effect == trade.Reduces && o.Kind == trade.Spot && o.Side == "" && o.List != "" { // closing a position sells what a bot has bought
 			o.Side = "sell"
 		}
 		switch {
 		case o.ReducesInMode != "" && a.ledger.HasMode(ctx, a.request.Credential, o.ReducesInMode):
-			if o.Effect == broker.Setting { // the request sets the mode that the account has
+			if o.Effect == trade.Setting { // the request sets the mode that the account has
 				o.ChangesAccountMode = false
 			} else {
-				o.Effect, o.Side = broker.Reduces, cmp.Or(o.SideInMode, o.Side)
+				o.Effect, o.Side = trade.Reduces, cmp.Or(o.SideInMode, o.Side)
 			}
-		case o.Effect != broker.Setting && o.Kind == broker.Spot && o.Side == "sell" && !o.Qty.IsZero() && o.canFollow(a.request.Profile):
+		case o.Effect != trade.Setting && o.Kind == trade.Spot && o.Side == "sell" && !o.Qty.IsZero() && o.canFollow(a.request.Profile):
 			if err := a.sellOwnCoins(ctx, current, i); err != nil {
 				return err
 			}
@@ -44,13 +45,13 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 func (a *admission) sellOwnCoins(ctx context.Context, current *rules, i int) error {
 	o := &a.orders[i]
 	exit := slices.Clone(a.orders[i : i+1])
-	exit[0].Effect = broker.Reduces
+	exit[0].Effect = trade.Reduces
 	if err := current.checkHalts(&a.request, exit); err != nil { // before the coins are reserved
 		return err
 	}
 	ticket, err := a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side))
 	if err == nil {
-		o.Effect, o.tickets = broker.Reduces, []*ledger.Ticket{ticket}
+		o.Effect, o.tickets = trade.Reduces, []*ledger.Ticket{ticket}
 		return nil
 	}
 	if errors.As(err, &o.notOwn) {
@@ -95,15 +96,15 @@ func (a *admission) checkExitsExist(ctx context.Context, l *Limit) error {
 	for i := range a.orders {
 		o := &a.orders[i]
 		kind, hasNone := o.Kind, slices.Contains(p.NoExits, o.Kind)
-		if o.Kind == broker.Spot && o.Side == "sell" && (o.Borrows || p.IsShare(o.Symbol)) { // can sell short
-			kind, hasNone = broker.Margin, true
+		if o.Kind == trade.Spot && o.Side == "sell" && (o.Borrows || p.IsShare(o.Symbol)) { // can sell short
+			kind, hasNone = trade.Margin, true
 		}
 		switch {
-		case o.Effect != broker.Increases || o.Amends:
+		case o.Effect != trade.Increases || o.Amends:
 		case hasNone && !slices.Contains(l.Markets, kind):
 			return l.exceededError("this order can open a position that the bot could not close once entries stop, because Warder recognizes no exit for it; "+
 				"an operator can accept that by naming %s in --markets", kind)
-		case o.Kind == broker.Spot && o.Side == "buy" && !o.canFollow(p) && p.Account.FollowsSpot():
+		case o.Kind == trade.Spot && o.Side == "buy" && !o.canFollow(p) && p.Account.FollowsSpot():
 			return l.exceededError("Warder cannot follow this kind of purchase, so the bot could not sell its coins once entries stop; " +
 				"send a plain limit, market or stop order, and the stop-loss as an order of its own")
 		case o.ExitsInMode != "" && !slices.ContainsFunc(strings.Split(o.ExitsInMode, ","), hadMode):
@@ -123,9 +124,9 @@ func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
 	case !p.RecognizesExits():
 		return []string{fmt.Sprintf(text, p.Title, "any market")}
 	}
-	hasOnlyFutures := len(p.Markets) > 0 && !p.HasMarket(broker.Spot)
-	for _, kind := range broker.MarketKinds() {
-		if kind == broker.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
+	hasOnlyFutures := len(p.Markets) > 0 && !p.HasMarket(trade.Spot)
+	for _, kind := range trade.MarketKinds() {
+		if kind == trade.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
 			warnings = append(warnings, fmt.Sprintf(text, p.Title, "the market "+string(kind)))
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/kv"
@@ -146,8 +146,8 @@ func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amo
 	}
 	for i := range open {
 		order := &open[i]
-		if _, isAllowed := l.find(order.Symbol, order.Kind); !isAllowed || order.Effect == broker.Reduces ||
-			order.Kind == broker.Spot && c.ledger.IsOwnSale(l.Credential, order.Symbol, order.ID) {
+		if _, isAllowed := l.find(order.Symbol, order.Kind); !isAllowed || order.Effect == trade.Reduces ||
+			order.Kind == trade.Spot && c.ledger.IsOwnSale(l.Credential, order.Symbol, order.ID) {
 			continue
 		}
 		value, err := ledger.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, l.marketOrderMargin())

@@ -15,8 +15,8 @@ import (
 	"pgregory.net/rapid"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
@@ -28,16 +28,16 @@ import (
 // orderBook has the open orders of a broker.
 type orderBook struct {
 	ledger.Account // only OpenOrders is called
-	open           []broker.OrderFacts
+	open           []trade.OrderFacts
 	err            error
 	listings       int
 	meanwhile      func() // if set, it is called once while the list is on its way to the node
 }
 
-func (b *orderBook) OpenOrders(context.Context, account.Filter) (listed []broker.ListedOrder, _ error) {
+func (b *orderBook) OpenOrders(context.Context, account.Filter) (listed []trade.ListedOrder, _ error) {
 	b.listings++
 	for _, o := range b.open {
-		listed = append(listed, broker.ListedOrder{OrderFacts: o})
+		listed = append(listed, trade.ListedOrder{OrderFacts: o})
 	}
 	if meanwhile := b.meanwhile; meanwhile != nil {
 		b.meanwhile = nil
@@ -47,7 +47,7 @@ func (b *orderBook) OpenOrders(context.Context, account.Filter) (listed []broker
 }
 
 // check asks a node whether an order may be sent to the broker.
-func (b *orderBook) check(t testing.TB, n *node, o broker.OrderFacts) (used risk.Reservation, isAllowed bool) {
+func (b *orderBook) check(t testing.TB, n *node, o trade.OrderFacts) (used risk.Reservation, isAllowed bool) {
 	t.Helper()
 	r := request(o)
 	n.account = b
@@ -75,7 +75,7 @@ func (b *orderBook) fill(t testing.TB, n *node, when string, want int) {
 	}
 }
 
-func listedOrder(value money.Amount) broker.OrderFacts {
+func listedOrder(value money.Amount) trade.OrderFacts {
 	o := order(value)
 	o.List = "spot"
 	return o
@@ -97,7 +97,7 @@ func advance(d time.Duration, nodes ...*node) {
 
 func TestOrdersCountWhileTheyAreOpen(t *testing.T) {
 	n, _ := exposureNodes(t)
-	book := &orderBook{open: []broker.OrderFacts{order(money.Int(3)), {Symbol: "ETHBTC", Notional: money.Int(50)}}}
+	book := &orderBook{open: []trade.OrderFacts{order(money.Int(3)), {Symbol: "ETHBTC", Notional: money.Int(50)}}}
 	book.fill(t, n, "with an order that was placed without Warder", 7)
 	if book.listings != 1 {
 		t.Errorf("the node has read the open orders %d times, want once", book.listings)
@@ -151,7 +151,7 @@ func TestOrdersThatTheBrokerDoesNotList(t *testing.T) {
 		t.Error("an order was allowed that no listing would count")
 	}
 	book.fill(t, n, "at first", 10)
-	stop.Effect = broker.Reduces
+	stop.Effect = trade.Reduces
 	if _, isAllowed := book.check(t, n, stop); !isAllowed {
 		t.Error("an order that only reduces a position was refused")
 	}
@@ -165,7 +165,7 @@ func TestOpenExposureIsNeverExceeded(t *testing.T) {
 		limitRates(t, nodes[0], map[risk.Rate]money.Amount{risk.OpenExposure: money.Int(10)})
 		defer nodes[0].DeleteLimit(t.Context(), handle("trading", "binance"), identity.Principal{})
 		type lateOrder struct {
-			broker.OrderFacts
+			trade.OrderFacts
 			listedAt time.Time
 		}
 		var late []lateOrder
@@ -207,7 +207,7 @@ func TestOpenExposureIsNeverExceeded(t *testing.T) {
 
 func TestHugeOpenOrderDoesNotDamageTheLimit(t *testing.T) {
 	n, _ := exposureNodes(t)
-	book := &orderBook{open: []broker.OrderFacts{order(money.FromUnits(math.MaxInt64))}}
+	book := &orderBook{open: []trade.OrderFacts{order(money.FromUnits(math.MaxInt64))}}
 	book.fill(t, n, "with an order whose value does not fit", 0)
 	book.open = nil
 	advance(time.Minute, n)

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -168,7 +169,7 @@ func (h *Halt) check(r *Request, orders []order) error {
 		}
 		allowed := "only cancelling is allowed"
 		if h.ReduceOnly {
-			if r.Class == broker.ClassTrade && (o.Effect == broker.Reduces || o.Effect == broker.Setting && !o.ChangesAccountMode && !o.RemovesMargin) {
+			if r.Class == broker.ClassTrade && (o.Effect == trade.Reduces || o.Effect == trade.Setting && !o.ChangesAccountMode && !o.RemovesMargin) {
 				continue
 			}
 			allowed = "only orders that can be seen to reduce a position are allowed, for example with the exchange's flag reduceOnly"

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/keystore/keystoretest"
 )
@@ -77,7 +78,7 @@ func TestHaltedClasses(t *testing.T) {
 func TestReduceOnlyHalt(t *testing.T) {
 	n := openNode(t)
 	reducing, opening := order(money.Int(1)), order(money.Int(1))
-	reducing.Effect = broker.Reduces
+	reducing.Effect = trade.Reduces
 	if _, err := n.Halt(t.Context(), risk.Halt{Reason: "the test", ReduceOnly: true}); err != nil {
 		t.Fatal(err)
 	}
@@ -106,11 +107,11 @@ func TestSymbolHaltStopsUnknownSymbols(t *testing.T) {
 	if _, err := n.Halt(t.Context(), risk.Halt{Scope: risk.Scope{Symbol: "BTCUSDT"}, Reason: "the test"}); err != nil {
 		t.Fatal(err)
 	}
-	other := broker.OrderFacts{Symbol: "ETHUSDT"}
+	other := trade.OrderFacts{Symbol: "ETHUSDT"}
 	if _, err := n.Reserve(t.Context(), request(other)); err != nil {
 		t.Errorf("another symbol: %v", err)
 	}
-	for _, r := range []risk.Request{request(), request(broker.OrderFacts{}), request(other, order(money.Int(1)))} {
+	for _, r := range []risk.Request{request(), request(trade.OrderFacts{}), request(other, order(money.Int(1)))} {
 		if _, err := n.Reserve(t.Context(), r); !errors.Is(err, risk.ErrHalted) {
 			t.Errorf("%+v: %v", r.Orders, err)
 		}

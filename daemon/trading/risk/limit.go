@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )
@@ -46,11 +46,11 @@ type Limit struct {
 	// MaxPosition bounds the value of all long positions together, and of all short ones, with the orders that can increase them.
 	MaxPosition money.Amount `json:"max_position,omitzero"`
 	// MaxDailyLoss is the loss in one day in UTC at which the credential is halted as reduce-only.
-	MaxDailyLoss money.Amount        `json:"max_daily_loss,omitzero"`
-	MaxLeverage  money.Amount        `json:"max_leverage,omitzero"`
-	Markets      []broker.MarketKind `json:"markets,omitempty"`      // empty allows all
-	MarginModes  []string            `json:"margin_modes,omitempty"` // that a request may set; empty allows all
-	NoBorrowing  bool                `json:"no_borrowing,omitempty"`
+	MaxDailyLoss money.Amount       `json:"max_daily_loss,omitzero"`
+	MaxLeverage  money.Amount       `json:"max_leverage,omitzero"`
+	Markets      []trade.MarketKind `json:"markets,omitempty"`      // empty allows all
+	MarginModes  []string           `json:"margin_modes,omitempty"` // that a request may set; empty allows all
+	NoBorrowing  bool               `json:"no_borrowing,omitempty"`
 	// KnowsEffects is set by SetLimit. Without it, the limit's author may expect it to bound orders that reduce, as release 0.1.0 did.
 	KnowsEffects bool `json:"knows_effects,omitempty"`
 
@@ -133,19 +133,19 @@ func (l *Limit) needsFeature() bool {
 }
 
 // find returns the entry of Symbols that names a symbol in a kind of market.
-func (l *Limit) find(name string, kind broker.MarketKind) (entry string, ok bool) {
+func (l *Limit) find(name string, kind trade.MarketKind) (entry string, ok bool) {
 	if slices.Contains(l.Symbols, name) {
 		return name, true
 	}
 	traded := symbol.Parse(name)
-	at := slices.IndexFunc(l.pairs, func(allowed symbol.Pair) bool { return allowed.Names(traded, kind == broker.Futures) })
+	at := slices.IndexFunc(l.pairs, func(allowed symbol.Pair) bool { return allowed.Names(traded, kind == trade.Futures) })
 	if at < 0 || name == "" {
 		return "", false
 	}
 	return l.Symbols[at], true
 }
 
-func (l *Limit) allowsMarket(kind broker.MarketKind) bool {
+func (l *Limit) allowsMarket(kind trade.MarketKind) bool {
 	return len(l.Markets) == 0 || slices.Contains(l.Markets, kind)
 }
 

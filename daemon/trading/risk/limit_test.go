@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/keystore/kv"
 )
@@ -21,20 +22,20 @@ func TestLimitsOfOneOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	market := broker.OrderFacts{Symbol: "BTCUSDT", Qty: money.Int(1)}
-	forMoney := broker.OrderFacts{Symbol: "BTCUSDT", QuoteQty: money.Int(5), Notional: money.Int(5)}
+	market := trade.OrderFacts{Symbol: "BTCUSDT", Qty: money.Int(1)}
+	forMoney := trade.OrderFacts{Symbol: "BTCUSDT", QuoteQty: money.Int(5), Notional: money.Int(5)}
 	for _, c := range []struct {
 		name    string
 		limit   risk.Limit
-		order   broker.OrderFacts
+		order   trade.OrderFacts
 		refusal string // part of the error; empty if the order is allowed
 	}{
 		{"an allowed symbol", risk.Limit{Symbols: symbols}, order(money.Int(1)), ""},
-		{"another symbol", risk.Limit{Symbols: symbols}, broker.OrderFacts{Symbol: "XRPUSDT"}, "symbol XRPUSDT is not allowed"},
-		{"another notation has the same bounds", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.FromUnits(1)}}}, broker.OrderFacts{Symbol: "xbt/usdt", Qty: money.FromUnits(2)}, "at most 0.00000001"},
-		{"a contract for an allowed pair", risk.Limit{Symbols: symbols}, broker.OrderFacts{Symbol: "BTC-USDT-SWAP"}, "BTC-USDT-SWAP is not allowed"},
-		{"the pair of an allowed contract", risk.Limit{Symbols: []string{"BTC/USDT:USDT", "BTC-USDT-SWAP"}}, broker.OrderFacts{Symbol: "BTCUSDT", Kind: broker.Spot}, "BTCUSDT is not allowed"},
-		{"no symbol", risk.Limit{Symbols: symbols}, broker.OrderFacts{}, "does not state one"},
+		{"another symbol", risk.Limit{Symbols: symbols}, trade.OrderFacts{Symbol: "XRPUSDT"}, "symbol XRPUSDT is not allowed"},
+		{"another notation has the same bounds", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.FromUnits(1)}}}, trade.OrderFacts{Symbol: "xbt/usdt", Qty: money.FromUnits(2)}, "at most 0.00000001"},
+		{"a contract for an allowed pair", risk.Limit{Symbols: symbols}, trade.OrderFacts{Symbol: "BTC-USDT-SWAP"}, "BTC-USDT-SWAP is not allowed"},
+		{"the pair of an allowed contract", risk.Limit{Symbols: []string{"BTC/USDT:USDT", "BTC-USDT-SWAP"}}, trade.OrderFacts{Symbol: "BTCUSDT", Kind: trade.Spot}, "BTCUSDT is not allowed"},
+		{"no symbol", risk.Limit{Symbols: symbols}, trade.OrderFacts{}, "does not state one"},
 		{"the largest quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.Int(1)}}}, order(money.Int(1)), ""},
 		{"a larger quantity", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxQuantity: money.FromUnits(1e8 - 1)}}}, order(money.Int(1)), "at most 0.99999999, and is 1"},
 		{"a quantity of another symbol", risk.Limit{Symbols: symbols, BySymbol: map[string]risk.SymbolLimit{"ETHUSDT": {MaxQuantity: money.FromUnits(1)}}}, order(money.Int(1)), ""},

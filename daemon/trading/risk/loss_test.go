@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/internal/virtualtime"
 )
@@ -23,8 +23,8 @@ func TestLossLimitHaltsUntilAnOperatorResumes(t *testing.T) {
 	e.refuse(n, spot("sell", 1), ownCoins)
 	for _, step := range []struct {
 		equity int64
-		flow   broker.Flow
-	}{{-5000e8, broker.Flow{Asset: "USDT", Amount: money.Int(-5000)}}, {-199e8 + 300e8, broker.Flow{Asset: "BTC", Amount: money.Int(3)}}} {
+		flow   trade.Flow
+	}{{-5000e8, trade.Flow{Asset: "USDT", Amount: money.Int(-5000)}}, {-199e8 + 300e8, trade.Flow{Asset: "BTC", Amount: money.Int(3)}}} {
 		e.equity, e.flows[e.now().Add(time.Second)] = e.equity+step.equity, step.flow
 		e.wait(2 * time.Minute)
 		e.trade(n, futures("buy", 1))
@@ -133,7 +133,7 @@ func TestLossWithManyTransfers(t *testing.T) {
 	began := e.status(n).LossSince
 	for step := int64(1); step <= 30; step++ {
 		amount := (step%3 - 1) * step * 10e8
-		e.equity, e.flows[e.now().Add(time.Second)] = e.equity+amount-1e8, broker.Flow{Asset: "USDC", Amount: money.FromUnits(amount)}
+		e.equity, e.flows[e.now().Add(time.Second)] = e.equity+amount-1e8, trade.Flow{Asset: "USDC", Amount: money.FromUnits(amount)}
 		e.wait(4 * time.Minute)
 		if s := e.status(n); s.Loss != money.Int(step) || !s.LossSince.Equal(began) || e.now().Sub(e.flowsSince) > 30*time.Minute {
 			t.Fatalf("step %d: the loss is %s since %s, and the ledger was read from %s on", step, s.Loss, s.LossSince, e.flowsSince)
@@ -144,7 +144,7 @@ func TestLossWithManyTransfers(t *testing.T) {
 func TestLossOfOwnCoins(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
-	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), MaxPosition: money.Int(5000), Markets: []broker.MarketKind{broker.Spot}})
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), MaxPosition: money.Int(5000), Markets: []trade.MarketKind{trade.Spot}})
 	e.trade(n, spot("buy", 100))
 	e.equity, e.price = 0, 90 // the equity is that of the owner's futures
 	e.trade(n, spot("sell", 50))

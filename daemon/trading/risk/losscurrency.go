@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/account"
 )
@@ -20,7 +21,7 @@ func (c *Controls) CheckLossCurrency(ctx context.Context, l, previous *Limit, p 
 	if err == nil {
 		_, err = reader.Equity(ctx, account.Filter{})
 	}
-	if errors.Is(err, broker.ErrNotInDollars) {
+	if errors.Is(err, accountspec.ErrNotInDollars) {
 		return invalid("a daily loss limit counts dollars, and %s; leave out --max-daily-loss", err.Error())
 	}
 	return nil

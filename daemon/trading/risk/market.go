@@ -6,8 +6,8 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk/ledger"
@@ -17,7 +17,7 @@ import (
 type Market interface {
 	ledger.Prices
 	// Deviation returns by how many per cent the limit price of an order is worse than the last price.
-	Deviation(ctx context.Context, order broker.OrderFacts) (money.Amount, error)
+	Deviation(ctx context.Context, order trade.OrderFacts) (money.Amount, error)
 	NewDirectory(fetchWithKey market.FetchFunc) *market.Directory
 }
 
@@ -41,7 +41,7 @@ func (c *Controls) NewDirectory(of credential.Handle) *market.Directory {
 // checkPricesAndValues checks everything about the orders that depends on the market's prices. It returns the entries, which are the orders
 // that can increase a position, and sets their Notional to the value that counts. If two limits have different margins for market orders, the larger
 // one counts for both.
-func (a *admission) checkPricesAndValues(ctx context.Context) (entries []broker.OrderFacts, err error) {
+func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.OrderFacts, err error) {
 	var margin money.Amount
 	for _, l := range a.limits {
 		if l.needsOrderValues() {
@@ -52,7 +52,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []broker.
 	defer cancel()
 	for i := range a.orders {
 		o := &a.orders[i]
-		if o.Effect == broker.Setting {
+		if o.Effect == trade.Setting {
 			continue
 		}
 		for _, l := range a.limits {
@@ -60,7 +60,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []broker.
 				return nil, err
 			}
 		}
-		if o.Effect != broker.Increases {
+		if o.Effect != trade.Increases {
 			continue
 		}
 		if !margin.IsZero() {
@@ -77,7 +77,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []broker.
 }
 
 // value returns an entry's value, unless a limit refuses it.
-func (a *admission) value(ctx context.Context, o *broker.OrderFacts, margin money.Amount) (money.Amount, error) {
+func (a *admission) value(ctx context.Context, o *trade.OrderFacts, margin money.Amount) (money.Amount, error) {
 	value, err := a.cfg.Market.Value(ctx, *o, margin)
 	if errors.Is(err, market.ErrNoMarketPrice) && !o.Notional.IsZero() && len(o.Alternatives) == 0 && a.hasLowestPrice(o) {
 		value, err = o.Notional, nil
@@ -98,7 +98,7 @@ func (a *admission) value(ctx context.Context, o *broker.OrderFacts, margin mone
 
 // hasLowestPrice reports whether each limit that needs the order's value says below which price the symbol may not be sold. The price of one
 // limit does not count for another, because adding a limit must never admit more orders.
-func (a *admission) hasLowestPrice(o *broker.OrderFacts) bool {
+func (a *admission) hasLowestPrice(o *trade.OrderFacts) bool {
 	for _, l := range a.limits {
 		if entry, _ := l.find(o.Symbol, o.Kind); l.needsOrderValues() && l.BySymbol[entry].MinPrice.IsZero() {
 			return false
@@ -110,7 +110,7 @@ func (a *admission) hasLowestPrice(o *broker.OrderFacts) bool {
 func (l *Limit) marketOrderMargin() money.Amount { return cmp.Or(l.MarketOrderMargin, money.Int(5)) }
 
 // checkCollar refuses an order with a limit price that is too far from the market's price.
-func (l *Limit) checkCollar(ctx context.Context, prices Market, order *broker.OrderFacts) error {
+func (l *Limit) checkCollar(ctx context.Context, prices Market, order *trade.OrderFacts) error {
 	if l.MaxPriceDeviation.IsZero() {
 		return nil
 	}

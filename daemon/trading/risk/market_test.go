@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 )
 
@@ -29,7 +29,7 @@ func (m *market) read() (money.Amount, error) {
 	return m.last, nil
 }
 
-func (m *market) Value(_ context.Context, o broker.OrderFacts, margin money.Amount) (money.Amount, error) {
+func (m *market) Value(_ context.Context, o trade.OrderFacts, margin money.Amount) (money.Amount, error) {
 	if o.Notional != (money.Amount{}) {
 		return o.Notional, nil
 	}
@@ -37,16 +37,16 @@ func (m *market) Value(_ context.Context, o broker.OrderFacts, margin money.Amou
 	return o.Qty.Mul(last).Mul(money.Int(100).Add(margin)).Div(money.Int(100), money.Up), err
 }
 
-func (m *market) Worth(ctx context.Context, o broker.OrderFacts) (money.Amount, error) {
+func (m *market) Worth(ctx context.Context, o trade.OrderFacts) (money.Amount, error) {
 	o.Notional = money.Amount{}
 	return m.Value(ctx, o, money.Amount{})
 }
 
-func (m *market) Price(context.Context, *broker.Market, string) (money.Amount, error) {
+func (m *market) Price(context.Context, *trade.Market, string) (money.Amount, error) {
 	return m.read()
 }
 
-func (m *market) Deviation(_ context.Context, o broker.OrderFacts) (money.Amount, error) {
+func (m *market) Deviation(_ context.Context, o trade.OrderFacts) (money.Amount, error) {
 	last, err := m.read()
 	if err != nil {
 		return money.Amount{}, err
@@ -55,8 +55,8 @@ func (m *market) Deviation(_ context.Context, o broker.OrderFacts) (money.Amount
 }
 
 // marketOrder buys 1 BTCUSDT at any price.
-func marketOrder() broker.OrderFacts {
-	return broker.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(1)}
+func marketOrder() trade.OrderFacts {
+	return trade.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(1)}
 }
 
 // TestValueOfMarketOrders checks that market orders count with a margin, for one order and for all orders of a day.

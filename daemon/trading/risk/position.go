@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/ledger"
@@ -83,10 +84,10 @@ func (a *admission) ledgerOrder(o *order, side string) ledger.Order {
 func (a *admission) followSpotOrders() {
 	for i := range a.orders {
 		switch o := &a.orders[i]; {
-		case o.Kind != broker.Spot || o.Effect == broker.Setting || len(o.tickets) > 0 || o.Amends:
-		case o.canFollow(a.request.Profile) && o.Effect == broker.Increases:
+		case o.Kind != trade.Spot || o.Effect == trade.Setting || len(o.tickets) > 0 || o.Amends:
+		case o.canFollow(a.request.Profile) && o.Effect == trade.Increases:
 			o.tickets = append(o.tickets, a.ledger.Follow(a.ledgerOrder(o, o.Side)))
-		case (o.Side == "sell" || o.Effect == broker.Reduces) && o.Market != nil && a.request.Profile.Account.FollowsMarket(o.Market.Name):
+		case (o.Side == "sell" || o.Effect == trade.Reduces) && o.Market != nil && a.request.Profile.Account.FollowsMarket(o.Market.Name):
 			o.tickets = append(o.tickets, a.ledger.WriteOff(a.ledgerOrder(o, "sell")))
 		}
 	}
@@ -113,7 +114,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 	}
 	for i := range a.orders {
 		o := &a.orders[i]
-		if o.Effect != broker.Increases {
+		if o.Effect != trade.Increases {
 			continue
 		}
 		for _, side := range ledger.Sides(o.Side) {
@@ -155,7 +156,7 @@ type positionBound struct {
 }
 
 // positionBounds returns the position limits that count one side of a symbol.
-func positionBounds(limits []*Limit, name string, kind broker.MarketKind, side string) (bounds []positionBound) {
+func positionBounds(limits []*Limit, name string, kind trade.MarketKind, side string) (bounds []positionBound) {
 	direction := map[string]string{"buy": "long", "sell": "short"}[side]
 	for _, l := range limits {
 		own, _ := l.find(name, kind)
@@ -167,7 +168,7 @@ func positionBounds(limits []*Limit, name string, kind broker.MarketKind, side s
 			covers := func(slot ledger.Slot) bool {
 				entry, isListed := l.find(slot.Symbol, slot.Kind)
 				// A broker does not say which bot holds a position in futures, so it counts for each of them.
-				isOwn := l.Identity == (identity.Principal{}) || slot.Kind != broker.Spot || slot.Owner == l.Identity
+				isOwn := l.Identity == (identity.Principal{}) || slot.Kind != trade.Spot || slot.Owner == l.Identity
 				return slot.Side == side && isListed && isOwn && l.allowsMarket(slot.Kind) && (only == "" || entry == only)
 			}
 			if !highest.IsZero() {

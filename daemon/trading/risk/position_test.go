@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/kv"
@@ -23,7 +23,7 @@ func TestPositionLimitCountsEachSide(t *testing.T) {
 	resting := e.rest(n, futures("buy", 40))
 	e.trade(n, futures("buy", 30))
 	e.refuse(n, futures("buy", 1), "all long positions: at most 1000")
-	eth := func(o *broker.OrderFacts) { o.Symbol = "ETHUSDT" }
+	eth := func(o *trade.OrderFacts) { o.Symbol = "ETHUSDT" }
 	e.refuse(n, with(futures("sell", 11), eth), "the short position in ETHUSDT: at most 100")
 	e.trade(n, with(futures("sell", 10), eth))
 	e.wait(48 * time.Hour) // a position has no window
@@ -86,20 +86,20 @@ func TestPositionLimitRefusesWhatItCannotSee(t *testing.T) {
 	n := e.node()
 	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.trade(n, spot("buy", 10))
-	for refusal, orders := range map[string][]broker.OrderFacts{
+	for refusal, orders := range map[string][]trade.OrderFacts{
 		"cannot follow": {
-			with(spot("buy", 1), func(o *broker.OrderFacts) { o.List = "" }),
-			with(spot("sell", 1), func(o *broker.OrderFacts) { o.Amends = true }),
-			with(spot("buy", 1), func(o *broker.OrderFacts) { o.Attached = []broker.OrderFacts{spot("sell", 1)} }),
+			with(spot("buy", 1), func(o *trade.OrderFacts) { o.List = "" }),
+			with(spot("sell", 1), func(o *trade.OrderFacts) { o.Amends = true }),
+			with(spot("buy", 1), func(o *trade.OrderFacts) { o.Attached = []trade.OrderFacts{spot("sell", 1)} }),
 		},
 		"cannot read it in the market": {
-			with(spot("sell", 1), func(o *broker.OrderFacts) { o.Kind = broker.Margin }),
-			with(futures("buy", 1), func(o *broker.OrderFacts) { o.Kind = "" }),
+			with(spot("sell", 1), func(o *trade.OrderFacts) { o.Kind = trade.Margin }),
+			with(futures("buy", 1), func(o *trade.OrderFacts) { o.Kind = "" }),
 		},
-		"still open":                  {with(futures("buy", 1), func(o *broker.OrderFacts) { o.List = "" })},
+		"still open":                  {with(futures("buy", 1), func(o *trade.OrderFacts) { o.List = "" })},
 		"what the bot has not bought": {reducing(spot("", 0))},
 		ownCoins: {
-			with(spot("sell", 0), func(o *broker.OrderFacts) { o.QuoteQty = money.Int(1) }),
+			with(spot("sell", 0), func(o *trade.OrderFacts) { o.QuoteQty = money.Int(1) }),
 		},
 	} {
 		for _, o := range orders {
@@ -144,7 +144,7 @@ func TestOutcomeOfASale(t *testing.T) {
 	n := e.node()
 	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 	e.trade(n, spot("buy", 10))
-	for _, s := range []risk.Settlement{{}, {IsSent: true, Placement: broker.Placement{Rejected: true}}, {IsSent: true}} {
+	for _, s := range []risk.Settlement{{}, {IsSent: true, Placement: trade.Placement{Rejected: true}}, {IsSent: true}} {
 		e.reserve(n, bot("one"), spot("sell", 10), "").Settle(e.now(), s)
 	}
 	e.wait(time.Minute)
@@ -178,7 +178,7 @@ func TestPurchaseWithALostAnswerIsFound(t *testing.T) {
 			e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 			e.fill(e.place(spot("buy", 60))) // the owner's, before
 			e.wait(time.Minute)
-			purchase := with(spot("buy", 60), func(o *broker.OrderFacts) { o.ClientID = c.clientID })
+			purchase := with(spot("buy", 60), func(o *trade.OrderFacts) { o.ClientID = c.clientID })
 			reserved := e.reserve(n, bot("one"), purchase, "")
 			e.fill(e.place(purchase))
 			e.fill(e.place(spot("buy", 500))) // the owner's, at the same time
@@ -253,9 +253,9 @@ func TestLostPurchaseIsFoundByItsAmountOfMoney(t *testing.T) {
 	for spent, want := range map[int64]string{100e8: "it has 1 of BTCUSDT", 99e8: "it has 0 of BTCUSDT", 0: "it has 0 of BTCUSDT"} {
 		e, _ := openExchange(t)
 		n := e.node()
-		purchase := with(spot("buy", 0), func(o *broker.OrderFacts) { o.QuoteQty, o.Notional = money.Int(100), money.Int(100) })
+		purchase := with(spot("buy", 0), func(o *trade.OrderFacts) { o.QuoteQty, o.Notional = money.Int(100), money.Int(100) })
 		e.reserve(n, bot("one"), purchase, "").Settle(e.now(), risk.Settlement{IsSent: true})
-		e.fill(e.place(with(spot("buy", 10), func(o *broker.OrderFacts) { o.QuoteQty = money.FromUnits(spent) })))
+		e.fill(e.place(with(spot("buy", 10), func(o *trade.OrderFacts) { o.QuoteQty = money.FromUnits(spent) })))
 		e.haltEntries(n)
 		e.wait(time.Hour)
 		e.refuse(n, spot("sell", 11), want)
@@ -264,12 +264,12 @@ func TestLostPurchaseIsFoundByItsAmountOfMoney(t *testing.T) {
 
 // A bot can read the client ID of the owner's order, and repeat it in an order whose answer gets lost.
 func TestClientIDOfALargerPurchaseBringsNoCoins(t *testing.T) {
-	for _, size := range []broker.OrderFacts{{Qty: money.FromUnits(1e7)}, {QuoteQty: money.Int(10)}} {
+	for _, size := range []trade.OrderFacts{{Qty: money.FromUnits(1e7)}, {QuoteQty: money.Int(10)}} {
 		e, _ := openExchange(t)
 		n := e.node()
-		owners := with(spot("buy", 500), func(o *broker.OrderFacts) { o.ClientID = "web-1" })
+		owners := with(spot("buy", 500), func(o *trade.OrderFacts) { o.ClientID = "web-1" })
 		e.fill(e.place(owners))
-		copied := with(owners, func(o *broker.OrderFacts) { o.Qty, o.QuoteQty = size.Qty, size.QuoteQty })
+		copied := with(owners, func(o *trade.OrderFacts) { o.Qty, o.QuoteQty = size.Qty, size.QuoteQty })
 		e.reserve(n, bot("one"), copied, "").Settle(e.now(), risk.Settlement{IsSent: true})
 		e.haltEntries(n)
 		e.refuse(n, spot("sell", 1), "it has 0 of BTCUSDT")
@@ -281,7 +281,7 @@ func TestOlderPurchaseBringsNoCoins(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
-	purchase := with(spot("buy", 10), func(o *broker.OrderFacts) { o.ClientID = "web-1" })
+	purchase := with(spot("buy", 10), func(o *trade.OrderFacts) { o.ClientID = "web-1" })
 	e.wait(100 * time.Millisecond)
 	e.fill(e.place(purchase))
 	e.wait(time.Millisecond)
@@ -336,8 +336,8 @@ func TestSameClientIDWithAnotherSizeIsAnotherOrder(t *testing.T) {
 		n := e.node()
 		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 		e.trade(n, spot("buy", 50))
-		named := func(tenths int64) broker.OrderFacts {
-			return with(spot(side, tenths), func(o *broker.OrderFacts) { o.ClientID = "same" })
+		named := func(tenths int64) trade.OrderFacts {
+			return with(spot(side, tenths), func(o *trade.OrderFacts) { o.ClientID = "same" })
 		}
 		e.reserve(n, bot("one"), named(40), "").Settle(e.now(), risk.Settlement{IsSent: true})
 		e.fill(e.place(named(1)))
@@ -354,7 +354,7 @@ func TestRepeatedClientIDBringsNoCoins(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
-	purchase := with(spot("buy", 10), func(o *broker.OrderFacts) { o.ClientID = "same" })
+	purchase := with(spot("buy", 10), func(o *trade.OrderFacts) { o.ClientID = "same" })
 	e.trade(n, purchase)
 	e.status(n)
 	e.reserve(n, bot("one"), purchase, "").Settle(e.now(), risk.Settlement{IsSent: true})
@@ -389,9 +389,9 @@ func TestPositionLimitIsNeverExceeded(t *testing.T) {
 			return e.nodeWith(kv.New(e.db.Store(), &lossyLog{Log: log, random: rand.New(rand.NewPCG(seed, random.Uint64()))}, log.Keys()))
 		}
 		nodes, admitted := []*risk.Controls{newNode(), newNode()}, 0
-		var late []broker.OrderFacts
+		var late []trade.OrderFacts
 		for step := range 150 {
-			o := []broker.OrderFacts{spot("buy", 0), spot("sell", 0), futures("buy", 0)}[random.IntN(3)]
+			o := []trade.OrderFacts{spot("buy", 0), spot("sell", 0), futures("buy", 0)}[random.IntN(3)]
 			o.Qty = money.FromUnits((1 + random.Int64N(15)) * 1e7)
 			i := random.IntN(len(nodes))
 			if reserved, err := nodes[i].Reserve(t.Context(), request(o)); err == nil {
@@ -430,7 +430,7 @@ func TestPositionLimitIsNeverExceeded(t *testing.T) {
 				switch {
 				case o.Side == "sell":
 					coins, held, selling = coins-filled, held-filled, selling+open
-				case o.Kind == broker.Spot:
+				case o.Kind == trade.Spot:
 					coins, held = coins+filled, held+filled+open
 				default:
 					held += filled + open
@@ -441,7 +441,7 @@ func TestPositionLimitIsNeverExceeded(t *testing.T) {
 			}
 			if step%25 == 0 { // the futures are closed
 				for _, o := range e.orders {
-					if o.Kind == broker.Futures && o.Ended {
+					if o.Kind == trade.Futures && o.Ended {
 						o.Filled = money.Amount{}
 					}
 				}
@@ -458,7 +458,7 @@ func TestNumberOfFollowedOrdersIsBounded(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	for range 300 {
-		e.rest(n, with(spot("buy", 1), func(o *broker.OrderFacts) { o.Notional = money.Int(1) }))
+		e.rest(n, with(spot("buy", 1), func(o *trade.OrderFacts) { o.Notional = money.Int(1) }))
 	}
 	if got := e.status(n).Positions; len(got) != 1 || got[0].Value != money.Int(250) {
 		t.Errorf("without a limit, the followed orders are %+v, want 250", got)

@@ -7,12 +7,12 @@ import (
 	"maps"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 )
 
 // spendQuota counts entries against the rates of the limits. It waits for the cluster only if this node has not reserved enough. For the open
 // exposure, it may also wait for the broker's list of open orders.
-func (c *Controls) spendQuota(ctx context.Context, limits []*Limit, entries []broker.OrderFacts) ([]*spentQuota, error) {
+func (c *Controls) spendQuota(ctx context.Context, limits []*Limit, entries []trade.OrderFacts) ([]*spentQuota, error) {
 	for hasListed := false; ; {
 		now := c.cfg.Clock()
 		used, lacking := c.spend(limits, entries, now)
@@ -69,7 +69,7 @@ type quotaCharge struct {
 
 // charges totals the orders per quota account. The first charge covers all orders. If the limit sets SameOrderPerMinute, each group of identical orders adds
 // one more charge.
-func (c *Controls) charges(l *Limit, orders []broker.OrderFacts) []quotaCharge {
+func (c *Controls) charges(l *Limit, orders []trade.OrderFacts) []quotaCharge {
 	all := []quotaCharge{{limit: l, account: c.getOrAddAccount(accountKey{owner: l.limitScope()})}}
 	repeats := map[string]int{} // the positions in all
 	for _, order := range orders {
@@ -89,7 +89,7 @@ func (c *Controls) charges(l *Limit, orders []broker.OrderFacts) []quotaCharge {
 
 // spend deducts orders from this node's reserved quota. If an account has too little, spend deducts nothing and returns the charge that
 // did not fit.
-func (c *Controls) spend(limits []*Limit, orders []broker.OrderFacts, now time.Time) (used []*spentQuota, lacking *quotaCharge) {
+func (c *Controls) spend(limits []*Limit, orders []trade.OrderFacts, now time.Time) (used []*spentQuota, lacking *quotaCharge) {
 	for _, limit := range limits {
 		if len(limit.Rates) == 0 {
 			continue

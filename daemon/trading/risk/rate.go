@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 )
 
 // Rate names a limit on the total of all orders in a time window.
@@ -102,7 +102,7 @@ func (r Rate) reservationSize(free money.Amount) money.Amount {
 // orderTotals sums a request's entries for trading limits.
 type orderTotals struct{ orders, value money.Amount }
 
-func (t *orderTotals) add(order broker.OrderFacts) {
+func (t *orderTotals) add(order trade.OrderFacts) {
 	t.orders = t.orders.Add(one)
 	t.value = t.value.Add(order.Notional)
 }
@@ -115,7 +115,7 @@ func (t orderTotals) amountFor(r Rate) money.Amount {
 }
 
 // orderFingerprint returns a hash of the order's symbol, side, quantities and price, to detect repeated orders.
-func (l *Limit) orderFingerprint(o broker.OrderFacts) string {
+func (l *Limit) orderFingerprint(o trade.OrderFacts) string {
 	text := fmt.Appendf(nil, "%q %s %d %d %d", o.Symbol, o.Side, o.Qty.Units(), o.Price.Units(), o.QuoteQty.Units())
 	if l.hasWideFeature && (o.Qty.IsWide() || o.Price.IsWide() || o.QuoteQty.IsWide()) { // all nodes must compute the same hash
 		text = fmt.Append(text, " ", o.Qty, o.Price, o.QuoteQty)

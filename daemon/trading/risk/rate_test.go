@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/internal/virtualtime"
 	"warder/keystore/keystoretest"
@@ -300,7 +300,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 func sendOrders(t *testing.T, n *node, random *rand.Rand, orders, value *atomic.Int64) {
 	for range 40 {
 		one := order(money.FromUnits(1 + random.Int64N(5e8)))
-		r := request([]broker.OrderFacts{one, one}[:1+random.IntN(2)]...)
+		r := request([]trade.OrderFacts{one, one}[:1+random.IntN(2)]...)
 		used, err := n.Reserve(t.Context(), r)
 		switch {
 		case err == nil && random.IntN(5) == 0:
@@ -319,7 +319,7 @@ func TestSameOrderPerMinute(t *testing.T) {
 	db, log := keystoretest.Open(t)
 	one, two := newNode(t, db), newNamedNode(t, db, "two")
 	limitRates(t, one, map[risk.Rate]money.Amount{risk.SameOrderPerMinute: money.Int(3)})
-	check := func(n *node, want error, orders ...broker.OrderFacts) {
+	check := func(n *node, want error, orders ...trade.OrderFacts) {
 		t.Helper()
 		if _, err := n.Reserve(t.Context(), request(orders...)); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)

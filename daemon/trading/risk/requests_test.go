@@ -9,6 +9,8 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/risk"
 )
 
@@ -21,7 +23,7 @@ func parse(t testing.TB, text string) (risk.Request, *broker.Call) {
 		header.Set("Content-Type", "application/json")
 	}
 	r.Profile = profile(words[0])
-	call, err := r.Profile.Parse(broker.Request{Method: words[1], URL: "https://" + words[2], Header: header, Body: []byte(words[3])})
+	call, err := r.Profile.Parse(wire.Request{Method: words[1], URL: "https://" + words[2], Header: header, Body: []byte(words[3])})
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
@@ -134,7 +136,7 @@ func TestOCOSaleOfOwnCoins(t *testing.T) {
 		e, n := haltedWithOneCoin(t)
 		e.deny(n, binanceOCO+"1.1", "it has 1 of BTCUSDT")
 		e.send(n, binanceOCO+"1", bothLegs)
-		legs := []*broker.ListedOrder{e.place(spot("sell", 10)), e.place(spot("sell", 10))}
+		legs := []*trade.ListedOrder{e.place(spot("sell", 10)), e.place(spot("sell", 10))}
 		e.refuse(n, spot("sell", 1), "open orders sell 1")
 		if !n.Ledger().IsOwnSale(binance, "BTCUSDT", "2") || !n.Ledger().IsOwnSale(binance, "BTCUSDT", "3") {
 			t.Error("an order of the pair counts as open exposure")
@@ -209,13 +211,13 @@ func TestClosingAPositionOfOwnShares(t *testing.T) {
 	const closing = "alpaca DELETE api.alpaca.markets/v2/positions/AAPL"
 	e, _ := openExchange(t)
 	n := e.node()
-	e.trade(n, with(spot("buy", 20), func(o *broker.OrderFacts) { o.Symbol = "AAPL" }))
+	e.trade(n, with(spot("buy", 20), func(o *trade.OrderFacts) { o.Symbol = "AAPL" }))
 	e.limit(n, risk.Limit{Symbols: []string{"AAPL"}, MaxValue: money.Int(1)})
 	for _, params := range []string{"", "?percentage=50", "?qty=3"} {
 		e.deny(n, closing+params, "what the bot has not bought")
 	}
 	e.send(n, closing+"?qty=2", `{"id":"2"}`)
-	e.fill(e.place(with(spot("sell", 20), func(o *broker.OrderFacts) { o.Symbol = "AAPL" })))
+	e.fill(e.place(with(spot("sell", 20), func(o *trade.OrderFacts) { o.Symbol = "AAPL" })))
 	e.deny(n, closing+"?qty=1", "what the bot has not bought")
 }
 
@@ -275,7 +277,7 @@ func TestEntryWithoutAnExitIsRefused(t *testing.T) {
 		for _, text := range notFollowed {
 			e.deny(n, text, "could not sell")
 		}
-		l.Markets = []broker.MarketKind{broker.Spot, broker.Margin, broker.Futures} // the operator accepts that margin has no exits
+		l.Markets = []trade.MarketKind{trade.Spot, trade.Margin, trade.Futures} // the operator accepts that margin has no exits
 		for _, text := range withExits {
 			e.send(n, text, "")
 		}
@@ -313,12 +315,12 @@ func TestEntryNeedsAModeWithExits(t *testing.T) {
 func TestLimitNamesTheMarketsWithoutExits(t *testing.T) {
 	for _, c := range []struct {
 		exchange string
-		markets  []broker.MarketKind
+		markets  []trade.MarketKind
 		want     string
 	}{
 		{"binance", nil, ""},
-		{"binance", []broker.MarketKind{broker.Spot, broker.Margin}, "in the market margin"},
-		{"kraken", []broker.MarketKind{broker.Margin}, ""},
+		{"binance", []trade.MarketKind{trade.Spot, trade.Margin}, "in the market margin"},
+		{"kraken", []trade.MarketKind{trade.Margin}, ""},
 		{"kraken-futures", nil, ""},
 		{"htx", nil, "in the market spot"},
 		{"luno", nil, "in any market"},

@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
 )
@@ -20,14 +21,14 @@ type Request struct {
 	Credential credential.Handle
 	Profile    *broker.Profile // of the credential
 	Class      broker.Class
-	Effect     broker.Effect       // from [broker.Call.Effect]
-	Orders     []broker.OrderFacts // from [broker.Call.Orders]
-	SetsTimer  bool                // from [broker.Call.SetsTimer]
+	Effect     trade.Effect       // from [broker.Call.Effect]
+	Orders     []trade.OrderFacts // from [broker.Call.Orders]
+	SetsTimer  bool               // from [broker.Call.SetsTimer]
 }
 
 // order is one order of a request. Its Effect is what Warder has proved, with the account's mode and the bot's own coins.
 type order struct {
-	broker.OrderFacts
+	trade.OrderFacts
 	tickets []*ledger.Ticket
 	notOwn  *ledger.NotOwnError // why a spot sale does not reduce, or nil
 }
@@ -39,7 +40,7 @@ func (r *Request) orders() []order {
 		if i < len(r.Orders) {
 			orders[i].OrderFacts = r.Orders[i]
 		}
-		orders[i].Effect = cmp.Or(orders[i].Effect, r.Effect, broker.Increases)
+		orders[i].Effect = cmp.Or(orders[i].Effect, r.Effect, trade.Increases)
 	}
 	return orders
 }
@@ -70,7 +71,7 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 	switch {
 	case r.Class == broker.ClassRead:
 		return Reservation{}, nil
-	case r.Class == broker.ClassCancel || r.Effect == broker.Stops:
+	case r.Class == broker.ClassCancel || r.Effect == trade.Stops:
 		return Reservation{&admission{Controls: c, request: r, limits: c.rules.Load().limitsFor(&r), counts: Counts{Cancels: int64(max(1, len(r.Orders)))}}}, nil
 	}
 	for {
@@ -118,7 +119,7 @@ func (a *admission) admit(ctx context.Context) error {
 // checkLoan refuses a transfer that borrows, if a limit forbids borrowing. No other part of a limit applies to transfers.
 func (s *rules) checkLoan(r *Request) error {
 	for _, l := range s.limitsFor(r) {
-		if l.NoBorrowing && slices.ContainsFunc(r.Orders, func(o broker.OrderFacts) bool { return o.Borrows }) {
+		if l.NoBorrowing && slices.ContainsFunc(r.Orders, func(o trade.OrderFacts) bool { return o.Borrows }) {
 			return l.exceededError("borrowing is not allowed")
 		}
 	}
@@ -138,7 +139,7 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 				return err
 			}
 		}
-		if o.Effect != broker.Increases {
+		if o.Effect != trade.Increases {
 			exits++
 		}
 	}
@@ -207,7 +208,7 @@ func (r Reservation) Settle(now time.Time, s Settlement) {
 func (a *admission) settle(now time.Time, s Settlement) {
 	each := s
 	if len(a.orders) > 1 { // the answer describes only the first order for certain
-		each.Placement = broker.Placement{}
+		each.Placement = trade.Placement{}
 	}
 	for i := range a.orders {
 		if i < len(s.BatchIDs) {
@@ -248,10 +249,10 @@ func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool)
 			return err
 		}
 	}
-	if couldTrade && (r.Class != broker.ClassTrade || r.Effect == broker.Setting || r.Effect == broker.Stops) {
-		r.Class, r.Effect, r.Orders = broker.ClassTrade, broker.Increases, nil
+	if couldTrade && (r.Class != broker.ClassTrade || r.Effect == trade.Setting || r.Effect == trade.Stops) {
+		r.Class, r.Effect, r.Orders = broker.ClassTrade, trade.Increases, nil
 	}
-	if r.Class == broker.ClassRead || r.Class == broker.ClassCancel || r.Effect == broker.Stops {
+	if r.Class == broker.ClassRead || r.Class == broker.ClassCancel || r.Effect == trade.Stops {
 		return nil
 	}
 	current, err := c.currentRules(ctx)

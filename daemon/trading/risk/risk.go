@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
@@ -56,7 +57,7 @@ type Config struct {
 	// OpenAccount returns a reader of a credential's account, and the profile of its broker.
 	OpenAccount func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error)
 	// CheckTimers returns an error if a credential's account cannot have the cancel-all timers.
-	CheckTimers func(context.Context, credential.Handle, []broker.Timer) error
+	CheckTimers func(context.Context, credential.Handle, []accountspec.Timer) error
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
 	IsLeader func() bool
 	Watcher  Watcher // may be nil

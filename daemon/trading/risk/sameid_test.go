@@ -4,14 +4,14 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 )
 
 // Some exchanges number the orders of each symbol and market separately, so all orders in these tests have the ID 1.
 
-func inETH(o broker.OrderFacts) broker.OrderFacts {
+func inETH(o trade.OrderFacts) trade.OrderFacts {
 	o.Symbol = "ETHUSDT"
 	return o
 }
@@ -25,10 +25,10 @@ func TestOpenOrdersWithTheSameIDAreAllCounted(t *testing.T) {
 			e, _ := openExchange(t)
 			n := e.node()
 			e.limit(n, limit)
-			for _, o := range []broker.OrderFacts{futures("buy", 10), inETH(futures("buy", 20)), inETH(futures("buy", 40))} {
+			for _, o := range []trade.OrderFacts{futures("buy", 10), inETH(futures("buy", 20)), inETH(futures("buy", 40))} {
 				e.place(o).ID = "1"
 			}
-			e.orders[2].Kind = broker.Margin
+			e.orders[2].Kind = trade.Margin
 			e.refuse(n, futures("buy", 31), "of which 700 is")
 		})
 	}
@@ -38,7 +38,7 @@ func TestABotsOrdersWithTheSameIDAreFollowedApart(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
-	for _, o := range []broker.OrderFacts{spot("buy", 10), inETH(spot("buy", 20))} {
+	for _, o := range []trade.OrderFacts{spot("buy", 10), inETH(spot("buy", 20))} {
 		o.ClientID = "same"
 		reserved := e.reserve(n, bot("one"), o, "")
 		e.place(o).ID = "1"
@@ -66,7 +66,7 @@ func TestAnOrderCountsUntilItIsListedItself(t *testing.T) {
 }
 
 func TestACancelledOrderEndsWhileAnotherWithItsIDIsOpen(t *testing.T) {
-	for name, other := range map[string]broker.OrderFacts{"another symbol": inETH(spot("buy", 20)), "another market": futures("buy", 20)} {
+	for name, other := range map[string]trade.OrderFacts{"another symbol": inETH(spot("buy", 20)), "another market": futures("buy", 20)} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := openExchange(t)
 			n := e.node()

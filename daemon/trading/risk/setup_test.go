@@ -8,7 +8,9 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
@@ -65,12 +67,12 @@ func bot(name string) identity.Principal {
 }
 
 // order returns a limit order for BTCUSDT with a quantity of 1 and the given price.
-func order(price money.Amount) broker.OrderFacts {
-	return broker.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(1), Price: price, Notional: price}
+func order(price money.Amount) trade.OrderFacts {
+	return trade.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(1), Price: price, Notional: price}
 }
 
 // request returns a request of trading's bot "one" with the credential trading/binance.
-func request(orders ...broker.OrderFacts) risk.Request {
+func request(orders ...trade.OrderFacts) risk.Request {
 	return risk.Request{Principal: bot("one"), Credential: handle("trading", "binance"), Profile: profile("binance"), Class: broker.ClassTrade, Orders: orders}
 }
 
@@ -84,7 +86,7 @@ func amount(t testing.TB, text string) money.Amount {
 }
 
 func profile(name string) *broker.Profile {
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		panic(err)
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	prices "warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 )
@@ -25,7 +25,7 @@ func inBothOrders(t *testing.T, name string, strict, weak risk.Limit, test func(
 
 // Each part of a limit admits one order and then refuses another. A second limit that allows more changes neither answer.
 func TestSecondLimitWeakensNoPart(t *testing.T) {
-	type facts = broker.OrderFacts
+	type facts = trade.OrderFacts
 	bySymbol := func(l risk.SymbolLimit) risk.Limit {
 		return risk.Limit{BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": l}}
 	}
@@ -35,7 +35,7 @@ func TestSecondLimitWeakensNoPart(t *testing.T) {
 
 	weak := bySymbol(risk.SymbolLimit{MaxQuantity: money.Int(1000000), MaxPosition: money.Int(1000000)})
 	weak.MaxValue, weak.MaxPosition, weak.MaxPriceDeviation, weak.MaxLeverage = money.Int(1000000), money.Int(1000000), money.Int(50), money.Int(100)
-	weak.Markets, weak.MarginModes = []broker.MarketKind{broker.Spot, broker.Futures}, []string{"isolated", "cross"}
+	weak.Markets, weak.MarginModes = []trade.MarketKind{trade.Spot, trade.Futures}, []string{"isolated", "cross"}
 	weak.Rates = map[risk.Rate]money.Amount{}
 	type testCase struct {
 		strict  risk.Limit
@@ -52,7 +52,7 @@ func TestSecondLimitWeakensNoPart(t *testing.T) {
 		"position":        {risk.Limit{MaxPosition: money.Int(150)}, small},
 		"symbol position": {bySymbol(risk.SymbolLimit{MaxPosition: money.Int(150)}), small},
 		"leverage":        {risk.Limit{MaxLeverage: money.Int(3)}, changed(func(o *facts) { o.Leverage = money.Int(4) })},
-		"markets":         {risk.Limit{Markets: []broker.MarketKind{broker.Futures}}, spot("buy", 10)},
+		"markets":         {risk.Limit{Markets: []trade.MarketKind{trade.Futures}}, spot("buy", 10)},
 		"margin modes":    {risk.Limit{MarginModes: []string{"isolated"}}, changed(func(o *facts) { o.MarginMode = "cross" })},
 		"borrowing":       {risk.Limit{NoBorrowing: true}, changed(func(o *facts) { o.Borrows = true })},
 	}
@@ -126,7 +126,7 @@ func TestLimitOfAnIdentityLeavesTheBoundsOfTheAccount(t *testing.T) {
 // unpricedMarket is the market of a broker that publishes no prices.
 type unpricedMarket struct{ risk.Market }
 
-func (unpricedMarket) Value(context.Context, broker.OrderFacts, money.Amount) (money.Amount, error) {
+func (unpricedMarket) Value(context.Context, trade.OrderFacts, money.Amount) (money.Amount, error) {
 	return money.Amount{}, prices.ErrNoMarketPrice
 }
 
@@ -140,7 +140,7 @@ func TestLowestPriceOfAnotherLimitGivesASaleNoValue(t *testing.T) {
 		n := risk.New(risk.Config{
 			DB: e.db, Current: func() error { return nil }, Market: unpricedMarket{}, Node: "one", Clock: e.now, Logger: slog.New(slog.DiscardHandler),
 		})
-		sale := with(order(money.Int(90)), func(o *broker.OrderFacts) { o.Side = "sell" })
+		sale := with(order(money.Int(90)), func(o *trade.OrderFacts) { o.Side = "sell" })
 		e.limit(n, limits[0])
 		e.refuse(n, sale, "--price-range")
 		e.limit(n, limits[1])

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 )
 
@@ -74,7 +75,7 @@ func (l *Limit) validate() error {
 		return invalid("the maximum leverage must be at least 1")
 	}
 	for _, kind := range l.Markets {
-		if !slices.Contains(broker.MarketKinds(), kind) {
+		if !slices.Contains(trade.MarketKinds(), kind) {
 			return invalid("unknown market %.32q; use spot, margin, futures or options", kind)
 		}
 	}
@@ -161,13 +162,13 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 	if err := l.checkMarkets(p, "gains and losses", LossMarkets(p)); err != nil {
 		return err
 	}
-	if currency := l.CurrencyAt(p); !symbol.IsDollar(currency) && !slices.Equal(l.Markets, []broker.MarketKind{broker.Spot}) {
+	if currency := l.CurrencyAt(p); !symbol.IsDollar(currency) && !slices.Equal(l.Markets, []trade.MarketKind{trade.Spot}) {
 		return invalid("%s reports the equity in dollars, so a daily loss limit in another currency needs the market spot alone", p.Title)
 	}
 	return nil
 }
 
-func (l *Limit) checkMarkets(p *broker.Profile, what string, supported []broker.MarketKind) error {
+func (l *Limit) checkMarkets(p *broker.Profile, what string, supported []trade.MarketKind) error {
 	if len(supported) == 0 {
 		return invalid("Warder cannot read %s at %s; docs/reference/exchanges.md says what works where", what, p.Title)
 	}
@@ -180,18 +181,18 @@ func (l *Limit) checkMarkets(p *broker.Profile, what string, supported []broker.
 }
 
 // PositionMarkets returns the kinds of markets in which a position limit works at a broker.
-func PositionMarkets(p *broker.Profile) []broker.MarketKind {
+func PositionMarkets(p *broker.Profile) []trade.MarketKind {
 	return kindsWith(p, p.Account.HasPositions)
 }
 
 // LossMarkets returns the kinds of markets in which a daily loss limit works at a broker.
-func LossMarkets(p *broker.Profile) []broker.MarketKind { return kindsWith(p, p.Account.HasEquity) }
+func LossMarkets(p *broker.Profile) []trade.MarketKind { return kindsWith(p, p.Account.HasEquity) }
 
 // kindsWith returns the kinds of the markets that Warder can read. It reads a spot market by following the bots' orders.
-func kindsWith(p *broker.Profile, isRead func(market string) bool) []broker.MarketKind {
-	return slices.DeleteFunc(broker.MarketKinds(), func(kind broker.MarketKind) bool {
+func kindsWith(p *broker.Profile, isRead func(market string) bool) []trade.MarketKind {
+	return slices.DeleteFunc(trade.MarketKinds(), func(kind trade.MarketKind) bool {
 		for name, market := range p.Markets {
-			if market.Kind == kind && (kind == broker.Spot && p.Account.FollowsMarket(name) || kind != broker.Spot && isRead(name)) {
+			if market.Kind == kind && (kind == trade.Spot && p.Account.FollowsMarket(name) || kind != trade.Spot && isRead(name)) {
 				return false
 			}
 		}
@@ -199,7 +200,7 @@ func kindsWith(p *broker.Profile, isRead func(market string) bool) []broker.Mark
 	})
 }
 
-func joinKinds(kinds []broker.MarketKind) string {
+func joinKinds(kinds []trade.MarketKind) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(kinds), "[]"), " ", ", ")
 }
 

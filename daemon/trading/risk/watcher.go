@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )
@@ -18,9 +19,9 @@ type Watcher interface {
 	// AdmitEntry counts a request with entries, and returns an error if a throttled identity must wait.
 	AdmitEntry(identity.Principal) error
 	// CheckPrice returns an error if the price with which an entry was checked is suspect.
-	CheckPrice(of credential.Handle, profile *broker.Profile, market *broker.Market, symbol string) error
+	CheckPrice(of credential.Handle, profile *broker.Profile, market *trade.Market, symbol string) error
 	// SawOpenOrders gets the open orders of each reading of an account.
-	SawOpenOrders(credential.Handle, []broker.ListedOrder)
+	SawOpenOrders(credential.Handle, []trade.ListedOrder)
 }
 
 // mayBeUnrecognizedExit reports whether the order is in a market in which Warder cannot tell exits from entries. No alert holds back such an order.
@@ -29,7 +30,7 @@ func (o *order) mayBeUnrecognizedExit(r *Request) bool {
 	if r.Class != broker.ClassTrade || p.TakesStakes() { // a binary option ends by itself
 		return false
 	}
-	return !p.RecognizesExits() || slices.Contains(p.NoExits, o.Kind) || o.Kind == broker.Spot && !p.Account.FollowsSpot()
+	return !p.RecognizesExits() || slices.Contains(p.NoExits, o.Kind) || o.Kind == trade.Spot && !p.Account.FollowsSpot()
 }
 
 func (a *admission) isThrottled() bool {
@@ -37,7 +38,7 @@ func (a *admission) isThrottled() bool {
 }
 
 func (a *admission) checkThrottle() error {
-	isEntry := func(o order) bool { return o.Effect == broker.Increases && !o.mayBeUnrecognizedExit(&a.request) }
+	isEntry := func(o order) bool { return o.Effect == trade.Increases && !o.mayBeUnrecognizedExit(&a.request) }
 	if a.isThrottled() && slices.ContainsFunc(a.orders, isEntry) {
 		return a.cfg.Watcher.AdmitEntry(a.request.Principal)
 	}
@@ -56,7 +57,7 @@ func (a *admission) checkPriceFeed(o *order) error {
 	return nil
 }
 
-func (c *Controls) sawOpenOrders(of credential.Handle, orders []broker.ListedOrder) {
+func (c *Controls) sawOpenOrders(of credential.Handle, orders []trade.ListedOrder) {
 	if c.cfg.Watcher != nil {
 		c.cfg.Watcher.SawOpenOrders(of, orders)
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"warder/daemon/core/upgrade"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -37,8 +37,8 @@ func (e *exchange) stored() (text []byte) {
 	return text
 }
 
-func coins(side string, qty money.Amount) broker.OrderFacts {
-	return with(spot(side, 0), func(o *broker.OrderFacts) { o.Qty = qty })
+func coins(side string, qty money.Amount) trade.OrderFacts {
+	return with(spot(side, 0), func(o *trade.OrderFacts) { o.Qty = qty })
 }
 
 func TestCheapCoinsCanBeSoldAgain(t *testing.T) {

@@ -8,8 +8,10 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 )
 
@@ -40,7 +42,7 @@ func (OldRules) CheckLimit(limit *warderv1.TradingLimit, profile string, isIdent
 		return l.Findings
 	}
 	l.checkEffects()
-	if profiles, err := broker.Builtin(); err == nil {
+	if profiles, err := catalog.Builtin(); err == nil {
 		if p, err := profiles.Get(profile); err == nil {
 			l.checkCurrencies(p)
 			l.checkPrices(p)
@@ -146,7 +148,7 @@ func (l *oldLimit) checkSpellings(p *broker.Profile) {
 		pair := symbol.Parse(name)
 		for _, market := range p.Markets {
 			spelled := market.Spell(pair.Base, pair.Quote)
-			if pair.Quote != "" && spelled != "" && !slices.Contains(l.GetSymbols(), spelled) && pair.Names(symbol.Parse(spelled), market.Kind == broker.Futures) {
+			if pair.Quote != "" && spelled != "" && !slices.Contains(l.GetSymbols(), spelled) && pair.Names(symbol.Parse(spelled), market.Kind == trade.Futures) {
 				matches = append(matches, name+" also allows "+spelled)
 			}
 		}

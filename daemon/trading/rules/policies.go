@@ -8,11 +8,13 @@ import (
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 )
 
 // PolicyReviewer returns a reviewer for the policies of a cluster. credentials has the ID of each credential's profile.
-func PolicyReviewer(profiles *broker.Registry, credentials map[policy.Resource]string, identities []policy.Subject) *policy.Reviewer {
+func PolicyReviewer(profiles *catalog.Registry, credentials map[policy.Resource]string, identities []policy.Subject) *policy.Reviewer {
 	inventory := policy.Inventory{Brokers: profiles.AllNames(), Identities: identities}
 	byName := map[string]*broker.Profile{}
 	for p := range profiles.All() {
@@ -72,7 +74,7 @@ func misspelling(name string, brokers []*broker.Profile) string {
 			if spelled == name {
 				return ""
 			}
-			if spelled != "" && (isCcxtContract && market.Kind == broker.Futures || lettersOf(spelled) == lettersOf(name)) {
+			if spelled != "" && (isCcxtContract && market.Kind == trade.Futures || lettersOf(spelled) == lettersOf(name)) {
 				usual = append(usual, spelled)
 			}
 		}

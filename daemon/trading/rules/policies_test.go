@@ -6,12 +6,12 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/trading/rules"
 )
 
 func TestOneExchangeDoesNotHideAMisspellingAtOthers(t *testing.T) {
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}

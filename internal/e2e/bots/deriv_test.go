@@ -17,7 +17,7 @@ import (
 	"github.com/coder/websocket"
 
 	"warder/api/client"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/e2e/testcluster"
 	"warder/internal/stubexchange"
 )
@@ -90,7 +90,7 @@ func (b *derivBot) post(path string) (status int, body []byte) {
 // socketURL returns where the current API lets the bot connect to an account.
 func (b *derivBot) socketURL(account string) string {
 	_, body := b.post("/trading/v1/options/accounts/" + account + "/otp")
-	url := broker.TextAt(broker.DecodeAnswer(body), "/data/url")
+	url := wire.TextAt(wire.DecodeAnswer(body), "/data/url")
 	if !strings.HasPrefix(url, "ws://"+b.agent.Addr().String()) {
 		b.t.Fatalf("the answer does not lead to the agent: %s", body)
 	}
@@ -130,8 +130,8 @@ func (s *derivSocket) call(members, want string) (answer any) {
 	must(s.t, s.conn.Write(ctx, websocket.MessageText, fmt.Appendf(nil, `{"req_id":%d,%s}`, s.lastID, members)))
 	_, data, err := s.conn.Read(ctx)
 	must(s.t, err)
-	answer = broker.DecodeAnswer(data)
-	if id := fmt.Sprint(s.lastID); broker.TextAt(answer, "/req_id") != id || broker.TextAt(answer, "/echo_req/req_id") != id || !strings.Contains(string(data), want) {
+	answer = wire.DecodeAnswer(data)
+	if id := fmt.Sprint(s.lastID); wire.TextAt(answer, "/req_id") != id || wire.TextAt(answer, "/echo_req/req_id") != id || !strings.Contains(string(data), want) {
 		s.t.Errorf("%s got %s, want %q", members, data, want)
 	}
 	return answer
@@ -140,7 +140,7 @@ func (s *derivSocket) call(members, want string) (answer any) {
 // propose returns the beginning of a message that buys a new proposal.
 func (s *derivSocket) propose(terms string) string {
 	s.t.Helper()
-	return `"buy":"` + broker.TextAt(s.call(`"proposal":1,`+terms, "ask_price"), "/proposal/id") + `"`
+	return `"buy":"` + wire.TextAt(s.call(`"proposal":1,`+terms, "ask_price"), "/proposal/id") + `"`
 }
 
 func derivTerms(symbolName, symbol, basis string, amount int) string {
@@ -181,7 +181,7 @@ func TestDeriv(t *testing.T) {
 			stake := func(amount int) string { return derivTerms(symbolName, "R_100", "stake", amount) }
 			payout := derivTerms(symbolName, "frxEURUSD", "payout", 20)
 
-			contract := broker.TextAt(s.call(derivPurchase(stake(10), 5000), bought), "/buy/contract_id")
+			contract := wire.TextAt(s.call(derivPurchase(stake(10), 5000), bought), "/buy/contract_id")
 			s.call(s.propose(stake(20))+`,"price":5000`, bought)
 			s.call(derivPurchase(payout, 12), bought)
 			s.call(s.propose(payout)+`,"price":11`, bought)

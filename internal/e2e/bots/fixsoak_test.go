@@ -17,7 +17,7 @@ import (
 	"github.com/quickfixgo/quickfix/config"
 
 	"warder/api/gateway"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/e2e/testcluster"
 	"warder/internal/seedtest"
 	"warder/internal/stubexchange/engine"
@@ -222,7 +222,7 @@ func (b *fixBot) lookUpFate(m fixMessage) (fate string) {
 			b.lease, err = b.profile.DecodeFields(b.leaseFields)
 			must(b.t, err)
 			a = b.send(request{"GET", "api.binance.com", "/api/v3/order", map[string]any{"symbol": m.Get(55), "origClientOrderId": m.Get(11)}})
-			fate = broker.TextAt(broker.DecodeAnswer([]byte(a.body)), "/orderId")
+			fate = wire.TextAt(wire.DecodeAnswer([]byte(a.body)), "/orderId")
 		} else {
 			a = b.ask(fixexchange.Messagef("35=H|11=%s|54=1|55=%s", m.Get(11), m.Get(55)))
 			fate = parseFIX(a.body).Get(37)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"warder/api/client"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/accountspec"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
@@ -29,7 +29,7 @@ func (s *session) signedOrder(at time.Time) string {
 
 // sendAction sends a body as it is, and returns the answer.
 func (s *session) sendAction(c *client.Client, body string) string {
-	r := broker.PublicRequest("https://api.hyperliquid.xyz/exchange", body)
+	r := accountspec.PublicRequest("https://api.hyperliquid.xyz/exchange", body)
 	response, err := c.SendToBroker(s.t.Context(), client.BrokerRequest{Method: r.Method, URL: r.URL, Header: r.Header, Body: r.Body, Lease: string(s.leaseFields["api_key"])})
 	if err != nil {
 		return err.Error()

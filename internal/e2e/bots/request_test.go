@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/stubexchange/engine"
 )
 
@@ -155,11 +155,11 @@ func (e *exchange) newRequest(random *rand.Rand, at string, params any, o order)
 }
 
 // encode returns a request in the exchange's encoding.
-func (e *exchange) encode(r request) broker.Request {
+func (e *exchange) encode(r request) wire.Request {
 	if path, method, isRPC := strings.Cut(r.path, "#"); isRPC {
 		r.path, r.params = path, setParam(nil, r.params, e.RPCMethod, nil, method)
 	}
-	encoded := broker.Request{Method: r.method, URL: "https://" + r.host + r.path, Header: http.Header{}}
+	encoded := wire.Request{Method: r.method, URL: "https://" + r.host + r.path, Header: http.Header{}}
 	members, _ := r.params.(map[string]any)
 	form := url.Values{}
 	for name, value := range members {

@@ -21,6 +21,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
 	"warder/internal/stubexchange"
@@ -39,7 +41,7 @@ func (e *exchange) exampleLimit() *warderv1.TradingLimit {
 func (e *exchange) defaultLimit() *warderv1.TradingLimit {
 	wanted := bot.Request{Symbols: e.Symbols, Budget: money.Int(budget)}
 	for _, market := range e.profile.Markets {
-		if market.Kind == broker.Spot || market.Kind == broker.Futures {
+		if market.Kind == trade.Spot || market.Kind == trade.Futures {
 			wanted.Markets = append(wanted.Markets, market.Kind)
 		}
 	}
@@ -90,7 +92,7 @@ type session struct {
 	key          stubexchange.Key
 	environment  environment
 	leaseFields  map[string][]byte
-	lease        *broker.Fields
+	lease        *secretfield.Fields
 	socket       *botSocket           // for requests with the method WS
 	sendFIX      func(request) answer // for requests with the method FIX
 	firstRequest int                  // of the stub's, that belongs to the session

@@ -16,7 +16,7 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/e2e/testcluster"
 	"warder/internal/seedtest"
 	"warder/internal/stubexchange"
@@ -164,7 +164,7 @@ func (s *session) compareOrders(bots []*soakBot) {
 	for _, b := range bots {
 		counts["connections"] += b.connections
 		for id, a := range b.fates {
-			known := broker.TextAt(broker.DecodeAnswer([]byte(a.body)), "/data/orderId")
+			known := wire.TextAt(wire.DecodeAnswer([]byte(a.body)), "/data/orderId")
 			if counts[string(a.outcome)]++; a.outcome == gateway.Unknown {
 				if known = s.lookUp(id); known != "" {
 					counts["unknown, and executed"]++
@@ -188,7 +188,7 @@ func (s *session) compareOrders(bots []*soakBot) {
 func (s *session) lookUp(clientID string) (id string) {
 	retry(s.t, "the order is looked up", func() error {
 		a := s.send(s.newRequest(s.random, "GET /v5/order/history", map[string]any{"category": "linear", "orderLinkId": clientID}, order{}))
-		if id = broker.TextAt(broker.DecodeAnswer([]byte(a.body)), "/result/list/0/orderId"); !strings.Contains(a.body, `"retCode":0`) {
+		if id = wire.TextAt(wire.DecodeAnswer([]byte(a.body)), "/result/list/0/orderId"); !strings.Contains(a.body, `"retCode":0`) {
 			return fmt.Errorf("%+v", a)
 		}
 		return nil

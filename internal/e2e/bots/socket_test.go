@@ -12,6 +12,10 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wire"
+	"warder/daemon/exchange/wsstream"
 )
 
 // frameSocket is a WebSocket to a node or an agent.
@@ -29,7 +33,7 @@ type botSocket struct {
 	token  string
 
 	signing sync.Mutex // guards signer
-	signer  *broker.Stream
+	signer  *wsstream.Stream
 
 	mu       sync.Mutex
 	waiting  map[string]chan answer // by the message's ID; guarded by mu, like frames
@@ -51,7 +55,7 @@ func (s *session) openSocketWith(spec *orderSocket, dial func(url string) (frame
 	b := &botSocket{session: s, waiting: map[string]chan answer{}, ended: make(chan struct{})}
 	if spec.Token != nil {
 		a := s.send(s.newRequest(s.random, spec.Token.At, nil, order{}))
-		if b.token = broker.TextAt(broker.DecodeAnswer([]byte(a.body)), spec.Token.Pointer); b.token == "" {
+		if b.token = wire.TextAt(wire.DecodeAnswer([]byte(a.body)), spec.Token.Pointer); b.token == "" {
 			return nil, fmt.Errorf("the request for a token got %+v", a)
 		}
 	}
@@ -77,12 +81,12 @@ func (s *session) openSocketWith(spec *orderSocket, dial func(url string) (frame
 // messageIDs is the first ID of messages. No other number in an answer has as many digits.
 const messageIDs = 7_770_000_000
 
-func (b *botSocket) newStream() (*broker.Stream, error) {
-	profiles, err := broker.Builtin()
+func (b *botSocket) newStream() (*wsstream.Stream, error) {
+	profiles, err := catalog.Builtin()
 	if err != nil {
 		return nil, err
 	}
-	return broker.NewStream(b.url, profiles.All())
+	return wsstream.New(b.url, profiles.All())
 }
 
 func (b *botSocket) close() {
@@ -98,7 +102,7 @@ func (b *botSocket) read() {
 		if b.endError = err; err != nil {
 			return
 		}
-		text, answered := string(data), stream.Read(broker.Frame{Data: data}).AnswerTo
+		text, answered := string(data), stream.Read(framing.Frame{Data: data}).AnswerTo
 		b.mu.Lock()
 		b.frames = append(b.frames, text)
 		for id, waiting := range b.waiting {
@@ -141,8 +145,8 @@ func (b *botSocket) sign(r request, id string) ([]byte, error) {
 	).Replace(toJSON(r.params)))
 	b.signing.Lock()
 	defer b.signing.Unlock()
-	call, err := b.signer.Parse(broker.Frame{Data: data})
-	if errors.Is(err, broker.ErrMalformed) || errors.Is(err, broker.ErrUnclassified) {
+	call, err := b.signer.Parse(framing.Frame{Data: data})
+	if errors.Is(err, wire.ErrMalformed) || errors.Is(err, broker.ErrUnclassified) {
 		return data, nil
 	} else if err != nil {
 		return nil, err

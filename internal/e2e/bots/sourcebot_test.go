@@ -22,7 +22,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/stubexchange/engine"
 	"warder/internal/wsconn"
 )
@@ -119,7 +119,7 @@ func (b *sourceBot) callWithBody(method, url string, header http.Header, content
 // standIn returns the token in a response, which must be a stand-in.
 func (b *sourceBot) standIn(response, pointer string) string {
 	b.t.Helper()
-	token := broker.TextAt(broker.DecodeAnswer([]byte(response)), pointer)
+	token := wire.TextAt(wire.DecodeAnswer([]byte(response)), pointer)
 	if !strings.HasPrefix(token, b.leaseText()) {
 		b.t.Fatalf("the response has no stand-in: %s", response)
 	}

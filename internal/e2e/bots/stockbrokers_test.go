@@ -19,6 +19,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/internal/e2e/testcluster"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
@@ -105,7 +106,7 @@ func (b *stockBot) logInAsPerson(name, tokenURL string) {
 	refreshing := *b
 	refreshing.base = tokenURL
 	_, tokens := refreshing.send("POST ", form.Encode(), http.StatusOK, "access_token", "Content-Type", "application/x-www-form-urlencoded")
-	b.header.Set("Authorization", "Bearer "+broker.TextAt(tokens, "/access_token"))
+	b.header.Set("Authorization", "Bearer "+wire.TextAt(tokens, "/access_token"))
 }
 
 // send sends "METHOD PATH" through the agent, and checks the status and a text of the answer. headers are names and values.
@@ -134,7 +135,7 @@ func (b *stockBot) send(target, body string, status int, want string, headers ..
 	if response.StatusCode != status || !strings.Contains(string(answer), want) {
 		b.t.Fatalf("%s %s: got %d %s; want %d with %q", target, body, response.StatusCode, answer, status, want)
 	}
-	return response.Header, broker.DecodeAnswer(answer)
+	return response.Header, wire.DecodeAnswer(answer)
 }
 
 // haltAndCancel halts the bot as reduce-only, and checks that only the stops of positions stay open.
@@ -210,7 +211,7 @@ func TestBotAtSchwab(t *testing.T) {
 	b.account.SetBalance("", "MSFT", 0)
 	b.logInAsPerson("schwab", "api.schwabapi.com/v1/oauth/token")
 	_, accounts := b.send("GET accounts/accountNumbers", "", http.StatusOK, "hashValue")
-	orders := "accounts/" + broker.TextAt(accounts, "/0/hashValue") + "/orders"
+	orders := "accounts/" + wire.TextAt(accounts, "/0/hashValue") + "/orders"
 	order := func(instruction string, qty int, symbol, members string, status int, want string) http.Header {
 		t.Helper()
 		header, _ := b.send("POST "+orders, fmt.Sprintf(`{"session":"NORMAL","duration":"DAY","orderStrategyType":"SINGLE",%s,"orderLegCollection":`+
@@ -275,7 +276,7 @@ func TestBotAtIG(t *testing.T) {
 	user := fmt.Sprintf(`{"identifier":%q,"password":%q}`, b.lease["username"], b.lease["password"])
 
 	_, session := b.send("POST session", user, http.StatusOK, "oauthToken", "Version", "3")
-	bearer := "Bearer " + broker.TextAt(session, "/oauthToken/access_token")
+	bearer := "Bearer " + wire.TextAt(session, "/oauthToken/access_token")
 	b.send("GET accounts", "", http.StatusOK, "balance", "Authorization", bearer, "IG-ACCOUNT-ID", b.lease["account_id"])
 	b.send("GET accounts", "", http.StatusBadRequest, "another account", "Authorization", bearer, "IG-ACCOUNT-ID", "XYZ98")
 
@@ -289,11 +290,11 @@ func TestBotAtIG(t *testing.T) {
 	const deal = `{"epic":"` + epic + `","expiry":"-","currencyCode":"USD","guaranteedStop":false,"forceOpen":true,"direction":"BUY",`
 	b.send("POST workingorders/otc", deal+`"size":0.5,"type":"LIMIT","level":1}`, http.StatusOK, "dealReference", "Version", "2")
 	_, opened := b.send("POST positions/otc", deal+`"size":2,"orderType":"MARKET","stopLevel":1}`, http.StatusOK, "dealReference", "Version", "2")
-	_, confirmed := b.send("GET confirms/"+broker.TextAt(opened, "/dealReference"), "", http.StatusOK, "ACCEPTED")
+	_, confirmed := b.send("GET confirms/"+wire.TextAt(opened, "/dealReference"), "", http.StatusOK, "ACCEPTED")
 	b.send("POST positions/otc", deal+`"size":1,"orderType":"MARKET"}`, http.StatusBadRequest, "all long positions", "Version", "2")
 	b.haltAndCancel()
 	b.send("POST positions/otc", deal+`"size":0.1,"orderType":"MARKET"}`, http.StatusBadRequest, "halted", "Version", "2")
-	b.send("POST positions/otc", `{"dealId":"`+broker.TextAt(confirmed, "/dealId")+`","direction":"SELL","size":2,"orderType":"MARKET"}`, http.StatusOK, "dealReference", "_method", "DELETE")
+	b.send("POST positions/otc", `{"dealId":"`+wire.TextAt(confirmed, "/dealId")+`","direction":"SELL","size":2,"orderType":"MARKET"}`, http.StatusOK, "dealReference", "_method", "DELETE")
 	b.wantNoPosition()
 
 	b.env["account_id"] = "XYZ98"

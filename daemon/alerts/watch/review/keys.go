@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 )
 
@@ -42,14 +42,14 @@ func (v *review) readKeys(ctx context.Context) error {
 func (v *review) readRights(ctx context.Context) error {
 	known := &v.known
 	isSameKey := known.KeyStored.Equal(v.account.KeyStored)
-	if isSameKey && known.Rights == (broker.KeyRights{}) { // the exchange does not tell them
+	if isSameKey && known.Rights == (trade.KeyRights{}) { // the exchange does not tell them
 		return nil
 	}
 	rights, err := v.client.CheckKey(ctx)
 	if err != nil {
 		return err
 	}
-	if isSameKey && rights == (broker.KeyRights{}) {
+	if isSameKey && rights == (trade.KeyRights{}) {
 		return errors.New("the exchange no longer tells them")
 	}
 	if gains := gainedRights(known.Rights, rights); isSameKey && len(gains) > 0 {
@@ -60,7 +60,7 @@ func (v *review) readRights(ctx context.Context) error {
 }
 
 // gainedRights describes what a key can do that it could not do before.
-func gainedRights(before, after broker.KeyRights) (gains []string) {
+func gainedRights(before, after trade.KeyRights) (gains []string) {
 	if after.MayWithdraw && !before.MayWithdraw {
 		gains = append(gains, "it may withdraw")
 	}
@@ -73,7 +73,7 @@ func gainedRights(before, after broker.KeyRights) (gains []string) {
 	return gains
 }
 
-// addedItems compares two lists of [broker.KeyRights].
+// addedItems compares two lists of [trade.KeyRights].
 func addedItems(before, after string) string {
 	old := strings.Split(before, ", ")
 	return strings.Join(slices.DeleteFunc(strings.Split(after, ", "), func(item string) bool { return slices.Contains(old, item) }), ", ")

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 )
 
@@ -31,7 +31,7 @@ func (v *review) readEndedOrders(ctx context.Context, since time.Time) error {
 }
 
 // passOn gives the detector the new orders that are open or have fills.
-func (v *review) passOn(orders []broker.ListedOrder) {
+func (v *review) passOn(orders []trade.ListedOrder) {
 	var listed []detect.ListedOrder
 	since := latest(v.known.Began, v.now.Add(-detect.MaxListedAge))
 	for i := range orders {

@@ -13,7 +13,7 @@ import (
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -40,7 +40,7 @@ func (v *review) readOutflows(ctx context.Context, since time.Time) error {
 	seen, oldest := map[string]time.Time{}, v.startOf(outflowPeriod, known.OutflowsRead)
 	maps.Copy(seen, known.Outflows)
 	maps.DeleteFunc(seen, func(_ string, at time.Time) bool { return at.Before(oldest) })
-	var unknown []broker.Outflow
+	var unknown []trade.Outflow
 	for _, o := range outflows {
 		name, isDated := o.Asset+" "+o.ID, !o.Time.IsZero()
 		_, isSeen := seen[name]
@@ -63,7 +63,7 @@ func (v *review) readOutflows(ctx context.Context, since time.Time) error {
 	return err
 }
 
-func (v *review) judgeOutflows(ctx context.Context, outflows []broker.Outflow) error {
+func (v *review) judgeOutflows(ctx context.Context, outflows []trade.Outflow) error {
 	if len(outflows) == 0 {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (v *review) judgeOutflows(ctx context.Context, outflows []broker.Outflow) e
 	if err != nil {
 		return err
 	}
-	outflows = slices.DeleteFunc(outflows, func(o broker.Outflow) bool { return cmp.Or(o.Time, v.now).Before(own.Add(ownTransferTime)) })
+	outflows = slices.DeleteFunc(outflows, func(o trade.Outflow) bool { return cmp.Or(o.Time, v.now).Before(own.Add(ownTransferTime)) })
 	if len(outflows) > 0 {
 		o := outflows[0]
 		v.report(detect.ForeignTransfer, "%s %s left the account of %s by the withdrawal or transfer %s%s, which did not come through Warder; usually all do.",

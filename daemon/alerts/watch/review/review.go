@@ -18,7 +18,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
@@ -76,10 +76,10 @@ type record struct {
 
 	// Outflows has, by asset and ID, the latest time from which a reading can list an outflow again.
 	Outflows map[string]time.Time `json:"outflows,omitempty"`
-	Keys     []string             `json:"keys,omitempty"` // see [broker.ListedKey.ID]
+	Keys     []string             `json:"keys,omitempty"` // see [trade.ListedKey.ID]
 	// Rights are those of the key that was stored at KeyStored.
-	Rights    broker.KeyRights `json:"rights,omitzero"`
-	KeyStored time.Time        `json:"key_stored,omitzero"`
+	Rights    trade.KeyRights `json:"rights,omitzero"`
+	KeyStored time.Time       `json:"key_stored,omitzero"`
 
 	Failures int    `json:"failures,omitempty"` // in a row
 	Problem  string `json:"problem,omitempty"`  // of the last failure

@@ -18,6 +18,8 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/secretfield"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
@@ -67,7 +69,7 @@ func at(t *testing.T, exchange string, test func(*testing.T, *fixture)) {
 		must(t, err)
 		f.stub, err = stubexchange.New(key)
 		must(t, err)
-		profiles, err := broker.Builtin()
+		profiles, err := catalog.Builtin()
 		must(t, err)
 		profile, err := profiles.Get(exchange)
 		must(t, err)
@@ -82,7 +84,7 @@ func at(t *testing.T, exchange string, test func(*testing.T, *fixture)) {
 	})
 }
 
-func (f *fixture) send(ctx context.Context, call broker.LeasedCall, key *broker.Fields) (int, []byte, error) {
+func (f *fixture) send(ctx context.Context, call broker.LeasedCall, key *secretfield.Fields) (int, []byte, error) {
 	signed, err := call.Resign(key, time.Now())
 	if err != nil {
 		return 0, nil, err

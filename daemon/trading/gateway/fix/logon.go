@@ -18,6 +18,9 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixmsg"
+	"warder/daemon/exchange/fixsession"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 	"warder/internal/fixwire"
 )
@@ -74,7 +77,7 @@ type opening struct {
 	// These fields describe the current attempt.
 	number    uint32 // of the node's Logon; 0 until the profile is known
 	resets    bool
-	realLogon broker.FIXMessage
+	realLogon fixmsg.Message
 	answer    received // empty if there is none
 	refusal   string   // for the bot, unless the answer is a Logon
 	hasHungUp bool     // the exchange has closed the connection without an answer
@@ -105,14 +108,14 @@ func (o *opening) readRequest(header http.Header) (err error) {
 	address, isFIX := strings.CutPrefix(header.Get(protocol.URLHeader), "fix://")
 	data, err := base64.StdEncoding.DecodeString(header.Get(protocol.LoginHeader))
 	if !isFIX || address == "" || err != nil || len(data) > 2*protocol.MaxFIXLogon || !strings.EqualFold(header.Get("Upgrade"), "websocket") {
-		return fmt.Errorf("%w: the request does not open a FIX session", broker.ErrMalformed)
+		return fmt.Errorf("%w: the request does not open a FIX session", wire.ErrMalformed)
 	}
 	if o.logon, err = parse(data); err != nil {
 		return err
 	}
 	seconds := numberOf(o.logon.Get(tagHeartBtInt))
 	if seconds == 0 || seconds > maxInterval {
-		return fmt.Errorf("%w: HeartBtInt (108) must be 1 to %d", broker.ErrMalformed, maxInterval)
+		return fmt.Errorf("%w: HeartBtInt (108) must be 1 to %d", wire.ErrMalformed, maxInterval)
 	}
 	o.address, o.bot.interval = address, time.Duration(seconds)*time.Second
 	o.SetURL("fix://host/" + url.PathEscape(address))
@@ -138,8 +141,8 @@ func nextAttempt(number uint32, text string, hasHungUp bool) uint32 {
 // Parse implements [gateway.Message].
 func (o *opening) Parse(p *broker.Profile) (_ *broker.Call, err error) {
 	if o.fix == nil {
-		logon := slices.DeleteFunc(o.withoutToken(slices.Clone(o.logon.FIXMessage)), func(f broker.FIXField) bool { return f.Tag == tagNextExpected })
-		if o.fix, err = broker.NewFIXSession(p, o.address, logon); err != nil {
+		logon := slices.DeleteFunc(o.withoutToken(slices.Clone(o.logon.Message)), func(f fixmsg.Field) bool { return f.Tag == tagNextExpected })
+		if o.fix, err = fixsession.New(p, o.address, logon); err != nil {
 			return nil, err
 		}
 	}
@@ -184,7 +187,7 @@ func (o *opening) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefi
 	switch {
 	case !stop() || errors.Is(err, os.ErrDeadlineExceeded):
 		o.answer, o.refusal = received{}, address+" has not answered the Logon in time"
-	case errors.Is(err, fixwire.ErrGarbled) || errors.Is(err, broker.ErrMalformed):
+	case errors.Is(err, fixwire.ErrGarbled) || errors.Is(err, wire.ErrMalformed):
 		o.refusal = address + " has not answered the Logon with a valid FIX message"
 	case err != nil:
 		o.hasHungUp = true
@@ -218,7 +221,7 @@ func (o *opening) startSides() {
 	s.bot.version, s.bot.header, s.bot.maxKept = logon.Get(tagBeginString), fixwire.AppendReplyHeader(nil, logon.Get), maxKept
 	s.bot.write, s.bot.deliver = s.writeToAgent, s.submit
 	s.bot.start(logon.number, 0)
-	s.greeting = appendFields(nil, slices.DeleteFunc(s.bodyForBot(o.answer), func(f broker.FIXField) bool {
+	s.greeting = appendFields(nil, slices.DeleteFunc(s.bodyForBot(o.answer), func(f fixmsg.Field) bool {
 		return f.Tag == tagResetSeqNum || f.Tag == tagNextExpected || f.Tag == tagHeartBtInt
 	}))
 	s.greeting = appendNumber(s.greeting, tagHeartBtInt, numberOf(logon.Get(tagHeartBtInt)))
@@ -235,7 +238,7 @@ func (o *opening) startSides() {
 	asked := time.Duration(numberOf(o.answer.Get(tagHeartBtInt))) * time.Second
 	s.exchange.version, s.exchange.interval = o.realLogon.Get(tagBeginString), cmp.Or(asked, s.bot.interval)
 	s.exchange.header = fixwire.AppendField(fixwire.AppendField(nil, tagSender, o.realLogon.Get(tagSender)), tagTarget, o.realLogon.Get(tagTarget))
-	s.exchange.subIDs = appendFields(nil, slices.DeleteFunc(slices.Clone(o.realLogon), func(f broker.FIXField) bool { return !isSubID(f) }))
+	s.exchange.subIDs = appendFields(nil, slices.DeleteFunc(slices.Clone(o.realLogon), func(f fixmsg.Field) bool { return !isSubID(f) }))
 	s.exchange.write, s.exchange.deliver, s.exchange.notice = s.writeToExchange, s.report, s.noteProgress
 	s.exchange.start(o.answer.number, o.number)
 	s.firstReceived = o.answer.number
@@ -243,7 +246,7 @@ func (o *opening) startSides() {
 	if last := o.previous.Received; continues && last != 0 && last+1 < o.answer.number && last < maxNumber {
 		s.exchange.handled.Store(last) // the bot has missed the messages between
 		s.exchange.highest.Store(o.answer.number)
-		s.exchange.early = map[uint32]received{o.answer.number: {FIXMessage: broker.FIXMessage{{Tag: tagMsgType, Value: typeLogon}}, number: o.answer.number}}
+		s.exchange.early = map[uint32]received{o.answer.number: {Message: fixmsg.Message{{Tag: tagMsgType, Value: typeLogon}}, number: o.answer.number}}
 	}
 	if o.number == 1 {
 		s.markReady()

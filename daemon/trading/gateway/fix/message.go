@@ -12,6 +12,9 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixmsg"
+	"warder/daemon/exchange/fixsession"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/gateway"
 )
 
@@ -37,12 +40,12 @@ func (s *session) submit(m received) {
 	if kind := m.Type(); kind == typeReject || kind == typeBusinessReject { // an answer could begin an endless exchange of rejects
 		return
 	}
-	m.FIXMessage = s.withoutToken(m.FIXMessage)
+	m.Message = s.withoutToken(m.Message)
 	switch {
 	case !m.isRepeated():
 		s.lastOriginal = m.Get(tagSendingTime)
 	case isProvedNew(m, s.lastOriginal):
-		m.FIXMessage = slices.DeleteFunc(m.FIXMessage, func(f broker.FIXField) bool { return f.Tag == tagPossDup })
+		m.Message = slices.DeleteFunc(m.Message, func(f fixmsg.Field) bool { return f.Tag == tagPossDup })
 	}
 	s.unfinished.Add(1)
 	cause := errEnding
@@ -69,7 +72,7 @@ func isProvedNew(m received, lastOriginal string) bool {
 // conclude tells the bot if its message was not sent. After an unknown outcome the bot gets nothing: a refusal would make it repeat the order.
 func (s *session) conclude(m received, result gateway.Result, began time.Time) {
 	if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
-		for _, refusal := range s.fix.Refusal(m.FIXMessage, result.Message, time.Now()) {
+		for _, refusal := range s.fix.Refusal(m.Message, result.Message, time.Now()) {
 			_ = s.bot.send(refusal.Type(), appendFields(nil, refusal)) // a failed write ends the session
 		}
 	}
@@ -160,12 +163,12 @@ func (m *message) Parse(p *broker.Profile) (*broker.Call, error) {
 	if p != m.fix.Profile() {
 		return nil, gateway.ErrCredentialChanged
 	}
-	return m.fix.Parse(m.FIXMessage)
+	return m.fix.Parse(m.Message)
 }
 
 // Prepare implements [gateway.Message].
 func (m *message) Prepare(v gateway.Verified) (_ broker.LeasedCall, err error) {
-	m.isStop = v.Call.Class() == broker.ClassCancel || v.Call.Effect() == broker.Stops
+	m.isStop = v.Call.Class() == broker.ClassCancel || v.Call.Effect() == trade.Stops
 	switch {
 	case v.Revision != m.Session.Revision:
 		return v.Call, gateway.ErrCredentialChanged
@@ -188,7 +191,7 @@ func (m *message) isAbandoned() bool { return m.IsCutOff.Load() && !m.isStop }
 
 // Send implements [gateway.Transport]. The node waits only for the answers to orders; other responses have the status 202.
 func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefix) (gateway.Response, error) {
-	var request *broker.FIXRequest
+	var request *fixsession.Request
 	body := m.fix.Outgoing(signed)
 	err := m.exchange.sendIf(body.Type(), appendFields(make([]byte, 0, m.length), body), func(number uint32) error {
 		if m.isAbandoned() {
@@ -211,7 +214,7 @@ func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefi
 	return gateway.Response{Status: http.StatusAccepted}, nil
 }
 
-func (m *message) waitForAnswer(ctx context.Context, request *broker.FIXRequest) (gateway.Response, error) {
+func (m *message) waitForAnswer(ctx context.Context, request *fixsession.Request) (gateway.Response, error) {
 	select {
 	case <-request.Done():
 	case <-ctx.Done():

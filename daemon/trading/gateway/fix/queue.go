@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixmsg"
 )
 
 // The bounds of each lane of a queue.
@@ -40,7 +40,7 @@ type turn struct {
 }
 
 // namesOrder reports whether a field has the ID of an order, list or quote. 100010 is Deribit's label.
-func namesOrder(f broker.FIXField) bool {
+func namesOrder(f fixmsg.Field) bool {
 	return f.Tag == tagClOrdID || f.Tag == tagOrigClOrdID || f.Tag == 37 || f.Tag == 66 || f.Tag == 117 || f.Tag == 100010
 }
 
@@ -52,7 +52,7 @@ func (q *queue) add(t *turn) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	t.lane, t.ended = &q.main, make(chan struct{})
-	if cancelsNamedOrders(t.Type()) && !slices.ContainsFunc(t.FIXMessage, func(f broker.FIXField) bool { return namesOrder(f) && q.names[f.Value] > 0 }) {
+	if cancelsNamedOrders(t.Type()) && !slices.ContainsFunc(t.Message, func(f fixmsg.Field) bool { return namesOrder(f) && q.names[f.Value] > 0 }) {
 		t.lane = &q.cancels
 	} else if n := len(q.cancels.turns); n > 0 {
 		t.after = q.cancels.turns[n-1].ended
@@ -86,7 +86,7 @@ func (q *queue) count(t *turn, change int) {
 	if q.names == nil {
 		q.names = map[string]int{}
 	}
-	for _, f := range t.FIXMessage {
+	for _, f := range t.Message {
 		if !namesOrder(f) {
 			continue
 		}

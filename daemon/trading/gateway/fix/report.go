@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"sync"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixmsg"
+	"warder/daemon/exchange/fixsession"
+	"warder/daemon/exchange/wire"
 	"warder/internal/fixwire"
 )
 
@@ -24,7 +26,7 @@ func (s *session) readExchange() {
 	for err == nil {
 		if m, err = readMessage(s.fromExchange); err == nil {
 			err = s.exchange.receive(m)
-		} else if !errors.Is(err, fixwire.ErrGarbled) && !errors.Is(err, broker.ErrMalformed) {
+		} else if !errors.Is(err, fixwire.ErrGarbled) && !errors.Is(err, wire.ErrMalformed) {
 			err = errBroken
 		}
 	}
@@ -44,12 +46,12 @@ func (s *session) readExchange() {
 
 // textOf returns the Text of an exchange's message, without secrets.
 func (s *session) textOf(m received) string {
-	return fixwire.Text(cmp.Or(s.fix.Redact(m.FIXMessage).Get(tagText), "no reason given"))
+	return fixwire.Text(cmp.Or(s.fix.Redact(m.Message).Get(tagText), "no reason given"))
 }
 
 // bodyForBot returns an exchange's message without secrets, and without the fields that the header for the bot has.
-func (s *session) bodyForBot(m received) broker.FIXMessage {
-	return slices.DeleteFunc(s.fix.Redact(m.Body()), func(f broker.FIXField) bool { return isSubID(f) && fixwire.Peek(s.bot.header, f.Tag) != "" })
+func (s *session) bodyForBot(m received) fixmsg.Message {
+	return slices.DeleteFunc(s.fix.Redact(m.Body()), func(f fixmsg.Field) bool { return isSubID(f) && fixwire.Peek(s.bot.header, f.Tag) != "" })
 }
 
 // askIfReady sends a TestRequest, unless orders can be sent already. An order that arrived across a gap would be lost in the gap fill.
@@ -77,7 +79,7 @@ func (s *session) report(m received) {
 	defer s.finish()
 	isMissed := m.number < s.firstReceived
 	if !isMissed || m.isRepeated() { // a message from before this connection answers none of its orders
-		incoming := s.fix.Read(m.FIXMessage)
+		incoming := s.fix.Read(m.Message)
 		if incoming.IsFill {
 			s.Session.NoteFill()
 		}
@@ -86,7 +88,7 @@ func (s *session) report(m received) {
 		}
 	}
 	body := s.bodyForBot(m)
-	if at := slices.IndexFunc(body, func(f broker.FIXField) bool { return f.Tag == tagRefSeqNum }); at >= 0 {
+	if at := slices.IndexFunc(body, func(f fixmsg.Field) bool { return f.Tag == tagRefSeqNum }); at >= 0 {
 		number := s.waiting.botNumber(numberOf(body[at].Value))
 		switch {
 		case number != 0 && !isMissed:
@@ -114,17 +116,17 @@ const recentNumbers = 1024
 // waiting has what the node needs when the exchange refers to a bot's message. It is safe for concurrent use.
 type waiting struct {
 	mu      sync.Mutex // guards the fields below
-	settled map[*broker.FIXRequest]chan struct{}
+	settled map[*fixsession.Request]chan struct{}
 	numbers [recentNumbers]struct{ own, bot uint32 }
 }
 
 // add notes a message that is about to be sent. request is nil if it needs no answer.
-func (w *waiting) add(own, bot uint32, request *broker.FIXRequest, settled chan struct{}) {
+func (w *waiting) add(own, bot uint32, request *fixsession.Request, settled chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.numbers[own%recentNumbers] = struct{ own, bot uint32 }{own, bot}
 	if w.settled == nil {
-		w.settled = map[*broker.FIXRequest]chan struct{}{}
+		w.settled = map[*fixsession.Request]chan struct{}{}
 	}
 	if request != nil {
 		w.settled[request] = settled
@@ -132,7 +134,7 @@ func (w *waiting) add(own, bot uint32, request *broker.FIXRequest, settled chan 
 }
 
 // take forgets a request. It returns the channel that is closed when the limits have counted it, or nil.
-func (w *waiting) take(request *broker.FIXRequest) chan struct{} {
+func (w *waiting) take(request *fixsession.Request) chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer delete(w.settled, request)

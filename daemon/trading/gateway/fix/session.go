@@ -15,7 +15,8 @@ import (
 	"github.com/coder/websocket"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixmsg"
+	"warder/daemon/exchange/fixsession"
 	"warder/daemon/trading/gateway"
 	"warder/internal/fixwire"
 	"warder/internal/wsconn"
@@ -42,7 +43,7 @@ type session struct {
 	*gateway.Link
 	// These fields do not change after the opening.
 	hasToken             bool
-	fix                  *broker.FIXSession
+	fix                  *fixsession.Session
 	agent                *websocket.Conn
 	conn                 net.Conn // to the exchange
 	fromExchange         *fixwire.Reader
@@ -78,10 +79,10 @@ type session struct {
 type ending struct {
 	text string // for the bot and the agent's log; empty after the bot's own Logout
 	// logout is what the exchange gets. With nil the node only closes the connection, as the bot has done: some exchanges then cancel orders.
-	logout broker.FIXMessage
+	logout fixmsg.Message
 }
 
-var plainLogout = broker.FIXMessage{{Tag: tagMsgType, Value: typeLogout}}
+var plainLogout = fixmsg.Message{{Tag: tagMsgType, Value: typeLogout}}
 
 func (r *Relay) newSession(request *http.Request) *session {
 	s := &session{
@@ -235,7 +236,7 @@ func (s *session) readBot() {
 		case err == nil:
 			continue
 		case errors.Is(err, errLoggedOut):
-			s.end(ending{logout: s.fix.Logout(m.FIXMessage)})
+			s.end(ending{logout: s.fix.Logout(m.Message)})
 		case errors.Is(err, errBroken):
 			s.drop(ending{text: "Warder: the bot has left, or does not read its messages"})
 		default:
@@ -257,11 +258,11 @@ func (s *session) receiveFromBot(m received) error {
 }
 
 // withoutToken removes the agent's token from a bot's message, in place.
-func (s *session) withoutToken(m broker.FIXMessage) broker.FIXMessage {
+func (s *session) withoutToken(m fixmsg.Message) fixmsg.Message {
 	if !s.hasToken {
 		return m
 	}
-	return slices.DeleteFunc(m, func(f broker.FIXField) bool { return f.Tag == tagTargetSub })
+	return slices.DeleteFunc(m, func(f fixmsg.Field) bool { return f.Tag == tagTargetSub })
 }
 
 // errBroken means that a connection has ended or stalled.

@@ -24,7 +24,9 @@ import (
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
@@ -72,7 +74,7 @@ type slowPrices struct {
 	sync.RWMutex
 }
 
-func (p *slowPrices) Value(_ context.Context, order broker.OrderFacts, _ money.Amount) (money.Amount, error) {
+func (p *slowPrices) Value(_ context.Context, order trade.OrderFacts, _ money.Amount) (money.Amount, error) {
 	p.RLock()
 	defer p.RUnlock()
 	return order.Notional, nil
@@ -89,7 +91,7 @@ func newNode(t *testing.T) *node {
 
 func newNodeFor(t testing.TB, setting, version string) *node {
 	t.Helper()
-	profiles, bot := must(broker.Builtin()), accesstest.CallerNamed(identity.Workload, "default", "bot")
+	profiles, bot := must(catalog.Builtin()), accesstest.CallerNamed(identity.Workload, "default", "bot")
 	n := &node{t: t, version: version, access: accesstest.New(t, func(error) string { return "refused" }), dialed: make(chan net.Conn, 1), prices: &slowPrices{}}
 	leases := lease.New(lease.Config{Holder: n.access.Log.Keys(), Revocations: n.access.Tokens, Identities: n.access.Registry, Clock: time.Now})
 	if err := n.access.Register(leased.New(accesstest.FakeAuthenticator{}, leases)); err != nil {

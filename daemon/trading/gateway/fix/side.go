@@ -8,7 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/fixmsg"
+	"warder/daemon/exchange/wire"
 	"warder/internal/fixwire"
 )
 
@@ -71,7 +72,7 @@ var (
 
 // received is a message of a peer.
 type received struct {
-	broker.FIXMessage
+	fixmsg.Message
 	length int // in bytes, as it was sent
 	size   int // in bytes, in memory
 	number uint32
@@ -82,13 +83,13 @@ type received struct {
 func (m *received) isRepeated() bool { return m.Get(tagPossDup) == "Y" || m.Get(tagPossResend) == "Y" }
 
 func parse(data []byte) (m received, err error) {
-	if m.FIXMessage, err = broker.ParseFIX(data); err != nil {
+	if m.Message, err = fixmsg.Parse(data); err != nil {
 		return m, err
 	}
 	const fieldSize = 24
-	m.length, m.size = len(data), len(data)+fieldSize*cap(m.FIXMessage)
+	m.length, m.size = len(data), len(data)+fieldSize*cap(m.Message)
 	if m.number = numberOf(m.Get(tagMsgSeqNum)); m.number == 0 {
-		return m, fmt.Errorf("%w: MsgSeqNum (34) is missing or invalid", broker.ErrMalformed)
+		return m, fmt.Errorf("%w: MsgSeqNum (34) is missing or invalid", wire.ErrMalformed)
 	}
 	return m, nil
 }
@@ -103,7 +104,7 @@ func numberOf(text string) uint32 {
 }
 
 // isSubID reports whether a field of the header names a part or a place of a party.
-func isSubID(f broker.FIXField) bool {
+func isSubID(f fixmsg.Field) bool {
 	return f.Tag == 50 || f.Tag == tagTargetSub || f.Tag == 142 || f.Tag == 143
 }
 
@@ -112,7 +113,7 @@ func appendNumber(to []byte, tag int, number uint32) []byte {
 }
 
 // appendFields appends all fields but the type.
-func appendFields(to []byte, fields broker.FIXMessage) []byte {
+func appendFields(to []byte, fields fixmsg.Message) []byte {
 	for _, f := range fields {
 		if f.Tag != tagMsgType {
 			to = append(append(append(strconv.AppendInt(to, int64(f.Tag), 10), '='), f.Value...), 1)

@@ -14,8 +14,8 @@ import (
 	"github.com/coder/websocket"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
 	"warder/daemon/trading/gateway/gatewaytest"
@@ -35,7 +35,7 @@ type memoryNode struct {
 // latePrices is a market that takes four seconds for each order.
 type latePrices struct{ risk.Market }
 
-func (latePrices) Value(_ context.Context, order broker.OrderFacts, _ money.Amount) (money.Amount, error) {
+func (latePrices) Value(_ context.Context, order trade.OrderFacts, _ money.Amount) (money.Amount, error) {
 	time.Sleep(4 * time.Second)
 	return order.Notional, nil
 }

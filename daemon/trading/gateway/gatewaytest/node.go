@@ -20,6 +20,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/lease"
@@ -31,7 +32,7 @@ import (
 // Node is an order path with one credential, and one bot that may do everything.
 type Node struct {
 	Path       *gateway.Path
-	Profiles   *broker.Registry
+	Profiles   *catalog.Registry
 	Brokers    *gateway.Connections // the test must replace its methods that dial
 	Risk       *risk.Controls
 	Leases     *lease.Service
@@ -55,7 +56,7 @@ func New(t *testing.T, profile string, values credential.Values, prices risk.Mar
 	t.Helper()
 	n := &Node{t: t, access: accesstest.New(t, func(error) string { return "refused" })}
 	var err error
-	n.Profiles, err = broker.Builtin()
+	n.Profiles, err = catalog.Builtin()
 	check(t, err)
 	n.profile, err = n.Profiles.Get(profile)
 	check(t, err)

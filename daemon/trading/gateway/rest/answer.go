@@ -8,7 +8,7 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 )
 
@@ -26,7 +26,7 @@ func writeResponse(w http.ResponseWriter, response gateway.Response) {
 }
 
 // failureResponse returns the response to a request that the broker has not answered.
-func failureResponse(request broker.Request, result *gateway.Result) gateway.Response {
+func failureResponse(request wire.Request, result *gateway.Result) gateway.Response {
 	switch {
 	case result.Outcome == protocol.Unknown:
 		return unknownOutcomeResponse(result)

@@ -11,7 +11,7 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/core/listener"
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/lease"
 	"warder/internal/http1"
@@ -28,22 +28,22 @@ func readRequest(r *http.Request) (gateway.Request, error) {
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // net/http always sets a valid one for TCP
 	request := gateway.Request{
 		ID: listener.RequestID(r.Context()), Remote: remote,
-		Request: broker.Request{Method: r.Header.Get(protocol.MethodHeader), URL: r.Header.Get(protocol.URLHeader), Base: r.Header.Get(protocol.BaseHeader), Header: header},
+		Request: wire.Request{Method: r.Header.Get(protocol.MethodHeader), URL: r.Header.Get(protocol.URLHeader), Base: r.Header.Get(protocol.BaseHeader), Header: header},
 		Lease:   lease.Presented{Text: r.Header.Get(protocol.LeaseHeader), Renewal: r.Header.Get(protocol.RenewalHeader)},
 	}
 	if r.Method != http.MethodPost {
-		return request, fmt.Errorf("%w: the gateway accepts only POST", broker.ErrMalformed)
+		return request, fmt.Errorf("%w: the gateway accepts only POST", wire.ErrMalformed)
 	}
-	if r.ContentLength > 2*broker.LargestBody { // a shorter body is read first, because a client that still sends can miss the answer
-		return request, fmt.Errorf("%w: the body is longer than %d bytes", broker.ErrMalformed, broker.LargestBody)
+	if r.ContentLength > 2*wire.LargestBody { // a shorter body is read first, because a client that still sends can miss the answer
+		return request, fmt.Errorf("%w: the body is longer than %d bytes", wire.ErrMalformed, wire.LargestBody)
 	}
-	body, err := io.ReadAll(io.LimitReader(r.Body, broker.LargestBody+1)) // Parse refuses a body that is too long
+	body, err := io.ReadAll(io.LimitReader(r.Body, wire.LargestBody+1)) // Parse refuses a body that is too long
 	request.Body = body
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
-		return request, fmt.Errorf("%w: the body is longer than %d bytes", broker.ErrMalformed, tooLarge.Limit)
+		return request, fmt.Errorf("%w: the body is longer than %d bytes", wire.ErrMalformed, tooLarge.Limit)
 	}
 	if err != nil && !errors.Is(err, ratelimit.ErrOverloaded) {
-		return request, fmt.Errorf("%w: the body is incomplete, or its chunks are malformed", broker.ErrMalformed)
+		return request, fmt.Errorf("%w: the body is incomplete, or its chunks are malformed", wire.ErrMalformed)
 	}
 	return request, err
 }

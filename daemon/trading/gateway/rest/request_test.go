@@ -10,7 +10,7 @@ import (
 	"testing/iotest"
 
 	"warder/daemon/core/ratelimit"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 func TestBrokenBodyIsTheClientsMistake(t *testing.T) {
@@ -19,9 +19,9 @@ func TestBrokenBodyIsTheClientsMistake(t *testing.T) {
 		read, want error
 		text       string
 	}{
-		{100, io.ErrUnexpectedEOF, broker.ErrMalformed, "the body is incomplete"},
-		{-1, errors.New("invalid byte in chunk length"), broker.ErrMalformed, "the body is incomplete"},
-		{1e9, errors.New("the body must not be read"), broker.ErrMalformed, "the body is longer than"},
+		{100, io.ErrUnexpectedEOF, wire.ErrMalformed, "the body is incomplete"},
+		{-1, errors.New("invalid byte in chunk length"), wire.ErrMalformed, "the body is incomplete"},
+		{1e9, errors.New("the body must not be read"), wire.ErrMalformed, "the body is longer than"},
 		{100, ratelimit.ErrOverloaded, ratelimit.ErrOverloaded, ""},
 	} {
 		r := httptest.NewRequest(http.MethodPost, "/", iotest.ErrReader(c.read))

@@ -11,7 +11,8 @@ import (
 	"github.com/coder/websocket"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wsstream"
 	"warder/daemon/trading/gateway"
 	"warder/internal/wsconn"
 )
@@ -31,7 +32,7 @@ type connection struct {
 	*gateway.Link
 	// These fields do not change after the opening.
 	network netip.Prefix
-	stream  *broker.Stream
+	stream  *wsstream.Stream
 	agent   *websocket.Conn
 	broker  wsconn.Conn
 
@@ -106,7 +107,7 @@ func (c *connection) readAgent() error {
 		if len(data) == 0 || c.IsCutOff.Load() {
 			continue
 		}
-		frame := broker.Frame{Data: data[1:], IsBinary: data[0] == protocol.KindBinary}
+		frame := framing.Frame{Data: data[1:], IsBinary: data[0] == protocol.KindBinary}
 		switch {
 		case data[0] == protocol.KindRenewal && c.Renew(data[1:]):
 		case data[0] != protocol.KindText && data[0] != protocol.KindBinary:
@@ -128,7 +129,7 @@ func (c *connection) readBroker() {
 	}
 	c.noteClosing(err)
 	status, reason := wsconn.CloseReason(err, "Warder: the connection to the exchange has ended; check your orders after you have connected again")
-	c.cutOff(status, string(c.stream.Redact(broker.Frame{Data: []byte(reason)}).Data))
+	c.cutOff(status, string(c.stream.Redact(framing.Frame{Data: []byte(reason)}).Data))
 	c.closeBrokerNow()
 }
 
@@ -142,7 +143,7 @@ func (c *connection) relayFrame() error {
 	if err != nil {
 		return err
 	}
-	frame := broker.Frame{Data: received.Body, IsBinary: kind == websocket.MessageBinary}
+	frame := framing.Frame{Data: received.Body, IsBinary: kind == websocket.MessageBinary}
 	c.brokerFrames.Add(1)
 	incoming := c.stream.Read(frame)
 	if incoming.IsFill {
@@ -166,13 +167,13 @@ func (c *connection) relayFrame() error {
 	return nil
 }
 
-func (c *connection) writeToBot(f broker.Frame) {
+func (c *connection) writeToBot(f framing.Frame) {
 	if !c.IsCutOff.Load() && wsconn.Write(c.agent, f.Data, f.IsBinary, writeTimeout) != nil {
 		c.cutOff(websocket.StatusPolicyViolation, "Warder: the bot does not read its messages")
 	}
 }
 
-func (c *connection) writeToBroker(f broker.Frame) error {
+func (c *connection) writeToBroker(f framing.Frame) error {
 	return wsconn.Write(c.broker, f.Data, f.IsBinary, writeTimeout)
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wsstream"
 )
 
 const (
@@ -24,16 +24,16 @@ func (c *connection) awaitLoginAnswer() {
 }
 
 // noteLogin notes the answer to that login, so that "warder status" can say that a session has ended.
-func (c *connection) noteLogin(answer broker.LoginAnswer) {
-	if answer == broker.LoginUnanswered {
+func (c *connection) noteLogin(answer wsstream.LoginAnswer) {
+	if answer == wsstream.LoginUnanswered {
 		return
 	}
-	if isAwaited := c.awaitsRefusal.Swap(false); answer == broker.LoginRefused && !isAwaited || answer == broker.LoginAccepted && !c.awaitsAcceptance.Swap(false) {
+	if isAwaited := c.awaitsRefusal.Swap(false); answer == wsstream.LoginRefused && !isAwaited || answer == wsstream.LoginAccepted && !c.awaitsAcceptance.Swap(false) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), noteTimeout)
 	defer cancel()
-	if err := c.Session.NoteLogin(ctx, answer == broker.LoginRefused); err != nil {
+	if err := c.Session.NoteLogin(ctx, answer == wsstream.LoginRefused); err != nil {
 		c.cfg.Logger.Warn("cannot store the exchange's answer to a login", "credential", c.Session.Credential, "error", err)
 	}
 }
@@ -43,7 +43,7 @@ func (c *connection) noteClosing(err error) {
 	status := websocket.CloseStatus(err)
 	isDeliberate := status == websocket.StatusNormalClosure || status == websocket.StatusNoStatusRcvd || status == websocket.StatusPolicyViolation
 	if isDeliberate && !c.IsCutOff.Load() && c.stream.RefusesLoginByClosing() {
-		c.noteLogin(broker.LoginRefused)
+		c.noteLogin(wsstream.LoginRefused)
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wsstream"
 	"warder/daemon/trading/gateway"
 )
 
@@ -25,18 +27,18 @@ var errNotLoggedIn = problem.Public(problem.LeaseInvalid, "the connection has no
 // message is one message of a bot on the order path. It implements [gateway.Message].
 type message struct {
 	*connection
-	frame   broker.Frame
+	frame   framing.Frame
 	endTurn func() // lets the connection read the next message
 	logsIn  bool
 
 	id, botID string // empty if the node does not wait for an answer
-	answer    chan broker.Incoming
+	answer    chan wsstream.Incoming
 	settled   chan struct{}
 	uncount   func() // nil unless the message counts as waiting
 }
 
 // handle takes a message along the order path. It returns when the message is sent or refused.
-func (c *connection) handle(frame broker.Frame) {
+func (c *connection) handle(frame framing.Frame) {
 	turn := make(chan struct{})
 	m := &message{connection: c, frame: frame, endTurn: sync.OnceFunc(func() { close(turn) }), settled: make(chan struct{})}
 	c.messages.Go(func() {
@@ -112,7 +114,7 @@ func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefi
 	}
 	m.isLoggedIn, m.hasSent = m.isLoggedIn || m.logsIn, true
 	if m.id != "" {
-		m.answer = make(chan broker.Incoming, 1)
+		m.answer = make(chan wsstream.Incoming, 1)
 		m.answers.expect(m)
 	}
 	err = m.writeToBroker(frame)
@@ -127,7 +129,7 @@ func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefi
 }
 
 func (m *message) waitForAnswer(ctx context.Context) (gateway.Response, error) {
-	var incoming broker.Incoming
+	var incoming wsstream.Incoming
 	select {
 	case incoming = <-m.answer:
 	case <-ctx.Done():

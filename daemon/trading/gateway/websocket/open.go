@@ -13,6 +13,9 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/framing"
+	"warder/daemon/exchange/wire"
+	"warder/daemon/exchange/wsstream"
 	"warder/daemon/trading/gateway"
 )
 
@@ -54,11 +57,11 @@ func (r *Relay) newConnection(request *http.Request) *connection {
 func (c *connection) connect(request *http.Request) (result gateway.Result) {
 	ctx := request.Context()
 	var err error
-	if c.stream, err = broker.NewStream(request.Header.Get(protocol.URLHeader), c.cfg.Profiles.All()); err != nil {
+	if c.stream, err = wsstream.New(request.Header.Get(protocol.URLHeader), c.cfg.Profiles.All()); err != nil {
 		return c.entry.Refuse(ctx, c.NewRequest(c.ID, nil), err)
 	}
 	if !strings.EqualFold(request.Header.Get("Upgrade"), "websocket") {
-		return c.entry.Refuse(ctx, c.NewRequest(c.ID, nil), fmt.Errorf("%w: the request does not open a WebSocket", broker.ErrMalformed))
+		return c.entry.Refuse(ctx, c.NewRequest(c.ID, nil), fmt.Errorf("%w: the request does not open a WebSocket", wire.ErrMalformed))
 	}
 	c.SetURL("wss://host" + c.stream.Path())
 	c.Session, result = c.entry.Open(ctx, c.NewRequest(c.ID, &opening{c, request.Header}))
@@ -83,7 +86,7 @@ func (c *connection) refuseOpening(w http.ResponseWriter, header http.Header, re
 	if result.Outcome != protocol.Answered {
 		body, _ = json.Marshal(map[string]string{"error": result.Message}) // cannot fail for strings
 		if login, err := base64.StdEncoding.DecodeString(header.Get(protocol.LoginHeader)); err == nil && len(login) > 0 && c.stream != nil {
-			body = c.stream.Refusal(broker.Frame{Data: login}, result.Err, result.Outcome != protocol.Refused, result.Message)[0].Data
+			body = c.stream.Refusal(framing.Frame{Data: login}, result.Err, result.Outcome != protocol.Refused, result.Message)[0].Data
 		}
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -100,7 +103,7 @@ type opening struct {
 // Parse implements [gateway.Message].
 func (o *opening) Parse(p *broker.Profile) (*broker.Call, error) {
 	if own := o.stream.Profile(); p != own {
-		pinned, err := broker.NewStream(o.header.Get(protocol.URLHeader), slices.Values([]*broker.Profile{p})) // several profiles and versions can list the URL
+		pinned, err := wsstream.New(o.header.Get(protocol.URLHeader), slices.Values([]*broker.Profile{p})) // several profiles and versions can list the URL
 		if err != nil {
 			return nil, fmt.Errorf("%w: the WebSocket belongs to %s, and the lease to %s (%s)", broker.ErrHost, own.Title, p.Title, p.ID())
 		}

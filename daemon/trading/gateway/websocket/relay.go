@@ -14,7 +14,7 @@ import (
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/trading/gateway"
 	"warder/internal/wsconn"
 )
@@ -40,7 +40,7 @@ type Dialer interface {
 type Config struct {
 	Path     *gateway.Path
 	Brokers  Dialer
-	Profiles *broker.Registry
+	Profiles *catalog.Registry
 	// Connection returns the client certificate that a request came with.
 	Connection func(*http.Request) access.Evidence
 	// Explain returns the reason for an error, and what the caller may know about it.

@@ -21,7 +21,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
@@ -31,7 +33,7 @@ import (
 type Switch struct {
 	Timeout time.Duration
 	// Markets and Symbols are those of the trading limit. They select the timers.
-	Markets []broker.MarketKind
+	Markets []trade.MarketKind
 	Symbols []string
 }
 
@@ -89,7 +91,7 @@ type watch struct {
 
 	published time.Time // the last sign of life that this node has written
 	wroteAt   time.Time
-	attempts  map[broker.Timer]attempt
+	attempts  map[accountspec.Timer]attempt
 }
 
 // Run publishes this node's signs of life, and sets the timers while the node leads. It returns ctx's error.
@@ -121,7 +123,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		})
 		for of, s := range switches {
 			if watches[of] == nil {
-				watches[of] = &watch{attempts: map[broker.Timer]attempt{}}
+				watches[of] = &watch{attempts: map[accountspec.Timer]attempt{}}
 			}
 			w := watches[of]
 			if at, isSeen := signs[of]; isSeen {

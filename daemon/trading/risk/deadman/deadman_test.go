@@ -15,6 +15,8 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/secretfield"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/deadman"
@@ -35,7 +37,7 @@ type cluster struct {
 	stub    *stubexchange.Server
 	books   *engine.Account
 	profile *broker.Profile
-	secrets *broker.Fields
+	secrets *secretfield.Fields
 
 	current     atomic.Pointer[deadman.Switch]
 	leader      atomic.Int32 // -1 for none
@@ -64,7 +66,7 @@ func startCluster(t *testing.T, exchange string) *cluster {
 		}
 		return nil
 	}
-	profiles, err := broker.Builtin()
+	profiles, err := catalog.Builtin()
 	must(t, err)
 	c.profile, err = profiles.Get(exchange)
 	must(t, err)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -22,9 +22,9 @@ const (
 
 // record is the replicated state of one credential's switch. It exists only after a limit with the feature [version.DeadMan] was stored.
 type record struct {
-	Credential credential.Handle `json:"credential"`
-	Seen       time.Time         `json:"seen,omitzero"`    // the last sign of life on any node
-	Timers     []broker.Timer    `json:"timers,omitempty"` // that may be armed
+	Credential credential.Handle   `json:"credential"`
+	Seen       time.Time           `json:"seen,omitzero"`    // the last sign of life on any node
+	Timers     []accountspec.Timer `json:"timers,omitempty"` // that may be armed
 	// Timeout is the longest one with which any of Timers was armed.
 	Timeout time.Duration `json:"timeout,omitempty"`
 	Failure string        `json:"failure,omitempty"` // what the leader could not do at its last attempt

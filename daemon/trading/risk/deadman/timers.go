@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/daemon/core/kvread"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/secrets/credential"
 )
 
@@ -56,14 +56,14 @@ func (k *Keeper) setTimers(ctx context.Context, of credential.Handle, s Switch, 
 	if err != nil {
 		return err
 	}
-	isNew := func(t broker.Timer) bool { return !slices.Contains(r.Timers, t) }
+	isNew := func(t accountspec.Timer) bool { return !slices.Contains(r.Timers, t) }
 	if k.cfg.Clock().Sub(r.Seen) < s.Timeout && (slices.ContainsFunc(wanted, isNew) || s.Timeout > r.Timeout) {
-		r.Timers, r.Timeout = slices.Concat(r.Timers, slices.DeleteFunc(slices.Clone(wanted), func(t broker.Timer) bool { return !isNew(t) })), max(r.Timeout, s.Timeout)
+		r.Timers, r.Timeout = slices.Concat(r.Timers, slices.DeleteFunc(slices.Clone(wanted), func(t accountspec.Timer) bool { return !isNew(t) })), max(r.Timeout, s.Timeout)
 		if err := k.update(ctx, of, func(stored *record) { stored.Timers, stored.Timeout = r.Timers, r.Timeout }); err != nil {
 			return err
 		}
 	}
-	timeouts := make(map[broker.Timer]time.Duration, len(wanted))
+	timeouts := make(map[accountspec.Timer]time.Duration, len(wanted))
 	for _, timer := range wanted {
 		timeouts[timer] = s.Timeout
 	}
@@ -74,7 +74,7 @@ func (k *Keeper) setTimers(ctx context.Context, of credential.Handle, s Switch, 
 	return k.recordResults(ctx, &r, s, timeouts, w)
 }
 
-func (k *Keeper) wantedTimers(ctx context.Context, of credential.Handle, s Switch) ([]broker.Timer, error) {
+func (k *Keeper) wantedTimers(ctx context.Context, of credential.Handle, s Switch) ([]accountspec.Timer, error) {
 	if s.Timeout == 0 {
 		return nil, nil
 	}
@@ -86,9 +86,9 @@ func (k *Keeper) wantedTimers(ctx context.Context, of credential.Handle, s Switc
 }
 
 // sendDue sends the requests that are due, and notes their results in w. A timer without a timeout is disarmed.
-func (k *Keeper) sendDue(ctx context.Context, r *record, s Switch, timeouts map[broker.Timer]time.Duration, w *watch) {
+func (k *Keeper) sendDue(ctx context.Context, r *record, s Switch, timeouts map[accountspec.Timer]time.Duration, w *watch) {
 	now := k.cfg.Clock()
-	due := slices.DeleteFunc(slices.Clone(r.Timers), func(t broker.Timer) bool { return !w.attempts[t].isDue(timeouts[t], r, now) })
+	due := slices.DeleteFunc(slices.Clone(r.Timers), func(t accountspec.Timer) bool { return !w.attempts[t].isDue(timeouts[t], r, now) })
 	if len(due) == 0 {
 		return
 	}
@@ -117,9 +117,9 @@ func (k *Keeper) sendDue(ctx context.Context, r *record, s Switch, timeouts map[
 }
 
 // recordResults writes a new or ended failure, and removes the timers that are disarmed or have ended.
-func (k *Keeper) recordResults(ctx context.Context, r *record, s Switch, timeouts map[broker.Timer]time.Duration, w *watch) error {
+func (k *Keeper) recordResults(ctx context.Context, r *record, s Switch, timeouts map[accountspec.Timer]time.Duration, w *watch) error {
 	var failure string
-	var remaining []broker.Timer
+	var remaining []accountspec.Timer
 	for _, timer := range r.Timers {
 		a, isTried := w.attempts[timer]
 		switch isUnwanted := timeouts[timer] == 0; {

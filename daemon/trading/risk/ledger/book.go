@@ -12,7 +12,7 @@ import (
 
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -118,14 +118,14 @@ type settlement struct {
 	order  order
 	// isStored means that the order was stored before it was sent. isVoid means that the broker has not placed it.
 	isStored, isVoid bool
-	isUnfollowed     bool                // Warder cannot find out what becomes of the order
-	state            *broker.ListedOrder // from the broker's answer, or nil
+	isUnfollowed     bool               // Warder cannot find out what becomes of the order
+	state            *trade.ListedOrder // from the broker's answer, or nil
 }
 
 // apply adds a settlement to the record.
 func (r *record) apply(s settlement, now time.Time) {
 	o := &s.order
-	if o.Kind == broker.Spot && o.ID != "" && r.knows(o.Symbol, o.ID) {
+	if o.Kind == trade.Spot && o.ID != "" && r.knows(o.Symbol, o.ID) {
 		// A reading has given this ID to an order of unknown outcome. That may have been this order, or an equal one.
 		o.ID, o.SecondID, s.state = "", "", nil
 	}
@@ -140,7 +140,7 @@ func (r *record) apply(s settlement, now time.Time) {
 		return
 	}
 	r.Orders = append(r.Orders, o)
-	if s.state != nil && o.ID != "" && o.Kind == broker.Spot && !s.isUnfollowed {
+	if s.state != nil && o.ID != "" && o.Kind == trade.Spot && !s.isUnfollowed {
 		r.advance(o, s.state, now)
 	}
 	if (s.isUnfollowed || len(r.Orders) > maxUnlimited && !o.IsLimited && !s.isStored) && slices.Contains(r.Orders, o) {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
 )
@@ -26,8 +26,8 @@ const (
 // orderReport is what a broker has said about the spot orders of a record.
 type orderReport struct {
 	began  time.Time
-	open   []broker.ListedOrder
-	states []broker.ListedOrder // from lookups
+	open   []trade.ListedOrder
+	states []trade.ListedOrder // from lookups
 	// searches are by the key of an order without an ID.
 	searches map[string]search
 	asked    []string // the keys of the orders that were looked up or searched
@@ -36,7 +36,7 @@ type orderReport struct {
 
 // search is the result of looking for an order without an ID.
 type search struct {
-	ended         []broker.ListedOrder
+	ended         []trade.ListedOrder
 	isUnsupported bool // the broker has no list of ended orders
 }
 
@@ -95,12 +95,12 @@ func appendNew[T comparable](list []T, v T) []T {
 func (p *orderReport) lookUp(ctx context.Context, reader Account, orders []*order) error {
 	described := map[string][]string{} // the symbols for each ID, because some brokers number the orders of each symbol separately
 	for i := range p.open {
-		if o := &p.open[i]; o.Kind == broker.Spot && o.ID != "" && (!o.FeesUnknown || o.Filled.IsZero()) {
+		if o := &p.open[i]; o.Kind == trade.Spot && o.ID != "" && (!o.FeesUnknown || o.Filled.IsZero()) {
 			described[o.ID] = append(described[o.ID], o.Symbol)
 		}
 	}
 	orders = slices.DeleteFunc(slices.Clone(orders), func(o *order) bool {
-		return o.Kind != broker.Spot || slices.ContainsFunc(described[o.ID], func(name string) bool { return isSamePair(name, o.Symbol) })
+		return o.Kind != trade.Spot || slices.ContainsFunc(described[o.ID], func(name string) bool { return isSamePair(name, o.Symbol) })
 	})
 	slices.SortStableFunc(orders, func(a, b *order) int { return a.Asked.Compare(b.Asked) })
 	p.searches = map[string]search{}
@@ -131,7 +131,7 @@ func (p *orderReport) lookUp(ctx context.Context, reader Account, orders []*orde
 				return nil
 			}
 			if err == nil {
-				state.ID, state.Symbol, state.Kind = o.ID, o.Symbol, broker.Spot
+				state.ID, state.Symbol, state.Kind = o.ID, o.Symbol, trade.Spot
 				p.states = append(p.states, state)
 			}
 			return err
@@ -143,11 +143,11 @@ func (p *orderReport) lookUp(ctx context.Context, reader Account, orders []*orde
 // applyReport brings the spot orders up to date. A report may be older than the record.
 func (r *record) applyReport(p *orderReport, now time.Time) {
 	for _, state := range slices.Concat(p.open, p.states) {
-		if o := r.findSpotOrder(state.Symbol, state.ID); o != nil && state.Kind == broker.Spot {
+		if o := r.findSpotOrder(state.Symbol, state.ID); o != nil && state.Kind == trade.Spot {
 			r.advance(o, &state, now)
 		}
 	}
-	open := slices.DeleteFunc(slices.Clone(p.open), func(o broker.ListedOrder) bool { return o.Kind != broker.Spot })
+	open := slices.DeleteFunc(slices.Clone(p.open), func(o trade.ListedOrder) bool { return o.Kind != trade.Spot })
 	orders := slices.DeleteFunc(slices.Clone(r.Orders), func(o *order) bool { return !slices.Contains(p.asked, o.Key) })
 	// An order that the record describes exactly comes before the allowance of a dead node.
 	slices.SortStableFunc(orders, func(a, b *order) int { return a.LastSent.Compare(b.LastSent) })
@@ -164,7 +164,7 @@ func (r *record) applyReport(p *orderReport, now time.Time) {
 
 // applySearch looks for an order without an ID in lists that were read after began. It ends the search once the order can no longer arrive.
 // isPartial means that the lists lack the ended orders.
-func (r *record) applySearch(o *order, listed []broker.ListedOrder, isPartial bool, began, now time.Time) {
+func (r *record) applySearch(o *order, listed []trade.ListedOrder, isPartial bool, began, now time.Time) {
 	isAllowance := !o.LastSent.IsZero()
 	isComplete := !isAllowance && r.identify(o, listed, now)
 	if o.ID != "" || began.Sub(o.lastArrival()) <= publishDelay {

@@ -9,8 +9,8 @@ import (
 	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"warder/daemon/core/problem"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/internal/version"
 )
 
@@ -38,7 +38,7 @@ func (r *record) canStore(amounts ...money.Amount) bool {
 }
 
 // canStoreFills reports whether encode keeps an order's fills and its owner's coins exact. Too few coins would hide a position.
-func (r *record) canStoreFills(o *order, state *broker.ListedOrder) bool {
+func (r *record) canStoreFills(o *order, state *trade.ListedOrder) bool {
 	owned := zero
 	if c := r.findCoins(o.Owner, o.Symbol); c != nil && o.Side == buy {
 		owned = c.Qty.Add(state.Filled).Sub(o.Filled)

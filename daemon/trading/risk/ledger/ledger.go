@@ -13,6 +13,7 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
@@ -21,24 +22,24 @@ import (
 
 // Account reads one account from its broker. [account.Client] has these methods.
 type Account interface {
-	OpenOrders(context.Context, account.Filter) ([]broker.ListedOrder, error)
-	Positions(context.Context, account.Filter) ([]broker.Position, error)
-	LookUp(ctx context.Context, list, symbol, id string) (broker.ListedOrder, error)
-	Recent(ctx context.Context, list, symbol string, since time.Time) ([]broker.ListedOrder, error)
-	Equity(context.Context, account.Filter) (broker.Equity, error)
-	Flows(ctx context.Context, filter account.Filter, since time.Time) ([]broker.Flow, error)
+	OpenOrders(context.Context, account.Filter) ([]trade.ListedOrder, error)
+	Positions(context.Context, account.Filter) ([]trade.Position, error)
+	LookUp(ctx context.Context, list, symbol, id string) (trade.ListedOrder, error)
+	Recent(ctx context.Context, list, symbol string, since time.Time) ([]trade.ListedOrder, error)
+	Equity(context.Context, account.Filter) (trade.Equity, error)
+	Flows(ctx context.Context, filter account.Filter, since time.Time) ([]trade.Flow, error)
 	Modes(context.Context) ([]string, error)
-	Market(name string) *broker.Market
+	Market(name string) *trade.Market
 }
 
 // Prices values orders and positions. Package market implements it.
 type Prices interface {
 	// Value returns the most that an order can cost. A market order is valued at margin per cent more than the last price.
-	Value(ctx context.Context, order broker.OrderFacts, margin money.Amount) (money.Amount, error)
+	Value(ctx context.Context, order trade.OrderFacts, margin money.Amount) (money.Amount, error)
 	// Worth returns the value of an order's quantity at the last price.
-	Worth(ctx context.Context, order broker.OrderFacts) (money.Amount, error)
+	Worth(ctx context.Context, order trade.OrderFacts) (money.Amount, error)
 	// Price returns the price of a symbol's last trade.
-	Price(ctx context.Context, market *broker.Market, symbol string) (money.Amount, error)
+	Price(ctx context.Context, market *trade.Market, symbol string) (money.Amount, error)
 }
 
 // Config configures a Ledger. Every field but SawOpenOrders is required.
@@ -56,7 +57,7 @@ type Config struct {
 	Halt     func(tx *kv.Tx, of credential.Handle, loss money.Amount, needs *Needs) error
 	IsHalted func(tx *kv.Tx, of credential.Handle) (bool, error)
 	// SawOpenOrders, if set, gets the open orders of each reading. It must neither block nor keep them.
-	SawOpenOrders func(credential.Handle, []broker.ListedOrder)
+	SawOpenOrders func(credential.Handle, []trade.ListedOrder)
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
 	IsLeader func() bool
 	Clock    func() time.Time

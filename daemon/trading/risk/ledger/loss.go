@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
 )
@@ -66,7 +67,7 @@ func (d day) continued(scope string, now time.Time) (next day, ok bool) {
 
 // equityReading is the part of a snapshot that the loss needs.
 type equityReading struct {
-	broker.Equity
+	trade.Equity
 	at     time.Time
 	scope  string
 	since  time.Time // the start of inflow; zero if the count begins with this reading
@@ -126,12 +127,12 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 	// The equity of a unified account also moves with the owner's coins, so it does not count for a bot that only trades spot.
 	filter := needs.LossFilter
 	if len(filter.Kinds) == 0 {
-		filter.Kinds = broker.MarketKinds()
+		filter.Kinds = trade.MarketKinds()
 	}
-	filter.Kinds = slices.DeleteFunc(slices.Clone(filter.Kinds), func(kind broker.MarketKind) bool { return kind == broker.Spot })
+	filter.Kinds = slices.DeleteFunc(slices.Clone(filter.Kinds), func(kind trade.MarketKind) bool { return kind == trade.Spot })
 	hasEquity := false
 	for name, market := range profile.Markets {
-		hasEquity = hasEquity || profile.Account.HasEquity(name) && len(filter.Kinds) > 0 && (market.Kind == broker.Spot || slices.Contains(filter.Kinds, market.Kind))
+		hasEquity = hasEquity || profile.Account.HasEquity(name) && len(filter.Kinds) > 0 && (market.Kind == trade.Spot || slices.Contains(filter.Kinds, market.Kind))
 	}
 	if hasEquity {
 		e.Equity, err = reader.Equity(ctx, filter)
@@ -184,12 +185,12 @@ func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.P
 }
 
 // inDollars returns the value of a flow at the present price.
-func (b *book) inDollars(ctx context.Context, reader Account, profile *broker.Profile, flow broker.Flow) (money.Amount, error) {
+func (b *book) inDollars(ctx context.Context, reader Account, profile *broker.Profile, flow trade.Flow) (money.Amount, error) {
 	if symbol.IsDollar(flow.Asset) {
 		return flow.Amount, nil
 	}
 	err := errors.New("the exchange's profile has no market for it")
-	for _, market := range marketsOf(reader, profile, broker.Spot, broker.Futures) {
+	for _, market := range marketsOf(reader, profile, trade.Spot, trade.Futures) {
 		for _, quote := range []string{"USDT", "USD"} {
 			var price money.Amount
 			if price, err = b.cfg.Prices.Price(ctx, market, market.Spell(flow.Asset, quote)); err == nil {
@@ -204,7 +205,7 @@ func (b *book) inDollars(ctx context.Context, reader Account, profile *broker.Pr
 func (r *record) countLoss(needs *Needs, e *equityReading) {
 	now := valuation{At: e.at, Worth: e.Value}
 	for _, c := range r.Coins {
-		if !e.IncludesSpot && selects(needs.LossFilter, c.Symbol, broker.Spot) {
+		if !e.IncludesSpot && selects(needs.LossFilter, c.Symbol, trade.Spot) {
 			now.Worth = now.Worth.Add(c.Value).Add(c.Cash)
 		}
 	}

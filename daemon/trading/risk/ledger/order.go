@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 )
 
 const (
@@ -63,7 +63,7 @@ type order struct {
 	fills // what the owner's coins include already
 }
 
-// fills is the filled part of a spot order, as in [broker.ListedOrder].
+// fills is the filled part of a spot order, as in [trade.ListedOrder].
 type fills struct {
 	Filled   money.Amount `json:"filled,omitzero"`
 	Cost     money.Amount `json:"cost,omitzero"`
@@ -73,7 +73,7 @@ type fills struct {
 
 // exposure returns how much the order can still add to a position.
 func (o *order) exposure() money.Amount {
-	if o.Kind == broker.Spot && o.Side != buy {
+	if o.Kind == trade.Spot && o.Side != buy {
 		return zero
 	}
 	return rest(o.Value, o.Cost)
@@ -117,7 +117,7 @@ func (e *endedOrders) forget(before time.Time) {
 
 // hasID reports whether this is the spot order with an ID, or the pair that has it.
 func (o *order) hasID(name, id string) bool {
-	return id != "" && (o.ID == id || o.SecondID == id) && o.Kind == broker.Spot && isSamePair(o.Symbol, name)
+	return id != "" && (o.ID == id || o.SecondID == id) && o.Kind == trade.Spot && isSamePair(o.Symbol, name)
 }
 
 // knows reports whether the record has, or lately had, the spot order with this ID. At some brokers, each symbol has its own IDs.
@@ -128,7 +128,7 @@ func (r *record) knows(name, id string) bool {
 
 func (r *record) findSpotOrder(name, id string) *order {
 	for _, o := range r.Orders {
-		if o.ID == id && id != "" && o.Kind == broker.Spot && isSamePair(o.Symbol, name) {
+		if o.ID == id && id != "" && o.Kind == trade.Spot && isSamePair(o.Symbol, name) {
 			return o
 		}
 	}
@@ -140,7 +140,7 @@ func (r *record) remove(o *order) {
 }
 
 // advance brings a spot order, and its owner's coins, up to the state that the broker has reported.
-func (r *record) advance(o *order, state *broker.ListedOrder, now time.Time) {
+func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 	o.Seen = now
 	if state.Filled.Less(o.Filled) || state.FeesUnknown && state.Filled.Sign() > 0 { // an older report, or one without the fees
 		return
@@ -211,7 +211,7 @@ func (r *record) writeOff(o *order) {
 }
 
 // couldBe reports whether an order in a broker's list could be this order, which has no ID.
-func (o *order) couldBe(listed *broker.ListedOrder) bool {
+func (o *order) couldBe(listed *trade.ListedOrder) bool {
 	isInTime := listed.Created.After(o.Sent.Add(-brokerClockError)) && listed.Created.Before(o.lastArrival())
 	isSameName := o.ClientID != "" && listed.ClientID == o.ClientID
 	isOtherName := o.ClientID != "" && listed.ClientID != "" && !isSameName
@@ -220,7 +220,7 @@ func (o *order) couldBe(listed *broker.ListedOrder) bool {
 }
 
 // hasSizeOf reports whether a listed order has this order's size, apart from rounding. A client ID proves nothing: a bot can repeat or copy it.
-func (o *order) hasSizeOf(listed *broker.ListedOrder) bool {
+func (o *order) hasSizeOf(listed *trade.ListedOrder) bool {
 	if !o.Qty.IsZero() {
 		return listed.Qty == o.Qty || listed.Qty == o.Qty.Add(money.FromUnits(1))
 	}
@@ -229,7 +229,7 @@ func (o *order) hasSizeOf(listed *broker.ListedOrder) bool {
 }
 
 // isNewerThan reports whether this order was sent after the broker had created a listed one. Some brokers state only whole seconds.
-func (o *order) isNewerThan(listed *broker.ListedOrder) bool {
+func (o *order) isNewerThan(listed *trade.ListedOrder) bool {
 	precision := time.Millisecond
 	if listed.Created.Nanosecond() == 0 {
 		precision = time.Second
@@ -239,7 +239,7 @@ func (o *order) isNewerThan(listed *broker.ListedOrder) bool {
 
 // identify looks for an order without an ID among the orders that the broker has listed. It returns false if a listed order could be the
 // wanted one, but it is not certain that no other order is meant.
-func (r *record) identify(o *order, listed []broker.ListedOrder, now time.Time) (isComplete bool) {
+func (r *record) identify(o *order, listed []trade.ListedOrder, now time.Time) (isComplete bool) {
 	isComplete = true
 	for i := range listed {
 		candidate := &listed[i]
@@ -269,7 +269,7 @@ func (r *record) identify(o *order, listed []broker.ListedOrder, now time.Time) 
 }
 
 // possibleValue returns the value of the listed orders that a dead node may have sent with its allowance. They may also be the owner's.
-func (r *record) possibleValue(allowance *order, listed []broker.ListedOrder) (sum money.Amount) {
+func (r *record) possibleValue(allowance *order, listed []trade.ListedOrder) (sum money.Amount) {
 	for i := range listed {
 		candidate := &listed[i]
 		value := cmp.Or(money.Max(candidate.Notional, candidate.Cost), allowance.Value)

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"warder/daemon/core/problem"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
@@ -244,8 +244,8 @@ func (b *book) readOrders(ctx context.Context, reader Account, needs *Needs, r *
 	_ = s.orders.lookUp(ctx, reader, r.Orders) // an order that was not looked up keeps counting in full
 	for i := range s.orders.open {
 		o := &s.orders.open[i]
-		isFollowed := o.Kind == broker.Spot && r.findSpotOrder(o.Symbol, o.ID) != nil
-		if !needs.Positions || isFollowed || o.Effect == broker.Reduces || o.Kind == broker.Spot && o.Side == sell || slices.Contains(r.Modes, o.ReducesInMode) {
+		isFollowed := o.Kind == trade.Spot && r.findSpotOrder(o.Symbol, o.ID) != nil
+		if !needs.Positions || isFollowed || o.Effect == trade.Reduces || o.Kind == trade.Spot && o.Side == sell || slices.Contains(r.Modes, o.ReducesInMode) {
 			continue
 		}
 		value, err := UnfilledValue(ctx, b.cfg.Prices, o, needs.Margin)
@@ -260,7 +260,7 @@ func (b *book) readOrders(ctx context.Context, reader Account, needs *Needs, r *
 }
 
 // UnfilledValue returns the most that the rest of an open order can cost.
-func UnfilledValue(ctx context.Context, prices Prices, o *broker.ListedOrder, margin money.Amount) (money.Amount, error) {
+func UnfilledValue(ctx context.Context, prices Prices, o *trade.ListedOrder, margin money.Amount) (money.Amount, error) {
 	if o.NoValue || o.Qty.IsZero() && o.Notional.IsZero() {
 		return zero, fmt.Errorf("the exchange does not say how much the order or strategy %s for %s (%s) can cost; stop it at the exchange", o.ID, o.Symbol, o.List)
 	}
@@ -309,7 +309,7 @@ func (r *reading) addExposure(e Exposure) {
 func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs, r *record, s *snapshot) error {
 	markets := map[string]string{}
 	for _, o := range r.Orders {
-		if o.Kind == broker.Spot {
+		if o.Kind == trade.Spot {
 			markets[o.Symbol] = o.Market
 		}
 	}
@@ -320,7 +320,7 @@ func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs,
 	}
 	s.coinPrice = map[string]money.Amount{}
 	for name, market := range markets {
-		if !selects(needs.Filter, name, broker.Spot) {
+		if !selects(needs.Filter, name, trade.Spot) {
 			continue
 		}
 		price, err := b.cfg.Prices.Price(ctx, reader.Market(market), name)
@@ -333,7 +333,7 @@ func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs,
 }
 
 // selects reports whether a filter, which has symbols, includes a symbol in a kind of market.
-func selects(f account.Filter, name string, kind broker.MarketKind) bool {
+func selects(f account.Filter, name string, kind trade.MarketKind) bool {
 	return (len(f.Kinds) == 0 || slices.Contains(f.Kinds, kind)) && slices.ContainsFunc(f.Symbols, func(other string) bool { return isSamePair(other, name) })
 }
 
@@ -347,7 +347,7 @@ func (b *book) store(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
 	r.Reading = s.reading
 	r.Reading.Exposures = slices.Clone(s.Exposures)
 	for _, e := range s.entries {
-		if e.Kind != broker.Spot || !r.knows(e.Symbol, e.id) {
+		if e.Kind != trade.Spot || !r.knows(e.Symbol, e.id) {
 			r.Reading.addExposure(e.Exposure)
 		}
 	}
@@ -367,7 +367,7 @@ func (r *record) revalueCoins(prices map[string]money.Amount) {
 // includes reports whether the snapshot shows all that an order for futures or margin can add to a position.
 func (s *snapshot) includes(o *order) bool {
 	switch {
-	case o.Kind == broker.Spot:
+	case o.Kind == trade.Spot:
 		return false
 	case o.ID == "":
 		return s.Began.Sub(o.lastArrival()) > listingDelay

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -63,7 +63,7 @@ type Slot struct {
 	// Owner is zero for what the broker reports, because a broker does not know which bot has sent an order.
 	Owner  identity.Principal `json:"owner,omitzero"`
 	Symbol string             `json:"symbol"`
-	Kind   broker.MarketKind  `json:"kind"`
+	Kind   trade.MarketKind   `json:"kind"`
 	Side   string             `json:"side"`
 }
 
@@ -150,7 +150,7 @@ func (r *record) inOpenSales(owner identity.Principal, name string) (qty money.A
 
 func (r *record) spotOrdersOf(owner identity.Principal, name string) []*order {
 	return slices.DeleteFunc(slices.Clone(r.Orders), func(o *order) bool {
-		return o.Owner != owner || o.Kind != broker.Spot || !isSamePair(o.Symbol, name)
+		return o.Owner != owner || o.Kind != trade.Spot || !isSamePair(o.Symbol, name)
 	})
 }
 
@@ -161,7 +161,7 @@ func (r *record) exposures() []Exposure {
 		all = append(all, Exposure{o.Slot, o.exposure()})
 	}
 	for _, c := range r.Coins {
-		all = append(all, Exposure{Slot{c.Owner, c.Symbol, broker.Spot, buy}, c.Value.Add(c.Unconfirmed)})
+		all = append(all, Exposure{Slot{c.Owner, c.Symbol, trade.Spot, buy}, c.Value.Add(c.Unconfirmed)})
 	}
 	return all
 }
@@ -198,7 +198,7 @@ func (r *record) used(b Bound) (sum money.Amount) {
 	return sum
 }
 
-// The sides of an order, as in [broker.OrderFacts].
+// The sides of an order, as in [trade.OrderFacts].
 const (
 	buy  = "buy"
 	sell = "sell"

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -85,7 +86,7 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 	s.ReadAt = r.Reading.Began
 	s.Positions = r.positions(func(slot Slot) (Slot, bool) { return Slot{Symbol: slot.Symbol, Kind: slot.Kind, Side: slot.Side}, true })
 	s.OfBots = r.positions(func(slot Slot) (Slot, bool) {
-		return slot, slot.Kind == broker.Spot && slot.Owner != identity.Principal{}
+		return slot, slot.Kind == trade.Spot && slot.Owner != identity.Principal{}
 	})
 	if needs != nil && !needs.MaxLoss.IsZero() {
 		s.Loss, s.LossSince, s.LossHistory = r.Day.Loss, r.Day.Began, samples
@@ -139,7 +140,7 @@ func (b *book) findSpotSymbol(ctx context.Context, at place) (found place, price
 	}
 	pair := symbol.Parse(at.Symbol)
 	err = errors.New("Warder does not follow spot orders at " + profile.Title)
-	for _, market := range marketsOf(reader, profile, broker.Spot) {
+	for _, market := range marketsOf(reader, profile, trade.Spot) {
 		for _, name := range slices.Compact([]string{market.Spell(pair.Base, pair.Quote), at.Symbol}) {
 			if !isSamePair(name, at.Symbol) || pair.IsContract || !profile.Account.FollowsMarket(market.Name) {
 				continue
@@ -154,7 +155,7 @@ func (b *book) findSpotSymbol(ctx context.Context, at place) (found place, price
 }
 
 // marketsOf returns an account's markets of some kinds, in the order of the kinds.
-func marketsOf(reader Account, profile *broker.Profile, kinds ...broker.MarketKind) (found []*broker.Market) {
+func marketsOf(reader Account, profile *broker.Profile, kinds ...trade.MarketKind) (found []*trade.Market) {
 	for _, kind := range kinds {
 		for _, name := range slices.Sorted(maps.Keys(profile.Markets)) {
 			if market := reader.Market(name); market != nil && market.Kind == kind {

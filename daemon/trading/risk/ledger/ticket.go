@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 )
 
@@ -13,7 +13,7 @@ import (
 type Order struct {
 	Credential credential.Handle
 	Owner      identity.Principal
-	Facts      *broker.OrderFacts // Notional is the most that the order can cost, or 0 if no limit needs that
+	Facts      *trade.OrderFacts // Notional is the most that the order can cost, or 0 if no limit needs that
 	// IsLimited means that a limit on positions or losses applies to the order.
 	IsLimited bool
 	Side      string // as in Facts. An order whose side is unknown is entered once for each side.
@@ -77,7 +77,7 @@ type Settlement struct {
 	// IsSent is false only if the broker has certainly not received the order.
 	IsSent bool
 	// Placement is what the broker has answered. The zero value means that the outcome is unknown.
-	broker.Placement
+	trade.Placement
 	// BatchIDs is from [broker.Call.BatchIDs]. Each ticket gets one of them.
 	BatchIDs []string
 	// IsAnswered means that the broker has answered, and not with an error of its server. IsCutShort means that the node has given up on the
@@ -115,7 +115,7 @@ func (t *Ticket) Settle(result Settlement) {
 		s.order.Key = b.orderKey()
 	}
 	b.settled, b.hasChanged = append(b.settled, s), true
-	if t.order.Kind == broker.Spot {
+	if t.order.Kind == trade.Spot {
 		b.publishSoon()
 	}
 }

@@ -1,0 +1,193 @@
+package accountspec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
+)
+
+// Spec says how Warder reads an account and cancels its orders. Package account sends the requests. ACCOUNTS.md describes the fields.
+type Spec struct {
+	// Interval is the time between two readings while bots trade.
+	Interval time.Duration `yaml:"interval"`
+
+	OK       expr.Expression `yaml:"ok"`        // an answer reports success; the default is the status 200
+	NoAccess expr.Expression `yaml:"no_access"` // the key or the account has no such market
+	Rejected expr.Expression `yaml:"rejected"`  // the broker has certainly not placed a bot's single order
+	// KeyRejected means that a request of Key has failed because of the key. The default is the status 401.
+	KeyRejected expr.Expression `yaml:"key_rejected"`
+
+	// Headers are added to each of Warder's own requests.
+	Headers map[string]string `yaml:"headers"`
+
+	Key       syntax.OneOrMany[KeySpec] `yaml:"key"` // the first that exists in the environment is used
+	Modes     []ModeSpec                `yaml:"modes"`
+	Orders    []OrderListSpec           `yaml:"orders"`
+	Positions []PositionSpec            `yaml:"positions"`
+	Equity    []EquitySpec              `yaml:"equity"`
+	Timers    []TimerSpec               `yaml:"timers"`
+	// Withdrawals lists the withdrawals that the flows of Equity lack.
+	Withdrawals []FlowSpec   `yaml:"withdrawals"`
+	Keys        *KeyListSpec `yaml:"keys"`
+	// NotCovered names the kinds of orders that no entry of Orders cancels.
+	NotCovered []string `yaml:"not_covered"`
+}
+
+// defaultReadingInterval applies to profiles that state no interval.
+const defaultReadingInterval = 5 * time.Second
+
+// ModeSpec says how Warder reads a mode of the account, for the attribute reduces_in_mode.
+type ModeSpec struct {
+	Request Query           `yaml:"request"`
+	Mode    expr.Expression `yaml:"mode"`
+}
+
+// Read returns the modes that the rows of the answer state.
+func (s *ModeSpec) Read(rows []expr.Row) (modes []string, err error) {
+	r := &expr.RowReader{}
+	for _, row := range rows {
+		r.Row = row
+		if mode := r.Text(&s.Mode); mode != "" {
+			modes = append(modes, mode)
+		}
+	}
+	return modes, r.Err
+}
+
+// Profile is what the account's requests need to know of the profile around them.
+type Profile struct {
+	Account      *Spec
+	Environments []wire.Environment
+	Markets      map[string]trade.Market
+	Market       func(host, name string) *trade.Market
+	IsMetered    bool // the work of expressions is bounded
+	// Check returns an error unless the profile's endpoints confirm that a request only reads or cancels, and that it sets a timer if it must.
+	Check func(t *RequestTemplate, e *wire.Environment, a Arguments, setsTimer bool) error
+}
+
+// accountScope is the scope of the account's expressions.
+type accountScope struct {
+	*expr.Scope
+	profile *Profile
+}
+
+// ReadsList reports whether readings of the account include a list of orders.
+func (a *Spec) ReadsList(name string) bool {
+	return syntax.Find(a.Orders, func(l *OrderListSpec) bool { return l.Name == name && l.isReadable() }) != nil
+}
+
+// Compile compiles the account's requests and expressions.
+func (a *Spec) Compile(p *Profile) error {
+	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals) == 0 && a.Keys == nil && a.Rejected.Source == "" {
+		return nil
+	}
+	if a.Interval < 0 {
+		return errors.New("interval must not be negative")
+	}
+	sc := &accountScope{expr.NewRowScope(p.IsMetered), p}
+	errs := []error{sc.CompileAll(expr.Bool, &a.OK, &a.NoAccess, &a.Rejected, &a.KeyRejected), a.compileTimers(sc)}
+	for i := range a.Key {
+		a.Key[i].Request.keyRejected = &a.KeyRejected
+		errs = append(errs, syntax.Within("key", a.Key[i].Request.compile(sc, listOrObject), a.Key[i].compile(sc)))
+	}
+	for i := range a.Modes {
+		if a.Modes[i].Request.InMode != "" {
+			return errors.New("modes: a request that reads a mode cannot depend on one")
+		}
+		errs = append(errs, syntax.Within("modes", a.Modes[i].Request.compile(sc, listOrObject), sc.Compile(&a.Modes[i].Mode, expr.Text)))
+	}
+	for i := range a.Orders {
+		errs = append(errs, syntax.Within(fmt.Sprintf("orders %d (%s)", i+1, a.Orders[i].Name), a.Orders[i].compile(sc)))
+	}
+	for i := range a.Positions {
+		errs = append(errs, syntax.Within(fmt.Sprintf("positions %d", i+1), a.Positions[i].compile(sc)))
+	}
+	for i := range a.Equity {
+		errs = append(errs, syntax.Within(fmt.Sprintf("equity %d", i+1), a.Equity[i].compile(sc)))
+	}
+	for i := range a.Withdrawals {
+		errs = append(errs, syntax.Within(fmt.Sprintf("withdrawals %d", i+1), a.Withdrawals[i].compile(sc)))
+	}
+	if a.Keys != nil {
+		errs = append(errs, syntax.Within("keys", a.Keys.compile(sc)))
+	}
+	return errors.Join(errs...)
+}
+
+// checkMarketNames returns an error if a name is neither empty nor in Markets.
+func (p *Profile) checkMarketNames(names ...string) error {
+	for _, name := range names {
+		if _, exists := p.Markets[name]; !exists && name != "" {
+			return fmt.Errorf("there is no market %q", name)
+		}
+	}
+	return nil
+}
+
+// ReadingInterval returns the time between two readings of an account while its bots trade.
+func (a *Spec) ReadingInterval() time.Duration {
+	return cmp.Or(a.Interval, defaultReadingInterval)
+}
+
+// HasPositions reports whether Warder can read the positions in a market.
+func (a *Spec) HasPositions(market string) bool {
+	return syntax.Find(a.Positions, func(s *PositionSpec) bool { return slices.Contains(s.Markets(), market) }) != nil
+}
+
+// HasEquity reports whether Warder can read an equity that includes the results of a market.
+func (a *Spec) HasEquity(market string) bool {
+	return syntax.Find(a.Equity, func(s *EquitySpec) bool { return slices.Contains(s.Markets, market) }) != nil
+}
+
+// FollowsOrders reports whether Warder can look up an order of a list, also after the order has ended.
+func (a *Spec) FollowsOrders(list string) bool {
+	return syntax.Find(a.Orders, func(l *OrderListSpec) bool { return l.Name == list && len(l.Lookup) > 0 }) != nil
+}
+
+// OCO returns how Warder follows an OCO pair in a list, or nil if it cannot.
+func (a *Spec) OCO(list string) *OCOSpec {
+	if l := syntax.Find(a.Orders, func(l *OrderListSpec) bool { return l.Name == list && l.OCO != nil }); l != nil {
+		return l.OCO
+	}
+	return nil
+}
+
+// FollowsMarket reports whether Warder can look up the orders of a list of a market.
+func (a *Spec) FollowsMarket(market string) bool {
+	return syntax.Find(a.Orders, func(l *OrderListSpec) bool { return len(l.Lookup) > 0 && slices.Contains(l.Markets(), market) }) != nil
+}
+
+// ListsOpenOrders reports whether Warder can read the sizes of open orders.
+func (a *Spec) ListsOpenOrders() bool {
+	return syntax.Find(a.Orders, (*OrderListSpec).isReadable) != nil
+}
+
+// CancelsOpenOrders reports whether Warder can cancel open orders, except those that NotCovered names.
+func (a *Spec) CancelsOpenOrders() bool { return len(a.Orders) > 0 }
+
+// NotCounted names the kinds of orders that readings do not see: those that Warder only cancels, and those of NotCovered.
+func (a *Spec) NotCounted() (kinds []string) {
+	for i := range a.Orders {
+		if kind := a.Orders[i].NotCounted; kind != "" && !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return append(kinds, a.NotCovered...)
+}
+
+// HasAccountCurrencies reports whether the equity of some accounts at the broker is not in dollars.
+func (a *Spec) HasAccountCurrencies() bool {
+	return syntax.Find(a.Equity, func(s *EquitySpec) bool { return s.Currency.Source != "" }) != nil
+}
+
+// FollowsSpot reports whether Warder can look up spot orders. Only then does a bot have own coins.
+func (a *Spec) FollowsSpot() bool {
+	return syntax.Find(a.Orders, func(l *OrderListSpec) bool { return len(l.Lookup) > 0 }) != nil
+}

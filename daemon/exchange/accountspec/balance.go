@@ -1,0 +1,192 @@
+package accountspec
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/syntax"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
+)
+
+// PositionSpec says how Warder reads the positions of a futures or margin market.
+type PositionSpec struct {
+	// Market is a name in the profile's Markets. The expression market of Position overrides it.
+	Market  string `yaml:"market"`
+	Request Query  `yaml:"request"`
+	// Position uses the expressions symbol, side, qty, qty_in_coins, market, kind and skip. If side is empty, the sign of qty decides.
+	Position orderExpressions `yaml:"position"`
+	Skip     expr.Expression  `yaml:"skip"` // the same as skip in Position
+
+	profile *Profile
+}
+
+func (s *PositionSpec) compile(sc *accountScope) error {
+	s.profile = sc.profile
+	s.Position.inherit(&orderExpressions{Skip: s.Skip})
+	if s.Position.Qty.Source == "" || s.Market+s.Position.Market.Source == "" {
+		return errors.New("a position needs qty and a market")
+	}
+	return errors.Join(sc.profile.checkMarketNames(s.Market), s.Request.compile(sc, listOfRows, "symbol"), s.Position.compile(sc))
+}
+
+// Markets returns the names of the markets whose positions the request lists.
+func (s *PositionSpec) Markets() []string { return s.Position.markets(s.profile, s.Market) }
+
+// Kinds returns the kinds of markets whose positions the request lists.
+func (s *PositionSpec) Kinds() []trade.MarketKind { return s.Position.kinds(s.profile, s.Market) }
+
+// NameOf reads the name of the position in a row.
+func (s *PositionSpec) NameOf(row expr.Row) (OrderName, error) {
+	return s.Position.readName(s.profile, s.Market, row)
+}
+
+// Read reads the position with a name that [PositionSpec.NameOf] has returned. Its quantity is 0 if it is closed.
+func (s *PositionSpec) Read(name OrderName) (trade.Position, error) {
+	r := name.row.Reader()
+	qty := r.Exact("qty", &s.Position.Qty, true)
+	if r.Err == nil && qty.IsZero() { // brokers write many things for the side of a closed position
+		return trade.Position{}, nil
+	}
+	position := trade.Position{OrderFacts: s.Position.facts(r, name)}
+	switch {
+	case qty.Sign() < 0 && position.Side == "buy":
+		r.Failf("qty is negative, but the position is long")
+	case qty.Sign() < 0:
+		position.Side = "sell"
+	case position.Side == "":
+		position.Side = "buy"
+	}
+	position.Qty = trade.RoundUp(qty.Abs())
+	position.AtMarket = true
+	if r.Err != nil {
+		return trade.Position{}, fmt.Errorf("the position in %q: %w", name.Symbol, r.Err)
+	}
+	return position, nil
+}
+
+// ErrNotInDollars means that a daily loss limit cannot work, because it counts dollars.
+var ErrNotInDollars = problem.Internal("the account is not kept in dollars")
+
+// EquitySpec says how Warder reads the value of one account in dollars, and what has moved into it or out of it.
+type EquitySpec struct {
+	// Markets names the markets whose results the value includes.
+	Markets []string        `yaml:"markets"`
+	Request Query           `yaml:"request"`
+	Value   expr.Expression `yaml:"value"` // of a row; the rows are added
+	Skip    expr.Expression `yaml:"skip"`
+	// Currency is that of Value, if the account can have another one than dollars. Such an account has no daily loss limit.
+	Currency expr.Expression `yaml:"currency"`
+	// IncludesSpot means that the value includes the coins that spot orders buy.
+	IncludesSpot bool       `yaml:"includes_spot"`
+	Flows        []FlowSpec `yaml:"flows"`
+}
+
+func (s *EquitySpec) compile(sc *accountScope) error {
+	if len(s.Markets) == 0 {
+		return errors.New("markets is missing")
+	}
+	errs := []error{sc.profile.checkMarketNames(s.Markets...), s.Request.compile(sc, listOrObject),
+		syntax.Within("value", sc.Compile(&s.Value, expr.Text)), sc.CompileAll(expr.Bool, &s.Skip), sc.CompileAll(expr.Text, &s.Currency)}
+	for i := range s.Flows {
+		errs = append(errs, syntax.Within("flows", s.Flows[i].compile(sc)))
+	}
+	return errors.Join(errs...)
+}
+
+// Read returns the value of the rows, rounded down.
+func (s *EquitySpec) Read(rows []expr.Row) (money.Amount, error) {
+	r, total := &expr.RowReader{}, money.Amount{}
+	for _, row := range rows {
+		if r.Row = row; !r.IsTrue(&s.Skip) {
+			if currency := r.Text(&s.Currency); s.Currency.Source != "" && !symbol.IsDollar(currency) {
+				r.Failf("%w, but in %.8q", ErrNotInDollars, currency)
+			}
+			total = total.Add(r.Exact("the equity", &s.Value, true))
+		}
+	}
+	return trade.RoundDown(total), r.Err
+}
+
+// FlowSpec says how Warder reads deposits, withdrawals and transfers.
+type FlowSpec struct {
+	Request Query           `yaml:"request"`
+	Asset   expr.Expression `yaml:"asset"`
+	Amount  expr.Expression `yaml:"amount"`
+	// Time is needed if the broker can also list entries from before the requested time.
+	Time expr.Expression `yaml:"time"`
+	Skip expr.Expression `yaml:"skip"`
+	// Booked is the time of an outflow, if there is no Time. Warder does not select entries by it.
+	Booked expr.Expression `yaml:"booked"`
+	// ID is needed if an entry can change, for example its status.
+	ID expr.Expression `yaml:"id"`
+	// NotOutflow marks a negative entry that is no withdrawal or transfer, such as one side of a conversion.
+	NotOutflow expr.Expression `yaml:"not_outflow"`
+}
+
+func (s *FlowSpec) compile(sc *accountScope) error {
+	s.Request.stopAtOlderRows(&s.Time)
+	return errors.Join(s.Request.compile(sc, listOfRows, "since_ms", "since_s", "since_iso"), sc.Compile(&s.Asset, expr.Text),
+		sc.Compile(&s.Amount, expr.Text), sc.CompileAll(expr.Text, &s.Time, &s.Booked, &s.ID), sc.CompileAll(expr.Bool, &s.Skip, &s.NotOutflow))
+}
+
+// Read returns the flows in the rows, for a request with these arguments. It rounds up, so that no loss looks too small.
+func (s *FlowSpec) Read(rows []expr.Row, a Arguments) (flows []trade.Flow, err error) {
+	r := &expr.RowReader{}
+	for _, row := range rows {
+		if r.Row = row; r.IsTrue(&s.Skip) {
+			continue
+		}
+		if at := r.Time("time", &s.Time); !at.IsZero() && at.Before(a.Since) {
+			continue
+		}
+		flow := trade.Flow{Asset: r.Text(&s.Asset), Amount: trade.RoundUp(r.Exact("amount", &s.Amount, true))}
+		if !wire.IsSafeIdentifier(flow.Asset) {
+			r.Failf("asset is not valid")
+		}
+		if !flow.Amount.IsZero() {
+			flows = append(flows, flow)
+		}
+	}
+	return flows, syntax.Within("an entry of the ledger", r.Err)
+}
+
+// HasOutflows reports whether an entry can be an outflow.
+func (s *FlowSpec) HasOutflows() bool { return s.NotOutflow.Source != "yes" }
+
+// ReadOutflows returns the rows with a negative amount, for a request with these arguments. With an error, it returns those that it could read.
+func (s *FlowSpec) ReadOutflows(rows []expr.Row, a Arguments) (outflows []trade.Outflow, err error) {
+	for _, row := range rows {
+		r := row.Reader()
+		if r.IsTrue(&s.Skip) || r.IsTrue(&s.NotOutflow) {
+			continue
+		}
+		at := r.Time("time", &s.Time)
+		o := trade.Outflow{ID: r.Text(&s.ID), Asset: r.Text(&s.Asset), Time: cmp.Or(at, r.Time("booked", &s.Booked))}
+		o.Amount = trade.RoundUp(r.Exact("amount", &s.Amount, true).Neg())
+		if !wire.IsSafeIdentifier(o.Asset) {
+			r.Failf("asset is not valid")
+		}
+		if !wire.IsSafeIdentifier(o.ID) {
+			entry, _ := json.Marshal([]any{row.Key, row.Fields}) // the fields come from JSON
+			o.ID = shortDigest(cmp.Or(o.ID, string(entry)))
+		}
+		if err = cmp.Or(err, r.Err); r.Err == nil && o.Amount.Sign() > 0 && (at.IsZero() || !at.Before(a.Since)) {
+			outflows = append(outflows, o)
+		}
+	}
+	return outflows, syntax.Within("a withdrawal or a transfer", err)
+}
+
+func shortDigest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:12])
+}
