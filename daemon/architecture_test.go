@@ -26,6 +26,9 @@ const (
 // products are the folders of daemon. Each imports only those before it.
 const products = "core|signin|exchange|secrets|trading|devices|alerts"
 
+// exchangeOrder lists the packages below daemon/exchange. Each imports only those before it.
+const exchangeOrder = "money symbol syntax wire allowlist fixmsg framing wallet secretfield trade expr loginspec accountspec broker wsstream fixsession profiles catalog profile"
+
 // within returns the pattern for all packages in some of the products.
 func within(products string) string { return `daemon/(` + products + `)(/.*)?` }
 
@@ -60,6 +63,12 @@ func brokenRules(importer, imported string) (broken []string) {
 			broken = append(broken, r.rule)
 		}
 	}
+	place := func(name string) int {
+		return slices.IndexFunc(strings.Fields(exchangeOrder), func(short string) bool { return name == "daemon/exchange/"+short })
+	}
+	if strings.HasPrefix(importer, "daemon/exchange/") && strings.HasPrefix(imported, "daemon/exchange/") && place(imported) >= place(importer) {
+		broken = append(broken, "a package of exchange imports only those before it in: "+exchangeOrder)
+	}
 	return broken
 }
 
@@ -71,6 +80,9 @@ func TestLayering(t *testing.T) {
 	for importer, imports := range all {
 		if strings.HasPrefix(importer, "daemon/") && !regexp.MustCompile("^"+within(products)+"$").MatchString(importer) {
 			t.Errorf("%s belongs to none of the products %s", importer, products)
+		}
+		if short, isInExchange := strings.CutPrefix(importer, "daemon/exchange/"); isInExchange && !slices.Contains(strings.Fields(exchangeOrder), short) {
+			t.Errorf("%s has no place in exchangeOrder", importer)
 		}
 		for _, imported := range imports {
 			for _, rule := range brokenRules(importer, imported) {
@@ -86,6 +98,7 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 		{"internal/durable", "keystore/kv"}, {"cli/agent", "daemon/exchange/broker"}, {"cli", "keystore"}, {"daemon", "cli"},
 		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/rpc"}, {"daemon/core/rpc", "daemon/core"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
 		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/rpc", "api/warder/v1/warderv1connect"}, {"daemon/devices/ca", "daemon/trading/risk"},
+		{"daemon/exchange/expr", "daemon/exchange/broker"}, {"daemon/exchange/wire", "daemon/exchange/expr"}, {"daemon/exchange/broker", "daemon/exchange/catalog"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
 		{"cli/warder", "internal/stubexchange"}, {"daemon/core/token", "internal/virtualtime"},
 	} {

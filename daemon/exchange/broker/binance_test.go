@@ -380,14 +380,6 @@ func TestAmbiguousJSONIsRefused(t *testing.T) {
 	}
 }
 
-// The index of a JSON text has a pointer for each value. With a long name above many values, a small request would need gigabytes.
-func TestLongNamesInJSONAreRefused(t *testing.T) {
-	text := `{"` + strings.Repeat("a", 200<<10) + `":[` + strings.Repeat("0,", 4000) + `0]}`
-	if err := broker.IndexJSON([]byte(text)); !errors.Is(err, wire.ErrMalformed) {
-		t.Errorf("got %v, want %v", err, wire.ErrMalformed)
-	}
-}
-
 // Sign must not use values from a token that the caller sent, because nobody verified it. Here the caller's token has another time.
 func TestSignIgnoresTheCallersToken(t *testing.T) {
 	list := readVectors(t, "testdata/resign.json")

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
 )
 
@@ -70,7 +71,7 @@ func TestSignatureCoverage(t *testing.T) {
 	k := newKeys(t)
 	fields := map[string][]byte{"api_key": []byte(testKey), "passphrase": []byte(testPassphrase), "client_id": []byte("12345"), "user_id": []byte("12345"), "secret": []byte(testSecret),
 		"ed25519_key": []byte(pemKey(t, k.ed25519)), "rsa_key": []byte(pemKey(t, k.rsa)), "ec_key": []byte(pemKey(t, k.p256)), "ed25519_seed": []byte(b64(k.ed25519.Seed())),
-		"orderly_secret": broker.EncodeBase58([32]byte(k.ed25519.Seed())), "account_id": []byte("0x1234"), "app_id": []byte("4711")}
+		"orderly_secret": secretfield.EncodeBase58([32]byte(k.ed25519.Seed())), "account_id": []byte("0x1234"), "app_id": []byte("4711")}
 	fields["device_id"] = []byte(testSecret)
 	fields["username"], fields["password"] = []byte("user"), []byte(testPassphrase)
 	tested := map[string]bool{}

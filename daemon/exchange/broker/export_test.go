@@ -43,15 +43,6 @@ func Eval(source string, r wire.Request, types map[string]string, values map[str
 	return v.Bytes, err
 }
 
-// IndexJSON parses a JSON text in the same way as the body of a request.
-func IndexJSON(text []byte) error {
-	_, err := wire.ParseJSON(text)
-	return err
-}
-
-// EncodeBase58 encodes a seed.
-func EncodeBase58(seed [32]byte) []byte { return secretfield.EncodeBase58(seed) }
-
 // Operations returns the names of all operations.
 func Operations() []string {
 	onRequests, _ := expr.Functions()
@@ -197,5 +188,3 @@ func (s *Signed) OrderID(body []byte) string { return s.profile.OrderIDIn(body) 
 
 // OrderIDIn returns the ID of a new order in a response of the profile's exchange, or "".
 func (p *Profile) OrderIDIn(body []byte) string { return p.orderIDIn(wire.DecodeAnswer(body), 0) }
-
-var ExtractSession = secretfield.ExtractSession

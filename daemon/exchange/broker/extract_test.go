@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/secretfield"
 	"warder/internal/usertext/usertexttest"
 )
@@ -141,7 +140,7 @@ func TestSessionsAreFoundAsPeopleCopyThem(t *testing.T) {
 		session + "\n": session, escaped: session, `"` + escaped + `"`: session, `'42["auth",{"session":"` + escaped + `","isDemo":0}]'`: session, "demo123": "demo123",
 		`42["auth",{"sessionToken":"a"}]`: "", `42["auth",{"session":"a"`: "",
 	} {
-		if got, err := broker.ExtractSession([]byte(given)); string(got) != want || (err != nil) != (want == "") {
+		if got, err := secretfield.ExtractSession([]byte(given)); string(got) != want || (err != nil) != (want == "") {
 			t.Errorf("%s: got %s and the error %v, want %s", given, got, err, want)
 		}
 	}

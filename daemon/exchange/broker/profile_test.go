@@ -348,15 +348,3 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
-
-// The index must refuse every text that is not valid JSON.
-func FuzzIndexJSON(f *testing.F) {
-	for _, s := range []string{`{"a":[1,2.5e-3,"x\u00e9",null,true],"b":{"c":{}}}`, `{"a":1,"a":2}`, ` 1 `, `"\ud800"`, `[1,]`, `01`} {
-		f.Add(s)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if broker.IndexJSON([]byte(text)) == nil && !json.Valid([]byte(text)) {
-			t.Fatalf("accepted, although it is not JSON: %q", text)
-		}
-	})
-}

@@ -184,3 +184,29 @@ func moduleRoot(t *testing.T) string {
 	t.Fatal("no go.mod above the package")
 	return ""
 }
+
+// The YAML library sets each exported field that has no tag. A profile could then replace what Warder compiles from it.
+func TestProfilesCannotSetCompiledFields(t *testing.T) {
+	seen := map[reflect.Type]bool{}
+	var check func(reflect.Type)
+	check = func(part reflect.Type) {
+		switch kind := part.Kind(); {
+		case kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map:
+			check(part.Elem())
+		case kind == reflect.Struct && !seen[part]:
+			seen[part] = true
+			for field := range part.Fields() {
+				if key := field.Tag.Get("yaml"); key == "" && (field.IsExported() || field.Anonymous) {
+					t.Errorf(`%s.%s needs a key, or the tag yaml:"-"`, part, field.Name)
+				} else if key != "" && key != "-" {
+					check(field.Type)
+				}
+			}
+		}
+	}
+	check(reflect.TypeFor[broker.Profile]())
+	check(reflect.TypeFor[broker.Addition]())
+	if !seen[reflect.TypeFor[expr.Expression]()] {
+		t.Error("the test no longer reaches the expressions of a profile")
+	}
+}
