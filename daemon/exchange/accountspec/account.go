@@ -1,3 +1,5 @@
+// Package accountspec builds the requests that read an account and cancel its orders, and reads their answers. It sends nothing.
+// ../broker/ACCOUNTS.md describes their keys.
 package accountspec
 
 import (

@@ -1,3 +1,4 @@
+// Package allowlist compiles a profile's lists of parameters, see [Sets], and refuses a request that has any other.
 package allowlist
 
 import (
@@ -276,9 +277,6 @@ func (p Param) ruleForMember(x *wire.JSON, i int, signed []wire.Place) (Param, e
 	}
 	return allowed, nil
 }
-
-// This file writes the addition that would allow a refused request. An administrator will paste it, so it repeats only harmless
-// characters of the request, and quotes them.
 
 // UnknownError is the refusal of a parameter that the profile does not list.
 type UnknownError struct {

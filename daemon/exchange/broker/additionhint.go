@@ -12,6 +12,9 @@ import (
 	"warder/daemon/exchange/wire"
 )
 
+// This file writes the addition that would allow a refused request. An administrator will paste it, so it repeats only harmless
+// characters of the request, and quotes them.
+
 // maxHintParams is the largest number of parameters in a hint.
 const maxHintParams = 16
 

@@ -46,7 +46,7 @@ type Profile struct {
 	AnyFields bool `yaml:"any_fields"`
 
 	Clock struct {
-		Unit   string        `yaml:"unit"`   // the unit of the broker's timestamps, see expr.formatTime
+		Unit   string        `yaml:"unit"`   // the unit of the broker's timestamps, see expr.CheckTimeUnit
 		Window time.Duration `yaml:"window"` // how long the broker accepts a signed request
 	} `yaml:"clock"`
 
@@ -278,9 +278,6 @@ func (p *Profile) checkFieldNames(names []string) error {
 	}
 	return nil
 }
-
-// This file reads the files that administrators store. A file has YAML documents: a profile, additions to a built-in profile, or a
-// profile and additions to it.
 
 // storedParts are the fields of a [Profile] that stored files need.
 type storedParts struct {

@@ -237,7 +237,7 @@ func (r *review) checkAttributes(x *broker.Attributes, at string) {
 	})
 }
 
-// This file compares the names that expressions read with the parameters that endpoints allow.
+// The rest of this file compares the names that expressions read with the parameters that endpoints allow.
 
 // objectRule says which parameters an object of a request can have. It is the counterpart of a [wire.Object].
 type objectRule struct {

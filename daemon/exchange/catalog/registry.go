@@ -1,3 +1,4 @@
+// Package catalog finds the built-in profiles, see [Builtin]. It also loads the files that administrators store, and reviews their rules.
 package catalog
 
 import (

@@ -15,6 +15,9 @@ import (
 	"warder/daemon/exchange/syntax"
 )
 
+// This file reads the files that administrators store. A file has YAML documents: a profile, additions to a built-in profile, or a
+// profile and additions to it.
+
 // NameInFile returns the name of the profile that a file defines or extends, or "". It checks nothing else.
 func NameInFile(text []byte) string {
 	var document yaml.Node

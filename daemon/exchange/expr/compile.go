@@ -1,3 +1,5 @@
+// Package expr is the expression language of profiles; docs/reference/profiles.md lists its functions. A [Scope] compiles an
+// [Expression] once. The expression then reads an [Evaluation], or a [Row] of an answer.
 package expr
 
 import (
@@ -70,7 +72,7 @@ type Evaluation struct {
 	Vars     []Value // in the order of their definitions
 	// CallerSignature is the signature that the caller made with a lease. It is set only while a lease is verified.
 	CallerSignature []byte
-	// Symbols finds the symbol for an ID in an order. If it is nil, an expression that needs it sets lacksSymbols.
+	// Symbols finds the symbol for an ID in an order. If it is nil, an expression that needs it sets LacksSymbols.
 	Symbols      trade.SymbolLookup
 	LacksSymbols bool
 
@@ -140,7 +142,7 @@ func (s *Scope) AllowSymbolOf() {
 // Forbid removes an operation.
 func (s *Scope) Forbid(name string) { delete(s.operations, name) }
 
-// AddVariable declares a variable, and assigns it the next free index in evaluation.vars.
+// AddVariable declares a variable, and assigns it the next free index in Evaluation.Vars.
 func (s *Scope) AddVariable(name string, t Type) {
 	i := len(s.vars)
 	s.vars[name] = Expression{Result: t, Evaluate: func(e *Evaluation) (Value, error) { return e.Vars[i], nil }}

@@ -1,3 +1,4 @@
+// Package fixmsg parses and encodes FIX messages, and converts them from and to the JSON that profiles describe.
 package fixmsg
 
 import (

@@ -1,3 +1,4 @@
+// Package fixsession follows one FIX connection of a bot, and matches the broker's answers to its orders. [Session] shows the steps.
 package fixsession
 
 import (

@@ -1,3 +1,5 @@
+// Package framing converts the frames of a WebSocket from and to the JSON that profiles describe. It knows Socket.IO, MessagePack,
+// Binance's SBE and server-sent events. Begin with [Name.NewCodec].
 package framing
 
 import (

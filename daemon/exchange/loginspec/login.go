@@ -1,3 +1,5 @@
+// Package loginspec has the recipes with which a node gets a broker's tokens, and answers a bot's request for their stand-ins.
+// ../broker/LOGINS.md describes their keys.
 package loginspec
 
 import (

@@ -1,3 +1,4 @@
+// Package secretfield extracts, decodes and derives the fields of a credential, such as an API secret or a private key.
 package secretfield
 
 import (

@@ -1,3 +1,4 @@
+// Package syntax has what all parts of a profile's YAML share: names, lists, placeholders, and errors that say where a mistake is.
 package syntax
 
 import (

@@ -1,3 +1,4 @@
+// Package trade says in one form for all exchanges what orders, positions, balances and markets are. Limits decide on these facts.
 package trade
 
 import (

@@ -1,3 +1,4 @@
+// Package wallet has the keys of Ethereum wallets, and the digest that they sign for an action at Hyperliquid.
 package wallet
 
 import (

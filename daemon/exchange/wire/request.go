@@ -1,3 +1,5 @@
+// Package wire parses and edits requests to brokers, and reads their JSON answers. A request keeps the bytes that its caller wrote, and
+// one that two servers could read differently is refused. Begin with [Dialect.ParseRequest].
 package wire
 
 import (
@@ -63,7 +65,7 @@ const (
 	ContentOther BodyKind = "other"
 )
 
-// Parsed is a request to a broker. Policies decide on it, and the same Parsed is then signed.
+// Parsed is a request to a broker. Policies decide on it, and the same value is then signed.
 type Parsed struct {
 	Method, Scheme, Host, Path string
 	sentMethod                 string   // set if a header says to read the request with another method

@@ -1,3 +1,4 @@
+// Package wsstream follows one WebSocket of a bot: it parses the bot's messages, and reads and redacts the broker's. Begin with [New].
 package wsstream
 
 import (
