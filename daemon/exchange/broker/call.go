@@ -159,10 +159,12 @@ type LeasedCall struct{ *Call }
 // Verify signs a copy of the request with the lease, and returns [wire.ErrLease] if the copy differs from the original.
 func (c *Call) Verify(lease *secretfield.Fields, now time.Time) (LeasedCall, error) {
 	if c.tokenCall != nil {
-		verified, err := *c, error(nil)
-		if verified.tokenCall, err = c.tokenCall.Verify(c.request, lease); err != nil {
+		withLease, err := c.tokenCall.Verify(c.request, lease)
+		if err != nil {
 			return LeasedCall{}, err
 		}
+		verified := *c
+		verified.tokenCall = withLease
 		return LeasedCall{&verified}, nil
 	}
 	err := c.verify(lease, now, wire.HostAndPath{})
