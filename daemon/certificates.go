@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
+	"warder/internal/wait"
 )
 
 // maintainCertificates keeps the node's certificate and trusted roots up to date. On the leader, it also rotates the CA.
@@ -19,7 +20,7 @@ func (m *member) maintainCertificates(ctx context.Context) error {
 	changes := m.db.Watch(pki.Prefix(), seal.MemberRecordsPrefix())
 	defer changes.Close()
 	logged := ""
-	return repeat(ctx, clockPollInterval, changes.C(), func() error {
+	return wait.Repeat(ctx, clockPollInterval, changes.C(), func() error {
 		if err := m.updateCertificates(ctx); err == nil {
 			logged = ""
 		} else if err.Error() != logged && ctx.Err() == nil {

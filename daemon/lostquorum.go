@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/core/seal"
+	"warder/internal/wait"
 )
 
 // A node recovers from a lost quorum in these steps. After a crash it repeats steps 2 to 4.
@@ -42,9 +43,7 @@ func (m *member) recoverQuorum(ctx context.Context) error {
 			m.logger.Warn("the quorum is recovered: this node is the only member")
 			break
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(evictionRetryInterval):
+		if wait.Sleep(ctx, evictionRetryInterval) == nil {
 			m.logger.Warn("cannot complete the recovery of the quorum yet; will retry", "error", err)
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/signin"
 	"warder/internal/version"
+	"warder/internal/wait"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -249,13 +250,9 @@ const awaitTimeout = 20 * time.Second
 func pollUntil(ctx context.Context, what string, done func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
 	for !done() {
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, 10*time.Millisecond) != nil {
 			return fmt.Errorf("%s: %w", what, context.Cause(ctx))
-		case <-tick.C:
 		}
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/socket"
 	"warder/daemon/signin"
+	"warder/internal/wait"
 )
 
 // registerParts connects the parts of all features to the member. It refuses a feature that has no part in a restore, because a restore
@@ -85,7 +86,7 @@ const clockPollInterval = time.Second
 // runJobs runs each job when the node's wall clock says that it is due. Only slow jobs run beside others.
 func (m *member) runJobs(ctx context.Context) error {
 	poll := func(steps ...func()) {
-		_ = repeat(ctx, clockPollInterval, nil, func() error { // it fails only if this function does
+		_ = wait.Repeat(ctx, clockPollInterval, nil, func() error { // it fails only if this function does
 			for _, step := range steps {
 				step()
 			}
@@ -118,23 +119,6 @@ func (m *member) whenDue(ctx context.Context, name string, job feature.Job) func
 			if err := job.Run(ctx); err != nil && ctx.Err() == nil {
 				m.logger.Warn("a periodic job failed; will retry", "feature", name, "error", err)
 			}
-		}
-	}
-}
-
-// repeat calls step now, after each interval, and after each signal on changes, until ctx ends or step fails. changes may be nil.
-func repeat(ctx context.Context, interval time.Duration, changes <-chan struct{}, step func() error) error {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
-	for {
-		if err := step(); err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-changes:
-		case <-tick.C:
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"warder/daemon/core/backup"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
+	"warder/internal/wait"
 )
 
 var errNotMember = errors.New("the node is not a member of this cluster, or its certificate belongs to another HSM or key")
@@ -48,7 +49,7 @@ const savePeersInterval = 5 * time.Second
 func (m *member) savePeersLoop(ctx context.Context) error {
 	changes := m.db.Watch(seal.EvictionsPrefix(), seal.MemberRecordsPrefix())
 	defer changes.Close()
-	return repeat(ctx, savePeersInterval, changes.C(), func() error { return m.savePeers(ctx) })
+	return wait.Repeat(ctx, savePeersInterval, changes.C(), func() error { return m.savePeers(ctx) })
 }
 
 // savePeers writes the present members and removed nodes to node.json. It does nothing while the node is out of date.

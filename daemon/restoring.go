@@ -24,6 +24,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/trading/brokerlogin"
 	"warder/hsm"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
@@ -115,10 +116,8 @@ func (m *member) awaitRotations(ctx context.Context, report backup.ProgressFunc)
 		report(&warderv1.Progress{
 			Step: "the cluster serves requests, and rotates its data keys", Done: uint64(rotation.Resealed), Total: uint64(rotation.Records), Unit: "records",
 		})
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, 100*time.Millisecond) != nil {
 			return context.Cause(ctx)
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

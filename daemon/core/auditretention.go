@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
 	"warder/internal/version"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
@@ -24,12 +25,7 @@ type auditRetention struct {
 }
 
 func (r *auditRetention) run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(time.Second):
-		}
+	for wait.Sleep(ctx, time.Second) == nil {
 		if !r.node.Current() {
 			continue
 		}
@@ -39,6 +35,7 @@ func (r *auditRetention) run(ctx context.Context) error {
 		}
 		r.failure.Store(&err)
 	}
+	return nil
 }
 
 func (r *auditRetention) apply(ctx context.Context, rule config.Retention) error {

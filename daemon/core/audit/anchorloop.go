@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/api/verify"
+	"warder/internal/wait"
 )
 
 // Run stores an anchor of the log in every interval, and a last one when the context ends. Before the first anchor, it checks
@@ -16,19 +17,16 @@ import (
 func (s *AnchorStore) Run(ctx context.Context, log *Log, interval time.Duration, logger *slog.Logger) error {
 	a := anchorLoop{store: s, log: log, logger: logger}
 	for ctx.Err() == nil {
-		wait := interval
+		pause := interval
 		switch err := a.anchorNow(ctx, log.Checkpoint); {
 		case ctx.Err() != nil: // ignore err: the cancellation may have caused it
 		case errors.Is(err, verify.ErrRewritten), errors.Is(err, verify.ErrTruncated):
 			return log.fail(err)
 		case err != nil:
-			wait = min(interval, anchorRetry)
+			pause = min(interval, anchorRetry)
 			logger.Debug("cannot anchor the audit log's checkpoint yet; will retry", "error", err)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
+		_ = wait.Sleep(ctx, pause) // the loop ends with ctx
 	}
 	a.anchorOnShutdown(ctx)
 	return nil

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/internal/format0"
 	"warder/internal/version"
+	"warder/internal/wait"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -90,10 +91,8 @@ func (r *Records) Run(ctx context.Context) error {
 			logged = err.Error()
 			r.cfg.Logger.Warn("migration: not finished yet; will retry", "error", err)
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(retryDelay):
+		if wait.Sleep(ctx, retryDelay) != nil {
+			break
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/internal/format"
 	"warder/internal/version"
+	"warder/internal/wait"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -109,10 +110,8 @@ func (m *Manager) Warnings() []string {
 // Run switches features on and off until ctx ends. It returns an error if this program is too old for the cluster's data.
 func (m *Manager) Run(ctx context.Context) error {
 	defer m.watcher.Close()
-	tick := time.NewTicker(checkInterval)
-	defer tick.Stop()
 	logged := ""
-	for {
+	return wait.Repeat(ctx, checkInterval, m.watcher.C(), func() error {
 		err := m.advance(ctx)
 		// Catch up with the leader before stopping: the feature may have been switched off while this node was down.
 		if isTooOld(err) && m.cfg.DB.Barrier(ctx) == nil {
@@ -124,13 +123,8 @@ func (m *Manager) Run(ctx context.Context) error {
 			logged = err.Error()
 			m.cfg.Logger.Warn("cannot check or change the cluster's features; will retry", "error", err)
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-m.watcher.C():
-		case <-tick.C:
-		}
-	}
+		return nil
+	})
 }
 
 func isTooOld(err error) bool { return errors.Is(err, ErrTooOld) || errors.Is(err, format.ErrUnknown) }

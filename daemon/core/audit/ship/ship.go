@@ -18,6 +18,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/audit"
 	"warder/internal/durable"
+	"warder/internal/wait"
 )
 
 // Receiver takes batches of records.
@@ -74,10 +75,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 		}
 		s.failure.Store(&err)
 		if sent < batchSize {
-			select {
-			case <-ctx.Done():
-			case <-time.After(pause):
-			}
+			_ = wait.Sleep(ctx, pause) // the loop ends with ctx
 		}
 	}
 	return nil
