@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/core/feature"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/daemon/exchange/catalog"
@@ -64,10 +65,6 @@ type custodyKeySource struct {
 	db *kv.DB
 }
 
-func (c custodyKeySource) CustodyID(ctx context.Context) (id hsm.KEKID, err error) {
-	err = c.db.View(ctx, func(tx *kv.Tx) error {
-		id, err = seal.CustodyKEKID(tx)
-		return err
-	})
-	return id, err
+func (c custodyKeySource) CustodyID(ctx context.Context) (hsm.KEKID, error) {
+	return kvread.View(ctx, c.db, seal.CustodyKEKID)
 }

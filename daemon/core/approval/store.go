@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/problem"
 	"warder/keystore/kv"
@@ -168,37 +169,29 @@ func (s *Store) Get(ctx context.Context, caller access.Caller, hash string) (req
 
 // List returns the requests of which the caller is the requester or an approver.
 func (s *Store) List(ctx context.Context, caller access.Caller) ([]Request, error) {
-	all, err := s.all(ctx)
+	all, err := kvread.List[Request](ctx, s.cfg.DB, kv.K(requestPrefix))
 	return slices.DeleteFunc(all, func(r Request) bool { return !s.maySee(caller, r) }), err
 }
 
 // Pending returns every request that lacks approvals, whoever may see it.
 func (s *Store) Pending(ctx context.Context) ([]Request, error) {
-	all, err := s.all(ctx)
+	all, err := kvread.List[Request](ctx, s.cfg.DB, kv.K(requestPrefix))
 	return slices.DeleteFunc(all, func(r Request) bool { return s.State(r) != Pending }), err
-}
-
-func (s *Store) all(ctx context.Context) ([]Request, error) {
-	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]Request, error) { return kvjson.List[Request](tx, kv.K(requestPrefix)) })
 }
 
 // DeleteExpired deletes the requests whose lifetime has ended.
 func (s *Store) DeleteExpired(ctx context.Context) error {
-	all, err := s.all(ctx)
+	all, err := kvread.List[Request](ctx, s.cfg.DB, kv.K(requestPrefix))
 	if err != nil {
 		return err
 	}
 	expired := slices.DeleteFunc(all, func(r Request) bool { return s.cfg.Clock().Before(r.Expires) })
-	for batch := range slices.Chunk(expired, kv.MaxOperations/4) {
-		err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-			for _, request := range batch {
-				request.delete(tx)
-			}
-			return nil
-		})
-		if err != nil {
-			return fmt.Errorf("delete expired approvals: %w", err)
-		}
+	err = kvwrite.Each(ctx, s.cfg.DB, expired, kv.MaxOperations/4, func(tx *kv.Tx, request Request) error {
+		request.delete(tx)
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("delete expired approvals: %w", err)
 	}
 	return nil
 }

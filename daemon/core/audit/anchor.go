@@ -241,18 +241,14 @@ func addLatestAnchors(tx *kv.Tx, prefix kv.Key, anchors []verify.Anchor) ([]veri
 
 // anchorsOf returns the anchors below a key prefix, sorted as in List.
 func anchorsOf(tx *kv.Tx, prefix kv.Key) (anchors []verify.Anchor, err error) {
-	for item, err := range tx.Scan(prefix) {
-		if err != nil {
-			return nil, err
-		}
-		var a verify.Anchor
+	anchors, err = kvread.Collect(tx.Scan(prefix), func(item kv.Item) (a verify.Anchor, _ error) {
 		if err := a.UnmarshalBinary(item.Value); err != nil {
-			return nil, fmt.Errorf("decode the audit log anchor %v: %w", item.Key, err)
+			return a, fmt.Errorf("decode the audit log anchor %v: %w", item.Key, err)
 		}
-		anchors = append(anchors, a)
-	}
+		return a, nil
+	})
 	sortAnchors(anchors)
-	return anchors, nil
+	return anchors, err
 }
 
 func sortAnchors(anchors []verify.Anchor) {

@@ -75,9 +75,7 @@ func checkLogIsLost(tx *kv.Tx, a verify.Acknowledgement) error {
 
 // AcknowledgedLosses returns the acknowledged losses of a node's logs, or those of all nodes if node is empty.
 func (s *AnchorStore) AcknowledgedLosses(ctx context.Context, node string) (all []verify.Acknowledgement, err error) {
-	stored, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]acknowledgement, error) {
-		return kvjson.List[acknowledgement](tx, nodePrefix(acknowledgedKind, node))
-	})
+	stored, err := kvread.List[acknowledgement](ctx, s.db, nodePrefix(acknowledgedKind, node))
 	for _, one := range stored {
 		origin, err := verify.ParseOrigin(one.Origin)
 		if err != nil {

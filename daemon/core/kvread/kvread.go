@@ -1,8 +1,10 @@
-// Package kvread reads one value from this node's copy of the replicated state. [kv.DB.View] says how current that copy is.
+// Package kvread reads values from this node's copy of the replicated state. [kv.DB.View] says how current that copy is.
 package kvread
 
 import (
 	"context"
+	"errors"
+	"iter"
 
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -21,4 +23,33 @@ func View[T any](ctx context.Context, db *kv.DB, read func(*kv.Tx) (T, error)) (
 func Find[Record any](ctx context.Context, db *kv.DB, key kv.Key) (record Record, found bool, err error) {
 	found, err = View(ctx, db, func(tx *kv.Tx) (bool, error) { return kvjson.Find(tx, key, &record) })
 	return record, found, err
+}
+
+// List returns the JSON records below prefix.
+func List[Record any](ctx context.Context, db *kv.DB, prefix kv.Key) ([]Record, error) {
+	return View(ctx, db, func(tx *kv.Tx) ([]Record, error) { return kvjson.List[Record](tx, prefix) })
+}
+
+// Require returns the JSON record that is stored under key, or the error missing.
+func Require[Record any](tx *kv.Tx, key kv.Key, missing error) (Record, error) {
+	record, err := kvjson.Get[Record](tx, key)
+	if errors.Is(err, kv.ErrNotFound) {
+		err = missing
+	}
+	return record, err
+}
+
+// Collect converts each item of a scan. It stops at the first error, and returns it with the results so far.
+func Collect[Item, Result any](scan iter.Seq2[Item, error], convert func(Item) (Result, error)) (results []Result, _ error) {
+	for item, err := range scan {
+		if err != nil {
+			return results, err
+		}
+		result, err := convert(item)
+		if err != nil {
+			return results, err
+		}
+		results = append(results, result)
+	}
+	return results, nil
 }

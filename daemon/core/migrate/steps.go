@@ -9,6 +9,7 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/policy"
 	"warder/internal/format0"
 	"warder/keystore/kv"
@@ -25,10 +26,8 @@ func (r *Records) convertCredentials(ctx context.Context) error {
 // convertSingleUseTokens keeps unused join and enrolment tokens valid. They count as created by the oldest active operator of the
 // namespace system, so revoking that operator ends them.
 func (r *Records) convertSingleUseTokens(ctx context.Context) error {
-	var operators []registry.Identity
-	err := r.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
-		operators, err = registry.ListTx(tx, identity.MustName(policy.System), identity.Operator)
-		return err
+	operators, err := kvread.View(ctx, r.cfg.DB, func(tx *kv.Tx) ([]registry.Identity, error) {
+		return registry.ListTx(tx, identity.MustName(policy.System), identity.Operator)
 	})
 	if err != nil {
 		return err

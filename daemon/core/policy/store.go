@@ -245,19 +245,10 @@ func (s *Store) scan(ctx context.Context, prefix kv.Key) ([]Stored, error) {
 }
 
 // readAll returns the policies below a key prefix, sorted by namespace and name.
-func readAll(tx *kv.Tx, prefix kv.Key) (out []Stored, err error) {
-	for item, err := range tx.Scan(prefix) {
-		if err != nil {
-			return nil, err
-		}
-		one, err := decode(item)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, one)
-	}
+func readAll(tx *kv.Tx, prefix kv.Key) ([]Stored, error) {
+	out, err := kvread.Collect(tx.Scan(prefix), decode)
 	slices.SortFunc(out, func(a, b Stored) int { return strings.Compare(a.fullName(), b.fullName()) })
-	return out, nil
+	return out, err
 }
 
 // decode decodes a stored policy. If only the value is corrupted, decode returns the policy's name with Fault set. It returns

@@ -42,11 +42,8 @@ func NewCustodyKEK(ctx context.Context, token hsm.Token) (*CustodyKEK, error) {
 
 // CustodyKEKID returns the custody key's id. It returns [ErrNoCustody] if the cluster has no custody key.
 func CustodyKEKID(tx *kv.Tx) (hsm.KEKID, error) {
-	var custody CustodyKEK
-	found, err := kvjson.Find(tx, custodyKey(), &custody)
-	if err == nil && !found {
-		err = fmt.Errorf("%w: the cluster has none, because the first member's HSM cannot wrap keys", ErrNoCustody)
-	}
+	missing := fmt.Errorf("%w: the cluster has none, because the first member's HSM cannot wrap keys", ErrNoCustody)
+	custody, err := kvread.Require[CustodyKEK](tx, custodyKey(), missing)
 	return custody.ID, err
 }
 

@@ -61,12 +61,7 @@ func (r Recovery) Format(f fmt.State, _ rune) { fmt.Fprintf(f, "[recovery set-up
 
 // ReadRecovery returns the recovery set-up, or [ErrNoRecovery].
 func ReadRecovery(tx *kv.Tx) (Recovery, error) {
-	var record Recovery
-	found, err := kvjson.Find(tx, recoveryRecordKey(), &record)
-	if err == nil && !found {
-		err = ErrNoRecovery
-	}
-	return record, err
+	return kvread.Require[Recovery](tx, recoveryRecordKey(), ErrNoRecovery)
 }
 
 // Recovery returns the recovery set-up from this node's state, or [ErrNoRecovery].

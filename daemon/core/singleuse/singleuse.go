@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -76,10 +77,7 @@ func (k Kind[Record]) Inspect(ctx context.Context, db *kv.DB, text string, now t
 
 // DeleteExpired deletes the records of tokens that have expired unused.
 func (k Kind[Record]) DeleteExpired(ctx context.Context, db *kv.DB, now time.Time) error {
-	return db.DeleteIf(ctx, kv.K(k.Records), func(value []byte) bool {
-		record, err := kvjson.Decode[Record](value)
-		return err == nil && now.After(record.token().Expires)
-	})
+	return kvwrite.DeleteIf(ctx, db, kv.K(k.Records), func(record Record) bool { return now.After(record.token().Expires) })
 }
 
 func (k Kind[Record]) format(id string, secret []byte) string {

@@ -5,10 +5,10 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvwrite"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -213,20 +213,7 @@ func (s *Service) deleteAllExpired(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for some := range slices.Chunk(expired, maxDeletesPerTransaction) {
-		err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-			for _, key := range some {
-				if err := deleteExpired(tx, key, limit); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return kvwrite.Each(ctx, s.cfg.DB, expired, maxDeletesPerTransaction, func(tx *kv.Tx, key kv.Key) error { return deleteExpired(tx, key, limit) })
 }
 
 // deleteExpired deletes the record at key if its token expired before limit. If the record is a use counter's expiry time, it deletes the counter too.

@@ -198,12 +198,8 @@ func (s *Store) Delete(ctx context.Context, namespace, name identity.Name, check
 }
 
 // Get returns a CA, or [ErrNoCA].
-func Get(tx *kv.Tx, namespace, name identity.Name) (ca CA, err error) {
-	found, err := kvjson.Find(tx, caKey(namespace, name), &ca)
-	if err == nil && !found {
-		err = fmt.Errorf("%w: %s/%s", ErrNoCA, namespace, name)
-	}
-	return ca, err
+func Get(tx *kv.Tx, namespace, name identity.Name) (CA, error) {
+	return kvread.Require[CA](tx, caKey(namespace, name), fmt.Errorf("%w: %s/%s", ErrNoCA, namespace, name))
 }
 
 // List returns the CAs of a namespace, or of all if it is zero.

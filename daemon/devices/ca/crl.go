@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -124,8 +125,5 @@ func readList(tx *kv.Tx, ca CA, number int64, today time.Time) (*x509.Revocation
 
 // DeleteExpired deletes the revocations that no list contains any more.
 func (s *Store) DeleteExpired(ctx context.Context) error {
-	return s.db.DeleteIf(ctx, kv.K(revokedPrefix), func(value []byte) bool {
-		one, err := kvjson.Decode[revocation](value)
-		return err == nil && s.clock().Sub(one.NotAfter) > keepExpired+2*day
-	})
+	return kvwrite.DeleteIf(ctx, s.db, kv.K(revokedPrefix), func(one revocation) bool { return s.clock().Sub(one.NotAfter) > keepExpired+2*day })
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
@@ -154,12 +155,8 @@ func (s *Store) DeleteProfile(ctx context.Context, namespace, name identity.Name
 }
 
 // GetProfile returns a profile, or [ErrNoProfile].
-func GetProfile(tx *kv.Tx, namespace, name identity.Name) (p Profile, err error) {
-	found, err := kvjson.Find(tx, profileKey(namespace, name), &p)
-	if err == nil && !found {
-		err = fmt.Errorf("%w: %s/%s", ErrNoProfile, namespace, name)
-	}
-	return p, err
+func GetProfile(tx *kv.Tx, namespace, name identity.Name) (Profile, error) {
+	return kvread.Require[Profile](tx, profileKey(namespace, name), fmt.Errorf("%w: %s/%s", ErrNoProfile, namespace, name))
 }
 
 // ListProfiles returns the profiles of a namespace, or of all if it is zero.

@@ -162,9 +162,7 @@ func (s *Service) Trust(ctx context.Context, namespace identity.Name) (feed.Trus
 			trust.Keys = append(trust.Keys, jose.JSONWebKey{Key: public, KeyID: keyID(version), Algorithm: string(jose.ES256), Use: "sig"})
 		}
 	}
-	series, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
-		return kvjson.List[string](tx, kv.K(revokedPrefix, namespace.String()))
-	})
+	series, err := kvread.List[string](ctx, s.db, kv.K(revokedPrefix, namespace.String()))
 	if err == nil {
 		err = s.tokens.ReloadIfChanged(ctx)
 	}

@@ -9,6 +9,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -102,8 +103,5 @@ func (s *Signer) SignWithGrant(ctx context.Context, use Use) (signingkey.Signatu
 
 // DeleteExpired deletes the grants that have expired.
 func (s *Signer) DeleteExpired(ctx context.Context) error {
-	return s.db.DeleteIf(ctx, kv.K(grantPrefix), func(value []byte) bool {
-		grant, err := kvjson.Decode[Grant](value)
-		return err == nil && s.clock().After(grant.Expires)
-	})
+	return kvwrite.DeleteIf(ctx, s.db, kv.K(grantPrefix), func(grant Grant) bool { return s.clock().After(grant.Expires) })
 }

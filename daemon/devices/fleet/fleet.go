@@ -260,23 +260,6 @@ func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) e
 	return r.put(tx)
 }
 
-// eachEntry calls visit for each entry of a namespace.
-func eachEntry(tx *kv.Tx, namespace identity.Name, visit func(Entry) error) error {
-	for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {
-		var entry Entry
-		if err == nil {
-			entry, err = kvjson.Decode[Entry](item.Value)
-		}
-		if err == nil {
-			err = visit(entry)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // DeleteCA deletes a CA, unless a device has an unexpired certificate from it.
 func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) error {
 	isValid := func(c certificate) bool { return c.CA == name && c.NotAfter.After(s.cfg.Clock()) }
@@ -290,12 +273,17 @@ func (s *Store) DeleteProfile(ctx context.Context, namespace, name identity.Name
 
 func checkNoEntry(namespace identity.Name, uses func(Entry) bool) func(*kv.Tx) error {
 	return func(tx *kv.Tx) error {
-		return eachEntry(tx, namespace, func(e Entry) error {
-			if uses(e) {
-				return fmt.Errorf("%w by %s", ca.ErrInUse, e.Principal)
+		for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {
+			if err != nil {
+				return err
 			}
-			return nil
-		})
+			if entry, err := kvjson.Decode[Entry](item.Value); err != nil {
+				return err
+			} else if uses(entry) {
+				return fmt.Errorf("%w by %s", ca.ErrInUse, entry.Principal)
+			}
+		}
+		return nil
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/profile"
 	"warder/keystore"
@@ -119,33 +120,17 @@ func sortSummaries(all []Summary) {
 }
 
 // Names returns the names of a namespace's credentials, in no particular order.
-func (s *Store) Names(ctx context.Context, namespace identity.Name) (names []string, err error) {
-	err = s.db.View(ctx, func(tx *kv.Tx) error {
-		for entry, err := range keystore.List(tx, Kind, namespace.String()) {
-			if err != nil {
-				return err
-			}
-			names = append(names, entry.Ref.Name)
-		}
-		return nil
+func (s *Store) Names(ctx context.Context, namespace identity.Name) ([]string, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
+		return kvread.Collect(keystore.List(tx, Kind, namespace.String()), func(entry keystore.Entry) (string, error) { return entry.Ref.Name, nil })
 	})
-	return names, err
 }
 
 // Namespaces returns the namespaces that have credentials, sorted.
-func (s *Store) Namespaces(ctx context.Context) (namespaces []string, err error) {
-	seen := map[string]bool{}
-	err = s.db.View(ctx, func(tx *kv.Tx) error {
-		for item, err := range tx.Scan(keystore.Prefix(Kind)) {
-			if err != nil {
-				return err
-			}
-			if namespace := item.Key.Parts()[2]; !seen[namespace] {
-				seen[namespace], namespaces = true, append(namespaces, namespace)
-			}
-		}
-		return nil
+func (s *Store) Namespaces(ctx context.Context) ([]string, error) {
+	namespaces, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
+		return kvread.Collect(tx.Scan(keystore.Prefix(Kind)), func(item kv.Item) (string, error) { return item.Key.Parts()[2], nil })
 	})
 	slices.Sort(namespaces)
-	return namespaces, err
+	return slices.Compact(namespaces), err
 }

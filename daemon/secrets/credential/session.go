@@ -49,9 +49,7 @@ func (s *Store) NoteLogin(ctx context.Context, h Handle, revision uint64, isRefu
 
 // EndedSessions returns the credentials whose last login was refused, and that have not changed since.
 func (s *Store) EndedSessions(ctx context.Context) (ended []EndedSession, err error) {
-	all, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]EndedSession, error) {
-		return kvjson.List[EndedSession](tx, kv.K(endedSessionPrefix))
-	})
+	all, err := kvread.List[EndedSession](ctx, s.db, kv.K(endedSessionPrefix))
 	for _, e := range all {
 		if d, err := s.Destination(ctx, e.Credential); err == nil && d.Revision == e.Revision {
 			ended = append(ended, e)

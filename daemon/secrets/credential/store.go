@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
@@ -260,21 +261,7 @@ func (s *Store) ListAll(ctx context.Context) ([]Credential, error) {
 }
 
 func (s *Store) list(ctx context.Context, entries func(*kv.Tx) iter.Seq2[keystore.Entry, error]) ([]Credential, error) {
-	var out []Credential
-	err := s.db.View(ctx, func(tx *kv.Tx) error {
-		out = nil
-		for entry, err := range entries(tx) {
-			if err != nil {
-				return err
-			}
-			c, err := fromListedEntry(entry)
-			if err != nil {
-				return err
-			}
-			out = append(out, c)
-		}
-		return nil
-	})
+	out, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]Credential, error) { return kvread.Collect(entries(tx), fromListedEntry) })
 	slices.SortFunc(out, func(a, b Credential) int { return strings.Compare(a.Handle.String(), b.Handle.String()) })
 	return out, err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/kvread"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -13,15 +14,8 @@ import (
 // Sweep destroys all retired versions whose grace period has ended, in every namespace, and returns how many it destroyed. One node of
 // the cluster must call it regularly. Several nodes may call it at the same time.
 func (s *Store) Sweep(ctx context.Context, now time.Time) (destroyed int, err error) {
-	var retired []keystore.Ref
-	err = s.db.View(ctx, func(tx *kv.Tx) error {
-		for ref, err := range keystore.ListWithRetiredVersions(tx, Kind) {
-			if err != nil {
-				return err
-			}
-			retired = append(retired, ref)
-		}
-		return nil
+	retired, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]keystore.Ref, error) {
+		return kvread.Collect(keystore.ListWithRetiredVersions(tx, Kind), func(ref keystore.Ref) (keystore.Ref, error) { return ref, nil })
 	})
 	for _, ref := range retired {
 		n, failed := s.destroyExpiredVersions(ctx, ref, now)

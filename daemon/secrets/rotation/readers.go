@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvwrite"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -91,7 +92,7 @@ func (r *Readers) Store(ctx context.Context) error {
 	reads := slices.Collect(maps.Values(r.pending))
 	r.pending = nil
 	r.mu.Unlock()
-	err := updateEach(ctx, r.DB, reads, func(tx *kv.Tx, read Read) error {
+	err := kvwrite.Each(ctx, r.DB, reads, recordsPerBatch, func(tx *kv.Tx, read Read) error {
 		var known Read
 		if _, err := kvjson.Find(tx, read.key(), &known); err != nil || known.Time.After(read.Time) {
 			return err

@@ -3,11 +3,13 @@ package rotation
 import (
 	"cmp"
 	"context"
-	"slices"
 
+	"warder/daemon/core/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
+
+const recordsPerBatch = 100
 
 // partition returns the records below a prefix for which keep is true, and the others.
 func partition[Record any](ctx context.Context, db *kv.DB, prefix string, keep func(Record, *kv.Tx) (bool, error)) (kept, others []Record, err error) {
@@ -33,7 +35,7 @@ func deleteUnless[Record any](ctx context.Context, db *kv.DB, prefix string, key
 	if err != nil {
 		return err
 	}
-	return updateEach(ctx, db, outdated, func(tx *kv.Tx, record Record) error {
+	return kvwrite.Each(ctx, db, outdated, recordsPerBatch, func(tx *kv.Tx, record Record) error {
 		found, err := kvjson.Find(tx, keyOf(record), &record)
 		if !found {
 			return err
@@ -44,22 +46,4 @@ func deleteUnless[Record any](ctx context.Context, db *kv.DB, prefix string, key
 		}
 		return err
 	})
-}
-
-// updateEach calls update for each record, in transactions of up to 100 records.
-func updateEach[Record any](ctx context.Context, db *kv.DB, records []Record, update func(*kv.Tx, Record) error) error {
-	for chunk := range slices.Chunk(records, 100) {
-		err := db.Update(ctx, func(tx *kv.Tx) error {
-			for _, record := range chunk {
-				if err := update(tx, record); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

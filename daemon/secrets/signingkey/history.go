@@ -77,14 +77,9 @@ func (k *Keys) Record(ctx context.Context, key Key, record *Signed, also func(*k
 
 // HistoryIDs returns the IDs of the entries in a key's history. They sort by time.
 func (k *Keys) HistoryIDs(ctx context.Context, key Key) ([]string, error) {
-	return kvread.View(ctx, k.db, func(tx *kv.Tx) (ids []string, _ error) {
-		for item, err := range tx.Scan(kv.K(historyPrefix, key.Namespace.String(), key.Name.String())) {
-			if err != nil {
-				return nil, err
-			}
-			ids = append(ids, item.Key.Parts()[3])
-		}
-		return ids, nil
+	return kvread.View(ctx, k.db, func(tx *kv.Tx) ([]string, error) {
+		history := tx.Scan(kv.K(historyPrefix, key.Namespace.String(), key.Name.String()))
+		return kvread.Collect(history, func(item kv.Item) (string, error) { return item.Key.Parts()[3], nil })
 	})
 }
 

@@ -138,18 +138,8 @@ func (k *Keys) Read(tx *kv.Tx, namespace, name identity.Name) (Key, error) {
 
 // List returns a namespace's keys without their private parts.
 func (k *Keys) List(ctx context.Context, namespace identity.Name) ([]Key, error) {
-	return kvread.View(ctx, k.db, func(tx *kv.Tx) (keys []Key, _ error) {
-		for entry, err := range keystore.List(tx, k.kind, namespace.String()) {
-			if err != nil {
-				return nil, err
-			}
-			key, err := fromEntry(entry)
-			if err != nil {
-				return nil, err
-			}
-			keys = append(keys, key)
-		}
-		return keys, nil
+	return kvread.View(ctx, k.db, func(tx *kv.Tx) ([]Key, error) {
+		return kvread.Collect(keystore.List(tx, k.kind, namespace.String()), fromEntry)
 	})
 }
 

@@ -90,7 +90,7 @@ func (s *Store) Unlink(ctx context.Context, id ID, operator identity.Principal) 
 
 // Links returns an issuer's links, sorted by account.
 func (s *Store) Links(ctx context.Context, id ID) ([]*Link, error) {
-	links, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]*Link, error) { return kvjson.List[*Link](tx, linksKey(id)) })
+	links, err := kvread.List[*Link](ctx, s.cfg.DB, linksKey(id))
 	slices.SortFunc(links, func(a, b *Link) int { return strings.Compare(a.Account, b.Account) })
 	return links, err
 }
@@ -104,11 +104,7 @@ func (v *Verified) findLink(tx *kv.Tx) (*Link, error) {
 	if err := v.claims.checkEmailVerified(v.issuer.AccountClaim); err != nil {
 		return nil, err
 	}
-	link, err := kvjson.Get[*Link](tx, linkKey(v.issuer.ID, account))
-	if errors.Is(err, kv.ErrNotFound) {
-		return nil, refusef("the account %q is not linked to an operator", account)
-	}
-	return link, err
+	return kvread.Require[*Link](tx, linkKey(v.issuer.ID, account), refusef("the account %q is not linked to an operator", account))
 }
 
 // redeemLink checks the link again, and stores the subject of its first sign-in.

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -95,9 +96,7 @@ func (s *Store) Get(ctx context.Context, id ID) (*Issuer, error) {
 
 // List returns the issuers of a namespace, sorted by name.
 func (s *Store) List(ctx context.Context, namespace identity.Name) ([]*Issuer, error) {
-	issuers, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]*Issuer, error) {
-		return kvjson.List[*Issuer](tx, kv.K(issuerPrefix, namespace.String()))
-	})
+	issuers, err := kvread.List[*Issuer](ctx, s.cfg.DB, kv.K(issuerPrefix, namespace.String()))
 	slices.SortFunc(issuers, func(a, b *Issuer) int { return strings.Compare(a.ID.String(), b.ID.String()) })
 	return issuers, err
 }
@@ -150,10 +149,7 @@ func (s *Store) finishRemoval(ctx context.Context, removed *Issuer) error {
 // DeleteExpired deletes the records of used tokens that no node accepts any more.
 func (s *Store) DeleteExpired(ctx context.Context) error {
 	limit := s.cfg.Clock().Add(-s.cfg.Leeway - time.Hour) // other nodes' clocks may be behind
-	return s.cfg.DB.DeleteIf(ctx, kv.K(usedPrefix), func(value []byte) bool {
-		used, err := kvjson.Decode[usedToken](value)
-		return err == nil && used.Expires.Before(limit)
-	})
+	return kvwrite.DeleteIf(ctx, s.cfg.DB, kv.K(usedPrefix), func(used usedToken) bool { return used.Expires.Before(limit) })
 }
 
 func checkEnabled(tx *kv.Tx, p identity.Principal) error {
@@ -165,9 +161,5 @@ func checkEnabled(tx *kv.Tx, p identity.Principal) error {
 }
 
 func getIssuer(tx *kv.Tx, id ID) (*Issuer, error) {
-	issuer, err := kvjson.Get[*Issuer](tx, issuerKey(id))
-	if errors.Is(err, kv.ErrNotFound) {
-		return nil, fmt.Errorf("%w: %s", ErrNotFound, id)
-	}
-	return issuer, err
+	return kvread.Require[*Issuer](tx, issuerKey(id), fmt.Errorf("%w: %s", ErrNotFound, id))
 }

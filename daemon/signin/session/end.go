@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -63,21 +64,15 @@ func (s *Store) clearSecondFactors(ctx context.Context, p identity.Principal) er
 	if err != nil {
 		return err
 	}
-	for _, key := range keys {
-		err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-			r, err := get(tx, key)
-			if err != nil || !r.exists() {
-				return err
-			}
-			r.SignIn.SecondFactorTime = time.Time{}
-			r.SignIn.Factors = slices.DeleteFunc(r.SignIn.Factors, func(kind string) bool { return isWarderFactor(kind) && kind != r.SignIn.Method })
-			return kvjson.Put(tx, key, r)
-		})
-		if err != nil {
+	return kvwrite.Each(ctx, s.cfg.DB, keys, 1, func(tx *kv.Tx, key kv.Key) error {
+		r, err := get(tx, key)
+		if err != nil || !r.exists() {
 			return err
 		}
-	}
-	return nil
+		r.SignIn.SecondFactorTime = time.Time{}
+		r.SignIn.Factors = slices.DeleteFunc(r.SignIn.Factors, func(kind string) bool { return isWarderFactor(kind) && kind != r.SignIn.Method })
+		return kvjson.Put(tx, key, r)
+	})
 }
 
 // Sweep deletes the records that have expired, and those of revoked or disabled identities.
@@ -87,10 +82,7 @@ func (s *Store) Sweep(ctx context.Context) error {
 		known, _ := s.cfg.Registry.Lookup(r.Principal)
 		return now.After(r.Ends) || r.Epoch < known.Epoch
 	}
-	return errors.Join(s.deleteAll(ctx, ended), s.cfg.DB.DeleteIf(ctx, kv.K(factorPrefix), func(value []byte) bool {
-		r, err := kvjson.Decode[record](value)
-		return err == nil && ended(r)
-	}))
+	return errors.Join(s.deleteAll(ctx, ended), kvwrite.DeleteIf(ctx, s.cfg.DB, kv.K(factorPrefix), ended))
 }
 
 // findAll returns the keys of the sessions that match.
