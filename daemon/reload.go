@@ -5,18 +5,13 @@ import (
 	"strings"
 
 	"warder/daemon/core/config"
+	"warder/internal/wait"
 )
 
 // reloadOnRequest reads the configuration file again after each SIGHUP, until ctx ends.
 func (e *environment) reloadOnRequest(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-e.program.hangups:
-			e.reload()
-		}
-	}
+	wait.OnEach(ctx, e.program.hangups, e.reload)
+	return nil
 }
 
 // reload applies the settings that can change while the node runs, and logs those that cannot. An invalid file changes nothing.

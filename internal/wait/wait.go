@@ -33,3 +33,15 @@ func Repeat(ctx context.Context, interval time.Duration, changes <-chan struct{}
 		}
 	}
 }
+
+// OnEach calls step after each signal, until ctx ends.
+func OnEach[Signal any](ctx context.Context, signals <-chan Signal, step func()) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-signals:
+			step()
+		}
+	}
+}

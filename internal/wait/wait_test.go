@@ -49,3 +49,17 @@ func TestRepeatReturnsTheErrorOfAStep(t *testing.T) {
 		t.Errorf("Repeat returned %v, want %v", err, failure)
 	}
 }
+
+func TestOnEachStepsOnceForEachSignalUntilItsContextEnds(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		signals, steps := make(chan int, 2), 0
+		signals <- 1
+		signals <- 2
+		wait.OnEach(ctx, signals, func() { steps++ })
+		if steps != 2 || ctx.Err() == nil {
+			t.Errorf("OnEach returned after %d steps with the context's error %v, want 2 steps and an ended context", steps, ctx.Err())
+		}
+	})
+}

@@ -14,6 +14,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
+	"warder/internal/wait"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -63,14 +64,9 @@ func New(db *kv.DB, log *slog.Logger) *Store {
 // Run loads the policies again after every change, until ctx ends. Then it returns ctx's error.
 func (s *Store) Run(ctx context.Context) error {
 	defer s.watcher.Close()
-	for {
-		s.reloadAndLog(ctx)
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-s.watcher.C():
-		}
-	}
+	s.reloadAndLog(ctx)
+	wait.OnEach(ctx, s.watcher.C(), func() { s.reloadAndLog(ctx) })
+	return ctx.Err()
 }
 
 // reloadAndLog calls Reload and logs its error. It does not log that the node is sealed, because that is a normal state.

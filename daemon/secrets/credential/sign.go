@@ -9,6 +9,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/secretfield"
+	"warder/internal/wait"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -176,14 +177,8 @@ func (s *Store) ClearCache() {
 func (s *Store) Run(ctx context.Context) error {
 	w := s.db.Watch(keystore.Prefix(Kind))
 	defer w.Close()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-w.C():
-			s.removeChangedFromCache(ctx)
-		}
-	}
+	wait.OnEach(ctx, w.C(), func() { s.removeChangedFromCache(ctx) })
+	return ctx.Err()
 }
 
 // removeChangedFromCache removes the fields of changed credentials from memory. It does not wipe them, because a request may be using them.

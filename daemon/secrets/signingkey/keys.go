@@ -8,6 +8,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/hsm"
+	"warder/internal/wait"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -46,14 +47,8 @@ func (k *Keys) Run(ctx context.Context) error {
 	watcher := k.db.Watch(keystore.Prefix(keyKind))
 	defer watcher.Close()
 	defer k.cache.clear()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-watcher.C():
-			k.cache.clear()
-		}
-	}
+	wait.OnEach(ctx, watcher.C(), k.cache.clear)
+	return nil
 }
 
 // ClearCache removes the private keys from memory. The node calls it when it is sealed.
