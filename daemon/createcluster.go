@@ -11,7 +11,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core"
 	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
@@ -180,9 +179,7 @@ func (c *clusterCreation) writeFirstRecords(tx *kv.Tx, m *member) error {
 	if err := policy.StoreBootstrapPolicy(tx, c.program.Clock()); err != nil {
 		return err
 	}
-	_, err := m.shared.Identities.CreateTx(tx, c.operator, []identity.Name{identity.MustName(policy.AdminGroup)}, registry.Key{
-		Hash: c.certificate.Key, Issued: c.certificate.Issued, Ends: c.certificate.NotAfter, Public: c.certificate.PublicKey,
-	})
+	_, err := m.shared.Identities.CreateTx(tx, c.operator, []identity.Name{identity.MustName(policy.AdminGroup)}, c.certificate.RegistryKey())
 	return err
 }
 

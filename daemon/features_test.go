@@ -143,7 +143,7 @@ func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
 		"is registered twice":               featureWith(feature.Parts{Services: []*rpc.Service{secrets.NewKeyService(nil)}}),
 		"route /oauth/ is registered twice": featureWith(feature.Parts{Routes: []feature.Route{{Path: "/oauth/"}}}),
 		"route / would hide RPCs":           featureWith(feature.Parts{Routes: []feature.Route{{Path: "/"}}}),
-		`"socket" is registered twice`:      featureWith(feature.Parts{Authenticators: []access.Authenticator{socket.Authenticator{}}}),
+		`"socket" is registered twice`:      featureWith(feature.Parts{Authenticators: []access.Authenticator{socket.NewAuthenticator()}}),
 		"warder_sealed":                     featureWith(feature.Parts{Metrics: []prometheus.Collector{feature.Gauge("warder_sealed", "Again.", nil)}}),
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)

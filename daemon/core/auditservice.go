@@ -26,6 +26,8 @@ import (
 // defaultEntries is the number of entries in a response if the request does not set it.
 const defaultEntries = 1000
 
+var decisions = rpc.Enum[warderv1.Decision, verify.Decision]{warderv1.Decision_DECISION_ALLOW: verify.Allow, warderv1.Decision_DECISION_DENY: verify.Deny}
+
 type auditService struct {
 	log     *audit.Log
 	anchors *audit.AnchorStore
@@ -137,12 +139,7 @@ func toAuditQuery(request *warderv1.SearchAuditRequest) (audit.Query, error) {
 	if until := request.GetUntil(); until != nil {
 		query.Until = until.AsTime()
 	}
-	switch request.GetDecision() {
-	case warderv1.Decision_DECISION_ALLOW:
-		query.Decision = verify.Allow
-	case warderv1.Decision_DECISION_DENY:
-		query.Decision = verify.Deny
-	}
+	query.Decision = decisions[request.GetDecision()]
 	if request.GetPrincipal() != nil {
 		principal, err := rpc.ToPrincipal(request.GetPrincipal())
 		if err != nil {
@@ -179,9 +176,7 @@ func (s auditService) ListAuditEntries(_ context.Context, request *warderv1.List
 	if err != nil && !errors.Is(err, audit.ErrRange) {
 		return nil, err
 	}
-	for _, entry := range entries {
-		answer.Leaves = append(answer.Leaves, entry.Leaf)
-	}
+	answer.Leaves = rpc.ConvertAll(entries, func(entry verify.Entry) []byte { return entry.Leaf })
 	return answer, nil
 }
 

@@ -258,7 +258,7 @@ func (s clusterService) rotationStatus(ctx context.Context) (*warderv1.RotationS
 		return nil, err
 	}
 	status := &warderv1.RotationStatus{
-		Id: strconv.FormatUint(rotation.ID, 10), Kind: warderv1.RotationKind_ROTATION_KIND_ROOT, Phase: fromRotationPhase(rotation.Phase),
+		Id: strconv.FormatUint(rotation.ID, 10), Kind: warderv1.RotationKind_ROTATION_KIND_ROOT, Phase: rotationPhases[rotation.Phase],
 		StartedAt: rpc.Timestamp(rotation.Started), UpdatedAt: rpc.Timestamp(rotation.Finished), WaitingFor: rotation.Waiting,
 		Done: uint64(max(rotation.Done, 0)), Total: uint64(max(rotation.Total, 0)), Detail: string(rotation.Phase),
 	}
@@ -268,18 +268,14 @@ func (s clusterService) rotationStatus(ctx context.Context) (*warderv1.RotationS
 	return status, nil
 }
 
-func fromRotationPhase(phase seal.Phase) warderv1.RotationPhase {
-	switch phase {
-	case seal.PhaseCollect, seal.PhaseDistribute:
-		return warderv1.RotationPhase_ROTATION_PHASE_PREPARED
-	case seal.PhaseVerify, seal.PhaseActivate, seal.PhaseDrop:
-		return warderv1.RotationPhase_ROTATION_PHASE_CONFIRMING
-	case seal.PhaseReseal:
-		return warderv1.RotationPhase_ROTATION_PHASE_REWRITING
-	case seal.PhaseDone:
-		return warderv1.RotationPhase_ROTATION_PHASE_DONE
-	}
-	return warderv1.RotationPhase_ROTATION_PHASE_UNSPECIFIED
+var rotationPhases = map[seal.Phase]warderv1.RotationPhase{
+	seal.PhaseCollect:    warderv1.RotationPhase_ROTATION_PHASE_PREPARED,
+	seal.PhaseDistribute: warderv1.RotationPhase_ROTATION_PHASE_PREPARED,
+	seal.PhaseVerify:     warderv1.RotationPhase_ROTATION_PHASE_CONFIRMING,
+	seal.PhaseActivate:   warderv1.RotationPhase_ROTATION_PHASE_CONFIRMING,
+	seal.PhaseDrop:       warderv1.RotationPhase_ROTATION_PHASE_CONFIRMING,
+	seal.PhaseReseal:     warderv1.RotationPhase_ROTATION_PHASE_REWRITING,
+	seal.PhaseDone:       warderv1.RotationPhase_ROTATION_PHASE_DONE,
 }
 
 // FromJoinRequest converts a join request to its protobuf message.

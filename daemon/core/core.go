@@ -63,7 +63,7 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 				NewDiagnosisService(cfg.Member),
 				NewUpgradeService(cfg.Upgrades),
 			},
-			Authenticators: []access.Authenticator{socket.Authenticator{}, admission.New(cfg.InspectEnrolment, n.Keeper, n.DB)},
+			Authenticators: []access.Authenticator{socket.NewAuthenticator(), admission.New(cfg.InspectEnrolment, n.Keeper, n.DB)},
 		},
 		identityParts(n, cfg.EndSession),
 		{

@@ -159,9 +159,7 @@ func fromIdentity(trustDomain string, found registry.Identity) *warderv1.Identit
 		message.State = warderv1.IdentityState_IDENTITY_STATE_DISABLED
 	}
 	message.Groups = rpc.ConvertAll(found.Groups, identity.Name.String)
-	for _, key := range found.Keys {
-		message.KeyFingerprints = append(message.KeyFingerprints, key.Hash.String())
-	}
+	message.KeyFingerprints = rpc.ConvertAll(found.Keys, func(key registry.Key) string { return key.Hash.String() })
 	if newest, ok := found.NewestKey(); ok && !newest.Estimated {
 		message.CertificateNotAfter = rpc.Timestamp(newest.Ends)
 	}

@@ -14,17 +14,12 @@ import (
 
 func (s bootstrapService) UploadManifest(ctx context.Context, request *warderv1.UploadManifestRequest) (*warderv1.UploadManifestResponse, error) {
 	missing, err := s.cfg.Restorer.UploadManifest(ctx, request.GetManifest())
-	if err != nil {
-		return nil, s.toClientError("receive a backup", err)
-	}
-	return &warderv1.UploadManifestResponse{MissingFiles: missing}, nil
+	return &warderv1.UploadManifestResponse{MissingFiles: missing}, s.toClientError("receive a backup", err)
 }
 
 func (s bootstrapService) UploadFile(ctx context.Context, request *warderv1.UploadFileRequest) (*warderv1.UploadFileResponse, error) {
-	if err := s.cfg.Restorer.UploadFile(ctx, request.GetBackupId(), request.GetName(), request.GetFile()); err != nil {
-		return nil, s.toClientError("receive a backup", err)
-	}
-	return &warderv1.UploadFileResponse{}, nil
+	err := s.cfg.Restorer.UploadFile(ctx, request.GetBackupId(), request.GetName(), request.GetFile())
+	return &warderv1.UploadFileResponse{}, s.toClientError("receive a backup", err)
 }
 
 func (s bootstrapService) PlanRestore(ctx context.Context, request *warderv1.PlanRestoreRequest, stream *connect.ServerStream[warderv1.PlanRestoreResponse]) error {

@@ -71,13 +71,8 @@ func (s caService) ListDeviceCAs(ctx context.Context, _ *warderv1.ListDeviceCAsR
 	namespace, response := rpc.AuthorizedResource(ctx).Namespace, &warderv1.ListDeviceCAsResponse{}
 	err := s.db.View(ctx, func(tx *kv.Tx) error {
 		cas, caErr := ca.List(tx, namespace)
-		for _, one := range cas {
-			response.Cas = append(response.Cas, fromCA(one))
-		}
 		profiles, err := ca.ListProfiles(tx, namespace)
-		for _, one := range profiles {
-			response.Profiles = append(response.Profiles, fromProfile(one))
-		}
+		response.Cas, response.Profiles = rpc.ConvertAll(cas, fromCA), rpc.ConvertAll(profiles, fromProfile)
 		return cmp.Or(caErr, err)
 	})
 	slices.SortFunc(response.Cas, func(a, b *warderv1.DeviceCA) int { return cmp.Compare(a.GetName(), b.GetName()) })
@@ -89,8 +84,8 @@ func fromCA(authority ca.CA) *warderv1.DeviceCA {
 	message := &warderv1.DeviceCA{
 		Namespace: authority.Namespace.String(), Name: authority.Name.String(), Subject: authority.Subject, CrlLifetime: durationpb.New(authority.CRLLifetime),
 		ChainPem: string(pki.EncodePEM(authority.Chain...)), RequestPem: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: authority.Request})),
+		Algorithm: secrets.KeyAlgorithms.Wire(authority.Key.Algorithm), Custody: secrets.KeyCustodies.Wire(authority.Key.Custody),
 	}
-	message.Algorithm, message.Custody = secrets.FromKeySpec(authority.Key)
 	if own, err := authority.Certificate(); err == nil {
 		message.NotAfter = rpc.Timestamp(own.NotAfter)
 	}
@@ -140,15 +135,12 @@ func toAuthorities(what, text string) ([][]byte, error) {
 }
 
 func fromProfile(p ca.Profile) *warderv1.DeviceProfile {
-	message := &warderv1.DeviceProfile{
+	return &warderv1.DeviceProfile{
 		Namespace: p.Namespace.String(), Name: p.Name.String(), Ca: p.CA.String(), Subject: p.Subject, DnsNames: p.DNSNames, Server: p.Server,
 		Lifetime: durationpb.New(p.Lifetime), RenewAfterExpiry: durationpb.New(p.RenewAfterExpiry), ListedOnly: p.ListedOnly, CrlUrl: p.CRLURL,
 		ManufacturersPem: string(pki.EncodePEM(p.Manufacturers...)), TpmMakersPem: string(pki.EncodePEM(p.TPMMakers...)),
+		Groups: rpc.ConvertAll(p.Groups, identity.Name.String),
 	}
-	for _, group := range p.Groups {
-		message.Groups = append(message.Groups, group.String())
-	}
-	return message
 }
 
 func (s caService) DeleteDeviceProfile(ctx context.Context, _ *warderv1.DeleteDeviceProfileRequest) (*warderv1.DeleteDeviceProfileResponse, error) {

@@ -28,18 +28,17 @@ func newDelegationService(tokens *delegation.Service, clock func() time.Time) *r
 }
 
 // delegationTarget refuses a caller with an access token, because the delegated token would outlive it.
-func delegationTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+func delegationTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.IssueDelegatedTokenRequest)
-	purpose, err := secrets.ToPurpose(request.GetPurpose())
+	purpose, err := secrets.KeyPurposes.Parse(request.GetPurpose())
 	if caller.Scope != nil || caller.Certificate == nil {
 		err = access.ErrTokenNotAllowed
 	}
 	if err != nil {
 		return access.Target{}, err
 	}
-	target, err := rpc.TargetByCaller(policy.Token)(ctx, caller, message)
-	target.Object, target.Context = purpose, map[string]any{"purpose": string(purpose), "ttl": request.GetTtl().GetSeconds()}
-	return target, err
+	facts := map[string]any{"purpose": string(purpose), "ttl": request.GetTtl().GetSeconds()}
+	return access.Target{Resource: caller.OwnResource(policy.Token), Object: purpose, Context: facts}, nil
 }
 
 func (s delegationService) IssueDelegatedToken(ctx context.Context, request *warderv1.IssueDelegatedTokenRequest) (*warderv1.IssueDelegatedTokenResponse, error) {

@@ -82,7 +82,7 @@ func (s keyService) RotateKey(ctx context.Context, _ *warderv1.RotateKeyRequest)
 }
 
 func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithKeyRequest) (*warderv1.SignWithKeyResponse, error) {
-	algorithm, err := keyAlgorithms.Parse(request.GetAlgorithm())
+	algorithm, err := KeyAlgorithms.Parse(request.GetAlgorithm())
 	if err != nil {
 		return nil, err
 	}
@@ -92,8 +92,8 @@ func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithK
 		return nil, err
 	}
 	return &warderv1.SignWithKeyResponse{
-		Signature: signature.Bytes, Algorithm: keyAlgorithms.Wire(signature.Algorithm),
-		Version: signature.Version, Custody: keyCustodies.Wire(signature.Custody),
+		Signature: signature.Bytes, Algorithm: KeyAlgorithms.Wire(signature.Algorithm),
+		Version: signature.Version, Custody: KeyCustodies.Wire(signature.Custody),
 	}, nil
 }
 
@@ -106,8 +106,8 @@ func (s keyService) DestroyKeyVersion(ctx context.Context, request *warderv1.Des
 func fromKey(key signingkey.Key) *warderv1.Key {
 	message := &warderv1.Key{
 		Namespace: key.Namespace.String(), Name: key.Name.String(), Revision: key.Revision,
-		Algorithm: keyAlgorithms.Wire(key.Spec.Algorithm), Custody: keyCustodies.Wire(key.Spec.Custody),
-		Purpose: keyPurposes.Wire(key.Spec.Purpose), Owner: rpc.FromPrincipal(key.Spec.Owner),
+		Algorithm: KeyAlgorithms.Wire(key.Spec.Algorithm), Custody: KeyCustodies.Wire(key.Spec.Custody),
+		Purpose: KeyPurposes.Wire(key.Spec.Purpose), Owner: rpc.FromPrincipal(key.Spec.Owner),
 		OwnerEnforced: key.Spec.OwnerEnforced, Published: key.Spec.Published,
 	}
 	if active, ok := key.Active(); ok {
@@ -136,7 +136,7 @@ func createKeyTarget(_ context.Context, caller access.Caller, message any) (acce
 		spec.Owner, err = rpc.ToPrincipal(request.GetOwner())
 	}
 	if err == nil {
-		spec.Purpose, err = ToPurpose(request.GetPurpose())
+		spec.Purpose, err = KeyPurposes.Parse(request.GetPurpose())
 	}
 	spec.OwnerEnforced = !request.GetShared()
 	return access.Target{Resource: resource, Object: spec, Context: keyPolicyContext(spec, caller)}, err
@@ -192,7 +192,8 @@ func signingInput(request *warderv1.SignWithKeyRequest) []byte {
 	return request.GetMessage()
 }
 
-var keyAlgorithms = rpc.Enum[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
+// KeyAlgorithms maps the algorithms of the API to those of an HSM.
+var KeyAlgorithms = rpc.Enum[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
 	warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256:     hsm.ECDSAP256SHA256,
 	warderv1.KeyAlgorithm_KEY_ALGORITHM_ED25519:               hsm.Ed25519,
 	warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P384_SHA384:     hsm.ECDSAP384SHA384,
@@ -204,12 +205,14 @@ var keyAlgorithms = rpc.Enum[warderv1.KeyAlgorithm, hsm.SigningAlgorithm]{
 	warderv1.KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256:   hsm.RSA4096PSSSHA256,
 }
 
-var keyCustodies = rpc.Enum[warderv1.KeyCustody, signingkey.Custody]{
+// KeyCustodies maps the custody levels of the API to the stored ones.
+var KeyCustodies = rpc.Enum[warderv1.KeyCustody, signingkey.Custody]{
 	warderv1.KeyCustody_KEY_CUSTODY_HSM:    signingkey.CustodyHSM,
 	warderv1.KeyCustody_KEY_CUSTODY_SEALED: signingkey.CustodySealed,
 }
 
-var keyPurposes = rpc.Enum[warderv1.KeyPurpose, signingkey.Purpose]{
+// KeyPurposes maps the purposes of the API to the stored ones.
+var KeyPurposes = rpc.Enum[warderv1.KeyPurpose, signingkey.Purpose]{
 	warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY: signingkey.PurposeTelemetry,
 	warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE:  signingkey.PurposeFirmware,
 	warderv1.KeyPurpose_KEY_PURPOSE_ORDER:     signingkey.PurposeOrder,
@@ -220,20 +223,10 @@ func ToKeySpec(request interface {
 	GetAlgorithm() warderv1.KeyAlgorithm
 	GetCustody() warderv1.KeyCustody
 }) (signingkey.Spec, error) {
-	algorithm, err := keyAlgorithms.Parse(request.GetAlgorithm())
+	algorithm, err := KeyAlgorithms.Parse(request.GetAlgorithm())
 	if err != nil {
 		return signingkey.Spec{}, err
 	}
-	custody, err := keyCustodies.Parse(request.GetCustody())
+	custody, err := KeyCustodies.Parse(request.GetCustody())
 	return signingkey.Spec{Algorithm: algorithm, Custody: custody}, err
-}
-
-// FromKeySpec is the inverse of [ToKeySpec].
-func FromKeySpec(spec signingkey.Spec) (warderv1.KeyAlgorithm, warderv1.KeyCustody) {
-	return keyAlgorithms.Wire(spec.Algorithm), keyCustodies.Wire(spec.Custody)
-}
-
-// ToPurpose converts the purpose of a key.
-func ToPurpose(purpose warderv1.KeyPurpose) (signingkey.Purpose, error) {
-	return keyPurposes.Parse(purpose)
 }

@@ -136,8 +136,7 @@ func (s profileService) DeleteExchangeProfile(ctx context.Context, request *ward
 }
 
 func (s profileService) SetCredentialProfile(ctx context.Context, request *warderv1.SetCredentialProfileRequest) (*warderv1.SetCredentialProfileResponse, error) {
-	at, to := rpc.AuthorizedResource(ctx), wantedPin(request)
-	handle := credential.Handle{Namespace: at.Namespace, Name: at.Name}
+	handle, to := AuthorizedCredential(ctx), wantedPin(request)
 	p, err := s.profiles.Find(ctx, to)
 	if err != nil {
 		return nil, err

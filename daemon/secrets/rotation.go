@@ -67,9 +67,7 @@ func (s rotationService) concerns(ctx context.Context, onlyUrgent bool) (all []r
 
 func (s rotationService) addWarnings(ctx context.Context, status *warderv1.GetStatusResponse) {
 	concerns, _ := s.concerns(ctx, true)
-	for _, c := range concerns {
-		status.Warnings = append(status.Warnings, c.String())
-	}
+	status.Warnings = append(status.Warnings, rpc.ConvertAll(concerns, rotation.Concern.String)...)
 }
 
 func (s rotationService) diagnose(ctx context.Context) (findings diagnose.Findings) {

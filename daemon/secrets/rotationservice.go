@@ -15,7 +15,6 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signingkey"
 )
@@ -105,8 +104,7 @@ func urgentFirst[Item any](items []Item, isUrgent func(Item) bool) int {
 }
 
 func (s rotationService) CheckCredential(ctx context.Context, _ *warderv1.CheckCredentialRequest) (*warderv1.CheckCredentialResponse, error) {
-	at := rpc.AuthorizedResource(ctx)
-	check, err := s.checks.Check(ctx, credential.Handle{Namespace: at.Namespace, Name: at.Name})
+	check, err := s.checks.Check(ctx, AuthorizedCredential(ctx))
 	return &warderv1.CheckCredentialResponse{Key: s.fromCheck(check)}, err
 }
 

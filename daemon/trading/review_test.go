@@ -110,7 +110,7 @@ func TestPoliciesCanNameEveryRealValue(t *testing.T) {
 		add("key.sign", "custody", spec.Custody)
 	}
 	for wire := 1; wire < len(warderv1.KeyPurpose_name); wire++ {
-		purpose, err := secrets.ToPurpose(warderv1.KeyPurpose(wire))
+		purpose, err := secrets.KeyPurposes.Parse(warderv1.KeyPurpose(wire))
 		if err != nil {
 			t.Fatal(err)
 		}

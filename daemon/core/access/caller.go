@@ -77,6 +77,11 @@ type Caller struct {
 // Local reports whether the caller uses the node's Unix socket.
 func (c *Caller) Local() bool { return c.kind == Local }
 
+// OwnResource returns the resource of a type that has the caller's own namespace and name.
+func (c *Caller) OwnResource(kind policy.ResourceType) policy.Resource {
+	return policy.Resource{Type: kind, Namespace: c.Principal.Namespace, Name: c.Principal.Name}
+}
+
 // InScope reports whether the caller's token, if it has one, covers an action on a resource.
 func (c *Caller) InScope(action policy.Action, resource policy.Resource) bool {
 	return c.Scope == nil || c.Scope.Covers(action, resource)

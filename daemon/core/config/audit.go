@@ -29,11 +29,9 @@ func (v *validator) checkAudit(c *Config) {
 	v.check(retention.MaxAge == 0 || retention.MaxAge >= time.Hour && retention.MaxAge <= 36500*24*time.Hour, "audit.retention.max_age", "must be a duration from 1h to 36500d, such as 90d")
 	v.check(retention.MaxBytes == 0 || retention.MaxBytes >= 1<<20, "audit.retention.max_bytes", "must be at least 1MiB, such as 10GiB")
 	v.check(retention.MaxBytes == 0 || c.Backup.Destination != "", "audit.retention.max_bytes", "needs backup.destination, so that a flood of requests cannot erase evidence")
-	for _, file := range [][2]string{{"file", ship.File}, {"ca_file", ship.CAFile}, {"otlp_headers_file", ship.OTLPHeadersFile}} {
-		if file[1] != "" {
-			v.checkPath("audit.ship."+file[0], file[1])
-		}
-	}
+	v.checkOptionalPath("audit.ship.file", ship.File)
+	v.checkOptionalPath("audit.ship.ca_file", ship.CAFile)
+	v.checkOptionalPath("audit.ship.otlp_headers_file", ship.OTLPHeadersFile)
 	relative, err := filepath.Rel(c.DataDir, ship.File)
 	v.check(err != nil || !filepath.IsLocal(relative), "audit.ship.file", "must be outside data_dir")
 	scheme, address, _ := strings.Cut(ship.Syslog, "://")

@@ -28,7 +28,7 @@ func (v *validator) check(ok bool, path, format string, args ...any) {
 }
 
 func (v *validator) checkConfig(c *Config) {
-	v.checkName("node", c.Node)
+	v.check(len(c.Node) <= 63 && nodeName.MatchString(c.Node), "node", "must have 1 to 63 of a-z, 0-9 and single dashes between them, such as node-1")
 	v.checkPath("data_dir", c.DataDir)
 	v.check(trustDomain.MatchString(c.TrustDomain), "trust_domain", "must have 1 to 255 of a-z, 0-9, dot, dash and underscore, such as example.org")
 	v.check(len(c.API.Listen) <= 16, "api.listen", "must have at most 16 addresses")
@@ -45,24 +45,13 @@ func (v *validator) checkConfig(c *Config) {
 	v.checkMoved(c)
 	v.checkHSMOrDev(c)
 	v.checkOneOf("tls.min_version", c.TLS.MinVersion, "1.2", "1.3")
-	for _, network := range c.Issuers.PrivateNetworks {
-		_, err := netip.ParsePrefix(network)
-		v.check(err == nil, "issuers.private_networks", "must be a list of address ranges, such as [10.96.0.0/12]")
-	}
-	for _, network := range c.Brokers.PrivateNetworks {
-		_, err := netip.ParsePrefix(network)
-		v.check(err == nil, "brokers.private_networks", "must be a list of address ranges, such as [10.20.0.0/16]")
-	}
-	for _, network := range c.Notify.PrivateNetworks {
-		_, err := netip.ParsePrefix(network)
-		v.check(err == nil, "notify.private_networks", "must be a list of address ranges, such as [10.0.0.0/24]")
-	}
+	v.checkNetworks("issuers.private_networks", c.Issuers.PrivateNetworks, "10.96.0.0/12")
+	v.checkNetworks("brokers.private_networks", c.Brokers.PrivateNetworks, "10.20.0.0/16")
+	v.checkNetworks("notify.private_networks", c.Notify.PrivateNetworks, "10.0.0.0/24")
 	if c.Brokers.Proxy != "" {
 		v.check(validAddress(c.Brokers.Proxy) && hasSpecificHost(c.Brokers.Proxy), "brokers.proxy", "must be the proxy's host:port, such as 10.0.0.1:3128")
 	}
-	if c.Brokers.CAFile != "" {
-		v.checkPath("brokers.ca_file", c.Brokers.CAFile)
-	}
+	v.checkOptionalPath("brokers.ca_file", c.Brokers.CAFile)
 	v.checkLimits(&c.Limits)
 	v.checkBackup(c)
 	v.checkAudit(c)
@@ -129,8 +118,17 @@ var (
 	pinSource   = regexp.MustCompile(`^(file:/[^\x00]+|env:[A-Za-z_][A-Za-z0-9_]*|credential:[A-Za-z0-9_][A-Za-z0-9._-]*|fd:([3-9]|[1-9][0-9]{1,3})|prompt)$`)
 )
 
-func (v *validator) checkName(path, name string) {
-	v.check(len(name) <= 63 && nodeName.MatchString(name), path, "must have 1 to 63 of a-z, 0-9 and single dashes between them, such as node-1")
+func (v *validator) checkNetworks(path string, networks []string, example string) {
+	for _, network := range networks {
+		_, err := netip.ParsePrefix(network)
+		v.check(err == nil, path, "must be a list of address ranges, such as [%s]", example)
+	}
+}
+
+func (v *validator) checkOptionalPath(path, value string) {
+	if value != "" {
+		v.checkPath(path, value)
+	}
 }
 
 func (v *validator) checkPath(path, value string) {
@@ -187,7 +185,5 @@ func (v *validator) checkBackup(c *Config) {
 		relative, err := filepath.Rel(c.DataDir, destination)
 		v.check(err != nil || !filepath.IsLocal(relative), "backup.destination", "must be outside data_dir, because it would be lost with that directory")
 	}
-	if c.Backup.CredentialsFile != "" {
-		v.checkPath("backup.credentials_file", c.Backup.CredentialsFile)
-	}
+	v.checkOptionalPath("backup.credentials_file", c.Backup.CredentialsFile)
 }

@@ -22,17 +22,10 @@ const (
 
 // String returns the kind as it is written in principals and SPIFFE IDs.
 func (k Kind) String() string {
-	switch k {
-	case Operator:
-		return "operator"
-	case Workload:
-		return "workload"
-	case Device:
-		return "device"
-	case Node:
-		return "node"
+	if k < Operator || k > Node {
+		return fmt.Sprintf("kind(%d)", uint8(k))
 	}
-	return fmt.Sprintf("kind(%d)", uint8(k))
+	return [...]string{Operator: "operator", Workload: "workload", Device: "device", Node: "node"}[k]
 }
 
 // ParseKind parses a kind, such as "operator". It is the inverse of [Kind.String].

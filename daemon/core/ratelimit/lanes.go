@@ -28,17 +28,10 @@ func AllLanes() []Lane { return []Lane{Local, Cluster, Hardware, Reserved} }
 
 // String returns the lane's name in metrics and error messages.
 func (l Lane) String() string {
-	switch l {
-	case Local:
-		return "local"
-	case Cluster:
-		return "cluster"
-	case Hardware:
-		return "hardware"
-	case Reserved:
-		return "reserved"
+	if l < Local || l > Reserved {
+		return fmt.Sprintf("lane(%d)", uint8(l))
 	}
-	return fmt.Sprintf("lane(%d)", uint8(l))
+	return [...]string{Local: "local", Cluster: "cluster", Hardware: "hardware", Reserved: "reserved"}[l]
 }
 
 // LaneLimits bound the concurrency and the queue of one lane.

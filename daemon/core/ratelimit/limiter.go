@@ -25,17 +25,10 @@ const (
 
 // String returns the class's name in error messages.
 func (c Class) String() string {
-	switch c {
-	case Read:
-		return "read"
-	case Write:
-		return "write"
-	case Admin:
-		return "admin"
-	case Unauthenticated:
-		return "unauthenticated"
+	if c < Read || c > Unauthenticated {
+		return fmt.Sprintf("class(%d)", uint8(c))
 	}
-	return fmt.Sprintf("class(%d)", uint8(c))
+	return [...]string{Read: "read", Write: "write", Admin: "admin", Unauthenticated: "unauthenticated"}[c]
 }
 
 // ErrLimited means that the caller sends too many requests. Every LimitedError wraps it.

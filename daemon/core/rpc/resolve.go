@@ -58,7 +58,7 @@ func NamedResource(kind policy.ResourceType, request any) (policy.Resource, erro
 // TargetByCaller returns a resolver whose target has the given type and the caller's namespace and name.
 func TargetByCaller(kind policy.ResourceType) TargetResolver {
 	return func(_ context.Context, caller access.Caller, _ any) (access.Target, error) {
-		return access.Target{Resource: policy.Resource{Type: kind, Namespace: caller.Principal.Namespace, Name: caller.Principal.Name}}, nil
+		return access.Target{Resource: caller.OwnResource(kind)}, nil
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"warder/hsm"
@@ -199,12 +200,15 @@ func (k *Keeper) ownMemberRecord(tx *kv.Tx) (member Member, found bool, err erro
 	return member, found && member.hasRootKey(k.RootFingerprint()), err
 }
 
-// updateOwnMemberRecord changes this node's member record. It does nothing if the node was evicted.
+// updateOwnMemberRecord changes this node's member record. It writes nothing if the record stays the same, or if the node was evicted.
 func (k *Keeper) updateOwnMemberRecord(tx *kv.Tx, change func(*Member)) error {
 	member, found, err := k.ownMemberRecord(tx)
 	if err != nil || !found {
 		return err
 	}
-	change(&member)
+	before := member
+	if change(&member); reflect.DeepEqual(member, before) {
+		return nil
+	}
 	return kvjson.Put(tx, memberKey(member.Node), member)
 }

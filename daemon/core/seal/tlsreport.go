@@ -7,7 +7,6 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/hsm"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 // TLSReport is a member's report about the TLS key and certificates that it has saved in node.json.
@@ -26,12 +25,7 @@ func (m Member) HasKeys(nodeKey hsm.Fingerprint, tlsKey string) bool {
 // ReportTLS stores the report in this node's member record. It does nothing if the record has this report, or if the node was evicted.
 func (k *Keeper) ReportTLS(ctx context.Context, report TLSReport) error {
 	return k.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		member, found, err := k.ownMemberRecord(tx)
-		if err != nil || !found || member.TLS == report {
-			return err
-		}
-		member.TLS = report
-		return kvjson.Put(tx, memberKey(member.Node), member)
+		return k.updateOwnMemberRecord(tx, func(m *Member) { m.TLS = report })
 	})
 }
 
@@ -39,12 +33,7 @@ func (k *Keeper) ReportTLS(ctx context.Context, report TLSReport) error {
 // has them, or if the node was evicted.
 func (k *Keeper) ReportAddresses(ctx context.Context, address, endpoint string) error {
 	return k.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		member, found, err := k.ownMemberRecord(tx)
-		if err != nil || !found || member.Address == address && member.Endpoint == endpoint {
-			return err
-		}
-		member.Address, member.Endpoint = address, endpoint
-		return kvjson.Put(tx, memberKey(member.Node), member)
+		return k.updateOwnMemberRecord(tx, func(m *Member) { m.Address, m.Endpoint = address, endpoint })
 	})
 }
 

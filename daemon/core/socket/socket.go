@@ -24,16 +24,9 @@ func (Evidence) Method() string { return method }
 // Verified implements access.Evidence.
 func (Evidence) Verified() bool { return true }
 
-// Authenticator accepts every caller on the socket.
-type Authenticator struct{}
-
-// Method implements access.Authenticator.
-func (Authenticator) Method() string { return method }
-
-// Proves implements access.Authenticator.
-func (Authenticator) Proves() access.CallerKind { return access.Local }
-
-// Authenticate implements access.Authenticator.
-func (Authenticator) Authenticate(context.Context, access.Evidence) (access.Caller, error) {
-	return access.Caller{Identity: registry.Identity{Principal: registry.LocalSocketPrincipal()}, Method: method}, nil
+// NewAuthenticator returns the authenticator that accepts every caller on the socket.
+func NewAuthenticator() access.Authenticator {
+	return access.NewAuthenticator(method, access.Local, func(context.Context, access.Evidence) (access.Caller, error) {
+		return access.Caller{Identity: registry.Identity{Principal: registry.LocalSocketPrincipal()}, Method: method}, nil
+	})
 }

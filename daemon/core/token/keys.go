@@ -13,6 +13,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-jose/go-jose/v4"
+
 	"warder/daemon/core/problem"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
@@ -114,16 +116,6 @@ func newSigner(key signingKey) (signer, error) {
 	}, nil
 }
 
-// jwk is a public key in the format of RFC 8037, section 2.
-type jwk struct {
-	KeyType   string `json:"kty"`
-	Curve     string `json:"crv"`
-	ID        string `json:"kid"`
-	X         string `json:"x"`
-	Use       string `json:"use"`
-	Algorithm string `json:"alg"`
-}
-
 // Rotate creates a new signing key. The key starts to sign tokens after two minutes, when every node has loaded it.
 func (s *Service) Rotate(ctx context.Context) error {
 	if err := rotate(ctx, s.cfg.DB, s.cfg.Clock(), true); err != nil {
@@ -138,12 +130,9 @@ func (s *Service) JWKS() ([]byte, error) {
 	if len(at.signers) == 0 {
 		return nil, keyring.ErrSealed
 	}
-	set := struct {
-		Keys []jwk `json:"keys"`
-	}{}
+	var set jose.JSONWebKeySet
 	for _, key := range at.signers {
-		x := base64.RawURLEncoding.EncodeToString(key.public)
-		set.Keys = append(set.Keys, jwk{KeyType: "OKP", Curve: "Ed25519", ID: key.id, X: x, Use: "sig", Algorithm: "EdDSA"})
+		set.Keys = append(set.Keys, jose.JSONWebKey{Key: key.public, KeyID: key.id, Use: "sig", Algorithm: string(jose.EdDSA)})
 	}
 	return json.Marshal(set)
 }

@@ -174,6 +174,6 @@ func (s *Server) enrolmentTarget(ctx context.Context, caller access.Caller, mess
 }
 
 func (s *Server) renewalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	resource := policy.Resource{Type: policy.Device, Namespace: caller.Principal.Namespace, Name: caller.Principal.Name}
-	return access.Target{Resource: resource, Renewal: true}, s.cfg.Fleet.CheckRenewal(ctx, caller.Principal, caller.Certificate, message.(*request).csr)
+	target := access.Target{Resource: caller.OwnResource(policy.Device), Renewal: true}
+	return target, s.cfg.Fleet.CheckRenewal(ctx, caller.Principal, caller.Certificate, message.(*request).csr)
 }

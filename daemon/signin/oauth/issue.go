@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/token"
 	"warder/daemon/signin/proof"
 )
@@ -36,7 +37,7 @@ func (s *Server) issueTarget(ctx context.Context, caller access.Caller, message 
 			return access.Target{}, err
 		}
 	}
-	return access.Target{Resource: tokensOf(caller), Object: wanted, Context: map[string]any{"bound": true, "ttl": int64(wanted.TTL / time.Second)}}, nil
+	return access.Target{Resource: caller.OwnResource(policy.Token), Object: wanted, Context: map[string]any{"bound": true, "ttl": int64(wanted.TTL / time.Second)}}, nil
 }
 
 // parseTTL parses Warder's own parameter ttl, in seconds. Clients need it if a policy demands shorter tokens than the default.

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/token"
 )
 
@@ -32,7 +33,7 @@ func (s *Server) introspectionTarget(_ context.Context, caller access.Caller, me
 	if claims != nil && !claims.ManagedBy(caller.Principal) {
 		claims = nil
 	}
-	return access.Target{Resource: tokensOf(caller), Object: claims}, nil
+	return access.Target{Resource: caller.OwnResource(policy.Token), Object: claims}, nil
 }
 
 // introspection is the response of RFC 7662, section 2.2. The zero value describes every inactive token.
@@ -68,7 +69,7 @@ func (s *Server) revocationTarget(_ context.Context, caller access.Caller, messa
 	if claims != nil && !claims.ManagedBy(caller.Principal) {
 		return access.Target{}, access.ErrDenied
 	}
-	return access.Target{Resource: tokensOf(caller), Object: claims}, nil
+	return access.Target{Resource: caller.OwnResource(policy.Token), Object: claims}, nil
 }
 
 // revoke revokes a token and all tokens that were derived from it. An unknown token is no error (RFC 7009, section 2.2).

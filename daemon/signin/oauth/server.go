@@ -116,11 +116,6 @@ func (s *Server) authorizeAndHandle(r *http.Request, e *endpoint) (any, error) {
 	return e.handle(r.Context(), grant)
 }
 
-// tokensOf returns the resource that stands for the caller's tokens in policies.
-func tokensOf(caller access.Caller) policy.Resource {
-	return policy.Resource{Type: policy.Token, Namespace: caller.Principal.Namespace, Name: caller.Principal.Name}
-}
-
 func writeJSON(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Pragma", "no-cache") // RFC 6749, section 5.1; the listener sets Cache-Control

@@ -76,7 +76,7 @@ func New(t testing.TB, reason func(error) string, methods ...func(*registry.Regi
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = records.Close() }) // a test may have closed it
-	authenticators := []access.Authenticator{FakeAuthenticator{}, socket.Authenticator{}}
+	authenticators := []access.Authenticator{FakeAuthenticator{}, socket.NewAuthenticator()}
 	for _, more := range methods {
 		authenticators = append(authenticators, more(identities, p.Tokens)...)
 	}
