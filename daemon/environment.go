@@ -30,11 +30,15 @@ type environment struct {
 
 func newEnvironment(cfg config.Config, program Program) (*environment, error) {
 	recentLog, level := &diagnose.RecentLog{}, &slog.LevelVar{}
-	logger, err := newLogger(cfg.Log, level, io.MultiWriter(recentLog, program.Stderr))
-	if err != nil {
-		return nil, err
+	if err := level.UnmarshalText([]byte(cfg.Log.Level)); err != nil {
+		return nil, fmt.Errorf("log level: %w", err)
 	}
-	logger = logger.With("node", cfg.Node)
+	to, options := io.MultiWriter(recentLog, program.Stderr), &slog.HandlerOptions{Level: level}
+	var handler slog.Handler = slog.NewTextHandler(to, options)
+	if cfg.Log.Format == "json" {
+		handler = slog.NewJSONHandler(to, options)
+	}
+	logger := slog.New(handler).With("node", cfg.Node)
 	if program.Clock == nil {
 		program.Clock = time.Now
 	}
@@ -43,18 +47,6 @@ func newEnvironment(cfg config.Config, program Program) (*environment, error) {
 	}
 	e.reloaded.Store(&cfg)
 	return e, nil
-}
-
-// newLogger returns a logger that writes text or JSON lines of the configured level.
-func newLogger(cfg config.Log, level *slog.LevelVar, to io.Writer) (*slog.Logger, error) {
-	if err := level.UnmarshalText([]byte(cfg.Level)); err != nil {
-		return nil, fmt.Errorf("log level: %w", err)
-	}
-	options := &slog.HandlerOptions{Level: level}
-	if cfg.Format == "json" {
-		return slog.New(slog.NewJSONHandler(to, options)), nil
-	}
-	return slog.New(slog.NewTextHandler(to, options)), nil
 }
 
 // socketName is the name of the local socket in the data directory.

@@ -50,9 +50,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	}
 	token, err := m.keeper.Token()
 	answer.Hsm = core.HSMStatus(ctx, token, errors.Join(err, m.keeper.HSMError()))
-	if answer.Hsm != nil {
-		answer.Hsm.RootKeyFingerprint = m.keeper.RootFingerprint()
-	}
+	answer.Hsm.RootKeyFingerprint = m.keeper.RootFingerprint()
 	for _, parts := range m.parts {
 		if parts.Warnings != nil {
 			answer.Warnings = append(answer.Warnings, parts.Warnings()...)

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,15 +40,11 @@ func (r *auditRetention) run(ctx context.Context) error {
 }
 
 func (r *auditRetention) apply(ctx context.Context, rule config.Retention) error {
-	if rule == (config.Retention{}) {
-		return r.retainer.Apply(ctx, rule)
-	}
-	enabled, err := kvread.View(ctx, r.node.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.AuditRetention) })
-	switch {
-	case err != nil:
-		return err
-	case !enabled:
-		return errors.New("the feature " + version.AuditRetention + " is off; see warder upgrade check")
+	if rule != (config.Retention{}) {
+		enabled, err := kvread.View(ctx, r.node.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.AuditRetention) })
+		if err != nil || !enabled {
+			return cmp.Or(err, errors.New("the feature "+version.AuditRetention+" is off; see warder upgrade check"))
+		}
 	}
 	return r.retainer.Apply(ctx, rule)
 }

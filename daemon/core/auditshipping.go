@@ -12,7 +12,6 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"warder/api/verify"
-	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/audit/ship"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
@@ -47,17 +46,17 @@ func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
 	return shippers, nil
 }
 
-func encodeForShipping(entry verify.Entry) (record ship.Record, err error) {
-	err = VisitAsMessages(func(message *warderv1.TailAuditResponse) error {
-		var line bytes.Buffer
-		text, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(message) // as the command line does
-		if err == nil {
-			err = json.Compact(&line, text) // protojson adds spaces at random
-		}
-		record = ship.Record{TailAuditResponse: message, JSON: line.Bytes()}
-		return err
-	})(entry)
-	return record, err
+func encodeForShipping(entry verify.Entry) (ship.Record, error) {
+	message, err := fromEntry(entry)
+	if err != nil {
+		return ship.Record{}, err
+	}
+	var line bytes.Buffer
+	text, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(message) // as the command line does
+	if err == nil {
+		err = json.Compact(&line, text) // protojson adds spaces at random
+	}
+	return ship.Record{TailAuditResponse: message, JSON: line.Bytes()}, err
 }
 
 func shippingWarnings(n *feature.Node, shippers []*ship.Shipper) (warnings []string) {

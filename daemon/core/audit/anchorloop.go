@@ -51,7 +51,8 @@ type anchorLoop struct {
 	anchored *uint64 // the log's size in the last anchor; nil before the first
 }
 
-// anchorNow gets a checkpoint from sign and stores it in the cluster. It first runs a.check if it has stored no anchor yet, or if a log is lost.
+// anchorNow gets a checkpoint from sign and stores it in the cluster if the log has changed. It first runs a.check if it has stored no
+// anchor yet, or if a log is lost.
 func (a *anchorLoop) anchorNow(ctx context.Context, sign func() (verify.Checkpoint, error)) error {
 	lost := a.store.LostLogs()
 	if a.anchored == nil || len(lost) > 0 {
@@ -61,13 +62,17 @@ func (a *anchorLoop) anchorNow(ctx context.Context, sign func() (verify.Checkpoi
 		}
 	}
 	c, err := sign()
-	if err == nil {
-		err = a.put(ctx, c)
-	}
 	if err != nil {
 		return err
 	}
-	a.store.lost.Store(&lost) // set after put, because operators can acknowledge a loss only after the current log has an anchor
+	// An empty log is anchored too: without any anchor, nobody would notice if the log disappeared.
+	if a.anchored == nil || *a.anchored != c.Size {
+		if err := a.store.Put(ctx, verify.Anchor(c)); err != nil {
+			return err
+		}
+		a.anchored = &c.Size
+	}
+	a.store.lost.Store(&lost) // set after Put, because operators can acknowledge a loss only after the current log has an anchor
 	a.store.anchoredOnce.Do(func() { close(a.store.anchored) })
 	return nil
 }
@@ -103,19 +108,6 @@ func (a *anchorLoop) check(ctx context.Context) (lost []verify.Loss, err error) 
 		a.checked = true
 	}
 	return lost, nil
-}
-
-// put stores an anchor of a checkpoint if the log has changed. It also anchors an empty log: without any anchor, nobody would
-// notice if the log disappeared.
-func (a *anchorLoop) put(ctx context.Context, c verify.Checkpoint) error {
-	if a.anchored != nil && *a.anchored == c.Size {
-		return nil
-	}
-	if err := a.store.Put(ctx, verify.Anchor(c)); err != nil {
-		return err
-	}
-	a.anchored = &c.Size
-	return nil
 }
 
 const (

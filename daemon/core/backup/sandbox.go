@@ -93,8 +93,11 @@ func (s source) applyChain(ctx context.Context, j *job, store *kv.Store, chain a
 		default:
 			err = applyChanges(ctx, store, part, time.Time{})
 		}
+		if errors.Is(err, kv.ErrDamaged) {
+			return fmt.Errorf("%w %s: %w", archive.ErrDamaged, m.ID, err)
+		}
 		if err != nil {
-			return asDamagedBackup(m, err)
+			return err
 		}
 		if index, hash := store.StateHash(); index != m.Index || !bytes.Equal(hash[:], m.StateHash) {
 			return fmt.Errorf("%w: the restored state of backup %s does not match the hash in its manifest", archive.ErrDamaged, m.ID)
@@ -147,12 +150,4 @@ func (b *sandbox) decryptAll(ctx context.Context, j *job) (records uint64, err e
 		return j.advance(ctx, 1)
 	})
 	return records, err
-}
-
-// asDamagedBackup wraps err in [archive.ErrDamaged] if the store has found damage in the backup's data.
-func asDamagedBackup(m *archive.Manifest, err error) error {
-	if errors.Is(err, kv.ErrDamaged) {
-		return fmt.Errorf("%w %s: %w", archive.ErrDamaged, m.ID, err)
-	}
-	return err
 }

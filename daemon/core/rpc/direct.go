@@ -24,10 +24,21 @@ type FastPath struct {
 	serve  func(ctx context.Context, s *Server, procedure string, header http.Header, format connect.Codec, body []byte) ([]byte, error)
 }
 
-// NewFastPath returns the fast path of a method, for [Service.WithFastPaths].
+// NewFastPath returns the fast path of a method, for [Service.WithFastPaths]. The path decodes a request, runs the method and encodes the
+// response. It wipes the request's body, which may contain secrets.
 func NewFastPath[Request, Response any](name string, method func(context.Context, *Request) (*Response, error)) FastPath {
 	return FastPath{name, func(ctx context.Context, s *Server, procedure string, header http.Header, format connect.Codec, body []byte) ([]byte, error) {
-		return serveEncoded(ctx, s, procedure, header, format, body, method)
+		message := new(Request)
+		err := format.Unmarshal(body, message)
+		clear(body) // message has its own copy
+		if err != nil {
+			return nil, err
+		}
+		response, err := serveUnary(ctx, s, procedure, header, message, func() (*Response, error) { return method(ctx, message) })
+		if err != nil {
+			return nil, err
+		}
+		return format.Marshal(response)
 	}}
 }
 
@@ -61,21 +72,6 @@ func (f FastPath) handler(s *Server, procedure string, connectHandler http.Handl
 		_, _ = w.Write(response) // an error means that the caller has disconnected
 		clear(response)          // the response may contain secrets
 	}
-}
-
-// serveEncoded decodes a request, runs its method and encodes the response. It wipes body, which may contain secrets.
-func serveEncoded[Request, Response any](ctx context.Context, s *Server, procedure string, header http.Header, format connect.Codec, body []byte, method func(context.Context, *Request) (*Response, error)) ([]byte, error) {
-	message := new(Request)
-	err := format.Unmarshal(body, message)
-	clear(body) // message has its own copy
-	if err != nil {
-		return nil, err
-	}
-	response, err := serveUnary(ctx, s, procedure, header, message, func() (*Response, error) { return method(ctx, message) })
-	if err != nil {
-		return nil, err
-	}
-	return format.Marshal(response)
 }
 
 // replayedBody is a request body that returns the bytes already read, and then the rest.

@@ -41,7 +41,8 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 	call.reason = ReasonOf(err)
 	if info, ok := reason.Info(err); ok {
 		info.IncidentId = call.request.ID
-		return reason.With(info, messageOf(err))
+		made, _ := errors.AsType[*connect.Error](err) // it carries info
+		return reason.With(info, made.Message())      // without the status code in front
 	}
 	kind, known := kindOf(err)
 	info := &warderv1.ErrorInfo{Reason: kind.Reason, IncidentId: call.request.ID, Hint: kind.Hint}
@@ -77,14 +78,6 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 		refused.Meta().Set("WWW-Authenticate", scheme.Challenge(err))
 	}
 	return refused
-}
-
-// messageOf returns an error's message. For a connect.Error, that is the text without the status code in front.
-func messageOf(err error) string {
-	if made, ok := errors.AsType[*connect.Error](err); ok {
-		return made.Message()
-	}
-	return err.Error()
 }
 
 // ReasonText returns the name of an error's reason in the audit log and in metrics, such as "permission_denied".

@@ -116,9 +116,14 @@ func (k *Keeper) Admit(ctx context.Context, request JoinRequest) (Member, error)
 	}
 	var member Member
 	err := k.updateKeyring(ctx, func(tx *kv.Tx) error {
-		if err := k.redeemJoinToken(tx, request); err != nil {
+		token, key, err := joinTokens.Find(tx, request.Token, k.cfg.Clock())
+		if err != nil {
 			return err
 		}
+		if token.Node != request.Node || token.Fingerprint != request.Fingerprint() {
+			return ErrJoinRefused
+		}
+		tx.Delete(key)
 		if err := checkNameIsFree(tx, request.Node, request.Fingerprint()); err != nil {
 			return err
 		}
@@ -129,19 +134,6 @@ func (k *Keeper) Admit(ctx context.Context, request JoinRequest) (Member, error)
 		return k.addMember(tx, member)
 	})
 	return member, err
-}
-
-// redeemJoinToken deletes the token's record, or returns [ErrJoinRefused] if the token does not admit the node.
-func (k *Keeper) redeemJoinToken(tx *kv.Tx, request JoinRequest) error {
-	token, key, err := joinTokens.Find(tx, request.Token, k.cfg.Clock())
-	if err != nil {
-		return err
-	}
-	if token.Node != request.Node || token.Fingerprint != request.Fingerprint() {
-		return ErrJoinRefused
-	}
-	tx.Delete(key)
-	return nil
 }
 
 func (k *Keeper) addMember(tx *kv.Tx, member Member) error {

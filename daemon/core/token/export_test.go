@@ -1,6 +1,7 @@
 package token
 
 import (
+	"context"
 	"crypto/ed25519"
 	"encoding/base64"
 )
@@ -33,4 +34,12 @@ const MaxKeys = maxKeys
 // Verifies reports whether the signature, in base64url, is valid for the text under a public key.
 func Verifies(public ed25519.PublicKey, text, signature string) bool {
 	return signer{public: public}.verifies(text, signature)
+}
+
+// Rotate creates a new signing key now, although the newest one is not old yet.
+func (s *Service) Rotate(ctx context.Context) error {
+	if err := rotate(ctx, s.cfg.DB, s.cfg.Clock(), true); err != nil {
+		return err
+	}
+	return s.Reload(ctx)
 }

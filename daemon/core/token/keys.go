@@ -116,14 +116,6 @@ func newSigner(key signingKey) (signer, error) {
 	}, nil
 }
 
-// Rotate creates a new signing key. The key starts to sign tokens after two minutes, when every node has loaded it.
-func (s *Service) Rotate(ctx context.Context) error {
-	if err := rotate(ctx, s.cfg.DB, s.cfg.Clock(), true); err != nil {
-		return fmt.Errorf("rotate the token keys: %w", err)
-	}
-	return kv.WrapPostCommitReadError(s.Reload(ctx))
-}
-
 // JWKS returns the public keys as a JWK set (RFC 7517, section 5).
 func (s *Service) JWKS() ([]byte, error) {
 	at := s.Current()

@@ -29,16 +29,7 @@ type Change struct {
 
 // AddVersion is like [Store.Rotate], but can keep fields of the active version.
 func (s *Store) AddVersion(ctx context.Context, h Handle, change Change, now time.Time) (Credential, error) {
-	return s.addVersion(ctx, h, change.Values, change.Grace, now, change.readKept(h, now))
-}
-
-func (c Change) readKept(h Handle, now time.Time) func(*kv.Tx) (Values, error) {
-	return func(tx *kv.Tx) (Values, error) {
-		if !c.Keep {
-			return Values{}, nil
-		}
-		return keptFields(tx, h, c, now)
-	}
+	return s.addVersion(ctx, h, change.Values, change.Grace, now, func(tx *kv.Tx) (Values, error) { return keptFields(tx, h, change, now) })
 }
 
 // AddProvedVersion is like [Store.AddVersion], but first passes the new version's key to prove, whose error stops it. If the credential
@@ -58,7 +49,7 @@ func (s *Store) AddProvedVersion(ctx context.Context, h Handle, change *Change, 
 		} else if entry.Revision != d.Revision {
 			return nil, fmt.Errorf("%w; try again", ErrBusy)
 		}
-		return change.readKept(h, clock())(tx)
+		return keptFields(tx, h, *change, clock())
 	}
 	key, err := s.newKey(ctx, d.Profile, change.Values, readKept)
 	if err != nil {

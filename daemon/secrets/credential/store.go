@@ -80,6 +80,9 @@ func (s *Store) Rotate(ctx context.Context, h Handle, values Values, grace time.
 
 // keptFields returns the fields that a change keeps. None of those that it removes may be among its values.
 func keptFields(tx *kv.Tx, h Handle, change Change, now time.Time) (Values, error) {
+	if !change.Keep {
+		return Values{}, nil
+	}
 	material, _, err := usableMaterial(tx, h, change.From, now)
 	if err != nil {
 		return nil, err

@@ -300,20 +300,14 @@ func GetTx(tx *kv.Tx, p identity.Principal) (Identity, error) {
 	return decode(text, revision)
 }
 
-// put stores an identity as part of tx.
+// put stores an identity as part of tx. It sorts the groups and removes duplicates.
 func put(tx *kv.Tx, i Identity) error {
-	i.Groups = normalizeGroups(i.Groups)
+	byName := func(a, b identity.Name) int { return strings.Compare(a.String(), b.String()) }
+	i.Groups = slices.Compact(slices.SortedFunc(slices.Values(i.Groups), byName))
 	if len(i.Groups) > MaxGroups || len(i.Keys) > MaxKeys {
 		return ErrTooMany
 	}
 	return kvjson.Put(tx, recordKey(i.Principal), i)
-}
-
-// normalizeGroups sorts the groups and removes duplicates.
-func normalizeGroups(groups []identity.Name) []identity.Name {
-	all := slices.Clone(groups)
-	slices.SortFunc(all, func(a, b identity.Name) int { return strings.Compare(a.String(), b.String()) })
-	return slices.Compact(all)
 }
 
 func decode(text []byte, revision uint64) (Identity, error) {

@@ -95,9 +95,9 @@ func ConnContext(ctx context.Context, conn net.Conn) context.Context {
 	return ctx
 }
 
-// FromContext returns the [Connection] that ConnContext added to ctx, or nil.
-func FromContext(ctx context.Context) access.Evidence {
-	if connection, ok := ctx.Value(connectionContextKey{}).(*Connection); ok {
+// FromRequest returns the [Connection] that ConnContext added to a request's context, or nil.
+func FromRequest(r *http.Request) access.Evidence {
+	if connection, ok := r.Context().Value(connectionContextKey{}).(*Connection); ok {
 		return connection
 	}
 	return nil
@@ -150,6 +150,3 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	}
 	return access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash, SignIn: signIn, Proof: found.deviceIssuer}, nil
 }
-
-// FromRequest returns the client certificate of a request's TLS connection.
-func FromRequest(r *http.Request) access.Evidence { return FromContext(r.Context()) }
