@@ -29,17 +29,9 @@ func (f Fingerprint) String() string { return fingerprintPrefix + hex.EncodeToSt
 
 // ParseFingerprint parses the result of String. It accepts no other spelling.
 func ParseFingerprint(s string) (Fingerprint, error) {
-	var f Fingerprint
-	digits, ok := strings.CutPrefix(s, fingerprintPrefix)
-	if !ok || len(digits) != 2*len(f) || strings.ToLower(digits) != digits {
-		return Fingerprint{}, errMalformedFingerprint()
+	raw, err := hex.DecodeString(strings.TrimPrefix(s, fingerprintPrefix))
+	if err != nil || len(raw) != sha256.Size || Fingerprint(raw).String() != s {
+		return Fingerprint{}, fmt.Errorf("%w: invalid key fingerprint: want %q and 64 lower-case hexadecimal digits", ErrBadInput, fingerprintPrefix)
 	}
-	if _, err := hex.Decode(f[:], []byte(digits)); err != nil {
-		return Fingerprint{}, errMalformedFingerprint()
-	}
-	return f, nil
-}
-
-func errMalformedFingerprint() error {
-	return fmt.Errorf("%w: invalid key fingerprint: want %q and 64 lower-case hexadecimal digits", ErrBadInput, fingerprintPrefix)
+	return Fingerprint(raw), nil
 }

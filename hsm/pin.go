@@ -96,9 +96,6 @@ func readPINCredential(name string) ([]byte, error) {
 func readPINDescriptor(fd uintptr) ([]byte, error) {
 	name := fmt.Sprintf("file descriptor %d", fd)
 	f := os.NewFile(fd, name)
-	if f == nil {
-		return nil, fmt.Errorf("%w: %s is not open", ErrPINSource, name)
-	}
 	defer f.Close()
 	return readPIN(f, name)
 }

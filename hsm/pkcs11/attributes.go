@@ -1,11 +1,13 @@
 package pkcs11
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rsa"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/asn1"
 	"errors"
 	"math/big"
@@ -70,7 +72,8 @@ func (e *engine) cachedHandle(s *session, name string) (p11.ObjectHandle, error)
 	}
 	handle, fp, err := e.findByName(s, name)
 	if err = e.checkAgainstExpected(name, fp, err); isNotFound(err) {
-		err = e.confirmKeyNotFound(s, err)
+		// Unless the token still has all expected keys, "not found" could mean that the token is gone.
+		err = cmp.Or(e.checkExpectedKeys(s), err)
 	}
 	if err != nil {
 		return 0, err
@@ -167,7 +170,7 @@ func (e *engine) ecPublic(s *session, key p11.ObjectHandle, curve elliptic.Curve
 
 // encodePublicKey returns the DER-encoded public key. Callers use encodeAndTrackKey for keys that stay on the token.
 func (e *engine) encodePublicKey(what string, public crypto.PublicKey) ([][]byte, error) {
-	der, err := marshalPublic(public)
+	der, err := x509.MarshalPKIXPublicKey(public)
 	if err != nil {
 		return nil, e.errorf(hsm.ErrMechanism, "%s: %v", what, err)
 	}

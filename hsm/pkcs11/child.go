@@ -164,17 +164,11 @@ func writeReply(w io.Writer, id uint32, out [][]byte, err error) error {
 	return err
 }
 
-func truncateText(s string) string {
-	if len(s) > maxText {
-		return s[:maxText]
-	}
-	return s
-}
+func truncateText(s string) string { return s[:min(len(s), maxText)] }
 
 // errorTextForParent returns the error message to send to the parent. It omits a tokenError's kind, because the answer's status carries that.
 func errorTextForParent(err error) string {
-	var v *tokenError
-	if errors.As(err, &v) {
+	if v, ok := errors.AsType[*tokenError](err); ok {
 		return v.text
 	}
 	return err.Error()
@@ -230,11 +224,10 @@ func (e *engine) perform(op operation, in [][]byte) ([][]byte, error) {
 }
 
 func (e *engine) performRootKeyOp(op operation, in [][]byte) ([][]byte, error) {
-	var fp hsm.Fingerprint
-	if len(in[0]) != len(fp) {
-		return nil, e.errorf(hsm.ErrBadInput, "a fingerprint must have %d bytes", len(fp))
+	if len(in[0]) != len(hsm.Fingerprint{}) {
+		return nil, e.errorf(hsm.ErrBadInput, "a fingerprint must have %d bytes", len(hsm.Fingerprint{}))
 	}
-	copy(fp[:], in[0])
+	fp := hsm.Fingerprint(in[0])
 	switch op {
 	case opFindRoot:
 		return e.findRoot(fp)

@@ -26,11 +26,7 @@ const (
 
 // classify maps the return codes of PKCS #11 2.40, section 5.1, to classes. All other codes get classUnclear.
 func classify(err error) errorClass {
-	var code p11.Error
-	if !errors.As(err, &code) {
-		return classUnclear
-	}
-	switch code {
+	switch code, _ := errors.AsType[p11.Error](err); code {
 	case p11.CKR_SESSION_HANDLE_INVALID, p11.CKR_SESSION_CLOSED, p11.CKR_USER_NOT_LOGGED_IN, p11.CKR_OBJECT_HANDLE_INVALID,
 		p11.CKR_KEY_HANDLE_INVALID, p11.CKR_WRAPPING_KEY_HANDLE_INVALID, p11.CKR_UNWRAPPING_KEY_HANDLE_INVALID:
 		return classSession
@@ -61,8 +57,7 @@ func classify(err error) errorClass {
 
 // codeName returns the name of the return code for messages, such as "CKR_PIN_INCORRECT".
 func codeName(err error) string {
-	var c p11.Error
-	if errors.As(err, &c) {
+	if c, ok := errors.AsType[p11.Error](err); ok {
 		return c.Error()[len("pkcs11: "):]
 	}
 	return "no return code"

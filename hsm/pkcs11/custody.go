@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	p11 "github.com/miekg/pkcs11"
 
@@ -81,7 +82,7 @@ func (e *engine) createKEK(id []byte) ([][]byte, error) {
 		defer e.creating.Unlock()
 		_, err := e.findKEK(s, id)
 		if err == nil {
-			return nil, e.errorf(hsm.ErrBadInput, "already has the KEK %s", hexID(id))
+			return nil, e.errorf(hsm.ErrBadInput, "already has the KEK %s", hsm.KEKID(id))
 		}
 		if !isNotFound(err) {
 			return nil, err
@@ -271,16 +272,5 @@ func (e *engine) signWithDeviceKey(s *session, kek p11.ObjectHandle, cacheKey [s
 // deviceCacheKey returns the cache key of a device key. It covers the KEK and every field of the key.
 func deviceCacheKey(id []byte, key hsm.WrappedKey) [sha256.Size]byte {
 	public, blob := sha256.Sum256(key.Public), sha256.Sum256(key.Blob)
-	h := sha256.New()
-	h.Write(id)
-	h.Write(public[:])
-	h.Write(blob[:])
-	h.Write([]byte(key.Algorithm))
-	return [sha256.Size]byte(h.Sum(nil))
-}
-
-func hexID(id []byte) string {
-	var k hsm.KEKID
-	copy(k[:], id)
-	return k.String()
+	return sha256.Sum256(slices.Concat(id, public[:], blob[:], []byte(key.Algorithm)))
 }

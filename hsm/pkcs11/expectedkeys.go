@@ -88,15 +88,6 @@ func (e *engine) checkAgainstExpected(name string, fp hsm.Fingerprint, err error
 	return err
 }
 
-// confirmKeyNotFound returns notFound if the token still has all expected keys. Otherwise "not found" could mean that the token is
-// gone.
-func (e *engine) confirmKeyNotFound(s *session, notFound error) error {
-	if err := e.checkExpectedKeys(s); err != nil {
-		return err
-	}
-	return notFound
-}
-
 // checkExpectedKeys returns an error if the token lacks an expected key.
 func (e *engine) checkExpectedKeys(s *session) error {
 	e.mu.Lock()

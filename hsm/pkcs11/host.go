@@ -1,6 +1,7 @@
 package pkcs11
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -183,9 +184,7 @@ func (h *childSupervisor) recordSuccess(child *process) {
 func (h *childSupervisor) stopWith(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.finalErr == nil {
-		h.finalErr = err
-	}
+	h.finalErr = cmp.Or(h.finalErr, err)
 	if h.starting != nil {
 		h.starting.cancel()
 	}

@@ -51,11 +51,6 @@ func (e *engine) nodePublicKey(s *session) (*ecdsa.PublicKey, error) {
 	return e.ecPublic(s, half, p256.Curve)
 }
 
-// nodeKeyHandle returns the handle of the node's private key.
-func (e *engine) nodeKeyHandle(s *session) (p11.ObjectHandle, error) {
-	return e.cachedHandle(s, nodeLabel)
-}
-
 func (e *engine) findOrCreateNodeKey() ([][]byte, error) {
 	return e.runWithRetry("finding or generating the node key", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
 		e.creating.Lock()
@@ -74,7 +69,7 @@ func (e *engine) findOrCreateNodeKey() ([][]byte, error) {
 // ensureNodeKey generates the node key if the token has none. If only the public or only the private key exists, it returns an
 // error: somebody must restore the other one.
 func (e *engine) ensureNodeKey(s *session) error {
-	_, err := e.nodeKeyHandle(s)
+	_, err := e.cachedHandle(s, nodeLabel)
 	if !isNotFound(err) {
 		return err
 	}
@@ -94,7 +89,7 @@ func (e *engine) sign(digest []byte) ([][]byte, error) {
 		return nil, err
 	}
 	return e.runWithRetry("signing", hsm.ErrBadInput, func(s *session) ([][]byte, error) {
-		key, err := e.nodeKeyHandle(s)
+		key, err := e.cachedHandle(s, nodeLabel)
 		if err != nil {
 			return nil, err
 		}

@@ -122,7 +122,7 @@ func (p *process) handleReply(f frame) {
 		if len(f.fields) > 0 {
 			text = string(f.fields[0])
 		}
-		r = reply{err: &remoteError{kind: s.err(), text: text}}
+		r = reply{err: fmt.Errorf("%w: %s", s.err(), text)}
 	}
 	p.completeCall(f.id, call, r)
 }
@@ -134,15 +134,6 @@ func (p *process) completeCall(id uint32, call *pendingCall, r reply) {
 	call.release()
 	call.answered <- r
 }
-
-// remoteError is a tokenError that the child process has returned.
-type remoteError struct {
-	kind error
-	text string
-}
-
-func (e *remoteError) Error() string { return e.kind.Error() + ": " + e.text }
-func (e *remoteError) Unwrap() error { return e.kind }
 
 // call sends a request and waits for the answer, or until ctx ends. release is called once, when the child no longer works on
 // the request.

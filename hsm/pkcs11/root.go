@@ -1,17 +1,12 @@
 package pkcs11
 
 import (
-	"crypto"
-	"crypto/rsa"
-	"crypto/x509"
 	"fmt"
 
 	p11 "github.com/miekg/pkcs11"
 
 	"warder/hsm"
 )
-
-func marshalPublic(public crypto.PublicKey) ([]byte, error) { return x509.MarshalPKIXPublicKey(public) }
 
 func rootKeySearchTemplate() []*p11.Attribute {
 	return []*p11.Attribute{
@@ -39,11 +34,6 @@ func (e *engine) createRoot(label string) ([][]byte, error) {
 		e.refreshCanary()
 	}
 	return out, err
-}
-
-// rootKeyHandle returns the handle of the root key with this fingerprint.
-func (e *engine) rootKeyHandle(s *session, fp hsm.Fingerprint) (p11.ObjectHandle, error) {
-	return e.cachedHandle(s, fp.String())
 }
 
 // findRootKey searches the token for the root key with this fingerprint.
@@ -86,7 +76,7 @@ func (e *engine) checkNotExtractable(s *session, what string, key p11.ObjectHand
 
 func (e *engine) findRoot(fp hsm.Fingerprint) ([][]byte, error) {
 	return e.runWithRetry("finding a root key", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
-		key, err := e.rootKeyHandle(s, fp)
+		key, err := e.cachedHandle(s, fp.String())
 		if err != nil {
 			return nil, err
 		}
@@ -127,7 +117,7 @@ func (e *engine) decrypt(fp hsm.Fingerprint, ciphertext []byte) ([][]byte, error
 		return nil, e.errorf(hsm.ErrBadInput, "decrypting: the ciphertext must have %d bytes, not %d", hsm.RSABits/8, len(ciphertext))
 	}
 	return e.runWithRetry("decrypting", hsm.ErrBadInput, func(s *session) ([][]byte, error) {
-		key, err := e.rootKeyHandle(s, fp)
+		key, err := e.cachedHandle(s, fp.String())
 		if err != nil {
 			return nil, err
 		}
@@ -201,8 +191,8 @@ func (e *engine) findOrCreateTransportKey() ([][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		var public *rsa.PublicKey
-		if public, err = e.rsaPublic(s, key); err != nil {
+		public, err := e.rsaPublic(s, key)
+		if err != nil {
 			return nil, err
 		}
 		return e.encodeAndTrackKey(transportLabel, public)

@@ -2,6 +2,7 @@ package pkcs11
 
 import (
 	"crypto/sha256"
+	"slices"
 	"sync"
 
 	p11 "github.com/miekg/pkcs11"
@@ -85,12 +86,7 @@ func (s *session) cachedDeviceKey(key [sha256.Size]byte) (p11.ObjectHandle, bool
 
 // touch moves a device key to the end of s.order.
 func (s *session) touch(key [sha256.Size]byte) {
-	for i, k := range s.order {
-		if k == key {
-			s.order = append(s.order[:i], s.order[i+1:]...)
-			break
-		}
-	}
+	s.order = slices.DeleteFunc(s.order, func(k [sha256.Size]byte) bool { return k == key })
 	s.order = append(s.order, key)
 }
 

@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"time"
 
 	"warder/hsm"
 )
@@ -82,8 +81,12 @@ func (t *token) doOnce(ctx context.Context, op operation, in [][]byte) ([][]byte
 		<-slot
 		return nil, err
 	}
+	limit := t.host.config.Timeout
+	if op.isSlow() {
+		limit *= slowFactor
+	}
 	t.host.expected.beforeOperation(op, in)
-	out, err := child.call(ctx, op, in, t.timeLimit(op), func() { <-slot })
+	out, err := child.call(ctx, op, in, limit, func() { <-slot })
 	switch {
 	case err == nil:
 		t.host.expected.afterOperation(op, in, out)
@@ -97,14 +100,6 @@ func (t *token) doOnce(ctx context.Context, op operation, in [][]byte) ([][]byte
 		t.host.recordSuccess(child)
 	}
 	return out, err
-}
-
-// timeLimit returns the time limit of an operation.
-func (t *token) timeLimit(op operation) time.Duration {
-	if op.isSlow() {
-		return slowFactor * t.host.config.Timeout
-	}
-	return t.host.config.Timeout
 }
 
 func (t *token) Info() hsm.Info {
@@ -188,7 +183,7 @@ func (t *token) ImportWrapped(ctx context.Context, id hsm.KEKID, alg hsm.Signing
 func (t *token) newWrapped(ctx context.Context, op operation, id hsm.KEKID, alg hsm.SigningAlgorithm, more ...[]byte) (hsm.WrappedKey, error) {
 	out, err := t.do(ctx, op, append([][]byte{id[:], []byte(alg)}, more...)...)
 	if err == nil && len(out) != 2 {
-		err = errUnexpectedFieldCount()
+		err = errUnexpectedFieldCount
 	}
 	if err != nil {
 		return hsm.WrappedKey{}, err
@@ -209,7 +204,7 @@ func (t *token) run(ctx context.Context, op operation, in ...[]byte) error {
 func (t *token) runSingleResult(ctx context.Context, op operation, in ...[]byte) ([]byte, error) {
 	out, err := t.do(ctx, op, in...)
 	if err == nil && len(out) != 1 {
-		err = errUnexpectedFieldCount()
+		err = errUnexpectedFieldCount
 	}
 	if err != nil {
 		return nil, err
@@ -217,10 +212,8 @@ func (t *token) runSingleResult(ctx context.Context, op operation, in ...[]byte)
 	return out[0], nil
 }
 
-// errUnexpectedFieldCount returns the error for an answer with an unexpected number of fields.
-func errUnexpectedFieldCount() error {
-	return fmt.Errorf("%w: the module process runs another version of Warder: restart the node", hsm.ErrUnavailable)
-}
+// errUnexpectedFieldCount is the error for an answer with an unexpected number of fields.
+var errUnexpectedFieldCount = fmt.Errorf("%w: the module process runs another version of Warder: restart the node", hsm.ErrUnavailable)
 
 // parseRSA parses the DER public key that the child process has returned. A non-nil err is passed through.
 func parseRSA(der []byte, err error) (*rsa.PublicKey, error) {

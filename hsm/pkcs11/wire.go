@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+
+	"golang.org/x/crypto/cryptobyte"
 
 	"warder/hsm"
 )
@@ -83,15 +86,13 @@ func (op operation) isRetryable() bool {
 // the end.
 type replyStatus uint8
 
-func errorsByStatus() []error {
-	return []error{
-		hsm.ErrKeyNotFound, hsm.ErrPINRefused, hsm.ErrPINLocked, hsm.ErrModuleMissing, hsm.ErrTokenMissing,
-		hsm.ErrMechanism, hsm.ErrTokenFull, hsm.ErrTimeout, hsm.ErrUnavailable, hsm.ErrBadInput,
-	}
+var errorsByStatus = []error{
+	hsm.ErrKeyNotFound, hsm.ErrPINRefused, hsm.ErrPINLocked, hsm.ErrModuleMissing, hsm.ErrTokenMissing,
+	hsm.ErrMechanism, hsm.ErrTokenFull, hsm.ErrTimeout, hsm.ErrUnavailable, hsm.ErrBadInput,
 }
 
 func statusOf(err error) replyStatus {
-	for i, sentinel := range errorsByStatus() {
+	for i, sentinel := range errorsByStatus {
 		if errors.Is(err, sentinel) {
 			return replyStatus(i + 1)
 		}
@@ -101,8 +102,8 @@ func statusOf(err error) replyStatus {
 
 // err returns the error for a status. An unknown status means [hsm.ErrUnavailable].
 func (s replyStatus) err() error {
-	if known := errorsByStatus(); int(s) <= len(known) {
-		return known[s-1]
+	if int(s) <= len(errorsByStatus) {
+		return errorsByStatus[s-1]
 	}
 	return hsm.ErrUnavailable
 }
@@ -149,23 +150,12 @@ func readFrame(r io.Reader) (frame, error) {
 		return frame{}, fmt.Errorf("%w: the frame is truncated: %w", errFrame, err)
 	}
 	f := frame{id: binary.BigEndian.Uint32(body), code: body[4]}
-	var err error
-	f.fields, err = splitFields(body[frameHeader:])
-	return f, err
-}
-
-func splitFields(rest []byte) ([][]byte, error) {
-	var fields [][]byte
-	for len(rest) > 0 {
-		if len(rest) < 4 || len(fields) == maxFields {
-			return nil, errFrame
+	for rest := cryptobyte.String(body[frameHeader:]); !rest.Empty(); {
+		var field []byte
+		if len(f.fields) == maxFields || !rest.ReadUint32(&size) || !rest.ReadBytes(&field, int(size)) {
+			return frame{}, errFrame
 		}
-		size := binary.BigEndian.Uint32(rest)
-		if rest = rest[4:]; uint64(size) > uint64(len(rest)) {
-			return nil, errFrame
-		}
-		fields = append(fields, rest[:size:size])
-		rest = rest[size:]
+		f.fields = append(f.fields, slices.Clip(field))
 	}
-	return fields, nil
+	return f, nil
 }

@@ -45,16 +45,8 @@ func (w keyWrapMethod) mechanisms() []*p11.Mechanism {
 	return []*p11.Mechanism{p11.NewMechanism(w.mechanism, nil)}
 }
 
-// wrapFormatForSize infers the format from the length of a wrapped AES-256 key. RFC 5649 adds 8 bytes to the key. The padded format adds 16.
-func wrapFormatForSize(size int) (wrapFormat, bool) {
-	switch size {
-	case kekBytes + 8:
-		return wrapRFC5649, true
-	case kekBytes + 16:
-		return wrapPadded, true
-	}
-	return 0, false
-}
+// wrapFormatBySize infers the format from the length of a wrapped AES-256 key. RFC 5649 adds 8 bytes to the key. The padded format adds 16.
+var wrapFormatBySize = map[int]wrapFormat{kekBytes + 8: wrapRFC5649, kekBytes + 16: wrapPadded}
 
 // probeKeyWrapping finds out whether the token can keep device keys. It generates a KEK and a device key, wraps and unwraps the
 // device key, and signs with it.
@@ -79,15 +71,10 @@ func (e *engine) probeKeyWrapping() error {
 
 // errorText returns the shortest useful text of an error: the return code of a failed PKCS#11 call, for example.
 func errorText(err error) string {
-	var v *tokenError
-	if errors.As(err, &v) {
-		return v.text
-	}
-	var p p11.Error
-	if errors.As(err, &p) {
+	if _, hasCode := errors.AsType[p11.Error](err); hasCode && !isTokenError(err) {
 		return codeName(err)
 	}
-	return err.Error()
+	return errorTextForParent(err)
 }
 
 // findWrapMechanism tries all known mechanisms for wrapping keys, and keeps the first one that works.
@@ -114,7 +101,7 @@ func (e *engine) tryWrapping(s *session, kek p11.ObjectHandle, mechanism uint) e
 	if err != nil {
 		return err
 	}
-	form, ok := wrapFormatForSize(len(self))
+	form, ok := wrapFormatBySize[len(self)]
 	if !ok {
 		return fmt.Errorf("mechanism %#x wraps an AES-256 key in an unknown format of %d bytes", mechanism, len(self))
 	}

@@ -77,13 +77,7 @@ func (f folderStore) path(name string) string { return filepath.Join(string(f), 
 
 func (f folderStore) get(name string) ([]byte, error) {
 	v, err := os.ReadFile(f.path(name))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, keyNotFound(name)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: access the software token's files: %w", hsm.ErrUnavailable, err)
-	}
-	return v, nil
+	return v, fileError(name, err)
 }
 
 // put replaces the key's file durably, so that a crash leaves no partial key.
@@ -94,15 +88,17 @@ func (f folderStore) put(name string, value []byte) error {
 	return nil
 }
 
-func (f folderStore) remove(name string) error {
-	err := os.Remove(f.path(name))
-	if errors.Is(err, fs.ErrNotExist) {
+func (f folderStore) remove(name string) error { return fileError(name, os.Remove(f.path(name))) }
+
+// fileError converts the error of reading or removing a key's file, which may be nil.
+func fileError(name string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, fs.ErrNotExist):
 		return keyNotFound(name)
 	}
-	if err != nil {
-		return fmt.Errorf("%w: access the software token's files: %w", hsm.ErrUnavailable, err)
-	}
-	return nil
+	return fmt.Errorf("%w: access the software token's files: %w", hsm.ErrUnavailable, err)
 }
 
 func (f folderStore) check() error {

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"warder/hsm"
 )
@@ -39,8 +40,7 @@ type token struct {
 
 	creating sync.Mutex // held while a key is looked up and generated if it is missing
 
-	mu     sync.Mutex // guards closed
-	closed bool
+	closed atomic.Bool
 }
 
 // Open opens a software token. It is for development and tests only: Info().Software is true.
@@ -62,9 +62,7 @@ func (t *token) Info() hsm.Info { return t.info }
 
 // checkOpen returns an error if the token is closed or ctx has ended.
 func (t *token) checkOpen(ctx context.Context) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.closed {
+	if t.closed.Load() {
 		return fmt.Errorf("%w: the software token was closed", hsm.ErrUnavailable)
 	}
 	return ctx.Err()
@@ -78,9 +76,7 @@ func (t *token) Check(ctx context.Context) error {
 }
 
 func (t *token) Close() error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.closed = true
+	t.closed.Store(true)
 	return nil
 }
 
