@@ -99,12 +99,20 @@ func encodeResponse(body []byte, err error) (status byte, responseBody []byte) {
 	if failure := queryError(""); errors.As(err, &failure) {
 		return statusQueryFailed, []byte(failure)
 	}
-	for _, status := range []byte{statusOutcomeUnknown, statusNoLeader, statusOverloaded, statusTooLarge, statusNotMember, statusLastVoter, statusNoMajority} {
-		if errors.Is(err, statusErrors[status]) {
-			return status, nil
-		}
+	if status, ok := statusOf(err); ok {
+		return status, nil
 	}
 	return statusFailed, []byte(err.Error())
+}
+
+// statusOf returns the status of an error that has its own in statusErrors.
+func statusOf(err error) (status byte, ok bool) {
+	for _, status := range []byte{statusOutcomeUnknown, statusNoLeader, statusOverloaded, statusTooLarge, statusNotMember, statusLastVoter, statusNoMajority} {
+		if errors.Is(err, statusErrors[status]) {
+			return status, true
+		}
+	}
+	return 0, false
 }
 
 // decodeError returns the error in a response, or nil. If statusErrors does not list the status, the error wraps ErrOutcomeUnknown,

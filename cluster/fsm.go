@@ -150,27 +150,19 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 
 // Restore restores a snapshot, at the node's start or after the leader has sent one. The snapshot store has verified its hash.
 func (f *fsm) Restore(reader io.ReadCloser) error {
-	body, err := unwrapSnapshotBody(reader)
-	if err != nil {
-		return f.failWith(err)
+	stored := reader
+	if wrapped, ok := reader.(raft.ReadCloserWrapper); ok {
+		stored = wrapped.WrappedReadCloser()
+	}
+	body, ok := stored.(*logstore.SnapshotBody)
+	if !ok {
+		return f.failWith(errors.New("the snapshot is not from this node's snapshot store"))
 	}
 	if err := f.machine.Restore(reader); err != nil {
 		return f.failWith(fmt.Errorf("restore the snapshot of log entry %d: %w", body.Index, err))
 	}
 	f.advanceIndexes(max(body.Index, f.machine.Applied()), f.machine.Applied())
 	return nil
-}
-
-// unwrapSnapshotBody removes Raft's wrapper, if any, from reader and returns the underlying [logstore.SnapshotBody].
-func unwrapSnapshotBody(reader io.ReadCloser) (*logstore.SnapshotBody, error) {
-	if wrapped, ok := reader.(raft.ReadCloserWrapper); ok {
-		reader = wrapped.WrappedReadCloser()
-	}
-	body, ok := reader.(*logstore.SnapshotBody)
-	if !ok {
-		return nil, errors.New("the snapshot is not from this node's snapshot store")
-	}
-	return body, nil
 }
 
 type fsmSnapshot struct {

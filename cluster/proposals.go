@@ -241,23 +241,13 @@ func (n *Node) callLeader(ctx context.Context, operation byte, body []byte) ([]b
 		return nil, ErrNoLeader
 	}
 	response, err := n.peers.call(ctx, id, operation, body)
-	switch {
+	switch _, hasStatus := statusOf(err); {
 	case errors.Is(err, errNotSent):
 		return nil, fmt.Errorf("%w: %w", ErrNoLeader, err)
-	case err != nil && !hasFrameStatus(err):
+	case err != nil && !hasStatus:
 		return nil, fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
 	}
 	return response, err
-}
-
-// hasFrameStatus reports whether err is one of the errors that have their own status code in a response frame.
-func hasFrameStatus(err error) bool {
-	for _, known := range statusErrors {
-		if errors.Is(err, known) {
-			return true
-		}
-	}
-	return false
 }
 
 // retryUntilLeader calls try again while it returns ErrNoLeader or ErrClock. It gives up after Timing.leaderWaitTimeout,

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/hashicorp/raft"
@@ -127,19 +129,9 @@ func findDivergence(states map[string]memberState, voters int) (index uint64, mi
 	if index == 0 {
 		return 0, nil, false
 	}
-	var largest []string
-	for _, group := range at[index] {
-		if len(group) > len(largest) {
-			largest = group
-		}
-	}
-	for _, group := range at[index] {
-		for _, id := range group {
-			if !slices.Contains(largest, id) {
-				minority = append(minority, id)
-			}
-		}
-	}
+	groups := slices.Collect(maps.Values(at[index]))
+	largest := slices.MaxFunc(groups, func(a, b []string) int { return cmp.Compare(len(a), len(b)) })
+	minority = slices.DeleteFunc(slices.Concat(groups...), func(id string) bool { return slices.Contains(largest, id) })
 	slices.Sort(minority)
 	return index, minority, 2*len(largest) > voters
 }

@@ -198,12 +198,10 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	}
 	newest := entries[len(entries)-1]
 	l.last.Store(&position{newest.Index, newest.Term})
-	bytes := 0
 	for _, entry := range entries {
 		l.cache.put(entry)
-		bytes += len(entry.Data)
+		l.appendedBytes.Add(uint64(len(entry.Data)))
 	}
-	l.appendedBytes.Add(uint64(bytes))
 	select {
 	case l.markOutdated <- struct{}{}:
 	default:

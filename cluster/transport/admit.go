@@ -3,6 +3,8 @@ package transport
 import (
 	"maps"
 	"time"
+
+	"warder/internal/wait"
 )
 
 // admitInterval is the time between two calls of TLS.Admit for an open connection.
@@ -11,14 +13,7 @@ const admitInterval = time.Second
 // closeRefusedConnections closes the connections that TLS.Admit no longer accepts, until the network is closed. A node that has just
 // started does not know the members yet. An intruder who connects in that moment must not keep the connection.
 func (t *tlsNetwork) closeRefusedConnections() {
-	tick := time.NewTicker(admitInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-t.ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for wait.Sleep(t.ctx, admitInterval) == nil {
 		t.mu.Lock()
 		open := maps.Clone(t.streams) // Admit may wait for the disk
 		t.mu.Unlock()

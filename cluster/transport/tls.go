@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"warder/internal/wait"
 )
 
 const (
@@ -113,10 +115,8 @@ func (t *tlsNetwork) acceptConnections() {
 				return
 			}
 			t.logger.Warn("cannot accept a connection from a node", "error", err)
-			select { // probably, too many files are open: wait and try again
-			case <-t.ctx.Done():
+			if wait.Sleep(t.ctx, 50*time.Millisecond) != nil { // probably, too many files are open: wait and try again
 				return
-			case <-time.After(50 * time.Millisecond):
 			}
 			continue
 		}

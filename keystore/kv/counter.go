@@ -30,10 +30,4 @@ func (tx *Tx) Counter(k Key) (int64, error) {
 }
 
 // DropCounter deletes a counter. A transaction cannot both delete a counter and add to it.
-func (tx *Tx) DropCounter(k Key) {
-	if t, err := tx.target(SpaceCounter, k); err != nil {
-		tx.fail(err)
-	} else {
-		tx.write(t, &pendingWrite{key: k})
-	}
-}
+func (tx *Tx) DropCounter(k Key) { tx.delete(SpaceCounter, k) }

@@ -60,10 +60,10 @@ func checkNoOrphanedFiles(dir, manifest string) error {
 // checkTable checks the length fields of one table file, because wrong lengths crash Badger, and lets Badger verify the
 // checksums of all blocks.
 func checkTable(name string) error {
-	if err := checkTableFooter(name); err != nil {
-		return fmt.Errorf("%w: %s: %w", ErrDamaged, name, err)
-	}
 	err := recoverAsDamaged(func() error {
+		if err := checkTableFooter(name); err != nil {
+			return err
+		}
 		m, err := z.OpenMmapFile(name, os.O_RDONLY, 0)
 		if err != nil {
 			return err

@@ -20,24 +20,16 @@ const (
 	StatusStaleKey  Status = 6 // a value is encrypted with a data key below the floor (the minimum key ID)
 )
 
+var statusNames = map[Status]string{
+	StatusOK: "ok", StatusConflict: "conflict", StatusLimit: "limit", StatusMalformed: "malformed", StatusReplayed: "replayed", StatusStaleKey: "stale key",
+}
+
 // String returns the status's name.
 func (s Status) String() string {
-	switch s {
-	case StatusOK:
-		return "ok"
-	case StatusConflict:
-		return "conflict"
-	case StatusLimit:
-		return "limit"
-	case StatusMalformed:
-		return "malformed"
-	case StatusReplayed:
-		return "replayed"
-	case StatusStaleKey:
-		return "stale key"
-	default:
-		return fmt.Sprintf("status %d", byte(s))
+	if name, ok := statusNames[s]; ok {
+		return name
 	}
+	return fmt.Sprintf("status %d", byte(s))
 }
 
 // Result is the result of applying a batch. docs/reference/formats.md, "Result", describes the encoding.

@@ -2,6 +2,7 @@ package kv
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 
@@ -91,8 +92,10 @@ func (tx *Tx) Put(k Key, value []byte) {
 }
 
 // Delete deletes a record if it exists.
-func (tx *Tx) Delete(k Key) {
-	if t, err := tx.target(SpaceRecord, k); err != nil {
+func (tx *Tx) Delete(k Key) { tx.delete(SpaceRecord, k) }
+
+func (tx *Tx) delete(space Space, k Key) {
+	if t, err := tx.target(space, k); err != nil {
 		tx.fail(err)
 	} else {
 		tx.write(t, &pendingWrite{key: k})
@@ -167,11 +170,7 @@ func (tx *Tx) SetMinDataKeyID(floor uint32) {
 }
 
 // fail records the transaction's first error, which View or Update returns.
-func (tx *Tx) fail(err error) {
-	if tx.err == nil {
-		tx.err = err
-	}
-}
+func (tx *Tx) fail(err error) { tx.err = cmp.Or(tx.err, err) }
 
 // read returns a row and makes its revision a precondition.
 func (tx *Tx) read(t Target) (row, error) {
