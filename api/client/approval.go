@@ -11,6 +11,7 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/wait"
 )
 
 // The delay between two checks of a pending request grows, because each check leaves an audit record.
@@ -30,7 +31,7 @@ func (w approvalWaiter) wait(ctx context.Context, err error) error {
 		return err
 	}
 	ctx = context.WithValue(ctx, withoutTokenKey{}, true) // the checks must not use up a token
-	for delay := firstApprovalDelay; sleep(ctx, delay) == nil; delay = min(2*delay, maxApprovalDelay) {
+	for delay := firstApprovalDelay; wait.Sleep(ctx, delay) == nil; delay = min(2*delay, maxApprovalDelay) {
 		reply, err := w.client.Approvals.GetApproval(ctx, &warderv1.GetApprovalRequest{Hash: refusal.Approval})
 		if failure := (*Error)(nil); errors.As(err, &failure) && failure.retryRule() != reason.Never {
 			continue // the request survives an outage of the cluster

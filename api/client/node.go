@@ -8,6 +8,8 @@ import (
 	"net"
 	"strings"
 	"time"
+
+	"warder/internal/wait"
 )
 
 // maxBalancedDials is how many connections the client opens to reach one node through a load balancer. A balancer that picks one of
@@ -73,7 +75,7 @@ func dialNamedNode(ctx context.Context, dialer *net.Dialer, config Config, addre
 		} else if other == "" {
 			return nil, err
 		}
-		if err := sleep(ctx, time.Duration(attempt)*time.Millisecond/2); err != nil { // callers must not stay in step with a round robin
+		if err := wait.Sleep(ctx, time.Duration(attempt)*time.Millisecond/2); err != nil { // callers must not stay in step with a round robin
 			return nil, err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/wait"
 )
 
 // retrier is the interceptor that chooses an endpoint for each call and repeats calls that failed.
@@ -65,7 +66,7 @@ func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 		if !again && !failure.isLocal() {
 			c.preferEndpoint(at) // this node answers, although it refused the request
 		}
-		if !again || ctx.Err() != nil || sleep(ctx, delay) != nil {
+		if !again || ctx.Err() != nil || wait.Sleep(ctx, delay) != nil {
 			if failure.retryRule() == reason.IfIdempotent && failure.sent && !c.idempotent() {
 				return nil, failure.markOutcomeUnknown()
 			}
@@ -154,16 +155,6 @@ func (c *call) backoff(failure *Error) time.Duration {
 	round := min((c.attempts-endpoints)/endpoints, 16)
 	longest := min(settings.Base<<round, settings.Max)
 	return longest/2 + rand.N(longest/2+1) //nolint:gosec // jitter, not a secret
-}
-
-// sleep waits for the duration. It returns the context's error if the context ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // WrapStreamingClient implements connect.Interceptor. A stream uses one endpoint. The client does not resume it, because only

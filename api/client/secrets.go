@@ -17,6 +17,7 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/wait"
 )
 
 // SecretStoreConfig configures a [SecretStore]. Only Names is required.
@@ -124,7 +125,7 @@ func (s *SecretStore) Run(ctx context.Context, refreshed func()) {
 	rounds := make(chan []error)
 	go func() { // a cluster that does not answer makes a round long, which must not delay an expiry
 		defer close(rounds)
-		for sleep(ctx, s.config.Refresh) == nil {
+		for wait.Sleep(ctx, s.config.Refresh) == nil {
 			rounds <- s.refresh(ctx)
 		}
 	}()

@@ -68,10 +68,8 @@ var seconds = regexp.MustCompile(`[0-9]+s\b`)
 // shortenDuration rewrites a duration in the largest unit that needs no fraction: "3600s" becomes "1h".
 func shortenDuration(text string) string {
 	n, err := strconv.Atoi(strings.TrimSuffix(text, "s"))
-	if err != nil || n == 0 {
-		return text
-	}
 	switch {
+	case err != nil || n == 0:
 	case n%86400 == 0:
 		return fmt.Sprintf("%dd", n/86400)
 	case n%3600 == 0:

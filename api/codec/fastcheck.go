@@ -1,8 +1,10 @@
 package codec
 
 import (
+	"slices"
 	"strings"
 
+	"golang.org/x/net/http/httpguts"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -47,13 +49,8 @@ func validActions(actions []string) bool {
 	}
 	for i, action := range actions {
 		object, verb, dotted := strings.Cut(action, ".")
-		if len(action) > 63 || !dotted || !isActionSegment(object) || !isActionSegment(verb) {
+		if len(action) > 63 || !dotted || !isActionSegment(object) || !isActionSegment(verb) || slices.Contains(actions[:i], action) {
 			return false
-		}
-		for _, other := range actions[:i] {
-			if other == action {
-				return false
-			}
 		}
 	}
 	return true
@@ -109,16 +106,7 @@ func isHyphenated(text string, allowed func(c byte) bool) bool {
 }
 
 // isHeaderName reports whether text is a token (RFC 9110, section 5.6.2) of at most 128 bytes.
-func isHeaderName(text string) bool {
-	for i := range len(text) {
-		c := text[i]
-		alphanumeric := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'
-		if !alphanumeric && !strings.Contains("!#$%&'*+.^_`|~-", text[i:i+1]) {
-			return false
-		}
-	}
-	return between(len(text), 1, 128)
-}
+func isHeaderName(text string) bool { return len(text) <= 128 && httpguts.ValidHeaderFieldName(text) }
 
 // isHeaderValue reports whether text matches ^[\t\x20-\x7e]*$ and has at most 8192 bytes.
 func isHeaderValue(text string) bool {

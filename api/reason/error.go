@@ -1,6 +1,7 @@
 package reason
 
 import (
+	"cmp"
 	"errors"
 
 	"connectrpc.com/connect"
@@ -21,9 +22,7 @@ func With(info *warderv1.ErrorInfo, message string) *connect.Error {
 	row := Lookup(info.GetReason())
 	full := proto.CloneOf(info)
 	full.Reason = row.Reason
-	if full.Hint == "" {
-		full.Hint = row.Advice
-	}
+	full.Hint = cmp.Or(full.Hint, row.Advice)
 	err := connect.NewError(row.Code, errors.New(message))
 	if detail, detailErr := connect.NewErrorDetail(full); detailErr == nil {
 		err.AddDetail(detail)

@@ -50,9 +50,7 @@ func (a *Anchor) UnmarshalBinary(data []byte) error {
 	if err := checkTimeRange(read.Time); err != nil {
 		return err
 	}
-	if n > 0 {
-		read.Note = append([]byte(nil), d.b...)
-	}
+	read.Note = append([]byte(nil), d.b...)
 	*a = read
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net"
 	"time"
+
+	"warder/internal/wait"
 )
 
 // disconnectCheckInterval is how often a waiting request checks that its client is still connected.
@@ -32,12 +34,8 @@ func WithDisconnectCheck(request context.Context) (context.Context, context.Canc
 		}
 	}
 	timer := time.AfterFunc(disconnectCheckInterval, func() {
-		for ctx.Err() == nil {
+		for err := ctx.Err(); err == nil; err = wait.Sleep(ctx, disconnectCheckInterval) {
 			check()
-			select {
-			case <-ctx.Done():
-			case <-time.After(disconnectCheckInterval):
-			}
 		}
 	})
 	return context.WithValue(ctx, disconnectCheckKey{}, check), func() {

@@ -40,11 +40,7 @@ func Check(ip netip.Addr, private ...netip.Prefix) error {
 	if slices.ContainsFunc(private, contains) {
 		return nil
 	}
-	isPublic := ip.IsGlobalUnicast() && !ip.IsPrivate()
-	for _, prefix := range specialUsePrefixes() {
-		isPublic = isPublic && !prefix.Contains(ip)
-	}
-	if !isPublic {
+	if !ip.IsGlobalUnicast() || ip.IsPrivate() || slices.ContainsFunc(specialUsePrefixes, contains) {
 		return fmt.Errorf("%s %w", ip, ErrNotPublic)
 	}
 	return nil
@@ -57,14 +53,12 @@ var metadataPrefixes = []netip.Prefix{
 	netip.MustParsePrefix("64:ff9b::a9fe:0/112"), // 169.254.0.0/16 behind NAT64
 }
 
-// specialUsePrefixes returns the address ranges that can lead into a private network although netip.Addr.IsPrivate does not report them.
-func specialUsePrefixes() []netip.Prefix {
-	return []netip.Prefix{
-		netip.MustParsePrefix("0.0.0.0/8"),      // this machine (RFC 1122)
-		netip.MustParsePrefix("100.64.0.0/10"),  // carriers' networks (RFC 6598); some clouds have their metadata there
-		netip.MustParsePrefix("64:ff9b::/96"),   // contains an IPv4 address (RFC 6052)
-		netip.MustParsePrefix("64:ff9b:1::/48"), // contains an IPv4 address, for use in private networks (RFC 8215)
-		netip.MustParsePrefix("2002::/16"),      // contains an IPv4 address (RFC 3056)
-		netip.MustParsePrefix("::/96"),          // contains an IPv4 address (RFC 4291, section 2.5.5.1)
-	}
+// specialUsePrefixes are the address ranges that can lead into a private network although netip.Addr.IsPrivate does not report them.
+var specialUsePrefixes = []netip.Prefix{
+	netip.MustParsePrefix("0.0.0.0/8"),      // this machine (RFC 1122)
+	netip.MustParsePrefix("100.64.0.0/10"),  // carriers' networks (RFC 6598); some clouds have their metadata there
+	netip.MustParsePrefix("64:ff9b::/96"),   // contains an IPv4 address (RFC 6052)
+	netip.MustParsePrefix("64:ff9b:1::/48"), // contains an IPv4 address, for use in private networks (RFC 8215)
+	netip.MustParsePrefix("2002::/16"),      // contains an IPv4 address (RFC 3056)
+	netip.MustParsePrefix("::/96"),          // contains an IPv4 address (RFC 4291, section 2.5.5.1)
 }

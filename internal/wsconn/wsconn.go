@@ -14,15 +14,11 @@ import (
 	"github.com/coder/websocket"
 )
 
-// Transport returns a transport for [Dial] that gets its TLS connections from a function.
-func Transport(dialTLS func(ctx context.Context, address string) (net.Conn, error)) http.RoundTripper {
-	return transport(dialTLS)
-}
-
-type transport func(ctx context.Context, address string) (net.Conn, error)
+// Transport is a transport for [Dial] that gets its TLS connections from a function.
+type Transport func(ctx context.Context, address string) (net.Conn, error)
 
 // RoundTrip implements http.RoundTripper.
-func (dial transport) RoundTrip(r *http.Request) (*http.Response, error) {
+func (dial Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	t := &http.Transport{
 		DialTLSContext:     func(ctx context.Context, _, address string) (net.Conn, error) { return dial(ctx, address) },
 		DisableCompression: true, MaxIdleConnsPerHost: -1, MaxResponseHeaderBytes: 64 << 10, ReadBufferSize: 1 << 10, WriteBufferSize: 1 << 10,
