@@ -22,6 +22,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/http1"
+	"warder/internal/wait"
 )
 
 // Config configures an [Agent]. Every field is required unless its comment says otherwise.
@@ -245,10 +246,7 @@ func (a *Agent) checkNodes(ctx context.Context) {
 			checks.Go(func() { a.checkNode(ctx, endpoint) })
 		}
 		checks.Wait()
-		select {
-		case <-ctx.Done():
-		case <-time.After(checkInterval):
-		}
+		_ = wait.Sleep(ctx, checkInterval) // the loop ends with ctx
 	}
 }
 

@@ -3,6 +3,7 @@ package agent
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/base64"
@@ -191,11 +192,7 @@ func dialThroughProxy(ctx context.Context, dialer *net.Dialer, proxy *url.URL, a
 	if proxy.Scheme != "http" {
 		return nil, fmt.Errorf("the agent connects only through proxies with the scheme http, not %s", proxy.Scheme)
 	}
-	proxyAddress := proxy.Host
-	if proxy.Port() == "" {
-		proxyAddress = net.JoinHostPort(proxy.Hostname(), "80")
-	}
-	conn, err := dialer.DialContext(ctx, "tcp", proxyAddress)
+	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), "80")))
 	if err != nil {
 		return nil, err
 	}

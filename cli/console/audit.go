@@ -19,7 +19,6 @@ import (
 	"warder/cli/internal/audit"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
@@ -73,13 +72,7 @@ func toRecord(r *warderv1.AuditRecord) record {
 		shown.Facts = append(shown.Facts, fmt.Sprint("refusals=", r.GetCount()))
 	}
 	for _, fact := range r.GetContext() {
-		value := fact.GetStringValue()
-		switch fact.GetValue().(type) {
-		case *warderv1.ContextAttribute_BoolValue:
-			value = fmt.Sprint(fact.GetBoolValue())
-		case *warderv1.ContextAttribute_IntValue:
-			value = fmt.Sprint(fact.GetIntValue())
-		}
+		value := audit.StoredValue(fact)
 		if slices.Contains([]string{"symbol", "qty", "quote_qty", "price", "notional"}, fact.GetName()) { // stored in another form
 			value = audit.Attribute(r, fact.GetName())
 		}
@@ -94,22 +87,6 @@ func whyDenied(r *warderv1.AuditRecord) string {
 		return "Forbidden by " + strings.Join(r.GetPolicies(), ", ") + "."
 	}
 	return cmp.Or(audit.Attribute(r, verify.NoteLimits), reason.Lookup(r.GetReason()).Meaning)
-}
-
-func (f auditFilter) query(namespace string) (query *warderv1.SearchAuditRequest, err error) {
-	query = &warderv1.SearchAuditRequest{Action: f.Action, RequestId: strings.ToUpper(f.Request)}
-	if err := audit.ParseFilter(query, f.Since, f.Until, f.Identity, namespace); err != nil {
-		return nil, err
-	}
-	if strings.ContainsAny(f.Resource, ":/") {
-		query.Resource, err = input.ParseResource(f.Resource, namespace)
-	} else if f.Resource != "" {
-		query.Resource = &warderv1.Resource{Type: f.Resource}
-	}
-	if err == nil && f.Decision != "" {
-		query.Decision, err = input.ParseEnum[warderv1.Decision]("decision", f.Decision)
-	}
-	return query, err
 }
 
 // auditSearch is a search that the cluster has accepted.
@@ -129,7 +106,8 @@ func (c *cluster) newSearch(ctx context.Context, f auditFilter) (*auditSearch, e
 	if !f.OwnReads && f.Request == "" {
 		s.hidden = certfile.Principal(own)
 	}
-	if s.query, err = f.query(s.client.Settings.Namespace); err != nil {
+	filter := audit.Filter{Since: f.Since, Until: f.Until, Identity: f.Identity, Action: f.Action, Resource: f.Resource, Decision: f.Decision}
+	if s.query, err = filter.Query(strings.ToUpper(f.Request), s.client.Settings.Namespace); err != nil {
 		return nil, err
 	}
 	// This request finds nothing. It gets a refusal with its reason, which a search of all nodes reports only as text.

@@ -15,6 +15,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
 
@@ -84,7 +85,7 @@ func forward[Request, Response proto.Message](rpc func(context.Context, Request)
 		if err != nil {
 			return nil, err
 		}
-		return toJSON(response)
+		return output.MessageJSON(response), nil // with empty lists and texts, so that the page need not check for them
 	}
 }
 
@@ -96,11 +97,6 @@ func handle[Request any](do func(context.Context, Request) (any, error)) call {
 		}
 		return do(ctx, request)
 	}
-}
-
-// toJSON includes empty lists and texts, so that the page need not check for them.
-func toJSON(message proto.Message) (json.RawMessage, error) {
-	return protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(message)
 }
 
 func ownCertificate(ctx context.Context, c *session.Client) (*x509.Certificate, error) {

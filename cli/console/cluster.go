@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/audit"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
 
@@ -86,10 +86,7 @@ func (c *cluster) members(ctx context.Context) (*membership, error) {
 		return known, nil
 	}
 	next, config := &membership{members: listed.GetMembers(), nodes: c.first.FindNodes(ctx, listed.GetMembers())}, c.first.Config
-	config.Endpoints = slices.Clone(config.Endpoints)
-	for _, node := range next.nodes {
-		config.Endpoints = append(config.Endpoints, node.Endpoint)
-	}
+	config.Endpoints = slices.Concat(config.Endpoints, session.NamesOf(next.nodes, func(n session.Node) string { return n.Endpoint }))
 	if err := next.dial(c.first, config); err != nil {
 		return nil, err
 	}
@@ -101,20 +98,14 @@ func (c *cluster) members(ctx context.Context) (*membership, error) {
 func (m *membership) eachNode(ctx context.Context, ask func(ctx context.Context, index int) error) []error {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
-	errs := make([]error, len(m.nodes))
-	var asking sync.WaitGroup
-	for i, node := range m.nodes {
-		asking.Go(func() { errs[i] = ask(client.At(ctx, node.Endpoint), i) })
-	}
-	asking.Wait()
-	return errs
+	return session.Concurrently(len(m.nodes), func(i int) error { return ask(client.At(ctx, m.nodes[i].Endpoint), i) })
 }
 
 type nodeStatus struct {
-	ID      string          `json:"id"`
-	Address string          `json:"address"`
-	Status  json.RawMessage `json:"status,omitempty"`
-	Error   string          `json:"error,omitempty"`
+	ID      string         `json:"id"`
+	Address string         `json:"address"`
+	Status  json.Marshaler `json:"status,omitempty"`
+	Error   string         `json:"error,omitempty"`
 }
 
 func (c *cluster) statuses(ctx context.Context, _ struct{}) (any, error) {
@@ -126,7 +117,7 @@ func (c *cluster) statuses(ctx context.Context, _ struct{}) (any, error) {
 	for i, err := range m.eachNode(ctx, func(ctx context.Context, i int) error {
 		status, err := m.client.System.GetStatus(ctx, &warderv1.GetStatusRequest{})
 		if err == nil {
-			nodes[i].Status, err = toJSON(status)
+			nodes[i].Status = output.MessageJSON(status)
 		}
 		return err
 	}) {

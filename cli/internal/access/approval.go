@@ -133,8 +133,7 @@ day, and the audit log records your reason.`,
 		}),
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "why the request cannot wait; at most 128 bytes")
-	_ = cmd.MarkFlagRequired("reason") // the flag exists
-	return sess.WithConfirmation(cmd, "skip the approvals of request %s and raise an alert")
+	return sess.WithConfirmation(command.Require(cmd, "reason"), "skip the approvals of request %s and raise an alert")
 }
 
 func demandText(demand *warderv1.ApprovalDemand) string {

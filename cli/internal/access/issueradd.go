@@ -73,10 +73,9 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	f.StringVar(&o.settings.AccountClaim, "account-claim", "", "for people: claim that names an account: email, sub or oid (default email)")
 	f.StringVar(&o.settings.PublicClientSecret, "public-client-secret", "", "for people: client secret of a native app, if the provider demands one; everybody can read it")
 	command.CompleteFlagValues(cmd, "preset", "kubernetes", "github-actions", "gitlab", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt", "oidc")
-	_ = cmd.MarkFlagRequired("preset") // the flag exists
 	cmd.MarkFlagsMutuallyExclusive("audience", "client-id")
 	cmd.MarkFlagsOneRequired("identity", "client-id")
-	return cmd
+	return command.Require(cmd, "preset")
 }
 
 func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err error) {

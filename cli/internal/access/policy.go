@@ -216,8 +216,7 @@ the current policies and groups, and show what would have to change for another 
 		RunE:    session.Run(sess.Dial, func(c *session.Client) error { return explainIncident(c, incident) }),
 	}
 	cmd.Flags().StringVar(&incident, "incident", "", "incident ID from the caller's error message, or the request ID from warder audit search")
-	_ = cmd.MarkFlagRequired("incident") // the flag exists
-	return cmd
+	return command.Require(cmd, "incident")
 }
 
 func explainIncident(c *session.Client, incident string) error {
@@ -249,7 +248,7 @@ func explainIncident(c *session.Client, incident string) error {
 	return c.Show(map[string]any{"record": output.MessageJSON(record), "now": output.MessageJSON(explanation)}, func(t *output.Table) {
 		t.Row("request", output.Principal(record.GetPrincipal())+"  "+cmp.Or(record.GetAction(), record.GetMethod())+"  "+output.Resource(record.GetResource()))
 		for _, fact := range record.GetContext() {
-			t.Row("  "+fact.GetName(), attributeText(fact))
+			t.Row("  "+fact.GetName(), audit.StoredValue(fact))
 		}
 		t.Row("decided", output.Time(record.GetTime())+"  "+output.Enum(record.GetDecision()))
 		t.Row("policies", strings.Join(record.GetPolicies(), " "))
@@ -287,16 +286,6 @@ func testRecordedRequest(sess *session.Session, record *warderv1.AuditRecord) (e
 		return &warderv1.TestPolicyResponse{Errors: []string{"the request was refused before all facts that policies need were known: " + invalid.Message}}, nil
 	}
 	return explanation, err
-}
-
-func attributeText(fact *warderv1.ContextAttribute) string {
-	switch value := fact.GetValue().(type) {
-	case *warderv1.ContextAttribute_IntValue:
-		return strconv.FormatInt(value.IntValue, 10)
-	case *warderv1.ContextAttribute_BoolValue:
-		return strconv.FormatBool(value.BoolValue)
-	}
-	return fact.GetStringValue()
 }
 
 // parseAttributes parses name=text, name:int=number and name:bool=true.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
@@ -48,8 +49,7 @@ A list changes with each revocation, and once a day. The file is replaced in one
 	cmd.Flags().StringVar(&file.Path, "out", "", "the file")
 	cmd.Flags().BoolVar(&file.Once, "once", false, "write the file and exit")
 	file.AddFlags(cmd)
-	_ = cmd.MarkFlagRequired("out") // the flag exists
-	return cmd
+	return command.Require(cmd, "out")
 }
 
 // newerList returns the fetched list in DER, unless the file has one of its CA that is as new. Each node signs its own, and may lag behind.

@@ -63,11 +63,10 @@ The exit code is the tool's. It is not 0 if a signature has failed, or if the to
 	f.Uint32Var(&o.signatures, "signatures", 1, "how many signatures the tool may make, at most 1000")
 	command.DurationVar(f, &o.ttl, "ttl", 10*time.Minute, "how long the tool may sign, 1m to 4h")
 	f.StringVar(&o.module, "module", "", "path of p11-kit-client.so (default: search for it)")
-	_ = cmd.MarkFlagRequired("input") // the flag exists
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
 		return failure.New("write -- before the tool's command", "%w", err)
 	})
-	return cmd
+	return command.Require(cmd, "input")
 }
 
 func runSigningTool(issuer *session.Client, o signOptions) error {

@@ -76,9 +76,8 @@ configuration of each node.`,
 	cmd.Flags().StringVar(&kind, "type", "", "webhook, slack, telegram or email")
 	cmd.Flags().StringVar(&credential, "credential", "", "credential with the address and the secrets; by default the one named like the receiver")
 	cmd.Flags().StringArrayVar(&eventLists, "events", nil, "some of alert, halt, loss-limit and approval; by default all")
-	_ = cmd.MarkFlagRequired("type") // the flag exists
 	command.CompleteFlagValues(cmd, "type", types...)
-	return cmd
+	return command.Require(cmd, "type")
 }
 
 func newNotifyTestCmd(sess *session.Session) *cobra.Command {

@@ -49,6 +49,17 @@ func Attribute(r *warderv1.AuditRecord, name string) string {
 	return ""
 }
 
+// StoredValue returns an attribute's value as text, in the form in which the log stores it.
+func StoredValue(fact *warderv1.ContextAttribute) string {
+	switch value := fact.GetValue().(type) {
+	case *warderv1.ContextAttribute_IntValue:
+		return fmt.Sprint(value.IntValue)
+	case *warderv1.ContextAttribute_BoolValue:
+		return fmt.Sprint(value.BoolValue)
+	}
+	return fact.GetStringValue()
+}
+
 // formatFixedPoint formats n / 1e8 as a decimal number without trailing zeros.
 func formatFixedPoint(n int64) string {
 	text := fmt.Sprintf("%d.%08d", n/1e8, n%1e8)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -23,7 +22,8 @@ import (
 const incidentLength = 26
 
 func newAuditSearchCmd(sess *session.Session) *cobra.Command {
-	var since, until, principal, action, resource, decision, incident string
+	var filter Filter
+	var incident string
 	cmd := &cobra.Command{
 		Use:   "search",
 		Short: "Search the audit logs of all nodes",
@@ -37,45 +37,53 @@ code 2.`,
   warder audit search --incident 7QK3XN2M5VJ4PA6TBRC8WDEFGH
   warder audit search --since 2026-01-31T00:00:00Z --resource credential:trading/main \
       --format json > january.jsonl`,
-		RunE: sess.Call(func(c *session.Client) (err error) {
+		RunE: sess.Call(func(c *session.Client) error {
 			incident = strings.TrimSpace(incident[strings.IndexByte(incident, '/')+1:]) // an alert's ID can have its namespace
 			if len(incident) == incidentLength {
 				incident = strings.ToUpper(incident)
 			} else if incident == "" && c.Cmd.Flags().Changed("incident") {
 				return failure.New("give the ID from an error message or an alert", "--incident is empty")
 			}
-			query := &warderv1.SearchAuditRequest{Action: action, RequestId: incident}
-			if err := ParseFilter(query, since, until, principal, c.Settings.Namespace); err != nil {
+			query, err := filter.Query(incident, c.Settings.Namespace)
+			if err != nil {
 				return err
 			}
-			if resource != "" && !strings.ContainsAny(resource, ":/") {
-				query.Resource = &warderv1.Resource{Type: resource}
-			} else if resource != "" {
-				if query.Resource, err = input.ParseResource(resource, c.Settings.Namespace); err != nil {
-					return err
-				}
-			}
-			if decision != "" {
-				if query.Decision, err = input.ParseEnum[warderv1.Decision]("decision", decision); err != nil {
-					return err
-				}
-			}
 			if HasEmptyRange(query) {
-				c.Noticef("the range of time is empty, because --until %s is not after --since %s", until, since)
+				c.Noticef("the range of time is empty, because --until %s is not after --since %s", filter.Until, filter.Since)
 			}
 			return Search(c.Context(), c, query, RecordPrinter(sess))
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVar(&since, "since", "", "only records since this time, given as an age such as 7d, a date in UTC, or a time such as 2026-01-31T00:00:00Z")
-	f.StringVar(&until, "until", "", "only records before this time, given in the same way")
-	f.StringVar(&principal, "identity", "", "only requests of this identity, as workload:namespace/name")
+	f.StringVar(&filter.Since, "since", "", "only records since this time, given as an age such as 7d, a date in UTC, or a time such as 2026-01-31T00:00:00Z")
+	f.StringVar(&filter.Until, "until", "", "only records before this time, given in the same way")
+	f.StringVar(&filter.Identity, "identity", "", "only requests of this identity, as workload:namespace/name")
 	command.OldFlag(cmd, "principal", "identity")
-	f.StringVar(&action, "action", "", "only requests for this action, such as credential.sign")
-	f.StringVar(&resource, "resource", "", "only requests for this resource, as credential:namespace/name, or for this type of resource, as credential")
-	f.StringVar(&decision, "decision", "", "only requests with this decision: allow or deny")
+	f.StringVar(&filter.Action, "action", "", "only requests for this action, such as credential.sign")
+	f.StringVar(&filter.Resource, "resource", "", "only requests for this resource, as credential:namespace/name, or for this type of resource, as credential")
+	f.StringVar(&filter.Decision, "decision", "", "only requests with this decision: allow or deny")
 	f.StringVar(&incident, "incident", "", "only the request with this incident ID, from the caller's error message")
 	return cmd
+}
+
+// Filter has the flags of "warder audit search" that select records. Each may be empty.
+type Filter struct{ Since, Until, Identity, Action, Resource, Decision string }
+
+// Query returns the search for the records that match the filter, and the request's ID unless that is empty.
+func (f Filter) Query(requestID, namespace string) (query *warderv1.SearchAuditRequest, err error) {
+	query = &warderv1.SearchAuditRequest{Action: f.Action, RequestId: requestID}
+	if err := ParseFilter(query, f.Since, f.Until, f.Identity, namespace); err != nil {
+		return nil, err
+	}
+	if strings.ContainsAny(f.Resource, ":/") {
+		query.Resource, err = input.ParseResource(f.Resource, namespace)
+	} else if f.Resource != "" {
+		query.Resource = &warderv1.Resource{Type: f.Resource}
+	}
+	if err == nil && f.Decision != "" {
+		query.Decision, err = input.ParseEnum[warderv1.Decision]("decision", f.Decision)
+	}
+	return query, err
 }
 
 // ParseFilter adds the flags --since, --until and --identity to a query. Each may be empty.
@@ -123,7 +131,11 @@ func search(ctx context.Context, first *session.Client, query *warderv1.SearchAu
 		return err
 	}
 	defer c.Close()
-	live := startNodeSearches(ctx, c, query, nodes)
+	live := session.Concurrently(len(nodes), func(i int) *NodeSearch {
+		s := &NodeSearch{Node: nodes[i], Query: proto.CloneOf(query)}
+		s.FetchEntries(ctx, c)
+		return s
+	})
 	if len(live) > 0 && !slices.ContainsFunc(live, func(s *NodeSearch) bool { return client.Reason(s.Err) != warderv1.Reason_REASON_INVALID_ARGUMENT }) {
 		return live[0].Err // all nodes have refused the query itself
 	}
@@ -208,16 +220,4 @@ func (s *NodeSearch) FetchEntries(ctx context.Context, c *session.Client) {
 		s.first = cmp.Or(s.first, reply)
 		s.Entries, s.More, s.Query.FromIndex = reply.GetEntries(), reply.GetMore(), reply.GetNextIndex()
 	}
-}
-
-// startNodeSearches starts the search at all nodes concurrently.
-func startNodeSearches(ctx context.Context, c *session.Client, query *warderv1.SearchAuditRequest, nodes []session.Node) []*NodeSearch {
-	var asking sync.WaitGroup
-	searches := make([]*NodeSearch, len(nodes))
-	for i, node := range nodes {
-		searches[i] = &NodeSearch{Node: node, Query: proto.CloneOf(query)}
-		asking.Go(func() { searches[i].FetchEntries(ctx, c) })
-	}
-	asking.Wait()
-	return searches
 }

@@ -17,6 +17,7 @@ import (
 	"warder/api/client"
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
@@ -77,8 +78,7 @@ func lostAuditLogs(losses []verify.Loss) (lost []lostAuditLog) {
 	for _, loss := range losses {
 		one := lostAuditLog{Log: loss.Last.Origin.String(), Entries: loss.Last.Size, LastSeen: loss.Last.Time.UTC()}
 		if a := loss.Acknowledged; a != nil {
-			at := a.Time.UTC()
-			one.AcknowledgedBy, one.AcknowledgedAt, one.Reason = a.By, &at, a.Reason
+			one.AcknowledgedBy, one.AcknowledgedAt, one.Reason = a.By, new(a.Time.UTC()), a.Reason
 		}
 		lost = append(lost, one)
 	}
@@ -173,8 +173,7 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session
 	reported := map[verify.Acknowledgement]int{}
 	answered := 0
 	for _, node := range nodes {
-		endpoint := node.Endpoint
-		at, cancel := context.WithTimeout(client.Linearizable(client.At(ctx, endpoint)), 5*time.Second)
+		at, cancel := context.WithTimeout(client.Linearizable(client.At(ctx, node.Endpoint)), 5*time.Second)
 		members, membersErr := c.Cluster.ListMembers(at, &warderv1.ListMembersRequest{})
 		kept, anchorsErr := c.Audit.ListAuditAnchors(at, &warderv1.ListAuditAnchorsRequest{})
 		cancel()
@@ -182,10 +181,13 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session
 			err = failed
 			continue
 		}
-		if answered++; answered == 1 {
-			known.deletions = deletionsByOrigin(kept)
+		reportedHere := map[string]*warderv1.AuditDeletion{}
+		for _, d := range kept.GetDeletions() {
+			reportedHere[d.GetOrigin()] = d
 		}
-		reportedHere := deletionsByOrigin(kept)
+		if answered++; answered == 1 {
+			known.deletions = reportedHere
+		}
 		for origin, d := range known.deletions { // the smallest counts, so that no node can excuse its own loss
 			if reportedHere[origin].GetEntries() < d.GetEntries() {
 				known.deletions[origin] = reportedHere[origin]
@@ -197,12 +199,12 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session
 			}
 		}
 		if err := addAnchors(known.anchors, kept.GetAnchors()); err != nil {
-			return auditTrustData{}, fmt.Errorf("read the audit log anchors from %s: %w", endpoint, err)
+			return auditTrustData{}, fmt.Errorf("read the audit log anchors from %s: %w", node.Endpoint, err)
 		}
 		for _, one := range kept.GetAcknowledgements() {
 			a, err := toAcknowledgement(one)
 			if err != nil {
-				return auditTrustData{}, fmt.Errorf("read the acknowledged losses from %s: %w", endpoint, err)
+				return auditTrustData{}, fmt.Errorf("read the acknowledged losses from %s: %w", node.Endpoint, err)
 			}
 			reported[a]++
 		}
@@ -221,14 +223,6 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session
 		}
 	}
 	return known, nil
-}
-
-func deletionsByOrigin(kept *warderv1.ListAuditAnchorsResponse) map[string]*warderv1.AuditDeletion {
-	deletions := map[string]*warderv1.AuditDeletion{}
-	for _, d := range kept.GetDeletions() {
-		deletions[d.GetOrigin()] = d
-	}
-	return deletions
 }
 
 func toAcknowledgement(one *warderv1.AuditAcknowledgement) (verify.Acknowledgement, error) {
@@ -387,7 +381,5 @@ You cannot undo an acknowledgement.`,
 	}
 	cmd.Flags().Uint64Var(&request.Entries, "entries", 0, "number of entries in the lost log, as shown by warder audit verify")
 	cmd.Flags().StringVar(&request.Reason, "reason", "", "why the log is gone")
-	_ = cmd.MarkFlagRequired("entries") // the flags exist
-	_ = cmd.MarkFlagRequired("reason")
-	return cmd
+	return command.Require(cmd, "entries", "reason")
 }

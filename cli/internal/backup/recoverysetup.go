@@ -60,10 +60,7 @@ If recovery is already set up, the command asks, replaces the key and rotates th
 	f.IntVar(&setup.Threshold, "threshold", 0, "number of shares that a recovery needs")
 	f.StringVar(&setup.Dir, "out", "", "directory to create for the shares")
 	f.BoolVar(&setup.ExcludeHSMKeys, "exclude-hsm-keys", false, "do not make device keys with custody hsm recoverable; they are lost with the last HSM")
-	for _, name := range []string{"holder", "threshold", "out"} {
-		_ = cmd.MarkFlagRequired(name) // the flag exists
-	}
-	return command.WithSocket(cmd)
+	return command.WithSocket(command.Require(cmd, "holder", "threshold", "out"))
 }
 
 func SetUpRecovery(ctx context.Context, c *session.Client, setup RecoverySetup) error {
@@ -81,9 +78,7 @@ func SetUpRecovery(ctx context.Context, c *session.Client, setup RecoverySetup) 
 		return err
 	}
 	request := &warderv1.SetUpRecoveryRequest{PublicKey: key.Public().Bytes(), BackupKey: key.BackupKey(), Threshold: uint32(setup.Threshold)}
-	for _, holder := range holders {
-		request.Holders = append(request.Holders, holder.name)
-	}
+	request.Holders = session.NamesOf(holders, func(h shareHolder) string { return h.name })
 	if request.ReplacesKeyId, err = confirmRecoveryReplacement(ctx, c, setup.yes); err != nil {
 		return err
 	}

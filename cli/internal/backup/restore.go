@@ -76,14 +76,13 @@ func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command
 	})
 	command.AddYesFlag(cmd, &r.yes)
 	addFromFlag(cmd, &from)
-	_ = cmd.MarkFlagRequired("from") // the flag exists
 	cmd.Flags().StringVar(&r.at, "at", "", "restore the state at this `time`, such as 2026-01-31T09:30:00Z, or at an age such as 2h")
 	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the plan")
 	cmd.Flags().BoolVar(&r.undoRevocations, "undo-revocations", false, "with --yes: continue even if the restore may undo later revocations")
 	if shares != nil {
 		shares.addFlags(cmd)
 	}
-	return command.WithSocket(cmd)
+	return command.WithSocket(command.Require(cmd, "from"))
 }
 
 func (r *restore) run(ctx context.Context, id string) error {

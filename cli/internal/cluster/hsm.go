@@ -32,9 +32,8 @@ Run it as the user that will run the node. It exits with 1 if a node cannot use 
 	f.StringVar(&token.Serial, "serial", "", "serial number of the token")
 	f.StringVar(&token.PINSource, "pin", "prompt", "source of the PIN: prompt, file:/path, env:NAME or fd:N")
 	f.StringVar(&token.InitArgs, "init-args", "", "arguments of C_Initialize, which some libraries need")
-	_ = check.MarkFlagRequired("module") // the flag exists
 	check.MarkFlagsOneRequired("label", "serial")
-	return command.Parent("hsm", "Try a hardware security module", check)
+	return command.Parent("hsm", "Try a hardware security module", command.Require(check, "module"))
 }
 
 // hsmAbility is one result of "hsm check".

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
@@ -51,7 +50,11 @@ func (b *benchOptions) measure(ctx context.Context, first *session.Client, o ben
 	if err != nil {
 		return benchResult{}, err
 	}
-	results, took := b.runWorkers(ctx, o, clients)
+	began := time.Now()
+	results := session.Concurrently(b.concurrency, func(i int) workerResult {
+		return runWorker(ctx, began.Add(b.duration), o, clients[i%len(clients)])
+	})
+	took := time.Since(began)
 	after, err := cpuSeconds(ctx, b.metrics)
 	if err != nil {
 		return benchResult{}, err
@@ -87,19 +90,7 @@ type workerResult struct {
 	first  error
 }
 
-func (b *benchOptions) runWorkers(ctx context.Context, o benchOperation, clients []*session.Client) ([]workerResult, time.Duration) {
-	results := make([]workerResult, b.concurrency)
-	began := time.Now()
-	end := began.Add(b.duration)
-	var workers sync.WaitGroup
-	for i := range results {
-		workers.Go(func() { runWorker(ctx, end, o, clients[i%len(clients)], &results[i]) })
-	}
-	workers.Wait()
-	return results, time.Since(began)
-}
-
-func runWorker(ctx context.Context, end time.Time, o benchOperation, c *session.Client, t *workerResult) {
+func runWorker(ctx context.Context, end time.Time, o benchOperation, c *session.Client) (t workerResult) {
 	for began := time.Now(); began.Before(end) && ctx.Err() == nil; began = time.Now() {
 		if _, err := o.call(ctx, c); err != nil {
 			t.errors, t.first = t.errors+1, cmp.Or(t.first, err)
@@ -107,6 +98,7 @@ func runWorker(ctx context.Context, end time.Time, o benchOperation, c *session.
 			t.times = append(t.times, time.Since(began))
 		}
 	}
+	return t
 }
 
 func summarize(name string, results []workerResult, took time.Duration) benchResult {

@@ -82,9 +82,7 @@ func dropOldAuthority(ctx context.Context, c *session.Client, yes bool) (*warder
 
 // waitingIdentities names the identities that have not renewed their certificates since a rotation of the authority began.
 func waitingIdentities(r *warderv1.RotationStatus) (names []string) {
-	for _, principal := range r.GetWaitingIdentities() {
-		names = append(names, output.Principal(principal))
-	}
+	names = session.NamesOf(r.GetWaitingIdentities(), output.Principal)
 	if more := r.GetMoreWaitingIdentities(); more > 0 {
 		names = append(names, fmt.Sprintf("(%d unlisted identities)", more))
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -56,16 +55,10 @@ func getStatuses(ctx context.Context, c *session.Client) []nodeStatus {
 		ctx, cancel = context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
 	}
-	all := make([]nodeStatus, len(endpoints))
-	var requests sync.WaitGroup
-	for i, endpoint := range endpoints {
-		requests.Go(func() {
-			status, err := c.System.GetStatus(client.At(ctx, endpoint), &warderv1.GetStatusRequest{})
-			all[i] = nodeStatus{endpoint, status, err}
-		})
-	}
-	requests.Wait()
-	return all
+	return session.Concurrently(len(endpoints), func(i int) nodeStatus {
+		status, err := c.System.GetStatus(client.At(ctx, endpoints[i]), &warderv1.GetStatusRequest{})
+		return nodeStatus{endpoints[i], status, err}
+	})
 }
 
 // mayHideNodes reports whether a node knows more members than there are endpoints. An endpoint may then be a load balancer.

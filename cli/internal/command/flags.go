@@ -47,6 +47,14 @@ func WithSocket(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// Require makes a command fail unless the user gives these flags, which must exist.
+func Require(cmd *cobra.Command, flags ...string) *cobra.Command {
+	for _, flag := range flags {
+		_ = cmd.MarkFlagRequired(flag) // the flag exists
+	}
+	return cmd
+}
+
 func AddYesFlag(cmd *cobra.Command, yes *bool) {
 	cmd.Flags().BoolVar(yes, "yes", false, "do not ask for confirmation")
 }

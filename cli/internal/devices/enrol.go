@@ -6,6 +6,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/devicekey"
+	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
@@ -13,7 +14,7 @@ import (
 )
 
 func newDeviceEnrolCmd(sess *session.Session) *cobra.Command {
-	var token, tpm, uri string
+	var token string
 	var files session.CertificateFiles
 	cmd := &cobra.Command{
 		Use:   "enrol",
@@ -29,22 +30,19 @@ If the answer is lost, repeat the command.`,
 		Example: `  warder device enrol --enrolment-token @token.txt --out /etc/meter \
       --endpoint https://warder.example.org:8443 --ca ca.pem`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flags().Changed("key") && !devicekey.IsURI(uri) || cmd.Flags().Changed("tpm") && tpm == "" {
+			if cmd.Flags().Changed("key") && !devicekey.IsURI(files.KeyURI) || cmd.Flags().Changed("tpm") && files.TPM == "" {
 				return failure.New("give --key pkcs11:…, or --tpm, or --tpm=PATH", "--key is no PKCS#11 URI, or --tpm is empty")
 			}
-			files.KeyURI, files.TPM = uri, tpm
 			return enrol(sess, token, files)
 		},
 	}
 	cmd.Flags().StringVar(&token, "enrolment-token", "", "enrolment token, as @file, - (stdin) or env:VARIABLE")
 	files.AddFlags(cmd)
-	cmd.Flags().StringVar(&tpm, "tpm", "", "keep the key in the TPM 2.0; write another path as --tpm=PATH")
+	cmd.Flags().StringVar(&files.TPM, "tpm", "", "keep the key in the TPM 2.0; write another path as --tpm=PATH")
 	cmd.Flags().Lookup("tpm").NoOptDefVal = devicekey.DefaultTPM
-	cmd.Flags().StringVar(&uri, "key", "", "an existing ECDSA key, as pkcs11:token=T;object=K?module-path=LIBRARY&pin-source=FILE")
+	cmd.Flags().StringVar(&files.KeyURI, "key", "", "an existing ECDSA key, as pkcs11:token=T;object=K?module-path=LIBRARY&pin-source=FILE")
 	cmd.MarkFlagsMutuallyExclusive("tpm", "key", "csr")
-	_ = cmd.MarkFlagRequired("enrolment-token") // the flags exist
-	_ = cmd.MarkFlagRequired("out")
-	return cmd
+	return command.Require(cmd, "enrolment-token", "out")
 }
 
 func enrol(sess *session.Session, tokenSource string, files session.CertificateFiles) error {
@@ -109,6 +107,5 @@ func newDeviceRenewCmd(sess *session.Session) *cobra.Command {
 		RunE:    session.Run(sess.DialWithCertificate, func(c *session.Client) error { return c.RenewIntoDirectory(files, "device") }),
 	}
 	files.AddFlags(cmd)
-	_ = cmd.MarkFlagRequired("out") // the flag exists
-	return cmd
+	return command.Require(cmd, "out")
 }

@@ -102,8 +102,7 @@ expires: it replaces the file. The token ends no later than your certificate.`,
 	f.StringVar(&encoding, "encoding", "jwt", "jwt, or the smaller cwt")
 	command.DurationVar(f, &ttl, "ttl", output.Day, "lifetime of the token, 1m to 30d")
 	f.Uint32Var(&uses, "max-uses", 0, "how many readings the token covers (default: any number)")
-	_ = cmd.MarkFlagRequired("out") // the flag exists
-	return cmd
+	return command.Require(cmd, "out")
 }
 
 func newFeedTrustCmd(sess *session.Session) *cobra.Command {
@@ -127,8 +126,7 @@ A verifier learns of a revocation only from a newer file, so run this command re
 	cmd.Flags().StringVar(&file.Path, "out", "", "the file")
 	cmd.Flags().BoolVar(&daemon, "daemon", false, "keep running, and keep the file up to date")
 	file.AddFlags(cmd)
-	_ = cmd.MarkFlagRequired("out") // the flag exists
-	return cmd
+	return command.Require(cmd, "out")
 }
 
 func newFeedRotateKeyCmd(sess *session.Session) *cobra.Command {

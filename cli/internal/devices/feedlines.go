@@ -40,8 +40,7 @@ The command notices a new token by itself.`,
 		RunE:    func(_ *cobra.Command, args []string) error { return signFeed(sess, path, fileOrStdin(args)) },
 	}
 	cmd.Flags().StringVar(&path, "token-file", "", `the file from "warder feed token"`)
-	_ = cmd.MarkFlagRequired("token-file") // the flag exists
-	return cmd
+	return command.Require(cmd, "token-file")
 }
 
 func signFeed(sess *session.Session, tokenPath, source string) error {
@@ -138,8 +137,7 @@ The command notices a new trust file by itself. With --format json, each reading
 	command.DurationVar(f, &o.MaxAge, "max-age", 5*time.Minute, "a reading that is older is stale; 0 accepts any age, for an archive")
 	command.DurationVar(f, &o.MaxTrustAge, "max-trust-age", output.Day, "refuse everything if the trust is older; 0 accepts any age")
 	f.BoolVar(&o.FromStart, "from-start", false, "report a gap if a stream does not begin with its first reading")
-	_ = cmd.MarkFlagRequired("trust") // the flag exists
-	return cmd
+	return command.Require(cmd, "trust")
 }
 
 // maxTrust is the largest trust file. It has about 20 bytes for each revocation.

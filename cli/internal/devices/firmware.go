@@ -76,8 +76,7 @@ counter from the image. It refuses the image if either is below that of an image
 		},
 	}
 	cmd.Flags().StringVar(&out, "out", "", "new file for the signed image")
-	_ = cmd.MarkFlagRequired("out") // the flag exists
-	return cmd
+	return command.Require(cmd, "out")
 }
 
 // writeSignedImage verifies the node's signature, and writes the image with it.

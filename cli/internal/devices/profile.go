@@ -68,8 +68,7 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 	f.BoolVar(&p.ListedOnly, "listed-only", false, "with --manufacturer: admit only devices that the inventory lists with this profile")
 	f.StringArrayVar(&tpmMakers, "tpm-maker", nil, "file with a CA of TPMs; the device's key must be in such a TPM; may be repeated")
 	f.StringVar(&p.CrlUrl, "crl-url", "", "address of the revocation list, for the certificates")
-	_ = cmd.MarkFlagRequired("issuer") // the flag exists
-	return cmd
+	return command.Require(cmd, "issuer")
 }
 
 func addProfileRows(t *output.Table, p *warderv1.DeviceProfile) {

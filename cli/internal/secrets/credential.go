@@ -107,8 +107,7 @@ the exchange's JSON file.`,
 	cmd.Flags().StringArrayVar(&fields, "field", nil, FieldHelp)
 	cmd.Flags().StringVar(&environment, "environment", AnyEnvironment, EnvironmentHelp)
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "do not wait for what the exchange says about the key")
-	_ = cmd.MarkFlagRequired("profile") // the flag exists
-	return cmd
+	return command.Require(cmd, "profile")
 }
 
 const (
@@ -318,12 +317,9 @@ func parseVersionNumber(text string) (uint32, error) {
 
 // selectField returns a list with only the named field.
 func selectField(fields []*warderv1.SecretField, name string) ([]*warderv1.SecretField, error) {
-	var names []string
-	for _, field := range fields {
-		if field.GetName() == name {
-			return []*warderv1.SecretField{field}, nil
-		}
-		names = append(names, field.GetName())
+	names := session.NamesOf(fields, (*warderv1.SecretField).GetName)
+	if at := slices.Index(names, name); at >= 0 {
+		return fields[at : at+1], nil
 	}
 	return nil, failure.New("choose one of its fields: "+strings.Join(names, ", "), "the credential has no field %q", name)
 }
@@ -348,20 +344,18 @@ func newCredentialDeleteCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a credential and destroy its versions",
 		Example: "  warder credential delete trading/main",
-		RunE: func(_ *cobra.Command, args []string) error {
-			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
-				// A caller who may not read the limit gets no warning, and can still delete the credential.
-				if stored, _ := c.Risk.GetLimit(c.Context(), &warderv1.GetLimitRequest{Namespace: namespace, Name: name}); stored.GetLimit().GetDeadMan() != nil {
-					c.Logf("warning: %s has a dead-man switch; without the credential, Warder cannot disarm the timer that cancels all open orders. "+
-						"To keep them, first run: warder limit set %[1]s --dead-man none", output.FullName(namespace, name))
-				}
-				if err := c.Confirm(yes, "destroy every version of credential %s", args[0]); err != nil {
-					return err
-				}
-				reply, err := c.Credentials.DeleteCredential(c.Context(), &warderv1.DeleteCredentialRequest{Namespace: namespace, Name: name})
-				return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("credential " + output.FullName(namespace, name) + " is deleted") })
-			})
-		},
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			// A caller who may not read the limit gets no warning, and can still delete the credential.
+			if stored, _ := c.Risk.GetLimit(c.Context(), &warderv1.GetLimitRequest{Namespace: namespace, Name: name}); stored.GetLimit().GetDeadMan() != nil {
+				c.Logf("warning: %s has a dead-man switch; without the credential, Warder cannot disarm the timer that cancels all open orders. "+
+					"To keep them, first run: warder limit set %[1]s --dead-man none", output.FullName(namespace, name))
+			}
+			if err := c.Confirm(yes, "destroy every version of credential %s", c.Args[0]); err != nil {
+				return err
+			}
+			reply, err := c.Credentials.DeleteCredential(c.Context(), &warderv1.DeleteCredentialRequest{Namespace: namespace, Name: name})
+			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("credential " + output.FullName(namespace, name) + " is deleted") })
+		}),
 	}
 	command.AddYesFlag(cmd, &yes)
 	return cmd

@@ -29,11 +29,10 @@ func (o *keyOptions) addFlags(cmd *cobra.Command, algorithm string) *cobra.Comma
 	f.StringVar(&o.purpose, "purpose", "telemetry", "what the key signs: telemetry, firmware or order")
 	f.StringVar(&o.owner, "owner", "", "identity that owns the key, such as device:plant/meter-7; only it signs telemetry, and no other device signs at all")
 	f.BoolVar(&o.shared, "shared", false, "let the policies alone decide who signs")
-	_ = cmd.MarkFlagRequired("owner") // the flag exists
 	command.CompleteFlagValues(cmd, "algorithm", signing.Names(signing.All())...)
 	command.CompleteFlagValues(cmd, "custody", "hsm", "sealed")
 	command.CompleteFlagValues(cmd, "purpose", "telemetry", "firmware", "order")
-	return cmd
+	return command.Require(cmd, "owner")
 }
 
 // create creates a key, from the private key in PKCS #8 unless that is nil.

@@ -59,7 +59,7 @@ With a password or client credentials, the cluster logs in by itself. The comman
 				return err
 			}
 			if begun.GetAuthorizationUrl() == "" {
-				return showLogin(c, begun.GetLogins())
+				return showLogins(c, begun.GetLogins())
 			}
 			code, err := awaitCode(c, begun, noBrowser)
 			if err != nil {
@@ -71,7 +71,7 @@ With a password or client credentials, the cluster logs in by itself. The comman
 			if err != nil {
 				return err
 			}
-			return showLogin(c, finished.GetLogins())
+			return showLogins(c, finished.GetLogins())
 		}),
 	}
 	cmd.Flags().StringVar(&redirect, "redirect-url", "", "the callback that your application has registered at the exchange (default: the usual one for the exchange)")
@@ -127,19 +127,15 @@ func awaitCode(c *session.Client, begun *warderv1.BeginBrokerLoginResponse, noBr
 	return response.Get("code"), nil
 }
 
-func showLogin(c *session.Client, logins []*warderv1.BrokerLogin) error {
-	return showLogins(c, &warderv1.ListBrokerLoginsResponse{Logins: logins})
-}
-
-func showLogins(c *session.Client, reply *warderv1.ListBrokerLoginsResponse) error {
-	for _, l := range reply.GetLogins() {
+func showLogins(c *session.Client, logins []*warderv1.BrokerLogin) error {
+	for _, l := range logins {
 		if l.GetWarning() != "" && !c.JSON() {
 			defer c.LogWarnings([]string{l.GetWarning()})
 		}
 	}
-	return c.Show(reply, func(t *output.Table) {
+	return c.Show(&warderv1.ListBrokerLoginsResponse{Logins: logins}, func(t *output.Table) {
 		t.Row("CREDENTIAL", "EXCHANGE", "STATE", "RENEWED", "NEEDS A PERSON")
-		for _, l := range reply.GetLogins() {
+		for _, l := range logins {
 			exchange, ends := l.GetProfile(), "never"
 			if l.GetRecipe() != "default" {
 				exchange += " (" + l.GetRecipe() + ")"
@@ -182,7 +178,7 @@ func newCredentialLoginsCmd(sess *session.Session) *cobra.Command {
 			if len(reply.GetLogins()) == 0 {
 				issuer.Noticef("namespace %s has no login; --namespace selects another, and warder status warns about all", namespace)
 			}
-			return showLogins(issuer, reply)
+			return showLogins(issuer, reply.GetLogins())
 		}),
 	}
 }

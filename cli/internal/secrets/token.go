@@ -46,8 +46,7 @@ func newTokenIssueCmd(sess *session.Session) *cobra.Command {
 	cmd.Flags().StringArrayVar(&grants, "grant", nil, "what the token permits, as action[,action]=type:namespace/name; may be repeated")
 	command.DurationVar(cmd.Flags(), &ttl, "ttl", 5*time.Minute, "lifetime of the token")
 	cmd.Flags().Uint32Var(&uses, "max-uses", 0, "how often the token may be used (default: any number of times until it expires)")
-	_ = cmd.MarkFlagRequired("grant") // the flag exists
-	return cmd
+	return command.Require(cmd, "grant")
 }
 
 func newTokenShowCmd(sess *session.Session) *cobra.Command {

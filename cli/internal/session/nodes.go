@@ -27,10 +27,7 @@ func (c *Client) DialNodes(ctx context.Context) (*Client, []Node, error) {
 		return nil, nil, err
 	}
 	nodes, config := c.FindNodes(ctx, reply.GetMembers()), c.Config
-	config.Endpoints = slices.Clone(config.Endpoints)
-	for _, node := range nodes {
-		config.Endpoints = append(config.Endpoints, node.Endpoint)
-	}
+	config.Endpoints = slices.Concat(config.Endpoints, NamesOf(nodes, func(n Node) string { return n.Endpoint }))
 	all, err := c.NewClient(c.Settings, config)
 	return all, nodes, err
 }
@@ -110,11 +107,19 @@ func (c *Client) classifyEndpoints(ctx context.Context, members []*warderv1.Memb
 
 // nodesAt connects to the endpoints at the same time, and returns the name of the node at each, or "" if none answers.
 func (c *Client) nodesAt(ctx context.Context, endpoints []string) []string {
-	nodes := make([]string, len(endpoints))
-	var probes sync.WaitGroup
-	for i, endpoint := range endpoints {
-		probes.Go(func() { nodes[i], _ = c.NodeAt(client.At(ctx, endpoint)) }) // the command's own request reports the error
+	return Concurrently(len(endpoints), func(i int) string {
+		node, _ := c.NodeAt(client.At(ctx, endpoints[i])) // the command's own request reports the error
+		return node
+	})
+}
+
+// Concurrently calls do for each index below count at the same time, and returns the results by index.
+func Concurrently[Result any](count int, do func(index int) Result) []Result {
+	results := make([]Result, count)
+	var calls sync.WaitGroup
+	for i := range results {
+		calls.Go(func() { results[i] = do(i) })
 	}
-	probes.Wait()
-	return nodes
+	calls.Wait()
+	return results
 }

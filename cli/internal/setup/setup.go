@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -130,11 +131,8 @@ func (in *installer) execute(stdin string, args ...string) (string, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(in.Context(), args[0], args[1:]...) //nolint:gosec // this package names the programs
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), &stdout, &stderr
-	for _, variable := range os.Environ() { // these could lead a command to another cluster
-		if !strings.HasPrefix(variable, "WARDER_") {
-			cmd.Env = append(cmd.Env, variable)
-		}
-	}
+	// These variables could lead a command to another cluster.
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WARDER_") })
 	if err := cmd.Run(); err != nil {
 		return "", failure.New("correct this, and run warder setup again", "%s: %w: %s", args[0], err, strings.Join(strings.Fields(stderr.String()), " "))
 	}
