@@ -180,7 +180,7 @@ func TestLostAuditLogIsReported(t *testing.T) {
 			}
 			return err
 		})
-		if lost := n.metricText(t, "warder_audit_lost_logs"); lost != "1" {
+		if lost := metricText(t, n.metrics(t), "warder_audit_lost_logs"); lost != "1" {
 			t.Errorf("%s: the metrics report %s lost logs", name, lost)
 		}
 		code, printed := n.runCommand(t, "audit", "verify")

@@ -283,7 +283,7 @@ func TestScheduledBackupReportsFailureAndResumes(t *testing.T) {
 	f.warder("backup schedule --every 2h --keep 7d", "every 2h, kept for 7d")
 	awaitMetric := func(name string, done func(value string) bool) {
 		eventually(t, name, func() error {
-			if value := f.node.metricText(t, name); !done(value) {
+			if value := metricText(t, f.node.metrics(t), name); !done(value) {
 				return errors.New(value)
 			}
 			return nil

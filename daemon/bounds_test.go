@@ -194,7 +194,7 @@ func TestUnknownCallersCannotUseUpMemory(t *testing.T) {
 	if got.status != http.StatusTooManyRequests && got.status != http.StatusServiceUnavailable || got.reason != "OVERLOADED" || after == "" {
 		t.Errorf("without free memory: %d %s, Retry-After %q", got.status, got.body, after)
 	}
-	if now := n.requestsTotal(t) - counted; now != 1 || n.metricText(t, counter) == "0" {
+	if now := n.requestsTotal(t) - counted; now != 1 || metricText(t, n.metrics(t), counter) == "0" {
 		t.Errorf("the metrics count %d requests more; want 1", now)
 	}
 	if left := n.auditRecords(t) + n.countedRefusals(t) - before; left != 1 {

@@ -256,11 +256,12 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 		{"a disabled identity", disabled, false, []string{"IDENTITY_DISABLED", "UNAUTHENTICATED"}},
 		{"a workload without rights", mallory, true, []string{"PERMISSION_DENIED", "TOKEN_SCOPE", "UNAUTHENTICATED"}},
 	}
-	allRecords, allStrangers := n.auditRecords(t), n.countedRefusals(t)
+	allRecords, allStrangers := n.auditCounts(t)
 	for _, c := range callers {
 		for _, procedure := range procedures(t, bodies) {
 			got := n.post(t, c.who, "/warder.v1."+procedure, bodies[procedure])
-			records, strangers := n.auditRecords(t)-allRecords, n.countedRefusals(t)-allStrangers
+			records, strangers := n.auditCounts(t)
+			records, strangers = records-allRecords, strangers-allStrangers
 			allRecords, allStrangers = allRecords+records, allStrangers+strangers
 			if records+strangers != 1 || (records == 1) != c.known {
 				t.Errorf("%s, %s: %d records, and counted %d times; want one record for a known caller, or one count for an unknown caller", procedure, c.name, records, strangers)

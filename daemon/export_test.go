@@ -17,7 +17,7 @@ import (
 // WithTestLog returns a program whose node uses wrap(log) instead of its connection to the replicated log. The node's software token
 // uses known RSA keys, because generating them takes longer than most tests.
 func WithTestLog(program Program, wrap func(kv.Log) kv.Log) Program {
-	program.newRSAKey = hsmtest.NewRSAKey
+	program.NewRSAKey = hsmtest.NewRSAKey
 	program.wrapLog = wrap
 	if program.Clock != nil { // the test advances the clocks of all nodes together
 		program.memberClockSkew = 100 * 365 * 24 * time.Hour

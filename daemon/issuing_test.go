@@ -300,7 +300,7 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 		who, body := request(number)
 		prepared[procedure] = func() answer { return n.post(t, who, "/warder.v1."+procedure, body) }
 	}
-	before := n.metricText(t, "warder_state_applied_index")
+	before := metricText(t, n.metrics(t), "warder_state_applied_index")
 	breakAudit(t, filepath.Join(n.cfg.DataDir, "audit"))
 	for procedure, ask := range prepared {
 		got := ask()
@@ -309,7 +309,7 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 			t.Errorf("%s, without an audit log: %d %s", procedure, got.status, got.body)
 		}
 	}
-	if after := n.metricText(t, "warder_state_applied_index"); after != before {
+	if after := metricText(t, n.metrics(t), "warder_state_applied_index"); after != before {
 		t.Errorf("requests without an audit record changed the state: the applied index was %s and is now %s", before, after)
 	}
 	if err := run.end(); err == nil {
@@ -352,9 +352,9 @@ func (n *testNode) postAndDisconnect(t *testing.T, log *faultyLog, who caller, p
 }
 
 // metricText returns the value of a metric, as the metrics page shows it.
-func (n *testNode) metricText(t testing.TB, name string) string {
+func metricText(t testing.TB, page, name string) string {
 	t.Helper()
-	_, after, found := strings.Cut(n.metrics(t), "\n"+name+" ")
+	_, after, found := strings.Cut(page, "\n"+name+" ")
 	if !found {
 		t.Fatalf("the metrics page has no %s", name)
 	}

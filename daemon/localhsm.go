@@ -67,7 +67,7 @@ func (h *localHSM) takeBack(token hsm.Token) {
 // login reads the PIN and opens the HSM with it. A development node uses a software token instead.
 func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 	if h.cfg.Dev {
-		return softtoken.Open(softtoken.Config{Dir: filepath.Join(h.cfg.DataDir, "software-token"), NewRSAKey: h.program.newRSAKey})
+		return softtoken.Open(softtoken.Config{Dir: filepath.Join(h.cfg.DataDir, "software-token"), NewRSAKey: h.program.NewRSAKey})
 	}
 	source, err := hsm.ParsePIN(h.cfg.HSM.PIN)
 	if err != nil {

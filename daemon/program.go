@@ -19,6 +19,8 @@ type Program struct {
 	HSMChild []string
 	// Clock is the node's wall clock. The default is time.Now. End-to-end tests use it to make the clock wrong.
 	Clock func() time.Time
+	// NewRSAKey creates the RSA keys of a development node's software token. The default generates them, which is slow for tests.
+	NewRSAKey func() (*rsa.PrivateKey, error)
 
 	// configFile is read again after each signal on hangups. Main sets both.
 	configFile string
@@ -33,6 +35,4 @@ type Program struct {
 	// memberClockSkew replaces the allowed difference between the members' clocks, if it is not 0. Tests use it to advance all clocks
 	// at once. Each node would otherwise distrust its clock for seconds after each step.
 	memberClockSkew time.Duration
-	// newRSAKey creates the software token's RSA keys, if it is not nil. Tests use it, because generating keys is slow.
-	newRSAKey func() (*rsa.PrivateKey, error)
 }

@@ -373,13 +373,26 @@ func (n *testNode) countedRefusals(t testing.TB) int {
 // recordedOrCounted returns how many requests have a separate audit record or were counted.
 func (n *testNode) recordedOrCounted(t testing.TB) int {
 	t.Helper()
-	return n.auditRecords(t) + n.countedRefusals(t)
+	records, refusals := n.auditCounts(t)
+	return records + refusals
+}
+
+// auditCounts returns auditRecords and countedRefusals from one reading of the metrics.
+func (n *testNode) auditCounts(t testing.TB) (records, refusals int) {
+	t.Helper()
+	page := n.metrics(t)
+	return metricValue(t, page, "warder_audit_own_records_total"), metricValue(t, page, "warder_audit_unknown_callers_total")
 }
 
 // metric returns the value of a metric without labels.
 func (n *testNode) metric(t testing.TB, name string) int {
 	t.Helper()
-	count, err := strconv.ParseFloat(n.metricText(t, name), 64)
+	return metricValue(t, n.metrics(t), name)
+}
+
+func metricValue(t testing.TB, page, name string) int {
+	t.Helper()
+	count, err := strconv.ParseFloat(metricText(t, page, name), 64)
 	if err != nil {
 		t.Fatal(err)
 	}

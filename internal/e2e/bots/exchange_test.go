@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"go.yaml.in/yaml/v3"
@@ -101,12 +102,20 @@ func loadExchanges(t *testing.T) (exchanges []*exchange) {
 
 func (e *exchange) loadProfile(t *testing.T) {
 	t.Helper()
+	if first, found := loadedProfiles.Load(e.name); found {
+		e.spec, e.profile = first.(exchange).spec, first.(exchange).profile
+		return
+	}
 	text, err := os.ReadFile(filepath.Join("../../../daemon/exchange/profiles", e.name, "profile.yaml"))
 	must(t, err)
 	must(t, yaml.Unmarshal(text, &e.spec))
 	e.profile, err = broker.Load(text)
 	must(t, err)
+	loadedProfiles.Store(e.name, exchange{spec: e.spec, profile: e.profile})
 }
+
+// loadedProfiles keeps the profiles by name, because loading all of them takes longer than some tests.
+var loadedProfiles sync.Map
 
 func must(t testing.TB, err error) {
 	t.Helper()

@@ -20,6 +20,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
 	"warder/daemon/core/config"
+	"warder/hsm/hsmtest"
 	"warder/internal/e2e/testcluster"
 	"warder/internal/stubexchange"
 )
@@ -121,7 +122,7 @@ func (f *fixture) startNode(t *testing.T) {
 	must(t, err)
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	must(t, err)
-	program := daemon.Program{Stdout: log, Stderr: log, Version: "test"}
+	program := daemon.Program{Stdout: log, Stderr: log, Version: "test", NewRSAKey: hsmtest.NewRSAKey}
 	if f.prepare != nil {
 		f.prepare(&cfg, &program)
 	}
