@@ -13,7 +13,6 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -123,11 +122,7 @@ func (f fetcher) get(ctx context.Context, address, ca string) ([]byte, error) {
 // checkAddress refuses addresses that are neither public nor in privateNetworks.
 // It runs for each connection after DNS resolution, so DNS rebinding cannot bypass the check.
 func (f fetcher) checkAddress(network, address string, conn syscall.RawConn) error {
-	to, err := netip.ParseAddrPort(address)
-	if err == nil && slices.ContainsFunc(f.privateNetworks, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) }) {
-		return nil
-	}
-	if err := publicip.DialControl(network, address, conn); err != nil {
+	if err := publicip.Allowing(f.privateNetworks...)(network, address, conn); err != nil {
 		return fmt.Errorf("%w, and the node's setting issuers.private_networks does not permit it", err)
 	}
 	return nil

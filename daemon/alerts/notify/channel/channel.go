@@ -158,7 +158,7 @@ type Sender struct {
 func (s Sender) isListed(address string) bool {
 	to, err := netip.ParseAddrPort(address)
 	ip := to.Addr().Unmap()
-	return err == nil && !ip.IsLinkLocalUnicast() && slices.ContainsFunc(s.PrivateNetworks, func(p netip.Prefix) bool { return p.Contains(ip) })
+	return err == nil && publicip.Check(ip, s.PrivateNetworks...) == nil && slices.ContainsFunc(s.PrivateNetworks, func(p netip.Prefix) bool { return p.Contains(ip) })
 }
 
 // Send makes one attempt. After an error, the receiver may have the message nevertheless.
