@@ -75,9 +75,13 @@ demo: deps demo-programs ## like run, but exit at the end
 tutorial: demo-programs ## start a node and a simulated exchange, and open a shell for docs/tutorial.md
 	@deploy/demo/tutorial
 
+# The tests keep their files in memory if there are 4 GiB of room, and programs may run from there. `make faults` uses disks.
+IN_MEMORY = $(shell findmnt -nb -O noro,nonoexec -o AVAIL /dev/shm 2>/dev/null | awk '$$1 > 2^32 {print "TMPDIR=/dev/shm"; exit}')
+
+# Collecting garbage less often saves processor time.
 # Many tests mostly wait, so more of them run at once than there are processors. The slowest packages start first.
 test: deps-test ## run the unit and integration tests; SEED= chooses other random cases
-	$(GOTEST) $(TAGS) -short -timeout 20m -p 3 -parallel 6 ./daemon ./internal/e2e/bots ./hsm/pkcs11 ./cli ./...
+	$(IN_MEMORY) GOGC=400 GOMEMLIMIT=3GiB $(GOTEST) $(TAGS) -short -timeout 20m -p 3 -parallel 6 ./daemon ./internal/e2e/bots ./hsm/pkcs11 ./cli ./...
 
 .PHONY: test-long race-long
 test-long: deps-test ## run the unit and integration tests in their long form

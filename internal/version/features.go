@@ -1,6 +1,5 @@
 package version
 
-
 // AccountLimits is the feature for limits on positions, losses, leverage, markets and borrowing. It also covers the record of what a
 // credential's account holds, the environment of a credential, and the attributes of policies that describe these things.
 // Release 0.1.0 would permit what such a limit forbids, so the feature is not reversible.
