@@ -23,6 +23,8 @@ type Spec struct {
 	OK       expr.Expression `yaml:"ok"`        // an answer reports success; the default is the status 200
 	NoAccess expr.Expression `yaml:"no_access"` // the key or the account has no such market
 	Rejected expr.Expression `yaml:"rejected"`  // the broker has certainly not placed a bot's single order
+	// Overloaded is Rejected for an answer with a status 5xx. After such an answer, the order may otherwise exist whatever the body says.
+	Overloaded expr.Expression `yaml:"overloaded"`
 	// KeyRejected means that a request of Key has failed because of the key. The default is the status 401.
 	KeyRejected expr.Expression `yaml:"key_rejected"`
 
@@ -87,14 +89,14 @@ func (a *Spec) ReadsList(name string) bool {
 
 // Compile compiles the account's requests and expressions.
 func (a *Spec) Compile(p *Profile) error {
-	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals) == 0 && a.Keys == nil && a.Rejected.Source == "" {
+	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals) == 0 && a.Keys == nil && a.Rejected.Source+a.Overloaded.Source == "" {
 		return nil
 	}
 	if a.Interval < 0 {
 		return errors.New("interval must not be negative")
 	}
 	sc := &accountScope{expr.NewRowScope(p.IsMetered), p}
-	errs := []error{sc.CompileAll(expr.Bool, &a.OK, &a.NoAccess, &a.Rejected, &a.KeyRejected), a.compileTimers(sc)}
+	errs := []error{sc.CompileAll(expr.Bool, &a.OK, &a.NoAccess, &a.Rejected, &a.Overloaded, &a.KeyRejected), a.compileTimers(sc)}
 	for i := range a.Key {
 		a.Key[i].Request.keyRejected = &a.KeyRejected
 		errs = append(errs, syntax.Within("key", a.Key[i].Request.compile(sc, listOrObject), a.Key[i].compile(sc)))

@@ -25,6 +25,9 @@ type PositionSpec struct {
 	// Position uses the expressions symbol, side, qty, qty_in_coins, market, kind and skip. If side is empty, the sign of qty decides.
 	Position orderExpressions `yaml:"position"`
 	Skip     expr.Expression  `yaml:"skip"` // the same as skip in Position
+	// Leverage and MarginMode yield the position's settings. Any other text than a number, isolated or cross means that they are unknown.
+	Leverage   expr.Expression `yaml:"leverage"`
+	MarginMode expr.Expression `yaml:"margin_mode"`
 
 	profile *Profile
 }
@@ -35,7 +38,8 @@ func (s *PositionSpec) compile(sc *accountScope) error {
 	if s.Position.Qty.Source == "" || s.Market+s.Position.Market.Source == "" {
 		return errors.New("a position needs qty and a market")
 	}
-	return errors.Join(sc.profile.checkMarketNames(s.Market), s.Request.compile(sc, listOfRows, "symbol"), s.Position.compile(sc))
+	return errors.Join(sc.profile.checkMarketNames(s.Market), s.Request.compile(sc, listOfRows, "symbol"), s.Position.compile(sc),
+		sc.CompileAll(expr.Text, &s.Leverage, &s.MarginMode))
 }
 
 // Markets returns the names of the markets whose positions the request lists.
@@ -67,6 +71,11 @@ func (s *PositionSpec) Read(name OrderName) (trade.Position, error) {
 	}
 	position.Qty = trade.RoundUp(qty.Abs())
 	position.AtMarket = true
+	settings := name.row.Reader()                                                                    // its errors must not hide the position
+	position.Leverage = settings.Exact("leverage", &s.Leverage, false).Abs().Round(2, money.Nearest) // some profiles compute it from the margin
+	if mode := settings.Text(&s.MarginMode); mode == "isolated" || mode == "cross" {
+		position.MarginMode = mode
+	}
 	if r.Err != nil {
 		return trade.Position{}, fmt.Errorf("the position in %q: %w", name.Symbol, r.Err)
 	}

@@ -38,6 +38,8 @@ type OrderListSpec struct {
 	Fees    *FeeSpec                `yaml:"fees"`    // if Order has no expression for the fees
 	Answer  *placementSpec          `yaml:"answer"`
 	OCO     *OCOSpec                `yaml:"oco"`
+	// CancelAnswer reads the answer to a bot's cancellation. Its skip must leave out the answers of other endpoints.
+	CancelAnswer *placementSpec `yaml:"cancel_answer"`
 
 	Cancel      syntax.OneOrMany[cancelSpec] `yaml:"cancel"`
 	CancelEvery *RequestTemplate             `yaml:"cancel_every"` // cancels the list's orders of all symbols
@@ -154,6 +156,9 @@ func (l *OrderListSpec) compile(sc *accountScope) error {
 	}
 	if l.Answer != nil {
 		errs = append(errs, syntax.Within("answer", l.Answer.compile(sc, &l.Order)))
+	}
+	if l.CancelAnswer != nil {
+		errs = append(errs, syntax.Within("cancel_answer", l.CancelAnswer.compile(sc, &l.Order)))
 	}
 	return errors.Join(errs...)
 }
@@ -367,7 +372,7 @@ func (s *FeeSpec) readInRow(o *trade.ListedOrder, row expr.Row) {
 	}
 }
 
-// placementSpec says how the answer to a new order describes the order's state.
+// placementSpec says how the answer to a new order, or to a cancellation, describes the order's state.
 type placementSpec struct {
 	// Rows or Row points to the order, or to a list with only this order.
 	Rows  string           `yaml:"rows"`
@@ -394,7 +399,18 @@ func (a *Spec) ListWithAnswer(order *trade.OrderFacts) *OrderListSpec {
 
 // ReadPlaced returns the order in the answer to its request. It returns nil if the answer does not describe it, as a mere acknowledgement does not.
 func (l *OrderListSpec) ReadPlaced(whole expr.Row) *trade.ListedOrder {
-	spec := l.Answer
+	return l.readAnswer(l.Answer, whole)
+}
+
+// ReadCancelled returns the order in the answer to a cancellation, if the answer says that it has ended and what was filled.
+func (l *OrderListSpec) ReadCancelled(whole expr.Row) *trade.ListedOrder {
+	if order := l.readAnswer(l.CancelAnswer, whole); order != nil && order.Ended && l.CancelAnswer.Order.Filled.Source != "" {
+		return order
+	}
+	return nil
+}
+
+func (l *OrderListSpec) readAnswer(spec *placementSpec, whole expr.Row) *trade.ListedOrder {
 	fields, _ := wire.ValueAt(whole.Fields, cmp.Or(spec.Row, spec.Rows))
 	if list, isList := fields.([]any); isList && len(list) == 1 {
 		fields = list[0]

@@ -115,7 +115,7 @@ func (p *Profile) PlacementOf(call *Call, status int, body []byte) trade.Placeme
 	}
 	whole := expr.Row{Answer: &expr.Answer{Status: status, Root: root, Path: call.Path(), Host: call.Host()}, Fields: root, Symbol: orders[0].Symbol}
 	r := whole.Reader()
-	if placement.Rejected = status < 500 && r.IsTrue(&p.Account.Rejected); placement.Rejected { // after a 5xx, the order may exist whatever the body says
+	if placement.Rejected = status < 500 && r.IsTrue(&p.Account.Rejected) || status >= 500 && r.IsTrue(&p.Account.Overloaded); placement.Rejected {
 		return placement
 	}
 	if oco := p.Account.OCO(orders[0].List); oco != nil && oco.SecondID != "" {
@@ -125,6 +125,19 @@ func (p *Profile) PlacementOf(call *Call, status int, body []byte) trade.Placeme
 		placement.Order = list.ReadPlaced(whole)
 	}
 	return placement
+}
+
+// Cancelled returns the order that a cancellation has ended, if the broker's answer states what was filled. Otherwise it returns nil.
+func (c *Call) Cancelled(status int, body []byte) *trade.ListedOrder {
+	for i := range c.profile.Account.Orders {
+		if list := &c.profile.Account.Orders[i]; list.CancelAnswer != nil && len(body) <= maxErrorAnswer {
+			whole := (&expr.Answer{Status: status, Root: wire.DecodeAnswer(body), Path: c.Path(), Host: c.Host()}).Whole()
+			if order := list.ReadCancelled(whole); order != nil && whole.Reader().IsSuccess(&c.profile.Account.OK, status) {
+				return order
+			}
+		}
+	}
+	return nil
 }
 
 // maxErrorAnswer is the size in bytes above which an answer is too long for an error message.

@@ -2,6 +2,7 @@ package account_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,6 +51,10 @@ func TestBinanceAnswersToOrders(t *testing.T) {
 		{200, `{"symbol":"BTCUSDT","orderId":7,"transactTime":1507725176595}`, trade.Placement{OrderID: "7"}},
 		{400, `{"code":-2010}`, trade.Placement{Rejected: true}},
 		{400, `{"code":-1007}`, trade.Placement{}},
+		{503, `{"code":-1008}`, trade.Placement{Rejected: true}},
+		{503, `{"code":-1000,"msg":"Service Unavailable."}`, trade.Placement{Rejected: true}},
+		{503, `{"code":-1000,"msg":"Unknown error, please check your request or try again later."}`, trade.Placement{}},
+		{502, `{"code":-1008}`, trade.Placement{}},
 		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-2010}}}`, trade.Placement{Rejected: true}},
 		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-1007}}}`, trade.Placement{}},
 		{400, `{"code":-2022,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-1007}}}`, trade.Placement{}},
@@ -86,5 +91,35 @@ func TestBinanceEquityHasAllDollarCoinsAndNoCollateral(t *testing.T) {
 	want := []trade.Flow{{Asset: "USD", Amount: money.Int(700)}, {Asset: "USD", Amount: money.Int(-300)}}
 	if got, err := x.Flows(t.Context(), account.Filter{}, since); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got the flows %+v, %v; want %+v", got, err, want)
+	}
+}
+
+func TestAnswersToCancellations(t *testing.T) {
+	const binance = `{"symbol":"BTCUSDT","orderId":7,"side":"SELL","status":"CANCELED","price":"1","origQty":"2","executedQty":"0.5","cummulativeQuoteQty":"0.5"}`
+	const gate = `{"id":"7","currency_pair":"BTC_USDT","side":"sell","type":"limit","status":"cancelled","account":"spot","amount":"2","price":"1",
+		"filled_amount":"0.5","filled_total":"0.5","fee":"0.001","fee_currency":"USDT"}`
+	for _, c := range []struct {
+		exchange, url, body string
+		status              int
+		isRead              bool
+	}{
+		{"binance", "https://api.binance.com/api/v3/order?symbol=BTCUSDT&orderId=7", binance, 200, true},
+		{"binance", "https://api.binance.com/api/v3/order?symbol=BTCUSDT&orderId=7", binance, 503, false},
+		{"binance", "https://api.binance.com/api/v3/order?symbol=BTCUSDT&orderId=7", strings.Replace(binance, "CANCELED", "PENDING_CANCEL", 1), 200, false},
+		{"binance", "https://api.binance.com/api/v3/order?symbol=BTCUSDT&orderId=7", strings.Replace(binance, "executedQty", "other", 1), 200, false},
+		{"binance", "https://api.binance.com/sapi/v1/margin/order?symbol=BTCUSDT&orderId=7", binance, 200, false},
+		{"binance", "https://fapi.binance.com/fapi/v1/order?symbol=BTCUSDT&orderId=7", binance, 200, false},
+		{"gate", "https://api.gateio.ws/api/v4/spot/orders/7?currency_pair=BTC_USDT", gate, 200, true},
+		{"gate", "https://api.gateio.ws/api/v4/spot/orders/7?currency_pair=BTC_USDT", strings.Replace(gate, "filled_amount", "other", 1), 200, false},
+		{"gate", "https://api.gateio.ws/api/v4/spot/price_orders/7", gate, 200, false},
+	} {
+		call, err := openStub(t, c.exchange, "production").Profile.Parse(wire.Request{Method: "DELETE", URL: c.url})
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := call.Cancelled(c.status, []byte(c.body))
+		if (o != nil) != c.isRead || o != nil && (o.ID != "7" || o.Kind != trade.Spot || o.Filled.String() != "0.5") {
+			t.Errorf("%s, %d %s: got %+v", c.url, c.status, c.body, o)
+		}
 	}
 }

@@ -220,6 +220,9 @@ func (o *order) send(ctx context.Context) Result {
 		// Profiles derive the status of a message from codes that a bot can provoke, such as Kraken's for a deadline that has passed.
 		o.settlement.IsAnswered = o.request.Message != nil || response.Status < http.StatusInternalServerError && response.Status != http.StatusRequestTimeout
 	}
+	if o.signed.Class == broker.ClassCancel {
+		o.settlement.Cancelled = o.call.Cancelled(response.Status, response.Body)
+	}
 	o.noteEnvironment(&response)
 	return Result{Outcome: protocol.Answered, Reason: "unspecified", Response: response}
 }

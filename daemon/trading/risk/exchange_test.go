@@ -42,6 +42,8 @@ type exchange struct {
 	flows      map[time.Time]trade.Flow
 	flowsSince time.Time // of the last request
 	modes      []string
+	leverage   money.Amount // of all positions
+	marginMode string
 	feeShare   int64 // purchases pay 1/feeShare of their coins
 	err        error // of every request
 	readings   int
@@ -165,7 +167,7 @@ func (e *exchange) Positions(context.Context, account.Filter) (positions []trade
 	}
 	for at, size := range sizes {
 		if size > 0 {
-			positions = append(positions, trade.Position{OrderFacts: trade.OrderFacts{Symbol: at[0], Side: at[1], Qty: money.FromUnits(size), Kind: trade.Futures}})
+			positions = append(positions, trade.Position{OrderFacts: trade.OrderFacts{Symbol: at[0], Side: at[1], Qty: money.FromUnits(size), Kind: trade.Futures, Leverage: e.leverage, MarginMode: e.marginMode}})
 		}
 	}
 	e.mu.Lock()

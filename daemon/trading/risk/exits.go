@@ -32,13 +32,31 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 			} else {
 				o.Effect, o.Side = trade.Reduces, cmp.Or(o.SideInMode, o.Side)
 			}
-		case o.Effect != trade.Setting && o.Kind == trade.Spot && o.Side == "sell" && !o.Qty.IsZero() && o.canFollow(a.request.Profile):
+		case o.Effect == trade.Setting:
+			a.dropHarmlessSettings(ctx, o)
+		case o.Kind == trade.Spot && o.Side == "sell" && !o.Qty.IsZero() && o.canFollow(a.request.Profile):
 			if err := a.sellOwnCoins(ctx, current, i); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// dropHarmlessSettings removes a leverage and a margin mode from a setting's facts, if they add no risk to the symbol's open positions.
+// Bots repeat these settings between cancelling a stop and placing the next one.
+func (a *admission) dropHarmlessSettings(ctx context.Context, o *order) {
+	if o.Symbol == "" || o.Kind != trade.Futures || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.checkLeverage(o) != nil }) {
+		return
+	}
+	positions := a.ledger.Positions(ctx, a.request.Credential, o.Symbol)
+	if len(positions) == 0 || slices.ContainsFunc(positions, func(p trade.Position) bool { return o.MarginMode != "" && o.MarginMode != p.MarginMode }) {
+		return
+	}
+	o.MarginMode = ""
+	if !slices.ContainsFunc(positions, func(p trade.Position) bool { return p.Leverage.Less(o.Leverage) }) {
+		o.Leverage = money.Amount{}
+	}
 }
 
 // sellOwnCoins reserves the bot's own coins for a sale. If there are too few, the sale keeps its effect.

@@ -225,6 +225,9 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		release(a.spent)
 		return
 	}
+	if s.Cancelled != nil {
+		a.ledger.NoteCancelled(a.request.Credential, s.Cancelled)
+	}
 	for _, l := range a.limits {
 		if !l.MaxCancelRatio.IsZero() {
 			a.cancels.add(l.limitScope(), a.counts, now)

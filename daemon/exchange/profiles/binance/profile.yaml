@@ -1063,6 +1063,8 @@ account:
     all(any(eq(status, '400'), eq(status, '401'), eq(status, '418'), eq(status, '429'), all(eq(status, '409'), has('/data/newOrderResponse/code'))),
     not(is('/code', '', '-1000', '-1001', '-1006', '-1007')), not(is('/data/newOrderResponse/code', '-1000', '-1001', '-1006', '-1007')),
     not(has('/data/newOrderResponse/orderId')))
+  # developers.binance.com, derivatives, "General Info": these two answers with the status 503 are failures. Other ones leave the outcome unknown.
+  overloaded: all(eq(status, '503'), any(is('/code', '-1008'), is('/msg', 'Service Unavailable.')))
   timers: # developers.binance.com, USD-M futures, "Auto-Cancel All Open Orders"; each request has the weight 10
     - name: um
       markets: [um, um-btc]
@@ -1122,6 +1124,7 @@ account:
           fee: if(starts_with(symbol, field('/commissionAsset')), number('/commission'), '0')
           quote_fee: if(ends_with(symbol, field('/commissionAsset')), number('/commission'), '0')
       answer: {row: "", order: {skip: "not(has('/status'))"}, fees: {rows: /fills, <<: *commission}}
+      cancel_answer: {row: "", order: {skip: "not(all(eq(path, '/api/v3/order'), has('/executedQty')))"}}
       oco: {second_id: /orders/1/orderId}
     - name: cross-margin
       not_counted: margin orders
@@ -1202,7 +1205,10 @@ account:
   positions:
     - request: {url: "https://fapi.binance.com/fapi/v3/positionRisk", no_access: *no_right}
       position: {<<: [*um_market, &position {symbol: field('/symbol'), qty: number('/positionAmt')}]}
-    - {market: cm, request: {url: "https://dapi.binance.com/dapi/v1/positionRisk", no_access: *no_right}, position: *position}
+      <<: &position_settings # version 3 states neither
+        leverage: if(has('/leverage'), field('/leverage'), divided(number('/notional'), number('/positionInitialMargin')))
+        margin_mode: if(has('/isolatedWallet'), if(eq(number('/isolatedWallet'), '0'), 'cross', 'isolated'), field('/marginType'))
+    - {market: cm, request: {url: "https://dapi.binance.com/dapi/v1/positionRisk", no_access: *no_right}, position: *position, <<: *position_settings}
   # Contracts settle in these coins. Other coins count neither as equity nor as flows: a fall of the collateral's price is no result of trading.
   equity:
     - markets: [um]

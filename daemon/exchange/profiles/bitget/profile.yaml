@@ -809,11 +809,13 @@ account:
     - market: USDT-FUTURES
       request: &classic {url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDT-FUTURES", rows: /data, no_access: "is('/code', '40085')"}
       position: &position {symbol: upper(field('/symbol')), qty: field('/total'), side: "lookup(field('/holdSide', '/posSide'), 'unknown', 'long', 'buy', 'short', 'sell')"}
-    - {market: USDC-FUTURES, position: *position, request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDC-FUTURES"}}
+      <<: &position_settings {leverage: field('/leverage'), margin_mode: "lookup(field('/marginMode'), '', 'crossed', 'cross', 'isolated', 'isolated')"}
+    - {market: USDC-FUTURES, position: *position, <<: *position_settings, request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDC-FUTURES"}}
     - market: USDT-FUTURES
       request: &unified_positions {url: "https://api.bitget.com/api/v3/position/current-position?category=USDT-FUTURES", rows: /data/list, no_access: "is('/code', '40084')"}
       position: *position
-    - {market: USDC-FUTURES, position: *position, request: {<<: *unified_positions, url: "https://api.bitget.com/api/v3/position/current-position?category=USDC-FUTURES"}}
+      <<: *position_settings
+    - {market: USDC-FUTURES, position: *position, <<: *position_settings, request: {<<: *unified_positions, url: "https://api.bitget.com/api/v3/position/current-position?category=USDC-FUTURES"}}
   equity:
     - markets: [USDT-FUTURES]
       request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES"}

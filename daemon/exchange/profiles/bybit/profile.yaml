@@ -491,6 +491,7 @@ account:
       market: linear
       request: &held {<<: *list, url: "https://api.bybit.com/v5/position/list?category=linear&settleCoin=USDT&limit=200", limit: 200, in_mode: derivatives, no_access: not(yes)}
       position: {symbol: "field('/symbol')", side: "field('/side')", qty: "field('/size')"}
+      leverage: field('/leverage')
     - {<<: *positions, request: {<<: *held, url: "https://api.bybit.com/v5/position/list?category=linear&settleCoin=USDC&limit=200"}}
     - {<<: *positions, market: inverse, request: {<<: *held, url: "https://api.bybit.com/v5/position/list?category=inverse&limit=200"}}
   equity:

@@ -316,6 +316,7 @@ account:
         ended: is('/status', 'closed', 'cancelled')
         derived: &fired starts_with(field('/text'), 'ao-') # a client's own text must begin with t-
       answer: {order: {skip: "any(is('/fee_currency', ''), is('/filled_amount', ''))"}} # action_mode and WebSockets can leave these out
+      cancel_answer: {order: {skip: "any(not(starts_with(path, '/api/v4/spot/orders/')), is('/fee_currency', ''), is('/filled_amount', ''))"}}
       lookup: {url: "https://api.gateio.ws/api/v4/spot/orders/{id}?currency_pair={symbol}", not_found: &not_found "is('/label', 'ORDER_NOT_FOUND', 'AUTO_ORDER_NOT_FOUND')"}
       recent: {url: "https://api.gateio.ws/api/v4/spot/orders?currency_pair={symbol}&status=finished&from={since_s}&limit=100", limit: 100, next_page: {number: page}}
       history: {url: "https://api.gateio.ws/api/v4/spot/orders?status=finished&from={since_s}&limit=100", limit: 100, next_page: {number: page}}
@@ -429,6 +430,8 @@ account:
     - market: usdt
       request: {<<: *list, url: "https://api.gateio.ws/api/v4/futures/usdt/positions?holding=true&limit=100"}
       position: {symbol: "field('/contract')", side: "lookup(field('/mode'), '', 'dual_long', 'buy', 'dual_short', 'sell')", qty: "field('/size')"}
+      leverage: if(is('/leverage', '0'), field('/cross_leverage_limit'), field('/leverage'))
+      margin_mode: if(is('/leverage', '0'), 'cross', if(has('/leverage'), 'isolated', ''))
   # The value is the equity minus all transfers since the account was opened, so no flows are needed. Unlike the field total, the sums in history
   # also exist in a unified account.
   equity:

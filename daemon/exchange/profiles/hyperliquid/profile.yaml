@@ -217,6 +217,8 @@ account:
     - market: perpetuals
       request: {method: POST, url: *info, body: '{"type":"clearinghouseState"}', rows: /assetPositions}
       position: {symbol: "symbol_named(field('/position/coin'))", qty: field('/position/szi')}
+      leverage: field('/position/leverage/value')
+      margin_mode: field('/position/leverage/type')
   equity:
     - markets: [perpetuals]
       request: {in_mode: standard, method: POST, url: *info, body: '{"type":"clearinghouseState"}', row: /marginSummary}

@@ -491,8 +491,10 @@ account:
   positions:
     - request: {url: "https://api-futures.kucoin.com/api/v1/positions", rows: /data, in_mode: classic}
       position: &position {market: *listed_market, symbol: field('/symbol'), side: "if(is('/positionSide', 'SHORT'), 'sell', '')", qty: field('/currentQty')}
+      <<: &position_settings {leverage: field('/leverage'), margin_mode: "lookup(field('/marginMode'), '', 'CROSS', 'cross', 'ISOLATED', 'isolated')"}
     - request: {url: "https://api.kucoin.com/api/ua/v1/unified/position/open-list?pageSize=200", rows: /data, limit: 200, next_page: {number: pageNumber}, in_mode: unified}
       position: {<<: *position, qty: field('/size')}
+      <<: *position_settings
   # An entry of an unknown type counts only if it adds money, so that it cannot hide a loss.
   equity:
     - markets: [futures]

@@ -543,6 +543,8 @@ account:
         symbol: field('/instId')
         side: lookup(field('/posSide'), '', 'long', 'buy', 'short', 'sell')
         qty: field('/pos')
+      leverage: field('/lever')
+      margin_mode: field('/mgnMode')
   equity:
     - markets: [margin, swap, futures]
       request: {url: "https://www.okx.com/api/v5/account/balance", rows: /data}

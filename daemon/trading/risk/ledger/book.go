@@ -48,10 +48,11 @@ type book struct {
 	hasChanged bool // an order was placed or cancelled through this node since lastRead began
 	modes      []string
 	modesRead  time.Time
+	positions  map[string][]trade.Position // by symbol, as this node has last read them
 }
 
 func newBook(l *Ledger, of credential.Handle) *book {
-	return &book{Ledger: l, of: of, writing: make(turn, 1), reading: make(turn, 1), copy: &record{Credential: of}, allowances: map[place]*allowance{}}
+	return &book{Ledger: l, of: of, writing: make(turn, 1), reading: make(turn, 1), copy: &record{Credential: of}, allowances: map[place]*allowance{}, positions: map[string][]trade.Position{}}
 }
 
 // turn is a lock for which a caller can stop waiting.
@@ -120,10 +121,17 @@ type settlement struct {
 	isStored, isVoid bool
 	isUnfollowed     bool               // Warder cannot find out what becomes of the order
 	state            *trade.ListedOrder // from the broker's answer, or nil
+	isCancellation   bool               // only state is set
 }
 
 // apply adds a settlement to the record.
 func (r *record) apply(s settlement, now time.Time) {
+	if s.isCancellation {
+		if o := r.findSpotOrder(s.state.Symbol, s.state.ID); o != nil && o.Side == s.state.Side && o.hasSizeOf(s.state) {
+			r.advance(o, s.state, now)
+		}
+		return
+	}
 	o := &s.order
 	if o.Kind == trade.Spot && o.ID != "" && r.knows(o.Symbol, o.ID) {
 		// A reading has given this ID to an order of unknown outcome. That may have been this order, or an equal one.

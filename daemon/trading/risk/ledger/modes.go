@@ -2,15 +2,21 @@ package ledger
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
 	"warder/keystore/kv"
 )
 
 // modesLife is how long a node relies on the modes of an account without reading them again.
 const modesLife = time.Minute
+
+// exitWait is how long an exit or a setting waits for the broker, if it can go on without the answer.
+const exitWait = 1500 * time.Millisecond
 
 // HasMode reports whether an account has a mode, such as one-way positions. If the broker does not answer, the last known modes count: a bot
 // must not lose its exit.
@@ -58,13 +64,45 @@ func (l *Ledger) ForgetModes(of credential.Handle) {
 func (b *book) readModes(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	account, _, err := b.cfg.Open(ctx, b.of)
+	reader, _, err := b.cfg.Open(ctx, b.of)
 	if err != nil {
 		return nil, err
 	}
-	modes, err := account.Modes(ctx)
+	modes, err := reader.Modes(ctx)
 	if err == nil && !slices.Equal(modes, b.current().Modes) {
 		_ = b.update(ctx, func(_ *kv.Tx, r *record) error { r.Modes = modes; return nil }) // only for other nodes, which can read them too
 	}
 	return modes, err
+}
+
+// Positions reads the account's positions in a symbol, as the broker writes it. If the broker does not answer, it returns those that this
+// node has last read.
+func (l *Ledger) Positions(ctx context.Context, of credential.Handle, name string) []trade.Position {
+	ctx, cancel := context.WithTimeout(ctx, exitWait)
+	defer cancel()
+	b := l.book(of)
+	if reader, _, err := l.cfg.Open(ctx, of); err == nil {
+		if positions, err := reader.Positions(ctx, account.Filter{Symbols: []string{name}, Kinds: []trade.MarketKind{trade.Futures}}); err == nil {
+			b.notePositions([]string{name}, positions)
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.positions[name]
+}
+
+// notePositions replaces what this node knows about the futures positions in some symbols.
+func (b *book) notePositions(symbols []string, positions []trade.Position) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	read := map[string][]trade.Position{}
+	for _, p := range positions {
+		if p.Kind == trade.Futures {
+			read[p.Symbol] = append(read[p.Symbol], p)
+		}
+	}
+	maps.DeleteFunc(b.positions, func(name string, _ []trade.Position) bool {
+		return selects(account.Filter{Symbols: symbols}, name, trade.Futures)
+	})
+	maps.Copy(b.positions, read)
 }

@@ -142,7 +142,13 @@ func (r *record) remove(o *order) {
 // advance brings a spot order, and its owner's coins, up to the state that the broker has reported.
 func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 	o.Seen = now
-	if state.Filled.Less(o.Filled) || state.FeesUnknown && state.Filled.Sign() > 0 { // an older report, or one without the fees
+	if state.Filled.Less(o.Filled) { // an older report
+		return
+	}
+	if state.FeesUnknown && state.Filled.Sign() > 0 { // a lookup must read the fees
+		if o.Side == sell && state.Ended && state.Successor == "" && !o.HasTwoIDs && r.canStore(state.Filled) {
+			o.Qty = state.Filled
+		}
 		return
 	}
 	if !r.canStoreFills(o, state) { // the order keeps counting in full

@@ -287,6 +287,7 @@ func (b *book) readPositions(ctx context.Context, reader Account, needs *Needs, 
 	if err != nil {
 		return fmt.Errorf("positions: %w", err)
 	}
+	b.notePositions(needs.Filter.Symbols, positions)
 	for _, p := range positions {
 		value, err := b.cfg.Prices.Worth(ctx, p.OrderFacts)
 		if err != nil {

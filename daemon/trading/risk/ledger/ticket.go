@@ -64,6 +64,18 @@ func (l *Ledger) NoteChange(of credential.Handle) {
 	b.hasChanged = true
 }
 
+// NoteCancelled notes the last state of a cancelled spot order, so that the bot can sell its unfilled coins without a lookup.
+func (l *Ledger) NoteCancelled(of credential.Handle, state *trade.ListedOrder) {
+	b := l.book(of)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if state.Kind == trade.Spot && (len(b.settled) > 0 || b.copy.findSpotOrder(state.Symbol, state.ID) != nil) {
+		b.lastNumber++
+		b.settled = append(b.settled, settlement{number: b.lastNumber, isCancellation: true, state: state})
+		b.publishSoon()
+	}
+}
+
 // NoteFill notes that the broker has reported a fill. This node then reads the account as soon as the broker's interval allows.
 func (l *Ledger) NoteFill(of credential.Handle) {
 	b := l.book(of)
@@ -83,6 +95,8 @@ type Settlement struct {
 	// IsAnswered means that the broker has answered, and not with an error of its server. IsCutShort means that the node has given up on the
 	// answer. In both cases, the bot may have made the outcome unknown on purpose.
 	IsAnswered, IsCutShort bool
+	// Cancelled is the order that the request has cancelled, if the answer states what was filled.
+	Cancelled *trade.ListedOrder
 }
 
 // Settle notes what became of the order. It does not wait for the cluster. Call it once.

@@ -1,0 +1,79 @@
+package risk_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk"
+)
+
+var errNoReads = errors.New("status 429")
+
+// cancel cancels an order through a node. The exchange's answer describes the order.
+func (e *exchange) cancel(n *risk.Controls, o *trade.ListedOrder) {
+	e.t.Helper()
+	r := request()
+	r.Class = broker.ClassCancel
+	reserved, err := n.Reserve(e.t.Context(), r)
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	o.Ended = true
+	state := *o
+	state.FeesUnknown = !o.Filled.IsZero()
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Cancelled: &state})
+}
+
+func TestCancelledStopFreesItsCoinsWithoutAReading(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
+	e.trade(n, spot("buy", 10))
+	stop := e.rest(n, spot("sell", 10))
+	e.err = errNoReads
+	for range 3 {
+		e.refuse(n, spot("sell", 1), ownCoins)
+		e.cancel(n, stop)
+		stop = e.rest(n, spot("sell", 10))
+	}
+	e.cancel(n, &trade.ListedOrder{OrderFacts: spot("buy", 10), ID: stop.ID}) // another order with the same ID
+	e.refuse(n, spot("sell", 1), ownCoins)
+	stop.Filled = money.FromUnits(4e7)
+	e.cancel(n, stop)
+	e.refuse(n, spot("sell", 7), ownCoins)
+	e.trade(n, spot("sell", 6))
+	e.err = nil
+	if e.wait(time.Minute); len(e.status(n).Coins) != 0 {
+		t.Errorf("the bot still has %v", e.status(n).Coins)
+	}
+}
+
+func TestSettingPassesIfThePositionHasIt(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000), MaxLeverage: money.Int(3), MarginModes: []string{"isolated"}})
+	set := func(symbol string, leverage int64, mode string) trade.OrderFacts {
+		return trade.OrderFacts{Symbol: symbol, Kind: trade.Futures, Effect: trade.Setting, Leverage: money.Int(leverage), MarginMode: mode}
+	}
+	const tooHigh = "the leverage may be at most 3"
+	e.leverage, e.marginMode = money.Int(5), "cross"
+	e.refuse(n, set("BTCUSDT", 5, ""), tooHigh) // without a position
+	e.fill(e.place(futures("buy", 10)))
+	for _, e.err = range []error{nil, errNoReads} {
+		for _, o := range []trade.OrderFacts{set("BTCUSDT", 5, ""), set("BTCUSDT", 4, "cross"), set("BTCUSDT", 0, "cross")} {
+			e.refuse(n, o, "")
+		}
+		e.refuse(n, set("BTCUSDT", 6, ""), tooHigh)
+		e.refuse(n, set("BTCUSDT", 5, "isolated"), tooHigh)
+		e.refuse(n, set("ETHUSDT", 5, ""), tooHigh)
+		e.refuse(n, set("ETHUSDT", 0, "cross"), "the margin mode cross is not allowed")
+		e.refuse(n, with(futures("buy", 1), func(o *trade.OrderFacts) { o.Leverage = money.Int(5) }), tooHigh)
+		e.refuse(n, with(set("BTCUSDT", 0, ""), func(o *trade.OrderFacts) { o.Leverage, o.RemovesMargin = trade.UnknownLeverage, true }), tooHigh)
+	}
+	e.err, e.leverage = nil, money.Int(4)
+	e.refuse(n, set("BTCUSDT", 5, ""), tooHigh)
+}
