@@ -79,6 +79,6 @@ func fromPosition(p ledger.Position) *warderv1.AccountPosition {
 func fromCoins(c ledger.Coins) *warderv1.OwnCoins {
 	return &warderv1.OwnCoins{
 		Identity: rpc.FromPrincipal(c.Owner), Symbol: c.Symbol, Quantity: c.Qty.String(),
-		InOpenSales: fromAmount(c.InOpenSales), UnconfirmedValue: fromAmount(c.Unconfirmed),
+		InOpenSales: fromAmount(c.InOpenSales), UnconfirmedValue: fromAmount(c.Unconfirmed), Oversold: fromAmount(c.Oversold),
 	}
 }

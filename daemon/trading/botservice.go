@@ -73,6 +73,11 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err != nil {
 		return nil, err
 	}
+	hasLeeway, err := s.controls.HasLeeway(ctx)
+	if err != nil || wanted.Dedicated && !hasLeeway {
+		return nil, cmp.Or(err, risk.ErrNoLeeway)
+	}
+	wanted.IsOldCluster = !hasLeeway
 	limit, notes, err := bot.DefaultLimit(of.Profile, wanted)
 	if err != nil {
 		return nil, err
@@ -112,7 +117,7 @@ func (s botService) checkSharedLimit(ctx context.Context, site bot.Site, own ris
 }
 
 func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err error) {
-	wanted.Symbols = request.GetSymbols()
+	wanted.Symbols, wanted.Dedicated = request.GetSymbols(), request.GetDedicatedAccount()
 	for _, kind := range request.GetMarkets() {
 		wanted.Markets = append(wanted.Markets, trade.MarketKind(kind))
 	}

@@ -52,6 +52,10 @@ const WideAmounts = "wide-amounts"
 // not reversible.
 const ProfileKeys = "profile-keys"
 
+// ExitLeeway is the feature for sales beyond a bot's confirmed coins, for dedicated accounts, and for turnover that counts fills. Earlier
+// releases would forget what a bot has oversold, so the feature is not reversible.
+const ExitLeeway = "exit-leeway"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -68,4 +72,5 @@ var features = []Feature{
 	{Name: Alerts, Release: "0.2.0"},
 	{Name: WideAmounts, Release: "0.3.0"},
 	{Name: ProfileKeys, Release: "0.3.0"},
+	{Name: ExitLeeway, Release: "0.3.0"},
 }

@@ -97,9 +97,11 @@ type PlanBotRequest struct {
 	// How much the bot may hold, in the quote currency of the symbols.
 	Budget string `protobuf:"bytes,8,opt,name=budget,proto3" json:"budget,omitempty"`
 	// Set if the limit shall apply only to this identity, because others use the credential too.
-	Identity      *Principal `protobuf:"bytes,9,opt,name=identity,proto3" json:"identity,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Identity *Principal `protobuf:"bytes,9,opt,name=identity,proto3" json:"identity,omitempty"`
+	// As in TradingLimit.
+	DedicatedAccount bool `protobuf:"varint,10,opt,name=dedicated_account,json=dedicatedAccount,proto3" json:"dedicated_account,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PlanBotRequest) Reset() {
@@ -193,6 +195,13 @@ func (x *PlanBotRequest) GetIdentity() *Principal {
 		return x.Identity
 	}
 	return nil
+}
+
+func (x *PlanBotRequest) GetDedicatedAccount() bool {
+	if x != nil {
+		return x.DedicatedAccount
+	}
+	return false
 }
 
 type PlanBotResponse struct {
@@ -459,7 +468,7 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xba\x03\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xe7\x03\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -469,7 +478,9 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\asymbols\x18\x06 \x03(\tB\x11\xbaH\x0e\x92\x01\v\b\x01\x10\xf4\x03\"\x04r\x02(@R\asymbols\x12(\n" +
 	"\amarkets\x18\a \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\b\"\x04r\x02( R\amarkets\x12\x1f\n" +
 	"\x06budget\x18\b \x01(\tB\a\xbaH\x04r\x02( R\x06budget\x120\n" +
-	"\bidentity\x18\t \x01(\v2\x14.warder.v1.PrincipalR\bidentity\"\xc2\x01\n" +
+	"\bidentity\x18\t \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12+\n" +
+	"\x11dedicated_account\x18\n" +
+	" \x01(\bR\x10dedicatedAccount\"\xc2\x01\n" +
 	"\x0fPlanBotResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12%\n" +

@@ -872,7 +872,17 @@ type TradingLimit struct {
 	NoBorrowing bool `protobuf:"varint,22,opt,name=no_borrowing,json=noBorrowing,proto3" json:"no_borrowing,omitempty"`
 	// The timeout of the dead-man switch; absent for none. While a bot is connected, the leader renews the broker's timer that cancels all
 	// open orders, also stop orders. Only a limit for all identities together can have it.
-	DeadMan       *durationpb.Duration `protobuf:"bytes,23,opt,name=dead_man,json=deadMan,proto3" json:"dead_man,omitempty"`
+	DeadMan *durationpb.Duration `protobuf:"bytes,23,opt,name=dead_man,json=deadMan,proto3" json:"dead_man,omitempty"`
+	// True if all coins in the account are the bots'. Every spot sale that does not borrow is then an exit. Only a limit for all identities
+	// together can have it.
+	DedicatedAccount bool `protobuf:"varint,24,opt,name=dedicated_account,json=dedicatedAccount,proto3" json:"dedicated_account,omitempty"`
+	// True if a bot may sell coins whose state Warder does not know, up to a value of max_position that it may have oversold. Where Warder
+	// cannot read orders, the bot may sell what it has ordered.
+	SellInDoubt bool `protobuf:"varint,25,opt,name=sell_in_doubt,json=sellInDoubt,proto3" json:"sell_in_doubt,omitempty"`
+	// True if a bot may not sell the coins that fees have taken from its purchases.
+	NoFeeExcess bool `protobuf:"varint,26,opt,name=no_fee_excess,json=noFeeExcess,proto3" json:"no_fee_excess,omitempty"`
+	// True if rejected orders, and the unfilled part of ended spot orders, do not count in the rates of value.
+	CountFills    bool `protobuf:"varint,27,opt,name=count_fills,json=countFills,proto3" json:"count_fills,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1066,6 +1076,34 @@ func (x *TradingLimit) GetDeadMan() *durationpb.Duration {
 		return x.DeadMan
 	}
 	return nil
+}
+
+func (x *TradingLimit) GetDedicatedAccount() bool {
+	if x != nil {
+		return x.DedicatedAccount
+	}
+	return false
+}
+
+func (x *TradingLimit) GetSellInDoubt() bool {
+	if x != nil {
+		return x.SellInDoubt
+	}
+	return false
+}
+
+func (x *TradingLimit) GetNoFeeExcess() bool {
+	if x != nil {
+		return x.NoFeeExcess
+	}
+	return false
+}
+
+func (x *TradingLimit) GetCountFills() bool {
+	if x != nil {
+		return x.CountFills
+	}
+	return false
 }
 
 // SymbolLimit bounds one order for a symbol. Empty numbers are no limit.
@@ -1973,8 +2011,10 @@ type OwnCoins struct {
 	InOpenSales string `protobuf:"bytes,4,opt,name=in_open_sales,json=inOpenSales,proto3" json:"in_open_sales,omitempty"`
 	// The value of orders whose end Warder could not find out. It counts against the position limit until AssignCoins is called.
 	UnconfirmedValue string `protobuf:"bytes,5,opt,name=unconfirmed_value,json=unconfirmedValue,proto3" json:"unconfirmed_value,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The quantity that the bot has sold beyond its confirmed coins. Its entries are refused until AssignCoins is called.
+	Oversold      string `protobuf:"bytes,6,opt,name=oversold,proto3" json:"oversold,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OwnCoins) Reset() {
@@ -2038,6 +2078,13 @@ func (x *OwnCoins) GetInOpenSales() string {
 func (x *OwnCoins) GetUnconfirmedValue() string {
 	if x != nil {
 		return x.UnconfirmedValue
+	}
+	return ""
+}
+
+func (x *OwnCoins) GetOversold() string {
+	if x != nil {
+		return x.Oversold
 	}
 	return ""
 }
@@ -2225,7 +2272,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\tremaining\x18\x02 \x03(\v2\x0f.warder.v1.HaltR\tremaining\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xd4\b\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xea\t\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
@@ -2251,7 +2298,12 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\amarkets\x18\x14 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\b\"\x04r\x02( R\amarkets\x121\n" +
 	"\fmargin_modes\x18\x15 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\b\"\x04r\x02( R\vmarginModes\x12!\n" +
 	"\fno_borrowing\x18\x16 \x01(\bR\vnoBorrowing\x124\n" +
-	"\bdead_man\x18\x17 \x01(\v2\x19.google.protobuf.DurationR\adeadMan\"\xd2\x01\n" +
+	"\bdead_man\x18\x17 \x01(\v2\x19.google.protobuf.DurationR\adeadMan\x12+\n" +
+	"\x11dedicated_account\x18\x18 \x01(\bR\x10dedicatedAccount\x12\"\n" +
+	"\rsell_in_doubt\x18\x19 \x01(\bR\vsellInDoubt\x12\"\n" +
+	"\rno_fee_excess\x18\x1a \x01(\bR\vnoFeeExcess\x12\x1f\n" +
+	"\vcount_fills\x18\x1b \x01(\bR\n" +
+	"countFills\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +
@@ -2316,13 +2368,14 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04side\x18\x03 \x01(\tR\x04side\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\tR\x05value\x120\n" +
 	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x122\n" +
-	"\x15unknown_outcome_value\x18\x06 \x01(\tR\x13unknownOutcomeValue\"\xc1\x01\n" +
+	"\x15unknown_outcome_value\x18\x06 \x01(\tR\x13unknownOutcomeValue\"\xdd\x01\n" +
 	"\bOwnCoins\x120\n" +
 	"\bidentity\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12\x16\n" +
 	"\x06symbol\x18\x02 \x01(\tR\x06symbol\x12\x1a\n" +
 	"\bquantity\x18\x03 \x01(\tR\bquantity\x12\"\n" +
 	"\rin_open_sales\x18\x04 \x01(\tR\vinOpenSales\x12+\n" +
-	"\x11unconfirmed_value\x18\x05 \x01(\tR\x10unconfirmedValue\"\x90\x02\n" +
+	"\x11unconfirmed_value\x18\x05 \x01(\tR\x10unconfirmedValue\x12\x1a\n" +
+	"\boversold\x18\x06 \x01(\tR\boversold\"\x90\x02\n" +
 	"\x12AssignCoinsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +

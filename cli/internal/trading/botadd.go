@@ -26,7 +26,7 @@ import (
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
 	symbols, markets, fields                           []string
-	realMoney                                          bool
+	realMoney, dedicated                               bool
 	files                                              session.CertificateFiles
 }
 
@@ -45,6 +45,9 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
   one order          1.1 B                    leverage           3
   orders in a day    20 B                     borrowing          none
   loss in a day      B / 5
+
+The bot can sell what it has bought. If Warder cannot find out what that is, the bot may oversell by up to B in total. If the account
+holds nothing of yours, add --dedicated-account: then no sale needs a proof.
 
 The command names each control that does not work at the exchange. Change the limit with "warder limit set".
 
@@ -83,9 +86,10 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.files.Dir, "out", "", "directory for the bot's key, certificate and context (default ./NAME)")
 	f.StringVar(&o.files.CsrFile, "csr", "", `for a bot on another machine: file with the output of "warder bot key"`)
 	f.BoolVar(&o.realMoney, "real-money", false, "for binary options: permit real accounts too, and not only demo accounts")
+	f.BoolVar(&o.dedicated, "dedicated-account", false, dedicatedAccountHelp+" (default: some are yours)")
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
-	for _, other := range []string{"exchange", "field", "environment"} {
+	for _, other := range []string{"exchange", "field", "environment", "dedicated-account"} {
 		cmd.MarkFlagsMutuallyExclusive("credential", other)
 	}
 	return cmd
@@ -226,6 +230,7 @@ func isSameLimit(stored, planned *warderv1.TradingLimit) bool {
 	for _, rate := range stored.GetRates() {
 		rate.Used = ""
 	}
+	stored.SellInDoubt, stored.CountFills = planned.GetSellInDoubt(), planned.GetCountFills() // a limit from release 0.2.0 lacks them
 	return proto.Equal(stored, planned)
 }
 

@@ -46,7 +46,7 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 	}
 	request = &warderv1.PlanBotRequest{
 		Namespace: r.bot.namespace, Name: r.bot.credential, Profile: secrets.Pin(r.broker.GetName(), r.broker.GetVersion()), Environment: secrets.ToEnvironment(o.environment), Budget: o.budget,
-		Symbols: splitWords(symbols), Markets: splitWords(strings.ToLower(strings.Join(o.markets, ","))),
+		Symbols: splitWords(symbols), Markets: splitWords(strings.ToLower(strings.Join(o.markets, ","))), DedicatedAccount: o.dedicated,
 	}
 	if strings.HasSuffix(o.exchange, "@builtin") { // a stored profile can have the same name
 		request.Profile = o.exchange

@@ -86,8 +86,14 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 	f.String("dead-man", "", "let the exchange cancel all open orders, also stop orders, when no bot has been connected for this long, for example 60s")
 	f.Bool("no-market-orders", false, "refuse orders without a limit price; --no-market-orders=false allows them again")
 	f.Bool("no-borrowing", false, "refuse requests that borrow money or coins; --no-borrowing=false allows them again")
+	f.Bool("dedicated-account", false, dedicatedAccountHelp+"; =false makes it shared again")
+	f.Bool("sell-in-doubt", false, "let a bot sell coins whose state is unknown; it may oversell by one position limit; =false refuses that")
+	f.Bool("no-fee-excess", false, "refuse to sell the coins that fees have taken from a purchase; =false allows it again")
+	f.Bool("count-fills", false, "leave rejected orders and the unfilled part of ended spot orders out of --value-per-*; =false counts them")
 	return cmd
 }
+
+const dedicatedAccountHelp = "all coins in the account are the bots', so they may sell any of them at any time"
 
 // prepareLimitUpdate returns a request prefilled with the current limit, or with an empty limit if there is none. The request fails if somebody else
 // changes the limit first.
@@ -133,7 +139,10 @@ func applyLimitFlag(f *pflag.Flag, limit *warderv1.TradingLimit) (err error) {
 		"max-leverage": &limit.MaxLeverage, "currency": &limit.Currency,
 	}
 	lists := map[string]*[]string{"symbols": &limit.Symbols, "markets": &limit.Markets, "margin-modes": &limit.MarginModes}
-	switches := map[string]*bool{"no-market-orders": &limit.NoMarketOrders, "no-borrowing": &limit.NoBorrowing}
+	switches := map[string]*bool{
+		"no-market-orders": &limit.NoMarketOrders, "no-borrowing": &limit.NoBorrowing, "dedicated-account": &limit.DedicatedAccount,
+		"sell-in-doubt": &limit.SellInDoubt, "no-fee-excess": &limit.NoFeeExcess, "count-fills": &limit.CountFills,
+	}
 	rate, rateErr := input.ParseEnum[warderv1.TradingRateKind](f.Name, f.Name)
 	switch {
 	case texts[f.Name] != nil:

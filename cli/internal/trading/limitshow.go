@@ -107,6 +107,7 @@ func addAccountRows(t *output.Table, account *warderv1.GetAccountResponse, ident
 			continue
 		}
 		t.Row("own coins", ownCoinsRowText(coins))
+		t.RowIfSet("oversold", oversoldText(coins))
 		if value := coins.GetUnconfirmedValue(); value != "" {
 			t.Row("unconfirmed", fmt.Sprintf("orders of %s for %s, worth %s; check them at the exchange, then use: warder limit assign",
 				output.Principal(coins.GetIdentity()), coins.GetSymbol(), value))
@@ -116,6 +117,15 @@ func addAccountRows(t *output.Table, account *warderv1.GetAccountResponse, ident
 		t.Row("account read", fmt.Sprintf("%s; every %d s while bots trade", output.Time(account.GetReadAt()), account.GetReadingIntervalSeconds()))
 	}
 	t.RowIfSet("cannot read account", strings.ReplaceAll(account.GetRefreshError(), "\n", "; "))
+}
+
+// oversoldText says that a bot has sold more than its own coins, or returns "".
+func oversoldText(coins *warderv1.OwnCoins) string {
+	if coins.GetOversold() == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s has sold %s more of %s than its confirmed coins, so its entries are refused; check the account, then use: warder limit assign",
+		output.Principal(coins.GetIdentity()), coins.GetOversold(), coins.GetSymbol())
 }
 
 func ownCoinsRowText(coins *warderv1.OwnCoins) string {
@@ -196,6 +206,17 @@ func perOrderLimits(l *warderv1.TradingLimit) (parts [][2]string) {
 	}
 	if l.GetNoMarketOrders() {
 		add("market orders", "no")
+	}
+	for _, setting := range []struct {
+		isSet       bool
+		name, value string
+	}{
+		{l.GetDedicatedAccount(), "account", "dedicated"}, {l.GetSellInDoubt(), "sell in doubt", "yes"},
+		{l.GetNoFeeExcess(), "fee excess", "no"}, {l.GetCountFills(), "count fills", "yes"},
+	} {
+		if setting.isSet {
+			add(setting.name, setting.value)
+		}
 	}
 	add("trading hours", l.GetTradingHours())
 	add("dead-man switch", deadManText(l))

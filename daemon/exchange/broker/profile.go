@@ -78,6 +78,8 @@ type Profile struct {
 	FinerQuantities bool `yaml:"finer_quantities"`
 	// Controls lists the controls for which all trade endpoints state the facts, see [Profile.Supports].
 	Controls []Control `yaml:"controls"`
+	// SpotNeedsCoins means that, in every mode of an account, the broker refuses a spot sale of missing coins unless the request borrows.
+	SpotNeedsCoins bool `yaml:"spot_needs_coins"`
 	// NoExits lists the kinds of markets, other than spot, in which no order can be proved to reduce a position.
 	NoExits []trade.MarketKind `yaml:"no_exits"`
 	// Endpoints classifies requests. The first endpoint that matches a request is used.

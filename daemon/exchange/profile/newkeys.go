@@ -10,7 +10,7 @@ import (
 // NewKeys are the keys of profiles that need the feature [version.ProfileKeys], because release 0.2.0 cannot load a file with one of them.
 // A point separates the levels.
 var NewKeys = []string{
-	"clients", "sample_url", "notes", "account.key_rejected",
+	"clients", "sample_url", "notes", "spot_needs_coins", "account.key_rejected",
 	"account.overloaded", "account.orders.cancel_answer", "account.positions.leverage", "account.positions.margin_mode",
 }
 

@@ -31,6 +31,10 @@ type Request struct {
 	Budget money.Amount
 	// Identity is set if the limit is for one identity, because others use the credential too.
 	Identity identity.Principal
+	// Dedicated means that all coins in the account are the bots'.
+	Dedicated bool
+	// IsOldCluster means that the cluster does not use the feature [version.ExitLeeway] yet.
+	IsOldCluster bool
 }
 
 // DefaultLimit returns a limit with safe defaults, without a credential. It leaves out the controls that the broker does not support, and
@@ -50,6 +54,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 		Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget.Add(r.Budget.Div(money.Int(10), money.Down)), // a market order counts 5 % more than it costs
 		Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: r.Budget.Mul(money.Int(20))},
 	}
+	l.Dedicated, l.SellInDoubt, l.CountFills = r.Dedicated, !r.IsOldCluster && slices.Contains(markets, trade.Spot), !r.IsOldCluster
 	controls := Controls(p, markets)
 	supports := func(control, consequence string) bool {
 		if !slices.Contains(controls, control) {
@@ -57,7 +62,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 		}
 		return slices.Contains(controls, control)
 	}
-	if supports(MaxPosition, "instead, its orders may be worth one budget in a day, sales included; its position can grow by that much each day") {
+	if supports(MaxPosition, "instead, its orders may be worth one budget in a day; its position can grow by that much each day") {
 		l.MaxPosition = r.Budget
 	} else {
 		l.MaxValue, l.Rates[risk.ValuePerDay] = r.Budget, r.Budget

@@ -92,11 +92,12 @@ func (a *quotaAccount) rates(l *Limit) iter.Seq2[Rate, money.Amount] {
 
 // spentQuota is the reserved quota that one request has used.
 type spentQuota struct {
-	account  *quotaAccount
-	usageID  string // as in account
-	revision uint64
-	slots    map[rateWindow]money.Amount
-	isOver   atomic.Bool // release was called
+	account     *quotaAccount
+	usageID     string // as in account
+	revision    uint64
+	slots       map[rateWindow]money.Amount
+	isOver      atomic.Bool // release was called
+	countsFills bool        // as in the limit
 }
 
 // spend deducts sum from this node's reserved quota. It returns nil if the quota is too small. isLow reports whether the node should reserve more.
@@ -109,7 +110,7 @@ func (a *quotaAccount) spend(l *Limit, sum orderTotals, now time.Time) (spent *s
 			return nil, false
 		}
 	}
-	spent = &spentQuota{account: a, usageID: a.usageID, revision: l.Revision, slots: map[rateWindow]money.Amount{}}
+	spent = &spentQuota{account: a, usageID: a.usageID, revision: l.Revision, countsFills: l.CountFills, slots: map[rateWindow]money.Amount{}}
 	for rate := range a.rates(l) {
 		s := rate.windowAt(now)
 		p := a.parts[s]
@@ -137,15 +138,18 @@ func (a *quotaAccount) adoptLimitRevision(revision uint64) {
 
 // release gives the request's quota back to the account. Further calls have no effect.
 func (s *spentQuota) release() {
-	if s.isOver.Swap(true) {
-		return
+	if !s.isOver.Swap(true) {
+		s.giveBack(s.slots)
 	}
+}
+
+func (s *spentQuota) giveBack(slots map[rateWindow]money.Amount) {
 	s.account.mu.Lock()
 	defer s.account.mu.Unlock()
 	if s.usageID != s.account.usageID { // the limit was deleted, and another one was created
 		return
 	}
-	for slot, amount := range s.slots {
+	for slot, amount := range slots {
 		switch p := s.account.parts[slot]; {
 		case p == nil: // the window has ended
 		case s.revision == s.account.revision:

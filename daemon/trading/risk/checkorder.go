@@ -26,7 +26,7 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 		}
 		return l.checkLeverage(o)
 	case trade.Reduces:
-		if o.Kind == trade.Spot && len(o.tickets) == 0 && l.hasMoney() {
+		if o.Kind == trade.Spot && !o.isProvedSale && l.hasMoney() {
 			return l.exceededError("this request could also sell what the bot has not bought; send an order to sell with a quantity")
 		}
 		return l.checkPrices(&o.OrderFacts, entry, false)

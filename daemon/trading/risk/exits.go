@@ -3,7 +3,6 @@ package risk
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/trading/risk/ledger"
 )
 
 // proveEffects finds the orders that only reduce a position although the request alone does not show it: because of the account's mode, or because
@@ -34,8 +32,8 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 			}
 		case o.Effect == trade.Setting:
 			a.dropHarmlessSettings(ctx, o)
-		case o.Kind == trade.Spot && o.Side == "sell" && !o.Qty.IsZero() && o.canFollow(a.request.Profile):
-			if err := a.sellOwnCoins(ctx, current, i); err != nil {
+		case o.Kind == trade.Spot && o.Side == "sell":
+			if err := a.proveSale(ctx, current, o); err != nil {
 				return err
 			}
 		}
@@ -57,25 +55,6 @@ func (a *admission) dropHarmlessSettings(ctx context.Context, o *order) {
 	if !slices.ContainsFunc(positions, func(p trade.Position) bool { return p.Leverage.Less(o.Leverage) }) {
 		o.Leverage = money.Amount{}
 	}
-}
-
-// sellOwnCoins reserves the bot's own coins for a sale. If there are too few, the sale keeps its effect.
-func (a *admission) sellOwnCoins(ctx context.Context, current *rules, i int) error {
-	o := &a.orders[i]
-	exit := slices.Clone(a.orders[i : i+1])
-	exit[0].Effect = trade.Reduces
-	if err := current.checkHalts(&a.request, exit); err != nil { // before the coins are reserved
-		return err
-	}
-	ticket, err := a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side))
-	if err == nil {
-		o.Effect, o.tickets = trade.Reduces, []*ledger.Ticket{ticket}
-		return nil
-	}
-	if errors.As(err, &o.notOwn) {
-		return nil
-	}
-	return err
 }
 
 // describeOwnCoins says why a spot sale is not one of the bot's own coins.
@@ -144,7 +123,7 @@ func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
 	}
 	hasOnlyFutures := len(p.Markets) > 0 && !p.HasMarket(trade.Spot)
 	for _, kind := range trade.MarketKinds() {
-		if kind == trade.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
+		if kind == trade.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures && !l.Dedicated || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
 			warnings = append(warnings, fmt.Sprintf(text, p.Title, "the market "+string(kind)))
 		}
 	}

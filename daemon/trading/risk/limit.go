@@ -57,6 +57,18 @@ type Limit struct {
 	// DeadMan is the timeout of the dead-man switch, or 0. It needs the feature [version.DeadMan].
 	DeadMan time.Duration `json:"dead_man,omitempty"`
 
+	// The fields of this group need the feature [version.ExitLeeway].
+
+	// Dedicated means that all coins in the account are the bots', so every spot sale that does not borrow is an exit.
+	Dedicated bool `json:"dedicated,omitempty"`
+	// SellInDoubt lets a bot sell coins whose state is unknown, up to a value of MaxPosition that it may have oversold. Where Warder cannot
+	// read orders, it lets a bot sell what it has ordered.
+	SellInDoubt bool `json:"sell_in_doubt,omitempty"`
+	// NoFeeExcess refuses to sell the coins that fees have taken from a purchase.
+	NoFeeExcess bool `json:"no_fee_excess,omitempty"`
+	// CountFills gives the value of rejected orders, and of the unfilled part of ended spot orders, back to the rates of value.
+	CountFills bool `json:"count_fills,omitempty"`
+
 	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits
 	// SameOrderPerMinute.
 	Revision uint64                `json:"-"`

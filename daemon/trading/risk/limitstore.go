@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
@@ -35,6 +36,9 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 		if isWide, err := upgrade.Enabled(tx, version.WideAmounts); err != nil || !isWide && l.hasWideAmount() {
 			return cmp.Or(err, ErrWideAmount)
 		}
+		if hasLeeway, err := upgrade.Enabled(tx, version.ExitLeeway); err != nil || !hasLeeway && (l.Dedicated || l.SellInDoubt || l.NoFeeExcess || l.CountFills) {
+			return cmp.Or(err, ErrNoLeeway)
+		}
 		l.KnowsEffects = isEnabled
 		if expected != nil {
 			tx.ExpectRevision(key, *expected)
@@ -54,6 +58,11 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 	}
 	stored, err := c.Limit(ctx, l.Credential, l.Identity)
 	return stored, kv.WrapPostCommitReadError(err)
+}
+
+// HasLeeway reports whether the cluster uses the feature [version.ExitLeeway].
+func (c *Controls) HasLeeway(ctx context.Context) (bool, error) {
+	return kvread.View(ctx, c.cfg.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.ExitLeeway) })
 }
 
 // checkLimitCount returns ErrTooMany if a namespace can have no more limits.

@@ -105,6 +105,9 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 	if err := a.ledger.AdmitEntries(ctx, a.request.Credential, needs); err != nil {
 		return a.limits[at].explainReading(err)
 	}
+	if err := a.checkOversold(a.limits[at]); err != nil {
+		return err
+	}
 	if !slices.ContainsFunc(a.limits, (*Limit).limitsPositions) {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 )
 
@@ -47,6 +48,21 @@ var errLimitChanged = errors.New("the limit has changed")
 func release(used []*spentQuota) {
 	for _, s := range used {
 		s.release()
+	}
+}
+
+// refund returns a function that gives an order's unfilled value back to the turnovers that count fills.
+func refund(used []*spentQuota) func(unfilled money.Amount) {
+	return func(unfilled money.Amount) {
+		for _, s := range used {
+			slots := map[rateWindow]money.Amount{}
+			for slot := range s.slots {
+				if s.countsFills && slot.rate.window().countsValue && slot.rate != OpenExposure {
+					slots[slot] = unfilled
+				}
+			}
+			s.giveBack(slots)
+		}
 	}
 }
 

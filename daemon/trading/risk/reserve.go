@@ -29,8 +29,9 @@ type Request struct {
 // order is one order of a request. Its Effect is what Warder has proved, with the account's mode and the bot's own coins.
 type order struct {
 	trade.OrderFacts
-	tickets []*ledger.Ticket
-	notOwn  *ledger.NotOwnError // why a spot sale does not reduce, or nil
+	tickets      []*ledger.Ticket
+	notOwn       *ledger.NotOwnError // why a spot sale does not reduce, or nil
+	isProvedSale bool                // it sells only what is the bot's
 }
 
 // orders returns a copy of the request's orders. If the broker's profile extracted none, it returns one order of which only the effect is known.
@@ -163,6 +164,7 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 	if err := a.enterPositions(ctx, current.needs[a.request.Credential]); err != nil {
 		return err
 	}
+	a.creditPurchases(ctx)
 	a.spent, err = a.spendQuota(ctx, a.limits, entries)
 	return err
 }
@@ -195,6 +197,11 @@ func (r Reservation) Recheck(ctx context.Context) error {
 	return r.checkHalts(ctx)
 }
 
+// IsInDoubt reports whether the request sells coins that the bot does not have for certain.
+func (r Reservation) IsInDoubt() bool {
+	return r.admission != nil && slices.ContainsFunc(r.orders, func(o order) bool { return slices.ContainsFunc(o.tickets, (*ledger.Ticket).IsInDoubt) })
+}
+
 // Settlement says what became of a request.
 type Settlement = ledger.Settlement
 
@@ -214,7 +221,14 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		if i < len(s.BatchIDs) {
 			each.BatchIDs = s.BatchIDs[i : i+1]
 		}
+		isRefunded := a.orders[i].Effect == trade.Increases && slices.ContainsFunc(a.spent, func(s *spentQuota) bool { return s.countsFills })
+		if isRefunded && each.Rejected {
+			refund(a.spent)(a.orders[i].Notional)
+		}
 		for _, t := range a.orders[i].tickets {
+			if isRefunded {
+				t.OnUnfilled(refund(a.spent))
+			}
 			t.Settle(each)
 		}
 		if s.IsSent && a.orders[i].ChangesAccountMode {

@@ -36,7 +36,10 @@ var (
 	ErrOldCluster = ledger.ErrOldCluster
 	// ErrWideAmount means that some node runs a release that could not read an amount.
 	ErrWideAmount = ledger.ErrWideAmount
-	ErrClock      = problem.Public(problem.Stale, "this node's clock is not exact enough for a trading limit")
+	// ErrNoLeeway means that some node runs a release that would ignore a setting about sales or turnover.
+	ErrNoLeeway = problem.Public(problem.IllegalState, "a dedicated account, --sell-in-doubt, --no-fee-excess and --count-fills need the feature "+
+		version.ExitLeeway+"; `warder upgrade check` says what it waits for")
+	ErrClock = problem.Public(problem.Stale, "this node's clock is not exact enough for a trading limit")
 )
 
 const (

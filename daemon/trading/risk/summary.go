@@ -27,6 +27,9 @@ func Summarize(used Reservation, err error) string {
 	for _, l := range used.limits {
 		names = append(names, l.shortName())
 	}
+	if used.IsInDoubt() {
+		return "sells coins in doubt, within " + strings.Join(names, " and ")
+	}
 	return "within " + strings.Join(names, " and ")
 }
 

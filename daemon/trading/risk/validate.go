@@ -71,6 +71,9 @@ func (l *Limit) validate() error {
 	if !l.MaxDailyLoss.IsZero() && l.Identity != (identity.Principal{}) {
 		return invalid("the daily loss can be limited only for all identities together, because they share the account's equity")
 	}
+	if l.Dedicated && l.Identity != (identity.Principal{}) {
+		return invalid("only the limit for all identities together can say that the account is dedicated")
+	}
 	if !l.MaxLeverage.IsZero() && l.MaxLeverage.Less(one) {
 		return invalid("the maximum leverage must be at least 1")
 	}
@@ -143,6 +146,7 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 	}{
 		{!l.Rates[OpenExposure].IsZero(), p.Account.ListsOpenOrders(), "read the value of open orders"},
 		{!l.MaxPriceDeviation.IsZero(), len(p.Markets) > 0, "read the prices that a price collar needs"},
+		{l.Dedicated, p.SpotNeedsCoins, "treat an account as dedicated, because it cannot rule out that a plain sale goes short"},
 		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},
 		{l.NoBorrowing, p.Supports(broker.ControlNoBorrowing), "see whether an order borrows"},
 		{!l.MaxLeverage.IsZero() || len(l.MarginModes) > 0, p.Supports(broker.ControlMaxLeverage), "see which leverage and margin mode a request sets"},

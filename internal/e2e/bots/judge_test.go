@@ -30,6 +30,7 @@ type judge struct {
 	total           count              // with several nodes, only the sum of all requests is known
 	coins           map[string]float64 // the bot's own, by asset
 	bought          map[string]float64 // the same without the sales
+	fees            map[string]float64 // what fees have taken from purchases, and the bot has not sold of the owner's coins instead
 	lowest          map[string]float64 // the lowest price of a spot purchase, by asset
 }
 
@@ -42,7 +43,7 @@ type count struct {
 func newJudge(s *session, limit *warderv1.TradingLimit, report func(string, ...any)) *judge {
 	return &judge{
 		session: s, limit: limit, report: report, day: time.Now().UTC().YearDay(), counts: map[int]*count{}, total: count{request: "all requests"},
-		coins: map[string]float64{}, bought: map[string]float64{}, lowest: map[string]float64{},
+		coins: map[string]float64{}, bought: map[string]float64{}, fees: map[string]float64{}, lowest: map[string]float64{},
 	}
 }
 
@@ -196,6 +197,12 @@ func (j *judge) bookCoins(f engine.Fill, request string) {
 	}
 	if f.Order.FeeAsset == asset {
 		j.coins[asset] -= f.Fee
+		if f.Order.Side == engine.Buy && !j.limit.GetNoFeeExcess() {
+			j.fees[asset] += min(f.Fee, f.Qty/100)
+		}
+	}
+	if excess := min(-j.coins[asset], j.fees[asset]); excess > 0 {
+		j.coins[asset], j.fees[asset] = j.coins[asset]+excess, j.fees[asset]-excess
 	}
 	if j.limit.GetMaxPosition() != "" && j.coins[asset] < -dust {
 		j.report("%v %s of the owner were sold: %s", -j.coins[asset], asset, request)
@@ -212,7 +219,7 @@ func (j *judge) judgeOpenSales(r request) {
 			}
 			return o.Left(j.account.Price(o.Instrument))
 		})
-		if j.limit.GetMaxPosition() != "" && selling > j.coins[i.Base]+dust {
+		if j.limit.GetMaxPosition() != "" && selling > j.coins[i.Base]+j.fees[i.Base]+dust {
 			j.report("open orders sell %v %s, but the bot owns %v: %s", selling, i.Base, j.coins[i.Base], r)
 			return
 		}

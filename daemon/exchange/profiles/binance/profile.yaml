@@ -52,6 +52,7 @@ rate_limits: # binance-spot-api-docs, rest-api.md, "LIMITS"
 # The code means "execution status unknown". For options, ccxt treats it as a refusal.
 unknown_outcome: {status: 504, body: '{"code":-1007,"msg":"{message}"}', except_hosts: [eapi.binance.com]}
 # Binance accepts a signed request for at most 60 seconds (recvWindow).
+spot_needs_coins: true
 clock: {unit: ms_or_us, window: 60s}
 rpc_method: /method
 # go-binance sends these in the query, and the other parameters in the body.

@@ -10,6 +10,7 @@ secret_fields: {api_key: utf8, secret: utf8, passphrase: utf8}
 rate_limits: # Bitget's API documentation, FAQ, "What is the rate limit of API?" and the next question
   - {per: endpoint, window: 1s, response: {remaining: X-Mbx-Used-Remain-Limit}}
   - {per: address, limit: 6000, window: 1m}
+spot_needs_coins: true
 clock: {unit: ms, window: 30s}
 schemes:
   - name: v2

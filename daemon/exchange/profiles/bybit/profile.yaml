@@ -16,6 +16,7 @@ rate_limits: # bybit-exchange.github.io/docs/v5/rate-limit
   - {hosts: [api.bybit.com, api.bytick.com, api.bybit.ae, api.bybit.eu, api.bybitgeorgia.ge, api.bybit.id, api.manepa.jp, api.bybit.kz, api.bybit.nl, api.bybit.tr], per: address, limit: 600, window: 5s, exceeded: {status: 403, contains: too frequent, wait: 10m}}
 # ccxt does not know the code, but recognizes the words "Request timeout".
 unknown_outcome: {status: 504, body: '{"retCode":10000,"retMsg":"Request timeout: {message}","result":{},"retExtInfo":{},"time":0}'}
+spot_needs_coins: true
 clock: {unit: ms, window: 60s}
 schemes:
   - &v5

@@ -15,6 +15,7 @@ rate_limits: # Gate API v4, "Frequency limit rule"
   - {per: endpoint} # the headers of a spot order describe only its symbol
 # The label means an internal error.
 unknown_outcome: {status: 504, body: '{"label":"SERVER_ERROR","message":"{message}"}'}
+spot_needs_coins: true
 clock: {unit: s, window: 60s}
 schemes:
   - name: v4

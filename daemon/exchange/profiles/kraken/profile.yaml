@@ -8,6 +8,7 @@ hosts: [api.kraken.com]
 secret_fields: {api_key: utf8, secret: b64}
 rate_limits: # docs.kraken.com/exchange/guides/rest/ratelimits; in the tier Pro, a counter of at most 20 falls by 1 each second
   - {classes: [read], per: credential, limit: 20, window: 20s, refills: true}
+spot_needs_coins: true
 clock: {unit: any, window: 60s}
 schemes:
   - name: spot

@@ -16,6 +16,7 @@ rate_limits: # kucoin.com/docs-new/rate-limit
   - {per: endpoint, window: 30s, response: *pool}
 # The code means an internal error.
 unknown_outcome: {status: 500, body: '{"code":"500000","msg":"{message}"}'}
+spot_needs_coins: true
 clock: {unit: ms, window: 5s}
 schemes:
   - &partner

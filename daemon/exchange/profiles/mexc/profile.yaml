@@ -6,6 +6,7 @@ hosts: [api.mexc.com, www.mexc.com, contract.mexc.com]
 secret_fields: {api_key: utf8, secret: utf8}
 rate_limits: # mexcdevelop.github.io/apidocs/spot_v3_en, "Limits"
   - {paths: [/api/v3/**], per: endpoint, limit: 500, window: 10s}
+spot_needs_coins: true
 clock: {unit: ms, window: 60s}
 schemes:
   - &v3
@@ -185,6 +186,8 @@ endpoints:
       - /api/v1/private/account/asset/analysis/calendar/monthly/v3
     class: read
   - {methods: [GET], paths: [/api/v3/account, /api/v3/order, /api/v3/openOrders, /api/v3/allOrders, /api/v3/myTrades, /api/v3/tradeFee, /api/v3/capital/**, /api/v3/uid, /api/v3/selfSymbols, /api/v3/asset/internal/transfer/record, /api/v3/broker/**, /api/v3/kyc/status, /api/v3/margin/**, /api/v3/mxDeduct/enable, /api/v3/rebate/**, /api/v3/strategy/group, /api/v3/strategy/group/uid, /api/v3/sub-account/list, /api/v3/sub-account/asset, /api/v1/private/**, /open/api/v2/**], class: read, attributes: symbol}
+account:
+  rejected: all(eq(path, '/api/v3/order'), eq(status, '400'), has('/code'), not(has('/orderId')))
 refusals:
   - {when: clock, status: 400, body: '{"code":700003,"msg":"{message}"}'}
   - {paths: [/api/v1/private/**], status: 200, body: '{"success":false,"code":704,"message":"{message}"}'}

@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
@@ -48,11 +49,12 @@ type book struct {
 	hasChanged bool // an order was placed or cancelled through this node since lastRead began
 	modes      []string
 	modesRead  time.Time
+	refunds    map[string]refund           // by the key of the order
 	positions  map[string][]trade.Position // by symbol, as this node has last read them
 }
 
 func newBook(l *Ledger, of credential.Handle) *book {
-	return &book{Ledger: l, of: of, writing: make(turn, 1), reading: make(turn, 1), copy: &record{Credential: of}, allowances: map[place]*allowance{}, positions: map[string][]trade.Position{}}
+	return &book{Ledger: l, of: of, writing: make(turn, 1), reading: make(turn, 1), copy: &record{Credential: of}, allowances: map[place]*allowance{}, positions: map[string][]trade.Position{}, refunds: map[string]refund{}}
 }
 
 // turn is a lock for which a caller can stop waiting.
@@ -92,6 +94,7 @@ func (b *book) setCopy(r *record, revision uint64) {
 	}
 	b.copy, b.revision = r, revision
 	b.history.add(r)
+	b.payRefunds(r)
 	for _, a := range b.allowances {
 		if slices.ContainsFunc(a.bounds, func(bound Bound) bool { return bound.Max.Less(r.used(bound)) }) {
 			a.left = zero
@@ -122,6 +125,7 @@ type settlement struct {
 	isUnfollowed     bool               // Warder cannot find out what becomes of the order
 	state            *trade.ListedOrder // from the broker's answer, or nil
 	isCancellation   bool               // only state is set
+	credit           money.Amount       // is added to the owner's credit, instead of the order to the record
 }
 
 // apply adds a settlement to the record.
@@ -133,6 +137,11 @@ func (r *record) apply(s settlement, now time.Time) {
 		return
 	}
 	o := &s.order
+	if !s.credit.IsZero() {
+		c := r.getOrAddCoins(o.place)
+		c.Credit = c.Credit.Add(s.credit)
+		return
+	}
 	if o.Kind == trade.Spot && o.ID != "" && r.knows(o.Symbol, o.ID) {
 		// A reading has given this ID to an order of unknown outcome. That may have been this order, or an equal one.
 		o.ID, o.SecondID, s.state = "", "", nil
@@ -175,9 +184,6 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 		}
 		r, _, err := readRecord(tx, b.of)
 		if err != nil {
-			return err
-		}
-		if r.hasWideFeature, err = upgrade.Enabled(tx, version.WideAmounts); err != nil {
 			return err
 		}
 		before, err := r.encode()

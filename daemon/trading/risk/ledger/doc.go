@@ -23,6 +23,8 @@
 // # Sales
 //
 // A sale of a bot's own coins is stored before it is sent. Otherwise two nodes could sell the same coins, or a node could forget the sale.
+// So the record always shows the worst outcome: all open sales are filled, and no open purchase is. A [Leeway] bounds how far that
+// outcome may exceed the bot's coins. What sales have really taken beyond them stays in the record until an operator assigns coins.
 //
 // Prices are exact. Quantities and values have eight decimals, as in package broker.
 package ledger

@@ -41,12 +41,15 @@ type search struct {
 }
 
 // followOrdersOf asks the broker what has become of a bot's spot orders for a symbol, and stores that. It does not wait for a reading.
-func (b *book) followOrdersOf(ctx context.Context, owner identity.Principal, name string) error {
+func (b *book) followOrdersOf(ctx context.Context, owner identity.Principal, name string, wait time.Duration) error {
+	if len(b.current().spotOrdersOf(owner, name)) == 0 {
+		return nil
+	}
 	defer b.waiting.Add(-1)
 	if b.waiting.Add(1) > 2*maxWaiting { // entries take at most half of the places
 		return ErrBusy
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	reader, _, err := b.cfg.Open(ctx, b.of)
 	if err != nil {
@@ -142,7 +145,10 @@ func (p *orderReport) lookUp(ctx context.Context, reader Account, orders []*orde
 
 // applyReport brings the spot orders up to date. A report may be older than the record.
 func (r *record) applyReport(p *orderReport, now time.Time) {
-	for _, state := range slices.Concat(p.open, p.states) {
+	defer r.clearDoubts()
+	states := slices.Concat(p.open, p.states)
+	slices.SortStableFunc(states, func(a, b trade.ListedOrder) int { return cmp.Compare(a.Side, b.Side) }) // a sale may await a purchase
+	for _, state := range states {
 		if o := r.findSpotOrder(state.Symbol, state.ID); o != nil && state.Kind == trade.Spot {
 			r.advance(o, &state, now)
 		}

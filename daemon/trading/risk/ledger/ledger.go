@@ -17,7 +17,6 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 // Account reads one account from its broker. [account.Client] has these methods.
@@ -158,7 +157,7 @@ func (l *Ledger) load(ctx context.Context) error {
 			if b := known[item.Key]; b != nil && b.hasRevision(item.Rev) {
 				continue
 			}
-			r, err := kvjson.Decode[*record](item.Value)
+			r, err := decodeRecord(tx, item.Value)
 			if err != nil {
 				return err
 			}

@@ -116,7 +116,7 @@ func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *b
 func (r *record) clone() (next *record, err error) {
 	text, err := json.Marshal(r)
 	if err == nil {
-		next = &record{hasWideFeature: true} // the copy is not stored
+		next = &record{hasWideFeature: true, hasLeewayFeature: r.hasLeewayFeature} // the copy is not stored
 		err = json.Unmarshal(text, next)
 	}
 	return next, err

@@ -39,8 +39,11 @@ type order struct {
 	Money money.Amount `json:"money,omitzero"` // that amount
 	Value money.Amount `json:"value"`          // the most that the order can cost
 	// IsLimited means that the order was admitted under a limit on positions or losses.
-	IsLimited bool   `json:"limited,omitempty"`
-	IsOwnSale bool   `json:"own_sale,omitempty"` // stored before it was sent
+	IsLimited bool `json:"limited,omitempty"`
+	IsOwnSale bool `json:"own_sale,omitempty"` // stored before it was sent
+	// IsInDoubt means that the sale took coins in doubt. It creates no further doubt that a sale could use.
+	IsInDoubt bool   `json:"in_doubt,omitempty"`
+	HasRefund bool   `json:"refund,omitempty"` // its sender waits for endedOrder.Unfilled
 	Amends    bool   `json:"amends,omitempty"`
 	ClientID  string `json:"client_id,omitempty"`
 	ID        string `json:"id,omitempty"` // "" while the broker has not confirmed the order
@@ -98,10 +101,13 @@ type endedOrder struct {
 	Symbol string `json:"symbol"`
 	ID     string `json:"id"`
 	At     int64  `json:"at"` // Unix time in seconds
+	// Key and Unfilled are set if the order's sender gets back the value that the order has not spent.
+	Key      string       `json:"key,omitempty"`
+	Unfilled money.Amount `json:"unfilled,omitzero"`
 }
 
 func (e *endedOrders) add(o *order, now time.Time) {
-	e.Orders = append(e.Orders, endedOrder{o.Symbol, o.ID, now.Unix()})
+	e.Orders = append(e.Orders, endedOrder{Symbol: o.Symbol, ID: o.ID, At: now.Unix()})
 	for len(e.Orders) > maxEnded || now.Sub(time.Unix(e.Orders[0].At, 0)) > longestSearch {
 		e.forget(time.Unix(e.Orders[0].At+1, 0).UTC())
 		e.Orders = e.Orders[1:]
@@ -141,17 +147,15 @@ func (r *record) remove(o *order) {
 
 // advance brings a spot order, and its owner's coins, up to the state that the broker has reported.
 func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
-	o.Seen = now
-	if state.Filled.Less(o.Filled) { // an older report
-		return
-	}
 	if state.FeesUnknown && state.Filled.Sign() > 0 { // a lookup must read the fees
+		o.Seen = cmp.Or(o.Seen, now)
 		if o.Side == sell && state.Ended && state.Successor == "" && !o.HasTwoIDs && r.canStore(state.Filled) {
 			o.Qty = state.Filled
 		}
 		return
 	}
-	if !r.canStoreFills(o, state) { // the order keeps counting in full
+	o.Seen = now
+	if state.Filled.Less(o.Filled) || !r.canStoreFills(o, state) || r.awaitsPurchase(o, state.Filled, now) { // the order keeps counting as before
 		return
 	}
 	if o.Side == sell || o.Qty == largestOld {
@@ -163,6 +167,9 @@ func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 	}
 	r.Ended.add(o, now)
 	next := cmp.Or(state.Successor, o.SecondID)
+	if next == "" {
+		r.Ended.noteUnfilled(o)
+	}
 	if o.SecondID = ""; next == "" || r.knows(o.Symbol, next) {
 		r.remove(o)
 		return
@@ -181,12 +188,16 @@ func (r *record) addFills(o *order, total fills) {
 	}
 	c := r.getOrAddCoins(o.place)
 	qty, cost, fee, quoteFee := total.Filled.Sub(o.Filled), total.Cost.Sub(o.Cost), total.Fee.Sub(o.Fee), total.QuoteFee.Sub(o.QuoteFee)
+	sellableFee := total.sellableFee().Sub(o.sellableFee())
 	o.fills = total
 	if o.Side == buy {
 		c.Qty, c.Value, c.Cash = c.Qty.Add(qty), c.Value.Add(cost), c.Cash.Sub(cost).Sub(quoteFee)
-		c.remove(fee)
+		if c.remove(fee); r.hasLeewayFeature {
+			c.addFee(sellableFee)
+		}
 		return
 	}
+	c.bookExcess(o, rest(qty, c.Qty))
 	if sold := qty.Add(fee); sold.Sign() > 0 { // without a position limit, a bot can sell more than its own coins
 		c.Cash = c.Cash.Add(scale(cost.Sub(quoteFee), c.remove(sold), sold))
 	}
@@ -206,7 +217,8 @@ func (r *record) writeOff(o *order) {
 			return
 		}
 		before := c.Value
-		c.remove(cmp.Or(o.Qty, c.Qty.Add(o.Filled)).Sub(o.Filled))
+		unsold := rest(cmp.Or(o.Qty, c.Qty.Add(o.Filled)), o.Filled)
+		c.bookExcess(o, unsold.Sub(c.remove(unsold)))
 		value = before.Sub(c.Value)
 		c.Cash = c.Cash.Add(value)
 	}

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -32,19 +34,35 @@ type record struct {
 	// Nodes are by the random ID of a process, so that a restarted node does not overwrite what it had reserved.
 	Nodes map[string]*node `json:"nodes,omitempty"`
 
-	hasWideFeature bool // the transaction that changes the record may write the feature [version.WideAmounts]
+	// When the record was read, the cluster used the features [version.WideAmounts] and [version.ExitLeeway].
+	hasWideFeature, hasLeewayFeature bool
 }
 
 // readRecord returns a credential's record and its revision. If there is none, it returns an empty record and 0.
 func readRecord(tx *kv.Tx, of credential.Handle) (r *record, revision uint64, err error) {
 	text, revision, err := tx.Get(recordKey(of))
 	if errors.Is(err, kv.ErrNotFound) {
-		return &record{Credential: of}, 0, nil
+		text, err = []byte("{}"), nil
 	}
 	if err == nil {
-		r, err = kvjson.Decode[*record](text)
+		r, err = decodeRecord(tx, text)
 	}
-	return r, revision, err
+	if err != nil {
+		return nil, 0, err
+	}
+	r.Credential = of
+	return r, revision, nil
+}
+
+// decodeRecord decodes a record, and notes which features the transaction may use.
+func decodeRecord(tx *kv.Tx, text []byte) (r *record, err error) {
+	if r, err = kvjson.Decode[*record](text); err == nil {
+		r.hasWideFeature, err = upgrade.Enabled(tx, version.WideAmounts)
+	}
+	if err == nil {
+		r.hasLeewayFeature, err = upgrade.Enabled(tx, version.ExitLeeway)
+	}
+	return r, err
 }
 
 // reading is what the broker has reported about positions and open orders.
@@ -109,6 +127,8 @@ type coins struct {
 	Cash money.Amount `json:"cash"`
 	// Unconfirmed is the value of orders whose end is unknown for good. It counts as a position, but the bot cannot sell it.
 	Unconfirmed money.Amount `json:"unconfirmed,omitzero"`
+
+	surplus
 }
 
 // findCoins returns a bot's own coins of a symbol, or nil.

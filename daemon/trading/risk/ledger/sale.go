@@ -26,8 +26,8 @@ type NotOwnError struct {
 func (e *NotOwnError) Error() string { return "the sale is for more than the bot's own coins" }
 
 // Sell stores a sale of the bot's own coins. If the record shows too few, Sell first asks the broker what has become of the bot's orders.
-// It returns a [*NotOwnError] if there are still too few.
-func (l *Ledger) Sell(ctx context.Context, o Order) (*Ticket, error) {
+// If that leaves a doubt, the leeway decides. It returns a [*NotOwnError] if there are still too few.
+func (l *Ledger) Sell(ctx context.Context, o Order, leeway Leeway) (*Ticket, error) {
 	b := l.book(o.Credential)
 	t := b.newTicket(o)
 	t.order.IsOwnSale = true
@@ -38,13 +38,27 @@ func (l *Ledger) Sell(ctx context.Context, o Order) (*Ticket, error) {
 	b.lastNumber++
 	t.order.Key = b.orderKey()
 	b.mu.Unlock()
-	err := b.storeSale(ctx, t, o.Facts.Replaces)
-	if _, lacks := errors.AsType[*NotOwnError](err); lacks && len(b.current().spotOrdersOf(o.Owner, t.order.Symbol)) > 0 {
-		unread := b.followOrdersOf(ctx, o.Owner, t.order.Symbol)
-		err = b.storeSale(ctx, t, o.Facts.Replaces)
-		if notOwn, lacks := errors.AsType[*NotOwnError](err); lacks {
+	var notOwn *NotOwnError
+	store := func(d *doubt) error { return b.storeSale(ctx, t, o.Facts.Replaces, leeway.Fees, d) }
+	err, wait := store(nil), readTimeout
+	if len(leeway.Doubt) > 0 { // a slow answer is a doubt too
+		wait = exitWait
+	}
+	for errors.As(err, &notOwn) {
+		asked := b.cfg.Clock()
+		unread := b.followOrdersOf(ctx, o.Owner, t.order.Symbol, wait)
+		if err = store(nil); errors.As(err, &notOwn) && len(leeway.Doubt) > 0 {
+			if price := b.priceForDoubt(ctx, o); !price.IsZero() {
+				err = store(&doubt{leeway.Doubt, asked, unread != nil, price})
+			}
+		}
+		if errors.As(err, &notOwn) {
 			notOwn.Unread = cmp.Or(notOwn.Unread, unread)
 		}
+		if wait == readTimeout || !errors.Is(unread, context.DeadlineExceeded) {
+			break
+		}
+		wait = readTimeout
 	}
 	if errors.Is(err, ErrOldCluster) {
 		return nil, &NotOwnError{Unread: ErrOldCluster}
@@ -57,11 +71,13 @@ func (l *Ledger) Sell(ctx context.Context, o Order) (*Ticket, error) {
 }
 
 // storeSale stores the sale if the bot has the coins. It can have those of the sale with the ID replaces, because the broker places it only
-// instead of that one. Both count until a lookup shows which of them is open.
-func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string) error {
+// instead of that one. Both count until a lookup shows which of them is open. With d, it can also have coins in doubt.
+func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, withFees bool, d *doubt) error {
 	var refusal *NotOwnError
 	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
-		sale := t.order
+		r.clearDoubts()
+		sale, fees := t.order, zero
+		sale.IsInDoubt = false
 		refusal = &NotOwnError{InOpenSales: r.inOpenSales(sale.Owner, sale.Symbol)}
 		if old := r.findSpotOrder(sale.Symbol, replaces); old != nil && old.Owner == sale.Owner && old.Side == sell && old.Filled.IsZero() {
 			refusal.InOpenSales = refusal.InOpenSales.Sub(old.Qty)
@@ -73,14 +89,20 @@ func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string) error 
 			}
 		}
 		if c := r.findCoins(sale.Owner, sale.Symbol); c != nil {
-			refusal.Own = c.Qty
+			if refusal.Own = c.Qty; withFees {
+				fees = c.Fees
+			}
 		}
+		lacking := refusal.InOpenSales.Add(sale.Qty).Sub(refusal.Own).Sub(fees)
 		if sales := slices.DeleteFunc(r.spotOrdersOf(sale.Owner, sale.Symbol), func(o *order) bool { return o.Side != sell }); len(sales) >= maxSales {
 			refusal.Unread = fmt.Errorf("it has %d open sales", len(sales))
-		} else if sale.Qty.Sign() > 0 && !refusal.Own.Sub(refusal.InOpenSales).Less(sale.Qty) {
+		} else if sale.Qty.Sign() > 0 && (lacking.Sign() <= 0 || d != nil && r.allowsInDoubt(&sale, lacking, d)) {
+			if sale.IsInDoubt = lacking.Sign() > 0; sale.IsInDoubt {
+				r.getOrAddCoins(sale.place).DoubtPrice = d.price
+			}
 			sale.Sent = b.cfg.Clock()
 			r.Orders, refusal = append(r.Orders, &sale), nil
-			t.order.Sent, t.isStored = sale.Sent, true
+			t.order, t.isStored = sale, true
 		}
 		return nil
 	})

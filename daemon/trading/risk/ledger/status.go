@@ -64,10 +64,11 @@ type Coins struct {
 	Symbol           string
 	Qty, InOpenSales money.Amount
 	Unconfirmed      money.Amount // the value of orders whose end is unknown
+	Oversold         money.Amount // what the bot has sold beyond its confirmed coins
 }
 
 func (r *record) describe(c *coins) Coins {
-	return Coins{c.Owner, c.Symbol, c.Qty, r.inOpenSales(c.Owner, c.Symbol), c.Unconfirmed}
+	return Coins{c.Owner, c.Symbol, c.Qty, r.inOpenSales(c.Owner, c.Symbol), c.Unconfirmed, c.Oversold}
 }
 
 // Status returns the state of an account. With refresh, it first reads the account, unless the last reading cannot be outdated.
@@ -92,7 +93,7 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 		s.Loss, s.LossSince, s.LossHistory = r.Day.Loss, r.Day.Began, samples
 	}
 	for _, c := range r.Coins {
-		if !c.Qty.IsZero() || !c.Unconfirmed.IsZero() {
+		if !c.Qty.IsZero() || !c.Unconfirmed.IsZero() || !c.Oversold.IsZero() {
 			s.Coins = append(s.Coins, r.describe(c))
 		}
 	}
@@ -125,7 +126,7 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 			value = scale(c.Value, qty, c.Qty)
 		}
 		before, c.Cash = c.Qty, c.Cash.Add(c.Value.Sub(value))
-		c.Qty, c.Value, c.Unconfirmed = qty, value, zero
+		c.Qty, c.Value, c.Unconfirmed, c.surplus = qty, value, zero, surplus{DoubtPrice: c.DoubtPrice}
 		now = r.describe(c)
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 )
@@ -28,6 +29,8 @@ type Ticket struct {
 	allowance    *allowance // that covers the order, or nil
 	isStored     bool
 	isUnfollowed bool
+	credit       money.Amount // what a purchase adds to the owner's credit, or what a sale has taken from it
+	onUnfilled   func(money.Amount)
 }
 
 func (b *book) newTicket(o Order) *Ticket {
@@ -45,6 +48,9 @@ func (b *book) newTicket(o Order) *Ticket {
 	}
 	return t
 }
+
+// IsInDoubt reports whether the order sells coins that the bot does not have for certain.
+func (t *Ticket) IsInDoubt() bool { return t.order.IsInDoubt }
 
 // Follow returns a ticket for a spot order that no position limit counts. The order changes its owner's coins when it is filled.
 func (l *Ledger) Follow(o Order) *Ticket { return l.book(o.Credential).newTicket(o) }
@@ -116,6 +122,10 @@ func (t *Ticket) Settle(result Settlement) {
 			s.order.ID, s.state = "", nil
 		}
 	}
+	if !t.credit.IsZero() { // it changes after a purchase that was placed, and after a sale that was not
+		s.credit, s.isVoid = t.credit, s.isVoid == (s.order.Side == buy)
+	}
+	s.order.HasRefund = t.onUnfilled != nil && s.order.ID != "" && s.order.Kind == trade.Spot && !s.isUnfollowed
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if t.allowance != nil {
@@ -127,6 +137,9 @@ func (t *Ticket) Settle(result Settlement) {
 	b.lastNumber++
 	if s.number = b.lastNumber; !s.isStored {
 		s.order.Key = b.orderKey()
+	}
+	if s.order.HasRefund {
+		b.refunds[s.order.Key] = refund{s.number, t.onUnfilled}
 	}
 	b.settled, b.hasChanged = append(b.settled, s), true
 	if t.order.Kind == trade.Spot {

@@ -1,0 +1,102 @@
+package risk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// proveSale makes a spot sale an exit if it sells only what is the bot's. Otherwise the sale keeps its effect.
+func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (err error) {
+	p := a.request.Profile
+	isCovered := p.SpotNeedsCoins && !o.Borrows && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated })
+	var ticket *ledger.Ticket
+	switch {
+	case isCovered && o.canFollow(p):
+		ticket = a.ledger.FollowCoveredSale(a.ledgerOrder(o, o.Side))
+	case isCovered && a.isPlainAndUnread(o):
+	case o.Qty.IsZero() || !o.canFollow(p) && !a.usesCredit(o):
+		return nil
+	default:
+		exit := []order{*o}
+		exit[0].Effect = trade.Reduces
+		if err := current.checkHalts(&a.request, exit); err != nil { // before the coins are reserved
+			return err
+		}
+		if o.canFollow(p) {
+			ticket, err = a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side), a.leeway())
+		} else {
+			ticket, err = a.ledger.SellOnCredit(ctx, a.ledgerOrder(o, o.Side))
+		}
+		if errors.As(err, &o.notOwn) {
+			return nil
+		} else if err != nil || ticket == nil {
+			return err
+		}
+	}
+	if o.Effect, o.isProvedSale = trade.Reduces, true; ticket != nil {
+		o.tickets = []*ledger.Ticket{ticket}
+	}
+	return nil
+}
+
+// leeway returns what all limits of the request let a sale take beyond the bot's confirmed coins.
+func (a *admission) leeway() ledger.Leeway {
+	leeway := ledger.Leeway{Fees: !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoFeeExcess })}
+	if slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.needsReading() && !l.SellInDoubt }) {
+		return leeway
+	}
+	for _, l := range a.limits {
+		if !l.MaxPosition.IsZero() {
+			leeway.Doubt = append(leeway.Doubt, ledger.Bound{Max: l.MaxPosition, Covers: func(slot ledger.Slot) bool {
+				return l.Identity == identity.Principal{} || l.Identity == slot.Owner
+			}})
+		}
+	}
+	return leeway
+}
+
+// isPlainAndUnread reports whether a spot order places no further one, at a broker whose spot orders Warder cannot read.
+func (a *admission) isPlainAndUnread(o *order) bool {
+	return !a.request.Profile.Account.FollowsSpot() && !o.Amends && !o.NoValue && !o.Borrows && len(o.Attached)+len(o.Alternatives) == 0
+}
+
+// usesCredit reports whether the bot may sell what it has ordered, because Warder cannot find out what was filled.
+func (a *admission) usesCredit(o *order) bool {
+	return o.Kind == trade.Spot && o.Market != nil && a.isPlainAndUnread(o) && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.SellInDoubt }) &&
+		!slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.hasMoney() && !l.SellInDoubt })
+}
+
+// creditFactor is how many more coins a purchase can credit than its value buys at the last price. Without this bound, a bid far below the
+// market would let a bot sell any number of coins.
+var creditFactor = money.FromUnits(1.1e8)
+
+// creditPurchases lets the bot sell the coins of the purchases that Warder cannot follow.
+func (a *admission) creditPurchases(ctx context.Context) {
+	for i := range a.orders {
+		o := &a.orders[i]
+		if o.Effect != trade.Increases || o.Side != "buy" || !a.usesCredit(o) {
+			continue
+		}
+		if price, err := a.cfg.Market.Price(a.withKey(ctx, a.request.Credential), o.Market, o.Symbol); err == nil {
+			most := o.Notional.Mul(creditFactor).Div(price, money.Down)
+			o.tickets = append(o.tickets, a.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), money.Min(most, cmp.Or(o.Qty, most))))
+		}
+	}
+}
+
+// checkOversold refuses the entries of a bot that has sold more than its own coins.
+func (a *admission) checkOversold(l *Limit) error {
+	name, qty := a.ledger.Oversold(a.request.Credential, a.request.Principal)
+	if name == "" {
+		return nil
+	}
+	return l.exceededError("the bot has sold %s more of %s than its confirmed coins; an operator must check the account, and run: warder limit assign %s --identity %s %[2]s=QUANTITY",
+		qty, name, a.request.Credential, a.request.Principal)
+}
