@@ -42,6 +42,7 @@ type exchange struct {
 	flows      map[time.Time]trade.Flow
 	flowsSince time.Time // of the last request
 	modes      []string
+	delisted   string       // a symbol without a price
 	leverage   money.Amount // of all positions
 	marginMode string
 	feeShare   int64 // purchases pay 1/feeShare of their coins
@@ -107,7 +108,10 @@ func (e *exchange) Worth(_ context.Context, o trade.OrderFacts) (money.Amount, e
 	return o.Qty.Mul(cmp.Or(e.exactPrice, money.Int(e.price))), nil
 }
 
-func (e *exchange) Price(ctx context.Context, _ *trade.Market, _ string) (money.Amount, error) {
+func (e *exchange) Price(ctx context.Context, _ *trade.Market, name string) (money.Amount, error) {
+	if name == e.delisted {
+		return money.Amount{}, errors.New("the exchange does not list the symbol")
+	}
 	return e.Worth(ctx, trade.OrderFacts{Qty: money.Int(1)})
 }
 

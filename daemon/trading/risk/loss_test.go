@@ -205,3 +205,57 @@ func TestRunningNode(t *testing.T) {
 		<-ended
 	})
 }
+
+func TestLossSurvivesAnOutageAcrossMidnight(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.setTime(start.Add(23*time.Hour + 50*time.Minute))
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200)})
+	e.trade(n, futures("buy", 1))
+	e.equity -= 300e8
+	e.wait(70 * time.Minute)
+	e.refuse(e.node(), futures("buy", 1), "the daily loss may be at most 200, and is 300")
+}
+
+func TestLossSurvivesAChangeOfTheSymbols(t *testing.T) {
+	for _, c := range []struct {
+		entry  trade.OrderFacts
+		equity int64
+	}{{futures("buy", 100), -300e8}, {spot("buy", 100), 0}} {
+		for _, symbols := range [][]string{{"BTCUSDT"}, {"ETHUSDT"}} {
+			e, n := openWithLeeway(t, risk.Limit{MaxDailyLoss: money.Int(200)})
+			e.trade(n, c.entry)
+			e.price, e.equity = 70, e.equity+c.equity
+			e.wait(time.Second)
+			e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), Symbols: symbols})
+			e.refuse(n, with(futures("buy", 1), func(o *trade.OrderFacts) { o.Symbol = symbols[0] }), "and is 300")
+		}
+	}
+}
+
+func TestCoinsOffTheLimitAreNeitherLossNorGain(t *testing.T) {
+	e, n := openWithLeeway(t, risk.Limit{MaxDailyLoss: money.Int(200)})
+	e.trade(n, spot("buy", 100))
+	for _, step := range []struct {
+		symbol      string
+		price, want int64
+	}{{"ETHUSDT", 99, 10}, {"ETHUSDT", 10, 10}, {"BTCUSDT", 200, 10}, {"BTCUSDT", 198, 30}} {
+		e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), Symbols: []string{step.symbol}})
+		e.price = step.price
+		if e.wait(time.Minute); e.status(n).Loss != money.Int(step.want) {
+			t.Fatalf("after %+v, the loss is %s", step, e.status(n).Loss)
+		}
+	}
+}
+
+func TestDelistedDustStopsNothing(t *testing.T) {
+	for left, refusal := range map[string]string{"0.001": "", "0.03": "the price of BTCUSDT"} {
+		e, n := openWithLeeway(t, risk.Limit{MaxDailyLoss: money.Int(200)})
+		e.trade(n, coins("buy", amount(t, left)))
+		e.wait(time.Minute)
+		e.status(n)
+		e.delisted = "BTCUSDT"
+		e.wait(time.Minute)
+		e.refuse(n, with(spot("buy", 1), func(o *trade.OrderFacts) { o.Symbol = "ETHUSDT" }), refusal)
+	}
+}

@@ -1,6 +1,7 @@
 package risk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,6 +45,11 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Ne
 		needs.Filter.Symbols, needs.Filter.Kinds = sortedSet(needs.Filter.Symbols, l.Symbols), sortedSet(needs.Filter.Kinds, l.Markets)
 		needs.Positions, needs.Margin = needs.Positions || l.limitsPositions(), money.Max(needs.Margin, l.marketOrderMargin())
 		needsAllKinds[l.Credential] = needsAllKinds[l.Credential] || len(l.Markets) == 0
+		for _, bound := range []money.Amount{l.MaxPosition, l.MaxDailyLoss} {
+			if dust := bound.Div(hundred, money.Down); !dust.IsZero() {
+				needs.Dust = money.Min(dust, cmp.Or(needs.Dust, dust))
+			}
+		}
 		if !l.MaxDailyLoss.IsZero() {
 			needs.MaxLoss, needs.LossFilter = l.MaxDailyLoss, account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
 		}

@@ -46,8 +46,9 @@ type valuation struct {
 	Worth money.Amount `json:"worth"`
 }
 
-// longestGap is how old the last reading of a day may be to serve as the start of the next day.
-const longestGap = time.Hour
+// longestGap is how old the last reading of a day may be to serve as the start of the next day. So what is lost during an outage counts.
+// Some brokers list transfers for only a day at once.
+const longestGap = 24 * time.Hour
 
 // continued returns the count as it goes on at a time. ok is false if it must begin with the reading of that time.
 func (d day) continued(scope string, now time.Time) (next day, ok bool) {
@@ -72,6 +73,8 @@ type equityReading struct {
 	scope  string
 	since  time.Time // the start of inflow; zero if the count begins with this reading
 	inflow money.Amount
+	// hasAllCoins means that the worth has the coins of all symbols. So the scope, and the count, outlast a change of the limit's symbols.
+	hasAllCoins bool
 	// flowsRead is the time and the equity at which inflow was read.
 	flowsRead valuation
 	// inflowSinceNext is the part of inflow after day.Next. It is set if the count can move on to that valuation.
@@ -91,7 +94,7 @@ const (
 // readEquityForLoss reads the equity and the inflow. A transfer between the two requests looks like a loss, so it reads both again before
 // that leads to a halt.
 func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, r *record, s *snapshot) (err error) {
-	if s.equity, err = b.readEquity(ctx, reader, profile, needs, r.Day); err != nil {
+	if s.equity, err = b.readEquity(ctx, reader, profile, needs, r.Day, r.hasLeewayFeature); err != nil {
 		return err
 	}
 	if r.Day.IsHalted || s.equity.since.IsZero() {
@@ -102,11 +105,11 @@ func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *b
 		return err
 	}
 	next.applyReport(&s.orders, b.cfg.Clock())
-	next.revalueCoins(s.coinPrice)
+	next.revalueCoins(s)
 	if next.countLoss(needs, s.equity); !next.Day.Loss.Less(needs.MaxLoss) {
 		count := r.Day
 		count.FlowsRead = valuation{}
-		if again, err := b.readEquity(ctx, reader, profile, needs, count); err == nil { // otherwise the first reading counts
+		if again, err := b.readEquity(ctx, reader, profile, needs, count, r.hasLeewayFeature); err == nil { // otherwise the first reading counts
 			s.equity = again
 		}
 	}
@@ -122,8 +125,8 @@ func (r *record) clone() (next *record, err error) {
 	return next, err
 }
 
-func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, before day) (e *equityReading, err error) {
-	e = &equityReading{at: b.cfg.Clock()}
+func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, before day, hasAllCoins bool) (e *equityReading, err error) {
+	e = &equityReading{at: b.cfg.Clock(), hasAllCoins: hasAllCoins}
 	// The equity of a unified account also moves with the owner's coins, so it does not count for a bot that only trades spot.
 	filter := needs.LossFilter
 	if len(filter.Kinds) == 0 {
@@ -140,7 +143,9 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 			return nil, fmt.Errorf("equity: %w", err)
 		}
 	}
-	e.scope = fmt.Sprint(needs.LossFilter, e.IncludesSpot, e.Markets)
+	if e.scope = fmt.Sprint(needs.LossFilter, e.IncludesSpot, e.Markets); hasAllCoins {
+		e.scope = fmt.Sprint(e.IncludesSpot, e.Markets)
+	}
 	count, isContinued := before.continued(e.scope, e.at)
 	if !isContinued {
 		return e, nil
@@ -205,7 +210,7 @@ func (b *book) inDollars(ctx context.Context, reader Account, profile *broker.Pr
 func (r *record) countLoss(needs *Needs, e *equityReading) {
 	now := valuation{At: e.at, Worth: e.Value}
 	for _, c := range r.Coins {
-		if !e.IncludesSpot && selects(needs.LossFilter, c.Symbol, trade.Spot) {
+		if !e.IncludesSpot && (e.hasAllCoins || selects(needs.LossFilter, c.Symbol, trade.Spot)) {
 			now.Worth = now.Worth.Add(c.Value).Add(c.Cash)
 		}
 	}

@@ -46,6 +46,8 @@ type Needs struct {
 	// LossFilter selects the symbols and kinds of markets whose results count for MaxLoss.
 	LossFilter account.Filter
 	Margin     money.Amount // for open market orders, as in [Prices]
+	// Dust is the value of coins, all together, that may lack a price without failing a reading.
+	Dust money.Amount
 	// Scope identifies what is read. A reading counts only for the scope for which it was made.
 	Scope string
 }
@@ -184,6 +186,7 @@ type snapshot struct {
 	orders    orderReport
 	entries   []valuedOrder // the open orders that can increase a position
 	coinPrice map[string]money.Amount
+	unpriced  []string // the symbols of the coins that have left the limits, and of dust without a price
 	equity    *equityReading
 }
 
@@ -308,27 +311,39 @@ func (r *reading) addExposure(e Exposure) {
 
 // readCoinPrices reads the prices of the coins that bots own or are buying, for the symbols of the limits.
 func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs, r *record, s *snapshot) error {
-	markets := map[string]string{}
+	markets, values, wasPriced := map[string]string{}, map[string]money.Amount{}, map[string]bool{}
 	for _, o := range r.Orders {
 		if o.Kind == trade.Spot {
-			markets[o.Symbol] = o.Market
+			markets[o.Symbol], values[o.Symbol], wasPriced[o.Symbol] = o.Market, values[o.Symbol].Add(o.exposure()), true
 		}
 	}
 	for _, c := range r.Coins {
 		if c.Qty.Sign() > 0 {
-			markets[c.Symbol] = c.Market
+			markets[c.Symbol], values[c.Symbol] = c.Market, values[c.Symbol].Add(c.Value)
+			wasPriced[c.Symbol] = wasPriced[c.Symbol] || !c.IsUnpriced
 		}
 	}
 	s.coinPrice = map[string]money.Amount{}
+	var dust money.Amount
 	for name, market := range markets {
-		if !selects(needs.Filter, name, trade.Spot) {
-			continue
+		isSelected := selects(needs.Filter, name, trade.Spot)
+		if !isSelected {
+			s.unpriced = append(s.unpriced, name)
+			if !wasPriced[name] || !r.hasLeewayFeature || needs.MaxLoss.IsZero() { // otherwise the loss needs one last price
+				continue
+			}
 		}
 		price, err := b.cfg.Prices.Price(ctx, reader.Market(market), name)
-		if err != nil {
-			return fmt.Errorf("the price of %s: %w", name, err)
+		if err == nil {
+			s.coinPrice[name] = price
+		} else if isSelected {
+			if dust = dust.Add(values[name]); needs.Dust.Less(dust) {
+				return fmt.Errorf("the price of %s: %w", name, err)
+			}
+			if s.unpriced = append(s.unpriced, name); wasPriced[name] && r.hasLeewayFeature {
+				b.cfg.Logger.WarnContext(ctx, "a bot's dust has no price, and keeps its last value", "credential", b.of, "symbol", name, "error", err)
+			}
 		}
-		s.coinPrice[name] = price
 	}
 	return nil
 }
@@ -353,15 +368,19 @@ func (b *book) store(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
 		}
 	}
 	r.Orders = slices.DeleteFunc(r.Orders, s.includes)
-	r.revalueCoins(s.coinPrice)
+	r.revalueCoins(s)
 	return b.storeLoss(tx, r, needs, s)
 }
 
-func (r *record) revalueCoins(prices map[string]money.Amount) {
+func (r *record) revalueCoins(s *snapshot) {
 	for _, c := range r.Coins {
-		if price, isKnown := prices[c.Symbol]; isKnown {
-			c.Value = valueAt(price, c.Qty)
+		if price, isKnown := s.coinPrice[c.Symbol]; isKnown {
+			before := c.Value
+			if c.Value = valueAt(price, c.Qty); c.IsUnpriced {
+				c.Cash = c.Cash.Add(before).Sub(c.Value)
+			}
 		}
+		c.IsUnpriced = r.hasLeewayFeature && slices.Contains(s.unpriced, c.Symbol)
 	}
 }
 

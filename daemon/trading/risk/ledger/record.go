@@ -128,6 +128,9 @@ type coins struct {
 	// Unconfirmed is the value of orders whose end is unknown for good. It counts as a position, but the bot cannot sell it.
 	Unconfirmed money.Amount `json:"unconfirmed,omitzero"`
 
+	// IsUnpriced means that readings no longer bring Value up to date. What the price does meanwhile is neither a loss nor a gain.
+	IsUnpriced bool `json:"unpriced,omitempty"`
+
 	surplus
 }
 
