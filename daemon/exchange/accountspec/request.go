@@ -122,11 +122,7 @@ func (t *RequestTemplate) Build(e *wire.Environment, a Arguments) (wire.Request,
 		return wire.Request{}, err
 	}
 	r := wire.Request{Method: t.Method, URL: target, Header: http.Header{}, Body: []byte(body)}
-	for _, headers := range []map[string]string{t.profile.Account.Headers, t.Headers, e.Headers} {
-		for name, value := range headers {
-			r.Header.Set(name, value)
-		}
-	}
+	wire.WithHeaders(r.Header, t.profile.Account.Headers, t.Headers, e.Headers)
 	if t.hasJSONBody() {
 		r.Header.Set("Content-Type", "application/json")
 	} else if body != "" {

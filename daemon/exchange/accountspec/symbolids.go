@@ -55,9 +55,7 @@ func ReadSymbolIDs(lists []SymbolIDList, e *wire.Environment, fetch func(wire.Re
 			continue
 		}
 		r := PublicRequest(strings.Replace(l.URL, l.request.host, l.request.HostIn(e), 1), l.Body)
-		for name, value := range e.Headers {
-			r.Header.Set(name, value)
-		}
+		wire.WithHeaders(r.Header, e.Headers)
 		body, err := fetch(r)
 		if err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -77,12 +78,7 @@ func (p *Profile) Extend(decoder *yaml.Decoder, document *yaml.Node) error {
 }
 
 // listedHost returns the host that an added host is like. It returns other hosts unchanged.
-func (p *Profile) listedHost(host string) string {
-	if like, isAdded := p.likeHosts[host]; isAdded {
-		return like
-	}
-	return host
-}
+func (p *Profile) listedHost(host string) string { return cmp.Or(p.likeHosts[host], host) }
 
 func (p *Profile) addHost(h addedHost) error {
 	switch err := checkStoredHost(h.Name); {

@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"warder/daemon/exchange/expr"
@@ -137,19 +138,12 @@ func (x *Attributes) compile(p *Profile) error {
 }
 
 func (x *Attributes) hasPartsDeeperThan(p *Profile, depth int) bool {
-	var names []string
-	for _, part := range x.Parts {
-		names = append(names, part.Attributes.Name)
+	isTooDeep := func(source AttributeSource) bool {
+		inner := p.Attributes[source.Name]
+		return depth == 0 || inner != nil && inner.hasPartsDeeperThan(p, depth-1)
 	}
-	for _, group := range x.Groups {
-		names = append(names, group.Attributes.Name)
-	}
-	for _, name := range names {
-		if inner := p.Attributes[name]; depth == 0 || inner != nil && inner.hasPartsDeeperThan(p, depth-1) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(x.Parts, func(part orderPart) bool { return isTooDeep(part.Attributes) }) ||
+		slices.ContainsFunc(x.Groups, func(group orderGroup) bool { return isTooDeep(group.Attributes) })
 }
 
 // AttributeSource says which objects of a request are orders, and how to read them. In a profile, "spot" reads the whole request with

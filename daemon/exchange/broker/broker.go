@@ -18,6 +18,7 @@ import (
 	"slices"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 )
 
@@ -37,11 +38,7 @@ const (
 
 // valid reports whether c is one of the classes.
 func (c Class) valid() bool {
-	switch c {
-	case ClassRead, ClassTrade, ClassCancel, ClassTransfer, ClassWithdraw, ClassKeyManagement, ClassToken:
-		return true
-	}
-	return false
+	return slices.Contains([]Class{ClassRead, ClassTrade, ClassCancel, ClassTransfer, ClassWithdraw, ClassKeyManagement, ClassToken}, c)
 }
 
 // MovesMoney reports whether a request of the class can cost money. For these classes, the profile must list every parameter
@@ -121,10 +118,7 @@ func (p *Profile) Supports(c Control) bool { return slices.Contains(p.Controls, 
 
 // RecognizesExits reports whether Warder can prove for some orders at the broker that they only reduce a position.
 func (p *Profile) RecognizesExits() bool {
-	for _, order := range p.Attributes {
-		if order.ReduceOnly.Evaluate != nil || order.ReducesInMode.Evaluate != nil {
-			return true
-		}
-	}
-	return p.Account.FollowsSpot() || slices.ContainsFunc(p.Endpoints, func(row Endpoint) bool { return row.Effect == trade.Reduces })
+	provesExit := func(x *Attributes) bool { return x.ReduceOnly.Evaluate != nil || x.ReducesInMode.Evaluate != nil }
+	reduces := func(row Endpoint) bool { return row.Effect == trade.Reduces }
+	return syntax.HasValue(p.Attributes, provesExit) || p.Account.FollowsSpot() || slices.ContainsFunc(p.Endpoints, reduces)
 }

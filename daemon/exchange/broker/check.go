@@ -44,10 +44,7 @@ type VectorRequest struct {
 
 // Request returns the vector's request in the form that [Profile.Parse] accepts.
 func (v VectorRequest) Request() wire.Request {
-	r := wire.Request{Method: v.Method, URL: v.URL, Header: http.Header{}}
-	for name, value := range v.Headers {
-		r.Header.Set(name, value)
-	}
+	r := wire.Request{Method: v.Method, URL: v.URL, Header: wire.WithHeaders(http.Header{}, v.Headers)}
 	if v.Body != nil {
 		r.Body = []byte(*v.Body)
 	}
@@ -129,8 +126,7 @@ func (p *Profile) equalExceptSignature(got, want wire.Request, credential *secre
 		return false
 	}
 	again, err := call.resign(credential, credential, now)
-	return err == nil && again.Method == got.Method && again.URL == got.URL &&
-		string(again.Body) == string(got.Body) && maps.EqualFunc(again.Header, got.Header, slices.Equal)
+	return err == nil && compareRequests(again, got) == nil
 }
 
 // compareRequests returns an error if two requests differ. It names the parts that differ. It does not contain their values, which include

@@ -171,14 +171,10 @@ func (p *Profile) hasSimilarEndpoint(r *wire.Parsed, found *Endpoint) bool {
 
 // findEndpoint returns the first row that matches the request, or nil.
 func (p *Profile) findEndpoint(r *wire.Parsed) *Endpoint {
-	for i := range p.Endpoints {
-		row := &p.Endpoints[i]
+	return syntax.Find(p.Endpoints, func(row *Endpoint) bool {
 		acceptsBody := r.Content != wire.ContentOther || slices.Contains(row.Content, wire.ContentOther)
-		if acceptsBody && row.Matches(p, r) && (!row.MatchParams || p.checkParams(r, row) == nil) {
-			return row
-		}
-	}
-	return nil
+		return acceptsBody && row.Matches(p, r) && (!row.MatchParams || p.checkParams(r, row) == nil)
+	})
 }
 
 // checkParams refuses a request that has parameters both in its query and in its body, that repeats a parameter, or that has a

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/syntax"
 	"warder/internal/usertext"
 )
 
@@ -116,12 +117,7 @@ const WalletAddressField = "wallet_address"
 
 // UsesWallet reports whether a wallet signs the broker's requests. The credential's API key is then the account's address, which is public.
 func (p *Profile) UsesWallet() bool {
-	for _, t := range p.SecretFields {
-		if t == secretfield.Wallet {
-			return true
-		}
-	}
-	return false
+	return syntax.HasValue(p.SecretFields, func(t secretfield.Type) bool { return t == secretfield.Wallet })
 }
 
 // setting describes a field of a credential that says where and how the node connects, such as the host of a FIX gateway.

@@ -79,14 +79,8 @@ func (p *Profile) typeOfField(name string) (t secretfield.Type, isKnown bool) {
 
 // isTokenHeader reports whether a login's answer has a token in this header. Other responses can have new tokens there too.
 func (p *Profile) isTokenHeader(name string) bool {
-	for i := range p.Logins {
-		for _, at := range p.Logins[i].Tokens {
-			if at.Kind == wire.InHeader && strings.EqualFold(at.Name, name) {
-				return true
-			}
-		}
-	}
-	return false
+	isHeader := func(at wire.Place) bool { return at.Kind == wire.InHeader && strings.EqualFold(at.Name, name) }
+	return slices.ContainsFunc(p.Logins, func(l loginspec.Login) bool { return syntax.HasValue(l.Tokens, isHeader) })
 }
 
 // Login returns the recipe whose tokens the request needs with this credential, or nil.

@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 )
@@ -63,12 +64,7 @@ func (p *Profile) MarketIn(e *wire.Environment, name string) *trade.Market {
 
 // HasMarket reports whether the profile lists a market of a kind.
 func (p *Profile) HasMarket(kind trade.MarketKind) bool {
-	for _, m := range p.Markets {
-		if m.Kind == kind {
-			return true
-		}
-	}
-	return false
+	return syntax.HasValue(p.Markets, func(m trade.Market) bool { return m.Kind == kind })
 }
 
 // TickerAt returns the ticker with this URL, and the environment of its host. It returns nil if there is none.

@@ -61,10 +61,8 @@ func (p *Profile) RefusalResponse(r wire.Request, cause error, message string) (
 
 // RateLimitResponse returns the broker's response to too many requests. The body is nil if client libraries recognize the status 429 alone.
 func (p *Profile) RateLimitResponse(message string) (status int, body []byte) {
-	for i := range p.Refusals {
-		if row := &p.Refusals[i]; row.When == WhenRateLimit {
-			return row.Status, row.bodyWith(message)
-		}
+	if row := syntax.Find(p.Refusals, func(row *refusalTemplate) bool { return row.When == WhenRateLimit }); row != nil {
+		return row.Status, row.bodyWith(message)
 	}
 	return http.StatusTooManyRequests, nil
 }

@@ -221,11 +221,7 @@ func extractJSONValue(_ *Evaluation, a []Value) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	v, ok := x.Value(string(a[1].Bytes))
-	if !ok {
-		return Value{}, wire.ErrAbsent
-	}
-	return textValue(v), nil
+	return textOrAbsent(x.Value(string(a[1].Bytes)))
 }
 
 // compileMatchesOnce implements the operation single(text, pattern). It reports whether a regular expression matches exactly once in a text. Some

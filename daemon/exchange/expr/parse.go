@@ -62,9 +62,7 @@ func parseExpr(text string) (Node, error) {
 
 // skipSpace skips white space and returns the new offset.
 func (p *exprParser) skipSpace() int {
-	for p.at < len(p.text) && strings.IndexByte(" \t\r\n", p.text[p.at]) >= 0 {
-		p.at++
-	}
+	p.at = len(p.text) - len(strings.TrimLeft(p.text[p.at:], " \t\r\n"))
 	return p.at
 }
 

@@ -1,6 +1,7 @@
 package loginspec
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"encoding/json"
 	"fmt"
@@ -38,9 +39,7 @@ func FindTokenCall(logins []Login, environments []wire.Environment, host string,
 			if t.hasConstantHeaders(r) {
 				return call
 			}
-			if found == nil {
-				found = call
-			}
+			found = cmp.Or(found, call)
 		}
 	}
 	return found

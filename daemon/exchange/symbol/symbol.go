@@ -3,6 +3,7 @@
 package symbol
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -97,12 +98,7 @@ func isContractWord(word string) bool {
 	return word == "SWAP" || word == "PERP" || word == "PERPETUAL"
 }
 
-func usualName(coin string) string {
-	if usual, ok := usualNames[coin]; ok {
-		return usual
-	}
-	return coin
-}
+func usualName(coin string) string { return cmp.Or(usualNames[coin], coin) }
 
 // splitJoined splits a symbol without a separator, such as BTCUSDT.
 func splitJoined(word string) (base, quote string, isContract bool) {

@@ -89,3 +89,13 @@ func Find[T any](list []T, matches func(*T) bool) *T {
 	}
 	return nil
 }
+
+// HasValue reports whether some value of a map matches.
+func HasValue[T any](entries map[string]T, matches func(T) bool) bool {
+	for _, value := range entries {
+		if matches(value) {
+			return true
+		}
+	}
+	return false
+}

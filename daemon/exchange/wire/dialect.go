@@ -171,13 +171,12 @@ func (p *Parsed) bodyType(d *Dialect) (BodyKind, error) {
 	if charset := args["charset"]; charset != "" && !strings.EqualFold(charset, "utf-8") {
 		return "", Malformedf("the body must be in UTF-8")
 	}
-	if media == "text/plain" && untyped != "" {
+	switch {
+	case media == "text/plain" && untyped != "":
 		return untyped, nil
-	}
-	switch media {
-	case "application/json":
+	case media == "application/json":
 		return ContentJSON, nil
-	case "application/x-www-form-urlencoded":
+	case media == "application/x-www-form-urlencoded":
 		return ContentForm, nil
 	}
 	return "", Malformedf("the body must be a form or JSON")

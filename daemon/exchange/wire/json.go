@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"iter"
 	"slices"
@@ -407,10 +408,7 @@ func withoutExponent(number string) (string, error) {
 	if point > len(digits) {
 		digits += strings.Repeat("0", point-len(digits))
 	}
-	whole, fraction = strings.TrimLeft(digits[:point], "0"), strings.TrimRight(digits[point:], "0")
-	if whole == "" {
-		whole = "0"
-	}
+	whole, fraction = cmp.Or(strings.TrimLeft(digits[:point], "0"), "0"), strings.TrimRight(digits[point:], "0")
 	if fraction != "" {
 		whole += "." + fraction
 	}

@@ -72,10 +72,8 @@ func (o *Object) getOwn(name string) (string, error) {
 	if len(found) == 0 {
 		return "", ErrAbsent
 	}
-	for _, v := range found[1:] {
-		if v != found[0] {
-			return "", Malformedf("the parameter %s is given with two different values", name)
-		}
+	if len(slices.Compact(found)) > 1 {
+		return "", Malformedf("the parameter %s is given with two different values", name)
 	}
 	return found[0], nil
 }

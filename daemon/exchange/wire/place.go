@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -71,12 +72,7 @@ func (p *Parsed) Has(at Place) bool {
 		_, ok := p.JSON.ByPointer[at.Name]
 		return ok
 	}
-	for _, list := range p.paramLists(at.Kind) {
-		if list.find(at.Name) >= 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.paramLists(at.Kind), func(list *Params) bool { return list.find(at.Name) >= 0 })
 }
 
 // Remove removes the value at a place, and returns it. ok is false if there was none.

@@ -207,15 +207,8 @@ func (p *Parsed) setHeader(given http.Header) error {
 }
 
 func ValidHeader(name string, values []string) bool {
-	if len(name) > 128 || !httpguts.ValidHeaderFieldName(name) {
-		return false
-	}
-	for _, v := range values {
-		if len(v) > MaxHeaderBytes || strings.ContainsFunc(v, IsControl) {
-			return false
-		}
-	}
-	return true
+	isInvalid := func(v string) bool { return len(v) > MaxHeaderBytes || strings.ContainsFunc(v, IsControl) }
+	return len(name) <= 128 && httpguts.ValidHeaderFieldName(name) && !slices.ContainsFunc(values, isInvalid)
 }
 
 // IsControl reports whether r is a control character (RFC 9110 section 5.5) or invalid UTF-8.
@@ -318,4 +311,14 @@ func (p *Parsed) QueryCanMoveToBody() bool {
 		return strings.Contains(p.Query.Decoded(), "{")
 	}
 	return len(p.Query.Pairs) > 0
+}
+
+// WithHeaders sets the headers of a profile's lists in header, and returns it. A later list overrides an earlier one.
+func WithHeaders(header http.Header, lists ...map[string]string) http.Header {
+	for _, list := range lists {
+		for name, value := range list {
+			header.Set(name, value)
+		}
+	}
+	return header
 }

@@ -73,19 +73,12 @@ func (s *Stream) ParseOpening(given http.Header) (*broker.Call, error) {
 }
 
 func (s *Stream) environmentHeader() http.Header {
-	header := http.Header{}
-	for name, value := range s.api.Headers {
-		header.Set(name, value)
-	}
-	return header
+	return wire.WithHeaders(http.Header{}, s.api.Headers)
 }
 
 // Opening returns the URL and the headers with which the node connects to the broker. signed is the result of [Stream.ParseOpening], signed.
 func (s *Stream) Opening(signed *broker.Signed) (url string, header http.Header, err error) {
-	header = signed.Header.Clone()
-	for name, value := range s.socket.AddHeaders {
-		header.Set(name, value)
-	}
+	header = wire.WithHeaders(signed.Header.Clone(), s.socket.AddHeaders)
 	return "wss://" + s.address + strings.TrimPrefix(signed.URL, "wss://"+s.api.Host), header, s.secrets.Add(signed)
 }
 
