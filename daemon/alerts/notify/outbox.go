@@ -13,6 +13,7 @@ import (
 
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/identity"
+	"warder/internal/wait"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -223,10 +224,8 @@ func (n *Notifier) storeResult(ctx context.Context, r Receiver, d delivery, fail
 		if err == nil || errors.Is(err, ErrNotFound) {
 			return nil
 		}
-		select {
-		case <-limited.Done():
+		if wait.Sleep(limited, 200*time.Millisecond) != nil {
 			return fmt.Errorf("store the result of a notification: %w", err)
-		case <-time.After(200 * time.Millisecond):
 		}
 	}
 }

@@ -168,14 +168,14 @@ func (n *Notifier) List(ctx context.Context, namespace identity.Name) ([]Receive
 	if !namespace.IsZero() {
 		prefix = kv.K(receiverPrefix, namespace.String())
 	}
-	all, err := kvread.View(ctx, n.cfg.DB, func(tx *kv.Tx) ([]Receiver, error) { return kvjson.List[Receiver](tx, prefix) })
+	all, err := kvread.List[Receiver](ctx, n.cfg.DB, prefix)
 	slices.SortFunc(all, func(a, b Receiver) int { return strings.Compare(a.Name.String(), b.Name.String()) })
 	return all, err
 }
 
 // Waiting returns how many of a receiver's messages wait for an attempt.
 func (n *Notifier) Waiting(ctx context.Context, r *Receiver) (int, error) {
-	all, err := kvread.View(ctx, n.cfg.DB, func(tx *kv.Tx) ([]delivery, error) { return kvjson.List[delivery](tx, r.messageKey()) })
+	all, err := kvread.List[delivery](ctx, n.cfg.DB, r.messageKey())
 	return len(slices.DeleteFunc(all, func(d delivery) bool { return d.Ended })), err
 }
 

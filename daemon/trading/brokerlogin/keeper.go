@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
+	"warder/internal/wait"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -171,7 +172,7 @@ func (s *scheduler) start(id loginID, job func() error) {
 
 // readAll returns the stored logins and the wanted ones. Obsolete records belong to a key that no longer exists.
 func (k *Keeper) readAll(ctx context.Context, wanted map[loginID]record) (current []*login, obsolete []record, err error) {
-	records, err := kvread.View(ctx, k.cfg.DB, func(tx *kv.Tx) ([]record, error) { return kvjson.List[record](tx, kv.K(prefix)) })
+	records, err := kvread.List[record](ctx, k.cfg.DB, kv.K(prefix))
 	all := map[loginID]record{}
 	for _, r := range records {
 		all[r.loginID] = r
@@ -216,7 +217,7 @@ func (k *Keeper) change(ctx context.Context, r *record, edit func(*login) bool) 
 		if err := checkFeature(tx); err != nil {
 			return err
 		}
-		return l.put(tx)
+		return kvjson.Put(tx, l.record.key(), l.record)
 	})
 	return l, err
 }
@@ -230,10 +231,8 @@ func (k *Keeper) insist(ctx context.Context, r *record, edit func(*login) bool) 
 		if err == nil || errors.Is(err, credential.ErrFeatureOff) {
 			return l, err
 		}
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, retryPause) != nil {
 			return nil, err
-		case <-time.After(retryPause):
 		}
 	}
 }

@@ -172,5 +172,3 @@ func (k *Keeper) reread(tx *kv.Tx, earlier *record) (*login, error) {
 	}
 	return readLogin(tx, earlier.Credential, key, recipe, in)
 }
-
-func (l *login) put(tx *kv.Tx) error { return kvjson.Put(tx, l.loginID.key(), l.record) }

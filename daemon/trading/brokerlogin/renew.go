@@ -118,7 +118,15 @@ func (k *Keeper) renew(ctx context.Context, due *record) error {
 func (r *record) settle(a attempt, used string, now time.Time) {
 	r.Claim = nil
 	if a.outcome == succeeded {
-		r.acceptRenewal(a, used)
+		switch next := a.Tokens[loginspec.RefreshToken]; {
+		case used == "":
+			r.Began = time.Time{}
+		case next != "" && next != used:
+			r.Rotation = rotates
+		default:
+			r.Rotation, a.Tokens[loginspec.RefreshToken] = reusable, used
+		}
+		r.accept(a.TokenAnswer, a.sent)
 		return
 	}
 	if used != "" && !r.NeedsPerson { // a new login follows at once
@@ -138,18 +146,6 @@ func (r *record) settle(a attempt, used string, now time.Time) {
 	case a.outcome == unknown:
 		r.IsUncertain = r.isFragile()
 	}
-}
-
-func (r *record) acceptRenewal(a attempt, used string) {
-	switch next := a.Tokens[loginspec.RefreshToken]; {
-	case used == "":
-		r.Began = time.Time{}
-	case next != "" && next != used:
-		r.Rotation = rotates
-	default:
-		r.Rotation, a.Tokens[loginspec.RefreshToken] = reusable, used
-	}
-	r.accept(a.TokenAnswer, a.sent)
 }
 
 // giveUpClaim ends a claim that this node has made before it was restarted. Any answer is lost.

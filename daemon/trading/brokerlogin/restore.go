@@ -29,7 +29,7 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 
 // RestoreWarnings says what a restore of db does to the logins that need a person.
 func RestoreWarnings(ctx context.Context, db *kv.DB) (warnings []string, err error) {
-	records, err := kvread.View(ctx, db, func(tx *kv.Tx) ([]record, error) { return kvjson.List[record](tx, kv.K(prefix)) })
+	records, err := kvread.List[record](ctx, db, kv.K(prefix))
 	for _, r := range records {
 		if r.isFragile() {
 			warnings = append(warnings, fmt.Sprintf("the restore ends the login of %s, because its refresh token may have been used since the backup: "+

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,13 +16,10 @@ import (
 
 // PolicyReviewer returns a reviewer for the policies of a cluster. credentials has the ID of each credential's profile.
 func PolicyReviewer(profiles *catalog.Registry, credentials map[policy.Resource]string, identities []policy.Subject) *policy.Reviewer {
-	inventory := policy.Inventory{Brokers: profiles.AllNames(), Identities: identities}
+	inventory := policy.Inventory{Brokers: profiles.AllNames(), Identities: identities, Credentials: slices.Collect(maps.Keys(credentials))}
 	byName := map[string]*broker.Profile{}
 	for p := range profiles.All() {
 		byName[p.ID()], inventory.Hosts = p, append(inventory.Hosts, p.Hosts...)
-	}
-	for credential := range credentials {
-		inventory.Credentials = append(inventory.Credentials, credential)
 	}
 	inventory.Misspelling = func(name string, covered []policy.Resource, alternatives ...string) string {
 		var brokers []*broker.Profile

@@ -4,6 +4,7 @@
 package channel
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -126,10 +127,7 @@ var (
 )
 
 func (c *Channel) hostPort() string {
-	port := c.server.Port()
-	if port == "" {
-		port = httpPorts[c.server.Scheme] + mailPorts[c.server.Scheme]
-	}
+	port := cmp.Or(c.server.Port(), httpPorts[c.server.Scheme], mailPorts[c.server.Scheme])
 	return net.JoinHostPort(c.server.Hostname(), port)
 }
 

@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -180,10 +181,8 @@ func (c *Collector) Add(r *Request) {
 		a.Refused.add(seen)
 	case !r.ReadsSecret:
 		c.addOrders(a, r, seen)
-	case a.Secrets == nil:
-		a.Secrets = map[string]Evidence{r.Credential: seen}
 	case len(a.Secrets) < maxSecrets:
-		a.Secrets[r.Credential] = seen
+		put(&a.Secrets, r.Credential, seen)
 	}
 }
 
@@ -270,10 +269,7 @@ func (c *Collector) AddReviewed(credential string, orders []ListedOrder, now tim
 func (c *Collector) Take() []*Activity {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	all := slices.Grow(c.reviewed, len(c.activities))
-	for _, a := range c.activities {
-		all = append(all, a)
-	}
+	all := slices.AppendSeq(c.reviewed, maps.Values(c.activities))
 	clear(c.activities)
 	c.orders, c.reviewed = 0, nil
 	return all

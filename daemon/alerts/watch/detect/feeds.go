@@ -64,12 +64,9 @@ func (s *Feeds) Check(source Source, now time.Time, open func() (pair string, pe
 		if len(s.feeds) >= maxFeeds {
 			return ""
 		}
-		if s.feeds == nil {
-			s.feeds = map[Source]*feed{}
-		}
 		f = &feed{}
 		f.pair, f.peek = open()
-		s.feeds[source] = f
+		put(&s.feeds, source, f)
 	}
 	f.sample(now)
 	return f.problem(now)

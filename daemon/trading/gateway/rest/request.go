@@ -39,7 +39,7 @@ func readRequest(r *http.Request) (gateway.Request, error) {
 	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, wire.LargestBody+1)) // Parse refuses a body that is too long
 	request.Body = body
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
+	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return request, fmt.Errorf("%w: the body is longer than %d bytes", wire.ErrMalformed, tooLarge.Limit)
 	}
 	if err != nil && !errors.Is(err, ratelimit.ErrOverloaded) {

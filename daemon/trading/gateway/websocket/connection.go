@@ -59,11 +59,7 @@ type connection struct {
 
 // Run implements [gateway.Relayed].
 func (c *connection) Run() {
-	go func() {
-		defer close(c.brokerClosed)
-		defer c.closeAfterPanic()
-		c.readBroker()
-	}()
+	go c.readBroker()
 	status, reason := wsconn.CloseReason(c.readAgent(), "")
 	c.cutOff(status, reason)
 	c.messages.Wait() // the limits need the answers, even if the bot has left
@@ -112,7 +108,7 @@ func (c *connection) readAgent() error {
 		case data[0] == protocol.KindRenewal && c.Renew(data[1:]):
 		case data[0] != protocol.KindText && data[0] != protocol.KindBinary:
 			c.cutOff(websocket.StatusUnsupportedData, "Warder: the agent has sent an unknown kind of message")
-		case c.stream.IsKeepAlive(frame) && c.mayKeepAlive():
+		case c.stream.IsKeepAlive(frame) && c.keepAlives.Add(1) <= maxKeepAlives:
 			_ = c.writeToBroker(frame) // readBroker notices a broken connection
 		default:
 			c.waitUntilReady()
@@ -123,6 +119,8 @@ func (c *connection) readAgent() error {
 
 // readBroker passes the broker's frames on until the broker's side ends.
 func (c *connection) readBroker() {
+	defer close(c.brokerClosed)
+	defer c.closeAfterPanic()
 	var err error
 	for err == nil {
 		err = c.relayFrame()
@@ -179,8 +177,6 @@ func (c *connection) writeToBroker(f framing.Frame) error {
 
 // maxKeepAlives is how many keep-alives may pass between two pings. Further ones are decided like other messages, and so rate-limited.
 const maxKeepAlives = 40
-
-func (c *connection) mayKeepAlive() bool { return c.keepAlives.Add(1) <= maxKeepAlives }
 
 // pingIfDue pings both sides, and closes one that does not answer.
 func (c *connection) pingIfDue(now time.Time) {

@@ -23,11 +23,7 @@ import (
 func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	began := time.Now()
 	c := r.newConnection(request)
-	defer func() {
-		if c.agent == nil { // also after a panic
-			c.abandon()
-		}
-	}()
+	defer c.releaseUnlessStarted() // also after a panic
 	result := c.connect(request)
 	r.cfg.Observe(Name, result.Reason, time.Since(began))
 	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
@@ -72,8 +68,11 @@ func (c *connection) connect(request *http.Request) (result gateway.Result) {
 	return result
 }
 
-// abandon releases what a connection holds that the relay has not started.
-func (c *connection) abandon() {
+// releaseUnlessStarted releases what a connection holds that the relay has not started.
+func (c *connection) releaseUnlessStarted() {
+	if c.agent != nil {
+		return
+	}
 	if c.broker != nil {
 		_ = c.broker.CloseNow() // nothing was sent on it
 	}

@@ -33,7 +33,7 @@ type record struct {
 func keyOf(of credential.Handle) kv.Key { return kv.K(prefix, of.Namespace.String(), of.Name.String()) }
 
 func (k *Keeper) records(ctx context.Context) ([]record, error) {
-	return kvread.View(ctx, k.cfg.DB, func(tx *kv.Tx) ([]record, error) { return kvjson.List[record](tx, kv.K(prefix)) })
+	return kvread.List[record](ctx, k.cfg.DB, kv.K(prefix))
 }
 
 // update changes or creates a record. It deletes one that has neither a sign of life nor timers.

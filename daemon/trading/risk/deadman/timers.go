@@ -52,13 +52,17 @@ func (k *Keeper) setTimers(ctx context.Context, of credential.Handle, s Switch, 
 	if err != nil || !exists {
 		return err
 	}
-	wanted, err := k.wantedTimers(ctx, of, s)
-	if err != nil {
-		return err
+	var wanted []accountspec.Timer
+	if s.Timeout != 0 {
+		profile, err := k.cfg.Profile(ctx, of)
+		if err != nil {
+			return err
+		}
+		wanted = profile.Timers(s.Markets, s.Symbols)
 	}
-	isNew := func(t accountspec.Timer) bool { return !slices.Contains(r.Timers, t) }
-	if k.cfg.Clock().Sub(r.Seen) < s.Timeout && (slices.ContainsFunc(wanted, isNew) || s.Timeout > r.Timeout) {
-		r.Timers, r.Timeout = slices.Concat(r.Timers, slices.DeleteFunc(slices.Clone(wanted), func(t accountspec.Timer) bool { return !isNew(t) })), max(r.Timeout, s.Timeout)
+	added := slices.DeleteFunc(slices.Clone(wanted), func(t accountspec.Timer) bool { return slices.Contains(r.Timers, t) })
+	if k.cfg.Clock().Sub(r.Seen) < s.Timeout && (len(added) > 0 || s.Timeout > r.Timeout) {
+		r.Timers, r.Timeout = slices.Concat(r.Timers, added), max(r.Timeout, s.Timeout)
 		if err := k.update(ctx, of, func(stored *record) { stored.Timers, stored.Timeout = r.Timers, r.Timeout }); err != nil {
 			return err
 		}
@@ -72,17 +76,6 @@ func (k *Keeper) setTimers(ctx context.Context, of credential.Handle, s Switch, 
 		return ctx.Err() // a failure now says nothing about the broker
 	}
 	return k.recordResults(ctx, &r, s, timeouts, w)
-}
-
-func (k *Keeper) wantedTimers(ctx context.Context, of credential.Handle, s Switch) ([]accountspec.Timer, error) {
-	if s.Timeout == 0 {
-		return nil, nil
-	}
-	profile, err := k.cfg.Profile(ctx, of)
-	if err != nil {
-		return nil, err
-	}
-	return profile.Timers(s.Markets, s.Symbols), nil
 }
 
 // sendDue sends the requests that are due, and notes their results in w. A timer without a timeout is disarmed.
