@@ -35,14 +35,12 @@ func (a *Agent) serveConnect(w http.ResponseWriter, r *http.Request) {
 			a.fail(w, http.StatusBadGateway, "cannot connect to "+r.Host+": "+err.Error())
 			return
 		}
+		defer server.Close()
 	}
 	a.streams.Add(1)
 	defer a.streams.Done()
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
-		if server != nil {
-			_ = server.Close()
-		}
 		a.fail(w, http.StatusBadRequest, "CONNECT needs HTTP/1.1")
 		return
 	}
@@ -50,9 +48,6 @@ func (a *Agent) serveConnect(w http.ResponseWriter, r *http.Request) {
 	client := &bufferedConn{Conn: conn, rest: io.MultiReader(bytes.NewReader(bytes.Clone(early)), conn), host: strings.ToLower(r.Host)}
 	if _, err := io.WriteString(conn, "HTTP/1.1 200 Connection established\r\n\r\n"); err != nil {
 		_ = client.Close()
-		if server != nil {
-			_ = server.Close()
-		}
 		return
 	}
 	if server != nil {
@@ -151,6 +146,14 @@ func (h *handoffListener) Accept() (net.Conn, error) {
 func (h *handoffListener) Close() error   { h.close(); return nil }
 func (h *handoffListener) Addr() net.Addr { return h.address }
 
+// awaitStopOr waits until the agent stops, or done is closed.
+func (a *Agent) awaitStopOr(done <-chan struct{}) {
+	select {
+	case <-a.accepted.closed:
+	case <-done:
+	}
+}
+
 // relay copies bytes in both directions until one side ends the connection or the agent stops.
 func (a *Agent) relay(client, server net.Conn) {
 	var directions sync.WaitGroup
@@ -162,10 +165,7 @@ func (a *Agent) relay(client, server net.Conn) {
 			_, _ = io.Copy(to, from) // an error ends the connection, which both sides see
 		})
 	}
-	select {
-	case <-done:
-	case <-a.accepted.closed:
-	}
+	a.awaitStopOr(done)
 	_ = client.Close()
 	_ = server.Close()
 	directions.Wait()

@@ -28,11 +28,8 @@ func (a *Agent) serveEvents(w http.ResponseWriter, r *http.Request, wanted broke
 	defer cancel()
 	tasks.Go(func() { s.keepLeaseValid(ctx, node, s.request.Lease, s.request.Renewal, cancel) })
 	tasks.Go(func() {
-		select {
-		case <-a.accepted.closed:
-			cancel()
-		case <-ctx.Done():
-		}
+		a.awaitStopOr(ctx.Done())
+		cancel()
 	})
 	w.Header().Set("Content-Type", "text/event-stream")
 	response := http.NewResponseController(w)

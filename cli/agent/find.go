@@ -29,14 +29,11 @@ func findLease(url string, header http.Header, body []byte) string {
 	for _, values := range header {
 		texts = append(texts, values...)
 	}
-	for _, text := range texts {
-		if lease := findPlainLease(text); lease != "" {
-			return lease
-		}
-	}
-	for _, text := range texts {
-		if lease := findEncodedLease(text); lease != "" {
-			return lease
+	for _, find := range []func(string) string{findPlainLease, findEncodedLease} {
+		for _, text := range texts {
+			if lease := find(text); lease != "" {
+				return lease
+			}
 		}
 	}
 	return ""

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"net/http"
+	"maps"
 	"strings"
 	"sync"
 	"time"
@@ -91,12 +91,10 @@ func (s *botSocket) dialBroker(ctx context.Context) (*websocket.Conn, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	header := http.Header{}
-	for name, values := range s.request.Header {
-		if !http1.IsHopByHop(name) && !strings.HasPrefix(name, "Sec-Websocket-") {
-			header[name] = values
-		}
-	}
+	header := maps.Clone(s.request.Header)
+	maps.DeleteFunc(header, func(name string, _ []string) bool {
+		return http1.IsHopByHop(name) || strings.HasPrefix(name, "Sec-Websocket-")
+	})
 	conn, refusal, err := wsconn.Dial(ctx, s.direct.Transport, s.request.URL, header)
 	switch {
 	case s.isSelfConnection(err):

@@ -76,7 +76,7 @@ func (a *Agent) serveBroker(w http.ResponseWriter, r *http.Request, wanted broke
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
+	if _, isTooLong := errors.AsType[*http.MaxBytesError](err); isTooLong {
 		a.fail(w, http.StatusRequestEntityTooLarge, tooLong)
 		return
 	}
@@ -152,11 +152,8 @@ func (a *Agent) forwardToBroker(w http.ResponseWriter, r *http.Request, wanted b
 		a.streams.Add(1)
 		defer a.streams.Done()
 		go func() { // ends with the request
-			select {
-			case <-a.accepted.closed:
-				cancel()
-			case <-ctx.Done():
-			}
+			a.awaitStopOr(ctx.Done())
+			cancel()
 		}()
 	}
 	r = r.WithContext(ctx)

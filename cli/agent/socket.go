@@ -79,10 +79,7 @@ func (a *Agent) serveSocket(w http.ResponseWriter, r *http.Request, wanted broke
 	defer tasks.Wait()
 	defer cancel()
 	tasks.Go(func() {
-		select {
-		case <-a.accepted.closed:
-		case <-ctx.Done():
-		}
+		a.awaitStopOr(ctx.Done())
 		wsconn.Close(s.bot, websocket.StatusGoingAway, "warder agent: the agent is stopping")
 	})
 	var first []botMessage

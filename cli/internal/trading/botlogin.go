@@ -1,6 +1,7 @@
 package trading
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,10 +22,7 @@ func loginClientLines(file settings.BotFile, lease map[string]string, base strin
 	}
 	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(lease)) {
-		label, isKnown := labels[name]
-		if !isKnown {
-			label = strings.ReplaceAll(name, "_", " ")
-		}
+		label := cmp.Or(labels[name], strings.ReplaceAll(name, "_", " "))
 		lines = append(lines, label+": "+lease[name])
 	}
 	lines = append(lines, fmt.Sprintf("address: write %s instead of https://, also for the login", base),

@@ -27,7 +27,11 @@ func cancelOpenOrders(c *session.Client, scope *warderv1.HaltScope) error {
 	var failed []string
 	err = c.Show(reply, func(t *output.Table) {
 		for _, r := range reply.GetResults() {
-			t.Row(output.FullName(r.GetNamespace(), r.GetName()), cancelResultText(r, scope.GetSymbol())+notCoveredText(r))
+			text := cancelResultText(r, scope.GetSymbol())
+			if kinds := r.GetNotCovered(); len(kinds) > 0 { // the result says nothing about these kinds of orders
+				text += "; not covered, so check at the exchange: " + strings.Join(kinds, "; ")
+			}
+			t.Row(output.FullName(r.GetNamespace(), r.GetName()), text)
 		}
 	})
 	isAnySupported := slices.ContainsFunc(reply.GetResults(), func(r *warderv1.OpenOrdersResult) bool {
@@ -43,14 +47,6 @@ func cancelOpenOrders(c *session.Client, scope *warderv1.HaltScope) error {
 	}
 	return failure.Refusal("cancel them at the exchange, or repeat the command",
 		"trading is halted, but these credentials may still have open orders: %s", strings.Join(failed, ", "))
-}
-
-// notCoveredText names the kinds of orders about which a result says nothing.
-func notCoveredText(r *warderv1.OpenOrdersResult) string {
-	if len(r.GetNotCovered()) == 0 {
-		return ""
-	}
-	return "; not covered, so check at the exchange: " + strings.Join(r.GetNotCovered(), "; ")
 }
 
 // cancelResultText describes the result of cancelling a credential's open orders. symbol is the halted symbol, or "".

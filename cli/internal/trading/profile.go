@@ -2,6 +2,7 @@ package trading
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -68,13 +69,8 @@ func newExchangeVersionsCmd(sess *session.Session) *cobra.Command {
 		RunE: sess.Call(func(c *session.Client) error {
 			reply, err := c.Exchanges.ListExchangeProfiles(c.Context(), &warderv1.ListExchangeProfilesRequest{})
 			if err == nil && len(c.Args) > 0 {
-				all := reply.GetProfiles()
-				reply.Profiles = nil
-				for _, p := range all {
-					if p.GetName() == c.Args[0] || pinOf(p) == c.Args[0] {
-						reply.Profiles = append(reply.Profiles, p)
-					}
-				}
+				isOther := func(p *warderv1.ExchangeProfile) bool { return p.GetName() != c.Args[0] && pinOf(p) != c.Args[0] }
+				reply.Profiles = slices.DeleteFunc(reply.Profiles, isOther)
 				if len(reply.GetProfiles()) == 0 {
 					return failure.New("see all with warder exchange versions", "no version of %q is stored", c.Args[0])
 				}
