@@ -41,7 +41,9 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		}
 	}
 	if o.Effect, o.isProvedSale = trade.Reduces, true; ticket != nil {
-		o.tickets = []*ledger.Ticket{ticket}
+		if o.tickets = []*ledger.Ticket{ticket}; ticket.IsInDoubt() {
+			a.cfg.Logger.WarnContext(ctx, "a bot sells coins in doubt", "identity", a.request.Principal, "credential", a.request.Credential, "symbol", o.Symbol)
+		}
 	}
 	return nil
 }
