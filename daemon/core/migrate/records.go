@@ -79,7 +79,7 @@ func (r *Records) Check() error {
 // Run converts the records and then deletes the copy of the old files. It retries until it has succeeded or ctx ends.
 func (r *Records) Run(ctx context.Context) error {
 	kept := filepath.Join(r.cfg.Dir, KeptFolder)
-	for logged := ""; r.cfg.Migrated; {
+	for logged := ""; r.cfg.Migrated && ctx.Err() == nil; {
 		err := r.convert(ctx)
 		if err == nil {
 			err = r.deleteOldFiles(kept)
@@ -91,9 +91,7 @@ func (r *Records) Run(ctx context.Context) error {
 			logged = err.Error()
 			r.cfg.Logger.Warn("migration: not finished yet; will retry", "error", err)
 		}
-		if wait.Sleep(ctx, retryDelay) != nil {
-			break
-		}
+		_ = wait.Sleep(ctx, retryDelay) // the loop's condition notices the end
 	}
 	return nil
 }
