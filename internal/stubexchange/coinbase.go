@@ -49,6 +49,8 @@ func serveCoinbase(s *Server, key Key, r *Request) Response {
 	switch r.Method + " " + r.Path {
 	case "GET /api/v3/brokerage/transaction_summary":
 		return Response{http.StatusOK, object{"fee_tier": object{"taker_fee_rate": "0.006", "maker_fee_rate": "0.004"}}}
+	case "GET /api/v3/brokerage/key_permissions":
+		return Response{http.StatusOK, object{"can_view": true, "can_trade": true, "can_transfer": false}}
 	case "GET /api/v3/brokerage/accounts":
 		return Response{http.StatusOK, object{"has_next": false, "accounts": list{object{
 			"uuid": "1", "type": "ACCOUNT_TYPE_CRYPTO", "currency": "USDT", "available_balance": object{"value": "100000", "currency": "USDT"}, "hold": object{"value": "0", "currency": "USDT"},

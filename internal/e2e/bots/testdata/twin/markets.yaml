@@ -1,0 +1,237 @@
+# The requests of the twin test's bot. ../README.md describes the fields.
+binance:
+  spot:
+    market: spot
+    symbols: [BTCUSDT, ETHUSDT]
+    fee_coin: BNB
+    entry: &binance_limit
+      at: POST /api/v3/order
+      params: &binance_priced {<<: &binance {symbol: $symbol, side: "$side(BUY,SELL)", quantity: $qty}, type: LIMIT, timeInForce: GTC, price: $price}
+    exit: *binance_limit
+    market_exit: {at: POST /api/v3/order, params: {<<: *binance, type: MARKET}}
+    stop: {at: POST /api/v3/order, params: {<<: *binance_priced, type: STOP_LOSS_LIMIT, stopPrice: $stop, price: $stop_limit}}
+    find: {at: GET /api/v3/order, params: &binance_id {symbol: $symbol, orderId: $id}}
+    cancel: {at: DELETE /api/v3/order, params: *binance_id}
+    balance: {at: GET /api/v3/account}
+  futures:
+    market: um
+    symbols: [BTCUSDT, ETHUSDT]
+    fee_coin: BNB
+    entry: {at: POST /fapi/v1/order, params: *binance_priced}
+    exit: {at: POST /fapi/v1/order, params: {<<: *binance_priced, reduceOnly: "true"}}
+    market_exit: {at: POST /fapi/v1/order, params: {<<: *binance, type: MARKET, reduceOnly: "true"}}
+    stop: {at: POST /fapi/v1/algoOrder, params: {<<: *binance_priced, algoType: CONDITIONAL, type: STOP, triggerPrice: $stop, price: $stop_limit, reduceOnly: "true"}}
+    find: {at: GET /fapi/v1/order, params: *binance_id}
+    cancel: {at: DELETE /fapi/v1/order, params: *binance_id}
+    find_stop: {at: GET /fapi/v1/algoOrder, params: {algoId: $id}}
+    cancel_stop: {at: DELETE /fapi/v1/algoOrder, params: {algoId: $id}}
+    balance: {at: GET /fapi/v3/account}
+    leverage: {at: POST /fapi/v1/leverage, params: {symbol: $symbol, leverage: $leverage}}
+
+bybit:
+  spot:
+    market: spot
+    symbols: [BTCUSDT, ETHUSDT]
+    entry: &bybit_limit
+      at: POST /v5/order/create
+      params: &bybit_priced {<<: &bybit {category: spot, symbol: $symbol, side: "$side(Buy,Sell)", qty: $qty}, orderType: Limit, price: $price}
+    exit: *bybit_limit
+    market_exit: {at: POST /v5/order/create, params: {<<: *bybit, orderType: Market, marketUnit: baseCoin}}
+    stop: {at: POST /v5/order/create, params: {<<: *bybit_priced, price: $stop_limit, triggerPrice: $stop, orderFilter: tpslOrder}}
+    find: {at: GET /v5/order/realtime, params: &bybit_id {category: spot, symbol: $symbol, orderId: $id}}
+    cancel: {at: POST /v5/order/cancel, params: *bybit_id}
+    cancel_stop: {at: POST /v5/order/cancel, params: {<<: *bybit_id, orderFilter: tpslOrder}}
+    balance: &bybit_balance {at: GET /v5/account/wallet-balance, params: {accountType: UNIFIED}}
+  futures:
+    market: linear
+    symbols: [BTCUSDT, ETHUSDT]
+    entry: {at: POST /v5/order/create, params: &bybit_linear {<<: *bybit_priced, category: linear}}
+    exit: {at: POST /v5/order/create, params: {<<: *bybit_linear, reduceOnly: true}}
+    market_exit: {at: POST /v5/order/create, params: {<<: *bybit, category: linear, orderType: Market, reduceOnly: true}}
+    stop: {at: POST /v5/order/create, params: {<<: *bybit_linear, price: $stop_limit, triggerPrice: $stop, triggerDirection: 2, reduceOnly: true}}
+    find: {at: GET /v5/order/realtime, params: &bybit_linear_id {<<: *bybit_id, category: linear}}
+    cancel: {at: POST /v5/order/cancel, params: *bybit_linear_id}
+    balance: *bybit_balance
+    leverage: {at: POST /v5/position/set-leverage, params: {category: linear, symbol: $symbol, buyLeverage: $leverage, sellLeverage: $leverage}}
+
+okx:
+  spot:
+    market: SPOT
+    symbols: [BTC-USDT, ETH-USDT]
+    settings: {acctLv: "1"}
+    entry: &okx_limit
+      at: POST /api/v5/trade/order
+      params: &okx_priced {<<: &okx {instId: $symbol, tdMode: cash, side: "$side(buy,sell)", sz: $qty}, ordType: limit, px: $price}
+    exit: *okx_limit
+    market_exit: {at: POST /api/v5/trade/order, params: {<<: *okx, ordType: market, tgtCcy: base_ccy}}
+    stop: {at: POST /api/v5/trade/order-algo, params: &okx_stop {<<: *okx, ordType: conditional, slTriggerPx: $stop, slOrdPx: $stop_limit}}
+    <<: &okx_common
+      find: {at: GET /api/v5/trade/order, params: &okx_id {instId: $symbol, ordId: $id}}
+      cancel: {at: POST /api/v5/trade/cancel-order, params: *okx_id}
+      find_stop: {at: GET /api/v5/trade/order-algo, params: {algoId: $id}}
+      cancel_stop: {at: POST /api/v5/trade/cancel-algos, params: [{instId: $symbol, algoId: $id}]}
+      balance: {at: GET /api/v5/account/balance}
+  futures:
+    <<: *okx_common
+    market: SWAP
+    symbols: [BTC-USDT-SWAP, ETH-USDT-SWAP]
+    settings: {acctLv: "2"}
+    entry: {at: POST /api/v5/trade/order, params: {<<: *okx_priced, tdMode: isolated}}
+    exit: {at: POST /api/v5/trade/order, params: {<<: *okx_priced, tdMode: isolated, reduceOnly: true}}
+    market_exit: {at: POST /api/v5/trade/order, params: {<<: *okx, tdMode: isolated, ordType: market, reduceOnly: true}}
+    stop: {at: POST /api/v5/trade/order-algo, params: {<<: *okx_stop, tdMode: isolated, reduceOnly: true}}
+    leverage: {at: POST /api/v5/account/set-leverage, params: {instId: $symbol, lever: $leverage, mgnMode: isolated}}
+
+kraken:
+  spot:
+    market: spot
+    symbols: [XBTUSDT, ETHUSDT]
+    entry: &kraken_limit {at: POST /0/private/AddOrder, params: {<<: &kraken {pair: $symbol, type: "$side(buy,sell)", volume: $qty}, ordertype: limit, price: $price}}
+    exit: *kraken_limit
+    market_exit: {at: POST /0/private/AddOrder, params: {<<: *kraken, ordertype: market}}
+    stop: {at: POST /0/private/AddOrder, params: {<<: *kraken, ordertype: stop-loss-limit, price: $stop, price2: $stop_limit}}
+    find: {at: POST /0/private/QueryOrders, params: {txid: $id}}
+    cancel: {at: POST /0/private/CancelOrder, params: {txid: $id}}
+    balance: {at: POST /0/private/BalanceEx}
+
+gate:
+  spot:
+    market: spot
+    symbols: [BTC_USDT, ETH_USDT]
+    fee_coin: GT
+    entry: &gate_limit {at: POST /api/v4/spot/orders, params: {<<: &gate {currency_pair: $symbol, side: "$side(buy,sell)", amount: $qty}, type: limit, price: $price}}
+    exit: *gate_limit
+    market_exit: {at: POST /api/v4/spot/orders, params: {<<: *gate, type: market, time_in_force: ioc}}
+    stop:
+      at: POST /api/v4/spot/price_orders
+      params: {market: $symbol, put: {type: limit, side: sell, amount: $qty, price: $stop_limit, account: normal}, trigger: {price: $stop, rule: "<=", expiration: 86400}}
+    find: {at: GET /api/v4/spot/orders/$id, params: {currency_pair: $symbol}}
+    cancel: {at: DELETE /api/v4/spot/orders/$id, params: {currency_pair: $symbol}}
+    find_stop: {at: GET /api/v4/spot/price_orders/$id}
+    cancel_stop: {at: DELETE /api/v4/spot/price_orders/$id}
+    balance: {at: GET /api/v4/spot/accounts}
+  futures:
+    market: usdt
+    symbols: [BTC_USDT, ETH_USDT]
+    entry: {at: POST /api/v4/futures/usdt/orders, params: &gate_futures {contract: $symbol, size: "#$side(,-)$qty", price: $price}}
+    exit: {at: POST /api/v4/futures/usdt/orders, params: {<<: *gate_futures, reduce_only: true}}
+    market_exit: {at: POST /api/v4/futures/usdt/orders, params: {<<: *gate_futures, price: "0", tif: ioc, reduce_only: true}}
+    stop: {at: POST /api/v4/futures/usdt/price_orders, params: {initial: {<<: *gate_futures, price: $stop_limit, reduce_only: true}, trigger: {price: $stop, rule: 2}}}
+    find: {at: GET /api/v4/futures/usdt/orders/$id}
+    cancel: {at: DELETE /api/v4/futures/usdt/orders/$id}
+    find_stop: {at: GET /api/v4/futures/usdt/price_orders/$id}
+    cancel_stop: {at: DELETE /api/v4/futures/usdt/price_orders/$id}
+    balance: {at: GET /api/v4/futures/usdt/accounts}
+    leverage: {at: POST /api/v4/futures/usdt/positions/$symbol/leverage, params: {leverage: $leverage}}
+
+bitget:
+  spot:
+    market: SPOT
+    symbols: [BTCUSDT, ETHUSDT]
+    fee_coin: BGB
+    entry: &bitget_limit
+      at: POST /api/v2/spot/trade/place-order
+      params: &bitget_priced {<<: &bitget {symbol: $symbol, side: "$side(buy,sell)", size: $qty}, orderType: limit, force: gtc, price: $price}
+    exit: *bitget_limit
+    market_exit: {at: POST /api/v2/spot/trade/place-order, params: {<<: *bitget, orderType: market}}
+    stop: {at: POST /api/v2/spot/trade/place-plan-order, params: {<<: *bitget, orderType: limit, executePrice: $stop_limit, triggerPrice: $stop, planType: amount}}
+    find: {at: GET /api/v2/spot/trade/orderInfo, params: {orderId: $id}}
+    cancel: {at: POST /api/v2/spot/trade/cancel-order, params: {symbol: $symbol, orderId: $id}}
+    find_stop: {at: GET /api/v2/spot/trade/current-plan-order, params: {symbol: $symbol}}
+    cancel_stop: {at: POST /api/v2/spot/trade/cancel-plan-order, params: {orderId: $id}}
+    balance: {at: GET /api/v2/spot/account/assets}
+  futures:
+    market: USDT-FUTURES
+    symbols: [BTCUSDT, ETHUSDT]
+    entry:
+      at: POST /api/v2/mix/order/place-order
+      params: &bitget_futures {<<: [*bitget_priced, &bitget_product {symbol: $symbol, productType: USDT-FUTURES}], marginCoin: USDT, marginMode: isolated}
+    exit: {at: POST /api/v2/mix/order/place-order, params: {<<: *bitget_futures, reduceOnly: "YES"}}
+    market_exit: {at: POST /api/v2/mix/order/place-order, params: &bitget_close {<<: [*bitget, *bitget_product], marginCoin: USDT, marginMode: isolated, orderType: market, reduceOnly: "YES"}}
+    stop: {at: POST /api/v2/mix/order/place-plan-order, params: {<<: *bitget_close, planType: normal_plan, orderType: limit, price: $stop_limit, triggerPrice: $stop}}
+    find: {at: GET /api/v2/mix/order/detail, params: &bitget_id {<<: *bitget_product, orderId: $id}}
+    cancel: {at: POST /api/v2/mix/order/cancel-order, params: *bitget_id}
+    find_stop: {at: GET /api/v2/mix/order/orders-plan-pending, params: {<<: *bitget_product, planType: normal_plan}}
+    cancel_stop: {at: POST /api/v2/mix/order/cancel-plan-order, params: {<<: *bitget_product, planType: normal_plan, orderIdList: [{orderId: $id}]}}
+    balance: {at: GET /api/v2/mix/account/accounts, params: {productType: USDT-FUTURES}}
+    leverage: {at: POST /api/v2/mix/account/set-leverage, params: {<<: *bitget_product, marginCoin: USDT, leverage: $leverage}}
+
+kucoin:
+  spot:
+    market: spot
+    symbols: [BTC-USDT, ETH-USDT]
+    entry: &kucoin_limit
+      at: POST /api/v1/hf/orders
+      params: &kucoin_priced {<<: &kucoin {symbol: $symbol, side: "$side(buy,sell)", size: $qty, clientOid: $client_id}, type: limit, price: $price}
+    exit: *kucoin_limit
+    market_exit: {at: POST /api/v1/hf/orders, params: {<<: *kucoin, type: market}}
+    stop: {at: POST /api/v1/stop-order, params: {<<: *kucoin_priced, stop: loss, stopPrice: $stop, price: $stop_limit}}
+    find: {at: GET /api/v1/hf/orders/$id, params: {symbol: $symbol}}
+    cancel: {at: DELETE /api/v1/hf/orders/$id, params: {symbol: $symbol}}
+    find_stop: {at: GET /api/v1/stop-order/$id}
+    cancel_stop: {at: DELETE /api/v1/stop-order/$id}
+    balance: {at: GET /api/v1/accounts}
+  futures:
+    market: futures
+    symbols: [XBTUSDTM, ETHUSDTM]
+    entry: {at: &kucoin_futures POST api-futures.kucoin.com/api/v1/orders, params: &kucoin_lots {<<: *kucoin_priced, size: "#$qty", leverage: "#$leverage"}}
+    exit: {at: *kucoin_futures, params: {<<: *kucoin_lots, reduceOnly: true}}
+    market_exit: {at: *kucoin_futures, params: {<<: *kucoin, size: "#$qty", type: market, reduceOnly: true}}
+    stop: {at: *kucoin_futures, params: {<<: *kucoin_lots, stop: down, stopPrice: $stop, stopPriceType: TP, price: $stop_limit, reduceOnly: true}}
+    find: {at: GET api-futures.kucoin.com/api/v1/orders/$id}
+    cancel: {at: DELETE api-futures.kucoin.com/api/v1/orders/$id}
+    balance: {at: GET api-futures.kucoin.com/api/v1/account-overview, params: {currency: USDT}}
+    leverage: {at: POST api-futures.kucoin.com/api/v2/changeCrossUserLeverage, params: {symbol: $symbol, leverage: $leverage}}
+
+# A market order is an immediate order whose limit allows for slippage.
+hyperliquid:
+  spot:
+    market: spot
+    symbols: [UBTC/USDC, UETH/USDC]
+    entry: &hyperliquid_limit
+      at: &hyperliquid_order "POST /exchange#order"
+      params: {action: {grouping: na, orders: [&hyperliquid {a: "#$asset", b: "#$side(true,false)", p: $price, s: $qty, r: false, t: {limit: {tif: Gtc}}}]}}
+    exit: *hyperliquid_limit
+    market_exit: {at: *hyperliquid_order, params: {action: {grouping: na, orders: [&hyperliquid_market {<<: *hyperliquid, t: {limit: {tif: Ioc}}}]}}}
+    stop:
+      at: *hyperliquid_order
+      params: {action: {grouping: na, orders: [&hyperliquid_stop {<<: *hyperliquid, p: $stop_limit, t: {trigger: {isMarket: false, triggerPx: $stop, tpsl: sl}}}]}}
+    find: &hyperliquid_find {at: POST /info, params: {type: orderStatus, user: $user, oid: "#$id"}}
+    cancel: &hyperliquid_cancel {at: "POST /exchange#cancel", params: {action: {cancels: [{a: "#$asset", o: "#$id"}]}}}
+    balance: {at: POST /info, params: {type: spotClearinghouseState, user: $user}}
+  futures:
+    market: perpetuals
+    symbols: ["BTC/USDC:USDC", "ETH/USDC:USDC"]
+    entry: *hyperliquid_limit
+    exit: {at: *hyperliquid_order, params: {action: {grouping: na, orders: [{<<: *hyperliquid, r: true}]}}}
+    market_exit: {at: *hyperliquid_order, params: {action: {grouping: na, orders: [{<<: *hyperliquid_market, r: true}]}}}
+    stop: {at: *hyperliquid_order, params: {action: {grouping: na, orders: [{<<: *hyperliquid_stop, r: true}]}}}
+    find: *hyperliquid_find
+    cancel: *hyperliquid_cancel
+    balance: {at: POST /info, params: {type: clearinghouseState, user: $user}}
+    leverage: {at: "POST /exchange#updateLeverage", params: {action: {asset: "#$asset", isCross: false, leverage: "#$leverage"}}}
+
+alpaca:
+  crypto: &alpaca_crypto
+    market: crypto
+    symbols: [BTC/USD, ETH/USD]
+    entry: &alpaca_limit {at: POST /v2/orders, params: {<<: &alpaca {symbol: $symbol, side: "$side(buy,sell)", qty: $qty, time_in_force: gtc}, type: limit, limit_price: $price}}
+    exit: *alpaca_limit
+    market_exit: {at: POST /v2/orders, params: {<<: *alpaca, type: market}}
+    stop: {at: POST /v2/orders, params: {<<: *alpaca, type: stop_limit, stop_price: $stop, limit_price: $stop_limit}}
+    find: {at: GET /v2/orders/$id}
+    cancel: {at: DELETE /v2/orders/$id}
+    balance: {at: GET /v2/positions}
+  shares: {<<: *alpaca_crypto, market: shares, symbols: [AAPL]}
+
+# Warder has no position limits at the exchange below.
+deribit:
+  futures:
+    market: all
+    symbols: [BTC_USDC-PERPETUAL, ETH_USDC-PERPETUAL]
+    entry: {at: GET www.deribit.com/api/v2/private/buy, params: {<<: &deribit {instrument_name: $symbol, amount: $qty}, type: limit, price: $price}}
+    exit: {at: &deribit_sell GET www.deribit.com/api/v2/private/sell, params: {<<: *deribit, type: limit, price: $price, reduce_only: "true"}}
+    market_exit: {at: *deribit_sell, params: {<<: *deribit, type: market, reduce_only: "true"}}
+    stop: {at: *deribit_sell, params: {<<: *deribit, type: stop_limit, trigger: last_price, trigger_price: $stop, price: $stop_limit, reduce_only: "true"}}
+    find: {at: GET www.deribit.com/api/v2/private/get_order_state, params: {order_id: $id}}
+    cancel: {at: GET www.deribit.com/api/v2/private/cancel, params: {order_id: $id}}
