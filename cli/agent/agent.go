@@ -170,8 +170,8 @@ func (a *Agent) isBrokerHost(host string) bool {
 	return found
 }
 
-func (a *Agent) renewLease(ctx context.Context, lease, renewal string) (*warderv1.RenewLeaseResponse, error) {
-	return a.config.Client.Leases.RenewLease(ctx, &warderv1.RenewLeaseRequest{Lease: lease, Renewal: renewal, Ttl: durationpb.New(a.config.LeaseTTL)})
+func (a *Agent) renewLease(ctx context.Context, lease, renewal string, lifetime time.Duration) (*warderv1.RenewLeaseResponse, error) {
+	return a.config.Client.Leases.RenewLease(ctx, &warderv1.RenewLeaseRequest{Lease: lease, Renewal: renewal, Ttl: durationpb.New(lifetime)})
 }
 
 // CAFile returns the path of the agent's CA certificate. Bots must trust it if the agent is their HTTPS proxy, or a broker's host name resolves to the agent.

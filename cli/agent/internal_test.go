@@ -72,14 +72,14 @@ func TestLeasesInUseAreRenewed(t *testing.T) {
 		l := newLeaseRenewer(ttl, nil)
 		l.log = func(string, ...any) {}
 		l.save = func([]leaseRecord) error { return nil }
-		l.renew = func(_ context.Context, lease, renewal string) (*warderv1.RenewLeaseResponse, error) {
+		l.renew = func(_ context.Context, lease, renewal string, lifetime time.Duration) (*warderv1.RenewLeaseResponse, error) {
 			if down {
 				return nil, errors.New("no node answers")
 			}
 			if old, found := expires[lease]; found {
 				renewals[lease] = append(renewals[lease], time.Until(old))
 			}
-			expires[lease] = time.Now().Add(ttl)
+			expires[lease] = time.Now().Add(lifetime)
 			return &warderv1.RenewLeaseResponse{Renewal: renewal + "+", ExpiresAt: timestamppb.New(expires[lease])}, nil
 		}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -90,29 +90,65 @@ func TestLeasesInUseAreRenewed(t *testing.T) {
 			time.Sleep(24 * time.Hour)
 		}
 		synctest.Wait()
-		if got := len(renewals["daily"]); got < 14 || got > 15 {
+		if got := len(renewals["daily"]); got != 29 {
 			t.Errorf("the lease in use was renewed %d times in 30 days", got)
 		}
 		for _, left := range renewals["daily"] {
-			if left < 23*time.Hour || left > 24*time.Hour {
-				t.Errorf("renewed with %s left, want a third of %s", left, ttl)
+			if left < ttl-24*time.Hour {
+				t.Errorf("a day after its use, the lease had %s left of %s", left, ttl)
 			}
 		}
-		if got := len(renewals["once"]); got != 1 || len(l.known) != 1 {
+		if got := len(renewals["once"]); got != 0 || len(l.known) != 1 {
 			t.Errorf("the lease that is not in use was renewed %d times; %d leases are left", got, len(l.known))
 		}
 		down = true
-		time.Sleep(20 * time.Hour) // the renewal is due in the first hour
 		l.markUsed("daily")
+		time.Sleep(20 * time.Hour)
 		down = false
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
-		if time.Until(expires["daily"]) < ttl/2 {
+		if time.Until(expires["daily"]) < ttl {
 			t.Error("the lease was not renewed after an outage")
 		}
 		cancel()
 		synctest.Wait()
 	})
+}
+
+// The bot's machine can be switched off at any moment, and its agent with it.
+func TestLeaseOutlastsEveryUseByItsTTL(t *testing.T) {
+	for _, ttl := range []time.Duration{10 * time.Minute, 72 * time.Hour, 30 * 24 * time.Hour} {
+		virtualtime.Test(t, func(t *testing.T) {
+			var expires time.Time
+			renewals := 0
+			l := newLeaseRenewer(ttl, nil)
+			l.log, l.save = func(string, ...any) {}, func([]leaseRecord) error { return nil }
+			l.renew = func(_ context.Context, _, _ string, lifetime time.Duration) (*warderv1.RenewLeaseResponse, error) {
+				if lifetime > 30*24*time.Hour {
+					return nil, errors.New("the lifetime is too long")
+				}
+				expires, renewals = time.Now().Add(lifetime), renewals+1
+				return &warderv1.RenewLeaseResponse{Renewal: "renewal", ExpiresAt: timestamppb.New(expires)}, nil
+			}
+			ctx, cancel := context.WithCancel(t.Context())
+			go l.run(ctx)
+			promised, pause := min(ttl, 30*24*time.Hour-6*time.Hour), min(ttl/50, time.Hour)
+			for use := range 100 {
+				l.markUsed("lease")
+				synctest.Wait()
+				if left := time.Until(expires); left < promised {
+					t.Errorf("with a TTL of %s, the lease has %s left after use %d", ttl, left, use)
+					break
+				}
+				time.Sleep(pause)
+			}
+			if renewals > 20 {
+				t.Errorf("with a TTL of %s, 100 uses took %d renewals", ttl, renewals)
+			}
+			cancel()
+			synctest.Wait()
+		})
+	}
 }
 
 func TestRenewalsOfTwoAgentsAreMerged(t *testing.T) {

@@ -16,19 +16,21 @@ import (
 const (
 	// maxLeases limits how many leases an agent renews. Requests with further leases are still forwarded.
 	maxLeases = 256
-	// retryRenewal is the pause between two checks for leases that need renewal, and after a failed renewal.
+	// retryRenewal is the pause between two checks for leases that need renewal, and between two renewals of one lease.
 	retryRenewal = time.Minute
 	// retryRefused is the pause after a node refused a lease, for example because it was revoked.
 	retryRefused = time.Hour
+	// maxLeaseLifetime is the longest renewal that a node grants.
+	maxLeaseLifetime = 30 * 24 * time.Hour
 )
 
 // leaseRenewer renews the leases that bots use. It is safe for concurrent use.
 type leaseRenewer struct {
 	ttl   time.Duration // how long a lease stays valid after its last use
-	renew func(ctx context.Context, lease, renewal string) (*warderv1.RenewLeaseResponse, error)
+	renew func(ctx context.Context, lease, renewal string, lifetime time.Duration) (*warderv1.RenewLeaseResponse, error)
 	save  func([]leaseRecord) error
 	log   func(format string, args ...any)
-	wake  chan struct{} // wakes run when a bot uses a new lease
+	wake  chan struct{} // wakes run when a bot uses a lease that is due
 
 	mu    sync.Mutex
 	known map[string]*trackedLease // by the lease's text; guarded by mu
@@ -70,15 +72,16 @@ func (l *leaseRenewer) markUsed(lease string) (renewal string) {
 	if one == nil && len(l.known) < maxLeases {
 		one = &trackedLease{leaseRecord: leaseRecord{Lease: lease}}
 		l.known[lease] = one
-		select {
-		case l.wake <- struct{}{}:
-		default: // run has not yet looked at the last new lease, and will see this one too
-		}
 	}
 	if one == nil {
 		return ""
 	}
-	one.Used = time.Now()
+	if one.Used = time.Now(); l.isDue(one, one.Used) {
+		select {
+		case l.wake <- struct{}{}:
+		default: // run has not yet looked at the last lease, and will see this one too
+		}
+	}
 	return one.Renewal
 }
 
@@ -96,29 +99,44 @@ func (l *leaseRenewer) run(ctx context.Context) {
 	}
 }
 
-// dueForRenewal returns the leases to renew now. It considers only kept leases, and those that a bot used within l.ttl.
-// Such a lease is due if its expiry is unknown, or if at most a third of its validity is left. Unused leases are forgotten once they expire.
+// interval returns the time between two renewals of a lease in steady use.
+func (l *leaseRenewer) interval() time.Duration { return min(l.ttl/4, 6*time.Hour) }
+
+// lifetime returns how long a renewal lasts. The agent can stop together with the bot at any moment, so l.ttl must always be left: one
+// interval passes until the next renewal, and another one leaves time to repeat it.
+func (l *leaseRenewer) lifetime() time.Duration { return min(l.ttl+2*l.interval(), maxLeaseLifetime) }
+
+// isDue reports whether a lease needs a renewal to outlast its last use. A kept lease is always in use.
+func (l *leaseRenewer) isDue(one *trackedLease, now time.Time) bool {
+	used := one.Used
+	if one.isKept {
+		used = now
+	}
+	return now.Sub(used) < l.ttl && one.Expires.Sub(used) < l.lifetime()-l.interval() && !now.Before(one.retry)
+}
+
+// dueForRenewal returns the leases to renew now. It forgets unused leases once they expire.
 func (l *leaseRenewer) dueForRenewal() (due []leaseRecord) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
 	for lease, one := range l.known {
-		inUse := one.isKept || now.Sub(one.Used) < l.ttl
-		if !inUse && now.After(one.Expires) {
-			delete(l.known, lease)
-		} else if inUse && !now.Before(one.Expires.Add(-one.Expires.Sub(one.Renewed)/3)) && !now.Before(one.retry) {
+		if l.isDue(one, now) {
 			due = append(due, one.leaseRecord)
+		} else if !one.isKept && now.Sub(one.Used) >= l.ttl && now.After(one.Expires) {
+			delete(l.known, lease)
 		}
 	}
 	return due
 }
 
 func (l *leaseRenewer) renewOne(ctx context.Context, old leaseRecord) {
-	reply, err := l.renew(ctx, old.Lease, old.Renewal)
+	reply, err := l.renew(ctx, old.Lease, old.Renewal, l.lifetime())
 	l.mu.Lock()
 	one := l.known[old.Lease]
+	one.retry = time.Now().Add(retryRenewal) // also after a success: by a node's slow clock, the lease can be due again at once
 	if err != nil {
-		one.problem, one.retry = messageWithHint(err), time.Now().Add(retryRenewal)
+		one.problem = messageWithHint(err)
 		switch client.Reason(err) {
 		case warderv1.Reason_REASON_LEASE_INVALID, warderv1.Reason_REASON_LEASE_EXPIRED, warderv1.Reason_REASON_LEASE_REVOKED:
 			one.retry = time.Now().Add(retryRefused)
