@@ -11,6 +11,7 @@ import (
 	"errors"
 	"hash"
 	"maps"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
@@ -241,6 +242,11 @@ func TestNoSecretOfAFIXLogonReachesTheBot(t *testing.T) {
 		for _, secret := range []string{c.credential["api_key"], c.credential["secret"], c.credential["passphrase"], logon.Get(554), logon.Get(96)} {
 			if secret != "" && strings.Contains(fixText(got), secret) {
 				t.Errorf("%s: %s is in %s", name, secret, fixText(got))
+			}
+		}
+		if key := c.credential["api_key"]; len(key) >= 8 {
+			if text := r.Redact(fixmsg.Message{{Tag: 58, Value: strings.ToUpper(key) + " " + url.QueryEscape(strings.ToLower(key))}}).Get(58); text != "removed-by-warder removed-by-warder" {
+				t.Errorf("%s: the key in another case has become %s", name, text)
 			}
 		}
 		if got.Get(553) != fixOf(c.logon).Get(553) || got.Get(108) != "30" {

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/redact"
 )
 
 // Signed is a signed request that must stay hidden from the caller. [Signed.RedactSecrets] removes from the broker's response what would
@@ -24,10 +25,11 @@ type Signed struct {
 	Class   Class // of the endpoint
 	profile *Profile
 	call    *Call
-	hidden  [][]byte // the keys and signatures in the request, in every form in which a response could repeat them
+	hidden  []string    // the keys and signatures in the request
+	secrets *redact.Set // of hidden; nil until it is needed
 	at      time.Time
 
-	tokens        []token // of the request and the response, in every such form
+	tokens        []token // of the request and the response, also escaped
 	hasFoundToken bool
 }
 
@@ -38,8 +40,8 @@ func newSigned(c *Call, r *wire.Parsed, placed []string) Signed {
 		s.addToken(t)
 	}
 	for _, text := range placed {
-		if len(text) >= secretfield.MinHidden && isAlphanumeric(text) { // as most keys and signatures are; no encoding changes such a text
-			s.hidden = append(s.hidden, []byte(text))
+		if len(text) >= secretfield.MinHidden && isAlphanumeric(text) { // as most keys and signatures are
+			s.addSecretToRedact(text)
 			continue
 		}
 		decoded, err := url.QueryUnescape(text)
@@ -82,24 +84,28 @@ func longestAlphanumericRun(secret string) string {
 	return withDigit
 }
 
-// addSecretToRedact adds a secret to those that RedactSecrets removes, in every form in which a response could contain it.
+// addSecretToRedact adds a secret to those that RedactSecrets removes.
 func (s *Signed) addSecretToRedact(secret string) {
-	for _, form := range secretfield.EscapedForms(secret) {
-		if !slices.ContainsFunc(s.hidden, func(known []byte) bool { return string(known) == form }) {
-			s.hidden = append(s.hidden, []byte(form))
+	if len(secret) >= secretfield.MinHidden && !slices.Contains(s.hidden, secret) {
+		s.hidden, s.secrets = append(s.hidden, secret), nil
+	}
+}
+
+// secretSet returns the secrets that RedactSecrets removes.
+func (s *Signed) secretSet() *redact.Set {
+	if s.secrets == nil {
+		s.secrets = &redact.Set{}
+		for _, text := range s.hidden {
+			s.secrets.Add(secretfield.ToRedact(text))
 		}
 	}
+	return s.secrets
 }
 
 // RedactSecrets redacts a response body or header from the broker. It removes the request's keys and signatures.
 // It also removes newly issued keys and tokens, which would let the caller bypass Warder.
 func (s *Signed) RedactSecrets(text []byte) []byte {
-	text = s.putStandIns(text)
-	for _, secret := range s.hidden {
-		if bytes.Contains(text, secret) {
-			text = bytes.ReplaceAll(text, secret, []byte(secretfield.Removed))
-		}
-	}
+	text = s.secretSet().Replace(s.putStandIns(text))
 	if s.mayContainUnknownToken() { // the token's name and position differ between brokers
 		text = longValue.ReplaceAll(text, []byte(`"`+secretfield.Removed+"${1}"))
 	}
@@ -125,12 +131,7 @@ func (p *Profile) RedactFields(text []byte) []byte {
 // IsSecretInName reports whether the name of a response's header contains one of the request's keys or signatures, or is that of
 // a login's token. It ignores case, because parsers of HTTP change the case of names.
 func (s *Signed) IsSecretInName(name string) bool {
-	for _, secret := range s.hidden {
-		if len(name) >= len(secret) && bytes.Contains(bytes.ToLower([]byte(name)), bytes.ToLower(secret)) {
-			return true
-		}
-	}
-	return s.profile != nil && s.profile.isTokenHeader(name)
+	return s.secretSet().Contains([]byte(name)) || s.profile != nil && s.profile.isTokenHeader(name)
 }
 
 // RedactBody is [Signed.RedactSecrets] for the response's body. Newly issued tokens and keys cannot be located in a body that is not JSON.
@@ -166,8 +167,8 @@ func (s *Signed) Call() *Call { return s.call }
 // At returns the time of signing.
 func (s *Signed) At() time.Time { return s.at }
 
-// Secrets returns the request's keys and signatures, in every form in which a response could repeat them. Callers must not modify them.
-func (s *Signed) Secrets() [][]byte { return s.hidden }
+// Secrets returns the request's keys and signatures. Callers must not modify them.
+func (s *Signed) Secrets() []string { return s.hidden }
 
 const (
 	// keptSecrets is how many secrets a connection never forgets, besides its tokens. Those of the login come first.
@@ -180,16 +181,9 @@ const (
 
 // StreamSecrets are the keys, signatures and tokens that a broker's frames could repeat. It is safe for concurrent use.
 type StreamSecrets struct {
-	mu      sync.Mutex
-	byStart map[[secretfield.MinHidden]byte][]*streamSecret // guarded by mu, like the fields below
-	count   int
-	swept   time.Time
-}
-
-type streamSecret struct {
-	text        []byte
-	replacement string
-	expires     time.Time // zero if the secret is kept
+	mu    sync.Mutex
+	set   redact.Set // guarded by mu, like swept
+	swept time.Time
 }
 
 // Add adds the secrets in a signed message.
@@ -197,81 +191,32 @@ func (s *StreamSecrets) Add(signed *Signed) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := signed.at
-	if now.Sub(s.swept) > secretLife/4 {
-		s.sweep(now)
+	if now.Sub(s.swept).Abs() > secretLife/4 {
+		s.swept = now
+		s.set.Sweep(now)
 	}
-	if len(signed.hidden) > 0 && s.count >= maxSecrets {
+	if len(signed.hidden) > 0 && s.set.Len() >= maxSecrets {
 		return wire.Malformedf("the connection has sent too many signed messages in a minute")
 	}
-	for _, token := range signed.tokens {
-		s.addOne([]byte(token.real), token.standIn, time.Time{}) // it outlives any signature
+	for _, token := range signed.tokens { // they outlive any signature
+		s.set.Add(redact.Secret{Text: token.real, Replacement: token.standIn, MayBeEncoded: true})
 	}
 	for _, text := range signed.hidden {
-		s.addOne(text, secretfield.Removed, now.Add(secretLife))
+		secret := secretfield.ToRedact(text)
+		if s.set.Len() >= keptSecrets {
+			secret.Expires, secret.MayBeEncoded = now.Add(secretLife), false
+		}
+		s.set.Add(secret)
 	}
 	return nil
-}
-
-// addOne adds a secret. With a zero time, it is kept.
-func (s *StreamSecrets) addOne(text []byte, replacement string, expires time.Time) {
-	if len(text) < secretfield.MinHidden {
-		return
-	}
-	start := [secretfield.MinHidden]byte(text)
-	list := s.byStart[start]
-	at := slices.IndexFunc(list, func(known *streamSecret) bool { return bytes.Equal(known.text, text) })
-	if at >= 0 {
-		if !list[at].expires.IsZero() {
-			list[at].expires = expires
-		}
-		return
-	}
-	added := &streamSecret{text: text, replacement: replacement}
-	if s.count++; s.count > keptSecrets {
-		added.expires = expires
-	}
-	if s.byStart == nil {
-		s.byStart = map[[secretfield.MinHidden]byte][]*streamSecret{}
-	}
-	list = append(list, added)
-	slices.SortStableFunc(list, func(a, b *streamSecret) int { return len(b.text) - len(a.text) }) // a secret can begin with another one
-	s.byStart[start] = list
-}
-
-func (s *StreamSecrets) sweep(now time.Time) {
-	s.swept = now
-	for start, list := range s.byStart {
-		left := slices.DeleteFunc(list, func(secret *streamSecret) bool { return !secret.expires.IsZero() && now.After(secret.expires) })
-		s.count -= len(list) - len(left)
-		if s.byStart[start] = left; len(left) == 0 {
-			delete(s.byStart, start)
-		}
-	}
 }
 
 // Remove returns the frame's data without the secrets. A binary frame keeps its length, because its format can state lengths.
 func (s *StreamSecrets) Remove(f framing.Frame) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var cleaned []byte
-	copied := 0
-	for at := 0; at+secretfield.MinHidden <= len(f.Data); at++ {
-		for _, secret := range s.byStart[[secretfield.MinHidden]byte(f.Data[at:])] {
-			if !bytes.HasPrefix(f.Data[at:], secret.text) {
-				continue
-			}
-			replacement := []byte(secret.replacement)
-			if f.IsBinary {
-				replacement = bytes.Repeat([]byte{'x'}, len(secret.text))
-			}
-			cleaned = append(append(cleaned, f.Data[copied:at]...), replacement...)
-			copied = at + len(secret.text)
-			at = copied - 1
-			break
-		}
+	if f.IsBinary {
+		return s.set.Blank(f.Data)
 	}
-	if copied == 0 {
-		return f.Data
-	}
-	return append(cleaned, f.Data[copied:]...)
+	return s.set.Replace(f.Data)
 }

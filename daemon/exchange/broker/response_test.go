@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -89,6 +90,7 @@ func TestCleanRemovesWhatTheBrokerRepeats(t *testing.T) {
 			}
 			for _, text := range []string{
 				secret, url.QueryEscape(secret), string(quoted), strings.ReplaceAll(string(quoted), "/", `\/`),
+				strings.ToUpper(secret), strings.ToLower(secret), asEntities(secret),
 				strings.NewReplacer("+", `\u002B`, "/", `\u002F`, "-", `\u002D`).Replace(secret), strings.NewReplacer("+", "%2b", "/", "%2f").Replace(secret),
 			} {
 				const before, after = `{"message":"invalid `, ` in your request"}`
@@ -98,6 +100,14 @@ func TestCleanRemovesWhatTheBrokerRepeats(t *testing.T) {
 			}
 		}
 	}
+}
+
+// asEntities escapes each character for HTML.
+func asEntities(text string) (escaped string) {
+	for _, c := range text {
+		escaped += "&#" + strconv.Itoa(int(c)) + ";"
+	}
+	return escaped
 }
 
 // Some endpoints return new keys or tokens. With them, a caller could send requests to the broker without Warder.

@@ -128,7 +128,8 @@ func (s *Signed) addToken(t token) {
 			s.tokens = append(s.tokens, token{standIn: t.standIn, real: form})
 		}
 	}
-	s.addSecretToRedact(longestAlphanumericRun(t.real)) // for other ways to escape it
+	s.addSecretToRedact(t.real) // for other ways to escape it
+	s.addSecretToRedact(longestAlphanumericRun(t.real))
 }
 
 // mayContainUnknownToken reports whether the response can contain a token that FindTokens has not found.

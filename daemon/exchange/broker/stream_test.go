@@ -104,7 +104,7 @@ func TestStreamRemovesSecretsLater(t *testing.T) {
 		}
 		signatures = append(signatures, message.Args[2])
 	}
-	for _, secret := range []string{"real-key/0123456789", `real-key\/0123456789`, "real-key%2F0123456789", signatures[0], signatures[150], signatures[199]} {
+	for _, secret := range []string{"real-key/0123456789", `real-key\/0123456789`, "real-key%2F0123456789", "REAL-KEY&#47;0123456789", signatures[0], signatures[150], signatures[199]} {
 		echo := []byte("a " + secret + secret + " b")
 		if got := stream.Redact(framing.Frame{Data: echo}).Data; string(got) != "a removed-by-warderremoved-by-warder b" {
 			t.Errorf("%s has become %s", echo, got)

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"
 	"warder/internal/fixwire"
+	"warder/internal/redact"
 )
 
 // Session is what Warder knows about one FIX connection of a bot. It converts messages. Its caller adds their headers and sends them.
@@ -41,8 +42,14 @@ type Session struct {
 	host    string // of the REST API
 	logon   fixmsg.Message
 
-	secrets atomic.Pointer[[]string] // of the real Logon, the longest first
+	secrets atomic.Pointer[logonSecrets]
 	pending pending
+}
+
+// logonSecrets are the secrets of the real Logon.
+type logonSecrets struct {
+	texts []string // the longest first
+	set   redact.Set
 }
 
 // New returns the session that a bot's Logon begins at host:port. It connects to nothing, and verifies nothing.
@@ -59,7 +66,7 @@ func New(p *broker.Profile, address string, logon fixmsg.Message) (*Session, err
 		return nil, wire.Malformedf("BeginString (8) must be %s", strings.Join(g.Versions, " or "))
 	}
 	s := &Session{gateway: g, broker: p, address: address, host: host, logon: logon}
-	s.secrets.Store(new([]string))
+	s.secrets.Store(&logonSecrets{})
 	return s, nil
 }
 
@@ -122,17 +129,18 @@ func (s *Session) Open(signed *broker.Signed) (address string, logon fixmsg.Mess
 			return "", nil, fmt.Errorf("%w: the credential is for the FIX gateway at %s", broker.ErrHost, address)
 		}
 	}
-	secrets := slices.Clone(*s.secrets.Load()) // of an earlier attempt
-	for _, secret := range signed.Secrets() {
-		secrets = append(secrets, string(secret))
-	}
+	secrets := slices.Concat(s.secrets.Load().texts, signed.Secrets())                     // with those of an earlier attempt
 	for _, tag := range []int{fixmsg.TagUsername, fixmsg.TagPassword, fixmsg.TagRawData} { // also if they are short
 		if value := fields.Get(tag); value != "" {
 			secrets = append(secrets, value)
 		}
 	}
 	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) })
-	s.secrets.Store(&secrets)
+	known := &logonSecrets{texts: secrets}
+	for _, text := range secrets {
+		known.set.Add(secretfield.ToRedact(text))
+	}
+	s.secrets.Store(known)
 	for _, tag := range []int{fixmsg.TagBeginString, fixmsg.TagMsgType, fixmsg.TagMsgSeqNum, fixmsg.TagSender, fixmsg.TagSendingTime, fixmsg.TagTarget} {
 		logon = append(logon, fixmsg.Field{Tag: tag, Value: fields.Get(tag)})
 	}
@@ -178,7 +186,7 @@ func (s *Session) Logout(fromBot fixmsg.Message) fixmsg.Message {
 // Redact returns a copy of a broker's message without the real key, passphrase and signature. A field that names the key gets the bot's value.
 func (s *Session) Redact(m fixmsg.Message) fixmsg.Message {
 	const accessKey, encodedText = 9407, 355
-	secrets, cleaned := *s.secrets.Load(), make(fixmsg.Message, 0, len(m))
+	secrets, cleaned := s.secrets.Load(), make(fixmsg.Message, 0, len(m))
 	for _, f := range m {
 		switch f.Tag {
 		case fixmsg.TagPassword, fixmsg.TagNewPassword:
@@ -193,8 +201,11 @@ func (s *Session) Redact(m fixmsg.Message) fixmsg.Message {
 			}
 			continue
 		}
-		for _, secret := range secrets {
-			if len(secret) >= secretfield.MinHidden || f.Tag == fixmsg.TagText || f.Tag == encodedText { // a short one would also match prices and IDs
+		if value := []byte(f.Value); secrets.set.Contains(value) {
+			f.Value = string(secrets.set.Replace(value))
+		}
+		for _, secret := range secrets.texts {
+			if len(secret) < secretfield.MinHidden && (f.Tag == fixmsg.TagText || f.Tag == encodedText) { // a short one would also match prices and IDs
 				f.Value = strings.ReplaceAll(f.Value, secret, secretfield.Removed)
 			}
 		}

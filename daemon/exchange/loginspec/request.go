@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"
+	"warder/internal/redact"
 )
 
 // The limits of a token's lifetime. A broker's answer outside them counts as the nearer limit.
@@ -191,18 +192,17 @@ func (x *TokenExchange) ReadAnswer(header http.Header, body []byte) TokenAnswer 
 	if seconds, err := strconv.ParseFloat(wire.TextAt(root, x.template.ExpiresIn), 64); err == nil && seconds > 0 {
 		a.Lifetime = max(minTokenLifetime, time.Duration(min(seconds, maxTokenLifetime.Seconds()))*time.Second)
 	}
-	secrets := slices.Concat(x.fields.EscapedSecrets(), x.fields.WithTokens(a.Tokens).EscapedSecrets())
-	hasSecret := func(text []byte) bool {
-		return slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(string(text), secret) })
-	}
+	var secrets redact.Set
+	x.fields.AddSecretsTo(&secrets)
+	x.fields.WithTokens(a.Tokens).AddSecretsTo(&secrets)
 	for _, pointer := range x.template.publicPointers() {
 		found, exists := wire.ValueAt(root, pointer)
-		if text, err := json.Marshal(found); exists && err == nil && len(text) <= maxPublic && !hasSecret(text) {
+		if text, err := json.Marshal(found); exists && err == nil && len(text) <= maxPublic && !secrets.Contains(text) {
 			a.Public[MemberName(pointer)] = text
 		}
 	}
 	for _, pointer := range []string{"/errorCode", "/error"} {
-		if code := wire.TextAt(root, pointer); wire.IsSafeIdentifier(code) && !hasSecret([]byte(code)) {
+		if code := wire.TextAt(root, pointer); wire.IsSafeIdentifier(code) && !secrets.Contains([]byte(code)) {
 			a.ErrorCode = code
 		}
 	}

@@ -3,16 +3,15 @@ package secretfield
 
 import (
 	"crypto"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"net/url"
 	"regexp"
 	"strings"
 
 	"warder/daemon/core/problem"
+	"warder/internal/redact"
 )
 
 // APIKey is the field that identifies a key pair to the broker. Every profile has it.
@@ -81,14 +80,13 @@ func (f *Fields) Wipe() {
 	}
 }
 
-// EscapedSecrets returns the EscapedForms of all fields but the account's ID.
-func (f *Fields) EscapedSecrets() (forms []string) {
+// AddSecretsTo adds all fields but the account's ID to a set.
+func (f *Fields) AddSecretsTo(secrets *redact.Set) {
 	for name := range f.values {
 		if name != AccountID {
-			forms = append(forms, EscapedForms(f.Text(name))...)
+			secrets.Add(ToRedact(f.Text(name)))
 		}
 	}
-	return forms
 }
 
 // WithTokens returns a copy of the fields that also has a login's tokens.
@@ -125,13 +123,9 @@ func NormalizeAddress(text []byte) (string, error) {
 const Removed = "removed-by-warder"
 
 // MinHidden is the minimum length of a value that RedactSecrets removes. Shorter values would also match harmless text.
-const MinHidden = 8
+const MinHidden = redact.MinLength
 
-// EscapedForms returns each form in which a response could contain a secret. It returns none for one that is shorter than MinHidden.
-func EscapedForms(secret string) []string {
-	if len(secret) < MinHidden {
-		return nil
-	}
-	quoted, _ := json.Marshal(secret) // cannot fail for a string
-	return []string{secret, url.QueryEscape(secret), strings.ReplaceAll(secret, "/", `\/`), string(quoted[1 : len(quoted)-1])}
+// ToRedact returns a secret that a response must not repeat, in any encoding.
+func ToRedact(secret string) redact.Secret {
+	return redact.Secret{Text: secret, Replacement: Removed, MayBeEncoded: true}
 }
