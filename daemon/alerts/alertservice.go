@@ -107,6 +107,7 @@ func (w *watcher) addStatus(ctx context.Context, status *warderv1.GetStatusRespo
 	if count > 0 {
 		status.Warnings = append(status.Warnings, fmt.Sprintf("alerts are open (%d): read them with warder alert list, and acknowledge them", count))
 	}
+	status.Warnings = append(status.Warnings, w.blockedBots(ctx)...)
 	w.warnOfUnreviewed(ctx, status)
 }
 

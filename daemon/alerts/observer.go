@@ -36,6 +36,7 @@ type Observer struct {
 	alerts    *watch.Store
 	collector *detect.Collector
 	feeds     detect.Feeds
+	blockades blockades
 	transfers *review.Transfers
 	nodeName  string
 	clock     func() time.Time
@@ -115,6 +116,7 @@ func (w *Observer) SawRequest(o gateway.Observed) {
 		}
 		addOrders(&r, &o)
 	}
+	w.blockades.note(&o, r.Time)
 	w.collector.Add(&r)
 }
 

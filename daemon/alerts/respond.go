@@ -53,7 +53,6 @@ func (w *watcher) auditResponse(ctx context.Context, a *watch.Alert, action poli
 
 // halt sets a.Halted if a halt is in force afterwards.
 func (w *watcher) halt(ctx context.Context, a *watch.Alert) (outcome string, err error) {
-	flag := "--identity " + a.Identity.String()
 	scope, on := risk.Scope{Identity: a.Identity}, policy.Resource{Type: policy.Namespace, Namespace: a.Namespace}
 	if a.Identity == (identity.Principal{}) {
 		of, err := parseHandle(a.Credential)
@@ -61,7 +60,7 @@ func (w *watcher) halt(ctx context.Context, a *watch.Alert) (outcome string, err
 			return "", err
 		}
 		scope = risk.Scope{Namespace: of.Namespace, Credential: of.Name}
-		on.Type, on.Name, flag = policy.Credential, of.Name, "--credential "+a.Credential
+		on.Type, on.Name = policy.Credential, of.Name
 	}
 	if err := w.auditResponse(ctx, a, policy.TradingHalt, on); err != nil {
 		return "", err
@@ -77,7 +76,7 @@ func (w *watcher) halt(ctx context.Context, a *watch.Alert) (outcome string, err
 		return "", err
 	}
 	a.Halted = &scope
-	return fmt.Sprintf(`Trading is halted as reduce-only until "warder resume %s", except in markets where Warder recognizes no exit.`, flag), nil
+	return fmt.Sprintf(`Trading is halted as reduce-only until "warder resume%s", except in markets where Warder recognizes no exit.`, flagsOf(scope)), nil
 }
 
 // suspend disables an identity, unless that could lock the administrators out or take a bot's exit away.

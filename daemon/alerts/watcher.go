@@ -136,6 +136,7 @@ func (w *watcher) raiseAndRespond(ctx context.Context) error {
 		case <-tick.C:
 			w.queue(w.feeds.Step(w.node.Clock())...)
 			w.queue(w.newLeaseMisuses()...)
+			w.queue(w.blockades.findings(w.node.Clock(), w.nodeName, w.trading.Risk.Halts())...)
 		}
 	}
 }

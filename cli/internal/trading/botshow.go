@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
@@ -127,6 +131,7 @@ type botReport struct {
 	Account       json.Marshaler `json:"account"`
 	MayTrade      []string       `json:"mayTrade"`
 	Halts         []string       `json:"halts"`
+	Blocked       []string       `json:"blocked"`
 	EntriesStop   []string       `json:"entriesStop"`
 	DeadMan       []string       `json:"deadMan"`
 	Readings      []string       `json:"readings"`
@@ -168,7 +173,26 @@ func showBot(c *session.Client) (err error) {
 		MayTrade: f.mayTrade(), Halts: f.halts(), EntriesStop: f.entriesStop(), Readings: f.readings(), AtRisk: f.atRisk(), SameAccount: f.sameAccount(), MissingLimits: f.missingLimits(),
 		DeadMan: f.deadMan(),
 	}
+	if r.Blocked, err = f.bot.blocked(ctx, c); err != nil {
+		return err
+	}
 	return c.Show(r, r.addRows)
+}
+
+// blocked returns what the open alerts say about the bot's refused exits and entries. A caller who may not read alerts gets nothing.
+func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, error) {
+	open, err := session.FetchAllPages(ctx, client.Service(c.Client, warderv1connect.NewAlertServiceClient).ListAlerts,
+		&warderv1.ListAlertsRequest{Namespace: b.namespace, State: warderv1.AlertState_ALERT_STATE_OPEN})
+	summaries := []string{}
+	if errors.Is(err, client.ErrPermissionDenied) {
+		return summaries, nil
+	}
+	for _, a := range open.GetAlerts() {
+		if (a.GetKind() == "refused-exit" || a.GetKind() == "blocked-entries") && proto.Equal(a.GetIdentity(), b.principal()) {
+			summaries = append(summaries, a.GetSummary())
+		}
+	}
+	return summaries, err
 }
 
 func (r botReport) addRows(t *output.Table) {
@@ -186,7 +210,7 @@ func (r botReport) addRows(t *output.Table) {
 		title string
 		lines []string
 	}{
-		{"may trade", r.MayTrade}, {"halted", r.Halts}, {"entries stop", r.EntriesStop}, {"dead-man switch", r.DeadMan}, {"readings", r.Readings},
+		{"blocked", r.Blocked}, {"may trade", r.MayTrade}, {"halted", r.Halts}, {"entries stop", r.EntriesStop}, {"dead-man switch", r.DeadMan}, {"readings", r.Readings},
 		{"at risk if hostile", r.AtRisk}, {"same account", r.SameAccount}, {"missing limits", missing},
 	} {
 		for i, line := range section.lines {

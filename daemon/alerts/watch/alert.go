@@ -152,7 +152,7 @@ func newAlert(f *detect.Finding, now time.Time) (a Alert, err error) {
 	var id [6]byte
 	_, _ = rand.Read(id[:]) // it never fails
 	a = Alert{
-		ID: hex.EncodeToString(id[:]), Subject: f.Subject(), Kind: f.Kind, Credential: f.Credential, Symbol: oneLine(f.Symbol), Summary: oneLine(f.Summary),
+		ID: hex.EncodeToString(id[:]), Subject: f.Subject(), Kind: f.Kind, Credential: f.Credential, Symbol: OneLine(f.Symbol), Summary: OneLine(f.Summary),
 		Evidence: f.Evidence, Raised: now.UTC(), LastSeen: f.Time.UTC(), Count: 1,
 	}
 	if a.Namespace, err = identity.ParseName(f.Namespace()); err != nil {
@@ -161,8 +161,8 @@ func newAlert(f *detect.Finding, now time.Time) (a Alert, err error) {
 	return a, a.Identity.UnmarshalText([]byte(f.Identity))
 }
 
-// oneLine removes what could hide or reorder text, and bounds the length.
-func oneLine(text string) string {
+// OneLine removes what could hide or reorder text, and bounds the length.
+func OneLine(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
 			return '?'
@@ -190,6 +190,9 @@ func (a *Alert) join(tx *kv.Tx, later *Alert) (isJoined bool, err error) {
 		return true, nil
 	}
 	a.Count, a.LastSeen, a.Evidence = a.Count+1, later.LastSeen, append(a.Evidence, later.Evidence...)
+	if a.Kind.IsAboutRefusal() { // the cause, and the command that helps, can have changed
+		a.Summary, a.Credential = later.Summary, later.Credential
+	}
 	if extra := len(a.Evidence) - maxEvidence; extra > 0 { // keep the first and the last
 		a.Evidence = slices.Delete(a.Evidence, maxEvidence/2, maxEvidence/2+extra)
 	}

@@ -1,12 +1,15 @@
 package gateway
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"net/netip"
+	"slices"
 
 	protocol "warder/api/gateway"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 )
@@ -18,18 +21,59 @@ type Observed struct {
 	Sender      identity.Principal
 	Certificate [sha256.Size]byte // its hash
 	Credential  credential.Handle
+	Exchange    string // the name of the credential's profile; empty without a Purpose
+	Purpose     Purpose
 	Call        *broker.Call // nil if the request could not be parsed or verified
 	Outcome     protocol.Outcome
-	Status      int   // of the broker's response
-	Refusal     error // why Warder has refused the request, or nil
+	Status      int    // of the broker's response
+	Refusal     error  // why Warder has refused the request, or nil
+	Explanation string // of Refusal, as the bot gets it
 	Settlement  risk.Settlement
 }
 
-func (o *order) observe(result *Result) {
-	if o.cfg.Observe != nil && o.sender != (identity.Principal{}) {
-		o.cfg.Observe(Observed{
-			ID: o.request.ID, Remote: o.request.Remote, Sender: o.sender, Certificate: o.certificate, Credential: o.credential, Call: o.call.Call,
-			Outcome: result.Outcome, Status: result.Status, Refusal: result.Err, Settlement: o.settlement,
-		})
+// Purpose says what a bot seems to want with a request. A limit may not be able to prove it. It is 0 for reads and transfers, and for requests
+// that cannot be parsed.
+type Purpose uint8
+
+// The purposes.
+const (
+	ToEnter   Purpose = iota + 1
+	ToExit            // also to cancel
+	ToPrepare         // by a setting, such as the leverage
+)
+
+func purposeOf(call *broker.Call) Purpose {
+	seemsExit := func(o trade.OrderFacts) bool {
+		return o.Effect == trade.Reduces || o.ReducesInMode != "" || o.Kind == trade.Spot && o.Side == "sell"
 	}
+	switch {
+	case call == nil || call.SetsTimer():
+		return 0
+	case call.Class() == broker.ClassCancel || call.Effect() == trade.Stops:
+		return ToExit
+	case call.Class() != broker.ClassTrade:
+		return 0
+	case call.Effect() == trade.Setting:
+		return ToPrepare
+	case call.Effect() == trade.Reduces || slices.ContainsFunc(call.Orders(), seemsExit):
+		return ToExit
+	}
+	return ToEnter
+}
+
+func (o *order) observe(result *Result) {
+	if o.cfg.Observe == nil || o.sender == (identity.Principal{}) {
+		return
+	}
+	observed := Observed{
+		ID: o.request.ID, Remote: o.request.Remote, Sender: o.sender, Certificate: o.certificate, Credential: o.credential, Call: o.call.Call,
+		Purpose: purposeOf(cmp.Or(o.call.Call, o.unverified)), Outcome: result.Outcome, Status: result.Status, Refusal: result.Err, Settlement: o.settlement,
+	}
+	if observed.Purpose != 0 {
+		observed.Exchange = o.profile.Name
+	}
+	if result.Err != nil {
+		_, observed.Explanation = o.cfg.Explain(result.Err)
+	}
+	o.cfg.Observe(observed)
 }

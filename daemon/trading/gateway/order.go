@@ -38,6 +38,7 @@ type order struct {
 	profile     *broker.Profile
 	destination credential.Destination // zero for the node's own requests
 	unstoredKey *secretfield.Fields    // see Account.Key
+	unverified  *broker.Call           // as the bot has sent it; only for alerts
 	call        broker.LeasedCall
 	charge      rateLimitCharge
 

@@ -201,6 +201,7 @@ func (o *order) verify(scope *leased.Scope) (verified broker.LeasedCall, err err
 	if err != nil {
 		return verified, err
 	}
+	o.unverified = call
 	if verified, err = scope.Verify(call, o.profile, o.cfg.Clock()); err != nil {
 		return verified, err
 	}

@@ -36,6 +36,8 @@ const (
 	ManySecrets     Kind = "many-secrets"
 	FirstUse        Kind = "first-use"
 	Decoy           Kind = "decoy"
+	RefusedExit     Kind = "refused-exit"
+	BlockedEntries  Kind = "blocked-entries"
 )
 
 // Description says what a kind of alert is about.
@@ -65,6 +67,8 @@ func Kinds() []Description {
 		{ManySecrets, "far more secrets are read than usual"},
 		{FirstUse, "an identity reads a secret for the first time"},
 		{Decoy, "somebody tries to use a decoy credential"},
+		{RefusedExit, "Warder refuses a bot's exit or cancellation"},
+		{BlockedEntries, "Warder refuses all entries of a bot for a minute"},
 	}
 }
 
@@ -77,6 +81,9 @@ func (k Kind) Exists() bool {
 func (k Kind) IsAboutAccount() bool {
 	return k == ForeignOrder || k == ForeignTransfer || k == KeyChange
 }
+
+// IsAboutRefusal reports whether alerts of the kind say why a bot is blocked, and name the command that helps.
+func (k Kind) IsAboutRefusal() bool { return k == RefusedExit || k == BlockedEntries }
 
 // Evidence names the audit record of a request.
 type Evidence struct {

@@ -1,0 +1,80 @@
+package alerts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/cluster"
+	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/risk"
+)
+
+// observed returns a request of a bot. Its refusal can be nil.
+func observed(purpose gateway.Purpose, refusal error) *gateway.Observed {
+	namespace, name := identity.MustName("trading"), identity.MustName("grid")
+	return &gateway.Observed{
+		Sender: identity.Principal{Kind: identity.Workload, Namespace: namespace, Name: name}, Credential: credential.Handle{Namespace: namespace, Name: name},
+		Exchange: "binance", Purpose: purpose, Refusal: refusal, Explanation: fmt.Sprint(refusal),
+	}
+}
+
+func TestWhenABotIsBlocked(t *testing.T) {
+	exit, entry, setting := observed(gateway.ToExit, risk.ErrLimit), observed(gateway.ToEnter, risk.ErrLimit), observed(gateway.ToPrepare, risk.ErrLimit)
+	elsewhere := observed(gateway.ToExit, fmt.Errorf("only the leader sends it: %w", cluster.ErrNoLeader))
+	passed := func(purpose gateway.Purpose) *gateway.Observed { return observed(purpose, nil) }
+	for name, c := range map[string]struct {
+		bySecond map[int]*gateway.Observed
+		want     string
+	}{
+		"the first exit":           {map[int]*gateway.Observed{0: exit}, "0 refused-exit"},
+		"exits, once a minute":     {map[int]*gateway.Observed{0: exit, 1: exit, 59: exit, 60: exit}, "0 refused-exit, 60 refused-exit"},
+		"an exit for another node": {map[int]*gateway.Observed{0: elsewhere}, ""},
+		"a read":                   {map[int]*gateway.Observed{0: observed(0, access.ErrDenied), 60: observed(0, access.ErrDenied)}, ""},
+		"entries for a minute":     {map[int]*gateway.Observed{0: entry, 59: entry, 60: entry, 61: entry}, "60 blocked-entries"},
+		"an entry passes between":  {map[int]*gateway.Observed{0: entry, 30: passed(gateway.ToEnter), 60: entry}, ""},
+		"others pass between":      {map[int]*gateway.Observed{0: entry, 20: passed(gateway.ToExit), 30: passed(gateway.ToPrepare), 300: entry}, "300 blocked-entries"},
+		"the leverage":             {map[int]*gateway.Observed{0: setting, 60: setting}, "60 blocked-entries"},
+		"entries hours apart":      {map[int]*gateway.Observed{0: entry, 7200: entry}, ""},
+	} {
+		var b blockades
+		var got []string
+		for second := range 7201 {
+			if now := time.Unix(1_800_000_000+int64(second), 0); c.bySecond[second] != nil {
+				b.note(c.bySecond[second], now)
+				for _, f := range b.findings(now, "one", nil) {
+					got = append(got, fmt.Sprint(second, " ", f.Kind))
+				}
+			}
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAlertOfABlockedBotNamesACommand(t *testing.T) {
+	namespace := identity.MustName("trading")
+	halts := []risk.Halt{{Scope: risk.Scope{Broker: "kraken"}}, {Scope: risk.Scope{Namespace: namespace}, ReduceOnly: true}, {Scope: risk.Scope{Namespace: namespace, Broker: "binance"}}}
+	for refusal, want := range map[error]string{
+		risk.ErrHalted:   `"warder resume --credential 'trading/*' --exchange binance"`,
+		access.ErrDenied: `"warder policy list --namespace trading"`,
+		broker.ErrClock:  `"warder diagnose"`,
+		fmt.Errorf("%w: %s", risk.ErrLimit, strings.Repeat("ä", 1000)): `"warder limit set trading/grid"`,
+	} {
+		var b blockades
+		now := time.Unix(1_800_000_000, 0)
+		b.note(observed(gateway.ToExit, refusal), now)
+		findings := b.findings(now, "one", halts)
+		if !slices.ContainsFunc(findings, func(f detect.Finding) bool { return strings.Contains(f.Summary, want) && len(f.Summary) < 600 }) {
+			t.Errorf("%.40s: got %v, want %s", refusal, findings, want)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package bots_test
+
+import (
+	"crypto/tls"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"warder/internal/stubexchange/engine"
+)
+
+func TestRefusedExitIsReportedWithItsRemedy(t *testing.T) {
+	f := newFixture(t)
+	f.startNode(t)
+	s := f.newSession(t, f.exchanges[slices.IndexFunc(f.exchanges, func(e *exchange) bool { return e.name == "binance" })], rand.New(rand.NewPCG(1, 1)), environment{})
+	u, instruments := f.newUser(t, s.key), s.allowedInstruments()
+	spot := instruments[slices.IndexFunc(instruments, func(i engine.Instrument) bool { return i.Market == "spot" })]
+	u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
+	u.run("status", "!refused")
+	u.run("bot show grid", "!blocked")
+
+	certificate, err := tls.LoadX509KeyPair(u.dir+"/a/certificate.pem", u.dir+"/a/key.pem")
+	must(t, err)
+	f.bot = f.dial(&certificate)
+	s.createLease()
+	if a := s.send(s.plainRequest(spot, engine.Buy, 100, -0.001)); !a.isAdmitted() {
+		t.Fatalf("an entry: got %+v", a)
+	}
+	u.run("halt --identity workload:trading/grid --symbol BTC/USDT --reason rumours")
+	if a := s.send(s.plainRequest(spot, engine.Sell, 50, -0.001)); a.isAdmitted() {
+		t.Fatal("an exit has passed a full halt")
+	}
+	summary := awaitAlert(t, f.operator, "refused-exit").GetSummary()
+	u.run("status", summary, "rumours")
+	u.run("bot show grid", summary)
+
+	_, command, _ := strings.Cut(summary, `"warder `)
+	command, _, _ = strings.Cut(command, `"`)
+	u.run(command)
+	if a := s.send(s.plainRequest(spot, engine.Sell, 50, -0.001)); !a.isAdmitted() {
+		t.Errorf("after warder %s, the exit got %+v", command, a)
+	}
+	u.run("alert ack " + awaitAlert(t, f.operator, "refused-exit").GetId())
+	u.run("bot show grid", "!"+summary)
+}
