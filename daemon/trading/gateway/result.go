@@ -14,6 +14,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/risk"
 	"warder/internal/publicip"
 )
 
@@ -31,7 +32,7 @@ type Result struct {
 	Host    string
 	// RetryAfter is how long the bot should wait before it repeats an unsent request, or 0.
 	RetryAfter time.Duration
-	// OnAllNodes means that no other node would send the request earlier.
+	// OnAllNodes means that the agent should try no other node, and the bot gets the broker's code for too many requests.
 	OnAllNodes bool
 }
 
@@ -67,6 +68,9 @@ func (o *order) refused(err error) Result {
 	if reason.Lookup(why).Retry != reason.Never {
 		result.Outcome, result.OnAllNodes = protocol.Unsent, errors.Is(err, errCredentialLimit)
 		result.RetryAfter, _ = ratelimit.RetryAfter(err)
+	}
+	if errors.As(err, new(risk.PassingError)) {
+		result.Outcome, result.OnAllNodes, result.RetryAfter = protocol.Unsent, true, time.Second
 	}
 	return result
 }

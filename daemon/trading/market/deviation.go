@@ -3,6 +3,7 @@ package market
 import (
 	"context"
 	"errors"
+	"time"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -15,11 +16,36 @@ import (
 // A limit price behind a trigger is compared with the price at which the trigger fires. An order with alternatives or attached orders has the
 // largest of their deviations and its own.
 //
-// The error wraps [ErrUnknown] if the prices are not known.
+// The error wraps [ErrUnknown] if the prices are not known. It is a [*StaleError] if only a fresh price is missing.
 func (s *Prices) Deviation(ctx context.Context, o trade.OrderFacts) (money.Amount, error) {
-	deviation, err := largestDeviation(&o, s.pricesNow(ctx, &o))
-	return deviation, unknown(err)
+	var priceErr error
+	deviation, err := largestDeviation(&o, func() (now priceRange, _ error) {
+		now, priceErr = s.pricesNow(ctx, &o)()
+		return now, priceErr
+	})
+	if priceErr == nil || o.Market == nil {
+		return deviation, unknown(err)
+	}
+	stale := &StaleError{error: unknown(priceErr)}
+	if last, age := s.lastKnownPrice(ctx, o.Market, o.Symbol); !last.IsZero() {
+		stale.HasPrice, stale.Age = true, age
+		if stale.Deviation, err = largestDeviation(&o, func() (priceRange, error) { return priceRange{last, last}, nil }); err != nil {
+			return money.Amount{}, unknown(err)
+		}
+	}
+	return money.Amount{}, stale
 }
+
+// StaleError means that there is no fresh price to compare an order with.
+type StaleError struct {
+	error
+	// HasPrice means that the node has an older price. Deviation is the order's deviation from it.
+	HasPrice  bool
+	Age       time.Duration
+	Deviation money.Amount
+}
+
+func (e *StaleError) Unwrap() error { return e.error }
 
 // largestDeviation checks an order with all its parts. before is where the market is when the order becomes active.
 func largestDeviation(o *trade.OrderFacts, before lazyRange) (money.Amount, error) {

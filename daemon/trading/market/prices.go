@@ -106,7 +106,7 @@ func (s *Prices) fetch(ctx context.Context, p *page) {
 		rows, err = readRows(p.listing, body)
 	}
 	if p.update(rows, made, err != nil) {
-		s.cfg.Logger.WarnContext(ctx, "cannot read prices or sizes of contracts; orders that need them are refused", "url", p.url, "error", err)
+		s.cfg.Logger.WarnContext(ctx, "cannot read prices or sizes of contracts; entries that need them are refused", "url", p.url, "error", err)
 	}
 }
 
@@ -129,19 +129,26 @@ func (s *Prices) keepPolling(p *page) (sameHost int) {
 	return sameHost
 }
 
+// sourceOf returns the page of a listing that describes a symbol, and the function that fetches it.
+func (s *Prices) sourceOf(ctx context.Context, l *trade.Listing, symbol string) (pageKey, FetchFunc, error) {
+	address, err := l.URLFor(symbol)
+	key := pageKey{url: address, own: l.Own}
+	if err != nil || !l.NeedsKey {
+		return key, s.cfg.Fetch, err
+	}
+	signed, hasKey := ctx.Value(signedFetchKey{}).(signedFetch)
+	if !hasKey {
+		return key, nil, errors.New("the exchange shows this price only to callers with a key")
+	}
+	key.credential = signed.credential.String()
+	return key, signed.fetch, nil
+}
+
 // lookUpSymbol returns the description of a symbol in a listing. It waits for at most maxWait.
 func (s *Prices) lookUpSymbol(ctx context.Context, l *trade.Listing, pace refreshSchedule, symbol string) (*symbolRow, error) {
-	address, err := l.URLFor(symbol)
+	key, fetch, err := s.sourceOf(ctx, l, symbol)
 	if err != nil {
 		return nil, err
-	}
-	key, fetch := pageKey{url: address, own: l.Own}, s.cfg.Fetch
-	if l.NeedsKey {
-		signed, hasKey := ctx.Value(signedFetchKey{}).(signedFetch)
-		if !hasKey {
-			return nil, errors.New("the exchange shows this price only to callers with a key")
-		}
-		key.credential, fetch = signed.credential.String(), signed.fetch
 	}
 	p, isNew := s.getOrAddPage(l, key, pace, fetch)
 	if latest, _ := p.state(); p.isFresh(latest) { // the usual case needs no timer
@@ -202,6 +209,28 @@ func (s *Prices) lastPrice(ctx context.Context, market *trade.Market, symbol str
 	if err != nil {
 		return none, err
 	}
+	return priceIn(row, ticker)
+}
+
+// lastKnownPrice is like lastPrice, but accepts a price of any age, and does not wait. It returns 0 if the node has none.
+func (s *Prices) lastKnownPrice(ctx context.Context, market *trade.Market, symbol string) (price money.Amount, age time.Duration) {
+	key, _, err := s.sourceOf(ctx, &market.Ticker.Listing, symbol)
+	s.mu.Lock()
+	p := s.pages[key]
+	s.mu.Unlock()
+	if err != nil || p == nil {
+		return money.Amount{}, 0
+	}
+	latest, _ := p.state()
+	if row := latest.rows.find(symbol); row != nil {
+		if price, err := priceIn(row, &market.Ticker); err == nil {
+			return price, time.Since(latest.current)
+		}
+	}
+	return money.Amount{}, 0
+}
+
+func priceIn(row *symbolRow, ticker *trade.Ticker) (money.Amount, error) {
 	price, err := row.parseOnce(ticker.Price, func() (parsedNumber, error) {
 		number, err := parsePositive(wire.TextAt(row.fields, ticker.Price))
 		return parsedNumber{number: number}, err

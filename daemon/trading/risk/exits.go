@@ -176,7 +176,7 @@ func (c *exitCounter) count(l *Limit, orders int, sender identity.Principal, now
 			next.sent = next.sent.Add(before.sent)
 		}
 		if allowance.Less(next.sent) {
-			return l.exceededError("%s: at most %s that reduce a position or change a setting", least.rate, allowance)
+			return PassingError{l.exceededError("%s: at most %s that reduce a position or change a setting", least.rate, allowance)}
 		}
 		c.counts[key] = next
 	}

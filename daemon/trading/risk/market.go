@@ -48,6 +48,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 			margin = money.Max(margin, l.marketOrderMargin())
 		}
 	}
+	began := time.Now()
 	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), longestWeighing)
 	defer cancel()
 	for i := range a.orders {
@@ -55,10 +56,8 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 		if o.Effect == trade.Setting {
 			continue
 		}
-		for _, l := range a.limits {
-			if err := l.checkCollar(ctx, a.cfg.Market, &o.OrderFacts); err != nil {
-				return nil, err
-			}
+		if err := a.checkCollar(ctx, &o.OrderFacts, began); err != nil {
+			return nil, err
 		}
 		if o.Effect != trade.Increases {
 			continue
@@ -108,18 +107,3 @@ func (a *admission) hasLowestPrice(o *trade.OrderFacts) bool {
 }
 
 func (l *Limit) marketOrderMargin() money.Amount { return cmp.Or(l.MarketOrderMargin, money.Int(5)) }
-
-// checkCollar refuses an order with a limit price that is too far from the market's price.
-func (l *Limit) checkCollar(ctx context.Context, prices Market, order *trade.OrderFacts) error {
-	if l.MaxPriceDeviation.IsZero() {
-		return nil
-	}
-	deviation, err := prices.Deviation(ctx, *order)
-	if err != nil {
-		return l.exceededError("the price of orders is limited, and the price of this order cannot be checked: %w", err)
-	}
-	if l.MaxPriceDeviation.Less(deviation) {
-		return l.exceededError("a price may be at most %s%% worse than the market's price, and this one is %s%% worse", l.MaxPriceDeviation, deviation)
-	}
-	return nil
-}

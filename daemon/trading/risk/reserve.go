@@ -24,6 +24,8 @@ type Request struct {
 	Effect     trade.Effect       // from [broker.Call.Effect]
 	Orders     []trade.OrderFacts // from [broker.Call.Orders]
 	SetsTimer  bool               // from [broker.Call.SetsTimer]
+	// MayOmitPrices, if set, reports whether the policies would also permit the orders as market orders.
+	MayOmitPrices func() bool
 }
 
 // order is one order of a request. Its Effect is what Warder has proved, with the account's mode and the bot's own coins.
