@@ -31,6 +31,8 @@ const (
 var (
 	ErrKeyRefused = problem.Public(problem.IllegalState, "the new key has failed its check, so the old one stays active",
 		problem.Hint("correct the key, its permissions or its list of addresses at the exchange; to store it anyway, add --no-check"))
+	errKeyUnproven = problem.Public(problem.IllegalState, "the exchange has given no clear answer about the new key, so the old one stays active",
+		problem.Hint("try again later; to store the key unproven, leave out --require-check"))
 	ErrNoCheck = problem.Public(problem.InvalidArgument, "Warder knows no harmless request for this credential")
 )
 
@@ -148,6 +150,9 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 			r.Warnings = []string{"the new key was not tried, because Warder knows no harmless request for " + d.Profile.Title}
 		case result.isRejected || change.NeedsProof:
 			_, _ = c.record(ctx, before, func(known *KeyCheck) { known.RefusedRotation = result.Failure }) // the caller learns of it anyway
+			if !result.isRejected {
+				return fmt.Errorf("%w: %s", errKeyUnproven, result.Failure.Message)
+			}
 			return fmt.Errorf("%w: %s", ErrKeyRefused, result.Failure.Message)
 		default:
 			if change.IsDefaultGrace {
