@@ -17,7 +17,7 @@ func ParseAmount(text string) (money.Amount, error) {
 	}
 	a, _ := money.ParsePlain(text)
 	if a.IsZero() && text != "" && text != "0" {
-		return a, invalid("%.32q is not a plain decimal number above 0, with at most 64 digits on each side of the point", text)
+		return a, invalid("%.32q is not a plain decimal number above 0, such as 1000.5", text)
 	}
 	return a, nil
 }
