@@ -44,7 +44,13 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 // dropHarmlessSettings removes a leverage and a margin mode from a setting's facts, if they add no risk to the symbol's open positions.
 // Bots repeat these settings between cancelling a stop and placing the next one.
 func (a *admission) dropHarmlessSettings(ctx context.Context, o *order) {
-	if o.Symbol == "" || o.Kind != trade.Futures || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.checkLeverage(o) != nil }) {
+	if o.Symbol == "" || o.Kind != trade.Futures || len(a.limits) == 0 {
+		return
+	}
+	if !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.checkLeverage(o) != nil }) {
+		if !o.Leverage.IsZero() {
+			a.ledger.ForgetPositions(a.request.Credential, o.Symbol)
+		}
 		return
 	}
 	positions := a.ledger.Positions(ctx, a.request.Credential, o.Symbol)

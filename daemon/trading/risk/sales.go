@@ -51,7 +51,7 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 // leeway returns what all limits of the request let a sale take beyond the bot's confirmed coins.
 func (a *admission) leeway() ledger.Leeway {
 	leeway := ledger.Leeway{Fees: !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoFeeExcess })}
-	if slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.needsReading() && !l.SellInDoubt }) {
+	if slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.hasMoney() && !l.SellInDoubt }) {
 		return leeway
 	}
 	for _, l := range a.limits {

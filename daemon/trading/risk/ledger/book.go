@@ -49,12 +49,12 @@ type book struct {
 	hasChanged bool // an order was placed or cancelled through this node since lastRead began
 	modes      []string
 	modesRead  time.Time
-	refunds    map[string]refund           // by the key of the order
-	positions  map[string][]trade.Position // by symbol, as this node has last read them
+	refunds    map[string]refund        // by the key of the order
+	positions  map[string]readPositions // by symbol, as this node has last read them
 }
 
 func newBook(l *Ledger, of credential.Handle) *book {
-	return &book{Ledger: l, of: of, writing: make(turn, 1), reading: make(turn, 1), copy: &record{Credential: of}, allowances: map[place]*allowance{}, positions: map[string][]trade.Position{}, refunds: map[string]refund{}}
+	return &book{Ledger: l, of: of, writing: make(turn, 1), reading: make(turn, 1), copy: &record{Credential: of}, allowances: map[place]*allowance{}, positions: map[string]readPositions{}, refunds: map[string]refund{}}
 }
 
 // turn is a lock for which a caller can stop waiting.

@@ -122,7 +122,7 @@ func (r *record) allowsInDoubt(sale *order, lacking money.Amount, d *doubt) bool
 		return false
 	}
 	for _, bound := range d.bounds {
-		worst := lacking.Add(own.Oversold).Mul(d.price)
+		worst := lacking.Mul(d.price).Add(own.Oversold.Mul(money.Max(d.price, own.DoubtPrice))) // a fall in price frees nothing
 		for _, c := range r.Coins {
 			if c != own && bound.Covers(Slot{Owner: c.Owner, Symbol: c.Symbol}) {
 				worst = worst.Add(r.uncovered(c).Add(c.Oversold).Mul(c.DoubtPrice))

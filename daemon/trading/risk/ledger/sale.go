@@ -98,7 +98,8 @@ func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, withFe
 			refusal.Unread = fmt.Errorf("it has %d open sales", len(sales))
 		} else if sale.Qty.Sign() > 0 && (lacking.Sign() <= 0 || d != nil && r.allowsInDoubt(&sale, lacking, d)) {
 			if sale.IsInDoubt = lacking.Sign() > 0; sale.IsInDoubt {
-				r.getOrAddCoins(sale.place).DoubtPrice = d.price
+				c := r.getOrAddCoins(sale.place)
+				c.DoubtPrice = money.Max(c.DoubtPrice, d.price)
 			}
 			sale.Sent = b.cfg.Clock()
 			r.Orders, refusal = append(r.Orders, &sale), nil
