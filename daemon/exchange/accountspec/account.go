@@ -53,6 +53,12 @@ type ModeSpec struct {
 	Mode    expr.Expression `yaml:"mode"`
 }
 
+// CanYield reports whether an answer to the request could state a mode.
+func (s *ModeSpec) CanYield(mode string) bool {
+	texts, isComplete := s.Mode.PossibleTexts()
+	return !isComplete || slices.Contains(texts, mode)
+}
+
 // Read returns the modes that the rows of the answer state.
 func (s *ModeSpec) Read(rows []expr.Row) (modes []string, err error) {
 	r := &expr.RowReader{}

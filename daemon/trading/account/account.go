@@ -137,7 +137,9 @@ func (c Client) read(ctx context.Context, q *accountspec.Query, a accountspec.Ar
 func (c Client) readPage(ctx context.Context, q *accountspec.Query, a accountspec.Arguments) (accountspec.Page, error) {
 	if q.InMode != "" {
 		modes, err := c.modes()
-		if err != nil {
+		if partial, ok := errors.AsType[*PartialModesError](err); ok && !partial.isUnread(q.InMode) {
+			modes = partial.read
+		} else if err != nil {
 			return accountspec.Page{}, err
 		}
 		if !slices.Contains(modes, q.InMode) {

@@ -81,20 +81,6 @@ func (c Client) Flows(ctx context.Context, f Filter, since time.Time) ([]trade.F
 	})
 }
 
-// Modes returns the account's modes, sorted. [trade.OrderFacts.ReducesInMode] refers to them.
-func (c Client) Modes(ctx context.Context) ([]string, error) {
-	specs := where(c.Profile.Account.Modes, func(s *accountspec.ModeSpec) bool { return s.Request.ExistsIn(c.environment()) })
-	modes, err := gather(specs, func(s *accountspec.ModeSpec) ([]string, error) {
-		page, err := c.readPage(ctx, &s.Request, accountspec.Arguments{})
-		if err != nil {
-			return nil, err
-		}
-		return s.Read(page.Rows)
-	})
-	slices.Sort(modes)
-	return slices.Compact(modes), err
-}
-
 // KeyRights is what a broker says about an API key.
 type KeyRights = trade.KeyRights
 

@@ -113,14 +113,14 @@ account:
       order:
         id: field('/id')
         client_id: field('/client_order_id')
-        symbol: field('/symbol')
-        side: field('/side')
+        symbol: if(all(has('/symbol'), is('/symbol', '')), 'MULTILEG', field('/symbol')) # options with several legs
+        side: if(all(has('/symbol'), is('/symbol', '')), 'both', field('/side'))
         market: if(is('/asset_class', 'crypto'), 'crypto', 'shares')
         kind: if(is('/asset_class', 'crypto', 'us_equity'), 'spot', 'options')
         qty_in_coins: is('/asset_class', 'crypto', 'us_equity')
         qty: number('/qty')
         quote_qty: number('/notional')
-        price: number('/limit_price')
+        price: abs(number('/limit_price')) # negative for a spread that earns a credit
         trigger: field('/stop_price')
         trigger_when: if(is('/side', 'sell'), 'falls', 'rises')
         filled: number('/filled_qty')

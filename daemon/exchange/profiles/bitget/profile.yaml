@@ -582,13 +582,17 @@ account:
     - {request: {url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES", rows: /data}}
   modes:
     - request: {url: "https://api.bitget.com/api/v2/mix/account/account?productType=USDT-FUTURES&symbol=BTCUSDT&marginCoin=USDT", row: /data}
-      mode: cat('USDT-FUTURES ', field('/posMode'))
+      mode: lookup(field('/posMode'), '', 'hedge_mode', 'USDT-FUTURES hedge_mode', 'one_way_mode', 'USDT-FUTURES one_way_mode')
     - request: {url: "https://api.bitget.com/api/v2/mix/account/account?productType=USDC-FUTURES&symbol=BTCPERP&marginCoin=USDC", row: /data}
-      mode: cat('USDC-FUTURES ', field('/posMode'))
-    - request: {url: "https://api.bitget.com/api/v2/mix/account/account?productType=COIN-FUTURES&symbol=BTCUSD&marginCoin=BTC", row: /data}
-      mode: cat('COIN-FUTURES ', field('/posMode'))
+      mode: lookup(field('/posMode'), '', 'hedge_mode', 'USDC-FUTURES hedge_mode', 'one_way_mode', 'USDC-FUTURES one_way_mode')
+    # A product has one mode for all its contracts. 40309 means that a contract was removed.
+    - request: &coin_account
+        {url: "https://api.bitget.com/api/v2/mix/account/account?productType=COIN-FUTURES&symbol=BTCUSD&marginCoin=BTC", row: /data, no_access: "is('/code', '40014', '40084', '40085', '40309')"}
+      mode: &coin_mode lookup(field('/posMode'), '', 'hedge_mode', 'COIN-FUTURES hedge_mode', 'one_way_mode', 'COIN-FUTURES one_way_mode')
+    - request: {<<: *coin_account, url: "https://api.bitget.com/api/v2/mix/account/account?productType=COIN-FUTURES&symbol=ETHUSD&marginCoin=ETH"}
+      mode: *coin_mode
     - request: {url: "https://api.bitget.com/api/v3/account/settings", row: /data}
-      mode: cat('unified ', field('/holdMode'))
+      mode: lookup(field('/holdMode'), '', 'hedge_mode', 'unified hedge_mode', 'one_way_mode', 'unified one_way_mode')
   orders:
     - name: spot
       market: spot

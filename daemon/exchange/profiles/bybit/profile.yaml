@@ -506,11 +506,13 @@ account:
           amount: field('/change')
           id: field('/id')
           booked: field('/transactionTime')
-          # Trading results are no flows, and loans and conversions leave the equity as it is. Any other type counts if it adds money.
+          # Trading results are no flows, and loans and conversions leave the equity as it is. Savings products are outside the equity.
+          # Any other type counts if it adds money. The types are in bybit-exchange/docs, enum.mdx, "type(uta-translog)".
+          not_outflow: any(contains('/type', '_SUBSCRIPTION'), is('/type', 'PEF_TRANSFER_OUT', 'LOANS_PLEDGE_ASSET'))
           skip: >-
             any(is('/type', 'TRADE', 'SETTLEMENT', 'DELIVERY', 'LIQUIDATION', 'ADL', 'INTEREST', 'FEE_REFUND', 'BORROW', 'REPAY', 'CONVERT',
                 'CURRENCY_BUY', 'CURRENCY_SELL', 'SPOT_REPAYMENT_BUY', 'SPOT_REPAYMENT_SELL'),
-              not(any(is('/type', 'TRANSFER_OUT'), positive(field('/change')))))
+              not(any(is('/type', 'TRANSFER_OUT', 'PEF_TRANSFER_OUT', 'LOANS_PLEDGE_ASSET'), contains('/type', '_SUBSCRIPTION'), positive(field('/change')))))
   withdrawals: # only a key of the main account may read them
     - request: {<<: *list, url: "https://api.bybit.com/v5/asset/withdraw/query-record?withdrawType=2&startTime={since_ms}&endTime={now_ms}&limit=50", rows: /result/rows}
       id: field('/withdrawId')

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -69,6 +70,15 @@ func (b *book) readModes(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	modes, err := reader.Modes(ctx)
+	if partial, ok := errors.AsType[*account.PartialModesError](err); ok {
+		b.mu.Lock()
+		lastKnown := b.modes
+		b.mu.Unlock()
+		if lastKnown == nil {
+			lastKnown = b.current().Modes
+		}
+		modes, err = partial.With(lastKnown), nil
+	}
 	if err == nil && !slices.Equal(modes, b.current().Modes) {
 		_ = b.update(ctx, func(_ *kv.Tx, r *record) error { r.Modes = modes; return nil }) // only for other nodes, which can read them too
 	}

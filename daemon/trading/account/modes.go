@@ -1,0 +1,56 @@
+package account
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"warder/daemon/exchange/accountspec"
+)
+
+// Modes returns the account's modes, sorted. [trade.OrderFacts.ReducesInMode] refers to them. If only some requests fail, the error is
+// a [*PartialModesError].
+func (c Client) Modes(ctx context.Context) ([]string, error) {
+	specs := where(c.Profile.Account.Modes, func(s *accountspec.ModeSpec) bool { return s.Request.ExistsIn(c.environment()) })
+	modes, errs := inParallel(specs, len(specs), func(s *accountspec.ModeSpec) ([]string, error) {
+		page, err := c.readPage(ctx, &s.Request, accountspec.Arguments{})
+		if err != nil {
+			return nil, err
+		}
+		return s.Read(page.Rows)
+	})
+	modes, err := slices.Compact(slices.Sorted(slices.Values(modes))), firstFailure(errs)
+	if err == nil {
+		return modes, nil
+	}
+	if !slices.Contains(errs, nil) {
+		return nil, err
+	}
+	partial := &PartialModesError{error: err, read: modes}
+	for i, err := range errs {
+		if err != nil && !errors.Is(err, ErrNoAccess) {
+			partial.failed = append(partial.failed, specs[i])
+		}
+	}
+	return nil, partial
+}
+
+// PartialModesError means that the broker has stated only some of an account's modes, such as those of one product.
+type PartialModesError struct {
+	error
+	read   []string
+	failed []*accountspec.ModeSpec
+}
+
+func (e *PartialModesError) Unwrap() error { return e.error }
+
+// isUnread reports whether a request for a mode has failed.
+func (e *PartialModesError) isUnread(mode string) bool {
+	return slices.ContainsFunc(e.failed, func(s *accountspec.ModeSpec) bool { return s.CanYield(mode) })
+}
+
+// With returns the modes that were read, and those of the last known ones whose requests have failed, sorted.
+func (e *PartialModesError) With(lastKnown []string) []string {
+	kept := slices.DeleteFunc(slices.Clone(lastKnown), func(mode string) bool { return !e.isUnread(mode) })
+	return slices.Compact(slices.Sorted(slices.Values(append(kept, e.read...))))
+}
