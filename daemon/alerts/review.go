@@ -39,7 +39,7 @@ func (w *watcher) accountsWithLimits(ctx context.Context) (accounts []review.Acc
 				continue
 			}
 			// After another error, the review cannot open the account either, and reports that.
-			accounts = append(accounts, review.Account{Credential: l.Credential, KeyStored: stored.Active().Created})
+			accounts = append(accounts, review.Account{Credential: l.Credential, Profile: stored.Profile, KeyStored: stored.Active().Created})
 		}
 		a := &accounts[len(accounts)-1]
 		for _, name := range l.Symbols {

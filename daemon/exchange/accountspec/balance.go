@@ -28,6 +28,7 @@ type PositionSpec struct {
 	// Leverage and MarginMode yield the position's settings. Any other text than a number, isolated or cross means that they are unknown.
 	Leverage   expr.Expression `yaml:"leverage"`
 	MarginMode expr.Expression `yaml:"margin_mode"`
+	Quotes     []string        `yaml:"quotes"` // see [OrderListSpec.Quotes]
 
 	profile *Profile
 }

@@ -29,6 +29,11 @@ type OrderListSpec struct {
 	// ReadFirst means that the list's entries place orders in other lists, as stop orders and strategies do. Warder reads it before those
 	// lists. Otherwise it could miss an order that moves in between.
 	ReadFirst bool `yaml:"read_first"`
+	// Quotes, if set, are the quote currencies of all symbols in the list.
+	Quotes []string `yaml:"quotes"`
+	// OpenInSymbol lists the open orders of one symbol. For up to MostSymbols, that costs less of the rate limit than Open.
+	OpenInSymbol *Query `yaml:"open_in_symbol"`
+	MostSymbols  int    `yaml:"most_symbols"`
 
 	Open    Query                   `yaml:"open"`    // the open orders, of all symbols or of one
 	Symbols *Query                  `yaml:"symbols"` // the symbols that have open orders, if Open is for one symbol
@@ -124,6 +129,8 @@ func (l *OrderListSpec) compile(sc *accountScope) error {
 		return errors.New("not_counted is only for a list that readings leave out")
 	case l.Symbols != nil && !l.Open.PerSymbol():
 		return errors.New("symbols needs {symbol} in the request open")
+	case (l.OpenInSymbol != nil) != (l.MostSymbols > 0) || l.OpenInSymbol != nil && (!l.OpenInSymbol.PerSymbol() || l.Open.PerSymbol()):
+		return errors.New("open_in_symbol needs {symbol} and most_symbols, and open must be for all symbols")
 	case len(l.Lookup) > 0 && l.Order.ID.Source == "":
 		return errors.New("lookup needs the order's id")
 	}
@@ -133,6 +140,9 @@ func (l *OrderListSpec) compile(sc *accountScope) error {
 		q.Order.inherit(&l.Order)
 	}
 	compile("open", &l.Open, listOfRows, "symbol")
+	if l.OpenInSymbol != nil {
+		compile("open_in_symbol", l.OpenInSymbol, listOfRows, "symbol")
+	}
 	if l.Symbols != nil {
 		compile("symbols", l.Symbols, listOfRows)
 	}

@@ -90,6 +90,14 @@ func (f Filter) hasSymbol(name string) bool {
 	return slices.ContainsFunc(f.Symbols, func(wanted string) bool { return symbol.Key(wanted) == key })
 }
 
+// hasQuote reports whether a selected symbol can have one of some quote currencies. No currencies stand for all.
+func (f Filter) hasQuote(quotes []string) bool {
+	return len(quotes) == 0 || len(f.Symbols) == 0 || f.HasSymbol != nil || slices.ContainsFunc(f.Symbols, func(name string) bool {
+		quote := symbol.Parse(name).Quote
+		return quote == "" || slices.Contains(quotes, quote)
+	})
+}
+
 // names returns the names of the selected rows, each once: a row can move to the next page while Warder reads.
 // If it cannot read a row, it returns an error and also the other names.
 func (f Filter) names(rows []expr.Row, nameOf func(expr.Row) (accountspec.OrderName, error)) (names []accountspec.OrderName, err error) {

@@ -16,7 +16,7 @@ import (
 func (c Client) Positions(ctx context.Context, f Filter) ([]trade.Position, error) {
 	c = c.forOneCall(ctx)
 	specs := where(c.Profile.Account.Positions, func(s *accountspec.PositionSpec) bool {
-		return f.hasKind(s.Kinds()...) && s.Request.ExistsIn(c.environment())
+		return f.hasKind(s.Kinds()...) && f.hasQuote(s.Quotes) && s.Request.ExistsIn(c.environment())
 	})
 	positions, err := gather(specs, func(s *accountspec.PositionSpec) (_ []trade.Position, err error) {
 		symbols := []string{""}

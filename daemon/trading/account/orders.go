@@ -9,13 +9,15 @@ import (
 	"time"
 
 	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 )
 
 // lists returns the selected lists of orders that exist in the account's environment.
 func (c Client) lists(f Filter) []*accountspec.OrderListSpec {
 	return where(c.Profile.Account.Orders, func(l *accountspec.OrderListSpec) bool {
-		return (len(f.Lists) == 0 || slices.Contains(f.Lists, l.Name)) && f.hasKind(l.Kinds()...) && l.Open.ExistsIn(c.environment())
+		return (len(f.Lists) == 0 || slices.Contains(f.Lists, l.Name)) && f.hasKind(l.Kinds()...) && f.hasQuote(l.Quotes) && l.Open.ExistsIn(c.environment())
 	})
 }
 
@@ -68,10 +70,41 @@ func (c Client) unsupported(what string) error {
 
 // openIn returns the names of the selected open orders in a list. With an error, it returns those that it could read.
 func (c Client) openIn(ctx context.Context, l *accountspec.OrderListSpec, f Filter) ([]accountspec.OrderName, error) {
+	if rows, isRead, err := c.readOpenBySymbol(ctx, l, f); err != nil {
+		return nil, err
+	} else if isRead {
+		return f.names(rows, l.NameOf)
+	}
 	symbols, symbolsErr := c.symbolsToList(ctx, l, f)
 	rows, readErr := c.readEach(ctx, &l.Open, symbols)
 	names, err := f.names(rows, l.NameOf)
 	return names, cmp.Or(symbolsErr, readErr, err)
+}
+
+// readOpenBySymbol reads only the selected symbols of a list, if that costs less and misses nothing. After a failure, the whole list decides.
+// The error is [ErrNoAccess] or nil.
+func (c Client) readOpenBySymbol(ctx context.Context, l *accountspec.OrderListSpec, f Filter) (rows []expr.Row, isRead bool, err error) {
+	if l.OpenInSymbol == nil || len(f.Symbols) == 0 || f.HasSymbol != nil {
+		return nil, false, nil
+	}
+	markets := slices.DeleteFunc(l.Markets(), func(name string) bool { return c.Profile.Markets[name].Symbol == "" })
+	hasUnknownSpelling := slices.ContainsFunc(f.Symbols, func(name string) bool { // as a future with an expiry has
+		pair := symbol.Parse(name)
+		return pair.Quote == "" || pair.Rest != ""
+	})
+	symbols, _ := c.spell(f, markets) // none if no market has a spelling
+	if hasUnknownSpelling || len(symbols) == 0 || len(symbols) > l.MostSymbols {
+		return nil, false, nil
+	}
+	rows, errs := inParallel(symbols, maxConcurrent, func(name string) ([]expr.Row, error) {
+		return c.read(ctx, l.OpenInSymbol, accountspec.Arguments{Symbol: name})
+	})
+	return rows, !slices.ContainsFunc(errs, func(err error) bool { return err != nil && !errors.Is(err, ErrNotFound) }), noAccessAtAll(errs)
+}
+
+// HasCostlyLists reports whether reading the open orders of all symbols costs much more of the rate limit than reading those of some.
+func (c Client) HasCostlyLists() bool {
+	return slices.ContainsFunc(c.lists(Filter{}), func(l *accountspec.OrderListSpec) bool { return l.OpenInSymbol != nil })
 }
 
 // symbolsToList returns the symbols for which a list needs a request. It returns one empty symbol if one request lists all.

@@ -19,7 +19,11 @@ func (v *review) symbols() []string {
 }
 
 func (v *review) readOpenOrders(ctx context.Context) error {
-	orders, err := v.client.OpenOrders(ctx, account.Filter{Symbols: v.symbols(), HasSymbol: func(string) bool { return true }})
+	filter := account.Filter{Symbols: v.symbols()}
+	if v.hasTurn || !v.client.HasCostlyLists() {
+		filter.HasSymbol = func(string) bool { return true }
+	}
+	orders, err := v.client.OpenOrders(ctx, filter)
 	v.passOn(orders)
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"warder/daemon/alerts/watch"
@@ -35,6 +36,8 @@ const (
 	// minFailures is how many reviews in a row must fail before an account counts as unreviewed.
 	minFailures = 2
 	maxProblem  = 400 // bytes
+	// maxTurns is after how many reviews it is an account's turn at the latest. Its orders are then younger than [detect.MaxListedAge].
+	maxTurns = 4
 
 	recordPrefix = "watch-review"
 )
@@ -42,6 +45,7 @@ const (
 // Account is an account to review.
 type Account struct {
 	Credential credential.Handle
+	Profile    string    // its name
 	KeyStored  time.Time // when the credential's active version was created
 	Symbols    []string  // for exchanges that list one symbol at a time
 }
@@ -59,7 +63,10 @@ type Config struct {
 }
 
 // Reviewer reviews accounts. It is safe for concurrent use.
-type Reviewer struct{ cfg Config }
+type Reviewer struct {
+	cfg    Config
+	rounds atomic.Int64
+}
 
 // New returns a node's reviewer.
 func New(cfg Config) *Reviewer { return &Reviewer{cfg: cfg} }
@@ -96,15 +103,18 @@ func (r *Reviewer) ReviewAll(ctx context.Context, accounts []Account) error {
 		return err
 	}
 	errs, isWanted := make([]error, len(accounts)), map[credential.Handle]bool{}
-	for _, a := range accounts {
-		isWanted[a.Credential] = true
+	round, atExchange, places := int(r.rounds.Add(1)), map[string]int{}, make([]int, len(accounts))
+	for i, a := range accounts {
+		isWanted[a.Credential], places[i] = true, atExchange[a.Profile]
+		atExchange[a.Profile]++
 	}
 	var reviews sync.WaitGroup
 	for i, a := range accounts {
 		if i > 0 && !pause(ctx, min(maxPause, Interval*3/4/time.Duration(len(accounts)))) || !r.cfg.Leads() {
 			break
 		}
-		reviews.Go(func() { errs[i] = r.review(ctx, a) })
+		hasTurn := (round+places[i])%min(atExchange[a.Profile], maxTurns) == 0
+		reviews.Go(func() { errs[i] = r.review(ctx, a, hasTurn) })
 	}
 	reviews.Wait()
 	return cmp.Or(cmp.Or(errs...), r.deleteOldTransfers(ctx), r.cfg.DB.DeleteIf(ctx, kv.K(recordPrefix), func(value []byte) bool {
@@ -131,11 +141,12 @@ type review struct {
 	now      time.Time
 	known    record
 	isFirst  bool
+	hasTurn  bool // to read lists that cost much of a rate limit which the accounts share
 	findings []detect.Finding
 }
 
-func (r *Reviewer) review(ctx context.Context, a Account) error {
-	v := &review{Reviewer: r, account: a, now: r.cfg.Clock().UTC()}
+func (r *Reviewer) review(ctx context.Context, a Account, hasTurn bool) error {
+	v := &review{Reviewer: r, account: a, hasTurn: hasTurn, now: r.cfg.Clock().UTC()}
 	err := r.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		v.known = record{Credential: a.Credential, Began: v.now.Truncate(time.Second)} // some exchanges state only whole seconds
 		exists, err := kvjson.Find(tx, recordKey(a.Credential), &v.known)

@@ -354,3 +354,27 @@ func TestTwoFailuresInARowAreReported(t *testing.T) {
 		f.expectProblem("")
 	})
 }
+
+// At Binance, the lists for all symbols weigh 160 of the 2,400 that an address may use in a minute.
+func TestAccountsTakeTurnsWithCostlyLists(t *testing.T) {
+	at(t, "binance", func(t *testing.T, f *fixture) {
+		var accounts []review.Account
+		for i := range 4 {
+			a := f.account
+			a.Credential.Name, a.Profile = identity.MustName(fmt.Sprint("key", i)), "binance"
+			accounts = append(accounts, a)
+		}
+		for round := 1; round <= 4; round++ {
+			must(t, f.ReviewAll(t.Context(), accounts))
+			whole := 0
+			for _, r := range f.stub.Requests() {
+				if r.Path == "/fapi/v1/openOrders" && r.Param("symbol") == "" {
+					whole++
+				}
+			}
+			if whole != round {
+				t.Fatalf("%d rounds have read the orders of all symbols %d times", round, whole)
+			}
+		}
+	})
+}

@@ -1058,7 +1058,7 @@ environments:
 # Sources: rest-api.md and errors.md for spot, and github.com/binance/binance-connector-js for the other APIs. The stop orders of COIN-M are
 # listed as ccxt lists them.
 account:
-  interval: 10s # a reading of USD-M has the weight 90, and an address may use 2,400 in a minute
+  interval: 10s # a reading of USD-M weighs 10, and 2 for each symbol; an address may use 2,400 in a minute
   # With the codes -1000, -1001, -1006 and -1007 the outcome is unknown. With the status 409, a part of the request was executed.
   rejected: >-
     all(any(eq(status, '400'), eq(status, '401'), eq(status, '418'), eq(status, '429'), all(eq(status, '409'), has('/data/newOrderResponse/code'))),
@@ -1101,6 +1101,8 @@ account:
     - name: spot
       market: spot
       open: {url: "https://api.binance.com/api/v3/openOrders"}
+      open_in_symbol: {url: "https://api.binance.com/api/v3/openOrders?symbol={symbol}", not_found: &no_symbol "is('/code', '-1121')"}
+      most_symbols: 13 # each weighs 6, and all together 80
       order:
         id: field('/orderId')
         client_id: field('/clientOrderId')
@@ -1117,7 +1119,7 @@ account:
       cancel: {method: DELETE, url: "https://api.binance.com/api/v3/openOrders?symbol={symbol}"}
       lookup: {url: "https://api.binance.com/api/v3/order?symbol={symbol}&orderId={id}", row: "", not_found: "is('/code', '-2013', '-2026')"}
       recent: &all_orders {url: "https://api.binance.com/api/v3/allOrders?symbol={symbol}&startTime={since_ms}&limit=1000", limit: 1000}
-      history: {<<: *all_orders, no_access: *no_right, not_found: &no_symbol "is('/code', '-1121')"}
+      history: {<<: *all_orders, no_access: *no_right, not_found: *no_symbol}
       fees:
         request: {url: "https://api.binance.com/api/v3/myTrades?symbol={symbol}&orderId={id}&limit=1000", limit: 1000}
         <<: &commission
@@ -1156,6 +1158,8 @@ account:
         url: https://fapi.binance.com/fapi/v1/openAlgoOrders
         no_access: *no_right
         order: &um_market {market: "if(ends_with(field('/symbol'), 'BTC'), 'um-btc', 'um')"}
+      open_in_symbol: {url: "https://fapi.binance.com/fapi/v1/openAlgoOrders?symbol={symbol}", no_access: *no_right, not_found: *no_symbol, order: *um_market}
+      most_symbols: &most_contracts 32 # each weighs 1, and all together 40
       order: &stop_order
         id: field('/algoId')
         client_id: field('/clientAlgoId')
@@ -1169,6 +1173,8 @@ account:
       cancel: {method: DELETE, url: "https://fapi.binance.com/fapi/v1/algoOpenOrders?symbol={symbol}"}
     - name: um
       open: {url: "https://fapi.binance.com/fapi/v1/openOrders", no_access: *no_right, order: *um_market}
+      open_in_symbol: {url: "https://fapi.binance.com/fapi/v1/openOrders?symbol={symbol}", no_access: *no_right, not_found: *no_symbol, order: *um_market}
+      most_symbols: *most_contracts
       order: &futures_order
         id: field('/orderId')
         client_id: field('/clientOrderId')
@@ -1193,12 +1199,18 @@ account:
     - name: cm-stops
       read_first: true
       market: cm
+      quotes: [USD]
       open: {url: "https://dapi.binance.com/dapi/v1/openAlgoOrders", no_access: *no_right}
+      open_in_symbol: {url: "https://dapi.binance.com/dapi/v1/openAlgoOrders?symbol={symbol}", no_access: *no_right, not_found: *no_symbol}
+      most_symbols: *most_contracts
       order: *stop_order
       cancel: {method: DELETE, url: "https://dapi.binance.com/dapi/v1/algoOpenOrders?symbol={symbol}"}
     - name: cm
       market: cm
+      quotes: [USD]
       open: {url: "https://dapi.binance.com/dapi/v1/openOrders", no_access: *no_right}
+      open_in_symbol: {url: "https://dapi.binance.com/dapi/v1/openOrders?symbol={symbol}", no_access: *no_right, not_found: *no_symbol}
+      most_symbols: *most_contracts
       order: *futures_order
       cancel: {method: DELETE, url: "https://dapi.binance.com/dapi/v1/allOpenOrders?symbol={symbol}"}
   not_covered: [options, portfolio margin, convert orders, orders for shares, custodial orders, auto-invest plans, grid bots]
@@ -1209,7 +1221,7 @@ account:
       <<: &position_settings # version 3 states neither
         leverage: if(has('/leverage'), field('/leverage'), divided(number('/notional'), number('/positionInitialMargin')))
         margin_mode: if(has('/isolatedWallet'), if(eq(number('/isolatedWallet'), '0'), 'cross', 'isolated'), field('/marginType'))
-    - {market: cm, request: {url: "https://dapi.binance.com/dapi/v1/positionRisk", no_access: *no_right}, position: *position, <<: *position_settings}
+    - {market: cm, quotes: [USD], request: {url: "https://dapi.binance.com/dapi/v1/positionRisk", no_access: *no_right}, position: *position, <<: *position_settings}
   # Contracts settle in these coins. Other coins count neither as equity nor as flows: a fall of the collateral's price is no result of trading.
   equity:
     - markets: [um]
