@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"crypto/hmac"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -52,7 +51,7 @@ func Malformedf(format string, args ...any) error {
 }
 
 // ErrAbsent means that the request does not have a value that an expression reads. Optional expressions ignore it.
-var ErrAbsent = errors.New("the request lacks a value that the signature needs")
+var ErrAbsent = problem.Internal("the request lacks a value that the signature needs")
 
 // BodyKind is the type of a request's body.
 type BodyKind string

@@ -162,7 +162,7 @@ func TestInvalidLimits(t *testing.T) {
 		"a quantity of 0":                    {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MaxQuantity: money.Amount{}}}},
 		"a lowest price above the highest":   {Symbols: []string{"A"}, BySymbol: map[string]risk.SymbolLimit{"A": {MinPrice: money.FromUnits(2), MaxPrice: money.FromUnits(1)}}},
 		"an unknown rate":                    {Rates: map[risk.Rate]money.Amount{"orders-per-year": money.FromUnits(1)}},
-		"no orders":                          {Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Amount{}}},
+		"no orders":                          {Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: {}}},
 		"a symbol with white space":          {Symbols: []string{"A B"}},
 		"more symbols than a limit can have": {Symbols: make([]string, risk.MaxSymbols+1)},
 	} {
@@ -231,7 +231,7 @@ func TestSigningWithALimit(t *testing.T) {
 }
 
 func TestAmounts(t *testing.T) {
-	for text, want := range map[string]money.Amount{"": money.Amount{}, "0": money.Amount{}, "1": money.Int(1), "0.00000001": money.FromUnits(1), "12.50": money.FromUnits(125e7), "92233720368": money.Int(92233720368)} {
+	for text, want := range map[string]money.Amount{"": {}, "0": {}, "1": money.Int(1), "0.00000001": money.FromUnits(1), "12.50": money.FromUnits(125e7), "92233720368": money.Int(92233720368)} {
 		if got := amount(t, text); got != want {
 			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
