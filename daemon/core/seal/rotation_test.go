@@ -169,11 +169,12 @@ func (c *testCluster) joinBlocking(t *testing.T, through *testMember, name strin
 // earlier phase, the rotation first continues to this one.
 func (s *blockingMember) blockIn(t *testing.T, phase seal.Phase) {
 	t.Helper()
-	s.hsm.ClearFaults()
-	if phase == seal.PhaseCollect {
-		s.hsm.Fail("CreateRootKey", hsmtest.Fault{Err: hsm.ErrUnavailable})
-	}
 	s.phase.Store(&phase)
+	if phase == seal.PhaseCollect { // a running rotation would pass if the fault were cleared for a moment
+		s.hsm.Fail("CreateRootKey", hsmtest.Fault{Err: hsm.ErrUnavailable})
+	} else {
+		s.hsm.ClearFaults()
+	}
 	pause()
 }
 
