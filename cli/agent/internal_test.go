@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -68,12 +69,12 @@ func TestLeasesInUseAreRenewed(t *testing.T) {
 		const ttl = 72 * time.Hour
 		renewals := map[string][]time.Duration{} // how long the lease was still valid
 		expires := map[string]time.Time{}
-		down := false
+		var down atomic.Bool
 		l := newLeaseRenewer(ttl, nil)
 		l.log = func(string, ...any) {}
 		l.save = func([]leaseRecord) error { return nil }
 		l.renew = func(_ context.Context, lease, renewal string, lifetime time.Duration) (*warderv1.RenewLeaseResponse, error) {
-			if down {
+			if down.Load() {
 				return nil, errors.New("no node answers")
 			}
 			if old, found := expires[lease]; found {
@@ -101,10 +102,10 @@ func TestLeasesInUseAreRenewed(t *testing.T) {
 		if got := len(renewals["once"]); got != 0 || len(l.known) != 1 {
 			t.Errorf("the lease that is not in use was renewed %d times; %d leases are left", got, len(l.known))
 		}
-		down = true
+		down.Store(true)
 		l.markUsed("daily")
 		time.Sleep(20 * time.Hour)
-		down = false
+		down.Store(false)
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
 		if time.Until(expires["daily"]) < ttl {
