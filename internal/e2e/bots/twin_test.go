@@ -33,7 +33,7 @@ import (
 func TestTwin(t *testing.T) {
 	t.Parallel()
 	byExchange, deck := map[string][]*twinMarket{}, &eventDeck{random: seedtest.Rand(t)}
-	for _, m := range loadTwinMarkets(t) {
+	for _, m := range passingMarkets(t) {
 		byExchange[m.exchange.name] = append(byExchange[m.exchange.name], m)
 	}
 	for _, name := range slices.Sorted(maps.Keys(byExchange)) {
@@ -57,7 +57,7 @@ func (d *eventDeck) deal(m *twinMarket) (events []twinEvent) {
 			events, d.left = append(events, d.left[i]), slices.Delete(d.left, i, i+1)
 			continue
 		}
-		more := twinEvents()
+		more := passingEvents()
 		d.random.Shuffle(len(more), func(i, j int) { more[i], more[j] = more[j], more[i] })
 		d.left = append(d.left, more...)
 	}

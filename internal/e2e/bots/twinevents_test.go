@@ -3,8 +3,10 @@ package bots_test
 import (
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
+	"warder/internal/seedtest"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
@@ -30,10 +32,53 @@ func (e twinEvent) happensIn(m *twinMarket) bool { return e.in == nil || e.in(m)
 func inFutures(m *twinMarket) bool { return m.isFutures() }
 func inSpot(m *twinMarket) bool    { return !m.isFutures() }
 
+func at(exchanges ...string) func(*twinMarket) bool {
+	return func(m *twinMarket) bool { return slices.Contains(exchanges, m.exchange.name) }
+}
+
 var calm = twinEvent{name: "calm"}
 
 func twinEvents() []twinEvent {
 	return slices.Concat([]twinEvent{calm}, accountEvents(), exchangeFaults(), nodeFaults())
+}
+
+// knownFailures are the events and markets in which Warder still fails. Only TestTwinEvents runs them.
+var knownFailures = []string{
+	"coinbase-spot",
+
+	"airdrop",
+	"deposit-in-euros",
+	"savings",
+	"split",
+
+	"leverage-above-limit",
+	"unfilled-bids",
+
+	"order-answer-lost",
+	"order-busy",
+	"outage",
+	"reads-down",
+	"reads-rate-limited",
+	"reads-slow",
+
+	"option-spread",
+	"prices-down",
+	"prices-slow",
+	"rate-limit-nearly-used",
+
+	"quorum-lost",
+
+	"clock-behind",
+	"clock-far-ahead",
+	"disk-full",
+}
+
+func passingEvents() []twinEvent {
+	return slices.DeleteFunc(twinEvents(), func(e twinEvent) bool { return slices.Contains(knownFailures, e.name) })
+}
+
+func passingMarkets(t *testing.T) []*twinMarket {
+	return slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return slices.Contains(knownFailures, m.title) })
 }
 
 func accountEvents() []twinEvent {
@@ -43,11 +88,18 @@ func accountEvents() []twinEvent {
 		{name: "fee-in-third-coin", in: func(m *twinMarket) bool { return m.FeeCoin != "" }, prepare: (*twin).payFeesInThirdCoin},
 		{name: "deposit", happen: func(w *twin) { w.account.Deposit(w.instrument.Wallet, w.instrument.Quote, 500) }},
 		{name: "withdrawal", happen: func(w *twin) { w.account.Deposit(w.instrument.Wallet, w.instrument.Quote, -300) }},
+		{name: "deposit-in-euros", in: at("bybit"), prepare: (*twin).listEuros, happen: func(w *twin) { w.account.Deposit(w.instrument.Wallet, "EUR", 100) }},
+		{name: "savings", happen: func(w *twin) { w.account.Save(w.instrument.Wallet, w.instrument.Quote, 300) }},
 		{name: "interest", happen: func(w *twin) { w.account.Reward(w.instrument.Wallet, w.instrument.Quote, 0.37) }},
+		{name: "airdrop", happen: func(w *twin) { w.account.Reward(w.instrument.Wallet, "ODD", 12) }},
 		{name: "delisting", in: listsTwoCoins, happen: (*twin).delistDust},
+		{name: "split", in: func(m *twinMarket) bool { return m.title == "alpaca-shares" }, happen: (*twin).split},
+		{name: "option-spread", in: at("alpaca"), prepare: func(w *twin) { w.stub.OpenOptionSpread() }},
 		{name: "owner-trades-another-coin", in: listsTwoCoins, happen: (*twin).ownerTradesAnotherCoin},
 		{name: "owner-sells-half", happen: (*twin).ownerSellsHalf, endsEntries: true},
 		{name: "late-positions", in: inFutures, prepare: func(w *twin) { w.account.SetPositionLag(8 * time.Second) }},
+		{name: "leverage-above-limit", in: func(m *twinMarket) bool { return m.Leverage != nil }, happen: (*twin).raiseLeverage, endsEntries: true},
+		{name: "unfilled-bids", happen: (*twin).bidAndCancel, atEntry: true},
 	}
 }
 
@@ -61,16 +113,29 @@ func exchangeFaults() []twinEvent {
 		return fault{Endpoints: endpoints, Failure: failure, Count: 1, For: wholeTrade}
 	}
 	return []twinEvent{
+		failing("prices-slow", fault{Endpoints: stubexchange.Prices, Delay: 2500 * time.Millisecond, For: wholeTrade}),
+		failing("prices-down", fault{Endpoints: stubexchange.Prices, Failure: stubexchange.Busy, For: wholeTrade}),
+		failing("reads-slow", fault{Endpoints: stubexchange.Reads, Delay: 2500 * time.Millisecond, For: wholeTrade}),
+		failing("reads-down", fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy, For: wholeTrade}),
+		failing("reads-rate-limited", fault{Endpoints: stubexchange.Reads, Failure: stubexchange.RateLimited, For: wholeTrade}),
 		failing("orders-slow", fault{Endpoints: stubexchange.Orders | stubexchange.Cancellations, Delay: 2500 * time.Millisecond, For: wholeTrade}),
+		failing("order-busy", once(stubexchange.Orders, stubexchange.Busy)),
+		failing("order-answer-lost", once(stubexchange.Orders, stubexchange.AnswerLost)),
 		{name: "entry-answer-lost", happen: func(w *twin) { w.stub.AddFault(once(stubexchange.Orders, stubexchange.AnswerLost)) }, atEntry: true, recovery: time.Minute},
 		failing("cancellation-busy", once(stubexchange.Cancellations, stubexchange.Busy)),
 		failing("cancellation-answer-lost", once(stubexchange.Cancellations, stubexchange.AnswerLost)),
+		failing("outage", fault{Endpoints: stubexchange.AllEndpoints, Failure: stubexchange.Disconnected, For: 8 * time.Second}),
+		{name: "rate-limit-nearly-used", in: at("binance"), eachRound: (*twin).useRateLimit, recovery: time.Minute},
 	}
 }
 
 func nodeFaults() []twinEvent {
 	return []twinEvent{
+		{name: "quorum-lost", happen: onNode(isolate), needsPeers: true, endsEntries: true},
+		{name: "clock-behind", happen: setClockError(-10 * time.Second), end: setClockError(0), recovery: time.Minute},
+		{name: "clock-far-ahead", happen: setClockError(5 * time.Minute), needsPeers: true, endsEntries: true},
 		{name: "disk-low", happen: setFreeDisk(500 << 20), end: setFreeDisk(diskSize / 2)},
+		{name: "disk-full", happen: setFreeDisk(50 << 20), endsEntries: true},
 	}
 }
 
@@ -81,6 +146,14 @@ func onNode(change func(*virtualNode)) func(*twin) {
 			change(w.node)
 		}
 	}
+}
+
+func isolate(v *virtualNode) {
+	v.network.Partition([]string{"one"}, []string{"two"}, []string{"three"})
+}
+
+func setClockError(by time.Duration) func(*twin) {
+	return onNode(func(v *virtualNode) { v.clockError.Store(int64(by)) })
 }
 
 func setFreeDisk(bytes int64) func(*twin) {
@@ -106,6 +179,12 @@ func (w *twin) payFeesInThirdCoin() {
 	w.account.SetFeeAsset(w.FeeCoin)
 }
 
+// listEuros lists the euro only as a quote currency.
+func (w *twin) listEuros() {
+	w.stub.Market().SetAssetPrice("EUR", 1.1)
+	w.account.List(engine.Instrument{Market: "spot", Symbol: "USDTEUR", Base: "USDT", Quote: "EUR", Wallet: w.instrument.Wallet})
+}
+
 // delistDust lets the bot buy its other coin for ten cents, which the exchange then delists.
 func (w *twin) delistDust() {
 	i := w.secondInstrument()
@@ -114,6 +193,14 @@ func (w *twin) delistDust() {
 		time.Sleep(30 * time.Second)
 		w.account.Delist(i.Base)
 	}
+}
+
+// split happens while the market is closed.
+func (w *twin) split() {
+	const ratio = 2
+	w.stub.Market().Split(w.instrument.Base, ratio)
+	w.amount *= ratio
+	time.Sleep(2 * time.Minute)
 }
 
 func (w *twin) tradeByHand(i engine.Instrument, side string, qty float64) {
@@ -134,4 +221,33 @@ func (w *twin) ownerSellsHalf() {
 	w.account.Cancel(engine.Filter{})
 	w.tradeByHand(w.instrument, engine.Sell, roundQuantity(w.amount/2, w.instrument))
 	w.checkBalance()
+}
+
+// raiseLeverage gives the position more leverage than the limit allows, at the exchange and in the bot's settings. Warder has time to read it.
+func (w *twin) raiseLeverage() {
+	w.leverage = 5
+	w.account.SetLeverage(w.instrument, 5)
+	time.Sleep(90 * time.Second)
+}
+
+// bidAndCancel places bids that do not fill. Those of a session are worth more than a day's turnover.
+func (w *twin) bidAndCancel() {
+	for range 22 {
+		price := w.account.Price(w.instrument)
+		bid, _ := w.place(entering, w.Entry, w.newOrder(engine.Buy, roundQuantity(stake/w.instrument.Value(1, price), w.instrument), price*0.99))
+		if bid.ID == 0 || !w.cancel(w.Cancel, bid.ID) {
+			w.t.Errorf("WARDER_SEED=%d, event unfilled-bids: %s", seedtest.Seed(w.t), w.failures[len(w.failures)-1])
+			return
+		}
+		time.Sleep(roundTime)
+	}
+}
+
+// useRateLimit lets another program on the address use 91 % of the rate limit, while the bot holds a position.
+func (w *twin) useRateLimit() {
+	for _, pool := range []stubexchange.Pool{stubexchange.BinanceSpot, stubexchange.BinanceFutures} {
+		if w.amount > 0 {
+			w.stub.Weights.Add(pool, max(0, pool.Limit()*91/100-w.stub.Weights.Add(pool, 0)))
+		}
+	}
 }

@@ -224,7 +224,7 @@ alpaca:
     balance: {at: GET /v2/positions}
   shares: {<<: *alpaca_crypto, market: shares, symbols: [AAPL]}
 
-# Warder has no position limits at the exchange below.
+# Warder has no position limits at the exchanges below.
 deribit:
   futures:
     market: all
@@ -235,3 +235,23 @@ deribit:
     stop: {at: *deribit_sell, params: {<<: *deribit, type: stop_limit, trigger: last_price, trigger_price: $stop, price: $stop_limit, reduce_only: "true"}}
     find: {at: GET www.deribit.com/api/v2/private/get_order_state, params: {order_id: $id}}
     cancel: {at: GET www.deribit.com/api/v2/private/cancel, params: {order_id: $id}}
+
+coinbase:
+  spot:
+    market: spot
+    symbols: [BTC-USDT, ETH-USDT]
+    entry: &coinbase_limit
+      at: &coinbase_orders POST api.coinbase.com/api/v3/brokerage/orders
+      params:
+        <<: &coinbase {client_order_id: $client_id, product_id: $symbol, side: "$side(BUY,SELL)"}
+        order_configuration: {limit_limit_gtc: {base_size: $qty, limit_price: $price}}
+    exit: *coinbase_limit
+    market_exit: {at: *coinbase_orders, params: {<<: *coinbase, order_configuration: {market_market_ioc: {base_size: $qty}}}}
+    stop:
+      at: *coinbase_orders
+      params:
+        <<: *coinbase
+        order_configuration: {stop_limit_stop_limit_gtc: {base_size: $qty, limit_price: $stop_limit, stop_price: $stop, stop_direction: STOP_DIRECTION_STOP_DOWN}}
+    find: {at: GET api.coinbase.com/api/v3/brokerage/orders/historical/$id}
+    cancel: {at: POST api.coinbase.com/api/v3/brokerage/orders/batch_cancel, params: {order_ids: [$id]}}
+    balance: {at: GET api.coinbase.com/api/v3/brokerage/accounts}
