@@ -27,6 +27,9 @@ type clockMonitor struct {
 	readings      atomic.Pointer[[]clockReading]
 	lastWrongAt   atomic.Int64 // monotonic time at which the clock was last wrong, in ns; 0 if never
 	reportedWrong atomic.Bool  // whether the last log message reported a wrong clock
+
+	agreed atomic.Int64  // the offset (see clockReading) of the last clock with which a majority agreed; 0 if none since the start
+	stored time.Duration // the content of timeFile at the start
 }
 
 // clockReading is a reading of one member's clock.
@@ -40,8 +43,8 @@ type clockReading struct {
 	offset time.Duration
 }
 
-func newClockMonitor(now func() time.Time, maxSkew time.Duration) *clockMonitor {
-	c := &clockMonitor{now: now, maxSkew: maxSkew, start: time.Now()}
+func newClockMonitor(now func() time.Time, maxSkew, stored time.Duration) *clockMonitor {
+	c := &clockMonitor{now: now, maxSkew: maxSkew, start: time.Now(), stored: stored}
 	c.readings.Store(&[]clockReading{})
 	return c
 }
@@ -169,6 +172,7 @@ func (n *Node) readMemberClocks(ctx context.Context) {
 		update()
 		current := slices.Clone(readings)
 		n.clock.readings.Store(&current)
+		n.clock.noteAgreedTime()
 	}
 }
 
@@ -200,6 +204,6 @@ func (n *Node) logClockChange() {
 	case err == nil && n.clock.reportedWrong.CompareAndSwap(true, false):
 		n.logger.Info("the clock is correct again")
 	case err != nil && n.clock.lastWrongAt.Load() != 0 && n.clock.reportedWrong.CompareAndSwap(false, true):
-		n.logger.Error("the clock is wrong: this node refuses requests until it is correct", "error", err)
+		n.logger.Error("the clock is wrong: until it is correct, this node serves only the reads, cancellations and exits of bots", "error", err)
 	}
 }

@@ -74,7 +74,8 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n := &Node{id: cfg.ID, cfg: cfg, logger: cfg.Logger, observer: cfg.Observer, network: cfg.Network,
 		stopping: make(chan struct{}), removing: make(chan struct{}, 1), leaderChanged: make(chan struct{}), failed: make(chan struct{}),
-		removed: map[string]bool{}, lastMembers: map[string]bool{}, clock: newClockMonitor(cfg.Clock, cfg.Timing.ClockSkew), duplicateCheck: newDuplicateNodeDetector()}
+		removed: map[string]bool{}, lastMembers: map[string]bool{}, clock: newClockMonitor(cfg.Clock, cfg.Timing.ClockSkew, readStoredTime(cfg.Dir)),
+		duplicateCheck: newDuplicateNodeDetector()}
 	if n.network == nil {
 		if n.network, err = transport.Listen(cfg.Listener, cfg.TLS, cfg.Logger); err != nil {
 			return nil, errors.Join(err, cfg.Listener.Close())

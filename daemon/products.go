@@ -46,7 +46,7 @@ func restores(program Program) feature.Restores {
 
 // wire creates the products of a member. Each constructor gets what it uses, so the compiler checks their order.
 func (m *member) wire(self seal.NodeIdentity) error {
-	db, clock, audience := m.db, m.program.Clock, "https://"+self.TrustDomain
+	db, clock, audience := m.db, m.raft.Now, "https://"+self.TrustDomain
 
 	// What the access pipeline needs to decide about a request.
 	policies, authority := policy.New(db, m.logger), pki.NewAuthority(db, self.TrustDomain, clock)
@@ -77,7 +77,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
 		Access: access.New(access.Config{
 			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
-			Limiter: ratelimit.New(ratelimit.DefaultRates(), clock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
+			Limiter: ratelimit.New(ratelimit.DefaultRates(), m.program.Clock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
 			Seal: m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock, Logger: m.logger,
 		}),
 	}

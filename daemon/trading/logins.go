@@ -19,7 +19,8 @@ import (
 // newLogins returns the keeper of the logins at brokers.
 func newLogins(n *feature.Node, credentials *credential.Store, connections *gateway.Connections) *brokerlogin.Keeper {
 	return brokerlogin.New(brokerlogin.Config{
-		DB: n.DB, Credentials: credentials, Node: n.Self.Node, Send: connections.SendForTokens, IsCurrent: n.Current, Clock: n.Clock, Logger: n.Logger,
+		DB: n.DB, Credentials: credentials, Node: n.Self.Node, Send: connections.SendForTokens, IsCurrent: func() bool { return isCurrent(n) },
+		Clock: n.Clock, Logger: n.Logger,
 		LeadsOthers: func(ctx context.Context) bool {
 			members, _ := n.Cluster.Members(ctx) // a node that cannot list them cannot store a claim either
 			return n.Cluster.IsLeader() && len(members) > 1
@@ -55,7 +56,7 @@ func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
 	return feature.Parts{
 		Name:     "broker logins",
 		Services: []*rpc.Service{NewBrokerLoginService(keeper, n.Policies)},
-		Loops:    []func(context.Context) error{keeper.Run},
+		Loops:    []func(context.Context) error{withWrongClock(keeper.Run)},
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_exchange_login_warnings", "Logins at exchanges that fail, or that need a person now or soon.", func() (count float64) {
 				for _, s := range list(context.Background()) {

@@ -10,6 +10,7 @@ import (
 
 	protocol "warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
+	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/config"
 	"warder/daemon/core/diagnose"
@@ -68,14 +69,16 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	prices, logins := market.New(market.Config{Fetch: connections.Fetch, Logger: n.Logger}), newLogins(n, credentials, connections)
 	t := &Trading{credentials: credentials, connections: connections}
 	t.Leases = lease.New(lease.Config{DB: n.DB, Holder: n.Holder, Revocations: n.Tokens, Identities: n.Identities, Clock: n.Clock})
+	leads := func() bool { return n.Cluster.IsLeader() && isCurrent(n) }
 	// The order path asks the limits and the dead-man switches, and both send their own requests through it. So they reach it through t.
 	t.Risk = risk.New(risk.Config{
-		DB: n.DB, Current: n.Access.CheckNodeHealthy, ClockOffset: n.Cluster.ClockOffset, Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
-		CheckTimers: t.checkTimers, IsLeader: n.Leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
+		DB: n.DB, Current: n.Access.CheckNodeCurrent, CheckClock: n.Access.CheckClock, ClockOffset: n.Cluster.ClockOffset,
+		Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
+		CheckTimers: t.checkTimers, IsLeader: leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
 	})
 	t.deadMan = deadman.New(deadman.Config{
 		DB: n.DB, Switches: t.Risk.DeadManSwitches, Profile: credentials.Profile, Connected: t.connectedCredentials, OpenAccount: t.timerClient,
-		IsLeader: n.Leads, Clock: n.Clock, Logger: n.Logger,
+		IsLeader: leads, Clock: n.Clock, Logger: n.Logger,
 	})
 	t.Orders = gateway.New(gateway.Config{
 		Access: n.Access, Profiles: profiles, Credentials: credentials, Risk: t.Risk, IsLeader: n.Cluster.IsLeader, Explain: rpc.PublicReasonAndMessage,
@@ -99,7 +102,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 			{Path: protocol.SocketPath, Handler: t.sockets}, {Path: protocol.FIXPath, Handler: t.fixSessions},
 		},
 		Authenticators: []access.Authenticator{leased.New(certificates, t.Leases)},
-		Loops:          []func(context.Context) error{t.Risk.Run, t.deadMan.Run, prices.Run, connections.KeepAlive, t.sockets.Run, t.fixSessions.Run},
+		Loops:          []func(context.Context) error{withWrongClock(t.Risk.Run), withWrongClock(t.deadMan.Run), prices.Run, connections.KeepAlive, t.sockets.Run, t.fixSessions.Run},
 		Jobs:           []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}},
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts())) }),
@@ -122,6 +125,16 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		},
 	}}
 	return t, nil
+}
+
+// isCurrent is like [feature.Node.Current], but accepts a wrong clock. Exits need readings, dead-man timers and logins also then.
+func isCurrent(n *feature.Node) bool {
+	return n.Access.CheckNodeCurrent() == nil && n.Access.CacheError() == nil
+}
+
+// withWrongClock lets a loop store records while the node's own clock is wrong.
+func withWrongClock(loop func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error { return loop(cluster.UsingNow(ctx)) }
 }
 
 func (t *Trading) fetchWithKey(ctx context.Context, of credential.Handle, url string) (body []byte, made time.Time, err error) {

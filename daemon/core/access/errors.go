@@ -22,7 +22,7 @@ var (
 
 	ErrSealed   = problem.Public(problem.Sealed, "the node is sealed")
 	ErrStale    = problem.Public(problem.Stale, "this node may be out of date, because it has lost contact with the cluster's leader")
-	ErrClock    = problem.Public(problem.Stale, "this node's clock is wrong or not yet confirmed by a majority, so the node cannot check expiry times")
+	ErrClock    = problem.Public(problem.Stale, "this node's clock is wrong or not yet confirmed by a majority, so the node serves only the reads, cancellations and exits of bots")
 	ErrNotReady = problem.Public(problem.Stale, "this node has not loaded the identities, policies and token keys, so it cannot authorize requests")
 	ErrAudit    = problem.Private(problem.AuditUnavailable, "the audit log cannot be written, so this node refuses every request")
 )

@@ -87,8 +87,8 @@ func (p *Pipeline) checkNodeReady(ctx context.Context, operation *Operation) err
 		return ErrSealed
 	case p.CacheError() != nil, p.CheckCompatible != nil && p.CheckCompatible() != nil:
 		return ErrNotReady
-	case p.Cluster.CheckClock() != nil:
-		return ErrClock // without details, because the caller is not authenticated yet
+	case !operation.WithWrongClock && p.CheckClock() != nil:
+		return ErrClock
 	}
 	staleness := min(p.Cluster.Staleness(), maxStaleness) // read first, so that the cache check below covers all changes up to this time
 	now := time.Since(p.caches.started)
@@ -127,11 +127,25 @@ func (p *Pipeline) beyondStalenessBound(operation *Operation) bool {
 // CheckNodeHealthy returns an error if the node is sealed, may have missed changes, or has a wrong clock. It is for decisions that follow the
 // authorization of a request.
 func (p *Pipeline) CheckNodeHealthy() error {
+	if !p.Seal.Sealed() && p.CheckClock() != nil {
+		return ErrClock
+	}
+	return p.CheckNodeCurrent()
+}
+
+// CheckClock returns ErrClock if the node's clock is wrong or not confirmed. The error has no details, because the caller may be unknown.
+func (p *Pipeline) CheckClock() error {
+	if p.Cluster.CheckClock() != nil {
+		return ErrClock
+	}
+	return nil
+}
+
+// CheckNodeCurrent is like [Pipeline.CheckNodeHealthy], but accepts a wrong clock.
+func (p *Pipeline) CheckNodeCurrent() error {
 	switch {
 	case p.Seal.Sealed():
 		return ErrSealed
-	case p.Cluster.CheckClock() != nil:
-		return ErrClock
 	case p.Cluster.Staleness() > p.StalenessBound:
 		return ErrStale
 	}
@@ -145,7 +159,7 @@ func (p *Pipeline) recheckNode(g *Grant, refused error) error {
 		switch {
 		case errors.Is(refused, ErrSealed):
 			return refused
-		case p.Cluster.CheckClock() != nil:
+		case !g.operation.WithWrongClock && p.CheckClock() != nil:
 			return ErrClock
 		case refused != nil && p.CacheError() != nil:
 			return ErrNotReady

@@ -34,7 +34,10 @@ type Operation struct {
 	NeedsToken bool
 	// WhileSealed means that a sealed node serves the operation too.
 	WhileSealed bool
-	Limit       ratelimit.Class
+	// WithWrongClock means that a node whose clock is wrong decides about the operation too. Its handler must call [Pipeline.CheckClock]
+	// for every request that can wait.
+	WithWrongClock bool
+	Limit          ratelimit.Class
 	// LimitByAddress applies the rate limit of the caller's address before authentication. Set it if authentication is expensive.
 	LimitByAddress bool
 	// EvidenceInMessage returns the token or proof in a request's message. Set this field if Callers == Admitted.

@@ -27,7 +27,7 @@ type Node struct {
 	Self     seal.NodeIdentity
 	Version  string
 	URL      string // where callers reach this node
-	Clock    func() time.Time
+	Clock    func() time.Time // see [cluster.Node.Now]
 	Logger   *slog.Logger
 	// Observe counts a finished request in the metrics. reason is "unspecified" if the request succeeded.
 	Observe func(method, reason string, took time.Duration)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
+	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/identity"
@@ -67,6 +68,7 @@ const slowReservation = 10 * time.Millisecond
 
 // run takes the request through all steps of the path. It alone reserves and settles.
 func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
+	ctx = cluster.UsingNow(ctx)
 	decision, err := o.cfg.Access.Decide(ctx, &o.entry.operation, &access.Request{ID: o.request.ID, Remote: o.request.Remote, Evidence: evidence, Message: o})
 	if err != nil {
 		return o.refused(err)

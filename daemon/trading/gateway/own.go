@@ -51,9 +51,9 @@ func (p *Path) sendAsNode(ctx context.Context, account Account, call broker.Leas
 		return 0, nil, err
 	}
 	if _, hasNonce := call.Nonce(); hasNonce {
-		return o.ownResponse(o.sendInTurn(ctx, nonceUser{}, p.cfg.Access.CheckNodeHealthy))
+		return o.ownResponse(o.sendInTurn(ctx, nonceUser{}, p.cfg.Access.CheckNodeCurrent))
 	}
-	if err := errors.Join(p.cfg.Access.CheckNodeHealthy(), o.acquireSlot()); err != nil {
+	if err := errors.Join(p.cfg.Access.CheckNodeCurrent(), o.acquireSlot()); err != nil {
 		return 0, nil, err
 	}
 	o.sign(ctx, call)

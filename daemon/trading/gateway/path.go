@@ -121,6 +121,7 @@ type Entry struct {
 func (p *Path) Entry(cfg EntryConfig) *Entry {
 	return &Entry{EntryConfig: cfg, path: p, operation: access.Operation{
 		Name: cfg.Name, Action: policy.CredentialUse, Callers: access.Registered, Limit: ratelimit.Read, Resolve: p.resolve,
+		WithWrongClock: true, // the trading limits refuse entries then
 	}}
 }
 

@@ -60,7 +60,7 @@ type Session struct {
 // renewal is the lease's latest renewal. Check writes no audit record.
 func (s *Session) Check(ctx context.Context, renewal string) error {
 	*s.renewal = renewal
-	if err := s.path.cfg.Access.CheckNodeHealthy(); err != nil {
+	if err := s.path.cfg.Access.CheckNodeCurrent(); err != nil {
 		return err
 	}
 	if s.needsLeader && !s.path.cfg.IsLeader() {

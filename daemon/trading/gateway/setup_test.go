@@ -100,7 +100,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 	n.Path = New(Config{
 		Access: n.access.Pipeline, Profiles: profiles, Credentials: credential.New(n.access.DB, profiles), Brokers: NewConnections("", nil, profiles),
 		Risk: risk.New(risk.Config{
-			DB: n.access.DB, Current: n.access.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
+			DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
 			Market: statedPrices{}, IsLeader: func() bool { return true }, Clock: func() time.Time { return n.now },
 			OpenAccount: func(ctx context.Context, of credential.Handle) (ledger.Account, *broker.Profile, error) {
 				client, err := n.Account(ctx, of)

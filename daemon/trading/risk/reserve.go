@@ -81,6 +81,9 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 		a := &admission{Controls: c, request: r, orders: r.orders()}
 		err := a.admit(ctx)
 		if err == nil {
+			err = a.checkOwnClock()
+		}
+		if err == nil {
 			return Reservation{a}, nil
 		}
 		if a.settle(time.Time{}, Settlement{}); !errors.Is(err, errLimitChanged) {

@@ -50,8 +50,10 @@ const (
 // Config configures Controls.
 type Config struct {
 	DB *kv.DB
-	// Current returns an error if this node may have missed a change, or if its clock is wrong. Every order is then refused.
+	// Current returns an error if this node may have missed a change. Every order is then refused.
 	Current func() error
+	// CheckClock returns an error if this node's own clock is wrong. Entries and transfers are then refused. It may be nil.
+	CheckClock func() error
 	// ClockOffset returns how far this node's clock is ahead of the other nodes' clocks.
 	ClockOffset func() time.Duration
 	Market      Market

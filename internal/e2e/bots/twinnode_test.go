@@ -173,8 +173,8 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 	must(t, db.Update(ctx, func(tx *kv.Tx) error {
 		return errors.Join(upgrade.InitCluster(tx, version.Current()), token.CreateKeys(tx, v.now()))
 	}))
-	identities, policies := registry.New(db, v.now, nil), policy.New(db, logger)
-	tokens, err := token.New(token.Config{DB: db, Identities: identities, Issuer: "https://" + cfg.TrustDomain, Leeway: cfg.ClockSkew, Clock: v.now})
+	identities, policies := registry.New(db, raft.Now, nil), policy.New(db, logger)
+	tokens, err := token.New(token.Config{DB: db, Identities: identities, Issuer: "https://" + cfg.TrustDomain, Leeway: cfg.ClockSkew, Clock: raft.Now})
 	must(t, err)
 	records, err := audit.Open(audit.Config{
 		Dir: filepath.Join(cfg.DataDir, "audit"), Node: cfg.Node, Key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)),
@@ -184,9 +184,9 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 	t.Cleanup(func() { must(t, records.Close()) })
 	// The limiter gets the true time, because a real node measures its intervals with the monotonic clock.
 	pipeline := access.New(access.Config{
-		Registry: identities, Policies: policies, Tokens: tokens, Audit: records, Watcher: alerts.NewObserver(db, cfg.Node, v.now),
+		Registry: identities, Policies: policies, Tokens: tokens, Audit: records, Watcher: alerts.NewObserver(db, cfg.Node, raft.Now),
 		Limiter: ratelimit.New(ratelimit.DefaultRates(), time.Now), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
-		Seal: &accesstest.NodeState{}, Cluster: raft, Barrier: db.Barrier, StalenessBound: cfg.Staleness, Reason: rpc.ReasonText, Clock: v.now, Logger: logger,
+		Seal: &accesstest.NodeState{}, Cluster: raft, Barrier: db.Barrier, StalenessBound: cfg.Staleness, Reason: rpc.ReasonText, Clock: raft.Now, Logger: logger,
 	})
 	must(t, pipeline.Register(accesstest.FakeAuthenticator{}))
 	_, err = policies.Put(ctx, policy.Document{Namespace: identity.MustName(namespace), ID: identity.MustName("all"), Text: `permit (principal, action, resource);`}, nil)
@@ -195,7 +195,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 	must(t, err)
 	must(t, pipeline.Reload(ctx))
 	return &feature.Node{
-		Config: cfg, Settings: func() config.Config { return cfg }, Self: seal.NodeIdentity{Node: cfg.Node}, Clock: v.now, Logger: logger,
+		Config: cfg, Settings: func() config.Config { return cfg }, Self: seal.NodeIdentity{Node: cfg.Node}, Clock: raft.Now, Logger: logger,
 		Observe: func(string, string, time.Duration) {}, Cluster: raft, DB: db, Holder: holder, Audit: records,
 		Access: pipeline, Identities: identities, Tokens: tokens, Policies: policies,
 	}

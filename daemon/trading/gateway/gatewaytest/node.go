@@ -71,7 +71,7 @@ func New(t *testing.T, profile string, values credential.Values, prices risk.Mar
 	_, err = credentials.Create(t.Context(), n.Credential, profile, values, time.Now())
 	check(t, err)
 	n.Risk = risk.New(risk.Config{
-		DB: n.access.DB, Current: n.access.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one",
+		DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one",
 		Market: prices, IsLeader: isLeader, Clock: time.Now, Logger: logger,
 	})
 	check(t, n.Risk.Reload(t.Context()))

@@ -1,0 +1,32 @@
+package gateway
+
+import (
+	"errors"
+	"net/http"
+	"testing"
+
+	"warder/daemon/core/access"
+)
+
+func TestNodeWithAWrongClockLetsABotGetOut(t *testing.T) {
+	const order = "symbol=BTCUSDT&type=MARKET&quantity=0.001&side="
+	n := newTestNode(t, "binance")
+	n.access.Node.ClockError = errors.New("three hours ahead")
+	for name, request := range map[string]Request{
+		"a read":         n.binance("GET", "/api/v3/account", "omitZeroBalances=true"),
+		"a cancellation": n.binance("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=1"),
+		"a sale":         n.binance("POST", "/api/v3/order", order+"SELL"),
+	} {
+		if got := n.send(answering(http.StatusOK, "{}"), request); got.Status != http.StatusOK {
+			t.Errorf("%s is %s: %s", name, got.Outcome, got.Message)
+		}
+	}
+	for name, request := range map[string]Request{
+		"an entry":   n.binance("POST", "/api/v3/order", order+"BUY"),
+		"a transfer": n.binance("POST", "/sapi/v1/asset/transfer", "type=MAIN_UMFUTURE&asset=USDT&amount=1"),
+	} {
+		if got := n.send(answering(http.StatusOK, "{}"), request); !errors.Is(got.Err, access.ErrClock) {
+			t.Errorf("%s is %s: %s", name, got.Outcome, got.Message)
+		}
+	}
+}
