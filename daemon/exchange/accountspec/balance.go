@@ -28,6 +28,7 @@ type PositionSpec struct {
 	// Leverage and MarginMode yield the position's settings. Any other text than a number, isolated or cross means that they are unknown.
 	Leverage   expr.Expression `yaml:"leverage"`
 	MarginMode expr.Expression `yaml:"margin_mode"`
+	Hedged     expr.Expression `yaml:"hedged"` // see [trade.Position]
 	Quotes     []string        `yaml:"quotes"` // see [OrderListSpec.Quotes]
 
 	profile *Profile
@@ -40,7 +41,7 @@ func (s *PositionSpec) compile(sc *accountScope) error {
 		return errors.New("a position needs qty and a market")
 	}
 	return errors.Join(sc.profile.checkMarketNames(s.Market), s.Request.compile(sc, listOfRows, "symbol"), s.Position.compile(sc),
-		sc.CompileAll(expr.Text, &s.Leverage, &s.MarginMode))
+		sc.CompileAll(expr.Text, &s.Leverage, &s.MarginMode), sc.CompileAll(expr.Bool, &s.Hedged))
 }
 
 // Markets returns the names of the markets whose positions the request lists.
@@ -74,6 +75,7 @@ func (s *PositionSpec) Read(name OrderName) (trade.Position, error) {
 	position.AtMarket = true
 	settings := name.row.Reader()                                                                    // its errors must not hide the position
 	position.Leverage = settings.Exact("leverage", &s.Leverage, false).Abs().Round(2, money.Nearest) // some profiles compute it from the margin
+	position.IsHedged = settings.IsTrue(&s.Hedged)
 	if mode := settings.Text(&s.MarginMode); mode == "isolated" || mode == "cross" {
 		position.MarginMode = mode
 	}

@@ -188,3 +188,6 @@ func (s *Signed) OrderID(body []byte) string { return s.profile.OrderIDIn(body) 
 
 // OrderIDIn returns the ID of a new order in a response of the profile's exchange, or "".
 func (p *Profile) OrderIDIn(body []byte) string { return p.orderIDIn(wire.DecodeAnswer(body), 0) }
+
+// BodyText returns the request's body.
+func (c *Call) BodyText() string { return string(c.request.Body()) }

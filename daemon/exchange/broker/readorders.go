@@ -177,7 +177,7 @@ func (r *orderReader) readPart(part *orderPart, order *trade.OrderFacts) {
 	inherited := trade.OrderFacts{Symbol: order.Symbol, Side: order.Side, Market: order.Market, Kind: order.Kind, QtyInCoins: order.QtyInCoins, Effect: r.endpoint.Effect}
 	switch part.Role {
 	case roleAttached:
-		inherited.Side = oppositeSides[order.Side]
+		inherited.Side = trade.OppositeSide(order.Side)
 	case roleAlternative:
 		inherited.Effect, inherited.ReducesInMode = order.Effect, order.ReducesInMode
 	case roleAdditional:
@@ -205,8 +205,6 @@ func (r *orderReader) readPart(part *orderPart, order *trade.OrderFacts) {
 		}
 	}
 }
-
-var oppositeSides = map[string]string{"buy": "sell", "sell": "buy"}
 
 // unescapeNonASCII decodes a symbol from a URL's path if it has letters outside of ASCII. Limits and policies then see it as they do in a parameter.
 func unescapeNonASCII(symbol string) string {

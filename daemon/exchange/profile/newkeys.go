@@ -1,6 +1,7 @@
 package profile
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -8,8 +9,9 @@ import (
 )
 
 // NewKeys are the keys of profiles that need the feature [version.ProfileKeys], because release 0.2.0 cannot load a file with one of them.
-// A point separates the levels.
+// A point separates the levels, and * stands for any name.
 var NewKeys = []string{
+	"attributes.*.exit_flag", "account.positions.hedged",
 	"clients", "sample_url", "notes", "spot_needs_coins", "account.key_rejected",
 	"account.overloaded", "account.orders.cancel_answer", "account.positions.leverage", "account.positions.margin_mode",
 	"account.orders.quotes", "account.orders.open_in_symbol", "account.orders.most_symbols", "account.positions.quotes",
@@ -34,6 +36,9 @@ func hasKey(value any, key string) bool {
 	}
 	object, _ := value.(map[string]any)
 	name, rest, isNested := strings.Cut(key, ".")
+	if name == "*" {
+		return hasKey(slices.Collect(maps.Values(object)), rest)
+	}
 	member, exists := object[name]
 	return exists && (!isNested || hasKey(member, rest))
 }

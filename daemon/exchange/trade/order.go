@@ -44,6 +44,17 @@ const (
 	RealAccount AccountType = "real" // also an account whose type Warder does not know
 )
 
+// OppositeSide returns sell for buy, buy for sell, and otherwise "".
+func OppositeSide(side string) string {
+	switch side {
+	case "buy":
+		return "sell"
+	case "sell":
+		return "buy"
+	}
+	return ""
+}
+
 // Order is what a request says about an order or a transfer, in the broker's notation. Quantities are in the broker's unit for the
 // symbol (coins or contracts). A value is empty if the request does not state it, or if the orders of a batch differ in it.
 type Order struct {

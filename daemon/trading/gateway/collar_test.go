@@ -39,7 +39,7 @@ func withCollar(t *testing.T, limit risk.Limit, test func(*testing.T, *collaredN
 		t.Cleanup(running.Wait)
 		n.cfg.Risk = risk.New(risk.Config{
 			DB: n.access.DB, Current: n.access.CheckNodeHealthy, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
-			Market: prices, IsLeader: func() bool { return true }, Clock: time.Now,
+			Market: prices, IsLeader: func() bool { return true }, Clock: time.Now, OpenAccount: n.openAccount,
 		})
 		limit.Credential, limit.MaxPriceDeviation = n.credential, money.Int(5)
 		must(n.cfg.Risk.SetLimit(t.Context(), limit, nil))

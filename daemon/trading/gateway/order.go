@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
-	"slices"
 	"time"
 
 	protocol "warder/api/gateway"
@@ -16,7 +15,6 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/secretfield"
@@ -86,7 +84,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 		return o.refused(decision.Refuse(ctx, "", err))
 	}
 
-	reservation, err := o.cfg.Risk.Reserve(ctx, o.riskRequest(decision.Caller()))
+	reservation, err := o.reserve(ctx, decision.Caller())
 	limits := risk.Summarize(reservation, err)
 	if err != nil {
 		return o.refused(decision.Refuse(ctx, limits, err))
@@ -117,27 +115,6 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	}
 	o.recordOutcome(ctx, grant, &result)
 	return result
-}
-
-func (o *order) riskRequest(caller access.Caller) risk.Request {
-	return risk.Request{
-		Principal: caller.Principal, Credential: o.credential, Profile: o.profile,
-		Class: o.call.Class(), Effect: o.call.Effect(), Orders: o.call.Orders(), SetsTimer: o.call.SetsTimer(),
-		MayOmitPrices: func() bool { return o.permitsMarketOrders(caller) },
-	}
-}
-
-// permitsMarketOrders reports whether the policies would permit the request's orders without their limit prices.
-func (o *order) permitsMarketOrders(caller access.Caller) bool {
-	contexts := o.call.BatchPolicyContexts()
-	if len(contexts) == 0 {
-		contexts = append(contexts, o.call.PolicyContext())
-	}
-	return !slices.ContainsFunc(contexts, func(facts map[string]any) bool {
-		delete(facts, "price")
-		delete(facts, "notional")
-		return !o.cfg.Access.Policies.Current().Decide(caller.PolicyRequest(policy.CredentialUse, resourceOf(o.credential), facts)).Allow
-	})
 }
 
 func (o *order) nonceUser(caller access.Caller) nonceUser {

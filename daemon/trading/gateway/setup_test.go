@@ -102,10 +102,7 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 		Risk: risk.New(risk.Config{
 			DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one", Logger: logger,
 			Market: statedPrices{}, IsLeader: func() bool { return true }, Clock: func() time.Time { return n.now },
-			OpenAccount: func(ctx context.Context, of credential.Handle) (ledger.Account, *broker.Profile, error) {
-				client, err := n.Account(ctx, of)
-				return client, client.Profile, err
-			},
+			OpenAccount: n.openAccount,
 		}),
 		IsLeader: func() bool { return true }, Explain: explain, Clock: time.Now, Logger: logger,
 	})
@@ -117,6 +114,11 @@ func newTestNode(t *testing.T, profileName string) *testNode {
 	n.putCredential()
 	n.issueLease(must(n.access.Registry.Create(t.Context(), n.bot.Principal, nil)))
 	return n
+}
+
+func (n *testNode) openAccount(ctx context.Context, of credential.Handle) (ledger.Account, *broker.Profile, error) {
+	client, err := n.Account(ctx, of)
+	return client, client.Profile, err
 }
 
 // statedPrices is a market in which each order is worth what it states.

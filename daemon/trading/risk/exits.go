@@ -49,7 +49,7 @@ func (a *admission) dropHarmlessSettings(ctx context.Context, o *order) {
 	}
 	if !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.checkLeverage(o) != nil }) {
 		if !o.Leverage.IsZero() {
-			a.ledger.ForgetPositions(a.request.Credential, o.Symbol)
+			a.ledger.ForgetSettings(a.request.Credential, o.Symbol)
 		}
 		return
 	}

@@ -26,6 +26,10 @@ type Request struct {
 	SetsTimer  bool               // from [broker.Call.SetsTimer]
 	// MayOmitPrices, if set, reports whether the policies would also permit the orders as market orders.
 	MayOmitPrices func() bool
+	// WithExitFlag, if set, returns the request with the broker's parameter for exits, if the policies permit that too. The caller must send
+	// this form if [Reservation.NeedsExitFlag] says so. Orders must not be empty.
+	WithExitFlag func() (Request, bool)
+	hasExitFlag  bool
 }
 
 // order is one order of a request. Its Effect is what Warder has proved, with the account's mode and the bot's own coins.
@@ -77,6 +81,10 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 	case r.Class == broker.ClassCancel || r.Effect == trade.Stops:
 		return Reservation{&admission{Controls: c, request: r, limits: c.rules.Load().limitsFor(&r), counts: Counts{Cancels: int64(max(1, len(r.Orders)))}}}, nil
 	}
+	return c.reserveEntryOrExit(ctx, r)
+}
+
+func (c *Controls) reserve(ctx context.Context, r Request) (Reservation, error) {
 	for {
 		a := &admission{Controls: c, request: r, orders: r.orders()}
 		err := a.admit(ctx)
@@ -235,6 +243,9 @@ func (a *admission) settle(now time.Time, s Settlement) {
 				t.OnUnfilled(refund(a.spent))
 			}
 			t.Settle(each)
+		}
+		if s.IsSent && !each.Rejected {
+			a.ledger.NoteSent(a.request.Credential, &a.orders[i].OrderFacts)
 		}
 		if s.IsSent && a.orders[i].ChangesAccountMode {
 			a.ledger.ForgetModes(a.request.Credential)

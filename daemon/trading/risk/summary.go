@@ -20,14 +20,21 @@ func Summarize(used Reservation, err error) string {
 	if refusal, ok := errors.AsType[refusalError](err); ok {
 		return refusal.summary
 	}
-	if used.admission == nil || len(used.limits) == 0 || used.counts.Orders == 0 {
+	if used.NeedsExitFlag() {
+		return strings.TrimSuffix("sent with the exchange's flag for exits, "+used.summarizeLimits(), ", ")
+	}
+	return used.summarizeLimits()
+}
+
+func (r Reservation) summarizeLimits() string {
+	if r.admission == nil || len(r.limits) == 0 || r.counts.Orders == 0 {
 		return ""
 	}
 	var names []string
-	for _, l := range used.limits {
+	for _, l := range r.limits {
 		names = append(names, l.shortName())
 	}
-	if used.IsInDoubt() {
+	if r.IsInDoubt() {
 		return "sells coins in doubt, within " + strings.Join(names, " and ")
 	}
 	return "within " + strings.Join(names, " and ")

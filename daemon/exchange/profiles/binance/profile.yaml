@@ -176,6 +176,7 @@ attributes:
     client_id: param('newClientOrderId')
     # Without ONLY_NEW, a part of the old order can be filled before Binance cancels it.
     replaces: if(all(eq(param('cancelReplaceMode'), 'STOP_ON_FAILURE'), eq(param('cancelRestrictions'), 'ONLY_NEW')), param('cancelOrderId'), '')
+    exit_flag: cancelRestrictions="ONLY_NEW"
     # A test places no order, and the fees of a routed order (sor) are not among the account's trades.
     listed_in: lookup(path, '', '/api/v3/order', 'spot', '/api/v3/order/cancelReplace', 'spot')
   # One order cancels the other (OCO). Binance refuses a pair with a trigger that the market has passed.
@@ -288,6 +289,7 @@ attributes:
     reduce_only: >-
       any(is('reduceOnly', 'true'), is('closePosition', 'true'),
       all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
+    exit_flag: reduceOnly="true"
     amends: eq(method, 'PUT')
     client_id: param('newClientOrderId', 'clientAlgoId')
     listed_in: >-
@@ -333,6 +335,7 @@ attributes:
         - {if: "not(is('40', '1', '2', '3', '4', 'P'))", because: "OrdType (40) must be 1, 2, 3, 4 or P"}
         - {if: "all(is('40', '1', '2'), any(on('1102'), on('25009')))", because: a trigger needs OrdType (40) 3 or 4}
     replaces: if(all(eq(param('25033'), '1'), eq(param('25002'), '1')), param('37'), '')
+    exit_flag: 25002="1"
     listed_in: if(on('25032'), '', 'spot')
   # The second order of a list is an alternative (1385=1), or it waits for the first. The third is an alternative to the second.
   fix_list:
@@ -383,6 +386,7 @@ attributes:
     reduce_only: >-
       all(starts_with(path, '/sapi/v1/algo/futures/'),
       any(is('reduceOnly', 'true'), all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT'))))
+    exit_flag: reduceOnly="true"
     client_id: param('clientAlgoId')
     listed_in: if(starts_with(path, '/sapi/v1/algo/spot/'), 'spot-algo', 'um-algo')
     refuse: [*opens_and_reduces]

@@ -102,6 +102,7 @@ attributes: # www.bitget.com/api-doc
     kind: "'futures'"
     at_market: is('orderType', 'market')
     reduce_only: all(eq(opt(param('reduceOnly')), 'YES'), is('tradeSide', '', 'close'))
+    exit_flag: reduceOnly="YES"
     reduces_in_mode: if(is('tradeSide', 'close'), cat(upper(param('productType')), ' hedge_mode'), '')
     margin_mode: if(is('marginMode', 'isolated'), 'isolated', 'cross')
     listed_in: if(all(is('tradeSide', '', 'open'), not(is('productType', 'COIN-FUTURES'))), 'futures', '')
@@ -171,6 +172,7 @@ attributes: # www.bitget.com/api-doc
     trigger: param('triggerPrice') # ccxt sends it, but Bitget does not document it here
     trigger_when: "'unknown'"
     reduce_only: all(contains('category', '-FUTURES'), single(opt(param('reduceOnly')), '^(yes|YES)$'))
+    exit_flag: reduceOnly="yes"
     reduces_in_mode: >-
       if(all(contains('category', '-FUTURES'), any(all(is('side', 'sell'), is('posSide', 'long')), all(is('side', 'buy'), is('posSide', 'short')))), 'unified hedge_mode', '')
     borrows: is('category', 'MARGIN')

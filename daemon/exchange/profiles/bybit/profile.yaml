@@ -109,6 +109,7 @@ attributes:
       any(all(is('category', 'linear', 'inverse', 'option'), eq(opt(param('reduceOnly')), 'true')),
         all(is('category', 'linear', 'inverse'), eq(opt(param('closeOnTrigger')), 'true')),
         all(is('category', 'linear'), any(all(is('positionIdx', '1'), is('side', 'Sell')), all(is('positionIdx', '2'), is('side', 'Buy')))))
+    exit_flag: reduceOnly=true
     client_id: param('orderLinkId')
     listed_in: *category
     refuse:

@@ -40,6 +40,7 @@ attributes:
     # Amounts of BTC_USDC and BTC_USDC-PERPETUAL are in coins, those of BTC-PERPETUAL in dollars. Names of options have three parts.
     qty_in_coins: "all(not(empty(opt(part(part(param('instrument_name'), '-', '0'), '_', '1')))), empty(opt(part(param('instrument_name'), '-', '2'))))"
     reduce_only: "all(is('reduce_only', 'true'), not(empty(opt(part(param('instrument_name'), '-', '1')))))" # names of spot instruments have one part
+    exit_flag: reduce_only=true
     market: "if(empty(opt(part(param('instrument_name'), '-', '2'))), 'all', '')"
     kind: if(contains('instrument_name', '-'), if(empty(opt(part(param('instrument_name'), '-', '2'))), 'futures', 'options'), 'spot')
     at_market: any(is('type', 'market', 'trailing_stop'), all(is('type', 'stop_market', 'take_market'), positive(opt(param('trigger_price')))))
@@ -88,6 +89,7 @@ attributes:
     trigger_when: "'unknown'"
     no_value: any(is('40', 'J'), not(is('211', '')), not(is('1094', '')))
     reduce_only: all(contains('18', 'E'), contains('55', '-'))
+    exit_flag: 18="E"
     client_id: param('11')
     refuse:
       - {if: "not(single(opt(param('40')), '^[124KJS]?$'))", because: "OrdType (40) must be 1, 2, 4, K, J or S"}

@@ -75,6 +75,7 @@ attributes:
     at_market: not(positive(opt(param('price'))))
     no_value: on('order_value') # only responses have it, and its effect in a request is not documented
     reduce_only: any(eq(opt(param('reduce_only')), 'true'), is('close', 'true'), is('auto_size', 'close_long', 'close_short'))
+    exit_flag: reduce_only=true
     margin_mode: param('pos_margin_mode')
     client_id: param('text')
     listed_in: *usdt
@@ -106,6 +107,7 @@ attributes:
     kind: "'futures'"
     at_market: yes
     reduce_only: eq(opt(param('reduce_only')), 'true')
+    exit_flag: reduce_only=true
     margin_mode: param('pos_margin_mode')
   chasing: {<<: *trailing, price: param('price_limit'), at_market: not(positive(opt(param('price_limit'))))}
   trailing_amendment: {symbol: param('contract'), side: side(param('amount')), qty: abs(param('amount')), kind: "'futures'", amends: yes}
@@ -433,6 +435,7 @@ account:
       position: {symbol: "field('/contract')", side: "lookup(field('/mode'), '', 'dual_long', 'buy', 'dual_short', 'sell')", qty: "field('/size')"}
       leverage: if(is('/leverage', '0'), field('/cross_leverage_limit'), field('/leverage'))
       margin_mode: if(is('/leverage', '0'), 'cross', if(has('/leverage'), 'isolated', ''))
+      hedged: is('/mode', 'dual_long', 'dual_short')
   # The value is the equity minus all transfers since the account was opened, so no flows are needed. Unlike the field total, the sums in history
   # also exist in a unified account.
   equity:

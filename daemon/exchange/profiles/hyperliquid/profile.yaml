@@ -62,6 +62,7 @@ attributes:
       # In a group, a stop waits for the first order to fill. The list of open orders need not show it until then.
       listed_in: if(all(not(is('grouping', '', 'na')), not(is('t/trigger/triggerPx', ''))), '', 'orders')
     reduce_only: all(is('r', 'true'), single(param('a'), '^[0-9]{1,4}$'))
+    exit_flag: r=true
     refuse:
       - {if: "not(is('builder/f', '', '0'))", because: "the order pays a fee to a builder; send it without builder, or with the fee 0"}
   modify: {<<: *order, amends: yes}

@@ -52,6 +52,7 @@ attributes: # docs.kraken.com/api-reference/order-management/send-order
     trigger_when: >-
       if(is('orderType', 'stp'), if(is('side', 'sell'), 'falls', 'rises'), if(is('orderType', 'take_profit'), if(is('side', 'sell'), 'rises', 'falls'), 'unknown'))
     reduce_only: all(is('order', '', 'send'), is('reduceOnly', 'true'))
+    exit_flag: reduceOnly=true
     amends: not(is('order', '', 'send', 'cancel'))
     client_id: param('cliOrdId')
     listed_in: if(is('order', '', 'send'), 'orders', '')

@@ -124,6 +124,7 @@ attributes:
       all(eq(opt(param('reduceOnly')), 'true'), any(is('positionSide', '', 'BOTH'), all(is('side', 'sell'), is('positionSide', 'LONG')), all(is('side', 'buy'), is('positionSide', 'SHORT'))))))
     reduces_in_mode: >-
       if(all(not(contains('symbol', '-')), not(single(path, '/copy-trade/')), any(all(is('side', 'sell'), is('positionSide', 'LONG')), all(is('side', 'buy'), is('positionSide', 'SHORT')))), 'hedge', '')
+    exit_flag: reduceOnly=true
     leverage: param('leverage')
     margin_mode: if(is('marginMode', ''), 'isolated', param('marginMode'))
     client_id: param('clientOid')
@@ -153,6 +154,7 @@ attributes:
     reduce_only: >-
       all(is('tradeType', 'FUTURES'), eq(param('reduceOnly'), 'true'),
       any(is('positionSide', '', 'BOTH'), all(is('side', 'sell'), is('positionSide', 'LONG')), all(is('side', 'buy'), is('positionSide', 'SHORT'))))
+    exit_flag: reduceOnly=true
     borrows: any(on('autoBorrow'), is('tradeType', 'MARGIN'))
     leverage: param('leverage')
     margin_mode: if(is('tradeType', 'CROSS', 'MARGIN'), 'cross', if(is('tradeType', 'ISOLATED'), 'isolated', param('marginMode')))

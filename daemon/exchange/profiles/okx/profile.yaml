@@ -75,6 +75,7 @@ attributes:
       if(all(single(param('instId'), '^[^-]+-[^-]+$'), any(is('tdMode', 'isolated'), all(is('tdMode', 'cross'), not(is('ccy', ''))))), 'single-currency', ''))
     borrows: all(empty(opt(part(param('instId'), '-', '2'))), not(is('tdMode', 'cash', 'spot_isolated')))
     margin_mode: if(all(empty(opt(part(param('instId'), '-', '2'))), is('tdMode', 'cross'), is('ccy', '')), '', if(is('tdMode', 'cross', 'isolated'), param('tdMode'), ''))
+    exit_flag: reduceOnly=true
     client_id: param('clOrdId')
     listed_in: if(any(is('tdMode', 'spot_isolated'), not(empty(opt(part(param('instId'), '-', '3'))))), '', 'orders')
     refuse:

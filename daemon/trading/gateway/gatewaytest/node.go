@@ -3,6 +3,7 @@ package gatewaytest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -26,6 +27,7 @@ import (
 	"warder/daemon/trading/lease"
 	"warder/daemon/trading/leased"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
 	"warder/internal/wsconn"
 )
 
@@ -73,6 +75,9 @@ func New(t *testing.T, profile string, values credential.Values, prices risk.Mar
 	n.Risk = risk.New(risk.Config{
 		DB: n.access.DB, Current: n.access.CheckNodeCurrent, CheckClock: n.access.CheckClock, ClockOffset: func() time.Duration { return 0 }, Node: "one",
 		Market: prices, IsLeader: isLeader, Clock: time.Now, Logger: logger,
+		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+			return nil, nil, errors.New("the test has no account")
+		},
 	})
 	check(t, n.Risk.Reload(t.Context()))
 	n.Brokers = gateway.NewConnections("no port", nil, n.Profiles) // this proxy is no address, so nothing can be dialed

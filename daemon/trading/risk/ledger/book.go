@@ -49,6 +49,7 @@ type book struct {
 	hasChanged bool // an order was placed or cancelled through this node since lastRead began
 	modes      []string
 	modesRead  time.Time
+	recent     recentOrders
 	refunds    map[string]refund        // by the key of the order
 	positions  map[string]readPositions // by symbol, as this node has last read them
 }

@@ -3,11 +3,9 @@ package ledger
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
@@ -83,53 +81,4 @@ func (b *book) readModes(ctx context.Context) ([]string, error) {
 		_ = b.update(ctx, func(_ *kv.Tx, r *record) error { r.Modes = modes; return nil }) // only for other nodes, which can read them too
 	}
 	return modes, err
-}
-
-// maxPositionsAge is for how long the last positions stand in for a broker's answer.
-const maxPositionsAge = 10 * time.Minute
-
-// readPositions are the futures positions in one symbol.
-type readPositions struct {
-	all  []trade.Position
-	read time.Time
-}
-
-// Positions reads the account's positions in a symbol, as the broker writes it. If the broker does not answer, it returns those that this
-// node has read within [maxPositionsAge].
-func (l *Ledger) Positions(ctx context.Context, of credential.Handle, name string) []trade.Position {
-	ctx, cancel := context.WithTimeout(ctx, exitWait)
-	defer cancel()
-	b := l.book(of)
-	if reader, _, err := l.cfg.Open(ctx, of); err == nil {
-		if positions, err := reader.Positions(ctx, account.Filter{Symbols: []string{name}, Kinds: []trade.MarketKind{trade.Futures}}); err == nil {
-			b.notePositions([]string{name}, positions)
-		}
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if last := b.positions[name]; l.cfg.Clock().Sub(last.read).Abs() <= maxPositionsAge {
-		return last.all
-	}
-	return nil
-}
-
-// ForgetPositions drops what this node has read about the positions in a symbol, because a bot changes their leverage.
-func (l *Ledger) ForgetPositions(of credential.Handle, name string) {
-	l.book(of).notePositions([]string{name}, nil)
-}
-
-// notePositions replaces what this node knows about the futures positions in some symbols.
-func (b *book) notePositions(symbols []string, positions []trade.Position) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	read := map[string]readPositions{}
-	for _, p := range positions {
-		if p.Kind == trade.Futures {
-			read[p.Symbol] = readPositions{append(read[p.Symbol].all, p), b.cfg.Clock()}
-		}
-	}
-	maps.DeleteFunc(b.positions, func(name string, _ readPositions) bool {
-		return selects(account.Filter{Symbols: symbols}, name, trade.Futures)
-	})
-	maps.Copy(b.positions, read)
 }

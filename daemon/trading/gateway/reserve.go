@@ -1,0 +1,58 @@
+package gateway
+
+import (
+	"context"
+	"slices"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/policy"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/risk"
+)
+
+// reserve asks the trading limits. If they admit the request only with the broker's flag for exits, the call gets that flag.
+func (o *order) reserve(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
+	request := o.riskRequest(caller, o.call.Call)
+	var flagged broker.LeasedCall
+	if o.call.HasExitFlag() && len(request.Orders) > 0 {
+		request.WithExitFlag = func() (_ risk.Request, ok bool) {
+			if flagged, ok = o.call.WithExitFlag(); ok && flagged.LacksSymbols() {
+				var err error
+				flagged.Call, err = o.withSymbols(ctx, o.profile, o.destination.Environment, flagged.Call)
+				ok = err == nil
+			}
+			if !ok || !o.permits(caller, flagged.Call) {
+				return risk.Request{}, false
+			}
+			return o.riskRequest(caller, flagged.Call), true
+		}
+	}
+	reservation, err := o.cfg.Risk.Reserve(ctx, request)
+	if reservation.NeedsExitFlag() {
+		o.call, o.charge = flagged, o.cfg.Brokers.budgets.chargeFor(o.credential, flagged.Call)
+	}
+	return reservation, err
+}
+
+func (o *order) riskRequest(caller access.Caller, call *broker.Call) risk.Request {
+	return risk.Request{
+		Principal: caller.Principal, Credential: o.credential, Profile: o.profile,
+		Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer(),
+		MayOmitPrices: func() bool { return o.permits(caller, call, "price", "notional") },
+	}
+}
+
+// permits reports whether the policies would permit each order of a call without some of its facts, and without a further approval.
+func (o *order) permits(caller access.Caller, call *broker.Call, without ...string) bool {
+	contexts := call.BatchPolicyContexts()
+	if len(contexts) == 0 {
+		contexts = append(contexts, call.PolicyContext())
+	}
+	return !slices.ContainsFunc(contexts, func(facts map[string]any) bool {
+		for _, name := range without {
+			delete(facts, name)
+		}
+		asked := caller.PolicyRequest(policy.CredentialUse, resourceOf(o.credential), facts)
+		return !o.cfg.Access.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
+	})
+}

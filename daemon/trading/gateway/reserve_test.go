@@ -1,0 +1,41 @@
+package gateway
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	protocol "warder/api/gateway"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
+	"warder/daemon/trading/risk"
+)
+
+func TestPoliciesAndTheAuditLogSeeAnAddedFlag(t *testing.T) {
+	n := newTestNode(t, "binance")
+	n.answerHTTP(func(*http.Request) string { return httpResponse("", `[{"symbol":"BTCUSDT","positionAmt":"1"}]`) })
+	must(n.cfg.Risk.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
+	sell := func() (outcome protocol.Outcome, sent string) {
+		url := fmt.Sprintf("https://fapi.binance.com/fapi/v1/order?symbol=BTCUSDT&side=SELL&type=MARKET&quantity=1&timestamp=%d", time.Now().UnixMilli())
+		result := n.send(transportFunc(func(signed *broker.Signed) (Response, error) {
+			sent = signed.URL
+			return Response{Status: http.StatusOK}, nil
+		}), n.signed(wire.Request{Method: "POST", URL: url}))
+		return result.Outcome, sent
+	}
+	if outcome, sent := sell(); outcome != protocol.Answered || !strings.Contains(sent, "?reduceOnly=true&") {
+		t.Errorf("the outcome is %s, and the exchange got %q", outcome, sent)
+	}
+	if records := fmt.Sprint(n.access.AuditRecords(t)); !strings.Contains(records, "sent with the exchange's flag for exits") {
+		t.Errorf("the audit log does not name the flag: %s", records)
+	}
+	n.enableAccountLimits()
+	for _, effect := range []string{"increases", "reduces"} {
+		n.access.PutPolicy(t, "default", `permit (principal, action == Action::"credential.use", resource) when { context has effect && context.effect == "`+effect+`" };`)
+		if outcome, sent := sell(); outcome != protocol.Refused {
+			t.Errorf("with a policy only for what %s, the exchange got %q", effect, sent)
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package risk
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// reserveEntryOrExit admits a request as it is. If that fails, it tries the request as an exit that the bot has not marked.
+func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
+	if r.WithExitFlag == nil {
+		return c.reserve(ctx, r)
+	}
+	// An exit must not wait for a whole reading that is going to fail.
+	if r.Orders[0].Kind == trade.Futures && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) &&
+		c.fitsPositions(&r, func(string) bool { return false }) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
+		if exit, ok := c.withExitFlag(ctx, r); ok {
+			if reserved, err := c.reserve(ctx, exit); err == nil {
+				return reserved, nil
+			}
+		}
+	}
+	reserved, refusal := c.reserve(ctx, r)
+	if refusal == nil || ctx.Err() != nil {
+		return reserved, refusal
+	}
+	if exit, ok := c.withExitFlag(ctx, r); ok {
+		if reserved, err := c.reserve(ctx, exit); err == nil || errors.As(err, new(PassingError)) {
+			return reserved, err
+		}
+	}
+	return Reservation{}, refusal
+}
+
+// withExitFlag returns the request with the broker's flag for exits, if that does not change what the bot means: each futures order must fit
+// the position.
+func (c *Controls) withExitFlag(ctx context.Context, r Request) (exit Request, ok bool) {
+	if !slices.ContainsFunc(r.Orders, isUnmarked) {
+		return r, false
+	}
+	exit, ok = r.WithExitFlag()
+	exit.hasExitFlag = true
+	return exit, ok && !slices.ContainsFunc(exit.Orders, isUnmarked) &&
+		c.fitsPositions(&r, func(name string) bool { return c.refreshPositions(ctx, &r, name) })
+}
+
+// isUnmarked reports whether nothing in an order says that it is an exit, or that it takes the place of one.
+func isUnmarked(o trade.OrderFacts) bool {
+	return o.Effect != trade.Reduces && o.ReducesInMode == "" && (o.Replaces == "" || o.Side != "sell")
+}
+
+func (c *Controls) refreshPositions(ctx context.Context, r *Request, name string) bool {
+	return len(r.Profile.Account.Positions) > 0 && c.ledger.RefreshPositions(ctx, r.Credential, name)
+}
+
+// fitsPositions reports whether the unmarked orders, apart from spot, are together no larger than the positions that they would reduce.
+// refresh reports whether the node knows a symbol's present position.
+func (c *Controls) fitsPositions(r *Request, refresh func(name string) bool) bool {
+	closed := map[ledger.Slot]money.Amount{}
+	for _, o := range r.Orders {
+		if o.Kind == trade.Spot || !isUnmarked(o) {
+			continue
+		}
+		at := ledger.Slot{Symbol: o.Symbol, Side: trade.OppositeSide(o.Side)}
+		closed[at] = closed[at].Add(o.Qty)
+		if o.Kind != trade.Futures || at.Side == "" || o.Qty.IsZero() || !c.ledger.Holds(r.Credential, at.Symbol, at.Side, closed[at], refresh(at.Symbol)) {
+			return false
+		}
+	}
+	return true
+}
+
+// NeedsExitFlag reports whether the request was admitted only in the form that [Request.WithExitFlag] has returned.
+func (r Reservation) NeedsExitFlag() bool { return r.admission != nil && r.request.hasExitFlag }

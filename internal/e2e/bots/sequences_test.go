@@ -1,0 +1,109 @@
+package bots_test
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"warder/api/gateway"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/identity"
+	"warder/internal/stubexchange"
+	"warder/internal/stubexchange/engine"
+	"warder/internal/virtualtime"
+)
+
+// inMarkets runs a test in virtual time in some markets of the twin test. The bot has the defaults of "warder bot add", and holds a position.
+func inMarkets(t *testing.T, isWanted func(*twinMarket) bool, test func(*testing.T, *twin)) {
+	for _, m := range slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return !isWanted(m) }) {
+		t.Run(m.title, func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
+				w := newTwin(t, m)
+				w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+				time.Sleep(roundTime)
+				if w.enter(); w.amount == 0 {
+					t.Fatal(w.failures)
+				}
+				test(t, w)
+			})
+		})
+	}
+}
+
+func (w *twin) haltEntries() {
+	operator := w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
+	_, err := warderv1connect.NewRiskServiceClient(operator, "https://node.invalid").HaltTrading(w.t.Context(), &warderv1.HaltTradingRequest{
+		Scope: &warderv1.HaltScope{Namespace: namespace, Credential: "bot"}, ReduceOnly: true, Reason: "test",
+	})
+	must(w.t, err)
+}
+
+// sale returns a sale of a share of the position. Its limit is 2 % above the market, or 1 % below its stop.
+func (w *twin) sale(share float64) order {
+	o := w.newOrder(engine.Sell, roundQuantity(w.amount*share, w.instrument), w.account.Price(w.instrument)*1.02)
+	o.stop = o.market * (1 - stopLoss)
+	o.stopLimit = o.stop * stopToLimit
+	return o
+}
+
+func (w *twin) mustRefuse(what string, c *call, o order) {
+	w.t.Helper()
+	if reply := w.send(c, o); reply.outcome != gateway.Refused {
+		w.t.Errorf("%s got %+v, want a refusal", what, reply)
+	}
+}
+
+func (w *twin) mustPlace(what action, c *call, o order) engine.Order {
+	w.t.Helper()
+	placed, reply := w.place(what, c, o)
+	if placed.ID == 0 {
+		w.t.Fatalf("the %s got %+v", what, reply)
+	}
+	return placed
+}
+
+// unmarked returns a request without its flag for reducing.
+func unmarked(c *call) *call {
+	var strip func(any) any
+	strip = func(tree any) any {
+		if list, isList := tree.([]any); isList {
+			return []any{strip(list[0])}
+		}
+		members, isObject := tree.(map[string]any)
+		if !isObject {
+			return tree
+		}
+		members = maps.Clone(members)
+		for name, value := range members {
+			switch members[name] = strip(value); name {
+			case "reduceOnly", "reduce_only":
+				delete(members, name)
+			case "r":
+				members[name] = false
+			}
+		}
+		return members
+	}
+	return &call{c.At, strip(c.Params)}
+}
+
+func TestExitWithoutReduceOnlyGetsTheFlag(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, inFutures, func(t *testing.T, w *twin) {
+		time.Sleep(20 * time.Second)
+		w.haltEntries()
+		w.mustRefuse("a sale of twice the position", unmarked(w.Exit), w.sale(2))
+		w.mustRefuse("a purchase", w.Entry, w.newOrder(engine.Buy, w.amount, w.account.Price(w.instrument)))
+		stop := w.mustPlace(stopping, unmarked(w.Stop), w.sale(1))
+		time.Sleep(3 * time.Second)
+		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy, For: time.Minute})
+		o := w.sale(1)
+		o.price = o.market * 0.99
+		if exit := w.mustPlace(exiting, unmarked(w.MarketExit), o); !stop.ReduceOnly || !exit.ReduceOnly || w.account.Holding(w.instrument) != 0 {
+			t.Errorf("the exchange got the stop %+v and the exit %+v, want both reduce-only and no position", stop, exit)
+		}
+	})
+}
