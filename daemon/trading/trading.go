@@ -66,6 +66,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	}
 	profiles := credentials.Profiles().Registry()
 	connections := gateway.NewConnections(n.Config.Brokers.Proxy, roots, profiles, config.ParseNetworks(n.Config.Brokers.PrivateNetworks)...)
+	connections.Clock = n.Clock
 	prices, logins := market.New(market.Config{Fetch: connections.Fetch, Logger: n.Logger}), newLogins(n, credentials, connections)
 	t := &Trading{credentials: credentials, connections: connections}
 	t.Leases = lease.New(lease.Config{DB: n.DB, Holder: n.Holder, Revocations: n.Tokens, Identities: n.Identities, Clock: n.Clock})

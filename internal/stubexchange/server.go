@@ -311,6 +311,9 @@ func (s *Server) answer(host string, request *http.Request) (response *http.Resp
 		text = mustMarshalJSON(answer.Body)
 	}
 	header.Set("Content-Type", "application/json")
+	if header.Get("Date") == "" {
+		header.Set("Date", time.Now().UTC().Format(http.TimeFormat))
+	}
 	if header.Get("Content-Encoding") == "deflate" {
 		text = deflate(text)
 	}

@@ -22,6 +22,10 @@ func (p *Path) Account(ctx context.Context, of credential.Handle) (account.Clien
 	}
 	client := account.Client{Profile: d.Profile, Send: p.Reader(Account{Credential: of, Profile: d.Profile}), Clock: p.cfg.Clock, Symbols: p.symbolLookup}
 	client.Environment = p.environmentOf(ctx, of, d, client, false)
+	hosts := hostsIn(d.Profile, client.Environment)
+	if client.Clock = p.clockAt(hosts); d.Profile.HasNonces() { // no bot confirms the time of these nonces
+		p.cfg.Brokers.askIfUnknown(ctx, hosts)
+	}
 	return client, nil
 }
 
@@ -62,6 +66,7 @@ func (p *Path) CancelOpen(ctx context.Context, by *access.Request, of credential
 	}
 	client := account.Client{Profile: profile, Send: p.Canceller(by, Account{Credential: of, Profile: profile}), Clock: p.cfg.Clock, Symbols: p.symbolLookup}
 	client.Environment = p.environmentOf(ctx, of, d, client, true)
+	client.Clock = p.clockAt(hostsIn(profile, client.Environment))
 	var filter account.Filter
 	if scope.Symbol != "" {
 		filter = account.Filter{Symbols: []string{scope.Symbol}, HasSymbol: scope.HasSymbol}

@@ -29,8 +29,12 @@ import (
 
 // Connections are a node's connections to brokers, with what is left of the brokers' rate limits. They are safe for concurrent use.
 type Connections struct {
+	// Clock is the node's clock, time.Now by default. It must be that of the [Path], because both count requests in the same windows.
+	Clock func() time.Time
+
 	transport *http1.Transport
 	budgets   *rateLimitTracker
+	clocks    *brokerClocks
 	profiles  *catalog.Registry
 	responses *ratelimit.Pool // bytes
 	symbols   sync.Map        // a *symbolCache for each *wire.Environment
@@ -43,7 +47,8 @@ type Connections struct {
 // roots verify the brokers' certificates; nil selects the system's roots. private are the networks that hosts may be in, besides the internet.
 func NewConnections(proxy string, roots *x509.CertPool, profiles *catalog.Registry, private ...netip.Prefix) *Connections {
 	return &Connections{
-		transport: newTransport(proxy, roots, private...), budgets: newBudgets(), profiles: profiles, lastUsed: map[string]time.Time{},
+		Clock: time.Now, transport: newTransport(proxy, roots, private...), budgets: newBudgets(), profiles: profiles, lastUsed: map[string]time.Time{},
+		clocks:    &brokerClocks{hosts: map[string]hostClock{}, asked: map[string]*timeRequest{}},
 		responses: ratelimit.NewPool("room for responses of exchanges", maxResponses, maxResponsesToOneNetwork),
 	}
 }
@@ -69,9 +74,14 @@ func (c *Connections) roundTrip(request *http.Request) (*http.Response, error) {
 	if request.Method != http.MethodHead { // some versions of nginx would send a body (nginx ticket 358)
 		request.Header.Set("Accept-Encoding", "gzip")
 	}
+	sent := time.Now()
 	response, err := c.transport.RoundTrip(request)
-	if err != nil || !strings.EqualFold(response.Header.Get("Content-Encoding"), "gzip") {
-		return response, err
+	if err != nil {
+		return nil, err
+	}
+	c.clocks.learn(request.URL.Host, response.Header, sent, c.Clock())
+	if !strings.EqualFold(response.Header.Get("Content-Encoding"), "gzip") {
+		return response, nil
 	}
 	response.Header.Del("Content-Encoding")
 	decompressed, err := gzip.NewReader(response.Body)
@@ -123,7 +133,7 @@ func (c *Connections) sendPublic(ctx context.Context, r wire.Request) (Response,
 	if r.Method != http.MethodHead { // orders wait for prices
 		charge.priority = readingPriority
 	}
-	if err := c.budgets.spend(&charge, time.Now()); err != nil {
+	if err := c.budgets.spend(&charge, c.Clock()); err != nil {
 		return Response{}, err
 	}
 	received, err := c.roundTrip(request)
@@ -133,6 +143,6 @@ func (c *Connections) sendPublic(ctx context.Context, r wire.Request) (Response,
 	defer received.Body.Close()
 	response := Response{Status: received.StatusCode, Header: received.Header}
 	response.Body, err = readBody(received.Body)
-	c.budgets.update(&charge, response, time.Now())
+	c.budgets.update(&charge, response, c.Clock())
 	return response, err
 }

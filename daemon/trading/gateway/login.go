@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
+	"time"
 
 	protocol "warder/api/gateway"
 	"warder/daemon/core/access"
@@ -32,11 +33,11 @@ func (o *order) findSession(ctx context.Context) (err error) {
 }
 
 // signWithLogin is [order.sign] for a broker with a login. It reads the tokens again, because the request may have waited.
-func (o *order) signWithLogin(ctx context.Context, call broker.LeasedCall) (broker.Signed, error) {
+func (o *order) signWithLogin(ctx context.Context, call broker.LeasedCall, now time.Time) (broker.Signed, error) {
 	if err := o.findSession(ctx); err != nil {
 		return broker.Signed{}, err
 	}
-	return call.Resign(o.session.Fields, o.cfg.Clock())
+	return call.Resign(o.session.Fields, now)
 }
 
 // answerTokenRequest answers a bot's login or refresh with the stand-ins of its lease. The broker learns nothing of it.

@@ -19,17 +19,16 @@ import (
 // nonceQueues serialize requests to brokers that require increasing nonces per API key. Bots that share a credential would otherwise invalidate
 // each other's requests. Only the cluster's leader sends such requests.
 //
-// The leader writes its own nonces: the time in milliseconds. With a nonce in a smaller unit, one bot could make the API key useless for all
+// The leader writes its own nonces: the broker's time in milliseconds. With a nonce in a smaller unit, one bot could make the API key useless for all
 // others.
 type nonceQueues struct {
 	isLeader func() bool
-	clock    func() time.Time
 	mu       sync.Mutex
 	all      map[credential.Handle]*nonceQueue // guarded by mu
 }
 
-func newNonceQueues(isLeader func() bool, clock func() time.Time) *nonceQueues {
-	return &nonceQueues{isLeader: isLeader, clock: clock, all: map[credential.Handle]*nonceQueue{}}
+func newNonceQueues(isLeader func() bool) *nonceQueues {
+	return &nonceQueues{isLeader: isLeader, all: map[credential.Handle]*nonceQueue{}}
 }
 
 // nonceQueue lets the requests of one credential proceed one at a time. Its users take turns, and each sends its most important request
@@ -66,10 +65,14 @@ type nonceTurn struct {
 	request  leaseNonce
 	ready    chan struct{} // closed when a waiting request gets the turn
 	began    time.Time
+	previous uint64 // the queue's last nonce before this turn
 }
 
 // nonceLife is how long a used nonce is remembered: longer than any broker's profile accepts it.
 const nonceLife = 10 * time.Minute
+
+// maxUnorderedLead is how many milliseconds a nonce that may come in any order can be ahead of the time.
+const maxUnorderedLead = 4000
 
 // checkLeader returns an error if the request needs an increasing nonce and this node is not the cluster's leader.
 func (s *nonceQueues) checkLeader(call broker.LeasedCall) error {
@@ -89,7 +92,7 @@ func (o *order) checkLeader(call broker.LeasedCall) error {
 
 // waitForTurn waits until it is the request's turn, and returns the request with a nonce that the broker accepts. End the turn after the
 // broker's response. A broker would execute each of a bot's nonces only once, so waitForTurn refuses to send a bot's request again.
-func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by nonceUser, p priority, call broker.LeasedCall) (broker.LeasedCall, *nonceTurn, error) {
+func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by nonceUser, p priority, call broker.LeasedCall, clock func() time.Time) (broker.LeasedCall, *nonceTurn, error) {
 	nonce, _ := call.Nonce()
 	q := s.queueOf(of)
 	turn := &nonceTurn{queue: q, by: by.principal, priority: p, request: leaseNonce{by.lease, nonce}}
@@ -100,11 +103,14 @@ func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by 
 		q.release()
 		return call, nil, fmt.Errorf("%w: a request with the same nonce was already sent", wire.ErrMalformed)
 	}
-	turn.began = s.clock()
-	q.last = max(q.last+1, uint64(turn.began.UnixMilli())) //nolint:gosec // after 1970
+	now := uint64(clock().UnixMilli()) //nolint:gosec // after 1970
+	if call.HasUnorderedNonce() && q.last > now+maxUnorderedLead {
+		q.last = 0 // it is from a wrong clock, and this broker needs no higher one
+	}
+	turn.began, turn.previous, q.last = time.Now(), q.last, max(q.last+1, now)
 	ordered, err := call.WithNonce(q.last)
 	if err != nil {
-		q.release()
+		turn.end(false)
 		return call, nil, err
 	}
 	return ordered, turn, nil
@@ -112,7 +118,9 @@ func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by 
 
 // end passes the turn on. isSent means that the broker may have received the request.
 func (t *nonceTurn) end(isSent bool) {
-	if isSent && t.request.lease != "" {
+	if !isSent {
+		t.queue.last = t.previous
+	} else if t.request.lease != "" {
 		maps.DeleteFunc(t.queue.used, func(_ leaseNonce, at time.Time) bool { return t.began.Sub(at) > nonceLife })
 		t.queue.used[t.request] = t.began
 	}

@@ -60,11 +60,11 @@ func krakenCalls(t *testing.T, count int) (calls []broker.LeasedCall) {
 func TestABotCannotFillTheQueue(t *testing.T) {
 	calls := krakenCalls(t, 11) // in real time, because Kraken's nonces are the time
 	virtualtime.Test(t, func(t *testing.T) {
-		s := newNonceQueues(nil, time.Now)
+		s := newNonceQueues(nil)
 		of := credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName("kraken")}
 		send := func(name string, call broker.LeasedCall) {
 			by := nonceUser{principal: identity.Principal{Name: identity.MustName(name)}, lease: name}
-			_, turn, err := s.waitForTurn(t.Context(), of, by, readPriority, call)
+			_, turn, err := s.waitForTurn(t.Context(), of, by, readPriority, call, time.Now)
 			if err != nil {
 				t.Error(err)
 				return

@@ -41,6 +41,7 @@ type order struct {
 	unstoredKey *secretfield.Fields    // see Account.Key
 	unverified  *broker.Call           // as the bot has sent it; only for alerts
 	call        broker.LeasedCall
+	botAhead    time.Duration // how far the clock that has accepted the bot's timestamp is ahead of the node's
 	charge      rateLimitCharge
 
 	grant   *access.Grant   // nil until the request is allowed
@@ -156,15 +157,22 @@ func inBackground(run func()) (wait func()) {
 
 // sign signs the request with the credential instead of the lease.
 func (o *order) sign(ctx context.Context, call broker.LeasedCall) {
-	if o.hasLogin() {
-		o.signed, o.signErr = o.signWithLogin(ctx, call)
-		return
+	signAt := func(now time.Time) (err error) {
+		switch {
+		case o.hasLogin():
+			o.signed, err = o.signWithLogin(ctx, call, now)
+		case o.unstoredKey != nil:
+			o.signed, err = call.Resign(o.unstoredKey, now)
+		default:
+			o.signed, err = o.cfg.Credentials.Resign(ctx, o.credential, call, now)
+		}
+		return err
 	}
-	if o.unstoredKey != nil {
-		o.signed, o.signErr = call.Resign(o.unstoredKey, o.cfg.Clock())
-		return
+	o.signErr = o.withEitherClock(o.hosts(), signAt)
+	// A broker that has seen a nonce from the future accepts only higher ones.
+	if nonce, hasNonce := call.Nonce(); hasNonce && !call.HasUnorderedNonce() && errors.Is(o.signErr, broker.ErrClock) {
+		o.signErr = signAt(time.UnixMilli(int64(nonce))) //nolint:gosec // the node has written it
 	}
-	o.signed, o.signErr = o.cfg.Credentials.Resign(ctx, o.credential, call, o.cfg.Clock())
 }
 
 // sendInTurn waits until the broker has answered the credential's earlier requests. Then it signs and sends the request with the next nonce,
@@ -173,7 +181,7 @@ func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() err
 	if o.call.HasUnorderedNonce() {
 		return o.sendUnordered(ctx, by, recheck)
 	}
-	call, turn, err := o.nonces.waitForTurn(ctx, o.credential, by, o.charge.priority, o.call)
+	call, turn, err := o.nonces.waitForTurn(ctx, o.credential, by, o.charge.priority, o.call, o.nonceTime)
 	if err != nil {
 		return o.refused(err)
 	}

@@ -35,12 +35,12 @@ const maxReadingWait = 6 * time.Second
 // Reader returns a sender with the node's own authority. It sends only requests that change nothing. No policy decides about them, and the
 // audit log does not record them.
 func (p *Path) Reader(account Account) Sender {
-	return func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
+	return p.repeatingAfterCorrection(account.Profile, func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
 		if !call.OnlyReads() {
 			return 0, nil, fmt.Errorf("%s %s does more than read, so the node needs a caller's authority for it", call.Method(), call.Path())
 		}
 		return p.sendAsNode(ctx, account, call, readingPriority)
-	}
+	})
 }
 
 // sendAsNode sends a request without a policy decision and without an audit record.
@@ -66,7 +66,7 @@ const maxHaltWait = 5 * time.Minute
 // Canceller returns a sender with a caller's authority, for the requests that list and cancel orders after a halt. Each request is authorized
 // and audited as if the caller had sent it with a lease. The requests may use all of a rate limit, and wait if nothing is left.
 func (p *Path) Canceller(by *access.Request, account Account) Sender {
-	return func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
+	return p.repeatingAfterCorrection(account.Profile, func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
 		o := p.newOwnOrder(by, account, call, haltPriority)
 		if p.nonces.checkLeader(call) != nil {
 			return 0, nil, errors.New("only the cluster's leader sends requests to this exchange; repeat the command on that node")
@@ -75,7 +75,7 @@ func (p *Path) Canceller(by *access.Request, account Account) Sender {
 			return 0, nil, err
 		}
 		return o.ownResponse(o.run(ctx, by.Evidence))
-	}
+	})
 }
 
 func (p *Path) newOwnOrder(by *access.Request, account Account, call broker.LeasedCall, priority priority) *order {

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -68,7 +69,7 @@ const RESTName = "gateway/rest"
 func New(cfg Config) *Path {
 	p := &Path{
 		cfg:           cfg,
-		nonces:        newNonceQueues(cfg.IsLeader, cfg.Clock),
+		nonces:        newNonceQueues(cfg.IsLeader),
 		inFlight:      ratelimit.NewPool("room for requests to exchanges", maxInFlight, maxInFlightPerNetwork),
 		stopsInFlight: ratelimit.NewPool("room for cancellations", maxInFlight, maxInFlightPerNetwork),
 	}
@@ -171,7 +172,7 @@ func (p *Path) resolve(ctx context.Context, caller access.Caller, message any) (
 		return target, err
 	}
 	o.profile = o.destination.Profile
-	if o.call, err = o.verify(scope); err != nil {
+	if o.call, err = o.verify(ctx, scope); err != nil {
 		return target, err
 	}
 	if o.call.LacksSymbols() {
@@ -187,7 +188,7 @@ func (p *Path) resolve(ctx context.Context, caller access.Caller, message any) (
 		if name := o.call.MessageName(); name != "" {
 			target.BrokerPath = access.PathForAudit(o.request.URL + ":" + name)
 		}
-		if o.call, err = m.Prepare(Verified{o.call, caller.Principal, o.destination.Revision, standIns.isOutdated}); err != nil {
+		if o.call, err = m.Prepare(Verified{o.call, caller.Principal, o.destination.Revision, standIns.isOutdated, o.brokerClock()}); err != nil {
 			return target, err
 		}
 	}
@@ -197,13 +198,23 @@ func (p *Path) resolve(ctx context.Context, caller access.Caller, message any) (
 }
 
 // verify parses the request, and checks that it is signed with the lease and goes to the credential's environment.
-func (o *order) verify(scope *leased.Scope) (verified broker.LeasedCall, err error) {
+func (o *order) verify(ctx context.Context, scope *leased.Scope) (verified broker.LeasedCall, err error) {
 	call, err := o.parse(o.request.Request)
 	if err != nil {
 		return verified, err
 	}
 	o.unverified = call
-	if verified, err = scope.Verify(call, o.profile, o.cfg.Clock()); err != nil {
+	hosts := hostsNear(o.profile, call.Host())
+	verifyAt := func(now time.Time) (err error) {
+		verified, err = scope.Verify(call, o.profile, now)
+		o.botAhead = now.Sub(o.cfg.Clock())
+		return err
+	}
+	if err = o.withEitherClock(hosts, verifyAt); errors.Is(err, broker.ErrClock) { // the node's clock may be the wrong one
+		o.cfg.Brokers.askForTime(ctx, hosts)
+		err = o.withEitherClock(hosts, verifyAt)
+	}
+	if err != nil {
 		return verified, err
 	}
 	if err := o.destination.Check(call); err != nil {

@@ -2,7 +2,10 @@ package gateway
 
 import (
 	"context"
+	"net/http"
+	"time"
 
+	protocol "warder/api/gateway"
 	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
@@ -27,6 +30,8 @@ type Verified struct {
 	Revision  uint64 // of the credential
 	// HasOutdatedToken means that the message has a token from before the credential changed. It can belong to another account.
 	HasOutdatedToken bool
+	// Clock is the broker's clock.
+	Clock func() time.Time
 }
 
 // ErrCredentialChanged means that a connection has logged in with an earlier key.
@@ -90,6 +95,9 @@ func (e *Entry) Open(ctx context.Context, request Request) (*Session, Result) {
 	result := o.run(ctx, evidence)
 	if o.grant == nil {
 		return nil, result
+	}
+	if result.Outcome == protocol.Answered && result.Status >= http.StatusBadRequest { // the next FIX Logon must not fail for the node's clock
+		o.cfg.Brokers.askForTime(ctx, o.hosts())
 	}
 	session := &Session{
 		Principal: o.grant.Caller().Principal, Credential: o.credential, Revision: o.destination.Revision, path: e.path, grant: o.grant, renewal: &evidence.Renewal,

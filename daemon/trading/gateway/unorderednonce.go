@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/internal/wait"
 )
 
 // sendUnordered is sendInTurn for a broker that accepts any unused nonce. The request holds the turn only while it gets its nonce.
@@ -16,7 +17,7 @@ func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() 
 			return o.refused(err)
 		}
 	}
-	call, turn, err := o.nonces.waitForTurn(ctx, o.credential, by, o.charge.priority, o.call)
+	call, turn, err := o.nonces.waitForTurn(ctx, o.credential, by, o.charge.priority, o.call, o.nonceTime)
 	if err != nil {
 		return o.refused(err)
 	}
@@ -30,18 +31,26 @@ func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() 
 
 // excludeOtherLeaders ensures that only one leader sends a bot's request, although each remembers only the nonces that it has seen itself.
 // The bot's nonce is a time. A leader sends a request only after that time, and only if it was the leader at that time.
+//
+// A former leader may have used the broker's clock or the cluster's. So this one must have been the leader by both.
 func (o *order) excludeOtherLeaders(ctx context.Context) error {
 	nonce, _ := o.call.Nonce()
 	signed := time.UnixMilli(int64(nonce)) //nolint:gosec // Verify has accepted it as the current time
-	if ahead := signed.Sub(o.cfg.Clock()); ahead > 0 {
-		select {
-		case <-time.After(ahead):
-		case <-ctx.Done():
-			return ctx.Err()
+	if ahead := signed.Sub(o.cfg.Clock()) - o.botAhead; ahead > 0 {
+		if err := wait.Sleep(ctx, ahead); err != nil {
+			return err
 		}
 	}
-	if o.cfg.Clock().Sub(signed) > o.cfg.LeadsFor() {
-		return fmt.Errorf("%w: the request is older than the cluster's change of leader, so it may have been sent before; check your orders, and sign it again", broker.ErrClock)
+	recent := 2 * o.profile.Clock.Window // a clock by which the request is older has not accepted it
+	if o.cfg.LeadsFor() > recent {
+		return nil
+	}
+	o.cfg.Brokers.askIfUnknown(ctx, o.hosts())
+	own := o.cfg.Clock()
+	for _, now := range []time.Time{own, o.cfg.Brokers.clocks.latestPossible(o.hosts(), own)} {
+		if age := now.Sub(signed); age > o.cfg.LeadsFor() && age <= recent {
+			return fmt.Errorf("%w: the request is older than the cluster's change of leader, so it may have been sent before; check your orders, and sign it again", broker.ErrClock)
+		}
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package gateway
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -11,17 +12,24 @@ import (
 	"warder/internal/virtualtime"
 )
 
+// newLeader returns a bot's request at a leader whose clock is wrong by offset. The exchange's clock is right.
+func newLeader(signed, elected time.Time, offset time.Duration) *order {
+	profiles := must(builtinProfiles())
+	profile, clock := must(profiles.Get("hyperliquid")), func() time.Time { return time.Now().Add(offset) }
+	n := &testNode{Path: &Path{cfg: Config{Brokers: NewConnections("", nil, profiles), Clock: clock, LeadsFor: func() time.Duration { return time.Since(elected) }}}}
+	n.cfg.Brokers.Clock = clock
+	n.answerHTTP(func(*http.Request) string { return httpResponse(dateHeader(time.Now()), "") })
+	body := fmt.Sprintf(`{"action":{"type":"scheduleCancel"},"nonce":%d}`, signed.UnixMilli())
+	return &order{Path: n.Path, profile: profile, call: broker.LeasedCall{Call: must(profile.Parse(accountspec.PublicRequest("https://api.hyperliquid.xyz/exchange", body)))}}
+}
+
 // A new leader does not know which nonces the former one has seen. So no request may pass at both.
 func TestOnlyOneLeaderSendsARequest(t *testing.T) {
-	profile := must(must(builtinProfiles()).Get("hyperliquid"))
+	must(builtinProfiles())
 	virtualtime.Test(t, func(t *testing.T) {
+		time.Sleep(untilLongNonces)
 		send := func(signed, elected time.Time) error {
-			body := fmt.Sprintf(`{"action":{"type":"scheduleCancel"},"nonce":%d}`, signed.UnixMilli())
-			o := &order{
-				Path: &Path{cfg: Config{Clock: time.Now, LeadsFor: func() time.Duration { return time.Since(elected) }}},
-				call: broker.LeasedCall{Call: must(profile.Parse(accountspec.PublicRequest("https://api.hyperliquid.xyz/exchange", body)))},
-			}
-			return o.excludeOtherLeaders(t.Context())
+			return newLeader(signed, elected, 0).excludeOtherLeaders(t.Context())
 		}
 		for _, botAhead := range []time.Duration{-time.Second, 0, 4 * time.Second} {
 			signed := time.Now().Add(botAhead)
@@ -34,4 +42,40 @@ func TestOnlyOneLeaderSendsARequest(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The cluster's clocks are wrong. One leader knows the exchange's time, and the other has not learned it yet.
+func TestOnlyOneLeaderSendsARequestByEitherClock(t *testing.T) {
+	must(builtinProfiles())
+	for name, c := range map[string]struct {
+		cluster, bot time.Duration
+		firstKnows   bool
+	}{
+		"the cluster is a little behind":    {-4 * time.Second, 0, true},
+		"the cluster is behind":             {-10 * time.Second, 0, true},
+		"the cluster is ahead":              {10 * time.Second, 0, true},
+		"the cluster and the bot are ahead": {4 * time.Second, 4 * time.Second, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
+				time.Sleep(untilLongNonces + 700*time.Millisecond)
+				signed := time.Now().Add(c.bot)
+				send := func(elected time.Time, knows bool) error {
+					o := newLeader(signed, elected, c.cluster)
+					if knows {
+						o.cfg.Brokers.askForTime(t.Context(), o.hosts())
+						o.botAhead = o.cfg.Brokers.clocks.correction(o.hosts(), o.cfg.Clock())
+					}
+					return o.excludeOtherLeaders(t.Context())
+				}
+				if err := send(time.Now().Add(-time.Hour), c.firstKnows); err != nil {
+					t.Errorf("the first leader refuses the request: %v", err)
+				}
+				time.Sleep(time.Millisecond)
+				if err := send(time.Now(), !c.firstKnows); !errors.Is(err, broker.ErrClock) {
+					t.Errorf("the next leader answers %v", err)
+				}
+			})
+		})
+	}
 }

@@ -68,8 +68,6 @@ var knownFailures = []string{
 
 	"quorum-lost",
 
-	"clock-behind",
-	"clock-far-ahead",
 	"disk-full",
 }
 

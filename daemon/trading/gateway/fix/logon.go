@@ -165,7 +165,8 @@ func (o *opening) Prepare(v gateway.Verified) (broker.LeasedCall, error) {
 	if o.resets = o.logon.Get(tagResetSeqNum) == "Y" || !o.fix.Rules().KeepsNumbers || o.number > maxFirstNumber; o.resets {
 		o.number = 1
 	}
-	return o.fix.RealLogon(v.Call, int(o.number), o.resets, time.Now())
+	o.exchange.peerClock = v.Clock
+	return o.fix.RealLogon(v.Call, int(o.number), o.resets, v.Clock())
 }
 
 // Send implements [gateway.Transport]. Another node may try if this one cannot connect.

@@ -129,6 +129,8 @@ type side struct {
 	// subIDs are the fields that only session messages get in addition. The bot writes them into its own messages.
 	subIDs   []byte
 	interval time.Duration
+	// peerClock, if set, replaces the node's clock in SendingTime.
+	peerClock func() time.Time
 	// write sends a message, within a bounded time. It does not keep the bytes.
 	write func(message []byte) error
 	// deliver gets each Reject and application message once, in the order of the numbers.
@@ -219,7 +221,11 @@ func (s *side) keep(m keptMessage) {
 // writeLocked writes a message. first is when it was sent before, or zero.
 func (s *side) writeLocked(kind string, number uint32, now, first time.Time, content []byte) error {
 	body := appendNumber(append(fixwire.AppendField(s.body[:0], tagMsgType, kind), s.header...), tagMsgSeqNum, number)
-	body = appendTime(body, tagSendingTime, now)
+	sendingTime := now
+	if s.peerClock != nil {
+		sendingTime = s.peerClock()
+	}
+	body = appendTime(body, tagSendingTime, sendingTime)
 	if isSessionType(kind) {
 		body = append(body, s.subIDs...)
 	}

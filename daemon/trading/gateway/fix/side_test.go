@@ -47,6 +47,14 @@ func (s *testSide) after(d time.Duration) error {
 	return s.keepAlive(time.Now().Add(d), time.Second, func(send func()) { send() })
 }
 
+func TestSendingTimeIsThePeersTime(t *testing.T) {
+	s := newTestSide(t)
+	s.peerClock = func() time.Time { return time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC) }
+	if err := s.send(typeHeartbeat, nil); err != nil || !strings.HasPrefix(s.written[0].Get(tagSendingTime), "20300102-03:04:05") {
+		t.Errorf("the side has written %v: %v", s.written, err)
+	}
+}
+
 func TestASilentPeerIsTestedAndThenDropped(t *testing.T) {
 	s := newTestSide(t)
 	if err := errors.Join(s.after(0), s.after(29500*time.Millisecond), s.after(time.Minute)); err != nil {
