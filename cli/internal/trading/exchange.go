@@ -139,7 +139,7 @@ the profile must also read these from the request: symbol, side, qty, price and 
 				return failure.New("see warder exchange check --help", "%s: %w", args[0], err)
 			}
 			for _, err := range failures {
-				sess.Logf("%s", output.Safe(err.Error()))
+				sess.Logf("%s", err)
 			}
 			if len(failures) > 0 {
 				return failure.New("the messages above say why", "%d of %d requests failed", len(failures), total)

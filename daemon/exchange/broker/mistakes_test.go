@@ -61,6 +61,10 @@ func TestMistakesAreRefusedButKeepLoading(t *testing.T) {
 		{shopRefusing("eq(param('x', 'yy'), '1')"), `reads "yy"`},
 		{strings.Replace(shopRefusing("on('margn')"), "margin x", "margin x *", 1), "did you mean margin?"},
 		{shopRefusing("eq(path, '/ordr')"), "no endpoint has the path /ordr"},
+		{shopRefusing("starts_with(path, '/ordr')"), "no endpoint has a path that starts with /ordr"},
+		{shopRefusing("starts_with(path, 'order')"), "no endpoint has a path that starts with order"},
+		{shopRefusing("starts_with(path, '/batch/')"), "no endpoint has a path that starts with /batch/"},
+		{shopRefusing("eq(param_named('margn'), '1')"), "did you mean margin?"},
 		{shopRefusing("eq(method, 'post')"), `there is no method "post"`},
 		{shopRefusing("eq(host, 'shop.example.org')"), `there is no host "shop.example.org"`},
 		{shopRefusing("eq(recall('a', 'b'), '1')"), `incoming.remember named "b"`},
@@ -95,6 +99,7 @@ func TestRulesThatAbsenceCannotTurnOffAreAccepted(t *testing.T) {
 		"all(on('x'), not(eq(param('x'), '1')))",
 		"if(is('x', ''), on('margin'), not(eq(param('x'), '1')))",
 		"all(on('options/hidden'), eq(path, '/order'), eq(method, 'POST'))",
+		"all(starts_with(path, '/'), starts_with(path, '/ord'), starts_with(path, '/order'), eq(param_named('x'), '1'))",
 	} {
 		checkedFile(t, shopRefusing(condition))
 	}
