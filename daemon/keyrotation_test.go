@@ -125,6 +125,7 @@ func TestRotationWithoutAClearAnswer(t *testing.T) {
 			}
 			f.match(rotate, stdout, []string{`"keyUnproven": true`, `"activeVersion": 2`})
 			f.match(rotate, stderr, []string{"active but unproven", "warder credential update default/main --from-version 1"})
+			f.fails("rotation check main", "no clear answer about the key")
 
 			isDown.Store(false)
 			f.clockOffset.Store(int64(6 * 24 * time.Hour))
@@ -150,6 +151,20 @@ func TestUnprovenRotationKeepsTheGracePeriodThatWasAskedFor(t *testing.T) {
 	f.says("credential update main --field secret=@$DIR/secret --grace 1h", "active but unproven", "--from-version 2")
 	f.clockOffset.Store(int64(2 * time.Hour))
 	f.fails("credential update main --from-version 2 --no-check", "destroyed")
+}
+
+func TestReturnToAnOldKeyInAnOutageDoesNotAdviseTheBadOne(t *testing.T) {
+	var isDown atomic.Bool
+	f, _ := newRotationFixture(t, func(exchange *stubexchange.Server) {
+		exchange.Intercept = func(*stubexchange.Request) bool { return !isDown.Load() }
+	})
+	f.warder("credential put main --profile bybit --field api_key=@$DIR/key --field secret=@$DIR/secret")
+	isDown.Store(true)
+	f.warder("credential update main --field secret=@$DIR/wrong")
+	_, stderr, code := f.try("credential update main --from-version 1", "")
+	if code != 0 || !strings.Contains(stderr, "the key of version 1 is active again") || strings.Contains(stderr, "--from-version 2") {
+		t.Errorf("the exit code is %d, with: %s", code, stderr)
+	}
 }
 
 func TestRotationFailsOnlyIfTheKeysEnvironmentRejectsIt(t *testing.T) {

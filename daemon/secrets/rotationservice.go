@@ -154,5 +154,5 @@ func fromFailure(f rotation.Failure) *warderv1.RotationFailure {
 	if f.Time.IsZero() {
 		return nil
 	}
-	return &warderv1.RotationFailure{Time: rpc.Timestamp(f.Time), Message: f.Message}
+	return &warderv1.RotationFailure{Time: rpc.Timestamp(f.Time), Message: f.Message, Unclear: f.IsUnclear}
 }

@@ -28,9 +28,11 @@ const (
 
 // RotationFailure is the last attempt, if it has failed.
 type RotationFailure struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Time          *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
-	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Time    *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	Message string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	// The exchange has given no clear answer, so the failure says nothing about the key.
+	Unclear       bool `protobuf:"varint,3,opt,name=unclear,proto3" json:"unclear,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -77,6 +79,13 @@ func (x *RotationFailure) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *RotationFailure) GetUnclear() bool {
+	if x != nil {
+		return x.Unclear
+	}
+	return false
 }
 
 // ExchangeKey is what an exchange has said about the active version of a credential.
@@ -731,10 +740,11 @@ var File_warder_v1_rotation_proto protoreflect.FileDescriptor
 
 const file_warder_v1_rotation_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/rotation.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"[\n" +
+	"\x18warder/v1/rotation.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"u\n" +
 	"\x0fRotationFailure\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\"\xfb\x03\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x18\n" +
+	"\aunclear\x18\x03 \x01(\bR\aunclear\"\xfb\x03\n" +
 	"\vExchangeKey\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +

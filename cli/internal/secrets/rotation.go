@@ -132,7 +132,10 @@ does this by itself once a day. The command needs the action credential.rotate.`
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			reply, err := rotationService(c).CheckCredential(c.Context(), &warderv1.CheckCredentialRequest{Namespace: namespace, Name: name})
 			key := reply.GetKey()
-			if key.GetFailure() != nil {
+			if key.GetFailure().GetUnclear() {
+				return failure.New("examine the node's connection to the exchange, and try again",
+					"the exchange has given no clear answer about the key: %s", key.GetFailure().GetMessage())
+			} else if key.GetFailure() != nil {
 				return failure.New("examine the key, and the node's connection to the exchange", "the key has failed its check: %s", key.GetFailure().GetMessage())
 			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {

@@ -52,20 +52,14 @@ type Checker struct {
 	Clock       func() time.Time
 }
 
-// attempt is the result of one check.
-type attempt struct {
-	KeyCheck
-	isRejected bool // the exchange blames the key for the failure
-}
-
 // try sends the harmless request with key, or with the active version if key is nil. usual names the environment of the key that it
 // replaces, if that is known. The exchange's refusal is in the result, not the error.
-func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Destination, key *secretfield.Fields, usual string) (attempt, error) {
+func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Destination, key *secretfield.Fields, usual string) (KeyCheck, error) {
 	if len(d.Profile.Account.Key) == 0 {
-		return attempt{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
+		return KeyCheck{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
 	}
 	if key == nil && d.Profile.HasNonces() && !c.IsLeader() {
-		return attempt{}, fmt.Errorf("only the cluster's leader sends requests to %s: %w", d.Profile.Title, cluster.ErrNoLeader)
+		return KeyCheck{}, fmt.Errorf("only the cluster's leader sends requests to %s: %w", d.Profile.Title, cluster.ErrNoLeader)
 	}
 	timeout := checkTimeout
 	if deadline, ok := ctx.Deadline(); ok {
@@ -84,11 +78,13 @@ func (c *Checker) try(ctx context.Context, h credential.Handle, d credential.Des
 	}
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
-		return attempt{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
+		return KeyCheck{}, fmt.Errorf("%w: its profile is %s", ErrNoCheck, d.Profile.Name)
 	case err != nil:
-		return attempt{KeyCheck{Failure: newFailure(c.Clock(), err.Error())}, errors.Is(err, accountspec.ErrKeyRejected)}, ctx.Err()
+		failure := newFailure(c.Clock(), err.Error())
+		failure.IsUnclear = !errors.Is(err, accountspec.ErrKeyRejected)
+		return KeyCheck{Failure: failure}, ctx.Err()
 	}
-	return attempt{KeyCheck: KeyCheck{Credential: h, Accepted: c.Clock().UTC(), Environment: cmp.Or(environment, &wire.Environment{}).Name, Rights: rights}}, nil
+	return KeyCheck{Credential: h, Accepted: c.Clock().UTC(), Environment: cmp.Or(environment, &wire.Environment{}).Name, Rights: rights}, nil
 }
 
 // Check tries a credential's active version, and stores the result. After a failure, the result keeps what the exchange has said before.
@@ -138,7 +134,7 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 		return r, err
 	}
 	old, _ := c.find(ctx, before) // without it, the old key's environment is unknown
-	var result attempt
+	var result KeyCheck
 	r.Credential, err = c.Credentials.AddProvedVersion(ctx, h, &change, c.Clock, func(d credential.Destination, key *secretfield.Fields) (err error) {
 		result, err = c.try(ctx, h, d, key, old.Environment)
 		switch r.IsUnproven = result.Accepted.IsZero(); {
@@ -148,9 +144,9 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 			r.Warnings = []string{"the new key was not tried, because a person must first log in with it: warder credential login " + h.String()}
 		case err != nil:
 			r.Warnings = []string{"the new key was not tried, because Warder knows no harmless request for " + d.Profile.Title}
-		case result.isRejected || change.NeedsProof:
+		case !result.Failure.IsUnclear || change.NeedsProof:
 			_, _ = c.record(ctx, before, func(known *KeyCheck) { known.RefusedRotation = result.Failure }) // the caller learns of it anyway
-			if !result.isRejected {
+			if result.Failure.IsUnclear {
 				return fmt.Errorf("%w: %s", errKeyUnproven, result.Failure.Message)
 			}
 			return fmt.Errorf("%w: %s", ErrKeyRefused, result.Failure.Message)
@@ -158,7 +154,7 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 			if change.IsDefaultGrace {
 				change.Grace = unprovenGrace
 			}
-			r.Warnings = unprovenWarnings(before, result.Failure, c.Clock(), change.Grace)
+			r.Warnings = unprovenWarnings(before, change, result.Failure, c.Clock())
 		}
 		return nil
 	})
@@ -177,14 +173,18 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 }
 
 // unprovenWarnings says why a new key is unproven, and how to return to the old one until its grace period ends.
-func unprovenWarnings(before credential.Credential, failure Failure, now time.Time, grace time.Duration) []string {
+func unprovenWarnings(before credential.Credential, change credential.Change, failure Failure, now time.Time) []string {
+	if change.From != 0 && len(change.Values) == 0 {
+		return []string{fmt.Sprintf(`the key of version %d is active again, but unproven (%s); run "warder rotation check %s" when the exchange answers`,
+			change.From, failure.Message, before.Handle)}
+	}
 	warnings := []string{fmt.Sprintf(`the new key is active but unproven (%s); do not revoke the old key at the exchange until "warder rotation check %s" succeeds`,
 		failure.Message, before.Handle)}
-	if number := before.ActiveVersion(); number != 0 && grace == 0 {
+	if number := before.ActiveVersion(); number != 0 && change.Grace == 0 {
 		warnings = append(warnings, "the old key is destroyed in Warder, because the grace period is 0; to return to it, store it again")
 	} else if number != 0 {
 		warnings = append(warnings, fmt.Sprintf(`the old key is kept until %s; "warder credential update %s --from-version %d" returns to it, and `+
-			`"warder credential destroy %[2]s %[3]d" destroys it now`, now.Add(grace).UTC().Format(time.RFC3339), before.Handle, number))
+			`"warder credential destroy %[2]s %[3]d" destroys it now`, now.Add(change.Grace).UTC().Format(time.RFC3339), before.Handle, number))
 	}
 	return warnings
 }

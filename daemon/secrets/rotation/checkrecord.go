@@ -84,7 +84,12 @@ func (k KeyCheck) Concerns(now time.Time) (all []Concern) {
 			Remedy:  fmt.Sprintf("remove that permission at the exchange, and run warder rotation check %s", k.Credential),
 		})
 	}
-	if !k.Failure.Time.IsZero() {
+	if k.Failure.IsUnclear {
+		all = append(all, Concern{
+			Problem: fmt.Sprintf("the exchange has given no clear answer about the key in %s (%s)", k.Credential, k.Failure.Message),
+			Remedy:  fmt.Sprintf("examine the node's connection to the exchange, and run warder rotation check %s", k.Credential),
+		})
+	} else if !k.Failure.Time.IsZero() {
 		all = append(all, Concern{
 			Problem: fmt.Sprintf("the key in %s has failed its check (%s)", k.Credential, k.Failure.Message),
 			Remedy:  fmt.Sprintf("examine the key and the node's connection to the exchange, and run warder rotation check %s", k.Credential),

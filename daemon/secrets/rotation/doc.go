@@ -14,6 +14,8 @@ import (
 type Failure struct {
 	Time    time.Time `json:"time"`
 	Message string    `json:"message"`
+	// IsUnclear means that the exchange has not blamed the key: it was down, for example.
+	IsUnclear bool `json:"unclear,omitempty"`
 }
 
 // maxMessage bounds the stored message of a failure, in bytes.
