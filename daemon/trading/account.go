@@ -30,7 +30,8 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	if err != nil {
 		return nil, err
 	}
-	response := &warderv1.GetAccountResponse{ReadAt: rpc.Timestamp(status.ReadAt), ReadingIntervalSeconds: int64(profile.Account.ReadingInterval() / time.Second)}
+	interval := max(status.Interval, profile.Account.ReadingInterval())
+	response := &warderv1.GetAccountResponse{ReadAt: rpc.Timestamp(status.ReadAt), ReadingIntervalSeconds: int64(interval / time.Second)}
 	if status.Unread != nil {
 		response.RefreshError = strings.ToValidUTF8(status.Unread.Error(), "?")
 	}

@@ -290,7 +290,7 @@ func (s *Server) answer(host string, request *http.Request) (response *http.Resp
 	case fault.Failure == Disconnected:
 	case fault.Failure == Busy:
 		answer = busyAnswer(name)
-	case fault.Failure == RateLimited, !s.Weights.charge(&got, header):
+	case fault.Failure == RateLimited, !s.Weights.charge(s, &got, header):
 		answer = rateLimitAnswer(name)
 	default:
 		answer = s.serve(&got)

@@ -19,6 +19,8 @@ import (
 type Spec struct {
 	// Interval is the time between two readings while bots trade.
 	Interval time.Duration `yaml:"interval"`
+	// Spacing is for brokers at which all accounts on a node share a rate limit. See [Spec.ReadingIntervalAmong].
+	Spacing time.Duration `yaml:"spacing"`
 
 	OK       expr.Expression `yaml:"ok"`        // an answer reports success; the default is the status 200
 	NoAccess expr.Expression `yaml:"no_access"` // the key or the account has no such market
@@ -144,6 +146,14 @@ func (p *Profile) checkMarketNames(names ...string) error {
 // ReadingInterval returns the time between two readings of an account while its bots trade.
 func (a *Spec) ReadingInterval() time.Duration {
 	return cmp.Or(a.Interval, defaultReadingInterval)
+}
+
+// longestSharedInterval is how far the readings of many accounts are spread at most.
+const longestSharedInterval = 2 * time.Minute
+
+// ReadingIntervalAmong returns the time between two readings of an account on a node that reads several accounts at the broker.
+func (a *Spec) ReadingIntervalAmong(accounts int) time.Duration {
+	return max(a.ReadingInterval(), min(longestSharedInterval, time.Duration(accounts)*min(a.Spacing, longestSharedInterval)))
 }
 
 // HasPositions reports whether Warder can read the positions in a market.

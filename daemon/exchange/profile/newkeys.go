@@ -15,6 +15,7 @@ var NewKeys = []string{
 	"clients", "sample_url", "notes", "spot_needs_coins", "account.key_rejected",
 	"account.overloaded", "account.orders.cancel_answer", "account.positions.leverage", "account.positions.margin_mode",
 	"account.orders.quotes", "account.orders.open_in_symbol", "account.orders.most_symbols", "account.positions.quotes",
+	"account.spacing", "markets.*.ticker.spacing", "markets.*.contracts.spacing",
 }
 
 // findNewKey returns the first of [NewKeys] that a valid file has, even without a value, or "".

@@ -63,6 +63,8 @@ type Listing struct {
 	OnDemand bool `yaml:"on_demand"`
 	// Refresh is the pause between two requests for prices, if the broker allows less than one request a second.
 	Refresh time.Duration `yaml:"refresh"`
+	// Spacing is the average pause between two requests for the prices of all symbols at the host, while no order waits for them.
+	Spacing time.Duration `yaml:"spacing"`
 	// Own is the listing's *broker.Profile, unless the listing is built in. Another profile may read the same URL in another way.
 	Own any `yaml:"-"`
 }
@@ -118,6 +120,9 @@ func (l *Listing) check(hosts []string) error {
 	}
 	if isList := l.Symbol != "" || l.Keyed; l.PerSymbol() == isList || l.PerSymbol() && l.List != "" || l.Symbol != "" && l.Keyed {
 		return errors.New("set either {symbol} in the url, or list with one of symbol and keyed")
+	}
+	if l.Spacing < 0 || l.Spacing > maxRefresh {
+		return fmt.Errorf("spacing must be from 0s to %s", maxRefresh)
 	}
 	if l.Refresh != 0 && (l.Refresh < time.Second || l.Refresh > maxRefresh) {
 		return fmt.Errorf("refresh must be from 1s to %s", maxRefresh)

@@ -1,6 +1,6 @@
 // Package account reads an account at a broker and cancels its orders. The broker's profile describes the requests and their answers.
 //
-// The package keeps no state, and knows neither keys nor connections: [Client.Send] signs and sends each request.
+// A client keeps no state, and knows neither keys nor connections: [Client.Send] signs and sends each request.
 //
 //	client := account.Client{Profile: profile, Send: send, Clock: time.Now}
 //	orders, err := client.OpenOrders(ctx, account.Filter{Symbols: []string{"BTC/USDT"}})
@@ -62,7 +62,7 @@ type Client struct {
 // forOneCall returns a copy of the client whose requests share one reading of the account's modes.
 func (c Client) forOneCall(ctx context.Context) Client {
 	reader, turn := c, make(chan struct{}, 1)
-	read := sync.OnceValues(func() ([]string, error) { return reader.Modes(ctx) })
+	read := sync.OnceValues(func() ([]string, error) { return reader.cachedModes(ctx) })
 	c.modes = func() ([]string, error) {
 		turn <- struct{}{} // virtual time passes while a goroutine waits for a channel, but not for a sync.Once
 		defer func() { <-turn }()

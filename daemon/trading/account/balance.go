@@ -66,6 +66,9 @@ func (c Client) Equity(ctx context.Context, f Filter) (total trade.Equity, err e
 
 // Flows returns the deposits, withdrawals and transfers since a time, for the accounts that [Client.Equity] adds.
 func (c Client) Flows(ctx context.Context, f Filter, since time.Time) ([]trade.Flow, error) {
+	if err := c.confirmCachedModes(ctx); err != nil { // after a change of the mode, the equity jumps as it does after a transfer
+		return nil, err
+	}
 	c = c.forOneCall(ctx)
 	var specs []*accountspec.FlowSpec
 	for _, equity := range c.equities(f) {

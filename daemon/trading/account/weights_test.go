@@ -9,7 +9,6 @@ import (
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
-	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
 
@@ -36,8 +35,8 @@ func TestWeightOfAReadingAtBinance(t *testing.T) {
 		_, equityErr := x.Equity(t.Context(), filter)
 		total := 0
 		for _, r := range x.stub.Requests() {
-			if pool, weight := r.Weight(); pool == stubexchange.BinanceFutures || pool == stubexchange.BinanceSpot {
-				total += weight
+			for _, charge := range r.Charges() {
+				total += charge.Weight
 			}
 		}
 		if err := errors.Join(ordersErr, positionsErr, equityErr); err != nil || total > c.most {

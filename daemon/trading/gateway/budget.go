@@ -44,7 +44,7 @@ type priority int64
 const (
 	haltPriority    priority = iota // of "warder halt --cancel-open"
 	stopPriority                    // of a bot's cancellation
-	exitPriority                    // of an order that reduces
+	exitPriority                    // of an order that reduces, and of a setting that bots repeat before they place a stop
 	orderPriority                   // of other requests that change something
 	readingPriority                 // of the node's reading of an account
 	readPriority                    // of a bot's read
@@ -56,14 +56,17 @@ func (p priority) headroomPercent() int64 {
 }
 
 func priorityOf(call *broker.Call) priority {
-	// Only package risk knows whether a spot sale closes the bot's position. Here each one counts as an exit.
+	// Only package risk knows whether a spot sale closes the bot's position, and which mode the account has. Here both count as exits.
 	isEntry := func(o trade.OrderFacts) bool {
-		return o.Effect != trade.Reduces && (o.Kind != trade.Spot || o.Side != "sell")
+		return o.Effect != trade.Reduces && o.ReducesInMode == "" && (o.Kind != trade.Spot || o.Side != "sell")
 	}
+	isForSymbol := func(o trade.OrderFacts) bool { return o.Symbol != "" }
 	switch effect := call.Effect(); {
 	case effect == trade.Stops:
 		return stopPriority
 	case effect == trade.Reduces, effect == trade.Increases && len(call.Orders()) > 0 && !slices.ContainsFunc(call.Orders(), isEntry):
+		return exitPriority
+	case effect == trade.Setting && slices.ContainsFunc(call.Orders(), isForSymbol):
 		return exitPriority
 	case call.Class() == broker.ClassRead:
 		return readPriority
@@ -78,6 +81,9 @@ type rateLimitCharge struct {
 	keys     []rateLimitKey // in the profile's order; the host's key is the last
 	isPublic bool           // the request has no credential
 	isSpent  bool           // the budgets already count the request
+	// isForExit means that an exit waits for this request of the node, so it may use the exits' share. If the broker refuses it, that still
+	// holds back only other reads.
+	isForExit bool
 }
 
 // chargeFor returns the rate limits that a request with this credential counts against, and the request's priority.
@@ -128,7 +134,7 @@ func (b *rateLimitTracker) checkLocked(d *rateLimitCharge, now time.Time) error 
 		if known == nil {
 			continue
 		}
-		ready := known.readyAt(key.limit, d.priority, now)
+		ready := known.readyAt(key.limit, d, now)
 		if !ready.After(now) {
 			continue
 		}

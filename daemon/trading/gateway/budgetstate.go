@@ -74,9 +74,12 @@ func (b *rateLimitState) remainingBudget(limit *broker.RateLimit, now time.Time)
 }
 
 // readyAt returns the earliest time at which the node may send a request. That time can be in the past.
-func (b *rateLimitState) readyAt(limit *broker.RateLimit, p priority, now time.Time) time.Time {
-	blocked, current := b.blockedUntil[p], b.remainingBudget(limit, now)
-	if limit != nil && current.Resets.After(blocked) && !b.hasRoom(limit, current, p, now) {
+func (b *rateLimitState) readyAt(limit *broker.RateLimit, d *rateLimitCharge, now time.Time) time.Time {
+	blocked, current := b.blockedUntil[d.priority], b.remainingBudget(limit, now)
+	if limit == nil || !current.Resets.After(blocked) {
+		return blocked
+	}
+	if !b.hasRoom(limit, current, d.priority, now) && (!d.isForExit || !b.hasRoom(limit, current, exitPriority, now)) {
 		return current.Resets
 	}
 	return blocked

@@ -129,7 +129,7 @@ func (c *Connections) sendPublic(ctx context.Context, r wire.Request) (Response,
 		limits = profile.PublicRateLimits(request.URL.Host)
 	}
 	charge := newReadCharge(request.URL.Host, limits, credential.Handle{}, 0)
-	charge.isPublic = true
+	charge.isPublic, charge.isForExit = true, market.IsForExit(ctx)
 	if r.Method != http.MethodHead { // orders wait for prices
 		charge.priority = readingPriority
 	}

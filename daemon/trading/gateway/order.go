@@ -43,6 +43,7 @@ type order struct {
 	call        broker.LeasedCall
 	botAhead    time.Duration // how far the clock that has accepted the bot's timestamp is ahead of the node's
 	charge      rateLimitCharge
+	noRoom      error // why the rate limit admits the request only as an exit
 
 	grant   *access.Grant   // nil until the request is allowed
 	slot    *ratelimit.Pool // in which the request counts as in flight, or nil
@@ -81,7 +82,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	if o.entry != o.own && o.cfg.NoteBot != nil {
 		o.cfg.NoteBot(o.credential)
 	}
-	if err := cmp.Or(o.nonces.checkLeader(o.call), o.cfg.Brokers.budgets.check(&o.charge, o.cfg.Clock())); err != nil {
+	if err := cmp.Or(o.nonces.checkLeader(o.call), o.checkRateLimit()); err != nil {
 		return o.refused(decision.Refuse(ctx, "", err))
 	}
 

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/market"
 )
 
 // Sender sends a request that the node has built itself, and returns the broker's response. It is safe for concurrent use.
@@ -46,6 +47,7 @@ func (p *Path) Reader(account Account) Sender {
 // sendAsNode sends a request without a policy decision and without an audit record.
 func (p *Path) sendAsNode(ctx context.Context, account Account, call broker.LeasedCall, priority priority) (int, []byte, error) {
 	o := p.newOwnOrder(&access.Request{}, account, call, priority)
+	o.charge.isForExit = market.IsForExit(ctx)
 	defer o.releaseSlot()
 	if err := o.waitForRateLimit(ctx, maxReadingWait); err != nil {
 		return 0, nil, err

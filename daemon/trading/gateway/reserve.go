@@ -7,12 +7,31 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 )
+
+// checkRateLimit returns an error if the broker's rate limit has no room for the request, not even with the broker's flag for exits.
+func (o *order) checkRateLimit() error {
+	budgets, now := o.cfg.Brokers.budgets, o.cfg.Clock()
+	err := budgets.check(&o.charge, now)
+	if err == nil || o.charge.priority != orderPriority || !o.call.HasExitFlag() || len(o.call.Orders()) == 0 {
+		return err
+	}
+	asExit := o.charge
+	if asExit.priority = exitPriority; budgets.check(&asExit, now) != nil {
+		return err
+	}
+	o.noRoom = err
+	return nil
+}
 
 // reserve asks the trading limits. If they admit the request only with the broker's flag for exits, the call gets that flag.
 func (o *order) reserve(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
 	request := o.riskRequest(caller, o.call.Call)
+	if request.EntryRefusal = o.noRoom; o.charge.priority == exitPriority {
+		ctx = market.ForExit(ctx)
+	}
 	var flagged broker.LeasedCall
 	if o.call.HasExitFlag() && len(request.Orders) > 0 {
 		request.WithExitFlag = func() (_ risk.Request, ok bool) {

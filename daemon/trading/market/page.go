@@ -1,10 +1,12 @@
 package market
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"warder/daemon/exchange/trade"
@@ -19,6 +21,8 @@ type page struct {
 	pace     refreshSchedule
 	wake     chan struct{} // capacity 1; ends the pause before the next request
 	lastUsed time.Time     // guarded by Prices.mu
+
+	hasWaitingExit atomic.Bool // the next fetch is for an exit
 
 	mu     sync.Mutex
 	latest fetchResult   // guarded by mu
@@ -54,8 +58,8 @@ const (
 	// ban if requests continue.
 	firstFailurePause   = time.Second
 	longestFailurePause = 16 * time.Second
-	// hostPause is the average pause between background fetches from one host. Most exchanges allow at least 20 requests per second per IP address. The pause
-	// leaves part of that rate for orders.
+	// hostPause is the average pause between background fetches from one host, unless the profile states a spacing. Most exchanges allow at least
+	// 20 requests per second per IP address. The pause leaves part of that rate for orders.
 	hostPause = 100 * time.Millisecond
 	// maxSymbolPage is the largest size of a response about one symbol, in bytes.
 	maxSymbolPage = 64 << 10
@@ -69,6 +73,8 @@ type fetchResult struct {
 	// failurePause is how long the next request waits because the last one has failed. The rows are then those of an earlier request.
 	// It is 0 after a success.
 	failurePause time.Duration
+	// isSavedForExits means that the node has not sent the last request, because the rest of the rate limit may be needed for exits.
+	isSavedForExits bool
 }
 
 func newPage(l *trade.Listing, key pageKey, pace refreshSchedule, fetch FetchFunc) *page {
@@ -97,7 +103,9 @@ func (p *page) awaitSymbolRow(ctx context.Context, symbol string) (*symbolRow, e
 		if latest.failurePause == 0 && isFresh {
 			pause, problem = p.pace.recheck, "does not list the symbol"
 		}
-		if time.Since(latest.ended) < pause {
+		if latest.isSavedForExits && IsForExit(ctx) {
+			p.hasWaitingExit.Store(true)
+		} else if time.Since(latest.ended) < pause {
 			return nil, fmt.Errorf("%s %s", p.host, problem)
 		}
 		p.askForFetch(next)
@@ -124,7 +132,7 @@ func (p *page) waitForNextFetch(ctx context.Context, sameHost int) {
 	if latest, _ := p.state(); latest.failurePause != 0 {
 		length = max(latest.failurePause, min(length, longestFailurePause))
 	}
-	length = max(length, time.Duration(sameHost)*hostPause)
+	length = max(length, time.Duration(sameHost)*cmp.Or(p.listing.Spacing, hostPause))
 	if p.listing.OnDemand {
 		length = max(length, p.pace.idle)
 	}
@@ -138,11 +146,11 @@ func (p *page) waitForNextFetch(ctx context.Context, sameHost int) {
 }
 
 // update stores the result of a fetch and wakes the waiting orders. It reports whether this fetch failed and the previous fetch did not.
-func (p *page) update(rows symbolRows, current time.Time, failed bool) (isFirstFailure bool) {
+func (p *page) update(rows symbolRows, current time.Time, failed, isSavedForExits bool) (isFirstFailure bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	isFirstFailure = failed && p.latest.failurePause == 0
-	if p.latest.ended = time.Now(); failed {
+	if p.latest.ended, p.latest.isSavedForExits = time.Now(), isSavedForExits; failed {
 		p.latest.failurePause = min(max(2*p.latest.failurePause, firstFailurePause, p.listing.Refresh), longestFailurePause)
 	} else {
 		p.latest.rows, p.latest.current, p.latest.failurePause = rows, current, 0

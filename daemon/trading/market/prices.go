@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -47,6 +48,14 @@ func OwnProfile(ctx context.Context) *broker.Profile {
 	p, _ := ctx.Value(ownProfileKey{}).(*broker.Profile)
 	return p
 }
+
+type exitKey struct{}
+
+// ForExit returns a context for checking an exit. The prices and lookups that it needs may use the exits' share of the broker's rate limit.
+func ForExit(ctx context.Context) context.Context { return context.WithValue(ctx, exitKey{}, true) }
+
+// IsForExit reports whether ctx comes from [ForExit].
+func IsForExit(ctx context.Context) bool { return ctx.Value(exitKey{}) != nil }
 
 type signedFetchKey struct{}
 
@@ -100,17 +109,22 @@ func (s *Prices) Run(ctx context.Context) error {
 func (s *Prices) fetch(ctx context.Context, p *page) {
 	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
+	isForExit := p.hasWaitingExit.Swap(false)
+	if isForExit {
+		ctx = ForExit(ctx)
+	}
 	var rows symbolRows
 	body, made, err := p.fetch(context.WithValue(ctx, ownProfileKey{}, p.own), p.url)
 	if err == nil {
 		rows, err = readRows(p.listing, body)
 	}
-	if p.update(rows, made, err != nil) {
+	_, isHeldBack := ratelimit.RetryAfter(err)
+	if p.update(rows, made, err != nil, isHeldBack && !isForExit) {
 		s.cfg.Logger.WarnContext(ctx, "cannot read prices or sizes of contracts; entries that need them are refused", "url", p.url, "error", err)
 	}
 }
 
-// keepPolling returns how many pages are fetched from a page's host. If no order has needed the page lately, it forgets the page and returns 0.
+// keepPolling returns how many pages share a page's host and spacing. If no order has needed the page lately, it forgets the page and returns 0.
 func (s *Prices) keepPolling(p *page) (sameHost int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,7 +136,7 @@ func (s *Prices) keepPolling(p *page) (sameHost int) {
 		return 0
 	}
 	for _, other := range s.pages {
-		if other.host == p.host {
+		if other.host == p.host && other.listing.Spacing == p.listing.Spacing {
 			sameHost++
 		}
 	}
@@ -158,6 +172,9 @@ func (s *Prices) lookUpSymbol(ctx context.Context, l *trade.Listing, pace refres
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
+	if IsForExit(ctx) {
+		p.hasWaitingExit.Store(true)
+	}
 	if isNew {
 		select {
 		case s.starts <- p:

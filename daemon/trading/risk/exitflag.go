@@ -24,7 +24,10 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 			}
 		}
 	}
-	reserved, refusal := c.reserve(ctx, r)
+	reserved, refusal := Reservation{}, r.EntryRefusal
+	if refusal == nil {
+		reserved, refusal = c.reserve(ctx, r)
+	}
 	if refusal == nil || ctx.Err() != nil {
 		return reserved, refusal
 	}

@@ -29,6 +29,8 @@ type Request struct {
 	// WithExitFlag, if set, returns the request with the broker's parameter for exits, if the policies permit that too. The caller must send
 	// this form if [Reservation.NeedsExitFlag] says so. Orders must not be empty.
 	WithExitFlag func() (Request, bool)
+	// EntryRefusal, if set, refuses the request unless it passes with that flag. It needs WithExitFlag.
+	EntryRefusal error
 	hasExitFlag  bool
 }
 

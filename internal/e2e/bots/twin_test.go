@@ -2,6 +2,7 @@ package bots_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -147,6 +148,8 @@ type twin struct {
 	stub *stubexchange.Server
 	key  stubexchange.Key
 	node *virtualNode // nil for the direct bot
+
+	credential string // its name, if the node has several
 }
 
 // newTwin opens an account that has only dollars.
@@ -205,7 +208,7 @@ func (w *twin) connectDirectly() {
 
 func (w *twin) connectThrough(node *virtualNode, isDedicated bool) {
 	request := &warderv1.PlanBotRequest{
-		Namespace: namespace, Name: "bot", Profile: w.exchange.name, Symbols: w.Symbols, Markets: []string{"spot"}, Budget: fmt.Sprint(budget), DedicatedAccount: isDedicated,
+		Namespace: namespace, Name: cmp.Or(w.credential, "bot"), Profile: w.exchange.name, Symbols: w.Symbols, Markets: []string{"spot"}, Budget: fmt.Sprint(budget), DedicatedAccount: isDedicated,
 	}
 	if w.isFutures() {
 		request.Markets = []string{"futures"}

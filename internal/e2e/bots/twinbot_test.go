@@ -65,6 +65,9 @@ const (
 	stopToLimit = 0.99 // freqtrade's stoploss_on_exchange_limit_ratio
 )
 
+// botUserAgent distinguishes a bot's requests from Warder's own.
+const botUserAgent = "twin"
+
 // trade runs one round of freqtrade's loop.
 func (b *twinBot) trade(do instruction) {
 	b.accepted, b.failures = map[action]time.Time{}, nil
@@ -269,6 +272,7 @@ func (b *twinBot) send(c *call, o order) botReply {
 		b.t.Errorf("markets.yaml: %s: %v", c.At, err)
 		return botReply{outcome: malformed}
 	}
+	request.Header.Set("User-Agent", botUserAgent)
 	response, err := b.transport(request)
 	if err != nil {
 		return botReply{outcome: gateway.Unknown, body: err.Error()}

@@ -64,7 +64,6 @@ var knownFailures = []string{
 	"option-spread",
 	"prices-down",
 	"prices-slow",
-	"rate-limit-nearly-used",
 
 	"quorum-lost",
 
@@ -245,7 +244,7 @@ func (w *twin) bidAndCancel() {
 func (w *twin) useRateLimit() {
 	for _, pool := range []stubexchange.Pool{stubexchange.BinanceSpot, stubexchange.BinanceFutures} {
 		if w.amount > 0 {
-			w.stub.Weights.Add(pool, max(0, pool.Limit()*91/100-w.stub.Weights.Add(pool, 0)))
+			w.stub.Weights.Add(pool, max(0, pool.Limit*91/100-w.stub.Weights.Add(pool, 0)))
 		}
 	}
 }

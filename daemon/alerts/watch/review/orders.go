@@ -20,7 +20,7 @@ func (v *review) symbols() []string {
 
 func (v *review) readOpenOrders(ctx context.Context) error {
 	filter := account.Filter{Symbols: v.symbols()}
-	if v.hasTurn || !v.client.HasCostlyLists() {
+	if v.hasTurn() || !v.client.HasCostlyLists() {
 		filter.HasSymbol = func(string) bool { return true }
 	}
 	orders, err := v.client.OpenOrders(ctx, filter)

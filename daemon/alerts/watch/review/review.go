@@ -27,7 +27,7 @@ import (
 )
 
 const (
-	// Interval is the time between two reviews of an account.
+	// Interval is the time between two reviews of an account, unless the rate limit is scarce.
 	Interval = 3 * time.Minute
 	// maxPause is the longest pause between the reviews of two accounts. Accounts share an exchange's rate limit for the node's address.
 	maxPause = 10 * time.Second
@@ -38,6 +38,8 @@ const (
 	maxProblem  = 400 // bytes
 	// maxTurns is after how many reviews it is an account's turn at the latest. Its orders are then younger than [detect.MaxListedAge].
 	maxTurns = 4
+	// slowReadings is the interval between readings from which an account is reviewed half as often. Twice that halves it again.
+	slowReadings = 30 * time.Second
 
 	recordPrefix = "watch-review"
 )
@@ -113,8 +115,7 @@ func (r *Reviewer) ReviewAll(ctx context.Context, accounts []Account) error {
 		if i > 0 && !pause(ctx, min(maxPause, Interval*3/4/time.Duration(len(accounts)))) || !r.cfg.Leads() {
 			break
 		}
-		hasTurn := (round+places[i])%min(atExchange[a.Profile], maxTurns) == 0
-		reviews.Go(func() { errs[i] = r.review(ctx, a, hasTurn) })
+		reviews.Go(func() { errs[i] = r.review(ctx, a, round+places[i], atExchange[a.Profile]) })
 	}
 	reviews.Wait()
 	return cmp.Or(cmp.Or(errs...), r.deleteOldTransfers(ctx), r.cfg.DB.DeleteIf(ctx, kv.K(recordPrefix), func(value []byte) bool {
@@ -141,12 +142,13 @@ type review struct {
 	now      time.Time
 	known    record
 	isFirst  bool
-	hasTurn  bool // to read lists that cost much of a rate limit which the accounts share
+	round    int // each account at an exchange has another one at the same time
+	accounts int // at the exchange
 	findings []detect.Finding
 }
 
-func (r *Reviewer) review(ctx context.Context, a Account, hasTurn bool) error {
-	v := &review{Reviewer: r, account: a, hasTurn: hasTurn, now: r.cfg.Clock().UTC()}
+func (r *Reviewer) review(ctx context.Context, a Account, round, accounts int) error {
+	v := &review{Reviewer: r, account: a, round: round, accounts: accounts, now: r.cfg.Clock().UTC()}
 	err := r.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		v.known = record{Credential: a.Credential, Began: v.now.Truncate(time.Second)} // some exchanges state only whole seconds
 		exists, err := kvjson.Find(tx, recordKey(a.Credential), &v.known)
@@ -156,7 +158,9 @@ func (r *Reviewer) review(ctx context.Context, a Account, hasTurn bool) error {
 	if err != nil {
 		return err
 	}
-	if failure := v.read(ctx); failure == nil {
+	if failure := v.read(ctx); errors.Is(failure, errNotDue) {
+		return nil
+	} else if failure == nil {
 		v.known.Failures, v.known.Problem = 0, ""
 	} else {
 		text := failure.Error()
@@ -173,6 +177,27 @@ func (r *Reviewer) review(ctx context.Context, a Account, hasTurn bool) error {
 	return r.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, recordKey(a.Credential), v.known) })
 }
 
+var errNotDue = errors.New("the account is reviewed in a later round")
+
+// stride returns the number of rounds between two reviews. Reviews slow down with the readings, because both share the rate limit.
+func (v *review) stride() int {
+	switch interval := v.client.Profile.Account.ReadingIntervalAmong(v.accounts); {
+	case interval >= 2*slowReadings:
+		return maxTurns
+	case interval >= slowReadings:
+		return 2
+	}
+	return 1
+}
+
+// hasTurn reports whether this review reads the lists that cost much of a rate limit which the accounts share.
+func (v *review) hasTurn() bool {
+	if v.stride() > 1 {
+		return v.round%maxTurns == 0
+	}
+	return v.round%min(v.accounts, maxTurns) == 0
+}
+
 // read tries all readings, and returns the first failure. A reading that the exchange does not offer is none.
 func (v *review) read(ctx context.Context) error {
 	err := try(ctx, "the credential", func(ctx context.Context) (err error) {
@@ -181,6 +206,9 @@ func (v *review) read(ctx context.Context) error {
 	})
 	if err != nil {
 		return err
+	}
+	if !v.isFirst && v.known.Failures == 0 && v.round%v.stride() != 0 {
+		return errNotDue
 	}
 	return cmp.Or(
 		try(ctx, "the open orders", v.readOpenOrders), // first, so that no order is missed that is filled meanwhile

@@ -24,8 +24,8 @@ finer_quantities: true # quantities have 9 decimals
 controls: [markets]
 no_exits: [margin] # a short sale of shares
 markets: # the free plan allows 200 requests for market data in a minute
-  crypto: {kind: spot, symbol: "{base}/{quote}", ticker: {url: "https://data.alpaca.markets/v1beta3/crypto/us/latest/trades?symbols={symbol}", price: /trades/*/p, refresh: 3s}}
-  shares: {kind: spot, ticker: {url: "https://data.alpaca.markets/v2/stocks/trades/latest?symbols={symbol}", price: /trades/*/p, needs_key: true, refresh: 3s}}
+  crypto: {kind: spot, symbol: "{base}/{quote}", ticker: {url: "https://data.alpaca.markets/v1beta3/crypto/us/latest/trades?symbols={symbol}", price: /trades/*/p, refresh: 4s, spacing: 4s}}
+  shares: {kind: spot, ticker: {url: "https://data.alpaca.markets/v2/stocks/trades/latest?symbols={symbol}", price: /trades/*/p, needs_key: true, refresh: 4s, spacing: 4s}}
 attributes:
   # The quantity of an option counts contracts of 100 shares. Symbols of options contain digits, and so do asset IDs, which can
   # also name options. Symbols of shares contain no digits, and pairs of coins contain a slash.
@@ -103,7 +103,7 @@ environments:
   - {name: paper, hosts: [paper-api.alpaca.markets, data.alpaca.markets, broker-api.sandbox.alpaca.markets], replace: {api.alpaca.markets: paper-api.alpaca.markets}}
 # Source: alpaca/trading in github.com/alpacahq/alpaca-py.
 account:
-  interval: 5s
+  interval: 10s # an account may send 200 requests in a minute, and as many for prices
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '422'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/message')))
   key: {request: {url: "https://api.alpaca.markets/v2/account"}}

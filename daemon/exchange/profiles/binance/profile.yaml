@@ -138,21 +138,21 @@ markets:
   # One response has the prices of all symbols, and costs less of the rate limit than two single ones.
   spot: {kind: spot, symbol: "{base}{quote}", ticker: &spot_prices {url: "https://{host}/api/v3/ticker/price", symbol: /symbol, price: /price}}
   margin: {kind: margin, symbol: "{base}{quote}", ticker: *spot_prices}
-  um: {kind: futures, symbol: "{base}{quote}", ticker: &um_prices {url: "https://{host}/fapi/v2/ticker/price", symbol: /symbol, price: /price}}
+  um: {kind: futures, symbol: "{base}{quote}", ticker: &um_prices {url: "https://{host}/fapi/v2/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}}
   # USD-M contracts such as ETHBTC settle in bitcoin, so the equity in dollars does not show their losses.
   um-btc: {kind: futures, ticker: *um_prices}
   cm:
     kind: futures
     symbol: "{base}{quote}_PERP"
-    ticker: {url: "https://{host}/dapi/v1/ticker/price", symbol: /symbol, price: /price}
+    ticker: {url: "https://{host}/dapi/v1/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}
     contracts: {url: "https://{host}/dapi/v1/exchangeInfo", list: /symbols, symbol: /symbol, size: /contractSize, type: /quoteAsset, inverse: [USD]}
   # Strategies for futures and portfolio margin are at hosts that publish no prices of these markets.
-  um-algo: {kind: futures, ticker: &main_um_prices {url: "https://fapi.binance.com/fapi/v2/ticker/price", symbol: /symbol, price: /price}}
+  um-algo: {kind: futures, ticker: &main_um_prices {url: "https://fapi.binance.com/fapi/v2/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}}
   papi-margin: {kind: margin, ticker: {url: "https://api.binance.com/api/v3/ticker/price", symbol: /symbol, price: /price}}
   papi-um: {kind: futures, ticker: *main_um_prices}
   papi-cm:
     kind: futures
-    ticker: {url: "https://dapi.binance.com/dapi/v1/ticker/price", symbol: /symbol, price: /price}
+    ticker: {url: "https://dapi.binance.com/dapi/v1/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}
     contracts: {url: "https://dapi.binance.com/dapi/v1/exchangeInfo", list: /symbols, symbol: /symbol, size: /contractSize, type: /quoteAsset, inverse: [USD]}
 
 attributes:
@@ -1062,7 +1062,8 @@ environments:
 # Sources: rest-api.md and errors.md for spot, and github.com/binance/binance-connector-js for the other APIs. The stop orders of COIN-M are
 # listed as ccxt lists them.
 account:
-  interval: 10s # a reading of USD-M weighs 10, and 2 for each symbol; an address may use 2,400 in a minute
+  interval: 12s # a reading of USD-M weighs 10, and 2 for each symbol; an address may use 2,400 in a minute
+  spacing: 4s
   # With the codes -1000, -1001, -1006 and -1007 the outcome is unknown. With the status 409, a part of the request was executed.
   rejected: >-
     all(any(eq(status, '400'), eq(status, '401'), eq(status, '418'), eq(status, '429'), all(eq(status, '409'), has('/data/newOrderResponse/code'))),

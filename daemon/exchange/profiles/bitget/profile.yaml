@@ -27,12 +27,12 @@ schemes:
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [margin]
 markets:
-  spot: &spot {kind: spot, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/spot/market/tickers?symbol={symbol}", price: /data/*/lastPr}}
+  spot: &spot {kind: spot, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/spot/market/tickers?symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
   margin: {<<: *spot, kind: margin}
-  USDT-FUTURES: {kind: futures, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDT-FUTURES&symbol={symbol}", price: /data/*/lastPr}}
-  USDC-FUTURES: {kind: futures, symbol: "{base}PERP", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDC-FUTURES&symbol={symbol}", price: /data/*/lastPr}}
+  USDT-FUTURES: {kind: futures, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDT-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
+  USDC-FUTURES: {kind: futures, symbol: "{base}PERP", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDC-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
   # Orders for these contracts have no value. The price is for the collar.
-  COIN-FUTURES: {kind: futures, ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=COIN-FUTURES&symbol={symbol}", price: /data/*/lastPr}}
+  COIN-FUTURES: {kind: futures, ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=COIN-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
 attributes: # www.bitget.com/api-doc
   # Classic accounts: spot. The size of a market order is in quote currency when it buys, and in coins when it sells.
   spot: &spot_attributes
@@ -566,6 +566,7 @@ endpoints:
 # An account is classic (API v2) or unified (API v3). The other API answers 40084 or 40085. 40014 means that the key lacks a right.
 account:
   interval: 6s # above 5s, the ledgers are read only when needed; they also list every trade
+  spacing: 1s # an address may send 6,000 requests in a minute
   ok: is('/code', '00000')
   no_access: is('/code', '40014', '40084', '40085')
   rejected: all(eq(status, '400'), on('/code'), not(is('/code', '00000', '25000', '25001', '40010', '40015', '40725', '45001', '50031'))) # "Place Order" names the unknown outcomes
@@ -661,6 +662,7 @@ account:
       cancel: {method: POST, url: "https://api.bitget.com/api/v2/spot/trade/batch-cancel-plan-order", body: '{"symbolList":["{symbol}"]}'}
     - name: futures
       market: USDT-FUTURES
+      quotes: [USDT]
       open: &futures_page
         url: "https://api.bitget.com/api/v2/mix/order/orders-pending?productType=USDT-FUTURES&limit=100"
         rows: /data/entrustedList
@@ -684,6 +686,7 @@ account:
       cancel: {method: POST, url: "https://api.bitget.com/api/v2/mix/order/batch-cancel-orders", body: '{"symbol":"{symbol}","productType":"USDT-FUTURES"}'}
     - name: futures-plans
       market: USDT-FUTURES
+      quotes: [USDT]
       read_first: true
       open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDT-FUTURES&planType=normal_plan&limit=100"}
       order: *futures_order
@@ -693,16 +696,18 @@ account:
         body: '{"symbol":"{symbol}","productType":"USDT-FUTURES","planType":"{field:/planType}","orderIdList":[{orders}]}'
         order: '{"orderId":"{id}"}'
         batch: 50
-    - {name: futures-trailing, market: USDT-FUTURES, read_first: true, order: *futures_order, cancel: *cancel_usdt_plans, open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDT-FUTURES&planType=track_plan&limit=100"}}
-    - {name: futures-stops, market: USDT-FUTURES, not_counted: &exits "the stops of positions, which only reduce", read_first: true, order: *ids, cancel: *cancel_usdt_plans, open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDT-FUTURES&planType=profit_loss&limit=100"}}
+    - {name: futures-trailing, market: USDT-FUTURES, quotes: [USDT], read_first: true, order: *futures_order, cancel: *cancel_usdt_plans, open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDT-FUTURES&planType=track_plan&limit=100"}}
+    - {name: futures-stops, market: USDT-FUTURES, quotes: [USDT], not_counted: &exits "the stops of positions, which only reduce", read_first: true, order: *ids, cancel: *cancel_usdt_plans, open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDT-FUTURES&planType=profit_loss&limit=100"}}
     - name: futures
       market: USDC-FUTURES
+      quotes: [USDC]
       open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-pending?productType=USDC-FUTURES&limit=100"}
       history: {<<: *futures_history, url: "https://api.bitget.com/api/v2/mix/order/orders-history?productType=USDC-FUTURES&startTime={since_ms}&endTime={now_ms}&limit=100"}
       order: *futures_order
       cancel: {method: POST, url: "https://api.bitget.com/api/v2/mix/order/batch-cancel-orders", body: '{"symbol":"{symbol}","productType":"USDC-FUTURES"}'}
     - name: futures-plans
       market: USDC-FUTURES
+      quotes: [USDC]
       read_first: true
       open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDC-FUTURES&planType=normal_plan&limit=100"}
       order: *futures_order
@@ -712,8 +717,8 @@ account:
         body: '{"symbol":"{symbol}","productType":"USDC-FUTURES","planType":"{field:/planType}","orderIdList":[{orders}]}'
         order: '{"orderId":"{id}"}'
         batch: 50
-    - {name: futures-trailing, market: USDC-FUTURES, read_first: true, order: *futures_order, cancel: *cancel_usdc_plans, open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDC-FUTURES&planType=track_plan&limit=100"}}
-    - {name: futures-stops, market: USDC-FUTURES, not_counted: *exits, read_first: true, order: *ids, cancel: *cancel_usdc_plans, open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDC-FUTURES&planType=profit_loss&limit=100"}}
+    - {name: futures-trailing, market: USDC-FUTURES, quotes: [USDC], read_first: true, order: *futures_order, cancel: *cancel_usdc_plans, open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDC-FUTURES&planType=track_plan&limit=100"}}
+    - {name: futures-stops, market: USDC-FUTURES, quotes: [USDC], not_counted: *exits, read_first: true, order: *ids, cancel: *cancel_usdc_plans, open: {<<: *futures_page, url: "https://api.bitget.com/api/v2/mix/order/orders-plan-pending?productType=USDC-FUTURES&planType=profit_loss&limit=100"}}
     - name: futures
       market: COIN-FUTURES
       not_counted: &coin_orders COIN-FUTURES orders of classic accounts
@@ -807,22 +812,24 @@ account:
         reduce_only: all(contains('/category', '-FUTURES'), is('/type', '', 'tpsl'))
       cancel: *cancel_strategy
     - {name: unified-strategies, market: margin, read_first: true, order: *strategy, cancel: *cancel_strategy, open: {url: "https://api.bitget.com/api/v3/trade/unfilled-strategy-orders?category=MARGIN", rows: /data}}
-    - {name: unified-strategies, market: USDT-FUTURES, read_first: true, order: *strategy, cancel: *cancel_strategy, open: {url: "https://api.bitget.com/api/v3/trade/unfilled-strategy-orders?category=USDT-FUTURES", rows: /data}}
-    - {name: unified-strategies, market: USDC-FUTURES, read_first: true, order: *strategy, cancel: *cancel_strategy, open: {url: "https://api.bitget.com/api/v3/trade/unfilled-strategy-orders?category=USDC-FUTURES", rows: /data}}
+    - {name: unified-strategies, market: USDT-FUTURES, quotes: [USDT], read_first: true, order: *strategy, cancel: *cancel_strategy, open: {url: "https://api.bitget.com/api/v3/trade/unfilled-strategy-orders?category=USDT-FUTURES", rows: /data}}
+    - {name: unified-strategies, market: USDC-FUTURES, quotes: [USDC], read_first: true, order: *strategy, cancel: *cancel_strategy, open: {url: "https://api.bitget.com/api/v3/trade/unfilled-strategy-orders?category=USDC-FUTURES", rows: /data}}
     - {name: unified-strategies, market: COIN-FUTURES, not_counted: COIN-FUTURES strategies, read_first: true, order: *ids, cancel: *cancel_strategy, open: {url: "https://api.bitget.com/api/v3/trade/unfilled-strategy-orders?category=COIN-FUTURES", rows: /data}}
   not_covered: [margin orders of classic accounts, grid bots, copy trading, Stock+ orders]
   # A key can have the right to place orders, but not to read positions. So 40014 is an error here.
   positions:
     - market: USDT-FUTURES
+      quotes: [USDT]
       request: &classic {url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDT-FUTURES", rows: /data, no_access: "is('/code', '40085')"}
       position: &position {symbol: upper(field('/symbol')), qty: field('/total'), side: "lookup(field('/holdSide', '/posSide'), 'unknown', 'long', 'buy', 'short', 'sell')"}
       <<: &position_settings {leverage: field('/leverage'), margin_mode: "lookup(field('/marginMode'), '', 'crossed', 'cross', 'isolated', 'isolated')"}
-    - {market: USDC-FUTURES, position: *position, <<: *position_settings, request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDC-FUTURES"}}
+    - {market: USDC-FUTURES, quotes: [USDC], position: *position, <<: *position_settings, request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/position/all-position?productType=USDC-FUTURES"}}
     - market: USDT-FUTURES
+      quotes: [USDT]
       request: &unified_positions {url: "https://api.bitget.com/api/v3/position/current-position?category=USDT-FUTURES", rows: /data/list, no_access: "is('/code', '40084')"}
       position: *position
       <<: *position_settings
-    - {market: USDC-FUTURES, position: *position, <<: *position_settings, request: {<<: *unified_positions, url: "https://api.bitget.com/api/v3/position/current-position?category=USDC-FUTURES"}}
+    - {market: USDC-FUTURES, quotes: [USDC], position: *position, <<: *position_settings, request: {<<: *unified_positions, url: "https://api.bitget.com/api/v3/position/current-position?category=USDC-FUTURES"}}
   equity:
     - markets: [USDT-FUTURES]
       request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES"}

@@ -373,7 +373,7 @@ environments: # v5/guide and v5/demo
   - {name: testnet-id, hosts: [api-testnet.bybit.id], replace: {api.bybit.com: api-testnet.bybit.id}}
   - {name: testnet-jp, hosts: [api-testnet.manepa.jp], replace: {api.bybit.com: api-testnet.manepa.jp}}
 account:
-  interval: 6s # above 5s, Warder reads the ledger only once a minute or when the equity jumps. This ledger lists every fill.
+  interval: 6s # above 5s, Warder reads the ledger only rarely, or when the equity jumps. This ledger lists every fill.
   ok: is('/retCode', '0')
   no_access: is('/retCode', '10005')
   # v5/error. The list leaves out timeouts and internal errors.
@@ -428,6 +428,7 @@ account:
     - &futures
       name: linear
       market: linear
+      quotes: [USDT]
       open: {<<: *list, url: "https://api.bybit.com/v5/order/realtime?category=linear&settleCoin=USDT&limit=50"}
       order:
         id: field('/orderId')
@@ -452,11 +453,13 @@ account:
           skip: is('/createType', 'CreateByLiq', 'CreateByTakeOver_PassThrough', 'CreateByAdl_PassThrough', 'CreateByAdminClosing', 'CreateBySettle')
       cancel: {method: POST, url: *cancel, body: '{"category":"linear","symbol":"{symbol}"}'}
     - <<: *futures
+      quotes: [USDC]
       open: {<<: *list, url: "https://api.bybit.com/v5/order/realtime?category=linear&settleCoin=USDC&limit=50"}
       history: {<<: *history, url: "https://api.bybit.com/v5/order/history?category=linear&settleCoin=USDC&startTime={since_ms}&limit=50"}
     - <<: *futures
       name: inverse
       market: inverse
+      quotes: [USD]
       open: {<<: *list, url: "https://api.bybit.com/v5/order/realtime?category=inverse&limit=50"}
       history: {<<: *history, url: "https://api.bybit.com/v5/order/history?category=inverse&startTime={since_ms}&limit=50"}
       cancel: {method: POST, url: *cancel, body: '{"category":"inverse","symbol":"{symbol}"}'}
@@ -491,11 +494,12 @@ account:
   positions:
     - &positions
       market: linear
+      quotes: [USDT]
       request: &held {<<: *list, url: "https://api.bybit.com/v5/position/list?category=linear&settleCoin=USDT&limit=200", limit: 200, in_mode: derivatives, no_access: not(yes)}
       position: {symbol: "field('/symbol')", side: "field('/side')", qty: "field('/size')"}
       leverage: field('/leverage')
-    - {<<: *positions, request: {<<: *held, url: "https://api.bybit.com/v5/position/list?category=linear&settleCoin=USDC&limit=200"}}
-    - {<<: *positions, market: inverse, request: {<<: *held, url: "https://api.bybit.com/v5/position/list?category=inverse&limit=200"}}
+    - {<<: *positions, quotes: [USDC], request: {<<: *held, url: "https://api.bybit.com/v5/position/list?category=linear&settleCoin=USDC&limit=200"}}
+    - {<<: *positions, market: inverse, quotes: [USD], request: {<<: *held, url: "https://api.bybit.com/v5/position/list?category=inverse&limit=200"}}
   equity:
     - markets: [linear, inverse]
       includes_spot: true

@@ -32,11 +32,11 @@ markets:
   spot:
     kind: spot
     symbol: "{base}_{quote}"
-    ticker: {url: "https://{host}/api/v4/spot/tickers?currency_pair={symbol}", price: /*/last}
+    ticker: {url: "https://{host}/api/v4/spot/tickers?currency_pair={symbol}", price: /*/last, spacing: 600ms}
   usdt:
     kind: futures
     symbol: "{base}_{quote}"
-    ticker: {url: "https://{host}/api/v4/futures/usdt/tickers?contract={symbol}", price: /*/last}
+    ticker: {url: "https://{host}/api/v4/futures/usdt/tickers?contract={symbol}", price: /*/last, spacing: 600ms}
     contracts: {url: "https://{host}/api/v4/futures/usdt/contracts/{symbol}", size: /quanto_multiplier, type: /type, linear: [direct]}
 attributes:
   # The amount of a spot market order is in quote currency when it buys, and in coins when it sells.

@@ -43,7 +43,7 @@ symbol_ids: # without the markets of other builders, and outcome markets
     name: field('/name')
     symbol: upper(cat(find('/tokens', '/index', field('/tokens/0'), '/name'), '/', find('/tokens', '/index', field('/tokens/1'), '/name')))
 markets: # the prices are the middle between the best bid and the best offer
-  perpetuals: {kind: futures, symbol: "{base}/{quote}:{quote}", ticker: &mids {url: "https://{host}/info", body: '{"type":"allMids"}', by_name: true, keyed: true, price: /price}}
+  perpetuals: {kind: futures, symbol: "{base}/{quote}:{quote}", ticker: &mids {url: "https://{host}/info", body: '{"type":"allMids"}', by_name: true, keyed: true, price: /price, refresh: 4s}}
   spot: {kind: spot, symbol: "{base}/{quote}", ticker: *mids}
 attributes:
   order:
@@ -134,7 +134,8 @@ endpoints:
   - {<<: *action, rpc_methods: [scheduleCancel], class: cancel, sets_timer: true, params: +signed_schedule}
   - {methods: [POST], paths: [/info], class: read}
 account:
-  interval: 10s # a reading weighs about 44
+  interval: 30s # a reading weighs about 24; an address may use 1,200 in a minute
+  spacing: 12s
   ok: not(is('/status', 'err'))
   rejected: any(is('/status', 'err'), has('/response/data/statuses/0/error'))
   # The key must be that of an API wallet of this account. The account's own key could withdraw.

@@ -265,7 +265,7 @@ endpoints:
     class: read
     attributes: symbol
 account: # docs.kraken.com/api-reference/account-data
-  interval: 15s # in the lowest tier, the counter for reads falls by 1 in 3 seconds
+  interval: 45s # the counter for reads falls by 1 in a second, and in the lowest tier by 1 in 3 seconds
   ok: all(has('/result'), not(has('/error/0')))
   rejected: >-
     any(starts_with(field('/error/0'), 'EOrder:'), starts_with(field('/error/0'), 'EAPI:'), starts_with(field('/error/0'), 'EQuery:'),

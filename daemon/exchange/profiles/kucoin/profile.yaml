@@ -48,13 +48,13 @@ schemes:
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [margin]
 markets:
-  spot: &spot {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://api.kucoin.com/api/v1/market/orderbook/level1?symbol={symbol}", price: /data/price}}
+  spot: &spot {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://api.kucoin.com/api/v1/market/orderbook/level1?symbol={symbol}", price: /data/price, spacing: 700ms}}
   margin: {<<: *spot, kind: margin}
   futures: &futures # settled in USDT or USDC
     kind: futures
     symbol: "{base}{quote}M"
     coins: {BTC: XBT}
-    ticker: {url: "https://api-futures.kucoin.com/api/v1/ticker?symbol={symbol}", price: /data/price}
+    ticker: {url: "https://api-futures.kucoin.com/api/v1/ticker?symbol={symbol}", price: /data/price, spacing: 700ms}
     contracts: {url: "https://api-futures.kucoin.com/api/v1/contracts/active", list: /data, symbol: /symbol, size: /multiplier, type: /isInverse, linear: ["false"], inverse: ["true"]}
   # Each of these has a balance of its own, which Warder does not read.
   inverse: {<<: *futures, symbol: ""}
@@ -323,6 +323,7 @@ sockets: # kucoin.com/docs-new/websocket-api; the answer to bullet-private names
       remember: [{if: "all(has('/sessionId'), has('/timestamp'))", key: "'challenge'", values: {id: field('/sessionId'), time: field('/timestamp')}}]
 # An account is classic or unified, and each kind has its own API. A stop order keeps its ID when it fires.
 account:
+  interval: 6s # above 5s, the ledger and the account's mode, which weighs 30, are read only when needed
   ok: is('/code', '200000')
   no_access: is('/code', '400007') # the key lacks the permission
   rejected: all(not(is('/code', '200000')), single(field('/code'), '^(1000|1260|2000|3000|3300|4000|4001|4290|6001)[0-9]{2}$'))

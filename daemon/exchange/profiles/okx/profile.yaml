@@ -29,16 +29,16 @@ schemes:
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [options]
 markets:
-  spot: &spot {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://{host}/api/v5/market/tickers?instType=SPOT", list: /data, symbol: /instId, price: /last}}
+  spot: &spot {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://{host}/api/v5/market/tickers?instType=SPOT", list: /data, symbol: /instId, price: /last, spacing: 1100ms}}
   margin: {<<: *spot, kind: margin}
   swap:
     kind: futures
     symbol: "{base}-{quote}-SWAP"
-    ticker: {url: "https://{host}/api/v5/market/tickers?instType=SWAP", list: /data, symbol: /instId, price: /last}
+    ticker: {url: "https://{host}/api/v5/market/tickers?instType=SWAP", list: /data, symbol: /instId, price: /last, spacing: 1100ms}
     contracts: {url: "https://{host}/api/v5/public/instruments?instType=SWAP", list: /data, symbol: /instId, size: /ctVal, type: /ctType, linear: [linear], inverse: [inverse]}
   futures:
     kind: futures
-    ticker: {url: "https://{host}/api/v5/market/tickers?instType=FUTURES", list: /data, symbol: /instId, price: /last}
+    ticker: {url: "https://{host}/api/v5/market/tickers?instType=FUTURES", list: /data, symbol: /instId, price: /last, spacing: 1100ms}
     contracts: {url: "https://{host}/api/v5/public/instruments?instType=FUTURES", list: /data, symbol: /instId, size: /ctVal, type: /ctType, linear: [linear], inverse: [inverse]}
 symbol_ids: # WebSocket orders name their instrument by instIdCode
   - &codes {url: "https://www.okx.com/api/v5/public/instruments?instType=SPOT", rows: /data, id: field('/instIdCode'), symbol: field('/instId')}
@@ -366,6 +366,7 @@ environments:
   - {<<: *us, name: us-demo, headers: *demo}
   - {name: turkey, hosts: [tr.okx.com], replace: {www.okx.com: tr.okx.com}, without_paths: *no_bots}
 account:
+  interval: 8s # a reading asks seven times for algo orders, which allow 20 requests in 2 seconds
   ok: is('/code', '0')
   # 51149 means that the order has timed out. The codes from 50100 are about the key.
   rejected: >-

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -25,6 +26,9 @@ var ErrOldCluster = problem.Public(problem.IllegalState, "the cluster does not u
 // book is what one node knows about one account: a copy of the record, and what the node has not published yet.
 type book struct {
 	*Ledger
+	readingLoad  atomic.Pointer[load]
+	readingModes account.ModeCache
+
 	of credential.Handle
 
 	writing      turn // held while this node changes the record

@@ -84,12 +84,9 @@ type equityReading struct {
 // startStep is how old a valuation must be to become the start. The broker's ledger then has all entries before it.
 const startStep = 10 * time.Minute
 
-// Brokers that allow a reading only less often than cheapInterval have small rate limits. There, the inflow is read once in flowsLife, unless the
+// Brokers that allow a reading only less often than cheapInterval have small rate limits. There, the inflow is read once in a [slowInterval], unless the
 // equity moves by more than a tenth of the loss limit.
-const (
-	cheapInterval = 5 * time.Second
-	flowsLife     = time.Minute
-)
+const cheapInterval = 5 * time.Second
 
 // readEquityForLoss reads the equity and the inflow. A transfer between the two requests looks like a loss, so it reads both again before
 // that leads to a halt.
@@ -154,7 +151,7 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 		return e, nil
 	}
 	moved := e.Value.Sub(count.FlowsRead.Worth).Abs()
-	if profile.Account.ReadingInterval() > cheapInterval && e.at.Sub(count.FlowsRead.At) < flowsLife && !needs.MaxLoss.Less(moved.Mul(money.Int(10))) {
+	if interval := b.current().Reading.Interval; interval > cheapInterval && e.at.Sub(count.FlowsRead.At) < slowInterval(interval) && !needs.MaxLoss.Less(moved.Mul(money.Int(10))) {
 		e.inflow, e.flowsRead = count.Inflow, count.FlowsRead
 		return e, nil
 	}

@@ -55,6 +55,7 @@ func (l *Ledger) HadMode(ctx context.Context, of credential.Handle, mode string)
 // ForgetModes makes this node read an account's modes again, because a request may have changed them.
 func (l *Ledger) ForgetModes(of credential.Handle) {
 	b := l.book(of)
+	b.readingModes.Clear()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.modesRead = time.Time{}

@@ -135,7 +135,7 @@ func (b *book) isReadingDue(now time.Time) bool {
 		return min(age, sinceAttempt) >= interval
 	}
 	hasOldOrder := slices.ContainsFunc(r.Orders, func(o *order) bool { return now.Sub(o.Sent) >= IdleInterval })
-	return (hasOldOrder || needs != nil && !needs.MaxLoss.IsZero()) && min(age, sinceAttempt) >= IdleInterval
+	return (hasOldOrder || needs != nil && !needs.MaxLoss.IsZero()) && min(age, sinceAttempt) >= max(interval, IdleInterval)
 }
 
 // read reads the account and stores the result. Callers that arrive during a reading share the next one. After a failure, the broker is not
@@ -205,7 +205,8 @@ func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
 		return err
 	}
 	before := b.current()
-	s := &snapshot{reading: reading{Began: b.cfg.Clock(), Scope: needs.Scope, By: b.process, Interval: profile.Account.ReadingInterval()}}
+	s := &snapshot{reading: reading{Began: b.cfg.Clock(), Scope: needs.Scope, By: b.process, Interval: b.nextInterval(profile, needs)}}
+	ctx = b.readingModes.Use(ctx, slowInterval(s.Interval))
 	s.orders.began = s.Began
 	// Orders come before positions. An order that is filled in between then counts twice, and not never.
 	if err := b.readOrders(ctx, reader, needs, before, s); err != nil {

@@ -22,11 +22,12 @@ import (
 
 // Status is what Warder knows about an account.
 type Status struct {
-	ReadAt      time.Time  // zero if the account was never read
-	Unread      error      // why a refresh has failed
-	Positions   []Position // of all bots together, sorted
-	OfBots      []Position // each bot's part of the spot positions, sorted
-	Coins       []Coins    // sorted
+	ReadAt      time.Time     // zero if the account was never read
+	Interval    time.Duration // between readings while bots trade; 0 if the account was never read
+	Unread      error         // why a refresh has failed
+	Positions   []Position    // of all bots together, sorted
+	OfBots      []Position    // each bot's part of the spot positions, sorted
+	Coins       []Coins       // sorted
 	Loss        money.Amount
 	LossSince   time.Time // zero without a loss limit
 	LossHistory []Sample  // since LossSince, as far as this node has seen it; the caller must not change it
@@ -84,7 +85,7 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 	b.mu.Lock()
 	r, samples := b.copy, b.history.samples
 	b.mu.Unlock()
-	s.ReadAt = r.Reading.Began
+	s.ReadAt, s.Interval = r.Reading.Began, r.Reading.Interval
 	s.Positions = r.positions(func(slot Slot) (Slot, bool) { return Slot{Symbol: slot.Symbol, Kind: slot.Kind, Side: slot.Side}, true })
 	s.OfBots = r.positions(func(slot Slot) (Slot, bool) {
 		return slot, slot.Kind == trade.Spot && slot.Owner != identity.Principal{}

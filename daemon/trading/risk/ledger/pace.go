@@ -1,0 +1,38 @@
+package ledger
+
+import (
+	"time"
+
+	"warder/daemon/exchange/broker"
+)
+
+const (
+	// symbolsPerAccount is how many symbols cost about as much of a rate limit as the rest of a reading.
+	symbolsPerAccount = 4
+	// loadLife is for how long after its last reading an account slows down the readings of others.
+	loadLife = 5 * time.Minute
+)
+
+// load is what the readings of an account take from a rate limit that the node's accounts share.
+type load struct {
+	profile  string
+	accounts int // an account with many symbols counts several times
+	read     time.Time
+}
+
+// nextInterval notes that this node reads the account, and returns the time until its next reading.
+func (b *book) nextInterval(profile *broker.Profile, needs *Needs) time.Duration {
+	own, accounts := &load{profile.Name, 1 + max(0, len(needs.Filter.Symbols)-1)/symbolsPerAccount, b.cfg.Clock()}, 0
+	b.readingLoad.Store(own)
+	for _, other := range b.allBooks() {
+		if l := other.readingLoad.Load(); l != nil && l.profile == own.profile && own.read.Sub(l.read).Abs() < loadLife {
+			accounts += l.accounts
+		}
+	}
+	return profile.Account.ReadingIntervalAmong(accounts)
+}
+
+// slowInterval returns for how long readings rely on what rarely changes: the account's modes, and its deposits and withdrawals.
+func slowInterval(readings time.Duration) time.Duration {
+	return min(max(10*readings, time.Minute), 5*time.Minute)
+}
