@@ -158,6 +158,7 @@ type Input struct {
 const (
 	NotePrefix    = "note_"
 	NoteLimits    = NotePrefix + "limits"     // which trading limit or halt decided
+	NoteClientID  = NotePrefix + "client_id"  // the ID that a bot has given its order
 	NoteBatchSize = NotePrefix + "batch_size" // the number of orders in a batch
 	NoteOrder     = NotePrefix + "order_"     // followed by two digits: one of the first orders of a batch
 )

@@ -1,6 +1,7 @@
 package stubexchange
 
 import (
+	"net/http"
 	"path"
 	"strconv"
 
@@ -48,7 +49,10 @@ func (c bitgetCall) serveSpot(route string) Response {
 	case "trade/cancel-order":
 		return c.cancel(list)
 	case "trade/cancel-plan-order":
-		return c.cancel("plan")
+		if answer := c.cancel("plan"); answer.Status != http.StatusOK {
+			return answer
+		}
+		return bitgetData(object{"result": "success"})
 	case "trade/cancel-symbol-order":
 		c.account.Cancel(engine.Filter{Market: "SPOT", Symbol: c.symbol(), List: engine.Plain})
 		return bitgetData(object{"symbol": c.symbol()})

@@ -45,6 +45,8 @@ type OrderListSpec struct {
 	OCO     *OCOSpec                `yaml:"oco"`
 	// CancelAnswer reads the answer to a bot's cancellation. Its skip must leave out the answers of other endpoints.
 	CancelAnswer *placementSpec `yaml:"cancel_answer"`
+	// CancelledStop reads the answer to a bot's cancellation. It is the ID of a stop that has certainly ended before it fired, or "".
+	CancelledStop expr.Expression `yaml:"cancelled_stop"`
 
 	Cancel      syntax.OneOrMany[cancelSpec] `yaml:"cancel"`
 	CancelEvery *RequestTemplate             `yaml:"cancel_every"` // cancels the list's orders of all symbols
@@ -134,7 +136,7 @@ func (l *OrderListSpec) compile(sc *accountScope) error {
 	case len(l.Lookup) > 0 && l.Order.ID.Source == "":
 		return errors.New("lookup needs the order's id")
 	}
-	errs := []error{l.profile.checkMarketNames(l.Market), syntax.Within("order", l.Order.compile(sc)), l.compileCancel(sc)}
+	errs := []error{l.profile.checkMarketNames(l.Market), syntax.Within("order", l.Order.compile(sc)), l.compileCancel(sc), sc.CompileAll(expr.Text, &l.CancelledStop)}
 	compile := func(name string, q *Query, expects answerShape, placeholders ...string) {
 		errs = append(errs, syntax.Within(name, q.compile(sc, expects, placeholders...), q.Order.compile(sc)))
 		q.Order.inherit(&l.Order)
@@ -412,9 +414,17 @@ func (l *OrderListSpec) ReadPlaced(whole expr.Row) *trade.ListedOrder {
 	return l.readAnswer(l.Answer, whole)
 }
 
-// ReadCancelled returns the order in the answer to a cancellation, if the answer says that it has ended and what was filled.
+// ReadCancelled returns the order in the answer to a cancellation, if the answer says that it has ended and what was filled. Of a stop that
+// has not fired, the result can have only the ID, the list and the kind.
 func (l *OrderListSpec) ReadCancelled(whole expr.Row) *trade.ListedOrder {
-	if order := l.readAnswer(l.CancelAnswer, whole); order != nil && order.Ended && l.CancelAnswer.Order.Filled.Source != "" {
+	r := whole.Reader()
+	if id := r.Text(&l.CancelledStop); id != "" && r.Err == nil {
+		return &trade.ListedOrder{OrderFacts: trade.OrderFacts{List: l.Name, Kind: trade.Spot}, ID: id, Ended: true}
+	}
+	if l.CancelAnswer == nil || l.CancelAnswer.Order.Filled.Source == "" {
+		return nil
+	}
+	if order := l.readAnswer(l.CancelAnswer, whole); order != nil && order.Ended {
 		return order
 	}
 	return nil

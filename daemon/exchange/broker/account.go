@@ -130,8 +130,11 @@ func (p *Profile) PlacementOf(call *Call, status int, body []byte) trade.Placeme
 // Cancelled returns the order that a cancellation has ended, if the broker's answer states what was filled. Otherwise it returns nil.
 func (c *Call) Cancelled(status int, body []byte) *trade.ListedOrder {
 	for i := range c.profile.Account.Orders {
-		if list := &c.profile.Account.Orders[i]; list.CancelAnswer != nil && len(body) <= maxErrorAnswer {
+		if list := &c.profile.Account.Orders[i]; (list.CancelAnswer != nil || list.CancelledStop.Source != "") && len(body) <= maxErrorAnswer {
 			whole := (&expr.Answer{Status: status, Root: wire.DecodeAnswer(body), Path: c.Path(), Host: c.Host()}).Whole()
+			if orders := c.Orders(); len(orders) == 1 {
+				whole.ID = orders[0].Replaces
+			}
 			if order := list.ReadCancelled(whole); order != nil && whole.Reader().IsSuccess(&c.profile.Account.OK, status) {
 				return order
 			}

@@ -51,8 +51,8 @@ func TestBinanceAnswersToOrders(t *testing.T) {
 		{200, `{"symbol":"BTCUSDT","orderId":7,"transactTime":1507725176595}`, trade.Placement{OrderID: "7"}},
 		{400, `{"code":-2010}`, trade.Placement{Rejected: true}},
 		{400, `{"code":-1007}`, trade.Placement{}},
-		{503, `{"code":-1008}`, trade.Placement{Rejected: true}},
-		{503, `{"code":-1000,"msg":"Service Unavailable."}`, trade.Placement{Rejected: true}},
+		{503, `{"code":-1008}`, trade.Placement{}},
+		{503, `{"code":-1000,"msg":"Service Unavailable."}`, trade.Placement{}},
 		{503, `{"code":-1000,"msg":"Unknown error, please check your request or try again later."}`, trade.Placement{}},
 		{502, `{"code":-1008}`, trade.Placement{}},
 		{409, `{"code":-2021,"data":{"newOrderResult":"FAILURE","newOrderResponse":{"code":-2010}}}`, trade.Placement{Rejected: true}},
@@ -62,6 +62,19 @@ func TestBinanceAnswersToOrders(t *testing.T) {
 	} {
 		if got := profile.PlacementOf(call, c.status, []byte(c.body)); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", c.body, got, c.want)
+		}
+	}
+}
+
+func TestOverloadedBinanceHasPlacedNoFuturesOrder(t *testing.T) {
+	profile := openStub(t, "binance", "production").Profile
+	call, err := profile.Parse(wire.Request{Method: "POST", URL: "https://fapi.binance.com/fapi/v1/order?symbol=BTCUSDT&side=BUY&type=MARKET&quantity=2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for body, want := range map[string]bool{`{"code":-1008}`: true, `{"code":-1000,"msg":"Service Unavailable."}`: true, `{"code":-1000,"msg":"Unknown error"}`: false} {
+		if profile.PlacementOf(call, 503, []byte(body)).Rejected != want || profile.PlacementOf(call, 502, []byte(body)).Rejected {
+			t.Errorf("%s: want %t with the status 503, and false with 502", body, want)
 		}
 	}
 }

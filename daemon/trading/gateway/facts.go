@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"warder/api/verify"
 	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
@@ -24,6 +25,9 @@ func addFacts(target *access.Target, call *broker.Call) {
 	if class := call.Class(); class == broker.ClassTrade || class == broker.ClassCancel {
 		target.Parts = call.BatchPolicyContexts()
 		target.MayExit = class == broker.ClassCancel || call.Effect() == trade.Stops || slices.ContainsFunc(call.Orders(), mayExit)
+	}
+	if orders := call.Orders(); len(orders) == 1 && orders[0].ClientID != "" { // after a crash, it finds the order at the broker
+		target.Notes = map[string]string{verify.NoteClientID: orders[0].ClientID}
 	}
 }
 

@@ -34,11 +34,13 @@ func newNonceQueues(isLeader func() bool) *nonceQueues {
 // nonceQueue lets the requests of one credential proceed one at a time. Its users take turns, and each sends its most important request
 // first. So a bot's cancellation waits for at most one request of each user, however many are queued.
 type nonceQueue struct {
-	mu       sync.Mutex // guards the next four fields
+	mu       sync.Mutex // guards the fields of this group
 	isTaken  bool
 	waiting  []*nonceTurn // in the order of arrival
 	turns    uint64
 	lastTurn map[identity.Principal]uint64
+	offered  *nonceTurn // a turn that the next request of a bot ends
+	isSlow   bool       // the node's last read has taken longer than slowRead
 
 	// Only the holder of the turn uses these fields.
 	last uint64 // the last nonce
@@ -59,13 +61,15 @@ type leaseNonce struct {
 
 // nonceTurn is a request's place in a queue.
 type nonceTurn struct {
-	queue    *nonceQueue
-	by       identity.Principal
-	priority priority
-	request  leaseNonce
-	ready    chan struct{} // closed when a waiting request gets the turn
-	began    time.Time
-	previous uint64 // the queue's last nonce before this turn
+	queue      *nonceQueue
+	by         identity.Principal
+	priority   priority
+	request    leaseNonce
+	ready      chan struct{} // closed when a waiting request gets the turn
+	began      time.Time
+	previous   uint64 // the queue's last nonce before this turn
+	released   sync.Once
+	wasOffered bool // another request may have taken the turn
 }
 
 // nonceLife is how long a used nonce is remembered: longer than any broker's profile accepts it.
@@ -118,13 +122,18 @@ func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by 
 
 // end passes the turn on. isSent means that the broker may have received the request.
 func (t *nonceTurn) end(isSent bool) {
-	if !isSent {
+	if !isSent && !t.wasOffered {
 		t.queue.last = t.previous
-	} else if t.request.lease != "" {
+	} else if isSent && t.request.lease != "" {
 		maps.DeleteFunc(t.queue.used, func(_ leaseNonce, at time.Time) bool { return t.began.Sub(at) > nonceLife })
 		t.queue.used[t.request] = t.began
 	}
-	t.queue.release()
+	if t.by != (identity.Principal{}) && t.queue.hasSlowReads() {
+		t.offer()
+		time.AfterFunc(sequencePause, t.release)
+		return
+	}
+	t.release()
 }
 
 func (s *nonceQueues) queueOf(of credential.Handle) *nonceQueue {
@@ -146,7 +155,11 @@ func (q *nonceQueue) acquire(ctx context.Context, turn *nonceTurn) error {
 	}
 	turn.ready = make(chan struct{})
 	q.waiting = append(q.waiting, turn)
+	offered := q.offered
 	q.mu.Unlock()
+	if offered != nil && turn.by != (identity.Principal{}) {
+		offered.release()
+	}
 	select {
 	case <-turn.ready:
 		return nil

@@ -190,7 +190,9 @@ func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() err
 	if err := cmp.Or(recheck(), o.checkLeader(call), o.acquireSlot()); err != nil {
 		return o.refused(err)
 	}
-	o.sign(ctx, call)
+	if o.sign(ctx, call); by == (nonceUser{}) && call.OnlyReads() {
+		defer turn.yieldIfSlow()()
+	}
 	return o.send(ctx)
 }
 

@@ -42,12 +42,12 @@ func TestBotMovesItsStopDuringFaults(t *testing.T) {
 	}
 	s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Busy, Count: 1})
 	pass("POST", atMarket("SELL"))
-	s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Disconnected, Count: 1})
-	send("POST", atMarket("SELL"))
 	if a := send("POST", atMarket("SELL")); a.isAdmitted() {
 		t.Fatalf("after a sale of unknown outcome: got %+v", a)
 	}
 	u.run("limit set " + s.credential + " --sell-in-doubt")
+	s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Disconnected, Count: 1})
+	send("POST", atMarket("SELL"))
 	pass("POST", atMarket("SELL"))
 	if fills := s.account.Fills(engine.Filter{}); len(fills) != 2 {
 		t.Errorf("the fills are %+v, want the purchase and one sale", fills)

@@ -1070,7 +1070,8 @@ account:
     not(is('/code', '', '-1000', '-1001', '-1006', '-1007')), not(is('/data/newOrderResponse/code', '-1000', '-1001', '-1006', '-1007')),
     not(has('/data/newOrderResponse/orderId')))
   # developers.binance.com, derivatives, "General Info": these two answers with the status 503 are failures. Other ones leave the outcome unknown.
-  overloaded: all(eq(status, '503'), any(is('/code', '-1008'), is('/msg', 'Service Unavailable.')))
+  # For spot, "HTTP Return Codes" calls the outcome of every status 5xx unknown.
+  overloaded: all(eq(status, '503'), any(starts_with(path, '/fapi/'), starts_with(path, '/dapi/')), any(is('/code', '-1008'), is('/msg', 'Service Unavailable.')))
   timers: # developers.binance.com, USD-M futures, "Auto-Cancel All Open Orders"; each request has the weight 10
     - name: um
       markets: [um, um-btc]

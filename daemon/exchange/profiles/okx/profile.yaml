@@ -466,6 +466,7 @@ account:
       cancel: &cancel_algos {method: POST, url: "https://www.okx.com/api/v5/trade/cancel-algos", body: "[{orders}]", order: '{"instId":"{symbol}","algoId":"{id}"}', batch: 10}
       lookup: {url: "https://www.okx.com/api/v5/trade/order-algo?algoId={id}", rows: /data, not_found: *unknown_order}
       recent: {<<: *algos, url: "https://www.okx.com/api/v5/trade/orders-algo-history?ordType=conditional,oco&state=effective&instId={symbol}"}
+      cancelled_stop: if(all(eq(path, '/api/v5/trade/cancel-algos'), is('/data/0/sCode', '0')), field('/data/0/algoId'), '') # it fails after the stop has fired
       oco: {} # the pair has one ID, and names the order that it has placed
     - <<: *stops
       name: triggers

@@ -49,6 +49,7 @@ type book struct {
 	lastNumber uint64       // of a ticket or a settlement
 	lastEntry  time.Time    // when an order last needed a reading
 	lastFill   time.Time    // when the broker last reported a fill on a WebSocket
+	lastSlow   time.Time    // when a lookup for a sale last took too long
 	lastRead   attempt
 	hasChanged bool // an order was placed or cancelled through this node since lastRead began
 	modes      []string
@@ -136,9 +137,7 @@ type settlement struct {
 // apply adds a settlement to the record.
 func (r *record) apply(s settlement, now time.Time) {
 	if s.isCancellation {
-		if o := r.findSpotOrder(s.state.Symbol, s.state.ID); o != nil && o.Side == s.state.Side && o.hasSizeOf(s.state) {
-			r.advance(o, s.state, now)
-		}
+		r.applyCancellation(s.state, now)
 		return
 	}
 	o := &s.order

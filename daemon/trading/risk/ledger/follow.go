@@ -25,9 +25,11 @@ const (
 
 // orderReport is what a broker has said about the spot orders of a record.
 type orderReport struct {
-	began  time.Time
-	open   []trade.ListedOrder
-	states []trade.ListedOrder // from lookups
+	began time.Time
+	// earlier is by how much sooner than after longestDelivery the broker refuses the timestamp of a sale.
+	earlier time.Duration
+	open    []trade.ListedOrder
+	states  []trade.ListedOrder // from lookups
 	// searches are by the key of an order without an ID.
 	searches map[string]search
 	asked    []string // the keys of the orders that were looked up or searched
@@ -41,17 +43,11 @@ type search struct {
 }
 
 // followOrdersOf asks the broker what has become of a bot's spot orders for a symbol, and stores that. It does not wait for a reading.
-func (b *book) followOrdersOf(ctx context.Context, owner identity.Principal, name string, wait time.Duration) error {
+func (b *book) followOrdersOf(ctx context.Context, owner identity.Principal, name string) error {
 	if len(b.current().spotOrdersOf(owner, name)) == 0 {
 		return nil
 	}
-	defer b.waiting.Add(-1)
-	if b.waiting.Add(1) > 2*maxWaiting { // entries take at most half of the places
-		return ErrBusy
-	}
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	reader, _, err := b.cfg.Open(ctx, b.of)
+	reader, profile, err := b.cfg.Open(ctx, b.of)
 	if err != nil {
 		return err
 	}
@@ -64,7 +60,7 @@ func (b *book) followOrdersOf(ctx context.Context, owner identity.Principal, nam
 		if previous = orders; len(orders) == 0 {
 			break
 		}
-		report := &orderReport{began: b.cfg.Clock()}
+		report := &orderReport{began: b.cfg.Clock(), earlier: longestDelivery - min(max(2*profile.Clock.Window, longestDelivery/2), longestDelivery)}
 		if len(orders) > fewOrders || slices.ContainsFunc(orders, func(o *order) bool { return o.ID == "" }) {
 			if report.open, err = reader.OpenOrders(ctx, filterFor(orders)); err != nil {
 				return err
@@ -161,7 +157,11 @@ func (r *record) applyReport(p *orderReport, now time.Time) {
 		o.Asked = now
 		s, isSearched := p.searches[o.Key]
 		if o.ID == "" && isSearched {
-			r.applySearch(o, slices.Concat(open, s.ended), s.isUnsupported, p.began, now)
+			began := p.began
+			if o.IsOwnSale {
+				began = began.Add(p.earlier)
+			}
+			r.applySearch(o, slices.Concat(open, s.ended), s.isUnsupported, began, now)
 		} else if slices.Contains(p.missing, o.Key) && now.Sub(o.Seen) > longestSearch {
 			r.writeOff(o)
 		}

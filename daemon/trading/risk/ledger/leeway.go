@@ -56,13 +56,8 @@ func (r *record) uncovered(c *coins) money.Amount {
 // clearDoubts forgets the sales in doubt that have proved harmless.
 func (r *record) clearDoubts() {
 	for _, c := range r.Coins {
-		if !c.DoubtPrice.IsZero() && r.uncovered(c).IsZero() {
-			for _, o := range r.spotOrdersOf(c.Owner, c.Symbol) {
-				o.IsInDoubt = false
-			}
-			if c.Oversold.IsZero() {
-				c.DoubtPrice = zero
-			}
+		if !c.DoubtPrice.IsZero() && c.Oversold.IsZero() && r.uncovered(c).IsZero() {
+			c.DoubtPrice = zero
 		}
 	}
 }
@@ -102,7 +97,7 @@ func (r *record) coinsInDoubt(c *coins, d *doubt) money.Amount {
 	sum := rest(inCoins(c.Unconfirmed), c.Oversold)
 	for _, o := range r.spotOrdersOf(c.Owner, c.Symbol) {
 		switch {
-		case o.IsInDoubt || o.ID != "" && !d.hasFailed && !o.Seen.Before(d.asked):
+		case o.IsFinal || o.ID != "" && !d.hasFailed && !o.Seen.Before(d.asked):
 		case o.Qty.IsZero():
 			sum = sum.Add(inCoins(o.exposure()))
 		default:
@@ -122,7 +117,7 @@ func (r *record) allowsInDoubt(sale *order, lacking money.Amount, d *doubt) bool
 		return false
 	}
 	for _, bound := range d.bounds {
-		worst := lacking.Mul(d.price).Add(own.Oversold.Mul(money.Max(d.price, own.DoubtPrice))) // a fall in price frees nothing
+		worst := lacking.Add(own.Oversold).Mul(money.Max(d.price, own.DoubtPrice)) // a fall in price frees nothing
 		for _, c := range r.Coins {
 			if c != own && bound.Covers(Slot{Owner: c.Owner, Symbol: c.Symbol}) {
 				worst = worst.Add(r.uncovered(c).Add(c.Oversold).Mul(c.DoubtPrice))

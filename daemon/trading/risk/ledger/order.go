@@ -41,8 +41,8 @@ type order struct {
 	// IsLimited means that the order was admitted under a limit on positions or losses.
 	IsLimited bool `json:"limited,omitempty"`
 	IsOwnSale bool `json:"own_sale,omitempty"` // stored before it was sent
-	// IsInDoubt means that the sale took coins in doubt. It creates no further doubt that a sale could use.
-	IsInDoubt bool   `json:"in_doubt,omitempty"`
+	// IsFinal means that the sale has ended with Qty, although its fills are not booked yet. Its coins are not in doubt.
+	IsFinal   bool   `json:"in_doubt,omitempty"`
 	HasRefund bool   `json:"refund,omitempty"` // its sender waits for endedOrder.Unfilled
 	Amends    bool   `json:"amends,omitempty"`
 	ClientID  string `json:"client_id,omitempty"`
@@ -149,13 +149,15 @@ func (r *record) remove(o *order) {
 func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 	if state.FeesUnknown && state.Filled.Sign() > 0 { // a lookup must read the fees
 		o.Seen = cmp.Or(o.Seen, now)
-		if o.Side == sell && state.Ended && state.Successor == "" && !o.HasTwoIDs && r.canStore(state.Filled) {
-			o.Qty = state.Filled
-		}
+		r.noteEndOfSale(o, state)
 		return
 	}
 	o.Seen = now
-	if state.Filled.Less(o.Filled) || !r.canStoreFills(o, state) || r.awaitsPurchase(o, state.Filled, now) { // the order keeps counting as before
+	if state.Filled.Less(o.Filled) || !r.canStoreFills(o, state) { // the order keeps counting as before
+		return
+	}
+	if r.awaitsPurchase(o, state.Filled, now) {
+		r.noteEndOfSale(o, state)
 		return
 	}
 	if o.Side == sell || o.Qty == largestOld {
@@ -176,6 +178,26 @@ func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 	}
 	o.ID, o.List = next, cmp.Or(state.SuccessorList, o.List)
 	o.Qty, o.Value, o.fills = rest(o.Qty, o.Filled), rest(o.Value, o.Cost), fills{}
+}
+
+// noteEndOfSale frees the unfilled part of an ended sale whose fills cannot be booked yet.
+func (r *record) noteEndOfSale(o *order, state *trade.ListedOrder) {
+	if o.Side == sell && state.Ended && state.Successor == "" && !o.HasTwoIDs && r.canStore(state.Filled) {
+		o.Qty, o.IsFinal = state.Filled, r.hasLeewayFeature
+	}
+}
+
+// applyCancellation applies the answer to a cancellation. If that has no symbol, it only says that a stop has ended before it fired.
+func (r *record) applyCancellation(state *trade.ListedOrder, now time.Time) {
+	for _, o := range r.Orders {
+		switch {
+		case o.Kind != trade.Spot || o.ID != state.ID:
+		case state.Symbol == "" && o.List == state.List && o.Filled.IsZero(),
+			isSamePair(o.Symbol, state.Symbol) && o.Side == state.Side && o.hasSizeOf(state):
+			r.advance(o, state, now)
+			return
+		}
+	}
 }
 
 // addFills changes the owner's coins by the difference between total and what they include already.

@@ -38,28 +38,9 @@ func (l *Ledger) Sell(ctx context.Context, o Order, leeway Leeway) (*Ticket, err
 	b.lastNumber++
 	t.order.Key = b.orderKey()
 	b.mu.Unlock()
-	var notOwn *NotOwnError
-	store := func(d *doubt) error { return b.storeSale(ctx, t, o.Facts.Replaces, leeway.Fees, d) }
-	err, wait := store(nil), readTimeout
-	if len(leeway.Doubt) > 0 { // a slow answer is a doubt too
-		wait = exitWait
-	}
-	for errors.As(err, &notOwn) {
-		asked := b.cfg.Clock()
-		unread := b.followOrdersOf(ctx, o.Owner, t.order.Symbol, wait)
-		if err = store(nil); errors.As(err, &notOwn) && len(leeway.Doubt) > 0 {
-			if price := b.priceForDoubt(ctx, o); !price.IsZero() {
-				err = store(&doubt{leeway.Doubt, asked, unread != nil, price})
-			}
-		}
-		if errors.As(err, &notOwn) {
-			notOwn.Unread = cmp.Or(notOwn.Unread, unread)
-		}
-		if wait == readTimeout || !errors.Is(unread, context.DeadlineExceeded) {
-			break
-		}
-		wait = readTimeout
-	}
+	err := b.sellOrAsk(ctx, o, leeway.Doubt,
+		func(d *doubt) error { return b.storeSale(ctx, t, o.Facts.Replaces, leeway.Fees, d) },
+		func(ctx context.Context) error { return b.followOrdersOf(ctx, o.Owner, o.Facts.Symbol) })
 	if errors.Is(err, ErrOldCluster) {
 		return nil, &NotOwnError{Unread: ErrOldCluster}
 	}
@@ -70,6 +51,64 @@ func (l *Ledger) Sell(ctx context.Context, o Order, leeway Leeway) (*Ticket, err
 	return t, nil
 }
 
+// slowTime is for how long sales in doubt do not wait for a broker whose answer has taken too long.
+const slowTime = 10 * time.Second
+
+// sellOrAsk calls store. While that returns a [*NotOwnError], it calls ask, which reads the bot's orders, and then tries a sale in doubt.
+func (b *book) sellOrAsk(ctx context.Context, o Order, bounds []Bound, store func(*doubt) error, ask func(context.Context) error) error {
+	waits := []time.Duration{readTimeout}
+	if len(bounds) > 0 { // a slow answer is a doubt too
+		waits = []time.Duration{exitWait, readTimeout}
+		b.mu.Lock()
+		if b.cfg.Clock().Sub(b.lastSlow).Abs() < slowTime {
+			waits[0] = 0
+		}
+		b.mu.Unlock()
+	}
+	var notOwn *NotOwnError
+	err := store(nil)
+	for _, wait := range waits {
+		if !errors.As(err, &notOwn) {
+			break
+		}
+		asked, unread := b.cfg.Clock(), context.DeadlineExceeded
+		if wait > 0 {
+			unread = b.askForExit(ctx, wait, ask)
+			err = store(nil)
+		}
+		if errors.As(err, &notOwn) && len(bounds) > 0 {
+			if price := b.priceForDoubt(ctx, o); !price.IsZero() {
+				err = store(&doubt{bounds, asked, unread != nil, price})
+			}
+		}
+		if errors.As(err, &notOwn) {
+			notOwn.Unread = cmp.Or(notOwn.Unread, unread)
+		}
+		if !errors.Is(unread, context.DeadlineExceeded) {
+			break
+		}
+	}
+	return err
+}
+
+// askForExit lets ask read from the broker. After the time wait, the error wraps [context.DeadlineExceeded].
+func (b *book) askForExit(ctx context.Context, wait time.Duration, ask func(context.Context) error) error {
+	defer b.waiting.Add(-1)
+	if b.waiting.Add(1) > 2*maxWaiting { // entries take at most half of the places
+		return ErrBusy
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	err := ask(ctx)
+	if err == nil || !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return err
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.lastSlow = b.cfg.Clock()
+	return fmt.Errorf("%w: %w", ctx.Err(), err)
+}
+
 // storeSale stores the sale if the bot has the coins. It can have those of the sale with the ID replaces, because the broker places it only
 // instead of that one. Both count until a lookup shows which of them is open. With d, it can also have coins in doubt.
 func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, withFees bool, d *doubt) error {
@@ -77,7 +116,6 @@ func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, withFe
 	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
 		r.clearDoubts()
 		sale, fees := t.order, zero
-		sale.IsInDoubt = false
 		refusal = &NotOwnError{InOpenSales: r.inOpenSales(sale.Owner, sale.Symbol)}
 		if old := r.findSpotOrder(sale.Symbol, replaces); old != nil && old.Owner == sale.Owner && old.Side == sell && old.Filled.IsZero() {
 			refusal.InOpenSales = refusal.InOpenSales.Sub(old.Qty)
@@ -97,7 +135,7 @@ func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, withFe
 		if sales := slices.DeleteFunc(r.spotOrdersOf(sale.Owner, sale.Symbol), func(o *order) bool { return o.Side != sell }); len(sales) >= maxSales {
 			refusal.Unread = fmt.Errorf("it has %d open sales", len(sales))
 		} else if sale.Qty.Sign() > 0 && (lacking.Sign() <= 0 || d != nil && r.allowsInDoubt(&sale, lacking, d)) {
-			if sale.IsInDoubt = lacking.Sign() > 0; sale.IsInDoubt {
+			if t.isInDoubt = lacking.Sign() > 0; t.isInDoubt {
 				c := r.getOrAddCoins(sale.place)
 				c.DoubtPrice = money.Max(c.DoubtPrice, d.price)
 			}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -29,6 +30,7 @@ type Ticket struct {
 	allowance    *allowance // that covers the order, or nil
 	isStored     bool
 	isUnfollowed bool
+	isInDoubt    bool
 	credit       money.Amount // what a purchase adds to the owner's credit, or what a sale has taken from it
 	onUnfilled   func(money.Amount)
 }
@@ -50,7 +52,7 @@ func (b *book) newTicket(o Order) *Ticket {
 }
 
 // IsInDoubt reports whether the order sells coins that the bot does not have for certain.
-func (t *Ticket) IsInDoubt() bool { return t.order.IsInDoubt }
+func (t *Ticket) IsInDoubt() bool { return t.isInDoubt }
 
 // Follow returns a ticket for a spot order that no position limit counts. The order changes its owner's coins when it is filled.
 func (l *Ledger) Follow(o Order) *Ticket { return l.book(o.Credential).newTicket(o) }
@@ -75,7 +77,7 @@ func (l *Ledger) NoteCancelled(of credential.Handle, state *trade.ListedOrder) {
 	b := l.book(of)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if state.Kind == trade.Spot && (len(b.settled) > 0 || b.copy.findSpotOrder(state.Symbol, state.ID) != nil) {
+	if state.Kind == trade.Spot && (len(b.settled) > 0 || slices.ContainsFunc(b.copy.Orders, func(o *order) bool { return o.ID == state.ID })) {
 		b.lastNumber++
 		b.settled = append(b.settled, settlement{number: b.lastNumber, isCancellation: true, state: state})
 		b.publishSoon()
