@@ -64,7 +64,11 @@ func serveCoinbase(s *Server, key Key, r *Request) Response {
 			return object{"success": len(a.Cancel(engine.Filter{ID: cmp.Or(parseID(id), -1)})) > 0, "order_id": id}
 		})}}
 	case "GET /api/v3/brokerage/orders/historical/batch":
-		return Response{http.StatusOK, object{"orders": describeAll(a.Open(engine.Filter{}), coinbaseOrder), "has_next": false}}
+		since, _ := time.Parse(time.RFC3339, r.Param("start_date"))
+		orders := a.Orders(engine.Filter{Symbol: r.Param("product_ids"), Match: func(o engine.Order) bool {
+			return !o.Created.Before(since) && (o.IsOpen() || r.Param("order_status") != "OPEN")
+		}})
+		return Response{http.StatusOK, object{"orders": describeAll(orders, coinbaseOrder), "has_next": false}}
 	}
 	if o, found := a.Find(engine.Filter{ID: parseID(strings.TrimPrefix(r.Path, "/api/v3/brokerage/orders/historical/"))}); found {
 		return Response{http.StatusOK, object{"order": coinbaseOrder(o)}}
@@ -97,7 +101,8 @@ func coinbaseOrder(o engine.Order) object {
 	status := map[engine.Status]string{engine.Resting: "OPEN", engine.Waiting: "OPEN", engine.Filled: "FILLED"}[o.Status]
 	return object{
 		"order_id": strconv.Itoa(o.ID), "client_order_id": o.ClientID, "product_id": o.Symbol, "side": strings.ToUpper(o.Side),
-		"status": cmp.Or(status, "CANCELLED"), "cumulative_quantity": decimal(o.Filled), "creation_time": o.Created.UTC(),
+		"status": cmp.Or(status, "CANCELLED"), "cumulative_quantity": decimal(o.Filled), "creation_time": o.Created.UTC(), // on a WebSocket
+		"filled_size": decimal(o.Filled), "created_time": o.Created.UTC(),
 	}
 }
 

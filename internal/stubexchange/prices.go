@@ -20,7 +20,7 @@ func (s *Server) SetPrice(symbol, price string) {
 
 // marketDataOnlyExchanges imitates the exchanges that only publish prices and contracts.
 func marketDataOnlyExchanges() exchange {
-	return exchange{hosts: []string{"api.mexc.com", "api.crypto.com"}, serve: func(_ *Server, _ Key, r *Request) Response { return notFound(r) }}
+	return exchange{hosts: []string{"api.crypto.com"}, serve: func(_ *Server, _ Key, r *Request) Response { return notFound(r) }}
 }
 
 // serveMarketData answers a request for prices or contracts. ok is false if the request is left to the exchange's own handler.

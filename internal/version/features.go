@@ -56,6 +56,10 @@ const ProfileKeys = "profile-keys"
 // releases would forget what a bot has oversold, so the feature is not reversible.
 const ExitLeeway = "exit-leeway"
 
+// CreditOrders is the feature for the orders that a bot has placed on credit, where Warder does not follow orders. Earlier releases would
+// forget what their sales have overdrawn, so the feature is not reversible.
+const CreditOrders = "credit-orders"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -73,4 +77,5 @@ var features = []Feature{
 	{Name: WideAmounts, Release: "0.3.0"},
 	{Name: ProfileKeys, Release: "0.3.0"},
 	{Name: ExitLeeway, Release: "0.3.0"},
+	{Name: CreditOrders, Release: "0.3.0"},
 }

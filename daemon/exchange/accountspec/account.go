@@ -39,6 +39,8 @@ type Spec struct {
 	Positions []PositionSpec            `yaml:"positions"`
 	Equity    []EquitySpec              `yaml:"equity"`
 	Timers    []TimerSpec               `yaml:"timers"`
+	// Unfilled is for a broker whose Orders have no lookup.
+	Unfilled *UnfilledSpec `yaml:"unfilled"`
 	// Withdrawals lists the withdrawals that the flows of Equity lack.
 	Withdrawals []FlowSpec   `yaml:"withdrawals"`
 	Keys        *KeyListSpec `yaml:"keys"`
@@ -97,7 +99,7 @@ func (a *Spec) ReadsList(name string) bool {
 
 // Compile compiles the account's requests and expressions.
 func (a *Spec) Compile(p *Profile) error {
-	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals) == 0 && a.Keys == nil && a.Rejected.Source+a.Overloaded.Source == "" {
+	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals) == 0 && a.Keys == nil && a.Unfilled == nil && a.Rejected.Source+a.Overloaded.Source == "" {
 		return nil
 	}
 	if a.Interval < 0 {
@@ -126,6 +128,9 @@ func (a *Spec) Compile(p *Profile) error {
 	}
 	for i := range a.Withdrawals {
 		errs = append(errs, syntax.Within(fmt.Sprintf("withdrawals %d", i+1), a.Withdrawals[i].compile(sc)))
+	}
+	if a.Unfilled != nil {
+		errs = append(errs, syntax.Within("unfilled", a.Unfilled.compile(sc)))
 	}
 	if a.Keys != nil {
 		errs = append(errs, syntax.Within("keys", a.Keys.compile(sc)))

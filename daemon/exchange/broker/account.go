@@ -129,8 +129,15 @@ func (p *Profile) PlacementOf(call *Call, status int, body []byte) trade.Placeme
 
 // Cancelled returns the order that a cancellation has ended, if the broker's answer states what was filled. Otherwise it returns nil.
 func (c *Call) Cancelled(status int, body []byte) *trade.ListedOrder {
+	var lists []*accountspec.OrderListSpec
 	for i := range c.profile.Account.Orders {
-		if list := &c.profile.Account.Orders[i]; (list.CancelAnswer != nil || list.CancelledStop.Source != "") && len(body) <= maxErrorAnswer {
+		lists = append(lists, &c.profile.Account.Orders[i])
+	}
+	if unfilled := c.profile.Account.Unfilled; unfilled != nil {
+		lists = append(lists, unfilled.List())
+	}
+	for _, list := range lists {
+		if (list.CancelAnswer != nil || list.CancelledStop.Source != "") && len(body) <= maxErrorAnswer {
 			whole := (&expr.Answer{Status: status, Root: wire.DecodeAnswer(body), Path: c.Path(), Host: c.Host()}).Whole()
 			if orders := c.Orders(); len(orders) == 1 {
 				whole.ID = orders[0].Replaces

@@ -12,7 +12,7 @@ import (
 // A point separates the levels, and * stands for any name.
 var NewKeys = []string{
 	"attributes.*.exit_flag", "account.positions.hedged",
-	"account.orders.cancelled_stop",
+	"account.orders.cancelled_stop", "account.unfilled",
 	"clients", "sample_url", "notes", "spot_needs_coins", "account.key_rejected",
 	"account.overloaded", "account.orders.cancel_answer", "account.positions.leverage", "account.positions.margin_mode",
 	"account.orders.quotes", "account.orders.open_in_symbol", "account.orders.most_symbols", "account.positions.quotes",

@@ -16,6 +16,9 @@ import (
 
 // lists returns the selected lists of orders that exist in the account's environment.
 func (c Client) lists(f Filter) []*accountspec.OrderListSpec {
+	if unfilled := c.Profile.Account.Unfilled; unfilled != nil && slices.Contains(f.Lists, unfilled.List().Name) {
+		return []*accountspec.OrderListSpec{unfilled.List()}
+	}
 	return where(c.Profile.Account.Orders, func(l *accountspec.OrderListSpec) bool {
 		return (len(f.Lists) == 0 || slices.Contains(f.Lists, l.Name)) && f.hasKind(l.Kinds()...) && f.hasQuote(l.Quotes) && l.Open.ExistsIn(c.environment())
 	})

@@ -29,8 +29,9 @@ import (
 
 // exchange is an account with one price for all symbols. It is also the market, and the clock of the nodes.
 type exchange struct {
-	t  testing.TB
-	db *kv.DB
+	t       testing.TB
+	db      *kv.DB
+	profile string // "" for Binance
 
 	mu         sync.Mutex
 	now        func() time.Time
@@ -78,7 +79,7 @@ func (e *exchange) nodeWith(db *kv.DB) *risk.Controls {
 	n := risk.New(risk.Config{
 		DB: db, Current: func() error { return nil }, ClockOffset: func() time.Duration { return e.clockSkew }, Market: e, Node: "one",
 		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
-			return e, profile("binance"), nil
+			return e, profile(cmp.Or(e.profile, "binance")), nil
 		},
 		IsLeader: func() bool { return true }, Clock: func() time.Time { return e.now() }, Logger: slog.New(slog.DiscardHandler),
 	})
@@ -247,7 +248,7 @@ func reducing(o trade.OrderFacts) trade.OrderFacts {
 func (e *exchange) reserve(n *risk.Controls, who identity.Principal, o trade.OrderFacts, refusal string) risk.Reservation {
 	e.t.Helper()
 	r := request(o)
-	r.Principal = who
+	r.Principal, r.Profile = who, profile(cmp.Or(e.profile, "binance"))
 	reserved, err := n.Reserve(e.t.Context(), r)
 	isRefusal := errors.Is(err, risk.ErrLimit) || errors.Is(err, risk.ErrHalted)
 	if (refusal == "") != (err == nil) || err != nil && (!isRefusal || !strings.Contains(err.Error(), refusal)) {

@@ -129,7 +129,7 @@ func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
 	}
 	hasOnlyFutures := len(p.Markets) > 0 && !p.HasMarket(trade.Spot)
 	for _, kind := range trade.MarketKinds() {
-		if kind == trade.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures && !l.Dedicated || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
+		if kind == trade.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures && !l.Dedicated && (!l.SellInDoubt || p.Account.Unfilled == nil) || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
 			warnings = append(warnings, fmt.Sprintf(text, p.Title, "the market "+string(kind)))
 		}
 	}

@@ -293,7 +293,7 @@ func TestTurnoverNeverRefusesTheSaleOfWhatWasOrdered(t *testing.T) {
 		want   error
 	}{
 		{"buy", 90, rejected, nil}, {"buy", 60, sent(true), nil}, {"sell", 61, sent(true), risk.ErrLimit}, {"sell", 60, rejected, nil},
-		{"sell", 60, risk.Settlement{}, nil}, {"sell", 60, sent(false), nil}, {"sell", 60, sent(true), risk.ErrLimit}, {"buy", 40, sent(true), nil},
+		{"sell", 60, risk.Settlement{}, nil}, {"sell", 60, sent(false), nil}, {"sell", 61, sent(true), risk.ErrLimit}, {"buy", 40, sent(true), nil},
 	} {
 		if err := send(step.side, step.tenths, step.result); !errors.Is(err, step.want) {
 			t.Fatalf("step %d: got %v, want %v", i, err, step.want)

@@ -61,8 +61,8 @@ type Limit struct {
 
 	// Dedicated means that all coins in the account are the bots', so every spot sale that does not borrow is an exit.
 	Dedicated bool `json:"dedicated,omitempty"`
-	// SellInDoubt lets a bot sell coins whose state is unknown, up to a value of MaxPosition that it may have oversold. Where Warder cannot
-	// read orders, it lets a bot sell what it has ordered.
+	// SellInDoubt lets a bot sell coins whose state is unknown, up to a value of MaxPosition that it may have oversold. Where Warder does
+	// not follow orders, it lets a bot sell what it has ordered, and a day's turnover bounds the doubt.
 	SellInDoubt bool `json:"sell_in_doubt,omitempty"`
 	// NoFeeExcess refuses to sell the coins that fees have taken from a purchase.
 	NoFeeExcess bool `json:"no_fee_excess,omitempty"`

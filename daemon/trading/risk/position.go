@@ -79,6 +79,7 @@ func (o *order) canFollow(p *broker.Profile) bool {
 
 func (a *admission) ledgerOrder(o *order, side string) ledger.Order {
 	entry := ledger.Order{Credential: a.request.Credential, Owner: a.request.Principal, Facts: &o.OrderFacts, Side: side, IsLimited: slices.ContainsFunc(a.limits, (*Limit).needsReading)}
+	entry.NeedsExit, entry.UnfilledList = a.needsExit(o), a.request.Profile.Account.UnfilledList()
 	if len(o.Alternatives) > 0 && o.canFollow(a.request.Profile) {
 		entry.HasTwoIDs = a.request.Profile.Account.OCO(o.List).SecondID != ""
 	}
@@ -102,7 +103,9 @@ func (a *admission) followSpotOrders() {
 // enterPositions counts the entries against the position limits, if a fresh reading of the account allows entries.
 func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) error {
 	at := slices.IndexFunc(a.limits, (*Limit).needsReading)
-	if at < 0 {
+	if at < 0 && allowDoubt(a.limits) {
+		return a.checkOversold(a.limits[0])
+	} else if at < 0 {
 		return nil
 	}
 	if offset := a.cfg.ClockOffset().Abs(); offset > maxListingOffset {

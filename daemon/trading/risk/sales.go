@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/ledger"
@@ -32,7 +33,7 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		if o.canFollow(p) {
 			ticket, err = a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side), a.leeway())
 		} else {
-			ticket, err = a.ledger.SellOnCredit(ctx, a.ledgerOrder(o, o.Side))
+			ticket, err = a.ledger.SellOnCredit(ctx, a.ledgerOrder(o, o.Side), a.leeway())
 		}
 		if errors.As(err, &o.notOwn) {
 			return nil
@@ -49,20 +50,35 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 }
 
 // leeway returns what all limits of the request let a sale take beyond the bot's confirmed coins.
-func (a *admission) leeway() ledger.Leeway {
-	leeway := ledger.Leeway{Fees: !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoFeeExcess })}
-	if slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.hasMoney() && !l.SellInDoubt }) {
+func (a *admission) leeway() ledger.Leeway { return leewayOf(a.limits, a.request.Profile) }
+
+// leewayOf bounds doubt by the limits on positions. Where Warder follows no orders, a day's turnover takes their place.
+func leewayOf(limits []*Limit, p *broker.Profile) ledger.Leeway {
+	leeway := ledger.Leeway{Fees: !slices.ContainsFunc(limits, func(l *Limit) bool { return l.NoFeeExcess })}
+	if !allowDoubt(limits) {
 		return leeway
 	}
-	for _, l := range a.limits {
-		if !l.MaxPosition.IsZero() {
-			leeway.Doubt = append(leeway.Doubt, ledger.Bound{Max: l.MaxPosition, Covers: func(slot ledger.Slot) bool {
+	leeway.Credit = !slices.ContainsFunc(limits, (*Limit).needsReading)
+	for _, l := range limits {
+		most := l.MaxPosition
+		if !p.Account.FollowsSpot() {
+			most = l.Rates[ValuePerDay]
+		}
+		if !most.IsZero() {
+			leeway.Doubt = append(leeway.Doubt, ledger.Bound{Max: most, Covers: func(slot ledger.Slot) bool {
 				return l.Identity == identity.Principal{} || l.Identity == slot.Owner
 			}})
 		}
 	}
 	return leeway
 }
+
+// allowDoubt reports whether a limit has SellInDoubt, and no limit in money lacks it.
+func allowDoubt(limits []*Limit) bool {
+	return slices.ContainsFunc(limits, func(l *Limit) bool { return l.SellInDoubt }) && !slices.ContainsFunc(limits, (*Limit).refusesDoubt)
+}
+
+func (l *Limit) refusesDoubt() bool { return l.hasMoney() && !l.SellInDoubt }
 
 // isPlainAndUnread reports whether a spot order places no further one, at a broker whose spot orders Warder cannot read.
 func (a *admission) isPlainAndUnread(o *order) bool {
@@ -71,26 +87,38 @@ func (a *admission) isPlainAndUnread(o *order) bool {
 
 // usesCredit reports whether the bot may sell what it has ordered, because Warder cannot find out what was filled.
 func (a *admission) usesCredit(o *order) bool {
-	return o.Kind == trade.Spot && o.Market != nil && a.isPlainAndUnread(o) && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.SellInDoubt }) &&
-		!slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.hasMoney() && !l.SellInDoubt })
+	return o.Kind == trade.Spot && o.Market != nil && a.isPlainAndUnread(o) && allowDoubt(a.limits)
 }
 
 // creditFactor is how many more coins a purchase can credit than its value buys at the last price. Without this bound, a bid far below the
 // market would let a bot sell any number of coins.
 var creditFactor = money.FromUnits(1.1e8)
 
-// creditPurchases lets the bot sell the coins of the purchases that Warder cannot follow.
+// creditPurchases lets the bot sell the coins of the purchases that Warder does not follow: all at some brokers, and those that a full
+// record has no room for.
 func (a *admission) creditPurchases(ctx context.Context) {
 	for i := range a.orders {
 		o := &a.orders[i]
-		if o.Effect != trade.Increases || o.Side != "buy" || !a.usesCredit(o) {
+		if o.Effect != trade.Increases || o.Side != "buy" || o.Kind != trade.Spot || o.Market == nil {
+			continue
+		}
+		givesCredit := a.usesCredit(o) && !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated }) ||
+			a.needsExit(o) && a.ledger.IsFull(a.request.Credential)
+		if !givesCredit && (!a.isPlainAndUnread(o) || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.CountFills })) {
 			continue
 		}
 		if price, err := a.cfg.Market.Price(a.withKey(ctx, a.request.Credential), o.Market, o.Symbol); err == nil {
 			most := o.Notional.Mul(creditFactor).Div(price, money.Down)
-			o.tickets = append(o.tickets, a.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), money.Min(most, cmp.Or(o.Qty, most))))
+			if coins := money.Min(most, cmp.Or(o.Qty, most)); !coins.IsZero() {
+				o.tickets = append(o.tickets, a.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), ledger.Purchase{Coins: coins, Price: price, GivesCredit: givesCredit}))
+			}
 		}
 	}
+}
+
+// needsExit reports whether the bot must be able to sell a purchase's coins, although no limit on positions or losses makes Warder follow it.
+func (a *admission) needsExit(o *order) bool {
+	return o.Side == "buy" && !o.Notional.IsZero() && allowDoubt(a.limits) && !slices.ContainsFunc(a.limits, (*Limit).needsReading) && o.canFollow(a.request.Profile)
 }
 
 // checkOversold refuses the entries of a bot that has sold more than its own coins.

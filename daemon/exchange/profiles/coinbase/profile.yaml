@@ -125,6 +125,22 @@ endpoints:
   - {methods: [POST], paths: [/v2/accounts/*/addresses], class: transfer, params: name network}
   - {methods: [GET], paths: [/api/v3/brokerage/**, /v2/accounts, /v2/accounts/**, /v2/payment-methods, /v2/payment-methods/*, /v2/user, /v2/user/auth, /v2/subscriptions/coinbase-one], class: read, attributes: symbol}
 account:
+  rejected: all(eq(path, '/api/v3/brokerage/orders'), any(eq(status, '401'), eq(status, '429'), all(is('/success', 'false'), has('/error_response'))))
+  unfilled: # docs.cdp.coinbase.com, Advanced Trade, "Get Order" and "List Orders"
+    market: spot
+    order:
+      id: field('/order_id')
+      symbol: field('/product_id')
+      side: field('/side')
+      qty: "'0'" # it is in a member whose name is the type of the order, and only the fills count here
+      filled: field('/filled_size')
+      created: field('/created_time')
+      ended: is('/status', 'FILLED', 'CANCELLED', 'EXPIRED', 'FAILED')
+    lookup: {url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/{id}", row: /order, not_found: "eq(status, '404')"}
+    recent:
+      url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/batch?product_ids={symbol}&start_date={since_iso}&limit=100"
+      rows: /orders
+      next_page: {cursor: "field('/cursor')", param: cursor, more: "on('/has_next')"}
   key:
     request: {url: "https://api.coinbase.com/api/v3/brokerage/key_permissions"}
     may_withdraw: on('/can_transfer')

@@ -188,6 +188,19 @@ endpoints:
   - {methods: [GET], paths: [/api/v3/account, /api/v3/order, /api/v3/openOrders, /api/v3/allOrders, /api/v3/myTrades, /api/v3/tradeFee, /api/v3/capital/**, /api/v3/uid, /api/v3/selfSymbols, /api/v3/asset/internal/transfer/record, /api/v3/broker/**, /api/v3/kyc/status, /api/v3/margin/**, /api/v3/mxDeduct/enable, /api/v3/rebate/**, /api/v3/strategy/group, /api/v3/strategy/group/uid, /api/v3/sub-account/list, /api/v3/sub-account/asset, /api/v1/private/**, /open/api/v2/**], class: read, attributes: symbol}
 account:
   rejected: all(eq(path, '/api/v3/order'), eq(status, '400'), has('/code'), not(has('/orderId')))
+  unfilled: # mexc.com/api-docs/spot-v3/spot-account-trade
+    market: spot
+    order:
+      id: field('/orderId')
+      symbol: field('/symbol')
+      side: field('/side')
+      qty: number('/origQty')
+      filled: field('/executedQty')
+      created: field('/time')
+      ended: is('/status', 'FILLED', 'CANCELED', 'PARTIALLY_CANCELED')
+    lookup: {url: "https://api.mexc.com/api/v3/order?symbol={symbol}&orderId={id}", not_found: "is('/code', '-2013', '-2011')"}
+    recent: {url: "https://api.mexc.com/api/v3/allOrders?symbol={symbol}&startTime={since_ms}&endTime={now_ms}&limit=1000", limit: 1000}
+    cancel_answer: {order: {skip: "not(all(eq(path, '/api/v3/order'), has('/executedQty')))"}}
 refusals:
   - {when: clock, status: 400, body: '{"code":700003,"msg":"{message}"}'}
   - {paths: [/api/v1/private/**], status: 200, body: '{"success":false,"code":704,"message":"{message}"}'}

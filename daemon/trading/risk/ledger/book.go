@@ -12,7 +12,6 @@ import (
 
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
-	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -49,6 +48,8 @@ type book struct {
 	lastNumber uint64       // of a ticket or a settlement
 	lastEntry  time.Time    // when an order last needed a reading
 	lastFill   time.Time    // when the broker last reported a fill on a WebSocket
+	creditRead time.Time    // when this node last looked up orders on credit
+	lastChange time.Time    // when an order on credit may last have ended through this node
 	lastSlow   time.Time    // when a lookup for a sale last took too long
 	lastRead   attempt
 	hasChanged bool // an order was placed or cancelled through this node since lastRead began
@@ -131,7 +132,8 @@ type settlement struct {
 	isUnfollowed     bool               // Warder cannot find out what becomes of the order
 	state            *trade.ListedOrder // from the broker's answer, or nil
 	isCancellation   bool               // only state is set
-	credit           money.Amount       // is added to the owner's credit, instead of the order to the record
+	needsExit        bool               // see [Order]
+	credit           creditChange       // is set for an order on credit
 }
 
 // apply adds a settlement to the record.
@@ -141,9 +143,8 @@ func (r *record) apply(s settlement, now time.Time) {
 		return
 	}
 	o := &s.order
-	if !s.credit.IsZero() {
-		c := r.getOrAddCoins(o.place)
-		c.Credit = c.Credit.Add(s.credit)
+	if !s.credit.coins.IsZero() {
+		r.applyCredit(&s, now)
 		return
 	}
 	if o.Kind == trade.Spot && o.ID != "" && r.knows(o.Symbol, o.ID) {
@@ -164,7 +165,8 @@ func (r *record) apply(s settlement, now time.Time) {
 	if s.state != nil && o.ID != "" && o.Kind == trade.Spot && !s.isUnfollowed {
 		r.advance(o, s.state, now)
 	}
-	if (s.isUnfollowed || len(r.Orders) > maxUnlimited && !o.IsLimited && !s.isStored) && slices.Contains(r.Orders, o) {
+	isTooMuch := len(r.Orders) > maxUnlimited && !s.needsExit || len(r.Orders) > MaxOrders
+	if (s.isUnfollowed || isTooMuch && !o.IsLimited && !s.isStored) && slices.Contains(r.Orders, o) {
 		r.writeOff(o)
 	}
 }

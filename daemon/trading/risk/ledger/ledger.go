@@ -132,6 +132,9 @@ func (l *Ledger) Run(ctx context.Context) error {
 			isLoaded = isLoaded || l.load(ctx) == nil // fails while the node is sealed
 			for _, b := range l.allBooks() {
 				publish(b)
+				if isLoaded && b.isCreditReadingDue(l.cfg.Clock()) && b.isReading.CompareAndSwap(false, true) {
+					jobs.Go(func() { defer b.isReading.Store(false); b.readCredit(ctx) })
+				}
 				if isLoaded && b.isReadingDue(l.cfg.Clock()) && b.isReading.CompareAndSwap(false, true) {
 					jobs.Go(func() { defer b.isReading.Store(false); _ = b.readUntil(ctx, ctx) }) // it logs its error
 				}

@@ -7,13 +7,14 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
-	"warder/keystore/kv"
 )
 
 // Leeway says what a sale may take beyond the bot's confirmed coins. It needs the feature [version.ExitLeeway].
 type Leeway struct {
 	// Fees allows the coins that fees have taken from the bot's purchases, up to a hundredth of them.
 	Fees bool
+	// Credit allows the coins of the purchases that Warder has not followed, because the record was full.
+	Credit bool
 	// Doubt bounds the value of the coins that bots may have oversold. Without a bound, coins in doubt cannot be sold.
 	Doubt []Bound
 }
@@ -26,8 +27,7 @@ type surplus struct {
 	DoubtPrice money.Amount `json:"doubt_price,omitzero"`
 	// Oversold are the coins that such sales have sold although the bot did not have them for certain. Only an operator clears them.
 	Oversold money.Amount `json:"oversold,omitzero"`
-	// Credit is what the bot has ordered and not sold, at a broker whose orders Warder cannot read.
-	Credit money.Amount `json:"credit,omitzero"`
+	credit
 }
 
 // sellableFee returns the part of a purchase's fee that the bot may sell.
@@ -45,7 +45,7 @@ func (c *coins) bookExcess(o *order, excess money.Amount) {
 	if o.IsOwnSale && !c.DoubtPrice.IsZero() {
 		c.Oversold = c.Oversold.Add(rest(excess, c.Fees))
 	}
-	c.Fees = rest(c.Fees, excess)
+	c.Fees, c.Credit = rest(c.Fees, excess), rest(c.Credit, rest(excess, c.Fees))
 }
 
 // uncovered returns by how many coins a bot's open sales exceed what it may sell for certain.
@@ -53,10 +53,13 @@ func (r *record) uncovered(c *coins) money.Amount {
 	return rest(r.inOpenSales(c.Owner, c.Symbol), c.Qty.Add(c.Fees))
 }
 
+// owed returns the coins beyond its own that a bot has sold, as far as no order in record.Orders stands for them.
+func (c *coins) owed() money.Amount { return c.Oversold.Add(c.Overdrawn) }
+
 // clearDoubts forgets the sales in doubt that have proved harmless.
 func (r *record) clearDoubts() {
 	for _, c := range r.Coins {
-		if !c.DoubtPrice.IsZero() && c.Oversold.IsZero() && r.uncovered(c).IsZero() {
+		if !c.DoubtPrice.IsZero() && c.owed().IsZero() && r.uncovered(c).IsZero() {
 			c.DoubtPrice = zero
 		}
 	}
@@ -113,14 +116,16 @@ func (r *record) allowsInDoubt(sale *order, lacking money.Amount, d *doubt) bool
 	if own == nil {
 		own = &coins{Owner: sale.Owner, Symbol: sale.Symbol}
 	}
-	if r.coinsInDoubt(own, d).Less(lacking) {
-		return false
-	}
+	return !r.coinsInDoubt(own, d).Less(lacking) && r.isWithinBounds(own, lacking, d)
+}
+
+// isWithinBounds reports whether the bots can have oversold no more than the bounds allow, if a sale takes coins that own lacks.
+func (r *record) isWithinBounds(own *coins, lacking money.Amount, d *doubt) bool {
 	for _, bound := range d.bounds {
-		worst := lacking.Add(own.Oversold).Mul(money.Max(d.price, own.DoubtPrice)) // a fall in price frees nothing
+		worst := lacking.Add(own.owed()).Mul(money.Max(d.price, own.DoubtPrice)) // a fall in price frees nothing
 		for _, c := range r.Coins {
 			if c != own && bound.Covers(Slot{Owner: c.Owner, Symbol: c.Symbol}) {
-				worst = worst.Add(r.uncovered(c).Add(c.Oversold).Mul(c.DoubtPrice))
+				worst = worst.Add(r.uncovered(c).Add(c.owed()).Mul(c.DoubtPrice))
 			}
 		}
 		if bound.Max.Less(worst) {
@@ -136,6 +141,8 @@ func (b *book) priceForDoubt(ctx context.Context, o Order) (price money.Amount) 
 	wait := exitWait
 	if c := b.current().findCoins(o.Owner, o.Facts.Symbol); c != nil && c.Qty.Sign() > 0 && c.Value.Sign() > 0 {
 		price, wait = c.Value.Div(c.Qty, money.Up), exitWait/5
+	} else if c != nil && !c.CreditPrice.IsZero() {
+		price, wait = c.CreditPrice, exitWait/5
 	}
 	ctx, cancel := context.WithTimeout(b.cfg.WithKey(ctx, b.of), wait)
 	defer cancel()
@@ -160,24 +167,4 @@ func (l *Ledger) FollowCoveredSale(o Order) *Ticket {
 	t := l.Follow(o)
 	t.order.IsOwnSale, t.isUnfollowed = true, len(t.book.current().Orders) >= MaxOrders
 	return t
-}
-
-// BuyOnCredit returns a ticket for a purchase at a broker whose orders Warder cannot read. Unless the broker rejects it, the bot may
-// sell qty coins with [Ledger.SellOnCredit].
-func (l *Ledger) BuyOnCredit(o Order, qty money.Amount) *Ticket {
-	t := l.Follow(o)
-	t.credit = qty
-	return t
-}
-
-// SellOnCredit takes a sale's coins from what the bot has ordered. It returns nil if that is too little.
-func (l *Ledger) SellOnCredit(ctx context.Context, o Order) (t *Ticket, err error) {
-	err = l.book(o.Credential).update(ctx, func(_ *kv.Tx, r *record) error {
-		t = nil
-		if c := r.findCoins(o.Owner, o.Facts.Symbol); c != nil && !c.Credit.Less(o.Facts.Qty) {
-			c.Credit, t = c.Credit.Sub(o.Facts.Qty), l.BuyOnCredit(o, o.Facts.Qty)
-		}
-		return nil
-	})
-	return t, err
 }

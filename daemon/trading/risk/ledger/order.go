@@ -189,6 +189,9 @@ func (r *record) noteEndOfSale(o *order, state *trade.ListedOrder) {
 
 // applyCancellation applies the answer to a cancellation. If that has no symbol, it only says that a stop has ended before it fired.
 func (r *record) applyCancellation(state *trade.ListedOrder, now time.Time) {
+	for _, o := range r.creditOrders(func(o *order) bool { return o.ID == state.ID }) {
+		r.advanceCreditOrder(o, state, now)
+	}
 	for _, o := range r.Orders {
 		switch {
 		case o.Kind != trade.Spot || o.ID != state.ID:

@@ -34,6 +34,8 @@ type record struct {
 	// Nodes are by the random ID of a process, so that a restarted node does not overwrite what it had reserved.
 	Nodes map[string]*node `json:"nodes,omitempty"`
 
+	hasCreditFeature bool // the cluster used the feature [version.CreditOrders] when the record was read
+
 	// When the record was read, the cluster used the features [version.WideAmounts] and [version.ExitLeeway].
 	hasWideFeature, hasLeewayFeature bool
 }
@@ -58,6 +60,9 @@ func readRecord(tx *kv.Tx, of credential.Handle) (r *record, revision uint64, er
 func decodeRecord(tx *kv.Tx, text []byte) (r *record, err error) {
 	if r, err = kvjson.Decode[*record](text); err == nil {
 		r.hasWideFeature, err = upgrade.Enabled(tx, version.WideAmounts)
+	}
+	if err == nil {
+		r.hasCreditFeature, err = upgrade.Enabled(tx, version.CreditOrders)
 	}
 	if err == nil {
 		r.hasLeewayFeature, err = upgrade.Enabled(tx, version.ExitLeeway)

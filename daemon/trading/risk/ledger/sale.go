@@ -39,7 +39,7 @@ func (l *Ledger) Sell(ctx context.Context, o Order, leeway Leeway) (*Ticket, err
 	t.order.Key = b.orderKey()
 	b.mu.Unlock()
 	err := b.sellOrAsk(ctx, o, leeway.Doubt,
-		func(d *doubt) error { return b.storeSale(ctx, t, o.Facts.Replaces, leeway.Fees, d) },
+		func(d *doubt) error { return b.storeSale(ctx, t, o.Facts.Replaces, leeway, d) },
 		func(ctx context.Context) error { return b.followOrdersOf(ctx, o.Owner, o.Facts.Symbol) })
 	if errors.Is(err, ErrOldCluster) {
 		return nil, &NotOwnError{Unread: ErrOldCluster}
@@ -111,7 +111,7 @@ func (b *book) askForExit(ctx context.Context, wait time.Duration, ask func(cont
 
 // storeSale stores the sale if the bot has the coins. It can have those of the sale with the ID replaces, because the broker places it only
 // instead of that one. Both count until a lookup shows which of them is open. With d, it can also have coins in doubt.
-func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, withFees bool, d *doubt) error {
+func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, leeway Leeway, d *doubt) error {
 	var refusal *NotOwnError
 	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
 		r.clearDoubts()
@@ -127,8 +127,11 @@ func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, withFe
 			}
 		}
 		if c := r.findCoins(sale.Owner, sale.Symbol); c != nil {
-			if refusal.Own = c.Qty; withFees {
+			if refusal.Own = c.Qty; leeway.Fees {
 				fees = c.Fees
+			}
+			if leeway.Credit && r.hasCreditFeature {
+				refusal.Own = refusal.Own.Add(c.Credit)
 			}
 		}
 		lacking := refusal.InOpenSales.Add(sale.Qty).Sub(refusal.Own).Sub(fees)

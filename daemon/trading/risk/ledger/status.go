@@ -66,10 +66,16 @@ type Coins struct {
 	Qty, InOpenSales money.Amount
 	Unconfirmed      money.Amount // the value of orders whose end is unknown
 	Oversold         money.Amount // what the bot has sold beyond its confirmed coins
+	Credit           money.Amount // what it has ordered and not sold, where Warder does not follow its orders
+	InDoubt          money.Amount // what its sales in doubt can turn out to have oversold
 }
 
 func (r *record) describe(c *coins) Coins {
-	return Coins{c.Owner, c.Symbol, c.Qty, r.inOpenSales(c.Owner, c.Symbol), c.Unconfirmed, c.Oversold}
+	described := Coins{c.Owner, c.Symbol, c.Qty, r.inOpenSales(c.Owner, c.Symbol), c.Unconfirmed, c.Oversold, c.Credit, c.Overdrawn}
+	if !c.DoubtPrice.IsZero() {
+		described.InDoubt = described.InDoubt.Add(r.uncovered(c))
+	}
+	return described
 }
 
 // Status returns the state of an account. With refresh, it first reads the account, unless the last reading cannot be outdated.
@@ -94,7 +100,7 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 		s.Loss, s.LossSince, s.LossHistory = r.Day.Loss, r.Day.Began, samples
 	}
 	for _, c := range r.Coins {
-		if !c.Qty.IsZero() || !c.Unconfirmed.IsZero() || !c.Oversold.IsZero() {
+		if !c.Qty.IsZero() || !c.Unconfirmed.IsZero() || !c.Oversold.Add(c.DoubtPrice).Add(c.Credit).IsZero() {
 			s.Coins = append(s.Coins, r.describe(c))
 		}
 	}
@@ -112,6 +118,9 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 		return now, before, err
 	}
 	at, price := place{Slot: Slot{Owner: owner, Symbol: name}}, zero
+	if known := b.current().findCoins(owner, name); known != nil && b.usesOnlyCredit(ctx) {
+		return b.assignCredit(ctx, known, qty)
+	}
 	if known := b.current().findCoins(owner, name); known == nil || qty.Sign() > 0 { // coins can be taken away although the broker does not answer
 		if at, price, err = b.findSpotSymbol(ctx, at); err != nil {
 			return now, before, err
@@ -128,6 +137,7 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 		}
 		before, c.Cash = c.Qty, c.Cash.Add(c.Value.Sub(value))
 		c.Qty, c.Value, c.Unconfirmed, c.surplus = qty, value, zero, surplus{DoubtPrice: c.DoubtPrice}
+		r.clearDoubts()
 		now = r.describe(c)
 		return nil
 	})

@@ -16,6 +16,10 @@ type Order struct {
 	Credential credential.Handle
 	Owner      identity.Principal
 	Facts      *trade.OrderFacts // Notional is the most that the order can cost, or 0 if no limit needs that
+	// NeedsExit means that Warder must follow the purchase, unless [Ledger.IsFull] has made it one on credit.
+	NeedsExit bool
+	// UnfilledList names the list in which Warder can look up an order on credit, or is "".
+	UnfilledList string
 	// IsLimited means that a limit on positions or losses applies to the order.
 	IsLimited bool
 	Side      string // as in Facts. An order whose side is unknown is entered once for each side.
@@ -31,13 +35,14 @@ type Ticket struct {
 	isStored     bool
 	isUnfollowed bool
 	isInDoubt    bool
-	credit       money.Amount // what a purchase adds to the owner's credit, or what a sale has taken from it
+	needsExit    bool
+	credit       creditChange
 	onUnfilled   func(money.Amount)
 }
 
 func (b *book) newTicket(o Order) *Ticket {
 	f := o.Facts
-	t := &Ticket{book: b, order: order{
+	t := &Ticket{book: b, needsExit: o.NeedsExit, order: order{
 		place: place{Slot: Slot{o.Owner, f.Symbol, f.Kind, o.Side}, List: f.List},
 		Qty:   f.Qty, Value: f.Notional, IsLimited: o.IsLimited, Amends: f.Amends, ClientID: f.ClientID, Sent: b.cfg.Clock(),
 		Money: f.QuoteQty, HasTwoIDs: o.HasTwoIDs,
@@ -69,7 +74,7 @@ func (l *Ledger) NoteChange(of credential.Handle) {
 	b := l.book(of)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.hasChanged = true
+	b.hasChanged, b.lastChange = true, l.cfg.Clock()
 }
 
 // NoteCancelled notes the last state of a cancelled spot order, so that the bot can sell its unfilled coins without a lookup.
@@ -77,7 +82,8 @@ func (l *Ledger) NoteCancelled(of credential.Handle, state *trade.ListedOrder) {
 	b := l.book(of)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if state.Kind == trade.Spot && (len(b.settled) > 0 || slices.ContainsFunc(b.copy.Orders, func(o *order) bool { return o.ID == state.ID })) {
+	hasID := func(o *order) bool { return o.ID == state.ID }
+	if state.Kind == trade.Spot && (len(b.settled) > 0 || slices.ContainsFunc(b.copy.Orders, hasID) || len(b.copy.creditOrders(hasID)) > 0) {
 		b.lastNumber++
 		b.settled = append(b.settled, settlement{number: b.lastNumber, isCancellation: true, state: state})
 		b.publishSoon()
@@ -124,17 +130,19 @@ func (t *Ticket) Settle(result Settlement) {
 			s.order.ID, s.state = "", nil
 		}
 	}
-	if !t.credit.IsZero() { // it changes after a purchase that was placed, and after a sale that was not
-		s.credit, s.isVoid = t.credit, s.isVoid == (s.order.Side == buy)
-	}
+	s.credit, s.needsExit = t.credit, t.needsExit
 	s.order.HasRefund = t.onUnfilled != nil && s.order.ID != "" && s.order.Kind == trade.Spot && !s.isUnfollowed
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if t.allowance != nil {
 		t.allowance.inFlight = t.allowance.inFlight.Sub(t.order.Value)
 	}
-	if s.isVoid && !s.isStored {
+	isCreditSale := !t.credit.coins.IsZero() && s.order.Side == sell
+	if s.isVoid && !s.isStored && !isCreditSale {
 		return
+	}
+	if !t.credit.coins.IsZero() {
+		b.lastChange = b.cfg.Clock()
 	}
 	b.lastNumber++
 	if s.number = b.lastNumber; !s.isStored {

@@ -38,6 +38,7 @@ func (b *book) payRefunds(r *record) {
 		}
 	}
 	maps.DeleteFunc(b.refunds, func(key string, waiting refund) bool {
-		return waiting.number <= own.Published && !slices.ContainsFunc(r.Orders, func(o *order) bool { return o.Key == key })
+		hasKey := func(o *order) bool { return o.Key == key }
+		return waiting.number <= own.Published && !slices.ContainsFunc(r.Orders, hasKey) && len(r.creditOrders(hasKey)) == 0
 	})
 }
