@@ -163,13 +163,13 @@ func (w *watcher) blockedBots(ctx context.Context) (summaries []string) {
 	unraised := slices.Collect(maps.Values(w.unraised))
 	w.mu.Unlock()
 	for _, f := range unraised {
-		if namespace, err := identity.ParseName(f.Namespace()); err == nil && f.Kind.IsAboutRefusal() && mayRead(namespace) {
+		if namespace, err := identity.ParseName(f.Namespace()); err == nil && f.Kind.NamesRemedy() && mayRead(namespace) {
 			bySubject[f.Subject()] = watch.OneLine(f.Summary)
 		}
 	}
 	open := slices.SortedFunc(slices.Values(w.alerts.Open()), func(a, b watch.Alert) int { return a.LastSeen.Compare(b.LastSeen) })
 	for _, a := range open {
-		if a.Kind.IsAboutRefusal() && a.Response != watch.Record && mayRead(a.Namespace) {
+		if a.Kind.NamesRemedy() && a.Response != watch.Record && mayRead(a.Namespace) {
 			bySubject[a.Subject] = a.Summary
 		}
 	}

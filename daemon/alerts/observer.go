@@ -116,7 +116,9 @@ func (w *Observer) SawRequest(o gateway.Observed) {
 		}
 		addOrders(&r, &o)
 	}
-	w.blockades.note(&o, r.Time)
+	if w.blockades.note(&o, r.Time); o.IsInDoubt && o.Settlement.IsSent {
+		w.queue(saleInDoubt(&o, w.nodeName, r.Time))
+	}
 	w.collector.Add(&r)
 }
 

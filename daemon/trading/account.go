@@ -81,5 +81,6 @@ func fromCoins(c ledger.Coins) *warderv1.OwnCoins {
 	return &warderv1.OwnCoins{
 		Identity: rpc.FromPrincipal(c.Owner), Symbol: c.Symbol, Quantity: c.Qty.String(),
 		InOpenSales: fromAmount(c.InOpenSales), UnconfirmedValue: fromAmount(c.Unconfirmed), Oversold: fromAmount(c.Oversold),
+		Credit: fromAmount(c.Credit), InDoubt: fromAmount(c.InDoubt),
 	}
 }

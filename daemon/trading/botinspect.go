@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
+	"warder/daemon/trading/risk"
 )
 
 func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBotRequest) (*warderv1.InspectBotResponse, error) {
@@ -50,6 +51,7 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 	if response.TakesStakes = profile.TakesStakes(); response.TakesStakes {
 		response.MayUseRealMoney = s.policies.Current().CouldPermitRealMoney(policyRequest(who, policy.CredentialUse, of), profile.Name)
 	}
+	response.OwnersCoins = fromSaleBounds(s.controls.SaleBounds(of, principal, profile))
 	response.MayReveal = s.couldPermit(who, of, policy.CredentialReveal)
 	response.OtherUsers = rpc.ConvertAll(s.otherUsers(of, principal), rpc.FromPrincipal)
 	for _, h := range s.controls.Halts() {
@@ -61,6 +63,13 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 		return nil, err
 	}
 	return response, s.addControls(ctx, response, of, profile, principal)
+}
+
+func fromSaleBounds(b risk.SaleBounds) *warderv1.OwnersCoinsAtRisk {
+	return &warderv1.OwnersCoinsAtRisk{
+		Unbounded: b.IsUnbounded, Total: fromAmount(b.Total), PerDay: fromAmount(b.PerDay), Currency: b.Currency, UsesTurnover: b.UsesTurnover, UsesCredit: b.UsesCredit,
+		CommandsForDoubt: rpc.ConvertAll(b.RefusingDoubt, func(l *risk.Limit) string { return l.SetCommand() + " --sell-in-doubt" }),
+	}
 }
 
 func policyRequest(who registry.Identity, action policy.Action, on credential.Handle) policy.Request {

@@ -1,6 +1,7 @@
 package trading
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -75,5 +76,12 @@ func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access
 		profile, _, _ := strings.Cut(credentials[policy.Resource{Type: policy.Credential, Namespace: l.Credential.Namespace, Name: l.Credential.Name}], "@")
 		add(policy.LimitRead, l.Credential.Namespace, rules.OldRules{}.CheckLimit(fromLimit(l), profile, !exists && l.Identity != identity.Principal{}))
 	}
-	return rules.Rules(findings, hidden, err)
+	all, readErr := controls.AllLimits(ctx)
+	hasLeeway, featureErr := controls.HasLeeway(ctx)
+	for i := range all {
+		if l := &all[i]; hasLeeway && l.KnowsEffects { // the others must be stored again first
+			add(policy.LimitRead, l.Credential.Namespace, rules.Settings(l))
+		}
+	}
+	return rules.Rules(findings, hidden, cmp.Or(err, readErr, featureErr))
 }

@@ -366,7 +366,8 @@ type InspectBotResponse struct {
 	// See Broker.takes_stakes.
 	TakesStakes bool `protobuf:"varint,8,opt,name=takes_stakes,json=takesStakes,proto3" json:"takes_stakes,omitempty"`
 	// With takes_stakes: true if a policy could permit the bot to trade in a real account.
-	MayUseRealMoney bool `protobuf:"varint,9,opt,name=may_use_real_money,json=mayUseRealMoney,proto3" json:"may_use_real_money,omitempty"`
+	MayUseRealMoney bool               `protobuf:"varint,9,opt,name=may_use_real_money,json=mayUseRealMoney,proto3" json:"may_use_real_money,omitempty"`
+	OwnersCoins     *OwnersCoinsAtRisk `protobuf:"bytes,34,opt,name=owners_coins,json=ownersCoins,proto3" json:"owners_coins,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -464,6 +465,113 @@ func (x *InspectBotResponse) GetMayUseRealMoney() bool {
 	return false
 }
 
+func (x *InspectBotResponse) GetOwnersCoins() *OwnersCoinsAtRisk {
+	if x != nil {
+		return x.OwnersCoins
+	}
+	return nil
+}
+
+// OwnersCoinsAtRisk bounds the value of what a bot can sell on the spot market beyond its own coins, as long as the cluster has a quorum.
+// Where a plain sale can borrow, the bot can go short by the same amounts.
+type OwnersCoinsAtRisk struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if no limit bounds it, as in a dedicated account.
+	Unbounded bool `protobuf:"varint,1,opt,name=unbounded,proto3" json:"unbounded,omitempty"`
+	// By sales in doubt, over all days, until AssignCoins is called. Empty for nothing.
+	Total string `protobuf:"bytes,2,opt,name=total,proto3" json:"total,omitempty"`
+	// In addition, for each day in UTC. Empty for nothing.
+	PerDay   string `protobuf:"bytes,3,opt,name=per_day,json=perDay,proto3" json:"per_day,omitempty"`
+	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	// True if per_day comes from the turnover. Otherwise it is the excess for fees.
+	UsesTurnover bool `protobuf:"varint,5,opt,name=uses_turnover,json=usesTurnover,proto3" json:"uses_turnover,omitempty"`
+	// True if the bot can save per_day up. OwnCoins.credit shows what it has saved.
+	UsesCredit bool `protobuf:"varint,6,opt,name=uses_credit,json=usesCredit,proto3" json:"uses_credit,omitempty"`
+	// If only some of the bot's limits allow sales in doubt: the commands that change the others.
+	CommandsForDoubt []string `protobuf:"bytes,7,rep,name=commands_for_doubt,json=commandsForDoubt,proto3" json:"commands_for_doubt,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *OwnersCoinsAtRisk) Reset() {
+	*x = OwnersCoinsAtRisk{}
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnersCoinsAtRisk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnersCoinsAtRisk) ProtoMessage() {}
+
+func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnersCoinsAtRisk.ProtoReflect.Descriptor instead.
+func (*OwnersCoinsAtRisk) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *OwnersCoinsAtRisk) GetUnbounded() bool {
+	if x != nil {
+		return x.Unbounded
+	}
+	return false
+}
+
+func (x *OwnersCoinsAtRisk) GetTotal() string {
+	if x != nil {
+		return x.Total
+	}
+	return ""
+}
+
+func (x *OwnersCoinsAtRisk) GetPerDay() string {
+	if x != nil {
+		return x.PerDay
+	}
+	return ""
+}
+
+func (x *OwnersCoinsAtRisk) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *OwnersCoinsAtRisk) GetUsesTurnover() bool {
+	if x != nil {
+		return x.UsesTurnover
+	}
+	return false
+}
+
+func (x *OwnersCoinsAtRisk) GetUsesCredit() bool {
+	if x != nil {
+		return x.UsesCredit
+	}
+	return false
+}
+
+func (x *OwnersCoinsAtRisk) GetCommandsForDoubt() []string {
+	if x != nil {
+		return x.CommandsForDoubt
+	}
+	return nil
+}
+
 var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
@@ -490,7 +598,7 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x11InspectBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
-	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\"\xf9\x02\n" +
+	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\"\xba\x03\n" +
 	"\x12InspectBotResponse\x122\n" +
 	"\aclasses\x18\x01 \x03(\x0e2\x18.warder.v1.EndpointClassR\aclasses\x12\x1d\n" +
 	"\n" +
@@ -502,7 +610,17 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x05halts\x18\x06 \x03(\v2\x0f.warder.v1.HaltR\x05halts\x12\x1a\n" +
 	"\bcontrols\x18\a \x03(\tR\bcontrols\x12!\n" +
 	"\ftakes_stakes\x18\b \x01(\bR\vtakesStakes\x12+\n" +
-	"\x12may_use_real_money\x18\t \x01(\bR\x0fmayUseRealMoney*\x9b\x01\n" +
+	"\x12may_use_real_money\x18\t \x01(\bR\x0fmayUseRealMoney\x12?\n" +
+	"\fowners_coins\x18\" \x01(\v2\x1c.warder.v1.OwnersCoinsAtRiskR\vownersCoins\"\xf0\x01\n" +
+	"\x11OwnersCoinsAtRisk\x12\x1c\n" +
+	"\tunbounded\x18\x01 \x01(\bR\tunbounded\x12\x14\n" +
+	"\x05total\x18\x02 \x01(\tR\x05total\x12\x17\n" +
+	"\aper_day\x18\x03 \x01(\tR\x06perDay\x12\x1a\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12#\n" +
+	"\ruses_turnover\x18\x05 \x01(\bR\fusesTurnover\x12\x1f\n" +
+	"\vuses_credit\x18\x06 \x01(\bR\n" +
+	"usesCredit\x12,\n" +
+	"\x12commands_for_doubt\x18\a \x03(\tR\x10commandsForDoubt*\x9b\x01\n" +
 	"\bKeyCheck\x12\x19\n" +
 	"\x15KEY_CHECK_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17KEY_CHECK_NOT_SUPPORTED\x10\x01\x12\x1c\n" +
@@ -528,37 +646,39 @@ func file_warder_v1_bot_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_bot_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_warder_v1_bot_proto_goTypes = []any{
 	(KeyCheck)(0),              // 0: warder.v1.KeyCheck
 	(*PlanBotRequest)(nil),     // 1: warder.v1.PlanBotRequest
 	(*PlanBotResponse)(nil),    // 2: warder.v1.PlanBotResponse
 	(*InspectBotRequest)(nil),  // 3: warder.v1.InspectBotRequest
 	(*InspectBotResponse)(nil), // 4: warder.v1.InspectBotResponse
-	(*SecretField)(nil),        // 5: warder.v1.SecretField
-	(*Principal)(nil),          // 6: warder.v1.Principal
-	(*TradingLimit)(nil),       // 7: warder.v1.TradingLimit
-	(EndpointClass)(0),         // 8: warder.v1.EndpointClass
-	(*Halt)(nil),               // 9: warder.v1.Halt
+	(*OwnersCoinsAtRisk)(nil),  // 5: warder.v1.OwnersCoinsAtRisk
+	(*SecretField)(nil),        // 6: warder.v1.SecretField
+	(*Principal)(nil),          // 7: warder.v1.Principal
+	(*TradingLimit)(nil),       // 8: warder.v1.TradingLimit
+	(EndpointClass)(0),         // 9: warder.v1.EndpointClass
+	(*Halt)(nil),               // 10: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
-	5,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
-	6,  // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
-	7,  // 2: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
+	6,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
+	7,  // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
+	8,  // 2: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
 	0,  // 3: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
-	6,  // 4: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	8,  // 5: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	6,  // 6: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	9,  // 7: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	1,  // 8: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	3,  // 9: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	2,  // 10: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	4,  // 11: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	10, // [10:12] is the sub-list for method output_type
-	8,  // [8:10] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	7,  // 4: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	9,  // 5: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	7,  // 6: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	10, // 7: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	5,  // 8: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	1,  // 9: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	3,  // 10: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	2,  // 11: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	4,  // 12: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	11, // [11:13] is the sub-list for method output_type
+	9,  // [9:11] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }
@@ -575,7 +695,7 @@ func file_warder_v1_bot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_bot_proto_rawDesc), len(file_warder_v1_bot_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

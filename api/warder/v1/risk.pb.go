@@ -2012,7 +2012,11 @@ type OwnCoins struct {
 	// The value of orders whose end Warder could not find out. It counts against the position limit until AssignCoins is called.
 	UnconfirmedValue string `protobuf:"bytes,5,opt,name=unconfirmed_value,json=unconfirmedValue,proto3" json:"unconfirmed_value,omitempty"`
 	// The quantity that the bot has sold beyond its confirmed coins. Its entries are refused until AssignCoins is called.
-	Oversold      string `protobuf:"bytes,6,opt,name=oversold,proto3" json:"oversold,omitempty"`
+	Oversold string `protobuf:"bytes,6,opt,name=oversold,proto3" json:"oversold,omitempty"`
+	// Where Warder does not follow orders: the quantity that the bot has ordered and not sold. It may sell that too.
+	Credit string `protobuf:"bytes,34,opt,name=credit,proto3" json:"credit,omitempty"`
+	// The quantity that sales in doubt can still turn out to have oversold.
+	InDoubt       string `protobuf:"bytes,35,opt,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2085,6 +2089,20 @@ func (x *OwnCoins) GetUnconfirmedValue() string {
 func (x *OwnCoins) GetOversold() string {
 	if x != nil {
 		return x.Oversold
+	}
+	return ""
+}
+
+func (x *OwnCoins) GetCredit() string {
+	if x != nil {
+		return x.Credit
+	}
+	return ""
+}
+
+func (x *OwnCoins) GetInDoubt() string {
+	if x != nil {
+		return x.InDoubt
 	}
 	return ""
 }
@@ -2368,14 +2386,16 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04side\x18\x03 \x01(\tR\x04side\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\tR\x05value\x120\n" +
 	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x122\n" +
-	"\x15unknown_outcome_value\x18\x06 \x01(\tR\x13unknownOutcomeValue\"\xdd\x01\n" +
+	"\x15unknown_outcome_value\x18\x06 \x01(\tR\x13unknownOutcomeValue\"\x90\x02\n" +
 	"\bOwnCoins\x120\n" +
 	"\bidentity\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12\x16\n" +
 	"\x06symbol\x18\x02 \x01(\tR\x06symbol\x12\x1a\n" +
 	"\bquantity\x18\x03 \x01(\tR\bquantity\x12\"\n" +
 	"\rin_open_sales\x18\x04 \x01(\tR\vinOpenSales\x12+\n" +
 	"\x11unconfirmed_value\x18\x05 \x01(\tR\x10unconfirmedValue\x12\x1a\n" +
-	"\boversold\x18\x06 \x01(\tR\boversold\"\x90\x02\n" +
+	"\boversold\x18\x06 \x01(\tR\boversold\x12\x16\n" +
+	"\x06credit\x18\" \x01(\tR\x06credit\x12\x19\n" +
+	"\bin_doubt\x18# \x01(\tR\ainDoubt\"\x90\x02\n" +
 	"\x12AssignCoinsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +

@@ -123,8 +123,12 @@ func (f *botFacts) entriesStop() (lines []string) {
 			lines = append(lines, "now: "+text)
 		}
 	}
+	other := "an exit"
+	if f.inspection.GetOwnersCoins().GetUsesCredit() {
+		lines, other = append(lines, "the sale of what the bot has ordered passes these limits"), "any other exit"
+	}
 	if !slices.Contains(f.inspection.GetControls(), "--max-position") && !f.inspection.GetTakesStakes() {
-		return append(lines, "Warder cannot follow this bot's positions, so an exit without the exchange's reduce-only flag can be refused too")
+		return append(lines, "Warder cannot follow this bot's positions, so "+other+" without the exchange's reduce-only flag can be refused too")
 	}
 	return append(lines, "exits pass these limits; Warder closes no position by itself")
 }
@@ -164,7 +168,7 @@ func (f *botFacts) readings() []string {
 }
 
 func (f *botFacts) atRisk() []string {
-	lines := f.risksOfAccount()
+	lines := append(f.risksOfAccount(), f.risksOfOtherCoins()...)
 	if others := f.inspection.GetOtherCredentials(); len(others) > 0 {
 		lines = append(lines, "other accounts or secrets, because a policy can let the bot use "+strings.Join(others, ", "))
 	}
@@ -219,7 +223,6 @@ func (f *botFacts) risksOfSpot(position *warderv1.TradingLimit) []string {
 	badPrices := 2 * parseNumber(collar) / 100 * parseNumber(turnoverLimit(turnover)) // each purchase and its sale can both be at the collar
 	lines := []string{
 		fmt.Sprintf("the coins that it holds: it buys up to %s, and they can lose all their value", moneyText(position.GetMaxPosition(), position)),
-		f.riskOfOtherCoins(position, turnover),
 		fmt.Sprintf("about %s a day, plus fees, by buying and selling at bad prices: twice the collar of %s %%, times the turnover", moneyText(roundedText(badPrices), turnover), collar),
 	}
 	if !f.anyLimit((*warderv1.TradingLimit).GetNoMarketOrders) {
@@ -230,26 +233,6 @@ func (f *botFacts) risksOfSpot(position *warderv1.TradingLimit) []string {
 		lines = append(lines, "the loss limit ends such trades earlier, but only at the next reading")
 	}
 	return lines
-}
-
-// riskOfOtherCoins says how many coins the bot can sell that it has not bought.
-func (f *botFacts) riskOfOtherCoins(position, turnover *warderv1.TradingLimit) string {
-	if f.anyLimit((*warderv1.TradingLimit).GetDedicatedAccount) {
-		return "all other coins of its symbols in this dedicated account: it can sell them, and no turnover bounds that"
-	}
-	var bounds []string
-	if !f.anyLimit(func(l *warderv1.TradingLimit) bool {
-		return l.GetMaxPosition()+l.GetMaxDailyLoss() != "" && !l.GetSellInDoubt()
-	}) {
-		bounds = append(bounds, "up to "+moneyText(position.GetMaxPosition(), position)+" in total while Warder is in doubt")
-	}
-	if !f.anyLimit((*warderv1.TradingLimit).GetNoFeeExcess) {
-		bounds = append(bounds, "up to "+moneyText(roundedText(parseNumber(turnoverLimit(turnover))/100), turnover)+" a day in place of fees")
-	}
-	if len(bounds) == 0 {
-		return "none of your other coins"
-	}
-	return "your other coins: it can sell " + strings.Join(bounds, ", and ")
 }
 
 func (f *botFacts) sameAccount() []string {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -136,6 +137,7 @@ type botReport struct {
 	DeadMan       []string       `json:"deadMan"`
 	Readings      []string       `json:"readings"`
 	AtRisk        []string       `json:"atRisk"`
+	OwnersCoins   json.Marshaler `json:"ownersCoins"`
 	SameAccount   []string       `json:"sameAccount"`
 	MissingLimits []missingLimit `json:"missingLimits"`
 }
@@ -171,7 +173,8 @@ func showBot(c *session.Client) (err error) {
 	r := botReport{
 		botSummary: summarizeBot(f.bot, f.botObjects, f.inspection.GetHalts()), Account: output.MessageJSON(f.account),
 		MayTrade: f.mayTrade(), Halts: f.halts(), EntriesStop: f.entriesStop(), Readings: f.readings(), AtRisk: f.atRisk(), SameAccount: f.sameAccount(), MissingLimits: f.missingLimits(),
-		DeadMan: f.deadMan(),
+		OwnersCoins: output.MessageJSON(f.inspection.GetOwnersCoins()),
+		DeadMan:     f.deadMan(),
 	}
 	if r.Blocked, err = f.bot.blocked(ctx, c); err != nil {
 		return err
@@ -179,7 +182,7 @@ func showBot(c *session.Client) (err error) {
 	return c.Show(r, r.addRows)
 }
 
-// blocked returns what the open alerts say about the bot's refused exits and entries. A caller who may not read alerts gets nothing.
+// blocked returns what the open alerts say about the bot's refused exits and entries, and about its sales in doubt. A caller who may not read alerts gets nothing.
 func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, error) {
 	open, err := session.FetchAllPages(ctx, client.Service(c.Client, warderv1connect.NewAlertServiceClient).ListAlerts,
 		&warderv1.ListAlertsRequest{Namespace: b.namespace, State: warderv1.AlertState_ALERT_STATE_OPEN})
@@ -188,7 +191,7 @@ func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, e
 		return summaries, nil
 	}
 	for _, a := range open.GetAlerts() {
-		if (a.GetKind() == "refused-exit" || a.GetKind() == "blocked-entries") && proto.Equal(a.GetIdentity(), b.principal()) {
+		if slices.Contains([]string{"refused-exit", "blocked-entries", "sale-in-doubt", "oversold"}, a.GetKind()) && proto.Equal(a.GetIdentity(), b.principal()) {
 			summaries = append(summaries, a.GetSummary())
 		}
 	}

@@ -133,6 +133,12 @@ func ownCoinsRowText(coins *warderv1.OwnCoins) string {
 	if coins.GetInOpenSales() != "" {
 		text += ", of which open orders sell " + coins.GetInOpenSales()
 	}
+	if coins.GetCredit() != "" {
+		text += "; it has ordered " + coins.GetCredit() + ", filled or not, and may sell that"
+	}
+	if coins.GetInDoubt() != "" {
+		text += "; its sales in doubt may have oversold " + coins.GetInDoubt()
+	}
 	return text
 }
 

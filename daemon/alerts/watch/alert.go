@@ -190,7 +190,7 @@ func (a *Alert) join(tx *kv.Tx, later *Alert) (isJoined bool, err error) {
 		return true, nil
 	}
 	a.Count, a.LastSeen, a.Evidence = a.Count+1, later.LastSeen, append(a.Evidence, later.Evidence...)
-	if a.Kind.IsAboutRefusal() { // the cause, and the command that helps, can have changed
+	if a.Kind.NamesRemedy() { // the cause, and the command that helps, can have changed
 		a.Summary, a.Credential = later.Summary, later.Credential
 	}
 	if extra := len(a.Evidence) - maxEvidence; extra > 0 { // keep the first and the last

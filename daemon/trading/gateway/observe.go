@@ -29,6 +29,7 @@ type Observed struct {
 	Refusal     error  // why Warder has refused the request, or nil
 	Explanation string // of Refusal, as the bot gets it
 	Settlement  risk.Settlement
+	IsInDoubt   bool // see [risk.Reservation.IsInDoubt]
 }
 
 // Purpose says what a bot seems to want with a request. A limit may not be able to prove it. It is 0 for reads and transfers, and for requests
@@ -68,6 +69,7 @@ func (o *order) observe(result *Result) {
 	observed := Observed{
 		ID: o.request.ID, Remote: o.request.Remote, Sender: o.sender, Certificate: o.certificate, Credential: o.credential, Call: o.call.Call,
 		Purpose: purposeOf(cmp.Or(o.call.Call, o.unverified)), Outcome: result.Outcome, Status: result.Status, Refusal: result.Err, Settlement: o.settlement,
+		IsInDoubt: o.isInDoubt,
 	}
 	if observed.Purpose != 0 {
 		observed.Exchange = o.profile.Name

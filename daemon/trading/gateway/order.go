@@ -53,6 +53,7 @@ type order struct {
 	// settlement is what is known about the request at the broker. It is true at every moment, so also after a panic.
 	settlement       risk.Settlement
 	sentAt, answered time.Time
+	isInDoubt        bool // it sells coins that the bot does not have for certain
 }
 
 func (e *Entry) newOrder(request Request) *order {
@@ -93,6 +94,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	}
 	defer func() { reservation.Settle(o.cfg.Clock(), o.settlement) }()
 	defer o.releaseSlot()
+	o.isInDoubt = reservation.IsInDoubt()
 	if time.Since(o.arrived) > slowReservation {
 		err = decision.Recheck(ctx)
 	}

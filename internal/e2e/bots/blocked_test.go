@@ -2,13 +2,54 @@ package bots_test
 
 import (
 	"crypto/tls"
+	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
+	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
+
+func TestOversellingIsReportedWithItsRemedy(t *testing.T) {
+	f := newFixture(t)
+	f.startNode(t)
+	s, u := f.newSessionAt(t, "binance")
+	u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
+	certificate, err := tls.LoadX509KeyPair(u.dir+"/a/certificate.pem", u.dir+"/a/key.pem")
+	must(t, err)
+	f.bot = f.dial(&certificate)
+	s.createLease()
+	send := func(side string) answer {
+		return s.send(request{"POST", "api.binance.com", "/api/v3/order", map[string]any{
+			"symbol": "BTCUSDT", "side": side, "type": "MARKET", "quantity": "0.006", "newClientOrderId": fmt.Sprint("order", len(s.account.Orders(engine.Filter{}))),
+		}})
+	}
+	send("BUY")
+	endFault := s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Disconnected})
+	s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.AnswerLost, Count: 1})
+	send("SELL")
+	send("SELL")
+	u.run("bot show grid", awaitAlert(t, f.operator, "sale-in-doubt").GetSummary(), "may have oversold 0.006")
+	endFault()
+	retry(t, "Warder has found the first sale", func() error {
+		if a := send("SELL"); a.isAdmitted() {
+			t.Fatal("the bot has sold its coins a third time")
+		} else if !strings.Contains(a.body, "open orders sell 0,") {
+			return errors.New(a.body)
+		}
+		return nil
+	})
+	summary := awaitAlert(t, f.operator, "oversold").GetSummary()
+	u.run("status", summary)
+	u.run("bot show grid", summary)
+	_, command, _ := strings.Cut(summary, `"warder `)
+	command, _, _ = strings.Cut(command, `QUANTITY"`)
+	u.run(command + "0")
+	u.run("limit show "+s.credential+" --identity workload:trading/grid", "!oversold")
+}
 
 func TestRefusedExitIsReportedWithItsRemedy(t *testing.T) {
 	f := newFixture(t)

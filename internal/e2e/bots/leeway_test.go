@@ -34,8 +34,9 @@ func TestBotMovesItsStopDuringFaults(t *testing.T) {
 		t.Fatalf("with --no-fee-excess: got %+v", a)
 	}
 	u.run("limit set " + s.credential + " --no-fee-excess=false")
+	u.run("diagnose", "warder limit set trading/"+s.credential+" --sell-in-doubt;")
 
-	defer s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Disconnected})()
+	endFault := s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Disconnected})
 	for range 2 {
 		pass("POST", map[string]any{"side": "SELL", "type": "STOP_LOSS", "quantity": "0.006", "stopPrice": "45000"})
 		pass("DELETE", map[string]any{"orderId": strconv.Itoa(s.account.Open(engine.Filter{})[0].ID)})
@@ -52,4 +53,7 @@ func TestBotMovesItsStopDuringFaults(t *testing.T) {
 	if fills := s.account.Fills(engine.Filter{}); len(fills) != 2 {
 		t.Errorf("the fills are %+v, want the purchase and one sale", fills)
 	}
+	endFault()
+	u.run("status", awaitAlert(t, f.operator, "sale-in-doubt").GetSummary())
+	u.run("diagnose", "!--sell-in-doubt")
 }

@@ -38,6 +38,8 @@ const (
 	Decoy           Kind = "decoy"
 	RefusedExit     Kind = "refused-exit"
 	BlockedEntries  Kind = "blocked-entries"
+	SaleInDoubt     Kind = "sale-in-doubt"
+	Oversold        Kind = "oversold"
 )
 
 // Description says what a kind of alert is about.
@@ -69,6 +71,8 @@ func Kinds() []Description {
 		{Decoy, "somebody tries to use a decoy credential"},
 		{RefusedExit, "Warder refuses a bot's exit or cancellation"},
 		{BlockedEntries, "Warder refuses all entries of a bot for a minute"},
+		{SaleInDoubt, "a bot sells coins that it does not have for certain"},
+		{Oversold, "a bot has sold more than its own coins"},
 	}
 }
 
@@ -82,8 +86,10 @@ func (k Kind) IsAboutAccount() bool {
 	return k == ForeignOrder || k == ForeignTransfer || k == KeyChange
 }
 
-// IsAboutRefusal reports whether alerts of the kind say why a bot is blocked, and name the command that helps.
-func (k Kind) IsAboutRefusal() bool { return k == RefusedExit || k == BlockedEntries }
+// NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.
+func (k Kind) NamesRemedy() bool {
+	return k == RefusedExit || k == BlockedEntries || k == SaleInDoubt || k == Oversold
+}
 
 // Evidence names the audit record of a request.
 type Evidence struct {

@@ -84,7 +84,7 @@ func (s *simulation) plantIncidents() {
 	}
 	s.Shuffle(len(slots), func(i, j int) { slots[i], slots[j] = slots[j], slots[i] })
 	for _, d := range detect.Kinds() {
-		if d.Kind == detect.Decoy || d.Kind == detect.ForeignTransfer || d.Kind == detect.KeyChange {
+		if d.Kind == detect.Decoy || d.Kind == detect.ForeignTransfer || d.Kind == detect.KeyChange || d.Kind == detect.SaleInDoubt || d.Kind == detect.Oversold {
 			continue // no detector finds these, and the simulation has no events for them
 		}
 		for n := range 3 {

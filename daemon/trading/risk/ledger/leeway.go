@@ -162,6 +162,26 @@ func (l *Ledger) Oversold(of credential.Handle, owner identity.Principal) (name 
 	return "", zero
 }
 
+// Oversale is what a bot has sold beyond its own coins of a symbol.
+type Oversale struct {
+	Credential credential.Handle
+	Owner      identity.Principal
+	Symbol     string
+	Qty        money.Amount
+}
+
+// Oversales returns those of all accounts, in no order.
+func (l *Ledger) Oversales() (all []Oversale) {
+	for _, b := range l.allBooks() {
+		for _, c := range b.current().Coins {
+			if !c.Oversold.IsZero() {
+				all = append(all, Oversale{b.of, c.Owner, c.Symbol, c.Oversold})
+			}
+		}
+	}
+	return all
+}
+
 // FollowCoveredSale returns a ticket for a sale that needs no proof, because all coins in the account are the bots'.
 func (l *Ledger) FollowCoveredSale(o Order) *Ticket {
 	t := l.Follow(o)

@@ -1,0 +1,31 @@
+package rules
+
+import (
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/diagnose"
+	"warder/daemon/trading/risk"
+)
+
+// withoutSetting says what a limit does without each flag of [risk.Limit.MissingSettings].
+var withoutSetting = map[string]string{
+	"--sell-in-doubt": "refuses spot exits while the state of an order is unknown",
+	"--count-fills":   "counts unfilled orders as turnover",
+}
+
+// Settings offers a limit the settings of "warder bot add" that it lacks. They give a stolen bot something, so the operator must accept them.
+func Settings(l *risk.Limit) diagnose.Findings {
+	flags := l.MissingSettings()
+	if len(flags) == 0 {
+		return nil
+	}
+	var effects []string
+	for _, flag := range flags {
+		effects = append(effects, withoutSetting[flag])
+	}
+	r := diagnose.Report{Check: warderv1.Check_CHECK_RULES}
+	r.Warn("unless you want that, run "+l.SetCommand()+" "+strings.Join(flags, " ")+"; warder bot show then says what a stolen bot gains",
+		"limit %s %s", strings.TrimPrefix(l.SetCommand(), "warder limit set "), strings.Join(effects, ", and "))
+	return r.Findings
+}
