@@ -44,8 +44,6 @@ func twinEvents() []twinEvent {
 
 // knownFailures are the events and markets in which Warder still fails. Only TestTwinEvents runs them.
 var knownFailures = []string{
-	"coinbase-spot",
-
 	"airdrop",
 	"deposit-in-euros",
 	"savings",
@@ -53,13 +51,6 @@ var knownFailures = []string{
 
 	"leverage-above-limit",
 	"unfilled-bids",
-
-	"order-answer-lost",
-	"order-busy",
-	"outage",
-	"reads-down",
-	"reads-rate-limited",
-	"reads-slow",
 
 	"option-spread",
 	"prices-down",
