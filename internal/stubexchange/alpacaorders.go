@@ -108,8 +108,8 @@ func serveAlpacaOrder(a *engine.Account, id int, r *Request) Response {
 		return Response{Status: http.StatusNoContent}
 	}
 	body := r.bodyFields()
-	return alpacaAnswer(a.Amend(id, func(o *engine.Order) {
-		o.Qty = cmp.Or(body.number("qty"), o.Qty)
+	return alpacaAnswer(a.Replace(id, func(o *engine.Order) {
+		o.Qty, o.ClientID = cmp.Or(body.number("qty"), o.Qty), body.text("client_order_id")
 		if o.Price > 0 {
 			o.Price = cmp.Or(body.number("limit_price"), o.Price)
 		}

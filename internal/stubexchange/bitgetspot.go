@@ -1,6 +1,7 @@
 package stubexchange
 
 import (
+	"cmp"
 	"net/http"
 	"path"
 	"strconv"
@@ -43,7 +44,13 @@ func (c bitgetCall) serveSpot(route string) Response {
 	case "trade/place-plan-order":
 		return c.place(c.readSpotPlan())
 	case "trade/cancel-replace-order":
-		return c.amend(c.number("size"), c.number("price"), 0, engine.Plain)
+		o, err := c.find(engine.Plain)
+		if err == nil {
+			o, err = c.account.Replace(o.ID, func(o *engine.Order) {
+				o.Qty, o.Price, o.ClientID = cmp.Or(c.number("size"), o.Qty), cmp.Or(c.number("price"), o.Price), c.text("newClientOid")
+			})
+		}
+		return bitgetOutcome(o, err)
 	case "trade/modify-plan-order":
 		return c.amend(c.number("size"), c.number("executePrice"), c.number("triggerPrice"), "plan")
 	case "trade/cancel-order":

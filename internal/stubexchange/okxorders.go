@@ -19,6 +19,8 @@ func (a okxAccount) orderAction(path string) func(fields) (id int, err error) {
 		return a.placeAlgo
 	case "trade/amend-order", "trade/amend-batch-orders":
 		return a.amendOrder
+	case "trade/amend-algos":
+		return a.amendStop
 	case "trade/cancel-order", "trade/cancel-batch-orders":
 		return func(f fields) (int, error) { return a.cancel(okxOrderFilter(f)) }
 	case "trade/cancel-algos", "trade/cancel-advance-algos":
@@ -244,6 +246,14 @@ func (a okxAccount) amendOrder(f fields) (int, error) {
 		}
 	})
 	return old.ID, err
+}
+
+// amendStop changes the size of a stop order, and its stop-loss.
+func (a okxAccount) amendStop(f fields) (int, error) {
+	o, err := a.Amend(parseID(f.text("algoId")), func(o *engine.Order) {
+		o.Qty, o.Trigger, o.Price = cmp.Or(f.number("newSz"), o.Qty), cmp.Or(f.number("newSlTriggerPx"), o.Trigger), max(cmp.Or(f.number("newSlOrdPx"), o.Price), 0)
+	})
+	return o.ID, err
 }
 
 func (a okxAccount) cancel(filter engine.Filter) (int, error) {

@@ -47,6 +47,8 @@ type Attributes struct {
 	RemovesMargin      expr.Expression `yaml:"removes_margin"`
 	ChangesAccountMode expr.Expression `yaml:"changes_account_mode"`
 	Amends             expr.Expression `yaml:"amends"`
+	AmendedID          expr.Expression `yaml:"amended_id"`
+	GetsNewID          expr.Expression `yaml:"gets_new_id"`
 	Replaces           expr.Expression `yaml:"replaces"`
 	ClientID           expr.Expression `yaml:"client_id"`
 	ListedIn           expr.Expression `yaml:"listed_in"`
@@ -100,12 +102,13 @@ func (x *Attributes) compile(p *Profile) error {
 	}
 	// Without the other values, limits refuse an order or assume the worst.
 	expr.MarkGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
-		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.Currency)
+		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.GetsNewID, &x.Currency)
 	errs := []error{
 		checkExitFlag(x.ExitFlag),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
-			&x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
-		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends),
+			&x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
+		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,
+			&x.GetsNewID),
 	}
 	p.takesStakes = p.takesStakes || x.Account.Source != ""
 	for name, value := range x.Derived {

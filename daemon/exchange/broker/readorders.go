@@ -161,6 +161,9 @@ func (r *orderReader) readEffect(x *Attributes, inherited, f *trade.OrderFacts) 
 	f.Replaces, f.ExitsInMode = r.text(&x.Replaces), r.text(&x.ExitsInMode)
 	f.MarginMode = strings.ToLower(r.word("margin_mode", &x.MarginMode))
 	f.Borrows, f.ChangesAccountMode, f.Amends = r.holds(&x.Borrows), r.holds(&x.ChangesAccountMode), r.holds(&x.Amends)
+	if id := r.text(&x.AmendedID); f.Amends && len(id) <= wire.MaxIdentifier {
+		f.AmendedID, f.GetsNewID = id, r.holds(&x.GetsNewID)
+	}
 	if id := r.text(&x.ClientID); len(id) <= wire.MaxIdentifier {
 		f.ClientID = id
 	}

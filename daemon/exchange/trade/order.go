@@ -101,6 +101,10 @@ type OrderFacts struct {
 	ChangesAccountMode bool
 	Amends             bool   // the request changes an existing order
 	ClientID           string // the name that the caller has given the order
+	// AmendedID is the ID of that order, if the request leaves its side and its flag for reducing as they are, and these facts have all new
+	// prices. GetsNewID means that the broker cancels the order and places another one, whatever was filled meanwhile.
+	AmendedID string
+	GetsNewID bool
 	// List names the broker's list of orders in which the order appears while it is open. It is "" if Warder reads no such list.
 	List string
 	// Alternatives can be filled instead of the order, such as the stop of a one-cancels-the-other pair.

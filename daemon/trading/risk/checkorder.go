@@ -171,6 +171,8 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 		return nil
 	}
 	switch {
+	case o.Amends && o.notOwn != nil:
+		return l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
 	case o.Kind == trade.Spot && !o.canFollow(p):
 		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s without attached orders, and replace an order instead of amending it", what, plain)
 	case o.Kind == trade.Spot && o.Side == "sell": // the result of selling other coins, or of selling short, would not be counted

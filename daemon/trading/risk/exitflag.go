@@ -10,13 +10,12 @@ import (
 	"warder/daemon/trading/risk/ledger"
 )
 
+var errFlagInVain = errors.New("the order would be an entry also with the flag for exits")
+
 // reserveEntryOrExit admits a request as it is. If that fails, it tries the request as an exit that the bot has not marked.
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
-	if r.WithExitFlag == nil {
-		return c.reserve(ctx, r)
-	}
 	// An exit must not wait for a whole reading that is going to fail.
-	if r.Orders[0].Kind == trade.Futures && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) &&
+	if r.WithExitFlag != nil && r.Orders[0].Kind == trade.Futures && !r.Orders[0].Amends && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) &&
 		c.fitsPositions(&r, func(string) bool { return false }) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
 		if exit, ok := c.withExitFlag(ctx, r); ok {
 			if reserved, err := c.reserve(ctx, exit); err == nil {
@@ -31,7 +30,11 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	if refusal == nil || ctx.Err() != nil {
 		return reserved, refusal
 	}
+	if c.findAmendedExits(ctx, &r) {
+		return c.reserve(ctx, r)
+	}
 	if exit, ok := c.withExitFlag(ctx, r); ok {
+		c.findAmendedExits(ctx, &exit)
 		if reserved, err := c.reserve(ctx, exit); err == nil || errors.As(err, new(PassingError)) {
 			return reserved, err
 		}
@@ -42,7 +45,7 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 // withExitFlag returns the request with the broker's flag for exits, if that does not change what the bot means: each futures order must fit
 // the position.
 func (c *Controls) withExitFlag(ctx context.Context, r Request) (exit Request, ok bool) {
-	if !slices.ContainsFunc(r.Orders, isUnmarked) {
+	if r.WithExitFlag == nil || !slices.ContainsFunc(r.Orders, isUnmarked) {
 		return r, false
 	}
 	exit, ok = r.WithExitFlag()
@@ -53,19 +56,19 @@ func (c *Controls) withExitFlag(ctx context.Context, r Request) (exit Request, o
 
 // isUnmarked reports whether nothing in an order says that it is an exit, or that it takes the place of one.
 func isUnmarked(o trade.OrderFacts) bool {
-	return o.Effect != trade.Reduces && o.ReducesInMode == "" && (o.Replaces == "" || o.Side != "sell")
+	return o.Effect != trade.Reduces && o.ReducesInMode == "" && o.AmendedID == "" && (o.Replaces == "" || o.Side != "sell")
 }
 
 func (c *Controls) refreshPositions(ctx context.Context, r *Request, name string) bool {
 	return len(r.Profile.Account.Positions) > 0 && c.ledger.RefreshPositions(ctx, r.Credential, name)
 }
 
-// fitsPositions reports whether the unmarked orders, apart from spot, are together no larger than the positions that they would reduce.
+// fitsPositions reports whether the unmarked new futures orders are together no larger than the positions that they would reduce.
 // refresh reports whether the node knows a symbol's present position.
 func (c *Controls) fitsPositions(r *Request, refresh func(name string) bool) bool {
 	closed := map[ledger.Slot]money.Amount{}
 	for _, o := range r.Orders {
-		if o.Kind == trade.Spot || !isUnmarked(o) {
+		if o.Kind == trade.Spot || o.Amends || !isUnmarked(o) {
 			continue
 		}
 		at := ledger.Slot{Symbol: o.Symbol, Side: trade.OppositeSide(o.Side)}

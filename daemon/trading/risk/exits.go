@@ -32,10 +32,17 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 			}
 		case o.Effect == trade.Setting:
 			a.dropHarmlessSettings(ctx, o)
+		case o.AmendedID != "" && o.Effect == trade.Increases:
+			if err := a.proveAmendment(ctx, current, o); err != nil {
+				return err
+			}
 		case o.Kind == trade.Spot && o.Side == "sell":
 			if err := a.proveSale(ctx, current, o); err != nil {
 				return err
 			}
+		}
+		if a.request.hasExitFlag && o.Effect != trade.Reduces {
+			return errFlagInVain
 		}
 	}
 	return nil

@@ -247,7 +247,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 			t.Settle(each)
 		}
 		if s.IsSent && !each.Rejected {
-			a.ledger.NoteSent(a.request.Credential, &a.orders[i].OrderFacts)
+			a.ledger.NoteSent(a.request.Credential, &a.orders[i].OrderFacts, each.OrderID)
 		}
 		if s.IsSent && a.orders[i].ChangesAccountMode {
 			a.ledger.ForgetModes(a.request.Credential)

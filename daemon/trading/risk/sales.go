@@ -16,7 +16,7 @@ import (
 // proveSale makes a spot sale an exit if it sells only what is the bot's. Otherwise the sale keeps its effect.
 func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (err error) {
 	p := a.request.Profile
-	isCovered := p.SpotNeedsCoins && !o.Borrows && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated })
+	isCovered := a.isCovered(o)
 	var ticket *ledger.Ticket
 	switch {
 	case isCovered && o.canFollow(p):
@@ -47,6 +47,11 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		}
 	}
 	return nil
+}
+
+// isCovered reports whether the broker itself refuses a spot sale of coins that are not the bots'.
+func (a *admission) isCovered(o *order) bool {
+	return a.request.Profile.SpotNeedsCoins && !o.Borrows && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated })
 }
 
 // leeway returns what all limits of the request let a sale take beyond the bot's confirmed coins.

@@ -1,6 +1,7 @@
 package bots_test
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"testing"
@@ -104,6 +105,53 @@ func TestExitWithoutReduceOnlyGetsTheFlag(t *testing.T) {
 		o.price = o.market * 0.99
 		if exit := w.mustPlace(exiting, unmarked(w.MarketExit), o); !stop.ReduceOnly || !exit.ReduceOnly || w.account.Holding(w.instrument) != 0 {
 			t.Errorf("the exchange got the stop %+v and the exit %+v, want both reduce-only and no position", stop, exit)
+		}
+	})
+}
+
+// amend changes an order, and returns the open order that has the new price.
+func (w *twin) amend(c *call, old engine.Order, o order) engine.Order {
+	w.t.Helper()
+	o.existing = old
+	reply := w.send(c, o)
+	for _, open := range w.account.Open(engine.Filter{}) {
+		if open.Side == engine.Sell && open.Price != old.Price {
+			return open
+		}
+	}
+	w.t.Fatalf("the amendment of %+v got %+v", old, reply)
+	return old
+}
+
+func TestAmendmentOfAnExitIsAnExit(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, func(m *twinMarket) bool { return m.Amend != nil }, func(t *testing.T, w *twin) {
+		price := w.account.Price(w.instrument)
+		w.giveCoins(2000)
+		bid := w.newOrder(engine.Buy, w.amount, price*0.98)
+		bid.existing = w.mustPlace(entering, w.Entry, bid)
+		w.haltEntries()
+		bid.price = price * 0.99
+		w.mustRefuse("the amendment of an entry", w.Amend, bid)
+		w.cancel(w.Cancel, bid.existing.ID)
+		for _, kind := range []struct{ place, amend, cancel *call }{{w.Exit, w.Amend, w.Cancel}, {w.Stop, w.AmendStop, cmp.Or(w.CancelStop, w.Cancel)}} {
+			if kind.amend == nil {
+				continue
+			}
+			exit := w.mustPlace(exiting, kind.place, w.sale(0.5))
+			o := w.sale(0.9)
+			for range 3 {
+				o.price, o.stop, o.stopLimit = o.price*1.002, o.stop*1.002, o.stopLimit*1.002
+				exit = w.amend(kind.amend, exit, o)
+			}
+			o.existing = exit
+			dump := o
+			dump.price, dump.stopLimit = price*0.8, price*0.8
+			w.mustRefuse("a price outside the collar", kind.amend, dump)
+			if o.value *= 3; !w.isFutures() {
+				w.mustRefuse("a sale of the owner's coins", kind.amend, o)
+			}
+			w.cancel(kind.cancel, exit.ID)
 		}
 	})
 }

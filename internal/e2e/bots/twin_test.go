@@ -101,6 +101,8 @@ type twinMarket struct {
 	CancelStop *call `yaml:"cancel_stop"`
 	Balance    *call `yaml:"balance"`
 	Leverage   *call `yaml:"leverage"`
+	Amend      *call `yaml:"amend"`
+	AmendStop  *call `yaml:"amend_stop"`
 
 	title    string // such as binance-spot
 	exchange *exchange

@@ -77,6 +77,18 @@ func (a *Account) Amend(id int, change func(*Order)) (Order, error) {
 	return *o, nil
 }
 
+// Replace cancels an open order, and places a changed copy with a new ID. The copy's quantity is not lowered by what was filled.
+func (a *Account) Replace(id int, change func(*Order)) (Order, error) {
+	canceled := a.Cancel(Filter{ID: id, Match: func(o Order) bool { return o.ID == id }})
+	if len(canceled) == 0 {
+		return Order{}, ErrNotFound
+	}
+	o := canceled[0]
+	o.ID, o.Filled, o.Cost, o.AveragePrice, o.Fee, o.Group = 0, 0, 0, 0, 0, 0
+	change(&o)
+	return a.Place(o)
+}
+
 // Cancel cancels the open orders that the filter selects, and those of their groups. It returns the selected ones.
 func (a *Account) Cancel(f Filter) (canceled []Order) {
 	defer a.lock()()

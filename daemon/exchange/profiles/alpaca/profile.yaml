@@ -59,7 +59,15 @@ attributes:
     trigger_when: if(eq(upper(json('/side')), 'SELL'), 'falls', 'rises')
   stop_loss: {<<: *stop, trigger_when: "if(eq(upper(json('/side')), 'BUY'), 'falls', 'rises')"}
   take_profit: {price: param('limit_price')}
-  replace: {qty: param('qty'), price: param('limit_price'), amends: yes}
+  replace:
+    qty: param('qty')
+    price: param('limit_price')
+    trigger: param('stop_price')
+    trigger_when: "'unknown'"
+    client_id: param('client_order_id')
+    amends: yes
+    amended_id: part(path, '/', '3')
+    gets_new_id: yes
   # The symbol of an option ends with its date, type and strike price.
   close:
     symbol: part(path, '/', '3')

@@ -291,6 +291,7 @@ attributes:
       all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
     exit_flag: reduceOnly="true"
     amends: eq(method, 'PUT')
+    amended_id: param('orderId') # it prevails over a client ID
     client_id: param('newClientOrderId', 'clientAlgoId')
     listed_in: >-
       lookup(path, '', '/fapi/v1/order', 'um', '/fapi/v1/batchOrders', 'um', '/fapi/v1/algoOrder', 'um-stops',

@@ -156,7 +156,12 @@ attributes: # www.bitget.com/api-doc
     qty: param('newSize', 'size')
     price: param('newPrice', 'executePrice', 'price')
     kind: &kind_of_path if(single(path, '[/]mix[/-]'), 'futures', 'spot')
+    at_market: all(is('orderType', 'market'), ends_with(path, '/modify-plan-order'))
+    trigger: param('newTriggerPrice', 'triggerPrice')
+    trigger_when: "'unknown'"
     amends: yes
+    amended_id: if(all(is('clientOid', ''), is('newPresetStopSurplusPrice', ''), is('newPresetStopLossPrice', '')), param('orderId'), '')
+    gets_new_id: not(ends_with(path, '/modify-plan-order'))
   unvalued: {symbol: param('symbol'), kind: *kind_of_path}
 
   # Unified accounts. Hedge mode requires posSide. A spot order cannot borrow without autoBorrow, which Warder does not accept.
@@ -225,7 +230,16 @@ attributes: # www.bitget.com/api-doc
     symbol: param('symbol')
     qty: param('qty')
     price: if(ends_with(path, '/modify-strategy-order'), if(all(on('slLimitPrice'), on('tpLimitPrice')), '', param('slLimitPrice', 'tpLimitPrice')), param('price'))
+    at_market: if(on('stopLoss'), is('slOrderType', 'market'), is('tpOrderType', 'market'))
+    trigger: if(on('stopLoss'), param('stopLoss'), param('takeProfit'))
+    trigger_when: "'unknown'"
     amends: yes
+    # Only the change of a plain order, or of one stop of a strategy, states all that the collar needs.
+    amended_id: >-
+      if(all(is('clientOid', ''), is('triggerPrice', ''), if(ends_with(path, '/modify-strategy-order'),
+      all(is('price', ''), if(on('stopLoss'), all(is('takeProfit', ''), is('tpLimitPrice', ''), any(is('slOrderType', 'market'), on('slLimitPrice'))),
+      all(on('takeProfit'), is('stopLoss', ''), is('slLimitPrice', ''), any(is('tpOrderType', 'market'), on('tpLimitPrice'))))),
+      all(is('stopLoss', ''), is('takeProfit', ''), is('slLimitPrice', ''), is('tpLimitPrice', '')))), param('orderId'), '')
     borrows: on('qty')
 
   # WebSocket messages have other names for some parameters. A batch ignores reduceOnly, and has no marginMode.

@@ -135,7 +135,13 @@ attributes:
     trigger: param('stopLoss')
     trigger_when: "lookup(upper(param('side')), 'unknown', 'BUY', 'falls', 'SELL', 'rises')"
   # The request does not say whether the order buys or sells, only reduces, or ignores the new price.
-  amendment: {<<: *order, amends: yes, client_id: "''", listed_in: "''"}
+  amendment:
+    <<: *order
+    amends: yes
+    amended_id: if(all(is('orderLinkId', ''), is('orderIv', ''), any(is('triggerPrice', ''), positive(opt(param('triggerPrice'))))), param('orderId'), '')
+    exit_flag: ""
+    client_id: "''"
+    listed_in: "''"
   # Closes a position, whichever side it has. The broker refuses a trigger that the market has passed.
   position_stops:
     symbol: param('symbol')

@@ -52,7 +52,12 @@ attributes:
     symbol: if(eq(path, '/api/v2/private/edit'), '', param('instrument_name'))
     qty: param('amount')
     price: if(on('advanced'), '', param('price'))
+    trigger: param('trigger_price')
+    trigger_when: "'unknown'"
     amends: yes
+    # Deribit does not say whether an order keeps reduce_only if a change leaves it out.
+    amended_id: if(all(is('reduce_only', 'true'), is('advanced', ''), is('label', ''), is('contracts', '')), param('order_id'), '')
+    exit_flag: reduce_only=true
   # In JSON-RPC, the method says what the path says.
   order_message:
     <<: *order

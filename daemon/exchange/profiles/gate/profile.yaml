@@ -60,7 +60,11 @@ attributes:
     trigger_when: "lookup(param('trigger/rule'), 'unknown', '>=', 'rises', '<=', 'falls')"
     client_id: "''" # text names the order's source here
     listed_in: "if(is('account', 'cross_margin'), '', 'spot-stops')"
-  spot_amendment: {<<: *spot, amends: yes, listed_in: "''"}
+  spot_amendment:
+    <<: *spot
+    amends: yes
+    amended_id: if(eq(method, 'PATCH'), if(any(is('order_id', ''), eq(opt(param('order_id')), part(path, '/', '5'))), part(path, '/', '5'), ''), param('order_id'))
+    listed_in: "''"
   spot_liquidation: {<<: *spot, kind: "'margin'", listed_in: "''"}
   # The sign of the size gives the side. An order that closes a position has the size 0. In price-triggered orders, amount is a size with decimals.
   futures: &futures
@@ -95,8 +99,26 @@ attributes:
     client_id: "''" # text names the order's source here
     listed_in: "if(starts_with(upper(path), '/API/V4/FUTURES/USDT/'), 'usdt-stops', '')"
   # The order can be one of another contract, so it has no market.
-  futures_amendment: {symbol: "param('contract', 'currency_pair')", side: side(param('size')), qty: abs(param('size')), price: param('price'), kind: "'futures'", amends: yes}
-  stop_amendment: {symbol: param('contract'), kind: "'futures'", amends: yes}
+  futures_amendment: &futures_amendment
+    symbol: param('contract', 'currency_pair')
+    side: side(param('size'))
+    qty: abs(param('size'))
+    price: param('price')
+    kind: "'futures'"
+    amends: yes
+    amended_id: >-
+      if(all(is('text', ''), any(is('price', ''), positive(opt(param('price'))))),
+      if(eq(method, 'PUT'), if(any(is('order_id', ''), eq(opt(param('order_id')), part(path, '/', '6'))), part(path, '/', '6'), ''), param('order_id')), '')
+  stop_amendment:
+    <<: *futures_amendment
+    symbol: param('contract')
+    at_market: is('price', '0')
+    trigger: param('trigger_price')
+    trigger_when: "'unknown'"
+    amended_id: >-
+      if(all(is('auto_size', ''), is('close', ''), not(is('price', '')), positive(opt(param('trigger_price'))),
+      any(is('order_id', ''), eq(opt(param('order_id')), part(path, '/', '6')), eq(part(path, '/', '6'), 'amend'))),
+      if(eq(part(path, '/', '6'), 'amend'), param('order_id'), part(path, '/', '6')), '')
   options: {<<: *futures, market: "''", kind: "'options'", reduce_only: not(yes), amends: "eq(method, 'PUT')", listed_in: "''"}
   # These orders follow the market's price.
   trailing: &trailing

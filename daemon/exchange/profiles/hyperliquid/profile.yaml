@@ -65,7 +65,12 @@ attributes:
     exit_flag: r=true
     refuse:
       - {if: "not(is('builder/f', '', '0'))", because: "the order pays a fee to a builder; send it without builder, or with the fee 0"}
-  modify: {<<: *order, amends: yes}
+  # A change states the whole new order, and so also whether it only reduces.
+  modify:
+    <<: *order
+    amends: yes
+    amended_id: if(any(is('r', 'true'), single(param('a'), '^1[0-9]{4}$')), param('oid'), '')
+    gets_new_id: yes
   modify_in_batch:
     symbol: symbol_of(param('order/a'))
     side: if(is('order/b', 'true'), 'buy', if(is('order/b', 'false'), 'sell', ''))
@@ -81,6 +86,8 @@ attributes:
     client_id: param('order/c')
     listed_in: "'orders'"
     amends: yes
+    amended_id: if(any(is('order/r', 'true'), single(param('order/a'), '^1[0-9]{4}$')), param('oid'), '')
+    gets_new_id: yes
   leverage:
     symbol: symbol_of(param('asset'))
     kind: "'futures'"

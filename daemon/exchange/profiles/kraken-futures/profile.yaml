@@ -58,7 +58,14 @@ attributes: # docs.kraken.com/api-reference/order-management/send-order
     listed_in: if(is('order', '', 'send'), 'orders', '')
     refuse:
       - {if: "all(on('limitPrice'), not(is('limitPriceOffsetValue', '')))", because: limitPrice cannot be combined with limitPriceOffsetValue}
-  edit: {qty: param('size'), price: param('limitPrice'), kind: "'futures'", amends: yes}
+  edit:
+    qty: param('size')
+    price: param('limitPrice')
+    trigger: param('stopPrice')
+    trigger_when: "'unknown'"
+    kind: "'futures'"
+    amends: yes
+    amended_id: if(is('cliOrdId', ''), param('orderId'), '')
   # Without maxLeverage, a contract uses cross margin and its highest leverage.
   leverage:
     symbol: param('symbol')

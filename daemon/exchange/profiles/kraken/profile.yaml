@@ -98,6 +98,7 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
     trigger: if(is('trigger_price', ''), '', if(single(param('trigger_price'), '^[0-9.]+$'), param('trigger_price'), 'relative'))
     trigger_when: "'unknown'"
     amends: yes
+    amended_id: if(is('cl_ord_id', ''), param('txid', 'order_id'), '')
     borrows: on('order_qty')
   # price is a limit or a trigger, depending on the stored order.
   edit: {symbol: param('pair'), qty: param('volume'), kind: "'spot'", amends: yes, borrows: on('volume')}
@@ -188,6 +189,7 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
     trigger: if(is('40', 'U', 'V'), 'relative', param('99'))
     trigger_when: "'unknown'"
     amends: yes
+    amended_id: if(all(is('41', ''), any(is('40', '2', '4', 'T'), is('44', ''))), param('37'), '')
     borrows: on('38')
     refuse: [{if: "not(is('18', '', 'P'))", because: a change can only have ExecInst (18) P}]
   fix_symbol: {symbol: param('55')}

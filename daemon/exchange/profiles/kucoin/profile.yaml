@@ -3,7 +3,7 @@
 # the API key. The keys of other partners are secret, so Warder sends their clients' requests without the partner's headers.
 name: kucoin
 title: KuCoin
-order_id: [/data/orderId, /data/0/orderId, /data/data/0/id, /data/items/0/orderId]
+order_id: [/data/orderId, /data/0/orderId, /data/data/0/id, /data/items/0/orderId, /data/newOrderId]
 hosts: [api.kucoin.com, api-futures.kucoin.com, api-broker.kucoin.com, openapi-v2.kucoin.com]
 secret_fields: {api_key: utf8, secret: utf8, passphrase: utf8}
 rate_limits: # kucoin.com/docs-new/rate-limit
@@ -165,7 +165,13 @@ attributes:
       - {role: attached, if: "on('tpTriggerPrice')", attributes: unified_take_profit}
   unified_stop_loss: {at_market: yes, trigger: param('slTriggerPrice')}
   unified_take_profit: {at_market: yes, trigger: param('tpTriggerPrice')}
-  alter: {symbol: param('symbol'), qty: param('newSize'), price: param('newPrice'), qty_in_coins: yes, market: "'spot'", amends: yes, listed_in: "'spot'"}
+  alter:
+    <<: &changed {symbol: param('symbol'), qty: param('newSize'), price: param('newPrice'), amends: yes}
+    qty_in_coins: yes
+    market: "'spot'"
+    amended_id: if(is('clientOid', ''), param('orderId'), '')
+    gets_new_id: yes
+    listed_in: "'spot'"
   position:
     symbol: param('symbol', 'currency')
     kind: if(single(path, 'update-user-leverage$|margin-cross$'), 'margin', if(ends_with(path, '/account/mode'), '', 'futures'))
@@ -180,7 +186,7 @@ attributes:
   # A classic account ignores the symbol when it cancels a futures order by its id.
   classic_cancel: {symbol: "if(is('tradeType', 'FUTURES'), '', param('symbol'))"}
   # Only futures orders can be changed.
-  amend: {symbol: param('symbol'), qty: param('newSize'), price: param('newPrice'), kind: "'futures'", amends: yes}
+  amend: {<<: *changed, kind: "'futures'", amended_id: "if(all(is('clientOid', ''), is('tpTriggerPrice', ''), is('slTriggerPrice', '')), param('orderId'), '')"}
   amount: &amount {symbol: param('currency'), qty: "param('amount', 'size')"}
   loan: {<<: *amount, borrows: "ends_with(path, '/borrow')"}
 params:

@@ -163,23 +163,42 @@ attributes:
     kind: &kind_of_symbol if(empty(opt(part(param('instId'), '-', '2'))), 'spot', if(empty(opt(part(param('instId'), '-', '3'))), 'futures', 'options'))
     borrows: *is_pair # it may be a margin order
     amends: yes
+    amended_id: >-
+      if(all(is('clOrdId', ''), is('newPxUsd', ''), is('newPxVol', ''), is('newSlTriggerPx', ''), is('newSlOrdPx', ''), is('newTpTriggerPx', ''), is('newTpOrdPx', ''),
+      eq(count('attachAlgoOrds'), '0')), param('ordId'), '')
     listed_in: if(empty(opt(part(param('instId'), '-', '2'))), 'orders', '')
-    parts: &amended_stops
+    parts:
       - {role: attached, attributes: changed_stop}
-      - {role: attached, attributes: "attachAlgoOrds[changed_stop]"}
+      - &changed_attached {role: attached, attributes: "attachAlgoOrds[changed_stop]"}
   # A change shows neither the side of a stop nor the trigger or price that it keeps. So only a stop at the market's price meets the collar.
   changed_stop:
     trigger: >-
       if(any(not(is('newSlOrdPx', '', '-1')), not(is('newTpOrdPx', '', '-1')), not(is('slOrdPx', '', '-1')), not(is('tpOrdPx', '', '-1')),
       all(is('newSlOrdPx', ''), any(on('newSlTriggerPx'), on('newSlTriggerRatio'))), all(is('newTpOrdPx', ''), any(on('newTpTriggerPx'), on('newTpTriggerRatio')))), 'unknown', '')
   unknown_stop: {trigger: "'unknown'"}
+  # OKX refuses the trigger of a stop-loss or a take-profit that the market has passed. With both, the main facts describe the stop-loss.
   amend_algo:
+    derived:
+      ordPx: if(on('newSlOrdPx'), param('newSlOrdPx'), if(on('newTpOrdPx'), param('newTpOrdPx'), opt(param('newOrdPx'))))
     symbol: param('instId')
     qty: param('newSz')
-    price: if(any(is('newOrdPx', '-1'), not(is('newSlOrdPx', '')), not(is('newTpOrdPx', ''))), '', param('newOrdPx'))
+    price: if(is('ordPx', '-1'), '', param('ordPx'))
+    at_market: is('ordPx', '-1')
+    trigger: if(on('newSlOrdPx'), param('newSlTriggerPx'), if(on('newTpOrdPx'), param('newTpTriggerPx'), param('newTriggerPx')))
     kind: *kind_of_symbol
     amends: yes
-    parts: *amended_stops
+    amended_id: >-
+      if(all(is('algoClOrdId', ''), is('newTpOrdKind', '', 'condition'), eq(count('attachAlgoOrds'), '0'),
+      if(on('newTriggerPx'), all(on('newOrdPx'), not(any(on('newSlOrdPx'), on('newTpOrdPx')))), is('newOrdPx', ''))), param('algoId'), '')
+    parts:
+      - {role: alternative, if: "all(on('newSlOrdPx'), on('newTpOrdPx'), on('newTpTriggerPx'))", attributes: changed_take_profit}
+      - role: attached
+        if: >-
+          any(if(positive(opt(param('newSlTriggerPx'))), not(on('newSlOrdPx')), not(all(is('newSlOrdPx', ''), is('newSlTriggerPx', '')))),
+          if(positive(opt(param('newTpTriggerPx'))), not(on('newTpOrdPx')), not(all(is('newTpOrdPx', ''), is('newTpTriggerPx', '')))))
+        attributes: changed_stop
+      - *changed_attached
+  changed_take_profit: {price: "if(is('newTpOrdPx', '-1'), '', param('newTpOrdPx'))", at_market: "is('newTpOrdPx', '-1')", trigger: param('newTpTriggerPx')}
   order_message: {<<: *order, derived: &by_code {instId: symbol_of(param('instIdCode'))}}
   amend_message: {<<: *amend, derived: *by_code}
   cancel_message: {symbol: "if(is('instIdCode', ''), param('instId'), symbol_of(param('instIdCode')))"}

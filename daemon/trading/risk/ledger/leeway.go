@@ -89,6 +89,7 @@ type doubt struct {
 	asked     time.Time
 	hasFailed bool
 	price     money.Amount // of the coin, in the market
+	amended   string       // the ID of a sale that the broker cancels for the new one, perhaps after a further fill
 }
 
 // priceDrift is how many more coins a purchase can have bought than its value would buy now.
@@ -100,7 +101,7 @@ func (r *record) coinsInDoubt(c *coins, d *doubt) money.Amount {
 	sum := rest(inCoins(c.Unconfirmed), c.Oversold)
 	for _, o := range r.spotOrdersOf(c.Owner, c.Symbol) {
 		switch {
-		case o.IsFinal || o.ID != "" && !d.hasFailed && !o.Seen.Before(d.asked):
+		case o.IsFinal || o.ID != "" && o.ID != d.amended && !d.hasFailed && !o.Seen.Before(d.asked):
 		case o.Qty.IsZero():
 			sum = sum.Add(inCoins(o.exposure()))
 		default:

@@ -33,6 +33,7 @@ type readPositions struct {
 // recentOrders is what a node remembers in order to recognize exits. It never admits more risk, so it need not be stored.
 type recentOrders struct {
 	entered cache.Generations[Slot, enteredQty]
+	exits   cache.Generations[string, trade.OrderFacts] // by ID; also the spot sales
 	asked   cache.Generations[question, attempt]
 }
 
@@ -46,8 +47,11 @@ type enteredQty struct {
 // question is something that a node asks a broker about a symbol.
 type question struct{ about, symbol string }
 
-// NoteSent remembers an order that the broker may have placed.
-func (l *Ledger) NoteSent(of credential.Handle, o *trade.OrderFacts) {
+// NoteSent remembers an order that the broker may have placed. id is "" if the broker has named none.
+func (l *Ledger) NoteSent(of credential.Handle, o *trade.OrderFacts, id string) {
+	if id != "" && mayBeExit(o) {
+		l.book(of).noteExit(id, o)
+	}
 	if o.Kind != trade.Futures || o.Effect != trade.Increases || o.Amends {
 		return
 	}

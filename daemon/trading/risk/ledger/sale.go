@@ -78,7 +78,7 @@ func (b *book) sellOrAsk(ctx context.Context, o Order, bounds []Bound, store fun
 		}
 		if errors.As(err, &notOwn) && len(bounds) > 0 {
 			if price := b.priceForDoubt(ctx, o); !price.IsZero() {
-				err = store(&doubt{bounds, asked, unread != nil, price})
+				err = store(&doubt{bounds, asked, unread != nil, price, o.Facts.AmendedID})
 			}
 		}
 		if errors.As(err, &notOwn) {

@@ -12,6 +12,8 @@ binance:
     stop: {at: POST /api/v3/order, params: {<<: *binance_priced, type: STOP_LOSS_LIMIT, stopPrice: $stop, price: $stop_limit}}
     find: {at: GET /api/v3/order, params: &binance_id {symbol: $symbol, orderId: $id}}
     cancel: {at: DELETE /api/v3/order, params: *binance_id}
+    amend: {at: POST /api/v3/order/cancelReplace, params: &binance_replace {<<: *binance_priced, cancelOrderId: $id, cancelReplaceMode: STOP_ON_FAILURE}}
+    amend_stop: {at: POST /api/v3/order/cancelReplace, params: {<<: *binance_replace, type: STOP_LOSS_LIMIT, stopPrice: $stop, price: $stop_limit}}
     balance: {at: GET /api/v3/account}
   futures:
     market: um
@@ -23,6 +25,7 @@ binance:
     stop: {at: POST /fapi/v1/algoOrder, params: {<<: *binance_priced, algoType: CONDITIONAL, type: STOP, triggerPrice: $stop, price: $stop_limit, reduceOnly: "true"}}
     find: {at: GET /fapi/v1/order, params: *binance_id}
     cancel: {at: DELETE /fapi/v1/order, params: *binance_id}
+    amend: {at: PUT /fapi/v1/order, params: {<<: *binance, orderId: $id, price: $price}}
     find_stop: {at: GET /fapi/v1/algoOrder, params: {algoId: $id}}
     cancel_stop: {at: DELETE /fapi/v1/algoOrder, params: {algoId: $id}}
     balance: {at: GET /fapi/v3/account}
@@ -40,6 +43,8 @@ bybit:
     stop: {at: POST /v5/order/create, params: {<<: *bybit_priced, price: $stop_limit, triggerPrice: $stop, orderFilter: tpslOrder}}
     find: {at: GET /v5/order/realtime, params: &bybit_id {category: spot, symbol: $symbol, orderId: $id}}
     cancel: {at: POST /v5/order/cancel, params: *bybit_id}
+    amend: {at: POST /v5/order/amend, params: {<<: *bybit_id, qty: $qty, price: $price}}
+    amend_stop: {at: POST /v5/order/amend, params: {<<: *bybit_id, qty: $qty, price: $stop_limit, triggerPrice: $stop}}
     cancel_stop: {at: POST /v5/order/cancel, params: {<<: *bybit_id, orderFilter: tpslOrder}}
     balance: &bybit_balance {at: GET /v5/account/wallet-balance, params: {accountType: UNIFIED}}
   futures:
@@ -51,6 +56,8 @@ bybit:
     stop: {at: POST /v5/order/create, params: {<<: *bybit_linear, price: $stop_limit, triggerPrice: $stop, triggerDirection: 2, reduceOnly: true}}
     find: {at: GET /v5/order/realtime, params: &bybit_linear_id {<<: *bybit_id, category: linear}}
     cancel: {at: POST /v5/order/cancel, params: *bybit_linear_id}
+    amend: {at: POST /v5/order/amend, params: {<<: *bybit_linear_id, qty: $qty, price: $price}}
+    amend_stop: {at: POST /v5/order/amend, params: {<<: *bybit_linear_id, qty: $qty, price: $stop_limit, triggerPrice: $stop}}
     balance: *bybit_balance
     leverage: {at: POST /v5/position/set-leverage, params: {category: linear, symbol: $symbol, buyLeverage: $leverage, sellLeverage: $leverage}}
 
@@ -68,6 +75,8 @@ okx:
     <<: &okx_common
       find: {at: GET /api/v5/trade/order, params: &okx_id {instId: $symbol, ordId: $id}}
       cancel: {at: POST /api/v5/trade/cancel-order, params: *okx_id}
+      amend: {at: POST /api/v5/trade/amend-order, params: {<<: *okx_id, newSz: $qty, newPx: $price}}
+      amend_stop: {at: POST /api/v5/trade/amend-algos, params: {instId: $symbol, algoId: $id, newSz: $qty, newSlTriggerPx: $stop, newSlOrdPx: $stop_limit}}
       find_stop: {at: GET /api/v5/trade/order-algo, params: {algoId: $id}}
       cancel_stop: {at: POST /api/v5/trade/cancel-algos, params: [{instId: $symbol, algoId: $id}]}
       balance: {at: GET /api/v5/account/balance}
@@ -92,6 +101,8 @@ kraken:
     stop: {at: POST /0/private/AddOrder, params: {<<: *kraken, ordertype: stop-loss-limit, price: $stop, price2: $stop_limit}}
     find: {at: POST /0/private/QueryOrders, params: {txid: $id}}
     cancel: {at: POST /0/private/CancelOrder, params: {txid: $id}}
+    amend: {at: POST /0/private/AmendOrder, params: {txid: $id, order_qty: $qty, limit_price: $price}}
+    amend_stop: {at: POST /0/private/AmendOrder, params: {txid: $id, order_qty: $qty, limit_price: $stop_limit, trigger_price: $stop}}
     balance: {at: POST /0/private/BalanceEx}
 
 gate:
@@ -107,6 +118,7 @@ gate:
       params: {market: $symbol, put: {type: limit, side: sell, amount: $qty, price: $stop_limit, account: normal}, trigger: {price: $stop, rule: "<=", expiration: 86400}}
     find: {at: GET /api/v4/spot/orders/$id, params: {currency_pair: $symbol}}
     cancel: {at: DELETE /api/v4/spot/orders/$id, params: {currency_pair: $symbol}}
+    amend: {at: PATCH /api/v4/spot/orders/$id, params: {order_id: $id, currency_pair: $symbol, amount: $qty, price: $price}}
     find_stop: {at: GET /api/v4/spot/price_orders/$id}
     cancel_stop: {at: DELETE /api/v4/spot/price_orders/$id}
     balance: {at: GET /api/v4/spot/accounts}
@@ -119,6 +131,7 @@ gate:
     stop: {at: POST /api/v4/futures/usdt/price_orders, params: {initial: {<<: *gate_futures, price: $stop_limit, reduce_only: true}, trigger: {price: $stop, rule: 2}}}
     find: {at: GET /api/v4/futures/usdt/orders/$id}
     cancel: {at: DELETE /api/v4/futures/usdt/orders/$id}
+    amend: {at: PUT /api/v4/futures/usdt/orders/$id, params: {size: "#$side(,-)$qty", price: $price}}
     find_stop: {at: GET /api/v4/futures/usdt/price_orders/$id}
     cancel_stop: {at: DELETE /api/v4/futures/usdt/price_orders/$id}
     balance: {at: GET /api/v4/futures/usdt/accounts}
@@ -137,6 +150,8 @@ bitget:
     stop: {at: POST /api/v2/spot/trade/place-plan-order, params: {<<: *bitget, orderType: limit, executePrice: $stop_limit, triggerPrice: $stop, planType: amount}}
     find: {at: GET /api/v2/spot/trade/orderInfo, params: {orderId: $id}}
     cancel: {at: POST /api/v2/spot/trade/cancel-order, params: {symbol: $symbol, orderId: $id}}
+    amend: {at: POST /api/v2/spot/trade/cancel-replace-order, params: {symbol: $symbol, orderId: $id, size: $qty, price: $price}}
+    amend_stop: {at: POST /api/v2/spot/trade/modify-plan-order, params: {orderId: $id, size: $qty, orderType: limit, executePrice: $stop_limit, triggerPrice: $stop}}
     find_stop: {at: GET /api/v2/spot/trade/current-plan-order, params: {symbol: $symbol}}
     cancel_stop: {at: POST /api/v2/spot/trade/cancel-plan-order, params: {orderId: $id}}
     balance: {at: GET /api/v2/spot/account/assets}
@@ -151,6 +166,8 @@ bitget:
     stop: {at: POST /api/v2/mix/order/place-plan-order, params: {<<: *bitget_close, planType: normal_plan, orderType: limit, price: $stop_limit, triggerPrice: $stop}}
     find: {at: GET /api/v2/mix/order/detail, params: &bitget_id {<<: *bitget_product, orderId: $id}}
     cancel: {at: POST /api/v2/mix/order/cancel-order, params: *bitget_id}
+    amend: {at: POST /api/v2/mix/order/modify-order, params: {<<: *bitget_id, newSize: $qty, newPrice: $price}}
+    amend_stop: {at: POST /api/v2/mix/order/modify-plan-order, params: {<<: *bitget_id, newSize: $qty, newPrice: $stop_limit, newTriggerPrice: $stop}}
     find_stop: {at: GET /api/v2/mix/order/orders-plan-pending, params: {<<: *bitget_product, planType: normal_plan}}
     cancel_stop: {at: POST /api/v2/mix/order/cancel-plan-order, params: {<<: *bitget_product, planType: normal_plan, orderIdList: [{orderId: $id}]}}
     balance: {at: GET /api/v2/mix/account/accounts, params: {productType: USDT-FUTURES}}
@@ -168,6 +185,7 @@ kucoin:
     stop: {at: POST /api/v1/stop-order, params: {<<: *kucoin_priced, stop: loss, stopPrice: $stop, price: $stop_limit}}
     find: {at: GET /api/v1/hf/orders/$id, params: {symbol: $symbol}}
     cancel: {at: DELETE /api/v1/hf/orders/$id, params: {symbol: $symbol}}
+    amend: {at: POST /api/v1/hf/orders/alter, params: {symbol: $symbol, orderId: $id, newSize: $qty, newPrice: $price}}
     find_stop: {at: GET /api/v1/stop-order/$id}
     cancel_stop: {at: DELETE /api/v1/stop-order/$id}
     balance: {at: GET /api/v1/accounts}
@@ -198,6 +216,8 @@ hyperliquid:
       params: {action: {grouping: na, orders: [&hyperliquid_stop {<<: *hyperliquid, p: $stop_limit, t: {trigger: {isMarket: false, triggerPx: $stop, tpsl: sl}}}]}}
     find: &hyperliquid_find {at: POST /info, params: {type: orderStatus, user: $user, oid: "#$id"}}
     cancel: &hyperliquid_cancel {at: "POST /exchange#cancel", params: {action: {cancels: [{a: "#$asset", o: "#$id"}]}}}
+    amend: {at: &hyperliquid_modify "POST /exchange#batchModify", params: {action: {modifies: [{oid: "#$id", order: *hyperliquid}]}}}
+    amend_stop: {at: *hyperliquid_modify, params: {action: {modifies: [{oid: "#$id", order: *hyperliquid_stop}]}}}
     balance: {at: POST /info, params: {type: spotClearinghouseState, user: $user}}
   futures:
     market: perpetuals
@@ -208,6 +228,8 @@ hyperliquid:
     stop: {at: *hyperliquid_order, params: {action: {grouping: na, orders: [{<<: *hyperliquid_stop, r: true}]}}}
     find: *hyperliquid_find
     cancel: *hyperliquid_cancel
+    amend: {at: *hyperliquid_modify, params: {action: {modifies: [{oid: "#$id", order: {<<: *hyperliquid, r: true}}]}}}
+    amend_stop: {at: *hyperliquid_modify, params: {action: {modifies: [{oid: "#$id", order: {<<: *hyperliquid_stop, r: true}}]}}}
     balance: {at: POST /info, params: {type: clearinghouseState, user: $user}}
     leverage: {at: "POST /exchange#updateLeverage", params: {action: {asset: "#$asset", isCross: false, leverage: "#$leverage"}}}
 
@@ -221,6 +243,8 @@ alpaca:
     stop: {at: POST /v2/orders, params: {<<: *alpaca, type: stop_limit, stop_price: $stop, limit_price: $stop_limit}}
     find: {at: GET /v2/orders/$id}
     cancel: {at: DELETE /v2/orders/$id}
+    amend: {at: PATCH /v2/orders/$id, params: {qty: $qty, limit_price: $price}}
+    amend_stop: {at: PATCH /v2/orders/$id, params: {qty: $qty, limit_price: $stop_limit, stop_price: $stop}}
     balance: {at: GET /v2/positions}
   shares: {<<: *alpaca_crypto, market: shares, symbols: [AAPL]}
 
@@ -235,6 +259,7 @@ deribit:
     stop: {at: *deribit_sell, params: {<<: *deribit, type: stop_limit, trigger: last_price, trigger_price: $stop, price: $stop_limit, reduce_only: "true"}}
     find: {at: GET www.deribit.com/api/v2/private/get_order_state, params: {order_id: $id}}
     cancel: {at: GET www.deribit.com/api/v2/private/cancel, params: {order_id: $id}}
+    amend: {at: GET www.deribit.com/api/v2/private/edit, params: {order_id: $id, amount: $qty, price: $price}}
 
 coinbase:
   spot:

@@ -1,0 +1,120 @@
+package risk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+)
+
+// proveAmendment makes an amendment an exit, if it changes a known exit into one. Its facts are then those of the changed order, so the
+// bounds on prices apply as to a new exit.
+func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order) error {
+	target, ok := a.ledger.AmendedExit(a.request.Credential, &o.OrderFacts)
+	if ok && isStopLimit(&target) { // it may have fired, and then its trigger no longer excuses its price
+		a.ledger.RefreshExits(ctx, a.request.Credential, target.Symbol, []trade.MarketKind{target.Kind})
+		target, ok = a.ledger.AmendedExit(a.request.Credential, &o.OrderFacts)
+	}
+	if !ok || !keepsExit(&o.OrderFacts, &target) {
+		return nil
+	}
+	exit := order{OrderFacts: a.amended(ctx, &o.OrderFacts, target)}
+	switch {
+	case exit.Kind != trade.Spot:
+	case exit.GetsNewID: // the old sale keeps its coins until it is known to have ended
+		exit.Effect, exit.Amends = trade.Increases, false
+		if err := a.proveSale(ctx, current, &exit); err != nil || !exit.isProvedSale {
+			o.notOwn = exit.notOwn
+			return err
+		}
+	case a.isCovered(&exit):
+		exit.isProvedSale = true
+	default:
+		if err := current.checkHalts(&a.request, []order{exit}); err != nil { // before the coins are reserved
+			return err
+		}
+		if err := a.ledger.ResizeSale(ctx, a.ledgerOrder(&exit, exit.Side), a.leeway().Fees); errors.As(err, &o.notOwn) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		exit.isProvedSale = true
+	}
+	*o = exit
+	return nil
+}
+
+func isStopLimit(o *trade.OrderFacts) bool { return o.Trigger != "" && !o.Price.IsZero() }
+
+// keepsExit reports whether a change says enough about the order that results. A stop-limit needs its price and its trigger together,
+// because two changes at the same time could otherwise pair a low price with a high trigger.
+func keepsExit(change, target *trade.OrderFacts) bool {
+	hasPrice := !change.Price.IsZero() || change.AtMarket
+	return len(change.Attached)+len(target.Attached) == 0 && change.QuoteQty.IsZero() && (change.Qty.IsZero() || !target.Qty.IsZero()) &&
+		(!isStopLimit(target) || hasPrice == (change.Trigger != ""))
+}
+
+// amended returns the facts of an exit after a change.
+func (a *admission) amended(ctx context.Context, change *trade.OrderFacts, o trade.OrderFacts) trade.OrderFacts {
+	o.Effect, o.Amends, o.AmendedID, o.GetsNewID, o.ClientID = trade.Reduces, true, change.AmendedID, change.GetsNewID, change.ClientID
+	o.Replaces, o.Notional, o.Qty, o.QtyIsRounded = "", money.Amount{}, cmp.Or(change.Qty, o.Qty), change.QtyIsRounded
+	if !change.Price.IsZero() || change.AtMarket && o.Trigger != "" {
+		o.Price, o.AtMarket = change.Price, change.AtMarket
+	}
+	if change.Trigger != "" && o.Trigger != "" {
+		if change.TriggerWhen != trade.WhenUnknown {
+			o.TriggerWhen = change.TriggerWhen
+		} else if o.TriggerWhen == trade.WhenReached && !o.Price.IsZero() {
+			o.TriggerWhen = a.waitingDirection(ctx, &o)
+		}
+		o.Trigger = change.Trigger
+	}
+	o.Alternatives = slices.Clone(change.Alternatives)
+	for i := range o.Alternatives {
+		other := &o.Alternatives[i]
+		other.Symbol, other.Side, other.Qty, other.Kind, other.Market, other.Effect = o.Symbol, o.Side, o.Qty, o.Kind, o.Market, o.Effect
+	}
+	return o
+}
+
+// waitingDirection returns where the market must go to reach an order's trigger. A broker may keep that direction for a new trigger, which
+// can then fire at once.
+func (a *admission) waitingDirection(ctx context.Context, o *trade.OrderFacts) trade.TriggerCondition {
+	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), longExitWait)
+	defer cancel()
+	trigger, isNumber := money.ParsePlain(o.Trigger)
+	if !isNumber || o.Market == nil {
+		return trade.WhenUnknown
+	}
+	switch last, err := a.cfg.Market.Price(ctx, o.Market, o.Symbol); {
+	case err != nil:
+		return trade.WhenUnknown
+	case trigger.Less(last):
+		return trade.WhenFalls
+	}
+	return trade.WhenRises
+}
+
+// findAmendedExits asks the broker about the orders that a refused request changes, and reports whether it has learned of an exit.
+func (c *Controls) findAmendedExits(ctx context.Context, r *Request) (hasLearned bool) {
+	for i := range r.Orders {
+		o := &r.Orders[i]
+		if o.AmendedID == "" {
+			continue
+		}
+		if _, isKnown := c.ledger.AmendedExit(r.Credential, o); !isKnown {
+			var kinds []trade.MarketKind
+			if o.Kind == trade.Futures {
+				kinds = []trade.MarketKind{trade.Futures}
+			}
+			c.ledger.RefreshExits(ctx, r.Credential, o.Symbol, kinds)
+			if _, hasLearned = c.ledger.AmendedExit(r.Credential, o); !hasLearned {
+				return false
+			}
+		}
+	}
+	return hasLearned
+}

@@ -1,0 +1,58 @@
+package risk_test
+
+import (
+	"testing"
+	"time"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk"
+)
+
+// amendment names only an order and a quantity in tenths of a coin.
+func amendment(of *trade.ListedOrder, tenths int64) trade.OrderFacts {
+	return trade.OrderFacts{Symbol: "BTCUSDT", Kind: of.Kind, Qty: money.FromUnits(tenths * 1e7), Effect: trade.Increases, Amends: true, AmendedID: of.ID}
+}
+
+func TestAmendmentsAtTwoNodesShareTheBotsCoins(t *testing.T) {
+	e, _ := openExchange(t)
+	one, two := e.node(), e.node()
+	e.limit(one, risk.Limit{MaxPosition: money.Int(1000)})
+	e.trade(one, spot("buy", 10))
+	first, second := e.rest(one, spot("sell", 3)), e.rest(one, spot("sell", 3))
+	e.status(one)
+	e.reserve(two, bot("two"), amendment(first, 3), ownCoins)
+	e.refuse(two, amendment(first, 7), "") // this node has not sent the order
+	e.refuse(one, amendment(second, 4), ownCoins)
+	e.refuse(one, amendment(first, 1), "")
+	e.refuse(one, spot("sell", 1), ownCoins) // the exchange may have refused the smaller quantity
+	e.refuse(one, amendment(e.place(spot("sell", 1)), 1), "cannot follow")
+}
+
+func TestAmendmentMustStayAnExit(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	if _, err := n.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
+		t.Fatal(err)
+	}
+	const halted = "trading is halted"
+	stop := e.place(with(reducing(futures("sell", 10)), func(o *trade.OrderFacts) {
+		o.AtMarket, o.Price, o.Trigger, o.TriggerWhen = false, money.Int(89), "90", trade.WhenFalls
+	}))
+	move := func(o *trade.OrderFacts) { o.Price, o.Trigger = money.Int(94), "95" }
+	e.refuse(n, with(amendment(stop, 10), move), "")
+	e.err = errNoReads
+	e.wait(time.Minute)
+	e.refuse(n, with(amendment(stop, 10), move), "")
+	for _, change := range []func(*trade.OrderFacts){
+		func(o *trade.OrderFacts) { o.Price = money.Amount{} },
+		func(o *trade.OrderFacts) { o.Trigger = "" },
+		func(o *trade.OrderFacts) { o.Side = "buy" },
+		func(o *trade.OrderFacts) { o.Symbol = "ETHUSDT" },
+		func(o *trade.OrderFacts) { o.Kind = trade.Spot },
+		func(o *trade.OrderFacts) { o.AmendedID = "" },
+		func(o *trade.OrderFacts) { o.Attached = []trade.OrderFacts{futures("buy", 10)} },
+	} {
+		e.refuse(n, with(with(amendment(stop, 10), move), change), halted)
+	}
+}

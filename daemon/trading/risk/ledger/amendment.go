@@ -1,0 +1,85 @@
+package ledger
+
+import (
+	"context"
+
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/keystore/kv"
+)
+
+func mayBeExit(o *trade.OrderFacts) bool {
+	return o.Symbol != "" && (o.Effect == trade.Reduces || o.Kind == trade.Spot && o.Side == sell && !o.Borrows && !o.Amends)
+}
+
+func (b *book) noteExit(id string, o *trade.OrderFacts) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.recent.exits.Put(id, *o, keptOrders)
+}
+
+// AmendedExit returns the order that an amendment changes, if this node knows it as one that only reduces or as a spot sale.
+func (l *Ledger) AmendedExit(of credential.Handle, change *trade.OrderFacts) (exit trade.OrderFacts, ok bool) {
+	b := l.book(of)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	exit, ok = b.recent.exits.Get(change.AmendedID)
+	return exit, ok && (change.Symbol == "" || isSamePair(change.Symbol, exit.Symbol)) && (change.Side == "" || change.Side == exit.Side) &&
+		(change.Kind == "" || (change.Kind == trade.Futures) == (exit.Kind == trade.Futures))
+}
+
+// RefreshExits reads the open orders of a symbol for [Ledger.AmendedExit], or all of them if name is "".
+func (l *Ledger) RefreshExits(ctx context.Context, of credential.Handle, name string, kinds []trade.MarketKind) {
+	b, filter := l.book(of), account.Filter{Kinds: kinds}
+	if name != "" {
+		filter.Symbols = []string{name}
+	}
+	b.ask(ctx, question{"orders", name}, func(ctx context.Context, reader Account) error {
+		open, err := reader.OpenOrders(ctx, filter)
+		for i := range open {
+			if o := &open[i]; mayBeExit(&o.OrderFacts) {
+				if known, ok := l.AmendedExit(of, &trade.OrderFacts{AmendedID: o.ID, Symbol: o.Symbol}); ok && o.TriggerWhen == trade.WhenReached {
+					o.TriggerWhen = known.TriggerWhen // many lists do not state it
+				}
+				b.noteExit(o.ID, &o.OrderFacts)
+			}
+		}
+		return err
+	})
+}
+
+// ResizeSale lets a bot's open sale with the ID in AmendedID have a new quantity, if the bot has the coins. The record keeps the larger
+// quantity until the sale ends, because the broker may refuse the change. The error is a [*NotOwnError] if the coins are not the bot's.
+func (l *Ledger) ResizeSale(ctx context.Context, o Order, withFees bool) error {
+	b, f := l.book(o.Credential), o.Facts
+	ownSale := func(r *record) *order {
+		if sale := r.findSpotOrder(f.Symbol, f.AmendedID); sale != nil && sale.Owner == o.Owner && sale.IsOwnSale && !sale.HasTwoIDs {
+			return sale
+		}
+		return nil
+	}
+	if sale := ownSale(b.current()); sale != nil && !sale.Qty.Less(f.Qty) {
+		return nil
+	}
+	var refusal *NotOwnError
+	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
+		refusal = &NotOwnError{InOpenSales: r.inOpenSales(o.Owner, f.Symbol)}
+		fees := zero
+		if c := r.findCoins(o.Owner, f.Symbol); c != nil {
+			if refusal.Own = c.Qty; withFees {
+				fees = c.Fees
+			}
+		}
+		if sale := ownSale(r); sale != nil {
+			if more := rest(f.Qty, sale.Qty); more.IsZero() || !refusal.Own.Add(fees).Less(refusal.InOpenSales.Add(more)) {
+				sale.Qty, refusal = sale.Qty.Add(more), nil
+			}
+		}
+		return nil
+	})
+	if err == nil && refusal != nil {
+		return refusal
+	}
+	return err
+}
