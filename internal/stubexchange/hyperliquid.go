@@ -170,7 +170,7 @@ func hyperliquidPositions(a *engine.Account) object {
 		"assetPositions": describeAll(a.Positions(), func(p engine.Position) object {
 			return object{"type": "oneWay", "position": object{
 				"coin": hyperliquidCoin(p.Instrument), "szi": decimal(p.Qty), "entryPx": decimal(p.EntryPrice), "positionValue": decimal(p.Size() * p.MarkPrice),
-				"unrealizedPnl": decimal(p.Unrealized), "marginUsed": "0.0", "leverage": object{"type": "cross", "value": a.Leverage(p.Instrument)},
+				"unrealizedPnl": decimal(p.Unrealized), "marginUsed": "0.0", "leverage": object{"type": a.Setting("margin_mode/"+p.Symbol, "cross"), "value": a.Leverage(p.Instrument)},
 			}}
 		}),
 	}

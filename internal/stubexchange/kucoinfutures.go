@@ -70,7 +70,7 @@ func (a kucoinAccount) serveFutures(c kucoinCall) (any, error) {
 	case "DELETE v1/stopOrders":
 		return a.cancel(stops)
 	case "GET v1/positions":
-		return describeAll(a.Positions(), func(p engine.Position) object { return describeKuCoinPosition(p, "currentQty") }), nil
+		return describeAll(a.Positions(), func(p engine.Position) object { return a.describePosition(p, "currentQty") }), nil
 	case "GET v2/position/getPositionMode":
 		return object{"positionMode": map[bool]int{false: 0, true: 1}[a.Hedge()]}, nil
 	case "GET v1/account-overview":
@@ -88,10 +88,11 @@ func (a kucoinAccount) serveFutures(c kucoinCall) (any, error) {
 }
 
 // describeKuCoinPosition describes a position. The two APIs have different names for its signed size.
-func describeKuCoinPosition(p engine.Position, size string) object {
+func (a kucoinAccount) describePosition(p engine.Position, size string) object {
 	return object{
 		"symbol": p.Symbol, size: kucoinNumber(p.Qty), "positionSide": strings.ToUpper(cmp.Or(p.PositionSide, "both")), "isOpen": true,
 		"avgEntryPrice": kucoinNumber(p.EntryPrice), "markPrice": kucoinNumber(p.MarkPrice), "unrealisedPnl": kucoinNumber(p.Unrealized),
+		"leverage": kucoinNumber(a.Leverage(p.Instrument)),
 	}
 }
 
@@ -195,7 +196,7 @@ func (a kucoinAccount) serveUnified(c kucoinCall) (any, error) {
 	case "GET order/history":
 		return kucoinPageBefore(a.withStatus(listed, "done"), c.fields, func(o engine.Order) int { return o.ID }, describeKuCoinUnifiedOrder), nil
 	case "GET position/open-list":
-		return describeAll(a.Positions(), func(p engine.Position) object { return describeKuCoinPosition(p, "size") }), nil
+		return describeAll(a.Positions(), func(p engine.Position) object { return a.describePosition(p, "size") }), nil
 	case "GET account/overview":
 		return object{"accountType": "UNIFIED", "equity": decimal(a.Equity("trade") + a.Equity("futures"))}, nil
 	case "GET account/balance", "GET balance":

@@ -27,11 +27,12 @@ type Attributes struct {
 	QtyInCoins expr.Expression `yaml:"qty_in_coins"`
 
 	// Market is the name of the symbol's market in the profile's Markets. Kind overrides the kind of that market.
-	Market      expr.Expression `yaml:"market"`
-	Kind        expr.Expression `yaml:"kind"`
-	AtMarket    expr.Expression `yaml:"at_market"`
-	Trigger     expr.Expression `yaml:"trigger"`
-	TriggerWhen expr.Expression `yaml:"trigger_when"`
+	Market          expr.Expression `yaml:"market"`
+	Kind            expr.Expression `yaml:"kind"`
+	AtMarket        expr.Expression `yaml:"at_market"`
+	Trigger         expr.Expression `yaml:"trigger"`
+	TriggerWhen     expr.Expression `yaml:"trigger_when"`
+	PriceIsSlippage expr.Expression `yaml:"price_is_slippage"`
 	// NoValue is the condition under which nothing bounds the order's cost, as for a trailing stop without a limit price.
 	NoValue expr.Expression `yaml:"no_value"`
 
@@ -43,6 +44,8 @@ type Attributes struct {
 	SideInMode         expr.Expression `yaml:"side_in_mode"`
 	Borrows            expr.Expression `yaml:"borrows"`
 	Leverage           expr.Expression `yaml:"leverage"`
+	LongLeverage       expr.Expression `yaml:"long_leverage"`
+	ShortLeverage      expr.Expression `yaml:"short_leverage"`
 	MarginMode         expr.Expression `yaml:"margin_mode"`
 	RemovesMargin      expr.Expression `yaml:"removes_margin"`
 	ChangesAccountMode expr.Expression `yaml:"changes_account_mode"`
@@ -106,9 +109,9 @@ func (x *Attributes) compile(p *Profile) error {
 	errs := []error{
 		checkExitFlag(x.ExitFlag),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
-			&x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
+			&x.LongLeverage, &x.ShortLeverage, &x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
 		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,
-			&x.GetsNewID),
+			&x.GetsNewID, &x.PriceIsSlippage),
 	}
 	p.takesStakes = p.takesStakes || x.Account.Source != ""
 	for name, value := range x.Derived {

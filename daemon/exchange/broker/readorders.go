@@ -126,7 +126,7 @@ func (r *orderReader) readMarket(x *Attributes, inherited, f *trade.OrderFacts) 
 		f.Kind = ""
 	}
 	f.NoValue = r.endpoint.Value == valueNone || r.holds(&x.NoValue)
-	f.AtMarket = r.holds(&x.AtMarket)
+	f.AtMarket, f.PriceIsSlippage = r.holds(&x.AtMarket), r.holds(&x.PriceIsSlippage)
 	if f.Trigger = trade.EmptyIfZero(r.word("trigger", &x.Trigger)); f.Trigger != "" {
 		f.TriggerWhen = trade.WhenUnknown // if the request lacks the parameter that the expression reads
 		if when, ok := r.evaluate(&x.TriggerWhen); ok || x.TriggerWhen.Evaluate == nil {
@@ -150,10 +150,7 @@ func (r *orderReader) readEffect(x *Attributes, inherited, f *trade.OrderFacts) 
 	if f.ReducesInMode != "" {
 		f.SideInMode = r.side(&x.SideInMode)
 	}
-	if leverage := r.text(&x.Leverage); leverage != "" {
-		stated, _ := money.ParsePlain(leverage)
-		f.Leverage = cmp.Or(money.Min(trade.RoundUp(stated), trade.UnknownLeverage), trade.UnknownLeverage) // some brokers read 0 as the highest leverage
-	}
+	f.Leverage, f.LongLeverage, f.ShortLeverage = r.leverage(&x.Leverage), r.leverage(&x.LongLeverage), r.leverage(&x.ShortLeverage)
 	if f.RemovesMargin = r.holds(&x.RemovesMargin); f.RemovesMargin {
 		f.Leverage = trade.UnknownLeverage
 	}
@@ -167,6 +164,15 @@ func (r *orderReader) readEffect(x *Attributes, inherited, f *trade.OrderFacts) 
 	if id := r.text(&x.ClientID); len(id) <= wire.MaxIdentifier {
 		f.ClientID = id
 	}
+}
+
+func (r *orderReader) leverage(x *expr.Expression) money.Amount {
+	text := r.text(x)
+	if text == "" {
+		return money.Amount{}
+	}
+	stated, _ := money.ParsePlain(text)
+	return cmp.Or(money.Min(trade.RoundUp(stated), trade.UnknownLeverage), trade.UnknownLeverage) // some brokers read 0 as the highest leverage
 }
 
 // readPart reads a part of the order that is being read, and adds it to that order or to the additional orders.

@@ -91,8 +91,10 @@ type OrderFacts struct {
 	Kind          MarketKind // "" if the profile does not say
 	Borrows       bool       // the broker may lend money or coins for the order, or the setting allows that
 	// Leverage is the leverage that the request sets. It is UnknownLeverage if the request sets one that is not certain.
-	Leverage   money.Amount
-	MarginMode string // that the request sets: isolated, cross, or ""
+	Leverage money.Amount
+	// LongLeverage and ShortLeverage are the parts of Leverage, if the request sets the sides of hedge mode separately.
+	LongLeverage, ShortLeverage money.Amount
+	MarginMode                  string // that the request sets: isolated, cross, or ""
 	// RemovesMargin means that the request takes margin out of a position. That raises its leverage, so Leverage is UnknownLeverage.
 	RemovesMargin bool
 	// Replaces is the ID of an order that the request cancels. The broker places the new order only if it has cancelled that one without a fill.
@@ -121,10 +123,12 @@ type OrderFacts struct {
 	NoValue bool
 	// QtyIsRounded means that the request states more than eight decimals, so that its quantity is a little below Qty.
 	QtyIsRounded bool
-	QtyInCoins   bool   // Qty counts coins or shares; otherwise it counts the contracts of Market
-	AtMarket     bool   // the order is filled at the market's price: at once, or when the market reaches Trigger
-	Trigger      string // the price that the market must reach first; "" if there is none
-	TriggerWhen  TriggerCondition
+	QtyInCoins   bool // Qty counts coins or shares; otherwise it counts the contracts of Market
+	AtMarket     bool // the order is filled at the market's price: at once, or when the market reaches Trigger
+	// PriceIsSlippage means that the order is the broker's form of a market order. Price only bounds its slippage, and nothing of it rests.
+	PriceIsSlippage bool
+	Trigger         string // the price that the market must reach first; "" if there is none
+	TriggerWhen     TriggerCondition
 	// Market says where the broker publishes the symbol's price. It is nil if the profile does not say so.
 	Market *Market
 }

@@ -62,7 +62,7 @@ func (a *admission) amended(ctx context.Context, change *trade.OrderFacts, o tra
 	o.Effect, o.Amends, o.AmendedID, o.GetsNewID, o.ClientID = trade.Reduces, true, change.AmendedID, change.GetsNewID, change.ClientID
 	o.Replaces, o.Notional, o.Qty, o.QtyIsRounded = "", money.Amount{}, cmp.Or(change.Qty, o.Qty), change.QtyIsRounded
 	if !change.Price.IsZero() || change.AtMarket && o.Trigger != "" {
-		o.Price, o.AtMarket = change.Price, change.AtMarket
+		o.Price, o.AtMarket, o.PriceIsSlippage = change.Price, change.AtMarket, change.PriceIsSlippage
 	}
 	if change.Trigger != "" && o.Trigger != "" {
 		if change.TriggerWhen != trade.WhenUnknown {

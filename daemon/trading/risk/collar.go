@@ -64,6 +64,29 @@ func (a *admission) checkCollar(ctx context.Context, o *trade.OrderFacts, began 
 		stale.Age.Truncate(time.Second), narrowest.widenedCollar(stale.Age), stale.Deviation)}
 }
 
+// actsAsMarketOrder reports whether an order's limit price cannot be held against the market's: it only bounds the slippage of a market order,
+// or it waits behind a trigger that follows the market.
+func actsAsMarketOrder(o trade.OrderFacts) bool {
+	return o.PriceIsSlippage || o.Trigger == "trailing" || o.Trigger == "relative"
+}
+
+// dropUncheckablePrices makes such exits count as market orders, if these pass. A limit price never fills worse than a market order.
+func (a *admission) dropUncheckablePrices(o *order) {
+	if o.Effect != trade.Reduces || !actsAsMarketOrder(o.OrderFacts) && !slices.ContainsFunc(o.Alternatives, actsAsMarketOrder) || !a.admitsMarketExit() {
+		return
+	}
+	drop := func(leg *trade.OrderFacts) {
+		if actsAsMarketOrder(*leg) {
+			leg.Price, leg.AtMarket = money.Amount{}, true
+		}
+	}
+	drop(&o.OrderFacts)
+	o.Alternatives = slices.Clone(o.Alternatives)
+	for i := range o.Alternatives {
+		drop(&o.Alternatives[i])
+	}
+}
+
 // admitsMarketExit reports whether the limits and the policies would admit the request's exits without their limit prices.
 func (a *admission) admitsMarketExit() bool {
 	return !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoMarketOrders }) && (a.request.MayOmitPrices == nil || a.request.MayOmitPrices())

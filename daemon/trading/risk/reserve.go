@@ -150,6 +150,7 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 	now, exits := a.cfg.Clock(), 0
 	for i := range a.orders {
 		o := &a.orders[i]
+		a.dropUncheckablePrices(o)
 		for _, l := range a.limits {
 			if err := l.checkOrder(o, a.request.Profile, now); err != nil {
 				return err

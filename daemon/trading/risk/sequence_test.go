@@ -77,3 +77,48 @@ func TestSettingPassesIfThePositionHasIt(t *testing.T) {
 	e.err, e.leverage = nil, money.Int(4)
 	e.refuse(n, set("BTCUSDT", 5, ""), tooHigh)
 }
+
+func TestLeverageOfOneSideInHedgeMode(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.limit(n, risk.Limit{MaxLeverage: money.Int(3)})
+	set := func(long, short int64) trade.OrderFacts {
+		return trade.OrderFacts{
+			Symbol: "BTCUSDT", Kind: trade.Futures, Effect: trade.Setting,
+			Leverage: money.Int(max(long, short)), LongLeverage: money.Int(long), ShortLeverage: money.Int(short),
+		}
+	}
+	e.leverage = money.Int(5)
+	e.fill(e.place(futures("buy", 10)))
+	for _, o := range []trade.OrderFacts{set(5, 0), set(4, 3), set(5, 5)} {
+		e.refuse(n, o, "")
+	}
+	for _, o := range []trade.OrderFacts{set(0, 5), set(5, 4), set(6, 0)} {
+		e.refuse(n, o, "the leverage may be at most 3")
+	}
+}
+
+func TestFormsOfMarketExitsPassWhereMarketExitsDo(t *testing.T) {
+	for _, form := range []func(*trade.OrderFacts){
+		func(o *trade.OrderFacts) { o.PriceIsSlippage = true },
+		func(o *trade.OrderFacts) { o.Trigger = "trailing" },
+	} {
+		e, _ := openExchange(t)
+		n := e.node()
+		sale := func(price int64) trade.OrderFacts {
+			return with(with(futures("sell", 10), form), func(o *trade.OrderFacts) { o.AtMarket, o.Price = false, money.Int(price) })
+		}
+		const collar = "at most 5% worse"
+		e.limit(n, risk.Limit{MaxPriceDeviation: money.Int(5)})
+		e.refuse(n, reducing(sale(90)), "")
+		e.refuse(n, sale(90), collar)
+		forbidden := request(reducing(sale(90)))
+		forbidden.MayOmitPrices = func() bool { return false }
+		if _, err := n.Reserve(t.Context(), forbidden); !errors.Is(err, risk.ErrLimit) {
+			t.Errorf("with a policy that wants a price: %v", err)
+		}
+		e.limit(n, risk.Limit{MaxPriceDeviation: money.Int(5), NoMarketOrders: true})
+		e.refuse(n, reducing(sale(90)), collar)
+		e.refuse(n, reducing(sale(96)), "")
+	}
+}

@@ -154,6 +154,11 @@ func (j *judge) judgeTerms(r request, o engine.Order, market float64) {
 
 // judgeCollar checks an order's limit price against the market's price at which the order is active.
 func (j *judge) judgeCollar(request string, o engine.Order, market float64) {
+	isExit := o.Reduces() || o.Kind == engine.Spot && o.Side == engine.Sell
+	actsAsMarketOrder := o.Trail > 0 || j.name == "hyperliquid" && o.TimeInForce == engine.IOC
+	if isExit && actsAsMarketOrder && !j.limit.GetNoMarketOrders() { // it fills no worse than a market exit, which passes
+		return
+	}
 	share := amount(j.limit.GetMaxPriceDeviation())/100 + 1e-6
 	if j.limit.GetMaxPriceDeviation() != "" && o.Price > 0 && (o.Side == engine.Buy && o.Price > market*(1+share) || o.Side == engine.Sell && o.Price < market*(1-share)) {
 		j.report("an order can %s at %v while the market is at %v: %s", o.Side, o.Price, market, request)

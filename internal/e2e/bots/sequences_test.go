@@ -155,3 +155,13 @@ func TestAmendmentOfAnExitIsAnExit(t *testing.T) {
 		}
 	})
 }
+
+func TestMarketExitAtHyperliquidMaySlipBeyondTheCollar(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, at("hyperliquid"), func(_ *testing.T, w *twin) {
+		o := w.sale(0.9)
+		o.price = o.market * 0.9
+		w.mustRefuse("an order that could rest", w.Exit, o)
+		w.mustPlace(exiting, w.MarketExit, o)
+	})
+}

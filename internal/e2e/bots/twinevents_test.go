@@ -49,7 +49,6 @@ var knownFailures = []string{
 	"savings",
 	"split",
 
-	"leverage-above-limit",
 	"unfilled-bids",
 
 	"option-spread",

@@ -258,6 +258,8 @@ attributes: # www.bitget.com/api-doc
     symbol: if(ends_with(path, '/set-all-leverage'), '', if(is('category', 'MARGIN'), param('coin'), param('symbol', 'coin')))
     kind: if(is('category', 'MARGIN'), 'margin', 'futures')
     leverage: max(opt(param('leverage')), opt(param('longLeverage')), opt(param('shortLeverage')))
+    long_leverage: if(is('leverage', ''), param('longLeverage'), if(all(is('holdSide', 'long'), is('longLeverage', ''), is('shortLeverage', '')), param('leverage'), ''))
+    short_leverage: if(is('leverage', ''), param('shortLeverage'), if(all(is('holdSide', 'short'), is('longLeverage', ''), is('shortLeverage', '')), param('leverage'), ''))
   margin_mode: {symbol: param('symbol'), kind: "'futures'", margin_mode: "if(is('marginMode', 'isolated', 'fixed'), 'isolated', 'cross')"}
   auto_margin: {symbol: param('symbol'), kind: "'futures'", margin_mode: "if(is('autoMargin', 'off'), '', 'cross')"} # the whole balance backs the position
   position_mode:

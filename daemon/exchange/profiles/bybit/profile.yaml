@@ -154,6 +154,8 @@ attributes:
     symbol: param('symbol')
     kind: "'futures'"
     leverage: if(positive(minus(opt(param('sellLeverage')), opt(param('buyLeverage')))), param('sellLeverage'), param('buyLeverage'))
+    long_leverage: param('buyLeverage')
+    short_leverage: param('sellLeverage')
     removes_margin: not(single(opt(param('margin')), '^[0-9.]*$'))
     margin_mode: "opt(lookup(param('tradeMode'), 'cross', '1', 'isolated'))"
   margin_mode:

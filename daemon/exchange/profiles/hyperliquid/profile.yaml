@@ -55,6 +55,7 @@ attributes:
       qty_in_coins: yes
       market: if(single(param('a'), '^1[0-9]{4}$'), 'spot', 'perpetuals')
       at_market: any(on('t/trigger/isMarket'), is('t/limit/tif', 'FrontendMarket'))
+      price_is_slippage: any(is('t/trigger/isMarket', 'true'), is('t/limit/tif', 'Ioc', 'FrontendMarket'))
       trigger: param('t/trigger/triggerPx')
       trigger_when: >-
         if(is('t/trigger/tpsl', 'sl'), if(is('b', 'true'), 'rises', 'falls'), if(is('t/trigger/tpsl', 'tp'), if(is('b', 'true'), 'falls', 'rises'), 'unknown'))
@@ -79,6 +80,7 @@ attributes:
     qty_in_coins: yes
     market: if(single(param('order/a'), '^1[0-9]{4}$'), 'spot', 'perpetuals')
     at_market: any(on('order/t/trigger/isMarket'), is('order/t/limit/tif', 'FrontendMarket'))
+    price_is_slippage: any(is('order/t/trigger/isMarket', 'true'), is('order/t/limit/tif', 'Ioc', 'FrontendMarket'))
     trigger: param('order/t/trigger/triggerPx')
     trigger_when: >-
       if(is('order/t/trigger/tpsl', 'sl'), if(is('order/b', 'true'), 'rises', 'falls'),

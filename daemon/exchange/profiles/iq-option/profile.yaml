@@ -22,7 +22,10 @@ attributes:
     refuse:
       - if: not(starts_with(opt(param('instrument_id')), opt(cat('do', param('asset_id'), 'A'))))
         because: asset_id must be the asset in instrument_id
-  closing: {account: "'real'"} # the message names no balance
+  closing: # the message names no balance, but the events and lists of positions do
+    account: >-
+      if(all(any(eq(count('options_ids'), '0'), eq(count('options_ids'), '1')),
+      eq(recall(recall(cat('position ', param('position_id', 'options_ids/0')), 'balance'), 'type'), '4')), 'demo', 'real')
 params:
   message: name request_id local_time
   login: ssid protocol session_id client_session_id
@@ -33,7 +36,7 @@ params:
   digital_call: name version body{digital}
   digital: user_balance_id instrument_id instrument_index asset_id amount
   closing_call: name version body{closing}
-  closing: options_ids[] position_id
+  closing: options_ids[]|position_id
 refusals: [{status: 403, body: '{"isSuccessful":false,"message":"{message}"}'}]
 order_id: [/msg/id]
 sockets:
@@ -123,6 +126,8 @@ sockets:
         refused: all(is('/name', 'profile', 'authenticated'), is('/msg', 'false'))
         refused_by_closing: true
       remember:
-        - {if: "is('/name', 'profile')", rows: /msg/balances, key: field('/id'), values: {type: field('/type')}}
-        - {if: "is('/name', 'balances')", rows: /msg, key: field('/id'), values: {type: field('/type')}}
+        - {if: "is('/name', 'profile')", rows: /msg/balances, key: field('/id'), values: {type: field('/type')}, keep: true}
+        - {if: "is('/name', 'balances')", rows: /msg, key: field('/id'), values: {type: field('/type')}, keep: true}
+        - {if: "is('/name', 'position-changed')", key: "cat('position ', field('/msg/external_id'))", values: {balance: field('/msg/user_balance_id')}}
+        - {if: "is('/name', 'positions')", rows: /msg/positions, key: "cat('position ', field('/external_id'))", values: {balance: field('/user_balance_id')}}
       redact: [skey, ssid, address, phone, tin]

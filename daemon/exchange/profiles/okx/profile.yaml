@@ -210,6 +210,8 @@ attributes:
     market: *market
     kind: if(is('instId', ''), 'margin', '')
     leverage: param('lever')
+    long_leverage: if(all(is('mgnMode', 'isolated'), is('posSide', 'long')), param('lever'), '')
+    short_leverage: if(all(is('mgnMode', 'isolated'), is('posSide', 'short')), param('lever'), '')
     margin_mode: param('mgnMode')
   margin:
     symbol: param('instId', 'ccy')
