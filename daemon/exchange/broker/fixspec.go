@@ -36,10 +36,12 @@ type FIXGateway struct {
 	// Groups maps the tag that counts the entries of a repeating group to the tag with which each entry begins.
 	Groups map[int]int `yaml:"groups"`
 	// Messages classifies the bot's application messages. Each row names their types in rpc_methods, and needs params.
-	Messages   []Endpoint       `yaml:"messages"`
-	Refusals   []fixmsg.Refusal `yaml:"refusals"` // come before those of the standard
-	RateLimits []RateLimit      `yaml:"rate_limits"`
-	Answers    FIXAnswers       `yaml:"answers"`
+	Messages []Endpoint       `yaml:"messages"`
+	Refusals []fixmsg.Refusal `yaml:"refusals"` // come before those of the standard
+	// TryAgain has the values that replace those of a refusal, by tag, if the same message can pass later.
+	TryAgain   map[int]string `yaml:"try_again"`
+	RateLimits []RateLimit    `yaml:"rate_limits"`
+	Answers    FIXAnswers     `yaml:"answers"`
 
 	// Profile is the broker's profile with the gateway's schemes and messages instead of those for REST. Its first endpoint is the Logon.
 	Profile *Profile `yaml:"-"`
@@ -97,6 +99,9 @@ func (g *FIXGateway) compile(parent *Profile) error {
 	}
 	for i := range p.Endpoints {
 		errs = append(errs, syntax.Within(fmt.Sprintf("message %v", p.Endpoints[i].RPCMethods), g.compileMessage(&p.Endpoints[i], i == 0)))
+	}
+	if g.TryAgain == nil {
+		g.TryAgain = fixmsg.StandardTryAgain()
 	}
 	g.Refusals = append(g.Refusals, fixmsg.StandardRefusals()...)
 	for i := range g.Refusals {

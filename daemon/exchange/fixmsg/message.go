@@ -202,6 +202,12 @@ func StandardRefusals() []Refusal {
 	}
 }
 
+// StandardTryAgain returns the values that mark a refusal as passing. The standard has a code for that only in a BusinessMessageReject:
+// 380=4, "application not available".
+func StandardTryAgain() map[int]string {
+	return map[int]string{380: "4", TagText: "try again: " + syntax.MessagePlaceholder}
+}
+
 func (r *Refusal) Compile() error {
 	if !strings.Contains(r.EachOrder+r.Once, syntax.MessagePlaceholder) {
 		return fmt.Errorf("a refusal needs each_order or once, with %s", syntax.MessagePlaceholder)

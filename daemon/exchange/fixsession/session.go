@@ -245,6 +245,19 @@ func (s *Session) Refusal(refused fixmsg.Message, message string, now time.Time)
 	return messages
 }
 
+// TryAgain is [Session.Refusal] for a message that can pass later.
+func (s *Session) TryAgain(refused fixmsg.Message, message string, now time.Time) []fixmsg.Message {
+	messages := s.Refusal(refused, message, now)
+	for _, m := range messages {
+		for i, f := range m {
+			if value, differs := s.gateway.TryAgain[f.Tag]; differs {
+				m[i].Value = strings.ReplaceAll(value, syntax.MessagePlaceholder, f.Value)
+			}
+		}
+	}
+	return messages
+}
+
 func fillTemplate(template string, refused fixmsg.Message, message string, now time.Time) (m fixmsg.Message) {
 	copyOf := func(tag int) string {
 		if value := refused.Get(tag); len(value) <= wire.MaxIdentifier && !strings.ContainsFunc(value, wire.IsControl) {

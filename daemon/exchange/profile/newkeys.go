@@ -11,6 +11,7 @@ import (
 // NewKeys are the keys of profiles that need the feature [version.ProfileKeys], because release 0.2.0 cannot load a file with one of them.
 // A point separates the levels, and * stands for any name.
 var NewKeys = []string{
+	"fix.try_again",
 	"attributes.*.long_leverage", "attributes.*.short_leverage", "attributes.*.price_is_slippage",
 	"attributes.*.exit_flag", "attributes.*.amended_id", "attributes.*.gets_new_id", "account.positions.hedged",
 	"account.orders.cancelled_stop", "account.unfilled",

@@ -97,7 +97,7 @@ func (c *Controls) reserve(ctx context.Context, r Request) (Reservation, error) 
 			return Reservation{a}, nil
 		}
 		if a.settle(time.Time{}, Settlement{}); !errors.Is(err, errLimitChanged) {
-			return Reservation{}, err
+			return Reservation{}, a.explainRefusal(err)
 		}
 	}
 }

@@ -122,3 +122,22 @@ func TestFormsOfMarketExitsPassWhereMarketExitsDo(t *testing.T) {
 		e.refuse(n, reducing(sale(96)), "")
 	}
 }
+
+func TestSaleThatAwaitsTheExchangeMayBeTriedAgain(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
+	e.trade(n, spot("buy", 10))
+	expect := func(tenths int64, isPassing bool) {
+		t.Helper()
+		if _, err := n.Reserve(t.Context(), request(spot("sell", tenths))); err == nil || errors.As(err, new(risk.PassingError)) != isPassing {
+			t.Errorf("got %v, want a refusal that passes by itself: %v", err, isPassing)
+		}
+	}
+	e.err = errNoReads
+	expect(10, true)
+	e.err = nil
+	e.lose(n, spot("sell", 10))
+	expect(10, true)
+	expect(11, false)
+}

@@ -1046,6 +1046,7 @@ fix: # fix-api.md and fix/schemas/spot-fix-oe.xml
       - {types: [q], once: "35=r 55?NONE 11?NONE 530=1 531=0 532=99 25016=-2011 58={message}"}
       - {types: [XAK], once: "35=XAR 11?NONE 41 37 55?NONE 38?0 25016=-2038 58={message}"}
       - {once: "35=3 45={34} 372={35} 373=99 25016=-2010 58={message}"}
+    try_again: {25016: "-1003"}
     rate_limits: [{rpc_methods: [A], per: credential, limit: 15, window: 30s}]
 
 environments:

@@ -143,6 +143,7 @@ fix: # docs.cdp.coinbase.com/exchange/fix-api/order-entry-messages/order-entry-m
           - {at: "json:/553", value: cred('api_key')}
           - {at: "json:/554", value: cred('passphrase')}
     groups: {73: 11}
+    try_again: {58: "try again: {message}"} # Coinbase has no code for it
     messages:
       - {rpc_methods: [D], <<: &trade {class: trade, effect: increases, value: market}, attributes: fix_order, params: +fix_order}
       - {rpc_methods: [U6], <<: *trade, attributes: "73[fix_order]", params: "8014 73[fix_order]"}

@@ -289,6 +289,7 @@ fix: # docs.deribit.com/fix-api/production, and github.com/joaquinbejar/deribit-
         require: ["eq(json('/924'), '4')"] # asks for the status
         place: [{at: "json:/553", value: cred('api_key'), for_credential: true}]
     groups: {146: 55, 267: 269, 295: 299, 296: 302}
+    try_again: {58: "too_many_requests: {message}", 380: "4"}
     messages:
       - {rpc_methods: [D], class: trade, effect: increases, value: market, attributes: fix_order, params: +fix_order}
       - {rpc_methods: [G], class: trade, effect: increases, value: none, attributes: fix_change, params: +fix_order 41}

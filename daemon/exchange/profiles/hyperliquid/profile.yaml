@@ -311,6 +311,9 @@ sockets: # websocket/post-requests; there is no login, because each action has a
       - {rpc_methods: [post.action.twapCancel], class: cancel, attributes: "request/payload/action{cancel}", params: "method id request{post_twap_cancel}"}
       - {rpc_methods: [post.action.scheduleCancel], class: cancel, sets_timer: true, params: "method id request{post_schedule}"}
     refusals:
+      - when: rate-limit
+        has: ["json:/request"]
+        body: '{"channel":"post","data":{"id":"{json:/id}","response":{"type":"action","payload":{"status":"err","response":"Too many cumulative requests sent: {message}"}}}}'
       - {has: ["json:/request"], body: '{"channel":"post","data":{"id":"{json:/id}","response":{"type":"action","payload":{"status":"err","response":"{message}"}}}}'}
       - {body: '{"channel":"error","data":"{message}"}'}
     incoming:

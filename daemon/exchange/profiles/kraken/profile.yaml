@@ -408,11 +408,15 @@ sockets: # docs.kraken.com/exchange/api-reference/spot-websocket-v2 and spot-web
       - {rpc_methods: [cancelOrder, cancelAll], class: cancel, params: "event reqid token txid[] cl_ord_id[]"}
       - {rpc_methods: [cancelAllOrdersAfter], class: cancel, sets_timer: true, params: event reqid token timeout}
     refusals:
+      - when: rate-limit
+        rpc_methods: [addOrder, amendOrder, editOrder, cancelOrder]
+        body: '{"event":"{name}Status","reqid":"{json:/reqid}","status":"error","errorMessage":"EOrder:Rate limit exceeded: {message}"}'
       - {rpc_methods: [subscribe, unsubscribe], body: '{"event":"subscriptionStatus","reqid":"{json:/reqid}","status":"error","errorMessage":"EAccount:Invalid permissions: {message}"}'}
       - {rpc_methods: [addOrder], body: '{"event":"addOrderStatus","reqid":"{json:/reqid}","status":"error","errorMessage":"EAccount:Invalid permissions: {message}"}'}
       - {rpc_methods: [amendOrder], body: '{"event":"amendOrderStatus","reqid":"{json:/reqid}","status":"error","errorMessage":"EAccount:Invalid permissions: {message}"}'}
       - {rpc_methods: [editOrder], body: '{"event":"editOrderStatus","reqid":"{json:/reqid}","status":"error","errorMessage":"EAccount:Invalid permissions: {message}"}'}
       - {rpc_methods: [cancelOrder], body: '{"event":"cancelOrderStatus","reqid":"{json:/reqid}","status":"error","errorMessage":"EAccount:Invalid permissions: {message}"}'}
+      - {when: rate-limit, body: '{"event":"error","reqid":"{json:/reqid}","status":"error","errorMessage":"EOrder:Rate limit exceeded: {message}"}'}
       - {body: '{"event":"error","reqid":"{json:/reqid}","status":"error","errorMessage":"EAccount:Invalid permissions: {message}"}'}
     incoming:
       id: field('/reqid')
@@ -437,6 +441,7 @@ fix: # docs.kraken.com/api/docs/fix-api, for spot trading
         sign: >-
           hmac('sha512', cred('secret'), sha256(cat('35=A\134=', json('/34'), '\149=', json('/49'), '\156=', json('/56'), '\1553=', cred('api_key'), '\1', json('/5025'))))
         place: [{at: "json:/553", value: cred('api_key')}, {at: "json:/554", value: b64(signature)}]
+    try_again: {58: "EOrder:Rate limit exceeded: {message}", 380: "4"}
     messages: # AllocAccount (79) is missing, because limits read only the key's own account
       - {rpc_methods: [D], class: trade, effect: increases, value: market, attributes: fix_order, params: 11 18 21 38 40 44 54 55 59 60 62 99 126 168 388 1138 5001 7928}
       - {rpc_methods: [G], class: trade, effect: increases, value: market, attributes: fix_change, params: 11 18 21 37 38 40 41 44 54 55 59 60 62 99 1138}

@@ -72,7 +72,11 @@ func isProvedNew(m received, lastOriginal string) bool {
 // conclude tells the bot if its message was not sent. After an unknown outcome the bot gets nothing: a refusal would make it repeat the order.
 func (s *session) conclude(m received, result gateway.Result, began time.Time) {
 	if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
-		for _, refusal := range s.fix.Refusal(m.Message, result.Message, time.Now()) {
+		refuse := s.fix.Refusal
+		if result.Outcome == protocol.Unsent {
+			refuse = s.fix.TryAgain
+		}
+		for _, refusal := range refuse(m.Message, result.Message, time.Now()) {
 			_ = s.bot.send(refusal.Type(), appendFields(nil, refusal)) // a failed write ends the session
 		}
 	}

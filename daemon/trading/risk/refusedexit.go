@@ -1,0 +1,34 @@
+package risk
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// explainRefusal marks a refusal that will pass by itself, and says why an order that may be meant as an exit has counted as an entry.
+func (a *admission) explainRefusal(err error) error {
+	if !errors.Is(err, ErrLimit) && !errors.Is(err, ErrHalted) || errors.As(err, new(PassingError)) {
+		return err
+	}
+	isFullyHalted := slices.ContainsFunc(a.rules.Load().halts, func(h Halt) bool { return !h.ReduceOnly && h.check(&a.request, a.orders) != nil })
+	for i := range a.orders {
+		switch o, p := &a.orders[i], a.request.Profile; {
+		case o.Effect != trade.Increases || isFullyHalted:
+		case o.awaitsExchange():
+			return PassingError{err}
+		case slices.Contains(p.NoExits, o.Kind) && slices.ContainsFunc(a.limits, func(l *Limit) bool { return slices.Contains(l.Markets, o.Kind) }):
+			return fmt.Errorf("%w; --markets allows %s, where Warder recognizes no exit at %s", err, o.Kind, p.Title)
+		}
+	}
+	return err
+}
+
+// awaitsExchange reports whether a spot sale may prove to be the bot's, once the exchange has described the bot's other orders.
+func (o *order) awaitsExchange() bool {
+	e := o.notOwn
+	return e != nil && (e.Unread != nil && !errors.Is(e.Unread, ledger.ErrOldCluster) || !e.InUnknownSales.IsZero() && !e.Own.Less(o.Qty))
+}
