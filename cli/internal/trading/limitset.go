@@ -89,7 +89,7 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 	f.Bool("dedicated-account", false, dedicatedAccountHelp+"; =false makes it shared again")
 	f.Bool("sell-in-doubt", false, "let a bot sell coins whose state is unknown; it may oversell by one position limit; =false refuses that")
 	f.Bool("no-fee-excess", false, "refuse to sell the coins that fees have taken from a purchase; =false allows it again")
-	f.Bool("count-fills", false, "leave rejected orders and the unfilled part of ended spot orders out of --value-per-*; =false counts them")
+	f.Bool("count-fills", false, "leave rejected orders and the unfilled part of ended orders out of --value-per-*; =false counts them")
 	return cmd
 }
 

@@ -20,14 +20,23 @@ import (
 // The error is [ErrUnsupported] if the broker does not list ended orders, and [ErrNoAccess] if the key may read none of the lists. With any other
 // error, RecentOrders also returns the orders that it could read.
 func (c Client) RecentOrders(ctx context.Context, symbols []string, since time.Time) ([]trade.ListedOrder, error) {
+	return c.readHistories(ctx, Filter{}, symbols, since, func(*accountspec.Query) bool { return true })
+}
+
+// RecentFills is like [Client.RecentOrders] for the lists that the filter selects, as far as they state what was filled.
+func (c Client) RecentFills(ctx context.Context, f Filter, since time.Time) ([]trade.ListedOrder, error) {
+	return c.readHistories(ctx, f, f.Symbols, since, func(q *accountspec.Query) bool { return q.Order.Filled.Source != "" })
+}
+
+func (c Client) readHistories(ctx context.Context, f Filter, symbols []string, since time.Time, isWanted func(*accountspec.Query) bool) ([]trade.ListedOrder, error) {
 	c = c.forOneCall(ctx)
 	type history struct {
 		list  *accountspec.OrderListSpec
 		query *accountspec.Query
 	}
 	var histories []history
-	for _, l := range c.lists(Filter{}) {
-		for _, q := range where(l.History, func(q *accountspec.Query) bool { return q.ExistsIn(c.environment()) }) {
+	for _, l := range c.lists(f) {
+		for _, q := range where(l.History, func(q *accountspec.Query) bool { return isWanted(q) && q.ExistsIn(c.environment()) }) {
 			histories = append(histories, history{l, q})
 		}
 	}

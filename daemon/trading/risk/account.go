@@ -312,6 +312,9 @@ func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage,
 		if s.rate == OpenExposure && !u.Listing.isYoungerThan(minListingAge, l, now) {
 			return staleOpenOrdersError{err}
 		}
+		if l.CountFills && s.rate.isTurnover() {
+			return usedTurnoverError{err}
+		}
 		return err
 	}
 	t.reserve(u, s, money.Max(missing, s.rate.reservationSize(free)))

@@ -66,7 +66,7 @@ type Limit struct {
 	SellInDoubt bool `json:"sell_in_doubt,omitempty"`
 	// NoFeeExcess refuses to sell the coins that fees have taken from a purchase.
 	NoFeeExcess bool `json:"no_fee_excess,omitempty"`
-	// CountFills gives the value of rejected orders, and of the unfilled part of ended spot orders, back to the rates of value.
+	// CountFills gives the value of rejected orders, and of the unfilled part of ended orders, back to the rates of value.
 	CountFills bool `json:"count_fills,omitempty"`
 
 	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"warder/daemon/exchange/money"
@@ -23,6 +24,9 @@ func (c *Controls) spendQuota(ctx context.Context, limits []*Limit, entries []tr
 		err := lacking.account.reserve(ctx, lacking.sum, now)
 		if errors.As(err, new(staleOpenOrdersError)) && !hasListed {
 			hasListed, err = true, c.refreshOpenOrdersTotal(ctx, &lacking.account.listings, lacking.limit)
+		}
+		if errors.As(err, new(usedTurnoverError)) && c.returnUnfilled(ctx, lacking.limit.Credential, true) {
+			err = nil
 		}
 		if err != nil && !errors.Is(err, errGone) {
 			return nil, err
@@ -51,13 +55,17 @@ func release(used []*spentQuota) {
 	}
 }
 
+func (a *admission) countsFills() bool {
+	return slices.ContainsFunc(a.spent, func(s *spentQuota) bool { return s.countsFills })
+}
+
 // refund returns a function that gives an order's unfilled value back to the turnovers that count fills.
 func refund(used []*spentQuota) func(unfilled money.Amount) {
 	return func(unfilled money.Amount) {
 		for _, s := range used {
 			slots := map[rateWindow]money.Amount{}
 			for slot := range s.slots {
-				if s.countsFills && slot.rate.window().countsValue && slot.rate != OpenExposure {
+				if s.countsFills && slot.rate.isTurnover() {
 					slots[slot] = unfilled
 				}
 			}

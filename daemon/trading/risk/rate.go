@@ -55,6 +55,8 @@ func (r Rate) window() windowSpec {
 	}
 }
 
+func (r Rate) isTurnover() bool { return r.window().countsValue && r != OpenExposure }
+
 // maxClockOffset returns the largest clock skew between nodes that the rate tolerates.
 func (r Rate) maxClockOffset() time.Duration {
 	if r == OpenExposure {

@@ -237,7 +237,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		if i < len(s.BatchIDs) {
 			each.BatchIDs = s.BatchIDs[i : i+1]
 		}
-		isRefunded := a.orders[i].Effect == trade.Increases && slices.ContainsFunc(a.spent, func(s *spentQuota) bool { return s.countsFills })
+		isRefunded := a.orders[i].Effect == trade.Increases && a.countsFills()
 		if isRefunded && each.Rejected {
 			refund(a.spent)(a.orders[i].Notional)
 		}
@@ -257,6 +257,11 @@ func (a *admission) settle(now time.Time, s Settlement) {
 	if !s.IsSent {
 		release(a.spent)
 		return
+	}
+	if a.countsFills() {
+		a.followResting(now, s)
+	} else if a.counts.Cancels > 0 {
+		a.resting.noteCancellation(a.request.Credential, s.Cancelled)
 	}
 	if s.Cancelled != nil {
 		a.ledger.NoteCancelled(a.request.Credential, s.Cancelled)

@@ -77,6 +77,7 @@ type Controls struct {
 	watcher *kv.Watcher
 	cancels *cancelCounter
 	exits   exitCounter
+	resting restingOrders
 	ledger  *ledger.Ledger
 	rules   atomic.Pointer[rules]
 	refills chan *quotaAccount // accounts that will soon need more quota
@@ -122,6 +123,7 @@ func (c *Controls) Run(ctx context.Context) error {
 	var refills, publishing sync.WaitGroup
 	publishing.Go(func() { c.cancels.run(ctx, c.cfg.Clock) })
 	publishing.Go(func() { _ = c.ledger.Run(ctx) }) // it returns only ctx's error
+	publishing.Go(func() { c.runRefunds(ctx) })
 	defer publishing.Wait()
 	refill := func(ctx context.Context, a *quotaAccount) {
 		refills.Go(func() {

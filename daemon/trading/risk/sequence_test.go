@@ -1,6 +1,7 @@
 package risk_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk"
 )
 
@@ -140,4 +142,34 @@ func TestSaleThatAwaitsTheExchangeMayBeTriedAgain(t *testing.T) {
 	e.lose(n, spot("sell", 10))
 	expect(10, true)
 	expect(11, false)
+}
+
+func (e *exchange) RecentFills(_ context.Context, _ account.Filter, since time.Time) ([]trade.ListedOrder, error) {
+	return e.list(func(o *trade.ListedOrder) bool { return o.Ended && !o.Created.Before(since) })
+}
+
+func TestTurnoverCountsFillsOfFutures(t *testing.T) {
+	e, _ := openExchange(t)
+	e.upgrade()
+	n := e.node()
+	e.limit(n, risk.Limit{CountFills: true, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}})
+	bid := func(tenths int64) trade.OrderFacts {
+		return with(futures("buy", tenths), func(o *trade.OrderFacts) { o.AtMarket, o.Price = false, money.Int(100) })
+	}
+	for i := range 40 {
+		if e.wait(time.Minute); i < 20 {
+			e.cancel(n, e.rest(n, bid(25)))
+		} else { // the answer does not say how the order has ended
+			e.rest(n, bid(25)).Ended = true
+		}
+	}
+	e.wait(time.Minute)
+	half := e.rest(n, bid(40))
+	half.Filled = money.Int(2)
+	e.cancel(n, half)
+	e.cancel(n, half)
+	e.rest(n, with(bid(10), func(o *trade.OrderFacts) { o.Trigger = "110" })).Ended = true // it may have placed another order
+	e.rest(n, bid(10))
+	e.wait(time.Minute)
+	e.refuse(n, bid(61), "of which 400 is used")
 }

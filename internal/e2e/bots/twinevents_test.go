@@ -49,8 +49,6 @@ var knownFailures = []string{
 	"savings",
 	"split",
 
-	"unfilled-bids",
-
 	"option-spread",
 	"prices-down",
 	"prices-slow",

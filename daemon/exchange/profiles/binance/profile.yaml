@@ -1195,6 +1195,7 @@ account:
         reduce_only: *closes
         created: field('/time')
       cancel: {method: DELETE, url: "https://fapi.binance.com/fapi/v1/allOpenOrders?symbol={symbol}"}
+      cancel_answer: {row: "", order: {<<: *um_market, ended: "is('/status', 'CANCELED')", skip: "not(all(eq(path, '/fapi/v1/order'), has('/executedQty')))"}}
       history:
         url: https://fapi.binance.com/fapi/v1/allOrders?symbol={symbol}&startTime={since_ms}&limit=1000
         limit: 1000
@@ -1221,6 +1222,7 @@ account:
       most_symbols: *most_contracts
       order: *futures_order
       cancel: {method: DELETE, url: "https://dapi.binance.com/dapi/v1/allOpenOrders?symbol={symbol}"}
+      cancel_answer: {row: "", order: {ended: "is('/status', 'CANCELED')", skip: "not(all(eq(path, '/dapi/v1/order'), has('/executedQty')))"}}
   not_covered: [options, portfolio margin, convert orders, orders for shares, custodial orders, auto-invest plans, grid bots]
   # A margin account has balances of coins, and no position in a symbol. A short position has a negative amount, in hedge mode too.
   positions:
