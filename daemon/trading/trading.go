@@ -74,7 +74,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	// The order path asks the limits and the dead-man switches, and both send their own requests through it. So they reach it through t.
 	t.Risk = risk.New(risk.Config{
 		DB: n.DB, Current: n.Access.CheckNodeCurrent, CheckClock: n.Access.CheckClock, ClockOffset: n.Cluster.ClockOffset,
-		Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
+		Log: n.Access.Audit, Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
 		CheckTimers: t.checkTimers, IsLeader: leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
 	})
 	t.deadMan = deadman.New(deadman.Config{

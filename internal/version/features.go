@@ -60,6 +60,10 @@ const ExitLeeway = "exit-leeway"
 // forget what their sales have overdrawn, so the feature is not reversible.
 const CreditOrders = "credit-orders"
 
+// CrashRefunds is the feature for noting what each process has reserved of a turnover, so that a node can give the unused part back after a
+// crash. Earlier releases would drop these notes. Like the turnover that counts fills, the feature is not reversible.
+const CrashRefunds = "crash-refunds"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -78,4 +82,5 @@ var features = []Feature{
 	{Name: ProfileKeys, Release: "0.3.0"},
 	{Name: ExitLeeway, Release: "0.3.0"},
 	{Name: CreditOrders, Release: "0.3.0"},
+	{Name: CrashRefunds, Release: "0.3.0"},
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/core/audit"
 	"warder/daemon/exchange/money"
 	"warder/keystore/kv"
 )
@@ -30,6 +31,9 @@ type quotaAccount struct {
 	order string // from orderFingerprint, or empty
 	node  string
 	db    *kv.DB
+	// process and log say where what the account spends can be read after a crash. log can be nil.
+	process string
+	log     *audit.Log
 
 	isRefilling atomic.Bool // a refill was requested and has not ended
 
@@ -238,6 +242,9 @@ func (a *quotaAccount) prepareUsageUpdate(tx *kv.Tx, sum orderTotals, now time.T
 	}
 	if len(t.reserved)+len(t.returned) == 0 {
 		return nil, nil
+	}
+	if err := a.noteHeld(tx, t, &limit, u, now); err != nil {
+		return nil, err
 	}
 	u.Last[a.node] = t.id
 	t.record, err = json.Marshal(u)

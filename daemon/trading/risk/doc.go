@@ -22,7 +22,8 @@
 // A counter with a limit ([kv.Tx.Add]) would be simpler. But after a lost answer, a node could not find out whether its reservation was made.
 // So every lost answer would use up a part of the limit.
 //
-// If a node dies, what it had reserved counts as spent until the window ends. If a node does not learn whether a reservation was made, it
+// If a node dies, what it had reserved counts as spent until the window ends. If turnover counts fills, the node's next process gives back
+// what its audit log does not show as spent. If a node does not learn whether a reservation was made, it
 // finds out before the next one: the record names the last transaction of each node. A node returns what it has not used for a few seconds.
 //
 // Windows begin at full seconds, minutes, hours and days in UTC. A node whose clock differs from the others' by more than a quarter of a

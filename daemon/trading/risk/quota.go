@@ -144,6 +144,7 @@ func (c *Controls) getOrAddAccount(key accountKey) *quotaAccount {
 	a := c.accounts[key]
 	if a == nil {
 		a = newQuotaAccount(key, c.cfg.Node, c.cfg.DB)
+		a.process, a.log = c.process, c.cfg.Log
 		c.accounts[key] = a
 	}
 	return a

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/core/audit"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
@@ -65,23 +66,27 @@ type Config struct {
 	CheckTimers func(context.Context, credential.Handle, []accountspec.Timer) error
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
 	IsLeader func() bool
-	Watcher  Watcher // may be nil
-	Node     string  // this node's name
-	Clock    func() time.Time
-	Logger   *slog.Logger
+	// Log, if set, is the audit log in which the caller records the results of [Summarize].
+	Log     *audit.Log
+	Watcher Watcher // may be nil
+	Node    string  // this node's name
+	Clock   func() time.Time
+	Logger  *slog.Logger
 }
 
 // Controls enforces the cluster's trading halts and limits on one node. It is safe for concurrent use.
 type Controls struct {
-	cfg     Config
-	watcher *kv.Watcher
-	cancels *cancelCounter
-	exits   exitCounter
-	resting restingOrders
-	ledger  *ledger.Ledger
-	rules   atomic.Pointer[rules]
-	refills chan *quotaAccount // accounts that will soon need more quota
-	reload  sync.Mutex         // held by Reload, so that older rules never replace newer ones
+	cfg      Config
+	process  string // random
+	logStart uint64 // the size of the audit log when the process began
+	watcher  *kv.Watcher
+	cancels  *cancelCounter
+	exits    exitCounter
+	resting  restingOrders
+	ledger   *ledger.Ledger
+	rules    atomic.Pointer[rules]
+	refills  chan *quotaAccount // accounts that will soon need more quota
+	reload   sync.Mutex         // held by Reload, so that older rules never replace newer ones
 
 	mu       sync.Mutex
 	accounts map[accountKey]*quotaAccount // guarded by mu
@@ -99,6 +104,9 @@ type rules struct {
 func New(cfg Config) *Controls {
 	c := &Controls{cfg: cfg, watcher: cfg.DB.Watch(kv.K(haltPrefix), kv.K(limitPrefix), upgrade.StateKey()), refills: make(chan *quotaAccount, 64), accounts: map[accountKey]*quotaAccount{}}
 	c.cancels = &cancelCounter{db: cfg.DB, id: rand.Text(), byOwner: map[limitScope]localCounts{}}
+	if c.process = rand.Text(); cfg.Log != nil {
+		c.logStart = cfg.Log.Size()
+	}
 	c.ledger = c.newLedger()
 	c.rules.Store(&rules{err: errors.New("the halts and limits are not loaded yet")})
 	return c
@@ -124,6 +132,7 @@ func (c *Controls) Run(ctx context.Context) error {
 	publishing.Go(func() { c.cancels.run(ctx, c.cfg.Clock) })
 	publishing.Go(func() { _ = c.ledger.Run(ctx) }) // it returns only ctx's error
 	publishing.Go(func() { c.runRefunds(ctx) })
+	publishing.Go(func() { c.awaitCrashedQuota(ctx) })
 	defer publishing.Wait()
 	refill := func(ctx context.Context, a *quotaAccount) {
 		refills.Go(func() {

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 )
 
 // refusalError is a refusal by a halt or a limit, with a short form for the audit log.
@@ -23,7 +25,16 @@ func Summarize(used Reservation, err error) string {
 	if used.NeedsExitFlag() {
 		return strings.TrimSuffix("sent with the exchange's flag for exits, "+used.summarizeLimits(), ", ")
 	}
-	return used.summarizeLimits()
+	if used.admission == nil || !used.countsFills() {
+		return used.summarizeLimits()
+	}
+	var value money.Amount
+	for i := range used.orders {
+		if o := &used.orders[i]; o.Effect == trade.Increases {
+			value = value.Add(o.Notional)
+		}
+	}
+	return used.summarizeLimits() + countsMarker + value.String()
 }
 
 func (r Reservation) summarizeLimits() string {

@@ -29,6 +29,8 @@ type usage struct {
 	Reserved map[Rate]map[int64]money.Amount `json:"reserved"` // by the windows' numbers
 	// Last holds the ID of each node's last transaction. After a lost reply, a node reads it to learn whether the transaction committed.
 	Last map[string]string `json:"last"`
+	// Held is by the random ID of a process. It needs the feature [version.CrashRefunds].
+	Held map[string]heldQuota `json:"held,omitempty"`
 	// Listing is the latest total of the broker's open orders, if the limit has the rate OpenExposure.
 	Listing openOrdersTotal `json:"listing,omitzero"`
 
@@ -58,6 +60,9 @@ func readUsage(tx *kv.Tx, key kv.Key) (*usage, error) {
 	}
 	if u.Last == nil {
 		u.Last = map[string]string{}
+	}
+	if u.Held == nil {
+		u.Held = map[string]heldQuota{}
 	}
 	return u, nil
 }

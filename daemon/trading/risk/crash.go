@@ -1,0 +1,152 @@
+package risk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"warder/api/verify"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/money"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// countsMarker precedes the value of a request's entries in its audit record, if a turnover counts fills.
+const countsMarker = "; counts "
+
+// heldQuota is the turnover that a process had reserved and not spent at its last transaction. Whatever it has spent since is in its audit
+// log from Index on, because no order leaves a node before its record is on disk.
+type heldQuota struct {
+	Log     string       `json:"log"` // its origin
+	Index   uint64       `json:"index"`
+	Windows []heldWindow `json:"windows"`
+}
+
+type heldWindow struct {
+	Rate   Rate         `json:"rate"`
+	Number int64        `json:"number"`
+	Left   money.Amount `json:"left"`
+}
+
+// noteHeld writes into the usage record what this process will hold after a transaction. It drops the notes whose windows have ended.
+func (a *quotaAccount) noteHeld(tx *kv.Tx, t *usageUpdate, l *Limit, u *usage, now time.Time) error {
+	maps.DeleteFunc(u.Held, func(process string, h heldQuota) bool { return process == a.process || !h.isCurrent(now) })
+	if !l.CountFills || a.log == nil || a.log.Mode() != audit.Durable {
+		return nil
+	}
+	if isEnabled, err := upgrade.Enabled(tx, version.CrashRefunds); err != nil || !isEnabled {
+		return err
+	}
+	held := heldQuota{Log: a.log.Origin().String(), Index: a.log.Size()} // first, so that an order is subtracted twice rather than never
+	left := maps.Clone(t.reserved)
+	a.mu.Lock()
+	for s, p := range a.parts {
+		left[s] = left[s].Add(p.left).Add(p.surplus).Sub(t.returned[s])
+	}
+	a.mu.Unlock()
+	for s, amount := range left {
+		if s.rate.isTurnover() && amount.Sign() > 0 {
+			held.Windows = append(held.Windows, heldWindow{s.rate, s.number, amount})
+		}
+	}
+	if len(held.Windows) > 0 {
+		u.Held[a.process] = held
+	}
+	return nil
+}
+
+func (h *heldQuota) isCurrent(now time.Time) bool {
+	for _, w := range h.Windows {
+		if (rateWindow{w.Rate, w.Number}).end().After(now) {
+			return true
+		}
+	}
+	return false
+}
+
+// ReturnCrashedQuota gives back the turnover that earlier processes of this node have reserved and not spent. [Controls.Run] calls it.
+func (c *Controls) ReturnCrashedQuota(ctx context.Context) error {
+	current, err := c.currentRules(ctx)
+	if err != nil || c.cfg.Log == nil {
+		return err
+	}
+	for scope := range current.limits {
+		var u *usage
+		if err := c.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) { u, err = readUsage(tx, scope.key(usagePrefix)); return err }); err != nil {
+			return err
+		}
+		for process, held := range u.Held {
+			if process != c.process && held.Log == c.cfg.Log.Origin().String() && held.Index <= c.logStart && held.isCurrent(c.cfg.Clock()) {
+				err = errors.Join(err, c.returnHeld(ctx, scope, process, held.Index))
+			}
+		}
+	}
+	return err
+}
+
+func (c *Controls) returnHeld(ctx context.Context, scope limitScope, process string, from uint64) error {
+	spent, err := c.spentSince(ctx, scope, from)
+	if errors.Is(err, audit.ErrDeleted) { // the reservation stays spent
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("read what the node had spent of the limit of %s: %w", scope, err)
+	}
+	return c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		u, err := readUsage(tx, scope.key(usagePrefix))
+		if err != nil || u.Held[process].Log == "" || u.Held[process].Index != from {
+			return err
+		}
+		for _, w := range u.Held[process].Windows {
+			if s := (rateWindow{w.Rate, w.Number}); spent.Less(w.Left) && !u.hasDroppedWindow(s) {
+				u.add(s, spent.Sub(w.Left))
+			}
+		}
+		delete(u.Held, process)
+		return kvjson.Put(tx, scope.key(usagePrefix), u)
+	})
+}
+
+// spentSince returns the value of the entries that earlier processes have admitted under a limit, from an index of the audit log on.
+func (c *Controls) spentSince(ctx context.Context, scope limitScope, from uint64) (spent money.Amount, err error) {
+	for entry, err := range c.cfg.Log.Range(from, c.logStart) {
+		var r verify.Record
+		if err == nil {
+			err = errors.Join(ctx.Err(), r.UnmarshalBinary(entry.Leaf))
+		}
+		if err != nil {
+			return spent, err
+		}
+		if r.Decision != verify.Allow || r.Resource.Namespace != scope.credential.Namespace.String() || r.Resource.Name != scope.credential.Name.String() ||
+			scope.identity != (identity.Principal{}) && r.Principal != scope.identity.String() {
+			continue
+		}
+		for _, input := range r.Inputs {
+			if _, text, counts := strings.Cut(input.Text, countsMarker); counts && input.Name == verify.NoteLimits {
+				value, isNumber := money.ParsePlain(text)
+				if !isNumber {
+					return spent, fmt.Errorf("record %d counts %q", entry.Index, text)
+				}
+				spent = spent.Add(value)
+			}
+		}
+	}
+	return spent, nil
+}
+
+// awaitCrashedQuota calls ReturnCrashedQuota until it succeeds. It fails while the node is sealed or has no quorum.
+func (c *Controls) awaitCrashedQuota(ctx context.Context) {
+	for pause := time.Second; c.ReturnCrashedQuota(ctx) != nil; pause = min(2*pause, time.Minute) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+	}
+}
