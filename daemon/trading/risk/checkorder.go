@@ -16,7 +16,9 @@ import (
 // which the limit restricts. The order's effect decides which parts apply.
 func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	entry, err := l.checkSymbol(o)
-	if err != nil {
+	if err != nil && o.Effect == trade.Reduces {
+		return fmt.Errorf("%w; --symbols and --markets apply to exits too, and `warder halt --reduce-only` stops only entries", err)
+	} else if err != nil {
 		return err
 	}
 	switch o.Effect {
@@ -26,8 +28,8 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 		}
 		return l.checkLeverage(o)
 	case trade.Reduces:
-		if o.Kind == trade.Spot && !o.isProvedSale && l.hasMoney() {
-			return l.exceededError("this request could also sell what the bot has not bought; send an order to sell with a quantity")
+		if o.Kind == trade.Spot && !o.isProvedSale && l.hasMoney() && !l.Dedicated {
+			return l.exceededError("this request could also sell what the bot has not bought; send an order to sell with a quantity, unless an operator sets --dedicated-account")
 		}
 		return l.checkPrices(&o.OrderFacts, entry, false)
 	}
@@ -173,6 +175,8 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	switch {
 	case o.Amends && o.notOwn != nil:
 		return l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
+	case o.Kind == trade.Spot && !o.canFollow(p) && o.onlySells() && !l.Dedicated:
+		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s, unless an operator sets --dedicated-account", what, plain)
 	case o.Kind == trade.Spot && !o.canFollow(p):
 		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s without attached orders, and replace an order instead of amending it", what, plain)
 	case o.Kind == trade.Spot && o.Side == "sell": // the result of selling other coins, or of selling short, would not be counted

@@ -86,7 +86,7 @@ func addedLeverage(leverage money.Amount, positions []trade.Position, side strin
 func (o *order) describeOwnCoins() string {
 	switch e := o.notOwn; {
 	case e == nil:
-		return "the order must state a quantity of coins"
+		return "the order must state a quantity of coins, unless an operator sets --dedicated-account"
 	case e.Unread != nil:
 		return fmt.Sprintf("it has %s of %s for certain, of which open orders sell %s, and Warder cannot read its other orders: %s",
 			e.Own, o.Symbol, e.InOpenSales, e.Unread)

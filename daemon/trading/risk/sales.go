@@ -21,7 +21,7 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 	switch {
 	case isCovered && o.canFollow(p):
 		ticket = a.ledger.FollowCoveredSale(a.ledgerOrder(o, o.Side))
-	case isCovered && a.isPlainAndUnread(o):
+	case isCovered && o.onlySells(): // followSpotOrders writes its coins off
 	case o.Qty.IsZero() || !o.canFollow(p) && !a.usesCredit(o):
 		return nil
 	default:
@@ -47,6 +47,14 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		}
 	}
 	return nil
+}
+
+// onlySells reports whether a new spot order can lead to nothing but sales that do not borrow.
+func (o *order) onlySells() bool {
+	mayBuy := func(f trade.OrderFacts) bool {
+		return f.Side != "sell" || f.Borrows || f.NoValue && f.Trigger != "trailing" || len(f.Attached) > 0
+	}
+	return !o.Amends && !mayBuy(o.OrderFacts) && !slices.ContainsFunc(o.Alternatives, mayBuy)
 }
 
 // isCovered reports whether the broker itself refuses a spot sale of coins that are not the bots'.

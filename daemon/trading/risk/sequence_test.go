@@ -173,3 +173,25 @@ func TestTurnoverCountsFillsOfFutures(t *testing.T) {
 	e.wait(time.Minute)
 	e.refuse(n, bid(61), "of which 400 is used")
 }
+
+func TestDedicatedAccountAdmitsSalesThatWarderCannotFollow(t *testing.T) {
+	pair := with(spot("sell", 10), func(o *trade.OrderFacts) { o.List, o.Alternatives = "", []trade.OrderFacts{spot("sell", 10)} })
+	forMoney := with(spot("sell", 0), func(o *trade.OrderFacts) { o.QuoteQty = money.Int(100) })
+	everything := with(reducing(spot("", 0)), func(o *trade.OrderFacts) { o.List = "" })
+	for _, sale := range []trade.OrderFacts{pair, forMoney, everything} {
+		e, n := openWithLeeway(t, risk.Limit{})
+		e.trade(n, spot("buy", 10))
+		e.refuse(n, sale, "--dedicated-account")
+		e.limit(n, risk.Limit{MaxPosition: money.Int(1000), Dedicated: true})
+		e.refuse(n, with(pair, func(o *trade.OrderFacts) { o.Alternatives = []trade.OrderFacts{spot("buy", 10)} }), "cannot follow")
+		e.refuse(n, sale, "")
+	}
+}
+
+func TestRefusedExitNamesTheOperatorsChoice(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.limit(n, risk.Limit{Symbols: []string{"ETHUSDT"}, Markets: []trade.MarketKind{trade.Futures, trade.Margin}, MaxValue: money.Int(1)})
+	e.refuse(n, reducing(futures("sell", 1)), "--symbols and --markets apply to exits too")
+	e.refuse(n, with(spot("sell", 1), func(o *trade.OrderFacts) { o.Symbol, o.Kind = "ETHUSDT", trade.Margin }), "--markets allows margin")
+}
