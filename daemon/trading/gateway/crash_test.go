@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"log/slog"
 	"net/http"
 	"testing"
@@ -30,7 +31,7 @@ func TestTurnoverOfACrashedNodeReturns(t *testing.T) {
 			Log: n.access.Audit, Market: statedPrices{}, OpenAccount: n.openAccount, Clock: func() time.Time { return n.now }, Logger: slog.New(slog.DiscardHandler),
 		})
 		for range 2 {
-			if err := n.cfg.Risk.ReturnCrashedQuota(t.Context()); err != nil {
+			if err := errors.Join(n.cfg.Risk.Reload(t.Context()), n.cfg.Risk.ReturnCrashedQuota(t.Context())); err != nil {
 				t.Fatal(err)
 			}
 		}

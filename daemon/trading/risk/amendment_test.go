@@ -26,7 +26,7 @@ func TestAmendmentsAtTwoNodesShareTheBotsCoins(t *testing.T) {
 	e.refuse(one, amendment(second, 4), ownCoins)
 	e.refuse(one, amendment(first, 1), "")
 	e.refuse(one, spot("sell", 1), ownCoins) // the exchange may have refused the smaller quantity
-	e.refuse(one, amendment(e.place(spot("sell", 1)), 1), "cannot follow")
+	e.refuse(one, amendment(e.place(spot("sell", 1)), 1), ownCoins) // the owner's order
 }
 
 func TestAmendmentMustStayAnExit(t *testing.T) {

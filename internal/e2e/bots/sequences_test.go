@@ -22,6 +22,7 @@ func inMarkets(t *testing.T, isWanted func(*twinMarket) bool, test func(*testing
 	for _, m := range slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return !isWanted(m) }) {
 		t.Run(m.title, func(t *testing.T) {
 			virtualtime.Test(t, func(t *testing.T) {
+				time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC))) // exchanges write no times as early as the bubble's
 				w := newTwin(t, m)
 				w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
 				time.Sleep(roundTime)

@@ -182,7 +182,7 @@ attributes:
       ordPx: if(on('newSlOrdPx'), param('newSlOrdPx'), if(on('newTpOrdPx'), param('newTpOrdPx'), opt(param('newOrdPx'))))
     symbol: param('instId')
     qty: param('newSz')
-    price: if(is('ordPx', '-1'), '', param('ordPx'))
+    price: if(any(is('ordPx', '-1'), all(on('newOrdPx'), any(on('newSlOrdPx'), on('newTpOrdPx')))), '', param('ordPx'))
     at_market: is('ordPx', '-1')
     trigger: if(on('newSlOrdPx'), param('newSlTriggerPx'), if(on('newTpOrdPx'), param('newTpTriggerPx'), param('newTriggerPx')))
     kind: *kind_of_symbol
