@@ -26,6 +26,8 @@ func TestAmendmentsAtTwoNodesShareTheBotsCoins(t *testing.T) {
 	e.refuse(one, amendment(second, 4), ownCoins)
 	e.refuse(one, amendment(first, 1), "")
 	e.refuse(one, spot("sell", 1), ownCoins) // the exchange may have refused the smaller quantity
+	second.Ended = true
+	e.refuse(one, amendment(first, 10), "")
 	e.refuse(one, amendment(e.place(spot("sell", 1)), 1), ownCoins) // the owner's order
 }
 

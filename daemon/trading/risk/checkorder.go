@@ -180,7 +180,7 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	case o.Kind == trade.Spot && !o.canFollow(p):
 		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s without attached orders, and replace an order instead of amending it", what, plain)
 	case o.Kind == trade.Spot && o.Side == "sell": // the result of selling other coins, or of selling short, would not be counted
-		return l.refuseSale(o)
+		return l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
 	case o.Kind == trade.Spot:
 		return nil
 	case o.Kind == "" || o.Market == nil || o.Market.Kind == trade.Spot && o.Kind != trade.Margin,

@@ -30,5 +30,5 @@ func (a *admission) explainRefusal(err error) error {
 // awaitsExchange reports whether a spot sale may prove to be the bot's, once the exchange has described the bot's other orders.
 func (o *order) awaitsExchange() bool {
 	e := o.notOwn
-	return e != nil && (e.Unread != nil && !errors.Is(e.Unread, ledger.ErrOldCluster) || !e.InUnknownSales.IsZero() && !e.Own.Less(o.Qty))
+	return e != nil && (e.Unread != nil && !errors.Is(e.Unread, ledger.ErrOldCluster) || !e.InUnknownSales.IsZero())
 }

@@ -143,12 +143,3 @@ func (a *admission) checkOversold(l *Limit) error {
 	return l.exceededError("the bot has sold %s more of %s than its confirmed coins; an operator must check the account, and run: warder limit assign %s --identity %s %[2]s=QUANTITY",
 		qty, name, a.request.Credential, a.request.Principal)
 }
-
-// refuseSale returns the refusal of a sale of other coins than the bot's. If the broker has not described its orders, it shall try again.
-func (l *Limit) refuseSale(o *order) error {
-	err := l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
-	if e := o.notOwn; e != nil && (e.Unread != nil && !errors.Is(e.Unread, ledger.ErrOldCluster) || !e.InUnknownSales.IsZero()) {
-		return PassingError{err}
-	}
-	return err
-}

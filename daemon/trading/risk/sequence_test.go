@@ -139,9 +139,15 @@ func TestSaleThatAwaitsTheExchangeMayBeTriedAgain(t *testing.T) {
 	e.err = errNoReads
 	expect(10, true)
 	e.err = nil
+	expect(11, false)
 	e.lose(n, spot("sell", 10))
 	expect(10, true)
-	expect(11, false)
+	for _, isReduceOnly := range []bool{true, false} {
+		if _, err := n.Halt(t.Context(), risk.Halt{ReduceOnly: isReduceOnly, Reason: "test"}); err != nil {
+			t.Fatal(err)
+		}
+		expect(10, isReduceOnly)
+	}
 }
 
 func (e *exchange) RecentFills(_ context.Context, _ account.Filter, since time.Time) ([]trade.ListedOrder, error) {

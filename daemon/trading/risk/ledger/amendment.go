@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"context"
+	"errors"
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -62,24 +63,31 @@ func (l *Ledger) ResizeSale(ctx context.Context, o Order, withFees bool) error {
 	if sale := ownSale(b.current()); sale != nil && !sale.Qty.Less(f.Qty) {
 		return nil
 	}
-	var refusal *NotOwnError
-	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
-		refusal = &NotOwnError{InOpenSales: r.inOpenSales(o.Owner, f.Symbol)}
-		fees := zero
-		if c := r.findCoins(o.Owner, f.Symbol); c != nil {
-			if refusal.Own = c.Qty; withFees {
-				fees = c.Fees
+	store := func(*doubt) error {
+		var refusal *NotOwnError
+		err := b.update(ctx, func(_ *kv.Tx, r *record) error {
+			refusal = &NotOwnError{InOpenSales: r.inOpenSales(o.Owner, f.Symbol)}
+			fees := zero
+			if c := r.findCoins(o.Owner, f.Symbol); c != nil {
+				if refusal.Own = c.Qty; withFees {
+					fees = c.Fees
+				}
 			}
-		}
-		if sale := ownSale(r); sale != nil {
-			if more := rest(f.Qty, sale.Qty); more.IsZero() || !refusal.Own.Add(fees).Less(refusal.InOpenSales.Add(more)) {
-				sale.Qty, refusal = sale.Qty.Add(more), nil
+			if sale := ownSale(r); sale != nil {
+				if more := rest(f.Qty, sale.Qty); more.IsZero() || !refusal.Own.Add(fees).Less(refusal.InOpenSales.Add(more)) {
+					sale.Qty, refusal = sale.Qty.Add(more), nil
+				}
 			}
+			return nil
+		})
+		if err == nil && refusal != nil {
+			return refusal
 		}
-		return nil
-	})
-	if err == nil && refusal != nil {
-		return refusal
+		return err
+	}
+	err := b.sellOrAsk(ctx, o, nil, store, func(ctx context.Context) error { return b.followOrdersOf(ctx, o.Owner, f.Symbol) })
+	if errors.Is(err, ErrOldCluster) {
+		return &NotOwnError{Unread: ErrOldCluster}
 	}
 	return err
 }
