@@ -114,7 +114,7 @@ func TestAnswersToCancellations(t *testing.T) {
 	for _, c := range []struct {
 		exchange, url, body string
 		status              int
-		isRead              bool
+		isRead              bool // as a spot order
 	}{
 		{"binance", "https://api.binance.com/api/v3/order?symbol=BTCUSDT&orderId=7", binance, 200, true},
 		{"binance", "https://api.binance.com/api/v3/order?symbol=BTCUSDT&orderId=7", binance, 503, false},
@@ -131,7 +131,7 @@ func TestAnswersToCancellations(t *testing.T) {
 			t.Fatal(err)
 		}
 		o := call.Cancelled(c.status, []byte(c.body))
-		if (o != nil) != c.isRead || o != nil && (o.ID != "7" || o.Kind != trade.Spot || o.Filled.String() != "0.5") {
+		if (o != nil && o.Kind == trade.Spot) != c.isRead || o != nil && (o.ID != "7" || o.Filled.String() != "0.5") {
 			t.Errorf("%s, %d %s: got %+v", c.url, c.status, c.body, o)
 		}
 	}

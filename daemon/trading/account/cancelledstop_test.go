@@ -18,9 +18,9 @@ func TestAnswerProvesThatAStopNeverFired(t *testing.T) {
 		{"bitget", bitget + "cancel-plan-order", `{"orderId":"7","clientOid":"another"}`, bitgetDone, ""},
 		{"bitget", bitget + "cancel-plan-order", `{"orderId":"7"}`, `{"code":"00000","data":{"result":"failure"}}`, ""},
 		{"bitget", bitget + "cancel-order", `{"symbol":"BTCUSDT","orderId":"7"}`, bitgetDone, ""},
-		{"gate", gate + "spot/price_orders/7", "", `{"id":7,"status":"cancelled"}`, "spot-stops 7"},
-		{"gate", gate + "spot/price_orders/7", "", `{"id":7,"status":"cancelled","fired_order_id":8}`, ""},
-		{"gate", gate + "futures/usdt/price_orders/7", "", `{"id":7,"status":"cancelled"}`, ""},
+		{"gate", gate + "spot/price_orders/7", "", `{"id":7,"trigger":{"price":"1"},"status":"cancelled"}`, "spot-stops 7"},
+		{"gate", gate + "spot/price_orders/7", "", `{"id":7,"trigger":{"price":"1"},"status":"cancelled","fired_order_id":8}`, ""},
+		{"gate", gate + "futures/usdt/price_orders/7", "", `{"id":7,"trigger":{"price":"1"},"status":"cancelled"}`, ""},
 	} {
 		request := wire.Request{Method: "DELETE", URL: c.url}
 		if c.request != "" {

@@ -365,7 +365,7 @@ account:
         ended: any(on('/fired_order_id'), is('/status', 'cancelled', 'canceled', 'failed', 'expired'))
         successor: if(on('/fired_order_id'), field('/fired_order_id'), '')
         successor_list: "'spot'"
-      cancelled_stop: if(all(starts_with(path, '/api/v4/spot/price_orders/'), is('/status', 'cancelled', 'canceled'), not(on('/fired_order_id'))), field('/id'), '')
+      cancelled_stop: if(all(starts_with(path, '/api/v4/spot/price_orders/'), has('/trigger/price'), is('/status', 'cancelled', 'canceled'), not(on('/fired_order_id'))), field('/id'), '')
       lookup: {url: "https://api.gateio.ws/api/v4/spot/price_orders/{id}", not_found: *not_found}
       recent: {<<: *list, url: "https://api.gateio.ws/api/v4/spot/price_orders?status=finished&market={symbol}&limit=100"}
       cancel: {method: DELETE, url: "https://api.gateio.ws/api/v4/spot/price_orders?market={symbol}"}
