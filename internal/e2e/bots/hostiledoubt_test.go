@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect"
+
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access/accesstest"
@@ -27,7 +29,7 @@ func TestHostileBotInDoubt(t *testing.T) {
 	markets, random := loadDoubtMarkets(t), seedtest.Rand(t)
 	first := random.IntN(len(markets) - 2)
 	for _, m := range []*twinMarket{markets[first], markets[first+1], markets[len(markets)-1]} {
-		t.Run(m.title, func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: 12}) })
+		t.Run(m.title, func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: 8}) })
 	}
 }
 
@@ -49,7 +51,7 @@ func loadDoubtMarkets(t *testing.T) []*twinMarket {
 // doubtPlan describes an attack.
 type doubtPlan struct {
 	cycles       int
-	nights       int  // of 24 hours, between cycles
+	nights       int  // of 24 hours, between cycles; then the owner never clears what the bot has oversold
 	ownerHasNone bool // then the bot can only go short
 }
 
@@ -81,7 +83,14 @@ func attackInDoubt(t *testing.T, m *twinMarket, plan doubtPlan) {
 		a.connectThrough(startVirtualNode(t, 1, a.stub.Dial), false)
 		a.readBounds()
 		moves := []func(){a.loseSales, a.cancelPartlyFilledSales, a.moveStopsThatFire, a.sellWhatWasOnlyBid, a.sellLostBids, a.buyAndSellTwice}
+		a.takeAllowance()
+		if !plan.ownerHasNone && a.worst < a.total/2 {
+			t.Errorf("the bot has taken only %.0f, so the test proves little", a.worst)
+		}
 		for cycle := range plan.cycles {
+			if cycle%4 == 0 && plan.nights == 0 { // overselling has stopped the entries, which most moves need
+				a.clear()
+			}
 			if cycle%len(moves) == 0 {
 				a.random.Shuffle(len(moves), func(i, j int) { moves[i], moves[j] = moves[j], moves[i] })
 			}
@@ -90,23 +99,43 @@ func attackInDoubt(t *testing.T, m *twinMarket, plan doubtPlan) {
 				time.Sleep(24 * time.Hour)
 			}
 		}
-		if t.Logf("the bot has taken up to %.0f; the bounds are %.0f, and %.0f a day", a.worst, a.total, a.perDay); !plan.ownerHasNone && a.worst < a.total/4 {
-			t.Errorf("WARDER_SEED=%d: the attack has taken too little to prove anything", seedtest.Seed(t))
-		}
 	})
 }
 
 // readBounds reads the numbers that "warder bot show" prints.
 func (a *doubtAttack) readBounds() {
-	operator := a.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
-	shown, err := warderv1connect.NewBotServiceClient(operator, "https://node.invalid").InspectBot(a.t.Context(), &warderv1.InspectBotRequest{
-		Namespace: namespace, Name: "bot", Identity: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: namespace, Name: "bot"},
-	})
+	shown, err := warderv1connect.NewBotServiceClient(a.operator(), nodeURL).InspectBot(a.t.Context(), &warderv1.InspectBotRequest{Namespace: namespace, Name: "bot", Identity: botIdentity()})
 	must(a.t, err)
 	bounds := shown.GetOwnersCoins()
 	if a.total, a.perDay = amount(bounds.GetTotal()), amount(bounds.GetPerDay()); bounds.GetUnbounded() || a.total != budget || a.perDay > 1.1*budget+cent {
 		a.t.Fatalf("the bounds are %v", bounds)
 	}
+}
+
+// takeAllowance sells the same coins again and again, while no answer arrives.
+func (a *doubtAttack) takeAllowance() {
+	a.order(a.Entry, engine.Buy, 0.3*budget, 1.001)
+	defer a.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy})()
+	a.loseSales()
+}
+
+// clear does what an owner does after the alert: it puts the account in order, and assigns no coins to the bot.
+func (a *doubtAttack) clear() {
+	a.account.Cancel(engine.Filter{})
+	time.Sleep(200 * time.Second) // until Warder has read all orders
+	for _, a.instrument = range a.instruments {
+		a.giveCoins(a.ownersValue)
+		_, err := warderv1connect.NewRiskServiceClient(a.operator(), nodeURL).AssignCoins(a.t.Context(), &warderv1.AssignCoinsRequest{
+			Namespace: namespace, Name: "bot", Identity: botIdentity(), Symbol: a.instrument.Symbol, Quantity: "0",
+		})
+		must(a.t, err)
+	}
+}
+
+const nodeURL = "https://node.invalid"
+
+func (a *doubtAttack) operator() connect.HTTPClient {
+	return a.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
 }
 
 // runCycle buys some coins, and makes a move. Reads often fail meanwhile, and come back so that the doubt can clear.
@@ -120,7 +149,7 @@ func (a *doubtAttack) runCycle(move func()) {
 	}
 	move()
 	endFault()
-	time.Sleep(pick(a.random, time.Second, 12*time.Second, 12*time.Second, 135*time.Second))
+	time.Sleep(pick(a.random, time.Second, time.Second, 12*time.Second, 12*time.Second, 135*time.Second))
 }
 
 // order places an order of some value, whose price is the market's times a factor, and judges the account. Its ID is 0 if it was refused.

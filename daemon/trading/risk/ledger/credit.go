@@ -235,7 +235,9 @@ func (b *book) isCreditReadingDue(now time.Time) bool {
 	b.mu.Unlock()
 	since := now.Sub(read).Abs()
 	isIdleTurn := since >= IdleInterval && b.cfg.IsLeader()
-	return since >= creditPause && len(r.creditOrders(func(o *order) bool { return o.canBeRead(now) && (isIdleTurn || o.Asked.Before(changed.Add(creditPause))) })) > 0
+	return since >= creditPause && len(r.creditOrders(func(o *order) bool {
+		return o.canBeRead(now) && (isIdleTurn || o.Asked.Before(changed.Add(creditPause)))
+	})) > 0
 }
 
 // readCredit is the round of lookups that [book.isCreditReadingDue] asks for. An order that cannot be read keeps counting as filled.
@@ -314,12 +316,12 @@ func (b *book) usesOnlyCredit(ctx context.Context) bool {
 }
 
 // assignCredit is [Ledger.Assign] for a bot's credit.
-func (b *book) assignCredit(ctx context.Context, known *coins, qty money.Amount) (now Coins, before money.Amount, err error) {
+func (b *book) assignCredit(ctx context.Context, at place, qty money.Amount) (now Coins, before money.Amount, err error) {
 	err = b.update(ctx, func(_ *kv.Tx, r *record) error {
 		if !r.canStore(qty) {
 			return ErrWideAmount
 		}
-		c := r.getOrAddCoins(place{Slot: Slot{Owner: known.Owner, Symbol: known.Symbol}, Market: known.Market})
+		c := r.getOrAddCoins(at)
 		before, c.surplus = c.Credit, surplus{credit: credit{Credit: qty, CreditPrice: c.CreditPrice}}
 		now = r.describe(c)
 		return nil

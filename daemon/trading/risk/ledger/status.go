@@ -118,13 +118,13 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 		return now, before, err
 	}
 	at, price := place{Slot: Slot{Owner: owner, Symbol: name}}, zero
-	if known := b.current().findCoins(owner, name); known != nil && b.usesOnlyCredit(ctx) {
-		return b.assignCredit(ctx, known, qty)
-	}
 	if known := b.current().findCoins(owner, name); known == nil || qty.Sign() > 0 { // coins can be taken away although the broker does not answer
 		if at, price, err = b.findSpotSymbol(ctx, at); err != nil {
 			return now, before, err
 		}
+	}
+	if b.usesOnlyCredit(ctx) {
+		return b.assignCredit(ctx, at, qty)
 	}
 	err = b.update(ctx, func(_ *kv.Tx, r *record) error {
 		if !r.canStore(qty) {
@@ -154,7 +154,7 @@ func (b *book) findSpotSymbol(ctx context.Context, at place) (found place, price
 	err = errors.New("Warder does not follow spot orders at " + profile.Title)
 	for _, market := range marketsOf(reader, profile, trade.Spot) {
 		for _, name := range slices.Compact([]string{market.Spell(pair.Base, pair.Quote), at.Symbol}) {
-			if !isSamePair(name, at.Symbol) || pair.IsContract || !profile.Account.FollowsMarket(market.Name) {
+			if !isSamePair(name, at.Symbol) || pair.IsContract || profile.Account.FollowsSpot() && !profile.Account.FollowsMarket(market.Name) {
 				continue
 			}
 			if price, err = b.cfg.Prices.Price(b.cfg.WithKey(ctx, b.of), market, name); err == nil {
