@@ -32,6 +32,11 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 		}
 	case a.isCovered(&exit):
 		exit.isProvedSale = true
+	case !a.request.Profile.Account.FollowsSpot(): // the sale has taken its coins from the bot's credit already
+		if target.Effect != trade.Reduces || target.Qty.Less(exit.Qty) {
+			return nil
+		}
+		exit.isProvedSale = true
 	default:
 		if err := current.checkHalts(&a.request, []order{exit}); err != nil { // before the coins are reserved
 			return err

@@ -1,6 +1,7 @@
 package risk_test
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -56,5 +57,27 @@ func TestAmendmentMustStayAnExit(t *testing.T) {
 		func(o *trade.OrderFacts) { o.Attached = []trade.OrderFacts{futures("buy", 10)} },
 	} {
 		e.refuse(n, with(with(amendment(stop, 10), move), change), halted)
+	}
+}
+
+func TestSaleOnCreditCanBeAmendedButNotEnlarged(t *testing.T) {
+	e, _ := openExchange(t)
+	e.upgrade()
+	n, coinbase := e.node(), profile("coinbase")
+	e.limit(n, risk.Limit{SellInDoubt: true, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(100)}})
+	send := func(o trade.OrderFacts, id string) error {
+		o.List = ""
+		r := request(o)
+		r.Profile = coinbase
+		reserved, err := n.Reserve(t.Context(), r)
+		reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: id}})
+		return err
+	}
+	sale := &trade.ListedOrder{ID: "2"}
+	if err := errors.Join(send(spot("buy", 10), "1"), send(spot("sell", 10), sale.ID), send(amendment(sale, 10), "")); err != nil {
+		t.Fatal(err)
+	}
+	if err := send(amendment(sale, 11), ""); !errors.Is(err, risk.ErrLimit) {
+		t.Errorf("a larger sale got %v", err)
 	}
 }

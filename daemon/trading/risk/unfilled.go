@@ -1,6 +1,7 @@
 package risk
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -42,25 +43,26 @@ type restingAccount struct {
 
 // restingRequest has the entries of one request. The answer to a batch does not say which ID belongs to which order.
 type restingRequest struct {
-	orders []trade.OrderFacts
-	sent   time.Time
-	refund func(unfilled money.Amount)
+	orders  []trade.OrderFacts
+	isBatch bool
+	sent    time.Time
+	refund  func(unfilled money.Amount)
 }
 
 // followResting notes the futures entries that the broker has accepted. A stop can end without a fill and still place an order, so it
 // counts in full, like an amendment.
 func (a *admission) followResting(now time.Time, s Settlement) {
-	r := &restingRequest{sent: now}
+	r := &restingRequest{sent: now, isBatch: len(a.orders) > 1}
 	for i := range a.orders {
-		o := &a.orders[i]
-		if o.Effect == trade.Reduces {
+		o := a.orders[i].OrderFacts
+		if o.List = cmp.Or(o.List, a.request.Profile.Account.UnfilledList()); o.Effect == trade.Reduces {
 			continue
 		}
 		if o.Kind != trade.Futures || o.Amends || o.Trigger != "" || len(o.Alternatives) > 0 || o.List == "" {
 			return // the end of such an order must not pass for that of another one in its batch
 		}
 		if !o.AtMarket {
-			r.orders = append(r.orders, o.OrderFacts)
+			r.orders = append(r.orders, o)
 		}
 	}
 	if len(r.orders) == 0 {
@@ -96,7 +98,7 @@ func (s *restingOrders) noteEnded(of credential.Handle, listed ...trade.ListedOr
 		}
 		at := slices.IndexFunc(r.orders, func(sent trade.OrderFacts) bool {
 			return sent.List == o.List && symbol.Key(sent.Symbol) == symbol.Key(o.Symbol) && sent.Side == o.Side && sent.Qty == o.Qty &&
-				sent.Price == o.Price && o.Effect == trade.Increases
+				(!r.isBatch || sent.Price == o.Price) && o.Effect == trade.Increases
 		})
 		if delete(resting.byID, o.ID); at < 0 {
 			continue

@@ -71,7 +71,13 @@ attributes:
     no_value: all(not(is('side', 'BUY')), empty(opt(part(param('product_id'), '-', '2'))), any(on('attached_order_configuration/*/limit_price'), on('attached_order_configuration/*/stop_trigger_price')))
     parts:
       - {role: attached, attributes: "attached_order_configuration{bracket}"}
-  edit: {qty: param('size'), price: param('price'), amends: yes}
+  edit:
+    qty: param('size')
+    price: param('price')
+    trigger: param('stop_price')
+    trigger_when: "'unknown'"
+    amends: yes
+    amended_id: if(eq(count('attached_order_configuration'), '0'), param('order_id'), '')
   # Without a size, the whole position is closed.
   close: {symbol: param('product_id'), qty: param('size'), kind: "'futures'"}
   symbol: {symbol: "param('product_id', 'product_ids', 'currency')"}

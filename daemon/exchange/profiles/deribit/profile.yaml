@@ -212,6 +212,20 @@ endpoints:
       private/get_cancel_on_disconnect]
     class: read
     params: "+message params{*}"
+account:
+  unfilled:
+    market: all
+    order:
+      id: field('/order_id')
+      symbol: field('/instrument_name')
+      kind: if(contains('/instrument_name', '-'), if(empty(opt(part(field('/instrument_name'), '-', '2'))), 'futures', 'options'), 'spot')
+      side: field('/direction')
+      qty: number('/amount')
+      filled: number('/filled_amount')
+      reduce_only: on('/reduce_only')
+      ended: is('/order_state', 'filled', 'cancelled', 'rejected')
+    lookup: {url: "https://www.deribit.com/api/v2/private/get_order_state?order_id={id}", row: /result, not_found: "is('/error/code', '10004')"}
+    cancel_answer: {row: /result, order: {skip: "not(has('/order_state'))"}}
 refusals: [{status: 400, body: '{"jsonrpc":"2.0","error":{"code":13021,"message":"forbidden","data":{"reason":"{message}"}}}'}]
 redact: [access_token, refresh_token, client_secret]
 test_fields: {deribit: {api_key: apiKey, secret: secret}}
