@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -40,8 +41,11 @@ func (l *Ledger) RefreshExits(ctx context.Context, of credential.Handle, name st
 		open, err := reader.OpenOrders(ctx, filter)
 		for i := range open {
 			if o := &open[i]; mayBeExit(&o.OrderFacts) {
-				if known, ok := l.AmendedExit(of, &trade.OrderFacts{AmendedID: o.ID, Symbol: o.Symbol}); ok && o.TriggerWhen == trade.WhenReached {
-					o.TriggerWhen = known.TriggerWhen // many lists do not state it
+				if known, ok := l.AmendedExit(of, &trade.OrderFacts{AmendedID: o.ID, Symbol: o.Symbol}); ok {
+					o.TriggerWhen = cmp.Or(o.TriggerWhen, known.TriggerWhen) // many lists do not state it
+					if known.Effect == trade.Reduces {                       // no list knows whose coins a sale takes
+						o.Effect = trade.Reduces
+					}
 				}
 				b.noteExit(o.ID, &o.OrderFacts)
 			}
