@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,5 +31,25 @@ func TestExitGetsAPriceFromTheExitsShare(t *testing.T) {
 			checkResult(t, "exit", price, err, 100)
 			time.Sleep(10 * time.Second)
 		}
+	})
+}
+
+func TestAPriceIsRenewedAtMostOnceASecond(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		api, m := &publicAPI{body: keyedPrices}, keyedMarket()
+		m.Ticker.Refresh = 5 * time.Second
+		prices := runPrices(t, api)
+		check := func(ctx context.Context, published string, want float64) {
+			t.Helper()
+			api.answer(strings.Replace(keyedPrices, "100", published, 1))
+			price, err := prices.Price(ctx, m, "COIN")
+			checkResult(t, "the market is at "+published, price, err, want)
+		}
+		check(t.Context(), "100", 100)
+		check(t.Context(), "90", 100)
+		check(market.WithNewPrice(t.Context()), "90", 90)
+		check(market.WithNewPrice(t.Context()), "80", 90)
+		time.Sleep(time.Second)
+		check(market.WithNewPrice(t.Context()), "80", 80)
 	})
 }

@@ -24,9 +24,10 @@ type page struct {
 
 	hasWaitingExit atomic.Bool // the next fetch is for an exit
 
-	mu     sync.Mutex
-	latest fetchResult   // guarded by mu
-	next   chan struct{} // guarded by mu; closed when the next fetch ends
+	mu      sync.Mutex
+	latest  fetchResult   // guarded by mu
+	renewed time.Time     // guarded by mu
+	next    chan struct{} // guarded by mu; closed when the next fetch ends
 }
 
 // pageKey identifies a page. The credential is empty for a public one.
@@ -114,6 +115,25 @@ func (p *page) awaitSymbolRow(ctx context.Context, symbol string) (*symbolRow, e
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%s has not answered yet", p.host)
 		}
+	}
+}
+
+// renew waits for a fetch that does not wait for the end of its pause.
+func (p *page) renew(ctx context.Context) {
+	p.mu.Lock()
+	next, isAllowed := p.next, time.Since(p.renewed) >= time.Second && p.latest.failurePause == 0
+	if isAllowed {
+		p.renewed = time.Now()
+	}
+	p.mu.Unlock()
+	if !isAllowed {
+		return
+	}
+	p.hasWaitingExit.Store(IsForExit(ctx))
+	p.askForFetch(next)
+	select {
+	case <-next:
+	case <-ctx.Done():
 	}
 }
 

@@ -57,6 +57,14 @@ func ForExit(ctx context.Context) context.Context { return context.WithValue(ctx
 // IsForExit reports whether ctx comes from [ForExit].
 func IsForExit(ctx context.Context) bool { return ctx.Value(exitKey{}) != nil }
 
+type renewKey struct{}
+
+// WithNewPrice returns a context in which a cached price is read again, because the market may just have jumped. Each page is read again
+// at most once a second.
+func WithNewPrice(ctx context.Context) context.Context {
+	return context.WithValue(ctx, renewKey{}, true)
+}
+
 type signedFetchKey struct{}
 
 // signedFetch reads prices with a credential.
@@ -165,6 +173,9 @@ func (s *Prices) lookUpSymbol(ctx context.Context, l *trade.Listing, pace refres
 		return nil, err
 	}
 	p, isNew := s.getOrAddPage(l, key, pace, fetch)
+	if !isNew && ctx.Value(renewKey{}) != nil {
+		p.renew(ctx)
+	}
 	if latest, _ := p.state(); p.isFresh(latest) { // the usual case needs no timer
 		if row := latest.rows.find(symbol); row != nil {
 			return row, nil

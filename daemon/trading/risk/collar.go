@@ -42,6 +42,10 @@ func (a *admission) checkCollar(ctx context.Context, o *trade.OrderFacts, began 
 		return stale, narrowest.checkDeviation(deviation, err)
 	}
 	stale, err := check(shortExitWait)
+	if stale == nil && err != nil { // in a crash, even a fresh price can be far off
+		ctx = market.WithNewPrice(ctx)
+		stale, err = check(longExitWait)
+	}
 	if stale == nil {
 		return err
 	}
