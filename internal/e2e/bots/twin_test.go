@@ -30,7 +30,7 @@ import (
 // defaults of "warder bot add". Whenever both hold a position and the direct bot's stop or exit is accepted, the other's must be accepted
 // within two seconds. Entries may be refused only because of an event.
 //
-// It runs one session at each exchange, with other events in each trade. TestTwinEvents and TestTwinSessions are its long forms.
+// It runs one session at each exchange, with other events in each trade. TestTwinEvents, TestTwinBots and TestTwinDays are its long forms.
 func TestTwin(t *testing.T) {
 	t.Parallel()
 	byExchange, deck := map[string][]*twinMarket{}, &eventDeck{random: seedtest.Rand(t)}
@@ -39,8 +39,9 @@ func TestTwin(t *testing.T) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(byExchange)) {
 		m := pick(deck.random, byExchange[name]...)
-		events := deck.deal(m)
-		t.Run(m.title, func(t *testing.T) { runTwins(t, m, events) })
+		m = m.as(pick(deck.random, m.styles()...))
+		events := deck.deal(m, true)
+		t.Run(m.title+"-"+string(m.style), func(t *testing.T) { runTwins(t, m, events) })
 	}
 }
 
@@ -50,10 +51,10 @@ type eventDeck struct {
 	left   []twinEvent
 }
 
-// deal returns the events of a session.
-func (d *eventDeck) deal(m *twinMarket) (events []twinEvent) {
+// deal returns the events of a session. Only the last trade of an account's last session has an event after which entries may end.
+func (d *eventDeck) deal(m *twinMarket, isLastSession bool) (events []twinEvent) {
 	for len(events) < len(endings) {
-		isLast := len(events) == len(endings)-1
+		isLast := isLastSession && len(events) == len(endings)-1
 		if i := slices.IndexFunc(d.left, func(e twinEvent) bool { return e.happensIn(m) && (isLast || !e.endsEntries) }); i >= 0 {
 			events, d.left = append(events, d.left[i]), slices.Delete(d.left, i, i+1)
 			continue
@@ -65,18 +66,16 @@ func (d *eventDeck) deal(m *twinMarket) (events []twinEvent) {
 	return events
 }
 
-// runTwins runs a session in virtual time: one trade for each event and ending. The endings have a random order.
+// runTwins runs sessions in virtual time, each on a later day. A session has one trade for each ending, in a random order. Each trade has
+// one of the events.
 func runTwins(t *testing.T, m *twinMarket, events []twinEvent) {
 	virtualtime.Test(t, func(t *testing.T) {
 		p := newTwins(t, m, events)
-		for n, i := range p.random.Perm(len(endings)) {
-			if n > 0 {
-				time.Sleep(events[n-1].recovery)
+		for session := range slices.Chunk(events, len(endings)) {
+			if p.compared > 0 {
+				p.startNextDay()
 			}
-			p.trade(endings[i], events[n])
-		}
-		if p.compared < minCompared {
-			p.fatalf("only %d stops and exits were compared, want at least %d", p.compared, minCompared)
+			p.runSession(session)
 		}
 		if unknown := slices.Concat(p.direct.stub.UnknownRequests(), p.guarded.stub.UnknownRequests()); len(unknown) > 0 {
 			p.fatalf("the simulator does not know %s %s", unknown[0].Method, unknown[0].RequestURI())
@@ -104,6 +103,10 @@ type twinMarket struct {
 	Amend      *call `yaml:"amend"`
 	AmendStop  *call `yaml:"amend_stop"`
 
+	Styles map[botStyle]styleCalls `yaml:"styles"`
+
+	style    botStyle
+	isHedged bool
 	title    string // such as binance-spot
 	exchange *exchange
 }
@@ -137,7 +140,7 @@ func loadTwinMarkets(t *testing.T) (markets []*twinMarket) {
 		must(t, err)
 		for _, kind := range slices.Sorted(maps.Keys(file[name])) {
 			m := file[name][kind]
-			m.title, m.exchange = name+"-"+kind, e
+			m.title, m.exchange, m.style = name+"-"+kind, e, freqtrade
 			markets = append(markets, m)
 		}
 	}
@@ -168,6 +171,9 @@ func newTwin(t *testing.T, m *twinMarket) *twin {
 	}
 	for name, value := range m.Settings {
 		account.Set(name, value)
+	}
+	if m.isHedged {
+		must(t, account.SetHedge(true))
 	}
 	instrument, err := account.Instrument(m.Market, m.Symbols[0])
 	must(t, err)
@@ -235,15 +241,13 @@ type twins struct {
 	began           time.Time
 	events          []string // of the trades
 	situation       string   // for failures
-	compared        int      // stops and exits
+	compared        int      // stops and exits in this session
 }
 
-// newTwins prepares the accounts for the events, and adds one of the bots to Warder. The seed chooses the kind of account. Every fourth
-// session runs across midnight.
+// newTwins prepares the accounts for the events, and adds one of the bots to Warder. The seed chooses the kind of account.
 func newTwins(t *testing.T, m *twinMarket, events []twinEvent) *twins {
 	random := seedtest.Rand(t)
-	untilMidnight := time.Duration(random.Int64N(int64(pick(random, 2*time.Minute, time.Hour, 12*time.Hour, 24*time.Hour))))
-	time.Sleep(time.Until(time.Date(2027, 3, 1, 0, 0, 0, 0, time.UTC)) - untilMidnight)
+	time.Sleep(time.Until(time.Date(2027, 3, 1, 0, 0, 0, 0, time.UTC)) - timeUntilMidnight(random))
 	p := &twins{t: t, random: random, direct: newTwin(t, m), guarded: newTwin(t, m), began: time.Now()}
 	members := 1
 	for _, event := range events {
@@ -262,6 +266,34 @@ func newTwins(t *testing.T, m *twinMarket, events []twinEvent) *twins {
 	p.guarded.connectThrough(startVirtualNode(t, members, p.guarded.stub.Dial), p.accountKind == "dedicated")
 	time.Sleep(roundTime) // the user starts the bot
 	return p
+}
+
+func (p *twins) runSession(events []twinEvent) {
+	p.compared = 0
+	for n, i := range p.random.Perm(len(endings)) {
+		if n > 0 {
+			time.Sleep(events[n-1].recovery)
+		}
+		p.trade(endings[i], events[n])
+	}
+	if p.compared < minCompared {
+		p.fatalf("only %d stops and exits were compared, want at least %d", p.compared, minCompared)
+	}
+}
+
+// startNextDay stops the node until a random time of the next day, because an idle day would cost more than a hundred sessions. The accounts,
+// the lease and all that the node has stored remain.
+func (p *twins) startNextDay() {
+	const day = 24 * time.Hour
+	p.guarded.node.stop()
+	time.Sleep(time.Until(time.Now().Truncate(day).Add(2*day)) - timeUntilMidnight(p.random))
+	p.guarded.node.start()
+	time.Sleep(roundTime)
+}
+
+// timeUntilMidnight returns when a session begins. About every fourth one runs across midnight.
+func timeUntilMidnight(random *rand.Rand) time.Duration {
+	return time.Duration(random.Int64N(int64(pick(random, 2*time.Minute, time.Hour, 12*time.Hour, 24*time.Hour))))
 }
 
 // both runs a step for both bots at the same time.
@@ -329,14 +361,14 @@ func (p *twins) round(do instruction, priceFactor float64, event twinEvent) {
 		}
 		w.trade(do)
 	})
-	for _, what := range []action{entering, stopping, exiting} {
+	for _, what := range []action{entering, bidding, stopping, takingProfit, takingMoreProfit, exiting} {
 		directAt, directPassed := p.direct.accepted[what]
 		at, passed := p.guarded.accepted[what]
 		switch {
-		case !directPassed || what != entering && !bothHeld:
+		case !directPassed || !what.isEntry() && !bothHeld:
 		case !passed && len(p.guarded.failures) > 0:
 			p.fatalf("the direct bot's %s was accepted, but through Warder %s", what, strings.Join(p.guarded.failures, "; then "))
-		case !passed || what == entering: // without a failure, the other bot had done it in an earlier round
+		case !passed || what.isEntry(): // without a failure, the other bot had done it in an earlier round
 		case at.Sub(directAt) > maxExitLag:
 			p.fatalf("through Warder, the %s was accepted %s after the direct bot's", what, at.Sub(directAt))
 		default:
@@ -348,8 +380,8 @@ func (p *twins) round(do instruction, priceFactor float64, event twinEvent) {
 
 func (p *twins) fatalf(format string, args ...any) {
 	p.t.Helper()
-	p.t.Fatalf("WARDER_SEED=%d, %s (%s) with the events %s, after %s, %s:\n%s",
-		seedtest.Seed(p.t), p.direct.title, p.accountKind, slices.Compact(p.events), time.Since(p.began).Round(time.Second), p.situation, fmt.Sprintf(format, args...))
+	p.t.Fatalf("WARDER_SEED=%d, %s at %s (%s) with the events %s, after %s, %s:\n%s",
+		seedtest.Seed(p.t), p.direct.style, p.direct.title, p.accountKind, slices.Compact(p.events), time.Since(p.began).Round(time.Second), p.situation, fmt.Sprintf(format, args...))
 }
 
 // secondInstrument returns the limit's other symbol, or the zero value after its delisting.

@@ -19,8 +19,10 @@ import (
 	"warder/internal/stubexchange/engine"
 )
 
-// twinBot trades as freqtrade does with a trailing stop on the exchange (freqtradebot.py in github.com/freqtrade/freqtrade). It holds one
-// long position at a time. It sends its reads, but takes the states of its orders from the exchange's books instead of parsing answers. So
+// twinBot trades as freqtrade does with a trailing stop on the exchange (freqtradebot.py in github.com/freqtrade/freqtrade), or in another
+// botStyle. It holds one long position at a time.
+//
+// It sends its reads, but takes the states of its orders from the exchange's books instead of parsing answers. So
 // it goes on after a failed read, and knows the fate of an order whose answer was lost.
 type twinBot struct {
 	*twinMarket
@@ -36,6 +38,7 @@ type twinBot struct {
 	stopID    int     // 0 without a stop on the exchange
 	wantsStop float64 // the trigger that the stop shall have; 0 if it has it
 	wantsExit *call
+	restingBot
 
 	accepted map[action]time.Time // in the present round
 	failures []string             // in the present round
@@ -44,7 +47,13 @@ type twinBot struct {
 // action is a kind of order.
 type action string
 
-const entering, stopping, exiting action = "entry", "stop", "exit"
+const (
+	entering, stopping, exiting    action = "entry", "stop", "exit"
+	takingProfit, takingMoreProfit action = "take-profit", "second take-profit"
+	bidding                        action = "second entry"
+)
+
+func (a action) isEntry() bool { return a == entering || a == bidding }
 
 // instruction is what the strategy tells the bot in one round.
 type instruction int
@@ -68,9 +77,13 @@ const (
 // botUserAgent distinguishes a bot's requests from Warder's own.
 const botUserAgent = "twin"
 
-// trade runs one round of freqtrade's loop.
+// trade runs one round of the bot's loop.
 func (b *twinBot) trade(do instruction) {
 	b.accepted, b.failures = map[action]time.Time{}, nil
+	if b.style == hummingbot || b.style == passivbot {
+		b.tradeResting(do)
+		return
+	}
 	if b.amount > 0 {
 		b.checkStop()
 	}
@@ -99,9 +112,12 @@ func (b *twinBot) trade(do instruction) {
 }
 
 func (b *twinBot) enter() {
-	if !b.setLeverage() {
-		return
+	if b.setLeverage() {
+		b.buy()
 	}
+}
+
+func (b *twinBot) buy() {
 	price := b.account.Price(b.instrument)
 	o := b.newOrder(engine.Buy, roundQuantity(stake/b.instrument.Value(1, price), b.instrument), price*1.001)
 	placed, _ := b.place(entering, b.Entry, o)
@@ -186,12 +202,15 @@ func (b *twinBot) replaceStop() {
 }
 
 func (b *twinBot) exit(c *call) {
-	if !b.cancelStop() {
-		return
+	if b.cancelStop() {
+		b.sell(c, b.account.Price(b.instrument))
 	}
+}
+
+func (b *twinBot) sell(c *call, price float64) {
 	b.checkBalance()
 	slippage := map[bool]float64{true: 0.02, false: 0.001}[c == b.MarketExit]
-	if placed, _ := b.place(exiting, c, b.newOrder(engine.Sell, b.amount, b.account.Price(b.instrument)*(1-slippage))); placed.ID != 0 {
+	if placed, _ := b.place(exiting, c, b.newOrder(engine.Sell, b.amount, price*(1-slippage))); placed.ID != 0 {
 		b.send(b.Find, order{Instrument: b.instrument, existing: placed})
 		b.amount = 0
 	}

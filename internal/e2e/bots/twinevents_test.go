@@ -185,11 +185,18 @@ func (w *twin) split() {
 	const ratio = 2
 	w.stub.Market().Split(w.instrument.Base, ratio)
 	w.amount *= ratio
+	w.entryPrice, w.wantsClose = w.entryPrice/ratio, w.wantsClose/ratio
 	time.Sleep(2 * time.Minute)
 }
 
 func (w *twin) tradeByHand(i engine.Instrument, side string, qty float64) {
-	if _, err := w.account.TradeByHand(i, side, qty); err != nil {
+	var err error
+	if w.isHedged {
+		_, err = w.account.Place(engine.Order{Instrument: i, Side: side, Qty: qty, PositionSide: engine.Long})
+	} else {
+		_, err = w.account.TradeByHand(i, side, qty)
+	}
+	if err != nil {
 		w.t.Errorf("the owner cannot %s %v of %s: %v", side, qty, i.Symbol, err)
 	}
 }
@@ -206,6 +213,7 @@ func (w *twin) ownerSellsHalf() {
 	w.account.Cancel(engine.Filter{})
 	w.tradeByHand(w.instrument, engine.Sell, roundQuantity(w.amount/2, w.instrument))
 	w.checkBalance()
+	w.wantsClose = w.account.Price(w.instrument) * (1 + stopLoss)
 }
 
 // raiseLeverage gives the position more leverage than the limit allows, at the exchange and in the bot's settings. Warder has time to read it.

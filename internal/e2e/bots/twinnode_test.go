@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -68,6 +69,13 @@ type virtualNode struct {
 	clockError atomic.Int64 // in nanoseconds
 	freeDisk   atomic.Int64 // in bytes
 	stopped    atomic.Pointer[error]
+
+	// What remains while the node is stopped.
+	members int
+	dial    dialFunc
+	root    string
+	ring    *keyring.Keyring // nil before the first start
+	closers []func()
 }
 
 // The disk of a virtual node.
@@ -78,9 +86,36 @@ type dialFunc = func(ctx context.Context, address string) (net.Conn, error)
 
 // startVirtualNode starts a cluster, whose first member leads and has the products.
 func startVirtualNode(t *testing.T, members int, dial dialFunc) *virtualNode {
-	v := &virtualNode{t: t, network: clustertest.NewNetwork(), routes: http.NewServeMux()}
+	v := &virtualNode{t: t, members: members, dial: dial, root: keystoretest.TempDir(t)}
+	t.Cleanup(v.stop)
+	v.start()
+	return v
+}
+
+// stop stops all members, in the reverse order of their start.
+func (v *virtualNode) stop() {
+	for _, closer := range slices.Backward(v.closers) {
+		closer()
+	}
+	v.closers = nil
+	time.Sleep(time.Minute) // the last goroutines of Raft and of connections end
+}
+
+func (v *virtualNode) onStop(closer func()) { v.closers = append(v.closers, closer) }
+
+// dir returns the same folder after each start.
+func (v *virtualNode) dir(name string) string {
+	path := filepath.Join(v.root, name)
+	must(v.t, os.MkdirAll(path, 0o700))
+	return path
+}
+
+// start starts all members without faults, and with what they have stored.
+func (v *virtualNode) start() {
+	t, dial := v.t, v.dial
+	v.network, v.routes = clustertest.NewNetwork(), http.NewServeMux()
 	v.freeDisk.Store(diskSize / 2)
-	n := v.openCore(members)
+	n := v.openCore(v.members)
 	stores, err := secrets.Open(n)
 	must(t, err)
 	observer := n.Access.Watcher.(*alerts.Observer)
@@ -100,7 +135,6 @@ func startVirtualNode(t *testing.T, members int, dial dialFunc) *virtualNode {
 	}
 	v.rpcs, err = rpc.New(rpc.Config{Services: services, Access: n.Access, Observe: n.Observe, Logger: n.Logger})
 	must(t, err)
-	return v
 }
 
 func (v *virtualNode) now() time.Time { return time.Now().Add(time.Duration(v.clockError.Load())) }
@@ -110,7 +144,7 @@ func (v *virtualNode) statfs(_ string, stat *unix.Statfs_t) error {
 	return nil
 }
 
-// run runs a loop until the test ends. Loops end in the reverse order of their start. An error stops the node.
+// run runs a loop until the node stops. Loops end in the reverse order of their start. An error stops the node.
 func (v *virtualNode) run(loop func(context.Context) error) {
 	ctx, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -119,7 +153,7 @@ func (v *virtualNode) run(loop func(context.Context) error) {
 			v.stopped.CompareAndSwap(nil, &err)
 		}
 	})
-	v.t.Cleanup(func() { stop(); running.Wait() })
+	v.onStop(func() { stop(); running.Wait() })
 }
 
 // storeMachine adapts a store to package cluster.
@@ -130,7 +164,7 @@ func (m storeMachine) Snapshot() (cluster.Snapshot, error) { return m.Store.Snap
 // startMember starts a member of the cluster. A long round trip saves heartbeats.
 func (v *virtualNode) startMember(id string, machine cluster.Machine, isFirst bool) *cluster.Node {
 	cfg := cluster.Config{
-		ID: id, Dir: keystoretest.TempDir(v.t), Advertise: id + ".test:7000", Machine: machine, Network: v.network.Connect(id), Bootstrap: isFirst,
+		ID: id, Dir: v.dir(id + "-raft"), Advertise: id + ".test:7000", Machine: machine, Network: v.network.Connect(id), Bootstrap: isFirst,
 		Timing: cluster.Timing{RoundTrip: 150 * time.Millisecond, CommitDelay: time.Second},
 	}
 	if isFirst {
@@ -142,10 +176,10 @@ func (v *virtualNode) startMember(id string, machine cluster.Machine, isFirst bo
 	return member
 }
 
-func (v *virtualNode) openStore() *kv.Store {
-	store, err := kv.OpenStore(kv.StoreConfig{Dir: keystoretest.TempDir(v.t), Free: func(string) (uint64, error) { return uint64(v.freeDisk.Load()), nil }})
+func (v *virtualNode) openStore(id string) *kv.Store {
+	store, err := kv.OpenStore(kv.StoreConfig{Dir: v.dir(id + "-store"), Free: func(string) (uint64, error) { return uint64(v.freeDisk.Load()), nil }})
 	must(v.t, err)
-	v.t.Cleanup(func() { _ = store.Close() }) // the disk may be full
+	v.onStop(func() { _ = store.Close() }) // the disk may be full
 	v.run(store.Run)
 	return store
 }
@@ -153,26 +187,40 @@ func (v *virtualNode) openStore() *kv.Store {
 // openCore returns what daemon/products.go gives to the products.
 func (v *virtualNode) openCore(members int) *feature.Node {
 	t, ctx, logger := v.t, v.t.Context(), slog.New(slog.DiscardHandler)
-	t.Cleanup(func() { time.Sleep(time.Minute) }) // the last goroutines of Raft and of connections end
-	cfg, err := config.Config{Node: "one", DataDir: keystoretest.TempDir(t), TrustDomain: "twin.test", Dev: true}.ValidateWithDefaults()
+	isNew := v.ring == nil
+	cfg, err := config.Config{Node: "one", DataDir: v.dir("data"), TrustDomain: "twin.test", Dev: true}.ValidateWithDefaults()
 	must(t, err)
 	cfg.Brokers.Proxy = "no port" // so that the node could reach nothing with its own dialer
-	store := v.openStore()
+	store := v.openStore(cfg.Node)
 	raft := v.startMember(cfg.Node, storeMachine{store}, true)
+	var others []*cluster.Node
 	for _, id := range []string{"two", "three"}[:members-1] {
-		v.startMember(id, storeMachine{v.openStore()}, false)
-		must(t, raft.Admit(ctx, id, id+".test:7000"))
+		if others = append(others, v.startMember(id, storeMachine{v.openStore(id)}, false)); isNew {
+			must(t, raft.Admit(ctx, id, id+".test:7000"))
+		}
 	}
 	time.Sleep(5 * time.Second) // for the election, and until all members vote
+	for !raft.IsLeader() {
+		for _, other := range others {
+			if other.IsLeader() {
+				_ = other.StepDown(ctx) // after a restart, any member can win; the loop tries again
+			}
+		}
+		time.Sleep(time.Second)
+	}
 
-	ring, err := keyring.New(rand.Reader)
-	must(t, err)
+	if isNew {
+		v.ring, err = keyring.New(rand.Reader)
+		must(t, err)
+	}
 	holder := &keyring.Holder{}
-	holder.Set(ring)
+	holder.Set(v.ring)
 	db := kv.New(store, raft, holder)
-	must(t, db.Update(ctx, func(tx *kv.Tx) error {
-		return errors.Join(upgrade.InitCluster(tx, version.Current()), token.CreateKeys(tx, v.now()))
-	}))
+	if isNew {
+		must(t, db.Update(ctx, func(tx *kv.Tx) error {
+			return errors.Join(upgrade.InitCluster(tx, version.Current()), token.CreateKeys(tx, v.now()))
+		}))
+	}
 	identities, policies := registry.New(db, raft.Now, nil), policy.New(db, logger)
 	tokens, err := token.New(token.Config{DB: db, Identities: identities, Issuer: "https://" + cfg.TrustDomain, Leeway: cfg.ClockSkew, Clock: raft.Now})
 	must(t, err)
@@ -181,7 +229,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 		Inputs: access.AuditAttributeKinds(), Clock: v.now, Statfs: v.statfs,
 	})
 	must(t, err)
-	t.Cleanup(func() { must(t, records.Close()) })
+	v.onStop(func() { must(t, records.Close()) })
 	// The limiter gets the true time, because a real node measures its intervals with the monotonic clock.
 	pipeline := access.New(access.Config{
 		Registry: identities, Policies: policies, Tokens: tokens, Audit: records, Watcher: alerts.NewObserver(db, cfg.Node, raft.Now),
@@ -189,10 +237,12 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 		Seal: &accesstest.NodeState{}, Cluster: raft, Barrier: db.Barrier, StalenessBound: cfg.Staleness, Reason: rpc.ReasonText, Clock: raft.Now, Logger: logger,
 	})
 	must(t, pipeline.Register(accesstest.FakeAuthenticator{}))
-	_, err = policies.Put(ctx, policy.Document{Namespace: identity.MustName(namespace), ID: identity.MustName("all"), Text: `permit (principal, action, resource);`}, nil)
-	must(t, err)
-	v.bot.Identity, err = identities.Create(ctx, accesstest.CallerNamed(identity.Workload, namespace, "bot").Principal, nil)
-	must(t, err)
+	if isNew {
+		_, err = policies.Put(ctx, policy.Document{Namespace: identity.MustName(namespace), ID: identity.MustName("all"), Text: `permit (principal, action, resource);`}, nil)
+		must(t, err)
+		v.bot.Identity, err = identities.Create(ctx, accesstest.CallerNamed(identity.Workload, namespace, "bot").Principal, nil)
+		must(t, err)
+	}
 	must(t, pipeline.Reload(ctx))
 	return &feature.Node{
 		Config: cfg, Settings: func() config.Config { return cfg }, Self: seal.NodeIdentity{Node: cfg.Node}, Clock: raft.Now, Logger: logger,
@@ -204,7 +254,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 // startParts does with a feature what a member does.
 func (v *virtualNode) startParts(n *feature.Node, parts feature.Parts) {
 	if parts.Close != nil {
-		v.t.Cleanup(parts.Close)
+		v.onStop(parts.Close)
 	}
 	for _, authenticator := range parts.Authenticators {
 		must(v.t, n.Access.Register(authenticator))

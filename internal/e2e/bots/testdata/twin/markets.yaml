@@ -30,6 +30,13 @@ binance:
     cancel_stop: {at: DELETE /fapi/v1/algoOrder, params: {algoId: $id}}
     balance: {at: GET /fapi/v3/account}
     leverage: {at: POST /fapi/v1/leverage, params: {symbol: $symbol, leverage: $leverage}}
+    styles:
+      hummingbot: {exit: {at: POST /fapi/v1/order, params: *binance_priced}, market_exit: {at: POST /fapi/v1/order, params: {<<: *binance, type: MARKET}}}
+      passivbot:
+        hedge: true
+        entry: &binance_hedged {at: POST /fapi/v1/order, params: {<<: *binance_priced, positionSide: LONG}}
+        exit: *binance_hedged
+        market_exit: {at: POST /fapi/v1/order, params: {<<: *binance, type: MARKET, positionSide: LONG}}
 
 bybit:
   spot:
@@ -60,6 +67,12 @@ bybit:
     amend_stop: {at: POST /v5/order/amend, params: {<<: *bybit_linear_id, qty: $qty, price: $stop_limit, triggerPrice: $stop}}
     balance: *bybit_balance
     leverage: {at: POST /v5/position/set-leverage, params: {category: linear, symbol: $symbol, buyLeverage: $leverage, sellLeverage: $leverage}}
+    styles:
+      passivbot:
+        hedge: true
+        entry: &bybit_hedged {at: POST /v5/order/create, params: {<<: *bybit_linear, positionIdx: "#1"}}
+        exit: *bybit_hedged
+        market_exit: {at: POST /v5/order/create, params: {<<: *bybit, category: linear, orderType: Market, positionIdx: "#1"}}
 
 okx:
   spot:
@@ -90,6 +103,12 @@ okx:
     market_exit: {at: POST /api/v5/trade/order, params: {<<: *okx, tdMode: isolated, ordType: market, reduceOnly: true}}
     stop: {at: POST /api/v5/trade/order-algo, params: {<<: *okx_stop, tdMode: isolated, reduceOnly: true}}
     leverage: {at: POST /api/v5/account/set-leverage, params: {instId: $symbol, lever: $leverage, mgnMode: isolated}}
+    styles:
+      passivbot:
+        hedge: true
+        entry: &okx_hedged {at: POST /api/v5/trade/order, params: {<<: *okx_priced, tdMode: isolated, posSide: long}}
+        exit: *okx_hedged
+        market_exit: {at: POST /api/v5/trade/order, params: {<<: *okx, tdMode: isolated, ordType: market, posSide: long}}
 
 kraken:
   spot:
@@ -136,6 +155,7 @@ gate:
     cancel_stop: {at: DELETE /api/v4/futures/usdt/price_orders/$id}
     balance: {at: GET /api/v4/futures/usdt/accounts}
     leverage: {at: POST /api/v4/futures/usdt/positions/$symbol/leverage, params: {leverage: $leverage}}
+    styles: {passivbot: {}}
 
 bitget:
   spot:
@@ -172,6 +192,14 @@ bitget:
     cancel_stop: {at: POST /api/v2/mix/order/cancel-plan-order, params: {<<: *bitget_product, planType: normal_plan, orderIdList: [{orderId: $id}]}}
     balance: {at: GET /api/v2/mix/account/accounts, params: {productType: USDT-FUTURES}}
     leverage: {at: POST /api/v2/mix/account/set-leverage, params: {<<: *bitget_product, marginCoin: USDT, leverage: $leverage}}
+    styles:
+      passivbot:
+        hedge: true
+        entry: {at: POST /api/v2/mix/order/place-order, params: {<<: *bitget_futures, tradeSide: open}}
+        exit: {at: POST /api/v2/mix/order/place-order, params: {<<: *bitget_futures, side: buy, tradeSide: close}}
+        market_exit:
+          at: POST /api/v2/mix/order/place-order
+          params: {<<: [*bitget, *bitget_product], marginCoin: USDT, marginMode: isolated, orderType: market, side: buy, tradeSide: close}
 
 kucoin:
   spot:
@@ -200,6 +228,12 @@ kucoin:
     cancel: {at: DELETE api-futures.kucoin.com/api/v1/orders/$id}
     balance: {at: GET api-futures.kucoin.com/api/v1/account-overview, params: {currency: USDT}}
     leverage: {at: POST api-futures.kucoin.com/api/v2/changeCrossUserLeverage, params: {symbol: $symbol, leverage: $leverage}}
+    styles:
+      passivbot:
+        hedge: true
+        entry: {at: *kucoin_futures, params: {<<: *kucoin_lots, positionSide: LONG}}
+        exit: {at: *kucoin_futures, params: {<<: *kucoin_lots, positionSide: LONG, reduceOnly: true}}
+        market_exit: {at: *kucoin_futures, params: {<<: *kucoin, size: "#$qty", type: market, positionSide: LONG, reduceOnly: true}}
 
 # A market order is an immediate order whose limit allows for slippage.
 hyperliquid:
@@ -232,6 +266,7 @@ hyperliquid:
     amend_stop: {at: *hyperliquid_modify, params: {action: {modifies: [{oid: "#$id", order: {<<: *hyperliquid_stop, r: true}}]}}}
     balance: {at: POST /info, params: {type: clearinghouseState, user: $user}}
     leverage: {at: "POST /exchange#updateLeverage", params: {action: {asset: "#$asset", isCross: false, leverage: "#$leverage"}}}
+    styles: {passivbot: {}}
 
 alpaca:
   crypto: &alpaca_crypto
