@@ -63,6 +63,9 @@ const (
 		`"fills":[{"price":"50000.00","qty":"0.00001","commission":"0.00000001","commissionAsset":"BTC","tradeId":56}]}`
 )
 
+// afterSaleID is afterOrderID for a sale, whose fee is in money.
+var afterSaleID = strings.NewReplacer(`"BUY"`, `"SELL"`, `"0.00000001","commissionAsset":"BTC"`, `"0.0005","commissionAsset":"USDT"`).Replace(afterOrderID)
+
 // accountResponses are the responses to what a node reads by itself, by path.
 var accountResponses = map[string]string{
 	"/api/v3/openOrders":               `[]`,
@@ -102,7 +105,9 @@ func runExchange(in io.Reader, out io.Writer) error {
 		}
 		w.Header()["Content-Type"] = []string{"application/json"}
 		response, isAccount := accountResponses[r.URL.Path]
-		if !isAccount {
+		if !isAccount && strings.Contains(query, "side=SELL") {
+			response = beforeOrderID + strconv.FormatInt(lastOrder.Add(1), 10) + afterSaleID
+		} else if !isAccount {
 			response = beforeOrderID + strconv.FormatInt(lastOrder.Add(1), 10) + afterOrderID
 		}
 		_, _ = io.WriteString(w, response) // the client may have disconnected
