@@ -34,7 +34,7 @@ import (
 func TestTwin(t *testing.T) {
 	t.Parallel()
 	byExchange, deck := map[string][]*twinMarket{}, &eventDeck{random: seedtest.Rand(t)}
-	for _, m := range passingMarkets(t) {
+	for _, m := range loadTwinMarkets(t) {
 		byExchange[m.exchange.name] = append(byExchange[m.exchange.name], m)
 	}
 	for _, name := range slices.Sorted(maps.Keys(byExchange)) {

@@ -3,7 +3,6 @@ package bots_test
 import (
 	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	"warder/internal/seedtest"
@@ -42,16 +41,12 @@ func twinEvents() []twinEvent {
 	return slices.Concat([]twinEvent{calm}, accountEvents(), exchangeFaults(), nodeFaults())
 }
 
-// knownFailures are the events and markets in which Warder still fails. Only TestTwinEvents runs them.
+// knownFailures are the events in which Warder still fails. Only TestTwinEvents and TestTwinBots run them.
 var knownFailures = []string{
 	"airdrop",
 	"deposit-in-euros",
 	"savings",
 	"split",
-
-	"option-spread",
-	"prices-down",
-	"prices-slow",
 
 	"quorum-lost",
 
@@ -60,10 +55,6 @@ var knownFailures = []string{
 
 func passingEvents() []twinEvent {
 	return slices.DeleteFunc(twinEvents(), func(e twinEvent) bool { return slices.Contains(knownFailures, e.name) })
-}
-
-func passingMarkets(t *testing.T) []*twinMarket {
-	return slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return slices.Contains(knownFailures, m.title) })
 }
 
 func accountEvents() []twinEvent {

@@ -56,7 +56,7 @@ func TestTwinBots(t *testing.T) {
 // TestTwinDays is TestTwin on 1,000 days: 200 accounts have a session on each of five days.
 func TestTwinDays(t *testing.T) {
 	const accounts, days = 200, 5
-	markets, deck := passingMarkets(t), &eventDeck{random: seedtest.Rand(t)}
+	markets, deck := loadTwinMarkets(t), &eventDeck{random: seedtest.Rand(t)}
 	for n := range accounts {
 		m := markets[n%len(markets)]
 		m = m.as(pick(deck.random, m.styles()...))
