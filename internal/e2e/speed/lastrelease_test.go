@@ -41,7 +41,7 @@ func TestOrdersAgainstTheLastRelease(t *testing.T) {
 		title:   "An order, compared with " + lastRelease,
 		columns: []string{"order", "program", "p50 ms", "ratio", "CPU of the node, µs", "ratio", fmt.Sprint("within ", maxCostRatio)},
 	}
-	const rate, order = 200, "symbol=BTCUSDT&quantity=0.00001&"
+	const rate, order = 100, "symbol=BTCUSDT&quantity=0.00001&"
 	duration := time.Duration(shortOrLong(100, 1000)) * time.Millisecond
 	for _, request := range []exchangeRequest{ // the exits sell the coins of the entries
 		{"limit entry", "POST", "/api/v3/order", order + "side=BUY&type=LIMIT&timeInForce=GTC&price=50000&"},
