@@ -42,7 +42,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 		response.LossHistory = rpc.ConvertAll(status.LossHistory, fromSample)
 	}
 	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
-	response.Coins = rpc.ConvertAll(status.Coins, fromCoins)
+	response.Coins, response.Notices = rpc.ConvertAll(status.Coins, fromCoins), status.Notices
 	return response, nil
 }
 
@@ -78,9 +78,13 @@ func fromPosition(p ledger.Position) *warderv1.AccountPosition {
 }
 
 func fromCoins(c ledger.Coins) *warderv1.OwnCoins {
-	return &warderv1.OwnCoins{
-		Identity: rpc.FromPrincipal(c.Owner), Symbol: c.Symbol, Quantity: c.Qty.String(),
+	coins := &warderv1.OwnCoins{
+		Symbol: c.Symbol, Quantity: c.Qty.String(),
 		InOpenSales: fromAmount(c.InOpenSales), UnconfirmedValue: fromAmount(c.Unconfirmed), Oversold: fromAmount(c.Oversold),
 		Credit: fromAmount(c.Credit), InDoubt: fromAmount(c.InDoubt),
 	}
+	if c.Owner != (identity.Principal{}) {
+		coins.Identity = rpc.FromPrincipal(c.Owner)
+	}
+	return coins
 }

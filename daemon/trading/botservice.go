@@ -175,6 +175,7 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot check the symbols before a person has logged in at %s", of.Profile.Title))
 		return nil
 	}
+	s.addBalances(ctx, of, environment, limit, response)
 	unchecked, err := bot.CheckSymbols(ctx, bot.Site{
 		Credential: of.Credential, Profile: of.Profile, Environment: environment, Fetch: s.orders.Fetch,
 		FetchWithKey: func(ctx context.Context, url string) ([]byte, time.Time, error) {

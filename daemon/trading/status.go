@@ -27,9 +27,18 @@ func (t *Trading) endedSessions(ctx context.Context) (warnings []string) {
 
 // deadManFailures describes the failed switches of the credentials whose limits the caller may read.
 func (t *Trading) deadManFailures(ctx context.Context) []string {
-	return t.deadMan.Failures(ctx, func(of credential.Handle) bool {
+	return t.deadMan.Failures(ctx, mayReadLimits(ctx))
+}
+
+// accountNotices says what has happened without the bots in the accounts whose limits the caller may read.
+func (t *Trading) accountNotices(ctx context.Context) []string {
+	return t.Risk.Ledger().Notices(mayReadLimits(ctx))
+}
+
+func mayReadLimits(ctx context.Context) func(credential.Handle) bool {
+	return func(of credential.Handle) bool {
 		return rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name})
-	})
+	}
 }
 
 // brokerStatuses returns the clock offset and remaining rate limit of each broker that the node has contacted.

@@ -75,7 +75,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	t.Risk = risk.New(risk.Config{
 		DB: n.DB, Current: n.Access.CheckNodeCurrent, CheckClock: n.Access.CheckClock, ClockOffset: n.Cluster.ClockOffset,
 		Log: n.Access.Audit, Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
-		CheckTimers: t.checkTimers, IsLeader: leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
+		Keys: accountKeys{t}, CheckTimers: t.checkTimers, IsLeader: leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
 	})
 	t.deadMan = deadman.New(deadman.Config{
 		DB: n.DB, Switches: t.Risk.DeadManSwitches, Profile: credentials.Profile, Connected: t.connectedCredentials, OpenAccount: t.timerClient,
@@ -114,7 +114,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Warnings: t.misuseWarnings,
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(n.Clock())
-			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx))
+			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx))
 		},
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,

@@ -2,6 +2,7 @@ package stubexchange
 
 import (
 	"cmp"
+	"hash/crc32"
 	"strconv"
 
 	"warder/internal/stubexchange/engine"
@@ -61,8 +62,19 @@ func (s *Server) ReplaceKey(key Key) {
 			})
 		})
 	}
+	for _, a := range accounts {
+		a.Set(userIDSetting, strconv.FormatUint(uint64(crc32.ChecksumIEEE([]byte(key.ID))), 10))
+	}
 	s.customer.Store(&customer{key, accounts})
 }
+
+// RotateKey makes another key the only valid one for the same accounts.
+func (s *Server) RotateKey(key Key) { s.customer.Store(&customer{key, s.customer.Load().accounts}) }
+
+const userIDSetting = "user_id"
+
+// userID returns the number by which an exchange names an account.
+func userID(a *engine.Account) int { return parseID(a.Setting(userIDSetting, "1")) }
 
 // decimal formats a number for an answer.
 func decimal(x float64) string { return engine.Format(x) }

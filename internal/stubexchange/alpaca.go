@@ -103,7 +103,7 @@ func alpacaAccount(a *engine.Account) object {
 		invested += b.Dollars
 	}
 	cash := decimal(equity - invested)
-	return object{"id": "1", "status": "ACTIVE", "currency": "USD", "cash": cash, "buying_power": cash, "equity": decimal(equity), "position_market_value": decimal(invested)}
+	return object{"id": strconv.Itoa(userID(a)), "status": "ACTIVE", "currency": "USD", "cash": cash, "buying_power": cash, "equity": decimal(equity), "position_market_value": decimal(invested)}
 }
 
 // alpacaTransfers lists the activities that are no trades, oldest first.
@@ -147,7 +147,11 @@ func alpacaPosition(b engine.Balance) object {
 	if b.Total < 0 {
 		side = "short"
 	}
-	return object{"symbol": alpacaPositionSymbol(b), "side": side, "qty": decimal(b.Total), "qty_available": decimal(b.Free), "market_value": decimal(b.Dollars)}
+	class := "crypto"
+	if alpacaPositionSymbol(b) == b.Asset {
+		class = "us_equity"
+	}
+	return object{"symbol": alpacaPositionSymbol(b), "asset_class": class, "side": side, "qty": decimal(b.Total), "qty_available": decimal(b.Free), "market_value": decimal(b.Dollars)}
 }
 
 func serveAlpacaPosition(a *engine.Account, escapedSymbol string, r *Request) Response {

@@ -64,7 +64,7 @@ func (c binanceCall) serveSpot() (any, error) {
 		for _, b := range c.Balances(engine.SavingsWallet) { // no market lists these assets
 			balances = append(balances, object{"asset": "LD" + b.Asset, "free": decimal(b.Total), "locked": "0"})
 		}
-		return object{"canTrade": true, "canWithdraw": true, "accountType": "SPOT", "updateTime": time.Now().UnixMilli(), "balances": balances}, nil
+		return object{"canTrade": true, "canWithdraw": true, "accountType": "SPOT", "uid": userID(c.Account), "updateTime": time.Now().UnixMilli(), "balances": balances}, nil
 	case "GET isolated/account":
 		return object{"assets": describeAll(c.Instruments(c.market), func(i engine.Instrument) object { return object{"symbol": i.Symbol} })}, nil
 	case "GET allPairs", "GET isolated/allPairs":

@@ -21,7 +21,7 @@ func (c bitgetCall) serveSpot(route string) Response {
 		if c.account.Setting("may_withdraw", "") != "" {
 			authorities = append(authorities, "wwow")
 		}
-		return bitgetData(object{"userId": "1", "authorities": authorities})
+		return bitgetData(object{"userId": strconv.Itoa(userID(c.account)), "authorities": authorities})
 	case "account/assets":
 		return bitgetData(describeAll(c.account.Balances("SPOT"), func(b engine.Balance) object {
 			return object{"coin": b.Asset, "available": decimal(b.Free), "frozen": decimal(b.Locked), "locked": "0"}

@@ -20,7 +20,7 @@ func (c bitgetCall) serveUnified(route string) Response {
 		if c.account.Setting("may_withdraw", "") != "" {
 			permissions = append(permissions, "withdraw")
 		}
-		return bitgetData(object{"userId": "1", "permType": "read-and-write", "permissions": permissions})
+		return bitgetData(object{"userId": strconv.Itoa(userID(c.account)), "permType": "read-and-write", "permissions": permissions})
 	case "account/settings":
 		return bitgetData(object{"accountMode": "unified", "accountLevel": "advanced", "holdMode": c.positionMode()})
 	case "account/assets":

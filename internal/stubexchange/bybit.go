@@ -92,7 +92,7 @@ func (a bybitAccount) handler(endpoint string) bybitHandler {
 	case "GET /v5/user/query-api":
 		wallet := strings.Fields(a.Setting("wallet_permissions", "AccountTransfer"))
 		return always(object{
-			"uta": 1, "unified": 0, "readOnly": 0, "permissions": object{"Spot": list{"SpotTrade"}, "Wallet": wallet},
+			"userID": userID(a.Account), "uta": 1, "unified": 0, "readOnly": 0, "permissions": object{"Spot": list{"SpotTrade"}, "Wallet": wallet},
 			"ips": strings.Fields(a.Setting("ips", "*")), "expiredAt": a.Setting("expiredAt", "1970-01-01T00:00:00Z"),
 		})
 	case "GET /v5/account/info":

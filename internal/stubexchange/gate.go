@@ -68,7 +68,7 @@ func serveGate(s *Server, key Key, r *Request) Response {
 	case product == "futures" || product == "delivery":
 		result, err = c.futures(r.Method + " " + endpoint)
 	case r.Path == "/api/v4/account/detail":
-		result, err = object{"user_id": 1, "key": object{"mode": 1}}, nil
+		result, err = object{"user_id": userID(c.Account), "key": object{"mode": 1}}, nil
 	case r.Path == "/api/v4/account/main_keys":
 		result, err = describeAll(append(s.keysAddedAt("gate"), addedKey{name: "bots", created: time.Unix(1_700_000_000, 0)}), func(k addedKey) object {
 			return object{"key": strconv.Itoa(k.number) + "*****", "name": k.name, "state": 1, "created_at": k.created.Unix()}

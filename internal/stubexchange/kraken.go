@@ -59,7 +59,7 @@ func serveKraken(s *Server, key Key, r *Request) Response {
 		if a.Setting("may_withdraw", "") != "" {
 			permissions = append(permissions, "withdraw-funds")
 		}
-		return krakenResult(object{"apiKeyName": "bot", "permissions": permissions})
+		return krakenResult(object{"apiKeyName": "bot", "iban": "AA" + strconv.Itoa(userID(a)), "permissions": permissions})
 	case "GetWebSocketsToken":
 		return krakenResult(object{"token": krakenToken(key), "expires": 900})
 	case "BalanceEx":

@@ -155,7 +155,7 @@ func (a kucoinAccount) serveAccount(c kucoinCall) (any, error) {
 	}
 	switch c.route {
 	case "GET v1/user/api-key":
-		return object{"apiVersion": 3, "permission": a.Setting("permission", "General,Futures,Spot,InnerTransfer,Margin")}, nil
+		return object{"uid": userID(a.Account), "apiVersion": 3, "permission": a.Setting("permission", "General,Futures,Spot,InnerTransfer,Margin")}, nil
 	case "GET ua/v1/account/mode":
 		return object{"selfAccountMode": a.Setting("accountMode", "CLASSIC")}, nil
 	case "POST ua/v1/account/mode", "POST ua/v2/account/mode":

@@ -212,7 +212,7 @@ func (a kucoinAccount) serveSpot(c kucoinCall) (any, error) {
 	switch c.route {
 	case "GET v1/accounts":
 		return describeAll(a.Balances("trade"), func(b engine.Balance) object {
-			return object{"type": c.text("type"), "currency": b.Asset, "balance": decimal(b.Total), "available": decimal(b.Free), "holds": decimal(b.Locked)}
+			return object{"type": cmp.Or(c.text("type"), "trade"), "currency": b.Asset, "balance": decimal(b.Total), "available": decimal(b.Free), "holds": decimal(b.Locked)}
 		}), nil
 	case "POST v1/orders", "POST v1/orders/test", "POST v1/hf/orders", "POST v1/hf/orders/test", "POST v1/hf/orders/sync", "POST v1/stop-order",
 		"POST v1/margin/order", "POST v1/margin/order/test", "POST v3/hf/margin/order", "POST v3/hf/margin/order/test", "POST v3/hf/margin/stop-order":

@@ -26,7 +26,7 @@ func (a okxAccount) read(path string, q fields) (list, error) {
 		}), nil
 	case "account/config":
 		return list{object{
-			"uid": "1", "acctLv": a.level(), "posMode": map[bool]string{false: "net_mode", true: "long_short_mode"}[a.Hedge()],
+			"uid": strconv.Itoa(userID(a.Account)), "acctLv": a.level(), "posMode": map[bool]string{false: "net_mode", true: "long_short_mode"}[a.Hedge()],
 			"autoLoan": a.Setting("autoLoan", "false") == "true", "perm": a.Setting("perm", "read_only,trade"),
 		}}, nil
 	case "account/balance":

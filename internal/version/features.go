@@ -64,6 +64,11 @@ const CreditOrders = "credit-orders"
 // crash. Earlier releases would drop these notes. Like the turnover that counts fills, the feature is not reversible.
 const CrashRefunds = "crash-refunds"
 
+// AccountBalances is the feature for the comparison of the bots' coins with an account's balances, and for what else readings remember: the
+// account of a key, fills that positions lack, fees in third coins, and deposits without a price. Earlier releases would forget why entries
+// are stopped, so the feature is not reversible.
+const AccountBalances = "account-balances"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -83,4 +88,5 @@ var features = []Feature{
 	{Name: ExitLeeway, Release: "0.3.0"},
 	{Name: CreditOrders, Release: "0.3.0"},
 	{Name: CrashRefunds, Release: "0.3.0"},
+	{Name: AccountBalances, Release: "0.3.0"},
 }

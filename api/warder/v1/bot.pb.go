@@ -213,7 +213,9 @@ type PlanBotResponse struct {
 	// True if the credential exists, and has exactly the profile and the fields of the request.
 	IsStored bool `protobuf:"varint,4,opt,name=is_stored,json=isStored,proto3" json:"is_stored,omitempty"`
 	// For people: defaults that do not work at this broker, checks that are not possible there, and other credentials with this key.
-	Warnings      []string `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// What the account has of each spot symbol's coin or share. Empty if the node cannot read that.
+	Balances      []*AssetBalance `protobuf:"bytes,8,rep,name=balances,proto3" json:"balances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -283,6 +285,66 @@ func (x *PlanBotResponse) GetWarnings() []string {
 	return nil
 }
 
+func (x *PlanBotResponse) GetBalances() []*AssetBalance {
+	if x != nil {
+		return x.Balances
+	}
+	return nil
+}
+
+type AssetBalance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Asset string                 `protobuf:"bytes,1,opt,name=asset,proto3" json:"asset,omitempty"`
+	// With the part that open orders lock; negative for a short position.
+	Quantity      string `protobuf:"bytes,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AssetBalance) Reset() {
+	*x = AssetBalance{}
+	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AssetBalance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AssetBalance) ProtoMessage() {}
+
+func (x *AssetBalance) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AssetBalance.ProtoReflect.Descriptor instead.
+func (*AssetBalance) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *AssetBalance) GetAsset() string {
+	if x != nil {
+		return x.Asset
+	}
+	return ""
+}
+
+func (x *AssetBalance) GetQuantity() string {
+	if x != nil {
+		return x.Quantity
+	}
+	return ""
+}
+
 type InspectBotRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The credential.
@@ -296,7 +358,7 @@ type InspectBotRequest struct {
 
 func (x *InspectBotRequest) Reset() {
 	*x = InspectBotRequest{}
-	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	mi := &file_warder_v1_bot_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -308,7 +370,7 @@ func (x *InspectBotRequest) String() string {
 func (*InspectBotRequest) ProtoMessage() {}
 
 func (x *InspectBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	mi := &file_warder_v1_bot_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -321,7 +383,7 @@ func (x *InspectBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectBotRequest.ProtoReflect.Descriptor instead.
 func (*InspectBotRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *InspectBotRequest) GetNamespace() string {
@@ -374,7 +436,7 @@ type InspectBotResponse struct {
 
 func (x *InspectBotResponse) Reset() {
 	*x = InspectBotResponse{}
-	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -386,7 +448,7 @@ func (x *InspectBotResponse) String() string {
 func (*InspectBotResponse) ProtoMessage() {}
 
 func (x *InspectBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -399,7 +461,7 @@ func (x *InspectBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectBotResponse.ProtoReflect.Descriptor instead.
 func (*InspectBotResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *InspectBotResponse) GetClasses() []EndpointClass {
@@ -495,7 +557,7 @@ type OwnersCoinsAtRisk struct {
 
 func (x *OwnersCoinsAtRisk) Reset() {
 	*x = OwnersCoinsAtRisk{}
-	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	mi := &file_warder_v1_bot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -507,7 +569,7 @@ func (x *OwnersCoinsAtRisk) String() string {
 func (*OwnersCoinsAtRisk) ProtoMessage() {}
 
 func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	mi := &file_warder_v1_bot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -520,7 +582,7 @@ func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnersCoinsAtRisk.ProtoReflect.Descriptor instead.
 func (*OwnersCoinsAtRisk) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OwnersCoinsAtRisk) GetUnbounded() bool {
@@ -588,13 +650,17 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x06budget\x18\b \x01(\tB\a\xbaH\x04r\x02( R\x06budget\x120\n" +
 	"\bidentity\x18\t \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12+\n" +
 	"\x11dedicated_account\x18\n" +
-	" \x01(\bR\x10dedicatedAccount\"\xc2\x01\n" +
+	" \x01(\bR\x10dedicatedAccount\"\xf7\x01\n" +
 	"\x0fPlanBotResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12%\n" +
 	"\x03key\x18\x03 \x01(\x0e2\x13.warder.v1.KeyCheckR\x03key\x12\x1b\n" +
 	"\tis_stored\x18\x04 \x01(\bR\bisStored\x12\x1a\n" +
-	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\xc5\x01\n" +
+	"\bwarnings\x18\x05 \x03(\tR\bwarnings\x123\n" +
+	"\bbalances\x18\b \x03(\v2\x17.warder.v1.AssetBalanceR\bbalances\"@\n" +
+	"\fAssetBalance\x12\x14\n" +
+	"\x05asset\x18\x01 \x01(\tR\x05asset\x12\x1a\n" +
+	"\bquantity\x18\x02 \x01(\tR\bquantity\"\xc5\x01\n" +
 	"\x11InspectBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
@@ -646,39 +712,41 @@ func file_warder_v1_bot_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_bot_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_warder_v1_bot_proto_goTypes = []any{
 	(KeyCheck)(0),              // 0: warder.v1.KeyCheck
 	(*PlanBotRequest)(nil),     // 1: warder.v1.PlanBotRequest
 	(*PlanBotResponse)(nil),    // 2: warder.v1.PlanBotResponse
-	(*InspectBotRequest)(nil),  // 3: warder.v1.InspectBotRequest
-	(*InspectBotResponse)(nil), // 4: warder.v1.InspectBotResponse
-	(*OwnersCoinsAtRisk)(nil),  // 5: warder.v1.OwnersCoinsAtRisk
-	(*SecretField)(nil),        // 6: warder.v1.SecretField
-	(*Principal)(nil),          // 7: warder.v1.Principal
-	(*TradingLimit)(nil),       // 8: warder.v1.TradingLimit
-	(EndpointClass)(0),         // 9: warder.v1.EndpointClass
-	(*Halt)(nil),               // 10: warder.v1.Halt
+	(*AssetBalance)(nil),       // 3: warder.v1.AssetBalance
+	(*InspectBotRequest)(nil),  // 4: warder.v1.InspectBotRequest
+	(*InspectBotResponse)(nil), // 5: warder.v1.InspectBotResponse
+	(*OwnersCoinsAtRisk)(nil),  // 6: warder.v1.OwnersCoinsAtRisk
+	(*SecretField)(nil),        // 7: warder.v1.SecretField
+	(*Principal)(nil),          // 8: warder.v1.Principal
+	(*TradingLimit)(nil),       // 9: warder.v1.TradingLimit
+	(EndpointClass)(0),         // 10: warder.v1.EndpointClass
+	(*Halt)(nil),               // 11: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
-	6,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
-	7,  // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
-	8,  // 2: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
+	7,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
+	8,  // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
+	9,  // 2: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
 	0,  // 3: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
-	7,  // 4: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	9,  // 5: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	7,  // 6: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	10, // 7: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	5,  // 8: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
-	1,  // 9: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	3,  // 10: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	2,  // 11: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	4,  // 12: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	11, // [11:13] is the sub-list for method output_type
-	9,  // [9:11] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	3,  // 4: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
+	8,  // 5: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	10, // 6: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	8,  // 7: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	11, // 8: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	6,  // 9: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	1,  // 10: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	4,  // 11: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	2,  // 12: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	5,  // 13: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	12, // [12:14] is the sub-list for method output_type
+	10, // [10:12] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }
@@ -695,7 +763,7 @@ func file_warder_v1_bot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_bot_proto_rawDesc), len(file_warder_v1_bot_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

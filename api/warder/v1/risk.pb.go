@@ -1761,7 +1761,9 @@ type GetAccountResponse struct {
 	// Each bot's part of the spot positions. A limit for one identity counts these, and all positions in other markets.
 	SpotPositionsOfBots []*AccountPosition `protobuf:"bytes,8,rep,name=spot_positions_of_bots,json=spotPositionsOfBots,proto3" json:"spot_positions_of_bots,omitempty"`
 	// The first reading of each minute since loss_since, the oldest first. Each node keeps its own in memory, so it lacks the time before its start.
-	LossHistory   []*LossSample `protobuf:"bytes,9,rep,name=loss_history,json=lossHistory,proto3" json:"loss_history,omitempty"`
+	LossHistory []*LossSample `protobuf:"bytes,9,rep,name=loss_history,json=lossHistory,proto3" json:"loss_history,omitempty"`
+	// For people: what has happened in the account without the bots, such as a split or a sale by hand, and the command that helps.
+	Notices       []string `protobuf:"bytes,16,rep,name=notices,proto3" json:"notices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1855,6 +1857,13 @@ func (x *GetAccountResponse) GetSpotPositionsOfBots() []*AccountPosition {
 func (x *GetAccountResponse) GetLossHistory() []*LossSample {
 	if x != nil {
 		return x.LossHistory
+	}
+	return nil
+}
+
+func (x *GetAccountResponse) GetNotices() []string {
+	if x != nil {
+		return x.Notices
 	}
 	return nil
 }
@@ -2003,10 +2012,11 @@ func (x *AccountPosition) GetUnknownOutcomeValue() string {
 
 // OwnCoins are the coins of a spot symbol that a bot has bought, or that an operator has assigned to it.
 type OwnCoins struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Identity *Principal             `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
-	Symbol   string                 `protobuf:"bytes,2,opt,name=symbol,proto3" json:"symbol,omitempty"`
-	Quantity string                 `protobuf:"bytes,3,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Absent for the coins of a dedicated account that no bot has bought.
+	Identity *Principal `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	Symbol   string     `protobuf:"bytes,2,opt,name=symbol,proto3" json:"symbol,omitempty"`
+	Quantity string     `protobuf:"bytes,3,opt,name=quantity,proto3" json:"quantity,omitempty"`
 	// The part of quantity that open orders sell.
 	InOpenSales string `protobuf:"bytes,4,opt,name=in_open_sales,json=inOpenSales,proto3" json:"in_open_sales,omitempty"`
 	// The value of orders whose end Warder could not find out. It counts against the position limit until AssignCoins is called.
@@ -2364,7 +2374,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\arefresh\x18\x03 \x01(\bR\arefresh\x12*\n" +
-	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\"\xe7\x03\n" +
+	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\"\x81\x04\n" +
 	"\x12GetAccountResponse\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x128\n" +
 	"\x18reading_interval_seconds\x18\x02 \x01(\x03R\x16readingIntervalSeconds\x12#\n" +
@@ -2375,7 +2385,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\n" +
 	"loss_since\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tlossSince\x12O\n" +
 	"\x16spot_positions_of_bots\x18\b \x03(\v2\x1a.warder.v1.AccountPositionR\x13spotPositionsOfBots\x128\n" +
-	"\floss_history\x18\t \x03(\v2\x15.warder.v1.LossSampleR\vlossHistory\"U\n" +
+	"\floss_history\x18\t \x03(\v2\x15.warder.v1.LossSampleR\vlossHistory\x12\x18\n" +
+	"\anotices\x18\x10 \x03(\tR\anotices\"U\n" +
 	"\n" +
 	"LossSample\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x12\x12\n" +

@@ -26,13 +26,14 @@ import (
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
 	symbols, markets, fields                           []string
-	realMoney, dedicated                               bool
+	realMoney, dedicated, statesAccount                bool
 	files                                              session.CertificateFiles
 }
 
 func newBotAddCmd(sess *session.Session) *cobra.Command {
 	var o botAddOptions
-	cmd := &cobra.Command{
+	var cmd *cobra.Command
+	cmd = &cobra.Command{
 		Use:   "add NAME",
 		Short: "Store an API key, and create a bot that trades with it within a budget",
 		Long: `Store an API key, and create a bot that trades with it. The command checks the key and the symbols at the exchange. Then it creates a
@@ -47,7 +48,8 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
   loss in a day      B / 5
 
 The bot can sell what it has bought. If Warder cannot find out what that is, the bot may oversell by up to B in total. If the account
-holds nothing of yours, add --dedicated-account: then no sale needs a proof.
+holds nothing of yours, add --dedicated-account: then the bot may sell all coins of its symbols. At a terminal, the command shows these
+coins and asks.
 
 The command names each control that does not work at the exchange. Change the limit with "warder limit set".
 
@@ -71,6 +73,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 			if err != nil {
 				return err
 			}
+			o.statesAccount = cmd.Flags().Changed("dedicated-account")
 			adder := &botAdder{Client: c, options: o, bot: b}
 			return adder.run(client.Linearizable(c.Context()))
 		}),
@@ -86,7 +89,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.files.Dir, "out", "", "directory for the bot's key, certificate and context (default ./NAME)")
 	f.StringVar(&o.files.CsrFile, "csr", "", `for a bot on another machine: file with the output of "warder bot key"`)
 	f.BoolVar(&o.realMoney, "real-money", false, "for binary options: permit real accounts too, and not only demo accounts")
-	f.BoolVar(&o.dedicated, "dedicated-account", false, dedicatedAccountHelp+" (default: some are yours)")
+	f.BoolVar(&o.dedicated, "dedicated-account", false, dedicatedAccountHelp+" (default: ask at a terminal, otherwise some are yours)")
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
 	for _, other := range []string{"exchange", "field", "environment", "dedicated-account"} {
@@ -180,6 +183,7 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	if r.plan, err = r.Bots.PlanBot(ctx, r.request); err != nil {
 		return failure.WithHint(err, client.ErrInvalidArgument, "nothing was stored; correct this, and repeat the command")
 	}
+	r.askWhoseAccount()
 	return r.checkStoredObjects()
 }
 
@@ -255,7 +259,7 @@ func (r *botAdder) warnings() []string {
 	if r.stored.credential != nil && r.stored.identity == nil && !r.sharesCredential() {
 		warnings = append(warnings, "the credential "+r.bot.fullCredential()+" has this key already; the bot's limit applies to all who use it")
 	}
-	return append(warnings, r.plan.GetWarnings()...)
+	return append(append(warnings, r.accountWarnings()...), r.plan.GetWarnings()...)
 }
 
 func (r *botAdder) storeKey(ctx context.Context) error {

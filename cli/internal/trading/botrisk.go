@@ -164,7 +164,7 @@ func (f *botFacts) readings() []string {
 	if problem := f.account.GetRefreshError(); problem != "" {
 		lines = append(lines, "the account cannot be read now, and without a fresh reading entries are refused: "+problem)
 	}
-	return lines
+	return append(lines, f.account.GetNotices()...)
 }
 
 func (f *botFacts) atRisk() []string {

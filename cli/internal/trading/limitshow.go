@@ -1,6 +1,7 @@
 package trading
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -103,7 +104,7 @@ func addAccountRows(t *output.Table, account *warderv1.GetAccountResponse, ident
 		t.Row("loss", account.GetLoss()+" since "+output.Time(account.GetLossSince()))
 	}
 	for _, coins := range account.GetCoins() {
-		if identity != nil && !proto.Equal(identity, coins.GetIdentity()) {
+		if identity != nil && coins.GetIdentity() != nil && !proto.Equal(identity, coins.GetIdentity()) {
 			continue
 		}
 		t.Row("own coins", ownCoinsRowText(coins))
@@ -113,6 +114,7 @@ func addAccountRows(t *output.Table, account *warderv1.GetAccountResponse, ident
 				output.Principal(coins.GetIdentity()), coins.GetSymbol(), value))
 		}
 	}
+	t.Rows("notice", account.GetNotices())
 	if account.GetReadAt() != nil {
 		t.Row("account read", fmt.Sprintf("%s; every %d s while bots trade", output.Time(account.GetReadAt()), account.GetReadingIntervalSeconds()))
 	}
@@ -129,7 +131,7 @@ func oversoldText(coins *warderv1.OwnCoins) string {
 }
 
 func ownCoinsRowText(coins *warderv1.OwnCoins) string {
-	text := fmt.Sprintf("%s has %s of %s", output.Principal(coins.GetIdentity()), coins.GetQuantity(), coins.GetSymbol())
+	text := fmt.Sprintf("%s has %s of %s", cmp.Or(output.Principal(coins.GetIdentity()), "the account, for all its bots,"), coins.GetQuantity(), coins.GetSymbol())
 	if coins.GetInOpenSales() != "" {
 		text += ", of which open orders sell " + coins.GetInOpenSales()
 	}

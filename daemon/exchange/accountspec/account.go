@@ -38,6 +38,8 @@ type Spec struct {
 	Orders    []OrderListSpec           `yaml:"orders"`
 	Positions []PositionSpec            `yaml:"positions"`
 	Equity    []EquitySpec              `yaml:"equity"`
+	Balances  []BalanceSpec             `yaml:"balances"` // the first with access is used
+	Splits    *SplitSpec                `yaml:"splits"`
 	Timers    []TimerSpec               `yaml:"timers"`
 	// Unfilled is for a broker whose Orders have no lookup.
 	Unfilled *UnfilledSpec `yaml:"unfilled"`
@@ -99,7 +101,7 @@ func (a *Spec) ReadsList(name string) bool {
 
 // Compile compiles the account's requests and expressions.
 func (a *Spec) Compile(p *Profile) error {
-	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals) == 0 && a.Keys == nil && a.Unfilled == nil && a.Rejected.Source+a.Overloaded.Source == "" {
+	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals)+len(a.Balances) == 0 && a.Keys == nil && a.Splits == nil && a.Unfilled == nil && a.Rejected.Source+a.Overloaded.Source == "" {
 		return nil
 	}
 	if a.Interval < 0 {
@@ -131,6 +133,12 @@ func (a *Spec) Compile(p *Profile) error {
 	}
 	if a.Unfilled != nil {
 		errs = append(errs, syntax.Within("unfilled", a.Unfilled.compile(sc)))
+	}
+	for i := range a.Balances {
+		errs = append(errs, syntax.Within(fmt.Sprintf("balances %d", i+1), a.Balances[i].compile(sc)))
+	}
+	if a.Splits != nil {
+		errs = append(errs, syntax.Within("splits", a.Splits.compile(sc)))
 	}
 	if a.Keys != nil {
 		errs = append(errs, syntax.Within("keys", a.Keys.compile(sc)))

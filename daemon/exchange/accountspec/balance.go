@@ -162,7 +162,7 @@ func (s *FlowSpec) Read(rows []expr.Row, a Arguments) (flows []trade.Flow, err e
 		}
 		flow := trade.Flow{Asset: r.Text(&s.Asset), Amount: trade.RoundUp(r.Exact("amount", &s.Amount, true))}
 		if !wire.IsSafeIdentifier(flow.Asset) {
-			r.Failf("asset is not valid")
+			flow.Asset = trade.UnknownAsset
 		}
 		if !flow.Amount.IsZero() {
 			flows = append(flows, flow)

@@ -19,6 +19,7 @@ type KeySpec struct {
 	Permissions expr.Expression `yaml:"permissions"`
 	Addresses   expr.Expression `yaml:"addresses"` // its value is empty or "*" if the key works from everywhere
 	Expires     expr.Expression `yaml:"expires"`
+	AccountID   expr.Expression `yaml:"account_id"` // the same for all keys of an account
 }
 
 // maxKeyText bounds the lists of permissions and addresses, in bytes.
@@ -26,7 +27,7 @@ const maxKeyText = 1000
 
 func (s *KeySpec) compile(sc *accountScope) error {
 	expr.MarkGuards(&s.MayWithdraw)
-	return errors.Join(sc.CompileAll(expr.Bool, &s.MayWithdraw), sc.CompileAll(expr.Text, &s.Permissions, &s.Addresses, &s.Expires))
+	return errors.Join(sc.CompileAll(expr.Bool, &s.MayWithdraw), sc.CompileAll(expr.Text, &s.Permissions, &s.Addresses, &s.Expires, &s.AccountID))
 }
 
 // Read returns the rights that the rows of the answer state.

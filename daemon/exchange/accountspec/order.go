@@ -78,6 +78,8 @@ type orderExpressions struct {
 	Cost          expr.Expression `yaml:"cost"`
 	Fee           expr.Expression `yaml:"fee"`
 	QuoteFee      expr.Expression `yaml:"quote_fee"`
+	OtherFee      expr.Expression `yaml:"other_fee"`
+	OtherFeeAsset expr.Expression `yaml:"other_fee_asset"`
 	Successor     expr.Expression `yaml:"successor"`
 	SuccessorList expr.Expression `yaml:"successor_list"`
 
@@ -93,7 +95,7 @@ type orderExpressions struct {
 
 func (x *orderExpressions) texts() []*expr.Expression {
 	return []*expr.Expression{&x.ID, &x.ClientID, &x.Symbol, &x.Side, &x.Qty, &x.QuoteQty, &x.Price, &x.Trigger, &x.TriggerWhen, &x.Kind, &x.Market,
-		&x.Filled, &x.Created, &x.Cost, &x.Fee, &x.QuoteFee, &x.Successor, &x.SuccessorList}
+		&x.Filled, &x.Created, &x.Cost, &x.Fee, &x.QuoteFee, &x.OtherFee, &x.OtherFeeAsset, &x.Successor, &x.SuccessorList}
 }
 
 func (x *orderExpressions) conditions() []*expr.Expression {
@@ -326,7 +328,21 @@ func (x *orderExpressions) readFills(r *expr.RowReader, o *trade.ListedOrder) {
 	o.Cost = trade.RoundUp(r.Unsigned("cost", &x.Cost, false))
 	o.Fee = trade.RoundUp(r.Exact("fee", &x.Fee, false))
 	o.QuoteFee = trade.RoundUp(r.Exact("quote_fee", &x.QuoteFee, false))
+	o.OtherFee, o.OtherFeeAsset = addOtherFee(r, &x.OtherFee, &x.OtherFeeAsset, money.Amount{}, "")
 	o.FeesUnknown = o.Filled.Sign() > 0 && x.Fee.Source+x.QuoteFee.Source == ""
+}
+
+// addOtherFee adds a row's fee in a third coin to a sum. A sum of several coins has no known asset.
+func addOtherFee(r *expr.RowReader, fee, asset *expr.Expression, sum money.Amount, assetOfSum string) (money.Amount, string) {
+	paid := trade.RoundUp(r.Exact("other_fee", fee, false))
+	if paid.Sign() <= 0 {
+		return sum, assetOfSum
+	}
+	name := strings.ToUpper(r.Text(asset))
+	if !wire.IsSafeIdentifier(name) || assetOfSum != "" && assetOfSum != name {
+		name = trade.UnknownAsset
+	}
+	return sum.Add(paid), name
 }
 
 // FeeSpec says how Warder reads the fees of an order from a list, such as that of its fills. A fee is positive if the account has paid it.
@@ -340,13 +356,17 @@ type FeeSpec struct {
 	Qty      expr.Expression `yaml:"qty"`  // optional; it shows whether fills are missing
 	Cost     expr.Expression `yaml:"cost"` // optional; the sum replaces the order's cost
 	Skip     expr.Expression `yaml:"skip"`
+
+	OtherFee      expr.Expression `yaml:"other_fee"`
+	OtherFeeAsset expr.Expression `yaml:"other_fee_asset"`
 }
 
 func (s *FeeSpec) compile(sc *accountScope) error {
 	if (s.Request == nil) == (s.Rows == "") {
 		return errors.New("set either request or rows")
 	}
-	errs := []error{syntax.CheckJSONPointers([]string{s.Rows}), sc.CompileAll(expr.Text, &s.Fee, &s.QuoteFee, &s.Qty, &s.Cost), sc.CompileAll(expr.Bool, &s.Skip)}
+	errs := []error{syntax.CheckJSONPointers([]string{s.Rows}), sc.CompileAll(expr.Text, &s.Fee, &s.QuoteFee, &s.Qty, &s.Cost, &s.OtherFee, &s.OtherFeeAsset),
+		sc.CompileAll(expr.Bool, &s.Skip)}
 	if s.Request != nil {
 		errs = append(errs, s.Request.compile(sc, listOfRows, "symbol", "id"))
 	}
@@ -355,8 +375,8 @@ func (s *FeeSpec) compile(sc *accountScope) error {
 
 // SetFees sets an order's fees to the sum of those of its fills. Brokers list fills with a delay. While fills are missing, the fees stay unknown.
 func (s *FeeSpec) SetFees(o *trade.ListedOrder, fills []expr.Row) error {
-	var fee, quoteFee, qty, cost money.Amount
-	r, count := &expr.RowReader{}, 0
+	var fee, quoteFee, otherFee, qty, cost money.Amount
+	r, count, otherAsset := &expr.RowReader{}, 0, ""
 	for _, fill := range fills {
 		if r.Row = fill; r.IsTrue(&s.Skip) {
 			continue
@@ -364,12 +384,14 @@ func (s *FeeSpec) SetFees(o *trade.ListedOrder, fills []expr.Row) error {
 		count++
 		fee = fee.Add(r.Exact("fee", &s.Fee, false))
 		quoteFee = quoteFee.Add(r.Exact("quote_fee", &s.QuoteFee, false))
+		otherFee, otherAsset = addOtherFee(r, &s.OtherFee, &s.OtherFeeAsset, otherFee, otherAsset)
 		cost = cost.Add(r.Unsigned("cost", &s.Cost, s.Cost.Source != ""))
 		qty = qty.Add(r.Unsigned("qty", &s.Qty, s.Qty.Source != ""))
 	}
 	lacksFills := count == 0 && s.Request != nil || s.Qty.Source != "" && trade.RoundUp(qty).Less(o.Filled)
 	if r.Err == nil && !lacksFills {
 		o.Fee, o.QuoteFee, o.FeesUnknown = trade.RoundUp(fee), trade.RoundUp(quoteFee), false
+		o.OtherFee, o.OtherFeeAsset = otherFee, otherAsset
 		if s.Cost.Source != "" {
 			o.Cost = trade.RoundUp(cost)
 		}

@@ -84,6 +84,14 @@ func (p *Profile) IsShare(name string) bool {
 	return p.ShareCurrency != "" && name != "" && len(afterSlash) < 2
 }
 
+// AssetOf returns the coin or share that a spot symbol trades, with its usual name in upper case.
+func (p *Profile) AssetOf(name string) string {
+	if p.IsShare(name) {
+		return strings.ToUpper(name)
+	}
+	return symbol.Parse(name).Base
+}
+
 // QuoteCurrency returns the currency of a symbol's prices, with its usual name in upper case. It returns "" if the symbol does not show it.
 func (p *Profile) QuoteCurrency(name string) string {
 	if p.takesStakes { // a stake on EURUSD is in the currency of the account

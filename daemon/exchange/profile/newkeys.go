@@ -9,7 +9,7 @@ import (
 )
 
 // NewKeys are the keys of profiles that need the feature [version.ProfileKeys], because release 0.2.0 cannot load a file with one of them.
-// A point separates the levels, and * stands for any name.
+// A point separates the levels, * stands for any name, and ** for any number of levels.
 var NewKeys = []string{
 	"fix.try_again",
 	"attributes.*.long_leverage", "attributes.*.short_leverage", "attributes.*.price_is_slippage",
@@ -19,6 +19,7 @@ var NewKeys = []string{
 	"account.overloaded", "account.orders.cancel_answer", "account.positions.leverage", "account.positions.margin_mode",
 	"account.orders.quotes", "account.orders.open_in_symbol", "account.orders.most_symbols", "account.positions.quotes",
 	"account.spacing", "markets.*.ticker.spacing", "markets.*.contracts.spacing",
+	"account.balances", "account.splits", "account.key.account_id", "account.orders.**.other_fee", "account.orders.**.other_fee_asset",
 }
 
 // findNewKey returns the first of [NewKeys] that a valid file has, even without a value, or "".
@@ -39,6 +40,9 @@ func hasKey(value any, key string) bool {
 		return slices.ContainsFunc(list, func(item any) bool { return hasKey(item, key) })
 	}
 	object, _ := value.(map[string]any)
+	if inner, isAnywhere := strings.CutPrefix(key, "**."); isAnywhere {
+		return hasKey(object, inner) || slices.ContainsFunc(slices.Collect(maps.Values(object)), func(member any) bool { return hasKey(member, key) })
+	}
 	name, rest, isNested := strings.Cut(key, ".")
 	if name == "*" {
 		return hasKey(slices.Collect(maps.Values(object)), rest)

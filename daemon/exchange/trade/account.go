@@ -17,6 +17,9 @@ type ListedOrder struct {
 	Cost     money.Amount // of the filled part, in the quote currency and without fees
 	Fee      money.Amount // the fees that were paid in the coin that the order buys or sells; rounded up
 	QuoteFee money.Amount // the fees that were paid in the quote currency
+	// OtherFee is the fees that were paid in a third coin, which OtherFeeAsset names.
+	OtherFee      money.Amount
+	OtherFeeAsset string
 	// FeesUnknown means that the broker reports the fees elsewhere, and they were not read.
 	FeesUnknown bool
 
@@ -43,6 +46,21 @@ type Equity struct {
 	// Markets names the markets whose accounts could be read. Two values are comparable only if it is the same.
 	Markets string
 }
+
+// Balance is what an account has of a coin or a share, with the part that open orders lock. A debt is negative.
+type Balance struct {
+	Asset  string
+	Amount money.Amount
+}
+
+// Split says that an account's Old shares of an asset have become New ones.
+type Split struct {
+	ID, Asset string
+	Old, New  money.Amount
+}
+
+// UnknownAsset is the asset of a flow or a fee whose entry Warder cannot read. It has no price.
+const UnknownAsset = "an unknown asset"
 
 // Flow is a deposit, a withdrawal or a transfer: a change of the equity that trading has not caused.
 type Flow struct {

@@ -13,10 +13,15 @@ import (
 	"warder/daemon/trading/account"
 )
 
+// Client is [Path.Account] for an account whose key need not be stored. Without an environment, it uses the default one.
+func (p *Path) Client(of Account, in *wire.Environment) account.Client {
+	return account.Client{Profile: of.Profile, Environment: cmp.Or(in, of.Profile.DefaultEnvironment()), Send: p.Reader(of), Clock: p.clockAt(hostsIn(of.Profile, in))}
+}
+
 // CheckKey sends a harmless request with an account's key, and returns the environment that has accepted it. Without an environment, it
 // tries the default one, and then all others. The error is [account.ErrUnsupported] if the profile has no such request.
 func (p *Path) CheckKey(ctx context.Context, of Account, in *wire.Environment) (*wire.Environment, trade.KeyRights, error) {
-	client := account.Client{Profile: of.Profile, Environment: cmp.Or(in, of.Profile.DefaultEnvironment()), Send: p.Reader(of), Clock: p.clockAt(hostsIn(of.Profile, in))}
+	client := p.Client(of, in)
 	if of.Profile.NeedsPerson() && (of.Key != nil || p.cfg.Logins.AwaitsFirstLogin(ctx, of.Credential)) {
 		return client.Environment, trade.KeyRights{}, account.ErrUnsupported
 	}

@@ -50,6 +50,7 @@ type exchange struct {
 	err        error // of every request
 	readings   int
 	clockSkew  time.Duration
+	wallet
 }
 
 var binance = handle("trading", "binance")
@@ -77,7 +78,7 @@ func (e *exchange) node() *risk.Controls { return e.nodeWith(e.db) }
 func (e *exchange) nodeWith(db *kv.DB) *risk.Controls {
 	e.t.Helper()
 	n := risk.New(risk.Config{
-		DB: db, Current: func() error { return nil }, ClockOffset: func() time.Duration { return e.clockSkew }, Market: e, Node: "one",
+		DB: db, Current: func() error { return nil }, ClockOffset: func() time.Duration { return e.clockSkew }, Market: e, Keys: e, Node: "one",
 		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
 			return e, profile(cmp.Or(e.profile, "binance")), nil
 		},
@@ -110,7 +111,7 @@ func (e *exchange) Worth(_ context.Context, o trade.OrderFacts) (money.Amount, e
 }
 
 func (e *exchange) Price(ctx context.Context, _ *trade.Market, name string) (money.Amount, error) {
-	if name == e.delisted {
+	if e.delisted != "" && strings.HasPrefix(name, e.delisted) {
 		return money.Amount{}, errors.New("the exchange does not list the symbol")
 	}
 	return e.Worth(ctx, trade.OrderFacts{Qty: money.Int(1)})
@@ -177,7 +178,9 @@ func (e *exchange) Positions(context.Context, account.Filter) (positions []trade
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.readings++
+	if e.readings++; e.latePositions != nil {
+		positions = e.latePositions
+	}
 	return positions, err
 }
 

@@ -23,7 +23,7 @@ func (c *Controls) newLedger() *ledger.Ledger {
 	return ledger.New(ledger.Config{
 		DB: c.cfg.DB, Open: c.cfg.OpenAccount, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
 		Needs: func(of credential.Handle) *ledger.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
-		SawOpenOrders: c.sawOpenOrders,
+		SawOpenOrders: c.sawOpenOrders, Keys: c.cfg.Keys,
 	})
 }
 
@@ -52,6 +52,11 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Ne
 		}
 		if !l.MaxDailyLoss.IsZero() {
 			needs.MaxLoss, needs.LossFilter = l.MaxDailyLoss, account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
+		}
+	}
+	for _, l := range limits {
+		if needs := all[l.Credential]; needs != nil && l.Dedicated {
+			needs.IsDedicated = true
 		}
 	}
 	for of, needs := range all {
@@ -88,9 +93,14 @@ func (a *admission) ledgerOrder(o *order, side string) ledger.Order {
 
 // followSpotOrders makes the spot orders that no position limit has counted change the bot's own coins too. So the bot can sell what it has
 // bought also under a later limit or halt.
+// It follows the exits from limited positions in other markets too, because their fills offset those of entries.
 func (a *admission) followSpotOrders() {
 	for i := range a.orders {
 		switch o := &a.orders[i]; {
+		case o.Kind != trade.Spot && o.Effect == trade.Reduces && len(o.tickets) == 0 && slices.ContainsFunc(a.limits, (*Limit).limitsPositions):
+			if t := a.ledger.FollowExit(a.ledgerOrder(o, o.Side)); t != nil {
+				o.tickets = append(o.tickets, t)
+			}
 		case o.Kind != trade.Spot || o.Effect == trade.Setting || len(o.tickets) > 0 || o.Amends:
 		case o.canFollow(a.request.Profile) && o.Effect == trade.Increases:
 			o.tickets = append(o.tickets, a.ledger.Follow(a.ledgerOrder(o, o.Side)))
@@ -117,6 +127,13 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 	if err := a.checkOversold(a.limits[at]); err != nil {
 		return err
 	}
+	for i := range a.orders {
+		if o := &a.orders[i]; o.Effect == trade.Increases && o.Kind == trade.Spot {
+			if why := a.ledger.Stopped(a.request.Credential, o.Symbol); why != "" {
+				return a.limits[at].exceededError("%s", why)
+			}
+		}
+	}
 	if !slices.ContainsFunc(a.limits, (*Limit).limitsPositions) {
 		return nil
 	}
@@ -131,7 +148,9 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 		}
 		for _, side := range ledger.Sides(o.Side) {
 			bounds := func() []positionBound { return positionBounds(a.limits, o.Symbol, o.Kind, side) }
-			ticket, err := a.ledger.Enter(ctx, a.ledgerOrder(o, side), ledger.Terms{Needs: needs, Revision: revision, Bounds: func() (plain []ledger.Bound) {
+			entry := a.ledgerOrder(o, side)
+			entry.MeetsMarket = a.meetsMarket(ctx, o)
+			ticket, err := a.ledger.Enter(ctx, entry, ledger.Terms{Needs: needs, Revision: revision, Bounds: func() (plain []ledger.Bound) {
 				for _, b := range bounds() {
 					plain = append(plain, b.Bound)
 				}
@@ -148,6 +167,17 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 		}
 	}
 	return nil
+}
+
+// meetsMarket reports whether a limit order for futures or margin can be filled at once. It knows that only under a collar, which has
+// just read the price: an entry should not wait for more.
+func (a *admission) meetsMarket(ctx context.Context, o *order) bool {
+	if o.Kind == trade.Spot || o.Price.IsZero() || o.Trigger != "" || o.Market == nil ||
+		!slices.ContainsFunc(a.limits, func(l *Limit) bool { return !l.MaxPriceDeviation.IsZero() }) {
+		return false
+	}
+	last, err := a.cfg.Market.Price(a.withKey(ctx, a.request.Credential), o.Market, o.Symbol)
+	return err == nil && (o.Price == last || last.Less(o.Price) == (o.Side == "buy"))
 }
 
 // explainReading turns an error of the ledger into a refusal. It returns errors of the cluster unchanged.
@@ -170,6 +200,7 @@ type positionBound struct {
 // positionBounds returns the position limits that count one side of a symbol.
 func positionBounds(limits []*Limit, name string, kind trade.MarketKind, side string) (bounds []positionBound) {
 	direction := map[string]string{"buy": "long", "sell": "short"}[side]
+	isDedicated := slices.ContainsFunc(limits, func(l *Limit) bool { return l.Dedicated })
 	for _, l := range limits {
 		own, _ := l.find(name, kind)
 		for _, only := range []string{"", own} {
@@ -180,7 +211,8 @@ func positionBounds(limits []*Limit, name string, kind trade.MarketKind, side st
 			covers := func(slot ledger.Slot) bool {
 				entry, isListed := l.find(slot.Symbol, slot.Kind)
 				// A broker does not say which bot holds a position in futures, so it counts for each of them.
-				isOwn := l.Identity == (identity.Principal{}) || slot.Kind != trade.Spot || slot.Owner == l.Identity
+				isOwn := l.Identity == (identity.Principal{}) || slot.Kind != trade.Spot || slot.Owner == l.Identity ||
+					isDedicated && slot.Owner == (identity.Principal{})
 				return slot.Side == side && isListed && isOwn && l.allowsMarket(slot.Kind) && (only == "" || entry == only)
 			}
 			if !highest.IsZero() {

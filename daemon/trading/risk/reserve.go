@@ -263,6 +263,9 @@ func (a *admission) settle(now time.Time, s Settlement) {
 	} else if a.counts.Cancels > 0 {
 		a.resting.noteCancellation(a.request.Credential, s.Cancelled)
 	}
+	if a.request.Class == broker.ClassCancel || a.counts.Cancels > 0 {
+		a.ledger.NoteCancellation(a.request.Credential)
+	}
 	if s.Cancelled != nil {
 		a.ledger.NoteCancelled(a.request.Credential, s.Cancelled)
 	}

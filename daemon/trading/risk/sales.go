@@ -17,6 +17,7 @@ import (
 func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (err error) {
 	p := a.request.Profile
 	isCovered := a.isCovered(o)
+	isDedicated := slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated })
 	var ticket *ledger.Ticket
 	switch {
 	case isCovered && o.canFollow(p):
@@ -31,6 +32,7 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 			return err
 		}
 		if o.canFollow(p) {
+			a.ledger.PrepareSale(ctx, a.ledgerOrder(o, o.Side), isDedicated)
 			ticket, err = a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side), a.leeway())
 		} else {
 			ticket, err = a.ledger.SellOnCredit(ctx, a.ledgerOrder(o, o.Side), a.leeway())

@@ -146,7 +146,8 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 	}{
 		{!l.Rates[OpenExposure].IsZero(), p.Account.ListsOpenOrders(), "read the value of open orders"},
 		{!l.MaxPriceDeviation.IsZero(), len(p.Markets) > 0, "read the prices that a price collar needs"},
-		{l.Dedicated, p.SpotNeedsCoins, "treat an account as dedicated, because it cannot rule out that a plain sale goes short"},
+		{l.Dedicated, p.SpotNeedsCoins || len(p.Account.Balances) > 0, "treat an account as dedicated, because it cannot rule out that a plain sale goes short"},
+		{l.Dedicated, p.SpotNeedsCoins || l.needsReading(), "treat an account as dedicated without --max-position or --max-daily-loss, which make it read the balances"},
 		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},
 		{l.NoBorrowing, p.Supports(broker.ControlNoBorrowing), "see whether an order borrows"},
 		{!l.MaxLeverage.IsZero() || len(l.MarginModes) > 0, p.Supports(broker.ControlMaxLeverage), "see which leverage and margin mode a request sets"},

@@ -260,7 +260,7 @@ func newTwins(t *testing.T, m *twinMarket, events []twinEvent) *twins {
 		}
 	}
 	p.direct.connectDirectly()
-	if p.accountKind = "shared"; m.exchange.profile.SpotNeedsCoins { // elsewhere, no account can be dedicated
+	if p.accountKind = "shared"; m.exchange.profile.SpotNeedsCoins || len(m.exchange.profile.Account.Balances) > 0 { // elsewhere, no account can be dedicated
 		p.accountKind = pick(random, "shared", "dedicated")
 	}
 	p.guarded.connectThrough(startVirtualNode(t, members, p.guarded.stub.Dial), p.accountKind == "dedicated")

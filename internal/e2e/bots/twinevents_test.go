@@ -43,11 +43,6 @@ func twinEvents() []twinEvent {
 
 // knownFailures are the events in which Warder still fails. Only TestTwinEvents and TestTwinBots run them.
 var knownFailures = []string{
-	"airdrop",
-	"deposit-in-euros",
-	"savings",
-	"split",
-
 	"quorum-lost",
 
 	"disk-full",
@@ -195,7 +190,7 @@ func (w *twin) tradeByHand(i engine.Instrument, side string, qty float64) {
 func (w *twin) ownerTradesAnotherCoin() {
 	if i := w.secondInstrument(); i.Symbol != "" {
 		w.tradeByHand(i, engine.Buy, 0.4)
-		w.tradeByHand(i, engine.Sell, 0.3)
+		w.tradeByHand(i, engine.Sell, 0.39) // the rest counts against the budget in a dedicated account
 	}
 }
 

@@ -114,7 +114,7 @@ account:
   interval: 10s # an account may send 200 requests in a minute, and as many for prices
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '422'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/message')))
-  key: {request: {url: "https://api.alpaca.markets/v2/account"}}
+  key: {request: {url: "https://api.alpaca.markets/v2/account"}, account_id: "field('/id')"}
   orders:
     - name: orders
       open: {url: "https://api.alpaca.markets/v2/orders?status=open&limit=500", limit: 500, next_page: {cursor: "last('/id')", param: before_order_id}}
@@ -151,6 +151,19 @@ account:
       history: # an order with several legs of options has no symbol
         {url: "https://api.alpaca.markets/v2/orders?status=closed&after={since_iso}&limit=500", limit: 500, order: {skip: "is('/symbol', '')"}}
       answer: {row: ""}
+  balances: # the position in a coin is named like its pair with the dollar
+    - request: {url: "https://api.alpaca.markets/v2/positions"}
+      asset: if(is('/asset_class', 'crypto'), capture(field('/symbol'), '^([^/]+?)/?USD$'), field('/symbol'))
+      amount: if(is('/side', 'short'), neg(abs(field('/qty'))), field('/qty'))
+  splits:
+    request:
+      url: "https://api.alpaca.markets/v2/account/activities?category=non_trade_activity&after={since_iso}&direction=asc&page_size=100"
+      limit: 100
+      next_page: {cursor: "last('/id')", param: page_token}
+    id: field('/id')
+    asset: field('/symbol')
+    amount: field('/qty')
+    skip: any(not(is('/activity_type', 'SPLIT', 'SSP')), is('/status', 'canceled'))
   equity:
     - markets: [crypto, shares]
       includes_spot: true

@@ -1089,7 +1089,7 @@ account:
         if(any(on('/enableInternalTransfer'), on('/permitsUniversalTransfer')), 'transfer,', ''), if(on('/enableWithdrawals'), 'withdraw', ''))
       addresses: if(on('/ipRestrict'), 'restricted', '')
       expires: field('/tradingAuthorityExpirationTime') # of the permission for spot and margin
-    - {request: {url: "https://api.binance.com/api/v3/account?omitZeroBalances=true"}}
+    - {request: {url: &spot_account "https://api.binance.com/api/v3/account?omitZeroBalances=true"}, account_id: "field('/uid')"}
     - {request: {url: "https://fapi.binance.com/fapi/v3/account"}}
   orders:
     # A key without the right for a market gets the same error as an invalid key (-2015), or -1002 from the wallet's API.
@@ -1134,6 +1134,8 @@ account:
           qty: number('/qty')
           fee: if(starts_with(symbol, field('/commissionAsset')), number('/commission'), '0')
           quote_fee: if(ends_with(symbol, field('/commissionAsset')), number('/commission'), '0')
+          other_fee: if(any(starts_with(symbol, field('/commissionAsset')), ends_with(symbol, field('/commissionAsset'))), '0', number('/commission'))
+          other_fee_asset: field('/commissionAsset')
       answer: {row: "", order: {skip: "not(has('/status'))"}, fees: {rows: /fills, <<: *commission}}
       cancel_answer: {row: "", order: {skip: "not(all(eq(path, '/api/v3/order'), has('/executedQty')))"}}
       oco: {second_id: /orders/1/orderId}
@@ -1194,6 +1196,7 @@ account:
         trigger: field('/stopPrice')
         reduce_only: *closes
         created: field('/time')
+      answer: {row: "", order: {ended: "is('/status', 'FILLED', 'EXPIRED')"}}
       cancel: {method: DELETE, url: "https://fapi.binance.com/fapi/v1/allOpenOrders?symbol={symbol}"}
       cancel_answer: {row: "", order: {<<: *um_market, ended: "is('/status', 'CANCELED')", skip: "not(all(eq(path, '/fapi/v1/order'), has('/executedQty')))"}}
       history:
@@ -1233,6 +1236,10 @@ account:
         margin_mode: if(has('/isolatedWallet'), if(eq(number('/isolatedWallet'), '0'), 'cross', 'isolated'), field('/marginType'))
     - {market: cm, quotes: [USD], request: {url: "https://dapi.binance.com/dapi/v1/positionRisk", no_access: *no_right}, position: *position, <<: *position_settings}
   # Contracts settle in these coins. Other coins count neither as equity nor as flows: a fall of the collateral's price is no result of trading.
+  balances: # LDBTC is BTC in flexible savings, but LDO is a coin
+    - request: {url: *spot_account, rows: /balances, no_access: *no_right}
+      asset: if(single(field('/asset'), '^LD..'), capture(field('/asset'), '^LD(.*)'), field('/asset'))
+      amount: plus(field('/free'), field('/locked'))
   equity:
     - markets: [um]
       request: {url: "https://fapi.binance.com/fapi/v3/account", rows: /assets, no_access: *no_right}
@@ -1240,15 +1247,16 @@ account:
       value: number('/marginBalance')
       flows:
         - request: {url: "https://fapi.binance.com/fapi/v1/income?startTime={since_ms}&limit=1000", limit: 1000, next_page: {number: page}, no_access: *no_right}
-          asset: "'USD'"
-          amount: number('/income')
+          # The equity lacks BNB. So a fee in it counts as a deposit that is gone at once.
+          asset: if(is('/asset', 'BNB'), 'BNB', 'USD')
+          amount: if(is('/asset', 'BNB'), neg(number('/income')), number('/income'))
           id: field('/tranId')
           booked: field('/time')
           not_outflow: not(contains('/incomeType', 'TRANSFER'))
           skip: >-
-            any(not(any(contains('/asset', 'USD'), is('/asset', 'BNFCR', 'U'))),
+            if(is('/asset', 'BNB'), not(is('/incomeType', 'COMMISSION')), any(not(any(contains('/asset', 'USD'), is('/asset', 'BNFCR', 'U'))),
             is('/incomeType', 'REALIZED_PNL', 'FUNDING_FEE', 'COMMISSION', 'COMMISSION_REBATE', 'FEE_RETURN', 'INSURANCE_CLEAR', 'DELIVERED_SETTELMENT'),
-            not(any(contains('/incomeType', 'TRANSFER', 'COIN_SWAP', 'AUTO_EXCHANGE'), positive(number('/income')))))
+            not(any(contains('/incomeType', 'TRANSFER', 'COIN_SWAP', 'AUTO_EXCHANGE'), positive(number('/income'))))))
   withdrawals: # each request has the weight 18,000, and an account may use 180,000 in a minute
     - request: {url: "https://api.binance.com/sapi/v1/capital/withdraw/history?startTime={since_ms}&endTime={now_ms}", limit: 1000, no_access: *no_right}
       id: field('/id')

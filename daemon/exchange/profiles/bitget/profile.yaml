@@ -597,9 +597,9 @@ account:
   key_rejected: is('/code', '40006', '40009', '40012', '40018', '40036', '40037', '40099')
   key:
     - {request: {url: "https://api.bitget.com/api/v2/spot/account/info", row: /data}, may_withdraw: "contains('/authorities', 'wwow')",
-       permissions: "list('/authorities')", addresses: "list('/ips')"}
+       permissions: "list('/authorities')", addresses: "list('/ips')", account_id: "field('/userId')"}
     - {request: {url: "https://api.bitget.com/api/v3/account/info", row: /data}, may_withdraw: "contains('/permissions', 'withdraw')",
-       permissions: "list('/permissions')", addresses: "list('/ips')"}
+       permissions: "list('/permissions')", addresses: "list('/ips')", account_id: "field('/userId')"}
     - {request: {url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES", rows: /data}}
   modes:
     - request: {url: "https://api.bitget.com/api/v2/mix/account/account?productType=USDT-FUTURES&symbol=BTCUSDT&marginCoin=USDT", row: /data}
@@ -640,6 +640,8 @@ account:
         qty: field('/size')
         fee: if(eq(field('/feeDetail/feeCoin'), base_of(symbol)), abs(field('/feeDetail/totalFee')), '')
         quote_fee: if(eq(field('/feeDetail/feeCoin'), quote_of(symbol)), abs(field('/feeDetail/totalFee')), '')
+        other_fee: if(any(eq(field('/feeDetail/feeCoin'), base_of(symbol)), eq(field('/feeDetail/feeCoin'), quote_of(symbol))), '', abs(field('/feeDetail/totalFee')))
+        other_fee_asset: field('/feeDetail/feeCoin')
       cancel: {method: POST, url: "https://api.bitget.com/api/v2/spot/trade/cancel-symbol-order", body: '{"symbol":"{symbol}"}'}
     - name: spot-tpsl
       market: spot
@@ -795,6 +797,8 @@ account:
         rows: /feeDetail
         fee: if(eq(field('/feeCoin'), base_of(symbol)), abs(field('/fee')), '')
         quote_fee: if(eq(field('/feeCoin'), quote_of(symbol)), abs(field('/fee')), '')
+        other_fee: if(any(eq(field('/feeCoin'), base_of(symbol)), eq(field('/feeCoin'), quote_of(symbol))), '', abs(field('/fee')))
+        other_fee_asset: field('/feeCoin')
       cancel: {method: POST, url: "https://api.bitget.com/api/v3/trade/cancel-symbol-order", body: '{"category":"{field:/category}","symbol":"{symbol}"}'}
     - name: unified-stops
       market: spot
@@ -849,6 +853,11 @@ account:
       position: *position
       <<: *position_settings
     - {market: USDC-FUTURES, quotes: [USDC], position: *position, <<: *position_settings, request: {<<: *unified_positions, url: "https://api.bitget.com/api/v3/position/current-position?category=USDC-FUTURES"}}
+  balances:
+    - request: {url: "https://api.bitget.com/api/v2/spot/account/assets", rows: /data}
+      asset: field('/coin')
+      amount: plus(field('/available'), plus(field('/frozen'), field('/locked')))
+    - {request: {url: "https://api.bitget.com/api/v3/account/assets", rows: /data/assets}, asset: "field('/coin')", amount: "field('/balance')"}
   equity:
     - markets: [USDT-FUTURES]
       request: {<<: *classic, url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES"}

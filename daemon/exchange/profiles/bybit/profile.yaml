@@ -396,6 +396,7 @@ account:
     permissions: if(on('/readOnly'), 'read-only', list('/permissions'))
     addresses: list('/ips')
     expires: field('/expiredAt')
+    account_id: field('/userID')
   # Orders and positions have separate permissions, so a key that cannot read positions may still open them.
   modes:
     - request: *key
@@ -421,7 +422,12 @@ account:
         cost: field('/cumExecValue')
         ended: &ended is('/orderStatus', 'Filled', 'Cancelled', 'PartiallyFilledCanceled', 'Rejected', 'Deactivated')
         derived: is('/stopOrderType', 'BidirectionalTpslOrder')
-      fees: {rows: /cumFeeDetail, fee: "if(starts_with(symbol, key()), field(''), '')", quote_fee: "if(ends_with(symbol, key()), field(''), '')"}
+      fees:
+        rows: /cumFeeDetail
+        fee: if(starts_with(symbol, key()), field(''), '')
+        quote_fee: if(ends_with(symbol, key()), field(''), '')
+        other_fee: if(any(starts_with(symbol, key()), ends_with(symbol, key())), '', field(''))
+        other_fee_asset: key()
       lookup: # the first list forgets ended orders, and the second one lags
         - {url: "https://api.bybit.com/v5/order/realtime?category=spot&orderId={id}", rows: /result/list}
         - {url: "https://api.bybit.com/v5/order/history?category=spot&orderId={id}", rows: /result/list}
@@ -508,6 +514,10 @@ account:
       leverage: field('/leverage')
     - {<<: *positions, quotes: [USDC], request: {<<: *held, url: "https://api.bybit.com/v5/position/list?category=linear&settleCoin=USDC&limit=200"}}
     - {<<: *positions, market: inverse, quotes: [USD], request: {<<: *held, url: "https://api.bybit.com/v5/position/list?category=inverse&limit=200"}}
+  balances:
+    - request: {url: "https://api.bybit.com/v5/account/wallet-balance?accountType=UNIFIED", rows: /result/list/0/coin}
+      asset: field('/coin')
+      amount: field('/walletBalance')
   equity:
     - markets: [linear, inverse]
       includes_spot: true

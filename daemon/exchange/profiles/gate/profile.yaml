@@ -317,7 +317,7 @@ account:
       check: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}
   key_rejected: is('/label', 'INVALID_KEY', 'INVALID_SIGNATURE', 'INVALID_CREDENTIALS', 'IP_FORBIDDEN')
   key: # no request says whether the key may withdraw
-    - {request: {url: "https://api.gateio.ws/api/v4/account/detail"}, addresses: "list('/ip_whitelist')"}
+    - {request: {url: "https://api.gateio.ws/api/v4/account/detail"}, addresses: "list('/ip_whitelist')", account_id: "field('/user_id')"}
     - request: {url: "https://api.gateio.ws/api/v4/spot/accounts?currency=USDT"}
     - request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}
   orders:
@@ -338,6 +338,8 @@ account:
         cost: field('/filled_total')
         fee: if(starts_with(symbol, cat(field('/fee_currency'), '_')), field('/fee'), '')
         quote_fee: if(ends_with(symbol, cat('_', field('/fee_currency'))), field('/fee'), '')
+        other_fee: if(positive(number('/gt_fee')), number('/gt_fee'), number('/point_fee'))
+        other_fee_asset: if(positive(number('/gt_fee')), 'GT', 'USDT') # a point pays a fee of one USDT
         ended: is('/status', 'closed', 'cancelled')
         derived: &fired starts_with(field('/text'), 'ao-') # a client's own text must begin with t-
       answer: {order: {skip: "any(is('/fee_currency', ''), is('/filled_amount', ''))"}} # action_mode and WebSockets can leave these out
@@ -407,6 +409,7 @@ account:
         reduce_only: any(on('/is_reduce_only'), on('/is_close'), is('/size', '0'))
         created: field('/create_time')
         derived: *fired
+      answer: {order: {ended: "is('/status', 'finished')"}}
       history:
         <<: *list
         url: "https://api.gateio.ws/api/v4/futures/usdt/orders_timerange?from={since_s}&limit=100"
@@ -461,6 +464,8 @@ account:
       hedged: is('/mode', 'dual_long', 'dual_short')
   # The value is the equity minus all transfers since the account was opened, so no flows are needed. Unlike the field total, the sums in history
   # also exist in a unified account.
+  balances:
+    - {request: {url: "https://api.gateio.ws/api/v4/spot/accounts"}, asset: "field('/currency')", amount: "plus(field('/available'), field('/locked'))"}
   equity:
     - markets: [usdt]
       request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}

@@ -230,6 +230,8 @@ account:
       position: {symbol: "symbol_named(field('/position/coin'))", qty: field('/position/szi')}
       leverage: field('/position/leverage/value')
       margin_mode: field('/position/leverage/type')
+  balances:
+    - {request: {method: POST, url: *info, body: '{"type":"spotClearinghouseState"}', rows: /balances}, asset: "field('/coin')", amount: "field('/total')"}
   equity:
     - markets: [perpetuals]
       request: {in_mode: standard, method: POST, url: *info, body: '{"type":"clearinghouseState"}', row: /marginSummary}

@@ -284,6 +284,7 @@ account: # docs.kraken.com/api-reference/account-data
     permissions: list('/permissions')
     addresses: list('/ipAllowlist')
     expires: field('/validUntil')
+    account_id: field('/iban')
   orders:
     - name: orders # a stop order keeps its ID when it fires
       open: {method: POST, url: "https://api.kraken.com/0/private/OpenOrders", body: "nonce={nonce}", rows: /result/open}
@@ -332,6 +333,13 @@ account: # docs.kraken.com/api-reference/account-data
     - market: margin
       request: {method: POST, url: "https://api.kraken.com/0/private/OpenPositions", body: "nonce={nonce}", rows: /result}
       position: {symbol: field('/pair'), side: field('/type'), qty: "minus(field('/vol'), field('/vol_closed'))"}
+  balances: # older assets have a prefix, and assets that earn rewards have a suffix such as .F
+    - request:
+        {method: POST, url: "https://api.kraken.com/0/private/BalanceEx", body: "nonce={nonce}", rows: /result, no_access: "is('/error/0', 'EGeneral:Permission denied')"}
+      asset: >-
+        if(single(key(), '^X?XBT([.]|$)'), 'BTC', if(single(key(), '^X?XDG([.]|$)'), 'DOGE',
+        if(single(key(), '^(X(ETH|ETC|LTC|MLN|REP|XLM|XMR|XRP|ZEC)|Z(USD|EUR|GBP|CAD|JPY|AUD))([.]|$)'), capture(key(), '^.(...)'), part(key(), '.', '0'))))
+      amount: field('/balance')
   equity:
     - markets: [margin]
       includes_spot: true

@@ -346,6 +346,7 @@ account:
     permissions: list('/permission')
     addresses: list('/ipWhitelist')
     expires: field('/expiredAt')
+    account_id: field('/uid')
   modes:
     - request: {url: "https://api.kucoin.com/api/ua/v1/account/mode", row: /data, no_access: not(yes)}
       mode: if(is('/selfAccountMode', 'UNIFIED'), 'unified', 'classic')
@@ -506,6 +507,14 @@ account:
       position: {<<: *position, qty: field('/size')}
       <<: *position_settings
   # An entry of an unknown type counts only if it adds money, so that it cannot hide a loss.
+  balances:
+    - request: {url: "https://api.kucoin.com/api/v1/accounts", rows: /data, in_mode: classic}
+      asset: field('/currency')
+      amount: field('/balance')
+      skip: not(is('/type', 'trade', 'trade_hf'))
+    - request: {url: "https://api.kucoin.com/api/ua/v1/unified/account/balance", rows: /data/accounts/*/currencies, in_mode: unified}
+      asset: field('/currency')
+      amount: field('/balance')
   equity:
     - markets: [futures]
       request: {url: "https://api-futures.kucoin.com/api/v1/account-overview?currency=USDT", row: /data, in_mode: classic}

@@ -405,6 +405,7 @@ account:
     may_withdraw: contains('/perm', 'withdraw')
     permissions: list('/perm')
     addresses: list('/ip')
+    account_id: field('/uid')
   # reduceOnly applies only in futures mode (acctLv 2) and multi-currency margin mode (3). Only the first has cross margin positions.
   modes:
     - {request: *config, mode: "if(is('/posMode', 'long_short_mode'), 'long-short', if(all(is('/posMode', 'net_mode'), is('/acctLv', '2', '3')), 'net', ''))"}
@@ -569,6 +570,8 @@ account:
         qty: field('/pos')
       leverage: field('/lever')
       margin_mode: field('/mgnMode')
+  balances:
+    - {request: {url: "https://www.okx.com/api/v5/account/balance", rows: /data/0/details}, asset: "field('/ccy')", amount: "field('/cashBal')"}
   equity:
     - markets: [margin, swap, futures]
       request: {url: "https://www.okx.com/api/v5/account/balance", rows: /data}

@@ -58,6 +58,11 @@ type book struct {
 	recent     recentOrders
 	refunds    map[string]refund        // by the key of the order
 	positions  map[string]readPositions // by symbol, as this node has last read them
+
+	wantsBalances    bool      // the next reading includes them
+	balancesAsked    time.Time // when a sale last wanted them
+	lastIdentified   attempt   // to find the account of a key; its scope is the credential's revision
+	lastCancellation time.Time
 }
 
 func newBook(l *Ledger, of credential.Handle) *book {
@@ -159,6 +164,9 @@ func (r *record) apply(s settlement, now time.Time) {
 		r.remove(r.Orders[at])
 	}
 	if s.isVoid {
+		return
+	}
+	if o.Kind != trade.Spot && !r.expectFill(o, s.state) {
 		return
 	}
 	r.Orders = append(r.Orders, o)

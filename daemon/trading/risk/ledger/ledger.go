@@ -27,6 +27,8 @@ type Account interface {
 	Recent(ctx context.Context, list, symbol string, since time.Time) ([]trade.ListedOrder, error)
 	Equity(context.Context, account.Filter) (trade.Equity, error)
 	Flows(ctx context.Context, filter account.Filter, since time.Time) ([]trade.Flow, error)
+	Balances(ctx context.Context, assets []string) (map[string]money.Amount, error)
+	Splits(ctx context.Context, since time.Time) ([]trade.Split, error)
 	Modes(context.Context) ([]string, error)
 	Market(name string) *trade.Market
 }
@@ -41,11 +43,12 @@ type Prices interface {
 	Price(ctx context.Context, market *trade.Market, symbol string) (money.Amount, error)
 }
 
-// Config configures a Ledger. Every field but SawOpenOrders is required.
+// Config configures a Ledger. Every field but Keys and SawOpenOrders is required.
 type Config struct {
 	DB *kv.DB
 	// Open returns a credential's account, and the profile of its broker.
 	Open   func(context.Context, credential.Handle) (Account, *broker.Profile, error)
+	Keys   Keys
 	Prices Prices
 	// WithKey returns a context in which Prices can read prices with a credential's key.
 	WithKey func(context.Context, credential.Handle) context.Context

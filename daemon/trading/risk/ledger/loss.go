@@ -11,7 +11,6 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/keystore/kv"
@@ -37,6 +36,8 @@ type day struct {
 	// Inflow is the net inflow since Start, as the broker reported it at FlowsRead.At. FlowsRead.Worth is the equity at that time.
 	Inflow    money.Amount `json:"inflow,omitzero"`
 	FlowsRead valuation    `json:"flows_read,omitzero"`
+	// Unpriced has the deposits since Start that Inflow lacks, by asset. It needs the feature [version.AccountBalances].
+	Unpriced map[string]money.Amount `json:"unpriced,omitempty"`
 	// IsHalted means that Warder has halted the credential. When an operator resumes, the count begins again.
 	IsHalted bool `json:"halted,omitempty"`
 }
@@ -73,6 +74,8 @@ type equityReading struct {
 	scope  string
 	since  time.Time // the start of inflow; zero if the count begins with this reading
 	inflow money.Amount
+	// unpriced has the deposits that inflow lacks, by asset.
+	unpriced map[string]money.Amount
 	// hasAllCoins means that the worth has the coins of all symbols. So the scope, and the count, outlast a change of the limit's symbols.
 	hasAllCoins bool
 	// flowsRead is the time and the equity at which inflow was read.
@@ -89,7 +92,7 @@ const startStep = 10 * time.Minute
 const cheapInterval = 5 * time.Second
 
 // readEquityForLoss reads the equity and the inflow. A transfer between the two requests looks like a loss, so it reads both again before
-// that leads to a halt.
+// that leads to a halt. It does the same after a deposit without a price, which the equity must include.
 func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, r *record, s *snapshot) (err error) {
 	if s.equity, err = b.readEquity(ctx, reader, profile, needs, r.Day, r.hasLeewayFeature); err != nil {
 		return err
@@ -103,9 +106,9 @@ func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *b
 	}
 	next.applyReport(&s.orders, b.cfg.Clock())
 	next.revalueCoins(s)
-	if next.countLoss(needs, s.equity); !next.Day.Loss.Less(needs.MaxLoss) {
+	if next.countLoss(needs, s.equity); !next.Day.Loss.Less(needs.MaxLoss) || len(r.Day.newDeposits(s.equity)) > 0 {
 		count := r.Day
-		count.FlowsRead = valuation{}
+		count.FlowsRead, count.Unpriced = valuation{}, s.equity.unpriced
 		if again, err := b.readEquity(ctx, reader, profile, needs, count, r.hasLeewayFeature); err == nil { // otherwise the first reading counts
 			s.equity = again
 		}
@@ -116,7 +119,7 @@ func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *b
 func (r *record) clone() (next *record, err error) {
 	text, err := json.Marshal(r)
 	if err == nil {
-		next = &record{hasWideFeature: true, hasLeewayFeature: r.hasLeewayFeature} // the copy is not stored
+		next = &record{hasWideFeature: true, hasLeewayFeature: r.hasLeewayFeature, hasBalancesFeature: r.hasBalancesFeature} // the copy is not stored
 		err = json.Unmarshal(text, next)
 	}
 	return next, err
@@ -152,12 +155,16 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 	}
 	moved := e.Value.Sub(count.FlowsRead.Worth).Abs()
 	if interval := b.current().Reading.Interval; interval > cheapInterval && e.at.Sub(count.FlowsRead.At) < slowInterval(interval) && !needs.MaxLoss.Less(moved.Mul(money.Int(10))) {
-		e.inflow, e.flowsRead = count.Inflow, count.FlowsRead
+		e.inflow, e.flowsRead, e.unpriced = count.Inflow, count.FlowsRead, count.Unpriced
 		return e, nil
 	}
 	e.flowsRead = valuation{e.at, e.Value}
 	inflowSince := func(start valuation) (money.Amount, error) {
-		return b.readInflow(ctx, reader, profile, filter, start.At)
+		unpriced := map[string]money.Amount{}
+		if start == count.Start {
+			e.unpriced = unpriced
+		}
+		return b.readInflow(ctx, reader, profile, filter, start.At, count.Unpriced, unpriced)
 	}
 	if count.Next.At.IsZero() || e.at.Sub(count.Next.At) < startStep {
 		e.inflow, err = inflowSince(count.Start)
@@ -171,36 +178,29 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 	return e, err
 }
 
-func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.Profile, filter account.Filter, since time.Time) (inflow money.Amount, err error) {
+// readInflow returns the net inflow since a time, in dollars. It adds the deposits without a price to unpriced. An asset of known has had
+// no price, and keeps having none: its deposits are already discounted.
+func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.Profile, filter account.Filter, since time.Time, known, unpriced map[string]money.Amount) (inflow money.Amount, err error) {
 	flows, err := reader.Flows(ctx, filter, since)
 	if err != nil {
 		return zero, fmt.Errorf("deposits and transfers: %w", err)
 	}
 	for _, flow := range flows {
-		value, err := b.inDollars(ctx, reader, profile, flow)
-		if err != nil && flow.Amount.Sign() > 0 { // without its value, an inflow could hide a loss
-			return zero, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
-		}
-		inflow = inflow.Add(value)
-	}
-	return inflow, nil
-}
-
-// inDollars returns the value of a flow at the present price.
-func (b *book) inDollars(ctx context.Context, reader Account, profile *broker.Profile, flow trade.Flow) (money.Amount, error) {
-	if symbol.IsDollar(flow.Asset) {
-		return flow.Amount, nil
-	}
-	err := errors.New("the exchange's profile has no market for it")
-	for _, market := range marketsOf(reader, profile, trade.Spot, trade.Futures) {
-		for _, quote := range []string{"USDT", "USD"} {
-			var price money.Amount
-			if price, err = b.cfg.Prices.Price(ctx, market, market.Spell(flow.Asset, quote)); err == nil {
-				return valueAt(price, flow.Amount), nil
+		_, hasNoPrice := known[flow.Asset]
+		if _, isNew := unpriced[flow.Asset]; !hasNoPrice && !isNew {
+			value, err := b.convert(ctx, reader, profile, flow.Asset, flow.Amount, "USD")
+			if err != nil && flow.Amount.Sign() > 0 && (ctx.Err() != nil || !b.current().hasBalancesFeature) { // the inflow could hide a loss
+				return zero, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
+			}
+			if inflow = inflow.Add(value); err == nil {
+				continue
 			}
 		}
+		if flow.Amount.Sign() > 0 {
+			unpriced[flow.Asset] = unpriced[flow.Asset].Add(flow.Amount)
+		}
 	}
-	return zero, err
+	return inflow, nil
 }
 
 // countLoss brings the day's loss up to date.
@@ -225,7 +225,9 @@ func (r *record) countLoss(needs *Needs, e *equityReading) {
 		d.Start, d.Inflow, d.Next = d.Next, *recent, valuation{}
 	}
 	d.Next = cmp.Or(d.Next, now)
+	lastLoss := d.Loss
 	d.Last, d.Loss = now, d.Carried.Add(d.Inflow).Add(d.Start.Worth.Sub(now.Worth))
+	r.discountDeposits(&d, e, lastLoss)
 	r.Day = d
 }
 

@@ -63,7 +63,9 @@ type order struct {
 	// LastSent is set if the entry stands for all orders that a dead node may have sent with an allowance, from Sent until then.
 	LastSent time.Time `json:"last_sent,omitzero"`
 
-	fills // what the owner's coins include already
+	fills                 // what the owner's coins include already
+	OtherFee money.Amount `json:"other_fee,omitzero"` // the same for fees in a third coin
+	lateFill
 }
 
 // fills is the filled part of a spot order, as in [trade.ListedOrder].
@@ -164,7 +166,7 @@ func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 		o.Qty = money.Max(o.Qty, state.Qty) // the order may have been amended, or stored in the old format
 	}
 	r.addFills(o, fills{state.Filled, money.Max(o.Cost, state.Cost), money.Max(o.Fee, state.Fee), money.Max(o.QuoteFee, state.QuoteFee)})
-	if !state.Ended {
+	if r.addOtherFee(o, state); !state.Ended {
 		return
 	}
 	r.Ended.add(o, now)
@@ -177,7 +179,7 @@ func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 		return
 	}
 	o.ID, o.List = next, cmp.Or(state.SuccessorList, o.List)
-	o.Qty, o.Value, o.fills = rest(o.Qty, o.Filled), rest(o.Value, o.Cost), fills{}
+	o.Qty, o.Value, o.fills, o.OtherFee = rest(o.Qty, o.Filled), rest(o.Value, o.Cost), fills{}, zero
 }
 
 // noteEndOfSale frees the unfilled part of an ended sale whose fills cannot be booked yet.
@@ -215,6 +217,7 @@ func (r *record) addFills(o *order, total fills) {
 	qty, cost, fee, quoteFee := total.Filled.Sub(o.Filled), total.Cost.Sub(o.Cost), total.Fee.Sub(o.Fee), total.QuoteFee.Sub(o.QuoteFee)
 	sellableFee := total.sellableFee().Sub(o.sellableFee())
 	o.fills = total
+	r.noteFill(c, o, qty, fee)
 	if o.Side == buy {
 		c.Qty, c.Value, c.Cash = c.Qty.Add(qty), c.Value.Add(cost), c.Cash.Sub(cost).Sub(quoteFee)
 		if c.remove(fee); r.hasLeewayFeature {

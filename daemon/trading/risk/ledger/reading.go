@@ -48,13 +48,19 @@ type Needs struct {
 	Margin     money.Amount // for open market orders, as in [Prices]
 	// Dust is the value of coins, all together, that may lack a price without failing a reading.
 	Dust money.Amount
+	// IsDedicated means that all coins of the symbols are the bots'.
+	IsDedicated bool
 	// Scope identifies what is read. A reading counts only for the scope for which it was made.
 	Scope string
 }
 
 // SetScope computes Scope from the other fields.
 func (n *Needs) SetScope() {
-	digest := sha256.Sum256(fmt.Append(nil, n.Filter, n.Positions, !n.MaxLoss.IsZero(), n.LossFilter, n.Margin.Units()))
+	text := fmt.Append(nil, n.Filter, n.Positions, !n.MaxLoss.IsZero(), n.LossFilter, n.Margin.Units())
+	if n.IsDedicated { // a node of an earlier release must compute the same scope for a shared account
+		text = append(text, " dedicated"...)
+	}
+	digest := sha256.Sum256(text)
 	n.Scope = hex.EncodeToString(digest[:8])
 }
 
@@ -69,6 +75,9 @@ type attempt struct {
 // error wraps [ErrUnread], or is [ErrTooManyOrders] or a [*LossError].
 func (l *Ledger) AdmitEntries(ctx context.Context, of credential.Handle, needs *Needs) error {
 	b, now := l.book(of), l.cfg.Clock()
+	if err := b.followKey(ctx); err != nil {
+		return fmt.Errorf("%w: %s", ErrUnread, err) //nolint:errorlint // as below
+	}
 	b.mu.Lock()
 	r := b.copy
 	b.lastEntry = now
@@ -134,8 +143,12 @@ func (b *book) isReadingDue(now time.Time) bool {
 	if len(r.Orders) > maxUnlimited/2 {
 		return min(age, sinceAttempt) >= interval
 	}
+	if needs != nil && r.hasDifference() {
+		return min(age, sinceAttempt) >= max(interval, balancesLife/2)
+	}
+	hasCoins := r.hasBalancesFeature && slices.ContainsFunc(r.Coins, func(c *coins) bool { return c.Qty.Sign() > 0 })
 	hasOldOrder := slices.ContainsFunc(r.Orders, func(o *order) bool { return now.Sub(o.Sent) >= IdleInterval })
-	return (hasOldOrder || needs != nil && !needs.MaxLoss.IsZero()) && min(age, sinceAttempt) >= max(interval, IdleInterval)
+	return (hasOldOrder || needs != nil && (hasCoins || !needs.MaxLoss.IsZero())) && min(age, sinceAttempt) >= max(interval, IdleInterval)
 }
 
 // read reads the account and stores the result. Callers that arrive during a reading share the next one. After a failure, the broker is not
@@ -187,7 +200,16 @@ type snapshot struct {
 	entries   []valuedOrder // the open orders that can increase a position
 	coinPrice map[string]money.Amount
 	unpriced  []string // the symbols of the coins that have left the limits, and of dust without a price
+	delisted  []string // the symbols of the dust that has just lost its price
 	equity    *equityReading
+
+	needs            *Needs
+	key              key
+	balances         *balanceReading // nil if they were not read
+	unreadBalances   error
+	positions        map[string]money.Amount // by [sizeKey]; negative for a short one
+	feePrice         map[feePair]money.Amount
+	lastCancellation time.Time
 }
 
 type valuedOrder struct {
@@ -204,10 +226,18 @@ func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
 	if err := b.update(ctx, func(*kv.Tx, *record) error { return nil }); err != nil { // so that this node's last orders are looked up too
 		return err
 	}
+	if err := b.identifyKey(ctx); err != nil {
+		return err
+	}
 	before := b.current()
 	s := &snapshot{reading: reading{Began: b.cfg.Clock(), Scope: needs.Scope, By: b.process, Interval: b.nextInterval(profile, needs)}}
 	ctx = b.readingModes.Use(ctx, slowInterval(s.Interval))
-	s.orders.began = s.Began
+	s.orders.began, s.needs, s.key = s.Began, needs, before.Key
+	// Prices come before balances, because a split changes both. Balances come before orders, so they show no sale that the orders lack.
+	priceErr := b.readCoinPrices(ctx, reader, needs, before, s)
+	if err := b.readBalances(ctx, reader, profile, before, s); err != nil {
+		return err
+	}
 	// Orders come before positions. An order that is filled in between then counts twice, and not never.
 	if err := b.readOrders(ctx, reader, needs, before, s); err != nil {
 		return err
@@ -215,15 +245,37 @@ func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
 	if err := b.readPositions(ctx, reader, needs, s); err != nil {
 		return err
 	}
-	if err := b.readCoinPrices(ctx, reader, needs, before, s); err != nil {
-		return err
+	if priceErr != nil {
+		return errors.Join(priceErr, b.storeBalances(ctx, s))
 	}
 	if !needs.MaxLoss.IsZero() {
+		b.readFeePrices(ctx, reader, profile, before, s)
 		if err := b.readEquityForLoss(ctx, reader, profile, needs, before, s); err != nil {
 			return err
 		}
 	}
-	return b.update(ctx, func(tx *kv.Tx, r *record) error { return b.store(tx, r, needs, s) })
+	b.mu.Lock()
+	s.lastCancellation = b.lastCancellation
+	b.mu.Unlock()
+	return b.update(ctx, func(tx *kv.Tx, r *record) error {
+		defer b.logNotices(tx, r)
+		return b.store(tx, r, needs, s)
+	})
+}
+
+// storeBalances stores a part of a snapshot that lacks a price. The coins without it may have left the account, as after a conversion.
+func (b *book) storeBalances(ctx context.Context, s *snapshot) error {
+	if s.balances == nil {
+		return nil
+	}
+	return b.update(ctx, func(tx *kv.Tx, r *record) error {
+		if r.Key == s.key {
+			r.applyReport(&s.orders, b.cfg.Clock())
+			r.compareBalances(s)
+			b.logNotices(tx, r)
+		}
+		return nil
+	})
 }
 
 func (b *book) readOrders(ctx context.Context, reader Account, needs *Needs, r *record, s *snapshot) (err error) {
@@ -292,7 +344,10 @@ func (b *book) readPositions(ctx context.Context, reader Account, needs *Needs, 
 		return fmt.Errorf("positions: %w", err)
 	}
 	b.notePositions(needs.Filter.Symbols, positions)
+	s.positions = map[string]money.Amount{}
 	for _, p := range positions {
+		key := sizeKey(p.Symbol, p.Kind)
+		s.positions[key] = s.positions[key].Add(signed(p.Qty, p.Side))
 		value, err := b.cfg.Prices.Worth(ctx, p.OrderFacts)
 		if err != nil {
 			return fmt.Errorf("the position in %s: %w", p.Symbol, err)
@@ -341,8 +396,8 @@ func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs,
 			if dust = dust.Add(values[name]); needs.Dust.Less(dust) {
 				return fmt.Errorf("the price of %s: %w", name, err)
 			}
-			if s.unpriced = append(s.unpriced, name); wasPriced[name] && r.hasLeewayFeature {
-				b.cfg.Logger.WarnContext(ctx, "a bot's dust has no price, and keeps its last value", "credential", b.of, "symbol", name, "error", err)
+			if s.unpriced = append(s.unpriced, name); wasPriced[name] {
+				s.delisted = append(s.delisted, name)
 			}
 		}
 	}
@@ -357,11 +412,17 @@ func selects(f account.Filter, name string, kind trade.MarketKind) bool {
 // store adds a snapshot to the record.
 func (b *book) store(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
 	now := b.cfg.Clock()
+	if r.Key.Account != s.key.Account && s.key.Account != "" {
+		return errOtherKey
+	}
 	r.applyReport(&s.orders, now)
 	if r.Reading.Began.After(s.Began) && r.Reading.Began.Sub(now) < listingDelay { // another node has stored a newer reading
 		return nil
 	}
-	r.Reading = s.reading
+	sizes := r.matchFills(s)
+	if r.Reading = s.reading; len(sizes) > 0 {
+		r.Reading.Sizes, r.Reading.Ended = sizes, now
+	}
 	r.Reading.Exposures = slices.Clone(s.Exposures)
 	for _, e := range s.entries {
 		if e.Kind != trade.Spot || !r.knows(e.Symbol, e.id) {
@@ -373,9 +434,18 @@ func (b *book) store(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
 	return b.storeLoss(tx, r, needs, s)
 }
 
+// revalueCoins brings the bots' coins and their values up to date.
 func (r *record) revalueCoins(s *snapshot) {
+	r.compareBalances(s)
+	for _, name := range s.delisted {
+		r.notify(s.Began, "the bots' dust of %s has no price, and keeps its last value", name)
+	}
+	if errors.Is(s.unreadBalances, account.ErrNoAccess) {
+		r.notify(s.Began, "the key may not read balances, so Warder does not notice if the bots' coins leave the account; give the key that right")
+	}
 	for _, c := range r.Coins {
-		if price, isKnown := s.coinPrice[c.Symbol]; isKnown {
+		c.payOtherFees(s)
+		if price, isKnown := s.coinPrice[c.Symbol]; isKnown && !r.keepsValue(c, price) {
 			before := c.Value
 			if c.Value = valueAt(price, c.Qty); c.IsUnpriced {
 				c.Cash = c.Cash.Add(before).Sub(c.Value)
@@ -388,7 +458,7 @@ func (r *record) revalueCoins(s *snapshot) {
 // includes reports whether the snapshot shows all that an order for futures or margin can add to a position.
 func (s *snapshot) includes(o *order) bool {
 	switch {
-	case o.Kind == trade.Spot:
+	case o.Kind == trade.Spot || o.awaitsPosition(s.Began):
 		return false
 	case o.ID == "":
 		return s.Began.Sub(o.lastArrival()) > listingDelay

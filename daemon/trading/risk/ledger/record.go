@@ -31,6 +31,14 @@ type record struct {
 	Orders     []*order          `json:"orders,omitempty"`
 	Ended      endedOrders       `json:"ended,omitzero"`
 	Coins      []*coins          `json:"coins,omitempty"`
+
+	// The fields of this group need the feature [version.AccountBalances].
+
+	Balances balances       `json:"balances,omitzero"`
+	Key      key            `json:"key,omitzero"`
+	Former   *formerAccount `json:"former,omitempty"`
+	Notices  []notice       `json:"notices,omitempty"`
+
 	// Nodes are by the random ID of a process, so that a restarted node does not overwrite what it had reserved.
 	Nodes map[string]*node `json:"nodes,omitempty"`
 
@@ -38,6 +46,8 @@ type record struct {
 
 	// When the record was read, the cluster used the features [version.WideAmounts] and [version.ExitLeeway].
 	hasWideFeature, hasLeewayFeature bool
+	hasBalancesFeature               bool     // the same for [version.AccountBalances]
+	unlogged                         []string // the new ones of Notices
 }
 
 // readRecord returns a credential's record and its revision. If there is none, it returns an empty record and 0.
@@ -67,6 +77,9 @@ func decodeRecord(tx *kv.Tx, text []byte) (r *record, err error) {
 	if err == nil {
 		r.hasLeewayFeature, err = upgrade.Enabled(tx, version.ExitLeeway)
 	}
+	if err == nil {
+		r.hasBalancesFeature, err = upgrade.Enabled(tx, version.AccountBalances)
+	}
 	return r, err
 }
 
@@ -79,6 +92,9 @@ type reading struct {
 	By       string        `json:"by"` // the process that has read it
 	// Exposures are the positions, and the open orders that can increase them. They lack the spot orders in record.Orders.
 	Exposures []Exposure `json:"exposures,omitempty"`
+	// Sizes are the positions in futures and margin, by [sizeKey]. They were read before the time Ended.
+	Sizes map[string]size `json:"sizes,omitempty"`
+	Ended time.Time       `json:"ended,omitzero"`
 }
 
 // Slot names one side of one symbol.
@@ -136,7 +152,10 @@ type coins struct {
 	// IsUnpriced means that readings no longer bring Value up to date. What the price does meanwhile is neither a loss nor a gain.
 	IsUnpriced bool `json:"unpriced,omitempty"`
 
+	OtherFees []otherFee `json:"other_fees,omitempty"`
+
 	surplus
+	comparison
 }
 
 // findCoins returns a bot's own coins of a symbol, or nil.

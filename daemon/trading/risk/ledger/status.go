@@ -31,6 +31,8 @@ type Status struct {
 	Loss        money.Amount
 	LossSince   time.Time // zero without a loss limit
 	LossHistory []Sample  // since LossSince, as far as this node has seen it; the caller must not change it
+	// Notices tell the owner what has happened in the account without the bots, and which command helps.
+	Notices []string
 }
 
 // Position is what counts against position limits in one slot.
@@ -91,7 +93,7 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 	b.mu.Lock()
 	r, samples := b.copy, b.history.samples
 	b.mu.Unlock()
-	s.ReadAt, s.Interval = r.Reading.Began, r.Reading.Interval
+	s.ReadAt, s.Interval, s.Notices = r.Reading.Began, r.Reading.Interval, r.notices(l.cfg.Clock())
 	s.Positions = r.positions(func(slot Slot) (Slot, bool) { return Slot{Symbol: slot.Symbol, Kind: slot.Kind, Side: slot.Side}, true })
 	s.OfBots = r.positions(func(slot Slot) (Slot, bool) {
 		return slot, slot.Kind == trade.Spot && slot.Owner != identity.Principal{}
@@ -117,6 +119,9 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 	if err := b.reload(ctx); err != nil {
 		return now, before, err
 	}
+	if err := b.followKey(ctx); err != nil && qty.Sign() > 0 {
+		return now, before, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, name, err) //nolint:errorlint // the caller gets only this package's error
+	}
 	at, price := place{Slot: Slot{Owner: owner, Symbol: name}}, zero
 	if known := b.current().findCoins(owner, name); known == nil || qty.Sign() > 0 { // coins can be taken away although the broker does not answer
 		if at, price, err = b.findSpotSymbol(ctx, at); err != nil {
@@ -138,7 +143,8 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 		before, c.Cash = c.Qty, c.Cash.Add(c.Value.Sub(value))
 		c.Qty, c.Value, c.Unconfirmed, c.surplus = qty, value, zero, surplus{DoubtPrice: c.DoubtPrice}
 		r.clearDoubts()
-		now = r.describe(c)
+		r.Notices = slices.DeleteFunc(r.Notices, func(n notice) bool { return n.Text == c.Stopped })
+		c.Stopped, now = "", r.describe(c)
 		return nil
 	})
 	return now, before, err

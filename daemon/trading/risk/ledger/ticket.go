@@ -25,6 +25,8 @@ type Order struct {
 	Side      string // as in Facts. An order whose side is unknown is entered once for each side.
 	// HasTwoIDs means that the order is an OCO pair, and that the broker gives each of its two orders an ID.
 	HasTwoIDs bool
+	// MeetsMarket means that the limit price of an order for futures or margin lets it be filled at once.
+	MeetsMarket bool
 }
 
 // Ticket stands for an order from its admission until the broker's answer. Its holder must call [Ticket.Settle].
@@ -45,7 +47,7 @@ func (b *book) newTicket(o Order) *Ticket {
 	t := &Ticket{book: b, needsExit: o.NeedsExit, order: order{
 		place: place{Slot: Slot{o.Owner, f.Symbol, f.Kind, o.Side}, List: f.List},
 		Qty:   f.Qty, Value: f.Notional, IsLimited: o.IsLimited, Amends: f.Amends, ClientID: f.ClientID, Sent: b.cfg.Clock(),
-		Money: f.QuoteQty, HasTwoIDs: o.HasTwoIDs,
+		Money: f.QuoteQty, HasTwoIDs: o.HasTwoIDs, lateFill: expectedFill(o),
 	}}
 	if o.HasTwoIDs { // it names only one of the two
 		t.order.ClientID = ""

@@ -1,0 +1,46 @@
+package trading
+
+import (
+	"fmt"
+	"strings"
+
+	"warder/cli/internal/input"
+)
+
+// foundCoins returns what the account has of the bot's symbols, such as "0.25 BTC, 3 ETH", or "".
+func (r *botAdder) foundCoins() string {
+	var found []string
+	for _, b := range r.plan.GetBalances() {
+		if b.GetQuantity() != "0" {
+			found = append(found, b.GetQuantity()+" "+b.GetAsset())
+		}
+	}
+	return strings.Join(found, ", ")
+}
+
+// askWhoseAccount shows the balances at a terminal, and makes the limit that of a dedicated account if the operator says so.
+func (r *botAdder) askWhoseAccount() {
+	if r.options.statesAccount || r.sharesCredential() || len(r.plan.GetBalances()) == 0 || !input.IsTerminal(r.Stdin) {
+		return
+	}
+	found := r.foundCoins()
+	if found == "" {
+		found = "no coins"
+	}
+	_, _ = fmt.Fprintf(r.Stderr, "Of the bot's symbols, the account has %s.\nAre all such coins in it the bots', now and later, so that they may sell them? [y/N] ", found)
+	answer := strings.ToLower(r.ReadAnswer())
+	r.plan.Limit.DedicatedAccount = answer == "y" || answer == "yes"
+}
+
+// accountWarnings says what becomes of the coins that the account has already.
+func (r *botAdder) accountWarnings() []string {
+	switch found := r.foundCoins(); {
+	case found == "":
+		return nil
+	case r.plan.GetLimit().GetDedicatedAccount():
+		return []string{fmt.Sprintf("the account has %s; the bot may sell these coins, and they count against its budget", found)}
+	default:
+		return []string{fmt.Sprintf("the account has %s, which the bot may not sell; if it has a trade open, run before it starts: warder limit assign %s --identity workload:%s SYMBOL=QUANTITY",
+			found, r.bot.fullCredential(), r.bot)}
+	}
+}
