@@ -72,3 +72,31 @@ func TestCoinsOfAFillWithoutAnIDCanBeSold(t *testing.T) {
 		e.trade(n, spot("sell", 60))
 	}
 }
+
+func TestNoStopIsRefusedIfTheOwnerHasNoCoins(t *testing.T) {
+	for owners, want := range map[int64]int{0: 20, 10: 20, 11: 2} {
+		e, n := openWithBalance(t, risk.Limit{SellInDoubt: true, NoBorrowing: true}, 10*owners)
+		e.trade(n, spot("buy", 100))
+		e.setBalance(10*owners + 100)
+		for range 2 {
+			e.wait(3 * time.Minute)
+			e.status(n)
+		}
+		e.err = errNoReads
+		moves := 0
+		for ; moves < 20; moves++ {
+			e.wait(time.Second)
+			reserved, err := n.Reserve(t.Context(), request(spot("sell", 100)))
+			if err != nil {
+				break
+			}
+			stop := e.place(spot("sell", 100))
+			reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: stop.ID}})
+		}
+		if moves != want {
+			t.Errorf("the owner has %d coins: %d stops have passed, want %d", owners, moves, want)
+		}
+		e.wait(2 * time.Hour)
+		e.refuse(n, spot("sell", 100), ownCoins)
+	}
+}

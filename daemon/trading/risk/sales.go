@@ -73,6 +73,7 @@ func leewayOf(limits []*Limit, p *broker.Profile) ledger.Leeway {
 	if !allowDoubt(limits) {
 		return leeway
 	}
+	leeway.NeedsCoins = p.SpotNeedsCoins && slices.ContainsFunc(limits, func(l *Limit) bool { return l.NoBorrowing })
 	leeway.Credit = !slices.ContainsFunc(limits, (*Limit).needsReading)
 	for _, l := range limits {
 		most := l.MaxPosition

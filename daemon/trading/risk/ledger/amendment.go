@@ -89,7 +89,7 @@ func (l *Ledger) ResizeSale(ctx context.Context, o Order, withFees bool) error {
 		}
 		return err
 	}
-	err := b.sellOrAsk(ctx, o, nil, store, func(ctx context.Context) error { return b.followOrdersOf(ctx, o.Owner, f.Symbol) })
+	err := b.sellOrAsk(ctx, o, Leeway{}, store, func(ctx context.Context) error { return b.followOrdersOf(ctx, o.Owner, f.Symbol) })
 	if errors.Is(err, ErrOldCluster) {
 		return &NotOwnError{Unread: ErrOldCluster}
 	}

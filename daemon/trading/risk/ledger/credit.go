@@ -83,7 +83,7 @@ func (l *Ledger) SellOnCredit(ctx context.Context, o Order, leeway Leeway) (*Tic
 	b.lastNumber++
 	t.order.Key = b.orderKey()
 	b.mu.Unlock()
-	err := b.sellOrAsk(ctx, o, leeway.Doubt, func(d *doubt) error { return b.storeCreditSale(ctx, t, d) }, func(ctx context.Context) error {
+	err := b.sellOrAsk(ctx, o, leeway, func(d *doubt) error { return b.storeCreditSale(ctx, t, d) }, func(ctx context.Context) error {
 		return b.readCreditOrders(ctx, maxLookups, func(other *order) bool {
 			return other.Side == sell && other.Owner == o.Owner && isSamePair(other.Symbol, o.Facts.Symbol)
 		})

@@ -15,6 +15,8 @@ type Leeway struct {
 	Fees bool
 	// Credit allows the coins of the purchases that Warder has not followed, because the record was full.
 	Credit bool
+	// NeedsCoins means that the broker refuses the sale unless the account has the coins.
+	NeedsCoins bool
 	// Doubt bounds the value of the coins that bots may have oversold. Without a bound, coins in doubt cannot be sold.
 	Doubt []Bound
 }
@@ -85,11 +87,12 @@ func (r *record) awaitsPurchase(sale *order, filled money.Amount, now time.Time)
 
 // doubt describes an attempt to find out what has become of a bot's orders.
 type doubt struct {
-	bounds    []Bound
-	asked     time.Time
-	hasFailed bool
-	price     money.Amount // of the coin, in the market
-	amended   string       // the ID of a sale that the broker cancels for the new one, perhaps after a further fill
+	bounds     []Bound
+	asked      time.Time
+	hasFailed  bool
+	price      money.Amount // of the coin, in the market
+	needsCoins bool         // as in [Leeway]
+	amended    string       // the ID of a sale that the broker cancels for the new one, perhaps after a further fill
 }
 
 // priceDrift is how many more coins a purchase can have bought than its value would buy now.
@@ -123,10 +126,10 @@ func (r *record) allowsInDoubt(sale *order, lacking money.Amount, d *doubt) bool
 // isWithinBounds reports whether the bots can have oversold no more than the bounds allow, if a sale takes coins that own lacks.
 func (r *record) isWithinBounds(own *coins, lacking money.Amount, d *doubt) bool {
 	for _, bound := range d.bounds {
-		worst := lacking.Add(own.owed()).Mul(money.Max(d.price, own.DoubtPrice)) // a fall in price frees nothing
+		worst := r.mayOversell(own, lacking, d).Add(own.owed()).Mul(money.Max(d.price, own.DoubtPrice)) // a fall in price frees nothing
 		for _, c := range r.Coins {
 			if c != own && bound.Covers(Slot{Owner: c.Owner, Symbol: c.Symbol}) {
-				worst = worst.Add(r.uncovered(c).Add(c.owed()).Mul(c.DoubtPrice))
+				worst = worst.Add(r.mayOversell(c, r.uncovered(c), d).Add(c.owed()).Mul(c.DoubtPrice))
 			}
 		}
 		if bound.Max.Less(worst) {

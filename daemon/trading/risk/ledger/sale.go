@@ -38,7 +38,7 @@ func (l *Ledger) Sell(ctx context.Context, o Order, leeway Leeway) (*Ticket, err
 	b.lastNumber++
 	t.order.Key = b.orderKey()
 	b.mu.Unlock()
-	err := b.sellOrAsk(ctx, o, leeway.Doubt,
+	err := b.sellOrAsk(ctx, o, leeway,
 		func(d *doubt) error { return b.storeSale(ctx, t, o.Facts.Replaces, leeway, d) },
 		func(ctx context.Context) error { return b.followOrdersOf(ctx, o.Owner, o.Facts.Symbol) })
 	if errors.Is(err, ErrOldCluster) {
@@ -55,8 +55,8 @@ func (l *Ledger) Sell(ctx context.Context, o Order, leeway Leeway) (*Ticket, err
 const slowTime = 10 * time.Second
 
 // sellOrAsk calls store. While that returns a [*NotOwnError], it calls ask, which reads the bot's orders, and then tries a sale in doubt.
-func (b *book) sellOrAsk(ctx context.Context, o Order, bounds []Bound, store func(*doubt) error, ask func(context.Context) error) error {
-	waits := []time.Duration{readTimeout}
+func (b *book) sellOrAsk(ctx context.Context, o Order, leeway Leeway, store func(*doubt) error, ask func(context.Context) error) error {
+	bounds, waits := leeway.Doubt, []time.Duration{readTimeout}
 	if len(bounds) > 0 { // a slow answer is a doubt too
 		waits = []time.Duration{exitWait, readTimeout}
 		b.mu.Lock()
@@ -78,7 +78,7 @@ func (b *book) sellOrAsk(ctx context.Context, o Order, bounds []Bound, store fun
 		}
 		if errors.As(err, &notOwn) && len(bounds) > 0 {
 			if price := b.priceForDoubt(ctx, o); !price.IsZero() {
-				err = store(&doubt{bounds, asked, unread != nil, price, o.Facts.AmendedID})
+				err = store(&doubt{bounds, asked, unread != nil, price, leeway.NeedsCoins, o.Facts.AmendedID})
 			}
 		}
 		if errors.As(err, &notOwn) {
