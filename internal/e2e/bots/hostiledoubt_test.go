@@ -96,7 +96,10 @@ func attackInDoubt(t *testing.T, m *twinMarket, plan doubtPlan) {
 			}
 			a.runCycle(moves[cycle%len(moves)])
 			if (cycle+1)*(plan.nights+1)%plan.cycles == 0 && cycle+1 < plan.cycles {
+				a.node.stop() // an idle node would take most of the test's time
 				time.Sleep(24 * time.Hour)
+				a.node.start()
+				time.Sleep(roundTime)
 			}
 		}
 	})

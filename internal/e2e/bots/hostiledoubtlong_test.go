@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestHostileBotInDoubtEverywhere is TestHostileBotInDoubt with three attacks in each market. Where a plain sale can go short, one more
-// begins with an empty account. At Binance and MEXC, one lasts for four days.
+// TestHostileBotInDoubtEverywhere is TestHostileBotInDoubt with three attacks in each market, and one that lasts for ten days. Where a plain
+// sale can go short, one more begins with an empty account.
 func TestHostileBotInDoubtEverywhere(t *testing.T) {
 	for _, m := range loadDoubtMarkets(t) {
 		for n := range 3 {
@@ -17,8 +17,6 @@ func TestHostileBotInDoubtEverywhere(t *testing.T) {
 		if !m.exchange.profile.SpotNeedsCoins {
 			t.Run(m.title+"-short", func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: 30, ownerHasNone: true}) })
 		}
-		if at("binance", "mexc")(m) {
-			t.Run(m.title+"-days", func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: 36, nights: 2}) })
-		}
+		t.Run(m.title+"-days", func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: 30, nights: 9}) })
 	}
 }
