@@ -41,6 +41,7 @@ type Node struct {
 	leaderReadyTerm atomic.Uint64             // the term in which this node can confirm reads as the leader
 	deliveredCommit atomic.Uint64             // the highest index passed to advanceCommitIndex
 	freshAt         atomic.Pointer[time.Time] // see Staleness; nil means never
+	storedContact   time.Time                 // see contactFile; zero means none
 	clock           *clockMonitor
 	duplicateCheck  *duplicateNodeDetector
 
@@ -93,6 +94,7 @@ func (n *Node) open() (err error) {
 	if err != nil {
 		return err
 	}
+	n.storedContact = readStoredContact(n.cfg.Dir, n.cfg.Machine.Applied())
 	n.retention = &retention{store: n.store, maxBytes: n.cfg.Timing.RetainedBytes, lagging: map[string]uint64{}}
 	if err := n.openRaft(); err != nil {
 		return errors.Join(err, n.store.Close())

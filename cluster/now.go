@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
 	"os"
 	"path/filepath"
@@ -94,12 +93,7 @@ func (n *Node) storeTimes(ctx context.Context) {
 			continue
 		}
 		content := binary.BigEndian.AppendUint64(nil, uint64(offset+time.Since(n.clock.start)))
-		file, err := os.OpenFile(filepath.Join(n.cfg.Dir, timeFile), os.O_WRONLY|os.O_CREATE, 0o600)
-		if err == nil {
-			_, err = file.Write(binary.BigEndian.AppendUint32(content, crc32.ChecksumIEEE(content)))
-			err = errors.Join(err, file.Close())
-		}
-		if err != nil {
+		if err := overwrite(filepath.Join(n.cfg.Dir, timeFile), content); err != nil {
 			n.logger.Debug("cannot store the time", "error", err) // the log's next write reports a faulty disk
 		}
 	}

@@ -25,7 +25,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer stopTasks()
 	for _, task := range []func(context.Context){
 		n.watchForDuplicateNode, n.storeOwnAddress, n.watchLeader, n.pollState, n.takeSnapshots, n.reconcileMembers, n.runPeriodicBarriers, n.watchClocks,
-		n.storeTimes,
+		n.storeTimes, n.storeContacts,
 	} {
 		n.tasks.Go(func() { task(tasksCtx) })
 	}

@@ -12,7 +12,7 @@ func (m *member) describe() []byte {
 	if !m.opened.Load() { // other nodes connect before openMember returns
 		return description.Encode()
 	}
-	description.Ready = m.ready() == nil
+	description.Ready, description.Applied = m.ready() == nil, m.store.Applied()
 	if token, err := m.keeper.Token(); err == nil {
 		description.SealType = sealType(token.Info())
 	}

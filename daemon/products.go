@@ -94,7 +94,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		return err
 	}
 	coreParts, err := core.New(n, core.Config{
-		Member: m, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
+		Member: m, WarnOfUnreached: trade.Risk.WarnOfUnreached, Upgrades: upgrades, EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
 		PolicyReviewer: trading.PolicyReviewer(identities, stores.Credentials), WrapDestination: m.program.wrapDestination,
 	})
 	if err != nil {

@@ -15,5 +15,5 @@ var Restores = feature.Restores{"watching": {watch.FindRevocations}, "notificati
 
 // New returns the features that raise alerts about what observer sees, respond to them, and notify people.
 func New(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading) []feature.Parts {
-	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer.alerts, credentials, trade.Risk)}
+	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer.alerts, credentials, trade)}
 }

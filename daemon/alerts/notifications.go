@@ -17,12 +17,12 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/trading/risk"
+	"warder/daemon/trading"
 	"warder/keystore/keyring"
 )
 
 // notifyParts sends messages about alerts, halts and pending approvals while the node leads.
-func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.Store, controls *risk.Controls) feature.Parts {
+func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.Store, trade *trading.Trading) feature.Parts {
 	sender := channel.Sender{PrivateNetworks: config.ParseNetworks(n.Config.Notify.PrivateNetworks)}
 	attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_notifications_total", Help: "Attempts of this node to send a notification."}, []string{"result"})
 	for _, result := range []string{"sent", "failed", "abandoned"} {
@@ -30,7 +30,7 @@ func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.S
 	}
 	notifier := notify.New(notify.Config{
 		DB: n.DB, RequireFeature: watch.RequireFeature, Send: sender.Send, Clock: n.Clock,
-		Events: sources{alerts, controls, n.Approvals, n.Clock}.events,
+		Events: sources{alerts, trade.Risk, n.Approvals, n.Clock}.events,
 		Count:  func(result string) { attempts.WithLabelValues(result).Inc() },
 		Reveal: func(ctx context.Context, namespace, name identity.Name) (channel.Fields, error) {
 			return reveal(ctx, credentials, credential.Handle{Namespace: namespace, Name: name}, n.Clock())
@@ -40,6 +40,7 @@ func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.S
 		Name:     "notifications",
 		Services: []*rpc.Service{newNotificationService(notifier)},
 		Loops:    []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }},
+		Jobs:     []feature.Job{{Every: time.Second, Slow: true, Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step}},
 		Metrics:  []prometheus.Collector{attempts},
 		Status:   func(ctx context.Context, status *warderv1.GetStatusResponse) { warnOfReceivers(ctx, notifier, status) },
 	}

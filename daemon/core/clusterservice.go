@@ -45,11 +45,12 @@ type clusterService struct {
 	authority  *pki.Authority
 	identities *registry.Registry
 	self       seal.NodeIdentity
+	unreached  UnreachedFunc
 }
 
 // NewClusterService returns warder.v1.ClusterService.
-func NewClusterService(cluster Cluster, db *kv.DB, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity) *rpc.Service {
-	s := clusterService{cluster, db, keeper, authority, identities, self}
+func NewClusterService(cluster Cluster, db *kv.DB, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity, unreached UnreachedFunc) *rpc.Service {
+	s := clusterService{cluster, db, keeper, authority, identities, self, unreached}
 	return rpc.NewService[warderv1connect.ClusterServiceHandler](warderv1connect.NewClusterServiceHandler, s, rpc.Rows{
 		"ListMembers":      {Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},
 		"CreateJoinToken":  {Action: policy.ClusterJoinToken, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
@@ -220,7 +221,7 @@ func (s clusterService) RemoveMember(ctx context.Context, request *warderv1.Remo
 		return nil, err
 	}
 	status, err := s.rotationStatus(ctx)
-	return &warderv1.RemoveMemberResponse{Rotation: status}, err
+	return &warderv1.RemoveMemberResponse{Rotation: status, Warnings: s.unreached(ctx, request.GetNodeId())}, err
 }
 
 func (s clusterService) StepDown(ctx context.Context, _ *warderv1.StepDownRequest) (*warderv1.StepDownResponse, error) {

@@ -37,6 +37,7 @@ type Config struct {
 	Member           Member
 	Upgrades         *upgrade.Manager
 	EndSession       EndSessionFunc
+	WarnOfUnreached  UnreachedFunc
 	InspectEnrolment admission.InspectFunc
 	PolicyReviewer   ReviewerFunc
 	// WrapDestination wraps the destination of backups. It may be nil.
@@ -58,14 +59,14 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 			Name: "cluster",
 			Services: []*rpc.Service{
 				NewSystemService(cfg.Member, n.Keeper, n.Authority, n.Identities, n.Self),
-				NewClusterService(n.Cluster, n.DB, n.Keeper, n.Authority, n.Identities, n.Self),
-				NewQuorumService(n.Cluster, n.Keeper, n.Self, cfg.Member.BeginQuorumRecovery),
+				NewClusterService(n.Cluster, n.DB, n.Keeper, n.Authority, n.Identities, n.Self, cfg.WarnOfUnreached),
+				NewQuorumService(n.Cluster, n.Keeper, n.Self, cfg.Member.BeginQuorumRecovery, cfg.WarnOfUnreached),
 				NewDiagnosisService(cfg.Member),
 				NewUpgradeService(cfg.Upgrades),
 			},
 			Authenticators: []access.Authenticator{socket.NewAuthenticator(), admission.New(cfg.InspectEnrolment, n.Keeper, n.DB)},
 		},
-		identityParts(n, cfg.EndSession),
+		identityParts(n, cfg.EndSession, cfg.WarnOfUnreached),
 		{
 			Name:     "tokens",
 			Services: []*rpc.Service{NewTokenService(n.Tokens, n.Identities)},
@@ -80,3 +81,7 @@ func New(n *feature.Node, cfg Config) ([]feature.Parts, error) {
 		recoveryParts(n), backupParts(n, backups), approvalParts(n), auditLog,
 	}, nil
 }
+
+// UnreachedFunc returns a warning for each node that may go on serving bots, because it lacks the changes that this node has. It asks the
+// members, unless the caller names the nodes.
+type UnreachedFunc func(ctx context.Context, nodes ...string) []string

@@ -14,10 +14,10 @@ import (
 )
 
 // identityParts registers callers, and gives them certificates.
-func identityParts(n *feature.Node, endSession EndSessionFunc) feature.Parts {
+func identityParts(n *feature.Node, endSession EndSessionFunc, unreached UnreachedFunc) feature.Parts {
 	parts := feature.Parts{
 		Name:     "identities",
-		Services: []*rpc.Service{NewIdentityService(n.Identities, n.Authority, endSession, n.Self.TrustDomain)},
+		Services: []*rpc.Service{NewIdentityService(n.Identities, n.Authority, endSession, n.Self.TrustDomain, unreached)},
 		Loops:    []func(context.Context) error{n.Identities.Run},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			AddIdentityNotices(n.Access, rpc.CallerOf(ctx), status)

@@ -28,11 +28,12 @@ type identityService struct {
 	endSession  EndSessionFunc
 	trustDomain string
 	lister      *rpc.Lister
+	unreached   UnreachedFunc
 }
 
 // NewIdentityService returns warder.v1.IdentityService.
-func NewIdentityService(identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string) *rpc.Service {
-	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister()}
+func NewIdentityService(identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string, unreached UnreachedFunc) *rpc.Service {
+	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister(), unreached}
 	return rpc.NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, rpc.Rows{
 		"CreateIdentity":    {Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups},
 		"GetIdentity":       {Action: policy.IdentityRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.IdentityTarget},
@@ -129,7 +130,10 @@ func (s identityService) IssueCertificate(ctx context.Context, request *warderv1
 
 func (s identityService) DisableIdentity(ctx context.Context, _ *warderv1.DisableIdentityRequest) (*warderv1.DisableIdentityResponse, error) {
 	changed, err := s.identities.SetState(ctx, rpc.AuthorizedObject[identity.Principal](ctx), registry.Disabled)
-	return &warderv1.DisableIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.DisableIdentityResponse{Identity: fromIdentity(s.trustDomain, changed), Warnings: s.unreached(ctx)}, nil
 }
 
 func (s identityService) EnableIdentity(ctx context.Context, _ *warderv1.EnableIdentityRequest) (*warderv1.EnableIdentityResponse, error) {
@@ -139,7 +143,10 @@ func (s identityService) EnableIdentity(ctx context.Context, _ *warderv1.EnableI
 
 func (s identityService) RevokeIdentity(ctx context.Context, _ *warderv1.RevokeIdentityRequest) (*warderv1.RevokeIdentityResponse, error) {
 	changed, err := s.identities.Revoke(ctx, rpc.AuthorizedObject[identity.Principal](ctx))
-	return &warderv1.RevokeIdentityResponse{Identity: fromIdentity(s.trustDomain, changed)}, err
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.RevokeIdentityResponse{Identity: fromIdentity(s.trustDomain, changed), Warnings: s.unreached(ctx)}, nil
 }
 
 // certificateTTL returns the requested validity period of a certificate, or the default.

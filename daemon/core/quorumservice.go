@@ -13,15 +13,16 @@ import (
 )
 
 type quorumService struct {
-	cluster Cluster
-	keeper  *seal.Keeper
-	self    seal.NodeIdentity
-	begin   func() error
+	cluster   Cluster
+	keeper    *seal.Keeper
+	self      seal.NodeIdentity
+	begin     func() error
+	unreached UnreachedFunc
 }
 
 // NewQuorumService returns warder.v1.QuorumService.
-func NewQuorumService(cluster Cluster, keeper *seal.Keeper, self seal.NodeIdentity, begin func() error) *rpc.Service {
-	s := quorumService{cluster, keeper, self, begin}
+func NewQuorumService(cluster Cluster, keeper *seal.Keeper, self seal.NodeIdentity, begin func() error, unreached UnreachedFunc) *rpc.Service {
+	s := quorumService{cluster, keeper, self, begin, unreached}
 	return rpc.NewService[warderv1connect.QuorumServiceHandler](warderv1connect.NewQuorumServiceHandler, s, rpc.Rows{
 		"PlanQuorumRecovery": {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
 		"RecoverQuorum":      {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
@@ -49,7 +50,7 @@ func (s quorumService) PlanQuorumRecovery(ctx context.Context, _ *warderv1.PlanQ
 		if report.ID == s.self.Node {
 			plan.Survivor = member
 		} else {
-			plan.Removed = append(plan.Removed, member)
+			plan.Removed, plan.Warnings = append(plan.Removed, member), append(plan.Warnings, s.unreached(ctx, report.ID)...)
 		}
 	}
 	return plan, nil

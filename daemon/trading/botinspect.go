@@ -40,7 +40,7 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 	if err != nil {
 		return nil, err
 	}
-	response := &warderv1.InspectBotResponse{}
+	response := &warderv1.InspectBotResponse{Nodes: uint32(len(s.controls.Outage().Members(ctx)))}
 	for _, class := range slices.Sorted(maps.Keys(exchange.EndpointClasses)) {
 		if slices.ContainsFunc([]policy.Action{policy.CredentialUse, policy.CredentialSign}, func(action policy.Action) bool {
 			return s.policies.Current().CouldPermitClass(policyRequest(who, action, of), profile.Name, string(exchange.EndpointClasses[class]))

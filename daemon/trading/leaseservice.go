@@ -32,11 +32,12 @@ type leaseService struct {
 	policies    *policy.Store
 	tokens      *token.Service
 	identities  *registry.Registry
+	unreached   core.UnreachedFunc
 }
 
 // NewLeaseService returns warder.v1.LeaseService.
-func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry) *rpc.Service {
-	s := leaseService{leases, credentials, profiles, policies, tokens, identities}
+func NewLeaseService(leases *lease.Service, credentials *credential.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service, identities *registry.Registry, unreached core.UnreachedFunc) *rpc.Service {
+	s := leaseService{leases, credentials, profiles, policies, tokens, identities, unreached}
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
 		"CreateLease": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: s.createLeaseTarget},
 		"RenewLease":  {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
@@ -117,7 +118,7 @@ func (s leaseService) RevokeLease(ctx context.Context, request *warderv1.RevokeL
 		return nil, err
 	}
 	owner, onlyWithin, err := core.RevocationCoverage(ctx, s.identities, request.GetId())
-	return &warderv1.RevokeLeaseResponse{Owner: owner, OnlyWithin: onlyWithin}, err
+	return &warderv1.RevokeLeaseResponse{Owner: owner, OnlyWithin: onlyWithin, Warnings: s.unreached(ctx)}, err
 }
 
 // ListBrokers returns the built-in profiles, and the stored ones of the caller's credentials.

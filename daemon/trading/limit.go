@@ -182,7 +182,8 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 		Credential: credential.Handle{Namespace: resource.Namespace, Name: resource.Name}, Symbols: message.GetSymbols(), NoMarketOrders: message.GetNoMarketOrders(),
 		Currency: message.GetCurrency(), MarginModes: message.GetMarginModes(), NoBorrowing: message.GetNoBorrowing(),
 		BySymbol: map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]money.Amount{}, DeadMan: message.GetDeadMan().AsDuration(),
-		Dedicated: message.GetDedicatedAccount(), SellInDoubt: message.GetSellInDoubt(), NoFeeExcess: message.GetNoFeeExcess(), CountFills: message.GetCountFills(),
+		WithoutQuorum: message.GetWithoutQuorum().AsDuration(),
+		Dedicated:     message.GetDedicatedAccount(), SellInDoubt: message.GetSellInDoubt(), NoFeeExcess: message.GetNoFeeExcess(), CountFills: message.GetCountFills(),
 	}
 	for _, kind := range message.GetMarkets() {
 		l.Markets = append(l.Markets, trade.MarketKind(kind))
@@ -244,6 +245,9 @@ func fromLimit(l risk.Limit) *warderv1.TradingLimit {
 	}
 	if l.DeadMan != 0 {
 		message.DeadMan = durationpb.New(l.DeadMan)
+	}
+	if l.WithoutQuorum != 0 {
+		message.WithoutQuorum = durationpb.New(l.WithoutQuorum)
 	}
 	for _, kind := range l.Markets {
 		message.Markets = append(message.Markets, string(kind))

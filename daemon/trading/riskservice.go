@@ -39,10 +39,10 @@ type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.
 func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool) *rpc.Service {
 	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
-		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
-		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
+		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
+		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
 		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
-		"ListHalts":        {Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
+		"ListHalts":        {Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget, WithoutQuorum: isRoot},
 		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget},
 		"ListLimits":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"GetLimit":         {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: storedLimitTarget},
@@ -95,7 +95,7 @@ func fromHalt(h risk.Halt) *warderv1.Halt {
 			Identity: rpc.FromOptionalPrincipal(h.Scope.Identity),
 		},
 		ReduceOnly: h.ReduceOnly, Reason: h.Reason, HaltedBy: rpc.FromOptionalPrincipal(h.By), HaltedAt: rpc.Timestamp(h.At), ByLossLimit: h.ByLossLimit,
-		ByAlert: h.ByAlert,
+		ByAlert: h.ByAlert, OnlyThisNode: h.IsLocal,
 	}
 }
 
@@ -121,6 +121,10 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 			return nil, err
 		}
 	}
+	if halted.IsLocal {
+		response.Warnings = append(response.Warnings, "this node has no quorum, so the halt applies only here until the quorum is back; repeat the command on every node that runs")
+	}
+	response.Warnings = append(response.Warnings, s.controls.WarnOfUnreached(ctx)...)
 	var withoutExits []string
 	for _, c := range credentials {
 		response.Credentials = append(response.Credentials, c.String())

@@ -74,7 +74,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	// The order path asks the limits and the dead-man switches, and both send their own requests through it. So they reach it through t.
 	t.Risk = risk.New(risk.Config{
 		DB: n.DB, Current: n.Access.CheckNodeCurrent, CheckClock: n.Access.CheckClock, ClockOffset: n.Cluster.ClockOffset,
-		Log: n.Access.Audit, Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
+		Log: n.Access.Audit, Outage: newOutage(n), Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
 		Keys: accountKeys{t}, CheckTimers: t.checkTimers, IsLeader: leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
 	})
 	t.deadMan = deadman.New(deadman.Config{
@@ -94,7 +94,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	t.Parts = []feature.Parts{{
 		Name: "trading",
 		Services: []*rpc.Service{
-			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities),
+			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.WarnOfUnreached),
 			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader),
 			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader),
 		},
@@ -114,7 +114,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Warnings: t.misuseWarnings,
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(n.Clock())
-			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx))
+			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx), t.outageWarnings(ctx, n))
 		},
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,

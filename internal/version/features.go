@@ -69,6 +69,10 @@ const CrashRefunds = "crash-refunds"
 // are stopped, so the feature is not reversible.
 const AccountBalances = "account-balances"
 
+// ExitsWithoutQuorum is the feature for limits that state a time without quorum. Earlier releases would not merge the sales and halts that a
+// node has stored on its own disk, so the feature is not reversible.
+const ExitsWithoutQuorum = "exits-without-quorum"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -89,4 +93,5 @@ var features = []Feature{
 	{Name: CreditOrders, Release: "0.3.0"},
 	{Name: CrashRefunds, Release: "0.3.0"},
 	{Name: AccountBalances, Release: "0.3.0"},
+	{Name: ExitsWithoutQuorum, Release: "0.3.0"},
 }

@@ -12,6 +12,7 @@ import (
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -100,8 +101,10 @@ type PlanBotRequest struct {
 	Identity *Principal `protobuf:"bytes,9,opt,name=identity,proto3" json:"identity,omitempty"`
 	// As in TradingLimit.
 	DedicatedAccount bool `protobuf:"varint,10,opt,name=dedicated_account,json=dedicatedAccount,proto3" json:"dedicated_account,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// See TradingLimit.without_quorum. Absent for one hour, and 0 for not at all.
+	WithoutQuorum *durationpb.Duration `protobuf:"bytes,28,opt,name=without_quorum,json=withoutQuorum,proto3" json:"without_quorum,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanBotRequest) Reset() {
@@ -202,6 +205,13 @@ func (x *PlanBotRequest) GetDedicatedAccount() bool {
 		return x.DedicatedAccount
 	}
 	return false
+}
+
+func (x *PlanBotRequest) GetWithoutQuorum() *durationpb.Duration {
+	if x != nil {
+		return x.WithoutQuorum
+	}
+	return nil
 }
 
 type PlanBotResponse struct {
@@ -428,10 +438,12 @@ type InspectBotResponse struct {
 	// See Broker.takes_stakes.
 	TakesStakes bool `protobuf:"varint,8,opt,name=takes_stakes,json=takesStakes,proto3" json:"takes_stakes,omitempty"`
 	// With takes_stakes: true if a policy could permit the bot to trade in a real account.
-	MayUseRealMoney bool               `protobuf:"varint,9,opt,name=may_use_real_money,json=mayUseRealMoney,proto3" json:"may_use_real_money,omitempty"`
-	OwnersCoins     *OwnersCoinsAtRisk `protobuf:"bytes,34,opt,name=owners_coins,json=ownersCoins,proto3" json:"owners_coins,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	MayUseRealMoney bool `protobuf:"varint,9,opt,name=may_use_real_money,json=mayUseRealMoney,proto3" json:"may_use_real_money,omitempty"`
+	// The number of the cluster's nodes. Each of them can pass sales without quorum.
+	Nodes         uint32             `protobuf:"varint,28,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	OwnersCoins   *OwnersCoinsAtRisk `protobuf:"bytes,34,opt,name=owners_coins,json=ownersCoins,proto3" json:"owners_coins,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InspectBotResponse) Reset() {
@@ -525,6 +537,13 @@ func (x *InspectBotResponse) GetMayUseRealMoney() bool {
 		return x.MayUseRealMoney
 	}
 	return false
+}
+
+func (x *InspectBotResponse) GetNodes() uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return 0
 }
 
 func (x *InspectBotResponse) GetOwnersCoins() *OwnersCoinsAtRisk {
@@ -638,7 +657,7 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xe7\x03\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xa9\x04\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -650,7 +669,8 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x06budget\x18\b \x01(\tB\a\xbaH\x04r\x02( R\x06budget\x120\n" +
 	"\bidentity\x18\t \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12+\n" +
 	"\x11dedicated_account\x18\n" +
-	" \x01(\bR\x10dedicatedAccount\"\xf7\x01\n" +
+	" \x01(\bR\x10dedicatedAccount\x12@\n" +
+	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\"\xf7\x01\n" +
 	"\x0fPlanBotResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12%\n" +
@@ -664,7 +684,7 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x11InspectBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
-	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\"\xba\x03\n" +
+	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\"\xd0\x03\n" +
 	"\x12InspectBotResponse\x122\n" +
 	"\aclasses\x18\x01 \x03(\x0e2\x18.warder.v1.EndpointClassR\aclasses\x12\x1d\n" +
 	"\n" +
@@ -676,7 +696,8 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x05halts\x18\x06 \x03(\v2\x0f.warder.v1.HaltR\x05halts\x12\x1a\n" +
 	"\bcontrols\x18\a \x03(\tR\bcontrols\x12!\n" +
 	"\ftakes_stakes\x18\b \x01(\bR\vtakesStakes\x12+\n" +
-	"\x12may_use_real_money\x18\t \x01(\bR\x0fmayUseRealMoney\x12?\n" +
+	"\x12may_use_real_money\x18\t \x01(\bR\x0fmayUseRealMoney\x12\x14\n" +
+	"\x05nodes\x18\x1c \x01(\rR\x05nodes\x12?\n" +
 	"\fowners_coins\x18\" \x01(\v2\x1c.warder.v1.OwnersCoinsAtRiskR\vownersCoins\"\xf0\x01\n" +
 	"\x11OwnersCoinsAtRisk\x12\x1c\n" +
 	"\tunbounded\x18\x01 \x01(\bR\tunbounded\x12\x14\n" +
@@ -714,39 +735,41 @@ func file_warder_v1_bot_proto_rawDescGZIP() []byte {
 var file_warder_v1_bot_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_warder_v1_bot_proto_goTypes = []any{
-	(KeyCheck)(0),              // 0: warder.v1.KeyCheck
-	(*PlanBotRequest)(nil),     // 1: warder.v1.PlanBotRequest
-	(*PlanBotResponse)(nil),    // 2: warder.v1.PlanBotResponse
-	(*AssetBalance)(nil),       // 3: warder.v1.AssetBalance
-	(*InspectBotRequest)(nil),  // 4: warder.v1.InspectBotRequest
-	(*InspectBotResponse)(nil), // 5: warder.v1.InspectBotResponse
-	(*OwnersCoinsAtRisk)(nil),  // 6: warder.v1.OwnersCoinsAtRisk
-	(*SecretField)(nil),        // 7: warder.v1.SecretField
-	(*Principal)(nil),          // 8: warder.v1.Principal
-	(*TradingLimit)(nil),       // 9: warder.v1.TradingLimit
-	(EndpointClass)(0),         // 10: warder.v1.EndpointClass
-	(*Halt)(nil),               // 11: warder.v1.Halt
+	(KeyCheck)(0),               // 0: warder.v1.KeyCheck
+	(*PlanBotRequest)(nil),      // 1: warder.v1.PlanBotRequest
+	(*PlanBotResponse)(nil),     // 2: warder.v1.PlanBotResponse
+	(*AssetBalance)(nil),        // 3: warder.v1.AssetBalance
+	(*InspectBotRequest)(nil),   // 4: warder.v1.InspectBotRequest
+	(*InspectBotResponse)(nil),  // 5: warder.v1.InspectBotResponse
+	(*OwnersCoinsAtRisk)(nil),   // 6: warder.v1.OwnersCoinsAtRisk
+	(*SecretField)(nil),         // 7: warder.v1.SecretField
+	(*Principal)(nil),           // 8: warder.v1.Principal
+	(*durationpb.Duration)(nil), // 9: google.protobuf.Duration
+	(*TradingLimit)(nil),        // 10: warder.v1.TradingLimit
+	(EndpointClass)(0),          // 11: warder.v1.EndpointClass
+	(*Halt)(nil),                // 12: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
 	7,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
 	8,  // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
-	9,  // 2: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
-	0,  // 3: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
-	3,  // 4: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
-	8,  // 5: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	10, // 6: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	8,  // 7: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	11, // 8: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	6,  // 9: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
-	1,  // 10: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	4,  // 11: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	2,  // 12: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	5,  // 13: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	12, // [12:14] is the sub-list for method output_type
-	10, // [10:12] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	9,  // 2: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
+	10, // 3: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
+	0,  // 4: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
+	3,  // 5: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
+	8,  // 6: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	11, // 7: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	8,  // 8: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	12, // 9: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	6,  // 10: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	1,  // 11: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	4,  // 12: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	2,  // 13: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	5,  // 14: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	13, // [13:15] is the sub-list for method output_type
+	11, // [11:13] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }

@@ -838,7 +838,9 @@ func (x *RemoveMemberRequest) GetNodeId() string {
 type RemoveMemberResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The rotation of the data keys that the removal started.
-	Rotation      *RotationStatus `protobuf:"bytes,1,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	Rotation *RotationStatus `protobuf:"bytes,1,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	// Names each node that may go on passing the exits of bots, because it lacks this change.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -876,6 +878,13 @@ func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
 func (x *RemoveMemberResponse) GetRotation() *RotationStatus {
 	if x != nil {
 		return x.Rotation
+	}
+	return nil
+}
+
+func (x *RemoveMemberResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1574,9 +1583,10 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"commitment\x18\a \x01(\fR\n" +
 	"commitment\"Q\n" +
 	"\x13RemoveMemberRequest\x12:\n" +
-	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"M\n" +
+	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"i\n" +
 	"\x14RemoveMemberResponse\x125\n" +
-	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x11\n" +
+	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x11\n" +
 	"\x0fStepDownRequest\"\x12\n" +
 	"\x10StepDownResponse\"R\n" +
 	"\x11RotateRootRequest\x12=\n" +

@@ -1015,8 +1015,10 @@ func (x *DisableIdentityRequest) GetPrincipal() *Principal {
 }
 
 type DisableIdentityResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Identity      *Identity              `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Identity *Identity              `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	// Names each node that may go on passing the exits of bots, because it lacks this change.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1054,6 +1056,13 @@ func (*DisableIdentityResponse) Descriptor() ([]byte, []int) {
 func (x *DisableIdentityResponse) GetIdentity() *Identity {
 	if x != nil {
 		return x.Identity
+	}
+	return nil
+}
+
+func (x *DisableIdentityResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1191,8 +1200,10 @@ func (x *RevokeIdentityRequest) GetPrincipal() *Principal {
 }
 
 type RevokeIdentityResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Identity      *Identity              `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Identity *Identity              `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	// Names each node that may go on passing the exits of bots, because it lacks this change.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1230,6 +1241,13 @@ func (*RevokeIdentityResponse) Descriptor() ([]byte, []int) {
 func (x *RevokeIdentityResponse) GetIdentity() *Identity {
 	if x != nil {
 		return x.Identity
+	}
+	return nil
+}
+
+func (x *RevokeIdentityResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1301,17 +1319,19 @@ const file_warder_v1_identity_proto_rawDesc = "" +
 	"\x11EndSessionRequest\"\x14\n" +
 	"\x12EndSessionResponse\"T\n" +
 	"\x16DisableIdentityRequest\x12:\n" +
-	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"J\n" +
+	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"f\n" +
 	"\x17DisableIdentityResponse\x12/\n" +
-	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\"S\n" +
+	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"S\n" +
 	"\x15EnableIdentityRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"I\n" +
 	"\x16EnableIdentityResponse\x12/\n" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\"S\n" +
 	"\x15RevokeIdentityRequest\x12:\n" +
-	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"I\n" +
+	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"e\n" +
 	"\x16RevokeIdentityResponse\x12/\n" +
-	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity*g\n" +
+	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings*g\n" +
 	"\rIdentityState\x12\x1e\n" +
 	"\x1aIDENTITY_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15IDENTITY_STATE_ACTIVE\x10\x01\x12\x1b\n" +

@@ -502,7 +502,9 @@ type RevokeLeaseResponse struct {
 	// issued the lease.
 	Owner string `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
 	// If set, the owner is unknown, and the lease is revoked only if it belongs to this namespace or identity.
-	OnlyWithin    string `protobuf:"bytes,2,opt,name=only_within,json=onlyWithin,proto3" json:"only_within,omitempty"`
+	OnlyWithin string `protobuf:"bytes,2,opt,name=only_within,json=onlyWithin,proto3" json:"only_within,omitempty"`
+	// Names each node that may go on passing the exits of bots, because it lacks this change.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -549,6 +551,13 @@ func (x *RevokeLeaseResponse) GetOnlyWithin() string {
 		return x.OnlyWithin
 	}
 	return ""
+}
+
+func (x *RevokeLeaseResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type ListBrokersRequest struct {
@@ -985,11 +994,12 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"\n" +
 	"expires_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\";\n" +
 	"\x12RevokeLeaseRequest\x12%\n" +
-	"\x02id\x18\x01 \x01(\tB\x15\xbaH\x12r\x102\x0e^[0-9a-f]{32}$R\x02id\"L\n" +
+	"\x02id\x18\x01 \x01(\tB\x15\xbaH\x12r\x102\x0e^[0-9a-f]{32}$R\x02id\"h\n" +
 	"\x13RevokeLeaseResponse\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x1f\n" +
 	"\vonly_within\x18\x02 \x01(\tR\n" +
-	"onlyWithin\"\x14\n" +
+	"onlyWithin\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x14\n" +
 	"\x12ListBrokersRequest\"m\n" +
 	"\x13ListBrokersResponse\x12+\n" +
 	"\abrokers\x18\x01 \x03(\v2\x11.warder.v1.BrokerR\abrokers\x12)\n" +

@@ -62,7 +62,9 @@ type PlanQuorumRecoveryResponse struct {
 	// This node.
 	Survivor *QuorumMember `protobuf:"bytes,1,opt,name=survivor,proto3" json:"survivor,omitempty"`
 	// The members that would be removed.
-	Removed       []*QuorumMember `protobuf:"bytes,2,rep,name=removed,proto3" json:"removed,omitempty"`
+	Removed []*QuorumMember `protobuf:"bytes,2,rep,name=removed,proto3" json:"removed,omitempty"`
+	// Names each node that may go on passing the exits of bots, because it lacks this change.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -107,6 +109,13 @@ func (x *PlanQuorumRecoveryResponse) GetSurvivor() *QuorumMember {
 func (x *PlanQuorumRecoveryResponse) GetRemoved() []*QuorumMember {
 	if x != nil {
 		return x.Removed
+	}
+	return nil
+}
+
+func (x *PlanQuorumRecoveryResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -260,10 +269,11 @@ var File_warder_v1_quorum_proto protoreflect.FileDescriptor
 const file_warder_v1_quorum_proto_rawDesc = "" +
 	"\n" +
 	"\x16warder/v1/quorum.proto\x12\twarder.v1\"\x1b\n" +
-	"\x19PlanQuorumRecoveryRequest\"\x84\x01\n" +
+	"\x19PlanQuorumRecoveryRequest\"\xa0\x01\n" +
 	"\x1aPlanQuorumRecoveryResponse\x123\n" +
 	"\bsurvivor\x18\x01 \x01(\v2\x17.warder.v1.QuorumMemberR\bsurvivor\x121\n" +
-	"\aremoved\x18\x02 \x03(\v2\x17.warder.v1.QuorumMemberR\aremoved\"\x16\n" +
+	"\aremoved\x18\x02 \x03(\v2\x17.warder.v1.QuorumMemberR\aremoved\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x16\n" +
 	"\x14RecoverQuorumRequest\"\x17\n" +
 	"\x15RecoverQuorumResponse\"x\n" +
 	"\fQuorumMember\x12\x17\n" +

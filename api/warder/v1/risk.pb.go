@@ -247,7 +247,9 @@ type Halt struct {
 	// True if the credential's daily loss limit was reached. After a resume, the loss is counted anew.
 	ByLossLimit bool `protobuf:"varint,6,opt,name=by_loss_limit,json=byLossLimit,proto3" json:"by_loss_limit,omitempty"`
 	// The ID of the alert to which the halt is the response, or empty.
-	ByAlert       string `protobuf:"bytes,7,opt,name=by_alert,json=byAlert,proto3" json:"by_alert,omitempty"`
+	ByAlert string `protobuf:"bytes,7,opt,name=by_alert,json=byAlert,proto3" json:"by_alert,omitempty"`
+	// True if root has stored the halt on a node without quorum, and the other nodes do not have it yet.
+	OnlyThisNode  bool `protobuf:"varint,8,opt,name=only_this_node,json=onlyThisNode,proto3" json:"only_this_node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -329,6 +331,13 @@ func (x *Halt) GetByAlert() string {
 		return x.ByAlert
 	}
 	return ""
+}
+
+func (x *Halt) GetOnlyThisNode() bool {
+	if x != nil {
+		return x.OnlyThisNode
+	}
+	return false
 }
 
 type HaltTradingRequest struct {
@@ -882,7 +891,9 @@ type TradingLimit struct {
 	// True if a bot may not sell the coins that fees have taken from its purchases.
 	NoFeeExcess bool `protobuf:"varint,26,opt,name=no_fee_excess,json=noFeeExcess,proto3" json:"no_fee_excess,omitempty"`
 	// True if rejected orders, and the unfilled part of ended spot orders, do not count in the rates of value.
-	CountFills    bool `protobuf:"varint,27,opt,name=count_fills,json=countFills,proto3" json:"count_fills,omitempty"`
+	CountFills bool `protobuf:"varint,27,opt,name=count_fills,json=countFills,proto3" json:"count_fills,omitempty"`
+	// For how long a node without quorum passes reads, cancellations and exits by its last known rules; at most 24 hours. Absent for not at all.
+	WithoutQuorum *durationpb.Duration `protobuf:"bytes,28,opt,name=without_quorum,json=withoutQuorum,proto3" json:"without_quorum,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1104,6 +1115,13 @@ func (x *TradingLimit) GetCountFills() bool {
 		return x.CountFills
 	}
 	return false
+}
+
+func (x *TradingLimit) GetWithoutQuorum() *durationpb.Duration {
+	if x != nil {
+		return x.WithoutQuorum
+	}
+	return nil
 }
 
 // SymbolLimit bounds one order for a symbol. Empty numbers are no limit.
@@ -2261,7 +2279,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"credential\x12<\n" +
 	"\x06broker\x18\x03 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06broker\x12\x1f\n" +
 	"\x06symbol\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x120\n" +
-	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\"\x96\x02\n" +
+	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\"\xbc\x02\n" +
 	"\x04Halt\x12*\n" +
 	"\x05scope\x18\x01 \x01(\v2\x14.warder.v1.HaltScopeR\x05scope\x12\x1f\n" +
 	"\vreduce_only\x18\x02 \x01(\bR\n" +
@@ -2270,7 +2288,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\thalted_by\x18\x04 \x01(\v2\x14.warder.v1.PrincipalR\bhaltedBy\x127\n" +
 	"\thalted_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\bhaltedAt\x12\"\n" +
 	"\rby_loss_limit\x18\x06 \x01(\bR\vbyLossLimit\x12\x19\n" +
-	"\bby_alert\x18\a \x01(\tR\abyAlert\"\x84\x01\n" +
+	"\bby_alert\x18\a \x01(\tR\abyAlert\x12$\n" +
+	"\x0eonly_this_node\x18\b \x01(\bR\fonlyThisNode\"\x84\x01\n" +
 	"\x12HaltTradingRequest\x12*\n" +
 	"\x05scope\x18\x01 \x01(\v2\x14.warder.v1.HaltScopeR\x05scope\x12\x1f\n" +
 	"\vreduce_only\x18\x02 \x01(\bR\n" +
@@ -2300,7 +2319,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\tremaining\x18\x02 \x03(\v2\x0f.warder.v1.HaltR\tremaining\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xea\t\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xac\n" +
+	"\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
@@ -2331,7 +2351,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\rsell_in_doubt\x18\x19 \x01(\bR\vsellInDoubt\x12\"\n" +
 	"\rno_fee_excess\x18\x1a \x01(\bR\vnoFeeExcess\x12\x1f\n" +
 	"\vcount_fills\x18\x1b \x01(\bR\n" +
-	"countFills\"\xd2\x01\n" +
+	"countFills\x12@\n" +
+	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +
@@ -2513,50 +2534,51 @@ var file_warder_v1_risk_proto_depIdxs = []int32{
 	14, // 14: warder.v1.TradingLimit.symbol_limits:type_name -> warder.v1.SymbolLimit
 	15, // 15: warder.v1.TradingLimit.rates:type_name -> warder.v1.TradingRate
 	33, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
-	1,  // 17: warder.v1.TradingRate.kind:type_name -> warder.v1.TradingRateKind
-	13, // 18: warder.v1.SetLimitRequest.limit:type_name -> warder.v1.TradingLimit
-	13, // 19: warder.v1.SetLimitResponse.limit:type_name -> warder.v1.TradingLimit
-	13, // 20: warder.v1.ListLimitsResponse.limits:type_name -> warder.v1.TradingLimit
-	31, // 21: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
-	13, // 22: warder.v1.GetLimitResponse.limit:type_name -> warder.v1.TradingLimit
-	31, // 23: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
-	13, // 24: warder.v1.DeleteLimitResponse.remaining:type_name -> warder.v1.TradingLimit
-	32, // 25: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
-	27, // 26: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
-	28, // 27: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
-	32, // 28: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
-	27, // 29: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
-	26, // 30: warder.v1.GetAccountResponse.loss_history:type_name -> warder.v1.LossSample
-	32, // 31: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
-	31, // 32: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
-	31, // 33: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
-	31, // 34: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
-	28, // 35: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
-	4,  // 36: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
-	6,  // 37: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
-	9,  // 38: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
-	11, // 39: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
-	16, // 40: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
-	18, // 41: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
-	20, // 42: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
-	22, // 43: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
-	24, // 44: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
-	29, // 45: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
-	5,  // 46: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
-	7,  // 47: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
-	10, // 48: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
-	12, // 49: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
-	17, // 50: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
-	19, // 51: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
-	21, // 52: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
-	23, // 53: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
-	25, // 54: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
-	30, // 55: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
-	46, // [46:56] is the sub-list for method output_type
-	36, // [36:46] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	33, // 17: warder.v1.TradingLimit.without_quorum:type_name -> google.protobuf.Duration
+	1,  // 18: warder.v1.TradingRate.kind:type_name -> warder.v1.TradingRateKind
+	13, // 19: warder.v1.SetLimitRequest.limit:type_name -> warder.v1.TradingLimit
+	13, // 20: warder.v1.SetLimitResponse.limit:type_name -> warder.v1.TradingLimit
+	13, // 21: warder.v1.ListLimitsResponse.limits:type_name -> warder.v1.TradingLimit
+	31, // 22: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
+	13, // 23: warder.v1.GetLimitResponse.limit:type_name -> warder.v1.TradingLimit
+	31, // 24: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
+	13, // 25: warder.v1.DeleteLimitResponse.remaining:type_name -> warder.v1.TradingLimit
+	32, // 26: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
+	27, // 27: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
+	28, // 28: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
+	32, // 29: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
+	27, // 30: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
+	26, // 31: warder.v1.GetAccountResponse.loss_history:type_name -> warder.v1.LossSample
+	32, // 32: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
+	31, // 33: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
+	31, // 34: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
+	31, // 35: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
+	28, // 36: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
+	4,  // 37: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
+	6,  // 38: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
+	9,  // 39: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
+	11, // 40: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
+	16, // 41: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
+	18, // 42: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
+	20, // 43: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
+	22, // 44: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
+	24, // 45: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
+	29, // 46: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
+	5,  // 47: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
+	7,  // 48: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
+	10, // 49: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
+	12, // 50: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
+	17, // 51: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
+	19, // 52: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
+	21, // 53: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
+	23, // 54: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
+	25, // 55: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
+	30, // 56: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
+	47, // [47:57] is the sub-list for method output_type
+	37, // [37:47] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_risk_proto_init() }

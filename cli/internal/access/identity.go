@@ -165,6 +165,7 @@ func newIdentityDisableCmd(sess *session.Session) *cobra.Command {
 		Example: "  warder identity disable workload:trading/bot",
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
 			reply, err := c.Identities.DisableIdentity(c.Context(), &warderv1.DisableIdentityRequest{Principal: p})
+			defer c.LogWarnings(reply.GetWarnings())
 			return showIdentity(c, reply.GetIdentity(), err)
 		}),
 	}, "reject every request of %s")
@@ -194,6 +195,7 @@ To stop all sign-ins, run "warder identity disable". To stop those through one i
 		Example: "  warder identity revoke workload:trading/bot",
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
 			reply, err := c.Identities.RevokeIdentity(c.Context(), &warderv1.RevokeIdentityRequest{Principal: p})
+			defer c.LogWarnings(reply.GetWarnings())
 			return showIdentity(c, reply.GetIdentity(), err)
 		}),
 		PostRun: func(_ *cobra.Command, args []string) {

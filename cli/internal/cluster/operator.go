@@ -257,6 +257,7 @@ func newOperatorRemoveCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			c.PrintText("node %s is removed", c.Args[0])
+			c.LogWarnings(reply.GetWarnings())
 			return awaitRotation(c.Context(), c, reply.GetRotation(), noWait)
 		}),
 	}

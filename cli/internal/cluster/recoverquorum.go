@@ -60,6 +60,7 @@ func showQuorumPlan(c *session.Client, plan *warderv1.PlanQuorumRecoveryResponse
 			c.Logf("warning: node %s has a longer log; run the command there to lose fewer changes", output.Safe(other.GetNodeId()))
 		}
 	}
+	c.LogWarnings(plan.GetWarnings())
 	if c.JSON() && !dryRun {
 		return nil // the only JSON value is the result
 	}

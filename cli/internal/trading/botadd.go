@@ -25,6 +25,7 @@ import (
 // botAddOptions are the flags of "warder bot add".
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
+	withoutQuorum                                      string
 	symbols, markets, fields                           []string
 	realMoney, dedicated, statesAccount                bool
 	files                                              session.CertificateFiles
@@ -90,6 +91,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.files.CsrFile, "csr", "", `for a bot on another machine: file with the output of "warder bot key"`)
 	f.BoolVar(&o.realMoney, "real-money", false, "for binary options: permit real accounts too, and not only demo accounts")
 	f.BoolVar(&o.dedicated, "dedicated-account", false, dedicatedAccountHelp+" (default: ask at a terminal, otherwise some are yours)")
+	f.StringVar(&o.withoutQuorum, "without-quorum", "", withoutQuorumHelp+" (default 1h)")
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
 	for _, other := range []string{"exchange", "field", "environment", "dedicated-account"} {
@@ -235,6 +237,7 @@ func isSameLimit(stored, planned *warderv1.TradingLimit) bool {
 		rate.Used = ""
 	}
 	stored.SellInDoubt, stored.CountFills = planned.GetSellInDoubt(), planned.GetCountFills() // a limit from release 0.2.0 lacks them
+	stored.WithoutQuorum = planned.GetWithoutQuorum()
 	return proto.Equal(stored, planned)
 }
 

@@ -48,6 +48,11 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 		Namespace: r.bot.namespace, Name: r.bot.credential, Profile: secrets.Pin(r.broker.GetName(), r.broker.GetVersion()), Environment: secrets.ToEnvironment(o.environment), Budget: o.budget,
 		Symbols: splitWords(symbols), Markets: splitWords(strings.ToLower(strings.Join(o.markets, ","))), DedicatedAccount: o.dedicated,
 	}
+	if o.withoutQuorum != "" {
+		if request.WithoutQuorum, err = parseWithoutQuorum(o.withoutQuorum); err != nil {
+			return nil, err
+		}
+	}
 	if strings.HasSuffix(o.exchange, "@builtin") { // a stored profile can have the same name
 		request.Profile = o.exchange
 	}

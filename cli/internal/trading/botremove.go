@@ -115,7 +115,9 @@ func (b tradingBot) deleteObjects(ctx context.Context, c *session.Client, o botO
 		run      func() (any, error)
 	}{
 		{"revoke the certificates and leases", !o.isDisabled() || len(o.identity.GetKeyFingerprints()) > 0, func() (any, error) {
-			return c.Identities.RevokeIdentity(ctx, &warderv1.RevokeIdentityRequest{Principal: b.principal()})
+			reply, err := c.Identities.RevokeIdentity(ctx, &warderv1.RevokeIdentityRequest{Principal: b.principal()})
+			c.LogWarnings(reply.GetWarnings())
+			return reply, err
 		}},
 		{"disable the identity", !o.isDisabled(), func() (any, error) {
 			return c.Identities.DisableIdentity(ctx, &warderv1.DisableIdentityRequest{Principal: b.principal()})

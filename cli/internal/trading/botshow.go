@@ -135,6 +135,7 @@ type botReport struct {
 	Blocked       []string       `json:"blocked"`
 	EntriesStop   []string       `json:"entriesStop"`
 	DeadMan       []string       `json:"deadMan"`
+	WithoutQuorum []string       `json:"withoutQuorum"`
 	Readings      []string       `json:"readings"`
 	AtRisk        []string       `json:"atRisk"`
 	OwnersCoins   json.Marshaler `json:"ownersCoins"`
@@ -174,7 +175,7 @@ func showBot(c *session.Client) (err error) {
 		botSummary: summarizeBot(f.bot, f.botObjects, f.inspection.GetHalts()), Account: output.MessageJSON(f.account),
 		MayTrade: f.mayTrade(), Halts: f.halts(), EntriesStop: f.entriesStop(), Readings: f.readings(), AtRisk: f.atRisk(), SameAccount: f.sameAccount(), MissingLimits: f.missingLimits(),
 		OwnersCoins: output.MessageJSON(f.inspection.GetOwnersCoins()),
-		DeadMan:     f.deadMan(),
+		DeadMan:     f.deadMan(), WithoutQuorum: f.withoutQuorum(),
 	}
 	if r.Blocked, err = f.bot.blocked(ctx, c); err != nil {
 		return err
@@ -214,6 +215,7 @@ func (r botReport) addRows(t *output.Table) {
 		lines []string
 	}{
 		{"blocked", r.Blocked}, {"may trade", r.MayTrade}, {"halted", r.Halts}, {"entries stop", r.EntriesStop}, {"dead-man switch", r.DeadMan}, {"readings", r.Readings},
+		{"without quorum", r.WithoutQuorum},
 		{"at risk if hostile", r.AtRisk}, {"same account", r.SameAccount}, {"missing limits", missing},
 	} {
 		for i, line := range section.lines {

@@ -22,10 +22,14 @@ import (
 )
 
 func allowedDuringHalt(h *warderv1.Halt) string {
+	allowed := "cancel"
 	if h.GetReduceOnly() {
-		return "cancel, reduce positions"
+		allowed = "cancel, reduce positions"
 	}
-	return "cancel"
+	if h.GetOnlyThisNode() {
+		allowed += " (halted only on this node)"
+	}
+	return allowed
 }
 
 func newHaltCmd(sess *session.Session) *cobra.Command {

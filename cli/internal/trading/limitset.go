@@ -84,6 +84,7 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 	f.String("same-order-per-minute", "", "how often an order with the same symbol, side, quantity and price may be sent in a minute")
 	f.String("open-exposure", "", "largest total value of the orders that are open at the exchange")
 	f.String("dead-man", "", "let the exchange cancel all open orders, also stop orders, when no bot has been connected for this long, for example 60s")
+	f.String("without-quorum", "", withoutQuorumHelp)
 	f.Bool("no-market-orders", false, "refuse orders without a limit price; --no-market-orders=false allows them again")
 	f.Bool("no-borrowing", false, "refuse requests that borrow money or coins; --no-borrowing=false allows them again")
 	f.Bool("dedicated-account", false, dedicatedAccountHelp+"; =false makes it shared again")
@@ -155,6 +156,10 @@ func applyLimitFlag(f *pflag.Flag, limit *warderv1.TradingLimit) (err error) {
 		err = applyPerSymbolFlag(f, limit)
 	case f.Name == "dead-man":
 		limit.DeadMan, err = parseDeadMan(f.Value.String())
+	case f.Name == "without-quorum":
+		if limit.WithoutQuorum, err = parseWithoutQuorum(f.Value.String()); limit.GetWithoutQuorum().AsDuration() == 0 {
+			limit.WithoutQuorum = nil
+		}
 	case rateErr == nil:
 		changed := &warderv1.TradingRate{Kind: rate}
 		limit.Rates = slices.DeleteFunc(limit.Rates, func(r *warderv1.TradingRate) bool { return r.GetKind() == changed.GetKind() })

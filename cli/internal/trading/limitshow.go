@@ -228,5 +228,6 @@ func perOrderLimits(l *warderv1.TradingLimit) (parts [][2]string) {
 	}
 	add("trading hours", l.GetTradingHours())
 	add("dead-man switch", deadManText(l))
+	add("exits without quorum", durationText(l.GetWithoutQuorum().AsDuration()))
 	return parts
 }

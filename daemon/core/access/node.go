@@ -87,7 +87,7 @@ func (p *Pipeline) checkNodeReady(ctx context.Context, operation *Operation) err
 		return ErrSealed
 	case p.CacheError() != nil, p.CheckCompatible != nil && p.CheckCompatible() != nil:
 		return ErrNotReady
-	case !operation.WithWrongClock && p.CheckClock() != nil:
+	case !operation.WithWrongClock && operation.WithoutQuorum == nil && p.CheckClock() != nil:
 		return ErrClock
 	}
 	staleness := min(p.Cluster.Staleness(), maxStaleness) // read first, so that the cache check below covers all changes up to this time
@@ -113,10 +113,27 @@ func (p *Pipeline) enforceConsistency(ctx context.Context, g *Grant) error {
 			return p.identifyCaller(ctx, g, g.request.Evidence) // the caller may have lost rights while it waited
 		}
 	}
+	if g.operation.WithoutQuorum != nil {
+		return p.checkQuorum(ctx, g)
+	}
 	if p.beyondStalenessBound(g.operation) {
 		return ErrStale
 	}
 	return nil
+}
+
+// checkQuorum checks the node for an operation with WithoutQuorum, once the caller is known.
+func (p *Pipeline) checkQuorum(ctx context.Context, g *Grant) (err error) {
+	if !g.operation.WithWrongClock {
+		err = p.CheckClock()
+	}
+	if err == nil && p.beyondStalenessBound(g.operation) {
+		err = ErrStale
+	}
+	if g.isWithoutQuorum = err != nil && g.operation.WithoutQuorum(ctx, g.caller); g.isWithoutQuorum {
+		return nil
+	}
+	return err
 }
 
 // beyondStalenessBound reports whether the node is too stale to serve the operation.
@@ -159,7 +176,7 @@ func (p *Pipeline) recheckNode(g *Grant, refused error) error {
 		switch {
 		case errors.Is(refused, ErrSealed):
 			return refused
-		case !g.operation.WithWrongClock && p.CheckClock() != nil:
+		case !g.operation.WithWrongClock && !g.isWithoutQuorum && p.CheckClock() != nil:
 			return ErrClock
 		case refused != nil && p.CacheError() != nil:
 			return ErrNotReady

@@ -38,6 +38,9 @@ type Operation struct {
 	// for every request that can wait.
 	WithWrongClock bool
 	Limit          ratelimit.Class
+	// WithoutQuorum, if set, reports whether the node serves an authenticated caller although it may be out of date, and nobody may have
+	// confirmed its clock. The last known identities and policies then decide.
+	WithoutQuorum func(context.Context, Caller) bool
 	// LimitByAddress applies the rate limit of the caller's address before authentication. Set it if authentication is expensive.
 	LimitByAddress bool
 	// EvidenceInMessage returns the token or proof in a request's message. Set this field if Callers == Admitted.

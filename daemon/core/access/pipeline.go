@@ -92,6 +92,7 @@ type Grant struct {
 	lane      ratelimit.Lane // the lane in which the request holds a concurrency slot; 0 if none
 	// evidenceChecked means that the request's certificate or token was already checked, successfully or not.
 	evidenceChecked bool
+	isWithoutQuorum bool                // Operation.WithoutQuorum has admitted the request
 	running         bool                // Authorize has returned the grant, so the request has met its requirements
 	required        policy.Requirements // what the policies demand for the request
 }
@@ -133,6 +134,11 @@ func (g *Grant) Reauthorize(ctx context.Context) error {
 	}
 	if err := g.pipeline.identifyCaller(ctx, g, g.request.Evidence); err != nil {
 		return err
+	}
+	if g.operation.WithoutQuorum != nil {
+		if err := g.pipeline.checkQuorum(ctx, g); err != nil {
+			return err
+		}
 	}
 	return g.pipeline.authorize(ctx, g)
 }

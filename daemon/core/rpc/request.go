@@ -41,3 +41,9 @@ func RequestOf(ctx context.Context) *access.Request { return &callFromContext(ct
 
 // PipelineOf returns the pipeline that has authorized the request.
 func PipelineOf(ctx context.Context) *access.Pipeline { return callFromContext(ctx).pipeline }
+
+// IsLocalCall reports whether ctx belongs to an authorized request on the node's local socket. It accepts any context.
+func IsLocalCall(ctx context.Context) bool {
+	call, isCall := ctx.Value(callContextKey{}).(*callState)
+	return isCall && call.grant != nil && new(call.grant.Caller()).Local()
+}

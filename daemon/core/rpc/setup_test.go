@@ -42,13 +42,13 @@ func newServer(t testing.TB, methods ...func(*registry.Registry, *token.Service)
 func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Service {
 	var self seal.NodeIdentity
 	return []*rpc.Service{
-		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self), core.NewQuorumService(nil, nil, self, nil),
+		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self, nil), core.NewQuorumService(nil, nil, self, nil, nil),
 		core.NewDiagnosisService(nil), core.NewUpgradeService(nil), core.NewRecoveryService(nil), core.NewBackupService(nil), core.NewRestoreService(),
-		core.NewAuditService(nil, nil, self, nil), core.NewIdentityService(nil, nil, nil, ""), core.NewTokenService(nil, nil),
+		core.NewAuditService(nil, nil, self, nil), core.NewIdentityService(nil, nil, nil, "", nil), core.NewTokenService(nil, nil),
 		core.NewPolicyService(nil, nil, nil, nil), core.NewApprovalService(nil),
 		signin.NewIssuerService(nil, nil, nil, self), signin.NewFactorService(nil, nil, nil, "", nil),
 		secrets.NewCredentialService(credentials, nil, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now), secrets.NewKeyService(nil),
-		trading.NewLeaseService(nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil),
+		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil),
 		devices.NewDeviceService(nil, nil, nil),
 	}
 }

@@ -19,6 +19,7 @@ type Description struct {
 	Features []string `json:"features,omitempty"`
 	SealType string   `json:"seal_type,omitempty"` // empty if the node cannot open its HSM
 	Ready    bool     `json:"ready"`               // the node can serve callers
+	Applied  uint64   `json:"applied,omitempty"`   // the last log index that the node has applied; 0 from release 0.2.0
 }
 
 // Encode returns the bytes that the node sends to other members.

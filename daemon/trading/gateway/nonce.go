@@ -17,7 +17,7 @@ import (
 )
 
 // nonceQueues serialize requests to brokers that require increasing nonces per API key. Bots that share a credential would otherwise invalidate
-// each other's requests. Only the cluster's leader sends such requests.
+// each other's requests. Only the cluster's leader sends such requests, unless [Path.maySendNonces] finds none.
 //
 // The leader writes its own nonces: the broker's time in milliseconds. With a nonce in a smaller unit, one bot could make the API key useless for all
 // others.
@@ -84,14 +84,6 @@ func (s *nonceQueues) checkLeader(call broker.LeasedCall) error {
 		return fmt.Errorf("only the cluster's leader sends requests with increasing nonces: %w", cluster.ErrNoLeader)
 	}
 	return nil
-}
-
-// checkLeader is like [nonceQueues.checkLeader], but lets any node try a key that is not stored yet: no bot uses its nonces.
-func (o *order) checkLeader(call broker.LeasedCall) error {
-	if o.unstoredKey != nil {
-		return nil
-	}
-	return o.nonces.checkLeader(call)
 }
 
 // waitForTurn waits until it is the request's turn, and returns the request with a nonce that the broker accepts. End the turn after the

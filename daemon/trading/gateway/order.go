@@ -44,6 +44,7 @@ type order struct {
 	botAhead    time.Duration // how far the clock that has accepted the bot's timestamp is ahead of the node's
 	charge      rateLimitCharge
 	noRoom      error // why the rate limit admits the request only as an exit
+	needsQuorum bool  // the limits have admitted it as more than a read, a cancellation or an exit
 
 	grant   *access.Grant   // nil until the request is allowed
 	slot    *ratelimit.Pool // in which the request counts as in flight, or nil
@@ -83,7 +84,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	if o.entry != o.own && o.cfg.NoteBot != nil {
 		o.cfg.NoteBot(o.credential)
 	}
-	if err := cmp.Or(o.nonces.checkLeader(o.call), o.checkRateLimit()); err != nil {
+	if err := cmp.Or(o.checkLeader(ctx, o.call), o.checkRateLimit()); err != nil {
 		return o.refused(decision.Refuse(ctx, "", err))
 	}
 
@@ -95,6 +96,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	defer func() { reservation.Settle(o.cfg.Clock(), o.settlement) }()
 	defer o.releaseSlot()
 	o.isInDoubt = reservation.IsInDoubt()
+	o.needsQuorum = reservation.NeedsQuorum()
 	if time.Since(o.arrived) > slowReservation {
 		err = decision.Recheck(ctx)
 	}
@@ -189,7 +191,7 @@ func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() err
 		return o.refused(err)
 	}
 	defer func() { turn.end(o.settlement.IsSent) }()
-	if err := cmp.Or(recheck(), o.checkLeader(call), o.acquireSlot()); err != nil {
+	if err := cmp.Or(recheck(), o.checkLeader(ctx, call), o.acquireSlot()); err != nil {
 		return o.refused(err)
 	}
 	if o.sign(ctx, call); by == (nonceUser{}) && call.OnlyReads() {

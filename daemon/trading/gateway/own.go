@@ -9,6 +9,7 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
@@ -52,10 +53,11 @@ func (p *Path) sendAsNode(ctx context.Context, account Account, call broker.Leas
 	if err := o.waitForRateLimit(ctx, maxReadingWait); err != nil {
 		return 0, nil, err
 	}
+	checkNode := func() error { return p.checkServes(ctx, account.Credential, identity.Principal{}) }
 	if _, hasNonce := call.Nonce(); hasNonce {
-		return o.ownResponse(o.sendInTurn(ctx, nonceUser{}, p.cfg.Access.CheckNodeCurrent))
+		return o.ownResponse(o.sendInTurn(ctx, nonceUser{}, checkNode))
 	}
-	if err := errors.Join(p.cfg.Access.CheckNodeCurrent(), o.acquireSlot()); err != nil {
+	if err := errors.Join(checkNode(), o.acquireSlot()); err != nil {
 		return 0, nil, err
 	}
 	o.sign(ctx, call)
@@ -70,7 +72,7 @@ const maxHaltWait = 5 * time.Minute
 func (p *Path) Canceller(by *access.Request, account Account) Sender {
 	return p.repeatingAfterCorrection(account.Profile, func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
 		o := p.newOwnOrder(by, account, call, haltPriority)
-		if p.nonces.checkLeader(call) != nil {
+		if o.checkLeader(ctx, call) != nil {
 			return 0, nil, errors.New("only the cluster's leader sends requests to this exchange; repeat the command on that node")
 		}
 		if err := o.waitForRateLimit(ctx, maxHaltWait); err != nil {
@@ -101,7 +103,7 @@ func resolveOwnRequest(_ context.Context, _ access.Caller, message any) (access.
 // waitForRateLimit waits until the broker's rate limit has room for the request, and counts it. It returns an error at once if that takes
 // too long, or if this node may not send the request.
 func (o *order) waitForRateLimit(ctx context.Context, longest time.Duration) error {
-	if err := o.checkLeader(o.call); err != nil {
+	if err := o.checkLeader(ctx, o.call); err != nil {
 		return err
 	}
 	end := time.Now().Add(longest)

@@ -123,6 +123,7 @@ func (p *Path) Entry(cfg EntryConfig) *Entry {
 	return &Entry{EntryConfig: cfg, path: p, operation: access.Operation{
 		Name: cfg.Name, Action: policy.CredentialUse, Callers: access.Registered, Limit: ratelimit.Read, Resolve: p.resolve,
 		WithWrongClock: true, // the trading limits refuse entries then
+		WithoutQuorum:  p.servesWithoutQuorum,
 	}}
 }
 

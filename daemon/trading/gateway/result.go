@@ -12,6 +12,7 @@ import (
 	protocol "warder/api/gateway"
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/access"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/risk"
@@ -65,7 +66,8 @@ func (o *order) refused(err error) Result {
 	}
 	result := o.failure(protocol.Refused, strings.ToLower(strings.TrimPrefix(why.String(), "REASON_")), message)
 	result.Err = err
-	if reason.Lookup(why).Retry != reason.Never {
+	// The last known rules of a node without quorum may be out of date, so the agent should try the other nodes.
+	if reason.Lookup(why).Retry != reason.Never || errors.Is(o.cfg.Access.CheckNodeCurrent(), access.ErrStale) {
 		result.Outcome, result.OnAllNodes = protocol.Unsent, errors.Is(err, errCredentialLimit)
 		result.RetryAfter, _ = ratelimit.RetryAfter(err)
 	}

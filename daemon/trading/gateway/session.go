@@ -65,10 +65,10 @@ type Session struct {
 // renewal is the lease's latest renewal. Check writes no audit record.
 func (s *Session) Check(ctx context.Context, renewal string) error {
 	*s.renewal = renewal
-	if err := s.path.cfg.Access.CheckNodeCurrent(); err != nil {
+	if err := s.path.checkServes(ctx, s.Credential, s.Principal); err != nil {
 		return err
 	}
-	if s.needsLeader && !s.path.cfg.IsLeader() {
+	if s.needsLeader && !s.path.maySendNonces(ctx, s.Credential, s.Principal) {
 		return cluster.ErrNoLeader
 	}
 	if err := s.grant.Reauthorize(ctx); err != nil {

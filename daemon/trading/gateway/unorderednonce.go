@@ -12,8 +12,9 @@ import (
 
 // sendUnordered is sendInTurn for a broker that accepts any unused nonce. The request holds the turn only while it gets its nonce.
 func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() error) Result {
+	isLeaderless := by.lease != "" && !o.cfg.IsLeader() && o.cfg.Risk.Outage().IsSeparated()
 	if by.lease != "" {
-		if err := o.excludeOtherLeaders(ctx); err != nil {
+		if err := o.excludeOtherLeaders(ctx, isLeaderless); err != nil {
 			return o.refused(err)
 		}
 	}
@@ -22,7 +23,10 @@ func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() 
 		return o.refused(err)
 	}
 	turn.end(true)
-	if err := cmp.Or(recheck(), o.checkLeader(call), o.acquireSlot()); err != nil {
+	if isLeaderless { // with the bot's own nonce, the broker executes the request once, however many nodes get it
+		call = o.call
+	}
+	if err := cmp.Or(recheck(), o.checkLeader(ctx, call), o.acquireSlot()); err != nil {
 		return o.refused(err)
 	}
 	o.sign(ctx, call)
@@ -32,8 +36,9 @@ func (o *order) sendUnordered(ctx context.Context, by nonceUser, recheck func() 
 // excludeOtherLeaders ensures that only one leader sends a bot's request, although each remembers only the nonces that it has seen itself.
 // The bot's nonce is a time. A leader sends a request only after that time, and only if it was the leader at that time.
 //
-// A former leader may have used the broker's clock or the cluster's. So this one must have been the leader by both.
-func (o *order) excludeOtherLeaders(ctx context.Context) error {
+// A former leader may have used the broker's clock or the cluster's. So this one must have been the leader by both. A node without a
+// leader counts from its last contact instead.
+func (o *order) excludeOtherLeaders(ctx context.Context, isLeaderless bool) error {
 	nonce, _ := o.call.Nonce()
 	signed := time.UnixMilli(int64(nonce)) //nolint:gosec // Verify has accepted it as the current time
 	if ahead := signed.Sub(o.cfg.Clock()) - o.botAhead; ahead > 0 {
@@ -41,14 +46,18 @@ func (o *order) excludeOtherLeaders(ctx context.Context) error {
 			return err
 		}
 	}
+	sendsFor := o.cfg.LeadsFor()
+	if isLeaderless {
+		sendsFor = o.cfg.Clock().Sub(o.cfg.Risk.Outage().LastContact())
+	}
 	recent := 2 * o.profile.Clock.Window // a clock by which the request is older has not accepted it
-	if o.cfg.LeadsFor() > recent {
+	if sendsFor > recent {
 		return nil
 	}
 	o.cfg.Brokers.askIfUnknown(ctx, o.hosts())
 	own := o.cfg.Clock()
 	for _, now := range []time.Time{own, o.cfg.Brokers.clocks.latestPossible(o.hosts(), own)} {
-		if age := now.Sub(signed); age > o.cfg.LeadsFor() && age <= recent {
+		if age := now.Sub(signed); age > sendsFor && age <= recent {
 			return fmt.Errorf("%w: the request is older than the cluster's change of leader, so it may have been sent before; check your orders, and sign it again", broker.ErrClock)
 		}
 	}

@@ -1,6 +1,7 @@
 package risk
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,17 +27,26 @@ var ErrNoDeadMan = problem.Public(problem.IllegalState,
 // timerCheckTimeout is how long a change of a limit waits for the broker to show that the account can have the timers.
 const timerCheckTimeout = 8 * time.Second
 
-// DeadManSwitches returns the dead-man switches that are in force. The error means that the node may have missed a change.
+// DeadManSwitches returns the dead-man switches that are in force. A node that may have missed a change returns only those of the credentials
+// that it serves without quorum, or else an error.
 func (c *Controls) DeadManSwitches(ctx context.Context) (map[credential.Handle]deadman.Switch, error) {
-	current, err := c.currentRules(ctx)
+	stale := c.cfg.Current()
+	current, err := c.knownRules(ctx)
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(stale, err)
 	}
 	switches := map[credential.Handle]deadman.Switch{}
 	for _, l := range current.limits {
-		if l.DeadMan != 0 {
-			switches[l.Credential] = deadman.Switch{Timeout: l.DeadMan, Markets: l.Markets, Symbols: l.Symbols}
+		if l.DeadMan == 0 {
+			continue
 		}
+		isAlone := c.cfg.Outage.IsSeparated() && c.ServesWithoutQuorum(ctx, l.Credential, l.Identity)
+		if stale == nil || isAlone {
+			switches[l.Credential] = deadman.Switch{Timeout: l.DeadMan, Markets: l.Markets, Symbols: l.Symbols, IsWithoutQuorum: isAlone}
+		}
+	}
+	if stale != nil && len(switches) == 0 {
+		return nil, stale
 	}
 	return switches, nil
 }

@@ -16,7 +16,6 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -135,6 +134,8 @@ type Halt struct {
 	ByLossLimit bool `json:"by_loss_limit,omitempty"`
 	// ByAlert is the ID of the alert to which the halt is the response.
 	ByAlert string `json:"by_alert,omitempty"`
+	// IsLocal means that only this node has the halt so far, because it had no quorum.
+	IsLocal bool `json:"-"`
 }
 
 // FitReason returns a text as the reason of a halt: one line of 1 to [MaxReason] bytes.
@@ -169,7 +170,7 @@ func (h *Halt) check(r *Request, orders []order) error {
 		}
 		allowed := "only cancelling is allowed"
 		if h.ReduceOnly {
-			if r.Class == broker.ClassTrade && (o.Effect == trade.Reduces || o.Effect == trade.Setting && !o.ChangesAccountMode && !o.RemovesMargin) {
+			if r.Class == broker.ClassTrade && !o.addsRisk() {
 				continue
 			}
 			allowed = "only orders that can be seen to reduce a position are allowed, for example with the exchange's flag reduceOnly"
@@ -198,8 +199,8 @@ func (h *Halt) Author() string {
 	return "root on a node" // callers on a node's local socket have no name
 }
 
-// Halt stops trading in a scope on every node. A disconnected node stops trading once its data counts as stale. A second halt of the same scope replaces the
-// first; if the second is weaker, the error is [ErrExists].
+// Halt stops trading in a scope on every node. A disconnected node passes at most exits once its data counts as stale. A second halt of the
+// same scope replaces the first; if the second is weaker, the error is [ErrExists]. On a node without quorum, root gets a local halt.
 func (c *Controls) Halt(ctx context.Context, h Halt) (Halt, error) {
 	if err := h.Scope.Check(); err != nil {
 		return Halt{}, err
@@ -208,7 +209,13 @@ func (c *Controls) Halt(ctx context.Context, h Halt) (Halt, error) {
 		return Halt{}, fmt.Errorf("%w: the reason of a halt must be one line of 1 to %d bytes", ErrInvalid, MaxReason)
 	}
 	h.At = c.cfg.Clock().UTC().Truncate(time.Second)
-	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	err := c.storeHalt(ctx, &h)
+	c.reloadAndLog(context.WithoutCancel(ctx))
+	return h, err
+}
+
+func (c *Controls) replicateHalt(ctx context.Context, h *Halt) error {
+	return c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		all, err := readHalts(tx)
 		if err != nil {
 			return err
@@ -225,16 +232,17 @@ func (c *Controls) Halt(ctx context.Context, h Halt) (Halt, error) {
 				return err
 			}
 		}
-		return putHalt(tx, h)
+		return putHalt(tx, *h)
 	})
-	c.reloadAndLog(ctx)
-	return h, err
 }
 
 // Resume ends the halt of exactly this scope, or returns [ErrNotFound]. Other halts may still apply to the same orders.
 func (c *Controls) Resume(ctx context.Context, scope Scope) error {
 	if scope.Symbol != "" && normalizeSymbol(scope.Symbol) == "" { // it would end the halt of all symbols
 		return fmt.Errorf("%w: the symbol %q has no letter or digit", ErrInvalid, scope.Symbol)
+	}
+	if err := c.mergeLocalHalts(ctx); err != nil { // otherwise a local halt would outlast its end
+		return err
 	}
 	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		all, err := readHalts(tx)

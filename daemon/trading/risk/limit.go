@@ -69,6 +69,10 @@ type Limit struct {
 	// CountFills gives the value of rejected orders, and of the unfilled part of ended orders, back to the rates of value.
 	CountFills bool `json:"count_fills,omitempty"`
 
+	// WithoutQuorum is for how long a node without quorum passes reads, cancellations and exits. It needs the feature
+	// [version.ExitsWithoutQuorum].
+	WithoutQuorum time.Duration `json:"without_quorum,omitempty"`
+
 	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits
 	// SameOrderPerMinute.
 	Revision uint64                `json:"-"`

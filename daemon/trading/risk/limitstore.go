@@ -30,7 +30,8 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 		if err != nil || !isEnabled && l.needsFeature() {
 			return cmp.Or(err, ErrOldCluster)
 		}
-		if err := l.requireDeadManFeature(tx); err != nil {
+		passesAlone, err := upgrade.Enabled(tx, version.ExitsWithoutQuorum)
+		if err := cmp.Or(err, l.requireDeadManFeature(tx), l.CheckWithoutQuorum(passesAlone)); err != nil {
 			return err
 		}
 		if isWide, err := upgrade.Enabled(tx, version.WideAmounts); err != nil || !isWide && l.hasWideAmount() {

@@ -23,7 +23,7 @@ func (c *Controls) newLedger() *ledger.Ledger {
 	return ledger.New(ledger.Config{
 		DB: c.cfg.DB, Open: c.cfg.OpenAccount, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
 		Needs: func(of credential.Handle) *ledger.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
-		SawOpenOrders: c.sawOpenOrders, Keys: c.cfg.Keys,
+		SawOpenOrders: c.sawOpenOrders, Keys: c.cfg.Keys, Outage: c.cfg.Outage,
 	})
 }
 

@@ -103,7 +103,7 @@ func (c *Controls) reserve(ctx context.Context, r Request) (Reservation, error) 
 }
 
 func (a *admission) admit(ctx context.Context) error {
-	current, err := a.currentRules(ctx)
+	current, err := a.rulesFor(ctx, a.request.Credential, a.request.Principal)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (a *admission) admit(ctx context.Context) error {
 		return cmp.Or(current.checkHalts(&a.request, a.orders), current.checkLoan(&a.request))
 	}
 	a.limits, a.counts.Orders = current.limitsFor(&a.request), int64(len(a.orders))
-	if len(a.limits) > 0 || a.isThrottled() || slices.ContainsFunc(current.halts, func(h Halt) bool { return h.concerns(&a.request) }) {
+	if len(a.limits) > 0 || current.stale != nil || a.isThrottled() || slices.ContainsFunc(current.halts, func(h Halt) bool { return h.concerns(&a.request) }) {
 		if err := a.proveEffects(ctx, current); err != nil {
 			return err
 		}
@@ -177,6 +177,9 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 			return err
 		}
 	}
+	if err := a.ledger.MergeLocalSales(ctx, a.request.Credential); err != nil {
+		return err
+	}
 	if err := a.enterPositions(ctx, current.needs[a.request.Credential]); err != nil {
 		return err
 	}
@@ -186,7 +189,7 @@ func (a *admission) applyLimits(ctx context.Context, current *rules) error {
 }
 
 func (a *admission) checkHalts(ctx context.Context) error {
-	current, err := a.currentRules(ctx)
+	current, err := a.rulesFor(ctx, a.request.Credential, a.request.Principal)
 	if err != nil {
 		return err
 	}
@@ -199,7 +202,7 @@ func (s *rules) checkHalts(r *Request, orders []order) error {
 			return err
 		}
 	}
-	return nil
+	return s.checkStale(r, orders)
 }
 
 // Recheck returns an error if trading was halted after the reservation. Call it after the request has waited.

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/outage"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/version"
 	"warder/keystore/keyring"
@@ -51,8 +52,9 @@ const (
 // Config configures Controls.
 type Config struct {
 	DB *kv.DB
-	// Current returns an error if this node may have missed a change. Every order is then refused.
+	// Current returns an error if this node may have missed a change. Orders are then refused, except as Outage allows.
 	Current func() error
+	Outage  *outage.State // may be nil
 	// CheckClock returns an error if this node's own clock is wrong. Entries and transfers are then refused. It may be nil.
 	CheckClock func() error
 	// ClockOffset returns how far this node's clock is ahead of the other nodes' clocks.
@@ -86,6 +88,8 @@ type Controls struct {
 	exits    exitCounter
 	resting  restingOrders
 	ledger   *ledger.Ledger
+	local    localHalts
+	merging  sync.Mutex // held while local halts are replicated
 	rules    atomic.Pointer[rules]
 	refills  chan *quotaAccount // accounts that will soon need more quota
 	reload   sync.Mutex         // held by Reload, so that older rules never replace newer ones
@@ -100,6 +104,7 @@ type rules struct {
 	limits map[limitScope]*Limit
 	needs  map[credential.Handle]*ledger.Needs // of the credentials with a limit on positions or losses
 	err    error                               // why the rules could not be read; every order is then refused
+	stale  error                               // why the rules may be out of date; only rulesFor sets it
 }
 
 // New returns the controls that are stored in the database. Call [Controls.Run]; until it has loaded them, every order is refused.
@@ -110,6 +115,7 @@ func New(cfg Config) *Controls {
 		c.logStart = cfg.Log.Size()
 	}
 	c.ledger = c.newLedger()
+	c.local.all, c.local.err = outage.Load[Halt](cfg.Outage, localHaltsName)
 	c.rules.Store(&rules{err: errors.New("the halts and limits are not loaded yet")})
 	return c
 }
@@ -135,6 +141,7 @@ func (c *Controls) Run(ctx context.Context) error {
 	publishing.Go(func() { _ = c.ledger.Run(ctx) }) // it returns only ctx's error
 	publishing.Go(func() { c.runRefunds(ctx) })
 	publishing.Go(func() { c.awaitCrashedQuota(ctx) })
+	publishing.Go(func() { c.replicateLocalHalts(ctx) })
 	defer publishing.Wait()
 	refill := func(ctx context.Context, a *quotaAccount) {
 		refills.Go(func() {
@@ -186,9 +193,14 @@ func (c *Controls) Reload(ctx context.Context) error {
 	defer c.reload.Unlock()
 	changes := c.watcher.ChangeCount()
 	next := &rules{limits: map[limitScope]*Limit{}}
+	local, unreadable := c.local.list() // first, because a halt leaves this list after the cluster has it
 	err := c.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
-		if next.halts, err = readHalts(tx); err != nil {
-			return err
+		if next.halts, err = readHalts(tx); err != nil || unreadable != nil {
+			return errors.Join(err, unreadable)
+		}
+		for _, h := range local {
+			h.IsLocal = true
+			next.halts = append(next.halts, h)
 		}
 		isWide, err := upgrade.Enabled(tx, version.WideAmounts)
 		if err != nil {
@@ -228,7 +240,12 @@ func (c *Controls) currentRules(ctx context.Context) (*rules, error) {
 	if err := c.cfg.Current(); err != nil {
 		return nil, err
 	}
-	if c.watcher.HasUnseen() {
+	return c.knownRules(ctx)
+}
+
+// knownRules is like currentRules, but does not ask whether the node is up to date.
+func (c *Controls) knownRules(ctx context.Context) (*rules, error) {
+	if c.watcher.HasUnseen() || c.rules.Load().err != nil && c.cfg.Outage.IsSeparated() {
 		if err := c.Reload(ctx); err != nil {
 			return nil, fmt.Errorf("read the trading halts and limits: %w", err)
 		}

@@ -31,12 +31,13 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		if err := current.checkHalts(&a.request, exit); err != nil { // before the coins are reserved
 			return err
 		}
-		if o.canFollow(p) {
-			a.ledger.PrepareSale(ctx, a.ledgerOrder(o, o.Side), isDedicated)
-			ticket, err = a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side), a.leeway())
-		} else {
-			ticket, err = a.ledger.SellOnCredit(ctx, a.ledgerOrder(o, o.Side), a.leeway())
-		}
+		ticket, err = a.storeSale(ctx, o, func(ctx context.Context) (*ledger.Ticket, error) {
+			if o.canFollow(p) {
+				a.ledger.PrepareSale(ctx, a.ledgerOrder(o, o.Side), isDedicated)
+				return a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side), a.leeway())
+			}
+			return a.ledger.SellOnCredit(ctx, a.ledgerOrder(o, o.Side), a.leeway())
+		})
 		if errors.As(err, &o.notOwn) {
 			return nil
 		} else if err != nil || ticket == nil {

@@ -45,6 +45,9 @@ func (r Reservation) summarizeLimits() string {
 	for _, l := range r.limits {
 		names = append(names, l.shortName())
 	}
+	if r.cfg.Outage.IsSeparated() && !r.NeedsQuorum() {
+		return "without quorum, within " + strings.Join(names, " and ")
+	}
 	if r.IsInDoubt() {
 		return "sells coins in doubt, within " + strings.Join(names, " and ")
 	}

@@ -43,7 +43,6 @@ func twinEvents() []twinEvent {
 
 // knownFailures are the events in which Warder still fails. Only TestTwinEvents and TestTwinBots run them.
 var knownFailures = []string{
-	"quorum-lost",
 
 	"disk-full",
 }

@@ -11,6 +11,7 @@
 // know which signs were answered. It renews once if the last one is younger than T.
 //
 // The record also lists the timers that may be armed. A timer enters the list before its first request, so every later leader can disarm it.
+// A node without quorum cannot change the list, so it renews only these timers.
 package deadman
 
 import (
@@ -35,6 +36,8 @@ type Switch struct {
 	// Markets and Symbols are those of the trading limit. They select the timers.
 	Markets []trade.MarketKind
 	Symbols []string
+	// IsWithoutQuorum means that this node renews the timers by itself, for the bots that it sees.
+	IsWithoutQuorum bool
 }
 
 // Renewals is how often the leader renews a timer within its timeout.
@@ -155,6 +158,10 @@ func (k *Keeper) switches(ctx context.Context) (map[credential.Handle]Switch, er
 }
 
 func (k *Keeper) step(ctx context.Context, of credential.Handle, s Switch, w *watch, seen time.Time) {
+	if s.IsWithoutQuorum {
+		k.renewAlone(ctx, of, s, w, seen)
+		return
+	}
 	err := k.publish(ctx, of, s, w, seen)
 	if err == nil && k.cfg.IsLeader() {
 		err = k.setTimers(ctx, of, s, w)

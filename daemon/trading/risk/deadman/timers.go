@@ -78,6 +78,21 @@ func (k *Keeper) setTimers(ctx context.Context, of credential.Handle, s Switch, 
 	return k.recordResults(ctx, &r, s, timeouts, w)
 }
 
+// renewAlone renews the timers that the last known record lists, after this node's own signs of life.
+func (k *Keeper) renewAlone(ctx context.Context, of credential.Handle, s Switch, w *watch, seen time.Time) {
+	r, _, err := kvread.Find[record](ctx, k.cfg.DB, keyOf(of))
+	profile, profileErr := k.cfg.Profile(ctx, of)
+	if err != nil || profileErr != nil {
+		return // the node is sealed, or the credential was deleted
+	}
+	timeouts := map[accountspec.Timer]time.Duration{}
+	for _, timer := range profile.Timers(s.Markets, s.Symbols) {
+		timeouts[timer] = s.Timeout
+	}
+	r.Seen, r.Timers = seen, slices.DeleteFunc(r.Timers, func(t accountspec.Timer) bool { return timeouts[t] == 0 })
+	k.sendDue(ctx, &r, s, timeouts, w)
+}
+
 // sendDue sends the requests that are due, and notes their results in w. A timer without a timeout is disarmed.
 func (k *Keeper) sendDue(ctx context.Context, r *record, s Switch, timeouts map[accountspec.Timer]time.Duration, w *watch) {
 	now := k.cfg.Clock()

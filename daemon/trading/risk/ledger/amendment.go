@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -65,6 +66,11 @@ func (l *Ledger) ResizeSale(ctx context.Context, o Order, withFees bool) error {
 		return nil
 	}
 	if sale := ownSale(b.current()); sale != nil && !sale.Qty.Less(f.Qty) {
+		return nil
+	}
+	if slices.ContainsFunc(b.localSales(), func(s localSale) bool {
+		return s.Order.Owner == o.Owner && s.Order.hasID(f.Symbol, f.AmendedID) && !s.HasEnded && !s.Order.HasTwoIDs && !s.Order.Qty.Less(f.Qty)
+	}) {
 		return nil
 	}
 	store := func(*doubt) error {

@@ -190,6 +190,7 @@ func (b *book) update(ctx context.Context, change func(tx *kv.Tx, r *record) err
 
 func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *record) error) error {
 	var own node
+	var merged []localSale
 	err := b.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		if isEnabled, err := upgrade.Enabled(tx, version.AccountLimits); err != nil {
 			return err
@@ -205,6 +206,8 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 			return err
 		}
 		b.addOwnState(r)
+		merged = b.localSales() // after the settlements, because a local sale has its answer before they do
+		r.mergeLocalSales(merged, b.cfg.Clock())
 		if err := change(tx, r); err != nil {
 			return err
 		}
@@ -227,6 +230,7 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 		return fmt.Errorf("store the state of the account of %s: %w", b.of, err)
 	}
 	_ = b.reload(ctx) // the change is made, and Ledger.Run loads it too
+	b.dropMerged(merged)
 	return nil
 }
 

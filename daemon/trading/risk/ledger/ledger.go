@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/outage"
 	"warder/keystore/kv"
 )
 
@@ -43,7 +44,7 @@ type Prices interface {
 	Price(ctx context.Context, market *trade.Market, symbol string) (money.Amount, error)
 }
 
-// Config configures a Ledger. Every field but Keys and SawOpenOrders is required.
+// Config configures a Ledger. Every field but Keys, Outage and SawOpenOrders is required.
 type Config struct {
 	DB *kv.DB
 	// Open returns a credential's account, and the profile of its broker.
@@ -62,6 +63,7 @@ type Config struct {
 	SawOpenOrders func(credential.Handle, []trade.ListedOrder)
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
 	IsLeader func() bool
+	Outage   *outage.State
 	Clock    func() time.Time
 	Logger   *slog.Logger
 }
@@ -71,6 +73,7 @@ type Ledger struct {
 	cfg       Config
 	process   string
 	toPublish chan *book // books with news that should not wait for the next tick
+	local     localSales
 
 	mu    sync.Mutex
 	books map[credential.Handle]*book // guarded by mu
@@ -78,7 +81,12 @@ type Ledger struct {
 
 // New returns a ledger. Call [Ledger.Run].
 func New(cfg Config) *Ledger {
-	return &Ledger{cfg: cfg, process: rand.Text(), toPublish: make(chan *book, 64), books: map[credential.Handle]*book{}}
+	l := &Ledger{cfg: cfg, process: rand.Text(), toPublish: make(chan *book, 64), books: map[credential.Handle]*book{}}
+	l.local.all, l.local.err = outage.Load[localSale](cfg.Outage, localSalesName)
+	for _, sale := range l.local.all {
+		l.book(sale.Credential) // so that Run merges it
+	}
+	return l
 }
 
 func (l *Ledger) book(of credential.Handle) *book {
@@ -113,7 +121,7 @@ func (l *Ledger) Run(ctx context.Context) error {
 	defer ticker.Stop()
 	var jobs sync.WaitGroup
 	publish := func(b *book) {
-		if b.hasNews(l.cfg.Clock()) && b.isPublishing.CompareAndSwap(false, true) {
+		if !l.cfg.Outage.IsSeparated() && (len(b.localSales()) > 0 || b.hasNews(l.cfg.Clock())) && b.isPublishing.CompareAndSwap(false, true) {
 			jobs.Go(func() { defer b.isPublishing.Store(false); b.publish(ctx) })
 		}
 	}
@@ -134,6 +142,9 @@ func (l *Ledger) Run(ctx context.Context) error {
 		case <-ticker.C:
 			isLoaded = isLoaded || l.load(ctx) == nil // fails while the node is sealed
 			for _, b := range l.allBooks() {
+				if l.cfg.Outage.IsSeparated() { // nothing could be stored
+					break
+				}
 				publish(b)
 				if isLoaded && b.isCreditReadingDue(l.cfg.Clock()) && b.isReading.CompareAndSwap(false, true) {
 					jobs.Go(func() { defer b.isReading.Store(false); b.readCredit(ctx) })

@@ -78,7 +78,9 @@ func (b *book) readModes(ctx context.Context) ([]string, error) {
 		}
 		modes, err = partial.With(lastKnown), nil
 	}
-	if err == nil && !slices.Equal(modes, b.current().Modes) {
+	if err == nil && !slices.Equal(modes, b.current().Modes) && !b.cfg.Outage.IsSeparated() {
+		ctx, cancel := context.WithTimeout(ctx, tick) // an exit waits, and the quorum may just have been lost
+		defer cancel()
 		_ = b.update(ctx, func(_ *kv.Tx, r *record) error { r.Modes = modes; return nil }) // only for other nodes, which can read them too
 	}
 	return modes, err

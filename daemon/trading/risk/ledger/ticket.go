@@ -35,6 +35,7 @@ type Ticket struct {
 	order        order
 	allowance    *allowance // that covers the order, or nil
 	isStored     bool
+	isLocal      bool // see [Ledger.SellAlone]
 	isUnfollowed bool
 	isInDoubt    bool
 	needsExit    bool
@@ -82,6 +83,7 @@ func (l *Ledger) NoteChange(of credential.Handle) {
 // NoteCancelled notes the last state of a cancelled spot order, so that the bot can sell its unfilled coins without a lookup.
 func (l *Ledger) NoteCancelled(of credential.Handle, state *trade.ListedOrder) {
 	b := l.book(of)
+	b.advanceLocalSales(b.current(), func(r *record) { r.applyCancellation(state, l.cfg.Clock()) })
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	hasID := func(o *order) bool { return o.ID == state.ID }
@@ -134,6 +136,9 @@ func (t *Ticket) Settle(result Settlement) {
 	}
 	s.credit, s.needsExit = t.credit, t.needsExit
 	s.order.HasRefund = t.onUnfilled != nil && s.order.ID != "" && s.order.Kind == trade.Spot && !s.isUnfollowed
+	if t.isLocal {
+		b.settleLocalSale(s)
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if t.allowance != nil {

@@ -1,0 +1,87 @@
+package trading
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+)
+
+const withoutQuorumHelp = "for how long a node without quorum passes reads, cancellations and exits; at most 24h, or none"
+
+// parseWithoutQuorum returns 0 for "none".
+func parseWithoutQuorum(text string) (*durationpb.Duration, error) {
+	if text = strings.TrimSpace(text); strings.EqualFold(text, "none") || text == "0" {
+		return durationpb.New(0), nil
+	}
+	length, err := input.ParseDuration(text)
+	if err != nil || length < 0 {
+		return nil, failure.New("write a duration such as 1h, or none", "--without-quorum %q is not a duration", text)
+	}
+	return durationpb.New(length), nil
+}
+
+// durationText returns a text such as "1h" or "1m30s", or "" for 0.
+func durationText(d time.Duration) string {
+	if d == 0 {
+		return ""
+	}
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
+}
+
+// timeWithoutQuorum returns the shortest time that the bot's limits state. A limit in money that states none allows none.
+func (f *botFacts) timeWithoutQuorum() (shortest time.Duration) {
+	for _, l := range f.limits() {
+		if own := l.GetWithoutQuorum().AsDuration(); own == 0 && hasMoney(l) {
+			return 0
+		} else if own != 0 && (shortest == 0 || own < shortest) {
+			shortest = own
+		}
+	}
+	return shortest
+}
+
+func hasMoney(l *warderv1.TradingLimit) bool {
+	amounts := l.GetMaxOrderValue() + l.GetMaxDailyLoss() + l.GetMaxPosition()
+	for _, s := range l.GetSymbolLimits() {
+		amounts += s.GetMaxPosition()
+	}
+	for _, rate := range l.GetRates() {
+		if !strings.Contains(output.Enum(rate.GetKind()), "order") {
+			return true
+		}
+	}
+	return amounts != ""
+}
+
+// withoutQuorum says what the bot can do on a node without quorum, and what that gives away.
+func (f *botFacts) withoutQuorum() []string {
+	limit := durationText(f.timeWithoutQuorum())
+	if limit == "" {
+		return []string{"nothing passes, not even an exit; to change that, run: " + f.limitCommand("--without-quorum", "1h")}
+	}
+	lines := []string{"reads, cancellations and exits pass for " + limit + "; a halt or a revocation may not reach such a node in that time"}
+	risk, nodes := f.inspection.GetOwnersCoins(), f.inspection.GetNodes()
+	if !f.allowsMarket("spot") || risk.GetUnbounded() {
+		return lines
+	}
+	position := f.strictest((*warderv1.TradingLimit).GetMaxPosition)
+	var held float64
+	for _, p := range f.account.GetSpotPositionsOfBots() {
+		if p.GetSide() == "buy" && (position.GetIdentity() == nil || output.Principal(p.GetIdentity()) == output.Principal(f.bot.principal())) {
+			held += parseNumber(p.GetValue())
+		}
+	}
+	each := max(held, parseNumber(position.GetMaxPosition()), parseNumber(risk.GetTotal()))
+	if position == nil {
+		return append(lines, fmt.Sprintf("each of %d nodes can sell the bot's last known coins or %s %s, whichever is larger, and all of that can be yours", nodes, roundedText(each), risk.GetCurrency()))
+	}
+	return append(lines, fmt.Sprintf("it can sell up to %s of your other coins in total, sales in doubt included: %d × %s, because each node can sell the last known coins or one position limit",
+		moneyText(roundedText(float64(nodes)*each), position), nodes, roundedText(each)))
+}

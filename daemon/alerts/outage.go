@@ -1,0 +1,66 @@
+package alerts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"warder/daemon/alerts/notify"
+	"warder/daemon/alerts/notify/channel"
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading"
+)
+
+// outageReporter tells the receivers that this node has no quorum, and which halts root has stored on it. No leader can do that.
+type outageReporter struct {
+	node     *feature.Node
+	trading  *trading.Trading
+	notifier *notify.Notifier
+
+	since    time.Time // when the node has noticed the present outage; zero if there is none
+	attempts notify.Attempts
+}
+
+// step sends what is due. It waits for one more staleness bound, because a node that has just started is out of date too.
+func (r *outageReporter) step(ctx context.Context) error {
+	now := r.node.Clock()
+	if !errors.Is(r.node.Access.CheckNodeCurrent(), access.ErrStale) {
+		r.since = time.Time{}
+	} else if r.since.IsZero() {
+		r.since, r.attempts = now, notify.Attempts{}
+	} else if now.Sub(r.since) >= r.node.Config.Staleness {
+		r.notifier.SendDirectly(ctx, r.events(now), r.attempts)
+	}
+	return nil
+}
+
+func (r *outageReporter) events(now time.Time) (events []notify.Event) {
+	name, namespaces := r.node.Self.Node, map[identity.Name]bool{}
+	for of := range r.trading.Risk.TimesWithoutQuorum() {
+		namespaces[of.Namespace] = true
+	}
+	for namespace := range namespaces {
+		lines := r.trading.DescribeOutage(now, func(of credential.Handle) bool { return of.Namespace == namespace })
+		ended := strings.Count(strings.Join(lines, ""), trading.TimeIsOver) // each end is news
+		events = append(events, notify.Event{Namespaces: []identity.Name{namespace}, Message: channel.Message{
+			ID: notify.EventID(notify.Alert, name, namespace, r.since.Unix(), ended), Event: notify.Alert, Time: now.UTC(),
+			Title:   fmt.Sprintf("Warder: node %s has no quorum", name),
+			Text:    strings.Join(lines[:min(len(lines), maxOutageLines)], "\n") + "\nStart the other nodes, or repair the network.",
+			Details: map[string]string{"namespace": namespace.String(), "kind": "no-quorum", "node": name},
+		}})
+	}
+	for _, h := range r.trading.Risk.Halts() {
+		if h.IsLocal {
+			events = append(events, haltEvent(&h))
+		}
+	}
+	return events
+}
+
+// maxOutageLines is how many credentials a message names.
+const maxOutageLines = 8

@@ -1,0 +1,74 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/outage"
+	"warder/daemon/trading/risk"
+)
+
+// defaultWithoutQuorum is the time without quorum of a new bot.
+const defaultWithoutQuorum = time.Hour
+
+func newOutage(n *feature.Node) *outage.State {
+	return outage.New(outage.Config{
+		Cluster: n.Cluster, Node: n.Self.Node, Applied: n.DB.Store().Applied, IsRoot: rpc.IsLocalCall, Dir: n.Config.DataDir, Clock: n.Clock,
+		Patience: min(n.Config.Staleness, max(time.Second, 5*n.Config.Cluster.RoundTrip)), // a follower's contact takes two round trips
+	})
+}
+
+// isRoot is the [access.Operation.WithoutQuorum] of the requests with which root on a node stops trading.
+func isRoot(_ context.Context, caller access.Caller) bool { return caller.Local() }
+
+// planWithoutQuorum returns the time without quorum for a new bot's limit.
+func (s botService) planWithoutQuorum(ctx context.Context, wanted *durationpb.Duration) (time.Duration, error) {
+	isEnabled, err := s.controls.HasExitsWithoutQuorum(ctx)
+	switch {
+	case err != nil || wanted == nil && !isEnabled:
+		return 0, err
+	case wanted == nil:
+		return defaultWithoutQuorum, nil
+	}
+	return wanted.AsDuration(), (&risk.Limit{WithoutQuorum: wanted.AsDuration()}).CheckWithoutQuorum(isEnabled)
+}
+
+// TimeIsOver is in the sentence of DescribeOutage about a credential whose exits no longer pass.
+const TimeIsOver = "the time without quorum is over"
+
+// DescribeOutage says in sentences what this node passes without quorum, for the credentials that isShown selects.
+func (t *Trading) DescribeOutage(now time.Time, isShown func(credential.Handle) bool) (lines []string) {
+	last := t.Risk.Outage().LastContact()
+	for of, limit := range t.Risk.TimesWithoutQuorum() {
+		switch end := last.Add(limit).UTC(); {
+		case !isShown(of):
+		case now.Before(end):
+			lines = append(lines, fmt.Sprintf("without quorum, this node passes the reads, cancellations and exits of %s until %s, and refuses entries", of, end.Format(time.RFC3339)))
+		default:
+			lines = append(lines, fmt.Sprintf("%s: %s, so this node refuses its exits too: restore the quorum, or close its positions", of, TimeIsOver))
+		}
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// outageWarnings says what a node without quorum still passes.
+func (t *Trading) outageWarnings(ctx context.Context, n *feature.Node) []string {
+	if !errors.Is(n.Access.CheckNodeCurrent(), access.ErrStale) {
+		return nil
+	}
+	lines := t.DescribeOutage(n.Clock(), func(of credential.Handle) bool {
+		return rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name})
+	})
+	return lines[:min(len(lines), rpc.MaxNotices)]
+}

@@ -1,0 +1,67 @@
+package outage
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"warder/internal/durable"
+	"warder/internal/format"
+)
+
+const fileFormat = 1
+
+// file is what Save writes.
+type file struct {
+	Format  int             `json:"format"`
+	CRC32   uint32          `json:"crc32"` // of Content
+	Content json.RawMessage `json:"content"`
+}
+
+func (s *State) path(name string) string { return filepath.Join(s.cfg.Dir, "unmerged-"+name+".json") }
+
+// Save replaces the list with a name, and returns when it is on this node's disk. An empty list has no file. Calls with the same name
+// must not run at the same time.
+func Save[T any](s *State, name string, list []T) error {
+	if len(list) == 0 {
+		if err := os.Remove(s.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return durable.Sync(s.cfg.Dir)
+	}
+	content, err := json.Marshal(list)
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(file{fileFormat, crc32.ChecksumIEEE(content), content})
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(s.path(name), text, 0o600)
+}
+
+// Load returns the list that Save has stored.
+func Load[T any](s *State, name string) (list []T, err error) {
+	if s == nil {
+		return nil, nil
+	}
+	text, err := os.ReadFile(s.path(name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	var f file
+	isIntact := json.Unmarshal(text, &f) == nil && f.CRC32 == crc32.ChecksumIEEE(f.Content)
+	if isIntact && f.Format > fileFormat {
+		return nil, format.Unknown(s.path(name), f.Format)
+	}
+	if !isIntact || json.Unmarshal(f.Content, &list) != nil {
+		return nil, fmt.Errorf("%s is damaged; it has the %s that this node has stored without quorum: check them, delete the file, and restart the node", s.path(name), name)
+	}
+	return list, nil
+}

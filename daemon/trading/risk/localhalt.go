@@ -1,0 +1,102 @@
+package risk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"warder/cluster"
+	"warder/daemon/trading/outage"
+)
+
+// localHalts are the halts that root has stored on this node while it had no quorum. They apply here until the cluster has them.
+type localHalts struct {
+	mu  sync.Mutex
+	all []Halt // guarded by mu
+	err error  // why the file could not be read; every order is then refused
+}
+
+const localHaltsName = "halts"
+
+func (l *localHalts) list() ([]Halt, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.all), l.err
+}
+
+// storeHalt stores a halt in the cluster. For root, it stores a local one if the cluster cannot be changed.
+func (c *Controls) storeHalt(ctx context.Context, h *Halt) error {
+	state := c.cfg.Outage
+	if !state.Allows(ctx, 0) {
+		return c.replicateHalt(ctx, h)
+	}
+	if !state.IsSeparated() {
+		limited, cancel := state.UntilSeparated(ctx)
+		defer cancel()
+		err := c.replicateHalt(limited, h)
+		if err == nil || limited.Err() == nil && !errors.Is(err, cluster.ErrOutcomeUnknown) && !errors.Is(err, cluster.ErrClock) {
+			return err
+		}
+	}
+	h.IsLocal = true
+	c.local.mu.Lock()
+	defer c.local.mu.Unlock()
+	isSame := func(other Halt) bool { return other.Scope.IsSame(h.Scope) }
+	switch known := slices.Concat(c.Halts(), c.local.all); {
+	case c.local.err != nil:
+		return c.local.err
+	case h.ReduceOnly && slices.ContainsFunc(known, func(other Halt) bool { return isSame(other) && !other.ReduceOnly }):
+		return fmt.Errorf("%w: trading is halted completely for %s, and a node without quorum cannot weaken a halt", ErrExists, h.Scope)
+	case len(c.local.all) >= MaxHalts:
+		return fmt.Errorf("%w: this node has %d halts of its own", ErrTooMany, len(c.local.all))
+	}
+	c.local.all = append(slices.DeleteFunc(c.local.all, isSame), *h)
+	if err := outage.Save(state, localHaltsName, c.local.all); err != nil { // a full disk must not keep root from halting
+		c.cfg.Logger.ErrorContext(ctx, "cannot store a local halt; it applies, but a restart without quorum would end it", "error", err)
+	}
+	return nil
+}
+
+// replicateLocalHalts makes the local halts apply on all nodes, as soon as this one has a quorum. It returns when ctx ends.
+func (c *Controls) replicateLocalHalts(ctx context.Context) {
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			_ = c.mergeLocalHalts(ctx) // they stay in force here, and the next tick tries again
+		}
+	}
+}
+
+func (c *Controls) mergeLocalHalts(ctx context.Context) error {
+	c.merging.Lock()
+	defer c.merging.Unlock()
+	halts, _ := c.local.list()
+	if len(halts) == 0 || c.cfg.Outage.IsSeparated() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, refillTimeout)
+	defer cancel()
+	defer c.reloadAndLog(context.WithoutCancel(ctx))
+	for _, h := range halts {
+		replicated := h
+		replicated.IsLocal = false
+		if err := c.replicateHalt(ctx, &replicated); err != nil && !errors.Is(err, ErrExists) {
+			return err
+		}
+		c.local.mu.Lock()
+		c.local.all = slices.DeleteFunc(c.local.all, func(other Halt) bool { return other == h })
+		err := outage.Save(c.cfg.Outage, localHaltsName, c.local.all)
+		c.local.mu.Unlock()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

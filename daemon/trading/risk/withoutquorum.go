@@ -1,0 +1,176 @@
+package risk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/outage"
+	"warder/daemon/trading/risk/ledger"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// MaxWithoutQuorum is the longest time without quorum that a limit can state.
+const MaxWithoutQuorum = 24 * time.Hour
+
+// ErrNeedsQuorum means that some node runs a release that would ignore a time without quorum.
+var ErrNeedsQuorum = problem.Public(problem.IllegalState,
+	"--without-quorum needs the feature "+version.ExitsWithoutQuorum+"; `warder upgrade check` says what it waits for")
+
+// HasExitsWithoutQuorum reports whether the cluster uses the feature [version.ExitsWithoutQuorum].
+func (c *Controls) HasExitsWithoutQuorum(ctx context.Context) (bool, error) {
+	return kvread.View(ctx, c.cfg.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.ExitsWithoutQuorum) })
+}
+
+// CheckWithoutQuorum returns an error if the time without quorum is out of range, or needs a feature that is not enabled.
+func (l *Limit) CheckWithoutQuorum(isEnabled bool) error {
+	switch {
+	case l.WithoutQuorum == 0:
+	case l.WithoutQuorum < time.Second || l.WithoutQuorum > MaxWithoutQuorum:
+		return invalid("the time without quorum must be from 1s to %.0fh", MaxWithoutQuorum.Hours())
+	case !isEnabled:
+		return ErrNeedsQuorum
+	}
+	return nil
+}
+
+// timeWithoutQuorum returns the shortest time that the limits state. A limit in money that states none allows none.
+func timeWithoutQuorum(limits []*Limit) (shortest time.Duration) {
+	for _, l := range limits {
+		if l.WithoutQuorum == 0 && l.hasMoney() {
+			return 0
+		}
+		if l.WithoutQuorum != 0 && (shortest == 0 || l.WithoutQuorum < shortest) {
+			shortest = l.WithoutQuorum
+		}
+	}
+	return shortest
+}
+
+// timeWithoutQuorum returns the time of one identity. For the zero identity, it returns the longest time of any.
+func (s *rules) timeWithoutQuorum(of credential.Handle, who identity.Principal) time.Duration {
+	longest := timeWithoutQuorum(s.limitsFor(&Request{Credential: of, Principal: who}))
+	if who == (identity.Principal{}) {
+		for scope := range s.limits {
+			if scope.credential == of {
+				longest = max(longest, timeWithoutQuorum(s.limitsFor(&Request{Credential: of, Principal: scope.identity})))
+			}
+		}
+	}
+	return longest
+}
+
+// TimesWithoutQuorum returns the longest time without quorum of each credential that has one.
+func (c *Controls) TimesWithoutQuorum() map[credential.Handle]time.Duration {
+	current, times := c.rules.Load(), map[credential.Handle]time.Duration{}
+	for scope := range current.limits {
+		if t := timeWithoutQuorum(current.limitsFor(&Request{Credential: scope.credential, Principal: scope.identity})); t > times[scope.credential] {
+			times[scope.credential] = t
+		}
+	}
+	return times
+}
+
+// WarnOfUnreached returns a warning for each node that may go on passing exits, because it lacks the changes that this node has. It asks
+// the members, unless the caller names the nodes.
+func (c *Controls) WarnOfUnreached(ctx context.Context, nodes ...string) (warnings []string) {
+	var longest time.Duration
+	for _, t := range c.TimesWithoutQuorum() {
+		longest = max(longest, t)
+	}
+	if longest == 0 || c.cfg.Outage == nil {
+		return nil
+	}
+	text := "node %s may not learn of this"
+	if len(nodes) == 0 {
+		text, nodes = "node %s was not reached", c.cfg.Outage.Unreached(ctx)
+	}
+	deadline := c.cfg.Clock().Add(longest).UTC().Format(time.RFC3339)
+	for _, node := range nodes {
+		warnings = append(warnings, fmt.Sprintf(text+"; if it runs, it can pass the reads, cancellations and exits of bots until %s; "+
+			"to end that, stop it, or run `warder halt --socket` as root there", node, deadline))
+	}
+	return warnings
+}
+
+// Outage returns the node's view of an outage. It may be nil.
+func (c *Controls) Outage() *outage.State { return c.cfg.Outage }
+
+// ServesWithoutQuorum reports whether this node may pass an identity's reads, cancellations and exits now, even if it has no quorum. The zero
+// identity stands for the node itself, and for root.
+func (c *Controls) ServesWithoutQuorum(ctx context.Context, of credential.Handle, who identity.Principal) bool {
+	known, err := c.knownRules(ctx)
+	return err == nil && c.cfg.Outage.Allows(ctx, known.timeWithoutQuorum(of, who))
+}
+
+// rulesFor is like currentRules. But while the node serves the identity without quorum, it returns the last known rules, marked as such.
+func (c *Controls) rulesFor(ctx context.Context, of credential.Handle, who identity.Principal) (*rules, error) {
+	stale := c.cfg.Current()
+	if stale == nil {
+		return c.knownRules(ctx)
+	}
+	if !errors.Is(stale, access.ErrStale) || !c.ServesWithoutQuorum(ctx, of, who) {
+		return nil, stale
+	}
+	known := *c.rules.Load()
+	known.stale = stale
+	return &known, known.err
+}
+
+// checkStale refuses all but exits and harmless settings, if the rules are only the last known ones.
+func (s *rules) checkStale(r *Request, orders []order) error {
+	if s.stale == nil || r.Class == broker.ClassTrade && !slices.ContainsFunc(orders, order.addsRisk) {
+		return nil
+	}
+	for _, o := range orders {
+		if o.notOwn != nil {
+			return fmt.Errorf("%w; without quorum, a bot may sell only its last known coins, or one position limit: %s", s.stale, o.describeOwnCoins())
+		}
+	}
+	return fmt.Errorf("%w; without quorum, only reads, cancellations and exits pass", s.stale)
+}
+
+// addsRisk reports whether the order is neither an exit nor a harmless setting.
+func (o order) addsRisk() bool {
+	return o.Effect != trade.Reduces && (o.Effect != trade.Setting || o.ChangesAccountMode || o.RemovesMargin)
+}
+
+// NeedsQuorum reports whether the request does more than read, cancel or exit.
+func (r Reservation) NeedsQuorum() bool {
+	return r.admission != nil && len(r.orders) > 0 && (r.request.Class != broker.ClassTrade || slices.ContainsFunc(r.orders, order.addsRisk))
+}
+
+// maxSaleAttempts is how often a node tries to store a sale in the cluster before it has lost contact.
+const maxSaleAttempts = 3
+
+// storeSale stores a spot sale in the cluster. If the limits allow it, a separated node stores the sale on its own disk instead.
+func (a *admission) storeSale(ctx context.Context, o *order, inCluster func(context.Context) (*ledger.Ticket, error)) (ticket *ledger.Ticket, err error) {
+	state := a.cfg.Outage
+	if !state.Allows(ctx, timeWithoutQuorum(a.limits)) {
+		return inCluster(ctx)
+	}
+	limited, cancel := state.UntilSeparated(ctx)
+	defer cancel()
+	for attempt := 1; !state.IsSeparated() && limited.Err() == nil; attempt++ {
+		ticket, err = inCluster(limited)
+		_, isRefused := errors.AsType[*ledger.NotOwnError](err)
+		if err == nil || limited.Err() == nil && (isRefused || attempt == maxSaleAttempts) {
+			return ticket, err
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return a.ledger.SellAlone(ctx, a.ledgerOrder(o, o.Side), a.leeway(), !o.canFollow(a.request.Profile))
+}
