@@ -109,7 +109,7 @@ func (l *Ledger) SellAlone(ctx context.Context, o Order, leeway Leeway, isCredit
 		})
 		return cmp.Or(err, refusal)
 	}
-	if err := b.sellOrAsk(ctx, o, leeway.Doubt, store, func(ctx context.Context) error { return b.followAlone(ctx, known, o.Owner, isCredit) }); err != nil {
+	if err := b.sellOrAsk(ctx, o, leeway, store, func(ctx context.Context) error { return b.followAlone(ctx, known, o.Owner, isCredit) }); err != nil {
 		return nil, err
 	}
 	return t, nil
