@@ -262,7 +262,7 @@ func (n *testNode) createBaselineAccount(t *testing.T) []recordedCall {
 	n.workload(t, "trading", "bot")
 	putBinanceKey(t, n.client, "trading", "binance", realKey.ID)
 	n.callJSON(t, "CredentialService/SetCredentialEnvironment", `{`+name+`,"environment":"production"}`)
-	n.callJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","noBorrowing":true,"sellInDoubt":true}}`)
+	n.callJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","noBorrowing":true,"sellInDoubt":true,"maxDailyLoss":"500","closeOnLoss":true}}`)
 	assigned := n.callJSON(t, "RiskService/AssignCoins", `{`+name+`,`+owner+`,"symbol":"BTCUSDT","quantity":"0.025"}`)
 	const request, kraken = `{` + name + `}`, `"namespace":"trading","name":"kraken"`
 	n.callJSON(t, "CredentialService/PutCredential", `{`+kraken+`,"profile":"kraken","fields":[{"name":"api_key","value":"a2V5"},{"name":"secret","value":"YTJWNQ=="}]}`)
@@ -271,7 +271,7 @@ func (n *testNode) createBaselineAccount(t *testing.T) []recordedCall {
 	return []recordedCall{
 		{"RiskService/GetLimit", `{` + kraken + `}`, map[string]any{"limit": map[string]any{"deadMan": "60s"}}},
 		{"CredentialService/GetCredential", request, map[string]any{"credential": map[string]any{"environment": "production"}}},
-		{"RiskService/GetLimit", request, map[string]any{"limit": map[string]any{"markets": []any{"spot"}, "maxPosition": "5000", "noBorrowing": true, "sellInDoubt": true}}},
+		{"RiskService/GetLimit", request, map[string]any{"limit": map[string]any{"markets": []any{"spot"}, "maxPosition": "5000", "noBorrowing": true, "sellInDoubt": true, "closeOnLoss": true}}},
 		{"RiskService/GetAccount", request, map[string]any{"coins": []any{assigned["coins"], wide["coins"]}}},
 	}
 }

@@ -55,6 +55,9 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err != nil {
 		return nil, err
 	}
+	if limit.CloseOnLoss && !previous.CloseOnLoss && !rpc.Permits(ctx, tradingClose, rpc.AuthorizedResource(ctx)) {
+		return nil, errMayNotClose
+	}
 	for _, bounds := range request.GetLimit().GetSymbolLimits() {
 		if err := limit.ChangeBounds(bounds.GetSymbol(), &previous, func(own *risk.SymbolLimit) error { return mergeBounds(own, bounds) }); err != nil {
 			return nil, err
@@ -182,8 +185,8 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 		Credential: credential.Handle{Namespace: resource.Namespace, Name: resource.Name}, Symbols: message.GetSymbols(), NoMarketOrders: message.GetNoMarketOrders(),
 		Currency: message.GetCurrency(), MarginModes: message.GetMarginModes(), NoBorrowing: message.GetNoBorrowing(),
 		BySymbol: map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]money.Amount{}, DeadMan: message.GetDeadMan().AsDuration(),
-		WithoutQuorum: message.GetWithoutQuorum().AsDuration(),
-		Dedicated:     message.GetDedicatedAccount(), SellInDoubt: message.GetSellInDoubt(), NoFeeExcess: message.GetNoFeeExcess(), CountFills: message.GetCountFills(),
+		WithoutQuorum: message.GetWithoutQuorum().AsDuration(), CloseOnLoss: message.GetCloseOnLoss(),
+		Dedicated: message.GetDedicatedAccount(), SellInDoubt: message.GetSellInDoubt(), NoFeeExcess: message.GetNoFeeExcess(), CountFills: message.GetCountFills(),
 	}
 	for _, kind := range message.GetMarkets() {
 		l.Markets = append(l.Markets, trade.MarketKind(kind))
@@ -242,6 +245,7 @@ func fromLimit(l risk.Limit) *warderv1.TradingLimit {
 		Currency: l.Currency, MaxPosition: fromAmount(l.MaxPosition), MaxDailyLoss: fromAmount(l.MaxDailyLoss), MaxLeverage: fromAmount(l.MaxLeverage),
 		MarginModes: l.MarginModes, NoBorrowing: l.NoBorrowing,
 		DedicatedAccount: l.Dedicated, SellInDoubt: l.SellInDoubt, NoFeeExcess: l.NoFeeExcess, CountFills: l.CountFills,
+		CloseOnLoss: l.CloseOnLoss,
 	}
 	if l.DeadMan != 0 {
 		message.DeadMan = durationpb.New(l.DeadMan)

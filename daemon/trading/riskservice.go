@@ -142,7 +142,7 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 	return response, nil
 }
 
-func (s riskService) ResumeTrading(ctx context.Context, _ *warderv1.ResumeTradingRequest) (*warderv1.ResumeTradingResponse, error) {
+func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.ResumeTradingRequest) (*warderv1.ResumeTradingResponse, error) {
 	scope := rpc.AuthorizedObject[risk.Scope](ctx)
 	response, resumed := &warderv1.ResumeTradingResponse{}, s.withBroker(ctx, scope)
 	var all, overlapping []string
@@ -157,7 +157,14 @@ func (s riskService) ResumeTrading(ctx context.Context, _ *warderv1.ResumeTradin
 			all = append(all, h.Scope.String())
 		}
 	}
-	err := s.controls.Resume(ctx, scope)
+	var err error
+	if request.GetExitsOnly() {
+		var changed risk.Halt
+		changed, err = s.controls.AllowExits(ctx, scope)
+		response.Halt = fromHalt(changed)
+	} else {
+		err = s.controls.Resume(ctx, scope)
+	}
 	if all = append(overlapping, all...); errors.Is(err, risk.ErrNotFound) && len(all) > 0 {
 		err = fmt.Errorf("%w; name the scope of a halt exactly, such as: %s", err, strings.Join(all[:min(len(all), maxNamedHalts)], "; "))
 	}

@@ -35,7 +35,7 @@ import (
 )
 
 // Restores is the part of trading in a restore.
-var Restores = feature.Restores{"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList}}
+var Restores = feature.Restores{"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList}, "closing": {feature.NothingToList}}
 
 // Watcher learns what bots do, and can refuse their entries.
 type Watcher interface {
@@ -91,6 +91,10 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	t.fixSessions = fix.New(fix.Config{
 		Path: t.Orders, Brokers: connections, Connection: signin.Connection, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
 	})
+	closing, err := t.closingParts(n)
+	if err != nil {
+		return nil, err
+	}
 	t.Parts = []feature.Parts{{
 		Name: "trading",
 		Services: []*rpc.Service{
@@ -119,7 +123,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,
 		Close:    connections.Close,
-	}, loginParts(n, logins), {
+	}, loginParts(n, logins), closing, {
 		Name: "rules",
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			return DiagnoseRules(ctx, n.Access, rpc.CallerOf(ctx), credentials, profiles, t.Risk)

@@ -107,12 +107,19 @@ func (c *gateCall) route() (product, endpoint string) {
 		}
 	}
 	for i := 1; i < len(parts); i++ {
-		if slices.Contains([]string{"orders", gateTriggered, gateVolumeShare, "contracts", "positions"}, parts[i-1]) && parts[i] != "cross_mode" {
+		if slices.Contains([]string{"orders", gateTriggered, gateVolumeShare, "contracts", "positions", "currency_pairs"}, parts[i-1]) && parts[i] != "cross_mode" {
 			c.name, _ = url.PathUnescape(parts[i]) // the server has parsed the path
 			parts[i] = "*"
 		}
 	}
 	return product, strings.Join(parts, "/")
+}
+
+func gatePair(i engine.Instrument) object {
+	return object{
+		"id": i.Symbol, "base": i.Base, "quote": i.Quote, "trade_status": "tradable", "fee": "0.1",
+		"amount_precision": 6, "precision": 1, "min_base_amount": "0.00001", "min_quote_amount": "3",
+	}
 }
 
 // public answers the requests that need no key.
@@ -121,12 +128,10 @@ func (c *gateCall) public(product, endpoint string) (any, error) {
 	case "spot GET time":
 		return object{"server_time": time.Now().UnixMilli()}, nil
 	case "spot GET currency_pairs":
-		return describeAll(c.Instruments("spot"), func(i engine.Instrument) object {
-			return object{
-				"id": i.Symbol, "base": i.Base, "quote": i.Quote, "trade_status": "tradable", "fee": "0.1",
-				"amount_precision": 6, "precision": 1, "min_base_amount": "0.00001", "min_quote_amount": "3",
-			}
-		}), nil
+		return describeAll(c.Instruments("spot"), gatePair), nil
+	case "spot GET currency_pairs/*":
+		i, err := c.Instrument("spot", c.name)
+		return gatePair(i), err
 	case "futures GET contracts":
 		return describeAll(c.Instruments(c.market), c.contract), nil
 	case "futures GET contracts/*":

@@ -185,7 +185,7 @@ func gateSpotTerms(o engine.Order) object {
 func gateSpotTrigger(o engine.Order) object {
 	row := object{
 		"id": o.ID, "market": o.Symbol, "put": gateSpotTerms(o), "ctime": o.Created.Unix(),
-		"trigger": object{"price": decimal(o.Trigger), "rule": map[engine.Direction]string{engine.Rises: ">=", engine.Falls: "<="}[o.When]},
+		"trigger": object{"price": decimal(o.Trigger), "rule": map[engine.Direction]string{engine.Rises: ">=", engine.Falls: "<="}[o.When], "expiration": 86400},
 		"status":  cmp.Or(map[engine.Status]string{engine.Waiting: "open", engine.Canceled: "cancelled", engine.Triggered: "finish"}[o.Status], "failed"),
 	}
 	if o.Successor != 0 {

@@ -75,14 +75,13 @@ func serveKuCoin(s *Server, key Key, r *Request) Response {
 }
 
 func (a kucoinAccount) servePublic(c kucoinCall) (any, error) {
+	if symbol, isOne := strings.CutPrefix(c.route, "GET v2/symbols/"); isOne {
+		i, err := a.Instrument("spot", symbol)
+		return describeKuCoinPair(i), err
+	}
 	switch c.route {
 	case "GET v2/symbols":
-		return describeAll(a.Instruments("spot"), func(i engine.Instrument) object {
-			return object{
-				"symbol": i.Symbol, "baseCurrency": i.Base, "quoteCurrency": i.Quote, "enableTrading": true,
-				"baseIncrement": "0.00000001", "quoteIncrement": "0.000001", "priceIncrement": "0.1", "baseMinSize": "0.00001", "quoteMinSize": "0.1",
-			}
-		}), nil
+		return describeAll(a.Instruments("spot"), describeKuCoinPair), nil
 	case "GET v1/contracts/active":
 		return describeAll(a.Instruments("futures"), describeKuCoinContract), nil
 	case "GET v3/currencies", "GET ua/v1/asset/currencies":
@@ -116,6 +115,13 @@ func describeKuCoinContract(i engine.Instrument) object {
 		"symbol": i.Symbol, "baseCurrency": kucoinFuturesCoin(i.Base), "quoteCurrency": i.Quote, "settleCurrency": kucoinFuturesCoin(i.SettlesIn()),
 		"isInverse": i.Kind == engine.Inverse, "multiplier": kucoinNumber(multiplier), "lotSize": 1, "tickSize": 0.1, "maxLeverage": 125,
 		"status": "Open", "nextFundingRateTime": 1000,
+	}
+}
+
+func describeKuCoinPair(i engine.Instrument) object {
+	return object{
+		"symbol": i.Symbol, "baseCurrency": i.Base, "quoteCurrency": i.Quote, "enableTrading": true,
+		"baseIncrement": "0.00000001", "quoteIncrement": "0.000001", "priceIncrement": "0.1", "baseMinSize": "0.00001", "quoteMinSize": "0.1",
 	}
 }
 

@@ -90,7 +90,7 @@ func (a kucoinAccount) serveFutures(c kucoinCall) (any, error) {
 // describeKuCoinPosition describes a position. The two APIs have different names for its signed size.
 func (a kucoinAccount) describePosition(p engine.Position, size string) object {
 	return object{
-		"symbol": p.Symbol, size: kucoinNumber(p.Qty), "positionSide": strings.ToUpper(cmp.Or(p.PositionSide, "both")), "isOpen": true,
+		"symbol": p.Symbol, size: kucoinNumber(p.Qty), "positionSide": strings.ToUpper(cmp.Or(p.PositionSide, "both")), "isOpen": true, "marginMode": "ISOLATED",
 		"avgEntryPrice": kucoinNumber(p.EntryPrice), "markPrice": kucoinNumber(p.MarkPrice), "unrealisedPnl": kucoinNumber(p.Unrealized),
 		"leverage": kucoinNumber(a.Leverage(p.Instrument)),
 	}

@@ -73,6 +73,10 @@ const AccountBalances = "account-balances"
 // node has stored on its own disk, so the feature is not reversible.
 const ExitsWithoutQuorum = "exits-without-quorum"
 
+// Closing is the feature for policies about closing positions, and for loss limits that close them. Earlier releases cannot load such a policy,
+// and would ignore that part of a limit, so the feature is not reversible.
+const Closing = "closing"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -94,4 +98,5 @@ var features = []Feature{
 	{Name: CrashRefunds, Release: "0.3.0"},
 	{Name: AccountBalances, Release: "0.3.0"},
 	{Name: ExitsWithoutQuorum, Release: "0.3.0"},
+	{Name: Closing, Release: "0.3.0"},
 }

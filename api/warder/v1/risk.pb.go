@@ -653,8 +653,10 @@ func (x *OpenOrdersResult) GetNotCovered() []string {
 }
 
 type ResumeTradingRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Scope         *HaltScope             `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Scope *HaltScope             `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
+	// True if the halt shall become reduce-only instead of ending. No entry passes meanwhile.
+	ExitsOnly     bool `protobuf:"varint,2,opt,name=exits_only,json=exitsOnly,proto3" json:"exits_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -696,9 +698,16 @@ func (x *ResumeTradingRequest) GetScope() *HaltScope {
 	return nil
 }
 
+func (x *ResumeTradingRequest) GetExitsOnly() bool {
+	if x != nil {
+		return x.ExitsOnly
+	}
+	return false
+}
+
 type ResumeTradingResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The halt that has ended.
+	// The halt that has ended, or has become reduce-only.
 	Halt *Halt `protobuf:"bytes,1,opt,name=halt,proto3" json:"halt,omitempty"`
 	// The halts that still stop some of the same requests.
 	Remaining     []*Halt `protobuf:"bytes,2,rep,name=remaining,proto3" json:"remaining,omitempty"`
@@ -894,6 +903,8 @@ type TradingLimit struct {
 	CountFills bool `protobuf:"varint,27,opt,name=count_fills,json=countFills,proto3" json:"count_fills,omitempty"`
 	// For how long a node without quorum passes reads, cancellations and exits by its last known rules; at most 24 hours. Absent for not at all.
 	WithoutQuorum *durationpb.Duration `protobuf:"bytes,28,opt,name=without_quorum,json=withoutQuorum,proto3" json:"without_quorum,omitempty"`
+	// True if the leader closes the positions when max_daily_loss is reached. To set it, the caller also needs the action trading.close.
+	CloseOnLoss   bool `protobuf:"varint,30,opt,name=close_on_loss,json=closeOnLoss,proto3" json:"close_on_loss,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1122,6 +1133,13 @@ func (x *TradingLimit) GetWithoutQuorum() *durationpb.Duration {
 		return x.WithoutQuorum
 	}
 	return nil
+}
+
+func (x *TradingLimit) GetCloseOnLoss() bool {
+	if x != nil {
+		return x.CloseOnLoss
+	}
+	return false
 }
 
 // SymbolLimit bounds one order for a symbol. Empty numbers are no limit.
@@ -2311,15 +2329,17 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\asymbols\x18\x04 \x03(\tR\asymbols\x12\x14\n" +
 	"\x05error\x18\x05 \x01(\tR\x05error\x12\x1f\n" +
 	"\vnot_covered\x18\x06 \x03(\tR\n" +
-	"notCovered\"B\n" +
+	"notCovered\"a\n" +
 	"\x14ResumeTradingRequest\x12*\n" +
-	"\x05scope\x18\x01 \x01(\v2\x14.warder.v1.HaltScopeR\x05scope\"k\n" +
+	"\x05scope\x18\x01 \x01(\v2\x14.warder.v1.HaltScopeR\x05scope\x12\x1d\n" +
+	"\n" +
+	"exits_only\x18\x02 \x01(\bR\texitsOnly\"k\n" +
 	"\x15ResumeTradingResponse\x12#\n" +
 	"\x04halt\x18\x01 \x01(\v2\x0f.warder.v1.HaltR\x04halt\x12-\n" +
 	"\tremaining\x18\x02 \x03(\v2\x0f.warder.v1.HaltR\tremaining\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xac\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xd0\n" +
 	"\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
@@ -2352,7 +2372,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\rno_fee_excess\x18\x1a \x01(\bR\vnoFeeExcess\x12\x1f\n" +
 	"\vcount_fills\x18\x1b \x01(\bR\n" +
 	"countFills\x12@\n" +
-	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\"\xd2\x01\n" +
+	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\x12\"\n" +
+	"\rclose_on_loss\x18\x1e \x01(\bR\vcloseOnLoss\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +

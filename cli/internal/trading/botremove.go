@@ -35,8 +35,8 @@ add a bot with the same name again.
 The command also deletes the credential that "warder bot add" has stored, with its limit. It keeps both if a policy permits anybody else
 to use the credential. The API key itself stays valid at the exchange.
 
-Open orders and positions stay at the exchange, and the bot can no longer close them. To let it close them first, run
-"warder halt --reduce-only". To cancel the orders, run "warder halt --credential NAME --cancel-open" before you remove the bot.`,
+Open orders and positions stay at the exchange, and the bot can no longer close them. To cancel and close them, run
+"warder close NAME" before you remove the bot.`,
 		Example: "  warder bot remove trading/grid",
 		RunE: sess.Call(func(c *session.Client) error {
 			return removeBot(client.Linearizable(c.Context()), c, yes, keepCredential)

@@ -130,6 +130,9 @@ func (f *botFacts) entriesStop() (lines []string) {
 	if !slices.Contains(f.inspection.GetControls(), "--max-position") && !f.inspection.GetTakesStakes() {
 		return append(lines, "Warder cannot follow this bot's positions, so "+other+" without the exchange's reduce-only flag can be refused too")
 	}
+	if f.anyLimit((*warderv1.TradingLimit).GetCloseOnLoss) {
+		return append(lines, "exits pass these limits; at the daily loss limit, Warder closes the positions")
+	}
 	return append(lines, "exits pass these limits; Warder closes no position by itself")
 }
 

@@ -16,6 +16,7 @@ func Group(sess *session.Session) command.Group {
 		newLimitCmd(sess),
 		newOrdersCmd(sess),
 		newHaltCmd(sess),
+		newCloseCmd(sess),
 		newResumeCmd(sess),
 		console.NewCmd(sess),
 	)

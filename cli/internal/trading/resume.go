@@ -16,6 +16,7 @@ import (
 
 func newResumeCmd(sess *session.Session) *cobra.Command {
 	var flags haltScopeFlags
+	var exitsOnly bool
 	cmd := &cobra.Command{
 		Use:   "resume",
 		Short: "End a halt of trading",
@@ -23,12 +24,14 @@ func newResumeCmd(sess *session.Session) *cobra.Command {
 --namespace only completes names. For the halt of a namespace, write --credential 'NAMESPACE/*'.
 
 "warder halt list" shows all halts. If several halts apply to an order, all of them must end before the order can pass. The command
-names those that still apply. After a halt by the daily loss limit, the loss is counted from 0 again.`,
+names those that still apply. After a halt by the daily loss limit, the loss is counted from 0 again.
+
+With --exits-only, a full halt becomes reduce-only instead, without a moment in which entries pass.`,
 		Example: `  warder resume --credential trading/main
   warder resume --symbol BTC/USDT,ETH/USDT`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("reduce-only") {
-				return failure.New("leave out --reduce-only to end a halt of either kind; warder halt list shows the halts", "nothing was resumed, because resume ends a halt completely")
+				return failure.New("leave out --reduce-only to end a halt of either kind; --exits-only makes a full halt reduce-only", "nothing was resumed, because resume ends a halt completely")
 			}
 			return sess.WithClient(func(c *session.Client) error {
 				selection, err := flags.parse(c.Settings.Namespace, c.Flags.Namespace != "")
@@ -48,10 +51,10 @@ names those that still apply. After a halt by the daily loss limit, the loss is 
 				var failures []error
 				var replies []*warderv1.ResumeTradingResponse
 				for _, scope := range withOldLists(c.Context(), c, selection.scopes, flags.symbols) {
-					reply, err := c.Risk.ResumeTrading(c.Context(), &warderv1.ResumeTradingRequest{Scope: scope})
+					reply, err := c.Risk.ResumeTrading(c.Context(), &warderv1.ResumeTradingRequest{Scope: scope, ExitsOnly: exitsOnly})
 					if narrower := selection.afterDenial(scope, err); narrower != nil {
 						scope = narrower
-						reply, err = c.Risk.ResumeTrading(c.Context(), &warderv1.ResumeTradingRequest{Scope: scope})
+						reply, err = c.Risk.ResumeTrading(c.Context(), &warderv1.ResumeTradingRequest{Scope: scope, ExitsOnly: exitsOnly})
 					}
 					if err != nil {
 						failures = append(failures, err)
@@ -62,11 +65,12 @@ names those that still apply. After a halt by the daily loss limit, the loss is 
 					}
 					replies = append(replies, reply)
 				}
-				return reportAll(c, append(failures, showResumed(c, replies)))
+				return reportAll(c, append(failures, showResumed(c, replies, exitsOnly)))
 			})
 		},
 	}
 	flags.add(cmd)
+	cmd.Flags().BoolVar(&exitsOnly, "exits-only", false, "keep the halt for entries, and allow orders that can only reduce a position")
 	cmd.Flags().Bool("reduce-only", false, "refused with an explanation")
 	_ = cmd.Flags().MarkHidden("reduce-only") // the flag exists
 	addHaltSocketFlag(cmd)
@@ -90,7 +94,7 @@ func withOldLists(ctx context.Context, c *session.Client, scopes []*warderv1.Hal
 }
 
 // showResumed prints the halts that have ended. It names each halt that still applies once, and none that the same command has ended.
-func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse) error {
+func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse, exitsOnly bool) error {
 	isEnded, isNamed := map[string]bool{}, map[string]bool{}
 	for _, reply := range replies {
 		isEnded[halts.ScopeText(reply.GetHalt().GetScope())] = true
@@ -98,8 +102,12 @@ func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse) e
 	for _, reply := range replies {
 		reply.Remaining = slices.DeleteFunc(reply.Remaining, func(h *warderv1.Halt) bool { return isEnded[halts.ScopeText(h.GetScope())] })
 		err := c.Show(reply, func(t *output.Table) {
-			t.Row("resumed", halts.ScopeText(reply.GetHalt().GetScope()))
-			if reply.GetHalt().GetByLossLimit() {
+			if exitsOnly {
+				t.Row("reduce-only", halts.ScopeText(reply.GetHalt().GetScope()))
+			} else {
+				t.Row("resumed", halts.ScopeText(reply.GetHalt().GetScope()))
+			}
+			if reply.GetHalt().GetByLossLimit() && !exitsOnly {
 				t.Row("daily loss", "is counted anew, so the bots can lose the whole limit again today")
 			}
 			for _, h := range reply.GetRemaining() {

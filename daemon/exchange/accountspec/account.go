@@ -48,6 +48,8 @@ type Spec struct {
 	Keys        *KeyListSpec `yaml:"keys"`
 	// NotCovered names the kinds of orders that no entry of Orders cancels.
 	NotCovered []string `yaml:"not_covered"`
+
+	Closing ClosingSpec `yaml:"closing"`
 }
 
 // defaultReadingInterval applies to profiles that state no interval.
@@ -140,6 +142,7 @@ func (a *Spec) Compile(p *Profile) error {
 	if a.Splits != nil {
 		errs = append(errs, syntax.Within("splits", a.Splits.compile(sc)))
 	}
+	errs = append(errs, syntax.Within("closing", a.Closing.compile(sc)))
 	if a.Keys != nil {
 		errs = append(errs, syntax.Within("keys", a.Keys.compile(sc)))
 	}

@@ -28,6 +28,7 @@ type Arguments struct {
 	symbolID string // the broker's ID for Symbol
 	fields   any    // the row that {field:/pointer} reads
 	orders   string // the text for {orders}
+	terms    Terms
 }
 
 // RequestTemplate is a request that Warder makes itself. Its URL has a host of the default environment.
@@ -41,12 +42,17 @@ type RequestTemplate struct {
 	purpose    requestPurpose
 	host, path string
 	pageParam  string
+	isPublic   bool // the request has no signature, so the profile's endpoints need not list it
 }
 
 // requestPurpose says what one of Warder's own requests may do.
-type requestPurpose bool
+type requestPurpose int
 
-const reads, cancels requestPurpose = false, true
+const (
+	reads requestPurpose = iota
+	cancels
+	closes
+)
 
 // compile prepares a request. The request may use only the allowed placeholders, and those for the present time.
 func (t *RequestTemplate) compile(p *Profile, purpose requestPurpose, allowed ...string) error {
@@ -66,7 +72,7 @@ func (t *RequestTemplate) check(orders string) error {
 	example.URL, example.Body = withExampleValues(t.URL), withExampleValues(t.Body)
 	for i := range t.profile.Environments {
 		e := &t.profile.Environments[i]
-		if !t.ExistsIn(e) {
+		if !t.ExistsIn(e) || t.isPublic {
 			continue
 		}
 		arguments := Arguments{orders: withExampleValues(orders)}
@@ -107,8 +113,11 @@ func (t *RequestTemplate) hasJSONBody() bool {
 	return strings.HasPrefix(t.Body, `{"`) || strings.HasPrefix(t.Body, "[") || t.Body == "{}"
 }
 
-// Cancels reports whether the request cancels orders. Otherwise it only reads.
+// Cancels reports whether the request cancels orders.
 func (t *RequestTemplate) Cancels() bool { return t.purpose == cancels }
+
+// Closes reports whether the request places an order of a [ClosingSpec].
+func (t *RequestTemplate) Closes() bool { return t.purpose == closes }
 
 // Build fills in the placeholders.
 func (t *RequestTemplate) Build(e *wire.Environment, a Arguments) (wire.Request, error) {
@@ -212,5 +221,5 @@ func (a Arguments) valueOf(name, pointer string) string {
 	case "nonce":
 		return strconv.FormatInt(a.Now.UnixMicro(), 10)
 	}
-	return ""
+	return a.terms.valueOf(name)
 }

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -28,11 +29,14 @@ func (p *Profile) compileAccount() error {
 			return fmt.Errorf("account: listed_in of the attributes %s: %w", name, err)
 		}
 	}
+	if len(p.Account.Closing.Orders) > 0 && len(p.Account.Orders) == 0 {
+		return errors.New("account: closing needs orders, because Warder must cancel them")
+	}
 	return syntax.Within("account", p.Account.Compile(around))
 }
 
 // OwnCall returns a request that Warder makes itself. It creates a LeasedCall without verifying a lease, so it checks that the request only
-// reads or cancels.
+// reads or cancels, unless it is a closing order.
 func (p *Profile) OwnCall(t *accountspec.RequestTemplate, e *wire.Environment, a accountspec.Arguments) (LeasedCall, error) {
 	r, err := t.Build(e, a)
 	if err != nil {
@@ -45,6 +49,8 @@ func (p *Profile) OwnCall(t *accountspec.RequestTemplate, e *wire.Environment, a
 	class, fits := ClassRead, call.OnlyReads()
 	if t.Cancels() { // some brokers stop their strategies at endpoints of the class trade
 		class, fits = ClassCancel, call.Class() == ClassCancel || call.Effect() == trade.Stops
+	} else if t.Closes() {
+		class, fits = ClassTrade, call.Class() == ClassTrade
 	}
 	if !fits {
 		return LeasedCall{}, fmt.Errorf("%w: %s %s has the class %s instead of %s", ErrProfile, call.Method(), call.Path(), call.Class(), class)

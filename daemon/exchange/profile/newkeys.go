@@ -20,6 +20,7 @@ var NewKeys = []string{
 	"account.orders.quotes", "account.orders.open_in_symbol", "account.orders.most_symbols", "account.positions.quotes",
 	"account.spacing", "markets.*.ticker.spacing", "markets.*.contracts.spacing",
 	"account.balances", "account.splits", "account.key.account_id", "account.orders.**.other_fee", "account.orders.**.other_fee_asset",
+	"account.closing",
 }
 
 // findNewKey returns the first of [NewKeys] that a valid file has, even without a value, or "".

@@ -62,7 +62,7 @@ func TestOKXReadsPositionsInBothModes(t *testing.T) {
 // OKX ignores reduceOnly with portfolio margin, which is level 4.
 func TestOKXReadsWhetherReduceOnlyApplies(t *testing.T) {
 	x := openStub(t, "okx", "production")
-	for level, want := range map[string][]string{"1": nil, "2": {"net", "single-currency"}, "3": {"net"}, "4": nil} {
+	for level, want := range map[string][]string{"1": nil, "2": {"net", "single-currency"}, "3": {"multi-currency", "net"}, "4": {"multi-currency"}} {
 		x.books.Set("acctLv", level)
 		if modes, err := x.Modes(t.Context()); err != nil || !slices.Equal(modes, want) {
 			t.Errorf("level %s: got %q, %v; want %q", level, modes, err, want)

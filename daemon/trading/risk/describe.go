@@ -58,6 +58,9 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	if previous.MaxDailyLoss.IsZero() && !l.MaxDailyLoss.IsZero() {
 		warn("max daily loss counts from now on; earlier losses are not counted")
 	}
+	if l.CloseOnLoss && !previous.CloseOnLoss {
+		warn("the daily loss limit now closes positions at the market's price; in futures and margin also yours, if the limit allows their symbols")
+	}
 	if l.Dedicated && !previous.Dedicated {
 		warn("the account is dedicated: the bots can now sell all its coins of the allowed symbols")
 	}

@@ -136,6 +136,8 @@ type Halt struct {
 	ByAlert string `json:"by_alert,omitempty"`
 	// IsLocal means that only this node has the halt so far, because it had no quorum.
 	IsLocal bool `json:"-"`
+	// ClosingDue means that the loss limit asks to close the positions, and that is not done yet. It needs the feature [version.Closing].
+	ClosingDue bool `json:"closing_due,omitempty"`
 }
 
 // FitReason returns a text as the reason of a halt: one line of 1 to [MaxReason] bytes.
@@ -225,9 +227,9 @@ func (c *Controls) replicateHalt(ctx context.Context, h *Halt) error {
 		case at < 0 && len(all) >= MaxHalts:
 			return fmt.Errorf("%w: there are %d halts; resume some first", ErrTooMany, len(all))
 		case at >= 0 && h.ReduceOnly && !all[at].ReduceOnly:
-			return fmt.Errorf("%w: trading is halted completely for %s; resume it before you allow orders that reduce positions", ErrExists, h.Scope)
+			return fmt.Errorf("%w: trading is halted completely for %s; to allow orders that reduce positions, resume it with --exits-only", ErrExists, h.Scope)
 		case at >= 0:
-			h.ByLossLimit = all[at].ByLossLimit
+			h.ByLossLimit, h.ClosingDue = all[at].ByLossLimit, all[at].ClosingDue
 			if err := deleteHalt(tx, all[at]); err != nil { // another spelling has another key
 				return err
 			}

@@ -73,6 +73,9 @@ type Limit struct {
 	// [version.ExitsWithoutQuorum].
 	WithoutQuorum time.Duration `json:"without_quorum,omitempty"`
 
+	// CloseOnLoss makes the leader close the positions when MaxDailyLoss is reached. It needs the feature [version.Closing].
+	CloseOnLoss bool `json:"close_on_loss,omitempty"`
+
 	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits
 	// SameOrderPerMinute.
 	Revision uint64                `json:"-"`

@@ -40,6 +40,9 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 		if hasLeeway, err := upgrade.Enabled(tx, version.ExitLeeway); err != nil || !hasLeeway && (l.Dedicated || l.SellInDoubt || l.NoFeeExcess || l.CountFills) {
 			return cmp.Or(err, ErrNoLeeway)
 		}
+		if canClose, err := upgrade.Enabled(tx, version.Closing); err != nil || !canClose && l.CloseOnLoss {
+			return cmp.Or(err, ErrNoClosing)
+		}
 		l.KnowsEffects = isEnabled
 		if expected != nil {
 			tx.ExpectRevision(key, *expected)

@@ -247,7 +247,7 @@ func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, loss money.Amoun
 	} else {
 		h.ReduceOnly, h.At = true, c.cfg.Clock().UTC().Truncate(time.Second)
 	}
-	h.Reason, h.ByLossLimit = reason, true
+	h.Reason, h.ByLossLimit, h.ClosingDue = reason, true, c.closesOnLoss(of)
 	tx.OnCommit(func(uint64) {
 		c.cfg.Logger.Warn("a credential is halted by its daily loss limit", "credential", of, "reason", reason)
 	})

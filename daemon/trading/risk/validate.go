@@ -74,6 +74,9 @@ func (l *Limit) validate() error {
 	if l.Dedicated && l.Identity != (identity.Principal{}) {
 		return invalid("only the limit for all identities together can say that the account is dedicated")
 	}
+	if l.CloseOnLoss && l.MaxDailyLoss.IsZero() {
+		return invalid("--close-on-loss needs --max-daily-loss")
+	}
 	if !l.MaxLeverage.IsZero() && l.MaxLeverage.Less(one) {
 		return invalid("the maximum leverage must be at least 1")
 	}
@@ -148,6 +151,7 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 		{!l.MaxPriceDeviation.IsZero(), len(p.Markets) > 0, "read the prices that a price collar needs"},
 		{l.Dedicated, p.SpotNeedsCoins || len(p.Account.Balances) > 0, "treat an account as dedicated, because it cannot rule out that a plain sale goes short"},
 		{l.Dedicated, p.SpotNeedsCoins || l.needsReading(), "treat an account as dedicated without --max-position or --max-daily-loss, which make it read the balances"},
+		{l.CloseOnLoss, len(p.Account.Closing.Orders) > 0, "close positions"},
 		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},
 		{l.NoBorrowing, p.Supports(broker.ControlNoBorrowing), "see whether an order borrows"},
 		{!l.MaxLeverage.IsZero() || len(l.MarginModes) > 0, p.Supports(broker.ControlMaxLeverage), "see which leverage and margin mode a request sets"},

@@ -44,6 +44,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
+	"warder/daemon/core/socket"
 	"warder/daemon/core/token"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/wire"
@@ -237,6 +238,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 		Seal: &accesstest.NodeState{}, Cluster: raft, Barrier: db.Barrier, StalenessBound: cfg.Staleness, Reason: rpc.ReasonText, Clock: raft.Now, Logger: logger,
 	})
 	must(t, pipeline.Register(accesstest.FakeAuthenticator{}))
+	must(t, pipeline.Register(socket.NewAuthenticator()))
 	if isNew {
 		_, err = policies.Put(ctx, policy.Document{Namespace: identity.MustName(namespace), ID: identity.MustName("all"), Text: `permit (principal, action, resource);`}, nil)
 		must(t, err)

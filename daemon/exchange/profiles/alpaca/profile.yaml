@@ -115,6 +115,30 @@ account:
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '422'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/message')))
   key: {request: {url: "https://api.alpaca.markets/v2/account"}, account_id: "field('/id')"}
+  closing:
+    orders:
+      - markets: [crypto]
+        <<: &place {method: POST, url: "https://api.alpaca.markets/v2/orders"}
+        body: '{"symbol":"{symbol}","side":"sell","type":"market","time_in_force":"gtc","qty":"{qty}","client_order_id":"{client_id}"}'
+      - markets: [shares]
+        <<: *place
+        body: '{"symbol":"{symbol}","side":"sell","type":"market","time_in_force":"day","qty":"{qty}","position_intent":"sell_to_close","client_order_id":"{client_id}"}'
+    stops:
+      - if: is('/type', 'stop')
+        <<: *place
+        body: '{"symbol":"{symbol}","side":"sell","type":"stop","stop_price":"{trigger}","time_in_force":"{field:/time_in_force}","qty":"{qty}","client_order_id":"{client_id}"}'
+      - if: is('/type', 'stop_limit')
+        <<: *place
+        body: >-
+          {"symbol":"{symbol}","side":"sell","type":"stop_limit","stop_price":"{trigger}","limit_price":"{price}",
+          "time_in_force":"{field:/time_in_force}","qty":"{qty}","client_order_id":"{client_id}"}
+    lots:
+      - markets: [crypto]
+        request: {url: "https://api.alpaca.markets/v2/assets?asset_class=crypto"}
+        needs_key: true
+        skip: not(eq(field('/symbol'), symbol))
+        step: field('/min_trade_increment')
+        min_qty: field('/min_order_size')
   orders:
     - name: orders
       open: {url: "https://api.alpaca.markets/v2/orders?status=open&limit=500", limit: 500, next_page: {cursor: "last('/id')", param: before_order_id}}

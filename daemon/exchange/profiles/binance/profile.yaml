@@ -1091,6 +1091,42 @@ account:
       expires: field('/tradingAuthorityExpirationTime') # of the permission for spot and margin
     - {request: {url: &spot_account "https://api.binance.com/api/v3/account?omitZeroBalances=true"}, account_id: "field('/uid')"}
     - {request: {url: "https://fapi.binance.com/fapi/v3/account"}}
+  closing:
+    orders:
+      - {markets: [spot], method: POST, url: "https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=MARKET&quantity={qty}&newClientOrderId={client_id}"}
+      - markets: [um, um-btc] # hedge mode refuses reduceOnly
+        if: &hedged is('/positionSide', 'LONG', 'SHORT')
+        method: POST
+        url: https://fapi.binance.com/fapi/v1/order?symbol={symbol}&side={side_upper}&type=MARKET&quantity={qty}&positionSide={field:/positionSide}
+      - {markets: [um, um-btc], method: POST, url: "https://fapi.binance.com/fapi/v1/order?symbol={symbol}&side={side_upper}&type=MARKET&quantity={qty}&reduceOnly=true"}
+      - {markets: [cm], if: *hedged, method: POST, url: "https://dapi.binance.com/dapi/v1/order?symbol={symbol}&side={side_upper}&type=MARKET&quantity={qty}&positionSide={field:/positionSide}"}
+      - {markets: [cm], method: POST, url: "https://dapi.binance.com/dapi/v1/order?symbol={symbol}&side={side_upper}&type=MARKET&quantity={qty}&reduceOnly=true"}
+    cancel:
+      - {list: spot, method: DELETE, url: "https://api.binance.com/api/v3/order?symbol={symbol}&orderId={id}"}
+      - {list: um-stops, method: DELETE, url: "https://fapi.binance.com/fapi/v1/algoOrder?algoId={id}"}
+      - {list: cm-stops, method: DELETE, url: "https://dapi.binance.com/dapi/v1/algoOrder?algoId={id}"}
+    stops:
+      - list: spot
+        if: all(is('/type', 'STOP_LOSS'), not(on('/trailingDelta')))
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=STOP_LOSS&quantity={qty}&stopPrice={trigger}&newClientOrderId={client_id}
+      - list: spot
+        if: all(is('/type', 'STOP_LOSS_LIMIT'), not(on('/trailingDelta')))
+        method: POST
+        url: https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&quantity={qty}&stopPrice={trigger}&price={price}&newClientOrderId={client_id}
+    lots:
+      - markets: [spot]
+        request: {url: "https://api.binance.com/api/v3/exchangeInfo?symbol={symbol}", rows: /symbols/*/filters}
+        step: if(is('/filterType', 'LOT_SIZE'), field('/stepSize'), '')
+        min_qty: if(is('/filterType', 'LOT_SIZE'), field('/minQty'), '')
+        max_qty: if(is('/filterType', 'MARKET_LOT_SIZE'), field('/maxQty'), '')
+        min_value: field('/minNotional')
+      - &futures_lots
+        markets: [um, um-btc]
+        request: {url: "https://fapi.binance.com/fapi/v1/exchangeInfo", rows: /symbols}
+        skip: not(eq(field('/symbol'), symbol))
+        max_qty: if(is('/filters/2/filterType', 'MARKET_LOT_SIZE'), field('/filters/2/maxQty'), '')
+      - {<<: *futures_lots, markets: [cm], request: {url: "https://dapi.binance.com/dapi/v1/exchangeInfo", rows: /symbols}}
   orders:
     # A key without the right for a market gets the same error as an invalid key (-2015), or -1002 from the wallet's API.
     - name: spot-algo

@@ -614,6 +614,87 @@ account:
       mode: *coin_mode
     - request: {url: "https://api.bitget.com/api/v3/account/settings", row: /data}
       mode: lookup(field('/holdMode'), '', 'hedge_mode', 'unified hedge_mode', 'one_way_mode', 'unified one_way_mode')
+  closing:
+    orders:
+      - markets: [spot]
+        in_mode: [unified one_way_mode, unified hedge_mode]
+        <<: &place_unified {method: POST, url: "https://api.bitget.com/api/v3/trade/place-order"}
+        body: '{"category":"SPOT","symbol":"{symbol}","side":"sell","orderType":"market","qty":"{qty}","clientOid":"{client_id}"}'
+      - markets: [spot]
+        method: POST
+        url: https://api.bitget.com/api/v2/spot/trade/place-order
+        body: '{"symbol":"{symbol}","side":"sell","orderType":"market","force":"gtc","size":"{qty}","clientOid":"{client_id}"}'
+      - markets: [USDT-FUTURES]
+        if: &unified_hedged all(starts_with(path, '/api/v3/'), is('/holdMode', 'hedge_mode'))
+        <<: *place_unified
+        body: '{"category":"USDT-FUTURES","symbol":"{symbol}","side":"{side}","posSide":"{field:/posSide}","marginMode":"{field:/marginMode}","orderType":"market","qty":"{qty}"}'
+      - markets: [USDT-FUTURES]
+        if: &is_unified starts_with(path, '/api/v3/')
+        <<: *place_unified
+        body: '{"category":"USDT-FUTURES","symbol":"{symbol}","side":"{side}","marginMode":"{field:/marginMode}","orderType":"market","qty":"{qty}","reduceOnly":"yes"}'
+      - markets: [USDT-FUTURES]
+        if: is('/posMode', 'hedge_mode')
+        <<: &place_classic {method: POST, url: "https://api.bitget.com/api/v2/mix/order/place-order"}
+        body: >-
+          {"productType":"USDT-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{other_side}","tradeSide":"close","orderType":"market","size":"{qty}"}
+      - markets: [USDT-FUTURES]
+        <<: *place_classic
+        body: >-
+          {"productType":"USDT-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{side}","reduceOnly":"YES","orderType":"market","size":"{qty}"}
+      - markets: [USDC-FUTURES]
+        if: *unified_hedged
+        <<: *place_unified
+        body: '{"category":"USDC-FUTURES","symbol":"{symbol}","side":"{side}","posSide":"{field:/posSide}","marginMode":"{field:/marginMode}","orderType":"market","qty":"{qty}"}'
+      - markets: [USDC-FUTURES]
+        if: *is_unified
+        <<: *place_unified
+        body: '{"category":"USDC-FUTURES","symbol":"{symbol}","side":"{side}","marginMode":"{field:/marginMode}","orderType":"market","qty":"{qty}","reduceOnly":"yes"}'
+      - markets: [USDC-FUTURES]
+        if: is('/posMode', 'hedge_mode')
+        <<: *place_classic
+        body: >-
+          {"productType":"USDC-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{other_side}","tradeSide":"close","orderType":"market","size":"{qty}"}
+      - markets: [USDC-FUTURES]
+        <<: *place_classic
+        body: >-
+          {"productType":"USDC-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"{field:/marginCoin}",
+          "side":"{side}","reduceOnly":"YES","orderType":"market","size":"{qty}"}
+    cancel:
+      - {list: spot, method: POST, url: "https://api.bitget.com/api/v2/spot/trade/cancel-order", body: '{"symbol":"{symbol}","orderId":"{id}"}'}
+      - {list: spot-plans, method: POST, url: "https://api.bitget.com/api/v2/spot/trade/cancel-plan-order", body: '{"orderId":"{id}"}'}
+      - {list: unified, method: POST, url: "https://api.bitget.com/api/v3/trade/cancel-order", body: '{"orderId":"{id}"}'}
+    stops: # a stop of a classic account comes back as a plan
+      - markets: [spot]
+        if: all(starts_with(path, '/api/v2/'), is('/orderType', 'market'))
+        <<: &place_plan {method: POST, url: "https://api.bitget.com/api/v2/spot/trade/place-plan-order"}
+        body: '{"symbol":"{symbol}","side":"sell","orderType":"market","planType":"amount","size":"{qty}","triggerPrice":"{trigger}","triggerType":"fill_price","clientOid":"{client_id}"}'
+      - markets: [spot]
+        if: starts_with(path, '/api/v2/')
+        <<: *place_plan
+        body: >-
+          {"symbol":"{symbol}","side":"sell","orderType":"limit","executePrice":"{price}","planType":"amount","size":"{qty}",
+          "triggerPrice":"{trigger}","triggerType":"fill_price","clientOid":"{client_id}"}
+      - list: unified-stops
+        if: all(on('/stopLoss'), is('/slOrderType', 'limit'))
+        <<: &place_strategy {method: POST, url: "https://api.bitget.com/api/v3/trade/place-strategy-order"}
+        body: >-
+          {"category":"SPOT","symbol":"{symbol}","type":"tpsl","tpslMode":"partial","side":"sell","qty":"{qty}",
+          "stopLoss":"{trigger}","slOrderType":"limit","slLimitPrice":"{field:/slLimitPrice}","clientOid":"{client_id}"}
+      - list: unified-stops
+        if: on('/stopLoss')
+        <<: *place_strategy
+        body: >-
+          {"category":"SPOT","symbol":"{symbol}","type":"tpsl","tpslMode":"partial","side":"sell","qty":"{qty}",
+          "stopLoss":"{trigger}","slOrderType":"market","clientOid":"{client_id}"}
+    lots:
+      - markets: [spot]
+        request: {url: "https://api.bitget.com/api/v2/spot/public/symbols?symbol={symbol}", rows: /data}
+        skip: not(eq(field('/symbol'), symbol))
+        decimals: field('/quantityPrecision')
+        min_value: if(is('/quoteCoin', 'USDT', 'USDC'), field('/minTradeUSDT'), '')
   orders:
     - name: spot
       market: spot

@@ -403,6 +403,51 @@ account:
       mode: >-
         if(all(has('/permissions/ContractTrade'), not(any(has('/permissions/ContractTrade/0'), has('/permissions/Derivatives/0'), has('/permissions/Options/0')))),
           'spot-only', 'derivatives')
+  closing:
+    orders:
+      - markets: [spot]
+        <<: &create {method: POST, url: "https://api.bybit.com/v5/order/create"}
+        body: '{"category":"spot","symbol":"{symbol}","side":"Sell","orderType":"Market","qty":"{qty}","marketUnit":"baseCoin","orderLinkId":"{client_id}"}'
+      - markets: [linear]
+        <<: *create
+        body: '{"category":"linear","symbol":"{symbol}","side":"{side_title}","orderType":"Market","qty":"{qty}","reduceOnly":true,"positionIdx":{field:/positionIdx}}'
+      - markets: [inverse]
+        <<: *create
+        body: '{"category":"inverse","symbol":"{symbol}","side":"{side_title}","orderType":"Market","qty":"{qty}","reduceOnly":true,"positionIdx":{field:/positionIdx}}'
+    cancel:
+      - list: spot
+        if: any(is('/stopOrderType', '', 'UNKNOWN'), not(is('/orderStatus', 'Untriggered')))
+        <<: &cancel_one {method: POST, url: "https://api.bybit.com/v5/order/cancel"}
+        body: '{"category":"spot","symbol":"{symbol}","orderId":"{id}"}'
+      - {list: spot, if: "is('/stopOrderType', 'Stop')", <<: *cancel_one, body: '{"category":"spot","symbol":"{symbol}","orderId":"{id}","orderFilter":"StopOrder"}'}
+      - {list: spot, if: "is('/stopOrderType', 'tpslOrder')", <<: *cancel_one, body: '{"category":"spot","symbol":"{symbol}","orderId":"{id}","orderFilter":"tpslOrder"}'}
+      - {list: linear, <<: *cancel_one, body: '{"category":"linear","symbol":"{symbol}","orderId":"{id}"}'}
+      - {list: inverse, <<: *cancel_one, body: '{"category":"inverse","symbol":"{symbol}","orderId":"{id}"}'}
+    stops: # a stop of either kind comes back as a conditional order
+      - list: spot
+        if: all(is('/stopOrderType', 'Stop', 'tpslOrder'), is('/orderType', 'Limit'))
+        <<: *create
+        body: >-
+          {"category":"spot","symbol":"{symbol}","side":"Sell","orderType":"Limit","qty":"{qty}","price":"{price}",
+          "triggerPrice":"{trigger}","orderFilter":"StopOrder","orderLinkId":"{client_id}"}
+      - list: spot
+        if: is('/stopOrderType', 'Stop', 'tpslOrder')
+        <<: *create
+        body: >-
+          {"category":"spot","symbol":"{symbol}","side":"Sell","orderType":"Market","qty":"{qty}","marketUnit":"baseCoin",
+          "triggerPrice":"{trigger}","orderFilter":"StopOrder","orderLinkId":"{client_id}"}
+    lots:
+      - markets: [spot]
+        request: {url: "https://api.bybit.com/v5/market/instruments-info?category=spot&symbol={symbol}", rows: /result/list}
+        step: field('/lotSizeFilter/basePrecision')
+        max_qty: field('/lotSizeFilter/maxMarketOrderQty')
+        min_value: field('/lotSizeFilter/minOrderAmt')
+      - markets: [linear]
+        request: {url: "https://api.bybit.com/v5/market/instruments-info?category=linear&symbol={symbol}", rows: /result/list}
+        max_qty: field('/lotSizeFilter/maxMktOrderQty')
+      - markets: [inverse]
+        request: {url: "https://api.bybit.com/v5/market/instruments-info?category=inverse&symbol={symbol}", rows: /result/list}
+        max_qty: field('/lotSizeFilter/maxMktOrderQty')
   orders: # v5/order/open-order lists all kinds of orders, stops included
     - name: spot
       market: spot

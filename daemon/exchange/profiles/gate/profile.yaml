@@ -320,6 +320,40 @@ account:
     - {request: {url: "https://api.gateio.ws/api/v4/account/detail"}, addresses: "list('/ip_whitelist')", account_id: "field('/user_id')"}
     - request: {url: "https://api.gateio.ws/api/v4/spot/accounts?currency=USDT"}
     - request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}
+  closing:
+    orders:
+      - markets: [spot]
+        method: POST
+        url: https://api.gateio.ws/api/v4/spot/orders
+        body: '{"currency_pair":"{symbol}","side":"sell","type":"market","time_in_force":"ioc","amount":"{qty}","text":"t-{short_client_id}"}'
+      - markets: [usdt] # in dual mode, reduce_only selects the position that the side closes
+        method: POST
+        url: https://api.gateio.ws/api/v4/futures/usdt/orders
+        body: '{"contract":"{symbol}","size":"{signed_qty}","price":"0","tif":"ioc","reduce_only":true}'
+    cancel:
+      - {list: spot, method: DELETE, url: "https://api.gateio.ws/api/v4/spot/orders/{id}?currency_pair={symbol}"}
+      - {list: spot-stops, method: DELETE, url: "https://api.gateio.ws/api/v4/spot/price_orders/{id}"}
+      - {list: usdt-stops, method: DELETE, url: "https://api.gateio.ws/api/v4/futures/usdt/price_orders/{id}"}
+    stops:
+      - list: spot-stops
+        if: all(is('/trigger/rule', '<='), is('/put/type', 'market'))
+        <<: &place_stop {method: POST, url: "https://api.gateio.ws/api/v4/spot/price_orders"}
+        body: >-
+          {"market":"{symbol}","trigger":{"price":"{trigger}","rule":"<=","expiration":{field:/trigger/expiration}},
+          "put":{"type":"market","side":"sell","amount":"{qty}","account":"{field:/put/account}","time_in_force":"ioc"}}
+      - list: spot-stops
+        if: is('/trigger/rule', '<=')
+        <<: *place_stop
+        body: >-
+          {"market":"{symbol}","trigger":{"price":"{trigger}","rule":"<=","expiration":{field:/trigger/expiration}},
+          "put":{"type":"limit","side":"sell","price":"{price}","amount":"{qty}","account":"{field:/put/account}","time_in_force":"gtc"}}
+    lots:
+      - markets: [spot]
+        request: {url: "https://api.gateio.ws/api/v4/spot/currency_pairs/{symbol}"}
+        decimals: field('/amount_precision')
+        min_qty: field('/min_base_amount')
+        min_value: field('/min_quote_amount')
+      - {markets: [usdt], request: {url: "https://api.gateio.ws/api/v4/futures/usdt/contracts/{symbol}"}, max_qty: "field('/market_order_size_max')"}
   orders:
     - name: spot
       market: spot

@@ -154,6 +154,42 @@ account:
   modes: # with portfolio margin or an unknown mode, the reading fails
     - request: {method: POST, url: *info, body: '{"type":"userAbstraction"}', ok: "is('', 'default', 'disabled', 'unifiedAccount')"}
       mode: if(is('', 'unifiedAccount'), 'unified', 'standard')
+  closing:
+    orders: # there are no market orders
+      - markets: [perpetuals]
+        <<: &place {method: POST, url: "https://api.hyperliquid.xyz/exchange"}
+        body: >-
+          {"action":{"type":"order","orders":[{"a":{symbol_id},"b":{is_buy},"p":"{price}","s":"{qty}","r":true,"t":{"limit":{"tif":"Ioc"}}}],
+          "grouping":"na"},"nonce":{now_ms}}
+      - markets: [spot]
+        <<: *place
+        body: >-
+          {"action":{"type":"order","orders":[{"a":{symbol_id},"b":false,"p":"{price}","s":"{qty}","r":false,"t":{"limit":{"tif":"Ioc"}},
+          "c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
+    stops:
+      - markets: [spot]
+        if: is('/orderType', 'Stop Market')
+        <<: *place
+        body: >-
+          {"action":{"type":"order","orders":[{"a":{symbol_id},"b":false,"p":"{price}","s":"{qty}","r":false,
+          "t":{"trigger":{"isMarket":true,"triggerPx":"{trigger}","tpsl":"sl"}},"c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
+      - markets: [spot]
+        if: is('/orderType', 'Stop Limit')
+        <<: *place
+        body: >-
+          {"action":{"type":"order","orders":[{"a":{symbol_id},"b":false,"p":"{price}","s":"{qty}","r":false,
+          "t":{"trigger":{"isMarket":false,"triggerPx":"{trigger}","tpsl":"sl"}},"c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
+    lots:
+      - markets: [perpetuals]
+        request: {method: POST, url: *info, body: '{"type":"meta"}', rows: /universe}
+        skip: not(eq(cat(upper(field('/name')), '/USDC:USDC'), symbol))
+        price_decimals: minus('6', field('/szDecimals'))
+      - markets: [spot]
+        request: {method: POST, url: *info, body: '{"type":"spotMeta"}', rows: /universe}
+        skip: not(eq(upper(opt(cat(find('/tokens', '/index', field('/tokens/0'), '/name'), '/', find('/tokens', '/index', field('/tokens/1'), '/name')))), symbol))
+        decimals: find('/tokens', '/index', field('/tokens/0'), '/szDecimals')
+        price_decimals: minus('8', find('/tokens', '/index', field('/tokens/0'), '/szDecimals'))
+        min_value: "'10'"
   orders:
     - name: orders # with stop orders
       open:

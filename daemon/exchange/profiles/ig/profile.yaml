@@ -142,6 +142,13 @@ account:
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '404'))
   key: {request: {url: "https://api.ig.com/gateway/deal/accounts"}}
   not_covered: [the stops and limits of open positions]
+  closing:
+    orders:
+      - markets: [cfd]
+        method: POST
+        url: https://api.ig.com/gateway/deal/positions/otc
+        headers: {Version: "1", _method: DELETE}
+        body: '{"dealId":"{field:/position/dealId}","direction":"{side_upper}","size":{qty},"orderType":"MARKET"}'
   orders:
     - name: orders
       market: cfd

@@ -119,6 +119,11 @@ account: # docs.kraken.com/api-reference/account-information
     - {name: orders, markets: [futures, inverse], arm: {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelallordersafter?timeout={timeout_s}"}}
   key_rejected: is('/error', 'authenticationError')
   key: {request: {url: "https://futures.kraken.com/derivatives/api/v3/accounts"}} # Kraken does not say which rights a key has
+  closing:
+    orders:
+      - {markets: [futures, inverse], method: POST, url: "https://futures.kraken.com/derivatives/api/v3/sendorder?orderType=mkt&symbol={symbol}&side={side}&size={qty}&reduceOnly=true"}
+    cancel:
+      - {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelorder?order_id={id}"}
   orders:
     - name: orders # with stop orders
       open: {url: "https://futures.kraken.com/derivatives/api/v3/openorders", rows: /openOrders}

@@ -285,6 +285,29 @@ account: # docs.kraken.com/api-reference/account-data
     addresses: list('/ipAllowlist')
     expires: field('/validUntil')
     account_id: field('/iban')
+  closing:
+    orders:
+      - markets: [spot]
+        <<: &add_order {method: POST, url: "https://api.kraken.com/0/private/AddOrder"}
+        body: nonce={nonce}&pair={symbol}&type=sell&ordertype=market&volume={qty}&cl_ord_id={client_id}
+      # The leverage of a closing order need not be that of the position.
+      - {markets: [margin], <<: *add_order, body: "nonce={nonce}&pair={symbol}&type={side}&ordertype=market&volume={qty}&leverage=2&reduce_only=true"}
+    stops:
+      - markets: [spot]
+        if: is('/descr/ordertype', 'stop-loss')
+        <<: *add_order
+        body: nonce={nonce}&pair={symbol}&type=sell&ordertype=stop-loss&volume={qty}&price={trigger}&cl_ord_id={client_id}
+      - markets: [spot]
+        if: is('/descr/ordertype', 'stop-loss-limit')
+        <<: *add_order
+        body: nonce={nonce}&pair={symbol}&type=sell&ordertype=stop-loss-limit&volume={qty}&price={trigger}&price2={price}&cl_ord_id={client_id}
+    lots:
+      - markets: [spot]
+        request: {url: "https://api.kraken.com/0/public/AssetPairs?pair={symbol}", rows: /result}
+        skip: not(eq(cat(base_of(field('/altname')), quote_of(field('/altname'))), cat(base_of(symbol), quote_of(symbol))))
+        decimals: field('/lot_decimals')
+        min_qty: field('/ordermin')
+        min_value: field('/costmin')
   orders:
     - name: orders # a stop order keeps its ID when it fires
       open: {method: POST, url: "https://api.kraken.com/0/private/OpenOrders", body: "nonce={nonce}", rows: /result/open}

@@ -353,6 +353,67 @@ account:
     # An account without classic futures has no position mode.
     - request: {url: "https://api-futures.kucoin.com/api/v2/position/getPositionMode", row: /data, no_access: "not(is('/code', '200000'))"}
       mode: lookup(field('/positionMode'), '', '0', 'one-way', '1', 'hedge')
+  closing:
+    orders:
+      - markets: [spot]
+        in_mode: unified
+        <<: &place_unified {method: POST, url: "https://api.kucoin.com/api/ua/v1/unified/order/place"}
+        body: '{"tradeType":"SPOT","symbol":"{symbol}","side":"SELL","orderType":"MARKET","size":"{qty}","sizeUnit":"BASECCY","clientOid":"{client_id}"}'
+      - markets: [spot]
+        method: POST
+        url: https://api.kucoin.com/api/v1/hf/orders
+        body: '{"symbol":"{symbol}","side":"sell","type":"market","size":"{qty}","clientOid":"{client_id}"}'
+      - markets: [futures, inverse]
+        if: all(starts_with(path, '/api/ua/'), is('/positionSide', 'LONG', 'SHORT'))
+        <<: *place_unified
+        body: >-
+          {"tradeType":"FUTURES","symbol":"{symbol}","side":"{side_upper}","orderType":"MARKET","size":"{qty}","sizeUnit":"UNIT",
+          "reduceOnly":true,"positionSide":"{field:/positionSide}","clientOid":"{client_id}"}
+      - markets: [futures, inverse]
+        if: starts_with(path, '/api/ua/')
+        <<: *place_unified
+        body: '{"tradeType":"FUTURES","symbol":"{symbol}","side":"{side_upper}","orderType":"MARKET","size":"{qty}","sizeUnit":"UNIT","reduceOnly":true,"clientOid":"{client_id}"}'
+      - markets: [futures, inverse]
+        if: is('/positionSide', 'LONG', 'SHORT')
+        <<: &place_futures {method: POST, url: "https://api-futures.kucoin.com/api/v1/orders"}
+        body: >-
+          {"symbol":"{symbol}","side":"{side}","type":"market","size":{qty},"reduceOnly":true,
+          "marginMode":"{field:/marginMode}","positionSide":"{field:/positionSide}","clientOid":"{client_id}"}
+      - markets: [futures, inverse]
+        <<: *place_futures
+        body: '{"symbol":"{symbol}","side":"{side}","type":"market","size":{qty},"reduceOnly":true,"marginMode":"{field:/marginMode}","clientOid":"{client_id}"}'
+    cancel:
+      - {list: spot, if: "eq(path, '/api/v1/hf/orders/active/page')", method: DELETE, url: "https://api.kucoin.com/api/v1/hf/orders/{id}?symbol={symbol}"}
+      - {list: spot, if: "eq(path, '/api/v1/orders')", method: DELETE, url: "https://api.kucoin.com/api/v1/orders/{id}"}
+      - {list: spot, if: "eq(path, '/api/v1/stop-order')", method: DELETE, url: "https://api.kucoin.com/api/v1/stop-order/{id}"}
+      - {list: futures, if: "starts_with(path, '/api/v1/')", method: DELETE, url: "https://api-futures.kucoin.com/api/v1/orders/{id}"}
+    stops:
+      - list: spot
+        if: all(is('/stop', 'loss'), contains('/type', 'market'))
+        <<: &place_stop {method: POST, url: "https://api.kucoin.com/api/v1/stop-order"}
+        body: '{"symbol":"{symbol}","side":"sell","type":"market","size":"{qty}","stop":"loss","stopPrice":"{trigger}","clientOid":"{client_id}"}'
+      - list: spot
+        if: is('/stop', 'loss')
+        <<: *place_stop
+        body: '{"symbol":"{symbol}","side":"sell","type":"limit","price":"{price}","size":"{qty}","stop":"loss","stopPrice":"{trigger}","clientOid":"{client_id}"}'
+      - list: spot
+        if: all(is('/triggerDirection', 'DOWN'), is('/orderType', 'MARKET'))
+        <<: *place_unified
+        body: >-
+          {"tradeType":"SPOT","symbol":"{symbol}","side":"SELL","orderType":"MARKET","size":"{qty}","sizeUnit":"BASECCY",
+          "triggerPrice":"{trigger}","triggerDirection":"DOWN","clientOid":"{client_id}"}
+      - list: spot
+        if: is('/triggerDirection', 'DOWN')
+        <<: *place_unified
+        body: >-
+          {"tradeType":"SPOT","symbol":"{symbol}","side":"SELL","orderType":"LIMIT","price":"{price}","size":"{qty}","sizeUnit":"BASECCY",
+          "triggerPrice":"{trigger}","triggerDirection":"DOWN","clientOid":"{client_id}"}
+    lots:
+      - markets: [spot]
+        request: {url: "https://api.kucoin.com/api/v2/symbols/{symbol}", row: /data}
+        step: field('/baseIncrement')
+        min_qty: field('/baseMinSize')
+        min_value: field('/minFunds')
   orders:
     - name: spot
       market: spot

@@ -92,6 +92,12 @@ account:
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/errorMessage')))
   key: {request: {url: "https://api-fxtrade.oanda.com/v3/accounts/this_account/summary"}}
   not_covered: [the stop-losses and take-profits of open trades]
+  closing:
+    orders:
+      - markets: [cfd]
+        method: POST
+        url: https://api-fxtrade.oanda.com/v3/accounts/this_account/orders
+        body: '{"order":{"type":"MARKET","instrument":"{symbol}","units":"{signed_qty}","timeInForce":"IOC","positionFill":"REDUCE_ONLY"}}'
   orders:
     - name: orders
       market: cfd

@@ -409,7 +409,45 @@ account:
   # reduceOnly applies only in futures mode (acctLv 2) and multi-currency margin mode (3). Only the first has cross margin positions.
   modes:
     - {request: *config, mode: "if(is('/posMode', 'long_short_mode'), 'long-short', if(all(is('/posMode', 'net_mode'), is('/acctLv', '2', '3')), 'net', ''))"}
-    - {request: *config, mode: "if(is('/acctLv', '2'), 'single-currency', '')"}
+    - {request: *config, mode: "lookup(field('/acctLv'), '', '2', 'single-currency', '3', 'multi-currency', '4', 'multi-currency')"}
+  closing:
+    orders:
+      - markets: [spot] # these accounts refuse tdMode=cash
+        in_mode: multi-currency
+        <<: &place {method: POST, url: "https://www.okx.com/api/v5/trade/order"}
+        body: '{"instId":"{symbol}","tdMode":"cross","side":"sell","ordType":"market","sz":"{qty}","tgtCcy":"base_ccy","clOrdId":"{client_id}"}'
+      - {markets: [spot], <<: *place, body: '{"instId":"{symbol}","tdMode":"cash","side":"sell","ordType":"market","sz":"{qty}","tgtCcy":"base_ccy","clOrdId":"{client_id}"}'}
+      - markets: [swap, futures]
+        if: is('/posSide', 'long', 'short')
+        <<: *place
+        body: '{"instId":"{symbol}","tdMode":"{field:/mgnMode}","side":"{side}","posSide":"{field:/posSide}","ordType":"market","sz":"{qty}"}'
+      - markets: [swap, futures]
+        in_mode: net
+        <<: *place
+        body: '{"instId":"{symbol}","tdMode":"{field:/mgnMode}","side":"{side}","ordType":"market","sz":"{qty}","reduceOnly":true}'
+      # Portfolio margin ignores reduceOnly.
+      - {markets: [swap, futures], method: POST, url: "https://www.okx.com/api/v5/trade/close-position", body: '{"instId":"{symbol}","mgnMode":"{field:/mgnMode}"}'}
+    stops:
+      - markets: [spot]
+        if: all(is('/ordType', 'conditional', 'oco'), on('/slTriggerPx'))
+        <<: &place_algo {method: POST, url: "https://www.okx.com/api/v5/trade/order-algo"}
+        body: >-
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"conditional","sz":"{qty}",
+          "slTriggerPx":"{field:/slTriggerPx}","slOrdPx":"{field:/slOrdPx}","algoClOrdId":"{client_id}"}
+      - markets: [spot]
+        if: is('/ordType', 'trigger')
+        <<: *place_algo
+        body: >-
+          {"instId":"{symbol}","tdMode":"{field:/tdMode}","side":"sell","ordType":"trigger","sz":"{qty}",
+          "triggerPx":"{trigger}","orderPx":"{field:/ordPx}","algoClOrdId":"{client_id}"}
+    lots: # maxMktSz counts dollars on spot, and contracts elsewhere
+      - markets: [spot]
+        request: {url: "https://www.okx.com/api/v5/public/instruments?instType=SPOT&instId={symbol}", rows: /data}
+        skip: &other_symbol not(eq(field('/instId'), symbol))
+        step: field('/lotSz')
+        min_qty: field('/minSz')
+      - {markets: [swap], request: {url: "https://www.okx.com/api/v5/public/instruments?instType=SWAP&instId={symbol}", rows: /data}, skip: *other_symbol, max_qty: "field('/maxMktSz')"}
+      - {markets: [futures], request: {url: "https://www.okx.com/api/v5/public/instruments?instType=FUTURES&instId={symbol}", rows: /data}, skip: *other_symbol, max_qty: "field('/maxMktSz')"}
   orders:
     - name: orders
       market: spot

@@ -124,6 +124,29 @@ account:
   key: {request: {url: "https://api.schwabapi.com/trader/v1/accounts/this_account"}}
   # Schwab has no list of open orders, no pages, and at most 3,000 orders in an answer. So the first list has all orders of four days, and each of
   # the others one status in which an order can wait for the 180 days that it lives.
+  closing:
+    orders:
+      - markets: [shares]
+        <<: &place {method: POST, url: "https://api.schwabapi.com/trader/v1/accounts/this_account/orders"}
+        body: >-
+          {"orderType":"MARKET","session":"NORMAL","duration":"DAY","orderStrategyType":"SINGLE",
+          "orderLegCollection":[{"instruction":"SELL","quantity":{qty},"instrument":{"symbol":"{symbol}","assetType":"EQUITY"}}]}
+      - markets: [short]
+        <<: *place
+        body: >-
+          {"orderType":"MARKET","session":"NORMAL","duration":"DAY","orderStrategyType":"SINGLE",
+          "orderLegCollection":[{"instruction":"BUY_TO_COVER","quantity":{qty},"instrument":{"symbol":"{symbol}","assetType":"EQUITY"}}]}
+    stops: # also of short positions, whose shares a stop blocks
+      - if: is('/orderType', 'STOP')
+        <<: *place
+        body: >-
+          {"orderType":"STOP","stopPrice":"{trigger}","session":"NORMAL","duration":"GOOD_TILL_CANCEL","orderStrategyType":"SINGLE",
+          "orderLegCollection":[{"instruction":"{field:/orderLegCollection/0/instruction}","quantity":{qty},"instrument":{"symbol":"{symbol}","assetType":"EQUITY"}}]}
+      - if: is('/orderType', 'STOP_LIMIT')
+        <<: *place
+        body: >-
+          {"orderType":"STOP_LIMIT","stopPrice":"{trigger}","price":"{price}","session":"NORMAL","duration":"GOOD_TILL_CANCEL","orderStrategyType":"SINGLE",
+          "orderLegCollection":[{"instruction":"{field:/orderLegCollection/0/instruction}","quantity":{qty},"instrument":{"symbol":"{symbol}","assetType":"EQUITY"}}]}
   orders:
     - <<: &list
         name: orders

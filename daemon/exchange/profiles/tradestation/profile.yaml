@@ -141,6 +141,31 @@ account:
   ok: not(has('/Errors/0'))
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '404'), eq(status, '429'))
   key: {request: {url: "https://api.tradestation.com/v3/brokerage/accounts/this_account/balances"}}
+  closing:
+    orders: # futures have no order that can only reduce
+      - markets: [shares]
+        <<: &place {method: POST, url: "https://api.tradestation.com/v3/orderexecution/orders"}
+        body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"SELL","OrderType":"Market","TimeInForce":{"Duration":"DAY"}}'
+      - markets: [short]
+        <<: *place
+        body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"BUYTOCOVER","OrderType":"Market","TimeInForce":{"Duration":"DAY"}}'
+    stops: # also of short positions, whose shares a stop blocks
+      - markets: [shares]
+        if: is('/OrderType', 'StopMarket')
+        <<: *place
+        body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"SELL","OrderType":"StopMarket","StopPrice":"{trigger}","TimeInForce":{"Duration":"GTC"}}'
+      - markets: [shares]
+        if: is('/OrderType', 'StopLimit')
+        <<: *place
+        body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"SELL","OrderType":"StopLimit","StopPrice":"{trigger}","LimitPrice":"{price}","TimeInForce":{"Duration":"GTC"}}'
+      - markets: [short]
+        if: is('/OrderType', 'StopMarket')
+        <<: *place
+        body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"BUYTOCOVER","OrderType":"StopMarket","StopPrice":"{trigger}","TimeInForce":{"Duration":"GTC"}}'
+      - markets: [short]
+        if: is('/OrderType', 'StopLimit')
+        <<: *place
+        body: '{"AccountID":"this_account","Symbol":"{symbol}","Quantity":"{qty}","TradeAction":"BUYTOCOVER","OrderType":"StopLimit","StopPrice":"{trigger}","LimitPrice":"{price}","TimeInForce":{"Duration":"GTC"}}'
   orders:
     - name: orders
       open:

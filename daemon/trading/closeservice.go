@@ -1,0 +1,161 @@
+package trading
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/cluster"
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/trading/closing"
+	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/risk"
+	"warder/internal/version"
+)
+
+// Only operators can have the action, because it passes halts and limits: a policy that permits a bot all actions must not give it that.
+var tradingClose = policy.Declare(policy.ActionSpec{
+	Name: "trading.close", Resources: []policy.ResourceType{policy.Cluster, policy.Namespace, policy.Credential}, Principals: []identity.Kind{identity.Operator},
+	Feature: version.Closing, Doc: "halt entries, cancel the orders of bots and close their positions, whatever halts and limits say",
+})
+
+var errMayNotClose = problem.Public(problem.PermissionDenied, "--close-on-loss also needs the action trading.close")
+
+type closeService struct {
+	risks  riskService
+	closer *closing.Closer
+	node   identity.Principal
+}
+
+// closingParts returns the feature that closes positions.
+func (t *Trading) closingParts(n *feature.Node) (feature.Parts, error) {
+	node := identity.Principal{Kind: identity.Node, Namespace: policy.SystemNamespace()}
+	if err := node.Name.UnmarshalText([]byte(n.Self.Node)); err != nil {
+		return feature.Parts{}, fmt.Errorf("the node's name: %w", err)
+	}
+	record := func(ctx context.Context, step access.Target) error {
+		return n.AuditOwnStep(context.WithoutCancel(ctx), feature.OwnStep{Name: "CloseOnLoss", Action: tradingClose, Resource: step.Resource, Facts: step.Facts()})
+	}
+	closer := closing.New(closing.Config{
+		Controls: t.Risk, Open: t.Orders.ClosingAccount, Node: gateway.Closer{Principal: node, Record: record}, IsLeader: n.Leads, Clock: n.Clock, Logger: n.Logger,
+	})
+	s := closeService{closer: closer, node: node, risks: riskService{
+		controls: t.Risk, credentials: t.credentials, profiles: t.credentials.Profiles().Registry(), identities: n.Identities, isLeader: n.Cluster.IsLeader,
+	}}
+	return feature.Parts{
+		Name: "closing",
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.CloseServiceHandler](warderv1connect.NewCloseServiceHandler, s, rpc.Rows{
+			"ClosePositions": {Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget, WithoutQuorum: isRoot},
+		})},
+		Loops: []func(context.Context) error{closer.Run},
+		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
+			status.Warnings = append(status.Warnings, t.unclosedLosses(ctx)...)
+		},
+	}, nil
+}
+
+func closeTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := haltTarget(ctx, caller, message)
+	target.MayExit = true
+	return target, err
+}
+
+// unclosedLosses returns a warning for each credential whose loss limit has not closed all positions yet.
+func (t *Trading) unclosedLosses(ctx context.Context) (warnings []string) {
+	for _, h := range t.Risk.Halts() {
+		if t.Risk.IsClosingDue(h) && rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: h.Scope.Namespace, Name: h.Scope.Credential}) {
+			warnings = append(warnings, fmt.Sprintf("the daily loss limit of %s/%s has not closed all positions yet; see what remains with: warder close --credential %[1]s/%[2]s --dry-run",
+				h.Scope.Namespace, h.Scope.Credential))
+		}
+	}
+	return warnings
+}
+
+// maxClosing is the time after which ClosePositions starts nothing new. It is shorter than the request timeout, so that the caller gets the results.
+const maxClosing = 22 * time.Second
+
+// ClosePositions halts a scope, and closes the positions of several credentials at the same time.
+func (s closeService) ClosePositions(ctx context.Context, request *warderv1.ClosePositionsRequest) (*warderv1.ClosePositionsResponse, error) {
+	scope, caller := rpc.AuthorizedObject[risk.Scope](ctx), rpc.CallerOf(ctx)
+	found, err := s.credentialsToClose(ctx, scope)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ClosePositionsResponse{Results: make([]*warderv1.CloseResult, len(found))}
+	if !request.GetDryRun() {
+		halt, err := s.risks.controls.HaltForClosing(ctx, risk.Halt{Scope: scope, Reason: risk.FitReason("closing the positions: " + risk.FitReason(request.GetReason())), By: caller.Principal})
+		if err != nil {
+			return nil, err
+		}
+		response.Halt = fromHalt(halt)
+	}
+	rpc.Release(ctx) // the brokers may be slow
+	by := gateway.Closer{Principal: s.node, Record: rpc.GrantOf(ctx).RecordStep}
+	ctx, cancel := context.WithTimeout(ctx, maxClosing)
+	defer cancel()
+	var all errgroup.Group
+	all.SetLimit(maxCancelledAtOnce)
+	for i, c := range found {
+		all.Go(func() error {
+			response.Results[i] = fromCloseResult(c, s.closer.Close(ctx, closing.Request{Credential: c.Handle, Scope: scope, DryRun: request.GetDryRun(), By: by}))
+			return nil
+		})
+	}
+	return response, all.Wait()
+}
+
+// credentialsToClose returns the credentials of a scope that can place orders. There is at least one.
+func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) ([]tradingCredential, error) {
+	if scope.Identity != (identity.Principal{}) && scope.Credential.IsZero() {
+		return nil, fmt.Errorf("%w: scope.identity needs scope.credential, because a position in futures is the account's", rpc.ErrField)
+	}
+	if err := scope.Check(); err != nil {
+		return nil, err
+	}
+	found, err := s.risks.resolveScope(ctx, scope)
+	if err != nil {
+		return nil, err
+	}
+	if found = slices.DeleteFunc(found, func(c tradingCredential) bool { return !c.profile.SupportsTrading() }); len(found) == 0 {
+		return nil, fmt.Errorf("%w: there is no credential of an exchange for: %s", errNoMatch, scope)
+	}
+	caller := rpc.CallerOf(ctx)
+	for _, c := range found {
+		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
+		if len(c.profile.Account.Closing.Orders) > 0 && c.profile.HasNonces() && !caller.Local() && !s.risks.isLeader() {
+			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.profile.Title, cluster.ErrNoLeader)
+		}
+	}
+	return found, nil
+}
+
+var closeOutcomes = map[closing.Outcome]warderv1.CloseOutcome{
+	closing.Planned: warderv1.CloseOutcome_CLOSE_OUTCOME_PLANNED, closing.Closed: warderv1.CloseOutcome_CLOSE_OUTCOME_CLOSED,
+	closing.Dust: warderv1.CloseOutcome_CLOSE_OUTCOME_DUST, closing.InDoubt: warderv1.CloseOutcome_CLOSE_OUTCOME_IN_DOUBT,
+	closing.Failed: warderv1.CloseOutcome_CLOSE_OUTCOME_FAILED, closing.NotTheBots: warderv1.CloseOutcome_CLOSE_OUTCOME_OUTSIDE_LIMIT,
+}
+
+func fromCloseResult(c tradingCredential, r closing.Result) *warderv1.CloseResult {
+	valid := func(text string) string { return strings.ToValidUTF8(text, "?") }
+	return &warderv1.CloseResult{
+		Namespace: c.Namespace.String(), Name: c.Name.String(), Complete: r.IsComplete(), Problems: rpc.ConvertAll(r.Problems, valid), NotCovered: r.NotCovered,
+		Positions: rpc.ConvertAll(r.Items, func(i closing.Item) *warderv1.ClosedPosition {
+			return &warderv1.ClosedPosition{
+				Symbol: valid(i.Symbol), Market: string(i.Kind), Side: i.Side, Identity: rpc.FromOptionalPrincipal(i.Owner), Quantity: i.Qty.String(),
+				Remaining: i.Left.String(), InDoubt: fromAmount(i.InDoubt), Orders: int64(i.Orders), Outcome: closeOutcomes[i.Outcome], Notes: rpc.ConvertAll(i.Notes, valid),
+			}
+		}),
+	}
+}

@@ -1,0 +1,232 @@
+// Package closing cancels the orders of bots and closes their positions, without the bots. The profiles have the requests. Start at
+// [Closer.Close].
+//
+// Closing is safe to repeat. An order for futures or margin can only reduce a position. A sale in a shared account is stored in the ledger
+// before it is sent, and gets only the bot's confirmed coins.
+package closing
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+)
+
+// Config configures a Closer. Every field is required.
+type Config struct {
+	Controls *risk.Controls
+	Open     func(context.Context, credential.Handle, gateway.Closer) (*gateway.ClosingAccount, error)
+	// Node closes the positions that loss limits ask for, while IsLeader reports true.
+	Node     gateway.Closer
+	IsLeader func() bool
+	Clock    func() time.Time
+	Logger   *slog.Logger
+}
+
+// Closer closes positions. It is safe for concurrent use.
+type Closer struct {
+	cfg  Config
+	jobs chan func(context.Context) // for Run
+	// turns has a lock for each credential, so that one run does not cancel what another has just placed.
+	turns sync.Map
+}
+
+// maxJobs is how many jobs can wait for Run to start them.
+const maxJobs = 256
+
+// New returns a closer. Call [Closer.Run].
+func New(cfg Config) *Closer {
+	return &Closer{cfg: cfg, jobs: make(chan func(context.Context), maxJobs)}
+}
+
+// Request says what to close.
+type Request struct {
+	Credential credential.Handle
+	// Scope selects the bot and the symbol. If it names both a credential and a symbol, the symbol need not be on the limits' lists.
+	Scope  risk.Scope
+	DryRun bool
+	By     gateway.Closer
+}
+
+// Outcome says what became of a position.
+type Outcome int
+
+// The outcomes.
+const (
+	Planned Outcome = iota + 1 // only in a dry run
+	Closed
+	Dust    // what is left is too little for an order
+	InDoubt // Warder cannot tell whether the position is closed
+	Failed
+	NotTheBots // the limits do not allow the symbol, so the position stays
+)
+
+// Item is a position, or a symbol with open orders.
+type Item struct {
+	Symbol string // as the broker writes it
+	Kind   trade.MarketKind
+	Side   string             // buy for a long position, sell for a short one; "" without a position
+	Owner  identity.Principal // of spot coins
+	// Qty is the size before closing, and Left the size afterwards. Orders of unknown outcome can have changed Left by InDoubt.
+	Qty, Left, InDoubt money.Amount
+	Orders             int // that were cancelled, or would be
+	Outcome            Outcome
+	Notes              []string // sentences for people
+}
+
+func (i *Item) notef(format string, args ...any) {
+	if note := fmt.Sprintf(format, args...); !slices.Contains(i.Notes, note) {
+		i.Notes = append(i.Notes, note)
+	}
+}
+
+func (i *Item) failf(format string, args ...any) {
+	i.Outcome = Failed
+	i.notef(format, args...)
+}
+
+// Result says what became of one credential's positions.
+type Result struct {
+	Items []Item
+	// Problems are the reasons for which Items may be incomplete.
+	Problems []string
+	// NotCovered names the kinds of orders and positions at the broker about which the result says nothing.
+	NotCovered []string
+}
+
+// IsComplete reports whether nothing but dust remains. After a dry run, it reports whether nothing is known to fail.
+func (r *Result) IsComplete() bool {
+	return len(r.Problems) == 0 && !slices.ContainsFunc(r.Items, func(i Item) bool { return i.Outcome == InDoubt || i.Outcome == Failed })
+}
+
+func (r *Result) problemf(format string, args ...any) {
+	if problem := fmt.Sprintf(format, args...); !slices.Contains(r.Problems, problem) {
+		r.Problems = append(r.Problems, problem)
+	}
+}
+
+// run is the work on one request.
+type run struct {
+	*Closer
+	Request
+	account *gateway.ClosingAccount
+	limits  risk.Limits
+}
+
+// Close cancels the selected orders and closes the selected positions. The caller must have halted their entries. When ctx ends, Close
+// starts nothing new. But once it has cancelled a stop, it goes on until the position is closed or the stop is back.
+func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
+	ctx, r := market.ForExit(ctx), &run{Closer: c, Request: request}
+	if !request.DryRun {
+		end, err := c.takeTurn(ctx, request.Credential)
+		if err != nil {
+			return Result{Problems: []string{"the node is already closing positions of this credential"}}
+		}
+		defer end()
+	}
+	var err error
+	if r.limits, err = c.cfg.Controls.LimitsFor(request.Credential, request.Scope.Identity); err == nil {
+		r.account, err = c.cfg.Open(ctx, request.Credential, request.By)
+	}
+	if err != nil {
+		c.cfg.Logger.ErrorContext(ctx, "cannot close positions", "credential", request.Credential, "error", err)
+		return Result{Problems: []string{"the node cannot read the credential or its limits; its log has the cause"}}
+	}
+	profile := r.account.Profile
+	if len(profile.Account.Closing.Orders) == 0 {
+		return Result{Problems: []string{"Warder cannot close positions at " + profile.Title + "; close them there"}}
+	}
+	var positions, coins Result
+	var both sync.WaitGroup
+	both.Go(func() { positions = r.closePositions(ctx) })
+	both.Go(func() { coins = r.sellCoins(ctx) })
+	both.Wait()
+	c.cfg.Controls.Ledger().NoteChange(request.Credential)
+	result = Result{Items: append(positions.Items, coins.Items...), Problems: append(positions.Problems, coins.Problems...)}
+	r.noteUncovered(&result)
+	return result
+}
+
+func (c *Closer) takeTurn(ctx context.Context, of credential.Handle) (end func(), err error) {
+	stored, _ := c.turns.LoadOrStore(of, make(chan struct{}, 1))
+	turn := stored.(chan struct{})
+	select {
+	case turn <- struct{}{}:
+		return func() { <-turn }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// selects reports whether a position or an order for futures or margin is to be closed.
+func (r *run) selects(symbol string, kind trade.MarketKind) bool {
+	isNamed := r.Scope.Symbol != "" && !r.Scope.Credential.IsZero()
+	return r.Scope.HasSymbol(symbol) && (isNamed || r.limits.AllowSymbol(symbol, kind))
+}
+
+// noteUncovered names the markets in which the bots may have positions that Warder cannot see. That is a problem if a limit names a kind of
+// market in which it sees none.
+func (r *run) noteUncovered(result *Result) {
+	p := r.account.Profile
+	for _, kind := range trade.MarketKinds() {
+		var unread []string
+		isAnyRead := false
+		for _, name := range slices.Sorted(maps.Keys(p.Markets)) {
+			switch {
+			case p.Markets[name].Kind != kind || !r.limits.AllowMarket(kind):
+			case p.Account.HasPositions(name) || kind == trade.Spot && p.Account.FollowsMarket(name):
+				isAnyRead = true
+			default:
+				unread = append(unread, name)
+			}
+		}
+		if !isAnyRead && r.limits.NameMarket(kind) {
+			result.problemf("Warder cannot close positions in the market %s at %s; close them there", kind, p.Title)
+		} else if len(unread) > 0 {
+			result.NotCovered = append(result.NotCovered, "positions in the markets "+strings.Join(unread, ", "))
+		}
+	}
+	result.NotCovered = append(result.NotCovered, p.Account.NotCovered...)
+}
+
+// lastSteps is the time for the steps that follow the cancellation of a stop.
+const lastSteps = 45 * time.Second
+
+// detach returns a context for work that must end in order although the caller has gone.
+func detach(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), lastSteps)
+}
+
+// pause waits before the next attempt, for longer after each one. It reports false if ctx has ended.
+func pause(ctx context.Context, attempt int) bool {
+	return sleep(ctx, min(100*time.Millisecond<<min(attempt, 5), 2*time.Second))
+}
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// isRefused reports whether the broker has certainly not placed an order.
+func isRefused(s risk.Settlement) bool { return !s.IsSent || s.Rejected }
+
+// filter returns the elements that keep selects, in a new slice.
+func filter[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
+}

@@ -1,0 +1,62 @@
+package bots_test
+
+import (
+	"crypto/tls"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"warder/internal/stubexchange/engine"
+)
+
+func TestCloseCommand(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.startNode(t)
+	s := f.newSession(t, f.exchanges[slices.IndexFunc(f.exchanges, func(e *exchange) bool { return e.name == "binance" })], rand.New(rand.NewPCG(1, 1)), environment{})
+	u, books := f.newUser(t, s.key), f.stubs["binance"].Account("binance")
+	spot, err := books.Instrument("spot", "BTCUSDT")
+	must(t, err)
+	futures, err := books.Instrument("um", "BTCUSDT")
+	must(t, err)
+	owners := books.Holding(spot)
+	u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --markets spot,futures --budget 1000")
+	certificate, err := tls.LoadX509KeyPair(u.dir+"/a/certificate.pem", u.dir+"/a/key.pem")
+	must(t, err)
+	f.bot = f.dial(&certificate)
+	s.createLease()
+	passes := func(side string, value float64) bool {
+		return s.send(s.plainRequest(spot, side, value, -0.001)).isAdmitted()
+	}
+	if !passes(engine.Buy, 200) {
+		t.Fatal("the entry was refused")
+	}
+	_, err = books.Place(engine.Order{Instrument: futures, Side: engine.Sell, Qty: 0.002})
+	must(t, err)
+
+	u.refuse("close", "nothing is selected")
+	u.refuse("close --credential= --symbol BTCUSDT --yes", "--credential is empty")
+	u.run("close grid --dry-run", "to close", "short 0.002", "of workload:trading/grid", "is the account's", "!halted")
+	u.refuse("close grid", "to close", "--yes")
+	u.run("halt list", "!closing")
+
+	u.run("halt --reason distrust")
+	u.refuse("halt --reduce-only --reason calmer", "--exits-only")
+	u.run("resume --exits-only", "reduce-only")
+	if passes(engine.Buy, 50) || !passes(engine.Sell, 50) {
+		t.Error("after resume --exits-only, an entry has passed, or an exit has not")
+	}
+	u.run("halt --reason distrust")
+	u.run("identity revoke workload:trading/grid --yes")
+
+	u.run("close grid --yes", "closed", "warder resume --credential trading/"+s.credential+" --identity workload:trading/grid")
+	if left := books.Holding(spot) - owners; left < 0 || left > 0.00001 || len(books.Positions()) > 0 {
+		t.Errorf("the bot has %g coins, and %d positions are open", left, len(books.Positions()))
+	}
+	u.run("close --symbol BTC/USDT --yes --format json", `"complete"`, "true")
+	u.run("resume --credential trading/" + s.credential + " --identity workload:trading/grid")
+	u.run("audit search --action trading.close", "POST /fapi/v1/order", "operator:system/admin")
+	u.run("limit set "+s.credential+" --symbols BTC/USDT --max-daily-loss 100 --close-on-loss", "close on loss")
+	u.run("bot show grid", "Warder closes the positions")
+	u.refuse("limit set "+s.credential+" --max-daily-loss none", "--close-on-loss needs")
+}
