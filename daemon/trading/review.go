@@ -78,10 +78,11 @@ func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access
 	}
 	all, readErr := controls.AllLimits(ctx)
 	hasLeeway, featureErr := controls.HasLeeway(ctx)
+	hasOutages, outageErr := controls.HasExitsWithoutQuorum(ctx)
 	for i := range all {
 		if l := &all[i]; hasLeeway && l.KnowsEffects { // the others must be stored again first
-			add(policy.LimitRead, l.Credential.Namespace, rules.Settings(l))
+			add(policy.LimitRead, l.Credential.Namespace, rules.Settings(l, hasOutages))
 		}
 	}
-	return rules.Rules(findings, hidden, cmp.Or(err, readErr, featureErr))
+	return rules.Rules(findings, hidden, cmp.Or(err, readErr, featureErr, outageErr))
 }

@@ -10,13 +10,14 @@ import (
 
 // withoutSetting says what a limit does without each flag of [risk.Limit.MissingSettings].
 var withoutSetting = map[string]string{
-	"--sell-in-doubt": "refuses spot exits while the state of an order is unknown",
-	"--count-fills":   "counts unfilled orders as turnover",
+	"--without-quorum 1h": "refuses exits while the cluster has no quorum",
+	"--sell-in-doubt":     "refuses spot exits while the state of an order is unknown",
+	"--count-fills":       "counts unfilled orders as turnover",
 }
 
 // Settings offers a limit the settings of "warder bot add" that it lacks. They give a stolen bot something, so the operator must accept them.
-func Settings(l *risk.Limit) diagnose.Findings {
-	flags := l.MissingSettings()
+func Settings(l *risk.Limit, hasOutages bool) diagnose.Findings {
+	flags := l.MissingSettings(hasOutages)
 	if len(flags) == 0 {
 		return nil
 	}

@@ -33,8 +33,8 @@ func TestBotMovesItsStopDuringFaults(t *testing.T) {
 	if a := send("POST", atMarket("SELL")); a.isAdmitted() {
 		t.Fatalf("with --no-fee-excess: got %+v", a)
 	}
-	u.run("limit set " + s.credential + " --no-fee-excess=false")
-	u.run("diagnose", "warder limit set trading/"+s.credential+" --sell-in-doubt;")
+	u.run("limit set " + s.credential + " --no-fee-excess=false --without-quorum none --count-fills=false")
+	u.run("diagnose", "warder limit set trading/"+s.credential+" --without-quorum 1h --sell-in-doubt --count-fills;")
 
 	endFault := s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Disconnected})
 	for range 2 {
