@@ -29,7 +29,7 @@ func TestOnlyOneLeaderSendsARequest(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		time.Sleep(untilLongNonces)
 		send := func(signed, elected time.Time) error {
-			return newLeader(signed, elected, 0).excludeOtherLeaders(t.Context())
+			return newLeader(signed, elected, 0).excludeOtherLeaders(t.Context(), false)
 		}
 		for _, botAhead := range []time.Duration{-time.Second, 0, 4 * time.Second} {
 			signed := time.Now().Add(botAhead)
@@ -66,7 +66,7 @@ func TestOnlyOneLeaderSendsARequestByEitherClock(t *testing.T) {
 						o.cfg.Brokers.askForTime(t.Context(), o.hosts())
 						o.botAhead = o.cfg.Brokers.clocks.correction(o.hosts(), o.cfg.Clock())
 					}
-					return o.excludeOtherLeaders(t.Context())
+					return o.excludeOtherLeaders(t.Context(), false)
 				}
 				if err := send(time.Now().Add(-time.Hour), c.firstKnows); err != nil {
 					t.Errorf("the first leader refuses the request: %v", err)
