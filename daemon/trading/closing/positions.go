@@ -227,9 +227,15 @@ func (i *Item) noteStop(stop account.Open, err error) {
 	i.notef("the stop at %s is back, as a new order", at)
 }
 
+// rateWindow is the time in which brokers count the requests for a list.
+const rateWindow = 2 * time.Second
+
 // cancelRest cancels all orders but those that protect what is left, and those that are closing it.
 func (w *positionsRun) cancelRest(ctx context.Context) error {
 	orders, err := w.openOrders(ctx)
+	if err != nil && sleep(ctx, rateWindow) { // the earlier readings can have used up the broker's rate
+		orders, err = w.openOrders(ctx)
+	}
 	kept := func(o account.Open) bool {
 		isKept := w.unread != nil && o.MayBeStop()
 		for _, p := range w.positions {

@@ -495,6 +495,7 @@ func TestCloseOnLoss(t *testing.T) {
 		must(t, err)
 		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Busy, Count: 3})
 		lose(true)
+		time.Sleep(10 * time.Minute) // on spot, each busy answer leaves an order in doubt for a while
 		c.check("with the flag", 0, owners, 0)
 
 		_, err = w.account.Place(engine.Order{Instrument: w.instrument, Side: engine.Buy, Qty: c.stop.Qty})
