@@ -31,7 +31,11 @@ var tradingClose = policy.Declare(policy.ActionSpec{
 	Feature: version.Closing, Doc: "halt entries, cancel the orders of bots and close their positions, whatever halts and limits say",
 })
 
-var errMayNotClose = problem.Public(problem.PermissionDenied, "--close-on-loss also needs the action trading.close")
+var (
+	errMayNotClose    = problem.Public(problem.PermissionDenied, "--close-on-loss also needs the action trading.close")
+	errMayNotCloseAll = problem.Public(problem.PermissionDenied,
+		"nothing was closed: for one of the selected credentials, the policies deny trading.close or demand more; name each credential by itself")
+)
 
 type closeService struct {
 	risks  riskService
@@ -59,7 +63,7 @@ func (t *Trading) closingParts(n *feature.Node) (feature.Parts, error) {
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.CloseServiceHandler](warderv1connect.NewCloseServiceHandler, s, rpc.Rows{
 			"ClosePositions": {Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget, WithoutQuorum: isRoot},
 		})},
-		Loops: []func(context.Context) error{closer.Run},
+		Loops: []func(context.Context) error{withWrongClock(closer.Run)},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Warnings = append(status.Warnings, t.unclosedLosses(ctx)...)
 		},
@@ -113,7 +117,27 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 			return nil
 		})
 	}
-	return response, all.Wait()
+	unreached := s.risks.controls.Outage().Unreached(ctx)
+	err = all.Wait()
+	times := s.risks.controls.TimesWithoutQuorum()
+	for i, c := range found {
+		if times[c.Handle] > 0 {
+			noteUnreached(response.Results[i], unreached)
+		}
+	}
+	return response, err
+}
+
+// noteUnreached warns of the sales that separated nodes can have passed. The bot's coins then look unsold.
+func noteUnreached(result *warderv1.CloseResult, nodes []string) {
+	for _, p := range result.GetPositions() {
+		if p.GetIdentity() == nil || p.GetQuantity() == "0" {
+			continue
+		}
+		for _, node := range nodes {
+			p.Notes = append(p.Notes, fmt.Sprintf("node %s was not reached; if the bot has sold these coins through it, closing sells the owner's coins instead", node))
+		}
+	}
 }
 
 // credentialsToClose returns the credentials of a scope that can place orders. There is at least one.
@@ -133,6 +157,10 @@ func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) 
 	}
 	caller := rpc.CallerOf(ctx)
 	for _, c := range found {
+		// The policies have decided only about the namespace or the cluster, and can say something else about one of its credentials.
+		if scope.Credential.IsZero() && !rpc.Permits(ctx, tradingClose, policy.Resource{Type: policy.Credential, Namespace: c.Namespace, Name: c.Name}) {
+			return nil, errMayNotCloseAll
+		}
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
 		if len(c.profile.Account.Closing.Orders) > 0 && c.profile.HasNonces() && !caller.Local() && !s.risks.isLeader() {
 			return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", c.profile.Title, cluster.ErrNoLeader)

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/cluster"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -128,7 +129,7 @@ type run struct {
 // Close cancels the selected orders and closes the selected positions. The caller must have halted their entries. When ctx ends, Close
 // starts nothing new. But once it has cancelled a stop, it goes on until the position is closed or the stop is back.
 func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
-	ctx, r := market.ForExit(ctx), &run{Closer: c, Request: request}
+	ctx, r := market.ForExit(cluster.UsingNow(ctx)), &run{Closer: c, Request: request}
 	if !request.DryRun {
 		end, err := c.takeTurn(ctx, request.Credential)
 		if err != nil {

@@ -39,6 +39,8 @@ type coins struct {
 	price money.Amount // 0 if it is not known
 	// withheld is the part of the coins that another node may have sold, without quorum.
 	withheld money.Amount
+	// lacksBalance means that a dedicated account may have more coins than Warder has counted.
+	lacksBalance bool
 }
 
 // sellCoins cancels the bots' spot orders and sells their coins, one symbol after the other.
@@ -174,7 +176,10 @@ func (c *coins) amount(ctx context.Context) money.Amount {
 	balances, err := c.account.Balances(ctx, []string{asset})
 	balance := money.Max(money.Amount{}, balances[asset])
 	switch {
+	case err != nil && c.isCovered() && !c.Left.IsZero(): // the broker refuses a sale if the last amount is too large
+		return c.Left
 	case err != nil && c.takesRest:
+		c.lacksBalance = true
 		c.failf("cannot read the balance, so only the coins that the bot has bought are sold: %v", err)
 		return c.holding.Qty
 	case err != nil:
@@ -211,6 +216,13 @@ func (c *coins) isCovered() bool { return c.takesRest && c.account.Profile.SpotN
 
 func (c *coins) isDust(qty money.Amount) bool { return c.lot.IsDust(qty, c.price) }
 
+// mayHaveMore reports whether the bot may have coins beyond those that amount has counted.
+func (c *coins) mayHaveMore() bool {
+	return c.lacksBalance || c.holding.HasPurchases() || !c.holding.Unconfirmed.IsZero()
+}
+
+func isStop(o account.Open) bool { return o.Side == "sell" && o.MayBeStop() }
+
 // close sells the coins. All that can fail beforehand comes before the cancellation of the stops.
 func (c *coins) close(ctx context.Context) {
 	if c.Orders > 0 {
@@ -228,7 +240,15 @@ func (c *coins) close(ctx context.Context) {
 	}
 	ctx, cancel := detach(ctx)
 	defer cancel()
-	stops := filter(c.cancel(ctx, c.orders), func(o account.Open) bool { return o.Side == "sell" && o.MayBeStop() })
+	if c.mayHaveMore() && c.isDust(c.Qty) && slices.ContainsFunc(c.orders, isStop) {
+		c.cancel(ctx, filter(c.orders, func(o account.Open) bool { return !isStop(o) }))
+		c.notef("the stops stay open, because they may protect coins that Warder cannot confirm")
+		c.judge()
+		return
+	}
+	stops := filter(c.cancel(ctx, c.orders), isStop)
+	// A stop can be gone although the broker has not confirmed that. The ledger keeps it from being placed twice.
+	stops = append(stops, filter(c.orders, func(o account.Open) bool { return isStop(o) && c.holding.Owns(&o.ListedOrder) && c.account.CanPutBack(o) })...)
 	if c.holding.HasOrders() || len(stops) > 0 { // they may have been filled meanwhile
 		c.refresh(ctx, maxLookups)
 		c.Qty = c.amount(ctx)
@@ -236,6 +256,9 @@ func (c *coins) close(ctx context.Context) {
 	}
 	if left := c.free(c.Left); c.isDust(left) && !c.isDust(c.Left) && c.holding.InDoubt.IsZero() {
 		c.failf("open orders of the bot sell these coins")
+	}
+	if len(stops) > 0 && c.mayHaveMore() {
+		c.notef("COINS THAT WARDER CANNOT CONFIRM MAY HAVE NO STOP")
 	}
 	isResting := c.sell(ctx)
 	if !c.isDust(c.Left) && !isResting {
@@ -271,7 +294,7 @@ func (c *coins) prepare(ctx context.Context) (err error) {
 func (c *coins) plan() {
 	c.Orders, c.InDoubt = len(c.orders), c.holding.InDoubt
 	for _, o := range c.orders {
-		if o.Side == "sell" && o.MayBeStop() && !c.account.CanPutBack(o) {
+		if isStop(o) && !c.account.CanPutBack(o) {
 			c.notef("if the sale fails, Warder cannot put the order %s back", o.ID)
 		}
 	}

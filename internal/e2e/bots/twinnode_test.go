@@ -61,11 +61,12 @@ import (
 // virtualNode runs the products secrets, trading and alerts on a real cluster, without sockets, so it works in virtual time. It has no
 // listener and no HSM, and takes every connection for the bot's. Further members only vote and store.
 type virtualNode struct {
-	t       *testing.T
-	network *clustertest.Network
-	routes  *http.ServeMux
-	rpcs    *rpc.Server
-	bot     access.Caller
+	t        *testing.T
+	network  *clustertest.Network
+	routes   *http.ServeMux
+	rpcs     *rpc.Server
+	bot      access.Caller
+	policies *policy.Store
 
 	clockError atomic.Int64 // in nanoseconds
 	freeDisk   atomic.Int64 // in bytes
@@ -223,6 +224,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 		}))
 	}
 	identities, policies := registry.New(db, raft.Now, nil), policy.New(db, logger)
+	v.policies = policies
 	tokens, err := token.New(token.Config{DB: db, Identities: identities, Issuer: "https://" + cfg.TrustDomain, Leeway: cfg.ClockSkew, Clock: raft.Now})
 	must(t, err)
 	records, err := audit.Open(audit.Config{
