@@ -227,7 +227,7 @@ func TestConnectionsAndTimersWithoutQuorum(t *testing.T) {
 		message := map[string]any{"op": "order.create", "reqId": "$message_id", "header": map[string]any{"X-BAPI-TIMESTAMP": "$nonce"}, "args": []any{exit}}
 		expectAnswer(t, b.send(overSocket.newRequest(overSocket.random, "WS "+overSocket.tradeSocket().URL, message, order{})), gateway.Answered, "")
 	}
-	if got := engineOfBot.ask(engineOfBot.message(engineOfBot.order, engineOfBot.purchase(100, 0.01))); got.isAdmitted() {
+	if got := engineOfBot.ask(engineOfBot.message(engineOfBot.order, engineOfBot.purchase(100, 0.01))); !strings.Contains(got.body, "lost contact") {
 		t.Errorf("an entry over FIX: got %+v", got)
 	}
 	engineOfBot.cancelOrder(bid)
