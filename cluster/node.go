@@ -178,6 +178,9 @@ func (n *Node) firstFailure() error {
 	return n.failure
 }
 
+// Err returns an error that wraps ErrClosed if the node has failed or stopped. It then stores no further change.
+func (n *Node) Err() error { return n.stopReason() }
+
 // stopReason returns an error that wraps ErrClosed if the node has stopped or is stopping.
 func (n *Node) stopReason() error {
 	n.mu.Lock()

@@ -13,6 +13,9 @@ import (
 
 // Diagnose implements [core.Examiner].
 func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
+	if problem := m.fullDiskProblem(); problem != "" {
+		return m.newDiagnosis(diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, []string{problem}), diagnose.Disk(m.cfg.DataDir)), nil
+	}
 	members, err := m.raft.ProbeMembers(ctx)
 	if err != nil {
 		return nil, err

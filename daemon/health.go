@@ -38,6 +38,9 @@ func (m *member) checkHealth() (problems []string, unready error) {
 	if err := m.audit.Healthy(); err != nil {
 		report("audit log unavailable", err.Error())
 	}
+	if problem := m.fullDiskProblem(); problem != "" {
+		report("disk full", problem)
+	}
 	if m.identity.saved.Load().RecoveringQuorum {
 		problems = append(problems, "the node is removing the other members, because the quorum was lost")
 	}
@@ -71,7 +74,7 @@ func (m *member) warnings() []string {
 	if free, low, err := m.audit.FreeDiskSpace(); err != nil {
 		found = append(found, "cannot determine the free space on the audit log's disk: "+err.Error())
 	} else if low {
-		found = append(found, fmt.Sprintf("the disk of %s has only %d MiB left: free some space, because a node with a full disk refuses every request; busy callers are already throttled, and refused requests of unknown callers are missing from the audit log",
+		found = append(found, fmt.Sprintf("the disk of %s has only %d MiB left: free some space, because a node with a full disk stores nothing; busy callers are already throttled, and refused requests of unknown callers are missing from the audit log",
 			m.cfg.DataDir, free>>20))
 	}
 	return found

@@ -48,6 +48,9 @@ type member struct {
 	// stopping ends before the member closes its storage. Its cause wraps errStopping and the member's error.
 	stopping context.Context //nolint:containedctx // it only signals the stop
 	stop     context.CancelCauseFunc
+	// fullDisk ends when the member leaves the cluster because its disk is full.
+	fullDisk     context.Context //nolint:containedctx // it only signals that
+	noteFullDisk context.CancelCauseFunc
 }
 
 // openMember opens a member's storage and its features. Nothing runs yet. saved is the content of node.json. bootstrap creates a new cluster.
@@ -61,6 +64,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 	}
 	m := &member{storage: &storage{environment: env, identity: identity}, holder: &keyring.Holder{}, metrics: newMetrics(), quorumRecoveryBegun: make(chan struct{}, 1)}
 	m.stopping, m.stop = context.WithCancelCause(context.Background())
+	m.fullDisk, m.noteFullDisk = context.WithCancelCause(context.Background())
 	raft := cluster.Config{
 		Bootstrap: bootstrap, ContinueAlone: saved.RecoveringQuorum, Observer: m.metrics, HandleQuery: m.answerQuery, Describe: m.describe,
 		TLS: cluster.TLS{Admit: m.authorizePeer},
@@ -91,7 +95,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 func (m *member) ownParts(n *feature.Node, loops ...func(context.Context) error) feature.Parts {
 	return feature.Parts{
 		Name:  "node",
-		Loops: append(loops, m.store.Run, m.keepKeyringAndAnchor, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum),
+		Loops: append(loops, m.runStore, m.resumeAfterFullDisk, m.keepKeyringAndAnchor, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum),
 		Jobs: []feature.Job{
 			{Every: time.Hour, Run: func(context.Context) error { return m.store.RunGC() }},
 			{Every: time.Hour, When: n.Leads, Run: m.keeper.DeleteExpiredJoinTokens},
@@ -106,10 +110,10 @@ func (m *member) localHandler() http.Handler { return m.local }
 var errNewAuditLog = errors.New("the audit log does not match the cluster's record of it, so this node started a new log")
 
 // run answers callers and takes part in the cluster, until ctx ends or a service fails. If the member had to move its audit log away, the
-// node reopens the member, which creates a new log. It also reopens the member to recover from a lost quorum.
+// node reopens the member, which creates a new log. It also reopens the member to recover from a lost quorum or a full disk.
 func (m *member) run(ctx context.Context) (next *member, err error) {
 	err = m.runServices(ctx)
-	if !errors.Is(err, errNewAuditLog) && !errors.Is(err, errQuorumRecovery) {
+	if !errors.Is(err, errNewAuditLog) && !errors.Is(err, errQuorumRecovery) && !errors.Is(err, errDiskFreed) {
 		return nil, err
 	}
 	if token, err := m.keeper.Token(); err == nil {
@@ -176,6 +180,7 @@ func (m *member) runServices(ctx context.Context) error {
 	// The cluster layer stops after the services, because they may still propose changes.
 	raftCtx, stopRaft := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopRaft()
+	defer context.AfterFunc(m.fullDisk, stopRaft)()
 	raftEnd := make(chan error, 1)
 	go func() { raftEnd <- m.raft.Run(raftCtx) }()
 	services.Go(func() error {
@@ -183,7 +188,9 @@ func (m *member) runServices(ctx context.Context) error {
 		case <-servicesCtx.Done():
 			return nil
 		case err := <-raftEnd:
-			raftEnd <- err
+			if raftEnd <- err; m.outlasts(err) {
+				return nil
+			}
 			return fmt.Errorf("the cluster layer stopped: %w", err)
 		}
 	})

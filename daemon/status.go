@@ -21,7 +21,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	self := m.shared.Self
 	leader, _ := m.raft.Leader()
 	servers, err := m.raft.Members(ctx)
-	if err != nil {
+	if err != nil && m.fullDiskProblem() == "" {
 		return nil, err
 	}
 	answer := &warderv1.GetStatusResponse{

@@ -41,6 +41,10 @@ func (r *outageReporter) step(ctx context.Context) error {
 
 func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 	name, namespaces := r.node.Self.Node, map[identity.Name]bool{}
+	problem, remedy := "has no quorum", "Start the other nodes, or repair the network."
+	if r.node.Cluster.Err() != nil { // a member outlasts no other failure
+		problem, remedy = "has a full disk", "Free some space. Do not restart the node before that."
+	}
 	for of := range r.trading.Risk.TimesWithoutQuorum() {
 		namespaces[of.Namespace] = true
 	}
@@ -49,8 +53,8 @@ func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 		ended := strings.Count(strings.Join(lines, ""), trading.TimeIsOver) // each end is news
 		events = append(events, notify.Event{Namespaces: []identity.Name{namespace}, Message: channel.Message{
 			ID: notify.EventID(notify.Alert, name, namespace, r.since.Unix(), ended), Event: notify.Alert, Time: now.UTC(),
-			Title:   fmt.Sprintf("Warder: node %s has no quorum", name),
-			Text:    strings.Join(lines[:min(len(lines), maxOutageLines)], "\n") + "\nStart the other nodes, or repair the network.",
+			Title:   fmt.Sprintf("Warder: node %s %s", name, problem),
+			Text:    strings.Join(lines[:min(len(lines), maxOutageLines)], "\n") + "\n" + remedy,
 			Details: map[string]string{"namespace": namespace.String(), "kind": "no-quorum", "node": name},
 		}})
 	}

@@ -108,7 +108,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		},
 		Authenticators: []access.Authenticator{leased.New(certificates, t.Leases)},
 		Loops:          []func(context.Context) error{withWrongClock(t.Risk.Run), withWrongClock(t.deadMan.Run), prices.Run, connections.KeepAlive, t.sockets.Run, t.fixSessions.Run},
-		Jobs:           []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}},
+		Jobs:           []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}, t.keepSpaceAside(n)},
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts())) }),
 			feature.Gauge("warder_websockets", "Open WebSockets of bots.", func() float64 { return float64(len(t.sockets.Users())) }),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"warder/keystore/keyring"
@@ -91,12 +92,13 @@ func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
 }
 
 // Version returns a number that grows with every change of the data. A cache can call Version, then read a value, and keep the value
-// until the number changes. Version fails if the node is sealed, or if the store is closed or has failed.
+// until the number changes. Version fails if the node is sealed, or if the store is closed or has failed. A full disk is
+// no failure here, because it leaves all applied changes readable.
 func (db *DB) Version() (uint64, error) {
 	if _, err := db.keys.Keyring(); err != nil {
 		return 0, err
 	}
-	if err := db.store.checkUsable(); err != nil {
+	if err := db.store.checkUsable(); err != nil && !errors.Is(err, syscall.ENOSPC) {
 		return 0, err
 	}
 	db.store.mu.RLock()

@@ -239,7 +239,10 @@ func (s *Store) RunGC() error {
 	}
 	defer g.release()
 	for {
-		err := g.db.RunValueLogGC(0.5)
+		err := s.checkSpace() // collecting writes the values that are still needed
+		if err == nil {
+			err = g.db.RunValueLogGC(0.5)
+		}
 		if errors.Is(err, badger.ErrNoRewrite) || errors.Is(err, badger.ErrRejected) {
 			return nil
 		}

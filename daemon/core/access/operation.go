@@ -105,6 +105,8 @@ type Target struct {
 	MayKnowError func(Caller) bool
 	// MayExit means that the request cancels orders or may reduce a position. The node never throttles it.
 	MayExit bool
+	// Trades means that the request places an order or changes a setting of trading.
+	Trades bool
 	// BrokerMethod and BrokerPath describe a broker request in the audit log.
 	BrokerMethod, BrokerPath string
 }

@@ -45,17 +45,19 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 	}
 	record := p.newRecord(g)
 	record.Policies = policies
+	inputs, err := verify.Inputs(g.auditAttributes())
+	record.Inputs = inputs
+	hasRecord, refused := p.chargeReserve(g, record, refused)
+	if known && !hasRecord {
+		record = p.newRecord(&Grant{operation: g.operation, request: g.request}) // counted like an unknown caller's refusal
+	}
 	if refused != nil {
 		record.Decision, record.Reason = verify.Deny, p.Reason(refused)
 	}
-	inputs, err := verify.Inputs(g.auditAttributes())
-	if err == nil {
-		record.Inputs = inputs
-		if known {
-			_, err = p.Audit.Append(context.WithoutCancel(ctx), record) // a caller that disconnects must not prevent its record
-		} else {
-			err = p.Audit.CountRefusal(record)
-		}
+	if err == nil && hasRecord {
+		_, err = p.Audit.Append(context.WithoutCancel(ctx), record) // a caller that disconnects must not prevent its record
+	} else if err == nil {
+		err = p.Audit.CountRefusal(record)
 	}
 	if err != nil {
 		p.Logger.Error("cannot write the audit record, so the request is refused", "request", g.request.ID, "error", err)

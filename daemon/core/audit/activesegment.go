@@ -6,8 +6,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
-
 	"warder/internal/durable"
 )
 
@@ -24,7 +22,7 @@ func (l *Log) segmentFor(g *group) (*os.File, *segment, error) {
 	var last *segment
 	if n := len(l.segments); n > 0 {
 		last = l.segments[n-1]
-		if length := last.length.Load(); length == segmentHeader || length+int64(len(g.frames)) <= l.segmentBytes.Load() {
+		if length := last.length.Load(); length == segmentHeader || length+int64(len(g.frames)) <= l.segmentBytes.Load() || l.mustKeepSegment() {
 			return l.active, last, nil
 		}
 	}
@@ -94,16 +92,23 @@ func (l *Log) allocate(file *os.File, need int64) error {
 	if err := l.cfg.probe("allocate segment"); err != nil {
 		return err
 	}
-	for to := max(need, min(l.allocated+allocateAhead, l.segmentBytes.Load())); l.allocated < to; {
+	to := l.allocated + allocateAhead
+	if limit := l.segmentBytes.Load(); need <= limit {
+		to = min(to, limit)
+	} else if !l.HasReserve() {
+		to = need
+	}
+	for to = max(to, need); l.allocated < to; {
 		n, err := file.WriteAt(zeros[:min(int64(len(zeros)), to-l.allocated)], l.allocated)
 		l.allocated += int64(n)
-		if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
+		if isNoSpace(err) {
 			break
 		}
 		if err != nil {
 			return err
 		}
 	}
+	l.refillReserveLocked()
 	return l.sync("sync allocated", file)
 }
 
@@ -119,9 +124,10 @@ func (l *Log) trimPreallocated() error {
 
 // trimTo cuts the active segment to the given length. The caller holds l.files.
 func (l *Log) trimTo(length int64) error {
-	if l.allocated <= length {
+	if l.allocated <= length && l.reserve.segment.file != l.active {
 		return nil
 	}
+	l.reserve.segment = reservedSpace{}
 	if err := l.cfg.probe("trim segment"); err != nil {
 		return err
 	}

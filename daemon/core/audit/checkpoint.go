@@ -46,6 +46,7 @@ func (l *Log) checkFilesAndSign() error {
 		return l.fail(err)
 	}
 	_, _, _ = l.FreeDiskSpace() // for IsDiskAlmostFull; the node's status reports an error
+	l.refillReserve()
 	_, err := l.SignNow()
 	return err
 }
@@ -92,7 +93,10 @@ func (l *Log) signAndStore(c *verify.Checkpoint) error {
 	if err := l.cfg.probe("write checkpoint"); err != nil {
 		return err
 	}
-	return durable.WriteFile(l.checkpointPath(), c.Note, 0o600)
+	if err := durable.WriteFile(l.checkpointPath(), c.Note, 0o600); !isNoSpace(err) || !l.HasReserve() {
+		return err
+	}
+	return nil // the stored checkpoint is still true, and the mark covers the later records
 }
 
 // Checkpoint returns the latest signed checkpoint, which is at most a second old. For an empty log without a checkpoint, it

@@ -121,6 +121,14 @@ func (h *hashFiles) truncate(count int64) error {
 	return last.file.Truncate(max(count-last.base, 0) * tlog.HashSize)
 }
 
+// end returns the last file, and the offset in it of the hash with an index.
+func (h *hashFiles) end(index int64) (*os.File, int64) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	last := h.parts[len(h.parts)-1]
+	return last.file, max(index-last.base, 0) * tlog.HashSize
+}
+
 func (h *hashFiles) sync() (err error) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()

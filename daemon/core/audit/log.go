@@ -27,6 +27,7 @@ type Log struct {
 	segmentBytes atomic.Int64 // the size at which a segment ends; a retention can make it smaller than cfg.SegmentBytes
 	checkedAll   atomic.Bool  // the older segments were checked too
 	almostFull   atomic.Bool
+	reserve      reserve
 
 	mu      sync.Mutex // guards the fields of this block
 	next    uint64     // index of the next record
@@ -314,6 +315,8 @@ func (l *Log) Close() error {
 	l.notifyReaders()
 	l.mu.Unlock()
 	l.running.Wait()
+	l.writing.Lock() // SetReserve may still use the files
+	defer l.writing.Unlock()
 	err := l.failed()
 	if err == nil {
 		err = l.finalizeFiles()

@@ -152,7 +152,7 @@ func (l *Log) limitSegments(rule config.Retention, now time.Time) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	segments := l.listedSegments()
-	if rule.MaxAge == 0 || len(segments) == 0 || l.failed() != nil {
+	if rule.MaxAge == 0 || len(segments) == 0 || l.failed() != nil || l.mustKeepSegment() {
 		return nil
 	}
 	last := segments[len(segments)-1]

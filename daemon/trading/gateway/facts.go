@@ -23,7 +23,7 @@ func resourceOf(h credential.Handle) policy.Resource {
 func addFacts(target *access.Target, call *broker.Call) {
 	target.Context, target.Orders = call.PolicyContext(), describeBatch(call.Orders())
 	if class := call.Class(); class == broker.ClassTrade || class == broker.ClassCancel {
-		target.Parts = call.BatchPolicyContexts()
+		target.Parts, target.Trades = call.BatchPolicyContexts(), class == broker.ClassTrade
 		target.MayExit = class == broker.ClassCancel || call.Effect() == trade.Stops || slices.ContainsFunc(call.Orders(), mayExit)
 	}
 	if orders := call.Orders(); len(orders) == 1 && orders[0].ClientID != "" { // after a crash, it finds the order at the broker

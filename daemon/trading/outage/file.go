@@ -41,7 +41,7 @@ func Save[T any](s *State, name string, list []T) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(s.path(name), text, 0o600)
+	return s.writeJSON(s.path(name), text)
 }
 
 // Load returns the list that Save has stored.

@@ -7,6 +7,7 @@ package outage
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"warder/cluster"
@@ -37,10 +38,13 @@ type Config struct {
 }
 
 // State is one node's view of an outage. It is safe for concurrent use. A nil State is never separated, and allows nothing.
-type State struct{ cfg Config }
+type State struct {
+	cfg    Config
+	spares sync.Mutex // held while a spare file is written
+}
 
 // New returns a node's state.
-func New(cfg Config) *State { return &State{cfg} }
+func New(cfg Config) *State { return &State{cfg: cfg} }
 
 // IsSeparated reports whether the node has lost its quorum, so that a change would not be stored.
 func (s *State) IsSeparated() bool {
@@ -95,5 +99,5 @@ func (s *State) UntilSeparated(ctx context.Context) (context.Context, context.Ca
 func (s *State) LacksLeader(ctx context.Context) bool {
 	ctx, cancel := s.UntilSeparated(ctx)
 	defer cancel()
-	return s.cfg.Cluster.Barrier(ctx) != nil && s.hasLostContact()
+	return s.cfg.Cluster.Barrier(ctx) != nil && s.IsSeparated()
 }

@@ -82,6 +82,17 @@ func (c *Controls) TimesWithoutQuorum() map[credential.Handle]time.Duration {
 	return times
 }
 
+// BotsWithoutQuorum returns how many limits state a time without quorum, and the longest one. isKnown is false while the limits are unreadable.
+func (c *Controls) BotsWithoutQuorum() (count int, longest time.Duration, isKnown bool) {
+	current := c.rules.Load()
+	for _, l := range current.limits {
+		if l.WithoutQuorum != 0 {
+			count, longest = count+1, max(longest, l.WithoutQuorum)
+		}
+	}
+	return count, longest, current.err == nil
+}
+
 // WarnOfUnreached returns a warning for each node that may go on passing exits, because it lacks the changes that this node has. It asks
 // the members, unless the caller names the nodes.
 func (c *Controls) WarnOfUnreached(ctx context.Context, nodes ...string) (warnings []string) {

@@ -42,10 +42,7 @@ func twinEvents() []twinEvent {
 }
 
 // knownFailures are the events in which Warder still fails. Only TestTwinEvents and TestTwinBots run them.
-var knownFailures = []string{
-
-	"disk-full",
-}
+var knownFailures = []string{}
 
 func passingEvents() []twinEvent {
 	return slices.DeleteFunc(twinEvents(), func(e twinEvent) bool { return slices.Contains(knownFailures, e.name) })

@@ -72,6 +72,10 @@ type virtualNode struct {
 	freeDisk   atomic.Int64 // in bytes
 	stopped    atomic.Pointer[error]
 
+	records      atomic.Pointer[audit.Log]
+	inCluster    context.Context // ends when the disk is full
+	leaveCluster context.CancelFunc
+
 	// What remains while the node is stopped.
 	members int
 	dial    dialFunc
@@ -117,6 +121,7 @@ func (v *virtualNode) start() {
 	t, dial := v.t, v.dial
 	v.network, v.routes = clustertest.NewNetwork(), http.NewServeMux()
 	v.freeDisk.Store(diskSize / 2)
+	v.inCluster, v.leaveCluster = context.WithCancel(context.Background())
 	n := v.openCore(v.members)
 	stores, err := secrets.Open(n)
 	must(t, err)
@@ -158,6 +163,18 @@ func (v *virtualNode) run(loop func(context.Context) error) {
 	v.onStop(func() { stop(); running.Wait() })
 }
 
+// outlastsFullDisk does what daemon/fulldisk.go does with a loop's error, apart from the restart.
+func (v *virtualNode) outlastsFullDisk(loop func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		err := loop(ctx)
+		if !errors.Is(err, syscall.ENOSPC) || !v.records.Load().HasReserve() {
+			return err
+		}
+		v.leaveCluster()
+		return nil
+	}
+}
+
 // storeMachine adapts a store to package cluster.
 type storeMachine struct{ *kv.Store }
 
@@ -174,7 +191,12 @@ func (v *virtualNode) startMember(id string, machine cluster.Machine, isFirst bo
 	}
 	member, err := cluster.Open(cfg)
 	must(v.t, err)
-	v.run(member.Run)
+	v.run(v.outlastsFullDisk(func(ctx context.Context) error {
+		ctx, stop := context.WithCancel(ctx)
+		defer stop()
+		defer context.AfterFunc(v.inCluster, stop)()
+		return member.Run(ctx)
+	}))
 	return member
 }
 
@@ -182,7 +204,7 @@ func (v *virtualNode) openStore(id string) *kv.Store {
 	store, err := kv.OpenStore(kv.StoreConfig{Dir: v.dir(id + "-store"), Free: func(string) (uint64, error) { return uint64(v.freeDisk.Load()), nil }})
 	must(v.t, err)
 	v.onStop(func() { _ = store.Close() }) // the disk may be full
-	v.run(store.Run)
+	v.run(v.outlastsFullDisk(store.Run))
 	return store
 }
 
@@ -232,6 +254,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 		Inputs: access.AuditAttributeKinds(), Clock: v.now, Statfs: v.statfs,
 	})
 	must(t, err)
+	v.records.Store(records)
 	v.onStop(func() { must(t, records.Close()) })
 	// The limiter gets the true time, because a real node measures its intervals with the monotonic clock.
 	pipeline := access.New(access.Config{

@@ -83,3 +83,26 @@ func (d *Disk) Fill(t testing.TB) (free func()) {
 		}
 	}
 }
+
+// KeepFull returns a function that takes all free space of the disk, and one that gives back what the first has taken.
+func (d *Disk) KeepFull(t testing.TB) (fill, free func()) {
+	t.Helper()
+	file, err := os.Create(filepath.Join(d.Dir, "growing-filler"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = file.Close() })
+	var end int64
+	fill = func() {
+		for size := int64(64 << 20); size >= 512; size /= 2 {
+			for unix.Fallocate(int(file.Fd()), 0, end, size) == nil {
+				end += size
+			}
+		}
+	}
+	return fill, func() {
+		if end = 0; file.Truncate(0) != nil {
+			t.Fatal("cannot free the disk")
+		}
+	}
+}
