@@ -26,7 +26,7 @@ type Node struct {
 	Settings func() config.Config
 	Self     seal.NodeIdentity
 	Version  string
-	URL      string // where callers reach this node
+	URL      string           // where callers reach this node
 	Clock    func() time.Time // see [cluster.Node.Now]
 	Logger   *slog.Logger
 	// Observe counts a finished request in the metrics. reason is "unspecified" if the request succeeded.
