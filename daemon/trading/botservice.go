@@ -85,6 +85,11 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if limit.WithoutQuorum, err = s.planWithoutQuorum(ctx, request.GetWithoutQuorum()); err != nil {
 		return nil, err
 	}
+	if limit.BoundsSlippage(of.Profile) {
+		if limit.AllowSlippage, err = s.controls.HasSlippage(ctx); err != nil {
+			return nil, err
+		}
+	}
 	limit.Credential, limit.Currency = of.Credential, limit.CurrencyAt(of.Profile)
 	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes}
 	if of.Key != nil {

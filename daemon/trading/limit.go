@@ -185,7 +185,7 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 		Credential: credential.Handle{Namespace: resource.Namespace, Name: resource.Name}, Symbols: message.GetSymbols(), NoMarketOrders: message.GetNoMarketOrders(),
 		Currency: message.GetCurrency(), MarginModes: message.GetMarginModes(), NoBorrowing: message.GetNoBorrowing(),
 		BySymbol: map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]money.Amount{}, DeadMan: message.GetDeadMan().AsDuration(),
-		WithoutQuorum: message.GetWithoutQuorum().AsDuration(), CloseOnLoss: message.GetCloseOnLoss(),
+		WithoutQuorum: message.GetWithoutQuorum().AsDuration(), CloseOnLoss: message.GetCloseOnLoss(), AllowSlippage: message.GetAllowSlippage(),
 		Dedicated: message.GetDedicatedAccount(), SellInDoubt: message.GetSellInDoubt(), NoFeeExcess: message.GetNoFeeExcess(), CountFills: message.GetCountFills(),
 	}
 	for _, kind := range message.GetMarkets() {
@@ -245,7 +245,7 @@ func fromLimit(l risk.Limit) *warderv1.TradingLimit {
 		Currency: l.Currency, MaxPosition: fromAmount(l.MaxPosition), MaxDailyLoss: fromAmount(l.MaxDailyLoss), MaxLeverage: fromAmount(l.MaxLeverage),
 		MarginModes: l.MarginModes, NoBorrowing: l.NoBorrowing,
 		DedicatedAccount: l.Dedicated, SellInDoubt: l.SellInDoubt, NoFeeExcess: l.NoFeeExcess, CountFills: l.CountFills,
-		CloseOnLoss: l.CloseOnLoss,
+		CloseOnLoss: l.CloseOnLoss, AllowSlippage: l.AllowSlippage,
 	}
 	if l.DeadMan != 0 {
 		message.DeadMan = durationpb.New(l.DeadMan)

@@ -79,10 +79,15 @@ func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access
 	all, readErr := controls.AllLimits(ctx)
 	hasLeeway, featureErr := controls.HasLeeway(ctx)
 	hasOutages, outageErr := controls.HasExitsWithoutQuorum(ctx)
+	canSlip, slipErr := controls.HasSlippage(ctx)
 	for i := range all {
 		if l := &all[i]; hasLeeway && l.KnowsEffects { // the others must be stored again first
-			add(policy.LimitRead, l.Credential.Namespace, rules.Settings(l, hasOutages))
+			flags := l.MissingSettings(hasOutages)
+			if to, err := store.Destination(ctx, l.Credential); err == nil && canSlip && l.BoundsSlippage(to.Profile) {
+				flags = append(flags, "--allow-slippage")
+			}
+			add(policy.LimitRead, l.Credential.Namespace, rules.Settings(l, flags))
 		}
 	}
-	return rules.Rules(findings, hidden, cmp.Or(err, readErr, featureErr, outageErr))
+	return rules.Rules(findings, hidden, cmp.Or(err, readErr, featureErr, outageErr, slipErr))
 }

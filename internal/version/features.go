@@ -77,6 +77,10 @@ const ExitsWithoutQuorum = "exits-without-quorum"
 // and would ignore that part of a limit, so the feature is not reversible.
 const Closing = "closing"
 
+// ExitSlippage is the feature for limits that let market exits pass at any price where market orders state one. Earlier releases would
+// drop the setting and refuse such exits, so the feature is not reversible.
+const ExitSlippage = "exit-slippage"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -99,4 +103,5 @@ var features = []Feature{
 	{Name: AccountBalances, Release: "0.3.0"},
 	{Name: ExitsWithoutQuorum, Release: "0.3.0"},
 	{Name: Closing, Release: "0.3.0"},
+	{Name: ExitSlippage, Release: "0.3.0"},
 }

@@ -899,12 +899,14 @@ type TradingLimit struct {
 	SellInDoubt bool `protobuf:"varint,25,opt,name=sell_in_doubt,json=sellInDoubt,proto3" json:"sell_in_doubt,omitempty"`
 	// True if a bot may not sell the coins that fees have taken from its purchases.
 	NoFeeExcess bool `protobuf:"varint,26,opt,name=no_fee_excess,json=noFeeExcess,proto3" json:"no_fee_excess,omitempty"`
-	// True if rejected orders, and the unfilled part of ended spot orders, do not count in the rates of value.
+	// True if rejected orders, and the unfilled part of ended orders, do not count in the rates of value.
 	CountFills bool `protobuf:"varint,27,opt,name=count_fills,json=countFills,proto3" json:"count_fills,omitempty"`
 	// For how long a node without quorum passes reads, cancellations and exits by its last known rules; at most 24 hours. Absent for not at all.
 	WithoutQuorum *durationpb.Duration `protobuf:"bytes,28,opt,name=without_quorum,json=withoutQuorum,proto3" json:"without_quorum,omitempty"`
 	// True if the leader closes the positions when max_daily_loss is reached. To set it, the caller also needs the action trading.close.
-	CloseOnLoss   bool `protobuf:"varint,30,opt,name=close_on_loss,json=closeOnLoss,proto3" json:"close_on_loss,omitempty"`
+	CloseOnLoss bool `protobuf:"varint,30,opt,name=close_on_loss,json=closeOnLoss,proto3" json:"close_on_loss,omitempty"`
+	// True if a market exit passes at any price also where the broker's market orders state a price, as at Hyperliquid.
+	AllowSlippage bool `protobuf:"varint,31,opt,name=allow_slippage,json=allowSlippage,proto3" json:"allow_slippage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1138,6 +1140,13 @@ func (x *TradingLimit) GetWithoutQuorum() *durationpb.Duration {
 func (x *TradingLimit) GetCloseOnLoss() bool {
 	if x != nil {
 		return x.CloseOnLoss
+	}
+	return false
+}
+
+func (x *TradingLimit) GetAllowSlippage() bool {
+	if x != nil {
+		return x.AllowSlippage
 	}
 	return false
 }
@@ -2339,7 +2348,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\tremaining\x18\x02 \x03(\v2\x0f.warder.v1.HaltR\tremaining\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xd0\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xf7\n" +
 	"\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
@@ -2373,7 +2382,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\vcount_fills\x18\x1b \x01(\bR\n" +
 	"countFills\x12@\n" +
 	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\x12\"\n" +
-	"\rclose_on_loss\x18\x1e \x01(\bR\vcloseOnLoss\"\xd2\x01\n" +
+	"\rclose_on_loss\x18\x1e \x01(\bR\vcloseOnLoss\x12%\n" +
+	"\x0eallow_slippage\x18\x1f \x01(\bR\rallowSlippage\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +

@@ -237,7 +237,7 @@ func isSameLimit(stored, planned *warderv1.TradingLimit) bool {
 		rate.Used = ""
 	}
 	stored.SellInDoubt, stored.CountFills = planned.GetSellInDoubt(), planned.GetCountFills() // a limit from release 0.2.0 lacks them
-	stored.WithoutQuorum = planned.GetWithoutQuorum()
+	stored.WithoutQuorum, stored.AllowSlippage = planned.GetWithoutQuorum(), planned.GetAllowSlippage()
 	return proto.Equal(stored, planned)
 }
 

@@ -91,6 +91,7 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 	f.Bool("sell-in-doubt", false, "let a bot sell coins whose state is unknown; it may oversell by one position limit; =false refuses that")
 	f.Bool("no-fee-excess", false, "refuse to sell the coins that fees have taken from a purchase; =false allows it again")
 	f.Bool("count-fills", false, "leave rejected orders and the unfilled part of ended orders out of --value-per-*; =false counts them")
+	f.Bool("allow-slippage", false, "where market orders state a price, let market exits pass at any price; =false holds them to the bounds on prices")
 	f.Bool("close-on-loss", false, "close the positions when --max-daily-loss is reached, as \"warder close\" does; =false only stops entries")
 	return cmd
 }
@@ -144,7 +145,7 @@ func applyLimitFlag(f *pflag.Flag, limit *warderv1.TradingLimit) (err error) {
 	switches := map[string]*bool{
 		"no-market-orders": &limit.NoMarketOrders, "no-borrowing": &limit.NoBorrowing, "dedicated-account": &limit.DedicatedAccount,
 		"sell-in-doubt": &limit.SellInDoubt, "no-fee-excess": &limit.NoFeeExcess, "count-fills": &limit.CountFills,
-		"close-on-loss": &limit.CloseOnLoss,
+		"close-on-loss": &limit.CloseOnLoss, "allow-slippage": &limit.AllowSlippage,
 	}
 	rate, rateErr := input.ParseEnum[warderv1.TradingRateKind](f.Name, f.Name)
 	switch {

@@ -221,7 +221,7 @@ func perOrderLimits(l *warderv1.TradingLimit) (parts [][2]string) {
 	}{
 		{l.GetDedicatedAccount(), "account", "dedicated"}, {l.GetSellInDoubt(), "sell in doubt", "yes"},
 		{l.GetNoFeeExcess(), "fee excess", "no"}, {l.GetCountFills(), "count fills", "yes"},
-		{l.GetCloseOnLoss(), "close on loss", "yes"},
+		{l.GetCloseOnLoss(), "close on loss", "yes"}, {l.GetAllowSlippage(), "allow slippage", "yes"},
 	} {
 		if setting.isSet {
 			add(setting.name, setting.value)

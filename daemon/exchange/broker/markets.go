@@ -67,6 +67,11 @@ func (p *Profile) HasMarket(kind trade.MarketKind) bool {
 	return syntax.HasValue(p.Markets, func(m trade.Market) bool { return m.Kind == kind })
 }
 
+// MarketOrdersHavePrices reports whether the broker's form of a market order states a price, which only bounds its slippage.
+func (p *Profile) MarketOrdersHavePrices() bool {
+	return syntax.HasValue(p.Attributes, func(x *Attributes) bool { return x.PriceIsSlippage.Source != "" })
+}
+
 // TickerAt returns the ticker with this URL, and the environment of its host. It returns nil if there is none.
 func (p *Profile) TickerAt(host, address string) (*trade.Ticker, *wire.Environment) {
 	for _, m := range p.marketsOfHost[host] {

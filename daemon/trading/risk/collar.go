@@ -3,6 +3,7 @@ package risk
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -46,7 +47,9 @@ func (a *admission) checkCollar(ctx context.Context, o *trade.OrderFacts, began 
 		ctx = market.WithNewPrice(ctx)
 		stale, err = check(longExitWait)
 	}
-	if stale == nil {
+	if stale == nil && err != nil && o.PriceIsSlippage && narrowest.BoundsSlippage(a.request.Profile) {
+		return fmt.Errorf("%w; to let market exits pass at any price, run `%s --allow-slippage`", err, narrowest.SetCommand())
+	} else if stale == nil {
 		return err
 	}
 	// A limit price never fills worse than a market order. So where a market exit passes, passing without a price gives nothing away.
@@ -66,29 +69,6 @@ func (a *admission) checkCollar(ctx context.Context, o *trade.OrderFacts, began 
 	}
 	return PassingError{narrowest.exceededError("the last price is %s old, so a price may be at most %s%% worse, and this one is %s%% worse; a market order would pass",
 		stale.Age.Truncate(time.Second), narrowest.widenedCollar(stale.Age), stale.Deviation)}
-}
-
-// actsAsMarketOrder reports whether an order's limit price cannot be held against the market's: it only bounds the slippage of a market order,
-// or it waits behind a trigger that follows the market.
-func actsAsMarketOrder(o trade.OrderFacts) bool {
-	return o.PriceIsSlippage || o.Trigger == "trailing" || o.Trigger == "relative"
-}
-
-// dropUncheckablePrices makes such exits count as market orders, if these pass. A limit price never fills worse than a market order.
-func (a *admission) dropUncheckablePrices(o *order) {
-	if o.Effect != trade.Reduces || !actsAsMarketOrder(o.OrderFacts) && !slices.ContainsFunc(o.Alternatives, actsAsMarketOrder) || !a.admitsMarketExit() {
-		return
-	}
-	drop := func(leg *trade.OrderFacts) {
-		if actsAsMarketOrder(*leg) {
-			leg.Price, leg.AtMarket = money.Amount{}, true
-		}
-	}
-	drop(&o.OrderFacts)
-	o.Alternatives = slices.Clone(o.Alternatives)
-	for i := range o.Alternatives {
-		drop(&o.Alternatives[i])
-	}
 }
 
 // admitsMarketExit reports whether the limits and the policies would admit the request's exits without their limit prices.

@@ -75,6 +75,8 @@ type Limit struct {
 
 	// CloseOnLoss makes the leader close the positions when MaxDailyLoss is reached. It needs the feature [version.Closing].
 	CloseOnLoss bool `json:"close_on_loss,omitempty"`
+	// AllowSlippage frees market exits from the bounds on prices where market orders state a price. It needs the feature [version.ExitSlippage].
+	AllowSlippage bool `json:"allow_slippage,omitempty"`
 
 	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits
 	// SameOrderPerMinute.

@@ -43,6 +43,9 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 		if canClose, err := upgrade.Enabled(tx, version.Closing); err != nil || !canClose && l.CloseOnLoss {
 			return cmp.Or(err, ErrNoClosing)
 		}
+		if canSlip, err := upgrade.Enabled(tx, version.ExitSlippage); err != nil || !canSlip && l.AllowSlippage {
+			return cmp.Or(err, ErrNoSlippage)
+		}
 		l.KnowsEffects = isEnabled
 		if expected != nil {
 			tx.ExpectRevision(key, *expected)

@@ -8,16 +8,16 @@ import (
 	"warder/daemon/trading/risk"
 )
 
-// withoutSetting says what a limit does without each flag of [risk.Limit.MissingSettings].
+// withoutSetting says what a limit does without each setting of "warder bot add".
 var withoutSetting = map[string]string{
 	"--without-quorum 1h": "refuses exits while the cluster has no quorum",
 	"--sell-in-doubt":     "refuses spot exits while the state of an order is unknown",
 	"--count-fills":       "counts unfilled orders as turnover",
+	"--allow-slippage":    "refuses market exits whose slippage could exceed its bounds on prices",
 }
 
 // Settings offers a limit the settings of "warder bot add" that it lacks. They give a stolen bot something, so the operator must accept them.
-func Settings(l *risk.Limit, hasOutages bool) diagnose.Findings {
-	flags := l.MissingSettings(hasOutages)
+func Settings(l *risk.Limit, flags []string) diagnose.Findings {
 	if len(flags) == 0 {
 		return nil
 	}

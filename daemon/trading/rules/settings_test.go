@@ -23,7 +23,7 @@ func TestLimitIsOfferedTheSettingsThatItLacks(t *testing.T) {
 		{risk.Limit{Rates: turnover, SellInDoubt: true, CountFills: true, WithoutQuorum: time.Minute}, true, ""},
 		{risk.Limit{Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Int(5)}}, true, ""},
 	} {
-		found := rules.Settings(&c.limit, c.hasOutages)
+		found := rules.Settings(&c.limit, c.limit.MissingSettings(c.hasOutages))
 		if (len(found) == 0) != (c.want == "") || len(found) > 0 && !strings.Contains(found[0].GetRemedy(), c.want) {
 			t.Errorf("%+v: got %v, want %q", c.limit, found, c.want)
 		}

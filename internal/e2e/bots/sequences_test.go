@@ -2,8 +2,10 @@ package bots_test
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -163,6 +165,27 @@ func TestMarketExitAtHyperliquidMaySlipBeyondTheCollar(t *testing.T) {
 		o := w.sale(0.9)
 		o.price = o.market * 0.9
 		w.mustRefuse("an order that could rest", w.Exit, o)
+		w.mustPlace(exiting, w.MarketExit, o)
+	})
+}
+
+// In release 0.2.0, the collar bounded every exit at Hyperliquid.
+func TestStoredCollarAtHyperliquidBoundsMarketExits(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, at("hyperliquid"), func(t *testing.T, w *twin) {
+		limits := warderv1connect.NewRiskServiceClient(w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller), "https://node.invalid")
+		stored, err := limits.GetLimit(t.Context(), &warderv1.GetLimitRequest{Namespace: namespace, Name: "bot"})
+		must(t, err)
+		stored.GetLimit().AllowSlippage = false
+		_, err = limits.SetLimit(t.Context(), &warderv1.SetLimitRequest{Limit: stored.GetLimit()})
+		must(t, err)
+
+		o := w.sale(0.9)
+		o.price = o.market * 0.9
+		if reply := w.send(w.MarketExit, o); reply.outcome != gateway.Refused || !strings.Contains(fmt.Sprint(reply), "--allow-slippage") {
+			t.Errorf("got %+v, want a refusal that names the flag", reply)
+		}
+		o.price = o.market * 0.97
 		w.mustPlace(exiting, w.MarketExit, o)
 	})
 }
