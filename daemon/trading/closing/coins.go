@@ -248,7 +248,9 @@ func (c *coins) close(ctx context.Context) {
 	}
 	stops := filter(c.cancel(ctx, c.orders), isStop)
 	// A stop can be gone although the broker has not confirmed that. The ledger keeps it from being placed twice.
-	stops = append(stops, filter(c.orders, func(o account.Open) bool { return isStop(o) && c.holding.Owns(&o.ListedOrder) && c.account.CanPutBack(o) })...)
+	stops = append(stops, filter(c.orders, func(o account.Open) bool {
+		return isStop(o) && c.holding.Owns(&o.ListedOrder) && c.account.CanPutBack(o)
+	})...)
 	if c.holding.HasOrders() || len(stops) > 0 { // they may have been filled meanwhile
 		c.refresh(ctx, maxLookups)
 		c.Qty = c.amount(ctx)

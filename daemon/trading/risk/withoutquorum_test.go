@@ -12,6 +12,7 @@ import (
 
 	"warder/cluster"
 	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -277,6 +278,10 @@ func TestDamagedFileOfAnOutageRefusesOrders(t *testing.T) {
 		m.restart()
 		if _, err := m.Reserve(t.Context(), request(spot("sell", 60))); err == nil {
 			t.Errorf("with a damaged %s, a sale passes without quorum", name)
+		}
+		_, err := m.Ledger().Holdings(t.Context(), binance, func(identity.Principal, string) bool { return true })
+		if err == nil && name == "unmerged-sales.json" {
+			t.Error("closing would cancel the stops, although it can store no sale")
 		}
 		m.silent = 0
 		if _, err := m.Reserve(t.Context(), request(spot("buy", 1))); err == nil || !strings.Contains(err.Error(), name) {

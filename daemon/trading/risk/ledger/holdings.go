@@ -53,7 +53,9 @@ func (l *Ledger) Holdings(ctx context.Context, of credential.Handle, selects fun
 		return nil, err
 	}
 	isAlone, r := l.cfg.Outage.IsSeparated(), b.current()
-	if isAlone {
+	if isAlone && l.local.err != nil {
+		return nil, l.local.err
+	} else if isAlone {
 		r = b.recordWithLocalSales()
 	} else if b.hasNews(l.cfg.Clock()) || len(b.localSales()) > 0 {
 		if err := b.update(ctx, func(*kv.Tx, *record) error { return nil }); err != nil {
