@@ -31,6 +31,9 @@ func (n *Node) Now() time.Time {
 	return time.Unix(0, int64(c.stored+running))
 }
 
+// HasConfirmedTime reports whether a majority has agreed on a time since the node's start. Until then, [Node.Now] can be wrong by any amount.
+func (n *Node) HasConfirmedTime() bool { return n.clock.agreed.Load() != 0 || n.CheckClock() == nil }
+
 // majorityAgreesWith reports whether the clocks of most voters are close to a clock. Both arguments are offsets, see clockReading.
 func (c *clockMonitor) majorityAgreesWith(offset, own time.Duration) bool {
 	voters, agreeing := 0, 0
@@ -101,8 +104,8 @@ func (n *Node) storeTimes(ctx context.Context) {
 
 type usesNowKey struct{}
 
-// UsingNow returns a context with which [Node.Propose] also works while this node's clock is wrong. The caller must take every time in its
-// entries from [Node.Now].
+// UsingNow returns a context with which [Node.Propose] also works while this node's clock is wrong, if [Node.HasConfirmedTime]. The caller
+// must take every time in its entries from [Node.Now].
 func UsingNow(ctx context.Context) context.Context {
 	return context.WithValue(ctx, usesNowKey{}, true)
 }

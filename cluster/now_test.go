@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -53,6 +54,21 @@ func TestTimeAfterAStartWithoutMajority(t *testing.T) {
 		for range 2 { // only the hour in which the node was stopped is lost
 			restart(0, -24*time.Hour)
 			checkNow(t, c, "with a clock that is behind", -time.Hour)
+		}
+	})
+}
+
+// A clock that is a day ahead would begin a new day for a loss limit, and delete what has not expired.
+func TestNodeThatHasNeverHadAConfirmedTimeProposesNothing(t *testing.T) {
+	runWithClocks(t, 3, func(t *testing.T, c *clustertest.Cluster, s *skewedClocks) {
+		c.Stop("n3")
+		c.Stop("n1")
+		s.set("n1", 24*time.Hour)
+		c.Start("n1")
+		time.Sleep(10 * time.Second)
+		checkNow(t, c, "with one other member", 24*time.Hour)
+		if _, err := c.Node("n1").Propose(cluster.UsingNow(contextFor(t, 20*time.Second)), []byte("put a 1")); !errors.Is(err, cluster.ErrClock) {
+			t.Errorf("got %v, want ErrClock", err)
 		}
 	})
 }

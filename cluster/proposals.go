@@ -206,7 +206,7 @@ func (n *Node) Propose(ctx context.Context, entry []byte) ([]byte, error) {
 	}
 	var proposed proposalOutcome // has a result only if it has no error
 	err := n.retryUntilLeader(ctx, func() error {
-		if err := n.CheckClock(); err != nil && ctx.Value(usesNowKey{}) == nil { // a node with a wrong clock could delete data that has not expired
+		if err := n.CheckClock(); err != nil && (ctx.Value(usesNowKey{}) == nil || !n.HasConfirmedTime()) { // a node with a wrong clock could delete data that has not expired
 			return err
 		}
 		proposed = n.proposeOnce(ctx, entry)

@@ -24,7 +24,7 @@ const defaultWithoutQuorum = time.Hour
 func newOutage(n *feature.Node) *outage.State {
 	return outage.New(outage.Config{
 		Cluster: n.Cluster, Node: n.Self.Node, Applied: n.DB.Store().Applied, IsRoot: rpc.IsLocalCall, Dir: n.Config.DataDir, Clock: n.Clock,
-		CannotWrite: func() bool { return n.Cluster.Err() != nil },
+		CannotWrite: func() bool { return n.Cluster.Err() != nil || !n.Cluster.HasConfirmedTime() },
 		Patience:    min(n.Config.Staleness, max(time.Second, 5*n.Config.Cluster.RoundTrip)), // a follower's contact takes two round trips
 	})
 }

@@ -2,10 +2,13 @@ package gateway
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"testing"
+	"time"
 
 	"warder/daemon/core/access"
+	"warder/daemon/exchange/wire"
 )
 
 func TestNodeWithAWrongClockLetsABotGetOut(t *testing.T) {
@@ -28,5 +31,20 @@ func TestNodeWithAWrongClockLetsABotGetOut(t *testing.T) {
 		if got := n.send(answering(http.StatusOK, "{}"), request); !errors.Is(got.Err, access.ErrClock) {
 			t.Errorf("%s is %s: %s", name, got.Outcome, got.Message)
 		}
+	}
+}
+
+func TestNodeWithAWrongClockRefusesSettingsThatAddRisk(t *testing.T) {
+	n := newTestNode(t, "binance")
+	n.access.Node.ClockError = errors.New("three hours ahead")
+	send := func(path, params string) Result {
+		url := fmt.Sprintf("https://fapi.binance.com%s?%s&timestamp=%d", path, params, time.Now().UnixMilli())
+		return n.send(answering(http.StatusOK, "{}"), n.signed(wire.Request{Method: http.MethodPost, URL: url}))
+	}
+	if got := send("/fapi/v1/leverage", "symbol=BTCUSDT&leverage=2"); got.Status != http.StatusOK {
+		t.Errorf("the leverage is %s: %s", got.Outcome, got.Message)
+	}
+	if got := send("/fapi/v1/positionMargin", "symbol=BTCUSDT&amount=100&type=2"); !errors.Is(got.Err, access.ErrClock) {
+		t.Errorf("the removal of margin is %s: %s", got.Outcome, got.Message)
 	}
 }

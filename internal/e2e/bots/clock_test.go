@@ -29,3 +29,20 @@ func TestBotTradesThroughANodeWhoseClockIsBehind(t *testing.T) {
 		}
 	})
 }
+
+// The node has a quorum, but no two clocks agree.
+func TestBotSellsAtANodeWithoutAConfirmedTime(t *testing.T) {
+	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
+		c := enterWithStop(t, w, 3, false)
+		w.node.stop()
+		w.node.clockError.Store(int64(25 * time.Hour))
+		w.node.members = 2
+		w.node.start()
+		if w.trade(exitAtMarket); w.amount > 0 {
+			t.Errorf("the bot could not get out: %q", w.failures)
+		}
+		if left := w.account.Holding(w.instrument) - ownersCoins; left > c.stop.Qty/100 {
+			t.Errorf("%g coins are left", left)
+		}
+	})
+}
