@@ -24,16 +24,18 @@ func addFacts(target *access.Target, call *broker.Call) {
 	target.Context, target.Orders = call.PolicyContext(), describeBatch(call.Orders())
 	if class := call.Class(); class == broker.ClassTrade || class == broker.ClassCancel {
 		target.Parts, target.Trades = call.BatchPolicyContexts(), class == broker.ClassTrade
-		target.MayExit = class == broker.ClassCancel || call.Effect() == trade.Stops || slices.ContainsFunc(call.Orders(), mayExit)
+		target.MayExit = class == broker.ClassCancel || call.Effect() == trade.Stops ||
+			slices.ContainsFunc(call.Orders(), func(o trade.OrderFacts) bool { return mayExit(&o, call.HasExitFlag()) })
 	}
 	if orders := call.Orders(); len(orders) == 1 && orders[0].ClientID != "" { // after a crash, it finds the order at the broker
 		target.Notes = map[string]string{verify.NoteClientID: orders[0].ClientID}
 	}
 }
 
-// mayExit reports whether the trading limits could accept an order as an exit.
-func mayExit(o trade.OrderFacts) bool {
-	return o.Effect == trade.Reduces || o.ReducesInMode != "" || o.Side == "sell"
+// mayExit reports whether the trading limits could accept an order as an exit, perhaps after adding the broker's flag for exits.
+func mayExit(o *trade.OrderFacts, hasExitFlag bool) bool {
+	return o.Effect == trade.Reduces || o.ReducesInMode != "" || o.Side == "sell" || o.AmendedID != "" ||
+		hasExitFlag && (o.Kind == trade.Futures || o.Amends)
 }
 
 // describeBatch returns a text such as "buy 0.001 BTCUSDT at 50000" for each order, or nil for a single order.

@@ -2,12 +2,16 @@ package gateway
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
+	"strings"
 	"testing"
+	"time"
 
 	protocol "warder/api/gateway"
 	"warder/daemon/core/access"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/wire"
 )
 
 func TestFullDiskLeavesExitsOpen(t *testing.T) {
@@ -24,6 +28,8 @@ func TestFullDiskLeavesExitsOpen(t *testing.T) {
 		{"GET", "/api/v3/order", "symbol=BTCUSDT&orderId=1", true},
 		{"POST", "/api/v3/order", order + "BUY", true},
 		{"POST", "/api/v3/order", order + "SELL", false},
+		{"POST", "/fapi/v1/order", order + "BUY", false}, // it may close a short position
+		{"PUT", "/fapi/v1/order", "symbol=BTCUSDT&orderId=1&quantity=0.001&price=50000", false},
 		{"DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=1", false},
 	} {
 		tries, throttled := 20, 0
@@ -31,7 +37,12 @@ func TestFullDiskLeavesExitsOpen(t *testing.T) {
 			tries = 300
 		}
 		for range tries {
-			if got := n.send(exchange, n.binance(c.method, c.path, c.params)); errors.Is(got.Err, access.ErrThrottled) && got.Outcome == protocol.Unsent {
+			host := "api"
+			if strings.HasPrefix(c.path, "/fapi") {
+				host = "fapi"
+			}
+			url := fmt.Sprintf("https://%s.binance.com%s?%s&timestamp=%d", host, c.path, c.params, time.Now().UnixMilli())
+			if got := n.send(exchange, n.signed(wire.Request{Method: c.method, URL: url})); errors.Is(got.Err, access.ErrThrottled) && got.Outcome == protocol.Unsent {
 				throttled++
 			} else if got.Outcome != protocol.Answered {
 				t.Fatalf("%s %s: %+v", c.method, c.params, got)
