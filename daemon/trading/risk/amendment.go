@@ -30,7 +30,7 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 			o.notOwn = exit.notOwn
 			return err
 		}
-	case a.isCovered(&exit):
+	case a.isCovered(&exit) && a.cannotBorrow(&target, o.AmendedID):
 		exit.isProvedSale = true
 	case !a.request.Profile.Account.FollowsSpot(): // the sale has taken its coins from the bot's credit already
 		if target.Effect != trade.Reduces || target.Qty.Less(exit.Qty) {
@@ -50,6 +50,12 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 	}
 	*o = exit
 	return nil
+}
+
+// cannotBorrow reports whether a spot sale certainly does not borrow. Some lists of orders do not say that.
+func (a *admission) cannotBorrow(sale *trade.OrderFacts, id string) bool {
+	return sale.Effect == trade.Reduces || a.ledger.IsOwnSale(a.request.Credential, sale.Symbol, id) ||
+		slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoBorrowing })
 }
 
 func isStopLimit(o *trade.OrderFacts) bool { return o.Trigger != "" && !o.Price.IsZero() }

@@ -81,3 +81,40 @@ func TestSaleOnCreditCanBeAmendedButNotEnlarged(t *testing.T) {
 		t.Errorf("a larger sale got %v", err)
 	}
 }
+
+// Gate's list of orders does not say whether a sale borrows.
+func TestDedicatedAccountEnlargesOnlySalesThatCannotBorrow(t *testing.T) {
+	e, one := openWithLeeway(t, risk.Limit{Dedicated: true})
+	two := e.node()
+	sale := e.rest(one, spot("sell", 1))
+	e.refuse(one, amendment(sale, 500), "")
+	e.status(one)
+	e.status(two)
+	e.refuse(two, amendment(sale, 500), "")
+
+	unknown := e.place(spot("sell", 1))
+	e.refuse(one, amendment(unknown, 500), ownCoins)
+	e.limit(one, risk.Limit{Dedicated: true, NoBorrowing: true, MaxPosition: money.Int(1000)})
+	e.refuse(one, amendment(unknown, 500), "")
+}
+
+// At Hyperliquid, an amendment states the whole order, so the flag for exits would turn a bid into another kind of order.
+func TestAmendmentGetsTheExitFlagOnlyIfItFitsThePosition(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	e.fill(e.place(futures("buy", 10)))
+	if _, err := n.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
+		t.Fatal(err)
+	}
+	for side, passes := range map[string]bool{"sell": true, "buy": false} {
+		change := with(futures(side, 10), func(o *trade.OrderFacts) { o.Amends = true })
+		r := request(change)
+		r.Profile = profile("binance")
+		flagged := r
+		flagged.Orders = []trade.OrderFacts{reducing(change)}
+		r.WithExitFlag = func() (risk.Request, bool) { return flagged, true }
+		if _, err := n.Reserve(t.Context(), r); (err == nil) != passes {
+			t.Errorf("%s: got %v", side, err)
+		}
+	}
+}

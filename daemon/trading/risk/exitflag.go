@@ -63,12 +63,12 @@ func (c *Controls) refreshPositions(ctx context.Context, r *Request, name string
 	return len(r.Profile.Account.Positions) > 0 && c.ledger.RefreshPositions(ctx, r.Credential, name)
 }
 
-// fitsPositions reports whether the unmarked new futures orders are together no larger than the positions that they would reduce.
+// fitsPositions reports whether the unmarked futures orders with a side are together no larger than the positions that they would reduce.
 // refresh reports whether the node knows a symbol's present position.
 func (c *Controls) fitsPositions(r *Request, refresh func(name string) bool) bool {
 	closed := map[ledger.Slot]money.Amount{}
 	for _, o := range r.Orders {
-		if o.Kind == trade.Spot || o.Amends || !isUnmarked(o) {
+		if o.Kind == trade.Spot || o.Amends && o.Side == "" || !isUnmarked(o) {
 			continue
 		}
 		at := ledger.Slot{Symbol: o.Symbol, Side: trade.OppositeSide(o.Side)}
