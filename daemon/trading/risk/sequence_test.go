@@ -180,6 +180,22 @@ func TestTurnoverCountsFillsOfFutures(t *testing.T) {
 	e.refuse(n, bid(61), "of which 400 is used")
 }
 
+// Some exchanges give a rejected order an ID too.
+func TestRejectedOrderReturnsItsTurnoverOnce(t *testing.T) {
+	e, _ := openExchange(t)
+	e.upgrade()
+	n := e.node()
+	e.limit(n, risk.Limit{CountFills: true, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}})
+	bid := with(futures("buy", 50), func(o *trade.OrderFacts) { o.AtMarket, o.Price = false, money.Int(100) })
+	e.trade(n, futures("buy", 50))
+	reserved, rejected := e.reserve(n, bot("one"), bid, ""), e.place(bid)
+	rejected.Ended = true
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: rejected.ID, Rejected: true}})
+	e.trade(n, futures("buy", 50))
+	e.wait(time.Minute)
+	e.refuse(n, futures("buy", 1), usedTurnover)
+}
+
 func TestDedicatedAccountAdmitsSalesThatWarderCannotFollow(t *testing.T) {
 	pair := with(spot("sell", 10), func(o *trade.OrderFacts) { o.List, o.Alternatives = "", []trade.OrderFacts{spot("sell", 10)} })
 	forMoney := with(spot("sell", 0), func(o *trade.OrderFacts) { o.QuoteQty = money.Int(100) })

@@ -65,7 +65,7 @@ func (a *admission) followResting(now time.Time, s Settlement) {
 			r.orders = append(r.orders, o)
 		}
 	}
-	if len(r.orders) == 0 {
+	if len(r.orders) == 0 || s.Rejected && !r.isBatch { // the turnover of a rejected order has returned already
 		return
 	}
 	r.refund = refund(a.spent)
