@@ -121,7 +121,7 @@ func (b *book) readBalances(ctx context.Context, reader Account, profile *broker
 			read.add(profile, name)
 		}
 	}
-	hasShares := false
+	hasShares := slices.ContainsFunc(ofLimits, profile.IsShare) // a split of the owner's shares must not pass for new after a bot's purchase
 	for _, c := range r.Coins {
 		if c.Qty.Sign() > 0 {
 			hasShares = hasShares || profile.IsShare(c.Symbol)
@@ -191,8 +191,9 @@ type holding struct {
 	now   *balance
 	last  *balance // nil at the first comparison
 	coins []*coins // those of no bot come first
-	// maySell is how many coins may have left through orders whose state this reading has not confirmed.
-	maySell                   money.Amount
+	// maySell is how many coins may have left through orders whose state this reading has not confirmed. mayBuy is how many the open
+	// and the unconfirmed purchases can have added.
+	maySell, mayBuy           money.Amount
 	hasOrders, hasUnconfirmed bool
 }
 
@@ -205,6 +206,7 @@ func (r *record) holdingOf(asset string, now, last *balance, s *snapshot) *holdi
 		if s.Began.Sub(c.Traded) > longestBalanceLag {
 			c.Bought, c.Sold, c.Traded = zero, zero, time.Time{}
 		}
+		h.mayBuy = h.mayBuy.Add(scale(c.Unconfirmed, priceDrift, s.coinPrice[c.Symbol]))
 		if h.coins = append(h.coins, c); c.isCommon() {
 			h.coins[0], h.coins[len(h.coins)-1] = c, h.coins[0]
 		}
@@ -214,10 +216,15 @@ func (r *record) holdingOf(asset string, now, last *balance, s *snapshot) *holdi
 			continue
 		}
 		h.hasOrders, h.hasUnconfirmed = true, h.hasUnconfirmed || o.ID == "" || o.Seen.Before(s.Began)
-		if o.Side == sell && o.Qty.IsZero() {
+		switch {
+		case o.Side == sell && o.Qty.IsZero():
 			h.maySell = h.maySell.Add(h.sum(qtyOf))
-		} else if o.Side == sell {
+		case o.Side == sell:
 			h.maySell = h.maySell.Add(rest(o.Qty, o.Filled))
+		case o.Qty.IsZero():
+			h.mayBuy = h.mayBuy.Add(scale(o.exposure(), priceDrift, s.coinPrice[o.Symbol]))
+		default:
+			h.mayBuy = h.mayBuy.Add(rest(o.Qty, o.Filled))
 		}
 	}
 	if !h.hasUnconfirmed { // the balances were read before the orders, so they show no later fill
@@ -240,11 +247,19 @@ func qtyOf(c *coins) money.Amount    { return c.Qty }
 func boughtOf(c *coins) money.Amount { return c.Bought }
 func soldOf(c *coins) money.Amount   { return c.Sold }
 
-// applySplits converts the bots' coins after a split. A balance and a price that jump by inverse factors count as a split too.
+// isExplained reports whether the bots' orders can explain the change since the last balance. Each of the two balances can lack a fill.
+func (h *holding) isExplained() bool {
+	least := h.last.Qty.Sub(h.sum(soldOf)).Sub(h.maySell)
+	most := money.Max(h.last.Qty.Add(h.sum(boughtOf)), h.last.Others.Add(h.sum(qtyOf))).Add(h.mayBuy)
+	return !h.now.Qty.Less(least) && !most.Less(h.now.Qty)
+}
+
+// applySplits converts the bots' coins after a split. A balance and a price that jump by inverse factors count as a split too, from 3 for 2
+// on. A smaller jump is more likely an owner who buys in a crash, and a conversion would give those coins to the bots.
 func (h *holding) applySplits(last balances) {
 	for _, split := range h.s.balances.splits {
 		isKnown := slices.Contains(last.Splits, split.ID) || h.last == nil || h.last.Qty == split.New || h.last.Qty.Add(h.sum(boughtOf)).IsZero()
-		if split.Asset != h.asset || !isKnown && h.now.Qty == split.Old { // the balance does not show it yet
+		if split.Asset != h.asset || !isKnown && (h.now.Qty == split.Old || h.now.Qty != split.New && h.isExplained()) { // the balance does not show it yet
 			continue
 		}
 		if h.Balances.Splits = appendNew(h.Balances.Splits, split.ID); !isKnown {
@@ -254,12 +269,13 @@ func (h *holding) applySplits(last balances) {
 		}
 	}
 	at := slices.IndexFunc(h.coins, func(c *coins) bool { return c.OldPrice.IsZero() && c.hasJumped(h.s.coinPrice[c.Symbol]) })
-	if at < 0 || h.last == nil {
+	if at < 0 || h.last == nil || h.isExplained() {
 		return
 	}
 	c, expected := h.coins[at], h.last.Qty.Add(h.sum(boughtOf)).Sub(h.sum(soldOf))
 	before, after := scale(c.Value, expected, c.Qty), valueAt(h.s.coinPrice[c.Symbol], h.now.Qty)
-	if expected.Sign() > 0 && after.Sub(before).Abs().Mul(money.Int(10)).Less(before) {
+	isSmall := money.Max(expected, h.now.Qty).Mul(money.Int(2)).Less(money.Min(expected, h.now.Qty).Mul(money.Int(3)))
+	if expected.Sign() > 0 && !isSmall && after.Sub(before).Abs().Mul(money.Int(10)).Less(before) {
 		h.convert(expected, h.now.Qty)
 		h.report("the balance of %s has changed from %s to %s, and its price by the inverse factor, as in a split; the bots keep their share", h.asset, expected, h.now.Qty)
 	}

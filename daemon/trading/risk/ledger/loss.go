@@ -81,7 +81,8 @@ type equityReading struct {
 	// flowsRead is the time and the equity at which inflow was read.
 	flowsRead valuation
 	// inflowSinceNext is the part of inflow after day.Next. It is set if the count can move on to that valuation.
-	inflowSinceNext *money.Amount
+	inflowSinceNext   *money.Amount
+	unpricedSinceNext map[string]money.Amount // the same part of unpriced
 }
 
 // startStep is how old a valuation must be to become the start. The broker's ledger then has all entries before it.
@@ -164,6 +165,9 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 		if start == count.Start {
 			e.unpriced = unpriced
 		}
+		if start == count.Next {
+			e.unpricedSinceNext = unpriced
+		}
 		return b.readInflow(ctx, reader, profile, filter, start.At, count.Unpriced, unpriced)
 	}
 	if count.Next.At.IsZero() || e.at.Sub(count.Next.At) < startStep {
@@ -220,14 +224,16 @@ func (r *record) countLoss(needs *Needs, e *equityReading) {
 	default:
 		d.Inflow, d.FlowsRead = e.inflow, e.flowsRead
 	}
+	unpriced := e.unpriced
 	if recent := e.inflowSinceNext; recent != nil && isContinued {
 		d.Carried = d.Carried.Add(d.Inflow.Sub(*recent)).Add(d.Start.Worth.Sub(d.Next.Worth))
-		d.Start, d.Inflow, d.Next = d.Next, *recent, valuation{}
+		d.Start, d.Inflow, d.Next, unpriced = d.Next, *recent, valuation{}, e.unpricedSinceNext
 	}
 	d.Next = cmp.Or(d.Next, now)
 	lastLoss := d.Loss
 	d.Last, d.Loss = now, d.Carried.Add(d.Inflow).Add(d.Start.Worth.Sub(now.Worth))
 	r.discountDeposits(&d, e, lastLoss)
+	d.Unpriced = unpriced
 	r.Day = d
 }
 

@@ -58,5 +58,4 @@ func (r *record) discountDeposits(next *day, e *equityReading, lastLoss money.Am
 		next.Carried, next.Loss = next.Carried.Add(gain), next.Loss.Add(gain)
 		r.notify(e.at, "a deposit or reward in %s has no price; what the equity has gained as it came in does not count against the day's loss", asset)
 	}
-	next.Unpriced = e.unpriced
 }
