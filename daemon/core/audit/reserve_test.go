@@ -1,8 +1,11 @@
 package audit_test
 
 import (
+	"context"
 	"os"
 	"path/filepath"
+	"runtime"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -89,4 +92,33 @@ func TestReserveOutlastsAFullDisk(t *testing.T) {
 			t.Errorf("the log has %d of %d records", l.Size(), written)
 		}
 	})
+}
+
+func TestRecordIsWrittenThatArrivesWhileSpaceIsSetAside(t *testing.T) {
+	var during atomic.Pointer[func()]
+	cfg := testConfig(keystoretest.TempDir(t))
+	cfg.SetFree(func() uint64 {
+		if run := during.Load(); run != nil {
+			(*run)()
+		}
+		return 1 << 30
+	})
+	l := open(t, cfg)
+	defer l.Close()
+	fill(t, l, 1)
+
+	var appends sync.WaitGroup
+	during.Store(new(func() {
+		appends.Go(func() {
+			if _, err := l.Append(context.WithoutCancel(t.Context()), testRecord(1)); err != nil {
+				t.Error(err)
+			}
+		})
+		for range 1000 { // lets the record arrive
+			runtime.Gosched()
+		}
+	}))
+	l.SetReserve(1, time.Hour)
+	during.Store(nil)
+	appends.Wait()
 }

@@ -32,10 +32,11 @@ func signal(c chan<- struct{}) {
 	}
 }
 
-// writeNow writes the waiting group on the caller's goroutine, which is faster than waking writeLoop. If another goroutine is
-// writing, that one checks for waiting records when it has finished.
+// writeNow writes the waiting group on the caller's goroutine, which is faster than waking writeLoop. If another goroutine
+// uses the files, it leaves the group to writeLoop.
 func (l *Log) writeNow() {
 	if !l.writing.TryLock() {
+		signal(l.wake)
 		return
 	}
 	l.writeWaitingGroup()
