@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon"
 	"warder/daemon/core/config"
+	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
 
@@ -25,7 +26,7 @@ type reviewedNode struct {
 // startReviewedNode starts a node in the past, because a new leader judges no order of its first minutes.
 func startReviewedNode(t *testing.T) *reviewedNode {
 	n := &reviewedNode{fixture: newFixture(t)}
-	n.offset.Store(int64(-12 * time.Minute))
+	n.offset.Store(int64(-21 * time.Minute))
 	n.prepare = func(cfg *config.Config, program *daemon.Program) {
 		n.metrics, program.Clock = cfg.Metrics.Listen, func() time.Time { return time.Now().Add(time.Duration(n.offset.Load())) }
 	}
@@ -70,7 +71,7 @@ func TestAReviewFindsATakeover(t *testing.T) {
 	u.run("alert respond foreign-transfer halt")
 	u.refuse("alert respond key-change suspend", "about no identity")
 	s.stub.AddKey("hyperliquid", "old")
-	for _, offset := range []time.Duration{-8 * time.Minute, -4 * time.Minute, 0} {
+	for _, offset := range []time.Duration{-14 * time.Minute, -7 * time.Minute, 0} { // its rate limit allows a review in six minutes
 		n.reviewAt(s, offset, "extraAgents")
 	}
 
@@ -86,7 +87,7 @@ func TestAReviewFindsATakeover(t *testing.T) {
 	must(t, err)
 	s.stub.Withdraw("hyperliquid", "USDC", 50)
 	s.stub.AddKey("hyperliquid", "thief")
-	n.reviewAt(s, 4*time.Minute, "extraAgents")
+	n.reviewAt(s, 7*time.Minute, "extraAgents")
 	n.offset.Add(int64(time.Minute)) // the leader judges the listed orders once in a minute
 	for kind, text := range map[string]string{
 		"foreign-order": fmt.Sprintf("the order %d to buy", foreign.ID), "foreign-transfer": "50 USDC left", "key-change": `the new API key "thief"`,
@@ -100,7 +101,6 @@ func TestAReviewFindsATakeover(t *testing.T) {
 	u.run("status", "alerts are open (3)", "!review")
 }
 
-// Binance refuses the readings while the node's clock is wrong.
 func TestAReviewReportsItsFailuresAndKnowsOwnWithdrawals(t *testing.T) {
 	t.Parallel()
 	const lastRequest = "withdraw/history"
@@ -111,10 +111,12 @@ func TestAReviewReportsItsFailuresAndKnowsOwnWithdrawals(t *testing.T) {
 	u.write("p.cedar", `permit (principal is Workload, action == Action::"credential.use", resource) when { context.class == "withdraw" };`)
 	u.run("policy put withdraw DIR/p.cedar")
 	s.createLease()
+	endFault := s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "openOrders", Failure: stubexchange.Disconnected})
 	n.reviewAt(s, -8*time.Minute, lastRequest)
 	n.reviewAt(s, -4*time.Minute, lastRequest)
 	n.awaitUnreviewed(t, 1)
 	u.run("status", "the review of the account of trading/"+s.credential+" fails (read the open orders: ")
+	endFault()
 	n.reviewAt(s, 0, lastRequest)
 	n.awaitUnreviewed(t, 0)
 	u.run("status", "!review")

@@ -207,7 +207,9 @@ func (v *review) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !v.isFirst && v.known.Failures == 0 && v.round%v.stride() != 0 {
+	last := v.known.OrdersRead
+	isOverdue := !last.IsZero() && v.now.Sub(last).Abs() >= time.Duration(v.stride())*Interval // a new leader counts the rounds from 0
+	if !v.isFirst && v.known.Failures == 0 && v.round%v.stride() != 0 && !isOverdue {
 		return errNotDue
 	}
 	return cmp.Or(
