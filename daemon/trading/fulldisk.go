@@ -14,7 +14,7 @@ func (t *Trading) keepSpaceAside(n *feature.Node) feature.Job {
 		if isKnown {
 			n.Audit.SetReserve(bots, longest)
 		}
-		if bots == 0 || n.Audit.UsesReserve() || n.Cluster.Err() != nil {
+		if hasStopped := n.Cluster.Err() != nil; bots == 0 || n.Audit.UsesReserve() || hasStopped {
 			return nil
 		}
 		return t.Risk.Outage().SetSpaceAside()

@@ -60,7 +60,7 @@ func (r *run) closePositions(ctx context.Context) Result {
 	} else {
 		// Entries could open the position again, and brokers reserve a position for its open limit orders. The last step repeats what fails here.
 		first := filter(orders, func(o account.Open) bool { return !w.mayProtect(o) })
-		w.cancel(ctx, first)
+		_ = w.cancel(ctx, first)
 		w.closeAll(ctx, orders, len(first) > 0)
 		err = w.cancelRest(ctx)
 	}

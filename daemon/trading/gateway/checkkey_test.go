@@ -8,6 +8,7 @@ import (
 func TestFollowerTriesOnlyAKeyThatIsNotStored(t *testing.T) {
 	n := newTestNode(t, "kraken")
 	n.nonces.isLeader = func() bool { return false }
+	n.cfg.IsLeader = n.nonces.isLeader
 	n.answerHTTP(func(*http.Request) string { return httpResponse("", `{"error":[],"result":{}}`) })
 	of := Account{Credential: n.credential, Profile: n.profile}
 	if _, _, err := n.CheckKey(t.Context(), of, nil); err == nil {

@@ -143,7 +143,7 @@ func (b *book) readBalances(ctx context.Context, reader Account, profile *broker
 		return fmt.Errorf("balances: %w", err)
 	} else if err != nil {
 		s.unreadBalances = err
-		return nil
+		return nil //nolint:nilerr // a shared account's reading goes on without balances
 	}
 	for asset, each := range read.Assets {
 		each.Qty = money.Max(zero, amounts[asset])
