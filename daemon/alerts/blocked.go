@@ -45,7 +45,7 @@ type blockadeKey struct {
 // blockade is a series of refusals.
 type blockade struct {
 	first, last, reported time.Time
-	unreported            *gateway.Observed // the refusal for the next finding, or nil
+	unreported            *gateway.Observed // the latest refusal, until a finding has it
 }
 
 // note notes what became of a request.
@@ -73,35 +73,39 @@ func (b *blockades) note(o *gateway.Observed, now time.Time) {
 		series = &blockade{first: now}
 		b.all[key] = series
 	}
-	if series.last = now; now.Sub(series.first).Abs() >= wait && now.Sub(series.reported).Abs() >= blockedTime {
-		series.reported, series.unreported = now, new(*o)
+	if series.last = now; now.Sub(series.first).Abs() >= wait {
+		series.unreported = new(*o)
 	}
 }
 
-// findings returns the findings since the last call.
+// findings returns the latest unreported refusal of each series. One that follows a finding within blockedTime waits for a later call.
 func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (findings []detect.Finding) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for key, series := range b.all {
 		o := series.unreported
-		if series.unreported = nil; o == nil {
+		if o == nil || now.Sub(series.reported).Abs() < blockedTime {
 			if now.Sub(series.last).Abs() > forgetTime {
 				delete(b.all, key)
 			}
 			continue
 		}
-		what := fmt.Sprintf("An exit or cancellation of %s was refused at %s", o.Sender, series.reported.UTC().Format(time.RFC3339))
+		series.reported, series.unreported = now, nil
+		what := fmt.Sprintf("An exit or cancellation of %s was refused at %s", o.Sender, series.last.UTC().Format(time.RFC3339))
+		advice := remedy(o, halts)
 		if key.kind == detect.BlockedEntries {
-			what = fmt.Sprintf("All entries of %s were refused from %s to %s", o.Sender, series.first.UTC().Format(time.RFC3339), series.reported.UTC().Format(time.RFC3339))
+			what = fmt.Sprintf("All entries of %s were refused from %s to %s", o.Sender, series.first.UTC().Format(time.RFC3339), series.last.UTC().Format(time.RFC3339))
+		} else {
+			advice += ` To close positions without the bot, use "warder close".`
 		}
 		why := o.Explanation
 		if len(why) > maxExplanation {
 			why = strings.ToValidUTF8(why[:maxExplanation], "") + ".."
 		}
 		findings = append(findings, detect.Finding{
-			Kind: key.kind, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: series.reported,
-			Summary:  fmt.Sprintf("%s: %s. %s", what, why, remedy(o, halts)),
-			Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: series.reported}},
+			Kind: key.kind, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: series.last,
+			Summary:  fmt.Sprintf("%s: %s. %s", what, why, advice),
+			Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: series.last}},
 		})
 	}
 	return findings
@@ -111,7 +115,7 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 func remedy(o *gateway.Observed, halts []risk.Halt) string {
 	switch {
 	case strings.Contains(o.Explanation, "warder limit assign"): // the bot is not told the command's arguments
-		return fmt.Sprintf(`If the coins are the bot's, run "warder limit assign %s --identity %s SYMBOL=AMOUNT".`, o.Credential, o.Sender)
+		return fmt.Sprintf(`If the coins are the bot's, run "warder limit assign %s --identity %s SYMBOL=QUANTITY".`, o.Credential, o.Sender)
 	case errors.Is(o.Refusal, risk.ErrHalted):
 		if at := slices.IndexFunc(halts, func(h risk.Halt) bool { return isStoppedBy(o, &h) }); at >= 0 {
 			return fmt.Sprintf(`End the halt with "warder resume%s".`, flagsOf(halts[at].Scope))

@@ -78,3 +78,28 @@ func TestAlertOfABlockedBotNamesACommand(t *testing.T) {
 		}
 	}
 }
+
+func TestLatestRefusalIsReportedWithoutAFurtherOne(t *testing.T) {
+	start := time.Unix(1_800_000_000, 0)
+	refusals := map[int]error{0: risk.ErrHalted, 5: access.ErrDenied, 10: fmt.Errorf("%w: see warder limit assign", risk.ErrLimit)}
+	var b blockades
+	var seconds []int
+	var last detect.Finding
+	for second := range 200 {
+		now := start.Add(time.Duration(second) * time.Second)
+		if refusals[second] != nil {
+			b.note(observed(gateway.ToExit, refusals[second]), now)
+		}
+		for _, last = range b.findings(now, "one", nil) {
+			seconds = append(seconds, second)
+		}
+	}
+	if !slices.Equal(seconds, []int{0, 60}) || last.Time.Sub(start) != 10*time.Second {
+		t.Errorf("got findings at the seconds %v, the last about %s; want 0 and 60, about the last refusal", seconds, last.Time)
+	}
+	for _, want := range []string{"SYMBOL=QUANTITY", `"warder close"`} {
+		if !strings.Contains(last.Summary, want) {
+			t.Errorf("got %q, want %s", last.Summary, want)
+		}
+	}
+}

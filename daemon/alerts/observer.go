@@ -195,7 +195,7 @@ func (w *Observer) queue(findings ...detect.Finding) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, f := range findings {
-		if _, isQueued := w.unraised[f.Subject()]; !isQueued && len(w.unraised) < maxUnraised {
+		if _, isQueued := w.unraised[f.Subject()]; isQueued && f.Kind.IsRefusal() || !isQueued && len(w.unraised) < maxUnraised {
 			w.unraised[f.Subject()] = f
 		}
 	}

@@ -34,7 +34,7 @@ const (
 	Retention = 90 * 24 * time.Hour
 	// joinTime is how long after its last finding an open alert takes further ones.
 	joinTime = 6 * time.Hour
-	// updatePause is the shortest time between two updates of an alert by findings.
+	// updatePause is the shortest time between two updates of an alert by findings, except by refusals, which the nodes delay themselves.
 	updatePause = time.Minute
 	maxEvidence = 8
 	maxSummary  = 600 // bytes
@@ -186,7 +186,7 @@ func (a *Alert) join(tx *kv.Tx, later *Alert) (isJoined bool, err error) {
 			return false, err
 		}
 	}
-	if pause < updatePause {
+	if pause <= 0 || pause < updatePause && !a.Kind.IsRefusal() {
 		return true, nil
 	}
 	a.Count, a.LastSeen, a.Evidence = a.Count+1, later.LastSeen, append(a.Evidence, later.Evidence...)

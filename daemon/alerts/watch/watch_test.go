@@ -201,3 +201,16 @@ func TestTheLeaderAddsUpAllNodesAndTheNextOneKeepsItsBaselines(t *testing.T) {
 		t.Errorf("the findings are %+v", findings)
 	}
 }
+
+func TestAlertTakesTheLatestRefusal(t *testing.T) {
+	f := newFixture(t)
+	for _, second := range []int{0, 10, 5} { // the last one comes late from another node
+		_, err := f.Raise(t.Context(), detect.Finding{
+			Kind: detect.RefusedExit, Identity: bot.String(), Credential: "trading/key", Summary: fmt.Sprint(second), Time: f.now.Add(time.Duration(second) * time.Second),
+		})
+		must(t, err)
+	}
+	if open := f.Open(); len(open) != 1 || open[0].Summary != "10" {
+		t.Errorf("the open alerts are %+v", open)
+	}
+}

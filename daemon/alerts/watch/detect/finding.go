@@ -88,8 +88,11 @@ func (k Kind) IsAboutAccount() bool {
 
 // NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.
 func (k Kind) NamesRemedy() bool {
-	return k == RefusedExit || k == BlockedEntries || k == SaleInDoubt || k == Oversold
+	return k.IsRefusal() || k == SaleInDoubt || k == Oversold
 }
+
+// IsRefusal reports whether a finding describes a bot's latest refusal. Each node reports one at most once a minute, and it replaces earlier ones.
+func (k Kind) IsRefusal() bool { return k == RefusedExit || k == BlockedEntries }
 
 // Evidence names the audit record of a request.
 type Evidence struct {
