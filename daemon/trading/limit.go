@@ -84,7 +84,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	return &warderv1.SetLimitResponse{
 		Limit: s.describeLimit(ctx, stored), NotLimited: stored.NotLimited(profile, s.controls.LimitsOf(stored.Credential)),
 		Warnings: slices.Concat(s.symbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
-			stored.DeadManWarnings(&previous, profile)),
+			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential))),
 	}, nil
 }
 

@@ -61,7 +61,10 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	if l.CloseOnLoss && !previous.CloseOnLoss {
 		warn("the daily loss limit now closes positions at the market's price; in futures and margin also yours, if the limit allows their symbols")
 	}
-	if l.Dedicated && !previous.Dedicated {
+	if previous.WithoutQuorum != 0 && l.WithoutQuorum == 0 {
+		warn("removed the time without quorum, which was %s", shortDuration(previous.WithoutQuorum))
+	}
+	if l.Dedicated && l.allowsMarket(trade.Spot) && (!previous.Dedicated || !previous.allowsMarket(trade.Spot)) {
 		warn("the account is dedicated: the bots can now sell all its coins of the allowed symbols")
 	}
 	for _, part := range []struct {
@@ -86,18 +89,27 @@ func (r Rate) words() string { return strings.ReplaceAll(string(r), "-", " ") }
 
 // exitWarnings names the positions that bots can no longer close, because the limit has fewer symbols or markets than before.
 func (l *Limit) exitWarnings(previous *Limit, account ledger.Status) (warnings []string) {
-	const advice = "close it at the exchange, or allow it again and use: warder halt --reduce-only --symbol "
+	advice := func(name string, kind trade.MarketKind) string {
+		if !l.allowsMarket(kind) { // "warder close" keeps to the limit's markets
+			return fmt.Sprintf(`close it at the exchange, or allow the market again and use "warder close" or: warder halt --reduce-only --symbol %s`, name)
+		}
+		bot := ""
+		if l.Identity.Kind == identity.Workload {
+			bot = fmt.Sprintf(" %s/%s", l.Identity.Namespace, l.Identity.Name)
+		}
+		return fmt.Sprintf(`close it with "warder close%s --credential %s --symbol %s", or allow it again and use: warder halt --reduce-only --symbol %[3]s`, bot, l.Credential, name)
+	}
 	isLost := func(name string, kind trade.MarketKind) bool {
 		return previous.Allows(name, kind) && !l.Allows(name, kind)
 	}
 	for _, p := range account.Positions {
 		if p.Kind != trade.Spot && isLost(p.Symbol, p.Kind) {
-			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s%[1]s", p.Symbol, p.Kind, advice))
+			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s", p.Symbol, p.Kind, advice(p.Symbol, p.Kind)))
 		}
 	}
 	for _, c := range account.Coins {
 		if c.Qty.Sign() > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) && isLost(c.Symbol, trade.Spot) {
-			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s has %s); %s%[1]s", c.Symbol, c.Owner, c.Qty, advice))
+			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s has %s); %s", c.Symbol, c.Owner, c.Qty, advice(c.Symbol, trade.Spot)))
 		}
 	}
 	if lost := l.noLongerAllowed(previous); len(warnings) == 0 && len(lost) > 0 { // Warder may not have read the account lately
