@@ -18,18 +18,19 @@ func (r *botAdder) foundCoins() string {
 	return strings.Join(found, ", ")
 }
 
-// askWhoseAccount shows the balances at a terminal, and makes the limit that of a dedicated account if the operator says so.
-func (r *botAdder) askWhoseAccount() {
+// askWhoseAccount shows the balances at a terminal, and reports whether the operator says that the account is dedicated.
+func (r *botAdder) askWhoseAccount() bool {
 	if r.options.statesAccount || r.sharesCredential() || len(r.plan.GetBalances()) == 0 || !input.IsTerminal(r.Stdin) {
-		return
+		return false
 	}
 	found := r.foundCoins()
 	if found == "" {
 		found = "no coins"
 	}
-	_, _ = fmt.Fprintf(r.Stderr, "Of the bot's symbols, the account has %s.\nAre all such coins in it the bots', now and later, so that they may sell them? [y/N] ", found)
+	_, _ = fmt.Fprintf(r.Stderr, "Of the bot's symbols, the account has %s.\nAnswer no if any of these coins are yours, or if you will keep some there later.\n"+
+		"May the bot sell all coins of its symbols in this account? [y/N] ", found)
 	answer := strings.ToLower(r.ReadAnswer())
-	r.plan.Limit.DedicatedAccount = answer == "y" || answer == "yes"
+	return answer == "y" || answer == "yes"
 }
 
 // accountWarnings says what becomes of the coins that the account has already.
@@ -38,7 +39,7 @@ func (r *botAdder) accountWarnings() []string {
 	case found == "":
 		return nil
 	case r.plan.GetLimit().GetDedicatedAccount():
-		return []string{fmt.Sprintf("the account has %s; the bot may sell these coins, and they count against its budget", found)}
+		return []string{fmt.Sprintf("the account has %s; the bot may sell these coins, and they count against its budget: it can buy only while they are worth less", found)}
 	default:
 		return []string{fmt.Sprintf("the account has %s, which the bot may not sell; if it has a trade open, run before it starts: warder limit assign %s --identity workload:%s SYMBOL=QUANTITY",
 			found, r.bot.fullCredential(), r.bot)}

@@ -182,10 +182,13 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	if r.request, err = r.completeRequest(ctx); err != nil {
 		return err
 	}
-	if r.plan, err = r.Bots.PlanBot(ctx, r.request); err != nil {
+	if r.plan, err = r.Bots.PlanBot(ctx, r.request); err == nil && r.askWhoseAccount() {
+		r.request.DedicatedAccount = true
+		r.plan, err = r.Bots.PlanBot(ctx, r.request) // the node now compares the coins with the budget
+	}
+	if err != nil {
 		return failure.WithHint(err, client.ErrInvalidArgument, "nothing was stored; correct this, and repeat the command")
 	}
-	r.askWhoseAccount()
 	return r.checkStoredObjects()
 }
 

@@ -32,6 +32,16 @@ type botSummary struct {
 	Limits      []json.Marshaler `json:"limits"`
 
 	ExperimentalNote string `json:"experimentalNote,omitempty"`
+	// IsRevoked means that the state is "incomplete" because the bot has had no certificate since a revocation.
+	IsRevoked bool `json:"revoked,omitempty"`
+}
+
+// stateText returns the state for people. In JSON, a revoked bot keeps the state that programs know.
+func (s botSummary) stateText() string {
+	if s.IsRevoked {
+		return "revoked"
+	}
+	return s.State
 }
 
 func summarizeBot(b tradingBot, o botObjects, halts []*warderv1.Halt) botSummary {
@@ -39,6 +49,7 @@ func summarizeBot(b tradingBot, o botObjects, halts []*warderv1.Halt) botSummary
 		Bot: b.String(), State: botState(o, halts), Credential: b.fullCredential(), Exchange: o.credential.GetProfile(),
 		Environment: cmp.Or(o.credential.GetEnvironment(), secrets.AnyEnvironment), Limits: output.MessageListJSON(o.limits()),
 		ExperimentalNote: o.credential.GetExperimentalNote(),
+		IsRevoked:        !o.isDisabled() && o.policy != nil && o.identity.GetEpoch() > 1 && len(o.identity.GetKeyFingerprints()) == 0,
 	}
 }
 
@@ -100,7 +111,7 @@ func listBots(c *session.Client) error {
 		summary := summarizeBot(b, o, inspection.GetHalts())
 		traded, amounts := summarizeLimits(o.limits())
 		bots = append(bots, summary)
-		rows = append(rows, []any{summary.Bot, summary.State, notes.Mark(summary.Exchange, summary.ExperimentalNote), summary.Credential, traded, amounts})
+		rows = append(rows, []any{summary.Bot, summary.stateText(), notes.Mark(summary.Exchange, summary.ExperimentalNote), summary.Credential, traded, amounts})
 	}
 	if len(bots) == 0 && !c.JSON() {
 		c.Logf("the namespace %s has no bots; choose another one with --namespace", namespace)
@@ -201,9 +212,10 @@ func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, e
 
 func (r botReport) addRows(t *output.Table) {
 	t.Row("bot", r.Bot)
-	t.Row("state", r.State+map[string]string{
+	t.Row("state", r.stateText()+map[string]string{
 		"incomplete": `: it has no policy or no certificate; repeat "warder bot add"`, "disabled": ": all its requests are refused, also exits",
-	}[r.State])
+		"revoked": `: all its requests are refused, also exits; to close its positions, run "warder close ` + r.Bot + `"`,
+	}[r.stateText()])
 	t.Row("credential", fmt.Sprintf("%s at %s (%s)", r.Credential, r.Exchange, r.Environment))
 	t.RowIfSet("experimental", r.ExperimentalNote)
 	var missing []string

@@ -80,8 +80,16 @@ func (f *botFacts) withoutQuorum() []string {
 	}
 	each := max(held, parseNumber(position.GetMaxPosition()), parseNumber(risk.GetTotal()))
 	if position == nil {
-		return append(lines, fmt.Sprintf("each of %d nodes can sell the bot's last known coins or %s %s, whichever is larger, and all of that can be yours", nodes, roundedText(each), risk.GetCurrency()))
+		who := fmt.Sprintf("each of %d nodes", nodes)
+		if nodes == 1 {
+			who = "the node"
+		}
+		return append(lines, fmt.Sprintf("%s can sell the bot's last known coins or %s %s, whichever is larger, and all of that can be yours", who, roundedText(each), risk.GetCurrency()))
 	}
-	return append(lines, fmt.Sprintf("it can sell up to %s of your other coins in total, sales in doubt included: %d × %s, because each node can sell the last known coins or one position limit",
-		moneyText(roundedText(float64(nodes)*each), position), nodes, roundedText(each)))
+	why := fmt.Sprintf(": %d × %s, because each node", nodes, roundedText(each))
+	if nodes == 1 {
+		why = ", because the node"
+	}
+	return append(lines, fmt.Sprintf("it can sell up to %s of your other coins in total, sales in doubt included%s can sell the last known coins or one position limit",
+		moneyText(roundedText(float64(nodes)*each), position), why))
 }

@@ -233,6 +233,33 @@ func TestBotCommands(t *testing.T) {
 		u.run("bot show trend", "the whole account", "subaccount")
 	})
 
+	t.Run("a second limit and a revocation are explained", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		u.run("bot add advised --out DIR/a" + atBinance)
+		u.run("bot show advised", "because the node can sell", "!1 ×", "!revoked")
+		const own = "limit set trading/advised --identity workload:trading/advised"
+		u.run(own+" --symbols BTCUSDT --max-order-value 500", own+" --without-quorum 1h --sell-in-doubt")
+		u.run(own+" --without-quorum 1h --sell-in-doubt", "!switched off", "!no effect")
+		u.run(own+" --count-fills", "--count-fills has no effect")
+		u.run(own+" --without-quorum none", "removed the time without quorum, which was 1h", "switched off")
+		u.run(own + " --without-quorum 1h")
+		u.run("limit set advised --max-position none")
+		u.run("bot show advised", "the node can sell the bot's", "!each of 1")
+		u.run("identity revoke workload:trading/advised --yes")
+		u.run("bot show advised", "revoked", "warder close trading/advised", "!incomplete", "!bot add")
+		u.run("bot show advised --format json", `"state": "incomplete"`, `"revoked": true`)
+		u.run("bot remove advised --yes")
+	})
+
+	t.Run("add compares a dedicated account with the budget", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		f.stubs["binance"].Account("binance").Deposit("spot", "BTC", 10)
+		const flags, warning = " --exchange binance --symbols BTC/USDT" + keyFlags, "every entry that buys will be refused"
+		u.run("bot add full --out DIR/a --dedicated-account --budget 1000"+flags, warning)
+		u.run("bot add roomy --out DIR/b --dedicated-account --budget 100000000"+flags, "!"+warning)
+		u.run("bot add guest --out DIR/c --budget 1000"+flags, "!"+warning)
+	})
+
 	t.Run("add says why a bot could not trade", func(t *testing.T) {
 		u := f.newUserAt(t, "binance")
 		u.run("bot add narrow --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000"+keyFlags, "!is halted")
