@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
@@ -73,6 +74,9 @@ func (t *Trading) closingParts(n *feature.Node) (feature.Parts, error) {
 func closeTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := haltTarget(ctx, caller, message)
 	target.MayExit = true
+	if message.(*warderv1.ClosePositionsRequest).GetDryRun() {
+		target.Notes = map[string]string{verify.NoteDryRun: "true"}
+	}
 	return target, err
 }
 
@@ -98,6 +102,7 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 		return nil, err
 	}
 	response := &warderv1.ClosePositionsResponse{Results: make([]*warderv1.CloseResult, len(found))}
+	isRepeat := slices.ContainsFunc(s.risks.controls.Halts(), func(h risk.Halt) bool { return h.Scope.IsSame(scope) })
 	if !request.GetDryRun() {
 		halt, err := s.risks.controls.HaltForClosing(ctx, risk.Halt{Scope: scope, Reason: risk.FitReason("closing the positions: " + risk.FitReason(request.GetReason())), By: caller.Principal})
 		if err != nil {
@@ -123,6 +128,16 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 	for i, c := range found {
 		if times[c.Handle] > 0 {
 			noteUnreached(response.Results[i], unreached)
+		}
+	}
+	hasFindings := func(r *warderv1.CloseResult) bool { return len(r.GetPositions()) > 0 || !r.GetComplete() }
+	if err == nil && scope.Symbol != "" && !slices.ContainsFunc(response.GetResults(), hasFindings) {
+		if hint, isWrong := s.risks.suspectSymbol(ctx, scope, found, isRepeat); isWrong {
+			effect := "nothing was closed; its halt is stored"
+			if request.GetDryRun() {
+				effect = "nothing would be closed"
+			}
+			return nil, fmt.Errorf("%w: no limit, position or order has the symbol %s, so %s%s", errNoMatch, scope.Symbol, effect, hint)
 		}
 	}
 	return response, err

@@ -72,6 +72,23 @@ func (s riskService) matchHaltedSymbol(ctx context.Context, scope risk.Scope, cr
 	return nil, []string{"Warder cannot confirm that an exchange lists " + scope.Symbol + ", so check its spelling" + hint}, nil
 }
 
+// suspectSymbol reports whether a symbol without positions and orders is probably not the one that the caller means. isRepeat means that
+// the scope was halted before, so an earlier call may have closed a position that no limit lists.
+func (s riskService) suspectSymbol(ctx context.Context, scope risk.Scope, credentials []tradingCredential, isRepeat bool) (hint string, isWrong bool) {
+	allowed, isComplete := s.allowedSymbols(scope.Identity, credentials)
+	if slices.ContainsFunc(allowed, scope.HasSymbol) {
+		return "", false
+	}
+	if nearest := symbol.Nearest(scope.Symbol, allowed); nearest != "" {
+		return spelling.Hint(nearest), true
+	}
+	found := s.findAtBrokers(ctx, scope, credentials)
+	if len(found.Names) > 0 {
+		return "", isComplete && !isRepeat
+	}
+	return spelling.Hint(found.Nearest), found.IsAbsent || !isRepeat
+}
+
 // allowedSymbols returns the symbols that the credentials' limits list. isComplete means that no other symbol can be traded.
 // If who is not zero, the limits of other identities do not count.
 func (s riskService) allowedSymbols(who identity.Principal, credentials []tradingCredential) (allowed []string, isComplete bool) {

@@ -117,6 +117,14 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 		if r.GetBrokerPath() != "" {
 			parts = append(parts, r.GetBrokerMethod()+" "+r.GetBrokerPath())
 		}
+		if step := ClosingStepText(r); step != "" {
+			if parts = append(parts, step); Attribute(r, "outcome") != "" {
+				parts = append(parts, AnswerText(r))
+			}
+		}
+		if Attribute(r, verify.NoteDryRun) != "" {
+			parts = append(parts, "dry run")
+		}
 		parts = append(parts, "by "+cmp.Or(output.Principal(r.GetPrincipal()), "unknown"))
 		parts = append(parts, RecordedSubject(r)...)
 		if r.GetReason() != 0 {

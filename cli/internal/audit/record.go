@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"strings"
@@ -81,4 +82,43 @@ func RecordedSubject(record *warderv1.AuditRecord) (pairs []string) {
 		pairs = append(pairs, "subject="+subject)
 	}
 	return pairs
+}
+
+// OrderText describes an order, such as "buy 0.001 BTCUSDT at 50000". It returns "" if the request is not for a single order.
+func OrderText(r *warderv1.AuditRecord) string {
+	class, side, quantity := Attribute(r, "class"), Attribute(r, "side"), cmp.Or(Attribute(r, "qty"), Attribute(r, "quote_qty"))
+	if class != "trade" || side == "" || quantity == "" {
+		return ""
+	}
+	text := side + " " + quantity + " " + Attribute(r, "symbol")
+	if Attribute(r, "qty") == "" {
+		text = side + " " + Attribute(r, "symbol") + " for " + quantity
+	}
+	if price := Attribute(r, "price"); price != "" {
+		text += " at " + price
+	}
+	if account := Attribute(r, "account"); account != "" {
+		text += " (" + account + ")"
+	}
+	return text
+}
+
+// AnswerText describes the broker's answer in the record of an outcome, such as "answered 200, order 7".
+func AnswerText(r *warderv1.AuditRecord) string {
+	text := Attribute(r, "outcome") + " " + Attribute(r, "status")
+	if id := Attribute(r, "order_id"); id != "" {
+		text += ", order " + id
+	}
+	return text
+}
+
+// CloseAction is the action in the records of "warder close", and of closing at a loss limit.
+const CloseAction = "trading.close"
+
+// ClosingStepText describes an order or a cancellation that a node has sent to close positions. It returns "" for other records.
+func ClosingStepText(r *warderv1.AuditRecord) string {
+	if r.GetAction() != CloseAction {
+		return ""
+	}
+	return cmp.Or(OrderText(r), strings.TrimSpace(Attribute(r, "class")+" "+Attribute(r, "symbol")))
 }

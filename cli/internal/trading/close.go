@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -27,8 +28,25 @@ import (
 const closeTimeout = 90 * time.Second
 
 type closeOptions struct {
-	credential, symbol, reason string
-	yes, dryRun                bool
+	credential, symbol singleValue
+	reason             string
+	yes, dryRun        bool
+}
+
+// singleValue is a flag that notices if it gets several values. A plain flag would keep the last, and the user would think that all are closed.
+type singleValue struct {
+	text       string
+	hasSeveral bool
+}
+
+func (v *singleValue) String() string { return v.text }
+
+func (*singleValue) Type() string { return "string" }
+
+func (v *singleValue) Set(text string) error {
+	v.hasSeveral = v.hasSeveral || strings.Contains(text, ",") || v.text != "" && v.text != text
+	v.text = text
+	return nil
 }
 
 func newCloseCmd(sess *session.Session) *cobra.Command {
@@ -47,10 +65,10 @@ A stop stays as long as possible, and is put back if the closing order fails. Th
 something has failed or is in doubt. Entries stay halted until you run the "warder resume" that the command prints.`,
 		Example: `  warder close trading/grid --dry-run
   warder close --credential trading/main --symbol BTC/USDT --yes`,
-		RunE: sess.Call(o.run),
+		RunE: sess.Call(func(c *session.Client) error { return withSocketHint(o.run(c)) }),
 	}
-	cmd.Flags().StringVar(&o.credential, "credential", "", "only this credential, as NAME or NAMESPACE/NAME; NAMESPACE/* means all of a namespace, and */* all")
-	cmd.Flags().StringVar(&o.symbol, "symbol", "", "only this symbol, in any spelling and in all markets that the limit allows")
+	cmd.Flags().Var(&o.credential, "credential", "only this credential, as NAME or NAMESPACE/NAME; NAMESPACE/* means all of a namespace, and */* all")
+	cmd.Flags().Var(&o.symbol, "symbol", "only this symbol, in any spelling and in all markets that the limit allows")
 	cmd.Flags().StringVar(&o.reason, "reason", "", "why the positions are closed; everybody whose orders are refused sees it")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "only show the plan; halt, cancel and close nothing")
 	command.AddYesFlag(cmd, &o.yes)
@@ -67,7 +85,8 @@ func (o *closeOptions) run(c *session.Client) error {
 		ctx, cancel := context.WithTimeout(c.Context(), max(closeTimeout, c.Flags.Timeout))
 		defer cancel()
 		reason := strings.ToValidUTF8(o.reason[:min(len(o.reason), maxSentReason/2)], "?")
-		return client.Service(c.Client, warderv1connect.NewCloseServiceClient).ClosePositions(ctx, &warderv1.ClosePositionsRequest{Scope: scope, DryRun: dryRun, Reason: reason})
+		reply, err := client.Service(c.Client, warderv1connect.NewCloseServiceClient).ClosePositions(ctx, &warderv1.ClosePositionsRequest{Scope: scope, DryRun: dryRun, Reason: reason})
+		return reply, o.explainNotFound(err, scope, dryRun)
 	}
 	if o.dryRun || !o.yes {
 		plan, err := call(true)
@@ -77,18 +96,33 @@ func (o *closeOptions) run(c *session.Client) error {
 		if o.dryRun {
 			return cmp.Or(showClosing(c, plan), closingFailure(plan, "the command could not close everything for"))
 		}
-		for _, line := range closingLines(plan) { // stdout is for the result
-			c.Noticef("%s", strings.Join(line, "  "))
-		}
+		showPlan(c, plan)
 		if err := c.Confirm(false, "halt the entries of %s, cancel these orders, and close these positions at the market's price", halts.ScopeText(scope)); err != nil {
 			return err
 		}
 	}
 	reply, err := call(false)
-	if err != nil {
+	if errors.Is(err, client.ErrNotFound) {
+		return err
+	} else if err != nil {
 		return fmt.Errorf("%w (positions may be open; the command is safe to repeat)", err)
 	}
 	return cmp.Or(showClosing(c, reply), closingFailure(reply, "entries are halted, but something remains for"))
+}
+
+// explainNotFound says what to do about a symbol that matches nothing, and about a credential whose name the command has guessed.
+func (o *closeOptions) explainNotFound(err error, scope *warderv1.HaltScope, dryRun bool) error {
+	refused, ok := errors.AsType[*client.Error](err)
+	switch {
+	case !ok || !errors.Is(err, client.ErrNotFound):
+	case strings.Contains(refused.Message, "no limit, position or order"):
+		if refused.Hint = "check the spelling, or leave out --symbol and add --dry-run to see the positions"; !dryRun {
+			refused.Hint += "; to end the halt, run: " + resumeCommand(scope)
+		}
+	case o.credential.text == "" && scope.GetIdentity() != nil && strings.Contains(refused.Message, "credential not found"):
+		refused.Hint = "if the bot's credential has another name than the bot, add --credential NAME"
+	}
+	return err
 }
 
 // scope returns what the arguments select. An empty value is an error, because it would select more.
@@ -98,11 +132,16 @@ func (o *closeOptions) scope(c *session.Client) (*warderv1.HaltScope, error) {
 			return nil, failure.New("give it a value, or leave it out", "--%s is empty", flag)
 		}
 	}
-	if len(c.Args) == 0 && o.credential == "" && o.symbol == "" {
+	switch {
+	case o.symbol.hasSeveral:
+		return nil, failure.New("run the command once for each symbol, or leave out --symbol to close all", "nothing was closed, because --symbol takes only one symbol")
+	case o.credential.hasSeveral:
+		return nil, failure.New("run the command once for each credential, or write --credential 'NAMESPACE/*'", "nothing was closed, because --credential takes only one credential")
+	case len(c.Args) == 0 && o.credential.text == "" && o.symbol.text == "":
 		return nil, failure.New("name a bot, --credential or --symbol; for everything, write --credential '*/*'", "nothing is selected")
 	}
-	scope := &warderv1.HaltScope{Symbol: o.symbol}
-	if o.credential == "" && c.Flags.Namespace != "" {
+	scope := &warderv1.HaltScope{Symbol: o.symbol.text}
+	if o.credential.text == "" && c.Flags.Namespace != "" {
 		scope.Namespace = c.Settings.Namespace
 	}
 	if len(c.Args) > 0 {
@@ -111,15 +150,15 @@ func (o *closeOptions) scope(c *session.Client) (*warderv1.HaltScope, error) {
 			return nil, err
 		}
 		scope.Namespace, scope.Identity = b.namespace, b.principal()
-		if o.credential == "" {
+		if o.credential.text == "" {
 			scope.Credential, err = b.findCredential(c)
 			return scope, err
 		}
 	}
-	if o.credential != "" {
-		namespace, name := input.SplitName(input.NormalizeName(o.credential), cmp.Or(scope.GetNamespace(), c.Settings.Namespace))
+	if o.credential.text != "" {
+		namespace, name := input.SplitName(input.NormalizeName(o.credential.text), cmp.Or(scope.GetNamespace(), c.Settings.Namespace))
 		if namespace == "" || name == "" {
-			return nil, failure.New("write NAME or NAMESPACE/NAME", "--credential %s has an empty part", o.credential)
+			return nil, failure.New("write NAME or NAMESPACE/NAME", "--credential %s has an empty part", o.credential.text)
 		}
 		scope.Namespace, scope.Credential = emptyIfAny(namespace), emptyIfAny(name)
 	}
@@ -144,10 +183,26 @@ func (b tradingBot) findCredential(c *session.Client) (string, error) {
 
 func showClosing(c *session.Client, reply *warderv1.ClosePositionsResponse) error {
 	return c.Show(reply, func(t *output.Table) {
-		for _, line := range closingLines(reply) {
+		for _, line := range append(closingLines(reply), haltLines(c, reply.GetHalt())...) {
 			t.Row(line[0], line[1])
 		}
 	})
+}
+
+// showPlan prints the plan before the question. It uses stderr, because stdout is for the result.
+func showPlan(c *session.Client, plan *warderv1.ClosePositionsResponse) {
+	if !c.JSON() {
+		printer := output.Printer{Stdout: c.Stderr}
+		_ = printer.Show(plan, func(t *output.Table) { // there is nowhere left to report an error
+			for _, line := range closingLines(plan) {
+				t.Row(line[0], line[1])
+			}
+		})
+		return
+	}
+	for _, line := range closingLines(plan) {
+		c.Noticef("%s", strings.Join(line, "  "))
+	}
 }
 
 // closingLines describes a plan or a result. Each line has a title and a text.
@@ -158,7 +213,7 @@ func closingLines(reply *warderv1.ClosePositionsResponse) (lines [][]string) {
 		for _, p := range r.GetPositions() {
 			add(closeOutcomeText[p.GetOutcome()], closedPositionText(p, reply.GetHalt() == nil))
 			for _, note := range p.GetNotes() {
-				add("", note)
+				add("note", note)
 			}
 		}
 		for _, problem := range r.GetProblems() {
@@ -174,14 +229,49 @@ func closingLines(reply *warderv1.ClosePositionsResponse) (lines [][]string) {
 			add("not covered", strings.Join(kinds, "; "))
 		}
 	}
-	if h := reply.GetHalt(); h != nil {
-		add("halted", halts.ScopeText(h.GetScope())+"; still allowed: "+allowedDuringHalt(h))
-		if h.GetOnlyThisNode() {
-			add("", "this node has no quorum, so halt every other node that runs")
-		}
-		add("to resume", resumeCommand(h.GetScope()))
-	}
 	return lines
+}
+
+// haltLines describes the halt of a result, and the full halts that take away the exits which it allows. h is nil for a plan.
+func haltLines(c *session.Client, h *warderv1.Halt) [][]string {
+	if h == nil {
+		return nil
+	}
+	var notes [][]string
+	effective := proto.CloneOf(h)
+	all, err := c.Risk.ListHalts(c.Context(), &warderv1.ListHaltsRequest{})
+	if err != nil && h.GetReduceOnly() {
+		notes = append(notes, []string{"note", "if a full halt applies too, bots can only cancel"})
+	}
+	for _, other := range all.GetHalts() {
+		covers, overlaps := compareScopes(other.GetScope(), h.GetScope())
+		if other.GetReduceOnly() || !overlaps {
+			continue
+		}
+		effective.ReduceOnly = effective.GetReduceOnly() && !covers
+		notes = append(notes, []string{"full halt", halts.ScopeText(other.GetScope()) + "; to allow exits there, run: " + resumeCommand(other.GetScope()) + " --exits-only"})
+	}
+	if h.GetOnlyThisNode() {
+		notes = append(notes, []string{"note", "this node has no quorum, so halt every other node that runs"})
+	}
+	halted := []string{"halted", halts.ScopeText(h.GetScope()) + "; still allowed: " + allowedDuringHalt(effective)}
+	return slices.Concat([][]string{halted}, notes, [][]string{{"to resume", resumeCommand(h.GetScope())}})
+}
+
+// compareScopes reports whether a includes all of b, and whether they may have a request in common.
+func compareScopes(a, b *warderv1.HaltScope) (covers, overlaps bool) {
+	selectors := func(s *warderv1.HaltScope) []string {
+		pair, _, _ := strings.Cut(strings.ToUpper(s.GetSymbol()), ":")
+		return []string{s.GetNamespace(), s.GetCredential(), s.GetBroker(), output.Principal(s.GetIdentity()), strings.NewReplacer("/", "", "-", "", "_", "").Replace(pair)}
+	}
+	covers, overlaps = true, true
+	inner := selectors(b)
+	for i, outer := range selectors(a) {
+		if outer != "" && outer != inner[i] {
+			covers, overlaps = false, overlaps && inner[i] == ""
+		}
+	}
+	return covers, overlaps
 }
 
 var closeOutcomeText = map[warderv1.CloseOutcome]string{
@@ -219,6 +309,9 @@ func resumeCommand(scope *warderv1.HaltScope) string {
 		text += " --credential " + output.FullName(scope.GetNamespace(), scope.GetCredential())
 	} else if scope.GetNamespace() != "" {
 		text += " --credential '" + scope.GetNamespace() + "/*'"
+	}
+	if scope.GetBroker() != "" {
+		text += " --exchange " + scope.GetBroker()
 	}
 	if scope.GetSymbol() != "" {
 		text += " --symbol '" + scope.GetSymbol() + "'"

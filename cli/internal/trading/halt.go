@@ -142,7 +142,8 @@ func (h haltAttempt) isStored(ctx context.Context, c *session.Client) bool {
 
 func showHalt(c *session.Client, h haltAttempt) error {
 	if h.err != nil {
-		return fmt.Errorf("%s: %w", output.Safe(halts.ScopeText(h.scope)), h.err)
+		err := failure.WithHint(h.err, client.ReasonError(warderv1.Reason_REASON_ALREADY_EXISTS), "to allow exits, run: "+resumeCommand(h.scope)+" --exits-only")
+		return fmt.Errorf("%s: %w", output.Safe(halts.ScopeText(h.scope)), withSocketHint(err))
 	}
 	defer c.LogWarnings(h.reply.GetWarnings())
 	return c.Show(h.reply, func(t *output.Table) {
@@ -184,6 +185,15 @@ func newHaltListCmd(sess *session.Session) *cobra.Command {
 			})
 		}),
 	}
+}
+
+// withSocketHint tells a caller whom a node without quorum has refused how root can still run the command.
+func withSocketHint(err error) error {
+	const hint = "use another node; if there is no quorum, run the command as root on a node, with --socket <data directory>/warder.sock"
+	for _, reason := range []warderv1.Reason{warderv1.Reason_REASON_STALE, warderv1.Reason_REASON_NO_LEADER} {
+		err = failure.WithHint(err, client.ReasonError(reason), hint)
+	}
+	return err
 }
 
 // addHaltSocketFlag adds the flag --socket to a command and its subcommands.

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/audit"
 	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
 	"warder/cli/internal/halts"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
@@ -67,7 +69,11 @@ func newOrdersSearchCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			orders := &orderPrinter{sess: sess, filter: filter}
+			closingErr := orders.findClosings(c, query)
 			err = audit.Search(c.Context(), c, query, orders.add)
+			if err == nil && closingErr != nil { // no failure, because a node of an older release refuses this search
+				c.Noticef("orders of warder close may be missing: %s", failure.Summary(closingErr))
+			}
 			if err := cmp.Or(orders.printAll(), err); err != nil {
 				return err
 			}
@@ -130,11 +136,37 @@ type orderPrinter struct {
 	filter     *orderFilter
 	live       bool           // print each order as soon as it is complete, even if an earlier one is not
 	waiting    []auditedOrder // not printed yet, oldest first
+	closings   []auditedOrder // that nodes have sent to close positions, and that are not in waiting yet; oldest first
 	hasPrinted bool
+}
+
+// findClosings collects the orders that nodes have sent to close positions. Their records have another action than those of bots. They
+// have no request ID of their own, so an outcome belongs to the last equal order.
+func (l *orderPrinter) findClosings(c *session.Client, query *warderv1.SearchAuditRequest) error {
+	query = proto.CloneOf(query)
+	query.Action = audit.CloseAction
+	unanswered := map[[4]string][]int{} // indexes in l.closings
+	return audit.Search(c.Context(), c, query, func(entry *warderv1.TailAuditResponse) error {
+		r := entry.GetRecord()
+		step := audit.ClosingStepText(r)
+		if step == "" || l.filter.symbol != "" && !hasSymbol(r, l.filter.symbol) {
+			return nil
+		}
+		key := [4]string{r.GetNodeId(), output.Resource(r.GetResource()), r.GetBrokerPath(), step}
+		if open := unanswered[key]; audit.Attribute(r, "outcome") == "" {
+			unanswered[key], l.closings = append(open, len(l.closings)), append(l.closings, auditedOrder{Decision: r})
+		} else if last := len(open) - 1; last >= 0 {
+			l.closings[open[last]].Outcome, unanswered[key] = r, open[:last]
+		}
+		return nil
+	})
 }
 
 func (l *orderPrinter) add(entry *warderv1.TailAuditResponse) error {
 	r := entry.GetRecord()
+	for len(l.closings) > 0 && l.closings[0].Decision.GetTime().AsTime().Before(r.GetTime().AsTime()) {
+		l.waiting, l.closings = append(l.waiting, l.closings[0]), l.closings[1:]
+	}
 	if strings.HasSuffix(r.GetMethod(), audit.OutcomeMethod) {
 		for i, o := range l.waiting {
 			if o.Decision.GetRequestId() == r.GetRequestId() {
@@ -167,7 +199,10 @@ func (l *orderPrinter) printCompleted(decidedBefore time.Time) error {
 	return nil
 }
 
-func (l *orderPrinter) printAll() error { return l.printCompleted(time.Now().Add(time.Hour)) }
+func (l *orderPrinter) printAll() error {
+	l.waiting, l.closings = append(l.waiting, l.closings...), nil
+	return l.printCompleted(time.Now().Add(time.Hour))
+}
 
 func (l *orderPrinter) print(o auditedOrder) error {
 	if l.sess.JSON() {
@@ -180,7 +215,7 @@ func (l *orderPrinter) print(o auditedOrder) error {
 	d := o.Decision
 	parts := []string{
 		output.Time(d.GetTime()), output.Principal(d.GetPrincipal()), output.FullName(d.GetResource().GetNamespace(), d.GetResource().GetName()),
-		cmp.Or(batchText(d), orderText(d), d.GetBrokerMethod()+" "+d.GetBrokerPath()), outcomeText(o),
+		cmp.Or(audit.ClosingStepText(d), batchText(d), audit.OrderText(d), d.GetBrokerMethod()+" "+d.GetBrokerPath()), outcomeText(o),
 	}
 	if limits := audit.Attribute(d, verify.NoteLimits); limits != "" {
 		parts = append(parts, limits)
@@ -218,25 +253,6 @@ func batchText(r *warderv1.AuditRecord) string {
 	return size + " orders: " + strings.Join(ordersInBatch(r), ", ")
 }
 
-// orderText describes an order, such as "buy 0.001 BTCUSDT at 50000". It returns "" if the request is not for a single order.
-func orderText(r *warderv1.AuditRecord) string {
-	class, side, quantity := audit.Attribute(r, "class"), audit.Attribute(r, "side"), cmp.Or(audit.Attribute(r, "qty"), audit.Attribute(r, "quote_qty"))
-	if class != "trade" || side == "" || quantity == "" {
-		return ""
-	}
-	text := side + " " + quantity + " " + audit.Attribute(r, "symbol")
-	if audit.Attribute(r, "qty") == "" {
-		text = side + " " + audit.Attribute(r, "symbol") + " for " + quantity
-	}
-	if price := audit.Attribute(r, "price"); price != "" {
-		text += " at " + price
-	}
-	if account := audit.Attribute(r, "account"); account != "" {
-		text += " (" + account + ")"
-	}
-	return text
-}
-
 // outcomeText describes an order's outcome: the reason for its refusal, or the broker's answer.
 func outcomeText(o auditedOrder) string {
 	r := o.Outcome
@@ -247,12 +263,10 @@ func outcomeText(o auditedOrder) string {
 		return "sent"
 	case r == nil:
 		return "allowed, outcome not recorded"
+	case r.GetAction() == audit.CloseAction:
+		return audit.AnswerText(r) + " (closing)"
 	}
-	text := audit.Attribute(r, "outcome") + " " + audit.Attribute(r, "status")
-	if id := audit.Attribute(r, "order_id"); id != "" {
-		text += ", order " + id
-	}
-	return text + fmt.Sprintf(" (node %s, exchange %s)", durationAttribute(r, "node_us"), durationAttribute(r, "broker_us"))
+	return audit.AnswerText(r) + fmt.Sprintf(" (node %s, exchange %s)", durationAttribute(r, "node_us"), durationAttribute(r, "broker_us"))
 }
 
 func durationAttribute(r *warderv1.AuditRecord, name string) time.Duration {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	protocol "warder/api/gateway"
@@ -91,7 +92,9 @@ func (a *ClosingAccount) send(ctx context.Context, call broker.LeasedCall) (*ord
 		return o, o.refused(err)
 	}
 	result := o.sendForClosing(ctx)
+	request := step.Context // all steps have one request ID, so the outcome repeats what it is about
 	step.Context = map[string]any{"outcome": string(result.Outcome), "status": int64(result.Status)}
+	maps.Copy(step.Context, request)
 	if result.Outcome == protocol.Answered && wire.IsSafeIdentifier(o.settlement.OrderID) {
 		step.Context["order_id"] = access.EscapeNonASCII(o.settlement.OrderID)
 	}

@@ -96,7 +96,7 @@ func (s Scope) Check() error {
 	words := strings.FieldsFunc(s.Symbol, func(r rune) bool { return unicode.IsSpace(r) || r == '|' || r == '+' })
 	pairs := slices.DeleteFunc(words, func(word string) bool { return symbol.Parse(word).Quote == "" })
 	if strings.ContainsAny(s.Symbol, ",;*?") || len(pairs) > 1 {
-		return fmt.Errorf("%w: %q is not one symbol; halt each symbol by itself", ErrInvalid, s.Symbol)
+		return fmt.Errorf("%w: %q is not one symbol; name each symbol by itself", ErrInvalid, s.Symbol)
 	}
 	return nil
 }

@@ -160,6 +160,9 @@ func TestExitsWithoutQuorum(t *testing.T) {
 	expectAnswer(t, o.read(brief), gateway.Unsent, "lost contact")
 	check()
 
+	u.refuse("close trading/bot --dry-run"+root, "add --credential")
+	u.refuse("close --dry-run --credential trading/"+spot.credential, "as root", "--socket")
+	u.refuse("halt --reason outage", "as root", "--socket")
 	u.run("halt --reason outage --cancel-open --credential trading/"+spot.credential+root, "only on this node", "was not reached")
 	if open := spot.account.Open(engine.Filter{}); len(open) > 0 {
 		t.Errorf("after root's halt, %+v are open", open)
