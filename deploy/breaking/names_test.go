@@ -63,7 +63,10 @@ func TestProfileLanguage(t *testing.T) {
 	}
 	for subject := range current {
 		_, key, isKey := strings.Cut(subject, " key ")
-		isGuarded := slices.ContainsFunc(profile.NewKeys, func(guarded string) bool { return strings.HasPrefix(key+".", guarded+".") })
+		isGuarded := slices.ContainsFunc(profile.NewKeys, func(guarded string) bool {
+			before, after, isAnywhere := strings.Cut(strings.ReplaceAll(guarded, ".*.", "."), ".**.") // key has no level for a map's names
+			return strings.HasPrefix(key+".", before+".") && (!isAnywhere || strings.Contains(key+".", "."+after+"."))
+		})
 		if isKey && !isGuarded && !strings.Contains("\n"+string(old), "\n"+subject+":") {
 			t.Errorf("release 0.2.0 cannot load the %s; add it to profile.NewKeys", subject)
 		}

@@ -19,7 +19,7 @@ var NewKeys = []string{
 	"account.overloaded", "account.orders.cancel_answer", "account.positions.leverage", "account.positions.margin_mode",
 	"account.orders.quotes", "account.orders.open_in_symbol", "account.orders.most_symbols", "account.positions.quotes",
 	"account.spacing", "markets.*.ticker.spacing", "markets.*.contracts.spacing",
-	"account.balances", "account.splits", "account.key.account_id", "account.orders.**.other_fee", "account.orders.**.other_fee_asset",
+	"account.balances", "account.splits", "account.key.account_id", "account.**.other_fee", "account.**.other_fee_asset",
 	"account.closing",
 }
 
