@@ -39,7 +39,7 @@ type Config struct {
 	Audit   Audit   `yaml:"audit"`
 	Backup  Backup  `yaml:"backup"`
 
-	Staleness time.Duration `yaml:"staleness_bound"`  // a node that may have missed changes for longer than this refuses requests; default 5s
+	Staleness time.Duration `yaml:"staleness_bound"`  // a node that may have missed changes for longer than this refuses requests, except exits without quorum; default 5s
 	ClockSkew time.Duration `yaml:"clock_skew_bound"` // allowed difference between clocks when certificates and tokens are checked; default 30s
 
 	Log     Log     `yaml:"log"`
