@@ -14,8 +14,8 @@ func (t *Trading) keepSpaceAside(n *feature.Node) feature.Job {
 		if isKnown {
 			n.Audit.SetReserve(bots, longest)
 		}
-		if hasStopped := n.Cluster.Err() != nil; bots == 0 || n.Audit.UsesReserve() || hasStopped {
-			return nil
+		if bots == 0 || n.Audit.UsesReserve() || n.Cluster.Err() != nil {
+			return nil //nolint:nilerr // a full disk has no space to set aside, and the node reports that elsewhere
 		}
 		return t.Risk.Outage().SetSpaceAside()
 	}}
