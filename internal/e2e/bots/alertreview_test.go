@@ -65,6 +65,7 @@ func (n *reviewedNode) awaitUnreviewed(t *testing.T, count int) {
 // Hyperliquid answers whatever the node's clock says, because its readings have no signature.
 func TestAReviewFindsATakeover(t *testing.T) {
 	t.Parallel()
+	const endedOrders = "historicalOrders" // each review asks for them once
 	n := startReviewedNode(t)
 	s, u := n.newSessionAt(t, "hyperliquid")
 	s.setLimit(s.exampleLimit())
@@ -72,7 +73,7 @@ func TestAReviewFindsATakeover(t *testing.T) {
 	u.refuse("alert respond key-change suspend", "about no identity")
 	s.stub.AddKey("hyperliquid", "old")
 	for _, offset := range []time.Duration{-14 * time.Minute, -7 * time.Minute, 0} { // its rate limit allows a review in six minutes
-		n.reviewAt(s, offset, "extraAgents")
+		n.reviewAt(s, offset, endedOrders)
 	}
 
 	for range 3 {
@@ -87,7 +88,7 @@ func TestAReviewFindsATakeover(t *testing.T) {
 	must(t, err)
 	s.stub.Withdraw("hyperliquid", "USDC", 50)
 	s.stub.AddKey("hyperliquid", "thief")
-	n.reviewAt(s, 7*time.Minute, "extraAgents")
+	n.reviewAt(s, 7*time.Minute, endedOrders)
 	n.offset.Add(int64(time.Minute)) // the leader judges the listed orders once in a minute
 	for kind, text := range map[string]string{
 		"foreign-order": fmt.Sprintf("the order %d to buy", foreign.ID), "foreign-transfer": "50 USDC left", "key-change": `the new API key "thief"`,
