@@ -233,6 +233,9 @@ func (o *order) send(ctx context.Context) Result {
 	}
 	if o.signed.Class == broker.ClassCancel {
 		o.settlement.Cancelled = o.call.Cancelled(response.Status, response.Body)
+		if named := o.call.Orders(); len(named) == 1 && named[0].Replaces != "" {
+			o.settlement.IsAccepted = o.call.Succeeded(response.Status, response.Body)
+		}
 	}
 	o.noteEnvironment(&response)
 	return Result{Outcome: protocol.Answered, Reason: "unspecified", Response: response}

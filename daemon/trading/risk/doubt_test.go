@@ -73,30 +73,129 @@ func TestCoinsOfAFillWithoutAnIDCanBeSold(t *testing.T) {
 	}
 }
 
+// holdBeside returns an account in which the bot has bought some tenths of a coin, and the owner has others. Warder has read that.
+func holdBeside(t *testing.T, bots, owners int64) (*exchange, *risk.Controls) {
+	e, n := openWithBalance(t, risk.Limit{SellInDoubt: true, NoBorrowing: true}, owners)
+	e.trade(n, spot("buy", bots))
+	e.setBalance(owners + bots)
+	for range 2 {
+		e.wait(3 * time.Minute)
+		e.status(n)
+	}
+	return e, n
+}
+
+// sellRepeatedly sends a sale up to 20 times, and returns how often it has passed. answer settles each one.
+func (e *exchange) sellRepeatedly(n *risk.Controls, sale *trade.OrderFacts, answer func(risk.Reservation)) (passed int) {
+	for ; passed < 20; passed++ {
+		e.wait(time.Second)
+		reserved, err := n.Reserve(e.t.Context(), request(*sale))
+		if err != nil {
+			break
+		}
+		answer(reserved)
+	}
+	return passed
+}
+
+func (e *exchange) accept(reserved risk.Reservation, o trade.OrderFacts) *trade.ListedOrder {
+	placed := e.place(o)
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: placed.ID}})
+	return placed
+}
+
+// acceptCancellation gives the node an answer that does not say what the order has filled.
+func (e *exchange) acceptCancellation(n *risk.Controls, o *trade.ListedOrder) {
+	e.t.Helper()
+	r := request(trade.OrderFacts{Replaces: o.ID})
+	r.Class, o.Ended = broker.ClassCancel, true
+	reserved, err := n.Reserve(e.t.Context(), r)
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, IsAccepted: true})
+}
+
 func TestNoStopIsRefusedIfTheOwnerHasNoCoins(t *testing.T) {
-	for owners, want := range map[int64]int{0: 20, 10: 20, 11: 2} {
-		e, n := openWithBalance(t, risk.Limit{SellInDoubt: true, NoBorrowing: true}, 10*owners)
-		e.trade(n, spot("buy", 100))
-		e.setBalance(10*owners + 100)
-		for range 2 {
-			e.wait(3 * time.Minute)
-			e.status(n)
-		}
-		e.err = errNoReads
-		moves := 0
-		for ; moves < 20; moves++ {
-			e.wait(time.Second)
-			reserved, err := n.Reserve(t.Context(), request(spot("sell", 100)))
-			if err != nil {
-				break
-			}
-			stop := e.place(spot("sell", 100))
-			reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: stop.ID}})
-		}
-		if moves != want {
-			t.Errorf("the owner has %d coins: %d stops have passed, want %d", owners, moves, want)
+	for _, c := range []struct {
+		bots, owners, price int64
+		want                int
+	}{{100, 0, 100, 20}, {100, 0, 150, 20}, {100, 1, 100, 20}, {40, 60, 100, 20}, {40, 61, 100, 3}, {100, 110, 100, 2}} {
+		e, n := holdBeside(t, c.bots, c.owners)
+		e.err, e.price = errNoReads, c.price
+		stop := spot("sell", c.bots)
+		if moves := e.sellRepeatedly(n, &stop, func(r risk.Reservation) { e.acceptCancellation(n, e.accept(r, stop)) }); moves != c.want {
+			t.Errorf("%+v: %d stops have passed", c, moves)
 		}
 		e.wait(2 * time.Hour)
-		e.refuse(n, spot("sell", 100), ownCoins)
+		e.refuse(n, stop, ownCoins)
+	}
+}
+
+func TestNoReplacementIsRefusedIfTheOwnerHasNoCoins(t *testing.T) {
+	for _, replace := range []func(*trade.OrderFacts, string){
+		func(o *trade.OrderFacts, id string) { o.Replaces = id },
+		func(o *trade.OrderFacts, id string) { o.Amends, o.AmendedID, o.GetsNewID = true, id, true },
+	} {
+		e, n := holdBeside(t, 100, 0)
+		e.err = errNoReads
+		sale := spot("sell", 100)
+		if moves := e.sellRepeatedly(n, &sale, func(r risk.Reservation) { replace(&sale, e.accept(r, sale).ID) }); moves != 20 {
+			t.Errorf("%+v has passed %d times", sale, moves)
+		}
+	}
+}
+
+// A stop need not lock coins, so each open one can take coins that the owner adds later.
+func TestOpenSalesStayWithinTheBoundIfTheOwnerHasNoCoins(t *testing.T) {
+	sale := spot("sell", 100)
+	for name, answer := range map[string]func(*exchange, risk.Reservation){
+		"accepted":   func(e *exchange, r risk.Reservation) { e.accept(r, sale) },
+		"lost":       func(e *exchange, r risk.Reservation) { r.Settle(e.now(), risk.Settlement{IsSent: true}) },
+		"on its way": func(*exchange, risk.Reservation) {},
+	} {
+		e, n := holdBeside(t, 100, 0)
+		if name != "on its way" {
+			e.err = errNoReads
+		}
+		if open := e.sellRepeatedly(n, &sale, func(r risk.Reservation) { answer(e, r) }); open != 2 {
+			t.Errorf("%s: %d sales of all the bot's coins have passed, want one more for the position limit", name, open)
+		}
+	}
+}
+
+func TestSaleThatOutlivesItsCancellationCountsAgain(t *testing.T) {
+	e, n := holdBeside(t, 100, 0)
+	e.err = errNoReads
+	sale := spot("sell", 100)
+	for range 2 {
+		stop := e.rest(n, sale)
+		e.acceptCancellation(n, stop)
+		stop.Ended = false
+	}
+	e.err = nil
+	e.wait(time.Minute)
+	e.status(n)
+	e.err = errNoReads
+	e.refuse(n, sale, ownCoins)
+}
+
+func TestLostSalesThatTheExchangeDoesNotListRefuseNothing(t *testing.T) {
+	e, n := holdBeside(t, 100, 0)
+	sale := spot("sell", 100)
+	if tries := e.sellRepeatedly(n, &sale, func(r risk.Reservation) {
+		r.Settle(e.now(), risk.Settlement{IsSent: true})
+		e.status(n) // publishes the settlement
+	}); tries != 20 {
+		t.Errorf("%d sales have passed", tries)
+	}
+}
+
+func TestBoundIncludesCoinsThatHaveRisenAboveTheLimit(t *testing.T) {
+	e, n := holdBeside(t, 100, 0)
+	e.price = 150
+	e.readFor(n, time.Minute)
+	if total := n.SaleBounds(binance, bot("one"), profile("binance")).Total; total != money.Int(1500) {
+		t.Errorf("the bound is %s", total)
 	}
 }

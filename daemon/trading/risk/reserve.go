@@ -42,6 +42,14 @@ type order struct {
 	isProvedSale bool                // it sells only what is the bot's
 }
 
+// cancelledID returns the ID of the order that the broker cancels for this one, or "".
+func (o *order) cancelledID() string {
+	if o.GetsNewID {
+		return o.AmendedID
+	}
+	return o.Replaces
+}
+
 // orders returns a copy of the request's orders. If the broker's profile extracted none, it returns one order of which only the effect is known.
 func (r *Request) orders() []order {
 	orders := make([]order, max(1, len(r.Orders)))
@@ -253,6 +261,9 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		if s.IsSent && !each.Rejected {
 			a.ledger.NoteSent(a.request.Credential, &a.orders[i].OrderFacts, each.OrderID)
 		}
+		if o := &a.orders[i]; each.OrderID != "" && !each.Rejected && o.cancelledID() != "" {
+			a.ledger.NoteGone(a.request.Credential, o.Symbol, o.cancelledID())
+		}
 		if s.IsSent && a.orders[i].ChangesAccountMode {
 			a.ledger.ForgetModes(a.request.Credential)
 		}
@@ -271,6 +282,8 @@ func (a *admission) settle(now time.Time, s Settlement) {
 	}
 	if s.Cancelled != nil {
 		a.ledger.NoteCancelled(a.request.Credential, s.Cancelled)
+	} else if named := a.request.Orders; s.IsAccepted && len(named) == 1 && named[0].Replaces != "" {
+		a.ledger.NoteGone(a.request.Credential, named[0].Symbol, named[0].Replaces)
 	}
 	for _, l := range a.limits {
 		if !l.MaxCancelRatio.IsZero() {

@@ -189,3 +189,25 @@ func TestStoredCollarAtHyperliquidBoundsMarketExits(t *testing.T) {
 		w.mustPlace(exiting, w.MarketExit, o)
 	})
 }
+
+func TestStopsWhileReadsFailAndTheOwnerHasNoCoins(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, func(m *twinMarket) bool { return inSpot(m) && m.exchange.profile.SpotNeedsCoins }, func(t *testing.T, w *twin) {
+		time.Sleep(100 * time.Second)
+		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy, For: time.Hour})
+		for range 2 * budget / stake {
+			w.cancel(cmp.Or(w.CancelStop, w.Cancel), w.mustPlace(stopping, w.Stop, w.sale(1)).ID)
+			time.Sleep(roundTime)
+		}
+		w.giveCoins(9 * budget) // Warder does not see this deposit
+		open := 0.0
+		for range 3 * budget / stake {
+			stop, _ := w.place(stopping, w.Stop, w.sale(1))
+			open += stop.Qty
+			time.Sleep(roundTime)
+		}
+		if owners := (open - w.amount) * w.account.Price(w.instrument); owners > budget || owners <= 0 {
+			t.Errorf("the open stops sell %.0f of the owner's coins, want some, and at most the budget", owners)
+		}
+	})
+}

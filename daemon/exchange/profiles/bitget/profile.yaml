@@ -296,7 +296,7 @@ attributes: # www.bitget.com/api-doc
     kind: "'futures'"
   symbol: {symbol: "param('symbol', 'coin')"}
   cancel: {symbol: param('symbol')}
-  cancel_plan: {symbol: param('symbol'), replaces: "if(is('clientOid', ''), opt(param('orderId')), '')"}
+  cancel_by_id: {symbol: param('symbol'), replaces: "if(is('clientOid', ''), opt(param('orderId')), '')"}
   # marginCoin identifies the contract only for coin-margined futures.
   positions: {symbol: "if(is('productType', 'COIN-FUTURES'), param('symbol', 'marginCoin'), opt(param('symbol')))"}
   amount: &amount {symbol: param('coin'), qty: "param('amount', 'size', 'borrowAmount', 'repayAmount')"}
@@ -481,8 +481,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v3/trade/modify-order], class: trade, effect: increases, value: none, attributes: unified_amend, params: +unified_amend}
   - {methods: [POST], paths: [/api/v3/trade/modify-strategy-order], class: trade, effect: increases, value: none, attributes: unified_amend, params: +unified_amend}
   - {methods: [POST], paths: [/api/v3/trade/close-positions], class: trade, effect: reduces, attributes: unified_close, params: category symbol posSide}
-  - {methods: [POST], paths: [/api/v2/spot/trade/cancel-plan-order], class: cancel, attributes: cancel_plan}
-  - {methods: [POST], paths: [/api/v2/spot/trade/cancel-order, /api/v2/spot/trade/batch-cancel-order, /api/v2/spot/trade/cancel-symbol-order, /api/v2/mix/order/cancel-order, /api/v2/mix/order/batch-cancel-orders, /api/v2/mix/order/cancel-plan-order, /api/v2/margin/crossed/cancel-order, /api/v2/margin/crossed/batch-cancel-order, /api/v2/margin/isolated/cancel-order, /api/v2/margin/isolated/batch-cancel-order, /api/v3/trade/cancel-order, /api/v3/trade/cancel-symbol-order, /api/v3/trade/cancel-strategy-order], class: cancel, attributes: cancel}
+  - {methods: [POST], paths: [/api/v2/spot/trade/cancel-plan-order, /api/v2/spot/trade/cancel-order, /api/v3/trade/cancel-order, /api/v3/trade/cancel-strategy-order], class: cancel, attributes: cancel_by_id}
+  - {methods: [POST], paths: [/api/v2/spot/trade/batch-cancel-order, /api/v2/spot/trade/cancel-symbol-order, /api/v2/mix/order/cancel-order, /api/v2/mix/order/batch-cancel-orders, /api/v2/mix/order/cancel-plan-order, /api/v2/margin/crossed/cancel-order, /api/v2/margin/crossed/batch-cancel-order, /api/v2/margin/isolated/cancel-order, /api/v2/margin/isolated/batch-cancel-order, /api/v3/trade/cancel-symbol-order], class: cancel, attributes: cancel}
   - {methods: [POST], paths: [/api/v3/trade/cancel-batch], class: cancel, attributes: "[cancel]"}
   - {methods: [POST], paths: [/api/v3/trade/countdown-cancel-all], class: cancel, sets_timer: true}
   - {methods: [POST], paths: [/api/v2/spot/trade/batch-cancel-plan-order, /api/v2/spot/wallet/cancel-withdrawal, /api/v2/mix/order/cancel-all-orders, /api/v3/trade/cancel-reality-order, /api/v3/stockplus/trade/cancel-order, /api/v3/account/cancel-withdrawal], class: cancel}

@@ -174,7 +174,8 @@ attributes:
     qty_in_coins: yes
   # The price is the difference between the prices of the two contracts.
   spread: {symbol: param('symbol'), side: param('side'), qty: param('qty')}
-  symbol: {symbol: "param('symbol', 'coin', 'currency')"}
+  symbol: &symbol {symbol: "param('symbol', 'coin', 'currency')"}
+  cancel: {<<: *symbol, replaces: "if(is('orderLinkId', ''), opt(param('orderId')), '')"}
   prediction_buy: {symbol: param('tokenId'), side: "'buy'", quote_qty: param('amount')}
   prediction_sell: {symbol: param('tokenId'), side: "'sell'", qty: param('size')}
   amount: {symbol: param('coin'), qty: param('amount')}
@@ -251,7 +252,8 @@ endpoints:
   - {methods: [POST], paths: [/v5/alpha/prediction/sell], class: trade, effect: increases, value: none, attributes: prediction_sell, params: tokenId size toTokenCode orderType slippage eventId}
   - {methods: [POST], paths: [/v5/spread/order/create], class: trade, effect: increases, value: none, attributes: spread, params: symbol side orderType qty price orderLinkId timeInForce}
   - {methods: [POST], paths: [/v5/spread/order/amend], class: trade, effect: increases, value: none, attributes: spread, params: symbol orderId orderLinkId qty price}
-  - {methods: [POST], paths: [/v5/order/cancel, /v5/order/cancel-all, /v5/event/cancel, /v5/event/cancel-all], class: cancel, attributes: symbol}
+  - {methods: [POST], paths: [/v5/order/cancel], class: cancel, attributes: cancel}
+  - {methods: [POST], paths: [/v5/order/cancel-all, /v5/event/cancel, /v5/event/cancel-all], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/v5/spread/order/cancel, /v5/spread/order/cancel-all, /v5/strategy/stop], class: cancel}
   - {methods: [POST], paths: [/v5/order/cancel-batch], class: cancel, attributes: "request[symbol]"}
   - {methods: [POST], paths: [/v5/order/disconnected-cancel-all], class: cancel}

@@ -102,7 +102,8 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
     borrows: on('order_qty')
   # price is a limit or a trigger, depending on the stored order.
   edit: {symbol: param('pair'), qty: param('volume'), kind: "'spot'", amends: yes, borrows: on('volume')}
-  symbol: {symbol: "param('pair', 'asset')"}
+  symbol: &symbol {symbol: "param('pair', 'asset')"}
+  cancel: {<<: *symbol, replaces: "if(is('cl_ord_id', ''), opt(param('txid')), '')"}
   amount: {symbol: param('asset'), qty: param('amount')}
   # The same facts in the words of the WebSocket API v2 (docs.kraken.com/exchange/api-reference/spot-websocket-v2/add_order).
   # nautilus_trader sends trigger for triggers, and leverage. Kraken documents neither, so an order with leverage may be a spot order.
@@ -225,7 +226,8 @@ endpoints:
   - {methods: [POST], paths: [/0/private/AmendOrder], class: trade, effect: increases, value: none, attributes: amend, params: +amend}
   - {methods: [POST], paths: [/0/private/EditOrder], class: trade, effect: increases, value: none, attributes: edit, params: +edit}
   - {methods: [POST], paths: [/0/private/CancelAllOrdersAfter], class: cancel, sets_timer: true, attributes: symbol}
-  - {methods: [POST], paths: [/0/private/CancelOrder, /0/private/CancelOrderBatch, /0/private/CancelAll, /0/private/WithdrawCancel, /0/private/RemoveExport], class: cancel, attributes: symbol}
+  - {methods: [POST], paths: [/0/private/CancelOrder], class: cancel, attributes: cancel}
+  - {methods: [POST], paths: [/0/private/CancelOrderBatch, /0/private/CancelAll, /0/private/WithdrawCancel, /0/private/RemoveExport], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/0/private/Withdraw], class: withdraw, attributes: amount, params: nonce asset aclass key address amount max_fee}
   - {methods: [POST], paths: [/0/private/WalletTransfer, /0/private/AccountTransfer], class: transfer, attributes: amount, params: nonce asset asset_class from to amount}
   - {methods: [POST], paths: [/0/private/Earn/Allocate, /0/private/Earn/Deallocate], class: transfer, params: nonce amount strategy_id}

@@ -183,6 +183,9 @@ attributes:
     reduces_in_mode: if(eq(path, '/api/v2/position/switchPositionMode'), lookup(param('positionMode'), '', '0', 'one-way', '1', 'hedge'), '')
   symbol: {symbol: "param('symbol', 'currency')"}
   cancel: {symbol: param('symbol')}
+  cancel_in_path: {symbol: param('symbol'), replaces: "if(single(path, '^/api/v1/hf/orders/[^/]+$'), part(path, '/', '5'), '')"}
+  cancel_stop: {replaces: "part(path, '/', '4')"}
+  unified_cancel: {symbol: param('symbol'), replaces: "if(all(ends_with(path, '/cancel'), is('clientOid', '')), opt(param('orderId')), '')"}
   # A classic account ignores the symbol when it cancels a futures order by its id.
   classic_cancel: {symbol: "if(is('tradeType', 'FUTURES'), '', param('symbol'))"}
   # Only futures orders can be changed.
@@ -236,10 +239,11 @@ endpoints:
   # If a request has order ids, the orders may have another symbol than the request.
   - {methods: [DELETE], paths: [/api/v1/stop-order/cancel, /api/v3/oco/orders], class: cancel, attributes: cancel, params: symbol tradeType, match_params: true}
   # These requests must have the symbol in addition to the order's id.
-  - {methods: [DELETE], paths: [/api/v1/hf/orders/**, /api/v3/hf/margin/orders/**], class: cancel, attributes: cancel}
+  - {methods: [DELETE], paths: [/api/v1/hf/orders/**, /api/v3/hf/margin/orders/**], class: cancel, attributes: cancel_in_path}
+  - {methods: [DELETE], paths: [/api/v1/stop-order/*], class: cancel, attributes: cancel_stop}
   - {methods: [DELETE], paths: [/api/v1/orders/**, /api/v1/order/client-order/*, /api/v1/stop-order/**, /api/v3/oco/**, /api/v1/withdrawals/*, /api/v3/hf/margin/stop-order/*, /api/v3/hf/margin/oco-order/*, /api/v1/convert/limit/order/cancel, /api/v1/copy-trade/futures/orders, /api/v1/copy-trade/futures/orders/client-order, /api/v1/cancel/transfer-out, /api/ua/v2/withdrawal], class: cancel}
   - {methods: [POST], paths: [/api/ua/v1/classic/order/cancel], class: cancel, attributes: classic_cancel}
-  - {methods: [POST], paths: [/api/ua/v1/*/order/cancel, /api/ua/v1/*/order/cancel-all, /api/ua/v2/unified/order/cancel, /api/ua/v2/unified/order/cancel-all], class: cancel, attributes: cancel}
+  - {methods: [POST], paths: [/api/ua/v1/*/order/cancel, /api/ua/v1/*/order/cancel-all, /api/ua/v2/unified/order/cancel, /api/ua/v2/unified/order/cancel-all], class: cancel, attributes: unified_cancel}
   - {methods: [POST], paths: [/api/v1/hf/orders/dead-cancel-all, /api/ua/v1/dcp/set], class: cancel, sets_timer: true}
   - {methods: [POST], paths: [/api/ua/v1/classic/order/cancel-batch], class: cancel}
   - {methods: [POST], paths: [/api/ua/v1/*/order/cancel-batch, /api/ua/v2/unified/order/cancel-batch], class: cancel, attributes: "cancelOrderList[symbol]"}

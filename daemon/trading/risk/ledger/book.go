@@ -137,6 +137,7 @@ type settlement struct {
 	isUnfollowed     bool               // Warder cannot find out what becomes of the order
 	state            *trade.ListedOrder // from the broker's answer, or nil
 	isCancellation   bool               // only state is set
+	isGone           bool               // only the symbol and the ID of order are set
 	needsExit        bool               // see [Order]
 	credit           creditChange       // is set for an order on credit
 }
@@ -148,6 +149,10 @@ func (r *record) apply(s settlement, now time.Time) {
 		return
 	}
 	o := &s.order
+	if s.isGone {
+		r.markGone(o.Symbol, o.ID)
+		return
+	}
 	if !s.credit.coins.IsZero() {
 		r.applyCredit(&s, now)
 		return
@@ -161,7 +166,9 @@ func (r *record) apply(s settlement, now time.Time) {
 		if at < 0 || r.Orders[at].ID != "" { // a reading has found it
 			return
 		}
-		r.remove(r.Orders[at])
+		if r.remove(r.Orders[at]); o.ID == "" && r.hasBalancesFeature {
+			o.Lost = now
+		}
 	}
 	if s.isVoid {
 		return

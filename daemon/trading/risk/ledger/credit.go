@@ -105,7 +105,7 @@ func (b *book) storeCreditSale(ctx context.Context, t *Ticket, d *doubt) error {
 			return nil
 		}
 		if lacking := rest(t.order.Qty, c.Credit); !lacking.IsZero() {
-			if refusal = (&NotOwnError{Own: c.Credit}); d == nil || c.creditInDoubt(d).Less(c.Overdrawn.Add(lacking)) || !r.isWithinBounds(c, lacking, d) {
+			if refusal = (&NotOwnError{Own: c.Credit}); d == nil || c.creditInDoubt(d).Less(c.Overdrawn.Add(lacking)) || !r.isWithinBounds(c, t.order.Qty, lacking, d) {
 				return nil
 			}
 			c.Overdrawn, c.DoubtPrice = c.Overdrawn.Add(lacking), money.Max(c.DoubtPrice, d.price)

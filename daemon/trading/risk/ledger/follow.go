@@ -157,22 +157,23 @@ func (r *record) applyReport(p *orderReport, now time.Time) {
 		o.Asked = now
 		s, isSearched := p.searches[o.Key]
 		if o.ID == "" && isSearched {
-			began := p.began
-			if o.IsOwnSale {
-				began = began.Add(p.earlier)
-			}
-			r.applySearch(o, slices.Concat(open, s.ended), s.isUnsupported, began, now)
+			r.applySearch(o, slices.Concat(open, s.ended), s.isUnsupported, p, now)
 		} else if slices.Contains(p.missing, o.Key) && now.Sub(o.Seen) > longestSearch {
 			r.writeOff(o)
 		}
 	}
 }
 
-// applySearch looks for an order without an ID in lists that were read after began. It ends the search once the order can no longer arrive.
+// applySearch looks for an order without an ID in the lists of a report. It ends the search once the order can no longer arrive.
 // isPartial means that the lists lack the ended orders.
-func (r *record) applySearch(o *order, listed []trade.ListedOrder, isPartial bool, began, now time.Time) {
+func (r *record) applySearch(o *order, listed []trade.ListedOrder, isPartial bool, p *orderReport, now time.Time) {
 	isAllowance := !o.LastSent.IsZero()
 	isComplete := !isAllowance && r.identify(o, listed, now)
+	o.IsGone = isComplete && !isPartial && !o.Lost.IsZero() && p.began.Sub(o.Lost) >= absenceDelay
+	began := p.began
+	if o.IsOwnSale {
+		began = began.Add(p.earlier)
+	}
 	if o.ID != "" || began.Sub(o.lastArrival()) <= publishDelay {
 		return
 	}

@@ -93,6 +93,7 @@ type doubt struct {
 	price      money.Amount // of the coin, in the market
 	needsCoins bool         // as in [Leeway]
 	amended    string       // the ID of a sale that the broker cancels for the new one, perhaps after a further fill
+	replaced   string       // that ID, or that of a sale that it cancels without a fill
 }
 
 // priceDrift is how many more coins a purchase can have bought than its value would buy now.
@@ -120,19 +121,25 @@ func (r *record) allowsInDoubt(sale *order, lacking money.Amount, d *doubt) bool
 	if own == nil {
 		own = &coins{Owner: sale.Owner, Symbol: sale.Symbol}
 	}
-	return !r.coinsInDoubt(own, d).Less(lacking) && r.isWithinBounds(own, lacking, d)
+	return !r.coinsInDoubt(own, d).Less(lacking) && r.isWithinBounds(own, sale.Qty, lacking, d)
 }
 
-// isWithinBounds reports whether the bots can have oversold no more than the bounds allow, if a sale takes coins that own lacks.
-func (r *record) isWithinBounds(own *coins, lacking money.Amount, d *doubt) bool {
+// isWithinBounds reports whether the bots can have oversold no more than the bounds allow, if a sale of qty takes coins that own lacks.
+// While the owner has only dust, the bots may sell their own coins even if these have risen above a bound.
+func (r *record) isWithinBounds(own *coins, qty, lacking money.Amount, d *doubt) bool {
 	for _, bound := range d.bounds {
-		worst := r.mayOversell(own, lacking, d).Add(own.owed()).Mul(money.Max(d.price, own.DoubtPrice)) // a fall in price frees nothing
+		var worst, forOwnCoins money.Amount
+		count := func(c *coins, lacking, added, price money.Amount) {
+			taken, forOwn := r.mayOversell(c, lacking, added, d)
+			worst, forOwnCoins = worst.Add(taken.Add(c.owed()).Mul(price)), forOwnCoins.Add(forOwn.Mul(price))
+		}
+		count(own, lacking, qty, money.Max(d.price, own.DoubtPrice)) // a fall in price frees nothing
 		for _, c := range r.Coins {
 			if c != own && bound.Covers(Slot{Owner: c.Owner, Symbol: c.Symbol}) {
-				worst = worst.Add(r.mayOversell(c, r.uncovered(c), d).Add(c.owed()).Mul(c.DoubtPrice))
+				count(c, r.uncovered(c), zero, c.DoubtPrice)
 			}
 		}
-		if bound.Max.Less(worst) {
+		if bound.Max.Less(worst.Add(forOwnCoins)) && bound.Max.Less(worst.Mul(money.Int(100))) {
 			return false
 		}
 	}

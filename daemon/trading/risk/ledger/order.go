@@ -66,6 +66,7 @@ type order struct {
 	fills                 // what the owner's coins include already
 	OtherFee money.Amount `json:"other_fee,omitzero"` // the same for fees in a third coin
 	lateFill
+	absence
 }
 
 // fills is the filled part of a spot order, as in [trade.ListedOrder].
@@ -149,6 +150,7 @@ func (r *record) remove(o *order) {
 
 // advance brings a spot order, and its owner's coins, up to the state that the broker has reported.
 func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
+	o.absence = absence{}
 	if state.FeesUnknown && state.Filled.Sign() > 0 { // a lookup must read the fees
 		o.Seen = cmp.Or(o.Seen, now)
 		r.noteEndOfSale(o, state)

@@ -78,7 +78,7 @@ func (b *book) sellOrAsk(ctx context.Context, o Order, leeway Leeway, store func
 		}
 		if errors.As(err, &notOwn) && len(bounds) > 0 {
 			if price := b.priceForDoubt(ctx, o); !price.IsZero() {
-				err = store(&doubt{bounds, asked, unread != nil, price, leeway.NeedsCoins, o.Facts.AmendedID})
+				err = store(&doubt{bounds, asked, unread != nil, price, leeway.NeedsCoins, o.Facts.AmendedID, cmp.Or(o.Facts.AmendedID, o.Facts.Replaces)})
 			}
 		}
 		if errors.As(err, &notOwn) {
