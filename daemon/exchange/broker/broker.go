@@ -122,3 +122,19 @@ func (p *Profile) RecognizesExits() bool {
 	reduces := func(row Endpoint) bool { return row.Effect == trade.Reduces }
 	return syntax.HasValue(p.Attributes, provesExit) || p.Account.FollowsSpot() || slices.ContainsFunc(p.Endpoints, reduces)
 }
+
+// UnprovedExits describes the forms of exits in a kind of market that count as entries.
+func (p *Profile) UnprovedExits(kind trade.MarketKind) (forms []string) {
+	has := func(is func(*Attributes) bool) bool { return syntax.HasValue(p.Attributes, is) }
+	if kind == trade.Futures && (len(p.Markets) == 0 || p.HasMarket(kind)) && has(func(x *Attributes) bool { return x.ReduceOnly.Evaluate != nil }) &&
+		!has(func(x *Attributes) bool { return x.ExitFlag != "" }) {
+		forms = append(forms, "a futures order that does not say that it only reduces")
+	}
+	if has(func(x *Attributes) bool { return x.Amends.Evaluate != nil }) && !has(func(x *Attributes) bool { return x.AmendedID.Evaluate != nil }) {
+		forms = append(forms, "an amendment")
+	}
+	if own := p.EntryForms[kind]; own != "" {
+		forms = append(forms, own)
+	}
+	return forms
+}

@@ -82,6 +82,8 @@ type Profile struct {
 	SpotNeedsCoins bool `yaml:"spot_needs_coins"`
 	// NoExits lists the kinds of markets, other than spot, in which no order can be proved to reduce a position.
 	NoExits []trade.MarketKind `yaml:"no_exits"`
+	// EntryForms names, for kinds of markets, the forms of exits that the attributes cannot prove, although they prove others.
+	EntryForms map[trade.MarketKind]string `yaml:"entry_forms"`
 	// Endpoints classifies requests. The first endpoint that matches a request is used.
 	Endpoints []Endpoint `yaml:"endpoints"`
 

@@ -93,6 +93,7 @@ func (r *review) check(part any, at string) {
 	switch part := part.(type) {
 	case *broker.Profile:
 		r.checkNames("no_exits", "kind of market", asTexts(part.NoExits), asTexts(trade.MarketKinds()))
+		r.checkNames("entry_forms", "kind of market", asTexts(slices.Sorted(maps.Keys(part.EntryForms))), asTexts(trade.MarketKinds()))
 		if err := syntax.CheckJSONPointers(part.OrderID); err != nil {
 			r.addf("order_id", "%v; begin it with a slash", err)
 		}

@@ -25,17 +25,17 @@ func addFacts(target *access.Target, call *broker.Call) {
 	if class := call.Class(); class == broker.ClassTrade || class == broker.ClassCancel {
 		target.Parts, target.Trades = call.BatchPolicyContexts(), class == broker.ClassTrade
 		target.MayExit = class == broker.ClassCancel || call.Effect() == trade.Stops ||
-			slices.ContainsFunc(call.Orders(), func(o trade.OrderFacts) bool { return mayExit(&o, call.HasExitFlag()) })
+			slices.ContainsFunc(call.Orders(), func(o trade.OrderFacts) bool { return mayExit(&o, call) })
 	}
 	if orders := call.Orders(); len(orders) == 1 && orders[0].ClientID != "" { // after a crash, it finds the order at the broker
 		target.Notes = map[string]string{verify.NoteClientID: orders[0].ClientID}
 	}
 }
 
-// mayExit reports whether the trading limits could accept an order as an exit, perhaps after adding the broker's flag for exits.
-func mayExit(o *trade.OrderFacts, hasExitFlag bool) bool {
+// mayExit reports whether the trading limits could accept an order as an exit, perhaps after adding the broker's flag for exits or its ID.
+func mayExit(o *trade.OrderFacts, call *broker.Call) bool {
 	return o.Effect == trade.Reduces || o.ReducesInMode != "" || o.Side == "sell" || o.AmendedID != "" ||
-		hasExitFlag && (o.Kind == trade.Futures || o.Amends)
+		call.HasExitFlag() && (o.Kind == trade.Futures || o.Amends) || call.HasIDInstead() && o.Amends
 }
 
 // describeBatch returns a text such as "buy 0.001 BTCUSDT at 50000" for each order, or nil for a single order.

@@ -7,6 +7,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 )
@@ -26,12 +27,29 @@ func (o *order) checkRateLimit() error {
 	return nil
 }
 
-// reserve asks the trading limits. If they admit the request only with the broker's flag for exits, the call gets that flag.
+// reserve asks the trading limits. If they refuse a request that names exits by their client IDs, it asks again with the broker's IDs.
 func (o *order) reserve(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
-	request := o.riskRequest(caller, o.call.Call)
-	if request.EntryRefusal = o.noRoom; o.charge.priority == exitPriority {
+	if o.charge.priority == exitPriority {
 		ctx = market.ForExit(ctx)
 	}
+	reservation, err := o.reserveCall(ctx, caller)
+	if err == nil || ctx.Err() != nil {
+		return reservation, err
+	}
+	named, ok := o.call.WithOrderIDs(func(change *trade.OrderFacts, clientID string) string {
+		return o.cfg.Risk.FindExit(ctx, o.credential, change, clientID)
+	})
+	if !ok || !o.permits(caller, named.Call) {
+		return reservation, err
+	}
+	o.call = named
+	return o.reserveCall(ctx, caller)
+}
+
+// reserveCall asks the trading limits once. If they admit the request only with the broker's flag for exits, the call gets that flag.
+func (o *order) reserveCall(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
+	request := o.riskRequest(caller, o.call.Call)
+	request.EntryRefusal = o.noRoom
 	var flagged broker.LeasedCall
 	if o.call.HasExitFlag() && len(request.Orders) > 0 {
 		request.WithExitFlag = func() (_ risk.Request, ok bool) {

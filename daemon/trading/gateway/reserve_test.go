@@ -39,3 +39,29 @@ func TestPoliciesAndTheAuditLogSeeAnAddedFlag(t *testing.T) {
 		}
 	}
 }
+
+// A client ID can pass to an entry before the exchange gets the amendment.
+func TestAmendmentOfAnExitIsSentWithTheExchangesID(t *testing.T) {
+	n := newTestNode(t, "binance")
+	n.answerHTTP(func(r *http.Request) string {
+		if strings.HasPrefix(r.URL.Path, "/sapi/") {
+			return httpResponse("", `{"orders":[]}`)
+		} else if r.URL.Path != "/fapi/v1/openOrders" {
+			return httpResponse("", "[]")
+		}
+		const order = `"symbol":"BTCUSDT","side":"SELL","positionSide":"BOTH","type":"LIMIT","status":"NEW","origQty":"1","executedQty":"0","price":"9","stopPrice":"0","time":1800000000000`
+		return httpResponse("", `[{`+order+`,"orderId":7,"clientOrderId":"exit","reduceOnly":true},{`+order+`,"orderId":8,"clientOrderId":"entry","reduceOnly":false}]`)
+	})
+	must(n.cfg.Risk.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}))
+	for clientID, passes := range map[string]bool{"exit": true, "entry": false, "unknown": false} {
+		url := fmt.Sprintf("https://fapi.binance.com/fapi/v1/order?symbol=BTCUSDT&side=SELL&quantity=1&price=8&origClientOrderId=%s&timestamp=%d", clientID, time.Now().UnixMilli())
+		var sent string
+		n.send(transportFunc(func(signed *broker.Signed) (Response, error) {
+			sent = signed.URL
+			return Response{Status: http.StatusOK}, nil
+		}), n.signed(wire.Request{Method: "PUT", URL: url}))
+		if (sent != "") != passes || passes && (!strings.Contains(sent, "?orderId=7&") || strings.Contains(sent, "origClientOrderId")) {
+			t.Errorf("%s: the exchange got %q", clientID, sent)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
 )
 
 // proveAmendment makes an amendment an exit, if it changes a known exit into one. Its facts are then those of the changed order, so the
@@ -19,6 +20,10 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 		target, ok = a.ledger.AmendedExit(a.request.Credential, &o.OrderFacts)
 	}
 	if !ok || !keepsExit(&o.OrderFacts, &target) {
+		return nil
+	}
+	if hasPrice := !o.Price.IsZero() || o.AtMarket; isStopLimit(&target) && hasPrice != (o.Trigger != "") && !a.admitsMarketExit() {
+		o.lacksPrice = true // two changes at the same time could pair a low price with a high trigger, which is no worse than a market exit
 		return nil
 	}
 	exit := order{OrderFacts: a.amended(ctx, &o.OrderFacts, target)}
@@ -60,12 +65,9 @@ func (a *admission) cannotBorrow(sale *trade.OrderFacts, id string) bool {
 
 func isStopLimit(o *trade.OrderFacts) bool { return o.Trigger != "" && !o.Price.IsZero() }
 
-// keepsExit reports whether a change says enough about the order that results. A stop-limit needs its price and its trigger together,
-// because two changes at the same time could otherwise pair a low price with a high trigger.
+// keepsExit reports whether a change says enough about the order that results.
 func keepsExit(change, target *trade.OrderFacts) bool {
-	hasPrice := !change.Price.IsZero() || change.AtMarket
-	return len(change.Attached)+len(target.Attached) == 0 && change.QuoteQty.IsZero() && (change.Qty.IsZero() || !target.Qty.IsZero()) &&
-		(!isStopLimit(target) || hasPrice == (change.Trigger != ""))
+	return len(change.Attached)+len(target.Attached) == 0 && change.QuoteQty.IsZero() && (change.Qty.IsZero() || !target.Qty.IsZero())
 }
 
 // amended returns the facts of an exit after a change.
@@ -117,15 +119,25 @@ func (c *Controls) findAmendedExits(ctx context.Context, r *Request) (hasLearned
 			continue
 		}
 		if _, isKnown := c.ledger.AmendedExit(r.Credential, o); !isKnown {
-			var kinds []trade.MarketKind
-			if o.Kind == trade.Futures {
-				kinds = []trade.MarketKind{trade.Futures}
-			}
-			c.ledger.RefreshExits(ctx, r.Credential, o.Symbol, kinds)
+			c.refreshExits(ctx, r.Credential, o)
 			if _, hasLearned = c.ledger.AmendedExit(r.Credential, o); !hasLearned {
 				return false
 			}
 		}
 	}
 	return hasLearned
+}
+
+// FindExit returns the ID of the exit that a request names by its client ID, or "". It asks the broker first, because bots reuse client IDs.
+func (c *Controls) FindExit(ctx context.Context, of credential.Handle, change *trade.OrderFacts, clientID string) string {
+	c.refreshExits(ctx, of, change)
+	return c.ledger.ExitID(of, change.Symbol, clientID)
+}
+
+func (c *Controls) refreshExits(ctx context.Context, of credential.Handle, change *trade.OrderFacts) {
+	var kinds []trade.MarketKind
+	if change.Kind == trade.Futures {
+		kinds = []trade.MarketKind{trade.Futures}
+	}
+	c.ledger.RefreshExits(ctx, of, change.Symbol, kinds)
 }

@@ -48,8 +48,6 @@ func TestAmendmentMustStayAnExit(t *testing.T) {
 	e.wait(time.Minute)
 	e.refuse(n, with(amendment(stop, 10), move), "")
 	for _, change := range []func(*trade.OrderFacts){
-		func(o *trade.OrderFacts) { o.Price = money.Amount{} },
-		func(o *trade.OrderFacts) { o.Trigger = "" },
 		func(o *trade.OrderFacts) { o.Side = "buy" },
 		func(o *trade.OrderFacts) { o.Symbol = "ETHUSDT" },
 		func(o *trade.OrderFacts) { o.Kind = trade.Spot },
@@ -58,6 +56,27 @@ func TestAmendmentMustStayAnExit(t *testing.T) {
 	} {
 		e.refuse(n, with(with(amendment(stop, 10), move), change), halted)
 	}
+}
+
+func TestAmendmentOfAStopLimitMayStateOnePrice(t *testing.T) {
+	e, _ := openExchange(t)
+	n := e.node()
+	limit := risk.Limit{MaxValue: money.Int(1), MaxPriceDeviation: money.Int(15)}
+	e.limit(n, limit)
+	stop := e.place(with(reducing(futures("sell", 10)), func(o *trade.OrderFacts) {
+		o.AtMarket, o.Price, o.Trigger, o.TriggerWhen = false, money.Int(89), "90", trade.WhenFalls
+	}))
+	change := func(price int64, trigger string) trade.OrderFacts {
+		return with(amendment(stop, 10), func(o *trade.OrderFacts) { o.Price, o.Trigger = money.Int(price), trigger })
+	}
+	e.refuse(n, change(88, ""), "")
+	e.refuse(n, change(0, "91"), "")
+	e.refuse(n, change(50, ""), "at most 15% worse")
+	limit.NoMarketOrders = true
+	e.limit(n, limit)
+	e.refuse(n, change(88, "91"), "")
+	e.refuse(n, change(88, ""), "must state both its price and its trigger")
+	e.refuse(n, change(0, "91"), "must state both its price and its trigger")
 }
 
 func TestSaleOnCreditCanBeAmendedButNotEnlarged(t *testing.T) {
@@ -99,7 +118,7 @@ func TestDedicatedAccountEnlargesOnlySalesThatCannotBorrow(t *testing.T) {
 }
 
 // At Hyperliquid, an amendment states the whole order, so the flag for exits would turn a bid into another kind of order.
-func TestAmendmentGetsTheExitFlagOnlyIfItFitsThePosition(t *testing.T) {
+func TestAmendmentGetsTheExitFlagOnlyIfItClosesThePosition(t *testing.T) {
 	e, _ := openExchange(t)
 	n := e.node()
 	e.fill(e.place(futures("buy", 10)))
@@ -114,6 +133,23 @@ func TestAmendmentGetsTheExitFlagOnlyIfItFitsThePosition(t *testing.T) {
 		flagged.Orders = []trade.OrderFacts{reducing(change)}
 		r.WithExitFlag = func() (risk.Request, bool) { return flagged, true }
 		if _, err := n.Reserve(t.Context(), r); (err == nil) != passes {
+			t.Errorf("%s: got %v", side, err)
+		}
+	}
+}
+
+func TestExitGetsTheFlagIfOnlyAnotherNodeKnowsTheEntry(t *testing.T) {
+	e, one := openWithLeeway(t, risk.Limit{})
+	e.trade(one, futures("buy", 10))
+	e.status(one)
+	two := e.node()
+	e.status(two)
+	e.err = errNoReads
+	e.wait(time.Minute)
+	for side, passes := range map[string]bool{"sell": true, "buy": false} {
+		r := request(futures(side, 30))
+		r.WithExitFlag = func() (risk.Request, bool) { return request(reducing(futures(side, 30))), true }
+		if reserved, err := two.Reserve(t.Context(), r); (err == nil) != passes || reserved.NeedsExitFlag() != passes {
 			t.Errorf("%s: got %v", side, err)
 		}
 	}

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/daemon/trading/risk/ledger"
 )
 
 var errFlagInVain = errors.New("the order would be an entry also with the flag for exits")
@@ -16,7 +14,7 @@ var errFlagInVain = errors.New("the order would be an entry also with the flag f
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
 	// An exit must not wait for a whole reading that is going to fail.
 	if r.WithExitFlag != nil && r.Orders[0].Kind == trade.Futures && !r.Orders[0].Amends && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) &&
-		c.fitsPositions(&r, func(string) bool { return false }) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
+		c.closesPositions(&r, func(string) bool { return false }) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
 		if exit, ok := c.withExitFlag(ctx, r); ok {
 			if reserved, err := c.reserve(ctx, exit); err == nil {
 				return reserved, nil
@@ -42,8 +40,8 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 	return Reservation{}, refusal
 }
 
-// withExitFlag returns the request with the broker's flag for exits, if that does not change what the bot means: each futures order must fit
-// the position.
+// withExitFlag returns the request with the broker's flag for exits, if each futures order is on the closing side of a position. The broker
+// trims or refuses an order that is larger, so the flagged order does only a part of what the bot means.
 func (c *Controls) withExitFlag(ctx context.Context, r Request) (exit Request, ok bool) {
 	if r.WithExitFlag == nil || !slices.ContainsFunc(r.Orders, isUnmarked) {
 		return r, false
@@ -51,7 +49,7 @@ func (c *Controls) withExitFlag(ctx context.Context, r Request) (exit Request, o
 	exit, ok = r.WithExitFlag()
 	exit.hasExitFlag = true
 	return exit, ok && !slices.ContainsFunc(exit.Orders, isUnmarked) &&
-		c.fitsPositions(&r, func(name string) bool { return c.refreshPositions(ctx, &r, name) })
+		c.closesPositions(&r, func(name string) bool { return c.refreshPositions(ctx, &r, name) })
 }
 
 // isUnmarked reports whether nothing in an order says that it is an exit, or that it takes the place of one.
@@ -63,17 +61,14 @@ func (c *Controls) refreshPositions(ctx context.Context, r *Request, name string
 	return len(r.Profile.Account.Positions) > 0 && c.ledger.RefreshPositions(ctx, r.Credential, name)
 }
 
-// fitsPositions reports whether the unmarked futures orders with a side are together no larger than the positions that they would reduce.
-// refresh reports whether the node knows a symbol's present position.
-func (c *Controls) fitsPositions(r *Request, refresh func(name string) bool) bool {
-	closed := map[ledger.Slot]money.Amount{}
+// closesPositions reports whether each unmarked futures order with a side has a position to reduce. refresh reports whether the node knows a
+// symbol's present position.
+func (c *Controls) closesPositions(r *Request, refresh func(name string) bool) bool {
 	for _, o := range r.Orders {
 		if o.Kind == trade.Spot || o.Amends && o.Side == "" || !isUnmarked(o) {
 			continue
 		}
-		at := ledger.Slot{Symbol: o.Symbol, Side: trade.OppositeSide(o.Side)}
-		closed[at] = closed[at].Add(o.Qty)
-		if o.Kind != trade.Futures || at.Side == "" || o.Qty.IsZero() || !c.ledger.Holds(r.Credential, at.Symbol, at.Side, closed[at], refresh(at.Symbol)) {
+		if side := trade.OppositeSide(o.Side); o.Kind != trade.Futures || side == "" || !c.ledger.Holds(r.Credential, o.Symbol, side, refresh(o.Symbol)) {
 			return false
 		}
 	}

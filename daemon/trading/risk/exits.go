@@ -137,7 +137,8 @@ func (a *admission) checkExitsExist(ctx context.Context, l *Limit) error {
 	return nil
 }
 
-// MissingExits returns a warning for each market in which the limit admits entries although Warder recognizes no exit there.
+// MissingExits returns a warning for each market in which the limit admits entries although Warder recognizes no exit there, and one
+// for the forms of exits that it does not recognize.
 func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
 	const text = "at %s, Warder recognizes no exit in %s; once this limit refuses entries, a bot can neither protect nor close a position there"
 	switch {
@@ -147,10 +148,18 @@ func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
 		return []string{fmt.Sprintf(text, p.Title, "any market")}
 	}
 	hasOnlyFutures := len(p.Markets) > 0 && !p.HasMarket(trade.Spot)
+	var forms []string
 	for _, kind := range trade.MarketKinds() {
+		if l.allowsMarket(kind) {
+			forms = append(forms, p.UnprovedExits(kind)...)
+		}
 		if kind == trade.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures && !l.Dedicated && (!l.SellInDoubt || p.Account.Unfilled == nil) || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
 			warnings = append(warnings, fmt.Sprintf(text, p.Title, "the market "+string(kind)))
 		}
+	}
+	if len(forms) > 0 {
+		warnings = append(warnings, fmt.Sprintf("at %s, these exits count as entries, so this limit can refuse them: %s; check that the bot sends other forms",
+			p.Title, strings.Join(sortedSet(forms), "; ")))
 	}
 	return warnings
 }

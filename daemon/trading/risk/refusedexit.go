@@ -20,6 +20,8 @@ func (a *admission) explainRefusal(err error) error {
 		case o.Effect != trade.Increases || isFullyHalted:
 		case o.awaitsExchange():
 			return PassingError{err}
+		case o.lacksPrice:
+			return fmt.Errorf("%w; --no-market-orders or a policy forbids market exits, so the amendment of a stop-limit must state both its price and its trigger", err)
 		case slices.Contains(p.NoExits, o.Kind) && slices.ContainsFunc(a.limits, func(l *Limit) bool { return slices.Contains(l.Markets, o.Kind) }):
 			return fmt.Errorf("%w; --markets allows %s, where Warder recognizes no exit at %s", err, o.Kind, p.Title)
 		}

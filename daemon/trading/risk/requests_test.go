@@ -320,8 +320,10 @@ func TestLimitNamesTheMarketsWithoutExits(t *testing.T) {
 	}{
 		{"binance", nil, ""},
 		{"binance", []trade.MarketKind{trade.Spot, trade.Margin}, "in the market margin"},
-		{"kraken", []trade.MarketKind{trade.Margin}, ""},
-		{"kraken-futures", nil, ""},
+		{"kraken", []trade.MarketKind{trade.Margin}, "refuse them: a margin order without reduce_only; check"},
+		{"kraken-futures", nil, "an amendment in a batch"},
+		{"hyperliquid", []trade.MarketKind{trade.Futures}, ""},
+		{"phemex", []trade.MarketKind{trade.Futures}, "refuse them: a futures order that does not say that it only reduces; an amendment; check"},
 		{"htx", nil, "in the market spot"},
 		{"luno", nil, "in any market"},
 	} {

@@ -40,6 +40,7 @@ type order struct {
 	tickets      []*ledger.Ticket
 	notOwn       *ledger.NotOwnError // why a spot sale does not reduce, or nil
 	isProvedSale bool                // it sells only what is the bot's
+	lacksPrice   bool                // it would be the amendment of an exit if it stated both the price and the trigger
 }
 
 // cancelledID returns the ID of the order that the broker cancels for this one, or "".

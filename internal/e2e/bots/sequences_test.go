@@ -99,7 +99,6 @@ func TestExitWithoutReduceOnlyGetsTheFlag(t *testing.T) {
 	inMarkets(t, inFutures, func(t *testing.T, w *twin) {
 		time.Sleep(20 * time.Second)
 		w.haltEntries()
-		w.mustRefuse("a sale of twice the position", unmarked(w.Exit), w.sale(2))
 		w.mustRefuse("a purchase", w.Entry, w.newOrder(engine.Buy, w.amount, w.account.Price(w.instrument)))
 		stop := w.mustPlace(stopping, unmarked(w.Stop), w.sale(1))
 		time.Sleep(3 * time.Second)
@@ -109,6 +108,21 @@ func TestExitWithoutReduceOnlyGetsTheFlag(t *testing.T) {
 		if exit := w.mustPlace(exiting, unmarked(w.MarketExit), o); !stop.ReduceOnly || !exit.ReduceOnly || w.account.Holding(w.instrument) != 0 {
 			t.Errorf("the exchange got the stop %+v and the exit %+v, want both reduce-only and no position", stop, exit)
 		}
+	})
+}
+
+func TestOrderThatIsLargerThanThePositionOnlyClosesIt(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, func(m *twinMarket) bool { return inFutures(m) && m.exchange.name != "deribit" }, func(t *testing.T, w *twin) {
+		time.Sleep(20 * time.Second)
+		w.haltEntries()
+		o := w.sale(2)
+		o.price = o.market * 0.99
+		if reply := w.send(unmarked(w.MarketExit), o); reply.outcome != gateway.Answered || w.account.Holding(w.instrument) != 0 {
+			t.Errorf("got %+v, and the position is %v", reply, w.account.Holding(w.instrument))
+		}
+		time.Sleep(3 * time.Second)
+		w.mustRefuse("a sale without a position", unmarked(w.MarketExit), o)
 	})
 }
 

@@ -177,6 +177,7 @@ attributes:
     # Without ONLY_NEW, a part of the old order can be filled before Binance cancels it.
     replaces: if(all(eq(param('cancelReplaceMode'), 'STOP_ON_FAILURE'), eq(param('cancelRestrictions'), 'ONLY_NEW')), param('cancelOrderId'), '')
     exit_flag: cancelRestrictions="ONLY_NEW"
+    id_instead: cancelOrigClientOrderId=cancelOrderId
     # A test places no order, and the fees of a routed order (sor) are not among the account's trades.
     listed_in: lookup(path, '', '/api/v3/order', 'spot', '/api/v3/order/cancelReplace', 'spot')
   # One order cancels the other (OCO). Binance refuses a pair with a trigger that the market has passed.
@@ -292,6 +293,7 @@ attributes:
     exit_flag: reduceOnly="true"
     amends: eq(method, 'PUT')
     amended_id: param('orderId') # it prevails over a client ID
+    id_instead: origClientOrderId=orderId
     client_id: param('newClientOrderId', 'clientAlgoId')
     listed_in: >-
       lookup(path, '', '/fapi/v1/order', 'um', '/fapi/v1/batchOrders', 'um', '/fapi/v1/algoOrder', 'um-stops',

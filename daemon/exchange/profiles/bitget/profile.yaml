@@ -26,6 +26,9 @@ schemes:
       - {at: "header:ACCESS-SIGN", value: b64(signature)}
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [margin]
+entry_forms:
+  spot: &both an amendment of both stops of a strategy in a unified account
+  futures: *both
 markets:
   spot: &spot {kind: spot, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/spot/market/tickers?symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
   margin: {<<: *spot, kind: margin}
@@ -162,6 +165,7 @@ attributes: # www.bitget.com/api-doc
     amends: yes
     amended_id: if(all(is('clientOid', ''), is('newPresetStopSurplusPrice', ''), is('newPresetStopLossPrice', '')), param('orderId'), '')
     gets_new_id: not(ends_with(path, '/modify-plan-order'))
+    id_instead: clientOid=orderId
   unvalued: {symbol: param('symbol'), kind: *kind_of_path}
 
   # Unified accounts. Hedge mode requires posSide. A spot order cannot borrow without autoBorrow, which Warder does not accept.
@@ -240,6 +244,7 @@ attributes: # www.bitget.com/api-doc
       all(is('price', ''), if(on('stopLoss'), all(is('takeProfit', ''), is('tpLimitPrice', ''), any(is('slOrderType', 'market'), on('slLimitPrice'))),
       all(on('takeProfit'), is('stopLoss', ''), is('slLimitPrice', ''), any(is('tpOrderType', 'market'), on('tpLimitPrice'))))),
       all(is('stopLoss', ''), is('takeProfit', ''), is('slLimitPrice', ''), is('tpLimitPrice', '')))), param('orderId'), '')
+    id_instead: clientOid=orderId
     borrows: on('qty')
 
   # WebSocket messages have other names for some parameters. A batch ignores reduceOnly, and has no marginMode.

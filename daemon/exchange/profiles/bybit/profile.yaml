@@ -140,6 +140,7 @@ attributes:
     amends: yes
     amended_id: if(all(is('orderLinkId', ''), is('orderIv', ''), any(is('triggerPrice', ''), positive(opt(param('triggerPrice'))))), param('orderId'), '')
     exit_flag: ""
+    id_instead: orderLinkId=orderId
     client_id: "''"
     listed_in: "''"
   # Closes a position, whichever side it has. The broker refuses a trigger that the market has passed.

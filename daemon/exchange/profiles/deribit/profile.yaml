@@ -1,6 +1,8 @@
 # Deribit, with a signature in the Authorization header. docs.deribit.com/articles/authentication
 name: deribit
 title: Deribit
+entry_forms:
+  futures: an order without reduce_only, or an amendment, at another node than the earlier orders, and an amendment by label or over FIX
 order_id: [/result/order/order_id]
 hosts: [www.deribit.com, test.deribit.com]
 secret_fields: {api_key: utf8, secret: utf8}

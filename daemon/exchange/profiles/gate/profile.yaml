@@ -6,6 +6,9 @@ hosts: [api.gateio.ws, fx-api.gateio.ws, api.gateeu.com, api-testnet.gateapi.io]
 secret_fields: {api_key: utf8, secret: utf8}
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [margin, options]
+entry_forms:
+  spot: an amendment that names its order by the text
+  futures: an amendment that names its order by the text, of a trailing order, or of a stop without both price and trigger
 rate_limits: # Gate API v4, "Frequency limit rule"
   - methods: [GET, DELETE]
     per: endpoint

@@ -29,6 +29,8 @@ schemes:
       - {at: "json:/user", value: address(cred('api_key'))}
       - {at: "json:/user", value: address_of(cred('private_key')), if: "eq(json('/type'), 'userRole')"}
 controls: [markets, max-leverage] # with portfolio margin, any order can borrow
+entry_forms:
+  spot: the amendment of a spot sale that names its cloid
 symbol_ids: # without the markets of other builders, and outcome markets
   - url: &info https://api.hyperliquid.xyz/info
     body: '{"type":"meta"}'

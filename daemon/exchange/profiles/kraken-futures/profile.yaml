@@ -28,6 +28,8 @@ schemes:
       - {at: "header:APIKey", value: cred('api_key')}
       - {at: "header:Authent", value: b64(signature)}
 controls: [markets, no-borrowing, max-leverage]
+entry_forms:
+  futures: an amendment in a batch
 markets:
   futures: &futures # the contracts PF_ and FF_, which the multi-collateral wallet pays for
     kind: futures
@@ -66,6 +68,7 @@ attributes: # docs.kraken.com/api-reference/order-management/send-order
     kind: "'futures'"
     amends: yes
     amended_id: if(is('cliOrdId', ''), param('orderId'), '')
+    id_instead: cliOrdId=orderId
   # Without maxLeverage, a contract uses cross margin and its highest leverage.
   leverage:
     symbol: param('symbol')

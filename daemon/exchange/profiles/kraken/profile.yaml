@@ -33,6 +33,9 @@ schemes:
       - {at: "header:API-Key", value: cred('api_key')}
       - {at: "header:API-Sign", value: b64(signature)}
 controls: [markets, no-borrowing, max-leverage]
+entry_forms:
+  spot: EditOrder, and an amendment over FIX with a client ID
+  margin: a margin order without reduce_only
 markets: # the public API allows about one request a second, so one request reads all prices
   spot:
     kind: spot
@@ -99,6 +102,7 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
     trigger_when: "'unknown'"
     amends: yes
     amended_id: if(is('cl_ord_id', ''), param('txid', 'order_id'), '')
+    id_instead: cl_ord_id=txid
     borrows: on('order_qty')
   # price is a limit or a trigger, depending on the stored order.
   edit: {symbol: param('pair'), qty: param('volume'), kind: "'spot'", amends: yes, borrows: on('volume')}
@@ -153,6 +157,7 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
     trigger_when: if(contains('order_type', 'stop-loss'), 'rises', 'falls')
   amend_v2:
     <<: *amend
+    id_instead: cl_ord_id=order_id
     symbol: param('symbol')
     trigger: if(is('trigger_price', ''), '', if(is('trigger_price_type', '', 'static'), param('trigger_price'), 'relative'))
     refuse: [{if: "not(is('limit_price_type', '', 'static'))", because: the limit price must not be relative}]

@@ -166,7 +166,7 @@ attributes:
   unified_stop_loss: {at_market: yes, trigger: param('slTriggerPrice')}
   unified_take_profit: {at_market: yes, trigger: param('tpTriggerPrice')}
   alter:
-    <<: &changed {symbol: param('symbol'), qty: param('newSize'), price: param('newPrice'), amends: yes}
+    <<: &changed {symbol: param('symbol'), qty: param('newSize'), price: param('newPrice'), amends: yes, id_instead: clientOid=orderId}
     qty_in_coins: yes
     market: "'spot'"
     amended_id: if(is('clientOid', ''), param('orderId'), '')

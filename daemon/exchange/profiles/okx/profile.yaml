@@ -166,6 +166,7 @@ attributes:
     amended_id: >-
       if(all(is('clOrdId', ''), is('newPxUsd', ''), is('newPxVol', ''), is('newSlTriggerPx', ''), is('newSlOrdPx', ''), is('newTpTriggerPx', ''), is('newTpOrdPx', ''),
       eq(count('attachAlgoOrds'), '0')), param('ordId'), '')
+    id_instead: clOrdId=ordId
     listed_in: if(empty(opt(part(param('instId'), '-', '2'))), 'orders', '')
     parts:
       - {role: attached, attributes: changed_stop}
@@ -190,6 +191,7 @@ attributes:
     amended_id: >-
       if(all(is('algoClOrdId', ''), is('newTpOrdKind', '', 'condition'), eq(count('attachAlgoOrds'), '0'),
       if(on('newTriggerPx'), all(on('newOrdPx'), not(any(on('newSlOrdPx'), on('newTpOrdPx')))), is('newOrdPx', ''))), param('algoId'), '')
+    id_instead: algoClOrdId=algoId
     parts:
       - {role: alternative, if: "all(on('newSlOrdPx'), on('newTpOrdPx'), on('newTpTriggerPx'))", attributes: changed_take_profit}
       - role: attached

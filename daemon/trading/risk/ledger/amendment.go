@@ -19,7 +19,25 @@ func mayBeExit(o *trade.OrderFacts) bool {
 func (b *book) noteExit(id string, o *trade.OrderFacts) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.recent.exits.Put(id, *o, keptOrders)
+	exit := *o
+	if old, _ := b.recent.exits.Get(o.AmendedID); o.AmendedID != "" { // the order that replaces it may keep its name
+		exit.ClientID = cmp.Or(o.ClientID, old.ClientID)
+	}
+	if b.recent.exits.Put(id, exit, keptOrders); exit.ClientID != "" {
+		b.recent.exitIDs.Put(exit.ClientID, id, keptOrders)
+	}
+}
+
+// ExitID returns the ID of the last exit with a client ID that this node knows, or "". name is its symbol, or "".
+func (l *Ledger) ExitID(of credential.Handle, name, clientID string) string {
+	b := l.book(of)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	id, _ := b.recent.exitIDs.Get(clientID)
+	if exit, ok := b.recent.exits.Get(id); !ok || name != "" && !isSamePair(name, exit.Symbol) {
+		return ""
+	}
+	return id
 }
 
 // AmendedExit returns the order that an amendment changes, if this node knows it as one that only reduces or as a spot sale.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"warder/daemon/core/cache"
-	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -32,16 +31,10 @@ type readPositions struct {
 
 // recentOrders is what a node remembers in order to recognize exits. It never admits more risk, so it need not be stored.
 type recentOrders struct {
-	entered cache.Generations[Slot, enteredQty]
+	entered cache.Generations[Slot, time.Time]          // when the node last sent a futures entry
 	exits   cache.Generations[string, trade.OrderFacts] // by ID; also the spot sales
+	exitIDs cache.Generations[string, string]           // their IDs, by client ID
 	asked   cache.Generations[question, attempt]
-}
-
-// enteredQty is the sum of the futures entries that a node has sent for one side of a symbol.
-type enteredQty struct {
-	total  money.Amount
-	lately money.Amount // since the last pause of positionLag
-	last   time.Time
 }
 
 // question is something that a node asks a broker about a symbol.
@@ -55,14 +48,10 @@ func (l *Ledger) NoteSent(of credential.Handle, o *trade.OrderFacts, id string) 
 	if o.Kind != trade.Futures || o.Effect != trade.Increases || o.Amends {
 		return
 	}
-	b, slot, now := l.book(of), Slot{Symbol: o.Symbol, Side: o.Side}, l.cfg.Clock()
+	b := l.book(of)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	before, _ := b.recent.entered.Get(slot)
-	if now.Sub(before.last) > positionLag {
-		before.lately = zero
-	}
-	b.recent.entered.Put(slot, enteredQty{before.total.Add(o.Qty), before.lately.Add(o.Qty), now}, keptOrders)
+	b.recent.entered.Put(Slot{Symbol: o.Symbol, Side: o.Side}, l.cfg.Clock(), keptOrders)
 }
 
 // ask calls read, and reports whether it has succeeded. Within askPause of the last call, it reports that one's result instead.
@@ -110,30 +99,24 @@ func (l *Ledger) RefreshPositions(ctx context.Context, of credential.Handle, nam
 	return b.ask(ctx, question{"positions", name}, b.positionsIn(name))
 }
 
-// Holds reports whether a one-way futures position has at least qty on a side, as far as this node knows. Entries count too, because positions
+// Holds reports whether there is a one-way futures position on a side, as far as this node knows. Entries count too, because positions
 // can be late. With isFresh, only the latest ones do.
-func (l *Ledger) Holds(of credential.Handle, name, side string, qty money.Amount, isFresh bool) bool {
+func (l *Ledger) Holds(of credential.Handle, name, side string, isFresh bool) bool {
 	b := l.book(of)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	var held money.Amount
-	read, wasRead := b.positions[name]
-	for _, p := range read.all {
-		if p.IsHedged {
-			return false
-		} else if p.Side == side {
-			held = held.Add(p.Qty)
-		}
+	read := b.positions[name]
+	if slices.ContainsFunc(read.all, func(p trade.Position) bool { return p.IsHedged }) {
+		return false
 	}
-	switch entered, _ := b.recent.entered.Get(Slot{Symbol: name, Side: side}); {
-	case !isFresh && entered.last.After(read.read.Add(-positionLag)):
-		held = held.Add(entered.total)
-	case l.cfg.Clock().Sub(entered.last) <= positionLag:
-		held = held.Add(entered.lately)
+	entered, _ := b.recent.entered.Get(Slot{Symbol: name, Side: side})
+	if slices.ContainsFunc(read.all, func(p trade.Position) bool { return p.Side == side }) || l.cfg.Clock().Sub(entered) <= positionLag {
+		return true
 	}
-	return !held.Less(qty) || !isFresh && !wasRead && slices.ContainsFunc(b.copy.Reading.Exposures, func(e Exposure) bool { // another node has read it
-		return e.Kind == trade.Futures && e.Side == side && e.Symbol == name
-	})
+	isHeld := func(e Exposure) bool {
+		return e.Kind == trade.Futures && e.Side == side && e.Symbol == name && e.Value.Sign() > 0
+	}
+	return !isFresh && (entered.After(read.read.Add(-positionLag)) && !entered.IsZero() || slices.ContainsFunc(b.copy.exposures(), isHeld)) // also other nodes' entries
 }
 
 // LacksReading reports whether an entry would have to wait for a reading of the account.
