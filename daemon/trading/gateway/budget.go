@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/core/cache"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
@@ -24,6 +25,7 @@ type rateLimitTracker struct {
 	all          map[rateLimitKey]*rateLimitState
 	swept        time.Time                // when the node last removed idle budgets
 	clockOffsets map[string]time.Duration // by host
+	exitReads    cache.Generations[exitReadKey, exitReads]
 }
 
 func newBudgets() *rateLimitTracker {
@@ -84,6 +86,9 @@ type rateLimitCharge struct {
 	// isForExit means that an exit waits for this request of the node, so it may use the exits' share. If the broker refuses it, that still
 	// holds back only other reads.
 	isForExit bool
+	// mayHoldPosition means that the request is a read of a bot that may need it for an exit. reader names its credential and endpoint.
+	mayHoldPosition bool
+	reader          exitReadKey
 }
 
 // chargeFor returns the rate limits that a request with this credential counts against, and the request's priority.
@@ -112,7 +117,7 @@ func newReadCharge(host string, limits []*broker.RateLimit, of credential.Handle
 		}
 		keys = append(keys, key)
 	}
-	return rateLimitCharge{host: host, priority: readPriority, keys: append(keys, rateLimitKey{host: host})}
+	return rateLimitCharge{host: host, priority: readPriority, keys: append(keys, rateLimitKey{host: host}), reader: exitReadKey{of, endpoint}}
 }
 
 // errCredentialLimit means that the credential's rate limit is nearly used up. A retry from another node's IP address does not help.
@@ -122,40 +127,52 @@ var errCredentialLimit = errors.New("the credential's rate limit is nearly used 
 func (b *rateLimitTracker) check(d *rateLimitCharge, now time.Time) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.checkLocked(d, now)
+	_, err := b.checkLocked(d, now)
+	return err
 }
 
-func (b *rateLimitTracker) checkLocked(d *rateLimitCharge, now time.Time) error {
+// checkLocked also reports whether the request passes only as a read before an exit.
+func (b *rateLimitTracker) checkLocked(d *rateLimitCharge, now time.Time) (isExitRead bool, err error) {
 	if d.isSpent {
-		return nil
+		return false, nil
 	}
 	for _, key := range d.keys {
 		known := b.all[key]
 		if known == nil {
 			continue
 		}
-		ready := known.readyAt(key.limit, d, now)
+		ready := known.readyAt(key.limit, d, d.priority.headroomPercent(), now)
 		if !ready.After(now) {
 			continue
+		}
+		if d.mayHoldPosition && !known.readyAt(key.limit, d, exitReadHeadroomPercent, now).After(now) {
+			reads := b.currentExitReads(d, now)
+			if isExitRead = reads.count < exitReadsPerWindow; isExitRead {
+				continue
+			}
+			ready = slices.MinFunc([]time.Time{ready, reads.began.Add(exitReadWindow)}, time.Time.Compare)
 		}
 		known.noteRefusal(key.limit, d.priority, now)
 		limited := &ratelimit.LimitedError{Class: ratelimit.Read, RetryAfter: max(ready.Sub(now).Round(time.Millisecond), time.Millisecond)}
 		if key.of != (credential.Handle{}) {
-			return fmt.Errorf("%w at %s: %w", errCredentialLimit, d.host, limited)
+			return false, fmt.Errorf("%w at %s: %w", errCredentialLimit, d.host, limited)
 		}
-		return fmt.Errorf("the rate limit of %s is nearly used up: %w", d.host, limited)
+		return false, fmt.Errorf("the rate limit of %s is nearly used up: %w", d.host, limited)
 	}
-	return nil
+	return isExitRead, nil
 }
 
 // spend counts a request that the node is about to send, or returns an error if the request must wait.
 func (b *rateLimitTracker) spend(d *rateLimitCharge, now time.Time) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if err := b.checkLocked(d, now); err != nil || d.isSpent {
+	isExitRead, err := b.checkLocked(d, now)
+	if err != nil || d.isSpent {
 		return err
 	}
-	d.isSpent = true
+	if d.isSpent = true; isExitRead {
+		b.countExitRead(d, now)
+	}
 	for _, key := range d.keys {
 		if key.limit != nil && key.limit.IsCountedLocally() {
 			b.getOrAdd(key, now).count(key.limit, d.priority, now)

@@ -15,7 +15,7 @@ import (
 )
 
 // budgetTest uses budgets with the built-in profiles. It writes a request as "credential METHOD host/path". A fourth word replaces the
-// request's priority.
+// request's priority, or is "holding" for the read of a bot with a position.
 type budgetTest struct {
 	*testing.T
 	*rateLimitTracker
@@ -37,7 +37,7 @@ func (b *budgetTest) demand(request string) *rateLimitCharge {
 		b.Fatalf("%s: %v", request, err)
 	}
 	d := b.chargeFor(credential.Handle{Name: identity.MustName(parts[0])}, call)
-	if len(parts) > 3 {
+	if d.mayHoldPosition = len(parts) > 3 && parts[3] == "holding"; len(parts) > 3 && !d.mayHoldPosition {
 		d.priority = map[string]priority{"halt": haltPriority, "exit": exitPriority, "reading": readingPriority}[parts[3]]
 	}
 	return &d
@@ -129,6 +129,20 @@ func TestBudgetsCountRequestsInASlidingWindow(t *testing.T) {
 
 	b.expectRoom("a POST api.kraken.com/0/private/Balance", 16) // of 20; a halt needs the rest to list open orders
 	b.expectRoom("b POST api.kraken.com/0/private/Balance", 16)
+}
+
+func TestReadsBeforeAnExitLeaveRoomForIt(t *testing.T) {
+	b := newBudgetTest(t)
+	const order, balance = "a GET api.alpaca.markets/v2/orders holding", "a GET api.alpaca.markets/v2/account holding"
+	b.respond(order, 200, "X-Ratelimit-Remaining=31 X-Ratelimit-Limit=200")
+	b.expectRoom("a GET api.alpaca.markets/v2/orders", 0)
+	for _, balances := range []int{3, 3, 0} {
+		b.expectRoom(order, 3)
+		b.expectRoom(balance, balances)
+		b.now = b.now.Add(2 * time.Second)
+	}
+	b.expectRoom(order, 0)
+	b.expectRoom("a DELETE api.alpaca.markets/v2/orders exit", 6)
 }
 
 func TestBudgetsCountRequestsBetweenResponses(t *testing.T) {

@@ -73,21 +73,20 @@ func (b *rateLimitState) remainingBudget(limit *broker.RateLimit, now time.Time)
 	return broker.Budget{Left: b.reported.Limit, Limit: b.reported.Limit}
 }
 
-// readyAt returns the earliest time at which the node may send a request. That time can be in the past.
-func (b *rateLimitState) readyAt(limit *broker.RateLimit, d *rateLimitCharge, now time.Time) time.Time {
+// readyAt returns the earliest time at which the node may send a request that leaves headroom per cent free. That time can be in the past.
+func (b *rateLimitState) readyAt(limit *broker.RateLimit, d *rateLimitCharge, headroom int64, now time.Time) time.Time {
 	blocked, current := b.blockedUntil[d.priority], b.remainingBudget(limit, now)
 	if limit == nil || !current.Resets.After(blocked) {
 		return blocked
 	}
-	if !b.hasRoom(limit, current, d.priority, now) && (!d.isForExit || !b.hasRoom(limit, current, exitPriority, now)) {
+	if !b.hasRoom(limit, current, d.priority, headroom, now) && (!d.isForExit || !b.hasRoom(limit, current, exitPriority, exitPriority.headroomPercent(), now)) {
 		return current.Resets
 	}
 	return blocked
 }
 
 // hasRoom reports whether what is left of a limit is enough for a request of this priority.
-func (b *rateLimitState) hasRoom(limit *broker.RateLimit, current broker.Budget, p priority, now time.Time) bool {
-	headroom := p.headroomPercent()
+func (b *rateLimitState) hasRoom(limit *broker.RateLimit, current broker.Budget, p priority, headroom int64, now time.Time) bool {
 	switch {
 	case p != haltPriority && b.claimedUntil[haltPriority].After(now):
 		headroom = max(headroom, haltHeadroomPercent)

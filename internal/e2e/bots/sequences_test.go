@@ -225,3 +225,20 @@ func TestStopsWhileReadsFailAndTheOwnerHasNoCoins(t *testing.T) {
 		}
 	})
 }
+
+func TestBotReadsBeforeItsExitAlthoughTheRateLimitIsNearlyUsed(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, at("binance"), func(t *testing.T, w *twin) {
+		stop := w.mustPlace(stopping, w.Stop, w.sale(1))
+		w.useRateLimit()
+		for range 2 { // the first answer tells the node
+			if reply := w.send(cmp.Or(w.FindStop, w.Find), order{Instrument: w.instrument, existing: stop}); reply.outcome != gateway.Answered {
+				t.Errorf("the read got %+v", reply)
+			}
+		}
+		w.stopID = stop.ID
+		if w.exit(w.MarketExit); w.amount != 0 {
+			t.Error(w.failures)
+		}
+	})
+}

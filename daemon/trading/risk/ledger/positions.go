@@ -119,6 +119,22 @@ func (l *Ledger) Holds(of credential.Handle, name, side string, isFresh bool) bo
 	return !isFresh && (entered.After(read.read.Add(-positionLag)) && !entered.IsZero() || slices.ContainsFunc(b.copy.exposures(), isHeld)) // also other nodes' entries
 }
 
+// MayHoldPosition reports whether this node knows of coins, positions or orders of a credential's bots. A futures entry that the node has
+// ever sent counts too, and so does a recent cancellation.
+func (l *Ledger) MayHoldPosition(of credential.Handle) bool {
+	l.mu.Lock()
+	b := l.books[of]
+	l.mu.Unlock()
+	if b == nil {
+		return false
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	newer, older := b.recent.entered.Sizes()
+	return newer+older+len(b.settled)+len(b.copy.Orders)+len(b.copy.Reading.Exposures) > 0 || l.cfg.Clock().Sub(b.lastCancellation) < IdleInterval ||
+		slices.ContainsFunc(b.copy.Coins, func(c *coins) bool { return c.Qty.Add(c.Unconfirmed).Add(c.Credit).Sign() > 0 })
+}
+
 // LacksReading reports whether an entry would have to wait for a reading of the account.
 func (l *Ledger) LacksReading(of credential.Handle, needs *Needs) bool {
 	return needs != nil && l.book(of).current().admitsEntries(needs, l.cfg.Clock()) != nil
