@@ -149,6 +149,72 @@ func TestBalancesThatTakeNoCoinsAway(t *testing.T) {
 	}
 }
 
+func TestCoinsThatComeBackAreTheBotsAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		pause   time.Duration
+		balance int64
+		isBack  bool
+	}{
+		"the balance was wrong": {time.Minute, 80, true},
+		"the owner deposits":    {time.Minute, 130, false},
+		"only some come back":   {time.Minute, 60, false},
+		"much later":            {time.Hour, 80, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, n := openWithBalance(t, risk.Limit{}, 30)
+			e.trade(n, spot("buy", 50))
+			e.setBalance(80)
+			e.readFor(n, 3*time.Minute)
+			e.setBalance(0)
+			e.readFor(n, time.Minute)
+			e.want(n, 0, 0, "have left the account")
+			e.wait(c.pause)
+			e.setBalance(c.balance)
+			if e.price = 90; !c.isBack {
+				e.refuse(n, spot("sell", 1), ownCoins)
+				return
+			}
+			e.refuse(n, spot("sell", 51), ownCoins)
+			e.want(n, 50, 50, "are in the account again")
+			e.trade(n, spot("sell", 50))
+			e.trade(n, spot("buy", 1))
+		})
+	}
+}
+
+func TestSaleThatWarderCannotFollowCountsWithItsPrice(t *testing.T) {
+	sale := with(spot("sell", 50), func(o *trade.OrderFacts) { o.List = "" })
+	open := func() (*exchange, *risk.Controls, *trade.ListedOrder) {
+		e, n := openWithBalance(t, risk.Limit{Dedicated: true}, 0)
+		e.trade(n, spot("buy", 50))
+		e.setBalance(50)
+		e.readFor(n, 3*time.Minute)
+		return e, n, e.rest(n, sale)
+	}
+	for _, pause := range []time.Duration{0, 10 * time.Minute} {
+		e, n, placed := open()
+		e.readFor(n, pause)
+		e.price = 70
+		e.fill(placed)
+		e.price = 100
+		e.setBalance(0)
+		e.readFor(n, 3*time.Minute)
+		e.want(n, 0, 150, "")
+		e.trade(n, spot("buy", 100))
+	}
+
+	e, n, placed := open() // the exchange does not list it
+	placed.Ended, e.price = true, 80
+	e.setBalance(0)
+	e.readFor(n, 3*time.Minute)
+	e.want(n, 0, 100, "have left the account")
+
+	e, n, _ = open()
+	e.limit(n, risk.Limit{MaxPosition: money.Int(1000)}) // the account is shared again
+	e.readFor(n, time.Minute)
+	e.refuse(n, spot("sell", 50), ownCoins)
+}
+
 func TestSaleOfUnknownOutcomeExplainsTheBalance(t *testing.T) {
 	e, n := openWithBalance(t, risk.Limit{}, 50)
 	e.trade(n, spot("buy", 50))

@@ -31,6 +31,8 @@ type balances struct {
 	At     time.Time           `json:"at"`
 	Assets map[string]*balance `json:"assets,omitempty"`
 	Splits []string            `json:"splits,omitempty"` // the IDs of the recent splits that the bots' coins include
+	// ShowSales means that the account is dedicated, and that the broker sells no missing coins.
+	ShowSales bool `json:"show_sales,omitempty"`
 }
 
 // balance is what the account has of one coin or share.
@@ -43,6 +45,8 @@ type balance struct {
 	// coins are missing. In a shared account, it is never positive.
 	Difference money.Amount `json:"difference,omitzero"`
 	Since      time.Time    `json:"since,omitzero"`
+	// OthersBefore is Others before the Difference.
+	OthersBefore money.Amount `json:"others_before,omitzero"`
 }
 
 func (b *balance) isOf(name string) bool { return slices.Contains(b.Symbols, symbol.Key(name)) }
@@ -68,12 +72,16 @@ type comparison struct {
 	Stopped string `json:"stopped,omitempty"`
 	// OldPrice is the price of the last trade before a split, until there is a later trade.
 	OldPrice money.Amount `json:"old_price,omitzero"`
+	Missing  missing      `json:"missing,omitzero"`
+	// Unfollowed is the time of the first sale that only the balance will show.
+	Unfollowed time.Time `json:"unfollowed,omitzero"`
 }
 
 // balanceReading is the part of a snapshot with the balances.
 type balanceReading struct {
 	balances
 	splits []trade.Split
+	ended  []trade.ListedOrder // see readUnfollowedSales
 	// places has a market and a spelling for each asset of a dedicated account that has a price.
 	places map[string]place
 }
@@ -123,7 +131,7 @@ func (b *book) readBalances(ctx context.Context, reader Account, profile *broker
 	}
 	hasShares := slices.ContainsFunc(ofLimits, profile.IsShare) // a split of the owner's shares must not pass for new after a bot's purchase
 	for _, c := range r.Coins {
-		if c.Qty.Sign() > 0 {
+		if c.mayHaveCoins() {
 			hasShares = hasShares || profile.IsShare(c.Symbol)
 			read.add(profile, c.Symbol)
 		}
@@ -151,6 +159,8 @@ func (b *book) readBalances(ctx context.Context, reader Account, profile *broker
 	s.balances = read
 	if s.needs.IsDedicated {
 		b.findPlaces(ctx, profile, ofLimits, s)
+		read.ShowSales = profile.SpotNeedsCoins
+		return r.readUnfollowedSales(ctx, reader, profile, read)
 	}
 	return nil
 }
@@ -173,12 +183,15 @@ func (r *record) compareBalances(s *snapshot) {
 		return
 	}
 	last := r.Balances
-	r.Balances = balances{At: read.At, Assets: map[string]*balance{}, Splits: slices.Clone(read.Splits)}
+	r.Balances = balances{At: read.At, Assets: map[string]*balance{}, Splits: slices.Clone(read.Splits), ShowSales: read.ShowSales}
 	for _, asset := range slices.Sorted(maps.Keys(read.Assets)) {
 		now := new(*read.Assets[asset])
 		h := r.holdingOf(asset, now, last.Assets[asset], s)
 		h.applySplits(last)
+		h.bookUnfollowedSales()
+		h.giveBack()
 		h.compare()
+		h.forgetUnfollowedSales()
 		r.Balances.Assets[asset] = now
 	}
 }
@@ -333,8 +346,11 @@ func (h *holding) compare() {
 		return
 	}
 	h.now.Difference, h.now.Since = difference, h.Balances.At
+	if h.last != nil {
+		h.now.OthersBefore = h.last.Others
+	}
 	if h.last != nil && h.last.Difference.Sign() == difference.Sign() {
-		if h.now.Since = h.last.Since; h.last.Difference.Abs().Less(difference.Abs()) {
+		if h.now.Since, h.now.OthersBefore = h.last.Since, h.last.OthersBefore; h.last.Difference.Abs().Less(difference.Abs()) {
 			h.now.Difference = h.last.Difference
 		}
 	}
@@ -347,24 +363,7 @@ func (h *holding) compare() {
 	} else {
 		h.takeAway(h.now.Difference.Neg())
 	}
-	h.now.Difference, h.now.Since = zero, time.Time{}
-}
-
-// takeAway takes coins from the bots in proportion, at their last value. Fees and rounding explain a small part, which stops nothing.
-func (h *holding) takeAway(qty money.Amount) {
-	held, value := h.sum(qtyOf), h.sum(func(c *coins) money.Amount { return c.Value })
-	if held.Less(qty.Mul(money.Int(100))) && h.s.needs.Dust.Less(scale(value, qty, held)) {
-		h.report("%s of the bots' %s %s have left the account without their orders, so they no longer count", qty, held, h.asset)
-	}
-	for _, c := range h.coins {
-		part := qty.Mul(c.Qty).Div(money.Max(held, money.FromUnits(1)), money.Up)
-		if c.isCommon() {
-			part = qty
-		}
-		held = held.Sub(c.Qty)
-		qty = rest(qty, c.withdraw(part))
-		c.Fees = money.Min(c.Fees, c.Qty.Div(money.Int(99), money.Up))
-	}
+	h.now.Difference, h.now.Since, h.now.OthersBefore = zero, time.Time{}, zero
 }
 
 // withdraw removes up to qty coins without a gain or a loss, and returns how many there were.

@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"slices"
+	"time"
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
@@ -60,11 +61,17 @@ func (r *record) claim(c *coins, qty money.Amount) {
 	}
 }
 
-// dropCommonCoins gives the coins of no bot back to the owner, because the account is shared again.
+// dropCommonCoins gives the coins of no bot back to the owner, because the account is shared again. A sale that Warder does not
+// follow may still take a bot's coins, so these become unconfirmed.
 func (r *record) dropCommonCoins() {
+	r.Balances.ShowSales = false
 	for _, c := range r.Coins {
-		if c.isCommon() {
+		if !c.Unfollowed.IsZero() {
+			c.Unconfirmed = c.Unconfirmed.Add(c.Value)
+		}
+		if c.isCommon() || !c.Unfollowed.IsZero() {
 			c.withdraw(c.Qty)
+			c.Missing, c.Unfollowed = missing{}, time.Time{}
 		}
 	}
 }
@@ -81,12 +88,12 @@ func (l *Ledger) PrepareSale(ctx context.Context, o Order, isDedicated bool) {
 	wait, cancel := context.WithTimeout(ctx, exitWait)
 	defer cancel()
 	_ = b.followKey(wait)
-	name, own := o.Facts.Symbol, zero
+	name, own, mayHaveMore := o.Facts.Symbol, zero, isDedicated
 	if c := r.findCoins(o.Owner, name); c != nil {
-		own = c.Qty.Add(c.Fees)
+		own, mayHaveMore = c.Qty.Add(c.Fees), isDedicated || c.mayHaveCoins()
 	}
 	isBuying := slices.ContainsFunc(r.spotOrdersOf(o.Owner, name), func(o *order) bool { return o.Side == buy })
-	if own.Less(o.Facts.Qty) && !isBuying && (isDedicated || own.Sign() > 0) && l.cfg.Needs(o.Credential) != nil && b.askForBalances() {
+	if own.Less(o.Facts.Qty) && !isBuying && mayHaveMore && l.cfg.Needs(o.Credential) != nil && b.askForBalances() {
 		_ = b.readUntil(wait, wait)
 	}
 	if r = b.current(); isDedicated && own.Less(r.inOpenSales(o.Owner, name).Add(o.Facts.Qty)) && r.commonCoins(name) != nil {

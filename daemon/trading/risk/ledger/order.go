@@ -243,7 +243,7 @@ func (r *record) writeOff(o *order) {
 	value := rest(o.Value, o.Cost)
 	if o.Side == sell {
 		c := r.findCoins(o.Owner, o.Symbol)
-		if c == nil {
+		if r.leaveToBalance(o) || c == nil {
 			return
 		}
 		before := c.Value

@@ -146,7 +146,7 @@ func (b *book) isReadingDue(now time.Time) bool {
 	if needs != nil && r.hasDifference() {
 		return min(age, sinceAttempt) >= max(interval, balancesLife/2)
 	}
-	hasCoins := r.hasBalancesFeature && slices.ContainsFunc(r.Coins, func(c *coins) bool { return c.Qty.Sign() > 0 })
+	hasCoins := r.hasBalancesFeature && slices.ContainsFunc(r.Coins, (*coins).mayHaveCoins)
 	hasOldOrder := slices.ContainsFunc(r.Orders, func(o *order) bool { return now.Sub(o.Sent) >= IdleInterval })
 	return (hasOldOrder || needs != nil && (hasCoins || !needs.MaxLoss.IsZero())) && min(age, sinceAttempt) >= max(interval, IdleInterval)
 }
@@ -374,7 +374,7 @@ func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs,
 		}
 	}
 	for _, c := range r.Coins {
-		if c.Qty.Sign() > 0 {
+		if c.mayHaveCoins() {
 			markets[c.Symbol], values[c.Symbol] = c.Market, values[c.Symbol].Add(c.Value)
 			wasPriced[c.Symbol] = wasPriced[c.Symbol] || !c.IsUnpriced
 		}

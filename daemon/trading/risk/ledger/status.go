@@ -144,7 +144,7 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 		c.Qty, c.Value, c.Unconfirmed, c.surplus = qty, value, zero, surplus{DoubtPrice: c.DoubtPrice}
 		r.clearDoubts()
 		r.Notices = slices.DeleteFunc(r.Notices, func(n notice) bool { return n.Text == c.Stopped })
-		c.Stopped, now = "", r.describe(c)
+		c.Stopped, c.Missing, now = "", missing{}, r.describe(c)
 		return nil
 	})
 	return now, before, err
