@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// alertNews is how long after it was raised an open alert is still worth a message.
+	// alertNews is how long after it was raised an open alert is still worth a new message.
 	alertNews = 24 * time.Hour
 	// outcomeWait is how long a message waits for the outcome of its alert's response.
 	outcomeWait = 15 * time.Second
@@ -31,8 +31,10 @@ type sources struct {
 
 func (s sources) events(ctx context.Context) (events []notify.Event, err error) {
 	for _, a := range s.alerts.Open() {
-		if age := s.clock().Sub(a.Raised); a.Response != watch.Record && age < alertNews && (!a.AwaitsResponse() || age > outcomeWait) {
-			events = append(events, alertEvent(&a))
+		if age := s.clock().Sub(a.Raised); a.Response != watch.Record && (!a.AwaitsResponse() || age > outcomeWait) {
+			event := alertEvent(&a)
+			event.IsOld = age >= alertNews
+			events = append(events, event)
 		}
 	}
 	for _, h := range s.controls.Halts() {

@@ -40,9 +40,9 @@ func newLeader(t *testing.T) *leader {
 		Reveal: func(context.Context, identity.Name, identity.Name) (channel.Fields, error) {
 			return channel.Fields{"url": "https://receiver.invalid/"}, nil
 		},
-		Send: func(_ context.Context, _ *channel.Channel, m channel.Message) error {
+		Send: func(_ context.Context, _ *channel.Channel, m channel.Message) (channel.Result, error) {
 			l.sent = append(l.sent, m)
-			return nil
+			return channel.Result{}, nil
 		},
 	})
 	name := identity.MustName("chat")

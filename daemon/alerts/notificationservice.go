@@ -57,6 +57,7 @@ func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
 	return &warderv1.Receiver{
 		Namespace: r.Namespace.String(), Name: r.Name.String(), Type: r.Type, Credential: r.Credential.String(), Events: r.Events,
 		LastSentAt: rpc.Timestamp(r.LastSent), Failure: r.Failure,
+		LastFailure: r.History.LastFailure, LastFailedAt: rpc.Timestamp(r.History.LastFailed), Lost: r.History.Lost,
 	}
 }
 

@@ -81,6 +81,10 @@ const Closing = "closing"
 // drop the setting and refuse such exits, so the feature is not reversible.
 const ExitSlippage = "exit-slippage"
 
+// Notifications is the feature for receivers at Discord and ntfy, and for what a receiver remembers of its failures. Earlier releases would
+// send nothing there, so the feature is not reversible.
+const Notifications = "notifications"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -104,4 +108,5 @@ var features = []Feature{
 	{Name: ExitsWithoutQuorum, Release: "0.3.0"},
 	{Name: Closing, Release: "0.3.0"},
 	{Name: ExitSlippage, Release: "0.3.0"},
+	{Name: Notifications, Release: "0.3.0"},
 }

@@ -30,7 +30,7 @@ type Receiver struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// "webhook", "slack", "telegram" or "email".
+	// "webhook", "slack", "discord", "ntfy", "telegram" or "email".
 	Type string `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
 	// The name of the credential, in the same namespace, that holds the address and the secrets.
 	Credential string `protobuf:"bytes,4,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -39,8 +39,13 @@ type Receiver struct {
 	// The number of messages that wait for their first or next attempt.
 	Waiting    uint32                 `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	LastSentAt *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=last_sent_at,json=lastSentAt,proto3" json:"last_sent_at,omitempty"`
-	// Why the last attempt has failed; empty if it has succeeded.
-	Failure       string `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`
+	// Why the receiver misses messages at present; empty if it does not.
+	Failure string `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`
+	// The last failed attempt, also if later ones have succeeded.
+	LastFailure  string                 `protobuf:"bytes,9,opt,name=last_failure,json=lastFailure,proto3" json:"last_failure,omitempty"`
+	LastFailedAt *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=last_failed_at,json=lastFailedAt,proto3" json:"last_failed_at,omitempty"`
+	// The number of messages that were given up since the last successful test.
+	Lost          uint32 `protobuf:"varint,11,opt,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -129,6 +134,27 @@ func (x *Receiver) GetFailure() string {
 		return x.Failure
 	}
 	return ""
+}
+
+func (x *Receiver) GetLastFailure() string {
+	if x != nil {
+		return x.LastFailure
+	}
+	return ""
+}
+
+func (x *Receiver) GetLastFailedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastFailedAt
+	}
+	return nil
+}
+
+func (x *Receiver) GetLost() uint32 {
+	if x != nil {
+		return x.Lost
+	}
+	return 0
 }
 
 type PutReceiverRequest struct {
@@ -529,7 +555,7 @@ var File_warder_v1_notify_proto protoreflect.FileDescriptor
 
 const file_warder_v1_notify_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/notify.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfa\x01\n" +
+	"\x16warder/v1/notify.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf3\x02\n" +
 	"\bReceiver\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -541,7 +567,11 @@ const file_warder_v1_notify_proto_rawDesc = "" +
 	"\awaiting\x18\x06 \x01(\rR\awaiting\x12<\n" +
 	"\flast_sent_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"lastSentAt\x12\x18\n" +
-	"\afailure\x18\b \x01(\tR\afailure\"\xc8\x02\n" +
+	"\afailure\x18\b \x01(\tR\afailure\x12!\n" +
+	"\flast_failure\x18\t \x01(\tR\vlastFailure\x12@\n" +
+	"\x0elast_failed_at\x18\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampR\flastFailedAt\x12\x12\n" +
+	"\x04lost\x18\v \x01(\rR\x04lost\"\xc8\x02\n" +
 	"\x12PutReceiverRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x125\n" +
@@ -598,21 +628,22 @@ var file_warder_v1_notify_proto_goTypes = []any{
 }
 var file_warder_v1_notify_proto_depIdxs = []int32{
 	9, // 0: warder.v1.Receiver.last_sent_at:type_name -> google.protobuf.Timestamp
-	0, // 1: warder.v1.PutReceiverResponse.receiver:type_name -> warder.v1.Receiver
-	0, // 2: warder.v1.ListReceiversResponse.receivers:type_name -> warder.v1.Receiver
-	1, // 3: warder.v1.NotificationService.PutReceiver:input_type -> warder.v1.PutReceiverRequest
-	3, // 4: warder.v1.NotificationService.ListReceivers:input_type -> warder.v1.ListReceiversRequest
-	5, // 5: warder.v1.NotificationService.DeleteReceiver:input_type -> warder.v1.DeleteReceiverRequest
-	7, // 6: warder.v1.NotificationService.TestReceiver:input_type -> warder.v1.TestReceiverRequest
-	2, // 7: warder.v1.NotificationService.PutReceiver:output_type -> warder.v1.PutReceiverResponse
-	4, // 8: warder.v1.NotificationService.ListReceivers:output_type -> warder.v1.ListReceiversResponse
-	6, // 9: warder.v1.NotificationService.DeleteReceiver:output_type -> warder.v1.DeleteReceiverResponse
-	8, // 10: warder.v1.NotificationService.TestReceiver:output_type -> warder.v1.TestReceiverResponse
-	7, // [7:11] is the sub-list for method output_type
-	3, // [3:7] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	9, // 1: warder.v1.Receiver.last_failed_at:type_name -> google.protobuf.Timestamp
+	0, // 2: warder.v1.PutReceiverResponse.receiver:type_name -> warder.v1.Receiver
+	0, // 3: warder.v1.ListReceiversResponse.receivers:type_name -> warder.v1.Receiver
+	1, // 4: warder.v1.NotificationService.PutReceiver:input_type -> warder.v1.PutReceiverRequest
+	3, // 5: warder.v1.NotificationService.ListReceivers:input_type -> warder.v1.ListReceiversRequest
+	5, // 6: warder.v1.NotificationService.DeleteReceiver:input_type -> warder.v1.DeleteReceiverRequest
+	7, // 7: warder.v1.NotificationService.TestReceiver:input_type -> warder.v1.TestReceiverRequest
+	2, // 8: warder.v1.NotificationService.PutReceiver:output_type -> warder.v1.PutReceiverResponse
+	4, // 9: warder.v1.NotificationService.ListReceivers:output_type -> warder.v1.ListReceiversResponse
+	6, // 10: warder.v1.NotificationService.DeleteReceiver:output_type -> warder.v1.DeleteReceiverResponse
+	8, // 11: warder.v1.NotificationService.TestReceiver:output_type -> warder.v1.TestReceiverResponse
+	8, // [8:12] is the sub-list for method output_type
+	4, // [4:8] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_notify_proto_init() }

@@ -34,7 +34,7 @@ func newNotifyCmd(sess *session.Session) *cobra.Command {
 func newNotifyAddCmd(sess *session.Session) *cobra.Command {
 	var kind, credential string
 	var eventLists []string
-	types := []string{"webhook", "slack", "telegram", "email"}
+	types := []string{"webhook", "slack", "discord", "ntfy", "telegram", "email"}
 	cmd := &cobra.Command{
 		Use: "add NAME", Short: "Add or replace a receiver",
 		Long: `Add or replace a receiver. It gets the events of its namespace; in "system", those of all.
@@ -42,6 +42,8 @@ Its address and secrets are the fields of a static credential, which you must be
 
   webhook    url, secret (at least 24 bytes in Base64)
   slack      url (of an incoming webhook)
+  discord    url (of a webhook)
+  ntfy       url (of the topic); token, or username and password, if needed
   telegram   token, chat_id
   email      server (smtp://HOST:587 or smtps://HOST:465), from, to; username and password if needed
 
@@ -73,7 +75,7 @@ configuration of each node.`,
 			})
 		}),
 	}
-	cmd.Flags().StringVar(&kind, "type", "", "webhook, slack, telegram or email")
+	cmd.Flags().StringVar(&kind, "type", "", "one of "+strings.Join(types, ", "))
 	cmd.Flags().StringVar(&credential, "credential", "", "credential with the address and the secrets; by default the one named like the receiver")
 	cmd.Flags().StringArrayVar(&eventLists, "events", nil, "some of alert, halt, loss-limit and approval; by default all")
 	command.CompleteFlagValues(cmd, "type", types...)
@@ -102,8 +104,12 @@ func newNotifyListCmd(sess *session.Session) *cobra.Command {
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("NAME", "TYPE", "CREDENTIAL", "EVENTS", "LAST SENT", "WAITING", "FAILURE")
 				for _, r := range reply.GetReceivers() {
+					problem := r.GetFailure()
+					if problem == "" && r.GetLastFailure() != "" {
+						problem = "none since " + output.Time(r.GetLastFailedAt()) + " (" + r.GetLastFailure() + ")"
+					}
 					t.Row(output.FullName(r.GetNamespace(), r.GetName()), r.GetType(), r.GetCredential(), strings.Join(r.GetEvents(), ","),
-						output.Time(r.GetLastSentAt()), r.GetWaiting(), r.GetFailure())
+						output.Time(r.GetLastSentAt()), r.GetWaiting(), problem)
 				}
 			})
 		}),

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -12,6 +11,8 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -24,12 +25,24 @@ type fixture struct {
 	events []notify.Event
 	url    string
 	answer func() error
+	result channel.Result
+	// eventsError is returned with the events.
+	eventsError error
 
 	mu   sync.Mutex
 	sent []string // the texts of all attempts
+	last channel.Message
 }
 
 func newFixture(t *testing.T) *fixture {
+	f := newFixtureWithoutFeatures(t)
+	if err := f.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }); err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+func newFixtureWithoutFeatures(t *testing.T) *fixture {
 	db, _ := keystoretest.Open(t)
 	return &fixture{t: t, db: db, now: time.Unix(1_800_000_000, 0), url: "https://one.invalid/a", answer: func() error { return nil }}
 }
@@ -40,12 +53,12 @@ func (f *fixture) newNode() *notify.Notifier {
 		Reveal: func(context.Context, identity.Name, identity.Name) (channel.Fields, error) {
 			return channel.Fields{"url": f.url}, nil
 		},
-		Events: func(context.Context) ([]notify.Event, error) { return f.events, nil },
-		Send: func(_ context.Context, _ *channel.Channel, m channel.Message) error {
+		Events: func(context.Context) ([]notify.Event, error) { return f.events, f.eventsError },
+		Send: func(_ context.Context, _ *channel.Channel, m channel.Message) (channel.Result, error) {
 			f.mu.Lock()
-			f.sent = append(f.sent, m.Text)
+			f.sent, f.last = append(f.sent, m.Text), m
 			f.mu.Unlock()
-			return f.answer()
+			return f.result, f.answer()
 		},
 	})
 }
@@ -121,9 +134,12 @@ func TestRetriesAreBoundedAndOutlastTheEvent(t *testing.T) {
 	f.events = nil
 	f.run(20, 10*time.Minute, n)
 	f.wantSent(slices.Repeat([]string{"x"}, notify.MaxAttempts)...)
-	if all, err := n.List(t.Context(), identity.Name{}); err != nil || !strings.Contains(all[0].Failure, "given up") {
-		t.Errorf("the receivers are %v, %v", all, err)
-	}
+	f.answer = func() error { return nil }
+	f.happen(notify.Halt, "y")
+	f.run(2, time.Second, n)
+	f.wantProblem(n, "given up (1)")
+	f.test(n)
+	f.wantProblem(n, "")
 }
 
 func TestAnAttemptWithoutResultIsRepeatedLater(t *testing.T) {

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -13,15 +14,22 @@ import (
 
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
 
 const (
-	// MaxAttempts is how often a message is tried. The pauses grow from firstPause by the factor 3, to half an hour in all.
+	// A message is tried while its event is in force. After that, it is given up once it has had MaxAttempts, and is minPatience old.
 	MaxAttempts = 7
-	firstPause  = 5 * time.Second
+	minPatience = 30 * time.Minute
+	// The pauses between attempts grow from firstPause by the factor 3.
+	firstPause = 5 * time.Second
+	maxPause   = time.Minute
+	// late is the delay from which a message states the time of its event.
+	late = 5 * time.Minute
 	// claimTime is how long an attempt without a stored result holds back the next one. It is longer than sending and storing take.
 	claimTime = 3 * channel.Timeout
 	// maxMessages is how many messages a receiver keeps. Further events wait while they are in force.
@@ -40,6 +48,8 @@ type Event struct {
 	channel.Message
 	// Namespaces are those whose receivers get the event, besides "system". If there is none, every receiver gets it.
 	Namespaces []identity.Name
+	// IsOld means that the event is not worth a new message. One that waits already is still tried.
+	IsOld bool
 }
 
 // EventID derives an ID from what identifies an event.
@@ -59,10 +69,12 @@ type delivery struct {
 	Attempts int             `json:"attempts,omitempty"`
 	Next     time.Time       `json:"next,omitzero"`
 	Ended    bool            `json:"ended,omitempty"`
+	// Served are the mailboxes that have the message already. It is stored only with the feature [version.Notifications].
+	Served []string `json:"served,omitempty"`
 }
 
 func (d *delivery) end() {
-	d.Ended, d.Message = true, channel.Message{ID: d.Message.ID, Time: d.Message.Time}
+	d.Ended, d.Served, d.Message = true, nil, channel.Message{ID: d.Message.ID, Time: d.Message.Time}
 }
 
 // workers has one goroutine for each receiver with work, so that a dead receiver delays no other.
@@ -75,7 +87,7 @@ type workers struct {
 
 type workerState struct {
 	isBusy bool
-	// While the receiver's events have this digest, it has no work before idleUntil.
+	// While the receiver and its events have this digest, it has no work before idleUntil.
 	events    string
 	idleUntil time.Time
 	err       error
@@ -88,10 +100,8 @@ func (n *Notifier) Step(ctx context.Context) (failures error) {
 	if err != nil || len(receivers) == 0 {
 		return err
 	}
-	events, err := n.cfg.Events(ctx)
-	if err != nil {
-		return err
-	}
+	events, failures := n.cfg.Events(ctx)
+	isComplete := failures == nil
 	w, now := &n.workers, n.cfg.Clock()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -103,24 +113,24 @@ func (n *Notifier) Step(ctx context.Context) (failures error) {
 			state = &workerState{}
 		}
 		w.states[r.key()] = state
-		wanted := map[string]channel.Message{}
+		wanted := wantedEvents{byID: map[string]*Event{}, isComplete: isComplete}
 		for i := range events {
 			if r.wants(&events[i]) {
-				wanted[events[i].ID] = events[i].Message
+				wanted.byID[events[i].ID] = &events[i]
 			}
 		}
 		failures, state.err = errors.Join(failures, state.err), nil
-		digest := EventID(r.Since, slices.Sorted(maps.Keys(wanted)))
-		if state.isBusy || state.events == digest && now.Before(state.idleUntil) && state.idleUntil.Sub(now) <= recheck {
+		digest := EventID(r.Since, r.Server, r.History.IsStopped, r.History.PausedUntil, slices.Sorted(maps.Keys(wanted.byID)))
+		if state.isBusy || state.events == digest && now.Before(state.idleUntil) && state.idleUntil.Sub(now) <= 2*recheck {
 			continue
 		}
 		state.isBusy = true
 		w.Go(func() {
-			isIdle, err := n.serve(ctx, r, wanted)
+			idleUntil, err := n.serve(ctx, r, wanted)
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			if *state = (workerState{err: err}); isIdle && err == nil {
-				state.events, state.idleUntil = digest, now.Add(recheck)
+			if *state = (workerState{err: err}); err == nil {
+				state.events, state.idleUntil = digest, idleUntil
 			}
 		})
 	}
@@ -130,81 +140,118 @@ func (n *Notifier) Step(ctx context.Context) (failures error) {
 // Wait waits for the attempts that Step has started.
 func (n *Notifier) Wait() { n.workers.Wait() }
 
-// serve makes one attempt if one is due. isIdle means that no message waits.
-func (n *Notifier) serve(ctx context.Context, r Receiver, wanted map[string]channel.Message) (isIdle bool, err error) {
+// wantedEvents are the events in force that a receiver has chosen.
+type wantedEvents struct {
+	byID       map[string]*Event
+	isComplete bool // otherwise, an event that is missing may be in force nevertheless
+}
+
+// serve makes one attempt if one is due. Otherwise it returns when to look again.
+func (n *Notifier) serve(ctx context.Context, r Receiver, wanted wantedEvents) (idleUntil time.Time, err error) {
 	limited, cancel := context.WithTimeout(ctx, claimTime)
 	defer cancel()
 	var claimed *delivery
+	var lost uint32
+	now := n.cfg.Clock()
 	err = n.cfg.DB.Update(limited, func(tx *kv.Tx) (err error) {
 		if err := r.read(tx); err != nil {
 			return err
 		}
-		claimed, isIdle, err = n.claim(tx, &r, wanted)
-		return err
+		var waiting []delivery
+		if waiting, lost, err = r.updateMessages(tx, wanted, now); err != nil {
+			return err
+		}
+		if claimed, idleUntil = r.choose(waiting, now); claimed == nil {
+			return nil
+		}
+		claimed.Attempts, claimed.Next = claimed.Attempts+1, now.Add(claimTime)
+		return kvjson.Put(tx, r.messageKey(claimed.Message.ID), claimed)
 	})
 	if errors.Is(err, ErrNotFound) {
-		return true, nil
-	} else if err != nil || claimed == nil {
-		return isIdle, err
+		return time.Time{}, nil
+	} else if err != nil {
+		return time.Time{}, err
 	}
-	failure := errUnknownOutcome
-	if claimed.Attempts <= MaxAttempts {
-		failure = n.send(limited, &r, claimed.Message)
+	for range lost {
+		n.cfg.Count("abandoned")
 	}
-	return false, n.storeResult(ctx, r, *claimed, failure)
+	if claimed == nil {
+		return idleUntil, nil
+	}
+	m := claimed.Message
+	if m.Served = claimed.Served; now.Sub(m.Time) >= late {
+		m.Title += " (delayed since " + m.Time.UTC().Format(time.RFC3339) + ")"
+	}
+	result, failure := n.send(limited, &r, m)
+	n.count(failure)
+	return time.Time{}, n.storeResult(ctx, r, claimed, result, failure)
 }
 
-var errUnknownOutcome = errors.New("the node that made the last attempt has not stored its result")
+func (n *Notifier) count(failure error) {
+	if failure != nil {
+		n.cfg.Count("failed")
+	} else {
+		n.cfg.Count("sent")
+	}
+}
 
-// claim stores the messages of new events, deletes old ones, and counts an attempt for the oldest message that is due.
-func (n *Notifier) claim(tx *kv.Tx, r *Receiver, wanted map[string]channel.Message) (claimed *delivery, isIdle bool, err error) {
+// updateMessages stores the messages of new events, gives up or deletes old ones, and returns those that wait.
+func (r *Receiver) updateMessages(tx *kv.Tx, wanted wantedEvents, now time.Time) (waiting []delivery, lost uint32, err error) {
 	stored, err := kvjson.List[delivery](tx, r.messageKey())
 	if err != nil {
-		return nil, false, err
+		return nil, 0, err
 	}
-	now, missing := n.cfg.Clock(), maps.Clone(wanted)
-	var waiting []delivery
+	missing := maps.Clone(wanted.byID)
 	for _, d := range stored {
-		_, isInForce := wanted[d.Message.ID]
+		event, age := wanted.byID[d.Message.ID], now.Sub(d.Message.Time)
+		isOver := event == nil && wanted.isComplete
 		delete(missing, d.Message.ID)
-		if !d.Ended {
-			waiting = append(waiting, d)
-		} else if !isInForce && now.Sub(d.Message.Time) > keepEnded {
+		switch {
+		case d.Ended && age > keepEnded && (isOver || event != nil && event.IsOld):
 			tx.Delete(r.messageKey(d.Message.ID))
+		case d.Ended:
+		case isOver && age >= minPatience && (d.Attempts >= MaxAttempts || r.History.IsStopped) && !now.Before(d.Next):
+			lost++
+			d.end()
+			err = errors.Join(err, kvjson.Put(tx, r.messageKey(d.Message.ID), d))
+		default:
+			waiting = append(waiting, d)
 		}
 	}
-	byTime := func(a, b channel.Message) int { return a.Time.Compare(b.Time) }
-	for _, m := range slices.SortedFunc(maps.Values(missing), byTime)[:max(0, min(len(missing), maxNew, maxMessages-len(stored)))] {
-		waiting = append(waiting, delivery{Message: m})
-		if err := kvjson.Put(tx, r.messageKey(m.ID), delivery{Message: m}); err != nil {
-			return nil, false, err
-		}
+	maps.DeleteFunc(missing, func(_ string, e *Event) bool { return e.IsOld })
+	oldestFirst := slices.SortedFunc(maps.Values(missing), func(a, b *Event) int { return a.Time.Compare(b.Time) })
+	for _, e := range oldestFirst[:max(0, min(len(missing), maxNew, maxMessages-len(stored)))] {
+		waiting = append(waiting, delivery{Message: e.Message})
+		err = errors.Join(err, kvjson.Put(tx, r.messageKey(e.ID), delivery{Message: e.Message}))
 	}
-	due := slices.DeleteFunc(slices.Clone(waiting), func(d delivery) bool { return now.Before(d.Next) })
-	if len(due) == 0 {
-		return nil, len(waiting) == 0, nil
+	if lost > 0 {
+		r.History.Lost += lost
+		err = errors.Join(err, r.write(tx))
 	}
-	d := slices.MinFunc(due, func(a, b delivery) int { return byTime(a.Message, b.Message) })
-	d.Attempts, d.Next = d.Attempts+1, now.Add(claimTime)
-	return &d, false, kvjson.Put(tx, r.messageKey(d.Message.ID), d)
+	return waiting, lost, err
+}
+
+// choose returns the message that is due, or else when one may be. A new message goes first. The others share one pause, so that a receiver
+// that is down gets one attempt in a minute, and take turns, so that a message that it refuses holds back no other.
+func (r *Receiver) choose(waiting []delivery, now time.Time) (due *delivery, idleUntil time.Time) {
+	idleUntil = now.Add(recheck)
+	if len(waiting) == 0 || r.History.IsStopped {
+		return nil, idleUntil
+	}
+	byTurn := func(a, b delivery) int { return cmp.Or(a.Next.Compare(b.Next), a.Message.Time.Compare(b.Message.Time)) }
+	first, from := slices.MinFunc(waiting, byTurn), r.History.PausedUntil
+	if last := slices.MaxFunc(waiting, byTurn); first.Attempts > 0 && last.Next.After(from) {
+		from = last.Next
+	}
+	if !now.Before(from) {
+		return &first, time.Time{}
+	}
+	return nil, slices.MinFunc([]time.Time{from, idleUntil}, time.Time.Compare)
 }
 
 // storeResult keeps trying while the cluster elects a leader. Without the result, the next leader would send the message again.
-func (n *Notifier) storeResult(ctx context.Context, r Receiver, d delivery, failure error) error {
-	pause := firstPause
-	for range d.Attempts - 1 {
-		pause *= 3
-	}
-	now, result, text := n.cfg.Clock().UTC(), "sent", ""
-	if d.Next = now.Add(pause); failure != nil {
-		result, text = "failed", failure.Error()
-	}
-	if failure != nil && d.Attempts >= MaxAttempts {
-		result, text = "abandoned", text+"; a message was given up"
-	}
-	if n.cfg.Count(result); result != "failed" {
-		d.end()
-	}
+func (n *Notifier) storeResult(ctx context.Context, r Receiver, d *delivery, result channel.Result, failure error) error {
+	now, server := n.cfg.Clock().UTC(), r.Server
 	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), claimTime-channel.Timeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, cancel) })() // a node that stops gets a moment
@@ -213,13 +260,13 @@ func (n *Notifier) storeResult(ctx context.Context, r Receiver, d delivery, fail
 			if err := r.read(tx); err != nil {
 				return err
 			}
-			if stored, err := kvjson.Get[delivery](tx, r.messageKey(d.Message.ID)); err == nil && stored.Ended {
-				return nil
+			if err := r.storeAttempt(tx, *d, now, result, failure); err != nil || r.Server != server {
+				return err // what a replaced receiver has said does not apply to the new one
 			}
-			if r.Failure = text; failure == nil {
+			if r.note(now, result, failure); failure == nil {
 				r.LastSent = now
 			}
-			return errors.Join(kvjson.Put(tx, r.key(), r), kvjson.Put(tx, r.messageKey(d.Message.ID), d))
+			return r.write(tx)
 		})
 		if err == nil || errors.Is(err, ErrNotFound) {
 			return nil
@@ -228,4 +275,28 @@ func (n *Notifier) storeResult(ctx context.Context, r Receiver, d delivery, fail
 			return fmt.Errorf("store the result of a notification: %w", err)
 		}
 	}
+}
+
+// storeAttempt ends a message, or sets the time of its next attempt.
+func (r *Receiver) storeAttempt(tx *kv.Tx, d delivery, now time.Time, result channel.Result, failure error) error {
+	if stored, err := kvjson.Get[delivery](tx, r.messageKey(d.Message.ID)); err == nil && stored.Ended {
+		return nil
+	}
+	isEnabled, err := upgrade.Enabled(tx, version.Notifications)
+	if err != nil {
+		return err
+	}
+	pause := firstPause
+	for i := 1; i < d.Attempts && pause < maxPause; i++ {
+		pause = min(3*pause, maxPause)
+	}
+	if isEnabled {
+		d.Served = result.Served
+	} else {
+		pause = max(pause, result.Wait) // the receiver cannot store its pause
+	}
+	if d.Next = now.Add(pause); failure == nil || !isEnabled && len(result.Served) > 0 { // otherwise those mailboxes would get it each time
+		d.end()
+	}
+	return kvjson.Put(tx, r.messageKey(d.Message.ID), d)
 }

@@ -18,6 +18,8 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -46,6 +48,9 @@ var (
 	ErrInvalid  = problem.Public(problem.InvalidArgument, "invalid receiver", problem.Hint(`see "warder notify add --help"`))
 	ErrTooMany  = problem.Public(problem.LimitReached, "the namespace has too many receivers", problem.Hint(`remove one with "warder notify remove"`))
 	ErrNotSent  = problem.Public(problem.IllegalState, "the message was not delivered", problem.Hint("check the receiver and the fields of its credential"))
+
+	errFeatureOff = problem.Public(problem.IllegalState, "this receiver needs the feature "+version.Notifications+", which the cluster does not use yet",
+		problem.Hint(`see "warder upgrade check"`))
 )
 
 // Receiver is a stored receiver. Its key is notify-receiver/<namespace>/<name>.
@@ -61,6 +66,47 @@ type Receiver struct {
 
 	LastSent time.Time `json:"last_sent,omitzero"`
 	Failure  string    `json:"failure,omitempty"` // of the last attempt
+	History  History   `json:"history,omitzero"`
+}
+
+// History is what a receiver remembers beyond its last attempt. It is stored only with the feature [version.Notifications].
+type History struct {
+	LastFailure string    `json:"last_failure,omitempty"`
+	LastFailed  time.Time `json:"last_failed,omitzero"`
+	// Lost counts the messages that were given up since the last successful test.
+	Lost uint32 `json:"lost,omitempty"`
+	// PausedUntil and IsStopped hold back all messages but tests, because the receiver has asked for that.
+	PausedUntil time.Time `json:"paused_until,omitzero"`
+	IsStopped   bool      `json:"stopped,omitempty"`
+}
+
+// note records the outcome of an attempt.
+func (r *Receiver) note(now time.Time, result channel.Result, failure error) {
+	r.Failure, r.History.IsStopped, r.History.PausedUntil = result.Problem, result.IsGone, time.Time{}
+	if failure != nil {
+		r.Failure = failure.Error()
+	}
+	if r.Failure != "" {
+		r.History.LastFailure, r.History.LastFailed = r.Failure, now
+	}
+	if result.Wait > 0 {
+		r.History.PausedUntil = now.Add(result.Wait)
+	}
+}
+
+// write stores the receiver, without what the cluster's features do not cover.
+func (r Receiver) write(tx *kv.Tx) error {
+	isEnabled, err := upgrade.Enabled(tx, version.Notifications)
+	if err != nil {
+		return err
+	}
+	if !isEnabled {
+		if !slices.Contains([]string{"webhook", "slack", "telegram", "email"}, r.Type) {
+			return errFeatureOff
+		}
+		r.History = History{}
+	}
+	return kvjson.Put(tx, r.key(), r)
 }
 
 func (r *Receiver) key() kv.Key { return kv.K(receiverPrefix, r.Namespace.String(), r.Name.String()) }
@@ -87,10 +133,10 @@ type Config struct {
 	RequireFeature func(*kv.Tx) error
 	// Reveal returns the fields of a credential. Operators read its error.
 	Reveal func(ctx context.Context, namespace, name identity.Name) (channel.Fields, error)
-	Send   func(context.Context, *channel.Channel, channel.Message) error
-	// Events returns the events that are in force, such as open alerts.
+	Send   func(context.Context, *channel.Channel, channel.Message) (channel.Result, error)
+	// Events returns the events that are in force, such as open alerts. With an error, it may return some of them.
 	Events func(context.Context) ([]Event, error)
-	// Count is called after each attempt, with "sent", "failed" or, after the last attempt, "abandoned".
+	// Count is called after each attempt, with "sent" or "failed", and with "abandoned" for each message that is given up.
 	Count func(result string)
 	Clock func() time.Time
 }
@@ -135,11 +181,12 @@ func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
 		}
 		r.Since = n.cfg.Clock().UTC().Truncate(time.Second) // halts have whole seconds
 		if at := slices.IndexFunc(all, func(other Receiver) bool { return other.Name == r.Name }); at >= 0 {
-			r.Since = all[at].Since
+			old := all[at].History
+			r.Since, r.History = all[at].Since, History{LastFailure: old.LastFailure, LastFailed: old.LastFailed, Lost: old.Lost}
 		} else if len(all) >= MaxReceivers {
 			return ErrTooMany
 		}
-		return kvjson.Put(tx, r.key(), r)
+		return r.write(tx)
 	})
 	return r, err
 }
@@ -179,28 +226,36 @@ func (n *Notifier) Waiting(ctx context.Context, r *Receiver) (int, error) {
 	return len(slices.DeleteFunc(all, func(d delivery) bool { return d.Ended })), err
 }
 
-// Test sends one message at once, without a retry.
+// Test sends one message at once, without a retry. Its success ends the receiver's pause or stop, and the warning about lost messages.
 func (n *Notifier) Test(ctx context.Context, namespace, name identity.Name, by identity.Principal) error {
 	r := Receiver{Namespace: namespace, Name: name}
 	if err := n.cfg.DB.View(ctx, r.read); err != nil {
 		return err
 	}
-	err := n.send(ctx, &r, channel.Message{
+	result, failure := n.send(ctx, &r, channel.Message{
 		ID: strings.ToLower(rand.Text()), Event: "test", Time: n.cfg.Clock().UTC(), Title: "Warder: test", Text: fmt.Sprintf("%s has tested the receiver %s/%s.", by, namespace, name),
 	})
-	failure := ""
-	if err != nil {
-		failure, err = err.Error(), fmt.Errorf("%w: %s", ErrNotSent, err) //nolint:errorlint // the cause must not decide the kind
+	before := r
+	note := func() {
+		if r.note(n.cfg.Clock().UTC(), result, failure); r.Failure == "" {
+			r.History.Lost = 0
+		} else if before.History.IsStopped && failure != nil {
+			r.History.IsStopped = true
+		}
 	}
-	if r.Failure == failure {
+	var err error
+	if note(); r.Failure != "" {
+		err = fmt.Errorf("%w: %s", ErrNotSent, r.Failure)
+	}
+	if r.Failure == before.Failure && r.History == before.History {
 		return err
 	}
 	return cmp.Or(err, n.cfg.DB.Update(ctx, func(tx *kv.Tx) error { // so that the status begins or stops to warn
 		if err := r.read(tx); err != nil {
 			return err
 		}
-		r.Failure = failure
-		return kvjson.Put(tx, r.key(), r)
+		note()
+		return r.write(tx)
 	}))
 }
 
@@ -208,6 +263,14 @@ func (n *Notifier) Test(ctx context.Context, namespace, name identity.Name, by i
 func (n *Notifier) Problem(ctx context.Context, r *Receiver) string {
 	if _, err := n.openSameChannel(ctx, r); err != nil {
 		return err.Error()
+	}
+	switch h := r.History; {
+	case h.IsStopped:
+		return r.Failure + "; it gets no further message until a test succeeds"
+	case r.Failure != "" && n.cfg.Clock().Before(h.PausedUntil):
+		return r.Failure + "; messages wait until " + h.PausedUntil.UTC().Format(time.RFC3339)
+	case h.Lost > 0:
+		return fmt.Sprintf("messages were given up (%d); the last failure was at %s: %s", h.Lost, h.LastFailed.UTC().Format(time.RFC3339), h.LastFailure)
 	}
 	return r.Failure
 }
@@ -220,10 +283,10 @@ func (n *Notifier) openSameChannel(ctx context.Context, r *Receiver) (*channel.C
 	return c, err
 }
 
-func (n *Notifier) send(ctx context.Context, r *Receiver, m channel.Message) error {
+func (n *Notifier) send(ctx context.Context, r *Receiver, m channel.Message) (channel.Result, error) {
 	c, err := n.openSameChannel(ctx, r)
 	if err != nil {
-		return err
+		return channel.Result{Served: m.Served}, err
 	}
 	return n.cfg.Send(ctx, c, m)
 }

@@ -1,6 +1,6 @@
-// Package channel sends one message to a webhook, Slack, Telegram or a mail server.
+// Package channel sends one message to a webhook, a chat service or a mail server.
 //
-// Addresses are as secret as tokens, so no error repeats a field's value or a receiver's answer.
+// Addresses are as secret as tokens, so no error repeats a field's value. Of a receiver's answer, it repeats only a chat service's reason.
 package channel
 
 import (
@@ -40,6 +40,20 @@ type Message struct {
 	Text  string    `json:"text"`
 	// Details are for programs, such as an alert's kind.
 	Details map[string]string `json:"details,omitempty"`
+	// Served is [Result.Served] of the last attempt.
+	Served []string `json:"-"`
+}
+
+// Result is what an attempt has shown, whether it has failed or not.
+type Result struct {
+	// Wait is how long the receiver wants no further message.
+	Wait time.Duration
+	// IsGone means that the receiver wants no message ever again.
+	IsGone bool
+	// Served identifies the mailboxes that need no further attempt.
+	Served []string
+	// Problem names the mailboxes that have refused a message for good, although others have it.
+	Problem string
 }
 
 // maxText keeps a message below the 3000 characters of Slack's text objects.
@@ -58,10 +72,24 @@ func (m *Message) plain() (title, text string) {
 	return clean(m.Title, 200, false), clean(m.Text, maxText, true)
 }
 
+// shorten cuts a text to a number of bytes.
+func shorten(text string, limit int) string {
+	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
+}
+
 // Fields are the fields of a receiver's credential.
 type Fields map[string]string
 
 func (f Fields) get(name string) string { return strings.TrimSpace(f[name]) }
+
+// login returns the optional fields username and password.
+func (f Fields) login() (username, password string, err error) {
+	username, password = f.get("username"), strings.TrimRight(f["password"], "\r\n")
+	if (username == "") != (password == "") {
+		err = errors.New("the credential needs both of the fields username and password, or neither")
+	}
+	return username, password, err
+}
 
 // Channel is a receiver's checked address and secrets.
 type Channel struct {
@@ -70,11 +98,11 @@ type Channel struct {
 	ca     string
 	// recipient says who reads the messages at the server: a URL, a chat or mailboxes.
 	recipient string
-	send      func(ctx context.Context, conn net.Conn, settings *tls.Config, m *Message) error
+	send      func(ctx context.Context, conn net.Conn, settings *tls.Config, m *Message) (Result, error)
 }
 
 // Types returns the types of receivers.
-func Types() []string { return []string{"webhook", "slack", "telegram", "email"} }
+func Types() []string { return []string{"webhook", "slack", "discord", "ntfy", "telegram", "email"} }
 
 // New checks the fields of a credential for a type of receiver.
 func New(kind string, fields Fields) (c *Channel, err error) {
@@ -86,6 +114,12 @@ func New(kind string, fields Fields) (c *Channel, err error) {
 	case "slack":
 		c, err = newSlack(fields)
 		known = []string{"url", "ca"}
+	case "discord":
+		c, err = newDiscord(fields)
+		known = []string{"url", "ca"}
+	case "ntfy":
+		c, err = newNtfy(fields)
+		known = []string{"url", "token", "username", "password", "ca"}
 	case "telegram":
 		c, err = newTelegram(fields)
 		known = []string{"chat_id", "token", "api_url", "ca"}
@@ -160,9 +194,18 @@ func (s Sender) isListed(address string) bool {
 }
 
 // Send makes one attempt. After an error, the receiver may have the message nevertheless.
-func (s Sender) Send(ctx context.Context, c *Channel, m Message) error {
+func (s Sender) Send(ctx context.Context, c *Channel, m Message) (result Result, err error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
+	err = s.connect(ctx, c, func(conn net.Conn, settings *tls.Config) (err error) {
+		result, err = c.send(ctx, conn, settings, &m)
+		return err
+	})
+	return result, err
+}
+
+// connect calls use with a connection to a channel's server, if its address is permitted. Its errors are safe to show.
+func (s Sender) connect(ctx context.Context, c *Channel, use func(net.Conn, *tls.Config) error) error {
 	dialer := net.Dialer{Control: func(network, address string, conn syscall.RawConn) error { // it gets the resolved address
 		if !s.isListed(address) && (publicip.DialControl(network, address, conn) != nil) {
 			return errPrivate
@@ -183,7 +226,7 @@ func (s Sender) Send(ctx context.Context, c *Channel, m Message) error {
 	if strings.HasSuffix(c.server.Scheme, "s") {
 		talk = tls.Client(conn, settings)
 	}
-	if err := c.send(ctx, talk, settings, &m); err != nil {
+	if err := use(talk, settings); err != nil {
 		return describe(ctx, err, "the connection to the receiver broke, or its answer is malformed")
 	}
 	return nil
@@ -195,7 +238,7 @@ type listedConn struct {
 	isListed bool // in Sender.PrivateNetworks
 }
 
-// describe returns an error without addresses and without the receiver's words.
+// describe returns an error that is safe to show.
 func describe(ctx context.Context, err error, otherwise failure) error {
 	if known, ok := errors.AsType[failure](err); ok {
 		return known

@@ -19,6 +19,12 @@ var toLoopback = channel.Sender{PrivateNetworks: []netip.Prefix{netip.MustParseP
 
 func send(t *testing.T, sender channel.Sender, kind string, fields channel.Fields, m channel.Message) error {
 	t.Helper()
+	_, err := attempt(t, sender, kind, fields, m)
+	return err
+}
+
+func attempt(t *testing.T, sender channel.Sender, kind string, fields channel.Fields, m channel.Message) (channel.Result, error) {
+	t.Helper()
 	c, err := channel.New(kind, fields)
 	if err != nil {
 		t.Fatal(err)
@@ -40,12 +46,14 @@ func TestTextStaysText(t *testing.T) {
 		for _, m := range []channel.Message{
 			{ID: "a", Title: "Wärder <@all>", Text: text},
 			{ID: "b", Title: "title\r\nBcc: c@example.com", Text: strings.Repeat("<💥", 5000)},
+			{ID: "c", Title: "@everyone", Text: strings.Repeat("<", 5000)},
+			{ID: "d", Title: "```", Text: strings.Repeat("`", 5000)},
 		} {
 			if err := send(t, toLoopback, kind, receivers.Fields(kind), m); err != nil {
 				t.Errorf("%s: %v", kind, err)
 			}
 		}
-		if got := receivers.Messages(kind, ""); len(got) != 2 || got[0].Text != "Wärder <@all>\n"+text {
+		if got := receivers.Messages(kind, ""); len(got) != 4 || got[0].Text != "Wärder <@all>\n"+text {
 			t.Errorf("%s got %.300q", kind, got)
 		}
 	}
@@ -53,7 +61,7 @@ func TestTextStaysText(t *testing.T) {
 
 func TestFailuresShowNoSecret(t *testing.T) {
 	receivers := stubreceiver.New(t)
-	for kind, wrong := range map[string]string{"webhook": "secret", "slack": "url", "telegram": "token", "email": "password"} {
+	for kind, wrong := range map[string]string{"webhook": "secret", "slack": "url", "discord": "url", "ntfy": "token", "telegram": "token", "email": "password"} {
 		fields := receivers.Fields(kind)
 		wantError(t, send(t, channel.Sender{}, kind, fields, channel.Message{}), "notify.private_networks")
 		fields[wrong] += "BBBB"

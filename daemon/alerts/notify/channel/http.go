@@ -5,12 +5,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
 	"crypto/tls"
-	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -20,109 +16,156 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf16"
 )
 
-// maxAnswer is how many bytes of a receiver's answer a node reads.
-const maxAnswer = 64 << 10
+const (
+	// maxAnswer is how many bytes of a receiver's answer a node reads.
+	maxAnswer = 64 << 10
+	// defaultWait applies to the status 429 without a time, as ntfy sends it.
+	defaultWait = time.Minute
+	maxWait     = 24 * time.Hour
+)
 
 type object = map[string]any
 
-// newHTTP returns a channel that posts JSON. sign may be nil.
-func newHTTP(address *url.URL, encode func(*Message) any, sign func(header http.Header, m *Message, body []byte)) *Channel {
-	return &Channel{server: address, send: func(ctx context.Context, conn net.Conn, _ *tls.Config, m *Message) error {
-		body, err := json.Marshal(encode(m))
+// service is a receiver that gets JSON over HTTP.
+type service struct {
+	address *url.URL
+	encode  func(*Message) any
+	sign    func(header http.Header, m *Message, body []byte) // may be nil
+	// secrets are removed from the reason in a refusal. If it is nil, the answer's body is not read.
+	secrets Fields
+	// goneStatus means the same as 410, if it is not 0.
+	goneStatus int
+}
+
+func (s service) channel() *Channel {
+	return &Channel{server: s.address, send: func(ctx context.Context, conn net.Conn, _ *tls.Config, m *Message) (Result, error) {
+		request, body, err := newPost(ctx, s.address, s.encode(m))
 		if err != nil {
-			return err
+			return Result{}, err
 		}
-		request, err := http.NewRequestWithContext(ctx, http.MethodPost, address.String(), bytes.NewReader(body))
+		if s.sign != nil {
+			s.sign(request.Header, m, body)
+		}
+		response, err := roundTrip(conn, request, maxAnswer) //nolint:bodyclose // see roundTrip
 		if err != nil {
-			return err
+			return Result{}, err
 		}
-		request.Close, request.Header = true, http.Header{"Content-Type": {"application/json"}, "User-Agent": {"warder"}}
-		if sign != nil {
-			sign(request.Header, m, body)
-		}
-		if err := request.Write(conn); err != nil {
-			return err
-		}
-		for answers := bufio.NewReader(io.LimitReader(conn, maxAnswer)); ; {
-			response, err := http.ReadResponse(answers, request) //nolint:bodyclose // the caller closes the connection, and Close would read the body
-			switch {
-			case err != nil:
-				return err
-			case response.StatusCode >= http.StatusMultipleChoices:
-				return failure(fmt.Sprintf("the receiver answered with the status %d", response.StatusCode))
-			case response.StatusCode >= http.StatusOK:
-				return nil
-			}
-		}
+		return s.judge(response)
 	}}
 }
 
-// minSecret is the length of the shortest key of a webhook, in bytes.
-const minSecret = 24
-
-// newWebhook signs as Standard Webhooks 1.0 says: HMAC-SHA-256 of "ID.TIME.BODY".
-func newWebhook(fields Fields) (*Channel, error) {
-	address, err := parseServer("url", fields.get("url"), "https://example.com/hook", httpPorts)
-	if err != nil {
-		return nil, err
+func newPost(ctx context.Context, address *url.URL, content any) (_ *http.Request, body []byte, _ error) {
+	var buffer bytes.Buffer
+	encoder := json.NewEncoder(&buffer)
+	encoder.SetEscapeHTML(false) // six bytes for each such character could exceed the 8 KiB that ntfy reads
+	if err := encoder.Encode(content); err != nil {
+		return nil, nil, err
 	}
-	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(fields.get("secret"), "whsec_"))
-	if err != nil || len(key) < minSecret {
-		return nil, fmt.Errorf(`the credential needs the field secret, with at least %d bytes in Base64; make one with "openssl rand -base64 32"`, minSecret)
+	body = bytes.TrimSpace(buffer.Bytes()) // so that a receiver that trims the body verifies the signature
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address.String(), bytes.NewReader(body))
+	if err == nil {
+		request.Header.Set("Content-Type", "application/json")
 	}
-	return newHTTP(address, func(m *Message) any { return m }, func(header http.Header, m *Message, body []byte) {
-		now, mac := strconv.FormatInt(time.Now().Unix(), 10), hmac.New(sha256.New, key)
-		mac.Write([]byte(m.ID + "." + now + "."))
-		mac.Write(body)
-		header.Set("Webhook-Id", m.ID)
-		header.Set("Webhook-Timestamp", now)
-		header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
-	}), nil
+	return request, body, err
 }
 
-// newSlack posts to an incoming webhook. Slack parses mentions and links between angle brackets, so the text has none.
-func newSlack(fields Fields) (*Channel, error) {
-	address, err := parseServer("url", fields.get("url"), "https://hooks.slack.com/services/...", httpPorts)
-	if err != nil {
+// roundTrip returns the final response. The caller closes the connection instead of the body, whose Close would read it to its end.
+func roundTrip(conn net.Conn, request *http.Request, limit int64) (*http.Response, error) {
+	request.Close = true
+	request.Header.Set("User-Agent", cmp.Or(request.Header.Get("User-Agent"), "warder"))
+	if err := request.Write(conn); err != nil {
 		return nil, err
 	}
-	escape := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
-	return newHTTP(address, func(m *Message) any {
-		title, text := m.plain()
-		text = escape(title + "\n" + text)
-		text = strings.ToValidUTF8(text[:min(len(text), 3000)], "")
-		return object{
-			"text": escape(title), "mrkdwn": false, "unfurl_links": false, "unfurl_media": false,
-			"blocks": []object{{"type": "section", "text": object{"type": "plain_text", "text": text, "emoji": false}}},
+	for answers := bufio.NewReader(io.LimitReader(conn, limit)); ; {
+		if response, err := http.ReadResponse(answers, request); err != nil || response.StatusCode >= http.StatusOK {
+			return response, err
 		}
-	}, nil), nil
+	}
 }
 
-var telegramToken = regexp.MustCompile(`^[0-9]+:[A-Za-z0-9_-]+$`)
-
-// newTelegram calls sendMessage of the Bot API. The whole text is preformatted, so that Telegram finds no links, mentions or commands in it.
-func newTelegram(fields Fields) (*Channel, error) {
-	api, err := parseServer("api_url", cmp.Or(fields.get("api_url"), "https://api.telegram.org"), "https://api.telegram.org", httpPorts)
-	if err != nil {
-		return nil, err
+// judge returns an error unless the status is one of success.
+func (s service) judge(response *http.Response) (result Result, _ error) {
+	status, header := response.StatusCode, response.Header
+	if header.Get("X-RateLimit-Remaining") == "0" { // Discord announces that it would refuse the next message
+		result.Wait = parseWait(header.Get("X-RateLimit-Reset-After"))
 	}
-	token, chat := fields.get("token"), fields.get("chat_id")
-	if strings.Trim(api.Path, "/") != "" || api.RawQuery != "" { // another path could lead to somebody else on the same server
-		return nil, errors.New("the field api_url must have neither a path nor a query")
+	if status < http.StatusMultipleChoices {
+		return result, nil
 	}
-	if !telegramToken.MatchString(token) || chat == "" {
-		return nil, errors.New("the credential needs the fields token, as BotFather shows it, and chat_id")
-	}
-	api.Path = "/bot" + token + "/sendMessage"
-	return newHTTP(api, func(m *Message) any {
-		title, text := m.plain()
-		text = strings.TrimSpace(title + "\n" + text)
-		return object{
-			"chat_id": chat, "text": text, "link_preview_options": object{"is_disabled": true},
-			"entities": []object{{"type": "pre", "offset": 0, "length": len(utf16.Encode([]rune(text)))}},
+	text := fmt.Sprintf("the receiver answered with the status %d", status)
+	result.Wait = max(result.Wait, parseWait(header.Get("Retry-After")))
+	if s.secrets != nil {
+		body, _ := io.ReadAll(response.Body) // the status says enough
+		reason, wait := parseRefusal(body)
+		if result.Wait = max(result.Wait, wait); reason != "" {
+			text += ` and "` + s.secrets.hideIn(reason) + `"`
 		}
-	}, nil), nil
+	}
+	if status == http.StatusTooManyRequests && result.Wait == 0 {
+		result.Wait = defaultWait
+	}
+	result.IsGone = status == http.StatusGone || status == s.goneStatus
+	return result, failure(text)
+}
+
+// parseWait parses seconds or a date (RFC 9110, section 10.2.3). It returns 0 for anything else.
+func parseWait(text string) time.Duration {
+	seconds, _ := strconv.ParseFloat(text, 64)
+	if date, err := http.ParseTime(text); err == nil {
+		seconds = time.Until(date).Seconds()
+	}
+	if !(seconds > 0) { // also NaN
+		return 0
+	}
+	return time.Duration(min(seconds, maxWait.Seconds()) * float64(time.Second))
+}
+
+var (
+	slackReason = regexp.MustCompile(`^[a-z_]+$`)
+	word        = regexp.MustCompile(`[\pL\pN_-]+`)
+)
+
+// parseRefusal parses the body of a chat service's refusal.
+func parseRefusal(body []byte) (reason string, wait time.Duration) {
+	if body = bytes.TrimSpace(body); slackReason.Match(body) {
+		return string(body), 0
+	}
+	type pause struct {
+		RetryAfter json.Number `json:"retry_after"`
+	}
+	var answer struct {
+		pause              // Discord
+		Parameters  pause  // Telegram
+		Description string // Telegram
+		Message     string // Discord
+		Error       string // ntfy
+	}
+	_ = json.Unmarshal(body, &answer) // a proxy's page has no reason
+	return cmp.Or(answer.Description, answer.Message, answer.Error), parseWait(string(cmp.Or(answer.RetryAfter, answer.Parameters.RetryAfter)))
+}
+
+// hideIn returns a receiver's words as one short line, without those that a field has. A server may repeat the request in its refusal.
+func (f Fields) hideIn(reason string) string {
+	const longestWord, shortestSecret = 40, 8
+	var parts []string
+	for name, value := range f {
+		if name != "ca" {
+			parts = append(parts, word.FindAllString(value, -1)...)
+		}
+	}
+	if f["password"] != "" {
+		parts = append(parts, word.FindAllString(basicAuth(f), -1)...)
+	}
+	m := Message{Title: word.ReplaceAllStringFunc(reason, func(found string) string {
+		for _, part := range parts {
+			if found == part || len(found) > longestWord || len(part) >= shortestSecret && strings.Contains(found, part) {
+				return "..."
+			}
+		}
+		return found
+	})}
+	line, _ := m.plain()
+	return line
 }
