@@ -3,9 +3,6 @@ package cluster
 import (
 	"context"
 	"encoding/binary"
-	"errors"
-	"hash/crc32"
-	"os"
 	"path/filepath"
 	"time"
 )
@@ -37,9 +34,8 @@ const (
 
 // readStoredContact returns the time in contactFile. It returns zero if the file is missing or damaged, or names an index after applied.
 func readStoredContact(dir string, applied uint64) time.Time {
-	content, err := os.ReadFile(filepath.Join(dir, contactFile))
-	if err != nil || len(content) != 20 || crc32.ChecksumIEEE(content[:16]) != binary.BigEndian.Uint32(content[16:]) ||
-		binary.BigEndian.Uint64(content[8:]) > applied {
+	content, ok := readChecked(filepath.Join(dir, contactFile), 16)
+	if !ok || binary.BigEndian.Uint64(content[8:]) > applied {
 		return time.Time{}
 	}
 	return time.Unix(0, int64(binary.BigEndian.Uint64(content)))
@@ -62,14 +58,4 @@ func (n *Node) storeContacts(ctx context.Context) {
 		}
 		stored = last
 	}
-}
-
-// overwrite writes content and its CRC-32 to the start of a file.
-func overwrite(path string, content []byte) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(binary.BigEndian.AppendUint32(content, crc32.ChecksumIEEE(content)))
-	return errors.Join(err, file.Close())
 }

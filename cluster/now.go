@@ -3,8 +3,6 @@ package cluster
 import (
 	"context"
 	"encoding/binary"
-	"hash/crc32"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -77,8 +75,8 @@ const (
 
 // readStoredTime returns the content of timeFile. It returns 0 if the file is missing or damaged.
 func readStoredTime(dir string) time.Duration {
-	content, err := os.ReadFile(filepath.Join(dir, timeFile))
-	if err != nil || len(content) != 12 || crc32.ChecksumIEEE(content[:8]) != binary.BigEndian.Uint32(content[8:]) {
+	content, ok := readChecked(filepath.Join(dir, timeFile), 8)
+	if !ok {
 		return 0
 	}
 	return time.Duration(binary.BigEndian.Uint64(content))
