@@ -59,7 +59,7 @@ func (d *eventDeck) deal(m *twinMarket, isLastSession bool) (events []twinEvent)
 			events, d.left = append(events, d.left[i]), slices.Delete(d.left, i, i+1)
 			continue
 		}
-		more := passingEvents()
+		more := twinEvents()
 		d.random.Shuffle(len(more), func(i, j int) { more[i], more[j] = more[j], more[i] })
 		d.left = append(d.left, more...)
 	}

@@ -41,13 +41,6 @@ func twinEvents() []twinEvent {
 	return slices.Concat([]twinEvent{calm}, accountEvents(), exchangeFaults(), nodeFaults())
 }
 
-// knownFailures are the events in which Warder still fails. Only TestTwinEvents and TestTwinBots run them.
-var knownFailures = []string{}
-
-func passingEvents() []twinEvent {
-	return slices.DeleteFunc(twinEvents(), func(e twinEvent) bool { return slices.Contains(knownFailures, e.name) })
-}
-
 func accountEvents() []twinEvent {
 	return []twinEvent{
 		{name: "dust", in: inSpot, prepare: func(w *twin) { w.giveCoins(1) }},
