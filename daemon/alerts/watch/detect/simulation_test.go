@@ -84,8 +84,8 @@ func (s *simulation) plantIncidents() {
 	}
 	s.Shuffle(len(slots), func(i, j int) { slots[i], slots[j] = slots[j], slots[i] })
 	for _, d := range detect.Kinds() {
-		if d.Kind == detect.Decoy || d.Kind == detect.ForeignTransfer || d.Kind == detect.KeyChange || d.Kind == detect.SaleInDoubt || d.Kind == detect.Oversold {
-			continue // no detector finds these, and the simulation has no events for them
+		if d.Kind == detect.Decoy || d.Kind.NamesRemedy() || d.Kind.IsAboutAccount() && d.Kind != detect.ForeignOrder {
+			continue // other code than the detector raises these, and has its own tests
 		}
 		for n := range 3 {
 			i := &incident{kind: d.Kind, by: bots[n], strength: s.Float64(), start: slots[len(s.incidents)].Add(time.Duration(s.IntN(360)) * tick)}
