@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -43,6 +44,7 @@ type watcher struct {
 	reviewer    *review.Reviewer
 	hasReviewed chan struct{}
 	reviewFails bool
+	analysedAt  atomic.Int64             // Unix time of the last analysis as the leader
 	oversales   map[string]bool          // the summaries of those that were reported
 	misused     map[string]bool          // the lease misuses that were reported
 	audited     map[string]policy.Action // the responses that are recorded and have no outcome yet, by the alert's ID
@@ -67,6 +69,8 @@ func watchParts(n *feature.Node, observer *Observer, credentials *credential.Sto
 			w.raised,
 			feature.Gauge("warder_alerts_open", "Alerts that nobody has acknowledged.", func() float64 { return float64(len(w.alerts.Open())) }),
 			feature.Gauge("warder_watch_unreviewed_accounts", "Accounts at exchanges whose last two reviews have failed.", w.countUnreviewed),
+			feature.Gauge("warder_watch_analysed_timestamp_seconds", "When this node, as the leader, has last analysed the activity of bots; 0 if it never has.",
+				func() float64 { return float64(w.analysedAt.Load()) }),
 			prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "warder_watch_dropped_total", Help: "Requests that this node has not watched, because too many identities were active."},
 				func() float64 { return float64(w.collector.Dropped()) }),
 		},
@@ -113,7 +117,9 @@ func (w *watcher) analyse(ctx context.Context) error {
 		}
 		w.step(ctx, stepTimeout, &hasFailed, func(ctx context.Context) error {
 			findings, err := analyst.Step(ctx)
-			w.queue(findings...)
+			if w.queue(findings...); err == nil && analyst.IsAnalysing() {
+				w.analysedAt.Store(w.node.Clock().Unix())
+			}
 			return err
 		})
 	}

@@ -84,6 +84,9 @@ func (a *Analyst) Step(ctx context.Context) ([]detect.Finding, error) {
 	return findings, err
 }
 
+// IsAnalysing reports whether the last step has run the detector.
+func (a *Analyst) IsAnalysing() bool { return a.detector != nil }
+
 // Stop stores what only this node knows.
 func (a *Analyst) Stop(ctx context.Context) error {
 	if err := a.cfg.DB.View(ctx, RequireFeature); err != nil {

@@ -49,13 +49,18 @@ func (n *reviewedNode) reviewAt(s *session, offset time.Duration, text string) {
 }
 
 func (n *reviewedNode) awaitUnreviewed(t *testing.T, count int) {
-	retry(t, fmt.Sprint(count, " accounts are unreviewed"), func() error {
+	n.awaitMetric(t, fmt.Sprintf("warder_watch_unreviewed_accounts %d\n", count))
+}
+
+// awaitMetric waits until a line of the metrics begins with a text.
+func (n *reviewedNode) awaitMetric(t *testing.T, start string) {
+	retry(t, "the metrics have "+start, func() error {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.metrics+"/metrics", nil)
 		must(t, err)
 		response, err := http.DefaultClient.Do(request)
 		must(t, err)
 		defer response.Body.Close()
-		if text, err := io.ReadAll(response.Body); !strings.Contains(string(text), fmt.Sprintf("\nwarder_watch_unreviewed_accounts %d\n", count)) {
+		if text, err := io.ReadAll(response.Body); !strings.Contains(string(text), "\n"+start) {
 			return errors.Join(err, errors.New("not yet"))
 		}
 		return nil
@@ -65,7 +70,7 @@ func (n *reviewedNode) awaitUnreviewed(t *testing.T, count int) {
 // Hyperliquid answers whatever the node's clock says, because its readings have no signature.
 func TestAReviewFindsATakeover(t *testing.T) {
 	t.Parallel()
-	const endedOrders = "historicalOrders" // each review asks for them once
+	const endedOrders = "historicalOrders"
 	n := startReviewedNode(t)
 	s, u := n.newSessionAt(t, "hyperliquid")
 	s.setLimit(s.exampleLimit())
@@ -74,6 +79,7 @@ func TestAReviewFindsATakeover(t *testing.T) {
 	s.stub.AddKey("hyperliquid", "old")
 	for _, offset := range []time.Duration{-14 * time.Minute, -7 * time.Minute, 0} { // its rate limit allows a review in six minutes
 		n.reviewAt(s, offset, endedOrders)
+		n.awaitMetric(t, "warder_watch_analysed_timestamp_seconds 1.") // the detector must start in the past
 	}
 
 	for range 3 {
