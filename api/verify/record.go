@@ -164,6 +164,14 @@ const (
 	NoteOrder     = NotePrefix + "order_"     // followed by two digits: one of the first orders of a batch
 )
 
+// Notes about an order under a trading limit that only observes. The amounts are decimal numbers in the limit's currency.
+const (
+	NoteWouldRefuse = NotePrefix + "would_refuse" // why the limit would refuse or change the order
+	NoteValue       = NotePrefix + "value"        // of the request's entries
+	NotePosition    = NotePrefix + "position"     // on the entries' side, with them
+	NoteLoss        = NotePrefix + "loss"         // of the day so far
+)
+
 // The notes about a signature with a key.
 const (
 	NoteProfile    = NotePrefix + "profile"     // the stored profile that a request changes or selects; NoteDigest is then that of its file

@@ -187,6 +187,7 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 		BySymbol: map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]money.Amount{}, DeadMan: message.GetDeadMan().AsDuration(),
 		WithoutQuorum: message.GetWithoutQuorum().AsDuration(), CloseOnLoss: message.GetCloseOnLoss(), AllowSlippage: message.GetAllowSlippage(),
 		Dedicated: message.GetDedicatedAccount(), SellInDoubt: message.GetSellInDoubt(), NoFeeExcess: message.GetNoFeeExcess(), CountFills: message.GetCountFills(),
+		Observe: message.GetObserve(),
 	}
 	for _, kind := range message.GetMarkets() {
 		l.Markets = append(l.Markets, trade.MarketKind(kind))
@@ -245,7 +246,7 @@ func fromLimit(l risk.Limit) *warderv1.TradingLimit {
 		Currency: l.Currency, MaxPosition: fromAmount(l.MaxPosition), MaxDailyLoss: fromAmount(l.MaxDailyLoss), MaxLeverage: fromAmount(l.MaxLeverage),
 		MarginModes: l.MarginModes, NoBorrowing: l.NoBorrowing,
 		DedicatedAccount: l.Dedicated, SellInDoubt: l.SellInDoubt, NoFeeExcess: l.NoFeeExcess, CountFills: l.CountFills,
-		CloseOnLoss: l.CloseOnLoss, AllowSlippage: l.AllowSlippage,
+		CloseOnLoss: l.CloseOnLoss, AllowSlippage: l.AllowSlippage, Observe: l.Observe,
 	}
 	if l.DeadMan != 0 {
 		message.DeadMan = durationpb.New(l.DeadMan)

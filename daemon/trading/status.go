@@ -35,6 +35,16 @@ func (t *Trading) accountNotices(ctx context.Context) []string {
 	return t.Risk.Ledger().Notices(mayReadLimits(ctx))
 }
 
+// observingLimits returns a warning for each limit that is not enforced, if the caller may read it.
+func (t *Trading) observingLimits(ctx context.Context) (warnings []string) {
+	for _, l := range t.Risk.ObservingLimits() {
+		if mayReadLimits(ctx)(l.Credential) {
+			warnings = append(warnings, l.NotEnforcedWarning())
+		}
+	}
+	return warnings
+}
+
 func mayReadLimits(ctx context.Context) func(credential.Handle) bool {
 	return func(of credential.Handle) bool {
 		return rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: of.Namespace, Name: of.Name})

@@ -111,6 +111,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Jobs:           []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}, t.keepSpaceAside(n)},
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts())) }),
+			feature.Gauge("warder_trading_limits_not_enforced", "Trading limits that only observe.", func() float64 { return float64(len(t.Risk.ObservingLimits())) }),
 			feature.Gauge("warder_websockets", "Open WebSockets of bots.", func() float64 { return float64(len(t.sockets.Users())) }),
 			feature.Gauge("warder_fix_sessions", "Open FIX sessions of bots.", func() float64 { return float64(len(t.fixSessions.Users())) }),
 			feature.Gauge("warder_lease_misuses", "Leases that other identities than their owners have presented since the node started.", func() float64 { return float64(len(t.Leases.Misuses())) }),
@@ -118,7 +119,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Warnings: t.misuseWarnings,
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(n.Clock())
-			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx), t.outageWarnings(ctx, n))
+			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
 		},
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,

@@ -85,6 +85,9 @@ const ExitSlippage = "exit-slippage"
 // send nothing there, so the feature is not reversible.
 const Notifications = "notifications"
 
+// ObservingLimits is the feature for trading limits that are not enforced. Earlier releases would enforce them, so the feature is not reversible.
+const ObservingLimits = "observing-limits"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -109,4 +112,5 @@ var features = []Feature{
 	{Name: Closing, Release: "0.3.0"},
 	{Name: ExitSlippage, Release: "0.3.0"},
 	{Name: Notifications, Release: "0.3.0"},
+	{Name: ObservingLimits, Release: "0.3.0"},
 }

@@ -907,6 +907,8 @@ type TradingLimit struct {
 	CloseOnLoss bool `protobuf:"varint,30,opt,name=close_on_loss,json=closeOnLoss,proto3" json:"close_on_loss,omitempty"`
 	// True if a market exit passes at any price also where the broker's market orders state a price, as at Hyperliquid.
 	AllowSlippage bool `protobuf:"varint,31,opt,name=allow_slippage,json=allowSlippage,proto3" json:"allow_slippage,omitempty"`
+	// True if the limit is not enforced. It then refuses nothing, and the audit log records what it would refuse.
+	Observe       bool `protobuf:"varint,32,opt,name=observe,proto3" json:"observe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1147,6 +1149,13 @@ func (x *TradingLimit) GetCloseOnLoss() bool {
 func (x *TradingLimit) GetAllowSlippage() bool {
 	if x != nil {
 		return x.AllowSlippage
+	}
+	return false
+}
+
+func (x *TradingLimit) GetObserve() bool {
+	if x != nil {
+		return x.Observe
 	}
 	return false
 }
@@ -2348,8 +2357,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\tremaining\x18\x02 \x03(\v2\x0f.warder.v1.HaltR\tremaining\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xf7\n" +
-	"\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\x91\v\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
@@ -2383,7 +2391,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"countFills\x12@\n" +
 	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\x12\"\n" +
 	"\rclose_on_loss\x18\x1e \x01(\bR\vcloseOnLoss\x12%\n" +
-	"\x0eallow_slippage\x18\x1f \x01(\bR\rallowSlippage\"\xd2\x01\n" +
+	"\x0eallow_slippage\x18\x1f \x01(\bR\rallowSlippage\x12\x18\n" +
+	"\aobserve\x18  \x01(\bR\aobserve\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +

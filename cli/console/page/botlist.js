@@ -8,6 +8,7 @@ import { fullName, principalText } from "./format.js";
  * @property {string} identity Empty for a credential with a limit that no known bot uses.
  * @property {Credential} credential
  * @property {boolean} isDisabled
+ * @property {boolean} isObserved One of its limits is not enforced.
  */
 
 /** @param {Bot} bot */
@@ -38,7 +39,10 @@ export async function findBots() {
         ...(orders?.bots ?? []).filter((bot) => bot.credential === fullName(credential)).map((bot) => bot.identity),
       ]);
       if (users.size > 1) users.delete("");
-      return [...users].map((identity) => ({ identity, credential, isDisabled: disabled.has(identity) }));
+      return [...users].map((identity) => ({
+        identity, credential, isDisabled: disabled.has(identity),
+        isObserved: limits.some((limit) => limit.observe && ["", identity].includes(principalText(limit.identity))),
+      }));
     });
   }));
   return { bots: lists.flat().sort((a, b) => botName(a).localeCompare(botName(b))), orders };

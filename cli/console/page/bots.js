@@ -40,7 +40,7 @@ export function botsPage() {
       };
       return [
         [button(botName(bot), select, { class: "link", "aria-current": selected === idOf(bot) && "true" }), !bot.identity && detail("no bot has used it lately")],
-        halted ? state(bot, haltsOf(bot, halted.halts)) : "–",
+        [halted ? state(bot, haltsOf(bot, halted.halts)) : "–", bot.isObserved && detail("limit not enforced")],
         [fullName(bot.credential), detail(profile, environment && `, ${environment}`)],
         orders ? amount(counts.reduce((sum, { allowed, refused }) => sum + allowed + refused, 0)) : "–",
         orders ? amount(counts.reduce((sum, { refused }) => sum + refused, 0)) : "–",

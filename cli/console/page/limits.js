@@ -1,7 +1,7 @@
 /** @import { Account, Bound, Limit, Named, Principal } from "./types.js" */
 import { act, done, prepare } from "./action.js";
 import { ask } from "./dialog.js";
-import { facts, field, h, input, note } from "./dom.js";
+import { badge, facts, field, h, input, note } from "./dom.js";
 import { amount, fullName, principalText } from "./format.js";
 
 const money = "money";
@@ -86,7 +86,7 @@ export function limitView(limit, account) {
       minPrice && `price at least ${amount(minPrice)}`, maxPrice && `price at most ${amount(maxPrice)}`,
     ].filter(Boolean).join(", ")]);
   }
-  return [gauges, facts([
+  return [limit.observe && h("p", {}, badge("not enforced", "warn"), " This limit refuses nothing. It only records what it would refuse."), gauges, facts([
     ...bounds, ["Hours", limit.tradingHours], ["Margin modes", limit.marginModes?.join(", ")], ["Dead-man switch", limit.deadMan],
     ["Not allowed", [limit.noMarketOrders && "market orders", limit.noBorrowing && "borrowing"].filter(Boolean).join(", ")],
   ])];

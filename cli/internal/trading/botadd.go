@@ -27,7 +27,7 @@ type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
 	withoutQuorum                                      string
 	symbols, markets, fields                           []string
-	realMoney, dedicated, statesAccount                bool
+	realMoney, dedicated, statesAccount, observe       bool
 	files                                              session.CertificateFiles
 }
 
@@ -91,6 +91,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.files.CsrFile, "csr", "", `for a bot on another machine: file with the output of "warder bot key"`)
 	f.BoolVar(&o.realMoney, "real-money", false, "for binary options: permit real accounts too, and not only demo accounts")
 	f.BoolVar(&o.dedicated, "dedicated-account", false, dedicatedAccountHelp+" (default: ask at a terminal, otherwise some are yours)")
+	f.BoolVar(&o.observe, "observe", false, observeHelp)
 	f.StringVar(&o.withoutQuorum, "without-quorum", "", withoutQuorumHelp+" (default 1h)")
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
@@ -189,6 +190,7 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	if err != nil {
 		return failure.WithHint(err, client.ErrInvalidArgument, "nothing was stored; correct this, and repeat the command")
 	}
+	r.plan.GetLimit().Observe = r.options.observe
 	return r.checkStoredObjects()
 }
 

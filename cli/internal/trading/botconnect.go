@@ -309,6 +309,9 @@ func tradedText(l *warderv1.TradingLimit) string {
 // limitSummary lists the amounts of money in a limit.
 func limitSummary(l *warderv1.TradingLimit) string {
 	var parts []string
+	if l.GetObserve() {
+		parts = append(parts, notEnforced)
+	}
 	for _, part := range [][2]string{
 		{"position", l.GetMaxPosition()}, {"one order", l.GetMaxOrderValue()}, {"turnover in a day", dailyTurnover(l).GetLimit()}, {"loss in a day", l.GetMaxDailyLoss()},
 	} {
@@ -318,6 +321,8 @@ func limitSummary(l *warderv1.TradingLimit) string {
 	}
 	return strings.Join(parts, ", ")
 }
+
+const notEnforced = "NOT ENFORCED"
 
 func moneyText(amount string, l *warderv1.TradingLimit) string {
 	return strings.TrimSpace(amount + " " + l.GetCurrency())

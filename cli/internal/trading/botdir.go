@@ -156,7 +156,7 @@ func (d botDirectory) write(certificate *warderv1.Certificate, s settings.Contex
 
 // shellWord quotes a path for a command that the user copies, if that is needed.
 func shellWord(text string) string {
-	if strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./") == "" {
+	if strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./,:") == "" {
 		return text
 	}
 	return output.ShellQuote(text)

@@ -68,6 +68,24 @@ func (f *botFacts) allowsOnlySpot() bool {
 	return !slices.ContainsFunc([]string{"margin", "futures", "options"}, f.allowsMarket)
 }
 
+// dropObservingLimits removes the limits that are not enforced, so that no sentence relies on them. It returns their descriptions.
+func (f *botFacts) dropObservingLimits() []string {
+	lines := []string{}
+	for _, place := range []**warderv1.TradingLimit{&f.sharedLimit, &f.ownLimit} {
+		if l := *place; l.GetObserve() {
+			scope := f.bot.fullCredential()
+			if l.GetIdentity() != nil {
+				scope += " --identity " + output.Principal(l.GetIdentity())
+			}
+			lines = append(lines, "the limit only observes: "+strings.Replace(limitSummary(l), notEnforced, tradedText(l), 1),
+				"see what it would refuse: warder orders search --would-refuse --credential "+f.bot.fullCredential(),
+				"enforce it: warder limit set "+scope+" --observe=false")
+			*place = nil
+		}
+	}
+	return lines
+}
+
 func (f *botFacts) mayTrade() []string {
 	lines := []string{tradedText(cmp.Or(f.ownLimit, f.sharedLimit))}
 	if f.ownLimit != nil && f.sharedLimit != nil && tradedText(f.sharedLimit) != lines[0] {
@@ -188,7 +206,7 @@ func (f *botFacts) risksOfAccount() []string {
 	case f.inspection.GetTakesStakes():
 		return f.risksOfStakes()
 	case len(f.limits()) == 0:
-		return []string{wholeAccount + "the bot has no limit", subaccount}
+		return []string{wholeAccount + "the bot has no limit that is enforced", subaccount}
 	case !f.allowsOnlySpot():
 		return []string{wholeAccount + "the limits allow more than spot: futures, margin and options can lose more than any limit", subaccount}
 	case !f.anyLimit((*warderv1.TradingLimit).GetNoBorrowing):

@@ -143,6 +143,7 @@ type botReport struct {
 	Account       json.Marshaler `json:"account"`
 	MayTrade      []string       `json:"mayTrade"`
 	Halts         []string       `json:"halts"`
+	NotEnforced   []string       `json:"notEnforced"`
 	Blocked       []string       `json:"blocked"`
 	EntriesStop   []string       `json:"entriesStop"`
 	DeadMan       []string       `json:"deadMan"`
@@ -184,10 +185,12 @@ func showBot(c *session.Client) (err error) {
 	}
 	r := botReport{
 		botSummary: summarizeBot(f.bot, f.botObjects, f.inspection.GetHalts()), Account: output.MessageJSON(f.account),
-		MayTrade: f.mayTrade(), Halts: f.halts(), EntriesStop: f.entriesStop(), Readings: f.readings(), AtRisk: f.atRisk(), SameAccount: f.sameAccount(), MissingLimits: f.missingLimits(),
+		Halts: f.halts(), Readings: f.readings(), SameAccount: f.sameAccount(), MissingLimits: f.missingLimits(),
 		OwnersCoins: output.MessageJSON(f.inspection.GetOwnersCoins()),
 		DeadMan:     f.deadMan(), WithoutQuorum: f.withoutQuorum(),
 	}
+	r.NotEnforced = f.dropObservingLimits()
+	r.MayTrade, r.EntriesStop, r.AtRisk = f.mayTrade(), f.entriesStop(), f.atRisk()
 	if r.Blocked, err = f.bot.blocked(ctx, c); err != nil {
 		return err
 	}
@@ -226,7 +229,7 @@ func (r botReport) addRows(t *output.Table) {
 		title string
 		lines []string
 	}{
-		{"blocked", r.Blocked}, {"may trade", r.MayTrade}, {"halted", r.Halts}, {"entries stop", r.EntriesStop}, {"dead-man switch", r.DeadMan}, {"readings", r.Readings},
+		{"not enforced", r.NotEnforced}, {"blocked", r.Blocked}, {"may trade", r.MayTrade}, {"halted", r.Halts}, {"entries stop", r.EntriesStop}, {"dead-man switch", r.DeadMan}, {"readings", r.Readings},
 		{"without quorum", r.WithoutQuorum},
 		{"at risk if hostile", r.AtRisk}, {"same account", r.SameAccount}, {"missing limits", missing},
 	} {

@@ -24,6 +24,7 @@ func newLimitCmd(sess *session.Session) *cobra.Command {
 		complete(newLimitSetCmd(sess)),
 		newLimitListCmd(sess),
 		complete(newLimitShowCmd(sess)),
+		complete(newLimitSuggestCmd(sess)),
 		complete(newLimitAssignCmd(sess)),
 		complete(newLimitDeleteCmd(sess)),
 	)

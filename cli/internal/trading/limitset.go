@@ -93,8 +93,11 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 	f.Bool("count-fills", false, "leave rejected orders and the unfilled part of ended orders out of --value-per-*; =false counts them")
 	f.Bool("allow-slippage", false, "where market orders state a price, let market exits pass at any price; =false holds them to the bounds on prices")
 	f.Bool("close-on-loss", false, "close the positions when --max-daily-loss is reached, as \"warder close\" does; =false only stops entries")
+	f.Bool("observe", false, observeHelp+"; =false enforces it")
 	return cmd
 }
+
+const observeHelp = "do not enforce the limit, and only record what it would refuse"
 
 const dedicatedAccountHelp = "all coins in the account are the bots', so they may sell any of them at any time"
 
@@ -145,7 +148,7 @@ func applyLimitFlag(f *pflag.Flag, limit *warderv1.TradingLimit) (err error) {
 	switches := map[string]*bool{
 		"no-market-orders": &limit.NoMarketOrders, "no-borrowing": &limit.NoBorrowing, "dedicated-account": &limit.DedicatedAccount,
 		"sell-in-doubt": &limit.SellInDoubt, "no-fee-excess": &limit.NoFeeExcess, "count-fills": &limit.CountFills,
-		"close-on-loss": &limit.CloseOnLoss, "allow-slippage": &limit.AllowSlippage,
+		"close-on-loss": &limit.CloseOnLoss, "allow-slippage": &limit.AllowSlippage, "observe": &limit.Observe,
 	}
 	rate, rateErr := input.ParseEnum[warderv1.TradingRateKind](f.Name, f.Name)
 	switch {

@@ -181,6 +181,9 @@ func perOrderLimits(l *warderv1.TradingLimit) (parts [][2]string) {
 			parts = append(parts, [2]string{name, value})
 		}
 	}
+	if l.GetObserve() {
+		add("enforced", "NO, it only observes")
+	}
 	add("symbols", strings.Join(l.GetSymbols(), " "))
 	add("markets", strings.Join(l.GetMarkets(), " "))
 	add("currency", l.GetCurrency())

@@ -31,7 +31,7 @@ func newOrdersCmd(sess *session.Session) *cobra.Command {
 // orderFilter holds the flags that select orders.
 type orderFilter struct {
 	principal, credential, symbol string
-	reads                         bool
+	reads, wouldRefuse            bool
 }
 
 func (f *orderFilter) addFlags(cmd *cobra.Command) {
@@ -39,6 +39,13 @@ func (f *orderFilter) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.credential, "credential", "", "only orders with this credential, as namespace/name")
 	cmd.Flags().StringVar(&f.symbol, "symbol", "", "only orders for this symbol; case and separators do not matter")
 	cmd.Flags().BoolVar(&f.reads, "reads", false, "also show requests that only read")
+	cmd.Flags().BoolVar(&f.wouldRefuse, "would-refuse", false, "only orders that a limit with --observe would refuse")
+}
+
+// matches reports whether a record has what the flags select and the nodes do not filter by.
+func (f *orderFilter) matches(r *warderv1.AuditRecord) bool {
+	return (f.reads || audit.Attribute(r, "class") != "read") && (f.symbol == "" || hasSymbol(r, f.symbol)) &&
+		(!f.wouldRefuse || audit.Attribute(r, verify.NoteWouldRefuse) != "")
 }
 
 func (f *orderFilter) query(namespace, since, until string) (query *warderv1.SearchAuditRequest, err error) {
@@ -149,7 +156,7 @@ func (l *orderPrinter) findClosings(c *session.Client, query *warderv1.SearchAud
 	return audit.Search(c.Context(), c, query, func(entry *warderv1.TailAuditResponse) error {
 		r := entry.GetRecord()
 		step := audit.ClosingStepText(r)
-		if step == "" || l.filter.symbol != "" && !hasSymbol(r, l.filter.symbol) {
+		if step == "" || !l.filter.matches(r) {
 			return nil
 		}
 		key := [4]string{r.GetNodeId(), output.Resource(r.GetResource()), r.GetBrokerPath(), step}
@@ -173,7 +180,7 @@ func (l *orderPrinter) add(entry *warderv1.TailAuditResponse) error {
 				l.waiting[i].Outcome = r
 			}
 		}
-	} else if (l.filter.reads || audit.Attribute(r, "class") != "read") && (l.filter.symbol == "" || hasSymbol(r, l.filter.symbol)) {
+	} else if l.filter.matches(r) {
 		l.waiting = append(l.waiting, auditedOrder{Decision: r})
 	}
 	return l.printCompleted(r.GetTime().AsTime().Add(-maxBrokerTime))
@@ -220,6 +227,9 @@ func (l *orderPrinter) print(o auditedOrder) error {
 	if limits := audit.Attribute(d, verify.NoteLimits); limits != "" {
 		parts = append(parts, limits)
 	}
+	if why := audit.Attribute(d, verify.NoteWouldRefuse); why != "" {
+		parts = append(parts, "an enforced limit would refuse it: "+why)
+	}
 	if len(d.GetPolicies()) > 0 {
 		parts = append(parts, "policies "+strings.Join(d.GetPolicies(), " "))
 	}
@@ -237,9 +247,14 @@ func ordersInBatch(r *warderv1.AuditRecord) (orders []string) {
 	return orders
 }
 
-func hasSymbol(r *warderv1.AuditRecord, symbol string) bool {
+// isSameSpelling reports whether two symbols differ only in case and separators.
+func isSameSpelling(a, b string) bool {
 	letters := strings.NewReplacer("/", "", "-", "", "_", "").Replace
-	matches := func(name string) bool { return strings.EqualFold(letters(name), letters(symbol)) }
+	return strings.EqualFold(letters(a), letters(b))
+}
+
+func hasSymbol(r *warderv1.AuditRecord, symbol string) bool {
+	matches := func(name string) bool { return isSameSpelling(name, symbol) }
 	return matches(audit.Attribute(r, "symbol")) ||
 		slices.ContainsFunc(ordersInBatch(r), func(order string) bool { return slices.ContainsFunc(strings.Fields(order), matches) })
 }

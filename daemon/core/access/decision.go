@@ -22,6 +22,15 @@ func (d Decision) Caller() Caller { return d.grant.caller }
 // Recheck is [Grant.Reauthorize] for a decision whose further checks have taken long.
 func (d Decision) Recheck(ctx context.Context) error { return d.grant.Reauthorize(ctx) }
 
+// Note adds a note to the audit record. [AuditAttributeKinds] must have the name.
+func (d Decision) Note(name, text string) {
+	target := &d.grant.target
+	if target.Notes == nil {
+		target.Notes = map[string]string{}
+	}
+	target.Notes[name] = EscapeNonASCII(text)
+}
+
 // Grant records that the request is allowed. limits says which trading limits have admitted it. The errors are those of [Pipeline.Authorize].
 func (d Decision) Grant(ctx context.Context, limits string) (*Grant, error) {
 	g := d.grant

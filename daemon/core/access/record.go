@@ -196,6 +196,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		"outcome": verify.Text, "status": verify.Number, "order_id": verify.Text, "node_us": verify.Number, "broker_us": verify.Number,
 		verify.NoteSignIn: verify.Text, verify.NoteSignInIssuer: verify.Text, verify.NoteSignInSubject: verify.Text,
 		verify.NoteApproval: verify.Text, verify.NoteLimits: verify.Text, verify.NoteClientID: verify.Text, verify.NoteBatchSize: verify.Number,
+		verify.NoteWouldRefuse: verify.Text, verify.NoteValue: verify.Text, verify.NotePosition: verify.Text, verify.NoteLoss: verify.Text,
 		verify.NoteDryRun: verify.Text, verify.NoteProfile: verify.Text, verify.NoteDigest: verify.Text, verify.NoteKeyVersion: verify.Text,
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,

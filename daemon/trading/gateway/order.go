@@ -95,6 +95,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	}
 	defer func() { reservation.Settle(o.cfg.Clock(), o.settlement) }()
 	defer o.releaseSlot()
+	noteObservation(decision, reservation.Observation())
 	o.isInDoubt = reservation.IsInDoubt()
 	o.needsQuorum = reservation.NeedsQuorum()
 	if time.Since(o.arrived) > slowReservation {

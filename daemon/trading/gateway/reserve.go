@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"warder/api/verify"
 	"warder/daemon/core/access"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
@@ -93,4 +95,17 @@ func (o *order) permits(caller access.Caller, call *broker.Call, without ...stri
 		asked := caller.PolicyRequest(policy.CredentialUse, resourceOf(o.credential), facts)
 		return !o.cfg.Access.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
 	})
+}
+
+// noteObservation adds to the audit record what the limits that only observe have found out.
+func noteObservation(decision access.Decision, seen risk.Observation) {
+	if seen == (risk.Observation{}) {
+		return
+	}
+	decision.Note(verify.NoteWouldRefuse, seen.WouldRefuse)
+	for name, amount := range map[string]money.Amount{verify.NoteValue: seen.Value, verify.NotePosition: seen.Position, verify.NoteLoss: seen.Loss} {
+		if !amount.IsZero() {
+			decision.Note(name, amount.String())
+		}
+	}
 }

@@ -33,6 +33,9 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 			warn("removed the bound %s, which was %s", name, was)
 		}
 	}
+	if l.Observe {
+		warn("%s", l.NotEnforcedWarning())
+	}
 	noteRemoval("max position", previous.MaxPosition, l.MaxPosition)
 	noteRemoval("max daily loss", previous.MaxDailyLoss, l.MaxDailyLoss)
 	noteRemoval("max leverage", previous.MaxLeverage, l.MaxLeverage)

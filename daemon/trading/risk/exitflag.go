@@ -13,7 +13,7 @@ var errFlagInVain = errors.New("the order would be an entry also with the flag f
 // reserveEntryOrExit admits a request as it is. If that fails, it tries the request as an exit that the bot has not marked.
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
 	// An exit must not wait for a whole reading that is going to fail.
-	if r.WithExitFlag != nil && r.Orders[0].Kind == trade.Futures && !r.Orders[0].Amends && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) &&
+	if r.WithExitFlag != nil && !r.skipsObserving && r.Orders[0].Kind == trade.Futures && !r.Orders[0].Amends && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) &&
 		c.closesPositions(&r, func(string) bool { return false }) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
 		if exit, ok := c.withExitFlag(ctx, r); ok {
 			if reserved, err := c.reserve(ctx, exit); err == nil {
@@ -47,7 +47,7 @@ func (c *Controls) withExitFlag(ctx context.Context, r Request) (exit Request, o
 		return r, false
 	}
 	exit, ok = r.WithExitFlag()
-	exit.hasExitFlag = true
+	exit.hasExitFlag, exit.skipsObserving = true, r.skipsObserving
 	return exit, ok && !slices.ContainsFunc(exit.Orders, isUnmarked) &&
 		c.closesPositions(&r, func(name string) bool { return c.refreshPositions(ctx, &r, name) })
 }

@@ -78,6 +78,9 @@ type Limit struct {
 	// AllowSlippage frees market exits from the bounds on prices where market orders state a price. It needs the feature [version.ExitSlippage].
 	AllowSlippage bool `json:"allow_slippage,omitempty"`
 
+	// Observe means that the limit refuses nothing, and only says what it would refuse. It needs the feature [version.ObservingLimits].
+	Observe bool `json:"observe,omitempty"`
+
 	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits
 	// SameOrderPerMinute.
 	Revision uint64                `json:"-"`

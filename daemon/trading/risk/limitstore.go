@@ -46,6 +46,9 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 		if canSlip, err := upgrade.Enabled(tx, version.ExitSlippage); err != nil || !canSlip && l.AllowSlippage {
 			return cmp.Or(err, ErrNoSlippage)
 		}
+		if canObserve, err := upgrade.Enabled(tx, version.ObservingLimits); err != nil || !canObserve && l.Observe {
+			return cmp.Or(err, ErrNoObserving)
+		}
 		l.KnowsEffects = isEnabled
 		if expected != nil {
 			tx.ExpectRevision(key, *expected)

@@ -106,4 +106,8 @@ func (a *admission) hasLowestPrice(o *trade.OrderFacts) bool {
 	return true
 }
 
-func (l *Limit) marketOrderMargin() money.Amount { return cmp.Or(l.MarketOrderMargin, money.Int(5)) }
+var defaultMarketOrderMargin = money.Int(5) // per cent
+
+func (l *Limit) marketOrderMargin() money.Amount {
+	return cmp.Or(l.MarketOrderMargin, defaultMarketOrderMargin)
+}

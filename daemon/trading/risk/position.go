@@ -52,6 +52,7 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Ne
 		}
 		if !l.MaxDailyLoss.IsZero() {
 			needs.MaxLoss, needs.LossFilter = l.MaxDailyLoss, account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
+			needs.ObservesLoss = l.Observe
 		}
 	}
 	for _, l := range limits {

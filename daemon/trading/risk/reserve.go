@@ -32,6 +32,8 @@ type Request struct {
 	// EntryRefusal, if set, refuses the request unless it passes with that flag. It needs WithExitFlag.
 	EntryRefusal error
 	hasExitFlag  bool
+	// skipsObserving means that the limits that only observe do not apply.
+	skipsObserving bool
 }
 
 // order is one order of a request. Its Effect is what Warder has proved, with the account's mode and the bot's own coins.
@@ -71,6 +73,8 @@ type admission struct {
 	limits  []*Limit // that apply to the request
 	spent   []*spentQuota
 	counts  Counts
+
+	observation Observation
 }
 
 // Reservation is what a request has used of the limits. The zero value has used nothing.
@@ -91,6 +95,8 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 		return Reservation{}, nil
 	case r.Class == broker.ClassCancel || r.Effect == trade.Stops:
 		return Reservation{&admission{Controls: c, request: r, limits: c.rules.Load().limitsFor(&r), counts: Counts{Cancels: int64(max(1, len(r.Orders)))}}}, nil
+	case slices.ContainsFunc(c.rules.Load().limitsFor(&r), func(l *Limit) bool { return l.Observe }):
+		return c.reserveObserving(ctx, r)
 	}
 	return c.reserveEntryOrExit(ctx, r)
 }
@@ -305,6 +311,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 // orders are not signed while a limit applies. couldTrade means that the signature could be reused for an order.
 func (c *Controls) CheckSigning(ctx context.Context, r Request, couldTrade bool) error {
 	const useGateway = "send the request through the gateway instead"
+	r.skipsObserving = true
 	if r.SetsTimer || r.Class == broker.ClassToken { // a login for a WebSocket can set the timer too
 		if err := c.protectTimers(ctx, r.Credential, "it signs no request with which the caller could set it"); err != nil {
 			return err

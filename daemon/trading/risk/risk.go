@@ -258,7 +258,7 @@ func (c *Controls) knownRules(ctx context.Context) (*rules, error) {
 func (s *rules) limitsFor(r *Request) []*Limit {
 	var found []*Limit
 	for _, o := range []limitScope{{r.Credential, identity.Principal{}}, {r.Credential, r.Principal}} {
-		if limit := s.limits[o]; limit != nil {
+		if limit := s.limits[o]; limit != nil && (limit.IsEnforced() || !r.skipsObserving) {
 			found = append(found, limit)
 		}
 	}

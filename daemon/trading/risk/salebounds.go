@@ -28,10 +28,12 @@ type SaleBounds struct {
 
 // SaleBounds returns the bounds that a bot's limits enforce.
 func (c *Controls) SaleBounds(of credential.Handle, who identity.Principal, p *broker.Profile) (b SaleBounds) {
-	limits := c.rules.Load().limitsFor(&Request{Credential: of, Principal: who})
+	limits := c.rules.Load().limitsFor(&Request{Credential: of, Principal: who, skipsObserving: true})
 	if slices.ContainsFunc(limits, func(l *Limit) bool { return !l.allowsMarket(trade.Spot) }) {
 		return b
 	}
+	shared := c.rules.Load().limits[limitScope{credential: of}]
+	b.IsUnbounded = shared != nil && shared.Dedicated // also if that limit only observes
 	var turnover money.Amount
 	for _, l := range limits {
 		if most := l.Rates[ValuePerDay]; !most.IsZero() {
@@ -40,7 +42,7 @@ func (c *Controls) SaleBounds(of credential.Handle, who identity.Principal, p *b
 		if l.refusesDoubt() && slices.ContainsFunc(limits, func(l *Limit) bool { return l.SellInDoubt }) {
 			b.RefusingDoubt = append(b.RefusingDoubt, l)
 		}
-		b.IsUnbounded, b.Currency = b.IsUnbounded || l.Dedicated, cmp.Or(b.Currency, l.CurrencyAt(p))
+		b.Currency = cmp.Or(b.Currency, l.CurrencyAt(p))
 	}
 	leeway := leewayOf(limits, p)
 	b.UsesTurnover, b.UsesCredit = !slices.ContainsFunc(limits, (*Limit).needsReading), leeway.Credit && len(p.Markets) > 0

@@ -43,7 +43,7 @@ func (r Reservation) summarizeLimits() string {
 	}
 	var names []string
 	for _, l := range r.limits {
-		names = append(names, l.shortName())
+		names = append(names, l.shortName()+map[bool]string{true: " (not enforced)"}[l.Observe])
 	}
 	if r.cfg.Outage.IsSeparated() && !r.NeedsQuorum() {
 		return "without quorum, within " + strings.Join(names, " and ")

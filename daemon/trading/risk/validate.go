@@ -74,6 +74,9 @@ func (l *Limit) validate() error {
 	if l.Dedicated && l.Identity != (identity.Principal{}) {
 		return invalid("only the limit for all identities together can say that the account is dedicated")
 	}
+	if l.Observe && l.DeadMan != 0 {
+		return invalid("a limit with --observe cannot have a dead-man switch, because that cancels orders; add --dead-man none or --observe=false")
+	}
 	if l.CloseOnLoss && l.MaxDailyLoss.IsZero() {
 		return invalid("--close-on-loss needs --max-daily-loss")
 	}

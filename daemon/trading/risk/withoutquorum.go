@@ -48,7 +48,7 @@ func (l *Limit) CheckWithoutQuorum(isEnabled bool) error {
 // timeWithoutQuorum returns the shortest time that the limits state. A limit in money that states none allows none.
 func timeWithoutQuorum(limits []*Limit) (shortest time.Duration) {
 	for _, l := range limits {
-		if l.WithoutQuorum == 0 && l.hasMoney() {
+		if l.WithoutQuorum == 0 && l.hasMoney() && l.IsEnforced() {
 			return 0
 		}
 		if l.WithoutQuorum != 0 && (shortest == 0 || l.WithoutQuorum < shortest) {

@@ -107,7 +107,7 @@ func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *b
 	}
 	next.applyReport(&s.orders, b.cfg.Clock())
 	next.revalueCoins(s)
-	if next.countLoss(needs, s.equity); !next.Day.Loss.Less(needs.MaxLoss) || len(r.Day.newDeposits(s.equity)) > 0 {
+	if next.countLoss(needs, s.equity); !next.Day.Loss.Less(needs.MaxLoss) && !needs.ObservesLoss || len(r.Day.newDeposits(s.equity)) > 0 {
 		count := r.Day
 		count.FlowsRead, count.Unpriced = valuation{}, s.equity.unpriced
 		if again, err := b.readEquity(ctx, reader, profile, needs, count, r.hasLeewayFeature); err == nil { // otherwise the first reading counts
@@ -253,7 +253,7 @@ func (b *book) storeLoss(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error 
 			r.Day = day{}
 		}
 	}
-	if r.countLoss(needs, s.equity); r.Day.Loss.Less(needs.MaxLoss) || r.Day.IsHalted {
+	if r.countLoss(needs, s.equity); r.Day.Loss.Less(needs.MaxLoss) || r.Day.IsHalted || needs.ObservesLoss {
 		return nil
 	}
 	r.Day.IsHalted = true

@@ -43,6 +43,8 @@ type Needs struct {
 	Filter    account.Filter // the symbols and kinds of markets of all limits on positions and losses
 	Positions bool           // a position is limited
 	MaxLoss   money.Amount   // in a day; 0 for no limit
+	// ObservesLoss means that reaching MaxLoss halts nothing.
+	ObservesLoss bool
 	// LossFilter selects the symbols and kinds of markets whose results count for MaxLoss.
 	LossFilter account.Filter
 	Margin     money.Amount // for open market orders, as in [Prices]

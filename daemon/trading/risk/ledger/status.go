@@ -110,6 +110,12 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 	return s, nil
 }
 
+// LastKnown returns what counts against position limits, and the day's loss, from this node's copy of the record. It does not wait.
+func (l *Ledger) LastKnown(of credential.Handle) ([]Exposure, money.Amount) {
+	r := l.book(of).current()
+	return r.exposures(), r.Day.Loss
+}
+
 // ErrNoSpotSymbol means that coins cannot be assigned, because the broker has no price for the symbol in a spot market.
 var ErrNoSpotSymbol = problem.Public(problem.InvalidArgument, "cannot assign the coins")
 

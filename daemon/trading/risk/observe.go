@@ -1,0 +1,119 @@
+package risk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/internal/version"
+)
+
+// ErrNoObserving means that some node runs a release that would enforce a limit with [Limit.Observe].
+var ErrNoObserving = problem.Public(problem.IllegalState,
+	"--observe needs the feature "+version.ObservingLimits+"; `warder upgrade check` says what it waits for")
+
+// longestObservation is how long a request waits for the prices, readings and quota of a limit that only observes.
+const longestObservation = 2 * time.Second
+
+// Observation is what the limits that only observe have found out about a request. An amount that is not known is 0.
+type Observation struct {
+	WouldRefuse string       // why they would refuse or change the request, or ""
+	Value       money.Amount // of the entries
+	Position    money.Amount // on the entries' side, with them
+	Loss        money.Amount // of the day; 0 for a gain
+}
+
+// Observation returns what the limits that only observe have found out. It is zero if no such limit applies.
+func (r Reservation) Observation() Observation {
+	if r.admission == nil {
+		return Observation{}
+	}
+	return r.observation
+}
+
+// IsEnforced reports whether the limit refuses what it forbids.
+func (l *Limit) IsEnforced() bool { return !l.Observe }
+
+// ObservingLimits returns the limits that are not enforced, without their usage.
+func (c *Controls) ObservingLimits() (found []*Limit) {
+	for _, l := range c.rules.Load().limits {
+		if l.Observe {
+			found = append(found, l)
+		}
+	}
+	slices.SortFunc(found, func(a, b *Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
+	return found
+}
+
+// NotEnforcedWarning says that the limit only observes, and names the command that ends that.
+func (l *Limit) NotEnforcedWarning() string {
+	return "the limit of " + l.limitScope().String() + " is not enforced, and only records what it would refuse; to enforce it, run: " + l.SetCommand() + " --observe=false"
+}
+
+// reserveObserving tries a request under all its limits. If they would refuse or change it, the limits that only observe are left out. So
+// such a limit never refuses what would pass without it.
+func (c *Controls) reserveObserving(ctx context.Context, r Request) (Reservation, error) {
+	brief, cancel := context.WithTimeout(ctx, longestObservation)
+	defer cancel()
+	var wouldRefuse string
+	reserved, err := c.reserveEntryOrExit(brief, r)
+	switch refusal, isRefusal := errors.AsType[refusalError](err); {
+	case isRefusal:
+		_, wouldRefuse, _ = strings.Cut(refusal.summary, ": ")
+		wouldRefuse = cmp.Or(wouldRefuse, refusal.summary)
+	case err != nil && brief.Err() != nil:
+		wouldRefuse = "the order would have waited for more than " + longestObservation.String() + " for a price, a reading or the cluster"
+	case err != nil:
+		wouldRefuse = err.Error()
+	case reserved.NeedsExitFlag():
+		reserved.Settle(time.Time{}, Settlement{})
+		wouldRefuse = "the order would pass only with the exchange's flag for exits"
+	}
+	if neededFlag := reserved.NeedsExitFlag(); wouldRefuse != "" {
+		r.skipsObserving = true
+		if reserved, err = c.reserveEntryOrExit(ctx, r); err != nil {
+			return Reservation{}, err
+		}
+		if neededFlag && reserved.NeedsExitFlag() { // a halt or another limit needs the flag
+			wouldRefuse = ""
+		}
+	}
+	reserved.observation = reserved.measure(brief)
+	reserved.observation.WouldRefuse = wouldRefuse
+	return reserved, nil
+}
+
+// measure returns the amounts from which "warder limit suggest" proposes a limit.
+func (a *admission) measure(ctx context.Context) (seen Observation) {
+	of, side := a.request.Credential, ""
+	for i := range a.orders {
+		o := &a.orders[i]
+		if a.request.Class != broker.ClassTrade || o.Effect != trade.Increases || o.Kind == trade.Spot && o.Side == "sell" {
+			continue
+		}
+		if value, err := a.cfg.Market.Value(a.withKey(ctx, of), o.OrderFacts, defaultMarketOrderMargin); err == nil {
+			seen.Value, side = seen.Value.Add(value), o.Side
+		}
+	}
+	if a.rules.Load().needs[of] == nil { // nobody reads the account
+		return seen
+	}
+	exposures, loss := a.ledger.LastKnown(of)
+	seen.Loss, seen.Position = money.Max(loss, money.Amount{}), seen.Value
+	shared := a.rules.Load().limits[limitScope{credential: of}]
+	for _, e := range exposures {
+		isOthers := e.Kind == trade.Spot && e.Owner != a.request.Principal && e.Owner != identity.Principal{}
+		if e.Side == side && (!isOthers || shared != nil && shared.Observe) {
+			seen.Position = seen.Position.Add(e.Value)
+		}
+	}
+	return seen
+}
