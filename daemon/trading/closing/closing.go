@@ -123,7 +123,7 @@ type run struct {
 	*Closer
 	Request
 	account *gateway.ClosingAccount
-	limits  risk.Limits
+	limits  botLimits
 }
 
 // Close cancels the selected orders and closes the selected positions. The caller must have halted their entries. When ctx ends, Close
@@ -138,7 +138,7 @@ func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
 		defer end()
 	}
 	var err error
-	if r.limits, err = c.cfg.Controls.LimitsFor(request.Credential, request.Scope.Identity); err == nil {
+	if r.limits, err = c.cfg.Controls.LimitsOfBots(request.Credential, request.Scope.Identity); err == nil {
 		r.account, err = c.cfg.Open(ctx, request.Credential, request.By)
 	}
 	if err != nil {
@@ -174,7 +174,7 @@ func (c *Closer) takeTurn(ctx context.Context, of credential.Handle) (end func()
 // selects reports whether a position or an order for futures or margin is to be closed.
 func (r *run) selects(symbol string, kind trade.MarketKind) bool {
 	isNamed := r.Scope.Symbol != "" && !r.Scope.Credential.IsZero()
-	return r.Scope.HasSymbol(symbol) && (isNamed || r.limits.AllowSymbol(symbol, kind))
+	return r.Scope.HasSymbol(symbol) && (isNamed || r.limits.allowSymbol(symbol, kind))
 }
 
 // noteUncovered names the markets in which the bots may have positions that Warder cannot see. That is a problem if a limit names a kind of
@@ -186,14 +186,14 @@ func (r *run) noteUncovered(result *Result) {
 		isAnyRead := false
 		for _, name := range slices.Sorted(maps.Keys(p.Markets)) {
 			switch {
-			case p.Markets[name].Kind != kind || !r.limits.AllowMarket(kind):
+			case p.Markets[name].Kind != kind || !r.limits.allowMarket(kind):
 			case p.Account.HasPositions(name) || kind == trade.Spot && p.Account.FollowsMarket(name):
 				isAnyRead = true
 			default:
 				unread = append(unread, name)
 			}
 		}
-		if !isAnyRead && r.limits.NameMarket(kind) {
+		if !isAnyRead && r.limits.nameMarket(kind) {
 			result.problemf("Warder cannot close positions in the market %s at %s; close them there", kind, p.Title)
 		} else if len(unread) > 0 {
 			result.NotCovered = append(result.NotCovered, "positions in the markets "+strings.Join(unread, ", "))

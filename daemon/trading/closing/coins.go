@@ -92,19 +92,19 @@ func (r *run) findCoins(ctx context.Context) (all []*coins, err error) {
 	for _, h := range holdings {
 		add(h)
 	}
-	if !r.limits.AreDedicated() || !r.limits.AllowMarket(trade.Spot) {
+	if !r.limits.areDedicated() || !r.limits.allowMarket(trade.Spot) {
 		return all, err
 	}
 	markets := r.account.Profile.Markets
 	for _, market := range filter(slices.Sorted(maps.Keys(markets)), func(name string) bool { return markets[name].Kind == trade.Spot }) {
-		for _, name := range r.limits.Symbols() {
+		for _, name := range r.limits.symbols() {
 			pair := symbol.Parse(name)
 			if isShare := r.account.Profile.IsShare(name); isShare != (markets[market].Symbol == "") || !isShare && (pair.Quote == "" || pair.IsContract) {
 				continue
 			} else if !isShare {
 				name = new(markets[market]).Spell(pair.Base, pair.Quote)
 			}
-			if !r.Scope.HasSymbol(name) || !r.limits.AllowSymbol(name, trade.Spot) {
+			if !r.Scope.HasSymbol(name) || !r.limits.allowSymbol(name, trade.Spot) {
 				continue
 			}
 			same := func() []*coins {

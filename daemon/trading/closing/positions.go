@@ -48,7 +48,7 @@ type positionsRun struct {
 
 func (r *run) closePositions(ctx context.Context) Result {
 	w := &positionsRun{run: r, kinds: filter([]trade.MarketKind{trade.Futures, trade.Margin}, func(kind trade.MarketKind) bool {
-		return r.limits.AllowMarket(kind) && r.account.Profile.HasMarket(kind)
+		return r.limits.allowMarket(kind) && r.account.Profile.HasMarket(kind)
 	})}
 	if len(w.kinds) == 0 {
 		return Result{}
@@ -84,7 +84,7 @@ func (w *positionsRun) openOrders(ctx context.Context) ([]account.Open, error) {
 	if w.Scope.Symbol != "" {
 		f.Symbols, f.HasSymbol = []string{w.Scope.Symbol}, w.Scope.HasSymbol
 	} else {
-		f.Symbols = w.limits.Symbols()
+		f.Symbols = w.limits.symbols()
 	}
 	orders, err := w.account.Open(ctx, f)
 	return filter(orders, func(o account.Open) bool {
@@ -101,7 +101,7 @@ func (w *positionsRun) openOrders(ctx context.Context) ([]account.Open, error) {
 }
 
 func (w *positionsRun) readPositions(ctx context.Context) {
-	rows, err := w.account.Held(ctx, account.Filter{Kinds: w.kinds, Symbols: w.limits.Symbols()})
+	rows, err := w.account.Held(ctx, account.Filter{Kinds: w.kinds, Symbols: w.limits.symbols()})
 	w.unread = err
 	for _, p := range w.positions {
 		if p.rows = nil; err == nil {

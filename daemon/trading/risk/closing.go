@@ -22,10 +22,20 @@ var ErrNoClosing = problem.Public(problem.IllegalState, "--close-on-loss needs t
 // Limits are the limits that apply to a bot, or to all bots of a credential.
 type Limits []*Limit
 
-// LimitsFor returns the limits that this node knows for an identity. For the zero identity, it returns only the credential's.
-func (c *Controls) LimitsFor(of credential.Handle, who identity.Principal) (Limits, error) {
+// LimitsOfBots returns the limits that this node knows for an identity, as one entry. The zero identity stands for all bots: it gets the
+// credential's limit, or without that an entry for each bot that has a limit of its own.
+func (c *Controls) LimitsOfBots(of credential.Handle, who identity.Principal) (each []Limits, err error) {
 	current := c.rules.Load()
-	return slices.Compact(current.limitsFor(&Request{Credential: of, Principal: who})), current.err
+	common := slices.Compact(current.limitsFor(&Request{Credential: of, Principal: who}))
+	for scope, l := range current.limits {
+		if scope.credential == of && who == (identity.Principal{}) && len(common) == 0 {
+			each = append(each, Limits{l})
+		}
+	}
+	if len(each) == 0 {
+		each = []Limits{common}
+	}
+	return each, current.err
 }
 
 // AllowMarket reports whether the bots may trade in a kind of market.

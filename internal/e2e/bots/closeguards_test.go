@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/socket"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
+	"warder/internal/virtualtime"
 )
 
 func TestRootClosesWithAWrongClock(t *testing.T) {
@@ -122,5 +123,32 @@ func TestCloseNamesTheNodesThatMayHaveSoldTheCoins(t *testing.T) {
 		if err != nil || !strings.Contains(plan.String(), "node three was not reached") {
 			t.Errorf("got %v, %v", plan, err)
 		}
+	})
+}
+
+func TestCloseOfACredentialKeepsToTheLimitsOfItsBots(t *testing.T) {
+	t.Parallel()
+	virtualtime.Test(t, func(t *testing.T) {
+		stub, operator := startClosingNode(t, "binance")
+		books := stub.Account("binance")
+		for _, name := range []string{"BTCUSDT", "ETHUSDT"} {
+			i, err := books.Instrument("um", name)
+			must(t, err)
+			_, err = books.Place(engine.Order{Instrument: i, Side: engine.Buy, Qty: 1})
+			must(t, err)
+			books.Rest(engine.Order{Instrument: i, Side: engine.Buy, Qty: 1, Price: books.Price(i) / 2})
+		}
+		closeWith := func(symbol, market string, left int) {
+			t.Helper()
+			limit := &warderv1.TradingLimit{Namespace: namespace, Name: "binance", Identity: botIdentity(), Symbols: []string{symbol}, Markets: []string{market}}
+			_, err := operator.risk().SetLimit(t.Context(), &warderv1.SetLimitRequest{Limit: limit})
+			must(t, err)
+			operator.close(&warderv1.HaltScope{Namespace: namespace, Credential: "binance"}, true)
+			if positions, open := books.Positions(), books.Open(engine.Filter{}); len(positions) != left || len(open) != left || open[left-1].Symbol != "ETHUSDT" {
+				t.Errorf("with a limit for %s, %+v and %+v are left", market, positions, open)
+			}
+		}
+		closeWith("ETHUSDT", "spot", 2)
+		closeWith("BTCUSDT", "futures", 1)
 	})
 }
