@@ -29,7 +29,7 @@ func newOutage(n *feature.Node) *outage.State {
 	})
 }
 
-// isRoot is the [access.Operation.WithoutQuorum] of the requests with which root on a node stops trading.
+// isRoot is the [access.Operation.WithoutQuorum] of the requests with which root on a node halts, resumes and closes.
 func isRoot(_ context.Context, caller access.Caller) bool { return caller.Local() }
 
 // planWithoutQuorum returns the time without quorum for a new bot's limit.

@@ -41,7 +41,7 @@ func NewRiskService(controls *risk.Controls, credentials *credential.Store, prof
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
 		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
-		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget},
+		"ResumeTrading":    {Action: policy.TradingResume, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
 		"ListHalts":        {Action: policy.LimitRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget, WithoutQuorum: isRoot},
 		"SetLimit":         {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: setLimitTarget},
 		"ListLimits":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},

@@ -57,7 +57,7 @@ With --exits-only, a full halt becomes reduce-only instead, without a moment in 
 						reply, err = c.Risk.ResumeTrading(c.Context(), &warderv1.ResumeTradingRequest{Scope: scope, ExitsOnly: exitsOnly})
 					}
 					if err != nil {
-						failures = append(failures, err)
+						failures = append(failures, withSocketHint(err))
 						continue
 					}
 					if reply.GetHalt() == nil { // a node of release 0.1.0

@@ -103,6 +103,9 @@ func (c *Controls) HaltForClosing(ctx context.Context, h Halt) (Halt, error) {
 
 // AllowExits makes the halt of exactly this scope reduce-only, without a moment in which entries pass.
 func (c *Controls) AllowExits(ctx context.Context, scope Scope) (Halt, error) {
+	if c.isRootAlone(ctx) {
+		return c.resumeLocally(ctx, scope, true)
+	}
 	return c.changeHalt(ctx, scope, func(h *Halt) { h.ReduceOnly = true })
 }
 

@@ -238,10 +238,15 @@ func (c *Controls) replicateHalt(ctx context.Context, h *Halt) error {
 	})
 }
 
-// Resume ends the halt of exactly this scope, or returns [ErrNotFound]. Other halts may still apply to the same orders.
+// Resume ends the halt of exactly this scope, or returns [ErrNotFound]. Other halts may still apply to the same orders. On a node without
+// quorum, root can end only a local halt.
 func (c *Controls) Resume(ctx context.Context, scope Scope) error {
 	if scope.Symbol != "" && normalizeSymbol(scope.Symbol) == "" { // it would end the halt of all symbols
 		return fmt.Errorf("%w: the symbol %q has no letter or digit", ErrInvalid, scope.Symbol)
+	}
+	if c.isRootAlone(ctx) {
+		_, err := c.resumeLocally(ctx, scope, false)
+		return err
 	}
 	if err := c.mergeLocalHalts(ctx); err != nil { // otherwise a local halt would outlast its end
 		return err

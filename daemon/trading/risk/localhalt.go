@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"warder/cluster"
+	"warder/daemon/core/problem"
 	"warder/daemon/trading/outage"
 )
 
@@ -20,6 +21,8 @@ type localHalts struct {
 }
 
 const localHaltsName = "halts"
+
+var errHaltNeedsQuorum = problem.Public(problem.IllegalState, "a node without quorum can change only its own halts")
 
 func (l *localHalts) list() ([]Halt, error) {
 	l.mu.Lock()
@@ -49,7 +52,7 @@ func (c *Controls) storeHalt(ctx context.Context, h *Halt) error {
 	case c.local.err != nil:
 		return c.local.err
 	case h.ReduceOnly && slices.ContainsFunc(known, func(other Halt) bool { return isSame(other) && !other.ReduceOnly }):
-		return fmt.Errorf("%w: trading is halted completely for %s, and a node without quorum cannot weaken a halt", ErrExists, h.Scope)
+		return fmt.Errorf("%w: trading is halted completely for %s; if only this node has that halt, resume it with --exits-only", ErrExists, h.Scope)
 	case len(c.local.all) >= MaxHalts:
 		return fmt.Errorf("%w: this node has %d halts of its own", ErrTooMany, len(c.local.all))
 	}
@@ -58,6 +61,47 @@ func (c *Controls) storeHalt(ctx context.Context, h *Halt) error {
 		c.cfg.Logger.ErrorContext(ctx, "cannot store a local halt; it applies, but a restart without quorum would end it", "error", err)
 	}
 	return nil
+}
+
+// isRootAlone reports whether root calls a node without quorum.
+func (c *Controls) isRootAlone(ctx context.Context) bool {
+	return c.cfg.Outage.IsSeparated() && c.cfg.Outage.Allows(ctx, 0)
+}
+
+// resumeLocally ends the local halt of a scope, or with exitsOnly makes it reduce-only. It changes nothing if the cluster's halt of the same
+// scope would still refuse what the caller wants to allow.
+func (c *Controls) resumeLocally(ctx context.Context, scope Scope, exitsOnly bool) (Halt, error) {
+	c.merging.Lock() // so that the cluster does not get the earlier form afterwards
+	defer c.merging.Unlock()
+	known, err := c.knownRules(ctx)
+	if err != nil {
+		return Halt{}, err
+	}
+	isSame := func(h Halt) bool { return h.Scope.IsSame(scope) }
+	shared := slices.IndexFunc(known.halts, func(h Halt) bool { return isSame(h) && !h.IsLocal })
+	if shared >= 0 && (!exitsOnly || !known.halts[shared].ReduceOnly) {
+		return Halt{}, fmt.Errorf("%w: the whole cluster has the halt of %s; to get out meanwhile, run warder close --socket", errHaltNeedsQuorum, scope)
+	}
+	defer c.reloadAndLog(context.WithoutCancel(ctx))
+	c.local.mu.Lock()
+	defer c.local.mu.Unlock()
+	all := slices.Clone(c.local.all)
+	at := slices.IndexFunc(all, isSame)
+	if at < 0 && shared >= 0 {
+		return known.halts[shared], nil
+	} else if at < 0 {
+		return Halt{}, fmt.Errorf("%w: no halt has the scope: %s", ErrNotFound, scope)
+	}
+	all[at].ReduceOnly, all[at].IsLocal = true, true
+	changed := all[at]
+	if !exitsOnly {
+		all = slices.Delete(all, at, at+1)
+	}
+	if err := outage.Save(c.cfg.Outage, localHaltsName, all); err != nil {
+		return Halt{}, fmt.Errorf("store the local halts: %w", err)
+	}
+	c.local.all = all
+	return changed, nil
 }
 
 // replicateLocalHalts makes the local halts apply on all nodes, as soon as this one has a quorum. It returns when ctx ends.

@@ -222,6 +222,10 @@ func TestConnectionsAndTimersWithoutQuorum(t *testing.T) {
 	if open := withTimer.account.Open(engine.Filter{}); len(open) != 1 {
 		t.Errorf("%d orders are open while the bot runs", len(open))
 	}
+	withToken, err := withTimer.openSocket(o.bot, withTimer.tradeSocket())
+	must(t, err)
+	cancel := map[string]any{"method": "cancel_all", "req_id": "#$message_id", "params": map[string]any{"token": "$token"}}
+	expectAnswer(t, withToken.send(withTimer.newRequest(withTimer.random, "WS "+withTimer.tradeSocket().URL, cancel, order{})), gateway.Answered, `"success":true`)
 	for _, b := range []*botSocket{socket, overSocket.logIn(overSocket.tradeSocket())} {
 		if got := b.buy(100, 0.01); got.isAdmitted() {
 			t.Errorf("an entry over a WebSocket: got %+v", got)
