@@ -59,7 +59,7 @@ func (p *Profile) RefusalResponse(r wire.Request, cause error, message string) (
 	return http.StatusForbidden, nil
 }
 
-// RateLimitResponse returns the broker's response to too many requests. The body is nil if client libraries recognize the status 429 alone.
+// RateLimitResponse returns the broker's response to too many requests. The body is nil if the profile has no such row.
 func (p *Profile) RateLimitResponse(message string) (status int, body []byte) {
 	if row := syntax.Find(p.Refusals, func(row *refusalTemplate) bool { return row.When == WhenRateLimit }); row != nil {
 		return row.Status, row.bodyWith(message)

@@ -35,6 +35,8 @@ type Result struct {
 	RetryAfter time.Duration
 	// OnAllNodes means that the agent should try no other node, and the bot gets the broker's code for too many requests.
 	OnAllNodes bool
+	// LacksQuorum means that the bot gets that code too, but the agent should try the other nodes first.
+	LacksQuorum bool
 }
 
 // failure returns the result of a request that the broker has not answered.
@@ -67,7 +69,8 @@ func (o *order) refused(err error) Result {
 	result := o.failure(protocol.Refused, strings.ToLower(strings.TrimPrefix(why.String(), "REASON_")), message)
 	result.Err = err
 	// The last known rules of a node without quorum may be out of date, so the agent should try the other nodes.
-	if reason.Lookup(why).Retry != reason.Never || errors.Is(o.cfg.Access.CheckNodeCurrent(), access.ErrStale) {
+	result.LacksQuorum = errors.Is(o.cfg.Access.CheckNodeCurrent(), access.ErrStale)
+	if result.LacksQuorum || reason.Lookup(why).Retry != reason.Never {
 		result.Outcome, result.OnAllNodes = protocol.Unsent, errors.Is(err, errCredentialLimit)
 		result.RetryAfter, _ = ratelimit.RetryAfter(err)
 	}

@@ -1,6 +1,6 @@
 // Command bot buys Bitcoin at Binance, again and again. It is an ordinary bot: it uses go-binance and knows nothing of Warder.
 //
-// It reads its API key from BINANCE_API_KEY and BINANCE_SECRET, and stops when the exchange refuses an order.
+// It reads its API key from BINANCE_API_KEY and BINANCE_SECRET, and stops when the exchange refuses an order, or gives no clear answer for 30 seconds.
 package main
 
 import (
@@ -33,8 +33,14 @@ func main() {
 	}
 }
 
-// statusUnknown is Binance's error code for a request that it may have executed.
-const statusUnknown = -1007
+// Binance's error codes.
+const (
+	tryAgain      = -1003 // it has not executed the request
+	statusUnknown = -1007 // it may have executed the request
+)
+
+// patience is how long the bot goes on without a clear answer.
+const patience = 30 * time.Second
 
 type bot struct {
 	client                               *binance.Client
@@ -56,12 +62,16 @@ func (b bot) run(once bool, randomPause time.Duration) error {
 	if randomPause > 0 {
 		return b.tradeAtRandom(stop, randomPause)
 	}
+	lastAnswer := time.Now()
 	for number := 1; stop.Err() == nil; number++ {
 		id := fmt.Sprintf("bot-%d-%d", os.Getpid(), number)
 		order, err := b.newOrder().NewClientOrderID(id).Do(context.Background())
 		var refused *common.APIError
 		switch {
-		case errors.As(err, &refused) && refused.IsValid() && refused.Code != statusUnknown:
+		case errors.As(err, &refused) && refused.Code == tryAgain:
+			fmt.Println("order", id, "must wait:", refused.Message)
+			time.Sleep(time.Second)
+		case refused != nil && refused.IsValid() && refused.Code != statusUnknown:
 			return err
 		case err != nil: // the connection broke: the exchange may have filled the order
 			fmt.Println("order", id, "has no answer:", err)
@@ -70,21 +80,26 @@ func (b bot) run(once bool, randomPause time.Duration) error {
 			fmt.Printf("order %d: %s %s %s at %s: %s\n", order.OrderID, order.Side, order.OrigQuantity, order.Symbol, order.Price, order.Status)
 			return nil
 		}
+		if err == nil {
+			lastAnswer = time.Now()
+		} else if time.Since(lastAnswer) > patience {
+			return fmt.Errorf("giving up after %s: %w", patience, err)
+		}
 		time.Sleep(20 * time.Millisecond)
 	}
 	return nil
 }
 
-// find polls the exchange for an order's status until the exchange answers or stop ends.
+// find polls the exchange for an order's status until the exchange answers, stop ends, or the bot's patience does.
 func (b bot) find(stop context.Context, id string) {
-	for stop.Err() == nil {
+	for end := time.Now().Add(patience); stop.Err() == nil && time.Now().Before(end); {
 		order, err := b.client.NewGetOrderService().Symbol(b.symbol).OrigClientOrderID(id).Do(context.Background())
 		var unknown *common.APIError
 		if err == nil {
 			fmt.Println("order", id, "is", order.Status)
 			return
 		}
-		if errors.As(err, &unknown) && unknown.IsValid() && unknown.Code != statusUnknown {
+		if errors.As(err, &unknown) && unknown.IsValid() && unknown.Code != statusUnknown && unknown.Code != tryAgain {
 			fmt.Println("order", id, "did not reach the exchange:", unknown.Message)
 			return
 		}

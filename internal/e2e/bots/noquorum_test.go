@@ -2,6 +2,7 @@ package bots_test
 
 import (
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/socket"
 	"warder/daemon/exchange/broker"
+	"warder/internal/stubexchange/engine"
 )
 
 func (v *virtualNode) rootOperator() closingOperator {
@@ -63,6 +65,20 @@ func TestRootResumesOnlyLocalHaltsWithoutQuorum(t *testing.T) {
 		must(t, err)
 		if h := list.GetHalts(); len(h) != 2 || h[0].GetReduceOnly() || !h[1].GetReduceOnly() || h[1].GetOnlyThisNode() {
 			t.Errorf("with a quorum, the halts are %v", h)
+		}
+	})
+}
+
+func TestEntryWithoutQuorumGetsTheExchangesCodeForTryAgain(t *testing.T) {
+	forClosingMarkets(t, titled("binance-spot", "bybit-futures", "okx-spot", "kraken-spot", "gate-spot", "bitget-spot", "kucoin-spot"), func(t *testing.T, w *twin) {
+		c := enterWithStop(t, w, 3, false)
+		w.node.loseQuorum()
+		_, entry := w.place(entering, w.Entry, w.newOrder(engine.Buy, c.stop.Qty, w.account.Price(w.instrument)))
+		_, want := w.exchange.profile.RateLimitResponse("MESSAGE")
+		start, _, hasForm := strings.Cut(string(want), "MESSAGE")
+		// With the status 429, an agent would try no other node.
+		if entry.outcome != gateway.Unsent || entry.status != http.StatusServiceUnavailable || !hasForm || !strings.HasPrefix(entry.body, start+"Warder: ") {
+			t.Errorf("an entry got %+v, want the form %s", entry, want)
 		}
 	})
 }

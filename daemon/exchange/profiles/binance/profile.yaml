@@ -1303,6 +1303,7 @@ account:
       time: field('/applyTime')
 
 refusals:
+  - {when: rate-limit, status: 429, body: '{"code":-1003,"msg":"{message}"}'}
   - {when: clock, status: 400, body: '{"code":-1021,"msg":"{message}"}'}
   - {status: 400, body: '{"code":-2010,"msg":"{message}"}'}
 redact: [listenKey, listenToken, token, apiKey, secretKey]

@@ -997,6 +997,7 @@ account:
         url: "https://api.bitget.com/api/v3/account/withdrawal-records?startTime={since_ms}&endTime={now_ms}&limit=100"
         next_page: {cursor: last('/orderId'), param: cursor}
 refusals:
+  - {when: rate-limit, status: 429, body: '{"code":"429","msg":"{message}","requestTime":0,"data":null}'}
   - {when: clock, status: 400, body: '{"code":"40008","msg":"{message}","requestTime":0,"data":null}'}
   - {status: 400, body: '{"code":"40014","msg":"{message}","requestTime":0,"data":null}'}
 redact: [secretKey, passphrase]

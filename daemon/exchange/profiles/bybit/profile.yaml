@@ -591,6 +591,7 @@ account:
       amount: neg(field('/amount'))
       time: field('/createTime')
 refusals:
+  - {when: rate-limit, status: 429, body: '{"retCode":10006,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
   - {when: clock, status: 200, body: '{"retCode":10002,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
   - {status: 200, body: '{"retCode":10005,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
 redact: [apiKey, secret]

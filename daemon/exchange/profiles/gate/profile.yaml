@@ -526,6 +526,7 @@ account:
     name: field('/name')
     created: field('/created_at')
 refusals:
+  - {when: rate-limit, status: 429, body: '{"label":"TOO_MANY_REQUESTS","message":"{message}"}'}
   - {when: clock, status: 401, body: '{"label":"REQUEST_EXPIRED","message":"{message}"}'}
   - {status: 403, body: '{"label":"FORBIDDEN","message":"{message}"}'}
 redact: [secret]

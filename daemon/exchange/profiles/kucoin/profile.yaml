@@ -612,6 +612,7 @@ account:
           booked: field('/ts')
           skip: if(is('/direction', 'OUT'), not(contains('/businessType', 'TRANSFER')), contains('/businessType', 'EXCHANGE', 'FEE'))
 refusals:
+  - {when: rate-limit, status: 429, body: '{"code":"429000","msg":"{message}"}'}
   - {when: clock, status: 400, body: '{"code":"400002","msg":"{message}"}'}
   - {status: 200, body: '{"code":"130201","msg":"{message}"}'}
 redact: [token, apiSecret, passphrase]

@@ -630,6 +630,7 @@ account:
       amount: neg(field('/amt'))
       time: field('/ts')
 refusals:
+  - {when: rate-limit, status: 429, body: '{"code":"50011","data":[],"msg":"{message}"}'}
   - {when: clock, status: 401, body: '{"code":"50102","data":[],"msg":"{message}"}'}
   - {status: 200, body: '{"code":"50027","data":[],"msg":"{message}"}'}
 redact: [secretKey, passphrase]

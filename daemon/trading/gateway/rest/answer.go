@@ -48,6 +48,10 @@ func retryLaterResponse(result *gateway.Result) gateway.Response {
 		if status, body := result.Profile.RateLimitResponse(result.Message); body != nil {
 			response.Status, response.Body = status, body
 		}
+	} else if result.LacksQuorum && result.Profile != nil {
+		if _, body := result.Profile.RateLimitResponse(result.Message); body != nil {
+			response.Body = body
+		}
 	}
 	if result.RetryAfter > 0 {
 		response.Header.Set("Retry-After", ratelimit.FormatRetryAfter(result.RetryAfter))
