@@ -2,13 +2,14 @@ package daemon
 
 import (
 	"warder/daemon/core/upgrade"
+	"warder/daemon/trading/outage"
 	"warder/hsm"
 	"warder/internal/version"
 )
 
 // describe returns what this node publishes to the other members about its program. A sealed node answers too.
 func (m *member) describe() []byte {
-	description := upgrade.Description{Version: m.program.Version, Features: version.Current().FeatureNames()}
+	description := upgrade.Description{Version: m.program.Version, Features: version.Current().FeatureNames(), HasSales: outage.HasSales(m.cfg.DataDir)}
 	if !m.opened.Load() { // other nodes connect before openMember returns
 		return description.Encode()
 	}

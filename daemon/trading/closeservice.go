@@ -143,14 +143,14 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 	return response, err
 }
 
-// noteUnreached warns of the sales that separated nodes can have passed. The bot's coins then look unsold.
+// noteUnreached warns of the separated nodes, which do not learn of the closing sale.
 func noteUnreached(result *warderv1.CloseResult, nodes []string) {
 	for _, p := range result.GetPositions() {
 		if p.GetIdentity() == nil || p.GetQuantity() == "0" {
 			continue
 		}
 		for _, node := range nodes {
-			p.Notes = append(p.Notes, fmt.Sprintf("node %s was not reached; if the bot has sold these coins through it, closing sells the owner's coins instead", node))
+			p.Notes = append(p.Notes, fmt.Sprintf("node %s was not reached; a running bot can sell these coins again through it, so stop the bot or that node", node))
 		}
 	}
 }

@@ -20,6 +20,8 @@ type Description struct {
 	SealType string   `json:"seal_type,omitempty"` // empty if the node cannot open its HSM
 	Ready    bool     `json:"ready"`               // the node can serve callers
 	Applied  uint64   `json:"applied,omitempty"`   // the last log index that the node has applied; 0 from release 0.2.0
+	// HasSales means that the node has passed sales without quorum, and has not merged them.
+	HasSales bool `json:"has_sales,omitempty"`
 }
 
 // Encode returns the bytes that the node sends to other members.

@@ -34,17 +34,20 @@ type coins struct {
 	// takesRest means that the account is dedicated, so the sale also takes the coins and cancels the orders that no bot is known to have.
 	takesRest bool
 	orders    []account.Open // open at the broker
+	strangers []account.Open // the symbol's open orders that no bot is known to have sent
 
 	lot   accountspec.Lot
 	price money.Amount // 0 if it is not known
-	// withheld is the part of the coins that another node may have sold, without quorum.
-	withheld money.Amount
+	// withheld is the part of the coins that another node may have sold.
+	withheld    money.Amount
+	whyWithheld string
 	// lacksBalance means that a dedicated account may have more coins than Warder has counted.
 	lacksBalance bool
 }
 
 // sellCoins cancels the bots' spot orders and sells their coins, one symbol after the other.
 func (r *run) sellCoins(ctx context.Context) (result Result) {
+	unmerged := r.cfg.Controls.Outage().Unmerged(ctx) // first, so that the holdings have what the other nodes have merged
 	all, err := r.findCoins(ctx)
 	if err != nil {
 		r.cfg.Logger.ErrorContext(ctx, "cannot read the bots' own coins", "credential", r.Credential, "error", err)
@@ -58,6 +61,9 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 		f.Symbols = append(f.Symbols, c.Symbol)
 	}
 	orders, err := r.account.Open(ctx, f)
+	if err != nil && sleep(ctx, rateWindow) { // the plan can have used up the broker's rate
+		orders, err = r.account.Open(ctx, f)
+	}
 	if err != nil {
 		result.problemf("spot orders may be open: %v", err)
 	}
@@ -65,7 +71,7 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 		r.assign(o, all)
 	}
 	for _, c := range all { // purchases first, because they could be filled while other symbols are sold
-		if !r.DryRun {
+		if c.withhold(ctx, unmerged, err); !r.DryRun {
 			c.cancel(ctx, filter(c.orders, func(o account.Open) bool { return o.Side == "buy" }))
 		}
 	}
@@ -133,6 +139,9 @@ func (r *run) assign(o account.Open, all []*coins) {
 		same[at].orders = append(same[at].orders, o)
 	} else if len(same) > 0 && !isOtherBots {
 		same[0].notef("other orders for the symbol stay open, because no bot is known to have sent them")
+		for _, c := range same {
+			c.strangers = append(c.strangers, o)
+		}
 	}
 }
 
@@ -174,7 +183,7 @@ func (c *coins) refresh(ctx context.Context, attempts int) {
 func (c *coins) amount(ctx context.Context) money.Amount {
 	asset := c.account.Profile.AssetOf(c.Symbol)
 	balances, err := c.account.Balances(ctx, []string{asset})
-	balance := money.Max(money.Amount{}, balances[asset])
+	balance, own := money.Max(money.Amount{}, balances[asset]), money.Max(money.Amount{}, c.holding.Qty.Sub(c.withheld))
 	switch {
 	case err != nil && c.isCovered() && !c.Left.IsZero(): // the broker refuses a sale if the last amount is too large
 		return c.Left
@@ -183,13 +192,9 @@ func (c *coins) amount(ctx context.Context) money.Amount {
 		c.failf("cannot read the balance, so only the coins that the bot has bought are sold: %v", err)
 		return c.holding.Qty
 	case err != nil:
-		return c.holding.Qty
+		return own
 	case !c.takesRest:
-		own, most := money.Min(c.holding.Qty, balance), money.Max(money.Amount{}, balance.Sub(c.holding.Reserved))
-		if most.Less(own) {
-			c.withheld = own.Sub(most)
-		}
-		return money.Min(own, most)
+		return money.Min(own, balance)
 	}
 	rest := balance
 	for _, other := range c.cfg.Controls.Ledger().CoinsOf(c.Credential) {
@@ -208,7 +213,7 @@ func (c *coins) free(amount money.Amount) money.Amount {
 	case c.takesRest:
 		return money.Max(money.Amount{}, amount.Sub(c.holding.InOpenSales))
 	}
-	return money.Max(money.Amount{}, money.Min(amount, c.holding.Qty.Sub(c.holding.InOpenSales)))
+	return money.Max(money.Amount{}, money.Min(amount, c.holding.Qty.Sub(c.withheld).Sub(c.holding.InOpenSales)))
 }
 
 // isCovered reports whether the broker itself keeps a sale from taking anything but the bots' coins.
@@ -218,7 +223,7 @@ func (c *coins) isDust(qty money.Amount) bool { return c.lot.IsDust(qty, c.price
 
 // mayHaveMore reports whether the bot may have coins beyond those that amount has counted.
 func (c *coins) mayHaveMore() bool {
-	return c.lacksBalance || c.holding.HasPurchases() || !c.holding.Unconfirmed.IsZero()
+	return c.lacksBalance || c.holding.HasPurchases() || !c.holding.Unconfirmed.IsZero() || !c.isDust(c.withheld)
 }
 
 func isStop(o account.Open) bool { return o.Side == "sell" && o.MayBeStop() }
@@ -274,7 +279,7 @@ func (c *coins) prepare(ctx context.Context) (err error) {
 	if ctx.Err() != nil {
 		return errors.New("the time has run out")
 	}
-	if c.Qty.IsZero() && !c.holding.HasOrders() {
+	if c.Qty.IsZero() && c.withheld.IsZero() && !c.holding.HasOrders() {
 		return nil
 	}
 	if c.lot, err = c.account.Lot(ctx, c.held); err != nil {
@@ -303,6 +308,8 @@ func (c *coins) plan() {
 	c.noteDoubt()
 	switch {
 	case c.Outcome != 0:
+	case !c.isDust(c.withheld):
+		c.Outcome = InDoubt
 	case c.Orders > 0 || c.holding.HasOrders() || !c.holding.Unconfirmed.IsZero() || !c.isDust(c.Qty):
 		c.Outcome = Planned
 	case c.Qty.IsZero():
@@ -405,7 +412,8 @@ func (c *coins) noteDoubt() bool {
 			c.holding.Unconfirmed, c.Credential, c.Owner, c.Symbol)
 	}
 	if !c.isDust(c.withheld) {
-		c.notef("%s are not sold: by the balance, another node may have sold them; repeat the command when the quorum is back", c.withheld)
+		c.InDoubt = money.Max(c.InDoubt, c.withheld)
+		c.notef("%s are not sold, because %s; repeat the command when all nodes are back, or sell them at the exchange", c.withheld, c.whyWithheld)
 	}
 	return !c.holding.InDoubt.IsZero() || !c.holding.Unconfirmed.IsZero() || !c.isDust(c.withheld)
 }

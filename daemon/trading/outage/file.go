@@ -22,7 +22,18 @@ type file struct {
 	Content json.RawMessage `json:"content"`
 }
 
-func (s *State) path(name string) string { return filepath.Join(s.cfg.Dir, "unmerged-"+name+".json") }
+// Sales is the name of the list of spot sales.
+const Sales = "sales"
+
+func pathIn(dir, name string) string { return filepath.Join(dir, "unmerged-"+name+".json") }
+
+func (s *State) path(name string) string { return pathIn(s.cfg.Dir, name) }
+
+// HasSales reports whether the node with this data directory may have sales that the cluster lacks.
+func HasSales(dir string) bool {
+	_, err := os.Stat(pathIn(dir, Sales))
+	return !errors.Is(err, fs.ErrNotExist)
+}
 
 // Save replaces the list with a name, and returns when it is on this node's disk. An empty list has no file. Calls with the same name
 // must not run at the same time.

@@ -35,3 +35,23 @@ func (s *State) Unreached(ctx context.Context) (ids []string) {
 	}
 	return ids
 }
+
+// Unmerged returns the other members that may have passed sales of which this node does not know. For a separated node, these are all.
+func (s *State) Unmerged(ctx context.Context) (ids []string) {
+	others := slices.DeleteFunc(s.Members(ctx), func(m cluster.Member) bool { return m.ID == s.cfg.Node })
+	var answers map[string][]byte
+	if len(others) > 0 && !s.IsSeparated() {
+		asking, cancel := context.WithTimeout(ctx, reachTimeout)
+		defer cancel()
+		if answers = s.cfg.Cluster.Descriptions(asking); s.LacksLeader(ctx) { // its barrier brings what a member has just merged
+			answers = nil
+		}
+	}
+	for _, m := range others {
+		var description upgrade.Description
+		if json.Unmarshal(answers[m.ID], &description) != nil || description.HasSales {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}

@@ -1,7 +1,6 @@
 package bots_test
 
 import (
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -112,17 +111,6 @@ func TestCloseKeepsTheStopOfAnUnconfirmedPurchase(t *testing.T) {
 		}
 		c.close(scopeOfBot(), false)
 		c.checkStopIsOpen("while the purchase is in doubt")
-	})
-}
-
-func TestCloseNamesTheNodesThatMayHaveSoldTheCoins(t *testing.T) {
-	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
-		c := enterWithStop(t, w, 3, false)
-		w.node.network.Partition([]string{"one", "two"}, []string{"three"})
-		plan, err := c.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot(), DryRun: true})
-		if err != nil || !strings.Contains(plan.String(), "node three was not reached") {
-			t.Errorf("got %v, %v", plan, err)
-		}
 	})
 }
 

@@ -84,6 +84,7 @@ func TestEntryWithoutQuorumGetsTheExchangesCodeForTryAgain(t *testing.T) {
 }
 
 func TestBotGetsTokensForSocketsWithoutQuorum(t *testing.T) {
+	skipIfShort(t)
 	requests := map[string][]string{
 		"binance-futures": {"POST /fapi/v1/listenKey", "PUT /fapi/v1/listenKey"},
 		"kraken-spot":     {"POST /0/private/GetWebSocketsToken"}, "kucoin-spot": {"POST /api/v1/bullet-private"},

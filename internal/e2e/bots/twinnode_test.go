@@ -63,6 +63,7 @@ import (
 type virtualNode struct {
 	t        *testing.T
 	network  *clustertest.Network
+	raft     *cluster.Node
 	routes   *http.ServeMux
 	rpcs     *rpc.Server
 	bot      access.Caller
@@ -71,6 +72,8 @@ type virtualNode struct {
 	clockError atomic.Int64 // in nanoseconds
 	freeDisk   atomic.Int64 // in bytes
 	stopped    atomic.Pointer[error]
+	// thirdHasSales makes the member "three" say that it has not merged its sales.
+	thirdHasSales atomic.Bool
 
 	records      atomic.Pointer[audit.Log]
 	inCluster    context.Context // ends when the disk is full
@@ -123,6 +126,7 @@ func (v *virtualNode) start() {
 	v.freeDisk.Store(diskSize / 2)
 	v.inCluster, v.leaveCluster = context.WithCancel(context.Background())
 	n := v.openCore(v.members)
+	v.raft = n.Cluster
 	stores, err := secrets.Open(n)
 	must(t, err)
 	observer := n.Access.Watcher.(*alerts.Observer)
@@ -181,10 +185,13 @@ type storeMachine struct{ *kv.Store }
 func (m storeMachine) Snapshot() (cluster.Snapshot, error) { return m.Store.Snapshot() }
 
 // startMember starts a member of the cluster. A long round trip saves heartbeats.
-func (v *virtualNode) startMember(id string, machine cluster.Machine, isFirst bool) *cluster.Node {
+func (v *virtualNode) startMember(id string, machine storeMachine, isFirst bool) *cluster.Node {
 	cfg := cluster.Config{
 		ID: id, Dir: v.dir(id + "-raft"), Advertise: id + ".test:7000", Machine: machine, Network: v.network.Connect(id), Bootstrap: isFirst,
 		Timing: cluster.Timing{RoundTrip: 150 * time.Millisecond, CommitDelay: time.Second},
+		Describe: func() []byte {
+			return upgrade.Description{Applied: machine.Applied(), HasSales: id == "three" && v.thirdHasSales.Load()}.Encode()
+		},
 	}
 	if isFirst {
 		cfg.Clock = v.now

@@ -23,8 +23,6 @@ type localSales struct {
 	err error       // why the file could not be read; sales without quorum, and entries, are then refused
 }
 
-const localSalesName = "sales"
-
 // localSale is a sale that only this node's disk has.
 type localSale struct {
 	Credential credential.Handle `json:"credential"`
@@ -64,7 +62,7 @@ func (b *book) changeLocalSales(change func(own []localSale) ([]localSale, bool)
 		return b.local.err
 	}
 	all := append(others, own...)
-	if err := outage.Save(b.cfg.Outage, localSalesName, all); err != nil {
+	if err := outage.Save(b.cfg.Outage, outage.Sales, all); err != nil {
 		return fmt.Errorf("store the sales without quorum: %w", err)
 	}
 	b.local.all = all

@@ -47,6 +47,7 @@ type balance struct {
 	Since      time.Time    `json:"since,omitzero"`
 	// OthersBefore is Others before the Difference.
 	OthersBefore money.Amount `json:"others_before,omitzero"`
+	othersPeak
 }
 
 func (b *balance) isOf(name string) bool { return slices.Contains(b.Symbols, symbol.Key(name)) }
@@ -84,6 +85,7 @@ type balanceReading struct {
 	ended  []trade.ListedOrder // see readUnfollowedSales
 	// places has a market and a spelling for each asset of a dedicated account that has a price.
 	places map[string]place
+	nodes  *nodeReport // see askNodes
 }
 
 // areBalancesDue reports whether a reading must include the balances.
@@ -162,6 +164,7 @@ func (b *book) readBalances(ctx context.Context, reader Account, profile *broker
 		read.ShowSales = profile.SpotNeedsCoins
 		return r.readUnfollowedSales(ctx, reader, profile, read)
 	}
+	read.nodes = b.askNodes(ctx, r, read)
 	return nil
 }
 
@@ -191,6 +194,7 @@ func (r *record) compareBalances(s *snapshot) {
 		h.bookUnfollowedSales()
 		h.giveBack()
 		h.compare()
+		h.notePeak()
 		h.forgetUnfollowedSales()
 		r.Balances.Assets[asset] = now
 	}

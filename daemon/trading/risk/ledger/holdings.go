@@ -18,8 +18,10 @@ type Holding struct {
 	Market string // the name in the broker's profile
 	// InDoubt is the quantity of the orders that the broker has not confirmed.
 	InDoubt money.Amount
-	// Reserved is the part of the balance that may be the owner's. It is set only without quorum, when other nodes can have sold the bot's coins.
-	Reserved money.Amount
+	// LeastBalance is the sum of the owner's and all bots' coins, or 0 if Warder has not read the balance. A lower balance can come from
+	// sales that another node has not merged. Unmerged names the nodes that could explain a lower one when it was last read.
+	LeastBalance money.Amount
+	Unmerged     []string
 	// Unread is why the state of the orders may be outdated, or nil.
 	Unread error
 
@@ -84,8 +86,11 @@ func (l *Ledger) Holdings(ctx context.Context, of credential.Handle, selects fun
 		if !isAlone {
 			h.Unread = b.askForExit(ctx, readTimeout, func(ctx context.Context) error { return b.followOrdersOf(ctx, h.Owner, h.Symbol) })
 			r = b.current()
-		} else if h.Unread = b.followInCopy(ctx, r, h); r.lastBalance(h.Symbol) != nil {
-			h.Reserved = r.lastBalance(h.Symbol).Others
+		} else {
+			h.Unread = b.followInCopy(ctx, r, h)
+		}
+		if last := r.lastBalance(h.Symbol); last != nil {
+			h.LeastBalance, h.Unmerged = r.leastBalance(last), last.Unmerged
 		}
 		h.Coins, h.orders = r.describe(cmp.Or(r.findCoins(h.Owner, h.Symbol), &coins{Owner: h.Owner, Symbol: h.Symbol})), r.spotOrdersOf(h.Owner, h.Symbol)
 		for _, o := range h.orders {
@@ -112,11 +117,18 @@ func (b *book) recordWithLocalSales() *record {
 	return r
 }
 
-// followInCopy is followOrdersOf for a record that is not stored.
+// followInCopy is followOrdersOf for a record that is not stored. It also follows the other orders that can change the coin's balance.
 func (b *book) followInCopy(ctx context.Context, r *record, h *Holding) error {
 	reader, _, err := b.cfg.Open(ctx, b.of)
 	for round := 0; round < 2 && err == nil; round++ { // the second round looks up what the first has found
 		orders, report := r.spotOrdersOf(h.Owner, h.Symbol), &orderReport{began: b.cfg.Clock()}
+		if last := r.lastBalance(h.Symbol); last != nil {
+			for _, o := range r.Orders {
+				if o.Kind == trade.Spot && last.isOf(o.Symbol) {
+					orders = appendNew(orders, o)
+				}
+			}
+		}
 		if len(orders) == 0 {
 			break
 		}

@@ -82,7 +82,7 @@ type Ledger struct {
 // New returns a ledger. Call [Ledger.Run].
 func New(cfg Config) *Ledger {
 	l := &Ledger{cfg: cfg, process: rand.Text(), toPublish: make(chan *book, 64), books: map[credential.Handle]*book{}}
-	l.local.all, l.local.err = outage.Load[localSale](cfg.Outage, localSalesName)
+	l.local.all, l.local.err = outage.Load[localSale](cfg.Outage, outage.Sales)
 	for _, sale := range l.local.all {
 		l.book(sale.Credential) // so that Run merges it
 	}

@@ -149,6 +149,9 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 		before, c.Cash = c.Qty, c.Cash.Add(c.Value.Sub(value))
 		c.Qty, c.Value, c.Unconfirmed, c.surplus = qty, value, zero, surplus{DoubtPrice: c.DoubtPrice}
 		r.clearDoubts()
+		if last := r.lastBalance(c.Symbol); last != nil {
+			last.othersPeak = othersPeak{}
+		}
 		r.Notices = slices.DeleteFunc(r.Notices, func(n notice) bool { return n.Text == c.Stopped })
 		c.Stopped, c.Missing, now = "", missing{}, r.describe(c)
 		return nil

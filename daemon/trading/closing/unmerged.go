@@ -1,0 +1,49 @@
+package closing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/trading/account"
+)
+
+// withhold finds the coins that other nodes may have sold without merging that. A second sale would take the owner's coins. Call it before
+// the run sells anything. unread is why the open orders are not all known.
+func (c *coins) withhold(ctx context.Context, unmerged []string, unread error) {
+	nodes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(unmerged, c.holding.Unmerged))))
+	if len(nodes) == 0 || c.limits.areDedicated() {
+		return
+	}
+	// Otherwise only root can have sold there, and a mere doubt should not keep an operator from getting out.
+	botsCanSell := c.cfg.Controls.Outage().IsSeparated() || c.cfg.Controls.TimesWithoutQuorum()[c.Credential] > 0
+	asset := c.account.Profile.AssetOf(c.Symbol)
+	balances, err := c.account.Balances(ctx, []string{asset})
+	var why []string
+	if missing := c.holding.LeastBalance.Sub(money.Max(money.Amount{}, balances[asset])); err == nil && missing.Sign() > 0 {
+		c.withheld, why = missing, append(why, fmt.Sprintf("the balance has fallen by %s", missing))
+		if !c.cfg.Controls.Outage().IsSeparated() {
+			why[0] += fmt.Sprintf(" (if that was you, run: warder limit assign %s --identity %s %s=%s)", c.Credential, c.Owner, c.Symbol, c.holding.Qty)
+		}
+	}
+	for _, o := range filter(c.strangers, c.mayBeBotsSale) {
+		if botsCanSell {
+			c.withheld, why = c.withheld.Add(o.Qty.Sub(o.Filled)), append(why, fmt.Sprintf("Warder does not know the open sale %s", o.ID))
+		}
+	}
+	isUnclear := unread != nil || err != nil || c.holding.LeastBalance.IsZero() || slices.ContainsFunc(c.strangers, func(o account.Open) bool {
+		return !o.IsRead || o.Side == "sell" && o.Qty.IsZero()
+	})
+	if isUnclear && botsCanSell {
+		c.withheld, why = c.holding.Qty, []string{"Warder cannot compare the balance or the open orders"}
+	}
+	c.withheld = money.Min(c.withheld, c.holding.Qty)
+	c.whyWithheld = fmt.Sprintf("they may have been sold through node %s: %s", strings.Join(nodes, " or "), strings.Join(why, ", and "))
+}
+
+// mayBeBotsSale reports whether an unknown order may sell the bot's coins. A much larger one is the owner's.
+func (c *coins) mayBeBotsSale(o account.Open) bool {
+	return o.Side == "sell" && !c.holding.Qty.Mul(money.Int(2)).Less(o.Qty)
+}
