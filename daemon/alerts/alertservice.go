@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
 	"warder/internal/version"
 )
 
@@ -35,13 +36,14 @@ type alertService struct {
 	alerts      *watch.Store
 	credentials *credential.Store
 	identities  *registry.Registry
+	halts       func() []risk.Halt
 }
 
-func newAlertService(alerts *watch.Store, credentials *credential.Store, identities *registry.Registry) *rpc.Service {
+func newAlertService(alerts *watch.Store, credentials *credential.Store, identities *registry.Registry, halts func() []risk.Halt) *rpc.Service {
 	row := func(action policy.Action, limit ratelimit.Class) access.Operation {
 		return access.Operation{Action: action, Callers: access.Registered, Limit: limit, Resolve: rpc.NamespaceTarget}
 	}
-	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.NewAlertServiceHandler, alertService{alerts, credentials, identities}, rpc.Rows{
+	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.NewAlertServiceHandler, alertService{alerts, credentials, identities, halts}, rpc.Rows{
 		"ListAlerts":       row(alertRead, ratelimit.Read),
 		"GetAlert":         row(alertRead, ratelimit.Read),
 		"GetAlertSettings": row(alertRead, ratelimit.Read),
@@ -68,9 +70,10 @@ func stateOf(a *watch.Alert) warderv1.AlertState {
 	return warderv1.AlertState_ALERT_STATE_OPEN
 }
 
-func fromAlert(a *watch.Alert) *warderv1.Alert {
+func (s alertService) fromAlert(a *watch.Alert) *warderv1.Alert {
 	message := &warderv1.Alert{
-		Namespace: a.Namespace.String(), Id: a.ID, Kind: string(a.Kind), State: stateOf(a), Summary: a.Summary, Identity: rpc.FromOptionalPrincipal(a.Identity),
+		Namespace: a.Namespace.String(), Id: a.ID, Kind: string(a.Kind), State: stateOf(a), Summary: withCurrentAdvice(a.Kind, a.Summary, s.halts()),
+		Identity:   rpc.FromOptionalPrincipal(a.Identity),
 		Credential: a.Credential, Symbol: a.Symbol, RaisedAt: rpc.Timestamp(a.Raised), LastSeenAt: rpc.Timestamp(a.LastSeen), Count: a.Count,
 		Response: responses.Wire(a.Response), Outcome: a.Outcome, AcknowledgedBy: rpc.FromOptionalPrincipal(a.AcknowledgedBy), AcknowledgedAt: rpc.Timestamp(a.Acknowledged), Note: a.Note,
 	}
@@ -128,19 +131,19 @@ func (s alertService) ListAlerts(ctx context.Context, request *warderv1.ListAler
 	page, next, err := rpc.Paginate(all, request.GetPageSize(), request.GetPageToken(), newestFirst)
 	response := &warderv1.ListAlertsResponse{NextPageToken: next}
 	for i := range page {
-		response.Alerts = append(response.Alerts, fromAlert(&page[i]))
+		response.Alerts = append(response.Alerts, s.fromAlert(&page[i]))
 	}
 	return response, err
 }
 
 func (s alertService) GetAlert(ctx context.Context, request *warderv1.GetAlertRequest) (*warderv1.GetAlertResponse, error) {
 	a, err := s.alerts.Get(ctx, namespaceOf(ctx), request.GetId())
-	return &warderv1.GetAlertResponse{Alert: fromAlert(&a)}, err
+	return &warderv1.GetAlertResponse{Alert: s.fromAlert(&a)}, err
 }
 
 func (s alertService) AcknowledgeAlert(ctx context.Context, request *warderv1.AcknowledgeAlertRequest) (*warderv1.AcknowledgeAlertResponse, error) {
 	a, err := s.alerts.Acknowledge(ctx, namespaceOf(ctx), request.GetId(), rpc.CallerOf(ctx).Principal, request.GetNote())
-	return &warderv1.AcknowledgeAlertResponse{Alert: fromAlert(&a)}, err
+	return &warderv1.AcknowledgeAlertResponse{Alert: s.fromAlert(&a)}, err
 }
 
 var errEmptyNamespace = problem.Public(problem.NotFound, "the namespace has no identity and no credential, so it can have no alerts",

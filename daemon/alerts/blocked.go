@@ -13,9 +13,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
@@ -26,8 +24,6 @@ const (
 	blockedTime = time.Minute
 	// forgetTime is after how long without a refusal a bot no longer counts as blocked.
 	forgetTime = time.Hour
-	// maxExplanation leaves room for the command in an alert's summary. It is in bytes.
-	maxExplanation = 300
 )
 
 // blockades finds the bots that this node keeps from leaving or entering a position. It is safe for concurrent use.
@@ -96,11 +92,11 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 		if key.kind == detect.BlockedEntries {
 			what = fmt.Sprintf("All entries of %s were refused from %s to %s", o.Sender, series.first.UTC().Format(time.RFC3339), series.last.UTC().Format(time.RFC3339))
 		} else {
-			advice += ` To close positions without the bot, use "warder close".`
+			advice += fmt.Sprintf(` To close positions without the bot, use "%s".`, closeCommand(o.Sender, o.Credential))
 		}
 		why := o.Explanation
-		if len(why) > maxExplanation {
-			why = strings.ToValidUTF8(why[:maxExplanation], "") + ".."
+		if room := max(0, watch.MaxSummary-len(what+": ... "+advice)); len(why) > room { // the commands must stay whole
+			why = strings.ToValidUTF8(why[:room], "") + ".."
 		}
 		findings = append(findings, detect.Finding{
 			Kind: key.kind, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: series.last,
@@ -111,70 +107,22 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 	return findings
 }
 
-// remedy names the command that helps against a refusal.
-func remedy(o *gateway.Observed, halts []risk.Halt) string {
-	switch {
-	case strings.Contains(o.Explanation, "warder limit assign"): // the bot is not told the command's arguments
-		return fmt.Sprintf(`If the coins are the bot's, run "warder limit assign %s --identity %s SYMBOL=QUANTITY".`, o.Credential, o.Sender)
-	case errors.Is(o.Refusal, risk.ErrHalted):
-		if at := slices.IndexFunc(halts, func(h risk.Halt) bool { return isStoppedBy(o, &h) }); at >= 0 {
-			return fmt.Sprintf(`End the halt with "warder resume%s".`, flagsOf(halts[at].Scope))
-		}
-		return `See "warder halt list".`
-	case errors.Is(o.Refusal, risk.ErrLimit):
-		return fmt.Sprintf(`See "warder limit show %s", and change the limit with "warder limit set %[1]s".`, o.Credential)
-	case errors.Is(o.Refusal, access.ErrDenied):
-		return fmt.Sprintf(`Check the policies with "warder policy list --namespace %s".`, o.Credential.Namespace)
-	}
-	return `Check the node with "warder diagnose".`
-}
-
-// isStoppedBy reports whether a halt applies to a request that some halt has refused.
-func isStoppedBy(o *gateway.Observed, h *risk.Halt) bool {
-	if !h.Scope.Includes(o.Credential, o.Exchange, o.Sender) || h.ReduceOnly && o.Purpose == gateway.ToExit {
-		return false
-	}
-	return o.Call == nil || len(o.Call.Orders()) == 0 ||
-		slices.ContainsFunc(o.Call.Orders(), func(order trade.OrderFacts) bool { return order.Symbol == "" || h.Scope.HasSymbol(order.Symbol) })
-}
-
-// flagsOf returns the flags of "warder resume" that select a scope, each after a space.
-func flagsOf(s risk.Scope) (flags string) {
-	switch {
-	case !s.Credential.IsZero():
-		flags = fmt.Sprintf(" --credential %s/%s", s.Namespace, s.Credential)
-	case !s.Namespace.IsZero():
-		flags = fmt.Sprintf(" --credential '%s/*'", s.Namespace)
-	}
-	if s.Broker != "" {
-		flags += " --exchange " + s.Broker
-	}
-	if strings.Contains(s.Symbol, " ") {
-		flags += " --symbol '" + s.Symbol + "'"
-	} else if s.Symbol != "" {
-		flags += " --symbol " + s.Symbol
-	}
-	if s.Identity != (identity.Principal{}) {
-		flags += " --identity " + s.Identity.String()
-	}
-	return flags
-}
-
 // blockedBots returns the summaries of the open alerts about blocked bots, and of those that this node cannot store yet.
 func (w *watcher) blockedBots(ctx context.Context) (summaries []string) {
 	mayRead, bySubject := readableNamespaces(ctx), map[string]string{}
+	halts := w.trading.Risk.Halts()
 	w.mu.Lock()
 	unraised := slices.Collect(maps.Values(w.unraised))
 	w.mu.Unlock()
 	for _, f := range unraised {
 		if namespace, err := identity.ParseName(f.Namespace()); err == nil && f.Kind.NamesRemedy() && mayRead(namespace) {
-			bySubject[f.Subject()] = watch.OneLine(f.Summary)
+			bySubject[f.Subject()] = withCurrentAdvice(f.Kind, watch.OneLine(f.Summary), halts)
 		}
 	}
 	open := slices.SortedFunc(slices.Values(w.alerts.Open()), func(a, b watch.Alert) int { return a.LastSeen.Compare(b.LastSeen) })
 	for _, a := range open {
 		if a.Kind.NamesRemedy() && a.Response != watch.Record && mayRead(a.Namespace) {
-			bySubject[a.Subject] = a.Summary
+			bySubject[a.Subject] = withCurrentAdvice(a.Kind, a.Summary, halts)
 		}
 	}
 	return slices.Sorted(maps.Values(bySubject))

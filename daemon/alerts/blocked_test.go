@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"warder/cluster"
+	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
@@ -64,7 +65,7 @@ func TestAlertOfABlockedBotNamesACommand(t *testing.T) {
 	namespace := identity.MustName("trading")
 	halts := []risk.Halt{{Scope: risk.Scope{Broker: "kraken"}}, {Scope: risk.Scope{Namespace: namespace}, ReduceOnly: true}, {Scope: risk.Scope{Namespace: namespace, Broker: "binance"}}}
 	for refusal, want := range map[error]string{
-		risk.ErrHalted:   `"warder resume --credential 'trading/*' --exchange binance"`,
+		risk.ErrHalted:   `"warder resume --credential 'trading/*' --exchange binance --exits-only"`,
 		access.ErrDenied: `"warder policy list --namespace trading"`,
 		broker.ErrClock:  `"warder diagnose"`,
 		fmt.Errorf("%w: %s", risk.ErrLimit, strings.Repeat("ä", 1000)): `"warder limit set trading/grid"`,
@@ -73,7 +74,9 @@ func TestAlertOfABlockedBotNamesACommand(t *testing.T) {
 		now := time.Unix(1_800_000_000, 0)
 		b.note(observed(gateway.ToExit, refusal), now)
 		findings := b.findings(now, "one", halts)
-		if !slices.ContainsFunc(findings, func(f detect.Finding) bool { return strings.Contains(f.Summary, want) && len(f.Summary) < 600 }) {
+		if !slices.ContainsFunc(findings, func(f detect.Finding) bool {
+			return strings.Contains(f.Summary, want) && f.Summary == watch.OneLine(f.Summary)
+		}) {
 			t.Errorf("%.40s: got %v, want %s", refusal, findings, want)
 		}
 	}
@@ -97,9 +100,38 @@ func TestLatestRefusalIsReportedWithoutAFurtherOne(t *testing.T) {
 	if !slices.Equal(seconds, []int{0, 60}) || last.Time.Sub(start) != 10*time.Second {
 		t.Errorf("got findings at the seconds %v, the last about %s; want 0 and 60, about the last refusal", seconds, last.Time)
 	}
-	for _, want := range []string{"SYMBOL=QUANTITY", `"warder close"`} {
+	for _, want := range []string{"SYMBOL=QUANTITY", `"warder close trading/grid --credential trading/grid"`} {
 		if !strings.Contains(last.Summary, want) {
 			t.Errorf("got %q, want %s", last.Summary, want)
+		}
+	}
+}
+
+func TestAlertNamesTheLimitOfTheBot(t *testing.T) {
+	o := observed(gateway.ToEnter, risk.ErrLimit)
+	o.LimitOwner = o.Sender
+	if got, want := remedy(o, nil), `"warder limit set trading/grid --identity workload:trading/grid"`; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestAdviceFollowsTheHalt(t *testing.T) {
+	full := []risk.Halt{{Scope: risk.Scope{Broker: "binance"}}}
+	weak, other := []risk.Halt{{Scope: full[0].Scope, ReduceOnly: true}}, []risk.Halt{{}}
+	const reason = `the reason is: End the halt with "warder resume". `
+	for _, c := range []struct {
+		purpose gateway.Purpose
+		halts   []risk.Halt
+		want    string
+	}{
+		{gateway.ToExit, full, `Let exits pass with "warder resume --exchange binance --exits-only".`},
+		{gateway.ToExit, weak, "That halt now lets exits pass."},
+		{gateway.ToExit, other, "That halt has ended."},
+		{gateway.ToEnter, weak, `End the halt with "warder resume --exchange binance".`},
+		{gateway.ToEnter, nil, "That halt has ended."},
+	} {
+		if got := withCurrentAdvice(detect.BlockedEntries, reason+remedy(observed(c.purpose, risk.ErrHalted), full), c.halts); got != reason+c.want {
+			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}
 }

@@ -19,8 +19,8 @@ func saleInDoubt(o *gateway.Observed, node string, now time.Time) detect.Finding
 	return detect.Finding{
 		Kind: detect.SaleInDoubt, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: now,
 		Summary: fmt.Sprintf(`%s sent a sale of %s at %s for coins that it does not have for certain, because the state of an earlier order is unknown. `+
-			`See "warder limit show %s". If the doubt stays, check the account, and run "warder limit assign %[4]s --identity %[1]s %[2]s=QUANTITY".`,
-			o.Sender, name, now.UTC().Format(time.RFC3339), o.Credential),
+			`See "warder limit show %s". If the doubt stays, check the account, and run "warder limit assign %s --identity %[1]s %[2]s=QUANTITY".`,
+			o.Sender, name, now.UTC().Format(time.RFC3339), limitOf(o), o.Credential),
 		Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: now}},
 	}
 }

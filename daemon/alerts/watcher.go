@@ -59,7 +59,7 @@ func watchParts(n *feature.Node, observer *Observer, credentials *credential.Sto
 	w.reviewer = review.New(review.Config{DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: trade.Orders.Account, Collector: w.collector, Raise: w.raise})
 	return feature.Parts{
 		Name:     "watching",
-		Services: []*rpc.Service{newAlertService(w.alerts, w.credentials, n.Identities)},
+		Services: []*rpc.Service{newAlertService(w.alerts, w.credentials, n.Identities, trade.Risk.Halts)},
 		Loops:    []func(context.Context) error{w.raiseAndRespond, w.analyse},
 		Jobs: []feature.Job{
 			{Every: time.Hour, When: n.Leads, Run: w.alerts.DeleteOld},

@@ -32,12 +32,13 @@ const (
 	MaxAlerts = 1000
 	// Retention is how long an alert is kept after it was last seen.
 	Retention = 90 * 24 * time.Hour
+	// MaxSummary is the length of the longest summary, in bytes.
+	MaxSummary = 600
 	// joinTime is how long after its last finding an open alert takes further ones.
 	joinTime = 6 * time.Hour
 	// updatePause is the shortest time between two updates of an alert by findings, except by refusals, which the nodes delay themselves.
 	updatePause = time.Minute
 	maxEvidence = 8
-	maxSummary  = 600 // bytes
 
 	alertPrefix = "alert"
 )
@@ -169,7 +170,7 @@ func OneLine(text string) string {
 		}
 		return r
 	}, text)
-	return strings.ToValidUTF8(text[:min(len(text), maxSummary)], "")
+	return strings.ToValidUTF8(text[:min(len(text), MaxSummary)], "")
 }
 
 // join adds a later finding to the alert, unless the finding needs an alert of its own.

@@ -29,7 +29,8 @@ type Observed struct {
 	Refusal     error  // why Warder has refused the request, or nil
 	Explanation string // of Refusal, as the bot gets it
 	Settlement  risk.Settlement
-	IsInDoubt   bool // see [risk.Reservation.IsInDoubt]
+	IsInDoubt   bool               // see [risk.Reservation.IsInDoubt]
+	LimitOwner  identity.Principal // after a refusal or a sale in doubt; see [risk.Controls.LimitOwner]
 }
 
 // Purpose says what a bot seems to want with a request. A limit may not be able to prove it. It is 0 for reads and transfers, and for requests
@@ -76,6 +77,9 @@ func (o *order) observe(result *Result) {
 	}
 	if result.Err != nil {
 		_, observed.Explanation = o.cfg.Explain(result.Err)
+	}
+	if result.Err != nil || o.isInDoubt {
+		observed.LimitOwner = o.cfg.Risk.LimitOwner(o.credential, o.sender, result.Err)
 	}
 	o.cfg.Observe(observed)
 }

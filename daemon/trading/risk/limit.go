@@ -1,6 +1,7 @@
 package risk
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -176,5 +177,25 @@ func (l *Limit) allowsMarket(kind trade.MarketKind) bool {
 // exceededError returns an error that wraps ErrLimit and names the limit.
 func (l *Limit) exceededError(text string, args ...any) error {
 	why := fmt.Errorf(text, args...)
-	return refusalError{fmt.Errorf("%w of %s: %w", ErrLimit, l.limitScope(), why), l.shortName() + ": " + why.Error()}
+	return refusalError{limitError{fmt.Errorf("%w of %s: %w", ErrLimit, l.limitScope(), why), l.Identity}, l.shortName() + ": " + why.Error()}
+}
+
+// limitError says whose limit has refused a request.
+type limitError struct {
+	error
+	owner identity.Principal
+}
+
+func (e limitError) Unwrap() error { return e.error }
+
+// LimitOwner returns the identity of the limit that has caused a refusal, which may be nil. If none has, it returns who if only that
+// identity's own limit applies. The zero identity stands for the credential's limit.
+func (c *Controls) LimitOwner(of credential.Handle, who identity.Principal, refusal error) identity.Principal {
+	if exceeded, ok := errors.AsType[limitError](refusal); ok {
+		return exceeded.owner
+	}
+	if limits := c.rules.Load().limitsFor(&Request{Credential: of, Principal: who}); len(limits) == 1 {
+		return limits[0].Identity
+	}
+	return identity.Principal{}
 }

@@ -13,6 +13,15 @@ import (
 	"warder/internal/stubexchange/engine"
 )
 
+// commandsIn returns the arguments of each command that a summary names.
+func commandsIn(summary string) (commands []string) {
+	for _, text := range strings.Split(summary, `"warder `)[1:] {
+		command, _, _ := strings.Cut(text, `"`)
+		commands = append(commands, command)
+	}
+	return commands
+}
+
 func TestOversellingIsReportedWithItsRemedy(t *testing.T) {
 	f := newFixture(t)
 	f.startNode(t)
@@ -32,7 +41,9 @@ func TestOversellingIsReportedWithItsRemedy(t *testing.T) {
 	s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.AnswerLost, Count: 1})
 	send("SELL")
 	send("SELL")
-	u.run("bot show grid", awaitAlert(t, f.operator, "sale-in-doubt").GetSummary(), "may have oversold 0.006")
+	inDoubt := awaitAlert(t, f.operator, "sale-in-doubt").GetSummary()
+	u.run("bot show grid", inDoubt, "may have oversold 0.006")
+	u.run(commandsIn(inDoubt)[0], "may have oversold 0.006")
 	endFault()
 	retry(t, "Warder has found the first sale", func() error {
 		if a := send("SELL"); a.isAdmitted() {
@@ -45,9 +56,7 @@ func TestOversellingIsReportedWithItsRemedy(t *testing.T) {
 	summary := awaitAlert(t, f.operator, "oversold").GetSummary()
 	u.run("status", summary)
 	u.run("bot show grid", summary)
-	_, command, _ := strings.Cut(summary, `"warder `)
-	command, _, _ = strings.Cut(command, `QUANTITY"`)
-	u.run(command + "0")
+	u.run(strings.Replace(commandsIn(summary)[0], "QUANTITY", "0", 1))
 	u.run("limit show "+s.credential+" --identity workload:trading/grid", "!oversold")
 }
 
@@ -76,12 +85,15 @@ func TestRefusedExitIsReportedWithItsRemedy(t *testing.T) {
 	u.run("status", summary, "rumours")
 	u.run("bot show grid", summary)
 
-	_, command, _ := strings.Cut(summary, `"warder `)
-	command, _, _ = strings.Cut(command, `"`)
-	u.run(command)
+	command := commandsIn(summary)[0]
+	u.run(command, "reduce-only")
+	u.run(commandsIn(summary)[1]+" --dry-run", "BTCUSDT")
+	u.run("status", "now lets exits pass", "!"+command)
 	if a := s.send(s.plainRequest(spot, engine.Sell, 50, -0.001)); !a.isAdmitted() {
 		t.Errorf("after warder %s, the exit got %+v", command, a)
 	}
+	u.run(strings.TrimSuffix(command, " --exits-only"))
+	u.run("bot show grid", "has ended", "!warder resume")
 	u.run("alert ack " + awaitAlert(t, f.operator, "refused-exit").GetId())
-	u.run("bot show grid", "!"+summary)
+	u.run("bot show grid", "!was refused")
 }
