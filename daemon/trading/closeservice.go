@@ -45,7 +45,7 @@ type closeService struct {
 }
 
 // closingParts returns the feature that closes positions.
-func (t *Trading) closingParts(n *feature.Node) (feature.Parts, error) {
+func (t *Trading) closingParts(n *feature.Node, watcher Watcher) (feature.Parts, error) {
 	node := identity.Principal{Kind: identity.Node, Namespace: policy.SystemNamespace()}
 	if err := node.Name.UnmarshalText([]byte(n.Self.Node)); err != nil {
 		return feature.Parts{}, fmt.Errorf("the node's name: %w", err)
@@ -54,7 +54,8 @@ func (t *Trading) closingParts(n *feature.Node) (feature.Parts, error) {
 		return n.AuditOwnStep(context.WithoutCancel(ctx), feature.OwnStep{Name: "CloseOnLoss", Action: tradingClose, Resource: step.Resource, Facts: step.Facts()})
 	}
 	closer := closing.New(closing.Config{
-		Controls: t.Risk, Open: t.Orders.ClosingAccount, Node: gateway.Closer{Principal: node, Record: record}, IsLeader: n.Leads, Clock: n.Clock, Logger: n.Logger,
+		Controls: t.Risk, Open: t.Orders.ClosingAccount, Node: gateway.Closer{Principal: node, Record: record}, IsLeader: n.Leads,
+		Report: watcher.SawLostStop, Clock: n.Clock, Logger: n.Logger,
 	})
 	s := closeService{closer: closer, node: node, risks: riskService{
 		controls: t.Risk, credentials: t.credentials, profiles: t.credentials.Profiles().Registry(), identities: n.Identities, isLeader: n.Cluster.IsLeader,

@@ -22,6 +22,7 @@ import (
 	"warder/daemon/signin"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/closing"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
 	"warder/daemon/trading/gateway/rest"
@@ -40,6 +41,7 @@ var Restores = feature.Restores{"trading": {risk.FindRevocations}, "broker login
 // Watcher learns what bots do, and can refuse their entries.
 type Watcher interface {
 	SawRequest(gateway.Observed)
+	SawLostStop(closing.LostStop)
 	// WithPrices returns the watcher of limits that rely on prices.
 	WithPrices(*market.Prices) risk.Watcher
 }
@@ -91,7 +93,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	t.fixSessions = fix.New(fix.Config{
 		Path: t.Orders, Brokers: connections, Connection: signin.Connection, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
 	})
-	closing, err := t.closingParts(n)
+	closer, err := t.closingParts(n, watcher)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +126,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,
 		Close:    connections.Close,
-	}, loginParts(n, logins), closing, {
+	}, loginParts(n, logins), closer, {
 		Name: "rules",
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			return DiagnoseRules(ctx, n.Access, rpc.CallerOf(ctx), credentials, profiles, t.Risk)

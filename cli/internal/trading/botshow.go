@@ -206,7 +206,7 @@ func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, e
 		return summaries, nil
 	}
 	for _, a := range open.GetAlerts() {
-		if slices.Contains([]string{"refused-exit", "blocked-entries", "sale-in-doubt", "oversold"}, a.GetKind()) && proto.Equal(a.GetIdentity(), b.principal()) {
+		if slices.Contains([]string{"refused-exit", "blocked-entries", "sale-in-doubt", "oversold", "lost-stop"}, a.GetKind()) && proto.Equal(a.GetIdentity(), b.principal()) {
 			summaries = append(summaries, a.GetSummary())
 		}
 	}

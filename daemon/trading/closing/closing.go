@@ -32,6 +32,7 @@ type Config struct {
 	// Node closes the positions that loss limits ask for, while IsLeader reports true.
 	Node     gateway.Closer
 	IsLeader func() bool
+	Report   func(LostStop) // must not block
 	Clock    func() time.Time
 	Logger   *slog.Logger
 }

@@ -29,6 +29,7 @@ const (
 type coins struct {
 	*run
 	Item
+	exits
 	held    account.Held
 	holding ledger.Holding
 	// takesRest means that the account is dedicated, so the sale also takes the coins and cancels the orders that no bot is known to have.
@@ -76,7 +77,8 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 		}
 	}
 	for _, c := range all {
-		if c.close(ctx); c.Outcome != Closed || !c.Qty.IsZero() || c.Orders > 0 {
+		c.close(ctx)
+		if c.reportExits(&c.Item, &c.exits); c.Outcome != Closed || !c.Qty.IsZero() || c.Orders > 0 {
 			result.Items = append(result.Items, c.Item)
 		}
 	}
@@ -153,6 +155,7 @@ func (c *coins) cancel(ctx context.Context, orders []account.Open) (gone []accou
 	}
 	gone = filter(orders, func(o account.Open) bool { return !slices.ContainsFunc(left, o.Is) })
 	c.orders, c.Orders = filter(c.orders, func(o account.Open) bool { return !slices.ContainsFunc(gone, o.Is) }), c.Orders+len(gone)
+	c.noteCancelled(filter(gone, func(o account.Open) bool { return o.Side != "buy" })...)
 	return gone
 }
 
@@ -256,6 +259,7 @@ func (c *coins) close(ctx context.Context) {
 	stops = append(stops, filter(c.orders, func(o account.Open) bool {
 		return isStop(o) && c.holding.Owns(&o.ListedOrder) && c.account.CanPutBack(o)
 	})...)
+	c.hadStop = c.hadStop || len(stops) > 0
 	if c.holding.HasOrders() || len(stops) > 0 { // they may have been filled meanwhile
 		c.refresh(ctx, maxLookups)
 		c.Qty = c.amount(ctx)
@@ -267,8 +271,7 @@ func (c *coins) close(ctx context.Context) {
 	if len(stops) > 0 && c.mayHaveMore() {
 		c.notef("COINS THAT WARDER CANNOT CONFIRM MAY HAVE NO STOP")
 	}
-	isResting := c.sell(ctx)
-	if !c.isDust(c.Left) && !isResting {
+	if c.isProtected = c.sell(ctx); !c.isDust(c.Left) && !c.isProtected {
 		c.putBack(ctx, stops)
 	}
 	c.judge()

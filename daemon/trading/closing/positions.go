@@ -26,6 +26,7 @@ const (
 // position is one side of a symbol in a futures or margin market. A broker can list it in several rows.
 type position struct {
 	Item
+	exits
 	market *trade.Market
 	rows   []account.Held // of the last reading
 
@@ -72,6 +73,7 @@ func (r *run) closePositions(ctx context.Context) Result {
 	}
 	for _, p := range w.positions {
 		w.judge(p)
+		w.reportExits(&p.Item, &p.exits)
 		w.Items = append(w.Items, p.Item)
 	}
 	slices.SortStableFunc(w.Items, func(a, b Item) int { return cmp.Or(cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Side, b.Side)) })
@@ -187,6 +189,7 @@ func (w *positionsRun) send(ctx context.Context, p *position, orders []account.O
 		left, _ := w.account.Cancel(ctx, stops) // the broker then refuses the closing order
 		stops = filter(stops, func(o account.Open) bool { return !slices.ContainsFunc(left, o.Is) })
 		p.Orders += len(stops)
+		p.noteCancelled(stops...)
 	}
 	p.failure = nil
 	for _, row := range p.rows {
@@ -210,21 +213,11 @@ func (w *positionsRun) send(ctx context.Context, p *position, orders []account.O
 			if err == nil {
 				_, err = w.account.Place(ctx, call)
 			}
-			p.noteStop(stop, err)
+			p.noteStop(&p.Item, stop, err)
 		}
 	default:
 		p.failures++
 	}
-}
-
-// noteStop says whether a cancelled stop is back.
-func (i *Item) noteStop(stop account.Open, err error) {
-	at := cmp.Or(stop.Trigger, "a trailing price")
-	if err != nil {
-		i.notef("THE STOP AT %s IS NOT BACK: %v", at, err)
-		return
-	}
-	i.notef("the stop at %s is back, as a new order", at)
 }
 
 // rateWindow is the time in which brokers count the requests for a list.
@@ -240,7 +233,7 @@ func (w *positionsRun) cancelRest(ctx context.Context) error {
 		isKept := w.unread != nil && o.MayBeStop()
 		for _, p := range w.positions {
 			if p.isProtectedBy(o) || p.has(o) && !p.Left.IsZero() && o.Side != p.Side && (p.Outcome == Failed || o.Effect == trade.Reduces) {
-				p.notef("its stops and exits stay open")
+				p.notef("its remaining stops and exits stay open")
 				isKept = true
 			}
 		}
@@ -263,6 +256,11 @@ func (w *positionsRun) count(orders []account.Open) {
 			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: o.Symbol, Kind: o.Kind}})
 		}
 		w.positions[at].Orders++
+		for _, p := range w.positions {
+			if p.has(o) && p.Side != o.Side {
+				p.noteCancelled(o)
+			}
+		}
 	}
 }
 

@@ -33,7 +33,8 @@ func (c *coins) putBack(ctx context.Context, stops []account.Open) {
 	later.Notes = nil
 	select {
 	case c.jobs <- func(ctx context.Context) { later.keepPuttingBack(ctx, stops) }:
-		c.notef("the node keeps trying to put the stop back for %d minutes, and logs the result", longestRetry/time.Minute)
+		c.isRetried = true
+		c.notef("the node keeps trying to put the stop back for %d minutes; see the alert lost-stop", longestRetry/time.Minute)
 	default:
 	}
 }
@@ -46,7 +47,7 @@ func (c *coins) placeStops(ctx context.Context, stops []account.Open) (pending [
 		qty := c.lot.Floor(money.Min(stop.Qty.Sub(stop.Filled), free))
 		if c.lot.IsDust(qty, money.Amount{}) && c.account.CanPutBack(stop) {
 			if mayBecomeFree {
-				c.noteStop(stop, errors.New("another order may have sold the coins"))
+				c.noteStop(&c.Item, stop, errors.New("another order may have sold the coins"))
 				pending = append(pending, stop)
 			}
 			continue
@@ -60,7 +61,7 @@ func (c *coins) placeStops(ctx context.Context, stops []account.Open) (pending [
 				pending = append(pending, stop)
 			}
 		}
-		c.noteStop(stop, err)
+		c.noteStop(&c.Item, stop, err)
 	}
 	return pending
 }
@@ -85,6 +86,7 @@ func (c *coins) keepPuttingBack(ctx context.Context, stops []account.Open) {
 	}
 	if len(stops) > 0 && !c.holding.HasOrders() || !c.holding.InDoubt.IsZero() {
 		c.cfg.Logger.Error("a position has lost its stop, because it could not be closed", "credential", c.Credential, "symbol", c.Symbol, "notes", c.Notes)
+		c.reportLostStop(&c.Item, false)
 		return
 	}
 	c.cfg.Logger.Info("a position that could not be closed has an exit again, or is gone", "credential", c.Credential, "symbol", c.Symbol, "notes", c.Notes)

@@ -40,6 +40,7 @@ const (
 	BlockedEntries  Kind = "blocked-entries"
 	SaleInDoubt     Kind = "sale-in-doubt"
 	Oversold        Kind = "oversold"
+	LostStop        Kind = "lost-stop"
 )
 
 // Description says what a kind of alert is about.
@@ -73,6 +74,7 @@ func Kinds() []Description {
 		{BlockedEntries, "Warder refuses all entries of a bot for a minute"},
 		{SaleInDoubt, "a bot sells coins that it does not have for certain"},
 		{Oversold, "a bot has sold more than its own coins"},
+		{LostStop, "closing has cancelled a stop, and the position may still be open"},
 	}
 }
 
@@ -88,7 +90,7 @@ func (k Kind) IsAboutAccount() bool {
 
 // NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.
 func (k Kind) NamesRemedy() bool {
-	return k.IsRefusal() || k == SaleInDoubt || k == Oversold
+	return k.IsRefusal() || k == SaleInDoubt || k == Oversold || k == LostStop
 }
 
 // IsRefusal reports whether a finding describes a bot's latest refusal. Each node reports one at most once a minute, and it replaces earlier ones.
@@ -115,7 +117,7 @@ type Finding struct {
 // Subject is equal for the findings that belong into one alert. It leaves out what an identity can choose freely, so that no identity can
 // raise alerts without bound.
 func (f *Finding) Subject() string {
-	if f.Identity != "" && f.Kind != Decoy {
+	if f.Identity != "" && f.Kind != Decoy && f.Kind != LostStop {
 		return string(f.Kind) + " " + f.Identity
 	}
 	return strings.Join([]string{string(f.Kind), f.Identity, f.Credential, f.Symbol}, " ")
