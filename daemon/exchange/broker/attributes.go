@@ -62,6 +62,8 @@ type Attributes struct {
 	// orderLinkId=orderId. See [LeasedCall.WithOrderIDs].
 	IDInstead string `yaml:"id_instead"`
 
+	Cancelled *cancelledSpec `yaml:"cancelled"`
+
 	// Account is "demo" for an order that risks no real money. Currency is that of the stake. Both are only for brokers of binary options.
 	Account  expr.Expression `yaml:"account"`
 	Currency expr.Expression `yaml:"currency"`
@@ -110,7 +112,7 @@ func (x *Attributes) compile(p *Profile) error {
 	expr.MarkGuards(&x.Price, &x.QuoteQty, &x.QtyInQuote, &x.Kind, &x.AtMarket, &x.Trigger, &x.NoValue, &x.ExitsInMode, &x.Borrows, &x.Leverage, &x.MarginMode,
 		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.GetsNewID, &x.Currency)
 	errs := []error{
-		checkExitFlag(x.ExitFlag), checkIDInstead(x.IDInstead),
+		checkExitFlag(x.ExitFlag), checkIDInstead(x.IDInstead), x.Cancelled.compile(p, sc),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
 			&x.LongLeverage, &x.ShortLeverage, &x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
 		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,

@@ -86,10 +86,10 @@ func (r *review) addObject(source *broker.AttributeSource, in *objectRule, seesO
 		return true
 	}
 	r.objects[x] = append(r.objects[x], &object)
-	walk(reflect.ValueOf(x), "", func(part any, _ string) {
+	walk(reflect.ValueOf(x), "", func(part any, at string) {
 		switch part := part.(type) {
 		case *expr.Expression:
-			if part.Source != "" {
+			if readsAnswer := at == "cancelled: if" || at == "cancelled: row_id"; part.Source != "" && !readsAnswer {
 				r.readers[part.Source] = append(r.readers[part.Source], &object)
 			}
 		case *broker.AttributeSource:

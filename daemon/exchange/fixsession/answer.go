@@ -136,6 +136,8 @@ func (p *pending) remove(r *Request) {
 type Incoming struct {
 	Answered *Request // the request that the message completes, or nil
 	IsFill   bool     // the message reports a fill, or the end of an order
+	// CancelledID and Symbol name the order if the message reports that it is cancelled.
+	CancelledID, Symbol string
 }
 
 // Read reads the broker's next message. Call it for each application message and each Reject (35=3), before [Session.Redact].
@@ -150,6 +152,9 @@ func (s *Session) Read(m fixmsg.Message) Incoming {
 	}
 	reader := (&expr.Answer{Status: http.StatusOK, Root: fields, Host: s.host}).Whole().Reader()
 	in := Incoming{IsFill: reader.IsTrue(&spec.Fill)}
+	if msgType == "8" && fields["39"] == "4" { // an ExecutionReport with the OrdStatus Canceled
+		in.CancelledID, in.Symbol = reader.Text(&spec.OrderID), m.Get(55)
+	}
 	if m.MayBeRepeated() {
 		return in
 	}

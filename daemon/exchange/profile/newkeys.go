@@ -13,7 +13,7 @@ import (
 var NewKeys = []string{
 	"fix.try_again",
 	"attributes.*.long_leverage", "attributes.*.short_leverage", "attributes.*.price_is_slippage",
-	"attributes.*.exit_flag", "attributes.*.id_instead", "entry_forms", "attributes.*.amended_id", "attributes.*.gets_new_id", "account.positions.hedged",
+	"attributes.*.exit_flag", "attributes.*.id_instead", "attributes.*.cancelled", "entry_forms", "attributes.*.amended_id", "attributes.*.gets_new_id", "account.positions.hedged",
 	"account.orders.cancelled_stop", "account.unfilled",
 	"clients", "sample_url", "notes", "spot_needs_coins", "account.key_rejected",
 	"account.overloaded", "account.orders.cancel_answer", "account.positions.leverage", "account.positions.margin_mode",

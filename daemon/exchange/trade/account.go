@@ -47,6 +47,25 @@ type Equity struct {
 	Markets string
 }
 
+// Cancellation names spot orders whose cancellation a broker has accepted. They may have been filled in part.
+type Cancellation struct {
+	Symbol       string // "" for any
+	ID, ClientID string // at most one is set
+	IsAll        bool
+	Only         OrderKinds
+	// Sent is when the request was sent. ClientID and IsAll name only the orders that the broker had confirmed by then.
+	Sent time.Time
+}
+
+// OrderKinds selects the orders with a trigger, or those without one. The empty value selects both.
+type OrderKinds string
+
+// The selections of orders.
+const (
+	OnlyStops OrderKinds = "stops"
+	OnlyPlain OrderKinds = "plain"
+)
+
 // Balance is what an account has of a coin or a share, with the part that open orders lock. A debt is negative.
 type Balance struct {
 	Asset  string

@@ -206,8 +206,8 @@ func (o *order) send(ctx context.Context) Result {
 	if o.signErr != nil {
 		return o.refused(o.signErr)
 	}
-	budgets := o.cfg.Brokers.budgets
-	if err := budgets.spend(&o.charge, o.cfg.Clock()); err != nil { // only now, so that refused requests cost nothing
+	budgets, now := o.cfg.Brokers.budgets, o.cfg.Clock()
+	if err := budgets.spend(&o.charge, now); err != nil { // only now, so that refused requests cost nothing
 		return o.refused(err)
 	}
 	o.settlement.IsSent, o.sentAt = true, time.Now()
@@ -234,8 +234,9 @@ func (o *order) send(ctx context.Context) Result {
 	}
 	if o.signed.Class == broker.ClassCancel {
 		o.settlement.Cancelled = o.call.Cancelled(response.Status, response.Body)
-		if named := o.call.Orders(); len(named) == 1 && named[0].Replaces != "" {
-			o.settlement.IsAccepted = o.call.Succeeded(response.Status, response.Body)
+		for _, gone := range o.call.Cancellations(response.Status, response.Body) {
+			gone.Sent = now
+			o.settlement.Gone = append(o.settlement.Gone, gone)
 		}
 	}
 	o.noteEnvironment(&response)

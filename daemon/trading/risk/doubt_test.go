@@ -107,13 +107,19 @@ func (e *exchange) accept(reserved risk.Reservation, o trade.OrderFacts) *trade.
 // acceptCancellation gives the node an answer that does not say what the order has filled.
 func (e *exchange) acceptCancellation(n *risk.Controls, o *trade.ListedOrder) {
 	e.t.Helper()
-	r := request(trade.OrderFacts{Replaces: o.ID})
-	r.Class, o.Ended = broker.ClassCancel, true
+	o.Ended = true
+	e.reportGone(n, trade.Cancellation{ID: o.ID})
+}
+
+func (e *exchange) reportGone(n *risk.Controls, gone trade.Cancellation) {
+	e.t.Helper()
+	r := request()
+	r.Class = broker.ClassCancel
 	reserved, err := n.Reserve(e.t.Context(), r)
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	reserved.Settle(e.now(), risk.Settlement{IsSent: true, IsAccepted: true})
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Gone: []trade.Cancellation{gone}})
 }
 
 func TestNoStopIsRefusedIfTheOwnerHasNoCoins(t *testing.T) {
@@ -160,6 +166,38 @@ func TestOpenSalesStayWithinTheBoundIfTheOwnerHasNoCoins(t *testing.T) {
 		}
 		if open := e.sellRepeatedly(n, &sale, func(r risk.Reservation) { answer(e, r) }); open != 2 {
 			t.Errorf("%s: %d sales of all the bot's coins have passed, want one more for the position limit", name, open)
+		}
+	}
+}
+
+func TestCancellationFreesOnlyTheSalesThatItNames(t *testing.T) {
+	for name, c := range map[string]struct {
+		gone   trade.Cancellation
+		before time.Duration // how long before the stop's confirmation the cancellation was sent
+		first  int           // how many stops are open at the first cancellation
+		want   int
+	}{
+		"its client ID":          {gone: trade.Cancellation{ClientID: "stop"}, want: 20},
+		"all":                    {gone: trade.Cancellation{IsAll: true}, want: 20},
+		"all stops":              {gone: trade.Cancellation{IsAll: true, Symbol: "BTC/USDT", Only: trade.OnlyStops}, want: 20},
+		"another client ID":      {gone: trade.Cancellation{ClientID: "other"}, want: 2},
+		"a client ID of two":     {gone: trade.Cancellation{ClientID: "stop"}, first: 1, want: 1},
+		"all of another symbol":  {gone: trade.Cancellation{IsAll: true, Symbol: "ETHUSDT"}, want: 2},
+		"all without a trigger":  {gone: trade.Cancellation{IsAll: true, Only: trade.OnlyPlain}, want: 2},
+		"all that came too soon": {gone: trade.Cancellation{IsAll: true}, before: time.Minute, want: 2},
+	} {
+		e, n := holdBeside(t, 100, 0)
+		e.err = errNoReads
+		stop := with(spot("sell", 100), func(o *trade.OrderFacts) { o.Trigger, o.ClientID = "90", "stop" })
+		for range c.first {
+			e.rest(n, stop)
+		}
+		if passed := e.sellRepeatedly(n, &stop, func(r risk.Reservation) {
+			e.accept(r, stop)
+			c.gone.Sent = e.now().Add(-c.before)
+			e.reportGone(n, c.gone)
+		}); passed != c.want {
+			t.Errorf("%s: %d stops have passed, want %d", name, passed, c.want)
 		}
 	}
 }

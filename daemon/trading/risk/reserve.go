@@ -269,7 +269,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 			a.ledger.NoteSent(a.request.Credential, &a.orders[i].OrderFacts, each.OrderID)
 		}
 		if o := &a.orders[i]; each.OrderID != "" && !each.Rejected && o.cancelledID() != "" {
-			a.ledger.NoteGone(a.request.Credential, o.Symbol, o.cancelledID())
+			a.ledger.NoteGone(a.request.Credential, trade.Cancellation{Symbol: o.Symbol, ID: o.cancelledID()})
 		}
 		if s.IsSent && a.orders[i].ChangesAccountMode {
 			a.ledger.ForgetModes(a.request.Credential)
@@ -289,8 +289,8 @@ func (a *admission) settle(now time.Time, s Settlement) {
 	}
 	if s.Cancelled != nil {
 		a.ledger.NoteCancelled(a.request.Credential, s.Cancelled)
-	} else if named := a.request.Orders; s.IsAccepted && len(named) == 1 && named[0].Replaces != "" {
-		a.ledger.NoteGone(a.request.Credential, named[0].Symbol, named[0].Replaces)
+	} else if len(s.Gone) > 0 {
+		a.ledger.NoteGone(a.request.Credential, s.Gone...)
 	}
 	for _, l := range a.limits {
 		if !l.MaxCancelRatio.IsZero() {

@@ -286,3 +286,15 @@ func garblings(version string) map[string]func(fixMessage) []byte {
 		"no separator":              func(fixMessage) []byte { return append([]byte("8="), make([]byte, 1<<20)...) },
 	}
 }
+
+func TestCancellationOverFIXFreesItsSaleWhileReadsFail(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	exchanges := f.addFIX(t, binanceVenue(), krakenVenue())
+	f.startNode(t)
+	f.forEachVenue(t, exchanges, func(s *fixSession) {
+		b := s.logOnPlainly(s.startFIXAgent().Addr().String())
+		send := func(template string, o order) answer { return b.ask(s.message(template, o)) }
+		s.moveSaleWhileReadsFail(s.instrument(), func(o order) answer { return send(s.order, o) }, func(o order) { send(s.cancel, o) })
+	})
+}

@@ -416,7 +416,9 @@ attributes:
     removes_margin: all(ends_with(path, '/positionMargin'), any(not(is('type', '1')), not(single(opt(param('amount')), '^[0-9.]*$'))))
     margin_mode: if(any(on('multiAssetsMargin'), not(is('marginType', '', 'ISOLATED'))), 'cross', if(is('marginType', ''), '', 'isolated'))
   margin_setting: {symbol: param('symbol'), kind: "'margin'", leverage: param('maxLeverage')}
-  symbol: {symbol: "param('symbol', 'coin', 'asset', 'token')"}
+  symbol: &symbol {symbol: "param('symbol', 'coin', 'asset', 'token')"}
+  cancel_spot: {<<: *symbol, cancelled: {row_id: &cancelled "field('/orderId', '/orders/0/orderId')"}}
+  cancel_all_spot: {<<: *symbol, cancelled: {rows: "", row_id: *cancelled}}
   amount:
     symbol: param('asset', 'coin', 'token', 'currency')
     qty: param('amount')
@@ -521,7 +523,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v3/orderList/otoco, /api/v3/orderList/opoco], class: trade, effect: increases, value: market, attributes: otoco, params: +otoco}
   # This request can only lower the quantity of an open order, so it cancels a part of it.
   - {methods: [PUT], paths: [/api/v3/order/amend/keepPriority], class: trade, effect: stops, attributes: amend, params: +amend}
-  - {methods: [DELETE], paths: [/api/v3/order, /api/v3/openOrders, /api/v3/orderList], class: cancel, attributes: symbol}
+  - {methods: [DELETE], paths: [/api/v3/order, /api/v3/orderList], class: cancel, attributes: cancel_spot}
+  - {methods: [DELETE], paths: [/api/v3/openOrders], class: cancel, attributes: cancel_all_spot}
   - methods: [GET]
     paths:
       - /api/v3/order
@@ -946,7 +949,8 @@ sockets: # web-socket-api.md and web-socket-streams.md; for futures, the message
       - {rpc_methods: [orderList.place.oto, orderList.place.opo], <<: *order, attributes: "params{ws_oto}", params: "id method params{ws_oto}"}
       - {rpc_methods: [orderList.place.otoco, orderList.place.opoco], <<: *order, attributes: "params{ws_otoco}", params: "id method params{ws_otoco}"}
       - {rpc_methods: [order.amend.keepPriority], class: trade, effect: stops, attributes: "params{ws_amend}", params: "id method params{ws_amend}"}
-      - {rpc_methods: [order.cancel, orderList.cancel, openOrders.cancelAll], class: cancel, attributes: "params{symbol}", params: "id method params{ws_cancel}"}
+      - {rpc_methods: [order.cancel, orderList.cancel], class: cancel, attributes: "params{cancel_spot}", params: "id method params{ws_cancel}"}
+      - {rpc_methods: [openOrders.cancelAll], class: cancel, attributes: "params{cancel_all_spot}", params: "id method params{ws_cancel}"}
       - rpc_methods: [order.status, openOrders.status, allOrders, orderList.status, openOrderLists.status, allOrderLists, myTrades, myPreventedMatches,
           myAllocations, account.status, account.commission, account.rateLimits.orders, order.amendments, myFilters, session.subscriptions,
           userDataStream.unsubscribe, ping, time, exchangeInfo, executionRules, depth, trades.recent, trades.historical, trades.aggregate,

@@ -250,7 +250,10 @@ attributes: # www.bitget.com/api-doc
   # WebSocket messages have other names for some parameters. A batch ignores reduceOnly, and has no marginMode.
   spot_message: {<<: *spot_attributes, derived: {symbol: param('instId')}}
   futures_message: {<<: *futures, derived: {symbol: param('instId'), productType: param('instType')}}
-  cancel_message: {symbol: param('instId')}
+  cancel_message:
+    symbol: param('instId')
+    cancelled: {if: "is('/arg/0/instType', 'SPOT')", id: json('/args/0/params/orderId'), client_id: json('/args/0/params/clientOid'), only: plain}
+  unified_cancel_message: {cancelled: {rows: /args, row_id: "if(is('/code', '', '0'), field('/orderId'), '')"}}
   unified_message: &unified_message {<<: *unified, derived: {takeProfit: param('takeprofit'), stopLoss: param('stoploss')}}
   unified_batch_message: {<<: *unified_message, reduce_only: not(yes), margin_mode: "if(is('category', 'SPOT'), '', 'cross')"}
 
@@ -301,7 +304,16 @@ attributes: # www.bitget.com/api-doc
     kind: "'futures'"
   symbol: {symbol: "param('symbol', 'coin')"}
   cancel: {symbol: param('symbol')}
-  cancel_by_id: {symbol: param('symbol'), replaces: "if(is('clientOid', ''), opt(param('orderId')), '')"}
+  cancel_order: {symbol: param('symbol'), cancelled: {row_id: field('/data/orderId')}}
+  cancel_plan:
+    symbol: param('symbol')
+    replaces: if(is('clientOid', ''), opt(param('orderId')), '')
+    cancelled: {<<: &cancelled_stop {id: param('orderId'), client_id: param('clientOid'), only: stops}, if: "is('/data/result', 'success')"}
+  cancel_strategy: {symbol: param('symbol'), cancelled: *cancelled_stop}
+  cancel_symbol: {symbol: param('symbol'), cancelled: {all: on('symbol'), only: plain}}
+  cancel_batch: {symbol: param('symbol'), cancelled: &cancelled_batch {rows: /data/successList, row_id: field('/orderId')}}
+  cancel_plans: {cancelled: *cancelled_batch}
+  unified_cancel_symbol: {symbol: param('symbol'), cancelled: {rows: /data/list, row_id: "if(is('/code', '', '00000'), field('/orderId'), '')"}}
   # marginCoin identifies the contract only for coin-margined futures.
   positions: {symbol: "if(is('productType', 'COIN-FUTURES'), param('symbol', 'marginCoin'), opt(param('symbol')))"}
   amount: &amount {symbol: param('coin'), qty: "param('amount', 'size', 'borrowAmount', 'repayAmount')"}
@@ -486,11 +498,17 @@ endpoints:
   - {methods: [POST], paths: [/api/v3/trade/modify-order], class: trade, effect: increases, value: none, attributes: unified_amend, params: +unified_amend}
   - {methods: [POST], paths: [/api/v3/trade/modify-strategy-order], class: trade, effect: increases, value: none, attributes: unified_amend, params: +unified_amend}
   - {methods: [POST], paths: [/api/v3/trade/close-positions], class: trade, effect: reduces, attributes: unified_close, params: category symbol posSide}
-  - {methods: [POST], paths: [/api/v2/spot/trade/cancel-plan-order, /api/v2/spot/trade/cancel-order, /api/v3/trade/cancel-order, /api/v3/trade/cancel-strategy-order], class: cancel, attributes: cancel_by_id}
-  - {methods: [POST], paths: [/api/v2/spot/trade/batch-cancel-order, /api/v2/spot/trade/cancel-symbol-order, /api/v2/mix/order/cancel-order, /api/v2/mix/order/batch-cancel-orders, /api/v2/mix/order/cancel-plan-order, /api/v2/margin/crossed/cancel-order, /api/v2/margin/crossed/batch-cancel-order, /api/v2/margin/isolated/cancel-order, /api/v2/margin/isolated/batch-cancel-order, /api/v3/trade/cancel-symbol-order], class: cancel, attributes: cancel}
+  - {methods: [POST], paths: [/api/v2/spot/trade/cancel-order, /api/v3/trade/cancel-order], class: cancel, attributes: cancel_order}
+  - {methods: [POST], paths: [/api/v2/spot/trade/cancel-plan-order], class: cancel, attributes: cancel_plan}
+  - {methods: [POST], paths: [/api/v3/trade/cancel-strategy-order], class: cancel, attributes: cancel_strategy}
+  - {methods: [POST], paths: [/api/v2/spot/trade/cancel-symbol-order], class: cancel, attributes: cancel_symbol}
+  - {methods: [POST], paths: [/api/v2/spot/trade/batch-cancel-order], class: cancel, attributes: cancel_batch}
+  - {methods: [POST], paths: [/api/v2/spot/trade/batch-cancel-plan-order], class: cancel, attributes: cancel_plans}
+  - {methods: [POST], paths: [/api/v3/trade/cancel-symbol-order], class: cancel, attributes: unified_cancel_symbol}
+  - {methods: [POST], paths: [/api/v2/mix/order/cancel-order, /api/v2/mix/order/batch-cancel-orders, /api/v2/mix/order/cancel-plan-order, /api/v2/margin/crossed/cancel-order, /api/v2/margin/crossed/batch-cancel-order, /api/v2/margin/isolated/cancel-order, /api/v2/margin/isolated/batch-cancel-order], class: cancel, attributes: cancel}
   - {methods: [POST], paths: [/api/v3/trade/cancel-batch], class: cancel, attributes: "[cancel]"}
   - {methods: [POST], paths: [/api/v3/trade/countdown-cancel-all], class: cancel, sets_timer: true}
-  - {methods: [POST], paths: [/api/v2/spot/trade/batch-cancel-plan-order, /api/v2/spot/wallet/cancel-withdrawal, /api/v2/mix/order/cancel-all-orders, /api/v3/trade/cancel-reality-order, /api/v3/stockplus/trade/cancel-order, /api/v3/account/cancel-withdrawal], class: cancel}
+  - {methods: [POST], paths: [/api/v2/spot/wallet/cancel-withdrawal, /api/v2/mix/order/cancel-all-orders, /api/v3/trade/cancel-reality-order, /api/v3/stockplus/trade/cancel-order, /api/v3/account/cancel-withdrawal], class: cancel}
   - methods: [POST]
     paths:
       - /api/spot/v1/trade/cancel-order
@@ -1064,7 +1082,7 @@ sockets: # www.bitget.com/api-doc, "Websocket API" and "Place Order Channel" of 
       - {rpc_methods: [trade/place-order], class: trade, effect: increases, value: market, attributes: "args/0{unified_message}", params: "+unified_request args[unified_message]"}
       - {rpc_methods: [trade/batch-place], class: trade, effect: increases, value: market, attributes: "args[unified_batch_message]", params: "+unified_request args[unified_message]"}
       - {rpc_methods: [trade/modify-order, trade/batch-modify], class: trade, effect: increases, value: none, attributes: "args[unified_amend]", params: "+unified_request args[unified_amend_message]"}
-      - {rpc_methods: [trade/cancel-order, trade/batch-cancel], class: cancel, params: "+unified_request args[unified_cancel_message]"}
+      - {rpc_methods: [trade/cancel-order, trade/batch-cancel], class: cancel, attributes: unified_cancel_message, params: "+unified_request args[unified_cancel_message]"}
     refusals:
       - *old_login
       - {when: rate-limit, has: ["json:/id"], body: '{"event":"error","id":"{json:/id}","topic":"{json:/topic}","code":"30006","msg":"{message}"}'}

@@ -176,7 +176,11 @@ attributes:
   # The price is the difference between the prices of the two contracts.
   spread: {symbol: param('symbol'), side: param('side'), qty: param('qty')}
   symbol: &symbol {symbol: "param('symbol', 'coin', 'currency')"}
-  cancel: {<<: *symbol, replaces: "if(is('orderLinkId', ''), opt(param('orderId')), '')"}
+  cancel: {<<: *symbol, cancelled: {row_id: "field('/result/orderId', '/data/orderId')"}}
+  cancel_batch:
+    <<: *symbol
+    cancelled: {if: "all(has('/retExtInfo/list/0/code'), not(positive(sum('/retExtInfo/list', '/code'))))", rows: /result/list, row_id: field('/orderId')}
+  cancel_all: {<<: *symbol, cancelled: {if: "is('/result/success', '1')", rows: /result/list, row_id: field('/orderId')}}
   prediction_buy: {symbol: param('tokenId'), side: "'buy'", quote_qty: param('amount')}
   prediction_sell: {symbol: param('tokenId'), side: "'sell'", qty: param('size')}
   amount: {symbol: param('coin'), qty: param('amount')}
@@ -254,9 +258,10 @@ endpoints:
   - {methods: [POST], paths: [/v5/spread/order/create], class: trade, effect: increases, value: none, attributes: spread, params: symbol side orderType qty price orderLinkId timeInForce}
   - {methods: [POST], paths: [/v5/spread/order/amend], class: trade, effect: increases, value: none, attributes: spread, params: symbol orderId orderLinkId qty price}
   - {methods: [POST], paths: [/v5/order/cancel], class: cancel, attributes: cancel}
-  - {methods: [POST], paths: [/v5/order/cancel-all, /v5/event/cancel, /v5/event/cancel-all], class: cancel, attributes: symbol}
+  - {methods: [POST], paths: [/v5/order/cancel-all], class: cancel, attributes: cancel_all}
+  - {methods: [POST], paths: [/v5/event/cancel, /v5/event/cancel-all], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/v5/spread/order/cancel, /v5/spread/order/cancel-all, /v5/strategy/stop], class: cancel}
-  - {methods: [POST], paths: [/v5/order/cancel-batch], class: cancel, attributes: "request[symbol]"}
+  - {methods: [POST], paths: [/v5/order/cancel-batch], class: cancel, attributes: "request[cancel_batch]"}
   - {methods: [POST], paths: [/v5/order/disconnected-cancel-all], class: cancel}
   - {methods: [POST], paths: [/v5/asset/withdraw/create], class: withdraw, attributes: amount, params: +withdrawal}
   - {methods: [POST], paths: [/v5/asset/withdraw/cancel, /v5/crypto-loan-fixed/borrow-order-cancel, /v5/crypto-loan-fixed/supply-order-cancel, /v5/lending/redeem-cancel], class: cancel}
@@ -647,7 +652,7 @@ sockets: # v5/ws/connect and v5/websocket/trade/guideline
       - {rpc_methods: [order.create-batch], class: trade, effect: increases, value: market, attributes: "args/0/request[order]", params: "+message args[batch]"}
       - {rpc_methods: [order.amend], class: trade, effect: increases, value: market, attributes: "args[amendment]", params: "+message args[amend]"}
       - {rpc_methods: [order.amend-batch], class: trade, effect: increases, value: market, attributes: "args/0/request[amendment]", params: "+message args[amend_batch]"}
-      - {rpc_methods: [order.cancel], class: cancel, attributes: "args[symbol]", params: "+message args[cancel]"}
+      - {rpc_methods: [order.cancel], class: cancel, attributes: "args[cancel]", params: "+message args[cancel]"}
       - {rpc_methods: [order.cancel-batch], class: cancel, attributes: "args/0/request[symbol]", params: "+message args[cancel_batch]"}
     refusals:
       - {when: clock, body: '{"reqId":"{json:/reqId}","retCode":10002,"retMsg":"{message}","op":"{json:/op}","data":{}}'}

@@ -154,10 +154,12 @@ attributes:
   # The unified modes lend money when futures lose more than the account has. Portfolio margin has no leverage for each position.
   account_mode: {changes_account_mode: yes, borrows: "not(is('mode', 'classic'))", leverage: "if(is('mode', 'classic', 'single_currency', 'multi_currency'), '', 'unlimited')"}
   # Each endpoint has one parameter that limits a cancellation to a symbol, and ignores others.
-  cancel_spot: {symbol: param('currency_pair')}
-  cancel_trigger: {symbol: param('market')}
+  cancel_spot: {symbol: param('currency_pair'), cancelled: {row_id: &cancelled "if(is('/succeeded', 'false'), '', field('/id'))"}}
+  cancel_all_spot: {symbol: param('currency_pair'), cancelled: {rows: "", row_id: *cancelled, only: plain}}
+  cancel_trigger: {symbol: param('market'), cancelled: {rows: "", row_id: "if(is('/status', 'cancelled', 'canceled'), field('/id'), '')", only: stops}}
   cancel_futures: {symbol: param('contract')}
-  symbol: {symbol: "param('currency_pair', 'contract', 'market', 'currency')"}
+  symbol: &symbol {symbol: "param('currency_pair', 'contract', 'market', 'currency')"}
+  cancel_batch: {<<: *symbol, cancelled: {rows: "", row_id: "if(is('/succeeded', 'true'), field('/id'), '')", only: plain}}
   amount: {symbol: param('currency'), qty: param('amount')}
   loan: {symbol: param('currency'), qty: param('amount'), borrows: "if(ends_with(path, '/cross/loans'), yes, all(ends_with(path, '/loans'), not(is('type', 'repay'))))"}
   old_loan: {symbol: param('currency'), qty: param('amount'), borrows: "all(ends_with(path, '/loans'), not(is('side', 'lend')))"}
@@ -249,12 +251,13 @@ endpoints:
   - {methods: [POST], paths: [/api/v4/futures/*/dual_mode, /api/v4/futures/*/set_position_mode], class: trade, effect: setting, attributes: position_mode, params: +position}
   - {methods: [POST], paths: [/api/v4/earn/autoinvest/plans/stop], class: trade, effect: stops, params: plan_id}
   # The signature covers the decoded query. A signed parameter could therefore be hidden in the value of one that the broker ignores.
-  - {methods: [DELETE], paths: [/api/v4/spot/orders, /api/v4/spot/orders/*], class: cancel, attributes: cancel_spot, params: account currency_pair side}
+  - {methods: [DELETE], paths: [/api/v4/spot/orders], class: cancel, attributes: cancel_all_spot, params: account currency_pair side}
+  - {methods: [DELETE], paths: [/api/v4/spot/orders/*], class: cancel, attributes: cancel_spot, params: account currency_pair side}
   - {methods: [DELETE], paths: [/api/v4/spot/price_orders], class: cancel, attributes: cancel_trigger}
   - {methods: [DELETE], paths: [/api/v4/futures/*/orders, /api/v4/futures/*/price_orders, /api/v4/delivery/*/orders, /api/v4/delivery/*/price_orders, /api/v4/options/orders], class: cancel, attributes: cancel_futures}
   - {methods: [DELETE], paths: [/api/v4/spot/price_orders/*, /api/v4/futures/*/orders/*, /api/v4/futures/*/price_orders/*, /api/v4/delivery/*/orders/*, /api/v4/delivery/*/price_orders/*, /api/v4/options/orders/*, /api/v4/margin/loans/*, /api/v4/spot/pov_orders, /api/v4/spot/pov_orders/*], class: cancel}
   - {methods: [DELETE], paths: [/api/v4/withdrawals/*], class: cancel}
-  - {methods: [POST], paths: [/api/v4/spot/cancel_batch_orders], class: cancel, attributes: "[symbol]"}
+  - {methods: [POST], paths: [/api/v4/spot/cancel_batch_orders], class: cancel, attributes: "[cancel_batch]"}
   - {methods: [POST], paths: [/api/v4/spot/countdown_cancel_all, /api/v4/futures/*/countdown_cancel_all], class: cancel, sets_timer: true}
   - {methods: [POST], paths: [/api/v4/futures/*/batch_cancel_orders, /api/v4/options/countdown_cancel_all, /api/v4/futures/*/autoorder/v1/*/stop, /api/v4/futures/*/autoorder/v1/*/stop_all, /api/v4/otc/order/cancel], class: cancel}
   - {methods: [POST], paths: [/api/v4/withdrawals], class: withdraw, attributes: amount, params: withdraw_order_id withdraw_id amount currency address memo chain asset_class}
@@ -559,8 +562,9 @@ sockets: # Gate's "Spot WebSocket v4" and "Futures WebSocket v4". Public and pri
       - {rpc_methods: [spot.login, spot.order_status, spot.order_list], class: read, attributes: "payload/req_param{symbol}", params: "+message payload{read_payload}"}
       - {rpc_methods: [spot.order_place], class: trade, effect: increases, value: market, attributes: "payload/req_param{spot}", params: "+message payload{spot_payload}"}
       - {rpc_methods: [spot.order_amend], class: trade, effect: increases, value: market, attributes: "payload/req_param{spot_amendment}", params: "+message payload{spot_edit_payload}"}
-      - {rpc_methods: [spot.order_cancel, spot.order_cancel_cp], class: cancel, attributes: "payload/req_param{cancel_spot}", params: "+message payload{cancel_payload}"}
-      - {rpc_methods: [spot.order_cancel_ids], class: cancel, attributes: "payload/req_param[cancel_spot]", params: "+message payload{cancel_list_payload}"}
+      - {rpc_methods: [spot.order_cancel], class: cancel, attributes: "payload/req_param{cancel_spot}", params: "+message payload{cancel_payload}"}
+      - {rpc_methods: [spot.order_cancel_cp], class: cancel, attributes: "payload/req_param{cancel_all_spot}", params: "+message payload{cancel_payload}"}
+      - {rpc_methods: [spot.order_cancel_ids], class: cancel, attributes: "payload/req_param[cancel_all_spot]", params: "+message payload{cancel_list_payload}"}
     refusals:
       - when: clock
         has: &request ["json:/payload/req_id"]

@@ -107,7 +107,10 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
   # price is a limit or a trigger, depending on the stored order.
   edit: {symbol: param('pair'), qty: param('volume'), kind: "'spot'", amends: yes, borrows: on('volume')}
   symbol: &symbol {symbol: "param('pair', 'asset')"}
-  cancel: {<<: *symbol, replaces: "if(is('cl_ord_id', ''), opt(param('txid')), '')"}
+  cancel: {<<: *symbol, cancelled: {if: "on('/result/count')", id: param('txid'), client_id: param('cl_ord_id')}}
+  cancel_all: {<<: *symbol, cancelled: {all: yes}}
+  cancel_v1: {cancelled: {id: only('txid'), client_id: only('cl_ord_id')}}
+  cancel_v2: {cancelled: {row_id: field('/result/order_id')}}
   amount: {symbol: param('asset'), qty: param('amount')}
   # The same facts in the words of the WebSocket API v2 (docs.kraken.com/exchange/api-reference/spot-websocket-v2/add_order).
   # nautilus_trader sends trigger for triggers, and leverage. Kraken documents neither, so an order with leverage may be a spot order.
@@ -232,7 +235,8 @@ endpoints:
   - {methods: [POST], paths: [/0/private/EditOrder], class: trade, effect: increases, value: none, attributes: edit, params: +edit}
   - {methods: [POST], paths: [/0/private/CancelAllOrdersAfter], class: cancel, sets_timer: true, attributes: symbol}
   - {methods: [POST], paths: [/0/private/CancelOrder], class: cancel, attributes: cancel}
-  - {methods: [POST], paths: [/0/private/CancelOrderBatch, /0/private/CancelAll, /0/private/WithdrawCancel, /0/private/RemoveExport], class: cancel, attributes: symbol}
+  - {methods: [POST], paths: [/0/private/CancelAll], class: cancel, attributes: cancel_all}
+  - {methods: [POST], paths: [/0/private/CancelOrderBatch, /0/private/WithdrawCancel, /0/private/RemoveExport], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/0/private/Withdraw], class: withdraw, attributes: amount, params: nonce asset aclass key address amount max_fee}
   - {methods: [POST], paths: [/0/private/WalletTransfer, /0/private/AccountTransfer], class: transfer, attributes: amount, params: nonce asset asset_class from to amount}
   - {methods: [POST], paths: [/0/private/Earn/Allocate, /0/private/Earn/Deallocate], class: transfer, params: nonce amount strategy_id}
@@ -418,7 +422,8 @@ sockets: # docs.kraken.com/exchange/api-reference/spot-websocket-v2 and spot-web
       - {rpc_methods: [batch_add], class: trade, effect: increases, value: market, attributes: "params/orders[order_v2]", params: "method req_id params{batch_v2}"}
       - {rpc_methods: [amend_order], class: trade, effect: increases, value: none, attributes: "params{amend_v2}", params: "method req_id params{amend_v2}"}
       - {rpc_methods: [edit_order], class: trade, effect: increases, value: none, attributes: "params{edit_v2}", params: "method req_id params{edit_v2}"}
-      - {rpc_methods: [cancel_order, batch_cancel, cancel_all], class: cancel, params: "method req_id params{cancel_v2}"}
+      - {rpc_methods: [cancel_order, batch_cancel], class: cancel, attributes: cancel_v2, params: "method req_id params{cancel_v2}"}
+      - {rpc_methods: [cancel_all], class: cancel, attributes: cancel_all, params: "method req_id params{cancel_v2}"}
       - {rpc_methods: [cancel_all_orders_after], class: cancel, sets_timer: true, params: "method req_id params{timer_v2}"}
     refusals:
       - {when: rate-limit, body: '{"method":"{json:/method}","req_id":"{json:/req_id}","success":false,"error":"EOrder:Rate limit exceeded: {message}"}'}
@@ -443,7 +448,8 @@ sockets: # docs.kraken.com/exchange/api-reference/spot-websocket-v2 and spot-web
       - {rpc_methods: [addOrder], class: trade, effect: increases, value: market, attributes: order, params: event reqid token +order}
       - {rpc_methods: [amendOrder], class: trade, effect: increases, value: none, attributes: amend, params: event reqid token +amend}
       - {rpc_methods: [editOrder], class: trade, effect: increases, value: none, attributes: edit, params: event reqid token orderid newuserref +edit}
-      - {rpc_methods: [cancelOrder, cancelAll], class: cancel, params: "event reqid token txid[] cl_ord_id[]"}
+      - {rpc_methods: [cancelOrder], class: cancel, attributes: cancel_v1, params: "event reqid token txid[] cl_ord_id[]"}
+      - {rpc_methods: [cancelAll], class: cancel, attributes: cancel_all, params: "event reqid token txid[] cl_ord_id[]"}
       - {rpc_methods: [cancelAllOrdersAfter], class: cancel, sets_timer: true, params: event reqid token timeout}
     refusals:
       - when: rate-limit

@@ -183,9 +183,19 @@ attributes:
     reduces_in_mode: if(eq(path, '/api/v2/position/switchPositionMode'), lookup(param('positionMode'), '', '0', 'one-way', '1', 'hedge'), '')
   symbol: {symbol: "param('symbol', 'currency')"}
   cancel: {symbol: param('symbol')}
-  cancel_in_path: {symbol: param('symbol'), replaces: "if(single(path, '^/api/v1/hf/orders/[^/]+$'), part(path, '/', '5'), '')"}
-  cancel_stop: {replaces: "part(path, '/', '4')"}
-  unified_cancel: {symbol: param('symbol'), replaces: "if(all(ends_with(path, '/cancel'), is('clientOid', '')), opt(param('orderId')), '')"}
+  # The endpoints under hf only acknowledge a request, and know no stop that is waiting. /cancel/ cancels a part of an order.
+  cancel_in_path:
+    symbol: param('symbol')
+    cancelled:
+      id: capture(path, '^/api/v1/hf/orders/(?:sync/)?([^/]+)$')
+      client_id: capture(path, '^/api/v1/hf/orders/(?:sync/)?client-order/([^/]+)$')
+      only: plain
+  cancel_symbol: {symbol: param('symbol'), cancelled: {all: on('symbol'), only: plain}}
+  cancel_all: {symbol: param('symbol'), cancelled: {if: "all(has('/data/succeedSymbols'), not(has('/data/failedSymbols/0')))", all: yes, only: plain}}
+  cancel_listed: {symbol: param('symbol'), cancelled: &listed {row_id: "join(',', list('/data/cancelledOrderIds'), field('/data/cancelledOrderId'))"}}
+  cancel_named: {cancelled: *listed}
+  cancel_message: {symbol: param('symbol'), cancelled: {id: param('orderId'), client_id: param('clientOid'), only: plain}}
+  unified_cancel: {symbol: param('symbol'), cancelled: {if: "ends_with(path, '/cancel')", id: param('orderId'), client_id: "if(is('tradeType', 'SPOT'), param('clientOid'), '')"}}
   # A classic account ignores the symbol when it cancels a futures order by its id.
   classic_cancel: {symbol: "if(is('tradeType', 'FUTURES'), '', param('symbol'))"}
   # Only futures orders can be changed.
@@ -235,13 +245,15 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/convert/order, /api/v1/convert/limit/order], class: trade, effect: increases, value: none, params: +convert}
   - {methods: [POST], paths: [/api/v1/struct-earn/orders], class: trade, effect: increases, value: none, params: +earn}
   - {methods: [POST], paths: [/api/v3/position/update-user-leverage, /api/v2/changeCrossUserLeverage, /api/v2/position/changeMarginMode, /api/v2/position/switchPositionMode, /api/v1/position/margin/deposit-margin, /api/v1/position/margin/auto-deposit-status, /api/v1/margin/withdrawMargin, /api/ua/v1/*/account/modify-leverage, /api/ua/v1/*/account/modify-leverage-margin-cross, /api/ua/v1/account/mode, /api/ua/v2/unified/account/modify-leverage, /api/ua/v2/unified/account/modify-leverage-margin-cross, /api/ua/v2/unified/position/margin-mode, /api/ua/v2/account/mode, /api/v1/position/risk-limit-level/change, /api/v1/copy-trade/futures/position/margin/deposit-margin, /api/v1/copy-trade/futures/position/margin/withdraw-margin, /api/v1/copy-trade/futures/position/margin/auto-deposit-status, /api/v1/copy-trade/futures/position/risk-limit-level/change, /api/v1/copy-trade/futures/position/changeMarginMode, /api/v1/copy-trade/futures/position/changeCrossUserLeverage, /api/v1/copy-trade/position/switchPositionMode], class: trade, effect: setting, attributes: position, params: +position}
-  - {methods: [DELETE], paths: [/api/v1/orders, /api/v1/hf/orders, /api/v1/stopOrders, /api/v3/orders, /api/v3/hf/margin/orders], class: cancel, attributes: cancel}
+  - {methods: [DELETE], paths: [/api/v1/hf/orders], class: cancel, attributes: cancel_symbol}
+  - {methods: [DELETE], paths: [/api/v1/hf/orders/cancelAll], class: cancel, attributes: cancel_all}
+  - {methods: [DELETE], paths: [/api/v1/orders, /api/v1/stopOrders, /api/v3/orders, /api/v3/hf/margin/orders], class: cancel, attributes: cancel_listed}
   # If a request has order ids, the orders may have another symbol than the request.
-  - {methods: [DELETE], paths: [/api/v1/stop-order/cancel, /api/v3/oco/orders], class: cancel, attributes: cancel, params: symbol tradeType, match_params: true}
+  - {methods: [DELETE], paths: [/api/v1/stop-order/cancel, /api/v3/oco/orders], class: cancel, attributes: cancel_listed, params: symbol tradeType, match_params: true}
   # These requests must have the symbol in addition to the order's id.
   - {methods: [DELETE], paths: [/api/v1/hf/orders/**, /api/v3/hf/margin/orders/**], class: cancel, attributes: cancel_in_path}
-  - {methods: [DELETE], paths: [/api/v1/stop-order/*], class: cancel, attributes: cancel_stop}
-  - {methods: [DELETE], paths: [/api/v1/orders/**, /api/v1/order/client-order/*, /api/v1/stop-order/**, /api/v3/oco/**, /api/v1/withdrawals/*, /api/v3/hf/margin/stop-order/*, /api/v3/hf/margin/oco-order/*, /api/v1/convert/limit/order/cancel, /api/v1/copy-trade/futures/orders, /api/v1/copy-trade/futures/orders/client-order, /api/v1/cancel/transfer-out, /api/ua/v2/withdrawal], class: cancel}
+  - {methods: [DELETE], paths: [/api/v1/orders/**, /api/v1/order/client-order/*, /api/v1/stop-order/**], class: cancel, attributes: cancel_named}
+  - {methods: [DELETE], paths: [/api/v3/oco/**, /api/v1/withdrawals/*, /api/v3/hf/margin/stop-order/*, /api/v3/hf/margin/oco-order/*, /api/v1/convert/limit/order/cancel, /api/v1/copy-trade/futures/orders, /api/v1/copy-trade/futures/orders/client-order, /api/v1/cancel/transfer-out, /api/ua/v2/withdrawal], class: cancel}
   - {methods: [POST], paths: [/api/ua/v1/classic/order/cancel], class: cancel, attributes: classic_cancel}
   - {methods: [POST], paths: [/api/ua/v1/*/order/cancel, /api/ua/v1/*/order/cancel-all, /api/ua/v2/unified/order/cancel, /api/ua/v2/unified/order/cancel-all], class: cancel, attributes: unified_cancel}
   - {methods: [POST], paths: [/api/v1/hf/orders/dead-cancel-all, /api/ua/v1/dcp/set], class: cancel, sets_timer: true}
@@ -321,7 +333,8 @@ sockets: # kucoin.com/docs-new/websocket-api; the answer to bullet-private names
       - {rpc_methods: [margin.order], <<: *entry, attributes: "args{ws_margin}", params: "id op args{order}"}
       - {rpc_methods: [futures.order], <<: *entry, attributes: "args{futures}", params: "id op args{futures}"}
       - {rpc_methods: [futures.multi_order], <<: *entry, attributes: "args[futures]", params: "id op args[futures]"}
-      - {rpc_methods: [spot.cancel, spot.sync_cancel, margin.cancel], class: cancel, attributes: "args{cancel}", params: "id op args{cancel}"}
+      - {rpc_methods: [spot.cancel, spot.sync_cancel], class: cancel, attributes: "args{cancel_message}", params: "id op args{cancel}"}
+      - {rpc_methods: [margin.cancel], class: cancel, attributes: "args{cancel}", params: "id op args{cancel}"}
       - {rpc_methods: [futures.cancel, futures.multi_cancel], class: cancel, params: "id op args{*}"} # KuCoin ignores a symbol beside an ID
     refusals:
       - {when: rate-limit, body: '{"id":"{json:/id}","op":"{json:/op}","code":"429000","msg":"{message}"}'}

@@ -83,6 +83,9 @@ func (s *session) report(m received) {
 		if incoming.IsFill {
 			s.Session.NoteFill()
 		}
+		if incoming.CancelledID != "" {
+			s.Session.NoteCancelled(incoming.Symbol, incoming.CancelledID)
+		}
 		if settled := s.waiting.take(incoming.Answered); settled != nil {
 			<-settled // the bot's next order may depend on this one
 		}

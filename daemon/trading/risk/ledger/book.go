@@ -134,12 +134,12 @@ type settlement struct {
 	order  order
 	// isStored means that the order was stored before it was sent. isVoid means that the broker has not placed it.
 	isStored, isVoid bool
-	isUnfollowed     bool               // Warder cannot find out what becomes of the order
-	state            *trade.ListedOrder // from the broker's answer, or nil
-	isCancellation   bool               // only state is set
-	isGone           bool               // only the symbol and the ID of order are set
-	needsExit        bool               // see [Order]
-	credit           creditChange       // is set for an order on credit
+	isUnfollowed     bool                 // Warder cannot find out what becomes of the order
+	state            *trade.ListedOrder   // from the broker's answer, or nil
+	isCancellation   bool                 // only state is set
+	gone             []trade.Cancellation // excludes all else
+	needsExit        bool                 // see [Order]
+	credit           creditChange         // is set for an order on credit
 }
 
 // apply adds a settlement to the record.
@@ -148,11 +148,11 @@ func (r *record) apply(s settlement, now time.Time) {
 		r.applyCancellation(s.state, now)
 		return
 	}
-	o := &s.order
-	if s.isGone {
-		r.markGone(o.Symbol, o.ID)
+	if len(s.gone) > 0 {
+		r.markGone(s.gone)
 		return
 	}
+	o := &s.order
 	if !s.credit.coins.IsZero() {
 		r.applyCredit(&s, now)
 		return

@@ -56,24 +56,43 @@ func (r *record) mayOversell(c *coins, lacking, added money.Amount, d *doubt) (t
 	return taken, money.Min(lacking, most.Add(open)).Sub(taken)
 }
 
-// NoteGone notes that the broker has accepted the cancellation of the order with an ID. name is its symbol, or "".
-func (l *Ledger) NoteGone(of credential.Handle, name, id string) {
+// NoteGone notes that the broker has accepted the cancellation of orders.
+func (l *Ledger) NoteGone(of credential.Handle, gone ...trade.Cancellation) {
 	b := l.book(of)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.settled) > 0 || slices.ContainsFunc(b.copy.Orders, func(o *order) bool { return o.IsOwnSale && o.ID == id }) {
+	isNews := func(c trade.Cancellation) bool {
+		return slices.ContainsFunc(b.copy.Orders, func(o *order) bool { return o.IsOwnSale && (c.ID == "" || o.ID == c.ID || o.SecondID == c.ID) })
+	}
+	if len(gone) > 0 && len(b.settled) > 0 || slices.ContainsFunc(gone, isNews) {
 		b.lastNumber++
-		b.settled = append(b.settled, settlement{number: b.lastNumber, isGone: true, order: order{ID: id, place: place{Slot: Slot{Symbol: name}}}})
+		b.settled = append(b.settled, settlement{number: b.lastNumber, gone: gone})
 		b.publishSoon()
 	}
 }
 
-func (r *record) markGone(name, id string) {
-	for _, o := range r.Orders {
-		if o.IsOwnSale && o.ID == id && (name == "" || isSamePair(o.Symbol, name)) {
-			o.IsGone = r.hasBalancesFeature
+func (r *record) markGone(gone []trade.Cancellation) {
+	for _, c := range gone {
+		named := slices.DeleteFunc(slices.Clone(r.Orders), func(o *order) bool { return o.IsGone || !o.isNamedBy(&c) })
+		if c.ClientID != "" && len(named) > 1 { // the broker may have cancelled only one of them
+			continue
+		}
+		for _, o := range named {
+			if o.IsOwnSale && o.ID != "" && (c.ID != "" || !o.Seen.After(c.Sent)) {
+				o.IsGone = r.hasBalancesFeature
+			}
 		}
 	}
+}
+
+func (o *order) isNamedBy(c *trade.Cancellation) bool {
+	switch {
+	case o.Kind != trade.Spot, c.Only == trade.OnlyStops && !o.IsStop, c.Only == trade.OnlyPlain && o.IsStop:
+		return false
+	case c.ID != "" && o.ID != c.ID && o.SecondID != c.ID, c.ClientID != "" && o.ClientID != c.ClientID:
+		return false
+	}
+	return (c.IsAll || c.ID+c.ClientID != "") && (c.Symbol == "" || isSamePair(o.Symbol, c.Symbol))
 }
 
 // CoinsValue returns the last value of the bots' coins that a bound covers.

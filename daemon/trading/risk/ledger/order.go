@@ -41,6 +41,8 @@ type order struct {
 	// IsLimited means that the order was admitted under a limit on positions or losses.
 	IsLimited bool `json:"limited,omitempty"`
 	IsOwnSale bool `json:"own_sale,omitempty"` // stored before it was sent
+	// IsStop means that such a sale waits for a trigger. It needs the feature [version.AccountBalances].
+	IsStop bool `json:"stop,omitempty"`
 	// IsFinal means that the sale has ended with Qty, although its fills are not booked yet. Its coins are not in doubt.
 	IsFinal   bool   `json:"in_doubt,omitempty"`
 	HasRefund bool   `json:"refund,omitempty"` // its sender waits for endedOrder.Unfilled

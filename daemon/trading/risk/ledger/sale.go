@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )
@@ -39,7 +40,7 @@ func (l *Ledger) Sell(ctx context.Context, o Order, leeway Leeway) (*Ticket, err
 	t.order.Key = b.orderKey()
 	b.mu.Unlock()
 	err := b.sellOrAsk(ctx, o, leeway,
-		func(d *doubt) error { return b.storeSale(ctx, t, o.Facts.Replaces, leeway, d) },
+		func(d *doubt) error { return b.storeSale(ctx, t, o.Facts, leeway, d) },
 		func(ctx context.Context) error { return b.followOrdersOf(ctx, o.Owner, o.Facts.Symbol) })
 	if errors.Is(err, ErrOldCluster) {
 		return nil, &NotOwnError{Unread: ErrOldCluster}
@@ -109,15 +110,15 @@ func (b *book) askForExit(ctx context.Context, wait time.Duration, ask func(cont
 	return fmt.Errorf("%w: %w", ctx.Err(), err)
 }
 
-// storeSale stores the sale if the bot has the coins. It can have those of the sale with the ID replaces, because the broker places it only
+// storeSale stores the sale if the bot has the coins. It can have those of the sale that it replaces, because the broker places it only
 // instead of that one. Both count until a lookup shows which of them is open. With d, it can also have coins in doubt.
-func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, leeway Leeway, d *doubt) error {
+func (b *book) storeSale(ctx context.Context, t *Ticket, facts *trade.OrderFacts, leeway Leeway, d *doubt) error {
 	var refusal *NotOwnError
 	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
 		r.clearDoubts()
 		sale, fees := t.order, zero
 		refusal = &NotOwnError{InOpenSales: r.inOpenSales(sale.Owner, sale.Symbol)}
-		if old := r.findSpotOrder(sale.Symbol, replaces); old != nil && old.Owner == sale.Owner && old.Side == sell && old.Filled.IsZero() {
+		if old := r.findSpotOrder(sale.Symbol, facts.Replaces); old != nil && old.Owner == sale.Owner && old.Side == sell && old.Filled.IsZero() {
 			refusal.InOpenSales = refusal.InOpenSales.Sub(old.Qty)
 		}
 		for _, o := range r.spotOrdersOf(sale.Owner, sale.Symbol) {
@@ -142,7 +143,7 @@ func (b *book) storeSale(ctx context.Context, t *Ticket, replaces string, leeway
 				c := r.getOrAddCoins(sale.place)
 				c.DoubtPrice = money.Max(c.DoubtPrice, d.price)
 			}
-			sale.Sent = b.cfg.Clock()
+			sale.Sent, sale.IsStop = b.cfg.Clock(), r.hasBalancesFeature && (facts.Trigger != "" || len(facts.Alternatives) > 0)
 			r.Orders, refusal = append(r.Orders, &sale), nil
 			t.order, t.isStored = sale, true
 		}

@@ -115,8 +115,8 @@ type Settlement struct {
 	IsAnswered, IsCutShort bool
 	// Cancelled is the order that the request has cancelled, if the answer states what was filled.
 	Cancelled *trade.ListedOrder
-	// IsAccepted means that the answer to a cancellation reports success.
-	IsAccepted bool
+	// Gone is from [broker.Call.Cancellations].
+	Gone []trade.Cancellation
 }
 
 // Settle notes what became of the order. It does not wait for the cluster. Call it once.
