@@ -154,3 +154,27 @@ func TestExitGetsTheFlagIfOnlyAnotherNodeKnowsTheEntry(t *testing.T) {
 		}
 	}
 }
+
+func TestClientIDNamesTheExitThatHasItNow(t *testing.T) {
+	e, n := openWithLeeway(t, risk.Limit{})
+	named := func(o trade.OrderFacts, symbol string) trade.OrderFacts {
+		o.Symbol, o.ClientID = symbol, "stop"
+		return o
+	}
+	want := func(symbol, id string) {
+		t.Helper()
+		if got := n.FindExit(t.Context(), binance, &trade.OrderFacts{Symbol: symbol, Kind: trade.Futures}, "stop"); got != id {
+			t.Errorf("in %q, the client ID names the exit %q, want %q", symbol, got, id)
+		}
+	}
+	first, second := e.rest(n, named(reducing(futures("sell", 1)), "BTCUSDT")), e.rest(n, named(reducing(futures("sell", 1)), "ETHUSDT"))
+	e.err = errNoReads
+	want("BTCUSDT", first.ID)
+	want("ETHUSDT", second.ID)
+	want("", second.ID)
+
+	e.err, first.Ended = nil, true
+	e.wait(time.Minute)
+	e.rest(n, named(futures("buy", 1), "BTCUSDT"))
+	want("BTCUSDT", "") // the exchange would answer that the bot's open entry does not exist
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -23,8 +24,19 @@ func (b *book) noteExit(id string, o *trade.OrderFacts) {
 	if old, _ := b.recent.exits.Get(o.AmendedID); o.AmendedID != "" { // the order that replaces it may keep its name
 		exit.ClientID = cmp.Or(o.ClientID, old.ClientID)
 	}
-	if b.recent.exits.Put(id, exit, keptOrders); exit.ClientID != "" {
-		b.recent.exitIDs.Put(exit.ClientID, id, keptOrders)
+	b.recent.exits.Put(id, exit, keptOrders)
+	b.noteName(&exit, id)
+}
+
+// orderName is a client ID with the key of a symbol, or with "" for any symbol. Some brokers let each symbol have the same client ID.
+type orderName struct{ symbol, clientID string }
+
+// noteName notes the ID of the exit that has an order's client ID. With "", an entry has it. The caller holds mu.
+func (b *book) noteName(o *trade.OrderFacts, id string) {
+	for _, name := range []orderName{{symbol.Key(o.Symbol), o.ClientID}, {"", o.ClientID}} {
+		if _, isKnown := b.recent.exitIDs.Get(name); o.ClientID != "" && (id != "" || isKnown) {
+			b.recent.exitIDs.Put(name, id, keptOrders)
+		}
 	}
 }
 
@@ -33,7 +45,7 @@ func (l *Ledger) ExitID(of credential.Handle, name, clientID string) string {
 	b := l.book(of)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	id, _ := b.recent.exitIDs.Get(clientID)
+	id, _ := b.recent.exitIDs.Get(orderName{symbol.Key(name), clientID})
 	if exit, ok := b.recent.exits.Get(id); !ok || name != "" && !isSamePair(name, exit.Symbol) {
 		return ""
 	}
@@ -67,6 +79,10 @@ func (l *Ledger) RefreshExits(ctx context.Context, of credential.Handle, name st
 					}
 				}
 				b.noteExit(o.ID, &o.OrderFacts)
+			} else if l.ExitID(of, o.Symbol, o.ClientID) != o.ID { // a list need not say that a known exit only reduces
+				b.mu.Lock()
+				b.noteName(&o.OrderFacts, "")
+				b.mu.Unlock()
 			}
 		}
 		return err

@@ -33,7 +33,7 @@ type readPositions struct {
 type recentOrders struct {
 	entered cache.Generations[Slot, time.Time]          // when the node last sent a futures entry
 	exits   cache.Generations[string, trade.OrderFacts] // by ID; also the spot sales
-	exitIDs cache.Generations[string, string]           // their IDs, by client ID
+	exitIDs cache.Generations[orderName, string]        // their IDs
 	asked   cache.Generations[question, attempt]
 }
 
