@@ -20,6 +20,9 @@ func (f *botFacts) risksOfOtherCoins() []string {
 		return []string{"your other coins: without a daily turnover, no number bounds what it can sell of them"}
 	}
 	lines := []string{boundsText(bounds)}
+	if bounds.GetTotal() != "" && !bounds.GetUsesTurnover() && f.anyLimit((*warderv1.TradingLimit).GetNoBorrowing) {
+		lines = append(lines, "beyond that, while reads fail: coins of its symbols that you add within an hour after Warder's last reading")
+	}
 	for _, coins := range f.account.GetCoins() {
 		if proto.Equal(coins.GetIdentity(), f.bot.principal()) && coins.GetCredit()+coins.GetInDoubt() != "" {
 			lines = append(lines, "now: "+ownCoinsRowText(coins))
