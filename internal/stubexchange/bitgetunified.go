@@ -29,7 +29,9 @@ func (c bitgetCall) serveUnified(route string) Response {
 			equity += c.account.Equity(wallet)
 		}
 		return bitgetData(object{"usdtEquity": decimal(equity), "assets": describeAll(c.account.Balances("SPOT"), func(b engine.Balance) object {
-			return object{"coin": b.Asset, "equity": decimal(b.Total), "balance": decimal(b.Total), "available": decimal(b.Free), "locked": decimal(b.Locked), "debt": "0"}
+			return object{
+				"coin": b.Asset, "equity": decimal(b.Total), "usdValue": decimal(b.Dollars), "balance": decimal(b.Total), "available": decimal(b.Free), "locked": decimal(b.Locked), "debt": "0",
+			}
 		})})
 	case "account/financial-records":
 		return c.unifiedLedger()

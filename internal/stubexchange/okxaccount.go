@@ -31,7 +31,9 @@ func (a okxAccount) read(path string, q fields) (list, error) {
 		}}, nil
 	case "account/balance":
 		return list{object{"uTime": okxTime(time.Now()), "totalEq": decimal(a.Equity("")), "details": describeAll(a.Balances(""), func(b engine.Balance) object {
-			return object{"ccy": b.Asset, "eq": decimal(b.Total + b.Unrealized), "cashBal": decimal(b.Total), "availBal": decimal(b.Free), "frozenBal": decimal(b.Locked)}
+			return object{
+				"ccy": b.Asset, "eq": decimal(b.Total + b.Unrealized), "eqUsd": decimal(b.Dollars), "cashBal": decimal(b.Total), "availBal": decimal(b.Free), "frozenBal": decimal(b.Locked),
+			}
 		})}}, nil
 	case "account/positions":
 		return describeAll(a.Positions(), a.describePosition), nil

@@ -100,6 +100,13 @@ type EquitySpec struct {
 	// IncludesSpot means that the value includes the coins that spot orders buy.
 	IncludesSpot bool       `yaml:"includes_spot"`
 	Flows        []FlowSpec `yaml:"flows"`
+	// Coins points to the list in a row in which the broker values each coin.
+	Coins struct {
+		Rows   string          `yaml:"rows"`
+		Asset  expr.Expression `yaml:"asset"`
+		Amount expr.Expression `yaml:"amount"`
+		Value  expr.Expression `yaml:"value"`
+	} `yaml:"coins"`
 }
 
 func (s *EquitySpec) compile(sc *accountScope) error {
@@ -108,6 +115,7 @@ func (s *EquitySpec) compile(sc *accountScope) error {
 	}
 	errs := []error{sc.profile.checkMarketNames(s.Markets...), s.Request.compile(sc, listOrObject),
 		syntax.Within("value", sc.Compile(&s.Value, expr.Text)), sc.CompileAll(expr.Bool, &s.Skip), sc.CompileAll(expr.Text, &s.Currency)}
+	errs = append(errs, syntax.Within("coins", syntax.CheckJSONPointers([]string{s.Coins.Rows}), sc.CompileAll(expr.Text, &s.Coins.Asset, &s.Coins.Amount, &s.Coins.Value)))
 	for i := range s.Flows {
 		errs = append(errs, syntax.Within("flows", s.Flows[i].compile(sc)))
 	}
@@ -126,6 +134,25 @@ func (s *EquitySpec) Read(rows []expr.Row) (money.Amount, error) {
 		}
 	}
 	return trade.RoundDown(total), r.Err
+}
+
+// ReadCoins returns how the broker values the coins in the rows. It leaves out what it cannot read.
+func (s *EquitySpec) ReadCoins(rows []expr.Row) map[string]trade.Valuation {
+	if s.Coins.Rows == "" {
+		return nil
+	}
+	all := map[string]trade.Valuation{}
+	for _, row := range rows {
+		coins, _ := row.RowsAt(s.Coins.Rows)
+		for _, coin := range coins {
+			r := coin.Reader()
+			v := trade.Valuation{Amount: r.Exact("the amount", &s.Coins.Amount, true), Dollars: r.Exact("the value", &s.Coins.Value, true)}
+			if asset := r.Text(&s.Coins.Asset); r.Err == nil && v.Amount.Sign() > 0 && v.Dollars.Sign() > 0 {
+				all[asset] = v
+			}
+		}
+	}
+	return all
 }
 
 // FlowSpec says how Warder reads deposits, withdrawals and transfers.

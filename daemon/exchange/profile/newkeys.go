@@ -20,7 +20,7 @@ var NewKeys = []string{
 	"account.orders.quotes", "account.orders.open_in_symbol", "account.orders.most_symbols", "account.positions.quotes",
 	"account.spacing", "markets.*.ticker.spacing", "markets.*.contracts.spacing",
 	"account.balances", "account.splits", "account.key.account_id", "account.**.other_fee", "account.**.other_fee_asset",
-	"account.closing",
+	"account.closing", "account.equity.coins",
 }
 
 // findNewKey returns the first of [NewKeys] that a valid file has, even without a value, or "".

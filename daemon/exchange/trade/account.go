@@ -45,7 +45,12 @@ type Equity struct {
 	IncludesSpot bool
 	// Markets names the markets whose accounts could be read. Two values are comparable only if it is the same.
 	Markets string
+	// Coins says, by asset, how the broker has valued the coins that Value includes. It is nil if the broker does not say.
+	Coins map[string]Valuation
 }
+
+// Valuation says that a positive amount of a coin is worth Dollars.
+type Valuation struct{ Amount, Dollars money.Amount }
 
 // Cancellation names spot orders whose cancellation a broker has accepted. They may have been filled in part.
 type Cancellation struct {

@@ -56,10 +56,13 @@ func (c Client) Equity(ctx context.Context, f Filter) (total trade.Equity, err e
 			return nil, err
 		}
 		value, err := s.Read(rows)
-		return []trade.Equity{{Value: value, IncludesSpot: s.IncludesSpot, Markets: fmt.Sprint(s.Markets)}}, err
+		return []trade.Equity{{Value: value, IncludesSpot: s.IncludesSpot, Markets: fmt.Sprint(s.Markets), Coins: s.ReadCoins(rows)}}, err
 	})
 	for _, part := range parts {
-		total = trade.Equity{Value: total.Value.Add(part.Value), IncludesSpot: total.IncludesSpot || part.IncludesSpot, Markets: total.Markets + part.Markets}
+		total.Value, total.IncludesSpot, total.Markets = total.Value.Add(part.Value), total.IncludesSpot || part.IncludesSpot, total.Markets+part.Markets
+		if part.Coins != nil { // only a unified account has them
+			total.Coins = part.Coins
+		}
 	}
 	return total, err
 }

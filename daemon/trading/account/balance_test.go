@@ -38,12 +38,12 @@ func TestPositions(t *testing.T) {
 
 func TestEquity(t *testing.T) {
 	for _, test := range []struct{ wallets, total, want string }{
-		{`[{"usd":"100.000000019"},{"usd":-1}]`, `[{"usd":1},{"usd":"2"},{}]`, "{102.00000001 true [swap][margin]}"},
-		{`[{"usd":"-0.000000001"}]`, noAccess, "{-0.00000001 false [swap]}"},
+		{`[{"usd":"100.000000019"},{"usd":-1}]`, `[{"usd":1},{"usd":"2"},{}]`, "{102.00000001 true [swap][margin] map[]}"},
+		{`[{"usd":"-0.000000001"}]`, noAccess, "{-0.00000001 false [swap] map[]}"},
 		{`[{"usd":""}]`, `[]`, "error"},
 		{`[]`, `[{"usd":"much"}]`, "error"},
 		{`[]`, `200 {"code":0}`, "error"},
-		{`[{"usd":9e10}]`, `[{"usd":9e10}]`, "{180000000000 true [swap][margin]}"},
+		{`[{"usd":9e10}]`, `[{"usd":9e10}]`, "{180000000000 true [swap][margin] map[]}"},
 	} {
 		c, _ := newClient(t, answers{"/read/wallets": {test.wallets}, "/read/total": {test.total}})
 		equity, err := c.Equity(t.Context(), account.Filter{})

@@ -291,7 +291,7 @@ func FuzzAnswers(f *testing.F) {
 		if slices.ContainsFunc(flows, func(f trade.Flow) bool { return f.Asset == "" }) {
 			t.Errorf("invalid flows %+v", flows)
 		}
-		if equity, err := c.Equity(t.Context(), account.Filter{}); err != nil && equity != (trade.Equity{}) {
+		if equity, err := c.Equity(t.Context(), account.Filter{}); err != nil && !reflect.DeepEqual(equity, trade.Equity{}) {
 			t.Errorf("got %+v together with %v", equity, err)
 		}
 	})

@@ -478,6 +478,19 @@ func TestSplitBeforeTheFirstPurchaseKeepsTheBotsShares(t *testing.T) {
 	e.trade(n, shares("sell", 5))
 }
 
+func TestDepositThatTheEquityShowsFirstHidesNoLoss(t *testing.T) {
+	e, n := openWithBalance(t, risk.Limit{}, 0)
+	e.delisted = "ODD"
+	e.status(n)
+	e.equity -= 150e8
+	e.readFor(n, 2*time.Minute)
+	e.equity += 500e8
+	e.readFor(n, time.Minute)
+	e.flows[e.now()] = trade.Flow{Asset: "ODD", Amount: money.Int(5)}
+	e.readFor(n, 6*time.Minute)
+	e.want(n, 0, 150, "ODD has no price")
+}
+
 func TestSplitThatIsListedEarlyWaitsForItsShares(t *testing.T) {
 	e, n, shares := openWithShares(t)
 	e.trade(n, shares("buy", 5))

@@ -175,6 +175,19 @@ func TestAccountAfterADepositInEuros(t *testing.T) {
 	})
 }
 
+func TestAccountAfterADepositWithoutAPriceDuringAFall(t *testing.T) {
+	withBalances(t, func(m *twinMarket) bool { return inFutures(m) && at("bybit", "okx")(m) }, func(t *testing.T, w *twin) {
+		w.add(false)
+		value := w.instrument.Value(w.buy(900), w.account.Price(w.instrument))
+		w.stub.Market().SetAssetPrice("ODD", 5) // no market trades it
+		w.account.Deposit(w.instrument.Wallet, "ODD", 100)
+		w.movePrice(0.5)
+		time.Sleep(2 * time.Minute)
+		w.wantLoss(value/2, value/2+2, "")
+		w.mustBeRefused(engine.Buy, w.quantityFor(100), "daily loss")
+	})
+}
+
 func TestAccountWithLatePositions(t *testing.T) {
 	withBalances(t, inFutures, func(t *testing.T, w *twin) {
 		lag := 45 * time.Second

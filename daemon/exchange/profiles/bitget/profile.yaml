@@ -990,6 +990,7 @@ account:
       includes_spot: true
       request: {url: "https://api.bitget.com/api/v3/account/assets", row: /data, no_access: "is('/code', '40084')"}
       value: field('/usdtEquity')
+      coins: {rows: /assets, asset: upper(field('/coin')), amount: field('/equity'), value: field('/usdValue')}
       flows: # Bitget does not document which of the two categories has the transfers
         - &records
           request: &record_page

@@ -576,6 +576,7 @@ account:
       includes_spot: true
       request: {url: "https://api.bybit.com/v5/account/wallet-balance?accountType=UNIFIED", row: /result/list/0, no_access: not(yes)}
       value: field('/totalEquity')
+      coins: {rows: /coin, asset: field('/coin'), amount: field('/equity'), value: field('/usdValue')}
       flows:
         - request: {<<: *list, url: "https://api.bybit.com/v5/account/transaction-log?accountType=UNIFIED&startTime={since_ms}&endTime={now_ms}&limit=50", no_access: not(yes)}
           asset: field('/currency')

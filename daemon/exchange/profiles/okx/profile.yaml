@@ -616,6 +616,7 @@ account:
     - markets: [margin, swap, futures]
       request: {url: "https://www.okx.com/api/v5/account/balance", rows: /data}
       value: field('/totalEq')
+      coins: {rows: /details, asset: field('/ccy'), amount: field('/eq'), value: field('/eqUsd')}
       includes_spot: true
       flows: # bills of type 1 are transfers
         - request: {url: "https://www.okx.com/api/v5/account/bills?type=1&begin={since_ms}", rows: /data, limit: 100, next_page: {cursor: "last('/billId')", param: after}}

@@ -22,6 +22,17 @@ type lossHistory struct {
 	samples []Sample // the oldest first; never changed in place
 }
 
+// highestSince returns the highest loss of a count from a time on.
+func (h *lossHistory) highestSince(count *day, since time.Time) money.Amount {
+	highest := count.Loss
+	for _, s := range h.samples {
+		if h.since.Equal(count.Began) && !count.FlowsRead.At.IsZero() && !s.At.Before(since) {
+			highest = money.Max(highest, s.Loss)
+		}
+	}
+	return highest
+}
+
 // add notes the reading of a record.
 func (h *lossHistory) add(r *record) {
 	if !h.since.Equal(r.Day.Began) {

@@ -83,6 +83,8 @@ type equityReading struct {
 	// inflowSinceNext is the part of inflow after day.Next. It is set if the count can move on to that valuation.
 	inflowSinceNext   *money.Amount
 	unpricedSinceNext map[string]money.Amount // the same part of unpriced
+	// history has the earlier losses that this node has seen.
+	history lossHistory
 }
 
 // startStep is how old a valuation must be to become the start. The broker's ledger then has all entries before it.
@@ -127,7 +129,9 @@ func (r *record) clone() (next *record, err error) {
 }
 
 func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, before day, hasAllCoins bool) (e *equityReading, err error) {
-	e = &equityReading{at: b.cfg.Clock(), hasAllCoins: hasAllCoins}
+	b.mu.Lock()
+	e = &equityReading{at: b.cfg.Clock(), hasAllCoins: hasAllCoins, history: b.history}
+	b.mu.Unlock()
 	// The equity of a unified account also moves with the owner's coins, so it does not count for a bot that only trades spot.
 	filter := needs.LossFilter
 	if len(filter.Kinds) == 0 {
@@ -168,7 +172,7 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 		if start == count.Next {
 			e.unpricedSinceNext = unpriced
 		}
-		return b.readInflow(ctx, reader, profile, filter, start.At, count.Unpriced, unpriced)
+		return b.readInflow(ctx, reader, profile, filter, start.At, e.Coins, count.Unpriced, unpriced)
 	}
 	if count.Next.At.IsZero() || e.at.Sub(count.Next.At) < startStep {
 		e.inflow, err = inflowSince(count.Start)
@@ -182,9 +186,11 @@ func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.P
 	return e, err
 }
 
-// readInflow returns the net inflow since a time, in dollars. It adds the deposits without a price to unpriced. An asset of known has had
-// no price, and keeps having none: its deposits are already discounted.
-func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.Profile, filter account.Filter, since time.Time, known, unpriced map[string]money.Amount) (inflow money.Amount, err error) {
+// readInflow returns the net inflow since a time, in dollars. Where the markets have no price, the broker's valuation in held counts.
+// It adds the deposits without both to unpriced. An asset of known has had no price, and keeps having none: its deposits are already discounted.
+func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.Profile, filter account.Filter, since time.Time,
+	held map[string]trade.Valuation, known, unpriced map[string]money.Amount,
+) (inflow money.Amount, err error) {
 	flows, err := reader.Flows(ctx, filter, since)
 	if err != nil {
 		return zero, fmt.Errorf("deposits and transfers: %w", err)
@@ -193,6 +199,9 @@ func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.P
 		_, hasNoPrice := known[flow.Asset]
 		if _, isNew := unpriced[flow.Asset]; !hasNoPrice && !isNew {
 			value, err := b.convert(ctx, reader, profile, flow.Asset, flow.Amount, "USD")
+			if v, isHeld := held[flow.Asset]; err != nil && isHeld {
+				value, err = scale(v.Dollars, flow.Amount, v.Amount), nil
+			}
 			if err != nil && flow.Amount.Sign() > 0 && (ctx.Err() != nil || !b.current().hasBalancesFeature) { // the inflow could hide a loss
 				return zero, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
 			}
@@ -216,6 +225,7 @@ func (r *record) countLoss(needs *Needs, e *equityReading) {
 		}
 	}
 	d, isContinued := r.Day.continued(e.scope, e.at)
+	lastLoss := e.history.highestSince(&d, d.FlowsRead.At.Add(-longestLedgerLag))
 	switch {
 	case !isContinued:
 		d.Start, d.Began = now, cmp.Or(d.Began, now.At)
@@ -230,7 +240,6 @@ func (r *record) countLoss(needs *Needs, e *equityReading) {
 		d.Start, d.Inflow, d.Next, unpriced = d.Next, *recent, valuation{}, e.unpricedSinceNext
 	}
 	d.Next = cmp.Or(d.Next, now)
-	lastLoss := d.Loss
 	d.Last, d.Loss = now, d.Carried.Add(d.Inflow).Add(d.Start.Worth.Sub(now.Worth))
 	r.discountDeposits(&d, e, lastLoss)
 	d.Unpriced = unpriced

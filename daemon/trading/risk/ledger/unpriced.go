@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
@@ -51,7 +52,11 @@ func (d *day) newDeposits(e *equityReading) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.unpriced)), func(asset string) bool { return !d.Unpriced[asset].Less(e.unpriced[asset]) })
 }
 
-// discountDeposits keeps deposits of unknown value from hiding a loss: all that the count has gained since the last reading is taken for them.
+// longestLedgerLag is how much later than the equity a broker's list of transfers can show a deposit.
+const longestLedgerLag = 2 * time.Minute
+
+// discountDeposits keeps deposits of unknown value from hiding a loss: all that the count has gained since they can have come in is taken
+// for them. lastLoss is the highest loss of that time.
 func (r *record) discountDeposits(next *day, e *equityReading, lastLoss money.Amount) {
 	for _, asset := range next.newDeposits(e) {
 		gain := rest(lastLoss, next.Loss)
