@@ -12,9 +12,9 @@ var errFlagInVain = errors.New("the order would be an entry also with the flag f
 
 // reserveEntryOrExit admits a request as it is. If that fails, it tries the request as an exit that the bot has not marked.
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
+	r.mayBeUnmarkedExit = c.mayBeUnmarkedExit(&r)
 	// An exit must not wait for a whole reading that is going to fail.
-	if r.WithExitFlag != nil && !r.skipsObserving && r.Orders[0].Kind == trade.Futures && !r.Orders[0].Amends && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) &&
-		c.closesPositions(&r, func(string) bool { return false }) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
+	if r.mayBeUnmarkedExit && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
 		if exit, ok := c.withExitFlag(ctx, r); ok {
 			if reserved, err := c.reserve(ctx, exit); err == nil {
 				return reserved, nil
@@ -38,6 +38,16 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 		}
 	}
 	return Reservation{}, refusal
+}
+
+// mayBeUnmarkedExit reports whether a futures request could pass with the broker's flag for exits, as far as the node knows without asking.
+func (c *Controls) mayBeUnmarkedExit(r *Request) bool {
+	if r.WithExitFlag == nil || r.skipsObserving || r.Orders[0].Kind != trade.Futures || r.Orders[0].Amends ||
+		!slices.ContainsFunc(r.Orders, isUnmarked) || !c.closesPositions(r, func(string) bool { return false }) {
+		return false
+	}
+	_, isPermitted := r.WithExitFlag()
+	return isPermitted
 }
 
 // withExitFlag returns the request with the broker's flag for exits, if each futures order is on the closing side of a position. The broker

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"warder/daemon/exchange/money"
@@ -21,8 +22,8 @@ type Market interface {
 	NewDirectory(fetchWithKey market.FetchFunc) *market.Directory
 }
 
-// longestWeighing is how long the orders of a request wait for prices together.
-const longestWeighing = 5 * time.Second
+// longestWeighing is how long the orders of a request wait for prices together. Those that can pass as exits instead wait for briefWeighing.
+const longestWeighing, briefWeighing = 5 * time.Second, time.Second
 
 // withKey returns a context in which the market can read prices with a credential's key.
 func (c *Controls) withKey(ctx context.Context, of credential.Handle) context.Context {
@@ -48,8 +49,11 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 			margin = money.Max(margin, l.marketOrderMargin())
 		}
 	}
-	began := time.Now()
-	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), longestWeighing)
+	began, wait := time.Now(), longestWeighing
+	if a.request.mayBeUnmarkedExit && slices.ContainsFunc(a.orders, func(o order) bool { return o.Effect == trade.Increases }) {
+		wait = briefWeighing
+	}
+	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), wait)
 	defer cancel()
 	for i := range a.orders {
 		o := &a.orders[i]

@@ -32,6 +32,8 @@ type Request struct {
 	// EntryRefusal, if set, refuses the request unless it passes with that flag. It needs WithExitFlag.
 	EntryRefusal error
 	hasExitFlag  bool
+	// mayBeUnmarkedExit means that the request is tried with that flag if it cannot pass as an entry.
+	mayBeUnmarkedExit bool
 	// skipsObserving means that the limits that only observe do not apply.
 	skipsObserving bool
 }

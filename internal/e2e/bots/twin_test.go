@@ -242,6 +242,7 @@ type twins struct {
 	events          []string // of the trades
 	situation       string   // for failures
 	compared        int      // stops and exits in this session
+	hadFailingReads bool     // in this session
 }
 
 // newTwins prepares the accounts for the events, and adds one of the bots to Warder. The seed chooses the kind of account.
@@ -269,12 +270,13 @@ func newTwins(t *testing.T, m *twinMarket, events []twinEvent) *twins {
 }
 
 func (p *twins) runSession(events []twinEvent) {
-	p.compared = 0
+	p.compared, p.hadFailingReads = 0, false
 	for n, i := range p.random.Perm(len(endings)) {
 		if n > 0 {
 			time.Sleep(events[n-1].recovery)
 		}
 		p.trade(endings[i], events[n])
+		p.hadFailingReads = p.hadFailingReads || strings.HasPrefix(events[n].name, "reads-")
 	}
 	if p.compared < minCompared {
 		p.fatalf("only %d stops and exits were compared, want at least %d", p.compared, minCompared)
@@ -366,6 +368,7 @@ func (p *twins) round(do instruction, priceFactor float64, event twinEvent) {
 		at, passed := p.guarded.accepted[what]
 		switch {
 		case !directPassed || !what.isEntry() && !bothHeld:
+		case !passed && what.isEntry() && p.hasReachedTurnover():
 		case !passed && len(p.guarded.failures) > 0:
 			p.fatalf("the direct bot's %s was accepted, but through Warder %s", what, strings.Join(p.guarded.failures, "; then "))
 		case !passed || what.isEntry(): // without a failure, the other bot had done it in an earlier round
@@ -376,6 +379,12 @@ func (p *twins) round(do instruction, priceFactor float64, event twinEvent) {
 		}
 	}
 	time.Sleep(time.Until(next))
+}
+
+// hasReachedTurnover reports whether an exit has used the turnover that an entry needed. Without a position limit, an exit counts as an
+// entry if reads fail and the allowance is used up.
+func (p *twins) hasReachedTurnover() bool {
+	return p.hadFailingReads && !p.guarded.exchange.profile.Account.FollowsSpot() && strings.Contains(strings.Join(p.guarded.failures, ""), "value per day")
 }
 
 func (p *twins) fatalf(format string, args ...any) {

@@ -84,7 +84,10 @@ func exchangeFaults() []twinEvent {
 		{name: "entry-answer-lost", happen: func(w *twin) { w.stub.AddFault(once(stubexchange.Orders, stubexchange.AnswerLost)) }, atEntry: true, recovery: time.Minute},
 		failing("cancellation-busy", once(stubexchange.Cancellations, stubexchange.Busy)),
 		failing("cancellation-answer-lost", once(stubexchange.Cancellations, stubexchange.AnswerLost)),
-		failing("outage", fault{Endpoints: stubexchange.AllEndpoints, Failure: stubexchange.Disconnected, For: 8 * time.Second}),
+		// An outage loses two sales. Where a sale can go short, they use half of the allowance for the two minutes in which they can still arrive.
+		{name: "outage", recovery: 2 * time.Minute, happen: func(w *twin) {
+			w.stub.AddFault(fault{Endpoints: stubexchange.AllEndpoints, Failure: stubexchange.Disconnected, For: 8 * time.Second})
+		}},
 		{name: "rate-limit-nearly-used", in: at("binance"), eachRound: (*twin).useRateLimit, recovery: time.Minute},
 	}
 }

@@ -232,7 +232,8 @@ func (r *record) holdingOf(asset string, now, last *balance, s *snapshot) *holdi
 		if o.Kind != trade.Spot || !now.isOf(o.Symbol) {
 			continue
 		}
-		h.hasOrders, h.hasUnconfirmed = true, h.hasUnconfirmed || o.ID == "" || o.Seen.Before(s.Began)
+		isUnread := o.Sent.Before(r.Balances.At) && !s.orders.describes(o) // such as the order that a stop has just placed
+		h.hasOrders, h.hasUnconfirmed = true, h.hasUnconfirmed || o.ID == "" || o.Seen.Before(s.Began) || isUnread
 		switch {
 		case o.Side == sell && o.Qty.IsZero():
 			h.maySell = h.maySell.Add(h.sum(qtyOf))

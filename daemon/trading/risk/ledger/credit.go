@@ -214,7 +214,7 @@ func (r *record) endCreditOrder(c *coins, o creditOrder, filled money.Amount, no
 	if r.clearDoubts(); o.ID == "" {
 		return
 	}
-	r.Ended.add(&o.order, now)
+	r.noteEnded(&o.order, now)
 	if o.HasRefund && (filled.IsZero() || !o.Qty.IsZero()) { // the Coins of an amount of money are only an estimate
 		last := &r.Ended.Orders[len(r.Ended.Orders)-1]
 		last.Key, last.Unfilled = o.Key, scale(o.Value, unfilled, o.Coins)

@@ -36,6 +36,12 @@ type orderReport struct {
 	missing  []string // the keys of the orders whose IDs the broker does not know
 }
 
+// describes reports whether the report has the state of a spot order.
+func (p *orderReport) describes(o *order) bool {
+	isIt := func(state trade.ListedOrder) bool { return state.ID == o.ID && isSamePair(state.Symbol, o.Symbol) }
+	return slices.ContainsFunc(p.open, isIt) || slices.ContainsFunc(p.states, isIt)
+}
+
 // search is the result of looking for an order without an ID.
 type search struct {
 	ended         []trade.ListedOrder

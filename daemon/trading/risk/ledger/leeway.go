@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -152,8 +153,8 @@ func (b *book) priceForDoubt(ctx context.Context, o Order) (price money.Amount) 
 	wait := exitWait
 	if c := b.current().findCoins(o.Owner, o.Facts.Symbol); c != nil && c.Qty.Sign() > 0 && c.Value.Sign() > 0 {
 		price, wait = c.Value.Div(c.Qty, money.Up), exitWait/5
-	} else if c != nil && !c.CreditPrice.IsZero() {
-		price, wait = c.CreditPrice, exitWait/5
+	} else if c != nil && !cmp.Or(c.CreditPrice, c.DoubtPrice).IsZero() {
+		price, wait = cmp.Or(c.CreditPrice, c.DoubtPrice), exitWait/5
 	}
 	ctx, cancel := context.WithTimeout(b.cfg.WithKey(ctx, b.of), wait)
 	defer cancel()

@@ -111,9 +111,16 @@ type endedOrder struct {
 	Unfilled money.Amount `json:"unfilled,omitzero"`
 }
 
-func (e *endedOrders) add(o *order, now time.Time) {
+// noteEnded adds an order to r.Ended. An old entry stays while a search needs it, as after the node was stopped for hours.
+func (r *record) noteEnded(o *order, now time.Time) {
+	e, oldestSearch := &r.Ended, now
+	for _, lost := range r.Orders {
+		if lost.ID == "" && lost.Sent.Before(oldestSearch) {
+			oldestSearch = lost.Sent
+		}
+	}
 	e.Orders = append(e.Orders, endedOrder{Symbol: o.Symbol, ID: o.ID, At: now.Unix()})
-	for len(e.Orders) > maxEnded || now.Sub(time.Unix(e.Orders[0].At, 0)) > longestSearch {
+	for len(e.Orders) > maxEnded || oldestSearch.Sub(time.Unix(e.Orders[0].At, 0)) > longestSearch {
 		e.forget(time.Unix(e.Orders[0].At+1, 0).UTC())
 		e.Orders = e.Orders[1:]
 	}
@@ -173,7 +180,7 @@ func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 	if r.addOtherFee(o, state); !state.Ended {
 		return
 	}
-	r.Ended.add(o, now)
+	r.noteEnded(o, now)
 	next := cmp.Or(state.Successor, o.SecondID)
 	if next == "" {
 		r.Ended.noteUnfilled(o)

@@ -202,7 +202,7 @@ type snapshot struct {
 	entries   []valuedOrder // the open orders that can increase a position
 	coinPrice map[string]money.Amount
 	unpriced  []string // the symbols of the coins that have left the limits, and of dust without a price
-	delisted  []string // the symbols of the dust that has just lost its price
+	delisted  []string // the symbols of the dust and the common coins that have lost their price
 	equity    *equityReading
 
 	needs            *Needs
@@ -248,7 +248,7 @@ func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
 		return err
 	}
 	if priceErr != nil {
-		return errors.Join(priceErr, b.storeBalances(ctx, s))
+		return errors.Join(priceErr, b.storeWithoutPrices(ctx, s))
 	}
 	if !needs.MaxLoss.IsZero() {
 		b.readFeePrices(ctx, reader, profile, before, s)
@@ -265,11 +265,9 @@ func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
 	})
 }
 
-// storeBalances stores a part of a snapshot that lacks a price. The coins without it may have left the account, as after a conversion.
-func (b *book) storeBalances(ctx context.Context, s *snapshot) error {
-	if s.balances == nil {
-		return nil
-	}
+// storeWithoutPrices stores the orders and balances of a snapshot that lacks a price. The coins without it may have left the account, as
+// after a conversion.
+func (b *book) storeWithoutPrices(ctx context.Context, s *snapshot) error {
 	return b.update(ctx, func(tx *kv.Tx, r *record) error {
 		if r.Key == s.key {
 			r.applyReport(&s.orders, b.cfg.Clock())
@@ -370,6 +368,7 @@ func (r *reading) addExposure(e Exposure) {
 // readCoinPrices reads the prices of the coins that bots own or are buying, for the symbols of the limits.
 func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs, r *record, s *snapshot) error {
 	markets, values, wasPriced := map[string]string{}, map[string]money.Amount{}, map[string]bool{}
+	common := map[string]money.Amount{} // the value of the coins that no bot has bought; their lack of a price stops no bot
 	for _, o := range r.Orders {
 		if o.Kind == trade.Spot {
 			markets[o.Symbol], values[o.Symbol], wasPriced[o.Symbol] = o.Market, values[o.Symbol].Add(o.exposure()), true
@@ -377,7 +376,11 @@ func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs,
 	}
 	for _, c := range r.Coins {
 		if c.mayHaveCoins() {
-			markets[c.Symbol], values[c.Symbol] = c.Market, values[c.Symbol].Add(c.Value)
+			if markets[c.Symbol] = c.Market; c.isCommon() {
+				common[c.Symbol] = c.Value
+			} else {
+				values[c.Symbol] = values[c.Symbol].Add(c.Value)
+			}
 			wasPriced[c.Symbol] = wasPriced[c.Symbol] || !c.IsUnpriced
 		}
 	}
@@ -398,7 +401,10 @@ func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs,
 			if dust = dust.Add(values[name]); needs.Dust.Less(dust) {
 				return fmt.Errorf("the price of %s: %w", name, err)
 			}
-			if s.unpriced = append(s.unpriced, name); wasPriced[name] {
+			if !needs.Dust.Less(common[name]) { // otherwise their next price counts for the loss
+				s.unpriced = append(s.unpriced, name)
+			}
+			if wasPriced[name] {
 				s.delisted = append(s.delisted, name)
 			}
 		}
@@ -440,7 +446,7 @@ func (b *book) store(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
 func (r *record) revalueCoins(s *snapshot) {
 	r.compareBalances(s)
 	for _, name := range s.delisted {
-		r.notify(s.Began, "the bots' dust of %s has no price, and keeps its last value", name)
+		r.notify(s.Began, "%s has no price, so the bots' coins or dust of it keep their last value", name)
 	}
 	if errors.Is(s.unreadBalances, account.ErrNoAccess) {
 		r.notify(s.Began, "the key may not read balances, so Warder does not notice if the bots' coins leave the account; give the key that right")

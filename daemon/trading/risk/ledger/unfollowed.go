@@ -89,7 +89,7 @@ func (h *holding) bookUnfollowedSales() {
 		if qty.IsZero() || h.knows(sale.Symbol, sale.ID) {
 			continue
 		}
-		h.Ended.add(&order{ID: sale.ID, place: place{Slot: Slot{Symbol: sale.Symbol}}}, h.s.Began)
+		h.noteEnded(&order{ID: sale.ID, place: place{Slot: Slot{Symbol: sale.Symbol}}}, h.s.Began)
 		for _, isSeller := range []bool{true, false} {
 			for _, c := range h.coins {
 				if c.Unfollowed.IsZero() != isSeller {
