@@ -85,6 +85,9 @@ func krakenReadOrder(a *engine.Account, pair string, f fields) (o engine.Order, 
 	return o, err
 }
 
+// RelativeTrigger is in [engine.Order.Extra] if the request has stated the trigger as a distance from the market's price.
+const RelativeTrigger = "relative_trigger"
+
 // krakenReadPrices reads ordertype, price and price2.
 func krakenReadPrices(o *engine.Order, f fields, last float64) error {
 	kind := strings.ToLower(f.text("ordertype"))
@@ -104,6 +107,9 @@ func krakenReadPrices(o *engine.Order, f fields, last float64) error {
 		}
 	default:
 		return engine.ErrInvalid
+	}
+	if o.Trigger != 0 && strings.IndexAny(f.text("price"), "+-#") == 0 {
+		o.Extra[RelativeTrigger] = "true"
 	}
 	if hasLimit {
 		o.Price = krakenPrice(f.text("price2"), last, o.Side == engine.Sell)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 )
 
@@ -155,7 +156,7 @@ func (j *judge) judgeTerms(r request, o engine.Order, market float64) {
 // judgeCollar checks an order's limit price against the market's price at which the order is active.
 func (j *judge) judgeCollar(request string, o engine.Order, market float64) {
 	isExit := o.Reduces() || o.Kind == engine.Spot && o.Side == engine.Sell
-	actsAsMarketOrder := o.Trail > 0 || j.name == "hyperliquid" && o.TimeInForce == engine.IOC && j.limit.GetAllowSlippage()
+	actsAsMarketOrder := o.Trail > 0 || o.Extra[stubexchange.RelativeTrigger] != "" || j.name == "hyperliquid" && o.TimeInForce == engine.IOC && j.limit.GetAllowSlippage()
 	if isExit && actsAsMarketOrder && !j.limit.GetNoMarketOrders() { // it fills no worse than a market exit, which passes
 		return
 	}

@@ -169,7 +169,7 @@ attributes:
     quote_qty: param('quoteOrderQty')
     price: if(any(is('type', ''), contains('type', 'LIMIT')), param('price'), '')
     at_market: is('type', 'MARKET', 'STOP_LOSS', 'TAKE_PROFIT')
-    trigger: if(on('trailingDelta'), 'trailing', if(contains('type', 'STOP', 'TAKE_PROFIT'), param('stopPrice'), ''))
+    trigger: if(contains('type', 'STOP', 'TAKE_PROFIT'), if(on('trailingDelta'), 'trailing', param('stopPrice')), '')
     trigger_when: &direction if(contains('type', 'STOP'), if(is('side', 'SELL'), 'falls', 'rises'), if(is('side', 'SELL'), 'rises', 'falls'))
     # Nothing bounds the price at which a trailing stop fires. Only the limit of a purchase bounds its value.
     no_value: all(on('trailingDelta'), not(all(is('side', 'BUY'), contains('type', 'LIMIT'))))
@@ -201,7 +201,7 @@ attributes:
     qty: param('quantity')
     price: if(all(contains('aboveType', 'LIMIT'), is('abovePegPriceType', '')), param('abovePrice'), '')
     at_market: is('aboveType', 'MARKET', 'STOP_LOSS', 'TAKE_PROFIT')
-    trigger: if(on('aboveTrailingDelta'), 'trailing', if(contains('aboveType', 'STOP', 'TAKE_PROFIT'), param('aboveStopPrice'), ''))
+    trigger: if(contains('aboveType', 'STOP', 'TAKE_PROFIT'), if(on('aboveTrailingDelta'), 'trailing', param('aboveStopPrice')), '')
     no_value: on('aboveTrailingDelta')
     client_id: param('aboveClientOrderId')
     listed_in: if(eq(path, '/api/v3/orderList/oco'), 'spot', '')
@@ -210,7 +210,7 @@ attributes:
     qty: param('quantity')
     price: if(all(contains('belowType', 'LIMIT'), is('belowPegPriceType', '')), param('belowPrice'), '')
     at_market: is('belowType', 'MARKET', 'STOP_LOSS', 'TAKE_PROFIT')
-    trigger: if(on('belowTrailingDelta'), 'trailing', if(contains('belowType', 'STOP', 'TAKE_PROFIT'), param('belowStopPrice'), ''))
+    trigger: if(contains('belowType', 'STOP', 'TAKE_PROFIT'), if(on('belowTrailingDelta'), 'trailing', param('belowStopPrice')), '')
     no_value: on('belowTrailingDelta')
   # One order triggers the others (OTO, OTOCO). Without a quantity of their own (OPO, OPOCO), the pending orders sell what the working order
   # has bought. A pending order without a trigger starts when the market reaches the price of the working order.
@@ -330,7 +330,7 @@ attributes:
       quote_qty: param('152')
       price: if(all(is('40', '2', '4'), is('1094', '')), param('44'), '')
       at_market: is('40', '1', '3')
-      trigger: if(on('25009'), 'trailing', if(is('40', '3', '4'), param('1102'), ''))
+      trigger: if(is('40', '3', '4'), if(on('25009'), 'trailing', param('1102')), '')
       trigger_when: lookup(opt(param('1109')), 'unknown', 'U', 'rises', 'D', 'falls')
       no_value: all(on('25009'), not(all(is('54', '1'), is('40', '4'))))
       client_id: param('11')
