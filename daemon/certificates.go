@@ -113,15 +113,8 @@ func (m *member) renewCertificate(ctx context.Context) error {
 }
 
 // renewalWarnings names the certificates and keys that the cluster should have replaced by itself some time ago.
-func (m *member) renewalWarnings() (found []string) {
-	const remedy = "make sure that the node is unsealed, reaches a leader and has the right time"
-	now := m.program.Clock()
-	if expiry := m.identity.certificateExpiry(); expiry.Sub(now) < pki.NodeTTL/4 {
-		found = append(found, fmt.Sprintf("the node's certificate was not renewed, and is valid only until %s: %s", expiry.Format(time.RFC3339), remedy))
-	}
-	if expiry := m.identity.authorityExpiry(); expiry.Sub(now) < pki.RootTTL/4 {
-		found = append(found, fmt.Sprintf("the authority was not rotated, and is valid only until %s: %s", expiry.Format(time.RFC3339), remedy))
-	}
+func (m *member) renewalWarnings() []string {
+	found, now := m.overdueCertificates(), m.program.Clock()
 	if rotation, err := m.shared.Authority.RotationStatus(context.Background(), m.shared.Identities); err == nil && len(rotation.Nodes) > 0 && now.Sub(rotation.Updated) > time.Hour {
 		found = append(found, fmt.Sprintf("the rotation of the authority waits for the nodes %s: start, unseal or remove them", strings.Join(rotation.Nodes, ", ")))
 	}

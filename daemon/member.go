@@ -100,7 +100,7 @@ func (m *member) ownParts(n *feature.Node, loops ...func(context.Context) error)
 			{Every: time.Hour, Run: func(context.Context) error { return m.store.RunGC() }},
 			{Every: time.Hour, When: n.Leads, Run: m.keeper.DeleteExpiredJoinTokens},
 		},
-		Metrics: m.gauges(), Warnings: m.warnings,
+		Metrics: m.gauges(), Warnings: m.warnings, Troubles: m.troubles,
 	}
 }
 

@@ -13,7 +13,15 @@ import (
 // Restores is the part of alerts in a restore.
 var Restores = feature.Restores{"watching": {watch.FindRevocations}, "notifications": {notify.FindRevocations}}
 
+// Member is what only the whole node knows.
+type Member struct {
+	// Ready returns why the node serves no requests, or nil.
+	Ready func() error
+	// Features returns the parts of all features. It is not called before they run.
+	Features func() []feature.Parts
+}
+
 // New returns the features that raise alerts about what observer sees, respond to them, and notify people.
-func New(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading) []feature.Parts {
-	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer.alerts, credentials, trade)}
+func New(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading, member Member) []feature.Parts {
+	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer.alerts, credentials, trade, member)}
 }

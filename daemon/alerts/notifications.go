@@ -21,8 +21,8 @@ import (
 	"warder/keystore/keyring"
 )
 
-// notifyParts sends messages about alerts, halts and pending approvals while the node leads.
-func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.Store, trade *trading.Trading) feature.Parts {
+// notifyParts sends messages about alerts, troubles, halts and pending approvals while the node leads.
+func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.Store, trade *trading.Trading, member Member) feature.Parts {
 	sender := channel.Sender{PrivateNetworks: config.ParseNetworks(n.Config.Notify.PrivateNetworks)}
 	attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_notifications_total", Help: "Attempts of this node to send a notification."}, []string{"result"})
 	for _, result := range []string{"sent", "failed", "abandoned"} {
@@ -36,13 +36,17 @@ func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.S
 			return reveal(ctx, credentials, credential.Handle{Namespace: namespace, Name: name}, n.Clock())
 		},
 	})
+	troubles := &troubleReporter{node: n, member: member, notifier: notifier}
 	return feature.Parts{
 		Name:     "notifications",
 		Services: []*rpc.Service{newNotificationService(notifier)},
-		Loops:    []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }},
-		Jobs:     []feature.Job{{Every: time.Second, Slow: true, Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step}},
-		Metrics:  []prometheus.Collector{attempts},
-		Status:   func(ctx context.Context, status *warderv1.GetStatusResponse) { warnOfReceivers(ctx, notifier, status) },
+		Loops:    []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }, troubles.trackUptime},
+		Jobs: []feature.Job{
+			{Every: time.Second, Slow: true, Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step},
+			{Every: troubleInterval, Slow: true, Run: troubles.step},
+		},
+		Metrics: []prometheus.Collector{attempts},
+		Status:  func(ctx context.Context, status *warderv1.GetStatusResponse) { warnOfReceivers(ctx, notifier, status) },
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
 )
@@ -56,6 +59,17 @@ func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 			Title:   fmt.Sprintf("Warder: node %s %s", name, problem),
 			Text:    strings.Join(lines[:min(len(lines), maxOutageLines)], "\n") + "\n" + remedy,
 			Details: map[string]string{"namespace": namespace.String(), "kind": "no-quorum", "node": name},
+		}})
+	}
+	// The other receivers learn it later. A node that knows a leader only catches up, and the leader reports it.
+	if leader, _ := r.node.Cluster.Leader(); leader == "" && now.Sub(r.since) >= feature.DownTime {
+		if len(namespaces) > 0 {
+			namespaces[policy.SystemNamespace()] = true
+		}
+		events = append(events, notify.Event{Except: slices.Collect(maps.Keys(namespaces)), Message: channel.Message{
+			ID: notify.EventID(notify.Alert, name, r.since.Unix()), Event: notify.Alert, Time: now.UTC(), Title: fmt.Sprintf("Warder: node %s %s", name, problem),
+			Text:    fmt.Sprintf("The node %s has refused requests since %s, also the exits of your bots.\n%s", name, r.since.UTC().Format(time.RFC3339), remedy),
+			Details: map[string]string{"kind": "no-quorum", "node": name},
 		}})
 	}
 	for _, h := range r.trading.Risk.Halts() {

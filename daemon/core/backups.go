@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/backup"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 )
 
@@ -56,6 +57,10 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 		Services: []*rpc.Service{NewBackupService(backups), NewRestoreService()},
 		Loops:    []func(context.Context) error{backups.Run},
 		Warnings: warnings,
+		Troubles: func(ctx context.Context) ([]feature.Trouble, error) {
+			status, err := backups.Status(ctx)
+			return backupTroubles(status, n.Clock()), err
+		},
 		Metrics: []prometheus.Collector{
 			gauge("warder_backup_verified_age_seconds", "Age of the newest backup that was restored into a sandbox; +Inf if there is none.", func(s backup.Status) float64 {
 				if s.Verified.ID == "" {
@@ -80,4 +85,19 @@ func backupParts(n *feature.Node, backups *backup.Service) feature.Parts {
 			return diagnose.Backups(state)
 		},
 	}
+}
+
+// overduePatience is the time for the backup that a cluster makes after it was stopped.
+const overduePatience = 30 * time.Minute
+
+// backupTroubles returns one trouble until a backup succeeds, however many attempts fail.
+func backupTroubles(status backup.Status, now time.Time) []feature.Trouble {
+	t := feature.Trouble{Kind: "backup-failed", Namespace: policy.SystemNamespace(), Title: "backups are overdue", Text: status.OverdueWarning(now), Patience: overduePatience}
+	if status.Failure != nil {
+		t.Title, t.Text, t.Patience = "a backup has failed", status.Failure.Warning(), 0
+	}
+	if t.Text == "" {
+		return nil
+	}
+	return []feature.Trouble{t}
 }

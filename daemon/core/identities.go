@@ -2,7 +2,9 @@ package core
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -22,6 +24,9 @@ func identityParts(n *feature.Node, endSession EndSessionFunc, unreached Unreach
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			AddIdentityNotices(n.Access, rpc.CallerOf(ctx), status)
 		},
+		Troubles: func(context.Context) ([]feature.Trouble, error) {
+			return certificateTroubles(n.Identities.ExpiringSoon(n.Clock()), n.Clock()), nil
+		},
 	}
 	for _, kind := range []identity.Kind{identity.Operator, identity.Workload, identity.Device} {
 		parts.Metrics = append(parts.Metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
@@ -33,4 +38,34 @@ func identityParts(n *feature.Node, endSession EndSessionFunc, unreached Unreach
 		}))
 	}
 	return parts
+}
+
+// certificateTroubles returns a trouble for each certificate that was not renewed, and another once it has expired. The devices of a namespace
+// have one for each day of expiry, and come last, because there can be thousands.
+func certificateTroubles(ending []registry.Identity, now time.Time) (troubles []feature.Trouble) {
+	var ofDevices []feature.Trouble
+	hasDevices := map[string]bool{}
+	for _, one := range ending {
+		key, _ := one.NewestKey()
+		who, ends := one.Principal, key.Ends.UTC().Format(time.RFC3339)
+		t := feature.Trouble{Kind: "certificate-ending", Subject: who.String() + " " + ends, Namespace: who.Namespace}
+		switch {
+		case who.Kind == identity.Device:
+			day := key.Ends.UTC().Format(time.DateOnly)
+			if t.Subject = who.Namespace.String() + " " + day; !hasDevices[t.Subject] {
+				t.Title = fmt.Sprintf("devices in %s have not renewed their certificates", who.Namespace)
+				t.Text = fmt.Sprintf("certificates of devices end on %s, such as that of %s: warder status names them; check that they reach the cluster", day, who)
+				hasDevices[t.Subject], ofDevices = true, append(ofDevices, t)
+			}
+			continue
+		case now.Before(key.Ends):
+			t.Title = fmt.Sprintf("the certificate of %s ends soon", who)
+			t.Text = fmt.Sprintf("the certificate of %s was not renewed, and ends at %s: run warder identity renew as that identity, or disable it if nobody uses it", who, ends)
+		default:
+			t.Kind, t.Title = "certificate-ended", fmt.Sprintf("the certificate of %s has expired", who)
+			t.Text = fmt.Sprintf("the certificate of %s expired at %s: get a new one with warder identity issue", who, ends)
+		}
+		troubles = append(troubles, t)
+	}
+	return append(troubles, ofDevices...)
 }

@@ -68,7 +68,19 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 			}},
 		},
 		Warnings: func() []string { return cas.Warnings(context.Background()) },
+		Troubles: func(ctx context.Context) ([]feature.Trouble, error) {
+			ending, err := cas.Ending(ctx)
+			return rpc.ConvertAll(ending, caTrouble), err
+		},
 	}}}
+}
+
+func caTrouble(ending ca.CA) feature.Trouble {
+	name := ending.Namespace.String() + "/" + ending.Name.String()
+	return feature.Trouble{
+		Kind: "certificate-ending", Subject: name, Namespace: ending.Namespace, Title: "the device CA " + name + " needs a replacement",
+		Text: "the certificate of the device CA " + name + " expires or has expired within 90 days: see warder device ca list, and move its profiles to a new CA",
+	}
 }
 
 var (

@@ -37,8 +37,23 @@ func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Chec
 			{Every: 24 * time.Hour, When: n.Leads, Run: readers.DeleteOutdated},
 			{Every: 5 * time.Minute, When: n.Leads, Slow: true, Run: func(ctx context.Context) error { return errors.Join(schedules.RotateDue(ctx), checks.CheckDue(ctx)) }},
 		},
-		Status: s.addWarnings, Diagnose: s.diagnose,
+		Status: s.addWarnings, Diagnose: s.diagnose, Troubles: s.endingKeys,
 	}
+}
+
+// endingKeys returns the keys whose end, as their exchange states it, is near or past.
+func (s rotationService) endingKeys(ctx context.Context) (troubles []feature.Trouble, err error) {
+	checks, err := s.checks.Results(ctx)
+	now := s.clock()
+	for _, check := range checks {
+		if check.IsDue(now) {
+			troubles = append(troubles, feature.Trouble{
+				Kind: "key-ending", Subject: fmt.Sprintln(check.Credential, check.Rights.Expires.Unix()), Namespace: check.Credential.Namespace,
+				Title: fmt.Sprintf("the key in %s needs a replacement", check.Credential), Text: check.Concerns(now)[0].String(),
+			})
+		}
+	}
+	return troubles, err
 }
 
 // maxConcerns bounds the lines of "warder status" and "warder diagnose".

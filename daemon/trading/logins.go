@@ -2,7 +2,9 @@ package trading
 
 import (
 	"context"
+	"fmt"
 	"math"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -82,10 +84,37 @@ func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			return diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, warnings(ctx))
 		},
+		Troubles: func(ctx context.Context) ([]feature.Trouble, error) {
+			all, err := keeper.List(ctx)
+			return loginTroubles(all), err
+		},
 		Seal: keeper.ClearCache,
 	}
 }
 
 func mayReadLogin(ctx context.Context, s brokerlogin.Status) bool {
 	return rpc.Permits(ctx, policy.CredentialRead, policy.Resource{Type: policy.Credential, Namespace: s.Credential.Namespace, Name: s.Credential.Name})
+}
+
+// loginPatience is the time in which a renewal may still succeed.
+const loginPatience = time.Minute
+
+// loginTroubles returns the logins that end soon, fail or have ended. One that has never worked is no news to the person who sets it up.
+func loginTroubles(all []brokerlogin.Status) (troubles []feature.Trouble) {
+	for _, s := range all {
+		t := feature.Trouble{Subject: fmt.Sprintln(s.Credential, s.Recipe, s.Host), Namespace: s.Credential.Namespace, Text: s.Warning, Patience: loginPatience}
+		switch {
+		case s.Warning == "" || s.Began.IsZero():
+			continue
+		case s.State == brokerlogin.Ending:
+			t.Kind, t.Title, t.Patience = "login-ending", "ends soon", 0
+		case s.State == brokerlogin.Failing:
+			t.Kind, t.Title = "login-failing", "fails"
+		default:
+			t.Kind, t.Title = "login-ended", "needs a person"
+		}
+		t.Title = fmt.Sprintf("the login of %s %s", s.Credential, t.Title)
+		troubles = append(troubles, t)
+	}
+	return troubles
 }

@@ -81,7 +81,7 @@ const Closing = "closing"
 // drop the setting and refuse such exits, so the feature is not reversible.
 const ExitSlippage = "exit-slippage"
 
-// Notifications is the feature for receivers at Discord and ntfy, and for what a receiver remembers of its failures. Earlier releases would
+// Notifications is the feature for new types of receivers, what a receiver remembers of its failures, and stored events. Earlier releases would
 // send nothing there, so the feature is not reversible.
 const Notifications = "notifications"
 

@@ -48,8 +48,12 @@ type Event struct {
 	channel.Message
 	// Namespaces are those whose receivers get the event, besides "system". If there is none, every receiver gets it.
 	Namespaces []identity.Name
+	// Except are namespaces whose receivers do not get the event in any case.
+	Except []identity.Name
 	// IsOld means that the event is not worth a new message. One that waits already is still tried.
 	IsOld bool
+	// isLasting means that a receiver gets the event also if it was added later.
+	isLasting bool
 }
 
 // EventID derives an ID from what identifies an event.
@@ -59,7 +63,7 @@ func EventID(parts ...any) string {
 }
 
 func (r *Receiver) wants(e *Event) bool {
-	return slices.Contains(r.Events, e.Event) && !e.Time.Before(r.Since) &&
+	return slices.Contains(r.Events, e.Event) && (e.isLasting || !e.Time.Before(r.Since)) && !slices.Contains(e.Except, r.Namespace) &&
 		(len(e.Namespaces) == 0 || r.Namespace.String() == "system" || slices.Contains(e.Namespaces, r.Namespace))
 }
 
@@ -101,6 +105,8 @@ func (n *Notifier) Step(ctx context.Context) (failures error) {
 		return err
 	}
 	events, failures := n.cfg.Events(ctx)
+	stored, err := n.storedEvents(ctx)
+	events, failures = slices.Concat(events, stored), errors.Join(failures, err)
 	isComplete := failures == nil
 	w, now := &n.workers, n.cfg.Clock()
 	w.mu.Lock()
@@ -221,8 +227,11 @@ func (r *Receiver) updateMessages(tx *kv.Tx, wanted wantedEvents, now time.Time)
 	maps.DeleteFunc(missing, func(_ string, e *Event) bool { return e.IsOld })
 	oldestFirst := slices.SortedFunc(maps.Values(missing), func(a, b *Event) int { return a.Time.Compare(b.Time) })
 	for _, e := range oldestFirst[:max(0, min(len(missing), maxNew, maxMessages-len(stored)))] {
-		waiting = append(waiting, delivery{Message: e.Message})
-		err = errors.Join(err, kvjson.Put(tx, r.messageKey(e.ID), delivery{Message: e.Message}))
+		d := delivery{Message: e.Message}
+		if d.Message.Time.Before(r.Since) {
+			d.Message.Time = r.Since // it is not late for this receiver
+		}
+		waiting, err = append(waiting, d), errors.Join(err, kvjson.Put(tx, r.messageKey(e.ID), d))
 	}
 	if lost > 0 {
 		r.History.Lost += lost

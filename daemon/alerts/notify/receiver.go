@@ -1,6 +1,6 @@
-// Package notify tells people about alerts, halts, loss limits and pending approvals.
+// Package notify tells people about alerts, troubles, halts, loss limits and pending approvals.
 //
-// Nothing announces an event. The leader compares what is in force with the stored messages of each receiver, so no event is lost between a
+// The leader compares what is in force with the stored messages of each receiver, so no event is lost between a
 // change and its message, and no order waits for one.
 package notify
 
@@ -62,7 +62,7 @@ type Receiver struct {
 	// Server is from [channel.Channel.Server]. Somebody who may only rotate the credential must not get its other fields, or the messages.
 	Server string    `json:"server"`
 	Events []string  `json:"events"`
-	Since  time.Time `json:"since"` // it gets no earlier events
+	Since  time.Time `json:"since"` // it gets no earlier events, except troubles that last
 
 	LastSent time.Time `json:"last_sent,omitzero"`
 	Failure  string    `json:"failure,omitempty"` // of the last attempt

@@ -56,6 +56,20 @@ type Failure struct {
 	Error string    `json:"error"`
 }
 
+// Warning describes the failure and its remedy.
+func (f *Failure) Warning() string {
+	return fmt.Sprintf("a backup failed on node %s at %s (%s): fix the cause, then run warder backup create", f.Node, f.Time.Format(time.RFC3339), f.Error)
+}
+
+// OverdueWarning says that two scheduled backups are missing, or returns "".
+func (s Status) OverdueWarning(now time.Time) string {
+	every, age := s.Schedule.Every, now.Sub(s.Verified.Time)
+	if every == 0 || s.Verified.ID == "" || age <= 2*every+retryInterval {
+		return ""
+	}
+	return fmt.Sprintf("the last verified backup is %s old, but one is scheduled every %s: run warder backup create", age.Round(time.Minute), every)
+}
+
 func statusPrefix() kv.Key { return kv.K("backup") }
 func statusKey() kv.Key    { return kv.K("backup", "status") }
 
@@ -119,11 +133,10 @@ func (s *Service) Warnings(ctx context.Context) (warnings []string) {
 	if err != nil {
 		return nil
 	}
-	if failure := status.Failure; failure != nil {
-		warnings = append(warnings, fmt.Sprintf("a backup failed on node %s at %s (%s): fix the cause, then run warder backup create",
-			failure.Node, failure.Time.Format(time.RFC3339), failure.Error))
+	if status.Failure != nil {
+		warnings = append(warnings, status.Failure.Warning())
 	}
-	every, age := status.Schedule.Every, s.cfg.Clock().Sub(status.Verified.Time)
+	every, age, overdue := status.Schedule.Every, s.cfg.Clock().Sub(status.Verified.Time), status.OverdueWarning(s.cfg.Clock())
 	switch {
 	case every == 0 && age > maxUnscheduledAge:
 		warnings = append(warnings, "the cluster has no recent verified backup and no schedule: run warder backup schedule --every 1h")
@@ -131,8 +144,8 @@ func (s *Service) Warnings(ctx context.Context) (warnings []string) {
 		warnings = append(warnings, "no backup has been verified yet: run warder backup create")
 	case s.needsOldShares(ctx, status.Verified):
 		warnings = append(warnings, "the new recovery shares cannot open the last verified backup: run warder backup create")
-	case every != 0 && age > 2*every+retryInterval:
-		warnings = append(warnings, fmt.Sprintf("the last verified backup is %s old, but one is scheduled every %s: run warder backup create", age.Round(time.Minute), every))
+	case overdue != "":
+		warnings = append(warnings, overdue)
 	}
 	if every != 0 && s.cfg.Destination == nil {
 		warnings = append(warnings, ErrNoDestination.Error())

@@ -39,6 +39,8 @@ type Parts struct {
 	Ready func() error
 	// Warnings returns what needs an operator's attention, in the form "problem: remedy". Callers of all namespaces read them.
 	Warnings func() []string
+	// Troubles returns what people must learn without asking. The leader calls it every ten seconds, if the cluster has a receiver.
+	Troubles func(context.Context) ([]Trouble, error)
 	// Status and Diagnose add to "warder status" and "warder diagnose". ctx is a handler's context: see [rpc.Permits].
 	Status   func(ctx context.Context, status *warderv1.GetStatusResponse)
 	Diagnose func(ctx context.Context) diagnose.Findings

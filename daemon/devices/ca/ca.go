@@ -9,6 +9,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -265,11 +266,17 @@ const warnBefore = 90 * day
 
 // Warnings returns what needs an operator's attention. It names no CA, because callers of all namespaces read it.
 func (s *Store) Warnings(ctx context.Context) []string {
-	all, _ := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]CA, error) { return List(tx, identity.Name{}) }) // a sealed node has its own warning
-	for _, ca := range all {
-		if own, err := ca.Certificate(); err == nil && own.NotAfter.Sub(s.clock()).Abs() < warnBefore {
-			return []string{"the certificate of a device CA expires or has expired within 90 days: see warder device ca list, and move its profiles to a new CA"}
-		}
+	if ending, _ := s.Ending(ctx); len(ending) > 0 { // a sealed node has its own warning
+		return []string{"the certificate of a device CA expires or has expired within 90 days: see warder device ca list, and move its profiles to a new CA"}
 	}
 	return nil
+}
+
+// Ending returns the CAs whose certificate expires or has expired within 90 days.
+func (s *Store) Ending(ctx context.Context) ([]CA, error) {
+	all, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]CA, error) { return List(tx, identity.Name{}) })
+	return slices.DeleteFunc(all, func(ca CA) bool {
+		own, err := ca.Certificate()
+		return err != nil || own.NotAfter.Sub(s.clock()).Abs() >= warnBefore
+	}), err
 }

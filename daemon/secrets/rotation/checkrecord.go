@@ -70,7 +70,7 @@ func sentences(concerns []Concern) (lines []string) {
 
 func (c Concern) String() string { return c.Problem + ": " + c.Remedy }
 
-// Concerns returns what is wrong with the key.
+// Concerns returns what is wrong with the key. If it is due, that comes first.
 func (k KeyCheck) Concerns(now time.Time) (all []Concern) {
 	replace := fmt.Sprintf("create a new key at the exchange, and store it with warder credential rotate %s", k.Credential)
 	if ends := k.Rights.Expires.UTC().Format(time.RFC3339); k.IsDue(now) && k.Rights.Expires.After(now) {

@@ -140,7 +140,8 @@ func (v *virtualNode) start() {
 	}
 
 	var services []*rpc.Service
-	for _, parts := range slices.Concat(trade.Parts, secrets.New(n, stores, trade.Risk, trade.Orders)[:1], alerts.New(n, observer, stores.Credentials, trade)) {
+	member := alerts.Member{Ready: n.Access.CheckNodeHealthy, Features: func() []feature.Parts { return nil }}
+	for _, parts := range slices.Concat(trade.Parts, secrets.New(n, stores, trade.Risk, trade.Orders)[:1], alerts.New(n, observer, stores.Credentials, trade, member)) {
 		services = append(services, parts.Services...)
 		v.startParts(n, parts)
 	}

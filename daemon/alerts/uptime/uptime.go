@@ -1,0 +1,139 @@
+// Package uptime lets a node find out that it was down. A single node has nobody else who could say so.
+//
+// The node keeps one empty file in its data directory. The file's time of modification is when the node last served requests. Its name says
+// how the node has ended.
+package uptime
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"warder/internal/durable"
+	"warder/internal/wait"
+)
+
+// The names of the file.
+const (
+	running = "uptime.running"
+	stopped = "uptime.stopped"
+	failed  = "uptime.failed"
+)
+
+const reportTimeout = 10 * time.Second
+
+// Outage is a time in which the node served no requests.
+type Outage struct {
+	From, To time.Time // From is the same in each report of one outage
+	Cause    string    // a sentence
+}
+
+// Config configures [Run]. Every field is required.
+type Config struct {
+	Dir string
+	// Shortest is the length from which an outage is reported. One after a crash or an error always is.
+	Shortest time.Duration
+	// Ready returns why the node serves no requests, or nil.
+	Ready func() error
+	// IsEnabled reports whether every later start keeps the file current. Until then, there is no file.
+	IsEnabled func(context.Context) bool
+	// Report is called until it succeeds, also by a later process.
+	Report func(context.Context, Outage) error
+	Clock  func() time.Time
+	Logger *slog.Logger
+}
+
+type tracker struct {
+	Config
+	name      string    // of the file; empty if there is none
+	served    time.Time // by Clock; zero if the node has never served
+	tick      time.Time // the same moment with a monotonic reading; zero before this process has served
+	cause     string    // of the present outage; empty if there is none
+	isAbrupt  bool      // the present outage is reported whatever its length
+	hasFailed bool
+}
+
+// Run reports each outage once the node serves again. It runs until ctx ends. A cause other than [context.Canceled] counts as an error.
+func Run(ctx context.Context, cfg Config) error {
+	t := &tracker{Config: cfg}
+	for name, cause := range map[string]string{
+		running: "It had crashed or was killed, or its machine had stopped.", stopped: "It had been stopped.", failed: "It had stopped itself; its log says why.",
+	} {
+		if file, err := os.Stat(t.path(name)); err == nil && file.ModTime().After(t.served) {
+			t.name, t.served, t.cause, t.isAbrupt = name, file.ModTime(), cause, name != stopped
+		}
+	}
+	_ = wait.Repeat(ctx, time.Second, nil, func() error { // it fails only if this function does
+		if err := t.step(ctx); ctx.Err() == nil {
+			t.logOnce(err)
+		}
+		return nil
+	})
+	if !errors.Is(context.Cause(ctx), context.Canceled) && t.name != "" && !t.isAbrupt {
+		t.logOnce(t.rename(failed))
+	} else if !t.tick.IsZero() { // otherwise the file still describes an outage that is not reported
+		t.logOnce(t.rename(stopped))
+	}
+	return nil
+}
+
+func (t *tracker) path(name string) string { return filepath.Join(t.Dir, name) }
+
+func (t *tracker) logOnce(err error) {
+	if err != nil && !t.hasFailed {
+		t.Logger.Warn("cannot record when the node was down", "error", err)
+	}
+	t.hasFailed = err != nil
+}
+
+func (t *tracker) step(ctx context.Context) error {
+	if !t.tick.IsZero() && t.cause == "" && time.Since(t.tick) >= t.Shortest {
+		t.cause = "Its process or its machine had been paused."
+	}
+	if problem := t.Ready(); problem != nil {
+		if t.cause == "" {
+			t.cause = "It ran, but refused requests (" + problem.Error() + ")."
+		}
+		return nil //nolint:nilerr // the problem is the outage
+	}
+	if t.name == "" && !t.IsEnabled(ctx) {
+		return nil
+	}
+	now := t.Clock()
+	length := now.Sub(t.served)
+	if !t.tick.IsZero() {
+		length = time.Since(t.tick) // a clock that is set causes no outage
+	}
+	if !t.served.IsZero() && t.cause != "" && (t.isAbrupt || length >= t.Shortest) {
+		limited, cancel := context.WithTimeout(ctx, reportTimeout)
+		defer cancel()
+		if err := t.Report(limited, Outage{From: t.served, To: now, Cause: t.cause}); err != nil {
+			return err
+		}
+	}
+	t.served, t.tick, t.cause, t.isAbrupt = now, time.Now(), "", false
+	if err := t.rename(running); err != nil {
+		return err
+	}
+	return os.Chtimes(t.path(running), now, now) // not synced: after a power cut, the outage seems some seconds longer
+}
+
+// rename gives the file a name, or creates it.
+func (t *tracker) rename(name string) (err error) {
+	if t.name == name {
+		return nil
+	}
+	if t.name != "" {
+		err = durable.Rename(t.path(t.name), t.path(name))
+	}
+	if t.name == "" || errors.Is(err, os.ErrNotExist) {
+		err = durable.WriteFile(t.path(name), nil, 0o600)
+	}
+	if err == nil {
+		t.name = name
+	}
+	return err
+}

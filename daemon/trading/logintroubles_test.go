@@ -1,0 +1,24 @@
+package trading
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"warder/daemon/trading/brokerlogin"
+)
+
+func TestOnlyLoginsThatHaveWorkedAreTroubles(t *testing.T) {
+	began := time.Unix(1_800_000_000, 0)
+	var kinds []string
+	for _, trouble := range loginTroubles([]brokerlogin.Status{
+		{State: brokerlogin.Working, Began: began}, {State: brokerlogin.Unused}, {State: brokerlogin.LoggedOut, Warning: "needs a person"},
+		{State: brokerlogin.Ending, Began: began, Warning: "ends"}, {State: brokerlogin.Failing, Began: began, Warning: "fails"},
+		{State: brokerlogin.LoggedOut, Began: began, Warning: "is lost"},
+	}) {
+		kinds = append(kinds, trouble.Kind+" "+trouble.Text)
+	}
+	if want := []string{"login-ending ends", "login-failing fails", "login-ended is lost"}; !slices.Equal(kinds, want) {
+		t.Errorf("got %q, want %q", kinds, want)
+	}
+}

@@ -1,0 +1,55 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/feature"
+	"warder/daemon/core/pki"
+	"warder/daemon/core/policy"
+)
+
+// catchUpTime is how long a node that does not vote yet may take to become ready.
+const catchUpTime = 30 * time.Minute
+
+// troubles returns the members that serve no requests, and the certificates that the cluster has failed to renew.
+func (m *member) troubles(ctx context.Context) (found []feature.Trouble, err error) {
+	nodes, err := m.upgrades.Nodes(ctx)
+	for _, node := range nodes {
+		t := feature.Trouble{Kind: "node-down", Subject: node.ID, Title: fmt.Sprintf("node %s is down", node.ID), Patience: feature.DownTime}
+		switch {
+		case node.Ready:
+			continue
+		case !node.Answers:
+			t.Text = fmt.Sprintf("the node %s does not answer the leader: start it, or repair the network; warder diagnose shows whether the cluster can lose another node", node.ID)
+		default:
+			t.Text = fmt.Sprintf("the node %s runs, but refuses requests, for example because it is sealed: warder diagnose says why", node.ID)
+			if !node.Voter {
+				t.Patience = catchUpTime
+			}
+		}
+		found = append(found, t)
+	}
+	// Another node renews its certificate whenever it is ready.
+	for _, overdue := range m.overdueCertificates() {
+		found = append(found, feature.Trouble{
+			Kind: "certificate-ending", Subject: overdue, Namespace: policy.SystemNamespace(), Title: "a certificate of the cluster was not renewed",
+			Text: fmt.Sprintf("on node %s, %s", m.cfg.Node, overdue), Patience: time.Minute,
+		})
+	}
+	return found, err
+}
+
+// overdueCertificates returns a warning for the node's and the authority's certificate, if its renewal is long overdue.
+func (m *member) overdueCertificates() (found []string) {
+	const remedy = "make sure that the node is unsealed, reaches a leader and has the right time"
+	now := m.program.Clock()
+	if expiry := m.identity.certificateExpiry(); expiry.Sub(now) < pki.NodeTTL/4 {
+		found = append(found, fmt.Sprintf("the node's certificate was not renewed, and is valid only until %s: %s", expiry.Format(time.RFC3339), remedy))
+	}
+	if expiry := m.identity.authorityExpiry(); expiry.Sub(now) < pki.RootTTL/4 {
+		found = append(found, fmt.Sprintf("the authority was not rotated, and is valid only until %s: %s", expiry.Format(time.RFC3339), remedy))
+	}
+	return found
+}
