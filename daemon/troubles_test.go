@@ -89,3 +89,24 @@ func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
 		}
 	}
 }
+
+func TestAHeartbeatIsPingedUntilTheNodeIsSealed(t *testing.T) {
+	f := newNotifiedFixture(t)
+	f.addReceiver("system/typo", "heartbeat", "url="+f.receivers.Fields("heartbeat")["url"]+"x")
+	f.fails("notify test system/typo", "knows no check", "!"+stubreceiver.Secret)
+	f.warder("status", "system/typo misses notifications")
+	f.addReceiver("system/beat", "heartbeat")
+	f.addReceiver("system/all", "slack")
+	f.await("heartbeat", "")
+	f.clockOffset.Add(int64(5 * time.Minute))
+	f.await("slack", "the heartbeat system/typo fails")
+	f.node.seal(t)
+	pings := len(f.receivers.Messages("heartbeat", ""))
+	for range 3 {
+		f.clockOffset.Add(int64(time.Minute))
+		time.Sleep(time.Second) // nothing signals that a job was left out
+	}
+	if got := len(f.receivers.Messages("heartbeat", "")); got > pings+1 { // one may have been on its way
+		t.Errorf("the sealed node has sent %d pings", got-pings)
+	}
+}

@@ -44,9 +44,11 @@ func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.S
 		Jobs: []feature.Job{
 			{Every: time.Second, Slow: true, Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step},
 			{Every: troubleInterval, Slow: true, Run: troubles.step},
+			{Every: notify.PingInterval, When: func() bool { return n.Leads() && member.Ready() == nil }, Slow: true, Run: notifier.Ping},
 		},
-		Metrics: []prometheus.Collector{attempts},
-		Status:  func(ctx context.Context, status *warderv1.GetStatusResponse) { warnOfReceivers(ctx, notifier, status) },
+		Troubles: func(ctx context.Context) ([]feature.Trouble, error) { return receiverTroubles(ctx, notifier) },
+		Metrics:  []prometheus.Collector{attempts},
+		Status:   func(ctx context.Context, status *warderv1.GetStatusResponse) { warnOfReceivers(ctx, notifier, status) },
 	}
 }
 
@@ -99,4 +101,21 @@ func warnOfReceivers(ctx context.Context, notifier *notify.Notifier, status *war
 			status.Warnings = append(status.Warnings, fmt.Sprintf("the receiver %s/%s misses notifications (%s): repair it, and run warder notify test %[1]s/%[2]s", r.Namespace, r.Name, problem))
 		}
 	}
+}
+
+// receiverPatience is how long a heartbeat may fail before a message.
+const receiverPatience = 5 * time.Minute
+
+// receiverTroubles returns the heartbeats that fail. A service that has lost a check raises no alarm for it.
+func receiverTroubles(ctx context.Context, notifier *notify.Notifier) (troubles []feature.Trouble, err error) {
+	receivers, err := notifier.List(ctx, identity.Name{})
+	for _, r := range receivers {
+		if name := r.Namespace.String() + "/" + r.Name.String(); r.Type == channel.Heartbeat && r.Failure != "" {
+			troubles = append(troubles, feature.Trouble{
+				Kind: "heartbeat-failing", Subject: name, Namespace: r.Namespace, Title: "the heartbeat " + name + " fails", Patience: receiverPatience,
+				Text: fmt.Sprintf("the heartbeat %s gets no pings (%s): repair it, and run warder notify test %[1]s", name, r.Failure),
+			})
+		}
+	}
+	return troubles, err
 }

@@ -110,12 +110,13 @@ func (s *Server) SMTPS() string { return "smtps://" + s.smtps }
 // Fields returns the fields of a credential for a type of receiver.
 func (s *Server) Fields(kind string) map[string]string {
 	fields := map[string]map[string]string{
-		"webhook":  {"url": s.web.URL + "/hook/" + Secret, "secret": "whsec_" + Secret},
-		"slack":    {"url": s.web.URL + "/services/" + Secret},
-		"discord":  {"url": s.web.URL + "/api/webhooks/1/" + Secret},
-		"ntfy":     {"url": s.web.URL + "/" + Secret, "token": "tk_" + Secret},
-		"telegram": {"api_url": s.web.URL, "token": "123:" + Secret, "chat_id": "-42"},
-		"email":    {"server": "smtp://" + s.smtp, "from": "Warder <w@example.com>", "to": "a@example.com, b@example.com", "username": "w", "password": Secret},
+		"webhook":   {"url": s.web.URL + "/hook/" + Secret, "secret": "whsec_" + Secret},
+		"slack":     {"url": s.web.URL + "/services/" + Secret},
+		"discord":   {"url": s.web.URL + "/api/webhooks/1/" + Secret},
+		"ntfy":      {"url": s.web.URL + "/" + Secret, "token": "tk_" + Secret},
+		"heartbeat": {"url": s.web.URL + "/ping/" + Secret},
+		"telegram":  {"api_url": s.web.URL, "token": "123:" + Secret, "chat_id": "-42"},
+		"email":     {"server": "smtp://" + s.smtp, "from": "Warder <w@example.com>", "to": "a@example.com, b@example.com", "username": "w", "password": Secret},
 	}[kind]
 	fields["ca"] = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.web.Certificate().Raw}))
 	return fields
@@ -135,6 +136,10 @@ func (s *Server) accept(m Message) {
 }
 
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	if check, isPing := strings.CutPrefix(r.URL.Path, "/ping/"); isPing {
+		s.servePing(w, check)
+		return
+	}
 	raw, _ := io.ReadAll(r.Body)
 	var body struct {
 		Title, Text, Content, Topic, Message string
@@ -188,6 +193,16 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.accept(m)
+}
+
+// servePing answers like healthchecks.io.
+func (s *Server) servePing(w http.ResponseWriter, check string) {
+	if check != Secret {
+		_, _ = io.WriteString(w, "OK (not found)")
+		return
+	}
+	s.accept(Message{Type: "heartbeat"})
+	_, _ = io.WriteString(w, "OK")
 }
 
 // serveMail demands TLS and a password.

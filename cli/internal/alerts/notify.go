@@ -34,7 +34,7 @@ func newNotifyCmd(sess *session.Session) *cobra.Command {
 func newNotifyAddCmd(sess *session.Session) *cobra.Command {
 	var kind, credential string
 	var eventLists []string
-	types := []string{"webhook", "slack", "discord", "ntfy", "telegram", "email"}
+	types := []string{"webhook", "slack", "discord", "ntfy", "telegram", "email", "heartbeat"}
 	cmd := &cobra.Command{
 		Use: "add NAME", Short: "Add or replace a receiver",
 		Long: `Add or replace a receiver. It gets the events of its namespace; in "system", those of all.
@@ -46,6 +46,7 @@ Its address and secrets are the fields of a static credential, which you must be
   ntfy       url (of the topic); token, or username and password, if needed
   telegram   token, chat_id
   email      server (smtp://HOST:587 or smtps://HOST:465), from, to; username and password if needed
+  heartbeat  url; it gets no events, but a ping every 30 seconds while the cluster can pass orders
 
 The field ca can hold a private authority. A private address needs notify.private_networks in the
 configuration of each node.`,
@@ -70,7 +71,11 @@ configuration of each node.`,
 				if namespace == "system" {
 					of = "all namespaces"
 				}
-				t.Row(output.FullName(namespace, name) + " gets these events of " + of + ": " + strings.Join(reply.GetReceiver().GetEvents(), ", "))
+				gets := "these events of " + of + ": " + strings.Join(reply.GetReceiver().GetEvents(), ", ")
+				if kind == "heartbeat" {
+					gets = "a ping every 30 seconds while the cluster can pass orders"
+				}
+				t.Row(output.FullName(namespace, name) + " gets " + gets)
 				t.Row("try it: warder notify test " + output.FullName(namespace, name))
 			})
 		}),

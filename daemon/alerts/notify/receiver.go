@@ -165,6 +165,11 @@ func (n *Notifier) openChannel(ctx context.Context, r *Receiver) (*channel.Chann
 // Put adds or replaces a receiver. The caller must have checked that its user may reveal the credential.
 func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
 	events := allEvents()
+	if r.Type == channel.Heartbeat {
+		if events = nil; len(r.Events) > 0 {
+			return r, fmt.Errorf("%w: a heartbeat gets no events; leave them out", ErrInvalid)
+		}
+	}
 	if at := slices.IndexFunc(r.Events, func(e string) bool { return !slices.Contains(events, e) }); at >= 0 {
 		return r, fmt.Errorf("%w: there is no event %q; choose from %s", ErrInvalid, r.Events[at], strings.Join(events, ", "))
 	}
@@ -181,6 +186,9 @@ func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
 		}
 		r.Since = n.cfg.Clock().UTC().Truncate(time.Second) // halts have whole seconds
 		if at := slices.IndexFunc(all, func(other Receiver) bool { return other.Name == r.Name }); at >= 0 {
+			if (r.Type == channel.Heartbeat) != (all[at].Type == channel.Heartbeat) { // its waiting messages would become pings
+				return fmt.Errorf("%w: %s/%s has the type %s; choose another name, or remove it first", ErrInvalid, r.Namespace, r.Name, all[at].Type)
+			}
 			old := all[at].History
 			r.Since, r.History = all[at].Since, History{LastFailure: old.LastFailure, LastFailed: old.LastFailed, Lost: old.Lost}
 		} else if len(all) >= MaxReceivers {

@@ -1,4 +1,4 @@
-// Package channel sends one message to a webhook, a chat service or a mail server.
+// Package channel sends one message to a webhook, a chat service or a mail server, or pings a heartbeat address.
 //
 // Addresses are as secret as tokens, so no error repeats a field's value. Of a receiver's answer, it repeats only a chat service's reason.
 package channel
@@ -102,7 +102,9 @@ type Channel struct {
 }
 
 // Types returns the types of receivers.
-func Types() []string { return []string{"webhook", "slack", "discord", "ntfy", "telegram", "email"} }
+func Types() []string {
+	return []string{"webhook", "slack", "discord", "ntfy", "telegram", "email", Heartbeat}
+}
 
 // New checks the fields of a credential for a type of receiver.
 func New(kind string, fields Fields) (c *Channel, err error) {
@@ -126,6 +128,9 @@ func New(kind string, fields Fields) (c *Channel, err error) {
 	case "email":
 		c, err = newEmail(fields)
 		known = []string{"to", "server", "from", "username", "password", "ca"}
+	case Heartbeat:
+		c, err = newHeartbeat(fields)
+		known = []string{"url", "ca"}
 	default:
 		err = fmt.Errorf("the type must be one of %s", strings.Join(Types(), ", "))
 	}

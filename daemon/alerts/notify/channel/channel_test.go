@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"net/textproto"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -42,7 +43,7 @@ func wantError(t *testing.T, err error, text string) {
 func TestTextStaysText(t *testing.T) {
 	const text = "<!channel> <b>&amp; *a* [x](https://example.com) /start 💥 ü\n.\nMAIL FROM:<x@example.com>"
 	receivers := stubreceiver.New(t)
-	for _, kind := range channel.Types() {
+	for _, kind := range slices.DeleteFunc(channel.Types(), func(kind string) bool { return kind == channel.Heartbeat }) {
 		for _, m := range []channel.Message{
 			{ID: "a", Title: "Wärder <@all>", Text: text},
 			{ID: "b", Title: "title\r\nBcc: c@example.com", Text: strings.Repeat("<💥", 5000)},
@@ -72,6 +73,26 @@ func TestFailuresShowNoSecret(t *testing.T) {
 		if got := receivers.Messages(kind, ""); len(got) != 0 {
 			t.Errorf("%s got %q", kind, got)
 		}
+	}
+}
+
+func TestHeartbeat(t *testing.T) {
+	receivers := stubreceiver.New(t)
+	fields := receivers.Fields(channel.Heartbeat)
+	wantError(t, send(t, channel.Sender{}, channel.Heartbeat, fields, channel.Message{}), "notify.private_networks")
+	if err := send(t, toLoopback, channel.Heartbeat, fields, channel.Message{}); err != nil || len(receivers.Messages(channel.Heartbeat, "")) != 1 {
+		t.Errorf("got %v and %v", err, receivers.Messages(channel.Heartbeat, ""))
+	}
+	fields["url"] += "B"
+	wantError(t, send(t, toLoopback, channel.Heartbeat, fields, channel.Message{}), "knows no check")
+	for want, answer := range map[string]http.HandlerFunc{
+		"too many": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "OK (rate limited)") },
+		"404":      http.NotFound,
+		"302":      func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/login", http.StatusFound) },
+	} {
+		server := httptest.NewServer(answer)
+		wantError(t, send(t, toLoopback, channel.Heartbeat, channel.Fields{"url": server.URL}, channel.Message{}), want)
+		server.Close()
 	}
 }
 
