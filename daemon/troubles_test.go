@@ -110,3 +110,15 @@ func TestAHeartbeatIsPingedUntilTheNodeIsSealed(t *testing.T) {
 		t.Errorf("the sealed node has sent %d pings", got-pings)
 	}
 }
+
+func TestAClusterWithBotsWarnsUntilItHasAReceiver(t *testing.T) {
+	f := notifiedFixture{newBackupFixture(t), stubreceiver.New(t)}
+	const warning = "no receiver"
+	f.warder("status", "!"+warning)
+	f.warder("credential put trading/key --profile binance --field api_key=env:KEY --field secret=env:KEY")
+	f.warder("limit set trading/key --symbols BTCUSDT")
+	f.warder("status", warning)
+	f.warder("diagnose", "warning.*"+warning)
+	f.addReceiver("system/all", "slack")
+	f.warder("status", "!"+warning)
+}

@@ -23,5 +23,5 @@ type Member struct {
 
 // New returns the features that raise alerts about what observer sees, respond to them, and notify people.
 func New(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading, member Member) []feature.Parts {
-	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer.alerts, credentials, trade, member)}
+	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer, credentials, trade, member)}
 }

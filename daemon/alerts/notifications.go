@@ -13,6 +13,7 @@ import (
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/watch"
 	"warder/daemon/core/config"
+	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
@@ -22,7 +23,7 @@ import (
 )
 
 // notifyParts sends messages about alerts, troubles, halts and pending approvals while the node leads.
-func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.Store, trade *trading.Trading, member Member) feature.Parts {
+func notifyParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading, member Member) feature.Parts {
 	sender := channel.Sender{PrivateNetworks: config.ParseNetworks(n.Config.Notify.PrivateNetworks)}
 	attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_notifications_total", Help: "Attempts of this node to send a notification."}, []string{"result"})
 	for _, result := range []string{"sent", "failed", "abandoned"} {
@@ -30,13 +31,16 @@ func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.S
 	}
 	notifier := notify.New(notify.Config{
 		DB: n.DB, RequireFeature: watch.RequireFeature, Send: sender.Send, Clock: n.Clock,
-		Events: sources{alerts, trade.Risk, n.Approvals, n.Clock}.events,
+		Events: sources{observer.alerts, trade.Risk, n.Approvals, n.Clock}.events,
 		Count:  func(result string) { attempts.WithLabelValues(result).Inc() },
 		Reveal: func(ctx context.Context, namespace, name identity.Name) (channel.Fields, error) {
 			return reveal(ctx, credentials, credential.Handle{Namespace: namespace, Name: name}, n.Clock())
 		},
 	})
 	troubles := &troubleReporter{node: n, member: member, notifier: notifier}
+	warnings := func(ctx context.Context) []string {
+		return append(receiverWarnings(ctx, notifier), unheardWarnings(ctx, n, observer, trade.Risk)...)
+	}
 	return feature.Parts{
 		Name:     "notifications",
 		Services: []*rpc.Service{newNotificationService(notifier)},
@@ -48,7 +52,12 @@ func notifyParts(n *feature.Node, alerts *watch.Store, credentials *credential.S
 		},
 		Troubles: func(ctx context.Context) ([]feature.Trouble, error) { return receiverTroubles(ctx, notifier) },
 		Metrics:  []prometheus.Collector{attempts},
-		Status:   func(ctx context.Context, status *warderv1.GetStatusResponse) { warnOfReceivers(ctx, notifier, status) },
+		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
+			status.Warnings = append(status.Warnings, warnings(ctx)...)
+		},
+		Diagnose: func(ctx context.Context) diagnose.Findings {
+			return diagnose.FromWarnings(warderv1.Check_CHECK_SERVICE, warnings(ctx))
+		},
 	}
 }
 
@@ -91,16 +100,17 @@ func sendNotifications(ctx context.Context, n *feature.Node, notifier *notify.No
 	}
 }
 
-func warnOfReceivers(ctx context.Context, notifier *notify.Notifier, status *warderv1.GetStatusResponse) {
+func receiverWarnings(ctx context.Context, notifier *notify.Notifier) (warnings []string) {
 	receivers, _ := notifier.List(ctx, identity.Name{}) // a sealed node has other warnings
 	for _, r := range receivers {
 		if !mayReadReceivers(ctx, r.Namespace) {
 			continue
 		}
 		if problem := notifier.Problem(ctx, &r); problem != "" {
-			status.Warnings = append(status.Warnings, fmt.Sprintf("the receiver %s/%s misses notifications (%s): repair it, and run warder notify test %[1]s/%[2]s", r.Namespace, r.Name, problem))
+			warnings = append(warnings, fmt.Sprintf("the receiver %s/%s misses notifications (%s): repair it, and run warder notify test %[1]s/%[2]s", r.Namespace, r.Name, problem))
 		}
 	}
+	return warnings
 }
 
 // receiverPatience is how long a heartbeat may fail before a message.

@@ -33,6 +33,7 @@ const maxUnraised = 1024
 // Observer sees requests while they run, and refuses those that an alert throttles. It needs no other product, so that the access pipeline
 // and trading can use it before [New] uses them.
 type Observer struct {
+	db        *kv.DB
 	alerts    *watch.Store
 	collector *detect.Collector
 	feeds     detect.Feeds
@@ -50,7 +51,7 @@ type Observer struct {
 func NewObserver(db *kv.DB, node string, clock func() time.Time) *Observer {
 	return &Observer{
 		alerts: watch.New(db, clock), collector: detect.NewCollector(node), transfers: review.NewTransfers(db, clock), nodeName: node, clock: clock,
-		wake: make(chan struct{}, 1), unraised: map[string]detect.Finding{},
+		db: db, wake: make(chan struct{}, 1), unraised: map[string]detect.Finding{},
 	}
 }
 

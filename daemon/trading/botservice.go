@@ -35,11 +35,12 @@ type botService struct {
 	policies    *policy.Store
 	identities  *registry.Registry
 	isLeader    func() bool
+	watcher     Watcher
 }
 
 // NewBotService returns warder.v1.BotService.
-func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool) *rpc.Service {
-	s := botService{orders, controls, credentials, policies, identities, isLeader}
+func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher) *rpc.Service {
+	s := botService{orders, controls, credentials, policies, identities, isLeader, watcher}
 	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
 		"PlanBot":    {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget},
 		"InspectBot": {Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
@@ -106,6 +107,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err := s.checkAtBroker(ctx, of, environment, limit, response); err != nil {
 		return nil, err
 	}
+	response.Warnings = append(response.Warnings, s.watcher.WarnIfUnheard(ctx, of.Credential.Namespace)...)
 	return response, s.checkSharedLimit(ctx, bot.Site{Profile: of.Profile, Environment: cmp.Or(environment, of.Profile.DefaultEnvironment())}, limit)
 }
 

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/core/config"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
@@ -44,6 +45,8 @@ type Watcher interface {
 	SawLostStop(closing.LostStop)
 	// WithPrices returns the watcher of limits that rely on prices.
 	WithPrices(*market.Prices) risk.Watcher
+	// WarnIfUnheard returns a warning if no receiver gets the alerts of a namespace. ctx is a handler's context.
+	WarnIfUnheard(ctx context.Context, namespace identity.Name) []string
 }
 
 // Trading is the product, with what later products use of it.
@@ -102,7 +105,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Services: []*rpc.Service{
 			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.WarnOfUnreached),
 			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader),
-			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader),
+			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader, watcher),
 		},
 		Routes: []feature.Route{
 			{Path: protocol.Path, Handler: rest.New(rest.Config{Path: t.Orders, Transport: connections, Connection: signin.Connection, Observe: n.Observe})},

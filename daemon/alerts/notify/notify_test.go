@@ -187,3 +187,24 @@ func TestARotationCannotRedirectSecrets(t *testing.T) {
 	f.run(1, time.Second, n)
 	f.wantSent("x")
 }
+
+func TestOnlyAReceiverOfAlertsHearsANamespace(t *testing.T) {
+	f := newFixture(t)
+	n := f.newNode()
+	want := func(namespace string, want bool) {
+		t.Helper()
+		if got, err := notify.HasReceiver(t.Context(), f.db, identity.MustName(namespace)); got != want || err != nil {
+			t.Errorf("%s: got %t, %v", namespace, got, err)
+		}
+	}
+	if err := f.putHeartbeat(n); err != nil {
+		t.Fatal(err)
+	}
+	f.put(n, "b")
+	f.put(n, "system", notify.Halt)
+	want("a", false)
+	want("b", true)
+	want("system", false)
+	f.put(n, "system")
+	want("a", true)
+}

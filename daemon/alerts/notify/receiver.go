@@ -228,6 +228,13 @@ func (n *Notifier) List(ctx context.Context, namespace identity.Name) ([]Receive
 	return all, err
 }
 
+// HasReceiver reports whether some receiver gets the alerts of a namespace.
+func HasReceiver(ctx context.Context, db *kv.DB, namespace identity.Name) (bool, error) {
+	all, err := kvread.List[Receiver](ctx, db, kv.K(receiverPrefix))
+	alert := Event{Message: channel.Message{Event: Alert}, Namespaces: []identity.Name{namespace}, isLasting: true}
+	return slices.ContainsFunc(all, func(r Receiver) bool { return r.wants(&alert) }), err
+}
+
 // Waiting returns how many of a receiver's messages wait for an attempt.
 func (n *Notifier) Waiting(ctx context.Context, r *Receiver) (int, error) {
 	all, err := kvread.List[delivery](ctx, n.cfg.DB, r.messageKey())

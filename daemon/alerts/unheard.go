@@ -1,0 +1,46 @@
+package alerts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"warder/daemon/alerts/notify"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/trading/risk"
+)
+
+const addReceiver = "add one; see warder notify add --help"
+
+// WarnIfUnheard implements [trading.Watcher].
+func (w *Observer) WarnIfUnheard(ctx context.Context, namespace identity.Name) []string {
+	if isHeard, err := notify.HasReceiver(ctx, w.db, namespace); isHeard || err != nil || !mayReadReceivers(ctx, namespace) {
+		return nil // a node that cannot read its records reports that as a problem of its own
+	}
+	return []string{fmt.Sprintf("no receiver gets the alerts of the namespace %s, so nobody learns when a bot or a node is in trouble: %s", namespace, addReceiver)}
+}
+
+// unheardWarnings warns if no receiver gets the alerts of "system", and so of all namespaces. A caller of another namespace learns only whether
+// that has one. ctx is a handler's context.
+func unheardWarnings(ctx context.Context, n *feature.Node, w *Observer, controls *risk.Controls) (warnings []string) {
+	system := policy.SystemNamespace()
+	if isHeard, err := notify.HasReceiver(ctx, n.DB, system); isHeard || err != nil {
+		return nil // as in WarnIfUnheard
+	}
+	limits, _ := controls.AllLimits(ctx)  // likewise
+	if n.Config.Dev && len(limits) == 0 { // nobody expects messages there
+		return nil
+	}
+	if mayReadReceivers(ctx, system) {
+		return []string{"the namespace system has no receiver of alerts, which would learn of failed backups, ending certificates and the trouble of all bots: " + addReceiver}
+	}
+	var namespaces []identity.Name
+	for i := range limits {
+		if namespace := limits[i].Credential.Namespace; !slices.Contains(namespaces, namespace) {
+			namespaces, warnings = append(namespaces, namespace), append(warnings, w.WarnIfUnheard(ctx, namespace)...)
+		}
+	}
+	return warnings
+}
