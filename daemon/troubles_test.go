@@ -90,7 +90,7 @@ func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
 	}
 }
 
-func TestAHeartbeatIsPingedUntilTheNodeIsSealed(t *testing.T) {
+func TestAHeartbeatIsPingedAndItsFailureIsTold(t *testing.T) {
 	f := newNotifiedFixture(t)
 	f.addReceiver("system/typo", "heartbeat", "url="+f.receivers.Fields("heartbeat")["url"]+"x")
 	f.fails("notify test system/typo", "knows no check", "!"+stubreceiver.Secret)
@@ -100,15 +100,6 @@ func TestAHeartbeatIsPingedUntilTheNodeIsSealed(t *testing.T) {
 	f.await("heartbeat", "")
 	f.clockOffset.Add(int64(5 * time.Minute))
 	f.await("slack", "the heartbeat system/typo fails")
-	f.node.seal(t)
-	pings := len(f.receivers.Messages("heartbeat", ""))
-	for range 3 {
-		f.clockOffset.Add(int64(time.Minute))
-		time.Sleep(time.Second) // nothing signals that a job was left out
-	}
-	if got := len(f.receivers.Messages("heartbeat", "")); got > pings+1 { // one may have been on its way
-		t.Errorf("the sealed node has sent %d pings", got-pings)
-	}
 }
 
 func TestAClusterWithBotsWarnsUntilItHasAReceiver(t *testing.T) {

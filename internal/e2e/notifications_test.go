@@ -12,7 +12,7 @@ import (
 	"warder/internal/stubreceiver"
 )
 
-// notifiedCluster is a cluster with one receiver, in a namespace of bots.
+// notifiedCluster is a cluster with a receiver and a heartbeat, in a namespace of bots.
 type notifiedCluster struct {
 	*testcluster.Cluster
 	receivers *stubreceiver.Server
@@ -24,14 +24,16 @@ func newNotifiedCluster(t *testing.T, nodes int) *notifiedCluster {
 	c.Cluster = testcluster.New(t, testcluster.Options{Nodes: nodes, RoundTrip: "200ms", Config: func(testing.TB, *testcluster.Node) string {
 		return "dev: true\nnotify:\n  private_networks: [127.0.0.0/8]\n"
 	}})
-	request := &warderv1.PutCredentialRequest{Namespace: "trading", Name: "desk", Profile: "static"}
-	for name, value := range c.receivers.Fields("slack") {
-		request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: []byte(value)})
+	for _, kind := range []string{"slack", "heartbeat"} {
+		request := &warderv1.PutCredentialRequest{Namespace: "trading", Name: kind, Profile: "static"}
+		for name, value := range c.receivers.Fields(kind) {
+			request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: []byte(value)})
+		}
+		if _, err := c.Client.Credentials.PutCredential(t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
+		c.Run(t, "notify", "add", "trading/"+kind, "--type", kind, "--linearizable")
 	}
-	if _, err := c.Client.Credentials.PutCredential(t.Context(), request); err != nil {
-		t.Fatal(err)
-	}
-	c.Run(t, "notify", "add", "trading/desk", "--type", "slack", "--linearizable")
 	testcluster.Sleep(t, 3*time.Second) // each node notes once in a second that it runs
 	return c
 }
@@ -78,5 +80,10 @@ func TestEachLossOfANodeHasOneMessage(t *testing.T) {
 	for _, n := range c.Others(first) {
 		n.Stop()
 	}
+	testcluster.Sleep(t, 10*time.Second) // until the node notices
+	pings := len(c.receivers.Messages("heartbeat", ""))
 	c.await(t, "node "+first.ID+" has no quorum")
+	if later := len(c.receivers.Messages("heartbeat", "")); pings == 0 || later != pings {
+		t.Errorf("the heartbeat had %d pings with a quorum, and %d without", pings, later-pings)
+	}
 }
