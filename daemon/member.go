@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/listener"
+	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/signin"
@@ -39,6 +40,7 @@ type member struct {
 	upgrades *upgrade.Manager
 	parts    []feature.Parts
 	routes   []feature.Route
+	rpcs     *rpc.Server
 	local    http.Handler // serves RPCs on the local socket
 	remote   http.Handler // serves RPCs over TLS
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/core/access"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/rpc"
@@ -39,8 +40,13 @@ func (m *member) registerParts() error {
 	if err != nil {
 		return err
 	}
-	m.local, m.remote = server.Handler(socket.NewEvidence), server.Handler(signin.RequestEvidence)
+	m.rpcs, m.local, m.remote = server, server.Handler(socket.NewEvidence), server.Handler(signin.RequestEvidence)
 	return nil
+}
+
+// rpcsFor returns the handler of RPCs for a caller whom a feature has met outside the API.
+func (m *member) rpcsFor(evidence access.Evidence) http.Handler {
+	return m.rpcs.Handler(func(*http.Request) access.Evidence { return evidence })
 }
 
 // register adds a feature's authenticators, metrics and routes. It refuses a name that is registered twice.

@@ -108,7 +108,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		coreParts,
 		trade.Parts,
 		secrets.New(n, stores, trade.Risk, trade.Orders),
-		alerts.New(n, observer, stores.Credentials, trade, alerts.Member{Ready: m.ready, Features: func() []feature.Parts { return m.parts }}),
+		alerts.New(n, observer, stores.Credentials, trade, alerts.Member{Ready: m.ready, Features: func() []feature.Parts { return m.parts }, RPCs: m.rpcsFor}),
 	)
 	if m.program.moreParts != nil {
 		m.parts = append(m.parts, m.program.moreParts(n)...)

@@ -18,9 +18,6 @@ type notifiedFixture struct {
 }
 
 func newNotifiedFixture(t *testing.T) notifiedFixture {
-	if testing.Short() {
-		t.Skip("a node looks for messages once in a second")
-	}
 	f := notifiedFixture{newBackupFixture(t), stubreceiver.New(t)}
 	f.node.cfg.Notify.PrivateNetworks = []string{"127.0.0.0/8"}
 	f.restart(0)
@@ -68,6 +65,9 @@ func (f notifiedFixture) await(kind, text string) {
 }
 
 func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a node looks for messages once in a second")
+	}
 	f := newNotifiedFixture(t)
 	f.addReceiver("system/all", "slack")
 	f.addReceiver("trading/own", "ntfy")
@@ -91,6 +91,9 @@ func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
 }
 
 func TestAHeartbeatIsPingedAndItsFailureIsTold(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a node looks for messages once in a second")
+	}
 	f := newNotifiedFixture(t)
 	f.addReceiver("system/typo", "heartbeat", "url="+f.receivers.Fields("heartbeat")["url"]+"x")
 	f.fails("notify test system/typo", "knows no check", "!"+stubreceiver.Secret)

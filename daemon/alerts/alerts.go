@@ -3,8 +3,11 @@
 package alerts
 
 import (
+	"net/http"
+
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/watch"
+	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
@@ -19,6 +22,8 @@ type Member struct {
 	Ready func() error
 	// Features returns the parts of all features. It is not called before they run.
 	Features func() []feature.Parts
+	// RPCs returns the handler of all RPCs for a caller who has presented some evidence.
+	RPCs func(access.Evidence) http.Handler
 }
 
 // New returns the features that raise alerts about what observer sees, respond to them, and notify people.

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/watch"
+	"warder/daemon/core/access"
 	"warder/daemon/core/config"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
@@ -42,9 +43,10 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 		return append(receiverWarnings(ctx, notifier), unheardWarnings(ctx, n, observer, trade.Risk)...)
 	}
 	return feature.Parts{
-		Name:     "notifications",
-		Services: []*rpc.Service{newNotificationService(notifier)},
-		Loops:    []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }, troubles.trackUptime},
+		Name:           "notifications",
+		Services:       []*rpc.Service{newNotificationService(notifier)},
+		Loops:          []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }, troubles.trackUptime, newChatListener(n, member, notifier, sender).Run},
+		Authenticators: []access.Authenticator{newChatAuthenticator(n.Identities)},
 		Jobs: []feature.Job{
 			{Every: time.Second, Slow: true, Run: (&outageReporter{node: n, trading: trade, notifier: notifier}).step},
 			{Every: troubleInterval, Slow: true, Run: troubles.step},
@@ -109,18 +111,29 @@ func receiverWarnings(ctx context.Context, notifier *notify.Notifier) (warnings 
 		if problem := notifier.Problem(ctx, &r); problem != "" {
 			warnings = append(warnings, fmt.Sprintf("the receiver %s/%s misses notifications (%s): repair it, and run warder notify test %[1]s/%[2]s", r.Namespace, r.Name, problem))
 		}
+		if warning := r.CommandsWarning(); warning != "" {
+			warnings = append(warnings, warning)
+		}
 	}
 	return warnings
 }
 
-// receiverPatience is how long a heartbeat may fail before a message.
+// receiverPatience is how long a heartbeat or the polling for commands may fail before a message.
 const receiverPatience = 5 * time.Minute
 
-// receiverTroubles returns the heartbeats that fail. A service that has lost a check raises no alarm for it.
+// receiverTroubles returns the chats that get no commands, and the heartbeats that fail. A service that has lost a check raises no alarm for it.
 func receiverTroubles(ctx context.Context, notifier *notify.Notifier) (troubles []feature.Trouble, err error) {
 	receivers, err := notifier.List(ctx, identity.Name{})
 	for _, r := range receivers {
-		if name := r.Namespace.String() + "/" + r.Name.String(); r.Type == channel.Heartbeat && r.Failure != "" {
+		name := r.Namespace.String() + "/" + r.Name.String()
+		if warning := r.CommandsWarning(); warning != "" {
+			t := feature.Trouble{Kind: "commands-failing", Subject: name, Namespace: r.Namespace, Title: name + " gets no commands", Text: warning, Patience: receiverPatience}
+			if r.Commands.IsStopped {
+				t.Kind, t.Patience = "commands-stopped", 0
+			}
+			troubles = append(troubles, t)
+		}
+		if r.Type == channel.Heartbeat && r.Failure != "" {
 			troubles = append(troubles, feature.Trouble{
 				Kind: "heartbeat-failing", Subject: name, Namespace: r.Namespace, Title: "the heartbeat " + name + " fails", Patience: receiverPatience,
 				Text: fmt.Sprintf("the heartbeat %s gets no pings (%s): repair it, and run warder notify test %[1]s", name, r.Failure),

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -48,14 +49,19 @@ func putReceiverTarget(ctx context.Context, caller access.Caller, message any) (
 	request := message.(*warderv1.PutReceiverRequest)
 	r := notify.Receiver{Namespace: target.Resource.Namespace, Name: target.Object.(identity.Name), Type: request.GetType(), Events: request.GetEvents()}
 	r.Credential, err = identity.ParseName(request.GetCredential())
+	r.Commands.As = identity.Creator{Principal: caller.Principal, Epoch: caller.Epoch}
 	target.Object = r
 	target.Also = &access.Permission{Action: policy.CredentialReveal, Resource: policy.Resource{Type: policy.Credential, Namespace: r.Namespace, Name: r.Credential}}
 	return target, err
 }
 
 func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
+	events := r.Events
+	if r.TakesCommands() {
+		events = append(slices.Clone(events), notify.Command)
+	}
 	return &warderv1.Receiver{
-		Namespace: r.Namespace.String(), Name: r.Name.String(), Type: r.Type, Credential: r.Credential.String(), Events: r.Events,
+		Namespace: r.Namespace.String(), Name: r.Name.String(), Type: r.Type, Credential: r.Credential.String(), Events: events,
 		LastSentAt: rpc.Timestamp(r.LastSent), Failure: r.Failure,
 		LastFailure: r.History.LastFailure, LastFailedAt: rpc.Timestamp(r.History.LastFailed), Lost: r.History.Lost,
 	}
@@ -85,7 +91,7 @@ func (s notificationService) ListReceivers(ctx context.Context, request *warderv
 			return nil, err
 		}
 		message := fromReceiver(&all[i])
-		message.Failure = s.notifier.Problem(ctx, &all[i])
+		message.Failure = cmp.Or(s.notifier.Problem(ctx, &all[i]), all[i].CommandsWarning())
 		message.Waiting = uint32(waiting) //nolint:gosec // a receiver has few messages
 		response.Receivers = append(response.Receivers, message)
 	}

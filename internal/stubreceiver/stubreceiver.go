@@ -48,6 +48,9 @@ type Server struct {
 	messages []Message
 	refusals map[string]http.HandlerFunc // by the receiver's type
 	mail     Mail
+	updates  []update
+	news     chan struct{} // closed at the next update
+	ended    <-chan struct{}
 }
 
 // Mail changes how the mail servers behave.
@@ -73,7 +76,7 @@ func (s *Server) Refuse(kind string, answer http.HandlerFunc) {
 // New starts the receivers, and stops them when the test ends.
 func New(t testing.TB) *Server {
 	t.Helper()
-	s := &Server{refusals: map[string]http.HandlerFunc{}}
+	s := &Server{refusals: map[string]http.HandlerFunc{}, news: make(chan struct{}), ended: t.Context().Done()}
 	s.web = httptest.NewUnstartedServer(http.HandlerFunc(s.serveHTTP))
 	s.web.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.web.StartTLS()
@@ -138,6 +141,10 @@ func (s *Server) accept(m Message) {
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	if check, isPing := strings.CutPrefix(r.URL.Path, "/ping/"); isPing {
 		s.servePing(w, check)
+		return
+	}
+	if r.URL.Path == "/bot123:"+Secret+"/getUpdates" {
+		s.serveUpdates(w, r)
 		return
 	}
 	raw, _ := io.ReadAll(r.Body)

@@ -34,6 +34,7 @@ func newNotifyCmd(sess *session.Session) *cobra.Command {
 func newNotifyAddCmd(sess *session.Session) *cobra.Command {
 	var kind, credential string
 	var eventLists []string
+	var takesCommands bool
 	types := []string{"webhook", "slack", "discord", "ntfy", "telegram", "email", "heartbeat"}
 	cmd := &cobra.Command{
 		Use: "add NAME", Short: "Add or replace a receiver",
@@ -44,12 +45,16 @@ Its address and secrets are the fields of a static credential, which you must be
   slack      url (of an incoming webhook)
   discord    url (of a webhook)
   ntfy       url (of the topic); token, or username and password, if needed
-  telegram   token, chat_id
+  telegram   token, chat_id; command_users (IDs with commas between them) for --commands
   email      server (smtp://HOST:587 or smtps://HOST:465), from, to; username and password if needed
   heartbeat  url; it gets no events, but a ping every 30 seconds while the cluster can pass orders
 
 The field ca can hold a private authority. A private address needs notify.private_networks in the
-configuration of each node.`,
+configuration of each node.
+
+With --commands, the listed Telegram users can send /status, /ack and /halt, with your rights. Nothing
+that raises risk works from a chat. Use a bot of its own: polling takes the commands away from any other
+program that uses the bot.`,
 		Example: `  warder credential put system/phone --profile static --field token=- --field chat_id=@chat.txt
   warder notify add system/phone --type telegram
   warder notify add trading/desk --type slack --credential slack-hook --events halt,loss-limit`,
@@ -57,6 +62,9 @@ configuration of each node.`,
 			events, hasEmpty := input.SplitLists(eventLists)
 			if hasEmpty {
 				return failure.New("name the events, or leave the flag out for all", "--events has an empty value")
+			}
+			if takesCommands {
+				events = append(events, "command")
 			}
 			if err := input.CheckOneOf("--type", kind, types...); err != nil {
 				return err
@@ -76,6 +84,9 @@ configuration of each node.`,
 					gets = "a ping every 30 seconds while the cluster can pass orders"
 				}
 				t.Row(output.FullName(namespace, name) + " gets " + gets)
+				if takesCommands {
+					t.Row("the listed users can now send /status, /ack and /halt in the chat, with your rights")
+				}
 				t.Row("try it: warder notify test " + output.FullName(namespace, name))
 			})
 		}),
@@ -83,6 +94,7 @@ configuration of each node.`,
 	cmd.Flags().StringVar(&kind, "type", "", "one of "+strings.Join(types, ", "))
 	cmd.Flags().StringVar(&credential, "credential", "", "credential with the address and the secrets; by default the one named like the receiver")
 	cmd.Flags().StringArrayVar(&eventLists, "events", nil, "some of alert, halt, loss-limit and approval; by default all")
+	cmd.Flags().BoolVar(&takesCommands, "commands", false, "take commands from the Telegram users in the field command_users")
 	command.CompleteFlagValues(cmd, "type", types...)
 	return command.Require(cmd, "type")
 }

@@ -24,6 +24,7 @@ type fixture struct {
 	now    time.Time
 	events []notify.Event
 	url    string
+	fields channel.Fields // instead of url
 	answer func() error
 	result channel.Result
 	// eventsError is returned with the events.
@@ -51,6 +52,9 @@ func (f *fixture) newNode() *notify.Notifier {
 	return notify.New(notify.Config{
 		DB: f.db, RequireFeature: func(*kv.Tx) error { return nil }, Count: func(string) {}, Clock: func() time.Time { return f.now },
 		Reveal: func(context.Context, identity.Name, identity.Name) (channel.Fields, error) {
+			if f.fields != nil {
+				return f.fields, nil
+			}
 			return channel.Fields{"url": f.url}, nil
 		},
 		Events: func(context.Context) ([]notify.Event, error) { return f.events, f.eventsError },

@@ -67,6 +67,8 @@ type Receiver struct {
 	LastSent time.Time `json:"last_sent,omitzero"`
 	Failure  string    `json:"failure,omitempty"` // of the last attempt
 	History  History   `json:"history,omitzero"`
+
+	Commands Commands `json:"commands,omitzero"`
 }
 
 // History is what a receiver remembers beyond its last attempt. It is stored only with the feature [version.Notifications].
@@ -101,7 +103,7 @@ func (r Receiver) write(tx *kv.Tx) error {
 		return err
 	}
 	if !isEnabled {
-		if !slices.Contains([]string{"webhook", "slack", "telegram", "email"}, r.Type) {
+		if !slices.Contains([]string{"webhook", "slack", "telegram", "email"}, r.Type) || r.TakesCommands() {
 			return errFeatureOff
 		}
 		r.History = History{}
@@ -162,8 +164,10 @@ func (n *Notifier) openChannel(ctx context.Context, r *Receiver) (*channel.Chann
 	return c, nil
 }
 
-// Put adds or replaces a receiver. The caller must have checked that its user may reveal the credential.
+// Put adds or replaces a receiver. The caller must have checked that its user may reveal the credential, and name that user
+// in r.Commands.As.
 func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
+	r.chooseCommands(n.cfg.Clock().UTC())
 	events := allEvents()
 	if r.Type == channel.Heartbeat {
 		if events = nil; len(r.Events) > 0 {
@@ -177,6 +181,9 @@ func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
 	c, err := n.openChannel(ctx, &r)
 	if err != nil {
 		return r, err
+	}
+	if r.TakesCommands() && !c.HasCommandUsers() {
+		return r, fmt.Errorf("%w: commands need the type telegram, and the field command_users in the credential", ErrInvalid)
 	}
 	r.Server = c.Server()
 	err = n.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
@@ -311,7 +318,7 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 	return earlier.EachChanged(kv.K(receiverPrefix), later, func(item kv.Item, laterValue []byte) error {
 		before, err := kvjson.Decode[Receiver](item.Value)
 		after, _ := kvjson.Decode[Receiver](laterValue) // a deleted receiver has no server
-		if err == nil && (after.Server != before.Server || after.Credential != before.Credential) {
+		if err == nil && (after.Server != before.Server || after.Credential != before.Credential || before.TakesCommands() && after.Commands.As != before.Commands.As) {
 			report(fmt.Sprintf("receiver %s/%s", before.Namespace, before.Name), "was removed or replaced")
 		}
 		return err

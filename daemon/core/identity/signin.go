@@ -10,7 +10,8 @@ const (
 	MethodX509SVID    = "x509-svid"    // a certificate of another SPIFFE trust domain
 	MethodSecurityKey = "security-key" // WebAuthn
 	MethodTOTP        = "totp"
-	MethodOAuth       = "oauth" // an OAuth client's own credentials
+	MethodOAuth       = "oauth"    // an OAuth client's own credentials
+	MethodTelegram    = "telegram" // a listed user's command in a receiver's chat
 )
 
 // SignIn says how and when a caller proved its identity.

@@ -98,6 +98,7 @@ type Channel struct {
 	ca     string
 	// recipient says who reads the messages at the server: a URL, a chat or mailboxes.
 	recipient string
+	chat      *chat // nil unless users may give commands
 	send      func(ctx context.Context, conn net.Conn, settings *tls.Config, m *Message) (Result, error)
 }
 
@@ -124,7 +125,7 @@ func New(kind string, fields Fields) (c *Channel, err error) {
 		known = []string{"url", "token", "username", "password", "ca"}
 	case "telegram":
 		c, err = newTelegram(fields)
-		known = []string{"chat_id", "token", "api_url", "ca"}
+		known = []string{"chat_id", "token", "api_url", "command_users", "ca"}
 	case "email":
 		c, err = newEmail(fields)
 		known = []string{"to", "server", "from", "username", "password", "ca"}
@@ -142,7 +143,9 @@ func New(kind string, fields Fields) (c *Channel, err error) {
 			return nil, fmt.Errorf("the type %s has no field %q; it has %s", kind, name, strings.Join(known, ", "))
 		}
 	}
-	c.recipient = fields.get(known[0])
+	if c.recipient = fields.get(known[0]); c.chat != nil {
+		c.recipient += fmt.Sprint(c.chat.users)
+	}
 	if c.ca = fields.get("ca"); c.ca != "" {
 		if c.roots = x509.NewCertPool(); !c.roots.AppendCertsFromPEM([]byte(c.ca)) {
 			return nil, errors.New("the field ca contains no certificate in PEM format")

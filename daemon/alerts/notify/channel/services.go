@@ -138,20 +138,26 @@ func newTelegram(fields Fields) (*Channel, error) {
 	if err != nil {
 		return nil, err
 	}
-	token, chat := fields.get("token"), fields.get("chat_id")
+	token, chatID := fields.get("token"), fields.get("chat_id")
 	if strings.Trim(api.Path, "/") != "" || api.RawQuery != "" { // another path could lead to somebody else on the same server
 		return nil, errors.New("the field api_url must have neither a path nor a query")
 	}
-	if !telegramToken.MatchString(token) || chat == "" {
+	if !telegramToken.MatchString(token) || chatID == "" {
 		return nil, errors.New("the credential needs the fields token, as BotFather shows it, and chat_id")
 	}
 	api.Path = "/bot" + token + "/sendMessage"
-	return service{address: api, secrets: fields, encode: func(m *Message) any {
+	c := service{address: api, secrets: fields, encode: func(m *Message) any {
 		title, text := m.plain()
 		text = strings.TrimSpace(title + "\n" + text)
 		return object{
-			"chat_id": chat, "text": text, "link_preview_options": object{"is_disabled": true},
+			"chat_id": chatID, "text": text, "link_preview_options": object{"is_disabled": true},
 			"entities": []object{{"type": "pre", "offset": 0, "length": len(utf16.Encode([]rune(text)))}},
 		}
-	}}.channel(), nil
+	}}.channel()
+	if users := fields.get("command_users"); users != "" {
+		c.chat = &chat{updates: *api, id: chatID, secrets: fields}
+		c.chat.updates.Path = "/bot" + token + "/getUpdates"
+		c.chat.users, err = parseUsers(users)
+	}
+	return c, err
 }
