@@ -73,7 +73,7 @@ func TestEachLossOfANodeHasOneMessage(t *testing.T) {
 	c.Client = c.Dial(t, c.Others(first)...)
 	c.await(t, "node "+first.ID+" is down")
 	testcluster.Sleep(t, 3*time.Second) // the leader stores that the message has arrived
-	c.Run(t, "operator", "step-down")
+	c.Run(t, "operator", "step-down", "--yes")
 	testcluster.Sleep(t, 65*time.Second) // a second message would have come by now
 	first.Start(t)
 	c.await(t, "node "+first.ID+" was down, and is back")

@@ -26,7 +26,7 @@ func (n *Notifier) Ping(ctx context.Context) error {
 		}
 	}
 	pinging.Wait()
-	return errors.Join(append(failures, err)...)
+	return errors.Join(err, errors.Join(failures...))
 }
 
 func (n *Notifier) ping(ctx context.Context, r Receiver) error {

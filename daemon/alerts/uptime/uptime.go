@@ -97,7 +97,7 @@ func (t *tracker) step(ctx context.Context) error {
 		if t.cause == "" {
 			t.cause = "It ran, but refused requests (" + problem.Error() + ")."
 		}
-		return nil //nolint:nilerr // the problem is the outage
+		return nil
 	}
 	if t.name == "" && !t.IsEnabled(ctx) {
 		return nil
