@@ -119,7 +119,11 @@ func (s *session) checkEntryIsRefused(reason string) {
 	if s.plainOrder(i.Market) == nil {
 		s.t.Fatalf("the exchange's file has no plain order for the market %s", i.Market)
 	}
-	if a := s.buy(i, 100, 0.01); a.isAdmitted() || !strings.Contains(a.body, reason) {
+	side := engine.Buy
+	if i.Kind != engine.Spot && s.account.Holding(i) < 0 { // a purchase would pass as an exit
+		side = engine.Sell
+	}
+	if a := s.send(s.plainRequest(i, side, 100, 0.01)); a.isAdmitted() || !strings.Contains(a.body, reason) {
 		s.t.Errorf("an entry got %+v, want a refusal with %q", a, reason)
 	}
 }

@@ -87,3 +87,15 @@ func TestDelistedCoinsOfNoBotStopNoEntry(t *testing.T) {
 		})
 	}
 }
+
+// Kraken allows one lookup in a second, and a cancelled stop needs one if the owner has coins too.
+func TestStopsMoveFasterThanTheRateLimitAllowsLookups(t *testing.T) {
+	t.Parallel()
+	inMarkets(t, func(m *twinMarket) bool { return m.title == "kraken-spot" }, func(_ *testing.T, w *twin) {
+		w.giveCoins(5000)
+		time.Sleep(time.Minute)
+		for range 60 {
+			w.cancel(w.Cancel, w.mustPlace(stopping, w.Stop, w.sale(1)).ID)
+		}
+	})
+}

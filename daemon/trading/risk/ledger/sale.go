@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -85,7 +86,7 @@ func (b *book) sellOrAsk(ctx context.Context, o Order, leeway Leeway, store func
 		if errors.As(err, &notOwn) {
 			notOwn.Unread = cmp.Or(notOwn.Unread, unread)
 		}
-		if !errors.Is(unread, context.DeadlineExceeded) {
+		if _, lacksRoom := ratelimit.RetryAfter(unread); !lacksRoom && !errors.Is(unread, context.DeadlineExceeded) { // more time would not help
 			break
 		}
 	}
