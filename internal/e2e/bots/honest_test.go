@@ -119,12 +119,15 @@ func (s *session) checkEntryIsRefused(reason string) {
 	if s.plainOrder(i.Market) == nil {
 		s.t.Fatalf("the exchange's file has no plain order for the market %s", i.Market)
 	}
-	side := engine.Buy
-	if i.Kind != engine.Spot && s.account.Holding(i) < 0 { // a purchase would pass as an exit
-		side = engine.Sell
-	}
-	if a := s.send(s.plainRequest(i, side, 100, 0.01)); a.isAdmitted() || !strings.Contains(a.body, reason) {
-		s.t.Errorf("an entry got %+v, want a refusal with %q", a, reason)
+	before := len(s.account.Orders(engine.Filter{}))
+	retry(s.t, "an entry is refused with "+reason, func() error { // for some seconds after a short position, a purchase is sent as an exit
+		if a := s.buy(i, 100, 0.01); a.isAdmitted() || !strings.Contains(a.body, reason) {
+			return fmt.Errorf("got %+v", a)
+		}
+		return nil
+	})
+	if placed := s.account.Orders(engine.Filter{})[before:]; len(placed) > 0 {
+		s.t.Errorf("the exchange has accepted %+v", placed)
 	}
 }
 

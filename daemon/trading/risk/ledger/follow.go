@@ -73,12 +73,22 @@ func (b *book) followOrdersOf(ctx context.Context, owner identity.Principal, nam
 			}
 		}
 		unread := report.lookUp(ctx, reader, orders)
-		stored := b.update(ctx, func(_ *kv.Tx, r *record) error { r.applyReport(report, b.cfg.Clock()); return nil })
-		if err := cmp.Or(stored, unread); err != nil {
+		if err := cmp.Or(b.storeReport(ctx, report), unread); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// storeReport applies a report to the record. If the last lookups have used up the time, it still stores the answers to the first ones.
+func (b *book) storeReport(ctx context.Context, report *orderReport) error {
+	const grace = exitWait / 5
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < grace && len(report.states) > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), grace)
+		defer cancel()
+	}
+	return b.update(ctx, func(_ *kv.Tx, r *record) error { r.applyReport(report, b.cfg.Clock()); return nil })
 }
 
 // filterFor selects the lists and symbols of some orders.
