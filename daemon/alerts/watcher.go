@@ -174,7 +174,7 @@ func (w *watcher) raise(ctx context.Context, f detect.Finding) error {
 		return nil
 	}
 	w.raised.WithLabelValues(string(f.Kind)).Inc()
-	w.node.Logger.Warn("an alert is raised", "alert", a.ID, "kind", f.Kind, "identity", f.Identity, "credential", f.Credential)
+	w.node.Logger.Warn("an alert is raised", "alert", a.ID, "kind", f.Kind, "identity", f.Identity, "credential", f.Credential, "summary", a.Summary)
 	return w.node.AuditOwnStep(context.WithoutCancel(ctx), stepFor(a, "RaiseAlert", "", policy.Resource{Type: policy.Namespace, Namespace: a.Namespace}))
 }
 

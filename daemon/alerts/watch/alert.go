@@ -1,7 +1,7 @@
 // Package watch stores alerts, and says how the cluster responds to them.
 //
 // Package detect finds the reasons for alerts. An [Analyst] brings what all nodes have seen to the leader's detector. [Store.Raise] joins
-// findings about the same subject into one alert, so any node may raise it. Package plugin carries out the responses.
+// findings about the same subject into one alert, so any node may raise it. Package alerts carries out the responses.
 package watch
 
 import (

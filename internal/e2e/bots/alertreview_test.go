@@ -137,5 +137,5 @@ func TestAReviewReportsItsFailuresAndKnowsOwnWithdrawals(t *testing.T) {
 	n.reviewAt(s, 4*time.Minute, lastRequest)
 	n.reviewAt(s, 0, lastRequest)
 	awaitAlert(t, n.operator, "key-change") // a review raises it last
-	u.run("alert list", "it may withdraw", "!foreign-transfer")
+	u.run("alert list", "it may withdraw", "1 BTC left", "!foreign-transfer")
 }

@@ -20,6 +20,7 @@ type Kind string
 const (
 	ForeignOrder    Kind = "foreign-order"
 	ForeignTransfer Kind = "foreign-transfer"
+	Outflow         Kind = "outflow"
 	KeyChange       Kind = "key-change"
 	TwoPlaces       Kind = "two-places"
 	OrderRate       Kind = "order-rate"
@@ -54,6 +55,7 @@ func Kinds() []Description {
 	return []Description{
 		{ForeignOrder, "an order or a fill that did not come through Warder"},
 		{ForeignTransfer, "a withdrawal or a transfer that did not come through Warder"},
+		{Outflow, "a withdrawal or a transfer that may have come through Warder"},
 		{KeyChange, "a new key at the exchange, or new rights of the stored key"},
 		{TwoPlaces, "a certificate or lease is used from two places"},
 		{OrderRate, "far more orders in a minute than usual"},
@@ -85,7 +87,7 @@ func (k Kind) Exists() bool {
 
 // IsAboutAccount reports whether alerts of the kind are about an account at an exchange, and not about an identity.
 func (k Kind) IsAboutAccount() bool {
-	return k == ForeignOrder || k == ForeignTransfer || k == KeyChange
+	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, KeyChange}, k)
 }
 
 // NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.
@@ -109,6 +111,7 @@ type Finding struct {
 	Identity   string // empty if the finding is about an account or a price
 	Credential string
 	Symbol     string
+	Event      string // if set, findings about other events get alerts of their own
 	Summary    string // one sentence
 	Time       time.Time
 	Evidence   []Evidence
@@ -120,7 +123,11 @@ func (f *Finding) Subject() string {
 	if f.Identity != "" && f.Kind != Decoy && f.Kind != LostStop {
 		return string(f.Kind) + " " + f.Identity
 	}
-	return strings.Join([]string{string(f.Kind), f.Identity, f.Credential, f.Symbol}, " ")
+	subject := strings.Join([]string{string(f.Kind), f.Identity, f.Credential, f.Symbol}, " ")
+	if f.Event != "" {
+		subject += " " + f.Event
+	}
+	return subject
 }
 
 // Namespace returns the namespace whose operators get the alert.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -13,13 +12,14 @@ import (
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
 
 const (
-	// ownTransferTime is how long after a transfer through Warder an outflow counts as Warder's. The exchanges' lists do not name the request.
+	// ownTransferTime is how long after a transfer through Warder an outflow can be Warder's. The exchanges' lists do not name the request.
 	ownTransferTime = time.Hour
 	// noteDelay is the time in which a node stores that it has allowed a transfer.
 	noteDelay = 2 * time.Second
@@ -27,12 +27,13 @@ const (
 	undatedTime = 48 * time.Hour
 	// maxOutflows bounds the remembered outflows of an account.
 	maxOutflows = 500
+	// maxSingleOutflows is how many outflows of one review get an alert each. Further ones are summed up by asset.
+	maxSingleOutflows = 20
 
 	transferPrefix = "watch-transfer"
 )
 
-// Exchanges bound the period of one request.
-var outflowPeriod = period{overlap: 10 * time.Minute, longest: 24 * time.Hour}
+var outflowPeriod = period{overlap: 10 * time.Minute, longest: maxGap}
 
 func (v *review) readOutflows(ctx context.Context, since time.Time) error {
 	known := &v.known
@@ -52,7 +53,7 @@ func (v *review) readOutflows(ctx context.Context, since time.Time) error {
 			continue
 		}
 		seen[name] = cmp.Or(o.Time, v.now.Add(undatedTime))
-		if !isSeen && !v.isFirst && (isDated || !known.OutflowsRead.IsZero()) {
+		if !isSeen && (isDated || !known.OutflowsRead.IsZero()) {
 			unknown = append(unknown, o)
 		}
 	}
@@ -74,13 +75,42 @@ func (v *review) judgeOutflows(ctx context.Context, outflows []trade.Outflow) er
 	if err != nil {
 		return err
 	}
-	outflows = slices.DeleteFunc(outflows, func(o trade.Outflow) bool { return cmp.Or(o.Time, v.now).Before(own.Add(ownTransferTime)) })
-	if len(outflows) > 0 {
-		o := outflows[0]
-		v.report(detect.ForeignTransfer, "%s %s left the account of %s by the withdrawal or transfer %s%s, which did not come through Warder; usually all do.",
-			o.Amount, o.Asset, v.account.Credential, o.ID, detect.AndMore(len(outflows)))
+	type group struct {
+		kind  detect.Kind
+		asset string
+	}
+	further := map[group][]trade.Outflow{}
+	for i, o := range outflows {
+		g := group{detect.ForeignTransfer, o.Asset}
+		if cmp.Or(o.Time, v.now).Before(own.Add(ownTransferTime)) {
+			g.kind = detect.Outflow
+		}
+		if i < maxSingleOutflows {
+			v.reportOutflows(g.kind, outflows[i:i+1])
+		} else {
+			further[g] = append(further[g], o)
+		}
+	}
+	for g, all := range further {
+		v.reportOutflows(g.kind, all)
 	}
 	return nil
+}
+
+// reportOutflows reports outflows of one asset in an alert of their own.
+func (v *review) reportOutflows(kind detect.Kind, outflows []trade.Outflow) {
+	var sum money.Amount
+	for _, o := range outflows {
+		sum = sum.Add(o.Amount)
+	}
+	first, origin := outflows[0], ", which did not come through Warder; usually all do."
+	if kind == detect.Outflow {
+		origin = ". Warder has allowed a transfer in the namespace at about that time, and cannot tell whether it is this one."
+	}
+	v.findings = append(v.findings, detect.Finding{
+		Kind: kind, Credential: v.account.Credential.String(), Event: detect.Shorten(first.Asset) + " " + detect.Shorten(first.ID), Time: v.now,
+		Summary: fmt.Sprintf("%s %s left the account of %s by the withdrawal or transfer %s%s%s", sum, first.Asset, v.account.Credential, first.ID, detect.AndMore(len(outflows)), origin),
+	})
 }
 
 // Transfers has, by namespace, when this node has last allowed a transfer. The times are rounded up to a minute, to save writes.

@@ -41,6 +41,9 @@ const (
 	// slowReadings is the interval between readings from which an account is reviewed half as often. Twice that halves it again.
 	slowReadings = 30 * time.Second
 
+	// maxGap is how far a review looks back. Exchanges bound the period of one request.
+	maxGap = 24 * time.Hour
+
 	recordPrefix = "watch-review"
 )
 
@@ -76,7 +79,7 @@ func New(cfg Config) *Reviewer { return &Reviewer{cfg: cfg} }
 // record is what the reviews have seen of an account. Its key is watch-review/<namespace>/<credential>.
 type record struct {
 	Credential credential.Handle `json:"credential"`
-	Began      time.Time         `json:"began"` // the first review; nothing earlier is judged
+	Began      time.Time         `json:"began"` // nothing earlier is judged
 
 	// The times of the last complete readings.
 	OrdersRead   time.Time `json:"orders_read,omitzero"`
@@ -150,7 +153,7 @@ type review struct {
 func (r *Reviewer) review(ctx context.Context, a Account, round, accounts int) error {
 	v := &review{Reviewer: r, account: a, round: round, accounts: accounts, now: r.cfg.Clock().UTC()}
 	err := r.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		v.known = record{Credential: a.Credential, Began: v.now.Truncate(time.Second)} // some exchanges state only whole seconds
+		v.known = record{Credential: a.Credential, Began: latest(a.KeyStored, v.now.Add(-maxGap)).UTC().Truncate(time.Second)} // some exchanges state only whole seconds
 		exists, err := kvjson.Find(tx, recordKey(a.Credential), &v.known)
 		v.isFirst = !exists
 		return err

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/alerts/watch/review"
 	"warder/daemon/core/identity"
@@ -138,7 +140,7 @@ func (f *fixture) changeLeader() {
 }
 
 // expect waits for the next review. That must have one finding with each text, and no other.
-func (f *fixture) expect(texts ...string) {
+func (f *fixture) expect(texts ...string) []detect.Finding {
 	f.t.Helper()
 	time.Sleep(review.Interval)
 	must(f.t, f.ReviewAll(f.t.Context(), []review.Account{f.account}))
@@ -152,6 +154,7 @@ func (f *fixture) expect(texts ...string) {
 			f.t.Errorf("got %+v, want %q", finding, texts[i])
 		}
 	}
+	return got
 }
 
 func (f *fixture) expectProblem(text string) {
@@ -211,8 +214,11 @@ func TestOnlyForeignOrdersAreFoundAndEachOnce(t *testing.T) {
 
 func TestAForeignWithdrawalIsFoundOnceByAnyLeader(t *testing.T) {
 	at(t, "binance", func(t *testing.T, f *fixture) {
+		f.stub.Withdraw("binance", "BTC", 9)
+		time.Sleep(time.Minute)
+		f.account.KeyStored = time.Now()
 		f.stub.Withdraw("binance", "BTC", 1)
-		f.expect()
+		f.expect("foreign-transfer: 1 BTC left") // before the first review
 		f.expect()
 		f.stub.Withdraw("binance", "BTC", 2.5)
 		f.changeLeader()
@@ -229,11 +235,29 @@ func TestAForeignWithdrawalIsFoundOnceByAnyLeader(t *testing.T) {
 			t.Fatalf("got %v", err)
 		}
 		f.raiseErr = nil
-		f.expect(" and 1 more, which")
+		f.expect("3 BTC left", "3 BTC left")
 	})
 }
 
-func TestATransferThroughWarderExcusesItsNamespaceForAnHour(t *testing.T) {
+func TestEachOutflowHasAnAlertWithItsAmount(t *testing.T) {
+	at(t, "binance", func(t *testing.T, f *fixture) {
+		alerts := watch.New(f.db, time.Now)
+		defer alerts.Close()
+		f.expect()
+		for _, o := range []struct {
+			asset  string
+			amount float64
+		}{{"USDT", 25}, {"BTC", 3.75}, {"BTC", 3.75}} {
+			f.stub.Withdraw("binance", o.asset, o.amount)
+			want := fmt.Sprint(o.amount, " ", o.asset, " left")
+			if raised, err := alerts.Raise(t.Context(), f.expect(want)[0]); raised == nil || !strings.Contains(raised.Summary, want) {
+				t.Errorf("got the new alert %+v, %v; want one with %q", raised, err, want)
+			}
+		}
+	})
+}
+
+func TestOutflowsAreNotForeignForAnHourAfterATransferThroughWarder(t *testing.T) {
 	at(t, "binance", func(t *testing.T, f *fixture) {
 		withdrawAfterTransferIn := func(namespace identity.Name) {
 			if !f.NoteTransfer(namespace) {
@@ -250,13 +274,13 @@ func TestATransferThroughWarderExcusesItsNamespaceForAnHour(t *testing.T) {
 		withdrawAfterTransferIn(identity.MustName("other"))
 		f.expect("foreign-transfer")
 		withdrawAfterTransferIn(handle.Namespace)
-		f.expect()
+		f.expect("outflow: 1 BTC left")
 		time.Sleep(55 * time.Minute)
 		f.stub.Withdraw("binance", "BTC", 2)
-		f.expect()
+		f.expect("outflow: 2 BTC left")
 		time.Sleep(2 * time.Minute)
 		f.stub.Withdraw("binance", "BTC", 3)
-		f.expect("3 BTC left")
+		f.expect("foreign-transfer: 3 BTC left")
 	})
 }
 
@@ -282,7 +306,7 @@ func TestTooManyOutflowsAreAFailure(t *testing.T) {
 		for range 501 {
 			f.stub.Withdraw("binance", "BTC", 0.001)
 		}
-		f.expect("and 499 more")
+		f.expect(append(slices.Repeat([]string{"0.001 BTC left"}, 20), "0.48 BTC left")...)
 		f.expect()
 		f.expectProblem("more than 500")
 		for range 8 {
