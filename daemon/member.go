@@ -97,7 +97,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 func (m *member) ownParts(n *feature.Node, loops ...func(context.Context) error) feature.Parts {
 	return feature.Parts{
 		Name:  "node",
-		Loops: append(loops, m.runStore, m.resumeAfterFullDisk, m.keepKeyringAndAnchor, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum),
+		Loops: append(loops, m.runStore, m.resumeAfterFullDisk, m.anchorAudit, m.maintainCertificates, m.savePeersLoop, m.runJobs, m.recoverQuorum),
 		Jobs: []feature.Job{
 			{Every: time.Hour, Run: func(context.Context) error { return m.store.RunGC() }},
 			{Every: time.Hour, When: n.Leads, Run: m.keeper.DeleteExpiredJoinTokens},
@@ -122,16 +122,6 @@ func (m *member) run(ctx context.Context) (next *member, err error) {
 		m.hsm.takeBack(token)
 	}
 	return openMember(m.environment, *m.identity.saved.Load(), false)
-}
-
-// keepKeyringAndAnchor runs the keeper and anchorAudit. It stops the keeper last, because the anchor of a stopping node needs the keyring.
-func (m *member) keepKeyringAndAnchor(ctx context.Context) error {
-	keeping, stopKeeper := context.WithCancel(context.WithoutCancel(ctx))
-	keeperEnd := make(chan error, 1)
-	go func() { keeperEnd <- m.keeper.Run(keeping) }()
-	err := m.anchorAudit(ctx)
-	stopKeeper()
-	return errors.Join(err, <-keeperEnd)
 }
 
 // anchorAudit stores anchors (signed checkpoints) of the audit log in the cluster while the member runs. If the log is shorter than an earlier
@@ -163,6 +153,11 @@ func (m *member) runServices(ctx context.Context) error {
 		m.stop(errors.Join(errStopping, err))
 		return errors.Join(err, m.close())
 	}
+	// The keeper stops after the services, because they need the keyring to store what only this node knows.
+	keeping, stopKeeper := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopKeeper()
+	keeperEnd := make(chan error, 1)
+	go func() { keeperEnd <- m.keeper.Run(keeping) }()
 	// When ctx ends, the services stop only after the listeners, because the last requests still need the keyring and the HSM.
 	serving, stopServices := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopServices()
@@ -198,6 +193,8 @@ func (m *member) runServices(ctx context.Context) error {
 	})
 	m.logger.Info("the node runs", "cluster", m.identity.saved.Load().ClusterName, "api", fmt.Sprint(listeners.Addresses()), "cluster_address", m.cfg.Cluster.Advertise)
 	err = services.Wait()
+	stopKeeper()
+	err = errors.Join(err, <-keeperEnd)
 	m.closeFeatures()
 	m.stop(errors.Join(errStopping, err))
 	stopRaft()

@@ -13,7 +13,34 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/feature"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
+
+// The watch stores its baselines in this way.
+func TestALoopCanStoreRecordsWhileItsNodeStops(t *testing.T) {
+	t.Parallel()
+	n, result := newTestNode(t, "one"), make(chan error, 1)
+	n.features = append(n.features, daemon.Feature{Name: "last words", Restore: []backup.RevocationFinder{feature.NothingToList}, New: func(node *feature.Node) feature.Parts {
+		return feature.Parts{Loops: []func(context.Context) error{func(ctx context.Context) error {
+			<-ctx.Done()
+			var err error
+			for i := 0; i < 20 && err == nil; i++ { // more than the other loops store
+				err = node.DB.Update(context.WithoutCancel(ctx), func(tx *kv.Tx) error { return kvjson.Put(tx, kv.K("last-words"), i) })
+			}
+			result <- err
+			return nil
+		}}}
+	}})
+	run := n.launch(t)
+	n.initCluster(t)
+	if err := errors.Join(run.end(), <-result); err != nil {
+		t.Error(err)
+	}
+}
 
 // TestStoppingNodeReturnsNoPermanentErrors stops a node while it processes permitted requests. None of them may get an error that says
 // that the caller lacks a right.
