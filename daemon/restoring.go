@@ -14,6 +14,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
+	"warder/daemon/alerts/watch"
 	"warder/daemon/core"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/backup"
@@ -201,7 +202,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	r.identity = seal.NodeIdentity{ClusterID: original.ID, ClusterName: original.Name, TrustDomain: original.TrustDomain, Node: r.cfg.Node, Commitment: commitment[:]}
 	err := r.restored.DB.Update(ctx, func(tx *kv.Tx) (err error) {
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
-		return errors.Join(err, brokerlogin.EndFragileLogins(tx))
+		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, r.program.Clock()))
 	})
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)

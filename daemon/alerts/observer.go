@@ -42,6 +42,7 @@ type Observer struct {
 	nodeName  string
 	clock     func() time.Time
 	wake      chan struct{} // a finding or a transfer waits to be stored
+	hasNews   chan struct{} // the collector has something that should not wait for the next step
 
 	mu       sync.Mutex
 	unraised map[string]detect.Finding // by subject; guarded by mu
@@ -51,7 +52,7 @@ type Observer struct {
 func NewObserver(db *kv.DB, node string, clock func() time.Time) *Observer {
 	return &Observer{
 		alerts: watch.New(db, clock), collector: detect.NewCollector(node), transfers: review.NewTransfers(db, clock), nodeName: node, clock: clock,
-		db: db, wake: make(chan struct{}, 1), unraised: map[string]detect.Finding{},
+		db: db, wake: make(chan struct{}, 1), hasNews: make(chan struct{}, 1), unraised: map[string]detect.Finding{},
 	}
 }
 
@@ -120,7 +121,9 @@ func (w *Observer) SawRequest(o gateway.Observed) {
 	if w.blockades.note(&o, r.Time); o.IsInDoubt && o.Settlement.IsSent {
 		w.queue(saleInDoubt(&o, w.nodeName, r.Time))
 	}
-	w.collector.Add(&r)
+	if w.collector.Add(&r) {
+		signal(w.hasNews)
+	}
 }
 
 func addOrders(r *detect.Request, o *gateway.Observed) {
@@ -130,22 +133,21 @@ func addOrders(r *detect.Request, o *gateway.Observed) {
 		return
 	}
 	r.SpawnsOrders = !cancels && len(orders) == 0
+	if gone := settled.Cancelled; gone != nil && gone.Filled.IsZero() && gone.Successor == "" {
+		r.Cancelled = detect.Shorten(gone.ID)
+	}
 	for i := range orders {
-		facts := &orders[i]
-		order := detect.Order{Market: call.Host(), Symbol: detect.Shorten(facts.Symbol), Cancels: cancels}
-		if !cancels {
-			order.Side, order.Qty, order.Money, order.Price = facts.Side, facts.Qty.Float64(), facts.QuoteQty.Float64(), facts.Price.Float64()
-			order.Filled = facts.AtMarket && facts.Trigger == "" || settled.Order != nil && settled.Order.Filled.Sign() > 0
-			if order.ID = detect.Shorten(settled.OrderID); len(orders) > 1 {
-				order.ID = ""
-			}
-			if i < len(settled.BatchIDs) {
-				order.ID = detect.Shorten(settled.BatchIDs[i])
-			}
-			r.LacksIDs = r.LacksIDs || !settled.Rejected && (order.ID == "" || facts.Amends)
-			r.SpawnsOrders = r.SpawnsOrders || facts.Trigger != "" || facts.NoValue || len(facts.Attached)+len(facts.Alternatives) > 0
+		if cancels {
+			r.Orders = append(r.Orders, detect.Order{Market: call.Host(), Symbol: detect.Shorten(orders[i].Symbol), Cancels: true})
+			continue
 		}
-		r.Orders = append(r.Orders, order)
+		placed := settled.Placement
+		if i < len(settled.BatchIDs) {
+			placed.OrderID = settled.BatchIDs[i]
+		} else if len(orders) > 1 {
+			placed.OrderID = ""
+		}
+		r.AddOrder(call.Host(), &orders[i], placed)
 	}
 }
 
@@ -154,7 +156,7 @@ func (w *Observer) SawOpenOrders(of credential.Handle, orders []trade.ListedOrde
 	name, now := of.String(), w.clock()
 	for i := range orders {
 		if o := &orders[i]; o.ID != "" && !o.Derived {
-			w.collector.AddListed(name, detect.ListedOrder{ID: detect.Shorten(o.ID), Symbol: detect.Shorten(o.Symbol), Side: o.Side, Created: o.Created}, now)
+			w.collector.AddListed(name, detect.Listed(o), now)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (w *watcher) reviewAccounts(ctx context.Context) error {
 		}
 		return w.reviewer.ReviewAll(ctx, accounts)
 	})
-	signal(w.hasReviewed)
+	signal(w.hasNews)
 	return nil
 }
 

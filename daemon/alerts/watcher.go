@@ -29,7 +29,7 @@ import (
 const (
 	// stepTimeout bounds the transactions of one step.
 	stepTimeout = 20 * time.Second
-	stopTimeout = time.Second
+	stopTimeout = 3 * time.Second
 	// maxNote is the longest text that the audit log stores, in bytes.
 	maxNote = 128
 )
@@ -42,7 +42,6 @@ type watcher struct {
 	trading     *trading.Trading
 	raised      *prometheus.CounterVec
 	reviewer    *review.Reviewer
-	hasReviewed chan struct{}
 	reviewFails bool
 	analysedAt  atomic.Int64             // Unix time of the last analysis as the leader
 	oversales   map[string]bool          // the summaries of those that were reported
@@ -51,12 +50,12 @@ type watcher struct {
 }
 
 func watchParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading) feature.Parts {
-	w := &watcher{Observer: observer, node: n, credentials: credentials, trading: trade, hasReviewed: make(chan struct{}, 1), audited: map[string]policy.Action{}}
+	w := &watcher{Observer: observer, node: n, credentials: credentials, trading: trade, audited: map[string]policy.Action{}}
 	w.raised = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "warder_alerts_raised_total", Help: "Alerts that this node has raised."}, []string{"kind"})
 	for _, kind := range detect.Kinds() {
 		w.raised.WithLabelValues(string(kind.Kind))
 	}
-	w.reviewer = review.New(review.Config{DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: trade.Orders.Account, Collector: w.collector, Raise: w.raise})
+	w.reviewer = review.New(review.Config{DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: trade.Orders.Account, Worth: trade.Risk.Worth, Collector: w.collector, Raise: w.raise})
 	return feature.Parts{
 		Name:     "watching",
 		Services: []*rpc.Service{newAlertService(w.alerts, w.credentials, n.Identities, trade.Risk.Halts)},
@@ -110,10 +109,16 @@ func (w *watcher) analyse(ctx context.Context) error {
 		case <-ctx.Done():
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 			defer cancel()
-			_ = analyst.Stop(last) // the node may be sealed or alone; the baselines are then a few minutes old
+			findings, err := analyst.Stop(last)
+			if w.queue(findings...); err == nil && w.node.Current() {
+				err = w.raiseQueued(last)
+			}
+			if err != nil && !errors.Is(err, keyring.ErrSealed) && !errors.Is(err, watch.ErrFeatureOff) {
+				w.node.Logger.Warn("the stopping node cannot store what it has watched", "error", err)
+			}
 			return nil
 		case <-tick.C:
-		case <-w.hasReviewed:
+		case <-w.hasNews:
 		}
 		w.step(ctx, stepTimeout, &hasFailed, func(ctx context.Context) error {
 			findings, err := analyst.Step(ctx)

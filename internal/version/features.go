@@ -88,6 +88,10 @@ const Notifications = "notifications"
 // ObservingLimits is the feature for trading limits that are not enforced. Earlier releases would enforce them, so the feature is not reversible.
 const ObservingLimits = "observing-limits"
 
+// AccountWatch is the feature for storing the IDs of Warder's orders, its stops, and what bots have built. Earlier releases would not keep these
+// records complete, and Warder would later take its own orders for a stranger's, so the feature is not reversible.
+const AccountWatch = "account-watch"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -113,4 +117,5 @@ var features = []Feature{
 	{Name: ExitSlippage, Release: "0.3.0"},
 	{Name: Notifications, Release: "0.3.0"},
 	{Name: ObservingLimits, Release: "0.3.0"},
+	{Name: AccountWatch, Release: "0.3.0"},
 }

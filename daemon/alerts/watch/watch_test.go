@@ -1,6 +1,7 @@
 package watch_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -183,6 +184,13 @@ func TestTheLeaderAddsUpAllNodesAndTheNextOneKeepsItsBaselines(t *testing.T) {
 		for _, c := range collectors {
 			c.Add(&detect.Request{Time: f.now, Identity: bot.String(), Credential: "trading/key", Orders: make([]detect.Order, orders)})
 		}
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		for i := 1; i < len(analysts); i++ { // a follower keeps what it cannot store
+			if _, err := analysts[(leader+i)%len(analysts)].Step(ended); err == nil {
+				t.Fatal("a report was stored after its deadline")
+			}
+		}
 		for i := range 2 * len(analysts) {
 			found, err := analysts[i%len(analysts)].Step(t.Context())
 			must(t, err)
@@ -199,6 +207,51 @@ func TestTheLeaderAddsUpAllNodesAndTheNextOneKeepsItsBaselines(t *testing.T) {
 	leader = 2
 	if findings := sendToEach(13); len(findings) != 1 || !strings.Contains(findings[0].Summary, "sent 39 orders within a minute; usual are at most 12.") {
 		t.Errorf("the findings are %+v", findings)
+	}
+}
+
+func TestTheNextLeaderJudgesOrdersFromBeforeItsStart(t *testing.T) {
+	for ending, want := range map[string]string{
+		"stop":    "soon foreign-order, later foreign-order",
+		"crash":   "soon blind, later foreign-order",
+		"restore": "soon blind, later blind",
+	} {
+		f, collector := newFixture(t), detect.NewCollector("n")
+		newLeader := func() *watch.Analyst {
+			return watch.NewAnalyst(watch.AnalystConfig{
+				DB: f.db, Node: "n", Collector: collector, Leads: func() bool { return true }, Clock: f.clock, HoldsPosition: func(string, string) bool { return false },
+			})
+		}
+		leader := newLeader()
+		step := func() []detect.Finding {
+			findings, err := leader.Step(t.Context())
+			must(t, err)
+			f.now = f.now.Add(time.Minute)
+			return findings
+		}
+		step()
+		sent := f.now
+		collector.Add(&detect.Request{Time: sent, Identity: bot.String(), Credential: "trading/key", Orders: []detect.Order{{ID: "own"}}})
+		if step(); ending == "stop" {
+			_, err := leader.Stop(t.Context())
+			must(t, err)
+		}
+		if f.now = f.now.Add(5 * time.Hour); ending == "restore" {
+			must(t, f.db.Update(t.Context(), func(tx *kv.Tx) error { return watch.NoteRestore(tx, f.now) }))
+		}
+		leader = newLeader()
+		step()
+		var got []string
+		for i, id := range []string{"own", "soon", "later"} {
+			created := sent.Add([]time.Duration{0, 10 * time.Second, time.Hour}[i])
+			collector.AddReviewed("trading/key", []detect.ListedOrder{{ID: id, Created: created}}, f.now)
+			for _, finding := range step() {
+				got = append(got, id+" "+string(finding.Kind))
+			}
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("after a %s: got %q, want %s", ending, got, want)
+		}
 	}
 }
 

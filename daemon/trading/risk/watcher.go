@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
@@ -61,6 +62,11 @@ func (c *Controls) sawOpenOrders(of credential.Handle, orders []trade.ListedOrde
 	if c.cfg.Watcher != nil {
 		c.cfg.Watcher.SawOpenOrders(of, orders)
 	}
+}
+
+// Worth returns the value of an order's quantity at the last price of a credential's broker.
+func (c *Controls) Worth(ctx context.Context, of credential.Handle, o trade.OrderFacts) (money.Amount, error) {
+	return c.cfg.Market.Worth(c.withKey(ctx, of), o)
 }
 
 // IsHalted reports whether a halt has exactly this scope.

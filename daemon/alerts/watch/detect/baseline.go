@@ -28,6 +28,8 @@ type Baseline struct {
 	LastTrade      Evidence `json:"last_trade,omitzero"`
 	Credential     string   `json:"credential,omitempty"`
 	ReportedSilent bool     `json:"reported_silent,omitempty"`
+	// Built has, by symbol, the position that the identity's orders can have built. A short one is negative.
+	Built map[string]float64 `json:"built,omitempty"`
 
 	Orders       Peak     `json:"orders,omitzero"`        // in a minute
 	QuickCancels Peak     `json:"quick_cancels,omitzero"` // in a minute
@@ -42,7 +44,7 @@ type Baseline struct {
 	Symbols  map[string]*Symbol `json:"symbols,omitempty"`
 	Secrets  map[string]bool    `json:"secrets,omitempty"`
 	Places   []netip.Addr       `json:"places,omitempty"` // of the learning period
-	// Spawned has the last day on which each credential has placed an order that can spawn others.
+	// Spawned has the last day on which each credential has placed an order that can spawn any others.
 	Spawned map[string]int64 `json:"spawned,omitempty"`
 }
 
@@ -50,6 +52,38 @@ type Baseline struct {
 type Symbol struct {
 	Qty   Peak `json:"qty,omitzero"`
 	Money Peak `json:"money,omitzero"`
+}
+
+// InOldFormat returns the baseline without what release 0.2.0 does not know.
+func (b *Baseline) InOldFormat() *Baseline {
+	old := *b
+	old.Built = nil
+	return &old
+}
+
+// canClose reports whether an order is at most as large as the position that earlier orders can have built, or those in recent.
+func (b *Baseline) canClose(s *Size, recent []Size) bool {
+	built := -s.direction() * b.Built[s.Symbol]
+	for _, other := range recent {
+		if other.Symbol == s.Symbol && other.Side != s.Side {
+			built += other.Moved
+		}
+	}
+	return !s.InMoney && s.Largest <= built*1.01
+}
+
+// build adds orders to the positions.
+func (b *Baseline) build(sizes []Size) {
+	for _, s := range sizes {
+		if s.Moved > 0 && b.Symbols[s.Symbol] != nil {
+			put(&b.Built, s.Symbol, b.Built[s.Symbol]+s.direction()*s.Moved)
+		}
+	}
+	for _, s := range sizes {
+		if built := b.Built[s.Symbol]; built == 0 || built < 0 && s.Side == "sell" && !s.MayShort {
+			delete(b.Built, s.Symbol)
+		}
+	}
 }
 
 func (b *Baseline) hasLearned(now time.Time) bool { return now.Sub(b.Since) >= LearningPeriod }

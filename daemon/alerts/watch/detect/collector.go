@@ -1,12 +1,15 @@
 package detect
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"warder/daemon/exchange/trade"
 )
 
 // Outcome says what became of a request.
@@ -31,9 +34,9 @@ type Request struct {
 	// ReadsSecret means that the request reveals the credential. Every other request is for an exchange.
 	ReadsSecret bool
 	Orders      []Order // without their Evidence
-	// LacksIDs means that the request may have placed an order whose ID is unknown.
-	LacksIDs bool
-	// SpawnsOrders means that orders with unknown IDs can follow at any time, such as a triggered stop.
+	Expected    []Expected
+	Cancelled   string // the ID of an order that has ended without a fill
+	// SpawnsOrders means that any orders with unknown IDs can follow at any time, as those of a strategy.
 	SpawnsOrders bool
 }
 
@@ -49,6 +52,12 @@ type Order struct {
 	Price    float64 `json:"price,omitempty"` // 0 for a market order
 	Filled   bool    `json:"filled,omitempty"`
 	Cancels  bool    `json:"cancels,omitempty"`
+
+	// Only the collector needs the following fields.
+	FilledQty float64 `json:"-"` // at once, if the answer says so
+	IsStop    bool    `json:"-"`
+	Reduces   bool    `json:"-"` // the exchange lets the order only reduce a position
+	MayShort  bool    `json:"-"` // a sale can open a position
 }
 
 // maxText is how many bytes of a symbol or an order's ID the detectors get.
@@ -70,12 +79,23 @@ type Tally struct {
 
 func (t *Tally) add(last Evidence) { t.Count, t.Last = t.Count+1, last }
 
-// Size is the largest accepted order for a symbol.
+// Size describes the accepted orders for one side of a symbol.
 type Size struct {
 	Symbol  string   `json:"symbol"`
+	Side    string   `json:"side,omitempty"`
 	InMoney bool     `json:"in_money,omitempty"`
-	Largest float64  `json:"largest"`
+	Largest float64  `json:"largest"` // except for those that only reduce a position
 	Order   Evidence `json:"order"`
+	// Moved sums up the quantities that count for [Baseline.Built].
+	Moved    float64 `json:"moved,omitempty"`
+	MayShort bool    `json:"may_short,omitempty"`
+}
+
+func (s *Size) direction() float64 {
+	if s.Side == "sell" {
+		return -1
+	}
+	return 1
 }
 
 // Place says when a certificate was used from an address.
@@ -92,9 +112,40 @@ type ListedOrder struct {
 	Symbol  string    `json:"symbol"`
 	Side    string    `json:"side"`
 	Created time.Time `json:"created"`
+	Qty     float64   `json:"qty,omitempty"`   // in the exchange's unit for the symbol
+	Value   float64   `json:"value,omitempty"` // in the quote currency; 0 if it is not known
 }
 
-// Activity is what one node has seen of one identity within one minute of the clock. Without an identity, it has only Listed.
+// Listed converts an order.
+func Listed(o *trade.ListedOrder) ListedOrder {
+	listed := ListedOrder{Shorten(o.ID), Shorten(o.Symbol), o.Side, o.Created, cmp.Or(o.Qty, o.Filled).Float64(), o.Notional.Float64()}
+	if o.Cost.Sign() > 0 && (o.Notional.IsZero() || !o.Filled.Less(o.Qty)) {
+		listed.Value = o.Cost.Float64()
+	}
+	return listed
+}
+
+// Describe returns a text such as "sell 1.5 BTCUSDT (value 90000)".
+func (o *ListedOrder) Describe() string {
+	text := cmp.Or(o.Side, "trade")
+	if o.Qty > 0 {
+		text += " " + number(o.Qty)
+	}
+	if text += " " + o.Symbol; o.Value > 0 {
+		text += " (value " + number(o.Value) + ")"
+	}
+	return text
+}
+
+// Review says that a review has listed all orders of an account up to a time.
+type Review struct {
+	Time time.Time `json:"time"`
+	// Open has the IDs of orders that were open then. It is complete for Symbols.
+	Open    []string `json:"open,omitempty"`
+	Symbols []string `json:"symbols,omitempty"`
+}
+
+// Activity is what one node has seen of one identity within one minute of the clock. Without an identity, it has only Listed or Review.
 type Activity struct {
 	Identity string `json:"identity,omitempty"`
 	// Credential is the one that was used at an exchange. It is empty in the activity that has the identity's secrets.
@@ -112,8 +163,29 @@ type Activity struct {
 	Orders  []Order             `json:"orders,omitempty"` // the first accepted ones
 	Listed  []ListedOrder       `json:"listed,omitempty"`
 
-	LacksIDs     bool `json:"lacks_ids,omitempty"`
+	Expected  []Expected `json:"expected,omitempty"`
+	Cancelled []string   `json:"cancelled,omitempty"`
+	Review    *Review    `json:"review,omitempty"`
+
+	LacksIDs     bool `json:"lacks_ids,omitempty"` // of orders that did not fit
 	SpawnsOrders bool `json:"spawns_orders,omitempty"`
+}
+
+// InOldFormat returns the activity as a cluster needs it that stores no expected orders.
+func (a *Activity) InOldFormat() *Activity {
+	old := *a
+	for _, e := range a.Expected {
+		old.LacksIDs, old.SpawnsOrders = old.LacksIDs || !e.isStop(), old.SpawnsOrders || e.isStop() && e.Count > 0
+	}
+	return &old
+}
+
+// OnlyOrders returns what a detector needs to recognize the activity's orders, or nil if there are none.
+func (a *Activity) OnlyOrders() *Activity {
+	if a.Placed.Count == 0 {
+		return nil
+	}
+	return &Activity{Credential: a.Credential, First: a.First, Requests: a.Requests, Placed: a.Placed, Orders: a.Orders, Expected: a.Expected, LacksIDs: a.LacksIDs}
 }
 
 // What a collector holds between two calls of Take. Counts stay exact when a list is full.
@@ -138,13 +210,14 @@ type Collector struct {
 	mu         sync.Mutex
 	activities map[activityKey]*Activity
 	reviewed   []*Activity
+	lastOrders map[string]time.Time // by credential
 	orders     int
 	dropped    uint64
 }
 
 // NewCollector returns the collector of a node.
 func NewCollector(node string) *Collector {
-	return &Collector{node: node, activities: map[activityKey]*Activity{}}
+	return &Collector{node: node, activities: map[activityKey]*Activity{}, lastOrders: map[string]time.Time{}}
 }
 
 // activity returns nil if the collector is full.
@@ -160,8 +233,9 @@ func (c *Collector) activity(identity, credential string, now time.Time) *Activi
 	return a
 }
 
-// Add counts a request. It keeps no reference to r.
-func (c *Collector) Add(r *Request) {
+// Add counts a request. It keeps no reference to r. It reports whether the request has an account's first order after a pause. The node should
+// store that at once, so that the next leader knows in which seconds orders can have died with this one.
+func (c *Collector) Add(r *Request) (isUrgent bool) {
 	seen, credential := Evidence{c.node, r.ID, r.Time}, r.Credential
 	if r.ReadsSecret {
 		credential = ""
@@ -170,11 +244,21 @@ func (c *Collector) Add(r *Request) {
 	defer c.mu.Unlock()
 	a := c.activity(r.Identity, credential, r.Time)
 	if a == nil {
-		return
+		return false
+	}
+	if len(r.Orders) > 0 && !r.Orders[0].Cancels && r.Time.Sub(c.lastOrders[r.Credential]).Abs() > storePause {
+		isUrgent, c.lastOrders[r.Credential] = true, r.Time
 	}
 	a.Requests.add(seen)
 	a.addPlace(r, seen)
-	a.LacksIDs, a.SpawnsOrders = a.LacksIDs || r.LacksIDs, a.SpawnsOrders || r.SpawnsOrders
+	if a.SpawnsOrders = a.SpawnsOrders || r.SpawnsOrders; len(a.Expected)+len(r.Expected) <= maxOrders {
+		a.Expected = append(a.Expected, r.Expected...)
+	} else {
+		a.LacksIDs, a.SpawnsOrders = true, a.SpawnsOrders || slices.ContainsFunc(r.Expected, func(e Expected) bool { return e.isStop() && e.Count > 0 })
+	}
+	if r.Cancelled != "" && len(a.Cancelled) < maxOrders {
+		a.Cancelled = append(a.Cancelled, r.Cancelled)
+	}
 	switch {
 	case r.Outcome == Other:
 	case r.Outcome == Refused:
@@ -184,6 +268,7 @@ func (c *Collector) Add(r *Request) {
 	case len(a.Secrets) < maxSecrets:
 		put(&a.Secrets, r.Credential, seen)
 	}
+	return isUrgent
 }
 
 func (c *Collector) addOrders(a *Activity, r *Request, seen Evidence) {
@@ -212,15 +297,20 @@ func (a *Activity) addSize(o *Order) {
 	if o.Cancels || o.Symbol == "" {
 		return
 	}
-	size := Size{o.Symbol, o.Qty == 0, max(o.Qty, 0), o.Evidence}
-	if size.InMoney {
-		size.Largest = o.Money
+	inMoney := o.Qty == 0
+	at := slices.IndexFunc(a.Sizes, func(s Size) bool { return s.Symbol == o.Symbol && s.Side == o.Side && s.InMoney == inMoney })
+	if at < 0 && len(a.Sizes) >= 2*maxSymbols {
+		return
+	} else if at < 0 {
+		at, a.Sizes = len(a.Sizes), append(a.Sizes, Size{Symbol: o.Symbol, Side: o.Side, InMoney: inMoney, Order: o.Evidence})
 	}
-	at := slices.IndexFunc(a.Sizes, func(s Size) bool { return s.Symbol == size.Symbol && s.InMoney == size.InMoney })
-	if at < 0 && len(a.Sizes) < maxSymbols {
-		a.Sizes = append(a.Sizes, size)
-	} else if at >= 0 && size.Largest > a.Sizes[at].Largest {
-		a.Sizes[at] = size
+	s := &a.Sizes[at]
+	if size := cmp.Or(o.Qty, o.Money); size > s.Largest && !o.Reduces {
+		s.Largest, s.Order = size, o.Evidence
+	}
+	// The fills of resting orders are unknown. Entries count as filled, and exits do not, because bots replace them often.
+	if s.MayShort = s.MayShort || o.MayShort; o.Filled || !o.Reduces && !o.IsStop && (o.Side == "buy" || o.MayShort) {
+		s.Moved += cmp.Or(o.Qty, o.FilledQty)
 	}
 }
 
@@ -253,9 +343,6 @@ func (c *Collector) AddListed(credential string, order ListedOrder, now time.Tim
 
 // AddReviewed notes the orders that a review of an account has found. Most are Warder's own, so it keeps far more than AddListed.
 func (c *Collector) AddReviewed(credential string, orders []ListedOrder, now time.Time) {
-	for i := range orders {
-		orders[i].ID, orders[i].Symbol = Shorten(orders[i].ID), Shorten(orders[i].Symbol)
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for part := range slices.Chunk(slices.DeleteFunc(orders, func(o ListedOrder) bool { return o.ID == "" }), maxOrders) {
@@ -265,12 +352,26 @@ func (c *Collector) AddReviewed(credential string, orders []ListedOrder, now tim
 	}
 }
 
+// EndReview notes a complete review, after its orders.
+func (c *Collector) EndReview(credential string, r Review) {
+	if len(r.Open) > maxStored {
+		r.Open, r.Symbols = nil, nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.reviewed) < maxActivities {
+		c.reviewed = append(c.reviewed, &Activity{Credential: credential, First: r.Time.Add(time.Nanosecond), Review: &r})
+	}
+}
+
 // Take returns what was added since the last call.
 func (c *Collector) Take() []*Activity {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	all := slices.AppendSeq(c.reviewed, maps.Values(c.activities))
-	clear(c.activities)
+	if clear(c.activities); len(c.lastOrders) > maxActivities {
+		clear(c.lastOrders)
+	}
 	c.orders, c.reviewed = 0, nil
 	return all
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 )
 
 const (
@@ -35,23 +37,138 @@ func newDetector() *detect.Detector {
 	return detect.New(nil, monday, func(string, string) bool { return false })
 }
 
-func TestAnOrderIsForeignOnlyIfAllIDsAreKnown(t *testing.T) {
+func amount(text string) money.Amount {
+	parsed, _ := money.ParsePlain(text)
+	return parsed
+}
+
+func sale(qty, trigger string) *trade.OrderFacts {
+	return &trade.OrderFacts{Symbol: "BTCUSDT", Side: "sell", Qty: amount(qty), Trigger: trigger, Kind: trade.Spot, List: "stops"}
+}
+
+// account is a detector with one bot. Each step takes ten minutes.
+type account struct {
+	t         *testing.T
+	detector  *detect.Detector
+	collector *detect.Collector
+	now       time.Time
+}
+
+func newAccount(t *testing.T) *account {
+	return &account{t, newDetector(), detect.NewCollector("n"), monday.Add(time.Hour)}
+}
+
+func (a *account) step() (findings []detect.Finding) {
+	findings = a.detector.Step(a.now, throughJSON(a.t, a.collector.Take()))
+	a.now = a.now.Add(10 * time.Minute)
+	return append(findings, a.detector.Step(a.now, nil)...)
+}
+
+func (a *account) add(r detect.Request) {
+	r.Identity, r.Credential, r.Time = grid, "sim/grid", a.now
+	a.collector.Add(&r)
+}
+
+func (a *account) send(order *trade.OrderFacts, id string) {
+	r := detect.Request{Time: a.now}
+	r.AddOrder("a", order, trade.Placement{OrderID: id})
+	a.add(r)
+}
+
+func (a *account) list(id, symbol, side string, qty float64) {
+	a.collector.AddReviewed("sim/grid", []detect.ListedOrder{{ID: id, Symbol: symbol, Side: side, Qty: qty, Value: qty * 60_000, Created: a.now}}, a.now)
+}
+
+func (a *account) review(open ...string) {
+	a.collector.EndReview("sim/grid", detect.Review{Time: a.now, Open: open, Symbols: []string{"BTC/USDT"}})
+}
+
+func TestWhatExcusesASale(t *testing.T) {
+	const foreign, blind = detect.ForeignOrder, detect.Blind
+	stop := func(a *account) { a.send(sale("1.5", "50000"), "s"); a.step() }
 	for name, c := range map[string]struct {
-		sent detect.Request
-		want int
+		before func(*account)
+		want   detect.Kind
 	}{
-		"own":                {detect.Request{Orders: []detect.Order{{ID: "7"}}}, 0},
-		"foreign":            {detect.Request{Orders: []detect.Order{{ID: "8"}}}, 1},
-		"answer was lost":    {detect.Request{LacksIDs: true}, 0},
-		"stop was triggered": {detect.Request{SpawnsOrders: true}, 0},
-		"too many orders":    {detect.Request{Orders: make([]detect.Order, 201)}, 0},
+		"its ID":          {func(a *account) { a.send(sale("1.5", ""), "7") }, ""},
+		"another ID":      {func(a *account) { a.send(sale("1.5", ""), "8") }, foreign},
+		"a lost answer":   {func(a *account) { a.send(sale("1.5", ""), "") }, ""},
+		"an old one":      {func(a *account) { a.send(sale("1.5", ""), ""); a.step() }, foreign},
+		"a smaller one":   {func(a *account) { a.send(sale("0.01", ""), "") }, foreign},
+		"a stop":          {stop, ""},
+		"a smaller stop":  {func(a *account) { a.send(sale("0.01", "50000"), "s") }, foreign},
+		"a larger stop":   {func(a *account) { a.send(sale("3", "50000"), "s") }, foreign},
+		"an open stop":    {func(a *account) { stop(a); a.review("s"); a.step(); a.review() }, ""},
+		"an ended stop":   {func(a *account) { stop(a); a.review(); a.step() }, foreign},
+		"a fired stop":    {func(a *account) { stop(a); a.list("6", "BTCUSDT", "sell", 1.5); a.step() }, foreign},
+		"a cancelled one": {func(a *account) { stop(a); a.add(detect.Request{Cancelled: "s"}) }, foreign},
+		"an enlarged stop": {func(a *account) {
+			a.send(sale("0.5", "50000"), "s")
+			a.send(&trade.OrderFacts{Qty: amount("1.5"), Amends: true, AmendedID: "s"}, "s")
+		}, ""},
+		"a stop to buy": {func(a *account) {
+			a.send(&trade.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: amount("1.5"), Trigger: "1"}, "s")
+		}, foreign},
+		"another symbol": {func(a *account) {
+			a.send(&trade.OrderFacts{Symbol: "ETHUSDT", Side: "sell", Qty: amount("1.5"), Trigger: "1"}, "s")
+		}, foreign},
+		"an attached stop": {func(a *account) {
+			a.send(&trade.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Qty: amount("2"), Attached: []trade.OrderFacts{*sale("0", "50000")}}, "8")
+		}, ""},
+		"a strategy":      {func(a *account) { a.add(detect.Request{SpawnsOrders: true}) }, blind},
+		"too many orders": {func(a *account) { a.add(detect.Request{Orders: make([]detect.Order, 201)}) }, blind},
 	} {
-		d, collector, now := newDetector(), detect.NewCollector("n"), monday.Add(time.Hour)
-		c.sent.Identity, c.sent.Credential, c.sent.Time = grid, "sim/grid", now
-		collector.Add(&c.sent)
-		collector.AddListed("sim/grid", detect.ListedOrder{ID: "7", Created: now}, now)
-		if got := append(d.Step(now, throughJSON(t, collector.Take())), d.Step(now.Add(3*time.Minute), nil)...); len(got) != c.want {
-			t.Errorf("%s: the findings are %+v", name, got)
+		a := newAccount(t)
+		c.before(a)
+		a.list("7", "BTCUSDT", "sell", 1.5)
+		if got := a.step(); len(got) != min(len(c.want), 1) || len(got) > 0 && got[0].Kind != c.want {
+			t.Errorf("%s: got %+v, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAStopThatIsStillOpenExcusesNothing(t *testing.T) {
+	a := newAccount(t)
+	a.send(sale("1.5", "50000"), "s")
+	a.step()
+	a.list("7", "BTCUSDT", "sell", 1.5)
+	a.now = a.now.Add(time.Minute)
+	if a.review("s"); len(a.step()) != 1 {
+		t.Error("the sale is not reported")
+	}
+}
+
+func TestASmallForeignOrderHidesNoLargeOne(t *testing.T) {
+	a := newAccount(t)
+	a.list("1", "BTCUSDT", "sell", 0.001)
+	small := a.step()
+	a.list("2", "BTCUSDT", "sell", 1.5)
+	large := a.step()
+	if len(small) != 1 || len(large) != 1 || small[0].Subject() == large[0].Subject() ||
+		!strings.Contains(small[0].Summary, "sell 0.001 BTCUSDT (value 60)") || !strings.Contains(large[0].Summary, "sell 1.5 BTCUSDT (value 90000)") {
+		t.Errorf("got %+v and %+v", small, large)
+	}
+}
+
+func TestABotMayCloseWhatItHasBuilt(t *testing.T) {
+	for _, c := range []struct {
+		kind        trade.MarketKind
+		enter, exit string
+	}{{trade.Spot, "buy", "sell"}, {trade.Futures, "buy", "sell"}, {trade.Futures, "sell", "buy"}} {
+		for _, last := range []struct {
+			side, qty string
+			alerts    int
+		}{{c.exit, "1", 0}, {c.exit, "2", 1}, {c.enter, "1", 1}} {
+			a := newAccount(t)
+			for range 10 {
+				a.send(&trade.OrderFacts{Symbol: "BTCUSDT", Side: c.enter, Qty: amount("0.1"), Kind: c.kind}, "1")
+				a.step()
+				a.now = a.now.Add(day - 10*time.Minute)
+			}
+			a.send(&trade.OrderFacts{Symbol: "BTCUSDT", Side: last.side, Qty: amount(last.qty), Kind: c.kind}, "2")
+			if got := a.step(); len(got) != last.alerts {
+				t.Errorf("%v, then %v: got %+v", c, last, got)
+			}
 		}
 	}
 }

@@ -67,7 +67,7 @@ type Detector struct {
 func New(baselines []*Baseline, now time.Time, holdsPosition func(identity, credential string) bool) *Detector {
 	d := &Detector{
 		started: now, holdsPosition: holdsPosition, identities: map[string]*watched{}, reported: map[string]time.Time{}, books: map[bookKey][]*restingOrder{},
-		accounts: accounts{placed: map[orderKey]time.Time{}, listed: map[orderKey]listing{}, lackedIDs: map[string]time.Time{}},
+		accounts: accounts{Start: Start{Since: now.Add(clockMargin).UTC()}},
 	}
 	for _, b := range baselines {
 		d.identities[b.Identity] = &watched{Baseline: b}
@@ -148,6 +148,7 @@ func (d *Detector) add(w *watched, a *Activity) {
 	d.checkHour(w, a)
 	d.checkCounts(w, a)
 	d.checkSizes(w, a)
+	w.build(a.Sizes)
 	d.notePause(w, a)
 	if a.SpawnsOrders && (len(w.Spawned) < maxSymbols || w.Spawned[a.Credential] != 0) {
 		put(&w.Spawned, a.Credential, dayOf(a.First))
@@ -196,6 +197,9 @@ func (d *Detector) checkSizes(w *watched, a *Activity) {
 			}
 			known = &Symbol{}
 			put(&w.Symbols, size.Symbol, known)
+		}
+		if w.canClose(&size, a.Sizes) {
+			continue
 		}
 		peak, unit := &known.Qty, "a quantity"
 		if size.InMoney {

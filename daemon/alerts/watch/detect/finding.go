@@ -22,6 +22,7 @@ const (
 	ForeignTransfer Kind = "foreign-transfer"
 	Outflow         Kind = "outflow"
 	KeyChange       Kind = "key-change"
+	Blind           Kind = "blind"
 	TwoPlaces       Kind = "two-places"
 	OrderRate       Kind = "order-rate"
 	OrderSize       Kind = "order-size"
@@ -57,6 +58,7 @@ func Kinds() []Description {
 		{ForeignTransfer, "a withdrawal or a transfer that did not come through Warder"},
 		{Outflow, "a withdrawal or a transfer that may have come through Warder"},
 		{KeyChange, "a new key at the exchange, or new rights of the stored key"},
+		{Blind, "Warder cannot review an account, or cannot tell whose an order is"},
 		{TwoPlaces, "a certificate or lease is used from two places"},
 		{OrderRate, "far more orders in a minute than usual"},
 		{OrderSize, "a far larger order than usual"},
@@ -87,7 +89,7 @@ func (k Kind) Exists() bool {
 
 // IsAboutAccount reports whether alerts of the kind are about an account at an exchange, and not about an identity.
 func (k Kind) IsAboutAccount() bool {
-	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, KeyChange}, k)
+	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, KeyChange, Blind}, k)
 }
 
 // NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.

@@ -33,12 +33,12 @@ const (
 	transferPrefix = "watch-transfer"
 )
 
-var outflowPeriod = period{overlap: 10 * time.Minute, longest: maxGap}
+const outflowOverlap = 10 * time.Minute
 
 func (v *review) readOutflows(ctx context.Context, since time.Time) error {
 	known := &v.known
 	outflows, err := v.client.Outflows(ctx, since)
-	seen, oldest := map[string]time.Time{}, v.startOf(outflowPeriod, known.OutflowsRead)
+	seen, oldest := map[string]time.Time{}, v.startOf(outflowOverlap, known.OutflowsRead)
 	maps.Copy(seen, known.Outflows)
 	maps.DeleteFunc(seen, func(_ string, at time.Time) bool { return at.Before(oldest) })
 	var unknown []trade.Outflow
@@ -172,6 +172,6 @@ func (t *Transfers) StoreTransfers(ctx context.Context) error {
 func (r *Reviewer) deleteOldTransfers(ctx context.Context) error {
 	return r.cfg.DB.DeleteIf(ctx, kv.K(transferPrefix), func(value []byte) bool {
 		last, err := kvjson.Decode[time.Time](value)
-		return err != nil || r.cfg.Clock().Sub(last) > outflowPeriod.longest+ownTransferTime
+		return err != nil || r.cfg.Clock().Sub(last) > detect.MaxReviewGap+ownTransferTime
 	})
 }

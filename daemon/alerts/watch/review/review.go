@@ -19,6 +19,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/kvread"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -36,13 +37,10 @@ const (
 	// minFailures is how many reviews in a row must fail before an account counts as unreviewed.
 	minFailures = 2
 	maxProblem  = 400 // bytes
-	// maxTurns is after how many reviews it is an account's turn at the latest. Its orders are then younger than [detect.MaxListedAge].
+	// maxTurns is after how many reviews it is an account's turn at the latest. Its open orders are then younger than [detect.MaxListedAge].
 	maxTurns = 4
 	// slowReadings is the interval between readings from which an account is reviewed half as often. Twice that halves it again.
 	slowReadings = 30 * time.Second
-
-	// maxGap is how far a review looks back. Exchanges bound the period of one request.
-	maxGap = 24 * time.Hour
 
 	recordPrefix = "watch-review"
 )
@@ -61,6 +59,8 @@ type Config struct {
 	Leads func() bool
 	Clock func() time.Time
 	Open  func(context.Context, credential.Handle) (account.Client, error)
+	// Worth returns the value of an order's quantity at the last price.
+	Worth func(context.Context, credential.Handle, trade.OrderFacts) (money.Amount, error)
 	// Collector gets the orders that the exchanges list.
 	Collector *detect.Collector
 	// Raise stores a finding.
@@ -147,13 +147,14 @@ type review struct {
 	isFirst  bool
 	round    int // each account at an exchange has another one at the same time
 	accounts int // at the exchange
+	complete detect.Review
 	findings []detect.Finding
 }
 
 func (r *Reviewer) review(ctx context.Context, a Account, round, accounts int) error {
 	v := &review{Reviewer: r, account: a, round: round, accounts: accounts, now: r.cfg.Clock().UTC()}
 	err := r.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		v.known = record{Credential: a.Credential, Began: latest(a.KeyStored, v.now.Add(-maxGap)).UTC().Truncate(time.Second)} // some exchanges state only whole seconds
+		v.known = record{Credential: a.Credential, Began: latest(a.KeyStored, v.now.Add(-detect.MaxReviewGap)).UTC().Truncate(time.Second)} // some exchanges state only whole seconds
 		exists, err := kvjson.Find(tx, recordKey(a.Credential), &v.known)
 		v.isFirst = !exists
 		return err
@@ -168,6 +169,10 @@ func (r *Reviewer) review(ctx context.Context, a Account, round, accounts int) e
 	} else {
 		text := failure.Error()
 		v.known.Failures, v.known.Problem = v.known.Failures+1, strings.ToValidUTF8(text[:min(len(text), maxProblem)], "")
+		if v.known.Failures == minFailures {
+			v.report(detect.Blind, "Warder cannot review the account of %s, so a takeover can go unnoticed. "+
+				"Check the key's right to read, and the leader's connection to the exchange. It has failed to %s", a.Credential, v.known.Problem)
+		}
 	}
 	if !r.cfg.Leads() {
 		return nil
@@ -215,10 +220,14 @@ func (v *review) read(ctx context.Context) error {
 	if !v.isFirst && v.known.Failures == 0 && v.round%v.stride() != 0 && !isOverdue {
 		return errNotDue
 	}
+	openErr := try(ctx, "the open orders", v.readOpenOrders) // first, so that no order is missed that is filled meanwhile
+	endedErr := v.catchUp(ctx, "the ended orders", &v.known.OrdersRead, orderOverlap, v.readEndedOrders)
+	if v.complete.Time = v.now; v.known.OrdersRead.Equal(v.now) {
+		v.cfg.Collector.EndReview(v.account.Credential.String(), v.complete)
+	}
 	return cmp.Or(
-		try(ctx, "the open orders", v.readOpenOrders), // first, so that no order is missed that is filled meanwhile
-		v.catchUp(ctx, "the ended orders", &v.known.OrdersRead, orderPeriod, v.readEndedOrders),
-		v.catchUp(ctx, "the withdrawals and transfers", &v.known.OutflowsRead, outflowPeriod, v.readOutflows),
+		openErr, endedErr,
+		v.catchUp(ctx, "the withdrawals and transfers", &v.known.OutflowsRead, outflowOverlap, v.readOutflows),
 		try(ctx, "the list of keys", v.readKeys),
 		try(ctx, "the key's rights", v.readRights),
 	)
@@ -233,27 +242,30 @@ func try(ctx context.Context, what string, read func(context.Context) error) err
 	return nil
 }
 
-// period says how far a reading looks back.
-type period struct {
-	overlap time.Duration // with the last reading; it covers the difference between clocks, and entries that the exchange lists late
-	longest time.Duration // after failures
-}
-
-func (v *review) startOf(p period, lastRead time.Time) time.Time {
-	return latest(v.known.Began, lastRead.Add(-p.overlap), v.now.Add(-p.longest))
+// startOf returns from when a reading looks. Its overlap with the last one covers the difference between clocks, and entries that the exchange lists late.
+func (v *review) startOf(overlap time.Duration, lastRead time.Time) time.Time {
+	return latest(v.known.Began, lastRead.Add(-overlap), v.now.Add(-detect.MaxReviewGap))
 }
 
 // catchUp reads what is new since the last complete reading. After failures, that can be more than the exchange lists. If only the usual
 // period can be read, this review fails and the next one continues from here.
-func (v *review) catchUp(ctx context.Context, what string, lastRead *time.Time, p period, read func(context.Context, time.Time) error) error {
+func (v *review) catchUp(ctx context.Context, what string, lastRead *time.Time, overlap time.Duration, read func(context.Context, time.Time) error) error {
 	readSince := func(since time.Time) error {
-		err := try(ctx, what, func(ctx context.Context) error { return read(ctx, since) })
+		err := try(ctx, what, func(ctx context.Context) error {
+			err := read(ctx, since)
+			if err == nil && !lastRead.IsZero() && lastRead.Before(since) {
+				v.report(detect.Blind, "Warder has not reviewed %s of %s from %s to %s. Look at that time in the exchange's own history.",
+					what, v.account.Credential, lastRead.Format(time.RFC3339), since.Format(time.RFC3339))
+				v.findings[len(v.findings)-1].Event = what + " " + lastRead.Format(time.RFC3339)
+			}
+			return err
+		})
 		if err == nil {
 			*lastRead = v.now
 		}
 		return err
 	}
-	since, usual := v.startOf(p, *lastRead), v.startOf(p, v.now.Add(-Interval))
+	since, usual := v.startOf(overlap, *lastRead), v.startOf(overlap, v.now.Add(-Interval))
 	err := readSince(since)
 	if err != nil && v.known.Failures > 0 && usual.Sub(since) > Interval/2 {
 		_ = readSince(usual) // err stays the review's failure

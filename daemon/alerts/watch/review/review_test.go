@@ -21,7 +21,9 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/internal/stubexchange"
@@ -38,16 +40,17 @@ var handle = credential.Handle{Namespace: identity.MustName("trading"), Name: id
 type fixture struct {
 	*review.Reviewer
 	*review.Transfers
-	t         *testing.T
-	db        *kv.DB
-	stub      *stubexchange.Server
-	books     *engine.Account
-	client    account.Client
-	account   review.Account
-	collector *detect.Collector
-	detector  *detect.Detector
-	findings  []detect.Finding
-	raiseErr  error
+	t          *testing.T
+	db         *kv.DB
+	stub       *stubexchange.Server
+	books      *engine.Account
+	client     account.Client
+	account    review.Account
+	collector  *detect.Collector
+	detector   *detect.Detector
+	findings   []detect.Finding
+	raiseErr   error
+	clockError time.Duration // of the reviews
 
 	mu      sync.Mutex
 	answers map[string]string // to the requests whose URLs contain a text; guarded by mu
@@ -128,8 +131,11 @@ func (f *fixture) changeLeader() {
 	f.collector, f.detector = detect.NewCollector("n"), detect.New(nil, time.Now(), func(string, string) bool { return false })
 	f.Transfers = review.NewTransfers(f.db, time.Now)
 	f.Reviewer = review.New(review.Config{
-		DB: f.db, Leads: func() bool { return true }, Clock: time.Now, Collector: f.collector,
+		DB: f.db, Leads: func() bool { return true }, Clock: func() time.Time { return time.Now().Add(f.clockError) }, Collector: f.collector,
 		Open: func(context.Context, credential.Handle) (account.Client, error) { return f.client, nil },
+		Worth: func(context.Context, credential.Handle, trade.OrderFacts) (money.Amount, error) {
+			return money.Amount{}, errors.ErrUnsupported
+		},
 		Raise: func(_ context.Context, finding detect.Finding) error {
 			if f.raiseErr == nil {
 				f.findings = append(f.findings, finding)
@@ -181,8 +187,7 @@ func (f *fixture) buyThroughWarder() {
 func TestOnlyForeignOrdersAreFoundAndEachOnce(t *testing.T) {
 	at(t, "binance", func(t *testing.T, f *fixture) {
 		time.Sleep(review.Interval)
-		f.buy(0)
-		f.expect()
+		f.expect("order " + f.buy(0) + " to buy") // before the first review
 		for range 190 {
 			f.buyThroughWarder()
 		}
@@ -194,7 +199,7 @@ func TestOnlyForeignOrdersAreFoundAndEachOnce(t *testing.T) {
 			}
 			f.detector.Step(time.Now(), f.collector.Take())
 		}
-		f.expect("foreign-order: The account of trading/key has the order " + f.buy(0) + " to buy BTCUSDT, which")
+		f.expect("foreign-order: The account of trading/key has the order " + f.buy(0) + " to buy 0.001 BTCUSDT (value ")
 		f.expect("order " + f.buy(10) + " to buy")
 		for range 6 {
 			f.expect()
@@ -203,7 +208,8 @@ func TestOnlyForeignOrdersAreFoundAndEachOnce(t *testing.T) {
 		id := f.buy(0)
 		f.answer("allOrders", "503 busy")
 		f.expect()
-		f.expect()
+		f.expect("blind: Warder cannot review")
+		time.Sleep(detect.MaxListedAge)
 		f.answer("", "")
 		f.expect("order " + id + " to buy")
 		f.changeLeader()
@@ -307,14 +313,27 @@ func TestTooManyOutflowsAreAFailure(t *testing.T) {
 			f.stub.Withdraw("binance", "BTC", 0.001)
 		}
 		f.expect(append(slices.Repeat([]string{"0.001 BTC left"}, 20), "0.48 BTC left")...)
-		f.expect()
+		f.expect("blind: Warder cannot review")
 		f.expectProblem("more than 500")
-		for range 8 {
+		f.expect()
+		f.expect()
+		f.expect("blind: Warder has not reviewed the withdrawals")
+		for range 5 {
 			f.expect()
 		}
 		f.expectProblem("")
 		f.stub.Withdraw("binance", "BTC", 7)
 		f.expect("7 BTC left")
+	})
+}
+
+func TestAGapOfMoreThanADayIsReported(t *testing.T) {
+	at(t, "binance", func(_ *testing.T, f *fixture) {
+		f.account.KeyStored, f.clockError = time.Now().Add(-30*time.Hour), -25*time.Hour
+		f.expect()
+		f.clockError = 0
+		f.expect("blind: Warder has not reviewed the ended orders of trading/key from 2027-01-04T14:03:00Z to", "blind: Warder has not reviewed the withdrawals")
+		f.expect()
 	})
 }
 
@@ -333,7 +352,7 @@ func TestANewKeyIsFoundOnce(t *testing.T) {
 		f.expect()
 		f.answer("main_keys", forbidden)
 		f.expect()
-		f.expect()
+		f.expect("blind: Warder cannot review")
 		f.expectProblem("read the list of keys")
 	})
 }
@@ -364,7 +383,7 @@ func TestTwoFailuresInARowAreReported(t *testing.T) {
 		f.expect("foreign-transfer")
 		f.expectProblem("")
 		f.changeLeader()
-		f.expect()
+		f.expect("blind: Warder cannot review")
 		f.expectProblem("read the ended orders: ")
 		f.answer("", "")
 		f.expect()
@@ -372,7 +391,7 @@ func TestTwoFailuresInARowAreReported(t *testing.T) {
 
 		f.answer("binance.com", `401 {"code":-2015}`)
 		f.expect()
-		f.expect()
+		f.expect("blind: Warder cannot review")
 		f.expectProblem("-2015")
 		must(t, f.ReviewAll(t.Context(), nil))
 		f.expectProblem("")

@@ -1,0 +1,106 @@
+package bots_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/identity"
+	"warder/internal/seedtest"
+	"warder/internal/stubexchange/engine"
+	"warder/internal/virtualtime"
+)
+
+// foreignOrderDelay is the longest time until a foreign order has its alert, where reviews are most frequent.
+const foreignOrderDelay = 6 * time.Minute
+
+// withNewBot runs a test in virtual time, with a bot that was added a minute ago.
+func withNewBot(t *testing.T, m *twinMarket, test func(*twin)) {
+	virtualtime.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC)))
+		w := newTwin(t, m)
+		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		time.Sleep(time.Minute)
+		test(w)
+	})
+}
+
+func twinMarketNamed(t *testing.T, title string) *twinMarket {
+	markets := loadTwinMarkets(t)
+	return markets[slices.IndexFunc(markets, func(m *twinMarket) bool { return m.title == title })]
+}
+
+// run gives the bot an instruction, and lets it go on for some time.
+func (w *twin) run(do instruction, duration time.Duration) {
+	for end := time.Now().Add(duration); time.Now().Before(end); do = hold {
+		w.trade(do)
+		time.Sleep(4 * roundTime)
+	}
+}
+
+// wantAlerts checks that there is one alert with each text, and no other.
+func (w *twin) wantAlerts(texts ...string) {
+	w.t.Helper()
+	operator := w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
+	listed, err := warderv1connect.NewAlertServiceClient(operator, "https://node.invalid").ListAlerts(w.t.Context(), &warderv1.ListAlertsRequest{Namespace: namespace})
+	must(w.t, err)
+	var got []string
+	for _, a := range listed.GetAlerts() {
+		got = append(got, a.GetKind()+": "+a.GetSummary())
+	}
+	isMissing := func(text string) bool {
+		return !slices.ContainsFunc(got, func(alert string) bool { return strings.Contains(alert, text) })
+	}
+	if len(got) != len(texts) || slices.ContainsFunc(texts, isMissing) {
+		w.t.Fatalf("got the alerts %q, want %q; the bot's failures are %q", got, texts, w.failures)
+	}
+}
+
+func (w *twin) movePrice(factor float64) {
+	market, coin := w.stub.Market(), w.instrument.Base
+	market.SetAssetPrice(coin, market.AssetPrice(coin)*factor)
+}
+
+// The short form takes one market.
+func TestAStopThatFiresAfterARestartRaisesNoAlert(t *testing.T) {
+	t.Parallel()
+	markets := loadTwinMarkets(t)
+	if testing.Short() {
+		markets = []*twinMarket{pick(seedtest.Rand(t), markets...)}
+	}
+	for _, m := range markets {
+		t.Run(m.title, func(t *testing.T) {
+			withNewBot(t, m, func(w *twin) {
+				w.run(enter, time.Minute)
+				w.run(moveStop, 3*time.Minute)
+				w.node.stop()
+				w.movePrice(0.957)
+				w.node.start()
+				if w.run(hold, foreignOrderDelay); w.amount > 0 {
+					w.t.Fatalf("the stop has not fired: %q", w.failures)
+				}
+				w.wantAlerts()
+			})
+		})
+	}
+}
+
+func TestATakeoverDuringARestartIsFoundAlthoughTheBotHasAStop(t *testing.T) {
+	t.Parallel()
+	withNewBot(t, twinMarketNamed(t, "binance-spot"), func(w *twin) {
+		w.run(enter, time.Minute)
+		w.node.stop()
+		w.account.Deposit(w.instrument.Wallet, w.instrument.Base, 6)
+		w.tradeByHand(w.instrument, engine.Sell, 1.5)
+		w.stub.Withdraw("binance", "USDT", 25)
+		w.stub.Withdraw("binance", w.instrument.Base, 3.75)
+		time.Sleep(time.Hour)
+		w.node.start()
+		w.run(hold, foreignOrderDelay)
+		w.wantAlerts("to sell 1.5 "+w.instrument.Symbol+" (value ", "foreign-transfer: 25 USDT left", "foreign-transfer: 3.75 "+w.instrument.Base+" left")
+	})
+}
