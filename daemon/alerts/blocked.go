@@ -42,6 +42,7 @@ type blockadeKey struct {
 type blockade struct {
 	first, last, reported time.Time
 	unreported            *gateway.Observed // the latest refusal, until a finding has it
+	isUsedUp              bool              // a limit was reached at that refusal
 }
 
 // note notes what became of a request.
@@ -57,11 +58,15 @@ func (b *blockades) note(o *gateway.Observed, now time.Time) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	series := b.all[key]
 	if isPassedEntry {
-		delete(b.all, key)
+		if series != nil && series.isUsedUp { // a smaller entry can still fit
+			series.first = time.Time{}
+		} else {
+			delete(b.all, key)
+		}
 		return
 	}
-	series := b.all[key]
 	if series == nil || now.Sub(series.last).Abs() > forgetTime {
 		if b.all == nil {
 			b.all = map[blockadeKey]*blockade{}
@@ -69,8 +74,11 @@ func (b *blockades) note(o *gateway.Observed, now time.Time) {
 		series = &blockade{first: now}
 		b.all[key] = series
 	}
-	if series.last = now; now.Sub(series.first).Abs() >= wait {
-		series.unreported = new(*o)
+	if series.last = now; series.first.IsZero() {
+		series.first = now
+	}
+	if isUsedUp := errors.As(o.Refusal, new(risk.UsedUpError)); isUsedUp || now.Sub(series.first).Abs() >= wait {
+		series.unreported, series.isUsedUp = new(*o), isUsedUp
 	}
 }
 
@@ -89,10 +97,13 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 		series.reported, series.unreported = now, nil
 		what := fmt.Sprintf("An exit or cancellation of %s was refused at %s", o.Sender, series.last.UTC().Format(time.RFC3339))
 		advice := remedy(o, halts)
-		if key.kind == detect.BlockedEntries {
-			what = fmt.Sprintf("All entries of %s were refused from %s to %s", o.Sender, series.first.UTC().Format(time.RFC3339), series.last.UTC().Format(time.RFC3339))
-		} else {
+		switch {
+		case key.kind == detect.RefusedExit:
 			advice += fmt.Sprintf(` To close positions without the bot, use "%s".`, closeCommand(o.Sender, o.Credential))
+		case series.isUsedUp:
+			what = fmt.Sprintf("%s has reached a limit, and its entry was refused at %s", o.Sender, series.last.UTC().Format(time.RFC3339))
+		default:
+			what = fmt.Sprintf("All entries of %s were refused from %s to %s", o.Sender, series.first.UTC().Format(time.RFC3339), series.last.UTC().Format(time.RFC3339))
 		}
 		why := o.Explanation
 		if room := max(0, watch.MaxSummary-len(what+": ... "+advice)); len(why) > room { // the commands must stay whole

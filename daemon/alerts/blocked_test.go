@@ -30,6 +30,8 @@ func observed(purpose gateway.Purpose, refusal error) *gateway.Observed {
 func TestWhenABotIsBlocked(t *testing.T) {
 	exit, entry, setting := observed(gateway.ToExit, risk.ErrLimit), observed(gateway.ToEnter, risk.ErrLimit), observed(gateway.ToPrepare, risk.ErrLimit)
 	elsewhere := observed(gateway.ToExit, fmt.Errorf("only the leader sends it: %w", cluster.ErrNoLeader))
+	usedUp := observed(gateway.ToEnter, risk.ErrLimit)
+	usedUp.Refusal = risk.UsedUpError{}
 	passed := func(purpose gateway.Purpose) *gateway.Observed { return observed(purpose, nil) }
 	for name, c := range map[string]struct {
 		bySecond map[int]*gateway.Observed
@@ -40,6 +42,7 @@ func TestWhenABotIsBlocked(t *testing.T) {
 		"an exit for another node": {map[int]*gateway.Observed{0: elsewhere}, ""},
 		"a read":                   {map[int]*gateway.Observed{0: observed(0, access.ErrDenied), 60: observed(0, access.ErrDenied)}, ""},
 		"entries for a minute":     {map[int]*gateway.Observed{0: entry, 59: entry, 60: entry, 61: entry}, "60 blocked-entries"},
+		"a limit is reached":       {map[int]*gateway.Observed{0: usedUp, 1: usedUp, 2: passed(gateway.ToEnter), 3: usedUp, 60: entry}, "0 blocked-entries, 60 blocked-entries"},
 		"an entry passes between":  {map[int]*gateway.Observed{0: entry, 30: passed(gateway.ToEnter), 60: entry}, ""},
 		"others pass between":      {map[int]*gateway.Observed{0: entry, 20: passed(gateway.ToExit), 30: passed(gateway.ToPrepare), 300: entry}, "300 blocked-entries"},
 		"the leverage":             {map[int]*gateway.Observed{0: setting, 60: setting}, "60 blocked-entries"},

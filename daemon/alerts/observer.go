@@ -38,6 +38,7 @@ type Observer struct {
 	collector *detect.Collector
 	feeds     detect.Feeds
 	blockades blockades
+	keys      suspectKeys
 	transfers *review.Transfers
 	nodeName  string
 	clock     func() time.Time
@@ -118,6 +119,7 @@ func (w *Observer) SawRequest(o gateway.Observed) {
 		}
 		addOrders(&r, &o)
 	}
+	w.keys.note(&o, r.Outcome == detect.Rejected)
 	if w.blockades.note(&o, r.Time); o.IsInDoubt && o.Settlement.IsSent {
 		w.queue(saleInDoubt(&o, w.nodeName, r.Time))
 	}
@@ -198,6 +200,9 @@ func (w *Observer) queue(findings ...detect.Finding) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, f := range findings {
+		if w.keys.explain(&f) {
+			continue
+		}
 		if _, isQueued := w.unraised[f.Subject()]; isQueued && f.Kind.IsRefusal() || !isQueued && len(w.unraised) < maxUnraised {
 			w.unraised[f.Subject()] = f
 		}

@@ -47,6 +47,9 @@ type watcher struct {
 	oversales   map[string]bool          // the summaries of those that were reported
 	misused     map[string]bool          // the lease misuses that were reported
 	audited     map[string]policy.Action // the responses that are recorded and have no outcome yet, by the alert's ID
+
+	followed       map[credential.Handle]*followedAccount
+	followingFails bool
 }
 
 func watchParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading) feature.Parts {
@@ -63,6 +66,8 @@ func watchParts(n *feature.Node, observer *Observer, credentials *credential.Sto
 		Jobs: []feature.Job{
 			{Every: time.Hour, When: n.Leads, Run: w.alerts.DeleteOld},
 			{Every: review.Interval, When: n.Leads, Slow: true, Run: w.reviewAccounts},
+			{Every: followInterval, When: n.Leads, Slow: true, Run: w.followReadings},
+			{Every: watch.ReportInterval, Slow: true, Run: w.checkSuspectKeys},
 		},
 		Metrics: []prometheus.Collector{
 			w.raised,

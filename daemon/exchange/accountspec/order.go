@@ -91,6 +91,7 @@ type orderExpressions struct {
 	Skip       expr.Expression `yaml:"skip"`
 	Stopped    expr.Expression `yaml:"stopped"`
 	Derived    expr.Expression `yaml:"derived"`
+	Forced     expr.Expression `yaml:"forced"`
 }
 
 func (x *orderExpressions) texts() []*expr.Expression {
@@ -99,7 +100,7 @@ func (x *orderExpressions) texts() []*expr.Expression {
 }
 
 func (x *orderExpressions) conditions() []*expr.Expression {
-	return []*expr.Expression{&x.QtyInCoins, &x.AtMarket, &x.ReduceOnly, &x.NoValue, &x.Ended, &x.Skip, &x.Stopped, &x.Derived}
+	return []*expr.Expression{&x.QtyInCoins, &x.AtMarket, &x.ReduceOnly, &x.NoValue, &x.Ended, &x.Skip, &x.Stopped, &x.Derived, &x.Forced}
 }
 
 // compile compiles the expressions, and checks the names that they can yield.
@@ -282,7 +283,7 @@ func (l *OrderListSpec) Read(name OrderName) (trade.ListedOrder, error) {
 func (x *orderExpressions) readOrder(list string, name OrderName, fees *FeeSpec) (trade.ListedOrder, error) {
 	r := name.row.Reader()
 	o := trade.ListedOrder{OrderFacts: x.facts(r, name), ID: name.ID, Created: r.Time("created", &x.Created), Ended: r.IsTrue(&x.Ended)}
-	o.List, o.ClientID, o.Derived = list, r.Text(&x.ClientID), r.IsTrue(&x.Derived)
+	o.List, o.ClientID, o.Derived, o.Forced = list, r.Text(&x.ClientID), r.IsTrue(&x.Derived), r.IsTrue(&x.Forced)
 	o.Successor, o.SuccessorList = r.Text(&x.Successor), r.Text(&x.SuccessorList)
 	if r.IsTrue(&x.ReduceOnly) {
 		o.Effect = trade.Reduces

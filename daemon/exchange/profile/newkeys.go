@@ -21,6 +21,7 @@ var NewKeys = []string{
 	"account.spacing", "markets.*.ticker.spacing", "markets.*.contracts.spacing",
 	"account.balances", "account.splits", "account.key.account_id", "account.**.other_fee", "account.**.other_fee_asset",
 	"account.closing", "account.equity.coins",
+	"account.**.forced",
 }
 
 // findNewKey returns the first of [NewKeys] that a valid file has, even without a value, or "".

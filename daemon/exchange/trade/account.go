@@ -27,6 +27,8 @@ type ListedOrder struct {
 	Ended bool
 	// Derived means that the broker says that it has placed the order itself, for a stop order or a strategy. No request has named its ID.
 	Derived bool
+	// Forced means that the broker has liquidated, deleveraged or settled a position with the order.
+	Forced bool
 	// Successor is the ID of the order that a triggered stop order has placed, and SuccessorList names its list.
 	Successor, SuccessorList string
 }

@@ -12,7 +12,7 @@ import (
 	"warder/daemon/exchange/trade"
 )
 
-// RecentOrders returns the ended orders that were placed since a time, except for liquidations that the broker marks. The result can also have
+// RecentOrders returns the ended orders that were placed since a time. The result can also have
 // open orders, and some brokers leave out the orders without fills.
 //
 // Where the broker lists all symbols in one request, the result has all. Elsewhere it has only the given symbols, which can have any spelling.
@@ -23,9 +23,17 @@ func (c Client) RecentOrders(ctx context.Context, symbols []string, since time.T
 	return c.readHistories(ctx, Filter{}, symbols, since, func(*accountspec.Query) bool { return true })
 }
 
-// RecentFills is like [Client.RecentOrders] for the lists that the filter selects, as far as they state what was filled.
+// RecentFills is like [Client.RecentOrders] for the lists that the filter selects, as far as they state what was filled. It leaves out
+// forced orders.
 func (c Client) RecentFills(ctx context.Context, f Filter, since time.Time) ([]trade.ListedOrder, error) {
-	return c.readHistories(ctx, f, f.Symbols, since, func(q *accountspec.Query) bool { return q.Order.Filled.Source != "" })
+	orders, err := c.readHistories(ctx, f, f.Symbols, since, func(q *accountspec.Query) bool { return q.Order.Filled.Source != "" })
+	return slices.DeleteFunc(orders, func(o trade.ListedOrder) bool { return o.Forced }), err
+}
+
+// ForcedOrders is like [Client.RecentOrders] for the liquidations in the lists that the filter selects.
+func (c Client) ForcedOrders(ctx context.Context, f Filter, since time.Time) ([]trade.ListedOrder, error) {
+	orders, err := c.readHistories(ctx, f, f.Symbols, since, func(q *accountspec.Query) bool { return q.Order.Forced.Source != "" })
+	return slices.DeleteFunc(orders, func(o trade.ListedOrder) bool { return !o.Forced }), err
 }
 
 func (c Client) readHistories(ctx context.Context, f Filter, symbols []string, since time.Time, isWanted func(*accountspec.Query) bool) ([]trade.ListedOrder, error) {

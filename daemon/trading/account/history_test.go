@@ -61,7 +61,6 @@ func TestBinanceHistory(t *testing.T) {
 	x.place(t, "spot", "ETHBTC", engine.Order{Side: engine.Buy, Qty: 1, ClientID: "b"})
 	x.place(t, "spot", "ETHUSDT", engine.Order{Side: engine.Buy, Qty: 1, ClientID: "not-asked-for"})
 	x.place(t, "um", "BTCUSDT", engine.Order{Side: engine.Sell, Qty: 1, ClientID: "c"})
-	x.place(t, "um", "BTCUSDT", engine.Order{Side: engine.Buy, Qty: 1, ClientID: "autoclose-1"})
 	x.replaced["fapi/v1/allOrders?symbol=ETHBTC"] = fixedAnswer{400, `{"code":-1121,"msg":"Invalid symbol."}`}
 	x.wantFills(t, []string{"BTC/USDT", "ETHBTC"}, "BTCUSDT buy 0.5 a", "BTCUSDT sell 1 c", "ETHBTC buy 1 b")
 	x.wantFills(t, nil)
@@ -182,7 +181,7 @@ func TestWhatAnExchangeDoesNotTell(t *testing.T) {
 	}
 }
 
-func TestLiquidationsAreLeftOutAndOrdersOfStopsAreMarked(t *testing.T) {
+func TestLiquidationsAndOrdersOfStopsAreMarked(t *testing.T) {
 	for _, c := range []struct{ exchange, request, answer, liquidation, stop string }{
 		{"bybit", "history?category=inverse", `{"retCode":0,"result":{"list":[{"orderId":"1","symbol":"A","side":"Sell","qty":"1","cumExecQty":"1",%s}]}}`,
 			`"createType":"CreateByLiq"`, `"stopOrderType":"PartialStopLoss"`},
@@ -196,11 +195,14 @@ func TestLiquidationsAreLeftOutAndOrdersOfStopsAreMarked(t *testing.T) {
 	} {
 		x := openStub(t, c.exchange, "production")
 		x.replaced[c.request] = fixedAnswer{200, fmt.Sprintf(c.answer, c.liquidation)}
-		if got, err := x.RecentOrders(t.Context(), nil, time.Now()); err != nil || len(got) > 0 {
-			t.Errorf("%s with %s: got %+v, %v; want nothing", c.exchange, c.liquidation, got, err)
+		if got, err := x.ForcedOrders(t.Context(), account.Filter{}, time.Now()); err != nil || len(got) != 1 {
+			t.Errorf("%s with %s: got %+v, %v; want a forced order", c.exchange, c.liquidation, got, err)
+		}
+		if got, _ := x.RecentFills(t.Context(), account.Filter{}, time.Now()); len(got) > 0 {
+			t.Errorf("%s with %s: the fills are %+v", c.exchange, c.liquidation, got)
 		}
 		x.replaced[c.request] = fixedAnswer{200, fmt.Sprintf(c.answer, c.stop)}
-		if got, err := x.RecentOrders(t.Context(), nil, time.Now()); err != nil || len(got) != 1 || !got[0].Derived {
+		if got, err := x.RecentOrders(t.Context(), nil, time.Now()); err != nil || len(got) != 1 || !got[0].Derived || got[0].Forced {
 			t.Errorf("%s with %s: got %+v, %v; want a derived order", c.exchange, c.stop, got, err)
 		}
 	}

@@ -174,6 +174,11 @@ func (l *Limit) allowsMarket(kind trade.MarketKind) bool {
 	return len(l.Markets) == 0 || slices.Contains(l.Markets, kind)
 }
 
+// UsedUpError is a refusal because a position, the open exposure, or the turnover of an hour or a day has reached its limit.
+type UsedUpError struct{ error }
+
+func (e UsedUpError) Unwrap() error { return e.error }
+
 // exceededError returns an error that wraps ErrLimit and names the limit.
 func (l *Limit) exceededError(text string, args ...any) error {
 	why := fmt.Errorf(text, args...)

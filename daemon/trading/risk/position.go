@@ -159,8 +159,8 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 			}})
 			if exceeded, ok := errors.AsType[*ledger.ExceededError](err); ok {
 				b := bounds()[exceeded.Index]
-				return b.limit.exceededError("%s: at most %s, of which %s is held, ordered or reserved, and the request needs %s",
-					b.name, b.Max, exceeded.Used, o.Notional)
+				return UsedUpError{b.limit.exceededError("%s: at most %s, of which %s is held, ordered or reserved, and the request needs %s",
+					b.name, b.Max, exceeded.Used, o.Notional)}
 			} else if err != nil {
 				return a.limits[at].explainReading(err)
 			}

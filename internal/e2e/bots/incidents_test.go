@@ -8,12 +8,17 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/alerts/watch/review"
 	"warder/daemon/core/access/accesstest"
 	"warder/daemon/core/identity"
 	"warder/internal/seedtest"
+	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 	"warder/internal/virtualtime"
 )
+
+// incidentDelay is the time in which trouble must have its alert.
+const incidentDelay = 2 * time.Minute
 
 // foreignOrderDelay is the longest time until a foreign order has its alert, where reviews are most frequent.
 const foreignOrderDelay = 6 * time.Minute
@@ -23,6 +28,7 @@ func withNewBot(t *testing.T, m *twinMarket, test func(*twin)) {
 	virtualtime.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC)))
 		w := newTwin(t, m)
+		w.accepted = map[action]time.Time{}
 		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
 		time.Sleep(time.Minute)
 		test(w)
@@ -103,4 +109,62 @@ func TestATakeoverDuringARestartIsFoundAlthoughTheBotHasAStop(t *testing.T) {
 		w.run(hold, foreignOrderDelay)
 		w.wantAlerts("to sell 1.5 "+w.instrument.Symbol+" (value ", "foreign-transfer: 25 USDT left", "foreign-transfer: 3.75 "+w.instrument.Base+" left")
 	})
+}
+
+func TestARevokedKeyHasOneAlert(t *testing.T) {
+	t.Parallel()
+	for title, do := range map[string]instruction{"binance-spot": enter, "bybit-futures": hold} {
+		t.Run(title, func(t *testing.T) {
+			withNewBot(t, twinMarketNamed(t, title), func(w *twin) {
+				other, err := stubexchange.NewKey()
+				must(w.t, err)
+				w.stub.ReplaceKey(other)
+				for _, rounds := range []time.Duration{incidentDelay, 2 * review.Interval} {
+					for range rounds / (4 * roundTime) {
+						w.run(do, 4*roundTime)
+					}
+					w.wantAlerts("dead-key: The exchange rejects the key in trading/bot")
+				}
+			})
+		})
+	}
+}
+
+func TestALiquidationHasOneAlert(t *testing.T) {
+	t.Parallel()
+	withNewBot(t, twinMarketNamed(t, "binance-futures"), func(w *twin) {
+		w.run(enter, 3*time.Minute) // until the first review is over
+		w.account.Cancel(engine.Filter{})
+		_, err := w.account.Place(engine.Order{Instrument: w.instrument, Side: engine.Sell, Qty: w.amount, ClientID: "autoclose-1"})
+		must(w.t, err)
+		for _, wait := range []time.Duration{90 * time.Second, foreignOrderDelay} { // the first ends before the next review
+			time.Sleep(wait)
+			w.wantAlerts("liquidation: The exchange has liquidated")
+		}
+	})
+}
+
+func TestTheFirstRefusalByAUsedUpLimitHasAnAlert(t *testing.T) {
+	t.Parallel()
+	for limit, exit := range map[string]instruction{"value per day": exitAtMarket, "position": hold} {
+		t.Run(limit, func(t *testing.T) {
+			if exit == exitAtMarket && testing.Short() {
+				t.Skip("it takes many orders to use up a turnover")
+			}
+			withNewBot(t, twinMarketNamed(t, "binance-spot"), func(w *twin) {
+				for range 200 {
+					if w.buy(); len(w.failures) > 0 {
+						break
+					}
+					if exit == exitAtMarket {
+						w.sell(w.MarketExit, w.account.Price(w.instrument))
+					}
+					time.Sleep(roundTime)
+				}
+				time.Sleep(roundTime)
+				w.wantAlerts("has reached a limit")
+				w.wantAlerts(limit)
+			})
+		})
+	}
 }

@@ -23,6 +23,8 @@ const (
 	Outflow         Kind = "outflow"
 	KeyChange       Kind = "key-change"
 	Blind           Kind = "blind"
+	DeadKey         Kind = "dead-key"
+	Liquidation     Kind = "liquidation"
 	TwoPlaces       Kind = "two-places"
 	OrderRate       Kind = "order-rate"
 	OrderSize       Kind = "order-size"
@@ -59,6 +61,8 @@ func Kinds() []Description {
 		{Outflow, "a withdrawal or a transfer that may have come through Warder"},
 		{KeyChange, "a new key at the exchange, or new rights of the stored key"},
 		{Blind, "Warder cannot review an account, or cannot tell whose an order is"},
+		{DeadKey, "the exchange rejects the stored key"},
+		{Liquidation, "the exchange has closed a position by force"},
 		{TwoPlaces, "a certificate or lease is used from two places"},
 		{OrderRate, "far more orders in a minute than usual"},
 		{OrderSize, "a far larger order than usual"},
@@ -75,7 +79,7 @@ func Kinds() []Description {
 		{FirstUse, "an identity reads a secret for the first time"},
 		{Decoy, "somebody tries to use a decoy credential"},
 		{RefusedExit, "Warder refuses a bot's exit or cancellation"},
-		{BlockedEntries, "Warder refuses all entries of a bot for a minute"},
+		{BlockedEntries, "a bot reaches a limit, or Warder refuses all its entries for a minute"},
 		{SaleInDoubt, "a bot sells coins that it does not have for certain"},
 		{Oversold, "a bot has sold more than its own coins"},
 		{LostStop, "closing has cancelled a stop, and the position may still be open"},
@@ -89,7 +93,7 @@ func (k Kind) Exists() bool {
 
 // IsAboutAccount reports whether alerts of the kind are about an account at an exchange, and not about an identity.
 func (k Kind) IsAboutAccount() bool {
-	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, KeyChange, Blind}, k)
+	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, KeyChange, Blind, DeadKey, Liquidation}, k)
 }
 
 // NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.

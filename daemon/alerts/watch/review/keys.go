@@ -6,14 +6,34 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 )
 
 // maxKeys bounds the remembered keys of an account.
 const maxKeys = 500
+
+// CheckKey asks the exchange whether it accepts a stored key. The errors are those of [account.Client.CheckKey].
+func (r *Reviewer) CheckKey(ctx context.Context, of credential.Handle) error {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	client, err := r.cfg.Open(ctx, of)
+	if err == nil {
+		_, err = client.CheckKey(ctx)
+	}
+	return err
+}
+
+// DeadKey returns the finding about a key that the exchange rejects.
+func DeadKey(of credential.Handle, proof string, now time.Time) detect.Finding {
+	return detect.Finding{Kind: detect.DeadKey, Credential: of.String(), Time: now, Summary: fmt.Sprintf(
+		`The exchange rejects the key in %s, so its bots can neither enter nor exit. Look after open positions at the exchange. `+
+			`Check the key's rights and allowed addresses there, or store a new key with "warder credential rotate %[1]s". Seen: %s`, of, proof)}
+}
 
 func (v *review) readKeys(ctx context.Context) error {
 	known := &v.known

@@ -41,6 +41,7 @@ func (v *review) readOpenOrders(ctx context.Context) error {
 func (v *review) readEndedOrders(ctx context.Context, since time.Time) error {
 	orders, err := v.client.RecentOrders(ctx, v.symbols(), since)
 	v.passOn(ctx, orders, since)
+	v.reportLiquidations(ctx, orders)
 	return err
 }
 
@@ -51,7 +52,7 @@ func (v *review) passOn(ctx context.Context, orders []trade.ListedOrder, since t
 	var listed []detect.ListedOrder
 	since = latest(v.known.Began, since.Truncate(time.Second))
 	for i := range orders {
-		if o := &orders[i]; !o.Derived && !o.Created.Before(since) && (!o.Ended || o.Filled.Sign() > 0) {
+		if o := &orders[i]; !o.Derived && !o.Forced && !o.Created.Before(since) && (!o.Ended || o.Filled.Sign() > 0) {
 			listed = append(listed, v.withValue(ctx, o))
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/kvread"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -170,19 +171,34 @@ func (r *Reviewer) review(ctx context.Context, a Account, round, accounts int) e
 		text := failure.Error()
 		v.known.Failures, v.known.Problem = v.known.Failures+1, strings.ToValidUTF8(text[:min(len(text), maxProblem)], "")
 		if v.known.Failures == minFailures {
-			v.report(detect.Blind, "Warder cannot review the account of %s, so a takeover can go unnoticed. "+
-				"Check the key's right to read, and the leader's connection to the exchange. It has failed to %s", a.Credential, v.known.Problem)
+			v.reportFailures(ctx)
 		}
 	}
 	if !r.cfg.Leads() {
 		return nil
 	}
-	for _, f := range v.findings { // before the record, so that the next leader finds again what this one could not store
-		if err := r.cfg.Raise(ctx, f); err != nil {
+	if err := v.raiseFindings(ctx); err != nil { // before the record, so that the next leader finds again what this one could not store
+		return err
+	}
+	return r.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, recordKey(a.Credential), v.known) })
+}
+
+func (v *review) reportFailures(ctx context.Context) {
+	if err := v.CheckKey(ctx, v.account.Credential); errors.Is(err, accountspec.ErrKeyRejected) {
+		v.findings = append(v.findings, DeadKey(v.account.Credential, err.Error(), v.now))
+		return
+	}
+	v.report(detect.Blind, "Warder cannot review the account of %s, so a takeover can go unnoticed. "+
+		"Check the key's right to read, and the leader's connection to the exchange. It has failed to %s", v.account.Credential, v.known.Problem)
+}
+
+func (v *review) raiseFindings(ctx context.Context) error {
+	for _, f := range v.findings {
+		if err := v.cfg.Raise(ctx, f); err != nil {
 			return err
 		}
 	}
-	return r.cfg.DB.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, recordKey(a.Credential), v.known) })
+	return nil
 }
 
 var errNotDue = errors.New("the account is reviewed in a later round")

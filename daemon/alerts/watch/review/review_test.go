@@ -337,6 +337,18 @@ func TestAGapOfMoreThanADayIsReported(t *testing.T) {
 	})
 }
 
+func TestALiquidationIsNoForeignOrder(t *testing.T) {
+	at(t, "binance", func(t *testing.T, f *fixture) {
+		f.expect()
+		instrument, _ := f.books.Instrument("um", "BTCUSDT")
+		_, err := f.books.Place(engine.Order{Instrument: instrument, Side: engine.Sell, Qty: 0.5, ClientID: "autoclose-1"})
+		must(t, err)
+		if got := f.expect("liquidation: The exchange has liquidated"); !strings.Contains(got[0].Summary, "to sell 0.5 BTCUSDT") {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
 func TestANewKeyIsFoundOnce(t *testing.T) {
 	at(t, "gate", func(_ *testing.T, f *fixture) {
 		const forbidden = `403 {"label":"FORBIDDEN"}`
@@ -391,7 +403,7 @@ func TestTwoFailuresInARowAreReported(t *testing.T) {
 
 		f.answer("binance.com", `401 {"code":-2015}`)
 		f.expect()
-		f.expect("blind: Warder cannot review")
+		f.expect("dead-key: The exchange rejects the key in trading/key")
 		f.expectProblem("-2015")
 		must(t, f.ReviewAll(t.Context(), nil))
 		f.expectProblem("")

@@ -1249,7 +1249,7 @@ account:
         order:
           <<: *um_market
           ended: is('/status', 'FILLED', 'CANCELED', 'REJECTED', 'EXPIRED', 'EXPIRED_IN_MATCH')
-          skip: single(field('/clientOrderId'), '^(autoclose-|adl_autoclose$|settlement_autoclose-)') # a liquidation, an automatic deleveraging or a settlement
+          forced: single(field('/clientOrderId'), '^(autoclose-|adl_autoclose$|settlement_autoclose-)') # a liquidation, an automatic deleveraging or a settlement
     - name: cm-stops
       read_first: true
       market: cm

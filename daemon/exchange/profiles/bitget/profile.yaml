@@ -807,7 +807,7 @@ account:
       history: &futures_history
         <<: *futures_page
         url: "https://api.bitget.com/api/v2/mix/order/orders-history?productType=USDT-FUTURES&startTime={since_ms}&endTime={now_ms}&limit=100"
-        order: {<<: *futures_order, ended: yes, skip: "contains('/orderSource', 'liquidation', 'delivery_')"}
+        order: {<<: *futures_order, ended: yes, forced: "contains('/orderSource', 'liquidation', 'delivery_')"}
       cancel: {method: POST, url: "https://api.bitget.com/api/v2/mix/order/batch-cancel-orders", body: '{"symbol":"{symbol}","productType":"USDT-FUTURES"}'}
     - name: futures-plans
       market: USDT-FUTURES
@@ -877,7 +877,7 @@ account:
         - &unified_history
           <<: *unified_page
           url: "https://api.bitget.com/api/v3/trade/history-orders?category=SPOT&startTime={since_ms}&endTime={now_ms}&limit=100"
-          order: {skip: "any(is('/execType', 'offset', 'reduce', 'liquidation', 'delivery'), contains('/delegateType', 'liquidation', 'delivery_', 'off_close'))"}
+          order: {forced: "any(is('/execType', 'offset', 'reduce', 'liquidation', 'delivery'), contains('/delegateType', 'liquidation', 'delivery_', 'off_close'))"}
         - {<<: *unified_history, url: "https://api.bitget.com/api/v3/trade/history-orders?category=MARGIN&startTime={since_ms}&endTime={now_ms}&limit=100"}
         - {<<: *unified_history, url: "https://api.bitget.com/api/v3/trade/history-orders?category=USDT-FUTURES&startTime={since_ms}&endTime={now_ms}&limit=100"}
         - {<<: *unified_history, url: "https://api.bitget.com/api/v3/trade/history-orders?category=USDC-FUTURES&startTime={since_ms}&endTime={now_ms}&limit=100"}

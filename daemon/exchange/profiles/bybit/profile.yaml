@@ -517,7 +517,7 @@ account:
         url: "https://api.bybit.com/v5/order/history?category=linear&settleCoin=USDT&startTime={since_ms}&limit=50"
         order:
           ended: *ended
-          skip: is('/createType', 'CreateByLiq', 'CreateByTakeOver_PassThrough', 'CreateByAdl_PassThrough', 'CreateByAdminClosing', 'CreateBySettle')
+          forced: is('/createType', 'CreateByLiq', 'CreateByTakeOver_PassThrough', 'CreateByAdl_PassThrough', 'CreateByAdminClosing', 'CreateBySettle')
       cancel: {method: POST, url: *cancel, body: '{"category":"linear","symbol":"{symbol}"}'}
     - <<: *futures
       quotes: [USDC]

@@ -453,7 +453,7 @@ account:
       history:
         <<: *list
         url: "https://api.gateio.ws/api/v4/futures/usdt/orders_timerange?from={since_s}&limit=100"
-        order: {ended: "is('/status', 'finished')", skip: "any(on('/is_liq'), is('/text', 'auto_deleveraging', 'insurance'))"}
+        order: {ended: "is('/status', 'finished')", forced: "any(on('/is_liq'), is('/text', 'auto_deleveraging', 'insurance'))"}
       cancel: {method: DELETE, url: "https://api.gateio.ws/api/v4/futures/usdt/orders?contract={symbol}"}
     - name: usdt-stops
       read_first: true

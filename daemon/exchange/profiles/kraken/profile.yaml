@@ -335,7 +335,7 @@ account: # docs.kraken.com/api-reference/account-data
         rows: /result/closed
         limit: 50
         next_page: {offset: ofs}
-      history: {<<: *closed, order: {skip: "contains('/misc', 'liquidated')"}}
+      history: {<<: *closed, order: {forced: "contains('/misc', 'liquidated')"}}
       order:
         id: key()
         client_id: field('/cl_ord_id')

@@ -478,7 +478,7 @@ account:
       history: &history
         <<: *pending
         url: "https://www.okx.com/api/v5/trade/orders-history?instType=SPOT&begin={since_ms}"
-        order: {skip: "is('/category', 'adl', 'full_liquidation', 'partial_liquidation', 'delivery')"}
+        order: {forced: "is('/category', 'adl', 'full_liquidation', 'partial_liquidation', 'delivery')"}
     - name: orders
       market: margin
       open: {<<: *pending, url: "https://www.okx.com/api/v5/trade/orders-pending?instType=MARGIN"}

@@ -1,0 +1,90 @@
+package alerts
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/ledger"
+)
+
+const (
+	// followInterval is how often the leader looks at the readings of accounts. That costs no request.
+	followInterval = 15 * time.Second
+	// readingDelay is how late a reading can be although it succeeds.
+	readingDelay = 20 * time.Second
+	// liquidationPause is the shortest time between two searches for an account's liquidations.
+	liquidationPause = 45 * time.Second
+)
+
+// followedAccount is what the leader has last seen of an account.
+type followedAccount struct {
+	positions []ledger.Position
+	shrunk    account.Filter // since the last search for liquidations
+	searched  time.Time
+}
+
+// note adds the positions in futures or margin that have lost a tenth of their value to a.shrunk.
+func (a *followedAccount) note(positions []ledger.Position) {
+	for _, before := range a.positions {
+		var value money.Amount
+		if at := slices.IndexFunc(positions, func(p ledger.Position) bool { return p.Slot == before.Slot }); at >= 0 {
+			value = positions[at].Value
+		}
+		if before.Kind != trade.Spot && value.Float64() < 0.9*before.Value.Float64() && !slices.Contains(a.shrunk.Symbols, before.Symbol) {
+			a.shrunk.Symbols, a.shrunk.Kinds = append(a.shrunk.Symbols, before.Symbol), append(a.shrunk.Kinds, before.Kind)
+		}
+	}
+	a.positions = positions
+}
+
+// followReadings finds dead keys and liquidations before the next review does.
+func (w *watcher) followReadings(ctx context.Context) error {
+	w.step(ctx, stepTimeout, &w.followingFails, func(ctx context.Context) error {
+		limits, err := w.trading.Risk.AllLimits(ctx)
+		if err != nil {
+			return err
+		}
+		var searches errgroup.Group
+		searches.SetLimit(maxChecks)
+		followed := map[credential.Handle]*followedAccount{}
+		for i := range limits {
+			of := limits[i].Credential
+			if followed[of] != nil {
+				continue
+			}
+			followed[of] = w.follow(ctx, of)
+			if a, now := followed[of], w.node.Clock(); len(a.shrunk.Symbols) > 0 && now.Sub(a.searched).Abs() >= liquidationPause {
+				in := a.shrunk
+				a.shrunk, a.searched = account.Filter{}, now
+				searches.Go(func() error { return w.reviewer.FindLiquidations(ctx, of, in) })
+			}
+		}
+		w.followed = followed
+		return searches.Wait()
+	})
+	return nil
+}
+
+func (w *watcher) follow(ctx context.Context, of credential.Handle) *followedAccount {
+	a := w.followed[of]
+	if a == nil {
+		a = &followedAccount{}
+	}
+	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
+	if err != nil { // the ledger reports that itself
+		return a
+	}
+	// With a loss limit, the leader reads the account also while no bot trades.
+	if !status.LossSince.IsZero() && w.node.Clock().Sub(status.ReadAt) > max(status.Interval, ledger.IdleInterval)+readingDelay {
+		w.keys.suspect(of)
+	}
+	a.note(status.Positions)
+	return a
+}
