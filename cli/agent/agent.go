@@ -41,6 +41,8 @@ type Config struct {
 	ExchangeKeys map[string]string
 	// FIXHosts are the hosts for which the agent offers TLS to FIX engines. They are optional.
 	FIXHosts []string
+	// RefuseRealKeys makes the agent refuse signed requests without a lease. Otherwise it only reports them.
+	RefuseRealKeys bool
 	// AnyUser lets every user of this machine use the agent, and not only the user that runs it.
 	AnyUser bool
 	// RequireToken makes bots send the token in [Agent.TokenFile]. It must be set for an address that [NeedsToken].
@@ -79,7 +81,10 @@ type Agent struct {
 	tls     *tls.Config
 	direct  *httputil.ReverseProxy // sends requests without a lease
 
-	keyless map[string]string // the leases for requests without an API key, by host and path
+	keyless     map[string]string // the leases for requests without an API key, by host and path
+	keylessURLs keylessURLs
+	signatures  signaturePlaces
+	reporter    reporter
 
 	accepted *handoffListener // passes all connections to the HTTP server, with or without TLS
 	streams  sync.WaitGroup   // hijacked connections, which the HTTP server no longer tracks: tunnels and WebSockets
@@ -94,7 +99,7 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Agent{config: config, store: s, nodes: map[string]string{}}
+	a := &Agent{config: config, store: s, nodes: map[string]string{}, reporter: reporter{wake: make(chan struct{}, 1)}}
 	if config.RequireToken {
 		if a.token, err = s.readOrCreateToken(); err != nil {
 			return nil, err
@@ -106,6 +111,7 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 			reply.Brokers = append(reply.Brokers, reply.GetPinned()...)
 			content.KeylessURLs = keylessURLsOf(reply.GetBrokers())
 			content.Hosts, content.Sockets = brokerAddresses(reply.GetBrokers())
+			content.Signatures = signaturePlacesOf(reply.GetBrokers())
 			content.UnknownForms = unknownOutcomeResponsesOf(reply.GetBrokers())
 		}
 		return nil
@@ -120,6 +126,7 @@ func New(ctx context.Context, config Config) (*Agent, error) {
 		config.Log("no node answers; the agent starts with its saved list of exchanges: %s", messageWithHint(unreachable))
 	}
 	a.hosts, a.sockets, a.forms = stored.Hosts, stored.Sockets, stored.UnknownForms
+	a.keylessURLs, a.signatures = stored.KeylessURLs, stored.Signatures
 	certificate, err := s.serverCertificate(slices.Concat(a.hosts, config.FIXHosts))
 	if err != nil {
 		return nil, fmt.Errorf("create a certificate for the HTTPS proxy: %w", err)
@@ -198,6 +205,7 @@ func (a *Agent) Serve(ctx context.Context, listener net.Listener) error {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { a.leases.run(ctx) })
 	tasks.Go(func() { a.checkNodes(ctx) })
+	tasks.Go(func() { a.keepReporting(ctx) })
 	tasks.Go(func() { _ = server.Serve(a.accepted) }) // ends with the server
 	tasks.Go(func() {
 		<-ctx.Done()

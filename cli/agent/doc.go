@@ -12,4 +12,5 @@
 //	TLS handshake for api.example.com                             name redirect: the bot's /etc/hosts leads to the agent's port
 //
 // Requests without a lease, such as those for candles, go to the broker directly. So does a WebSocket, until the bot logs in on it.
+// If such a request is signed, the bot has a real key. The agent reports that to the cluster, and can refuse the request.
 package agent

@@ -64,6 +64,12 @@ func (l *leaseRenewer) keep(lease string) {
 	l.known[lease].isKept = true
 }
 
+func (l *leaseRenewer) hasAny() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.known) > 0
+}
+
 // markUsed notes that a bot uses the lease, and returns the lease's last renewal, or "" if it has none.
 func (l *leaseRenewer) markUsed(lease string) (renewal string) {
 	l.mu.Lock()

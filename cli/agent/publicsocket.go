@@ -47,6 +47,10 @@ func (s *botSocket) relayUntilLogin(ctx context.Context) (repeated []botMessage)
 			}
 			return append(repeated, m)
 		}
+		if s.refusesRealKey(s.host, "", nil, m.data) {
+			wsconn.Close(s.bot, websocket.StatusPolicyViolation, "warder agent: the message is signed with a real key; give the bot its lease")
+			return nil
+		}
 		if size <= maxRepeated && (count < repeatedFirstMessages || bytes.Contains(bytes.ToLower(m.data), []byte("subscri"))) {
 			repeated, size = append(repeated, m), size+len(m.data)
 		}

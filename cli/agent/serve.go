@@ -67,6 +67,8 @@ func fromBrowser(r *http.Request) bool {
 }
 
 func (a *Agent) serveBroker(w http.ResponseWriter, r *http.Request, wanted brokerTarget, tokenPrefix string) {
+	a.reporter.noteUse(1)
+	defer a.reporter.noteUse(-1)
 	if !isWebSocket(r) || !a.allowsLogins(wanted) {
 		r.Header.Del("Origin") // ccxt sends a random one if the agent's address is its proxyUrl
 	}
@@ -90,6 +92,8 @@ func (a *Agent) serveBroker(w http.ResponseWriter, r *http.Request, wanted broke
 		lease = a.keylessLease(wanted.url)
 	}
 	switch {
+	case lease == "" && a.refusesRealKey(wanted.host, wanted.url, r.Header, body):
+		a.fail(w, http.StatusForbidden, realKeyRefusal)
 	case isWebSocket(r) && (lease != "" || a.allowsLogins(wanted)):
 		a.serveSocket(w, r, wanted, lease)
 	case lease == "":

@@ -186,6 +186,7 @@ func (a *Agent) keepLeaseValid(ctx context.Context, node nodeLink, lease, sent s
 			return
 		case <-ticker.C:
 		}
+		a.reporter.noteUse(0)
 		if renewal := a.leases.markUsed(lease); renewal != sent && node.Renew(renewal) == nil {
 			sent = renewal
 		}

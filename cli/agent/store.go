@@ -41,6 +41,7 @@ type persistedState struct {
 
 	UnknownForms unknownOutcomeResponses `json:"unknown_forms,omitempty"`
 	KeylessURLs  keylessURLs             `json:"keyless_urls,omitempty"`
+	Signatures   signaturePlaces         `json:"signature_places,omitempty"`
 	Sockets      []string                `json:"sockets,omitempty"` // see warderv1.Broker.Websockets
 }
 

@@ -37,19 +37,21 @@ type alertService struct {
 	credentials *credential.Store
 	identities  *registry.Registry
 	halts       func() []risk.Halt
+	observer    *Observer
 }
 
-func newAlertService(alerts *watch.Store, credentials *credential.Store, identities *registry.Registry, halts func() []risk.Halt) *rpc.Service {
+func newAlertService(observer *Observer, credentials *credential.Store, identities *registry.Registry, halts func() []risk.Halt) *rpc.Service {
 	row := func(action policy.Action, limit ratelimit.Class) access.Operation {
 		return access.Operation{Action: action, Callers: access.Registered, Limit: limit, Resolve: rpc.NamespaceTarget}
 	}
-	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.NewAlertServiceHandler, alertService{alerts, credentials, identities, halts}, rpc.Rows{
+	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.NewAlertServiceHandler, alertService{observer.alerts, credentials, identities, halts, observer}, rpc.Rows{
 		"ListAlerts":       row(alertRead, ratelimit.Read),
 		"GetAlert":         row(alertRead, ratelimit.Read),
 		"GetAlertSettings": row(alertRead, ratelimit.Read),
 		"AcknowledgeAlert": row(alertAcknowledge, ratelimit.Write),
 		"MuteAlerts":       row(alertConfigure, ratelimit.Write),
 		"SetAlertResponse": row(alertConfigure, ratelimit.Write),
+		"ReportAgent":      {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
 		"SetDecoy":         row(alertConfigure, ratelimit.Write),
 	})
 }

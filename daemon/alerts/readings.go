@@ -7,6 +7,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -19,6 +21,8 @@ const (
 	followInterval = 15 * time.Second
 	// readingDelay is how late a reading can be although it succeeds.
 	readingDelay = 20 * time.Second
+	// dustShare is the share of a position limit up to which a bot's coins are no position. Rounding leaves such coins after a sale.
+	dustShare = 0.005
 	// liquidationPause is the shortest time between two searches for an account's liquidations.
 	liquidationPause = 45 * time.Second
 )
@@ -87,4 +91,28 @@ func (w *watcher) follow(ctx context.Context, of credential.Handle) *followedAcc
 	}
 	a.note(status.Positions)
 	return a
+}
+
+// holdsPosition reports whether a bot holds more than dust. An exchange does not say whose a position in futures is.
+func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
+	of, err := parseHandle(name)
+	var who identity.Principal
+	if err != nil || who.UnmarshalText([]byte(bot)) != nil {
+		return false
+	}
+	known, exists := w.node.Identities.Lookup(who)
+	mayHaveFutures := exists && known.State == registry.Enabled // those of a removed bot's account are its successor's
+	var dust float64
+	for _, l := range w.trading.Risk.LimitsOf(of) {
+		if l.Identity == (identity.Principal{}) || l.Identity == who {
+			dust = max(dust, l.MaxPosition.Float64()*dustShare)
+		}
+	}
+	holds := func(refresh bool) bool {
+		status, err := w.trading.Risk.Ledger().Status(ctx, of, refresh)
+		hasCoins := slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty.Sign() > 0 && c.Owner == who })
+		isWorthIt := dust == 0 || slices.ContainsFunc(status.OfBots, func(p ledger.Position) bool { return p.Owner == who && p.Value.Float64() > dust })
+		return err == nil && (hasCoins && isWorthIt || mayHaveFutures && slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != trade.Spot }))
+	}
+	return holds(false) && holds(true) // a stop may have closed the position since the last reading
 }

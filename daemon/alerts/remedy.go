@@ -83,6 +83,13 @@ func closeCommand(who identity.Principal, of credential.Handle) string {
 	return fmt.Sprintf("warder close %s/%s --credential %s", who.Namespace, who.Name, of)
 }
 
+func addAdviceOnSilence(f *detect.Finding) {
+	var who identity.Principal
+	if of, err := parseHandle(f.Credential); f.Kind == detect.Silence && err == nil && who.UnmarshalText([]byte(f.Identity)) == nil {
+		f.Summary += fmt.Sprintf(` Start the bot again, or close its positions with "%s".`, closeCommand(who, of))
+	}
+}
+
 // resumeAdvice matches what remedy says about a halt, at the end of a summary.
 var resumeAdvice = regexp.MustCompile(`(?:End the halt|Let exits pass) with "warder resume([^"]*?)( --exits-only)?"\.( To close [^"]*"[^"]*"\.)?$`)
 

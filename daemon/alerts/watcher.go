@@ -19,10 +19,8 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
-	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/keyring"
 )
 
@@ -61,7 +59,7 @@ func watchParts(n *feature.Node, observer *Observer, credentials *credential.Sto
 	w.reviewer = review.New(review.Config{DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: trade.Orders.Account, Worth: trade.Risk.Worth, Collector: w.collector, Raise: w.raise})
 	return feature.Parts{
 		Name:     "watching",
-		Services: []*rpc.Service{newAlertService(w.alerts, w.credentials, n.Identities, trade.Risk.Halts)},
+		Services: []*rpc.Service{newAlertService(observer, w.credentials, n.Identities, trade.Risk.Halts)},
 		Loops:    []func(context.Context) error{w.raiseAndRespond, w.analyse},
 		Jobs: []feature.Job{
 			{Every: time.Hour, When: n.Leads, Run: w.alerts.DeleteOld},
@@ -127,6 +125,9 @@ func (w *watcher) analyse(ctx context.Context) error {
 		}
 		w.step(ctx, stepTimeout, &hasFailed, func(ctx context.Context) error {
 			findings, err := analyst.Step(ctx)
+			for i := range findings {
+				addAdviceOnSilence(&findings[i])
+			}
 			if w.queue(findings...); err == nil && analyst.IsAnalysing() {
 				w.analysedAt.Store(w.node.Clock().Unix())
 			}
@@ -212,15 +213,4 @@ func (w *watcher) newLeaseMisuses() (findings []detect.Finding) {
 		}
 	}
 	return findings
-}
-
-// holdsPosition answers from the last reading of the account. An exchange does not say whose a position in futures is.
-func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
-	of, err := parseHandle(name)
-	if err != nil {
-		return false
-	}
-	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
-	return err == nil && (slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != trade.Spot }) ||
-		slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty.Sign() > 0 && c.Owner.String() == bot }))
 }

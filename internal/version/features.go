@@ -88,8 +88,8 @@ const Notifications = "notifications"
 // ObservingLimits is the feature for trading limits that are not enforced. Earlier releases would enforce them, so the feature is not reversible.
 const ObservingLimits = "observing-limits"
 
-// AccountWatch is the feature for storing the IDs of Warder's orders, its stops, and what bots have built. Earlier releases would not keep these
-// records complete, and Warder would later take its own orders for a stranger's, so the feature is not reversible.
+// AccountWatch is the feature for storing the IDs of Warder's orders, its stops, what bots have built, and when agents have reported. Earlier releases
+// would not keep these records complete, and Warder would later take its own orders for a stranger's, so the feature is not reversible.
 const AccountWatch = "account-watch"
 
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md

@@ -1338,6 +1338,105 @@ func (x *GetAlertSettingsResponse) GetDecoys() []string {
 	return nil
 }
 
+type ReportAgentRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How long ago a bot has last used the agent, also for a public request or an open connection. Absent if no bot has.
+	BotIdle *durationpb.Duration `protobuf:"bytes,1,opt,name=bot_idle,json=botIdle,proto3" json:"bot_idle,omitempty"`
+	// The host of a request that a bot has signed with a real key instead of a lease. Empty if there was none since the last report.
+	BypassHost string `protobuf:"bytes,2,opt,name=bypass_host,json=bypassHost,proto3" json:"bypass_host,omitempty"`
+	// True if the agent has refused that request.
+	BypassRefused bool `protobuf:"varint,3,opt,name=bypass_refused,json=bypassRefused,proto3" json:"bypass_refused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportAgentRequest) Reset() {
+	*x = ReportAgentRequest{}
+	mi := &file_warder_v1_alert_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportAgentRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportAgentRequest) ProtoMessage() {}
+
+func (x *ReportAgentRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_alert_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportAgentRequest.ProtoReflect.Descriptor instead.
+func (*ReportAgentRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_alert_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ReportAgentRequest) GetBotIdle() *durationpb.Duration {
+	if x != nil {
+		return x.BotIdle
+	}
+	return nil
+}
+
+func (x *ReportAgentRequest) GetBypassHost() string {
+	if x != nil {
+		return x.BypassHost
+	}
+	return ""
+}
+
+func (x *ReportAgentRequest) GetBypassRefused() bool {
+	if x != nil {
+		return x.BypassRefused
+	}
+	return false
+}
+
+type ReportAgentResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportAgentResponse) Reset() {
+	*x = ReportAgentResponse{}
+	mi := &file_warder_v1_alert_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportAgentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportAgentResponse) ProtoMessage() {}
+
+func (x *ReportAgentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_alert_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportAgentResponse.ProtoReflect.Descriptor instead.
+func (*ReportAgentResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_alert_proto_rawDescGZIP(), []int{20}
+}
+
 var File_warder_v1_alert_proto protoreflect.FileDescriptor
 
 const file_warder_v1_alert_proto_rawDesc = "" +
@@ -1428,7 +1527,14 @@ const file_warder_v1_alert_proto_rawDesc = "" +
 	"\x05kinds\x18\x01 \x03(\v2\x14.warder.v1.AlertKindR\x05kinds\x12*\n" +
 	"\x05rules\x18\x02 \x03(\v2\x14.warder.v1.AlertRuleR\x05rules\x12*\n" +
 	"\x05mutes\x18\x03 \x03(\v2\x14.warder.v1.AlertMuteR\x05mutes\x12\x16\n" +
-	"\x06decoys\x18\x04 \x03(\tR\x06decoys*t\n" +
+	"\x06decoys\x18\x04 \x03(\tR\x06decoys\"\xae\x01\n" +
+	"\x12ReportAgentRequest\x12F\n" +
+	"\bbot_idle\x18\x01 \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
+	"\"\x06\b\x80\x86\xb0\x96\x012\x00R\abotIdle\x12)\n" +
+	"\vbypass_host\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xfd\x01R\n" +
+	"bypassHost\x12%\n" +
+	"\x0ebypass_refused\x18\x03 \x01(\bR\rbypassRefused\"\x15\n" +
+	"\x13ReportAgentResponse*t\n" +
 	"\n" +
 	"AlertState\x12\x1b\n" +
 	"\x17ALERT_STATE_UNSPECIFIED\x10\x00\x12\x14\n" +
@@ -1441,7 +1547,7 @@ const file_warder_v1_alert_proto_rawDesc = "" +
 	"\x15ALERT_RESPONSE_NOTIFY\x10\x02\x12\x1b\n" +
 	"\x17ALERT_RESPONSE_THROTTLE\x10\x03\x12\x17\n" +
 	"\x13ALERT_RESPONSE_HALT\x10\x04\x12\x1a\n" +
-	"\x16ALERT_RESPONSE_SUSPEND\x10\x052\xd4\x04\n" +
+	"\x16ALERT_RESPONSE_SUSPEND\x10\x052\xa7\x05\n" +
 	"\fAlertService\x12N\n" +
 	"\n" +
 	"ListAlerts\x12\x1c.warder.v1.ListAlertsRequest\x1a\x1d.warder.v1.ListAlertsResponse\"\x03\x90\x02\x02\x12H\n" +
@@ -1451,7 +1557,8 @@ const file_warder_v1_alert_proto_rawDesc = "" +
 	"MuteAlerts\x12\x1c.warder.v1.MuteAlertsRequest\x1a\x1d.warder.v1.MuteAlertsResponse\x12[\n" +
 	"\x10SetAlertResponse\x12\".warder.v1.SetAlertResponseRequest\x1a#.warder.v1.SetAlertResponseResponse\x12C\n" +
 	"\bSetDecoy\x12\x1a.warder.v1.SetDecoyRequest\x1a\x1b.warder.v1.SetDecoyResponse\x12`\n" +
-	"\x10GetAlertSettings\x12\".warder.v1.GetAlertSettingsRequest\x1a#.warder.v1.GetAlertSettingsResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x10GetAlertSettings\x12\".warder.v1.GetAlertSettingsRequest\x1a#.warder.v1.GetAlertSettingsResponse\"\x03\x90\x02\x02\x12Q\n" +
+	"\vReportAgent\x12\x1d.warder.v1.ReportAgentRequest\x1a\x1e.warder.v1.ReportAgentResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_alert_proto_rawDescOnce sync.Once
@@ -1466,7 +1573,7 @@ func file_warder_v1_alert_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_alert_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_alert_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_warder_v1_alert_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_warder_v1_alert_proto_goTypes = []any{
 	(AlertState)(0),                  // 0: warder.v1.AlertState
 	(AlertResponse)(0),               // 1: warder.v1.AlertResponse
@@ -1489,57 +1596,62 @@ var file_warder_v1_alert_proto_goTypes = []any{
 	(*SetDecoyResponse)(nil),         // 18: warder.v1.SetDecoyResponse
 	(*GetAlertSettingsRequest)(nil),  // 19: warder.v1.GetAlertSettingsRequest
 	(*GetAlertSettingsResponse)(nil), // 20: warder.v1.GetAlertSettingsResponse
-	(*Principal)(nil),                // 21: warder.v1.Principal
-	(*timestamppb.Timestamp)(nil),    // 22: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 23: google.protobuf.Duration
+	(*ReportAgentRequest)(nil),       // 21: warder.v1.ReportAgentRequest
+	(*ReportAgentResponse)(nil),      // 22: warder.v1.ReportAgentResponse
+	(*Principal)(nil),                // 23: warder.v1.Principal
+	(*timestamppb.Timestamp)(nil),    // 24: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 25: google.protobuf.Duration
 }
 var file_warder_v1_alert_proto_depIdxs = []int32{
 	0,  // 0: warder.v1.Alert.state:type_name -> warder.v1.AlertState
-	21, // 1: warder.v1.Alert.identity:type_name -> warder.v1.Principal
-	22, // 2: warder.v1.Alert.raised_at:type_name -> google.protobuf.Timestamp
-	22, // 3: warder.v1.Alert.last_seen_at:type_name -> google.protobuf.Timestamp
+	23, // 1: warder.v1.Alert.identity:type_name -> warder.v1.Principal
+	24, // 2: warder.v1.Alert.raised_at:type_name -> google.protobuf.Timestamp
+	24, // 3: warder.v1.Alert.last_seen_at:type_name -> google.protobuf.Timestamp
 	1,  // 4: warder.v1.Alert.response:type_name -> warder.v1.AlertResponse
 	3,  // 5: warder.v1.Alert.evidence:type_name -> warder.v1.AlertEvidence
-	21, // 6: warder.v1.Alert.acknowledged_by:type_name -> warder.v1.Principal
-	22, // 7: warder.v1.Alert.acknowledged_at:type_name -> google.protobuf.Timestamp
-	22, // 8: warder.v1.AlertEvidence.time:type_name -> google.protobuf.Timestamp
+	23, // 6: warder.v1.Alert.acknowledged_by:type_name -> warder.v1.Principal
+	24, // 7: warder.v1.Alert.acknowledged_at:type_name -> google.protobuf.Timestamp
+	24, // 8: warder.v1.AlertEvidence.time:type_name -> google.protobuf.Timestamp
 	1,  // 9: warder.v1.AlertKind.response:type_name -> warder.v1.AlertResponse
-	21, // 10: warder.v1.AlertRule.identity:type_name -> warder.v1.Principal
+	23, // 10: warder.v1.AlertRule.identity:type_name -> warder.v1.Principal
 	1,  // 11: warder.v1.AlertRule.response:type_name -> warder.v1.AlertResponse
-	21, // 12: warder.v1.AlertMute.identity:type_name -> warder.v1.Principal
-	22, // 13: warder.v1.AlertMute.until:type_name -> google.protobuf.Timestamp
-	21, // 14: warder.v1.AlertMute.muted_by:type_name -> warder.v1.Principal
+	23, // 12: warder.v1.AlertMute.identity:type_name -> warder.v1.Principal
+	24, // 13: warder.v1.AlertMute.until:type_name -> google.protobuf.Timestamp
+	23, // 14: warder.v1.AlertMute.muted_by:type_name -> warder.v1.Principal
 	0,  // 15: warder.v1.ListAlertsRequest.state:type_name -> warder.v1.AlertState
 	2,  // 16: warder.v1.ListAlertsResponse.alerts:type_name -> warder.v1.Alert
 	2,  // 17: warder.v1.GetAlertResponse.alert:type_name -> warder.v1.Alert
 	2,  // 18: warder.v1.AcknowledgeAlertResponse.alert:type_name -> warder.v1.Alert
-	21, // 19: warder.v1.MuteAlertsRequest.identity:type_name -> warder.v1.Principal
-	23, // 20: warder.v1.MuteAlertsRequest.duration:type_name -> google.protobuf.Duration
+	23, // 19: warder.v1.MuteAlertsRequest.identity:type_name -> warder.v1.Principal
+	25, // 20: warder.v1.MuteAlertsRequest.duration:type_name -> google.protobuf.Duration
 	6,  // 21: warder.v1.MuteAlertsResponse.mute:type_name -> warder.v1.AlertMute
-	21, // 22: warder.v1.SetAlertResponseRequest.identity:type_name -> warder.v1.Principal
+	23, // 22: warder.v1.SetAlertResponseRequest.identity:type_name -> warder.v1.Principal
 	1,  // 23: warder.v1.SetAlertResponseRequest.response:type_name -> warder.v1.AlertResponse
 	4,  // 24: warder.v1.GetAlertSettingsResponse.kinds:type_name -> warder.v1.AlertKind
 	5,  // 25: warder.v1.GetAlertSettingsResponse.rules:type_name -> warder.v1.AlertRule
 	6,  // 26: warder.v1.GetAlertSettingsResponse.mutes:type_name -> warder.v1.AlertMute
-	7,  // 27: warder.v1.AlertService.ListAlerts:input_type -> warder.v1.ListAlertsRequest
-	9,  // 28: warder.v1.AlertService.GetAlert:input_type -> warder.v1.GetAlertRequest
-	11, // 29: warder.v1.AlertService.AcknowledgeAlert:input_type -> warder.v1.AcknowledgeAlertRequest
-	13, // 30: warder.v1.AlertService.MuteAlerts:input_type -> warder.v1.MuteAlertsRequest
-	15, // 31: warder.v1.AlertService.SetAlertResponse:input_type -> warder.v1.SetAlertResponseRequest
-	17, // 32: warder.v1.AlertService.SetDecoy:input_type -> warder.v1.SetDecoyRequest
-	19, // 33: warder.v1.AlertService.GetAlertSettings:input_type -> warder.v1.GetAlertSettingsRequest
-	8,  // 34: warder.v1.AlertService.ListAlerts:output_type -> warder.v1.ListAlertsResponse
-	10, // 35: warder.v1.AlertService.GetAlert:output_type -> warder.v1.GetAlertResponse
-	12, // 36: warder.v1.AlertService.AcknowledgeAlert:output_type -> warder.v1.AcknowledgeAlertResponse
-	14, // 37: warder.v1.AlertService.MuteAlerts:output_type -> warder.v1.MuteAlertsResponse
-	16, // 38: warder.v1.AlertService.SetAlertResponse:output_type -> warder.v1.SetAlertResponseResponse
-	18, // 39: warder.v1.AlertService.SetDecoy:output_type -> warder.v1.SetDecoyResponse
-	20, // 40: warder.v1.AlertService.GetAlertSettings:output_type -> warder.v1.GetAlertSettingsResponse
-	34, // [34:41] is the sub-list for method output_type
-	27, // [27:34] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	25, // 27: warder.v1.ReportAgentRequest.bot_idle:type_name -> google.protobuf.Duration
+	7,  // 28: warder.v1.AlertService.ListAlerts:input_type -> warder.v1.ListAlertsRequest
+	9,  // 29: warder.v1.AlertService.GetAlert:input_type -> warder.v1.GetAlertRequest
+	11, // 30: warder.v1.AlertService.AcknowledgeAlert:input_type -> warder.v1.AcknowledgeAlertRequest
+	13, // 31: warder.v1.AlertService.MuteAlerts:input_type -> warder.v1.MuteAlertsRequest
+	15, // 32: warder.v1.AlertService.SetAlertResponse:input_type -> warder.v1.SetAlertResponseRequest
+	17, // 33: warder.v1.AlertService.SetDecoy:input_type -> warder.v1.SetDecoyRequest
+	19, // 34: warder.v1.AlertService.GetAlertSettings:input_type -> warder.v1.GetAlertSettingsRequest
+	21, // 35: warder.v1.AlertService.ReportAgent:input_type -> warder.v1.ReportAgentRequest
+	8,  // 36: warder.v1.AlertService.ListAlerts:output_type -> warder.v1.ListAlertsResponse
+	10, // 37: warder.v1.AlertService.GetAlert:output_type -> warder.v1.GetAlertResponse
+	12, // 38: warder.v1.AlertService.AcknowledgeAlert:output_type -> warder.v1.AcknowledgeAlertResponse
+	14, // 39: warder.v1.AlertService.MuteAlerts:output_type -> warder.v1.MuteAlertsResponse
+	16, // 40: warder.v1.AlertService.SetAlertResponse:output_type -> warder.v1.SetAlertResponseResponse
+	18, // 41: warder.v1.AlertService.SetDecoy:output_type -> warder.v1.SetDecoyResponse
+	20, // 42: warder.v1.AlertService.GetAlertSettings:output_type -> warder.v1.GetAlertSettingsResponse
+	22, // 43: warder.v1.AlertService.ReportAgent:output_type -> warder.v1.ReportAgentResponse
+	36, // [36:44] is the sub-list for method output_type
+	28, // [28:36] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_alert_proto_init() }
@@ -1554,7 +1666,7 @@ func file_warder_v1_alert_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_alert_proto_rawDesc), len(file_warder_v1_alert_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   19,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

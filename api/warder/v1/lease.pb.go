@@ -682,9 +682,11 @@ type Broker struct {
 	// True if bots can trade only over FIX.
 	OnlyFix bool `protobuf:"varint,9,opt,name=only_fix,json=onlyFix,proto3" json:"only_fix,omitempty"`
 	// The URL of a GET request that only reads, for benchmarks. It may be empty.
-	SampleUrl     string `protobuf:"bytes,41,opt,name=sample_url,json=sampleUrl,proto3" json:"sample_url,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SampleUrl string `protobuf:"bytes,41,opt,name=sample_url,json=sampleUrl,proto3" json:"sample_url,omitempty"`
+	// Where a request or a WebSocket message has its signature or secret: "header:NAME", "query:NAME", "form:NAME", "param:NAME" or "json:/POINTER".
+	SignaturePlaces []string `protobuf:"bytes,50,rep,name=signature_places,json=signaturePlaces,proto3" json:"signature_places,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Broker) Reset() {
@@ -827,6 +829,13 @@ func (x *Broker) GetSampleUrl() string {
 		return x.SampleUrl
 	}
 	return ""
+}
+
+func (x *Broker) GetSignaturePlaces() []string {
+	if x != nil {
+		return x.SignaturePlaces
+	}
+	return nil
 }
 
 // BrokerEnvironment is an installation of a broker with its own accounts and keys, such as a regional site or a demo.
@@ -1003,7 +1012,7 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"\x12ListBrokersRequest\"m\n" +
 	"\x13ListBrokersResponse\x12+\n" +
 	"\abrokers\x18\x01 \x03(\v2\x11.warder.v1.BrokerR\abrokers\x12)\n" +
-	"\x06pinned\x18\x02 \x03(\v2\x11.warder.v1.BrokerR\x06pinned\"\xc0\x04\n" +
+	"\x06pinned\x18\x02 \x03(\v2\x11.warder.v1.BrokerR\x06pinned\"\xeb\x04\n" +
 	"\x06Broker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x14\n" +
@@ -1025,7 +1034,8 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"\ffix_gateways\x18\b \x03(\tR\vfixGateways\x12\x19\n" +
 	"\bonly_fix\x18\t \x01(\bR\aonlyFix\x12\x1d\n" +
 	"\n" +
-	"sample_url\x18) \x01(\tR\tsampleUrl\"W\n" +
+	"sample_url\x18) \x01(\tR\tsampleUrl\x12)\n" +
+	"\x10signature_places\x182 \x03(\tR\x0fsignaturePlaces\"W\n" +
 	"\x11BrokerEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05hosts\x18\x02 \x03(\tR\x05hosts\x12\x18\n" +

@@ -42,14 +42,15 @@ const secretFlags = session.CertificateFlags + " sign-in proof token namespace"
 
 // agentOptions are the flags of "warder agent" and "warder agent run".
 type agentOptions struct {
-	listen, dir  string
-	leaseTTL     time.Duration
-	anyUser      bool
-	requireToken bool
-	leases       map[string]string
-	fix          []string
-	out          string
-	once         bool
+	listen, dir   string
+	leaseTTL      time.Duration
+	anyUser       bool
+	requireToken  bool
+	allowRealKeys bool
+	leases        map[string]string
+	fix           []string
+	out           string
+	once          bool
 }
 
 func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string) {
@@ -58,6 +59,7 @@ func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string)
 	f.StringVar(&o.dir, "dir", "", "directory for the agent's CA and for renewed leases (default $STATE_DIRECTORY, else one for your identity in ~/.local/state/warder/agent)")
 	command.DurationVar(f, &o.leaseTTL, "lease-ttl", 3*output.Day, "how long a lease stays valid after its last use, 10m to 30d")
 	f.BoolVar(&o.requireToken, "require-token", false, "let only bots with the agent's random token in; automatic on macOS and Windows")
+	f.BoolVar(&o.allowRealKeys, "allow-real-keys", false, "pass on requests that a bot signs with a real key, without any limit; they still raise an alert")
 	f.StringToStringVar(&o.leases, "lease", nil, "`EXCHANGE=API_KEY` of the lease for an exchange whose requests have no API key")
 	command.CheckFlag(f, "lease", func(text string) error {
 		if !strings.Contains(text, "=") {
@@ -194,7 +196,7 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 	served, err := agent.New(ctx, agent.Config{
 		Client: c.Client, Identity: id.String(), Dir: cmp.Or(o.dir, sess.Getenv("STATE_DIRECTORY"), agentDirectory(sess, id.Host+id.Path)),
 		LeaseTTL: o.leaseTTL, KeptKey: bot.LeaseKey, AnyUser: o.anyUser, SystemCAs: sess.Getenv("SSL_CERT_FILE"), Proxy: http.ProxyFromEnvironment, Log: sess.Noticef,
-		ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(),
+		ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(), RefuseRealKeys: bot.RefusesRealKeys && !o.allowRealKeys,
 		RequireToken: o.requireToken || agent.NeedsToken(strings.TrimPrefix(o.listen, "unix://")) || routes.needToken(),
 	})
 	if err != nil {

@@ -28,6 +28,8 @@ type BotFile struct {
 	LoginGrant string `json:"loginGrant,omitempty"`
 	// FIXGateway is set if the bot can trade only over FIX. It is "HOST:PORT" if the credential has the address.
 	FIXGateway string `json:"fixGateway,omitempty"`
+	// RefusesRealKeys makes the agent refuse requests that are signed without a lease. Bots of earlier releases lack it.
+	RefusesRealKeys bool `json:"refusesRealKeys,omitempty"`
 	// LeaseKey is the API key of the newest lease, which the agent keeps valid.
 	LeaseKey string `json:"leaseKey,omitempty"`
 }

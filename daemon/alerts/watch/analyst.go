@@ -93,7 +93,7 @@ func (a *Analyst) Step(ctx context.Context) ([]detect.Finding, error) {
 	if err == nil {
 		err = a.saveAccounts(ctx, false)
 	}
-	if err == nil && a.cfg.Clock().Sub(a.saved).Abs() >= saveInterval {
+	if err == nil && (a.detector.HasNews() || a.cfg.Clock().Sub(a.saved).Abs() >= saveInterval) {
 		err = a.saveBaselines(ctx)
 	}
 	return findings, err

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/loginspec"
@@ -132,6 +133,25 @@ func (s *Scheme) markSecretAssignments() {
 		secret[v.Name] = v.Is.Tree.Mentions(secret)
 	}
 	mark(s.Place)
+}
+
+// SignaturePlaces returns where the profile's requests and messages have a signature or a secret. It leaves out the elements of JSON arrays, because
+// public messages have those too.
+func (p *Profile) SignaturePlaces() (places []string) {
+	for i := range p.Schemes {
+		s := &p.Schemes[i]
+		for _, step := range slices.Concat(s.Insert, s.Place) {
+			isElement := step.At.Kind == wire.InJSON && strings.HasSuffix(strings.TrimRight(step.At.Name, "0123456789"), "/")
+			if !isElement && (step.Value.Tree.Mentions(map[string]bool{"signature": true}) || s.ContainsSecret && step.isSecret && !step.ForCredential) {
+				places = append(places, string(step.At.Kind)+":"+step.At.Name)
+			}
+		}
+	}
+	for i := range p.Sockets {
+		places = append(places, p.Sockets[i].Profile.SignaturePlaces()...)
+	}
+	slices.Sort(places)
+	return slices.Compact(places)
 }
 
 // schemeFor returns the scheme that signs the request.

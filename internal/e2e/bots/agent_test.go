@@ -39,16 +39,20 @@ type recordedConn struct {
 }
 
 // startAgent starts an agent that reaches only the simulated exchanges.
-func (s *session) startAgent() *recordingAgent {
+func (s *session) startAgent(configure ...func(*agent.Config)) *recordingAgent {
 	t, roots := s.t, x509.NewCertPool()
 	authorities, err := os.ReadFile(s.caFile)
 	must(t, err)
 	roots.AppendCertsFromPEM(authorities)
-	served, err := agent.New(t.Context(), agent.Config{
+	config := agent.Config{
 		Client: s.bot, Identity: "bot", Dir: t.TempDir(), LeaseTTL: time.Hour, KeptKey: string(s.leaseFields["api_key"]), AnyUser: true, Log: t.Logf,
 		Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: s.proxy}), Roots: roots,
 		ExchangeKeys: map[string]string{s.name: string(s.leaseFields["api_key"])},
-	})
+	}
+	for _, change := range configure {
+		change(&config)
+	}
+	served, err := agent.New(t.Context(), config)
 	must(t, err)
 	a := &recordingAgent{served: served, caFile: served.CAFile()}
 	a.Listener, err = net.Listen("tcp", "127.0.0.1:0")

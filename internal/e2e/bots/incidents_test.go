@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/alerts/watch/review"
@@ -164,6 +166,45 @@ func TestTheFirstRefusalByAUsedUpLimitHasAnAlert(t *testing.T) {
 				time.Sleep(roundTime)
 				w.wantAlerts("has reached a limit")
 				w.wantAlerts(limit)
+			})
+		})
+	}
+}
+
+func TestANewBotThatGoesSilentWithAPositionHasOneAlert(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		market             string
+		last               instruction
+		hasAgent, hasReads bool // after the last instruction; the reads are public
+		want               []string
+	}{
+		"the agent dies":      {"binance-futures", hold, false, false, []string{"silence: The agent of workload:trading/bot has not called"}},
+		"the bot dies":        {"binance-spot", hold, true, false, []string{"silence: workload:trading/bot has sent no request"}},
+		"it reads candles":    {"binance-spot", hold, true, true, nil},
+		"it has left in time": {"binance-spot", exitAtMarket, false, false, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withNewBot(t, twinMarketNamed(t, c.market), func(w *twin) {
+				report := func(idle time.Duration) {
+					_, err := warderv1connect.NewAlertServiceClient(w.node.clientOf(w.node.bot), "https://node.invalid").ReportAgent(w.t.Context(),
+						&warderv1.ReportAgentRequest{BotIdle: durationpb.New(idle)})
+					must(w.t, err)
+				}
+				for _, do := range []instruction{enter, hold, hold, c.last} {
+					report(0)
+					w.trade(do)
+					time.Sleep(roundTime * 3)
+				}
+				for idle := roundTime * 3; idle < incidentDelay; idle += 25 * time.Second {
+					if c.hasReads {
+						report(0)
+					} else if c.hasAgent {
+						report(idle)
+					}
+					time.Sleep(min(25*time.Second, incidentDelay-idle))
+				}
+				w.wantAlerts(c.want...)
 			})
 		})
 	}

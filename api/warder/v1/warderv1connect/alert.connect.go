@@ -52,6 +52,9 @@ const (
 	// AlertServiceGetAlertSettingsProcedure is the fully-qualified name of the AlertService's
 	// GetAlertSettings RPC.
 	AlertServiceGetAlertSettingsProcedure = "/warder.v1.AlertService/GetAlertSettings"
+	// AlertServiceReportAgentProcedure is the fully-qualified name of the AlertService's ReportAgent
+	// RPC.
+	AlertServiceReportAgentProcedure = "/warder.v1.AlertService/ReportAgent"
 )
 
 // AlertServiceClient is a client for the warder.v1.AlertService service.
@@ -70,6 +73,8 @@ type AlertServiceClient interface {
 	SetDecoy(context.Context, *v1.SetDecoyRequest) (*v1.SetDecoyResponse, error)
 	// GetAlertSettings returns the kinds of alerts, with a namespace's responses, mutes and decoys.
 	GetAlertSettings(context.Context, *v1.GetAlertSettingsRequest) (*v1.GetAlertSettingsResponse, error)
+	// ReportAgent tells the cluster that the caller's agent is running, and what its bot does. It needs no policy.
+	ReportAgent(context.Context, *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error)
 }
 
 // NewAlertServiceClient constructs a client for the warder.v1.AlertService service. By default, it
@@ -128,6 +133,13 @@ func NewAlertServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
+		reportAgent: connect.NewClient[v1.ReportAgentRequest, v1.ReportAgentResponse](
+			httpClient,
+			baseURL+AlertServiceReportAgentProcedure,
+			connect.WithSchema(alertServiceMethods.ByName("ReportAgent")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -140,6 +152,7 @@ type alertServiceClient struct {
 	setAlertResponse *connect.Client[v1.SetAlertResponseRequest, v1.SetAlertResponseResponse]
 	setDecoy         *connect.Client[v1.SetDecoyRequest, v1.SetDecoyResponse]
 	getAlertSettings *connect.Client[v1.GetAlertSettingsRequest, v1.GetAlertSettingsResponse]
+	reportAgent      *connect.Client[v1.ReportAgentRequest, v1.ReportAgentResponse]
 }
 
 // ListAlerts calls warder.v1.AlertService.ListAlerts.
@@ -205,6 +218,15 @@ func (c *alertServiceClient) GetAlertSettings(ctx context.Context, req *v1.GetAl
 	return nil, err
 }
 
+// ReportAgent calls warder.v1.AlertService.ReportAgent.
+func (c *alertServiceClient) ReportAgent(ctx context.Context, req *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error) {
+	response, err := c.reportAgent.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // AlertServiceHandler is an implementation of the warder.v1.AlertService service.
 type AlertServiceHandler interface {
 	// ListAlerts returns alerts in pages, the newest first.
@@ -221,6 +243,8 @@ type AlertServiceHandler interface {
 	SetDecoy(context.Context, *v1.SetDecoyRequest) (*v1.SetDecoyResponse, error)
 	// GetAlertSettings returns the kinds of alerts, with a namespace's responses, mutes and decoys.
 	GetAlertSettings(context.Context, *v1.GetAlertSettingsRequest) (*v1.GetAlertSettingsResponse, error)
+	// ReportAgent tells the cluster that the caller's agent is running, and what its bot does. It needs no policy.
+	ReportAgent(context.Context, *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error)
 }
 
 // NewAlertServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -275,6 +299,13 @@ func NewAlertServiceHandler(svc AlertServiceHandler, opts ...connect.HandlerOpti
 		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
+	alertServiceReportAgentHandler := connect.NewUnaryHandlerSimple(
+		AlertServiceReportAgentProcedure,
+		svc.ReportAgent,
+		connect.WithSchema(alertServiceMethods.ByName("ReportAgent")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/warder.v1.AlertService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case AlertServiceListAlertsProcedure:
@@ -291,6 +322,8 @@ func NewAlertServiceHandler(svc AlertServiceHandler, opts ...connect.HandlerOpti
 			alertServiceSetDecoyHandler.ServeHTTP(w, r)
 		case AlertServiceGetAlertSettingsProcedure:
 			alertServiceGetAlertSettingsHandler.ServeHTTP(w, r)
+		case AlertServiceReportAgentProcedure:
+			alertServiceReportAgentHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -326,4 +359,8 @@ func (UnimplementedAlertServiceHandler) SetDecoy(context.Context, *v1.SetDecoyRe
 
 func (UnimplementedAlertServiceHandler) GetAlertSettings(context.Context, *v1.GetAlertSettingsRequest) (*v1.GetAlertSettingsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.GetAlertSettings is not implemented"))
+}
+
+func (UnimplementedAlertServiceHandler) ReportAgent(context.Context, *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.ReportAgent is not implemented"))
 }

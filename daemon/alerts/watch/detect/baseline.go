@@ -28,6 +28,8 @@ type Baseline struct {
 	LastTrade      Evidence `json:"last_trade,omitzero"`
 	Credential     string   `json:"credential,omitempty"`
 	ReportedSilent bool     `json:"reported_silent,omitempty"`
+	// Agent is when the identity's agent has last reported.
+	Agent time.Time `json:"agent,omitzero"`
 	// Built has, by symbol, the position that the identity's orders can have built. A short one is negative.
 	Built map[string]float64 `json:"built,omitempty"`
 
@@ -57,7 +59,7 @@ type Symbol struct {
 // InOldFormat returns the baseline without what release 0.2.0 does not know.
 func (b *Baseline) InOldFormat() *Baseline {
 	old := *b
-	old.Built = nil
+	old.Agent, old.Built = time.Time{}, nil
 	return &old
 }
 

@@ -145,6 +145,12 @@ type Review struct {
 	Symbols []string `json:"symbols,omitempty"`
 }
 
+// AgentReport says that an identity's agent is running.
+type AgentReport struct {
+	Last    Evidence  `json:"last"`
+	BotSeen time.Time `json:"bot_seen,omitzero"` // when a bot has last used the agent
+}
+
 // Activity is what one node has seen of one identity within one minute of the clock. Without an identity, it has only Listed or Review.
 type Activity struct {
 	Identity string `json:"identity,omitempty"`
@@ -163,9 +169,10 @@ type Activity struct {
 	Orders  []Order             `json:"orders,omitempty"` // the first accepted ones
 	Listed  []ListedOrder       `json:"listed,omitempty"`
 
-	Expected  []Expected `json:"expected,omitempty"`
-	Cancelled []string   `json:"cancelled,omitempty"`
-	Review    *Review    `json:"review,omitempty"`
+	Expected  []Expected   `json:"expected,omitempty"`
+	Cancelled []string     `json:"cancelled,omitempty"`
+	Review    *Review      `json:"review,omitempty"`
+	Agent     *AgentReport `json:"agent,omitempty"`
 
 	LacksIDs     bool `json:"lacks_ids,omitempty"` // of orders that did not fit
 	SpawnsOrders bool `json:"spawns_orders,omitempty"`
@@ -269,6 +276,16 @@ func (c *Collector) Add(r *Request) (isUrgent bool) {
 		put(&a.Secrets, r.Credential, seen)
 	}
 	return isUrgent
+}
+
+// AddAgent notes a report of an identity's agent. botSeen is zero if no bot has used the agent.
+func (c *Collector) AddAgent(identity, request string, now, botSeen time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if a := c.activity(identity, "", now); a != nil {
+		a.Agent = &AgentReport{Evidence{c.node, request, now}, botSeen}
+		a.Requests.add(a.Agent.Last)
+	}
 }
 
 func (c *Collector) addOrders(a *Activity, r *Request, seen Evidence) {

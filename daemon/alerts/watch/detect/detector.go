@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"time"
 )
@@ -32,7 +31,6 @@ const (
 	minSecrets        = 10
 	minSecretsWhenNew = 100
 	minRejectedShare  = 0.25
-	minSilence        = 10 * time.Minute
 )
 
 // watched is an identity's baseline, with what only the current leader knows about its last minutes.
@@ -46,17 +44,21 @@ type watched struct {
 	secrets                                           map[string]bool // of the period secretsSince
 	newSecrets                                        int             // among them
 	secretsSince                                      time.Time
+	askedForPosition                                  time.Time
+	wasOffline                                        bool // its agent was gone during the present pause
 }
 
 // Detector compares activities with baselines. It is not safe for concurrent use.
 type Detector struct {
-	started       time.Time
-	holdsPosition func(identity, credential string) bool
-	identities    map[string]*watched
-	forgotten     []string
-	reported      map[string]time.Time // by subject
-	lastSweep     time.Time
-	findings      []Finding
+	started         time.Time
+	holdsPosition   func(identity, credential string) bool
+	identities      map[string]*watched
+	forgotten       []string
+	reported        map[string]time.Time // by subject
+	lastSweep       time.Time
+	findings        []Finding
+	lastStep, awake time.Time // awake is since when the steps have had no gap
+	hasNews         bool
 
 	waiting  []sentOrder // not yet matched with each other
 	books    map[bookKey][]*restingOrder
@@ -86,6 +88,7 @@ func (d *Detector) Step(now time.Time, activities []*Activity) []Finding {
 		}
 	}
 	d.matchOrders(now)
+	d.checkSilences(now)
 	if now.Sub(d.lastSweep).Abs() >= time.Minute {
 		d.lastSweep = now
 		d.sweep(now)
@@ -93,9 +96,13 @@ func (d *Detector) Step(now time.Time, activities []*Activity) []Finding {
 	return d.findings
 }
 
+// HasNews reports whether the baselines should be stored at once, because the next leader needs them to notice that a bot is gone.
+func (d *Detector) HasNews() bool { return d.hasNews }
+
 // Changes returns the baselines that have changed since the last call, and the identities whose baselines have ended. The next Step modifies
 // these baselines.
 func (d *Detector) Changes() (changed []*Baseline, forgotten []string) {
+	d.hasNews = false
 	for _, w := range d.identities {
 		if w.hasChanged {
 			changed, w.hasChanged = append(changed, w.Baseline), false
@@ -134,6 +141,9 @@ func (d *Detector) add(w *watched, a *Activity) {
 	if last := a.Requests.Last.Time; last.After(w.LastSeen) {
 		w.LastSeen = last
 	}
+	if a.Agent != nil {
+		d.addAgent(w, a.Agent)
+	}
 	d.checkPlaces(w, a)
 	if a.Refused.Count > 0 {
 		count := w.refusals.add(a.First, longWindow, a.Refused.Count)
@@ -149,7 +159,7 @@ func (d *Detector) add(w *watched, a *Activity) {
 	d.checkCounts(w, a)
 	d.checkSizes(w, a)
 	w.build(a.Sizes)
-	d.notePause(w, a)
+	d.notePause(w, a.First, a.Requests.Last, a.Credential)
 	if a.SpawnsOrders && (len(w.Spawned) < maxSymbols || w.Spawned[a.Credential] != 0) {
 		put(&w.Spawned, a.Credential, dayOf(a.First))
 	}
@@ -236,31 +246,6 @@ func (d *Detector) checkHour(w *watched, a *Activity) {
 	w.Hours[hour] = max(w.Hours[hour], dayOf(a.First))
 }
 
-func (d *Detector) notePause(w *watched, a *Activity) {
-	if w.LastTrade.Time.After(d.started) { // an earlier pause may be the cluster's own
-		peak, pause := &w.Pauses[w.LastTrade.Time.UTC().Hour()], max(a.First.Sub(w.LastTrade.Time), time.Second)
-		peak.observe(a.First, math.Ceil(pause.Seconds()), 0, false)
-		if w.ReportedSilent {
-			peak.freeze(max(w.usualPause(w.LastTrade.Time, a.First), minSilence/factor).Seconds())
-		}
-	}
-	if a.Requests.Last.Time.After(w.LastTrade.Time) {
-		w.LastTrade, w.Credential, w.ReportedSilent = a.Requests.Last, a.Credential, false
-	}
-}
-
-func (d *Detector) checkSilence(w *watched, now time.Time) {
-	if w.Credential == "" || w.ReportedSilent || !w.hasLearned(now) || min(now.Sub(w.LastTrade.Time), now.Sub(d.started)) < minSilence {
-		return
-	}
-	silence, usual := now.Sub(w.LastTrade.Time), w.usualPause(w.LastTrade.Time, now)
-	if silence > factor*usual && d.holdsPosition(w.Identity, w.Credential) {
-		w.ReportedSilent, w.hasChanged = true, true
-		d.report(Finding{Kind: Silence, Identity: w.Identity, Credential: w.Credential, Time: now, Evidence: []Evidence{w.LastTrade}},
-			"%s has sent no request for %s although %s holds a position; at this hour, it usually pauses for at most %s.", w.Identity, duration(silence), w.Credential, duration(usual))
-	}
-}
-
 // checkPlaces finds two addresses that use a certificate in turns. A machine that moves to another address does not return.
 func (d *Detector) checkPlaces(w *watched, a *Activity) {
 	w.places = slices.DeleteFunc(w.places, func(p Place) bool { return a.First.Sub(p.Last.Time) > longWindow })
@@ -330,7 +315,6 @@ func (d *Detector) sweep(now time.Time) {
 		if now.Sub(w.LastSeen) > longWindow {
 			w.secrets, w.places = nil, nil
 		}
-		d.checkSilence(w, now)
 		maps.DeleteFunc(w.Spawned, func(_ string, day int64) bool { return dayOf(now)-day > 2*pastDays })
 		for credential := range w.Spawned {
 			spawning[credential] = true

@@ -25,6 +25,7 @@ const (
 	Blind           Kind = "blind"
 	DeadKey         Kind = "dead-key"
 	Liquidation     Kind = "liquidation"
+	Bypass          Kind = "bypass"
 	TwoPlaces       Kind = "two-places"
 	OrderRate       Kind = "order-rate"
 	OrderSize       Kind = "order-size"
@@ -63,6 +64,7 @@ func Kinds() []Description {
 		{Blind, "Warder cannot review an account, or cannot tell whose an order is"},
 		{DeadKey, "the exchange rejects the stored key"},
 		{Liquidation, "the exchange has closed a position by force"},
+		{Bypass, "a bot signs with a real key instead of its lease"},
 		{TwoPlaces, "a certificate or lease is used from two places"},
 		{OrderRate, "far more orders in a minute than usual"},
 		{OrderSize, "a far larger order than usual"},
@@ -70,7 +72,7 @@ func Kinds() []Description {
 		{UnusualHour, "a bot works at an hour at which it usually rests"},
 		{Errors, "the exchange rejects far more of a bot's requests than usual"},
 		{Refusals, "Warder refuses many requests of an identity"},
-		{Silence, "a bot is silent while it holds a position"},
+		{Silence, "a bot or its agent is silent while the bot holds a position"},
 		{SelfTrade, "two bots of a namespace seem to trade with each other"},
 		{CancelBurst, "many orders are cancelled at once"},
 		{Spoofing, "large orders are cancelled after a fill on the other side"},

@@ -84,7 +84,7 @@ func (s *simulation) plantIncidents() {
 	}
 	s.Shuffle(len(slots), func(i, j int) { slots[i], slots[j] = slots[j], slots[i] })
 	for _, d := range detect.Kinds() {
-		if d.Kind == detect.Decoy || d.Kind.NamesRemedy() || d.Kind.IsAboutAccount() && d.Kind != detect.ForeignOrder {
+		if d.Kind == detect.Decoy || d.Kind == detect.Bypass || d.Kind.NamesRemedy() || d.Kind.IsAboutAccount() && d.Kind != detect.ForeignOrder {
 			continue // other code than the detector raises these, and has its own tests
 		}
 		for n := range 3 {
