@@ -251,11 +251,15 @@ func haltLines(c *session.Client, h *warderv1.Halt) [][]string {
 		effective.ReduceOnly = effective.GetReduceOnly() && !covers
 		notes = append(notes, []string{"full halt", halts.ScopeText(other.GetScope()) + "; to allow exits there, run: " + resumeCommand(other.GetScope()) + " --exits-only"})
 	}
+	resume := resumeCommand(h.GetScope())
+	if socket, _ := c.Cmd.Flags().GetString("socket"); socket != "" {
+		resume += " --socket " + shellWord(socket)
+	}
 	if h.GetOnlyThisNode() {
 		notes = append(notes, []string{"note", "this node has no quorum, so halt every other node that runs"})
 	}
 	halted := []string{"halted", halts.ScopeText(h.GetScope()) + "; still allowed: " + allowedDuringHalt(effective)}
-	return slices.Concat([][]string{halted}, notes, [][]string{{"to resume", resumeCommand(h.GetScope())}})
+	return slices.Concat([][]string{halted}, notes, [][]string{{"to resume", resume}})
 }
 
 // compareScopes reports whether a includes all of b, and whether they may have a request in common.

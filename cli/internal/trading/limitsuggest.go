@@ -71,7 +71,10 @@ func suggestLimit(c *session.Client, owner *warderv1.GetLimitRequest, since stri
 	if ignoreNotFound(err) != nil {
 		return err
 	}
-	history := &orderHistory{waiting: map[string]*warderv1.AuditRecord{}, symbols: map[string]bool{}, markets: map[string]bool{}, turnover: map[string]float64{}}
+	history := &orderHistory{
+		waiting: map[string]*warderv1.AuditRecord{}, symbols: map[string]bool{}, markets: map[string]bool{},
+		otherCurrency: map[string]bool{}, turnover: map[string]float64{},
+	}
 	if err := audit.Search(c.Context(), c, query, history.add); err != nil {
 		return err
 	}
@@ -108,6 +111,7 @@ type orderHistory struct {
 	symbols, markets                map[string]bool
 	turnover                        map[string]float64 // by day in UTC
 	value, position, loss, leverage float64            // the highest of each
+	otherCurrency                   map[string]bool    // the symbols that are not priced in the currency of the limit
 	unvalued                        int                // entries whose value is not recorded
 }
 
@@ -150,6 +154,10 @@ func (h *orderHistory) count(r *warderv1.AuditRecord) {
 	if effect == "reduces" || effect == "stops" || market == "spot" && audit.Attribute(r, "side") == "sell" {
 		return
 	}
+	if strings.Contains(audit.Attribute(r, verify.NoteValue), " ") {
+		h.otherCurrency[audit.Attribute(r, "symbol")] = true
+		return
+	}
 	value := cmp.Or(number(verify.NoteValue), number("notional"))
 	if value == 0 {
 		h.unvalued++
@@ -177,6 +185,7 @@ func (h *orderHistory) bounds(present *warderv1.TradingLimit, isForIdentity bool
 			bounds = append(bounds, suggestedBound{flag, roundedText(seen), roundedText(suggested)})
 		}
 	}
+	maps.DeleteFunc(h.symbols, func(name string, _ bool) bool { return h.otherCurrency[name] })
 	addList("--symbols", h.symbols, present.GetSymbols())
 	if len(present.GetMarkets()) > 0 { // not every exchange supports the flag
 		addList("--markets", h.markets, present.GetMarkets())
@@ -201,6 +210,10 @@ func withRoom(seen float64) float64 {
 func (h *orderHistory) warnings() (warnings []string) {
 	if time.Since(h.First) < 24*time.Hour {
 		warnings = append(warnings, "the orders cover less than a day, so the bot may soon need more than this limit")
+	}
+	if len(h.otherCurrency) > 0 {
+		warnings = append(warnings, "a limit has one currency, so this one would refuse all orders for "+strings.Join(slices.Sorted(maps.Keys(h.otherCurrency)), ", ")+
+			", also exits; close these positions first, or trade them with another credential")
 	}
 	if h.unvalued > 0 {
 		warnings = append(warnings, strconv.Itoa(h.unvalued)+" entries have no recorded value, so the amounts may be too low")

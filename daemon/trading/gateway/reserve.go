@@ -108,4 +108,7 @@ func noteObservation(decision access.Decision, seen risk.Observation) {
 			decision.Note(name, amount.String())
 		}
 	}
+	if seen.OtherCurrency != "" {
+		decision.Note(verify.NoteValue, seen.Value.String()+" "+seen.OtherCurrency)
+	}
 }

@@ -85,6 +85,9 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 			warn("removed a bound: the limit now allows %s", part.allowed)
 		}
 	}
+	if l.Observe {
+		return warnings
+	}
 	return append(warnings, l.exitWarnings(previous, account)...)
 }
 
@@ -103,7 +106,7 @@ func (l *Limit) exitWarnings(previous *Limit, account ledger.Status) (warnings [
 		return fmt.Sprintf(`close it with "warder close%s --credential %s --symbol %s", or allow it again and use: warder halt --reduce-only --symbol %[3]s`, bot, l.Credential, name)
 	}
 	isLost := func(name string, kind trade.MarketKind) bool {
-		return previous.Allows(name, kind) && !l.Allows(name, kind)
+		return (previous.Observe || previous.Allows(name, kind)) && !l.Allows(name, kind)
 	}
 	for _, p := range account.Positions {
 		if p.Kind != trade.Spot && isLost(p.Symbol, p.Kind) {

@@ -29,6 +29,8 @@ type Observation struct {
 	Value       money.Amount // of the entries
 	Position    money.Amount // on the entries' side, with them
 	Loss        money.Amount // of the day; 0 for a gain
+	// OtherCurrency is that of Value, if it is not the limit's. Position and Loss are then 0.
+	OtherCurrency string
 }
 
 // Observation returns what the limits that only observe have found out. It is zero if no such limit applies.
@@ -94,6 +96,7 @@ func (c *Controls) reserveObserving(ctx context.Context, r Request) (Reservation
 // measure returns the amounts from which "warder limit suggest" proposes a limit.
 func (a *admission) measure(ctx context.Context) (seen Observation) {
 	of, side := a.request.Credential, ""
+	limits := a.rules.Load().limitsFor(&Request{Credential: of, Principal: a.request.Principal})
 	for i := range a.orders {
 		o := &a.orders[i]
 		if a.request.Class != broker.ClassTrade || o.Effect != trade.Increases || o.Kind == trade.Spot && o.Side == "sell" {
@@ -102,8 +105,12 @@ func (a *admission) measure(ctx context.Context) (seen Observation) {
 		if value, err := a.cfg.Market.Value(a.withKey(ctx, of), o.OrderFacts, defaultMarketOrderMargin); err == nil {
 			seen.Value, side = seen.Value.Add(value), o.Side
 		}
+		quote := a.request.Profile.QuoteCurrency(o.Symbol)
+		if slices.ContainsFunc(limits, func(l *Limit) bool { return isOtherCurrency(l.CurrencyAt(a.request.Profile), quote) }) {
+			seen.OtherCurrency = quote
+		}
 	}
-	if a.rules.Load().needs[of] == nil { // nobody reads the account
+	if seen.OtherCurrency != "" || a.rules.Load().needs[of] == nil { // without needs, nobody reads the account
 		return seen
 	}
 	exposures, loss := a.ledger.LastKnown(of)

@@ -38,6 +38,13 @@ func TestFromAnObservingLimitToAnEnforcedOne(t *testing.T) {
 	if !passes(engine.Buy, 50) || !passes(engine.Buy, 400) {
 		t.Fatal("an entry was refused")
 	}
+	for _, name := range []string{"ETHUSDT", "ETHBTC"} {
+		other, err := f.stubs["binance"].Account("binance").Instrument("spot", name)
+		must(t, err)
+		if a := s.send(s.plainRequest(other, engine.Buy, map[string]float64{"ETHUSDT": 20, "ETHBTC": 0.001}[name], -0.001)); !a.isAdmitted() {
+			t.Fatalf("%s: got %+v", name, a)
+		}
+	}
 
 	u.run("status", "is not enforced", "--observe=false")
 	u.run("bot list", "NOT ENFORCED")
@@ -46,19 +53,19 @@ func TestFromAnObservingLimitToAnEnforcedOne(t *testing.T) {
 	u.run("limit show "+scope, "it only observes")
 	u.refuse("limit set "+s.credential+" --symbols BTCUSDT --observe --dead-man 60s", "--dead-man none")
 	u.run("orders search", "(not enforced)")
-	if orders := u.run("orders search --would-refuse", "one order may have a value of at most 110"); strings.Count(orders, "\n") != 1 {
-		t.Errorf("want one order:\n%s", orders)
+	if orders := u.run("orders search --would-refuse", "one order may have a value of at most 110"); strings.Count(orders, "\n") != 3 {
+		t.Errorf("want three orders:\n%s", orders)
 	}
 
 	var suggested struct {
 		Orders, WouldRefuse int
 		Command             string
 	}
-	must(t, json.Unmarshal([]byte(u.run("limit suggest "+scope+" --format json", "less than a day")), &suggested))
-	if suggested.Orders != 2 || suggested.WouldRefuse != 1 || !strings.Contains(suggested.Command, "--symbols BTC/USDT --markets spot --max-position ") {
+	must(t, json.Unmarshal([]byte(u.run("limit suggest "+scope+" --format json", "less than a day", "all orders for ETHBTC,")), &suggested))
+	if suggested.Orders != 4 || suggested.WouldRefuse != 3 || !strings.Contains(suggested.Command, "--symbols BTC/USDT,ETHUSDT --markets spot --max-position ") {
 		t.Errorf("got %+v", suggested)
 	}
-	u.run(strings.TrimPrefix(suggested.Command, "warder "), "!not enforced", "!only observes")
+	u.run(strings.TrimPrefix(suggested.Command, "warder "), "!not enforced", "!only observes", "the open position in ETHBTC")
 	u.run("status", "!is not enforced")
 	if passes(engine.Buy, 900) || !passes(engine.Sell, 430) || !passes(engine.Buy, 150) {
 		t.Errorf("after %q, a large entry has passed, or the exit or a usual entry has not", suggested.Command)
