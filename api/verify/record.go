@@ -164,6 +164,13 @@ const (
 	NoteOrder     = NotePrefix + "order_"     // followed by two digits: one of the first orders of a batch
 )
 
+// Notes about what an operator or a bot has asked for. NoteReason and NoteNewLimit are free texts; see [DecodeFreeText].
+const (
+	NoteReason   = NotePrefix + "reason"    // of a halt
+	NoteNewLimit = NotePrefix + "new_limit" // the trading limit that a request sets
+	NoteTrigger  = NotePrefix + "trigger"   // the price at which a stop order becomes active
+)
+
 // Notes about an order under a trading limit that only observes. The amounts are decimal numbers in the limit's currency.
 const (
 	NoteWouldRefuse = NotePrefix + "would_refuse" // why the limit would refuse or change the order

@@ -2,6 +2,7 @@ package trading
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
@@ -29,7 +31,21 @@ func setLimitTarget(_ context.Context, _ access.Caller, message any) (access.Tar
 		return access.Target{}, err
 	}
 	limit, err := toLimit(resource, wanted)
-	return access.Target{Resource: resource, Object: limit}, err
+	return access.Target{Resource: resource, Object: limit, Notes: limitNotes(limit, wanted.GetSymbolLimits())}, err
+}
+
+// limitNotes describes a limit for the audit log, which keeps 384 characters. So the symbols come last.
+func limitNotes(l risk.Limit, bySymbol []*warderv1.SymbolLimit) map[string]string {
+	symbols := l.Symbols
+	l.Symbols = nil
+	bounds, _ := json.Marshal(l)                                                // it has only texts and numbers
+	_, text, _ := strings.Cut(strings.ReplaceAll(string(bounds), `"`, ""), ",") // without the credential, which the record has
+	text = strings.TrimSuffix(text, "}")
+	for _, own := range bySymbol {
+		text += fmt.Sprintf(",%s:{max_quantity:%s,price:%s-%s,max_position:%s}", own.GetSymbol(), own.GetMaxQuantity(), own.GetMinPrice(), own.GetMaxPrice(), own.GetMaxPosition())
+	}
+	notes, _ := verify.EncodeFreeText(verify.NoteNewLimit, strings.TrimPrefix(fmt.Sprintf("%s,symbols:%v", text, symbols), ","))
+	return notes
 }
 
 // storedLimitTarget returns the credential of a stored limit as the request's target. Target.Object is the identity that the limit is for.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
@@ -60,6 +61,9 @@ func haltTarget(_ context.Context, _ access.Caller, message any) (access.Target,
 		return access.Target{}, err
 	}
 	target := access.Target{Object: scope}
+	if halt, ok := message.(*warderv1.HaltTradingRequest); ok {
+		target.Notes, _ = verify.EncodeFreeText(verify.NoteReason, risk.FitReason(halt.GetReason())) // a long reason is cut
+	}
 	switch {
 	case !scope.Credential.IsZero():
 		target.Resource = policy.Resource{Type: policy.Credential, Namespace: scope.Namespace, Name: scope.Credential}

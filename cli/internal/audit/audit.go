@@ -151,7 +151,7 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 		if len(r.GetPolicies()) > 0 {
 			parts = append(parts, "policies "+strings.Join(r.GetPolicies(), " "))
 		}
-		for _, note := range []string{verify.NoteApproval, verify.NoteRejection, verify.NoteBreakGlass} {
+		for _, note := range []string{verify.NoteApproval, verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit} {
 			if text := verify.DecodeFreeText(note, func(name string) string { return Attribute(r, name) }); text != "" {
 				parts = append(parts, fmt.Sprintf("%s %q", strings.TrimPrefix(note, verify.NotePrefix), text))
 			}

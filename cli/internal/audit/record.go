@@ -97,6 +97,9 @@ func OrderText(r *warderv1.AuditRecord) string {
 	if price := Attribute(r, "price"); price != "" {
 		text += " at " + price
 	}
+	if trigger := Attribute(r, verify.NoteTrigger); trigger != "" {
+		text += ", trigger " + trigger
+	}
 	if account := Attribute(r, "account"); account != "" {
 		text += " (" + account + ")"
 	}

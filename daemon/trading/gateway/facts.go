@@ -27,8 +27,8 @@ func addFacts(target *access.Target, call *broker.Call) {
 		target.MayExit = class == broker.ClassCancel || call.Effect() == trade.Stops ||
 			slices.ContainsFunc(call.Orders(), func(o trade.OrderFacts) bool { return mayExit(&o, call) })
 	}
-	if orders := call.Orders(); len(orders) == 1 && orders[0].ClientID != "" { // after a crash, it finds the order at the broker
-		target.Notes = map[string]string{verify.NoteClientID: orders[0].ClientID}
+	if orders := call.Orders(); len(orders) == 1 && orders[0].ClientID+orders[0].Trigger != "" { // after a crash, the client ID finds the order
+		target.Notes = map[string]string{verify.NoteClientID: orders[0].ClientID, verify.NoteTrigger: orders[0].Trigger}
 	}
 }
 
