@@ -7,6 +7,7 @@ import (
 	"embed"
 	"encoding/json"
 	"io"
+	"net"
 	"net/http"
 	"path"
 	"strings"
@@ -58,6 +59,10 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	name, isCall := strings.CutPrefix(r.URL.Path, "/api/")
 	switch {
+	case r.Host != s.host && !isCall: // a person reads this
+		_, port, _ := net.SplitHostPort(s.host)
+		http.Error(w, "The console answers only at http://"+s.host+". Open the address that the command has printed.\n"+
+			"Through SSH, forward the same port: ssh -L "+port+":localhost:"+port+" SERVER", http.StatusForbidden)
 	case r.Host != s.host: // DNS rebinding
 		refuse(w, http.StatusForbidden, "the request names another host")
 	case !isCall && r.Method == http.MethodGet:

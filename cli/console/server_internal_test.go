@@ -167,3 +167,11 @@ func TestChartCoversItsValues(t *testing.T) {
 		}
 	}
 }
+
+func TestPageThroughATunnelOnAnotherPortSaysWhatToDo(t *testing.T) {
+	response := httptest.NewRecorder()
+	newServer(testHost, nil).ServeHTTP(response, httptest.NewRequest(http.MethodGet, "http://localhost:9000/", nil))
+	if response.Code != http.StatusForbidden || !strings.Contains(response.Body.String(), "ssh -L 4711:localhost:4711") {
+		t.Errorf("got %d: %s", response.Code, response.Body)
+	}
+}

@@ -94,7 +94,9 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
     } while (pageToken && !next && isWanted());
     const age = oldest < Infinity && note(`This search can miss what has changed since ${clock(oldest)}. Refresh reads the list again.`);
     if (!items.length && places.length === 1) {
-      const others = all.filter((other) => other !== namespace).slice(0, 8);
+      const candidates = all.filter((other) => other !== namespace).slice(0, 20);
+      const counts = await Promise.all(candidates.map((other) => list({ namespace: other, pageToken: "", pageSize: 1 }).then(({ items }) => items.length, () => 0)));
+      const others = candidates.filter((_, i) => counts[i] > 0).slice(0, 8);
       return [empty(search || filter?.value ? `No ${noun} match in the namespace ${namespace}.` : `The namespace ${namespace} has no ${noun}.`,
         others.length > 0 && [" Look in ", others.map((other, i) => [i > 0 && ", ", button(other, () => choose(other), { class: "link" })]), "."]), age];
     }
