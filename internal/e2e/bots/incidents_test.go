@@ -68,11 +68,6 @@ func (w *twin) wantAlerts(texts ...string) {
 	}
 }
 
-func (w *twin) movePrice(factor float64) {
-	market, coin := w.stub.Market(), w.instrument.Base
-	market.SetAssetPrice(coin, market.AssetPrice(coin)*factor)
-}
-
 // The short form takes one market.
 func TestAStopThatFiresAfterARestartRaisesNoAlert(t *testing.T) {
 	t.Parallel()
@@ -86,7 +81,8 @@ func TestAStopThatFiresAfterARestartRaisesNoAlert(t *testing.T) {
 				w.run(enter, time.Minute)
 				w.run(moveStop, 3*time.Minute)
 				w.node.stop()
-				w.movePrice(0.957)
+				market, coin := w.stub.Market(), w.instrument.Base
+				market.SetAssetPrice(coin, market.AssetPrice(coin)*0.957)
 				w.node.start()
 				if w.run(hold, foreignOrderDelay); w.amount > 0 {
 					w.t.Fatalf("the stop has not fired: %q", w.failures)
@@ -155,7 +151,7 @@ func TestTheFirstRefusalByAUsedUpLimitHasAnAlert(t *testing.T) {
 			}
 			withNewBot(t, twinMarketNamed(t, "binance-spot"), func(w *twin) {
 				for range 200 {
-					if w.buy(); len(w.failures) > 0 {
+					if w.twinBot.buy(); len(w.failures) > 0 {
 						break
 					}
 					if exit == exitAtMarket {
