@@ -77,7 +77,7 @@ func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
 	f.await("slack", "a backup failed on node one")
 	f.fails("backup create")
 	f.restart(7 * oneDay)
-	f.await("ntfy", "node one was down for 168h")
+	f.await("ntfy", "node one was down or not ready for 168h")
 	f.await("ntfy", "the certificate of workload:trading/bot ends soon")
 	f.clockOffset.Add(int64(oneDay))
 	f.await("ntfy", "the certificate of workload:trading/bot has expired")
@@ -115,4 +115,7 @@ func TestAClusterWithBotsWarnsUntilItHasAReceiver(t *testing.T) {
 	f.warder("diagnose", "warning.*"+warning)
 	f.addReceiver("system/all", "slack")
 	f.warder("status", "!"+warning)
+	if stdout, stderr, code := f.try("notify add system/all --type slack", ""); code != 0 || !strings.Contains(stderr, "notify.private_networks") {
+		t.Errorf("for a refused address: %d, %s%s", code, stdout, stderr)
+	}
 }

@@ -44,7 +44,7 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *credential.St
 	}
 	return feature.Parts{
 		Name:           "notifications",
-		Services:       []*rpc.Service{newNotificationService(notifier)},
+		Services:       []*rpc.Service{newNotificationService(notifier, sender)},
 		Loops:          []func(context.Context) error{func(ctx context.Context) error { return sendNotifications(ctx, n, notifier) }, troubles.trackUptime, newChatListener(n, member, notifier, sender).Run},
 		Authenticators: []access.Authenticator{newChatAuthenticator(n.Identities)},
 		Jobs: []feature.Job{

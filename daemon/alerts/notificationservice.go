@@ -8,6 +8,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/alerts/notify"
+	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
@@ -20,10 +21,13 @@ var (
 	notifyWrite = declare("notify.write", "add, test or remove a receiver, which learns the namespace's alerts, halts and pending approvals", identity.Operator)
 )
 
-type notificationService struct{ notifier *notify.Notifier }
+type notificationService struct {
+	notifier *notify.Notifier
+	sender   channel.Sender
+}
 
-func newNotificationService(notifier *notify.Notifier) *rpc.Service {
-	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, notificationService{notifier}, rpc.Rows{
+func newNotificationService(notifier *notify.Notifier, sender channel.Sender) *rpc.Service {
+	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, notificationService{notifier, sender}, rpc.Rows{
 		"PutReceiver":    {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: putReceiverTarget},
 		"ListReceivers":  {Action: notifyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"DeleteReceiver": {Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: receiverTarget},
@@ -69,7 +73,13 @@ func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
 
 func (s notificationService) PutReceiver(ctx context.Context, _ *warderv1.PutReceiverRequest) (*warderv1.PutReceiverResponse, error) {
 	r, err := s.notifier.Put(ctx, rpc.AuthorizedObject[notify.Receiver](ctx))
-	return &warderv1.PutReceiverResponse{Receiver: fromReceiver(&r)}, err
+	if err != nil {
+		return nil, err
+	}
+	if problem := s.notifier.CheckChannel(ctx, &r, s.sender.CheckAddress); problem != nil {
+		r.Failure = problem.Error() // only in the response, because the leader may have other settings
+	}
+	return &warderv1.PutReceiverResponse{Receiver: fromReceiver(&r)}, nil
 }
 
 func mayReadReceivers(ctx context.Context, namespace identity.Name) bool {

@@ -90,7 +90,7 @@ func (r *troubleReporter) announceOutage(ctx context.Context, o uptime.Outage) e
 	name, from, to := r.node.Self.Node, o.From.UTC().Format(time.RFC3339), o.To.UTC().Format(time.RFC3339)
 	return r.notifier.Announce(ctx, kind+" "+name, notify.Event{Message: channel.Message{
 		ID: notify.EventID(kind, name, o.From.UnixNano()), Event: notify.Alert, Time: o.To.UTC(), Title: fmt.Sprintf("Warder: node %s was down, and is back", name),
-		Text:    fmt.Sprintf("The node %s was down for %s, from %s to %s. %s\nwarder diagnose", name, max(o.To.Sub(o.From), time.Second).Round(time.Second), from, to, o.Cause),
+		Text:    fmt.Sprintf("The node %s was down or not ready for %s, from %s to %s. %s\nwarder diagnose", name, max(o.To.Sub(o.From), time.Second).Round(time.Second), from, to, o.Cause),
 		Details: map[string]string{"kind": kind, "node": name, "from": from, "to": to},
 	}})
 }

@@ -60,7 +60,7 @@ func TestTheOnlyNodeSaysThatItWasKilled(t *testing.T) {
 	only := c.Nodes[0]
 	only.Kill()
 	only.Start(t)
-	c.await(t, "It had crashed")
+	c.await(t, "It crashed")
 }
 
 func TestEachLossOfANodeHasOneMessage(t *testing.T) {

@@ -74,6 +74,10 @@ program that uses the bot.`,
 				return failure.New("name the receiver as "+ofCredential+"/"+name, "the receiver and its credential must be in one namespace")
 			}
 			reply, err := notificationsOf(c).PutReceiver(c.Context(), &warderv1.PutReceiverRequest{Namespace: namespace, Name: name, Type: kind, Credential: credential, Events: events})
+			problem := reply.GetReceiver().GetFailure()
+			if problem != "" {
+				c.LogWarnings([]string{output.FullName(namespace, name) + " will get nothing: " + problem})
+			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				of := "only the namespace " + namespace
 				if namespace == "system" {
@@ -83,7 +87,11 @@ program that uses the bot.`,
 				if kind == "heartbeat" {
 					gets = "a ping every 30 seconds while the cluster can pass orders"
 				}
-				t.Row(output.FullName(namespace, name) + " gets " + gets)
+				verb := " gets "
+				if problem != "" {
+					verb = " is stored; after the repair, it gets "
+				}
+				t.Row(output.FullName(namespace, name) + verb + gets)
 				if takesCommands {
 					t.Row("the listed users can now send /status, /ack and /halt in the chat, with your rights")
 				}

@@ -297,6 +297,15 @@ func (n *Notifier) Problem(ctx context.Context, r *Receiver) string {
 	return r.Failure
 }
 
+// CheckChannel passes a receiver's channel to check.
+func (n *Notifier) CheckChannel(ctx context.Context, r *Receiver, check func(*channel.Channel) error) error {
+	c, err := n.openSameChannel(ctx, r)
+	if err != nil {
+		return err
+	}
+	return check(c)
+}
+
 func (n *Notifier) openSameChannel(ctx context.Context, r *Receiver) (*channel.Channel, error) {
 	c, err := n.openChannel(ctx, r)
 	if err == nil && c.Server() != r.Server {

@@ -89,10 +89,23 @@ func TestOutages(t *testing.T) {
 		"a restart":       {happen: func(n *node) { n.stop(nil); pass(30 * time.Second); n.start() }},
 		"an election":     {happen: func(n *node) { n.refuse(10 * time.Second) }},
 		"a clock is set":  {happen: func(n *node) { n.with(func() { n.clockError = time.Hour }); n.refuse(3 * time.Second) }},
-		"a long stop":     {func(n *node) { n.stop(nil); pass(time.Hour); n.start() }, "been stopped", time.Hour},
+		"a long stop":     {func(n *node) { n.stop(nil); pass(time.Hour); n.start() }, "It was stopped.", time.Hour},
 		"a short crash":   {func(n *node) { n.crash(); pass(2 * time.Second); n.start() }, "crashed", 2 * time.Second},
 		"an error":        {func(n *node) { n.stop(errors.New("bad disk")); pass(time.Second); n.start() }, "stopped itself", time.Second},
-		"a sealed minute": {func(n *node) { n.refuse(time.Minute) }, "refused requests (sealed)", time.Minute},
+		"a sealed minute": {func(n *node) { n.refuse(time.Minute) }, "not ready (sealed)", time.Minute},
+		"a minute without quorum, and a restart": {func(n *node) {
+			n.with(func() { n.unready = errors.New("not up to date") })
+			pass(time.Minute)
+			n.stop(nil)
+			n.unready = nil
+			n.start()
+		}, "not ready, as without a quorum. Then it was stopped.", time.Minute},
+		"a restart, and a minute without quorum": {func(n *node) {
+			n.stop(nil)
+			n.unready = errors.New("sealed")
+			n.start()
+			n.refuse(57500 * time.Millisecond)
+		}, "It was stopped. It ran for 1m0s, but was not ready (sealed).", time.Minute},
 		"a crash, and a start that cannot report it": {func(n *node) {
 			n.crash()
 			n.refusal = errors.New("no leader")

@@ -201,6 +201,35 @@ func (s Sender) isListed(address string) bool {
 	return err == nil && publicip.Check(ip, s.PrivateNetworks...) == nil && slices.ContainsFunc(s.PrivateNetworks, func(p netip.Prefix) bool { return p.Contains(ip) })
 }
 
+// checkResolved returns an error unless the sender may connect to an IP address and port for a channel.
+func (s Sender) checkResolved(c *Channel, address string) error {
+	switch {
+	case s.isListed(address):
+		return nil
+	case publicip.DialControl("tcp", address, nil) != nil:
+		return errPrivate
+	case c.server.Scheme == "http":
+		return errPlainText
+	}
+	return nil
+}
+
+// CheckAddress returns an error if the sender refuses a channel's address for certain. It neither connects nor resolves a name.
+func (s Sender) CheckAddress(c *Channel) error {
+	_, err := netip.ParseAddrPort(c.hostPort())
+	switch {
+	case err == nil:
+		return s.checkResolved(c, c.hostPort())
+	case len(s.PrivateNetworks) > 0:
+		return nil
+	case strings.EqualFold(c.server.Hostname(), "localhost"):
+		return errPrivate
+	case c.server.Scheme == "http":
+		return errPlainText
+	}
+	return nil
+}
+
 // Send makes one attempt. After an error, the receiver may have the message nevertheless.
 func (s Sender) Send(ctx context.Context, c *Channel, m Message) (result Result, err error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
@@ -214,15 +243,7 @@ func (s Sender) Send(ctx context.Context, c *Channel, m Message) (result Result,
 
 // connect calls use with a connection to a channel's server, if its address is permitted. Its errors are safe to show.
 func (s Sender) connect(ctx context.Context, c *Channel, use func(net.Conn, *tls.Config) error) error {
-	dialer := net.Dialer{Control: func(network, address string, conn syscall.RawConn) error { // it gets the resolved address
-		if !s.isListed(address) && (publicip.DialControl(network, address, conn) != nil) {
-			return errPrivate
-		}
-		if !s.isListed(address) && c.server.Scheme == "http" {
-			return errPlainText
-		}
-		return nil
-	}}
+	dialer := net.Dialer{Control: func(_, address string, _ syscall.RawConn) error { return s.checkResolved(c, address) }}
 	conn, err := dialer.DialContext(ctx, "tcp", c.hostPort())
 	if err != nil {
 		return describe(ctx, err, "cannot connect to the receiver")

@@ -76,6 +76,21 @@ func TestFailuresShowNoSecret(t *testing.T) {
 	}
 }
 
+// TestAddressesThatAreRefusedForCertain connects to nothing.
+func TestAddressesThatAreRefusedForCertain(t *testing.T) {
+	for url, isRefused := range map[string]bool{
+		"https://127.0.0.1/": true, "http://localhost:8080/": true, "http://receiver.invalid/": true, "https://receiver.invalid/": false,
+	} {
+		c, err := channel.New("slack", channel.Fields{"url": url})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if byDefault, listed := (channel.Sender{}).CheckAddress(c), toLoopback.CheckAddress(c); (byDefault != nil) != isRefused || listed != nil {
+			t.Errorf("%s: got %v, and with private networks %v", url, byDefault, listed)
+		}
+	}
+}
+
 func TestHeartbeat(t *testing.T) {
 	receivers := stubreceiver.New(t)
 	fields := receivers.Fields(channel.Heartbeat)
