@@ -64,7 +64,7 @@ type KeyListSpec struct {
 }
 
 func (s *KeyListSpec) compile(sc *accountScope) error {
-	return errors.Join(s.Request.compile(sc, listOfRows), syntax.Within("id", sc.Compile(&s.ID, expr.Text)),
+	return errors.Join(s.Request.compile(sc, listOrObject), syntax.Within("id", sc.Compile(&s.ID, expr.Text)),
 		sc.CompileAll(expr.Text, &s.Name, &s.Created), sc.CompileAll(expr.Bool, &s.Skip))
 }
 

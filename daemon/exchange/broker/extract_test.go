@@ -106,6 +106,9 @@ func TestAmbiguousFieldsNameTheCause(t *testing.T) {
 		{"coinbase ec_key", key + key, "2 private keys"},
 		{"coinbase ec_key", key[:100], "incomplete"},
 		{"coinbase ec_key", pemText("EC PRIVATE KEY", der[:50]), "damaged"},
+		{"coinbase ec_key", base64.StdEncoding.EncodeToString(der[:32]), "give it as the field ed25519_seed"},
+		{"coinbase ec_key", `{"id":"1","privateKey":"` + base64.StdEncoding.EncodeToString(der[:32]) + `"}`, "give it as the field ed25519_seed"},
+		{"coinbase ed25519_seed", key, "give it as the field ec_key"},
 		{"coinbase ec_key", "s3cr3t", "must be a private key in PEM format"},
 	} {
 		_, err := extract(t, c.field, []byte(c.text))

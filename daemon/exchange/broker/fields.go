@@ -69,6 +69,32 @@ func (p *Profile) checkComplete(f *secretfield.Fields) error {
 //
 // Apply it once, to a user's input. Errors wrap [secretfield.ErrInvalid], and contain nothing of the value.
 func (p *Profile) ExtractField(name string, given []byte) ([]byte, error) {
+	for _, group := range p.OneOf {
+		if !slices.Contains(group, name) || p.fitsField(name, given) {
+			continue
+		}
+		for _, other := range group {
+			if p.SecretFields[other] != secretfield.Text && p.fitsField(other, given) { // nearly everything is a text
+				return nil, fmt.Errorf("%w: %s: the value is another type of key; give it as the field %s", secretfield.ErrInvalid, name, other)
+			}
+		}
+	}
+	return p.extractField(name, given)
+}
+
+// fitsField reports whether a user's input is a valid value of a field.
+func (p *Profile) fitsField(name string, given []byte) bool {
+	value, err := p.extractField(name, given)
+	defer clear(value)
+	if err != nil {
+		return false
+	}
+	decoded, err := p.SecretFields[name].Decode(value)
+	clear(decoded.Bytes)
+	return err == nil
+}
+
+func (p *Profile) extractField(name string, given []byte) ([]byte, error) {
 	if p.loginWithToken(name) != nil {
 		return nil, fmt.Errorf("%w: %s: the cluster gets its own tokens; leave out the field, and run warder credential login", secretfield.ErrInvalid, name)
 	}

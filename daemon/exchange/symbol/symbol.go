@@ -40,10 +40,15 @@ var (
 	otherMoney = []string{"EUR", "GBP", "JPY", "CHF", "CAD", "AUD", "TRY", "BRL", "IDR", "KRW", "MXN", "PLN", "ZAR", "ARS", "UAH", "INR"}
 	// quotes are the currencies that Parse recognizes at the end of a symbol without a separator. The first match decides.
 	quotes = slices.Concat(dollars, otherMoney, []string{"BTC", "XBT", "ETH", "BNB", "SOL", "XRP", "TRX"})
+	// rareQuotes come before quotes, but only after a coin of at least three letters, so that no name of a share is split.
+	rareQuotes = []string{"USDQ", "USDR", "USDS", "EURC", "EURI", "EUROP", "AED", "COP", "CZK", "HKD", "KZT", "NGN", "RUB", "SGD", "MNT"}
+	// ambiguousQuotes are recognized only after majorCoins: XRPRLUSD is XRP/RLUSD, but MERLUSD is MERL/USD, and SHIBIDR is SHIB/IDR.
+	ambiguousQuotes = []string{"RLUSD", "PYUSD", "TUSD", "BUSD", "AEUR", "BIDR", "DOGE"}
+	majorCoins      = []string{"BTC", "XBT", "ETH", "BNB", "SOL", "XRP", "ADA", "DOGE", "SHIB", "USDT", "USDC"}
 )
 
 // usualNames maps the names of coins at Kraken and KuCoin Futures to those that everybody else uses.
-var usualNames = map[string]string{"XBT": "BTC", "XDG": "DOGE"}
+var usualNames = map[string]string{"XBT": "BTC", "XXBT": "BTC", "XDG": "DOGE"}
 
 // Parse splits a symbol into its coins. It never fails: an unknown form becomes a Pair with only a Base.
 func Parse(text string) Pair {
@@ -105,14 +110,21 @@ func splitJoined(word string) (base, quote string, isContract bool) {
 	if len(word) == 8 && word[0] == 'X' && (word[4] == 'Z' || word[4] == 'X') && slices.Contains(quotes, word[5:]) { // Kraken's XXBTZUSD
 		return word[1:4], word[5:], false
 	}
-	if word == "USDTZUSD" { // also Kraken's
-		return "USDT", "USD", false
+	if len(word) == 8 && word[4] == 'Z' && IsMoney(word[5:]) && (word[:4] == "USDT" || word[0] == 'Z' && IsMoney(word[1:4])) { // its USDTZUSD and ZEURZUSD
+		return strings.TrimPrefix(word[:4], "Z"), word[5:], false
 	}
-	if word == "BTCTUSD" || word == "ETHTUSD" { // other symbols that end in TUSD, such as DOTUSD, are priced in USD
-		return word[:3], "TUSD", false
+	for _, quote := range ambiguousQuotes {
+		if coin, ok := strings.CutSuffix(word, quote); ok && slices.Contains(majorCoins, coin) {
+			return coin, quote, false
+		}
 	}
 	if coin, ok := strings.CutSuffix(word, "PERP"); ok && coin != "" { // the USDC contracts of Bybit and Bitget
 		return coin, "USDC", true
+	}
+	for _, quote := range rareQuotes {
+		if coin, ok := strings.CutSuffix(word, quote); ok && len(coin) >= 3 {
+			return coin, quote, false
+		}
 	}
 	for _, quote := range quotes {
 		if coin, ok := strings.CutSuffix(word, quote); ok && coin != "" {

@@ -168,6 +168,10 @@ func TestANewKeyIsListed(t *testing.T) {
 	if _, err := x.Keys(t.Context()); !errors.Is(err, account.ErrNoAccess) {
 		t.Errorf("got %v, want %v", err, account.ErrNoAccess)
 	}
+	x.replaced["main_keys"] = fixedAnswer{200, `{"name":"only","key":"c5dc*****","created_at":1753030929}`}
+	if keys, err := x.Keys(t.Context()); err != nil || len(keys) != 1 || keys[0].Name != "only" {
+		t.Errorf("one key without a list: got %+v, %v", keys, err)
+	}
 	x.replaced["main_keys"] = fixedAnswer{200, `[{"name":"without a key"}]`}
 	_, err := x.Keys(t.Context())
 	wantError(t, err, "id is missing")

@@ -91,3 +91,24 @@ func TestKuCoinTellsWithdrawalsFromInnerTransfers(t *testing.T) {
 		}
 	}
 }
+
+func TestKuCoinWorksWithoutItsAbandonedEndpoint(t *testing.T) {
+	for _, answer := range []fixedAnswer{{404, "Not Found"}, {200, `{"code":"401000","msg":"The interface has been deprecated"}`}} {
+		x := openStub(t, "kucoin", "production")
+		x.books.Set("hf", "true")
+		x.replaced["//api.kucoin.com/api/v1/orders"] = answer
+		x.place(t, "spot", "BTC-USDT", engine.Order{Side: engine.Buy, Qty: 1, Price: 1})
+		if open, err := x.OpenOrders(t.Context(), account.Filter{}); err != nil || len(open) != 1 {
+			t.Errorf("%v: got the open orders %+v, %v", answer, open, err)
+		}
+		if _, err := x.LookUp(t.Context(), "spot", "BTC-USDT", "999"); !errors.Is(err, account.ErrNotFound) {
+			t.Errorf("%v: an unknown order got %v", answer, err)
+		}
+		_, cancelErr := x.CancelOpen(t.Context(), account.Filter{})
+		_, recentErr := x.Recent(t.Context(), "spot", "BTC-USDT", time.Now().Add(-time.Hour))
+		_, historyErr := x.RecentOrders(t.Context(), []string{"BTC/USDT"}, time.Now().Add(-time.Hour))
+		if err := errors.Join(cancelErr, recentErr, historyErr); err != nil || len(x.books.Open(engine.Filter{})) > 0 {
+			t.Errorf("%v: %v; these orders are open: %+v", answer, err, x.books.Open(engine.Filter{}))
+		}
+	}
+}

@@ -110,7 +110,10 @@ attributes: # www.bitget.com/api-doc
     margin_mode: if(is('marginMode', 'isolated'), 'isolated', 'cross')
     listed_in: if(all(is('tradeSide', '', 'open'), not(is('productType', 'COIN-FUTURES'))), 'futures', '')
     client_id: param('clientOid')
-    refuse: [{if: "all(is('reduceOnly', 'yes'), is('tradeSide', 'open'))", because: reduceOnly cannot be combined with tradeSide=open}]
+    refuse:
+      - {if: "all(is('reduceOnly', 'yes'), is('tradeSide', 'open'))", because: reduceOnly cannot be combined with tradeSide=open}
+      - if: not(any(is('holdSide', ''), all(is('tradeSide', 'open', 'close'), any(all(is('side', 'buy'), is('holdSide', 'long')), all(is('side', 'sell'), is('holdSide', 'short'))))))
+        because: holdSide needs tradeSide, and must be long for the side buy and short for the side sell
     parts: [{role: attached, attributes: futures_stop_loss}, {role: attached, attributes: futures_take_profit}]
   futures_plan:
     <<: *futures
@@ -321,7 +324,7 @@ attributes: # www.bitget.com/api-doc
   loan: {<<: *amount, borrows: "ends_with(path, '/borrow')"}
   pledge: {borrows: "not(single(path, '/(repay|revise-pledge)$'))"}
 params:
-  # Some clients also send timeInForce and triggerDirection, which the broker ignores.
+  # Some clients also send timeInForce, triggerDirection and, in an order, holdSide, which the broker ignores.
   spot: >-
     symbol side orderType force price size clientOid triggerPrice tpslType requestTime receiveWindow stpMode presetTakeProfitPrice
     executeTakeProfitPrice presetStopLossPrice executeStopLossPrice timeInForce
@@ -329,7 +332,7 @@ params:
   margin: symbol side orderType price loanType force baseSize|quoteSize clientOid stpMode
   futures: >-
     symbol productType marginMode marginCoin size price side tradeSide orderType force clientOid reduceOnly presetStopSurplusPrice
-    presetStopLossPrice presetStopSurplusExecutePrice presetStopLossExecutePrice stpMode timeInForce
+    presetStopLossPrice presetStopSurplusExecutePrice presetStopLossExecutePrice stpMode timeInForce holdSide
   futures_plan: >-
     planType symbol productType marginMode marginCoin size price executePrice callbackRatio triggerPrice triggerType side tradeSide orderType
     force clientOid reduceOnly stopSurplusTriggerPrice stopSurplusExecutePrice stopSurplusTriggerType stopLossTriggerPrice

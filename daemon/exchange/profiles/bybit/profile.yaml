@@ -143,6 +143,7 @@ attributes:
     id_instead: orderLinkId=orderId
     client_id: "''"
     listed_in: "''"
+    refuse: [{if: "not(any(is('stop_order_id', ''), eq(opt(param('stop_order_id')), opt(param('orderId')))))", because: stop_order_id must equal orderId}]
   # Closes a position, whichever side it has. The broker refuses a trigger that the market has passed.
   position_stops:
     symbol: param('symbol')
@@ -187,7 +188,7 @@ attributes:
   loan: {borrows: &borrows "single(path, '(borrow|renew|[/-]loan)$')"}
   loan_amount: {symbol: param('coin'), qty: param('amount'), borrows: *borrows}
 params:
-  # Some clients also send position_idx, which the broker does not know and ignores.
+  # Some clients also send position_idx and stop_order_id, which the broker does not know and ignores.
   order: >-
     category symbol isLeverage side orderType qty marketUnit slippageToleranceType slippageTolerance price|bboSideType bboLevel
     triggerDirection orderFilter triggerPrice triggerBy orderIv timeInForce positionIdx orderLinkId takeProfit stopLoss tpTriggerBy
@@ -195,7 +196,7 @@ params:
     position_idx
   amend: >-
     category symbol orderId orderLinkId orderIv triggerPrice qty price tpslMode takeProfit stopLoss tpTriggerBy slTriggerBy triggerBy
-    tpLimitPrice slLimitPrice
+    tpLimitPrice slLimitPrice stop_order_id
   stop: >-
     category symbol tpslMode positionIdx takeProfit stopLoss trailingStop tpTriggerBy slTriggerBy activePrice tpSize slSize tpLimitPrice
     slLimitPrice tpOrderType slOrderType
@@ -599,7 +600,9 @@ account:
 refusals:
   - {when: rate-limit, status: 429, body: '{"retCode":10006,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
   - {when: clock, status: 200, body: '{"retCode":10002,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
-  - {status: 200, body: '{"retCode":10005,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
+  - {paths: [/v5/order/**], status: 200, body: '{"retCode":10005,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
+  # For 10005 at other paths, ccxt tells the user to give the key the right to withdraw. It raises the same exception for 10027.
+  - {status: 200, body: '{"retCode":10027,"retMsg":"{message}","result":{},"retExtInfo":{},"time":0}'}
 redact: [apiKey, secret]
 test_fields: {bybit: {api_key: apiKey, secret: secret}, "bybit#rsa": {api_key: apiKey, rsa_key: secret}, bybitid: {api_key: apiKey, secret: secret}, bybiteu: {api_key: apiKey, secret: secret}}
 sockets: # v5/ws/connect and v5/websocket/trade/guideline

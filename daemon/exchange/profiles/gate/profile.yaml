@@ -184,6 +184,7 @@ params:
     type side crypto_currency fiat_currency crypto_amount fiat_amount promotion_code quote_token bank_id pay_coin get_coin pay_amount get_amount
     order_id
   position: leverage cross_leverage_limit pid change risk_limit dual_mode mode contract dual_side position_mode margin_mode
+  leverage: +position marginMode # ccxt passes marginMode on; the broker does not know it and ignores it
   options: contract size iceberg price close reduce_only tif text mmp
   mmp: underlying window qty_limit delta_limit frozen_period
   setting: currency_pair currency leverage status mode enabled collateral_type enable_list[] disable_list[]
@@ -242,8 +243,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v4/unified/account_mode], class: trade, effect: setting, attributes: account_mode, params: +setting}
   - {methods: [PUT], paths: [/api/v4/unified/unified_mode], class: trade, effect: setting, attributes: account_mode, params: "mode settings{unified}"}
   - {methods: [POST], paths: [/api/v4/account/stp_groups], class: trade, effect: setting, params: id name creator_id create_time}
-  - {methods: [POST], paths: [/api/v4/futures/*/positions/*/leverage, /api/v4/delivery/*/positions/*/leverage], class: trade, effect: setting, attributes: leverage, params: +position}
-  - {methods: [POST], paths: [/api/v4/futures/*/dual_comp/positions/*/leverage], class: trade, effect: setting, attributes: dual_leverage, params: +position}
+  - {methods: [POST], paths: [/api/v4/futures/*/positions/*/leverage, /api/v4/delivery/*/positions/*/leverage], class: trade, effect: setting, attributes: leverage, params: +leverage}
+  - {methods: [POST], paths: [/api/v4/futures/*/dual_comp/positions/*/leverage], class: trade, effect: setting, attributes: dual_leverage, params: +leverage}
   - {methods: [POST], paths: [/api/v4/futures/*/positions/*/set_leverage], class: trade, effect: setting, attributes: leverage_and_mode, params: +position}
   - {methods: [POST], paths: [/api/v4/futures/*/positions/*/margin, /api/v4/futures/*/positions/*/risk_limit, /api/v4/delivery/*/positions/*/margin, /api/v4/delivery/*/positions/*/risk_limit], class: trade, effect: setting, attributes: position_margin, params: +position}
   - {methods: [POST], paths: [/api/v4/futures/*/dual_comp/positions/*/margin, /api/v4/futures/*/dual_comp/positions/*/risk_limit], class: trade, effect: setting, attributes: dual_position_margin, params: +position}
@@ -523,7 +524,7 @@ account:
       asset: "'USDT'"
       amount: field('/change')
       time: field('/time')
-  keys: # of the main account; the answer has only the beginning of each key
+  keys: # of the main account; the answer has only the beginning of each key, and Gate's SDK expects one key instead of a list
     request: {url: "https://api.gateio.ws/api/v4/account/main_keys"}
     id: cat(field('/key'), field('/created_at'))
     name: field('/name')

@@ -460,15 +460,19 @@ account:
           any(is('/code', '126043', '100001', 'order_not_exist'), all(is('/code', '400100'), contains('/msg', 'order not exist', 'order_not_exist', 'order does not exist')))
       recent: &done {url: "https://api.kucoin.com/api/v1/hf/orders/done?symbol={symbol}&startAt={since_ms}&limit=100", rows: /data/items, limit: 100, next_page: {cursor: "field('/data/lastId')", param: lastId}, in_mode: classic}
       history: {<<: *done, not_found: &no_symbol "any(is('/code', '900001'), all(is('/code', '400100'), contains('/msg', 'symbol', 'trading pair')))"}
-    # ccxt uses the older API unless the account has a separate balance for the newer one.
+    # ccxt uses the older API unless the account has a separate balance for the newer one. KuCoin has abandoned it, and answers 401000 for
+    # endpoints that it has switched off.
     - name: spot
       market: spot
-      open: &pages {url: "https://api.kucoin.com/api/v1/orders?status=active&pageSize=500", rows: /data/items, limit: 500, next_page: {number: currentPage}, in_mode: classic}
+      open: &abandoned
+        <<: &pages {url: "https://api.kucoin.com/api/v1/orders?status=active&pageSize=500", rows: /data/items, limit: 500, next_page: {number: currentPage}, in_mode: classic}
+        optional: true
+        no_access: &switched_off is('/code', '400007', '401000')
       order: *listed
       cancel: {method: DELETE, url: "https://api.kucoin.com/api/v1/orders?symbol={symbol}"}
-      lookup: {url: "https://api.kucoin.com/api/v1/orders/{id}", row: /data, not_found: *unknown_order}
-      recent: {<<: *pages, url: "https://api.kucoin.com/api/v1/orders?status=done&symbol={symbol}&startAt={since_ms}&pageSize=500"}
-      history: {<<: *pages, url: "https://api.kucoin.com/api/v1/orders?status=done&startAt={since_ms}&pageSize=500"}
+      lookup: {url: "https://api.kucoin.com/api/v1/orders/{id}", row: /data, not_found: *unknown_order, optional: true, no_access: *switched_off}
+      recent: {<<: *abandoned, url: "https://api.kucoin.com/api/v1/orders?status=done&symbol={symbol}&startAt={since_ms}&pageSize=500"}
+      history: {<<: *abandoned, url: "https://api.kucoin.com/api/v1/orders?status=done&startAt={since_ms}&pageSize=500"}
     - name: spot
       market: spot
       read_first: true

@@ -244,10 +244,11 @@ attributes:
   loan: {<<: *amount, borrows: "not(is('side', 'repay'))"}
   term_loan: {symbol: param('ccy'), borrows: "not(single(path, '/repay[a-z-]*$'))"}
 params:
+  # Some clients also send postOnly and hedged, which the broker does not know and ignores.
   order: >-
     instId tdMode ccy clOrdId tag side posSide ordType sz px|pxUsd|pxVol reduceOnly tgtCcy banAmend pxAmendType tradeQuoteCcy stpId stpMode
     rpiTakerAccess isElpTakerAccess slippagePct quickMgnType attachAlgoOrds[attached] tpTriggerPx tpTriggerPxType tpOrdPx slTriggerPx
-    slTriggerPxType slOrdPx
+    slTriggerPxType slOrdPx postOnly hedged
   attached: >-
     attachAlgoId attachAlgoClOrdId tpTriggerPx tpTriggerRatio tpTriggerPxType tpOrdPx tpOrdKind slTriggerPx slTriggerRatio slTriggerPxType
     slOrdPx sz amendPxOnTriggerType newTpTriggerPx newTpTriggerRatio newTpOrdPx newTpOrdKind newSlTriggerPx newSlTriggerRatio newSlOrdPx
