@@ -27,6 +27,22 @@ func TestPagesAboutDevices(t *testing.T) {
 	followPages(t, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
 }
 
+func TestNoRealExchangeInTheTutorial(t *testing.T) {
+	t.Parallel()
+	enter := startTutorial(t)
+	added, _ := enter("warder bot add grid --exchange binance --symbols BTC/USDT --budget 1000 --field api_key=@api-key --field secret=@secret")
+	const run = "timeout 60 warder agent run --context grid/context.yaml -- "
+	for _, command := range []string{run + "bot --once", "timeout 60 bot --once"} {
+		if output, _ := enter(command); !strings.Contains(output, "<APIError> code=-") {
+			t.Errorf("%s got no answer from the simulated exchange:\n%s", command, output)
+		}
+	}
+	printed := regexp.MustCompile(`"proxyUrl": "http://(.*)/"`).FindStringSubmatch(added)
+	if output, _ := enter(run + "sh -c 'echo $WARDER_AGENT'"); printed == nil || !strings.Contains(output, printed[1]) { // if the port is in use, a notice names it
+		t.Errorf("agent run does not use the address of %q:\n%s", printed, output)
+	}
+}
+
 // tutorialPage is a page with the file name of its policy.
 type tutorialPage struct{ file, policy string }
 
@@ -74,6 +90,7 @@ func startTutorial(t *testing.T) func(command string) (output string, succeeded 
 	}
 	shell := exec.Command(script)
 	shell.Env = append(os.Environ(), "WARDER_TUTORIAL_PORTS="+strings.Join(ports, " "))
+	shell.Env = append(shell.Env, "HTTPS_PROXY=http://"+testcluster.FreeAddress(t), "NO_PROXY=", "no_proxy=") // whatever the script does, no real exchange is reached
 	input, err := shell.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -51,6 +51,8 @@ type agentOptions struct {
 	fix           []string
 	out           string
 	once          bool
+	// prefersPrinted makes the agent try the address that "bot add" has printed before listen.
+	prefersPrinted bool
 }
 
 func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string) {
@@ -203,7 +205,7 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 		c.Close()
 		return nil, err
 	}
-	listener, err := listenLocally(ctx, "--listen", o.listen)
+	listener, err := o.openListener(ctx, sess, bot.Agent)
 	if err != nil {
 		c.Close()
 		return nil, err
@@ -237,6 +239,18 @@ func keepCertificate(ctx context.Context, sess *session.Session, s settings.Cont
 func agentDirectory(sess *session.Session, identity string) string {
 	state := cmp.Or(sess.Getenv("XDG_STATE_HOME"), filepath.Join(sess.Home(), ".local", "state"))
 	return filepath.Join(state, "warder", "agent", identity)
+}
+
+// openListener listens on the printed address if that is preferred and free, and otherwise on that of --listen.
+func (o *agentOptions) openListener(ctx context.Context, sess *session.Session, printed string) (net.Listener, error) {
+	if o.prefersPrinted && printed != "" {
+		listener, err := listenLocally(ctx, "--listen", printed)
+		if err == nil {
+			return listener, nil
+		}
+		sess.Noticef("the agent uses another port, so a bot must take its address from WARDER_AGENT or HTTPS_PROXY, and not call %s (%v)", printed, err)
+	}
+	return listenLocally(ctx, "--listen", o.listen)
 }
 
 // listenLocally listens on a loopback address or on a Unix socket. It refuses other addresses: anyone who reaches the agent could trade.

@@ -18,7 +18,8 @@ func newAgentRunCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run COMMAND [ARGUMENT…]",
 		Short: "Start the agent and a bot that uses it as its HTTPS proxy",
-		Long: `Start the agent on a free port, and then the bot. The command passes signals on to the bot, and ends with the bot's exit code.
+		Long: `Start the agent, and then the bot. The command passes signals on to the bot, and ends with the bot's exit code. Without --listen, the
+agent uses the address that "warder bot add" has printed for this bot. If there is none, or it is in use, the agent chooses a free port.
 
 The bot's environment names the agent as HTTPS proxy, and a file with the CA certificates of the agent and of the system. Some
 libraries ignore these variables: docs/guides/bots.md lists what to configure instead. WARDER_AGENT contains the agent's address, for use in
@@ -32,6 +33,7 @@ the bot's configuration. All other variables that begin with WARDER_ are removed
 			ctx, stop := context.WithCancel(context.WithoutCancel(cmd.Context()))
 			defer stop()
 			stdin, stdout, stderr := sess.Stdin, sess.Stdout, sess.Stderr
+			o.prefersPrinted = !cmd.Flags().Changed("listen")
 			running, err := startAgent(ctx, sess, o)
 			if err != nil {
 				return err

@@ -2,6 +2,7 @@ package input
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -27,11 +28,15 @@ func IsTerminal(stream any) bool {
 // readHidden prompts for a line at the terminal, and does not echo it. It reads all lines of a pasted key, because the shell would
 // otherwise run the rest as commands, and keep it in its history.
 func (r *Reader) readHidden(what string) ([]byte, error) {
+	terminal := int(r.Stdin.(*os.File).Fd())
+	defer stopEcho(terminal)()
 	_, _ = fmt.Fprintf(r.Prompts, "%s: ", what)
 	defer fmt.Fprintln(r.Prompts)
-	terminal := int(r.Stdin.(*os.File).Fd())
 	var text []byte
 	for {
+		if err := awaitInput(terminal, r.Interrupted); err != nil {
+			return nil, err
+		}
 		line, err := term.ReadPassword(terminal)
 		switch {
 		case err != nil:
@@ -96,7 +101,8 @@ func (r *Reader) ReadSecretLine(what string) (string, error) {
 	}
 	line := r.readLine()
 	if len(line) == 0 {
-		return "", failure.New("run the command at a terminal, or pipe in one line for each value", "stdin has no line with the %s", strings.ToLower(what))
+		return "", cmp.Or(r.CheckInterrupted(),
+			failure.New("run the command at a terminal, or pipe in one line for each value", "stdin has no line with the %s", strings.ToLower(what)))
 	}
 	return string(usertext.Trim(line)), nil
 }
@@ -107,7 +113,7 @@ func (r *Reader) ReadAnswer() string { return string(usertext.Trim(r.readLine())
 // readLine reads one line of stdin with its line end, but at most maxLine bytes. It leaves the rest of the input to later prompts.
 func (r *Reader) readLine() (line []byte) {
 	for next := []byte{0}; next[0] != '\n' && len(line) <= maxLine; line = append(line, next[0]) {
-		if _, err := io.ReadFull(r.Stdin, next); err != nil {
+		if _, err := io.ReadFull(interruptibleStdin{r}, next); err != nil {
 			break
 		}
 	}

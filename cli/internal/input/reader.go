@@ -23,6 +23,40 @@ type Reader struct {
 	Stdin   io.Reader
 	Prompts io.Writer // stderr
 	Getenv  func(string) string
+	// Interrupted is closed at Ctrl-C. Reads of stdin then fail, and answers are empty.
+	Interrupted <-chan struct{}
+}
+
+// ErrInterrupted means that the user has pressed Ctrl-C while the command waited for input.
+var ErrInterrupted = failure.New("repeat the command", "interrupted")
+
+// CheckInterrupted returns [ErrInterrupted] if the user has pressed Ctrl-C.
+func (r *Reader) CheckInterrupted() error {
+	if isClosed(r.Interrupted) {
+		return ErrInterrupted
+	}
+	return nil
+}
+
+func isClosed(channel <-chan struct{}) bool {
+	select {
+	case <-channel:
+		return true
+	default:
+		return false
+	}
+}
+
+// interruptibleStdin is stdin with reads that end at Ctrl-C.
+type interruptibleStdin struct{ *Reader }
+
+func (s interruptibleStdin) Read(to []byte) (int, error) {
+	if file, isFile := s.Stdin.(*os.File); isFile {
+		if err := awaitInput(int(file.Fd()), s.Interrupted); err != nil {
+			return 0, err
+		}
+	}
+	return s.Stdin.Read(to)
 }
 
 // ReadSecret reads a value from @file, - (stdin) or env:NAME. It refuses anything else, because it could be the secret itself,
@@ -141,7 +175,7 @@ func (r *Reader) Stream(ctx context.Context, to io.Writer, what, path string, re
 
 func (r *Reader) open(what, path string) (io.ReadCloser, error) {
 	if path == "-" {
-		return io.NopCloser(r.Stdin), nil
+		return io.NopCloser(interruptibleStdin{r}), nil
 	}
 	file, err := os.Open(path)
 	if err != nil {

@@ -1,3 +1,8 @@
 package input
 
-const countInput = 0x4004667f // FIONREAD
+import "golang.org/x/sys/unix"
+
+const (
+	countInput               = 0x4004667f // FIONREAD
+	getTerminal, setTerminal = unix.TIOCGETA, unix.TIOCSETA
+)

@@ -2,4 +2,4 @@ package input
 
 import "golang.org/x/sys/unix"
 
-const countInput = unix.TIOCINQ
+const countInput, getTerminal, setTerminal = unix.TIOCINQ, unix.TCGETS, unix.TCSETS

@@ -19,3 +19,27 @@ func hasInput(terminal int) bool {
 		}
 	}
 }
+
+// awaitInput waits until a read of the file would not block, or until interrupted is closed.
+func awaitInput(file int, interrupted <-chan struct{}) error {
+	const milliseconds = 100
+	watched := []unix.PollFd{{Fd: int32(file), Events: unix.POLLIN}}
+	for !isClosed(interrupted) {
+		if ready, err := unix.Poll(watched, milliseconds); ready != 0 && !errors.Is(err, unix.EINTR) {
+			return nil // after an error, the read decides
+		}
+	}
+	return ErrInterrupted
+}
+
+// stopEcho hides what is typed at a terminal, until restore is called.
+func stopEcho(terminal int) (restore func()) {
+	before, err := unix.IoctlGetTermios(terminal, getTerminal)
+	if err != nil {
+		return func() {} // reading the password fails for the same reason
+	}
+	hidden := *before
+	hidden.Lflag &^= unix.ECHO
+	_ = unix.IoctlSetTermios(terminal, setTerminal, &hidden)
+	return func() { _ = unix.IoctlSetTermios(terminal, setTerminal, before) }
+}

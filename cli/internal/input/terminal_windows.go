@@ -13,3 +13,14 @@ func hasInput(terminal int) bool {
 	err := windows.GetNumberOfConsoleInputEvents(windows.Handle(terminal), &events)
 	return err == nil && events > 1 // releasing the Enter key is an event too
 }
+
+// awaitInput does not wait, because Ctrl-C itself ends a read of the console.
+func awaitInput(_ int, interrupted <-chan struct{}) error {
+	if isClosed(interrupted) {
+		return ErrInterrupted
+	}
+	return nil
+}
+
+// stopEcho leaves that to the read of the password, which begins at once.
+func stopEcho(int) (restore func()) { return func() {} }

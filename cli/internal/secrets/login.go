@@ -98,7 +98,7 @@ func awaitCode(c *session.Client, begun *warderv1.BeginBrokerLoginResponse, noBr
 		c.Noticef("the last page, at %s, will not load (%v); paste its whole address here:", begun.GetRedirectUrl(), err)
 	}
 	pasted := make(chan string, 1)
-	go func() { pasted <- c.ReadAnswer() }() // a read of stdin cannot be canceled
+	go func() { pasted <- c.ReadAnswer() }() // only Ctrl-C ends a read of stdin
 	var response url.Values
 	for response == nil {
 		select {

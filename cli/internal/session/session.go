@@ -37,7 +37,7 @@ func New(env Env) *Session {
 
 // Begin applies the global flags, before a command runs.
 func (sess *Session) Begin(cmd *cobra.Command, args []string) error {
-	sess.Cmd, sess.Args = cmd, args
+	sess.Cmd, sess.Args, sess.Interrupted = cmd, args, cmd.Context().Done()
 	if sess.Flags.Linearizable {
 		cmd.SetContext(client.Linearizable(cmd.Context()))
 	}

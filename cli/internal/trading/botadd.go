@@ -337,7 +337,7 @@ func (r *botAdder) issueCertificate(ctx context.Context) error {
 func (r *botAdder) botFile() settings.BotFile {
 	file := settings.BotFile{Bot: r.bot.String(), Credential: r.bot.fullCredential(), Exchange: r.broker.GetName(), Markets: r.plan.GetLimit().GetMarkets(), KeyType: r.options.keyType}
 	file.TakesStakes, file.ExperimentalNote = r.broker.GetTakesStakes(), r.broker.GetExperimentalNote()
-	file.LoginGrant, file.RefusesRealKeys = r.broker.GetLoginGrant(), true
+	file.LoginGrant, file.RefusesRealKeys, file.Agent = r.broker.GetLoginGrant(), true, agentAddress
 	if r.broker.GetOnlyFix() {
 		file.FIXGateway = append(r.broker.GetFixGateways(), "HOST:PORT")[0]
 	}

@@ -25,7 +25,7 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 		o.exchange = r.ReadAnswer()
 	}
 	if o.exchange == "" {
-		return nil, failure.New("add it; see the exchanges with: warder exchange list", "--exchange is missing")
+		return nil, cmp.Or(r.CheckInterrupted(), failure.New("add it; see the exchanges with: warder exchange list", "--exchange is missing"))
 	}
 	if r.broker, err = findExchange(ctx, r.Client, o.exchange); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func askIfEmpty(sess *session.Session, value *string, flag, what, example string
 		*value = sess.ReadAnswer()
 	}
 	if *value == "" {
-		return failure.New(fmt.Sprintf("add it, for example: %s %s", flag, example), "%s is missing", flag)
+		return cmp.Or(sess.CheckInterrupted(), failure.New(fmt.Sprintf("add it, for example: %s %s", flag, example), "%s is missing", flag))
 	}
 	return nil
 }

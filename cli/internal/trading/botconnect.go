@@ -31,8 +31,9 @@ import (
 
 const (
 	// botLeaseTTL is how long the user has to start the agent. From then on, the agent renews the lease.
-	botLeaseTTL = 30 * output.Day
-	agentURL    = "http://127.0.0.1:8450/"
+	botLeaseTTL  = 30 * output.Day
+	agentAddress = "127.0.0.1:8450"
+	agentURL     = "http://" + agentAddress + "/"
 )
 
 func newBotKeyCmd(sess *session.Session) *cobra.Command {

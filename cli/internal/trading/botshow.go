@@ -34,6 +34,8 @@ type botSummary struct {
 	ExperimentalNote string `json:"experimentalNote,omitempty"`
 	// IsRevoked means that the state is "incomplete" because the bot has had no certificate since a revocation.
 	IsRevoked bool `json:"revoked,omitempty"`
+
+	limits []*warderv1.TradingLimit
 }
 
 // stateText returns the state for people. In JSON, a revoked bot keeps the state that programs know.
@@ -48,8 +50,8 @@ func summarizeBot(b tradingBot, o botObjects, halts []*warderv1.Halt) botSummary
 	return botSummary{
 		Bot: b.String(), State: botState(o, halts), Credential: b.fullCredential(), Exchange: o.credential.GetProfile(),
 		Environment: cmp.Or(o.credential.GetEnvironment(), secrets.AnyEnvironment), Limits: output.MessageListJSON(o.limits()),
-		ExperimentalNote: o.credential.GetExperimentalNote(),
-		IsRevoked:        !o.isDisabled() && o.policy != nil && o.identity.GetEpoch() > 1 && len(o.identity.GetKeyFingerprints()) == 0,
+		ExperimentalNote: o.credential.GetExperimentalNote(), limits: o.limits(),
+		IsRevoked: !o.isDisabled() && o.policy != nil && o.identity.GetEpoch() > 1 && len(o.identity.GetKeyFingerprints()) == 0,
 	}
 }
 
@@ -82,45 +84,77 @@ func (b tradingBot) inspect(ctx context.Context, c *session.Client) (*warderv1.I
 
 func newBotListCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "list",
-		Short:   "List the namespace's bots",
-		Long:    `List the bots that "warder bot add" has created in a namespace.`,
-		Example: "  warder bot list --namespace trading",
+		Use:   "list",
+		Short: "List the bots",
+		Long: `List the bots that "warder bot add" has created, in all namespaces that you may read, or in that of --namespace.
+
+In JSON, "bots" has those of your namespace, and "otherBots" the rest.`,
+		Example: "  warder bot list\n  warder bot list --namespace trading",
 		RunE:    sess.Call(listBots),
 	}
 }
 
 func listBots(c *session.Client) error {
 	ctx, namespace := c.Context(), c.Settings.Namespace
-	names, err := botNames(ctx, c, namespace)
+	bots, err := summarizeBots(ctx, c, namespace)
 	if err != nil {
 		return err
 	}
-	bots, rows := []botSummary{}, [][]any{{"BOT", "STATE", "EXCHANGE", "CREDENTIAL", "MAY TRADE", "LIMIT"}}
+	others := []botSummary{}
+	for _, other := range otherNamespaces(ctx, c) {
+		more, err := summarizeBots(ctx, c, other)
+		if err != nil && !errors.Is(err, client.ErrPermissionDenied) {
+			c.LogWarnings([]string{"the bots of the namespace " + other + " are missing: " + failure.Summary(err)})
+		}
+		others = append(others, more...)
+	}
+	if len(bots)+len(others) == 0 && !c.JSON() {
+		c.Logf(`the namespace %s has no bots; choose another one with --namespace, or run "warder bot add"`, namespace)
+	}
 	var notes secrets.ExperimentalNotes
 	defer notes.Log(c)
-	for _, name := range names {
-		b, o, err := findBot(ctx, c, name)
-		if err != nil {
-			return err
-		}
-		inspection, err := b.inspect(ctx, c)
-		if err != nil {
-			return err
-		}
-		summary := summarizeBot(b, o, inspection.GetHalts())
-		traded, amounts := summarizeLimits(o.limits())
-		bots = append(bots, summary)
-		rows = append(rows, []any{summary.Bot, summary.stateText(), notes.Mark(summary.Exchange, summary.ExperimentalNote), summary.Credential, traded, amounts})
+	rows := [][]any{{"BOT", "STATE", "EXCHANGE", "CREDENTIAL", "MAY TRADE", "LIMIT"}}
+	for _, s := range slices.Concat(bots, others) {
+		traded, amounts := summarizeLimits(s.limits)
+		rows = append(rows, []any{s.Bot, s.stateText(), notes.Mark(s.Exchange, s.ExperimentalNote), s.Credential, traded, amounts})
 	}
-	if len(bots) == 0 && !c.JSON() {
-		c.Logf("the namespace %s has no bots; choose another one with --namespace", namespace)
-	}
-	return c.Show(map[string]any{"bots": bots}, func(t *output.Table) {
+	return c.Show(map[string]any{"bots": bots, "otherBots": others}, func(t *output.Table) {
 		for _, row := range rows {
 			t.Row(row...)
 		}
 	})
+}
+
+// otherNamespaces returns the other namespaces whose credentials the caller may list. With --namespace, it returns none.
+func otherNamespaces(ctx context.Context, c *session.Client) []string {
+	if c.Flags.Namespace != "" {
+		return nil
+	}
+	reply, err := session.FetchAllPages(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: c.Settings.Namespace, WithOtherNamespaces: true})
+	if err != nil && !errors.Is(err, client.ErrPermissionDenied) {
+		c.LogWarnings([]string{"the bots of other namespaces are missing: " + failure.Summary(err)})
+	}
+	return reply.GetOtherNamespaces()
+}
+
+func summarizeBots(ctx context.Context, c *session.Client, namespace string) ([]botSummary, error) {
+	names, err := botNames(ctx, c, namespace)
+	if err != nil {
+		return nil, err
+	}
+	bots := []botSummary{}
+	for _, name := range names {
+		b, o, err := findBot(ctx, c, output.FullName(namespace, name))
+		if err != nil {
+			return nil, err
+		}
+		inspection, err := b.inspect(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		bots = append(bots, summarizeBot(b, o, inspection.GetHalts()))
+	}
+	return bots, nil
 }
 
 // summarizeLimits returns what a bot may trade, and the amounts of money, under limits that all apply.

@@ -37,10 +37,10 @@ func newHaltCmd(sess *session.Session) *cobra.Command {
 	var reason string
 	var cancelOpen, reduceOnly bool
 	cmd := &cobra.Command{
-		Use:   "halt",
-		Short: "Stop trading immediately, everywhere or for some credentials, exchanges, symbols or identities",
-		Long: `Stop trading on every node. Without flags, this stops all trading. With several flags, it stops the requests that match all of
-them. Each flag takes a list, and each combination becomes one halt. The command prints what it has matched. If a combination matches
+		Use:   "halt [BOT]",
+		Short: "Stop trading immediately, everywhere or for a bot, credentials, exchanges or symbols",
+		Long: `Stop trading on every node. Without a bot or flags, this stops all trading. BOT is short for --identity workload:BOT, and
+needs no --reason. With several flags, the command stops the requests that match all of them. Each flag takes a list, and each combination becomes one halt. The command prints what it has matched. If a combination matches
 nothing, the others are still halted, and the exit code is 2.
 
 Bots can still read and cancel orders. All other requests are refused: orders, transfers, withdrawals, and new API keys and tokens.
@@ -51,11 +51,26 @@ Orders that are already at the exchange stay there. With --cancel-open, a node t
 scope have at the exchange, also those that reduce a position. The command prints a line for each credential. The exit code is 2 if that
 fails; trading is halted in any case. You also need the action credential.use, for requests of the classes read and cancel.
 
-With --format json, each halt and each result of --cancel-open is one JSON value. To end the halt, give "warder resume" the same --credential, --identity, --exchange and --symbol.`,
+With --format json, each halt and each result of --cancel-open is one JSON value. To end the halt, give "warder resume" the same bot, --credential, --identity, --exchange and --symbol.`,
 		Example: `  warder halt --reason "flash crash"
+  warder halt trading/grid --reduce-only
   warder halt --credential trading/main --cancel-open --reason "wrong positions"
   warder halt --symbol BTC/USDT,ETH/USDT --reduce-only --reason "news"`,
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case cmd.Flags().Changed("reason"):
+			case len(args) == 0: // a bare "warder halt" must not stop all trading
+				return failure.New("add --reason TEXT, or name a bot", `required flag "reason" not set`)
+			default:
+				reason = "halted by hand"
+			}
+			return nil
+		},
 		RunE: sess.Call(func(c *session.Client) error {
+			bot, err := flags.addBot(c)
+			if err != nil {
+				return err
+			}
 			selection, err := flags.parse(c.Settings.Namespace, c.Flags.Namespace != "")
 			failures := []error{err}
 			for _, empty := range selection.empty {
@@ -74,6 +89,12 @@ With --format json, each halt and each result of --cancel-open is one JSON value
 			}
 			switch {
 			case !cancelOpen:
+			case bot.name != "":
+				credential, _ := bot.findCredential(c) // it only completes the hint
+				failures = append(failures, failure.Refusal(
+					fmt.Sprintf(`for all orders of the account, run "warder halt --credential %s --cancel-open --reason TEXT"; for the bot's orders and positions, "warder close %s"`,
+						output.FullName(bot.namespace, cmp.Or(credential, bot.name)), bot),
+					"open orders were not cancelled, because the exchange does not know which bot has sent them"))
 			case len(selection.empty) > 0: // it could cancel the stop-losses of accounts that were not meant
 				failures = append(failures, failure.New("repeat the command without the empty value", "open orders were not cancelled, because %s", selection.empty[0]))
 			default:
@@ -88,8 +109,7 @@ With --format json, each halt and each result of --cancel-open is one JSON value
 	cmd.Flags().BoolVar(&cancelOpen, "cancel-open", false, "also cancel the orders that are open at the exchange")
 	cmd.MarkFlagsMutuallyExclusive("cancel-open", "identity") // brokers do not know which identity has sent an order
 	cmd.Flags().BoolVar(&reduceOnly, "reduce-only", false, "allow orders that can only reduce a position")
-	cmd.Flags().StringVar(&reason, "reason", "", "why trading is halted; everybody whose orders are refused sees its first 500 bytes")
-	_ = cmd.MarkFlagRequired("reason") // the flag exists
+	cmd.Flags().StringVar(&reason, "reason", "", "why trading is halted, required without BOT; everybody whose orders are refused sees its first 500 bytes")
 	cmd.AddCommand(command.Uses(session.ClusterFlags, newHaltListCmd(sess)))
 	addHaltSocketFlag(cmd)
 	return cmd

@@ -26,6 +26,16 @@ func (f *haltScopeFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.identities, "identity", nil, "only requests of these identities, for example workload:trading/bot")
 }
 
+// addBot adds the bot that the command's argument names to the identities. Without an argument, it returns the zero value.
+func (f *haltScopeFlags) addBot(c *session.Client) (b tradingBot, err error) {
+	if len(c.Args) == 0 {
+		return b, nil
+	}
+	b, err = parseBotName(input.NormalizeName(c.Args[0]), c.Settings.Namespace)
+	f.identities = append(f.identities, "workload:"+b.String())
+	return b, err
+}
+
 // haltSelection is what the flags select.
 type haltSelection struct {
 	scopes []*warderv1.HaltScope // one for each combination

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
@@ -18,22 +19,28 @@ func newResumeCmd(sess *session.Session) *cobra.Command {
 	var flags haltScopeFlags
 	var exitsOnly bool
 	cmd := &cobra.Command{
-		Use:   "resume",
+		Use:   "resume [BOT]",
 		Short: "End a halt of trading",
 		Long: `End the halt that has exactly these flags. With lists, the command ends the halt of each combination. It refuses empty values.
+With BOT, it ends the halts of "warder halt BOT" and "warder close BOT".
 --namespace only completes names. For the halt of a namespace, write --credential 'NAMESPACE/*'.
 
 "warder halt list" shows all halts. If several halts apply to an order, all of them must end before the order can pass. The command
 names those that still apply. After a halt by the daily loss limit, the loss is counted from 0 again.
 
 With --exits-only, a full halt becomes reduce-only instead, without a moment in which entries pass.`,
-		Example: `  warder resume --credential trading/main
+		Example: `  warder resume trading/grid
+  warder resume --credential trading/main
   warder resume --symbol BTC/USDT,ETH/USDT`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("reduce-only") {
 				return failure.New("leave out --reduce-only to end a halt of either kind; --exits-only makes a full halt reduce-only", "nothing was resumed, because resume ends a halt completely")
 			}
 			return sess.WithClient(func(c *session.Client) error {
+				bot, err := flags.addBot(c)
+				if err != nil {
+					return err
+				}
 				selection, err := flags.parse(c.Settings.Namespace, c.Flags.Namespace != "")
 				if err != nil {
 					return err
@@ -47,6 +54,9 @@ With --exits-only, a full halt becomes reduce-only instead, without a moment in 
 				if flags.ignoresNamespace(c.Cmd, selection) {
 					return failure.New("for that namespace's halt, write --credential '"+c.Settings.Namespace+"/*'; for a halt of all namespaces, leave out --namespace",
 						"nothing was resumed, because --namespace without --credential does not say which halt to end")
+				}
+				if bot.name != "" && len(flags.credentials) == 0 {
+					selection.scopes = withAnyCredential(c.Context(), c, selection.scopes)
 				}
 				var failures []error
 				var replies []*warderv1.ResumeTradingResponse
@@ -75,6 +85,23 @@ With --exits-only, a full halt becomes reduce-only instead, without a moment in 
 	_ = cmd.Flags().MarkHidden("reduce-only") // the flag exists
 	addHaltSocketFlag(cmd)
 	return cmd
+}
+
+// withAnyCredential replaces each scope by those of the stored halts that differ from it at most in the credential, if there are any.
+func withAnyCredential(ctx context.Context, c *session.Client, scopes []*warderv1.HaltScope) (found []*warderv1.HaltScope) {
+	reply, _ := c.Risk.ListHalts(ctx, &warderv1.ListHaltsRequest{}) // without the list, the scopes stay as they are
+	for _, scope := range scopes {
+		before := len(found)
+		for _, h := range reply.GetHalts() {
+			if stored := h.GetScope(); proto.Equal(scope, &warderv1.HaltScope{Broker: stored.GetBroker(), Symbol: stored.GetSymbol(), Identity: stored.GetIdentity()}) {
+				found = append(found, stored)
+			}
+		}
+		if len(found) == before {
+			found = append(found, scope)
+		}
+	}
+	return found
 }
 
 // withOldLists returns the scopes to resume. Release 0.1.0 stored a list of symbols as one symbol. If such a halt has exactly the text
