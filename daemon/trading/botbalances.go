@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
@@ -19,11 +21,11 @@ import (
 )
 
 // addBalances adds what the account has of the limit's spot symbols, so that the operator can say whose account it is.
-func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wire.Environment, limit risk.Limit, response *warderv1.PlanBotResponse) {
-	var assets []string
+func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wire.Environment, limit risk.Limit, inOpenSales map[string]money.Amount, response *warderv1.PlanBotResponse) {
+	var assets, symbols []string
 	for _, name := range limit.Symbols {
 		if asset := of.Profile.AssetOf(name); !symbol.Parse(name).IsContract && !slices.Contains(assets, asset) {
-			assets = append(assets, asset)
+			assets, symbols = append(assets, asset), append(symbols, name)
 		}
 	}
 	if len(assets) == 0 || !slices.Contains(limit.Markets, trade.Spot) || !limit.SellInDoubt { // without it, the cluster knows no dedicated accounts
@@ -36,8 +38,8 @@ func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wir
 		}
 		return
 	}
-	for _, asset := range assets {
-		response.Balances = append(response.Balances, &warderv1.AssetBalance{Asset: asset, Quantity: amounts[asset].String()})
+	for i, asset := range assets {
+		response.Balances = append(response.Balances, &warderv1.AssetBalance{Asset: asset, Quantity: amounts[asset].String(), Symbol: symbols[i], InOpenSales: fromAmount(inOpenSales[asset])})
 	}
 	if !limit.Dedicated || limit.MaxPosition.IsZero() {
 		return
@@ -46,6 +48,53 @@ func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wir
 		response.Warnings = append(response.Warnings, fmt.Sprintf("the account's coins are worth %s %s, and the budget is only %s %[2]s, so every entry that buys will be refused; "+
 			"sell coins or move them out of the account, or raise the limit with: %[4]s --max-position AMOUNT", value, limit.Currency, limit.MaxPosition, limit.SetCommand()))
 	}
+}
+
+// toAdoptedCoins returns the quantity of each asset that the bot shall adopt.
+func toAdoptedCoins(messages []*warderv1.AdoptedCoins, p *broker.Profile, limit risk.Limit) (map[string]money.Amount, error) {
+	adopted, keys := map[string]money.Amount{}, map[string]bool{}
+	for _, m := range messages {
+		pair := symbol.Parse(m.GetSymbol())
+		quantity, err := risk.ParseAmount(m.GetQuantity())
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("the quantity to adopt: %w", err)
+		case quantity.IsZero():
+			return nil, fmt.Errorf("%w: the quantity of %s to adopt must be above 0", rpc.ErrField, m.GetSymbol())
+		case pair.IsContract || !p.HasMarket(trade.Spot) || len(limit.Markets) > 0 && !slices.Contains(limit.Markets, trade.Spot):
+			return nil, fmt.Errorf("%w: only coins of a spot market whose prices Warder reads can be adopted; a position in futures or margin needs no adoption", rpc.ErrField)
+		case !slices.ContainsFunc(limit.Symbols, func(name string) bool { return symbol.Parse(name) == pair }):
+			return nil, fmt.Errorf("%w: cannot adopt %s, which is not among the bot's spot symbols", rpc.ErrField, m.GetSymbol())
+		case keys[symbol.Key(m.GetSymbol())]:
+			return nil, fmt.Errorf("%w: %s is adopted twice; state the sum once", rpc.ErrField, m.GetSymbol())
+		}
+		asset := p.AssetOf(m.GetSymbol())
+		adopted[asset], keys[symbol.Key(m.GetSymbol())] = adopted[asset].Add(quantity), true
+	}
+	return adopted, nil
+}
+
+// checkAdoptedCoins refuses to adopt more than the balances show, apart from the coins of other bots. It adds the quantities to them.
+func (s botService) checkAdoptedCoins(of gateway.Account, adopter *warderv1.Principal, adopted map[string]money.Amount, balances []*warderv1.AssetBalance) error {
+	own, err := rpc.ToOptionalPrincipal(adopter)
+	if err != nil {
+		return err
+	}
+	for _, b := range balances {
+		free, _ := money.ParsePlain(b.GetQuantity()) // 0 for a short position
+		if adopter != nil {                          // only a shared credential has other bots
+			for _, c := range s.controls.Ledger().CoinsOf(of.Credential) {
+				if c.Owner != own && of.Profile.AssetOf(c.Symbol) == b.GetAsset() {
+					free = free.Sub(money.Min(free, c.Qty))
+				}
+			}
+		}
+		if wanted := adopted[b.GetAsset()]; free.Less(wanted) {
+			return fmt.Errorf("%w: cannot adopt %s %s, because the account has only %s that belong to no bot", rpc.ErrField, wanted, b.GetAsset(), free)
+		}
+		b.Adopted = fromAmount(adopted[b.GetAsset()])
+	}
+	return nil
 }
 
 // valueOfCoins returns what the amounts of the symbols' assets are worth at the last prices. Coins without a price count as 0.

@@ -53,7 +53,7 @@ func (s botService) planBotTarget(_ context.Context, _ access.Caller, message an
 	request := message.(*warderv1.PlanBotRequest)
 	resource, err := rpc.NamedResource(policy.Credential, request)
 	return access.Target{Resource: resource, Check: func(caller access.Caller) error {
-		if len(request.GetFields()) > 0 && !s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialWrite, resource, nil)) {
+		if (len(request.GetFields()) > 0 || request.GetWithoutKey()) && !s.policies.Current().CouldPermit(caller.PolicyRequest(policy.CredentialWrite, resource, nil)) {
 			return fmt.Errorf("%w: checking a new key needs the action %s", access.ErrDenied, policy.CredentialWrite)
 		}
 		return nil
@@ -93,6 +93,14 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	}
 	limit.Credential, limit.Currency = of.Credential, limit.CurrencyAt(of.Profile)
 	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes}
+	adopted, err := toAdoptedCoins(request.GetAdopt(), of.Profile, limit)
+	if err != nil {
+		return nil, err
+	}
+	if request.GetWithoutKey() {
+		rpc.Release(ctx) // the broker may be slow
+		return response, bot.CheckSymbolsWithoutKey(ctx, bot.Site{Credential: of.Credential, Profile: of.Profile, Environment: environment, Fetch: s.orders.Fetch}, limit.Symbols, limit.Markets)
+	}
 	if of.Key != nil {
 		defer of.Key.Wipe()
 		if response.IsStored, err = s.credentials.Has(ctx, of.Credential, of.Profile, values); err != nil {
@@ -108,6 +116,9 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		return nil, err
 	}
 	response.Warnings = append(response.Warnings, s.watcher.WarnIfUnheard(ctx, of.Credential.Namespace)...)
+	if err := s.checkAdoptedCoins(of, request.GetIdentity(), adopted, response.GetBalances()); err != nil {
+		return nil, err
+	}
 	return response, s.checkSharedLimit(ctx, bot.Site{Profile: of.Profile, Environment: cmp.Or(environment, of.Profile.DefaultEnvironment())}, limit)
 }
 
@@ -141,7 +152,7 @@ func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err err
 // accountToCheck returns the account of the request's key, or of the stored credential. The environment is nil if none is stated.
 func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBotRequest, values credential.Values) (of gateway.Account, in *wire.Environment, err error) {
 	of.Credential = secrets.AuthorizedCredential(ctx)
-	if len(values) == 0 {
+	if len(values) == 0 && !request.GetWithoutKey() {
 		var d credential.Destination
 		d, err = s.credentials.Destination(ctx, of.Credential)
 		of.Profile, in = d.Profile, d.Environment
@@ -152,7 +163,7 @@ func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBo
 	case err != nil:
 	case !of.Profile.SupportsTrading():
 		err = fmt.Errorf("%w: a bot cannot trade with a credential of the profile %s", rpc.ErrField, of.Profile.Name)
-	case len(values) > 0:
+	case len(values) > 0 && !request.GetWithoutKey():
 		if err = values.Extract(of.Profile); err == nil {
 			of.Key, err = values.Parse(of.Profile)
 		}
@@ -160,7 +171,7 @@ func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBo
 	return of, in, err
 }
 
-// checkAtBroker checks the key and the limit's symbols, and adds the results to the response.
+// checkAtBroker checks the key, the limit's symbols and the account, and adds the results to the response.
 func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, stated *wire.Environment, limit risk.Limit, response *warderv1.PlanBotResponse) error {
 	environment, rights, err := s.orders.CheckKey(ctx, of, stated)
 	switch {
@@ -185,7 +196,6 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot check the symbols before a person has logged in at %s", of.Profile.Title))
 		return nil
 	}
-	s.addBalances(ctx, of, environment, limit, response)
 	unchecked, err := bot.CheckSymbols(ctx, bot.Site{
 		Credential: of.Credential, Profile: of.Profile, Environment: environment, Fetch: s.orders.Fetch,
 		FetchWithKey: func(ctx context.Context, url string) ([]byte, time.Time, error) {
@@ -195,5 +205,14 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 	if len(unchecked) > 0 {
 		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot check whether %s has the symbols %s", of.Profile.Title, strings.Join(unchecked, ", ")))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	survey, err := bot.SurveyAccount(ctx, s.orders.Client(of, environment), limit)
+	if err != nil {
+		return err
+	}
+	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, append(response.Warnings, survey.Warnings...)
+	s.addBalances(ctx, of, environment, limit, survey.InOpenSales, response)
+	return nil
 }

@@ -19,7 +19,10 @@ func (c binanceCall) serveWallet(s *Server) (any, error) {
 	}
 	switch c.route {
 	case "GET account/apiRestrictions":
-		return object{"enableReading": true, "enableSpotAndMarginTrading": true, "enableFutures": true, "enableWithdrawals": c.Setting("may_withdraw", "true") == "true"}, nil
+		return object{
+			"enableReading": true, "enableSpotAndMarginTrading": c.Setting("spot_trading", "true") == "true", "enableFutures": c.Setting("futures_trading", "true") == "true",
+			"enableWithdrawals": c.Setting("may_withdraw", "true") == "true",
+		}, nil
 	case "GET capital/config/getall":
 		return list{}, nil
 	case "GET capital/withdraw/history":

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"path"
 	"strconv"
+	"strings"
 
 	"warder/internal/stubexchange/engine"
 )
@@ -17,7 +18,7 @@ func (c bitgetCall) serveSpot(route string) Response {
 	}
 	switch route {
 	case "account/info":
-		authorities := []string{"coow", "cpow", "stow", "smow"}
+		authorities := strings.Fields(c.account.Setting("authorities", "coow cpow stow smow"))
 		if c.account.Setting("may_withdraw", "") != "" {
 			authorities = append(authorities, "wwow")
 		}

@@ -92,8 +92,9 @@ func (a bybitAccount) handler(endpoint string) bybitHandler {
 	case "GET /v5/user/query-api":
 		wallet := strings.Fields(a.Setting("wallet_permissions", "AccountTransfer"))
 		return always(object{
-			"userID": userID(a.Account), "uta": 1, "unified": 0, "readOnly": 0, "permissions": object{"Spot": list{"SpotTrade"}, "Wallet": wallet},
-			"ips": strings.Fields(a.Setting("ips", "*")), "expiredAt": a.Setting("expiredAt", "1970-01-01T00:00:00Z"),
+			"userID": userID(a.Account), "uta": 1, "unified": 0, "readOnly": map[string]int{"1": 1}[a.Setting("readOnly", "0")],
+			"permissions": object{"Spot": strings.Fields(a.Setting("spot_permissions", "SpotTrade")), "Wallet": wallet},
+			"ips":         strings.Fields(a.Setting("ips", "*")), "expiredAt": a.Setting("expiredAt", "1970-01-01T00:00:00Z"),
 		})
 	case "GET /v5/account/info":
 		return always(object{"unifiedMarginStatus": 6, "marginMode": a.Setting("setMarginMode", "REGULAR_MARGIN")})

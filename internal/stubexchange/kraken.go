@@ -55,7 +55,7 @@ func serveKraken(s *Server, key Key, r *Request) Response {
 	}
 	switch strings.TrimPrefix(r.Path, "/0/private/") {
 	case "GetApiKeyInfo":
-		permissions := list{"query-funds", "query-open-trades", "query-closed-trades", "modify-trades", "close-trades", "query-ledger"}
+		permissions := strings.Fields(a.Setting("permissions", "query-funds query-open-trades query-closed-trades modify-trades close-trades query-ledger"))
 		if a.Setting("may_withdraw", "") != "" {
 			permissions = append(permissions, "withdraw-funds")
 		}

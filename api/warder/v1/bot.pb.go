@@ -103,6 +103,10 @@ type PlanBotRequest struct {
 	DedicatedAccount bool `protobuf:"varint,10,opt,name=dedicated_account,json=dedicatedAccount,proto3" json:"dedicated_account,omitempty"`
 	// See TradingLimit.without_quorum. Absent for one hour, and 0 for not at all.
 	WithoutQuorum *durationpb.Duration `protobuf:"bytes,28,opt,name=without_quorum,json=withoutQuorum,proto3" json:"without_quorum,omitempty"`
+	// The coins in the account that the bot has bought before. The node only checks them; AssignCoins makes them the bot's own.
+	Adopt []*AdoptedCoins `protobuf:"bytes,11,rep,name=adopt,proto3" json:"adopt,omitempty"`
+	// True to check only what needs no key, before a person types one. The node then ignores fields and the stored credential.
+	WithoutKey    bool `protobuf:"varint,12,opt,name=without_key,json=withoutKey,proto3" json:"without_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -214,6 +218,73 @@ func (x *PlanBotRequest) GetWithoutQuorum() *durationpb.Duration {
 	return nil
 }
 
+func (x *PlanBotRequest) GetAdopt() []*AdoptedCoins {
+	if x != nil {
+		return x.Adopt
+	}
+	return nil
+}
+
+func (x *PlanBotRequest) GetWithoutKey() bool {
+	if x != nil {
+		return x.WithoutKey
+	}
+	return false
+}
+
+type AdoptedCoins struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One of the bot's spot symbols, in any spelling.
+	Symbol        string `protobuf:"bytes,1,opt,name=symbol,proto3" json:"symbol,omitempty"`
+	Quantity      string `protobuf:"bytes,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdoptedCoins) Reset() {
+	*x = AdoptedCoins{}
+	mi := &file_warder_v1_bot_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdoptedCoins) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdoptedCoins) ProtoMessage() {}
+
+func (x *AdoptedCoins) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdoptedCoins.ProtoReflect.Descriptor instead.
+func (*AdoptedCoins) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *AdoptedCoins) GetSymbol() string {
+	if x != nil {
+		return x.Symbol
+	}
+	return ""
+}
+
+func (x *AdoptedCoins) GetQuantity() string {
+	if x != nil {
+		return x.Quantity
+	}
+	return ""
+}
+
 type PlanBotResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Limit *TradingLimit          `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -225,14 +296,18 @@ type PlanBotResponse struct {
 	// For people: defaults that do not work at this broker, checks that are not possible there, and other credentials with this key.
 	Warnings []string `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// What the account has of each spot symbol's coin or share. Empty if the node cannot read that.
-	Balances      []*AssetBalance `protobuf:"bytes,8,rep,name=balances,proto3" json:"balances,omitempty"`
+	Balances []*AssetBalance `protobuf:"bytes,8,rep,name=balances,proto3" json:"balances,omitempty"`
+	// For people: the readings that the limit needs, and that have failed. While they fail, the bot's entries are refused.
+	Problems []string `protobuf:"bytes,9,rep,name=problems,proto3" json:"problems,omitempty"`
+	// For people: the account's modes, and its positions and open orders in the bot's symbols.
+	Account       []string `protobuf:"bytes,10,rep,name=account,proto3" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanBotResponse) Reset() {
 	*x = PlanBotResponse{}
-	mi := &file_warder_v1_bot_proto_msgTypes[1]
+	mi := &file_warder_v1_bot_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +319,7 @@ func (x *PlanBotResponse) String() string {
 func (*PlanBotResponse) ProtoMessage() {}
 
 func (x *PlanBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[1]
+	mi := &file_warder_v1_bot_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +332,7 @@ func (x *PlanBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanBotResponse.ProtoReflect.Descriptor instead.
 func (*PlanBotResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{1}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PlanBotResponse) GetLimit() *TradingLimit {
@@ -302,18 +377,38 @@ func (x *PlanBotResponse) GetBalances() []*AssetBalance {
 	return nil
 }
 
+func (x *PlanBotResponse) GetProblems() []string {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+func (x *PlanBotResponse) GetAccount() []string {
+	if x != nil {
+		return x.Account
+	}
+	return nil
+}
+
 type AssetBalance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Asset string                 `protobuf:"bytes,1,opt,name=asset,proto3" json:"asset,omitempty"`
 	// With the part that open orders lock; negative for a short position.
-	Quantity      string `protobuf:"bytes,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	Quantity string `protobuf:"bytes,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	// The first of the bot's spot symbols with this asset.
+	Symbol string `protobuf:"bytes,3,opt,name=symbol,proto3" json:"symbol,omitempty"`
+	// How much of the quantity the open orders for the bot's symbols sell, such as stops. Empty for nothing.
+	InOpenSales string `protobuf:"bytes,4,opt,name=in_open_sales,json=inOpenSales,proto3" json:"in_open_sales,omitempty"`
+	// How much of the quantity the request adopts. Empty for nothing.
+	Adopted       string `protobuf:"bytes,5,opt,name=adopted,proto3" json:"adopted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AssetBalance) Reset() {
 	*x = AssetBalance{}
-	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	mi := &file_warder_v1_bot_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -325,7 +420,7 @@ func (x *AssetBalance) String() string {
 func (*AssetBalance) ProtoMessage() {}
 
 func (x *AssetBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[2]
+	mi := &file_warder_v1_bot_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,7 +433,7 @@ func (x *AssetBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssetBalance.ProtoReflect.Descriptor instead.
 func (*AssetBalance) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AssetBalance) GetAsset() string {
@@ -351,6 +446,27 @@ func (x *AssetBalance) GetAsset() string {
 func (x *AssetBalance) GetQuantity() string {
 	if x != nil {
 		return x.Quantity
+	}
+	return ""
+}
+
+func (x *AssetBalance) GetSymbol() string {
+	if x != nil {
+		return x.Symbol
+	}
+	return ""
+}
+
+func (x *AssetBalance) GetInOpenSales() string {
+	if x != nil {
+		return x.InOpenSales
+	}
+	return ""
+}
+
+func (x *AssetBalance) GetAdopted() string {
+	if x != nil {
+		return x.Adopted
 	}
 	return ""
 }
@@ -368,7 +484,7 @@ type InspectBotRequest struct {
 
 func (x *InspectBotRequest) Reset() {
 	*x = InspectBotRequest{}
-	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -380,7 +496,7 @@ func (x *InspectBotRequest) String() string {
 func (*InspectBotRequest) ProtoMessage() {}
 
 func (x *InspectBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -393,7 +509,7 @@ func (x *InspectBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectBotRequest.ProtoReflect.Descriptor instead.
 func (*InspectBotRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *InspectBotRequest) GetNamespace() string {
@@ -448,7 +564,7 @@ type InspectBotResponse struct {
 
 func (x *InspectBotResponse) Reset() {
 	*x = InspectBotResponse{}
-	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	mi := &file_warder_v1_bot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +576,7 @@ func (x *InspectBotResponse) String() string {
 func (*InspectBotResponse) ProtoMessage() {}
 
 func (x *InspectBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	mi := &file_warder_v1_bot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +589,7 @@ func (x *InspectBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectBotResponse.ProtoReflect.Descriptor instead.
 func (*InspectBotResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *InspectBotResponse) GetClasses() []EndpointClass {
@@ -576,7 +692,7 @@ type OwnersCoinsAtRisk struct {
 
 func (x *OwnersCoinsAtRisk) Reset() {
 	*x = OwnersCoinsAtRisk{}
-	mi := &file_warder_v1_bot_proto_msgTypes[5]
+	mi := &file_warder_v1_bot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +704,7 @@ func (x *OwnersCoinsAtRisk) String() string {
 func (*OwnersCoinsAtRisk) ProtoMessage() {}
 
 func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[5]
+	mi := &file_warder_v1_bot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +717,7 @@ func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnersCoinsAtRisk.ProtoReflect.Descriptor instead.
 func (*OwnersCoinsAtRisk) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *OwnersCoinsAtRisk) GetUnbounded() bool {
@@ -657,7 +773,7 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xa9\x04\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\x84\x05\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -670,17 +786,29 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\bidentity\x18\t \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12+\n" +
 	"\x11dedicated_account\x18\n" +
 	" \x01(\bR\x10dedicatedAccount\x12@\n" +
-	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\"\xf7\x01\n" +
+	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\x128\n" +
+	"\x05adopt\x18\v \x03(\v2\x17.warder.v1.AdoptedCoinsB\t\xbaH\x06\x92\x01\x03\x10\xf4\x03R\x05adopt\x12\x1f\n" +
+	"\vwithout_key\x18\f \x01(\bR\n" +
+	"withoutKey\"T\n" +
+	"\fAdoptedCoins\x12\x1f\n" +
+	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12#\n" +
+	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xad\x02\n" +
 	"\x0fPlanBotResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12%\n" +
 	"\x03key\x18\x03 \x01(\x0e2\x13.warder.v1.KeyCheckR\x03key\x12\x1b\n" +
 	"\tis_stored\x18\x04 \x01(\bR\bisStored\x12\x1a\n" +
 	"\bwarnings\x18\x05 \x03(\tR\bwarnings\x123\n" +
-	"\bbalances\x18\b \x03(\v2\x17.warder.v1.AssetBalanceR\bbalances\"@\n" +
+	"\bbalances\x18\b \x03(\v2\x17.warder.v1.AssetBalanceR\bbalances\x12\x1a\n" +
+	"\bproblems\x18\t \x03(\tR\bproblems\x12\x18\n" +
+	"\aaccount\x18\n" +
+	" \x03(\tR\aaccount\"\x96\x01\n" +
 	"\fAssetBalance\x12\x14\n" +
 	"\x05asset\x18\x01 \x01(\tR\x05asset\x12\x1a\n" +
-	"\bquantity\x18\x02 \x01(\tR\bquantity\"\xc5\x01\n" +
+	"\bquantity\x18\x02 \x01(\tR\bquantity\x12\x16\n" +
+	"\x06symbol\x18\x03 \x01(\tR\x06symbol\x12\"\n" +
+	"\rin_open_sales\x18\x04 \x01(\tR\vinOpenSales\x12\x18\n" +
+	"\aadopted\x18\x05 \x01(\tR\aadopted\"\xc5\x01\n" +
 	"\x11InspectBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
@@ -733,43 +861,45 @@ func file_warder_v1_bot_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_bot_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_warder_v1_bot_proto_goTypes = []any{
 	(KeyCheck)(0),               // 0: warder.v1.KeyCheck
 	(*PlanBotRequest)(nil),      // 1: warder.v1.PlanBotRequest
-	(*PlanBotResponse)(nil),     // 2: warder.v1.PlanBotResponse
-	(*AssetBalance)(nil),        // 3: warder.v1.AssetBalance
-	(*InspectBotRequest)(nil),   // 4: warder.v1.InspectBotRequest
-	(*InspectBotResponse)(nil),  // 5: warder.v1.InspectBotResponse
-	(*OwnersCoinsAtRisk)(nil),   // 6: warder.v1.OwnersCoinsAtRisk
-	(*SecretField)(nil),         // 7: warder.v1.SecretField
-	(*Principal)(nil),           // 8: warder.v1.Principal
-	(*durationpb.Duration)(nil), // 9: google.protobuf.Duration
-	(*TradingLimit)(nil),        // 10: warder.v1.TradingLimit
-	(EndpointClass)(0),          // 11: warder.v1.EndpointClass
-	(*Halt)(nil),                // 12: warder.v1.Halt
+	(*AdoptedCoins)(nil),        // 2: warder.v1.AdoptedCoins
+	(*PlanBotResponse)(nil),     // 3: warder.v1.PlanBotResponse
+	(*AssetBalance)(nil),        // 4: warder.v1.AssetBalance
+	(*InspectBotRequest)(nil),   // 5: warder.v1.InspectBotRequest
+	(*InspectBotResponse)(nil),  // 6: warder.v1.InspectBotResponse
+	(*OwnersCoinsAtRisk)(nil),   // 7: warder.v1.OwnersCoinsAtRisk
+	(*SecretField)(nil),         // 8: warder.v1.SecretField
+	(*Principal)(nil),           // 9: warder.v1.Principal
+	(*durationpb.Duration)(nil), // 10: google.protobuf.Duration
+	(*TradingLimit)(nil),        // 11: warder.v1.TradingLimit
+	(EndpointClass)(0),          // 12: warder.v1.EndpointClass
+	(*Halt)(nil),                // 13: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
-	7,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
-	8,  // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
-	9,  // 2: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
-	10, // 3: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
-	0,  // 4: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
-	3,  // 5: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
-	8,  // 6: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	11, // 7: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	8,  // 8: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	12, // 9: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	6,  // 10: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
-	1,  // 11: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	4,  // 12: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	2,  // 13: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	5,  // 14: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	13, // [13:15] is the sub-list for method output_type
-	11, // [11:13] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	8,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
+	9,  // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
+	10, // 2: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
+	2,  // 3: warder.v1.PlanBotRequest.adopt:type_name -> warder.v1.AdoptedCoins
+	11, // 4: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
+	0,  // 5: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
+	4,  // 6: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
+	9,  // 7: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	12, // 8: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	9,  // 9: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	13, // 10: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	7,  // 11: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	1,  // 12: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	5,  // 13: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	3,  // 14: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	6,  // 15: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	14, // [14:16] is the sub-list for method output_type
+	12, // [12:14] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }
@@ -786,7 +916,7 @@ func file_warder_v1_bot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_bot_proto_rawDesc), len(file_warder_v1_bot_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -36,12 +36,30 @@ func (r *botAdder) askWhoseAccount() bool {
 // accountWarnings says what becomes of the coins that the account has already.
 func (r *botAdder) accountWarnings() []string {
 	switch found := r.foundCoins(); {
+	case len(r.options.adopt) > 0 && r.couldTradeBefore():
+		return []string{"--adopt is ignored, because the bot exists and may have traded; to change its coins, run: " + r.assignCommand("SYMBOL=QUANTITY")}
+	case len(r.request.GetAdopt()) > 0:
+		return append(r.openSaleWarnings(), "Warder does not follow the bot's earlier orders; if one is filled before the bot replaces it, run: "+r.assignCommand("SYMBOL=QUANTITY"))
 	case found == "":
 		return nil
 	case r.plan.GetLimit().GetDedicatedAccount():
 		return []string{fmt.Sprintf("the account has %s; the bot may sell these coins, and they count against its budget: it can buy only while they are worth less", found)}
 	default:
-		return []string{fmt.Sprintf("the account has %s, which the bot may not sell; if it has a trade open, run before it starts: warder limit assign %s --identity workload:%s SYMBOL=QUANTITY",
-			found, r.bot.fullCredential(), r.bot)}
+		return append([]string{fmt.Sprintf("the account has %s, which the bot may not sell; if it has a trade open, run before it starts: %s", found, r.assignCommand("SYMBOL=QUANTITY"))},
+			r.openSaleWarnings()...)
 	}
+}
+
+// openSaleWarnings names the open sales of coins that the bot does not adopt.
+func (r *botAdder) openSaleWarnings() (warnings []string) {
+	if r.couldTradeBefore() || r.plan.GetLimit().GetDedicatedAccount() {
+		return nil
+	}
+	for _, b := range r.plan.GetBalances() {
+		if b.GetInOpenSales() != "" && b.GetAdopted() == "" {
+			warnings = append(warnings, fmt.Sprintf("open orders sell %s %s; if they are this bot's, it can cancel its stop, but not replace it, until you run: %s",
+				b.GetInOpenSales(), b.GetAsset(), r.assignCommand(b.GetSymbol()+"="+b.GetInOpenSales())))
+		}
+	}
+	return warnings
 }

@@ -26,7 +26,7 @@ import (
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
 	withoutQuorum                                      string
-	symbols, markets, fields                           []string
+	symbols, markets, fields, adopt                    []string
 	realMoney, dedicated, statesAccount, observe       bool
 	files                                              session.CertificateFiles
 }
@@ -37,20 +37,23 @@ func newBotAddCmd(sess *session.Session) *cobra.Command {
 	cmd = &cobra.Command{
 		Use:   "add NAME",
 		Short: "Store an API key, and create a bot that trades with it within a budget",
-		Long: `Store an API key, and create a bot that trades with it. The command checks the key and the symbols at the exchange. Then it creates a
-credential, an identity, a limit, a policy and a lease, and prints the lines for the bot's library. At a terminal, it asks for what is
-missing.
+		Long: `Store an API key, and create a bot that trades with it. The command checks the symbols, the key's rights and the account at the
+exchange, and refuses a set-up that cannot trade. Then it creates a credential, an identity, a limit, a policy and a lease, and prints the
+lines for the bot's library. At a terminal, it asks for what is missing.
 
 The bot may read, trade and cancel, but neither transfer nor withdraw. With a budget B, its limit is:
 
   positions          B, long and short each   price of an order  at most 5 % worse than the market's
   one order          1.1 B                    leverage           3
-  orders in a day    20 B                     borrowing          none
+  orders in a day    20 B                     borrowing          only for --markets margin
   loss in a day      B / 5
 
 The bot can sell what it has bought. If Warder cannot find out what that is, the bot may oversell by up to B in total. If the account
 holds nothing of yours, add --dedicated-account: then the bot may sell all coins of its symbols. At a terminal, the command shows these
 coins and asks.
+
+If the bot has a spot trade open, name its coins with --adopt. Otherwise they count as yours, and the bot can neither sell them nor
+replace their stop. Positions in futures need no adoption.
 
 The command names each control that does not work at the exchange. Change the limit with "warder limit set".
 
@@ -65,6 +68,10 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
   # futures, without questions
   warder bot add trading/trend --exchange EXCHANGE --symbols BTC/USDT:USDT --budget 500 \
       --field api_key=@key.txt --field secret=env:SECRET
+
+  # a running bot that has bought 0.006 BTC
+  warder bot add trading/grid --exchange EXCHANGE --symbols BTC/USDT --budget 1000 \
+      --adopt BTC/USDT=0.006
 
   # a second bot with a key that is stored already; the credential's limit must allow its symbols
   # and markets
@@ -92,6 +99,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.BoolVar(&o.realMoney, "real-money", false, "for binary options: permit real accounts too, and not only demo accounts")
 	f.BoolVar(&o.dedicated, "dedicated-account", false, dedicatedAccountHelp+" (default: ask at a terminal, otherwise some are yours)")
 	f.BoolVar(&o.observe, "observe", false, observeHelp)
+	f.StringArrayVar(&o.adopt, "adopt", nil, "`SYMBOL=QUANTITY` of coins that the bot has bought before, and may sell; may be repeated (default: ask at a terminal, otherwise none)")
 	f.StringVar(&o.withoutQuorum, "without-quorum", "", withoutQuorumHelp+" (default 1h)")
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
@@ -127,7 +135,8 @@ func (r *botAdder) run(ctx context.Context) error {
 		run  func(context.Context) error
 	}{
 		{"store the key", r.storeKey}, {"create the identity", r.createIdentity}, {"set the limit", r.setLimit},
-		{"enable the identity", r.enableIdentity}, {"store the policy", r.storePolicy}, {"issue the certificate", r.issueCertificate},
+		{"enable the identity", r.enableIdentity}, {"adopt the coins", r.adoptCoins},
+		{"store the policy", r.storePolicy}, {"issue the certificate", r.issueCertificate},
 	} {
 		if err := step.run(ctx); err != nil {
 			return r.stoppedAt(step.what, err)
@@ -135,6 +144,7 @@ func (r *botAdder) run(ctx context.Context) error {
 	}
 	result := botSetup{Bot: r.bot.String(), Credential: r.bot.fullCredential(), Warnings: warnings, limit: r.plan.GetLimit()}
 	result.Key, result.Limit = output.Enum(r.plan.GetKey()), output.MessageJSON(result.limit)
+	result.Account, result.Problems, result.Adopted = r.plan.GetAccount(), r.plan.GetProblems(), adoptedTexts(r.request.GetAdopt())
 	inspection, err := r.bot.inspect(ctx, r.Client)
 	if err != nil {
 		return r.stoppedAt("look for halts", err)
@@ -183,15 +193,25 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	if r.request, err = r.completeRequest(ctx); err != nil {
 		return err
 	}
-	if r.plan, err = r.Bots.PlanBot(ctx, r.request); err == nil && r.askWhoseAccount() {
-		r.request.DedicatedAccount = true
-		r.plan, err = r.Bots.PlanBot(ctx, r.request) // the node now compares the coins with the budget
+	if r.plan, err = r.planBot(ctx, r.request); err != nil {
+		return err
 	}
-	if err != nil {
-		return failure.WithHint(err, client.ErrInvalidArgument, "nothing was stored; correct this, and repeat the command")
+	if r.askWhoseAccount() {
+		r.request.DedicatedAccount = true
+		r.plan, err = r.planBot(ctx, r.request) // the node now compares the coins with the budget
+	} else {
+		err = r.askForOpenTrades(ctx)
+	}
+	if err := cmp.Or(r.CheckInterrupted(), err); err != nil {
+		return err
 	}
 	r.plan.GetLimit().Observe = r.options.observe
 	return r.checkStoredObjects()
+}
+
+func (r *botAdder) planBot(ctx context.Context, request *warderv1.PlanBotRequest) (*warderv1.PlanBotResponse, error) {
+	plan, err := r.Bots.PlanBot(ctx, request)
+	return plan, failure.WithHint(err, client.ErrInvalidArgument, "nothing was stored; correct this, and repeat the command")
 }
 
 func (r *botAdder) sharesCredential() bool { return r.options.credential != "" }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
@@ -53,6 +55,9 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 			return nil, err
 		}
 	}
+	if request.Adopt, err = r.parseAdopted(); err != nil {
+		return nil, err
+	}
 	if strings.HasSuffix(o.exchange, "@builtin") { // a stored profile can have the same name
 		request.Profile = o.exchange
 	}
@@ -60,7 +65,7 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 		request.Identity = r.bot.principal()
 		return request, nil
 	}
-	request.Fields, err = r.readKeyFields()
+	request.Fields, err = r.readKeyFields(ctx, request)
 	return request, err
 }
 
@@ -125,8 +130,9 @@ func findExchange(ctx context.Context, c *session.Client, name string) (*warderv
 	return nil, failure.New(hint, "unknown exchange %.40q", name)
 }
 
-// readKeyFields reads the parts of the API key. At a terminal, it prompts for those that have no --field.
-func (r *botAdder) readKeyFields() ([]*warderv1.SecretField, error) {
+// readKeyFields reads the parts of the API key. At a terminal, it prompts for those that have no --field, but only after it has
+// checked all other input.
+func (r *botAdder) readKeyFields(ctx context.Context, request *warderv1.PlanBotRequest) ([]*warderv1.SecretField, error) {
 	sources := slices.Clone(r.options.fields)
 	var missing []string
 	for _, field := range r.broker.GetKeyFields() {
@@ -144,6 +150,16 @@ func (r *botAdder) readKeyFields() ([]*warderv1.SecretField, error) {
 	}
 	for _, name := range missing {
 		sources = append(sources, name+"=-")
+	}
+	isTyped := func(source string) bool { return strings.HasSuffix(source, "=-") }
+	if input.IsTerminal(r.Stdin) && slices.ContainsFunc(sources, isTyped) {
+		early := proto.CloneOf(request)
+		early.WithoutKey = true
+		if _, err := r.planBot(ctx, early); err != nil {
+			return nil, err
+		}
+		typed := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return !isTyped(source) })
+		sources = append(slices.DeleteFunc(sources, isTyped), typed...)
 	}
 	return secrets.ReadFields(r.Session, sources)
 }

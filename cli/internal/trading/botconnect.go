@@ -100,6 +100,9 @@ type botSetup struct {
 	Key              string         `json:"key,omitempty"`
 	Limit            json.Marshaler `json:"limit,omitempty"`
 	Halts            []string       `json:"halts,omitempty"`
+	Problems         []string       `json:"problems,omitempty"` // while there are any, entries are refused
+	Account          []string       `json:"account,omitempty"`
+	Adopted          []string       `json:"adopted,omitempty"`
 	Context          string         `json:"context"`
 	// Lease, Libraries and Agent are empty until "warder bot connect" has run on the bot's machine.
 	Lease     *botLease         `json:"lease,omitempty"`
@@ -272,9 +275,16 @@ func showSetup(sess *session.Session, result botSetup) error {
 		t.RowIfSet("experimental", result.ExperimentalNote)
 		t.RowIfSet("accounts", result.Accounts)
 		if result.limit != nil {
+			verdict := "works"
+			if len(result.Problems) > 0 {
+				verdict = "is accepted"
+			}
 			t.Row("key", map[string]string{
-				"cannot-withdraw": "works, and cannot withdraw", "may-withdraw": "works, and MAY WITHDRAW", "rights-unknown": "works", "not-supported": "not checked",
+				"cannot-withdraw": verdict + ", and cannot withdraw", "may-withdraw": verdict + ", and MAY WITHDRAW", "rights-unknown": verdict, "not-supported": "not checked",
 			}[result.Key])
+			t.Rows("NOT READY", result.Problems)
+			t.Rows("account", result.Account)
+			t.RowIfSet("adopted", strings.Join(result.Adopted, ", "))
 			t.Row("may trade", tradedText(result.limit))
 			for _, halt := range result.Halts {
 				t.Row("but is halted", halt+"; end it with warder resume")

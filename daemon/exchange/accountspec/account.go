@@ -35,6 +35,7 @@ type Spec struct {
 
 	Key       syntax.OneOrMany[KeySpec] `yaml:"key"` // the first that exists in the environment is used
 	Modes     []ModeSpec                `yaml:"modes"`
+	Obstacles []ObstacleSpec            `yaml:"obstacles"`
 	Orders    []OrderListSpec           `yaml:"orders"`
 	Positions []PositionSpec            `yaml:"positions"`
 	Equity    []EquitySpec              `yaml:"equity"`
@@ -103,7 +104,7 @@ func (a *Spec) ReadsList(name string) bool {
 
 // Compile compiles the account's requests and expressions.
 func (a *Spec) Compile(p *Profile) error {
-	if len(a.Key)+len(a.Modes)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals)+len(a.Balances) == 0 && a.Keys == nil && a.Splits == nil && a.Unfilled == nil && a.Rejected.Source+a.Overloaded.Source == "" {
+	if len(a.Key)+len(a.Modes)+len(a.Obstacles)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals)+len(a.Balances) == 0 && a.Keys == nil && a.Splits == nil && a.Unfilled == nil && a.Rejected.Source+a.Overloaded.Source == "" {
 		return nil
 	}
 	if a.Interval < 0 {
@@ -120,6 +121,9 @@ func (a *Spec) Compile(p *Profile) error {
 			return errors.New("modes: a request that reads a mode cannot depend on one")
 		}
 		errs = append(errs, syntax.Within("modes", a.Modes[i].Request.compile(sc, listOrObject), sc.Compile(&a.Modes[i].Mode, expr.Text)))
+	}
+	for i := range a.Obstacles {
+		errs = append(errs, syntax.Within(fmt.Sprintf("obstacles %d", i+1), a.Obstacles[i].compile(sc)))
 	}
 	for i := range a.Orders {
 		errs = append(errs, syntax.Within(fmt.Sprintf("orders %d (%s)", i+1, a.Orders[i].Name), a.Orders[i].compile(sc)))

@@ -80,6 +80,8 @@ type Profile struct {
 	Controls []Control `yaml:"controls"`
 	// SpotNeedsCoins means that, in every mode of an account, the broker refuses a spot sale of missing coins unless the request borrows.
 	SpotNeedsCoins bool `yaml:"spot_needs_coins"`
+	// MarginBorrows means that every margin order counts as borrowing.
+	MarginBorrows bool `yaml:"margin_borrows"`
 	// NoExits lists the kinds of markets, other than spot, in which no order can be proved to reduce a position.
 	NoExits []trade.MarketKind `yaml:"no_exits"`
 	// EntryForms names, for kinds of markets, the forms of exits that the attributes cannot prove, although they prove others.

@@ -22,6 +22,7 @@ var NewKeys = []string{
 	"account.balances", "account.splits", "account.key.account_id", "account.**.other_fee", "account.**.other_fee_asset",
 	"account.closing", "account.equity.coins",
 	"account.**.forced",
+	"account.obstacles", "margin_borrows",
 }
 
 // findNewKey returns the first of [NewKeys] that a valid file has, even without a value, or "".

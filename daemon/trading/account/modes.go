@@ -54,3 +54,20 @@ func (e *PartialModesError) With(lastKnown []string) []string {
 	kept := slices.DeleteFunc(slices.Clone(lastKnown), func(mode string) bool { return !e.isUnread(mode) })
 	return slices.Compact(slices.Sorted(slices.Values(append(kept, e.read...))))
 }
+
+// Obstacles returns why a bot could not trade in the selected kinds of markets: the key lacks a right, or Warder does not support the
+// account's mode. With an error, it returns those that it could read.
+func (c Client) Obstacles(ctx context.Context, f Filter, hasDailyLoss bool) ([]string, error) {
+	c = c.forOneCall(ctx)
+	specs := where(c.Profile.Account.Obstacles, func(s *accountspec.ObstacleSpec) bool { return s.Request.ExistsIn(c.environment()) })
+	reasons, errs := inParallel(specs, len(specs), func(s *accountspec.ObstacleSpec) ([]string, error) {
+		page, err := c.readPage(ctx, &s.Request, accountspec.Arguments{})
+		if err != nil {
+			return nil, err
+		}
+		return s.Read(page.Rows, func(o *accountspec.ObstacleCase) bool {
+			return (len(o.Kinds) == 0 || f.hasKind(o.Kinds...)) && (hasDailyLoss || !o.WithDailyLoss)
+		})
+	})
+	return reasons, firstFailure(errs)
+}

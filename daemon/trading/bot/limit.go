@@ -1,5 +1,5 @@
-// Package bot prepares a new bot: [DefaultLimit] turns a budget into a limit, and [CheckSymbols] asks the broker whether the limit's symbols
-// exist. The package stores nothing.
+// Package bot prepares a new bot: [DefaultLimit] turns a budget into a limit, [CheckSymbols] asks the broker whether the limit's symbols
+// exist, and [SurveyAccount] whether the bot could trade them. The package stores nothing.
 package bot
 
 import (
@@ -76,7 +76,11 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	if supports(MaxLeverage, "choose the leverage at the exchange") {
 		l.MaxLeverage = maxLeverage
 	}
-	l.NoBorrowing = supports(NoBorrowing, "turn off margin trading at the exchange")
+	if p.MarginBorrows && slices.Contains(markets, trade.Margin) {
+		notes = append(notes, fmt.Sprintf("the bot may borrow, because every margin order at %s does; it can lose more than its budget", p.Title))
+	} else {
+		l.NoBorrowing = supports(NoBorrowing, "turn off margin trading at the exchange")
+	}
 	switch {
 	case !supports(MaxDailyLoss, "losses do not stop the bot"):
 	case r.Identity != identity.Principal{}:

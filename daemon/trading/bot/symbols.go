@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
@@ -88,4 +91,26 @@ func findPrice(ctx context.Context, prices *market.Prices, listings []listing) (
 		}
 	}
 	return errors.Join(first, ctx.Err())
+}
+
+// CheckSymbolsWithoutKey is [CheckSymbols] before the key is known. Without an environment in the site, the symbols may exist in any. It
+// returns nil if the prices need a key.
+func CheckSymbolsWithoutKey(ctx context.Context, site Site, symbols []string, markets []trade.MarketKind) (first error) {
+	var needsKey atomic.Bool
+	site.FetchWithKey = func(context.Context, string) ([]byte, time.Time, error) {
+		needsKey.Store(true)
+		return nil, time.Time{}, errors.ErrUnsupported
+	}
+	environments := []*wire.Environment{cmp.Or(site.Environment, site.Profile.DefaultEnvironment())}
+	for i := 1; site.Environment == nil && i < len(site.Profile.Environments); i++ {
+		environments = append(environments, &site.Profile.Environments[i])
+	}
+	for _, site.Environment = range environments {
+		unchecked, err := CheckSymbols(ctx, site, symbols, markets)
+		if needsKey.Load() || err == nil && (first == nil || len(unchecked) == 0) {
+			return nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return first
 }

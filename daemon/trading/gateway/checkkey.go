@@ -15,7 +15,9 @@ import (
 
 // Client is [Path.Account] for an account whose key need not be stored. Without an environment, it uses the default one.
 func (p *Path) Client(of Account, in *wire.Environment) account.Client {
-	return account.Client{Profile: of.Profile, Environment: cmp.Or(in, of.Profile.DefaultEnvironment()), Send: p.Reader(of), Clock: p.clockAt(hostsIn(of.Profile, in))}
+	return account.Client{
+		Profile: of.Profile, Environment: cmp.Or(in, of.Profile.DefaultEnvironment()), Send: p.Reader(of), Clock: p.clockAt(hostsIn(of.Profile, in)), Symbols: p.symbolLookup,
+	}
 }
 
 // CheckKey sends a harmless request with an account's key, and returns the environment that has accepted it. Without an environment, it

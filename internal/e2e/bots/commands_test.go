@@ -118,13 +118,17 @@ func (u *user) add(command string, texts ...string) (added addedBot) {
 	return added
 }
 
-// addBot runs "warder bot add" for the session's key, with all of the exchange's symbols and markets.
-func (s *session) addBot() addedBot {
-	// The command continues with the session's credential if that is what it would have stored itself.
+// setDefaultEnvironment makes the session's credential what "warder bot add" would have stored, so that the command continues with it.
+func (s *session) setDefaultEnvironment() {
 	_, err := s.operator.Credentials.SetCredentialEnvironment(s.t.Context(), &warderv1.SetCredentialEnvironmentRequest{
 		Namespace: namespace, Name: s.credential, Environment: s.profile.DefaultEnvironment().Name,
 	})
 	must(s.t, err)
+}
+
+// addBot runs "warder bot add" for the session's key, with all of the exchange's symbols and markets.
+func (s *session) addBot() addedBot {
+	s.setDefaultEnvironment()
 	command := fmt.Sprintf("bot add %s/%s --out DIR --exchange %s --symbols %s --markets %s --budget %d%s",
 		namespace, s.credential, s.name, strings.Join(s.Symbols, ","), strings.Join(s.defaultLimit().GetMarkets(), ","), budget, keyFlags)
 	if s.spec.SecretFields["passphrase"] != "" {

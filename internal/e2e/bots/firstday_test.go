@@ -10,7 +10,7 @@ import (
 func TestFirstDay(t *testing.T) {
 	f := newFixture(t)
 	f.startNode(t)
-	f.newUser(t, f.stubs["binance"].Key()).run("policy delete bots --yes") // it permits every workload to use every credential
+	f.newUserAt(t, "binance").run("policy delete bots --yes") // it permits every workload to use every credential
 
 	t.Run("list finds the bots of other namespaces", func(t *testing.T) {
 		u := f.newUserAt(t, "binance")

@@ -126,7 +126,7 @@ func (m *Machine) Run(t testing.TB, command string) string {
 // TryRun runs a bash command for at most three minutes. Its standard input is a terminal in which the user has typed the given text.
 func (m *Machine) TryRun(t testing.TB, command, typed string) (output string, exitCode int) {
 	t.Helper()
-	keyboard, terminal := openTerminal(t)
+	keyboard, terminal := OpenTerminal(t)
 	defer keyboard.Close()
 	defer terminal.Close()
 	_, err := keyboard.WriteString(typed)
@@ -143,8 +143,8 @@ func (m *Machine) TryRun(t testing.TB, command, typed string) (output string, ex
 	return string(out), shell.ProcessState.ExitCode()
 }
 
-// openTerminal returns both ends of a new pseudo-terminal.
-func openTerminal(t testing.TB) (keyboard, terminal *os.File) {
+// OpenTerminal returns both ends of a new pseudo-terminal.
+func OpenTerminal(t testing.TB) (keyboard, terminal *os.File) {
 	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	must(t, err)

@@ -44,7 +44,8 @@ const (
 // BotServiceClient is a client for the warder.v1.BotService service.
 type BotServiceClient interface {
 	// PlanBot checks an API key and symbols at the broker, and returns a limit with safe defaults for a budget.
-	// It needs the action credential.read. With fields, a policy must also permit credential.write.
+	// It fails if the broker says that the key or the account's mode rules out trading.
+	// It needs the action credential.read. With fields or without_key, a policy must also permit credential.write.
 	PlanBot(context.Context, *v1.PlanBotRequest) (*v1.PlanBotResponse, error)
 	// InspectBot returns what the policies could permit an identity to do with a credential, and who else could trade on the account.
 	// It needs the action policy.read on the namespace.
@@ -106,7 +107,8 @@ func (c *botServiceClient) InspectBot(ctx context.Context, req *v1.InspectBotReq
 // BotServiceHandler is an implementation of the warder.v1.BotService service.
 type BotServiceHandler interface {
 	// PlanBot checks an API key and symbols at the broker, and returns a limit with safe defaults for a budget.
-	// It needs the action credential.read. With fields, a policy must also permit credential.write.
+	// It fails if the broker says that the key or the account's mode rules out trading.
+	// It needs the action credential.read. With fields or without_key, a policy must also permit credential.write.
 	PlanBot(context.Context, *v1.PlanBotRequest) (*v1.PlanBotResponse, error)
 	// InspectBot returns what the policies could permit an identity to do with a credential, and who else could trade on the account.
 	// It needs the action policy.read on the namespace.

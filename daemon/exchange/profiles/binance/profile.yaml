@@ -1097,6 +1097,18 @@ account:
       expires: field('/tradingAuthorityExpirationTime') # of the permission for spot and margin
     - {request: {url: &spot_account "https://api.binance.com/api/v3/account?omitZeroBalances=true"}, account_id: "field('/uid')"}
     - {request: {url: "https://fapi.binance.com/fapi/v3/account"}}
+  obstacles:
+    - request: {url: "https://api.binance.com/sapi/v1/account/apiRestrictions"}
+      cases:
+        - kinds: [spot]
+          if: all(is('/enableSpotAndMarginTrading', 'false'), not(on('/enableFixApiTrade')))
+          because: the key may not trade spot; turn on "Enable Spot & Margin Trading" for it
+        - kinds: [margin]
+          if: all(is('/enableSpotAndMarginTrading', 'false'), not(on('/enablePortfolioMarginTrading')))
+          because: the key may not trade on margin; turn on "Enable Spot & Margin Trading" for it
+        - kinds: [futures]
+          if: all(is('/enableFutures', 'false'), not(on('/enablePortfolioMarginTrading')))
+          because: the key may not trade futures; turn on "Enable Futures" for it
   closing:
     orders:
       - {markets: [spot], method: POST, url: "https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=MARKET&quantity={qty}&newClientOrderId={client_id}"}

@@ -627,6 +627,13 @@ account:
     - {request: {url: "https://api.bitget.com/api/v3/account/info", row: /data}, may_withdraw: "contains('/permissions', 'withdraw')",
        permissions: "list('/permissions')", addresses: "list('/ips')", account_id: "field('/userId')"}
     - {request: {url: "https://api.bitget.com/api/v2/mix/account/accounts?productType=USDT-FUTURES", rows: /data}}
+  obstacles:
+    - request: {url: "https://api.bitget.com/api/v2/spot/account/info", row: /data}
+      cases:
+        - {kinds: [spot], if: "all(contains('/authorities', 'stor'), not(contains('/authorities', 'stow')))", because: "the key may not trade spot; let it read and write"}
+        - {kinds: [futures], if: "all(contains('/authorities', 'coor'), not(contains('/authorities', 'coow')))", because: "the key may not trade futures; let it read and write"}
+    - request: {url: "https://api.bitget.com/api/v3/account/info", row: /data}
+      cases: [{if: "is('/permType', 'read-only', 'read_only')", because: "the key is read-only; let it read and write"}]
   modes:
     - request: {url: "https://api.bitget.com/api/v2/mix/account/account?productType=USDT-FUTURES&symbol=BTCUSDT&marginCoin=USDT", row: /data}
       mode: lookup(field('/posMode'), '', 'hedge_mode', 'USDT-FUTURES hedge_mode', 'one_way_mode', 'USDT-FUTURES one_way_mode')

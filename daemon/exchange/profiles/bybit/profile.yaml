@@ -406,6 +406,16 @@ account:
     addresses: list('/ips')
     expires: field('/expiredAt')
     account_id: field('/userID')
+  obstacles:
+    - request: *key
+      cases:
+        - {if: "on('/readOnly')", because: "the key is read-only; let it read and write"}
+        - kinds: [spot, margin]
+          if: all(has('/permissions/Spot'), not(any(on('/readOnly'), contains('/permissions/Spot', 'SpotTrade'))))
+          because: the key may not trade spot; give it that right
+        - kinds: [futures]
+          if: all(has('/permissions/ContractTrade'), not(any(on('/readOnly'), contains('/permissions/ContractTrade', 'Order'), has('/permissions/Derivatives/0'), has('/permissions/Options/0'))))
+          because: the key may not trade contracts; give it the rights for their orders and positions
   # Orders and positions have separate permissions, so a key that cannot read positions may still open them.
   modes:
     - request: *key

@@ -151,6 +151,9 @@ account:
     request: {url: "https://api.coinbase.com/api/v3/brokerage/key_permissions"}
     may_withdraw: on('/can_transfer')
     permissions: cat(if(on('/can_view'), 'view,', ''), if(on('/can_trade'), 'trade,', ''), if(on('/can_transfer'), 'transfer', ''))
+  obstacles:
+    - request: {url: "https://api.coinbase.com/api/v3/brokerage/key_permissions"}
+      cases: [{if: "is('/can_trade', 'false')", because: 'the key may not trade; give it the right "Trade"'}]
   orders:
     - name: orders
       market: spot

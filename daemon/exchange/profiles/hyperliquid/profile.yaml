@@ -153,6 +153,13 @@ account:
   key_rejected: has('/role')
   key:
     request: {method: POST, url: *info, body: '{"type":"userRole"}', ok: "all(is('/role', 'agent'), is('/data/user', 'removed-by-warder'))"}
+  obstacles:
+    - request: {method: POST, url: *info, body: '{"type":"userAbstraction"}'}
+      cases:
+        - if: is('', 'dexAbstraction', 'portfolioMargin')
+          because: Warder cannot count the daily loss with DEX abstraction or portfolio margin; make the account a standard or unified one
+          kinds: [futures]
+          with_daily_loss: true
   modes: # with portfolio margin or an unknown mode, the reading fails
     - request: {method: POST, url: *info, body: '{"type":"userAbstraction"}', ok: "is('', 'default', 'disabled', 'unifiedAccount')"}
       mode: if(is('', 'unifiedAccount'), 'unified', 'standard')

@@ -32,6 +32,7 @@ schemes:
     place:
       - {at: "header:API-Key", value: cred('api_key')}
       - {at: "header:API-Sign", value: b64(signature)}
+margin_borrows: true
 controls: [markets, no-borrowing, max-leverage]
 entry_forms:
   spot: EditOrder, and an amendment over FIX with a client ID
@@ -290,12 +291,29 @@ account: # docs.kraken.com/api-reference/account-data
       arm: {method: POST, url: "https://api.kraken.com/0/private/CancelAllOrdersAfter", body: "nonce={nonce}&timeout={timeout_s}"}
   key_rejected: is('/error/0', 'EAPI:Invalid key', 'EAPI:Invalid signature', 'EGeneral:Permission denied')
   key:
-    request: {method: POST, url: "https://api.kraken.com/0/private/GetApiKeyInfo", body: "nonce={nonce}", row: /result}
+    request: &key {method: POST, url: "https://api.kraken.com/0/private/GetApiKeyInfo", body: "nonce={nonce}", row: /result}
     may_withdraw: contains('/permissions', 'withdraw-funds')
     permissions: list('/permissions')
     addresses: list('/ipAllowlist')
     expires: field('/validUntil')
     account_id: field('/iban')
+  obstacles:
+    - request: *key
+      cases:
+        - if: all(has('/permissions'), not(contains('/permissions', 'modify-trades')))
+          because: the key may not place orders; give it the right "Create & modify orders"
+        - if: all(has('/permissions'), not(contains('/permissions', 'close-trades')))
+          because: the key may not cancel orders; give it the right "Cancel & close orders"
+        - if: all(has('/permissions'), not(contains('/permissions', 'query-open-trades')))
+          because: the key may not read open orders; give it the right "Query open orders & trades"
+        - if: all(has('/permissions'), not(contains('/permissions', 'query-closed-trades')))
+          because: the key may not read what the bot has bought, so the bot could not sell it; give it the right "Query closed orders & trades"
+        - kinds: [margin]
+          if: all(has('/permissions'), not(contains('/permissions', 'query-funds')))
+          because: the key may not read the equity; give it the right "Query funds"
+        - kinds: [margin]
+          if: all(has('/permissions'), not(contains('/permissions', 'query-ledger')))
+          because: the key may not read deposits and withdrawals, which the daily loss needs; give it the right "Query ledger entries"
   closing:
     orders:
       - markets: [spot]

@@ -358,12 +358,21 @@ account:
       check: {url: "https://api.kucoin.com/api/v1/hf/orders/active/symbols", row: /data, in_mode: classic}
   key_rejected: is('/code', '400003', '400004', '400005', '400006')
   key: # the permission Transfer allows withdrawals
-    request: {url: "https://api.kucoin.com/api/v1/user/api-key", row: /data}
+    request: &key {url: "https://api.kucoin.com/api/v1/user/api-key", row: /data}
     may_withdraw: any(single(field('/permission'), '(^|,)Transfer(,|$)'), contains('/permission', 'withdraw'))
     permissions: list('/permission')
     addresses: list('/ipWhitelist')
     expires: field('/expiredAt')
     account_id: field('/uid')
+  obstacles:
+    - request: *key
+      cases:
+        - kinds: [spot]
+          if: all(contains('/permission', 'General'), not(contains('/permission', 'Spot', 'Trade', 'Unified')))
+          because: the key may not trade spot; give it the right "Spot"
+        - kinds: [futures]
+          if: all(contains('/permission', 'General'), not(contains('/permission', 'Futures', 'Trade', 'Unified')))
+          because: the key may not trade futures; give it the right "Futures"
   modes:
     - request: {url: "https://api.kucoin.com/api/ua/v1/account/mode", row: /data, no_access: not(yes)}
       mode: if(is('/selfAccountMode', 'UNIFIED'), 'unified', 'classic')

@@ -26,6 +26,7 @@ schemes:
       - {at: "header:OK-ACCESS-KEY", value: cred('api_key')}
       - {at: "header:OK-ACCESS-PASSPHRASE", value: cred('passphrase')}
       - {at: "header:OK-ACCESS-SIGN", value: b64(signature)}
+margin_borrows: true
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [options]
 markets:
@@ -409,6 +410,19 @@ account:
     permissions: list('/perm')
     addresses: list('/ip')
     account_id: field('/uid')
+  obstacles:
+    - request: *config
+      cases:
+        - {if: "all(contains('/perm', 'read_only'), not(contains('/perm', 'trade')))", because: 'the key may not trade; give it the right "Trade"'}
+        - kinds: [futures]
+          if: is('/acctLv', '1')
+          because: the account is in spot mode; choose futures mode or multi-currency margin
+        - kinds: [futures]
+          if: all(is('/acctLv', '4'), is('/posMode', 'net_mode'))
+          because: with portfolio margin, reduceOnly does not apply, so Warder recognizes no exits; choose futures mode or multi-currency margin
+        - kinds: [margin]
+          if: is('/acctLv', '1', '3', '4')
+          because: Warder recognizes exits from margin positions only in futures mode; choose that mode
   # reduceOnly applies only in futures mode (acctLv 2) and multi-currency margin mode (3). Only the first has cross margin positions.
   modes:
     - {request: *config, mode: "if(is('/posMode', 'long_short_mode'), 'long-short', if(all(is('/posMode', 'net_mode'), is('/acctLv', '2', '3')), 'net', ''))"}

@@ -1,0 +1,100 @@
+package bot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk"
+)
+
+// Survey is what an account shows before a bot starts. Its texts are for people.
+type Survey struct {
+	Facts    []string // the modes, positions and open orders
+	Warnings []string
+	// Problems are the readings that the limit needs, and that have failed. The cause can pass.
+	Problems []string
+	// InOpenSales is how much of each asset the open spot orders sell.
+	InOpenSales map[string]money.Amount
+}
+
+// SurveyAccount reads what a limit will need of an account. If the broker says that the key or the account's mode rules out trading, the
+// error wraps [risk.ErrInvalid].
+func SurveyAccount(ctx context.Context, client account.Client, l risk.Limit) (s Survey, err error) {
+	filter := account.Filter{Symbols: l.Symbols, Kinds: l.Markets}
+	if len(l.Markets) == 0 { // the exchange does not tell markets apart
+		filter.Kinds = []trade.MarketKind{trade.Spot}
+	}
+	obstacles, err := client.Obstacles(ctx, filter, !l.MaxDailyLoss.IsZero())
+	if len(obstacles) > 0 {
+		return s, fmt.Errorf("%w: the bot could not trade at %s: %s", risk.ErrInvalid, client.Profile.Title, strings.Join(obstacles, ". Also, "))
+	} else if err != nil {
+		s.Warnings = append(s.Warnings, "Warder cannot tell whether the key may trade: "+strings.ToValidUTF8(err.Error(), "?"))
+	}
+	if l.MaxPosition.IsZero() && l.MaxDailyLoss.IsZero() {
+		return s, nil
+	}
+	if slices.ContainsFunc(l.Markets, func(kind trade.MarketKind) bool { return kind != trade.Spot }) {
+		if modes, err := client.Modes(ctx); err == nil && len(modes) > 0 { // a reading that needs a mode reports its failure
+			s.Facts = append(s.Facts, "modes: "+strings.Join(modes, ", "))
+		}
+		positions, err := client.Positions(ctx, filter)
+		s.noteFailure("positions", err)
+		s.addPositions(positions, l)
+		if !l.MaxDailyLoss.IsZero() {
+			_, err = client.Equity(ctx, filter)
+			s.noteFailure("equity", err)
+		}
+	}
+	orders, err := client.OpenOrders(ctx, filter)
+	s.noteFailure("open orders", err)
+	s.addOrders(orders, client.Profile.AssetOf)
+	return s, nil
+}
+
+func (s *Survey) noteFailure(what string, err error) {
+	next := `check with "warder bot show" whether this has passed`
+	switch {
+	case err == nil:
+		return
+	case errors.Is(err, account.ErrNoAccess):
+		next = "open and fund the account for this market, and give the key the right to read it"
+	case errors.Is(err, account.ErrUnsupported):
+		next = `remove the limit on positions or losses with "warder limit set"`
+	}
+	s.Problems = append(s.Problems, fmt.Sprintf("Warder cannot read the %s, and refuses entries until it can (%s); %s", what, strings.ToValidUTF8(err.Error(), "?"), next))
+}
+
+func (s *Survey) addPositions(positions []trade.Position, l risk.Limit) {
+	for _, p := range positions {
+		text := fmt.Sprintf("%s %s %s", map[string]string{"buy": "long", "sell": "short"}[p.Side], p.Qty, p.Symbol)
+		if !p.Leverage.IsZero() && p.Leverage != trade.UnknownLeverage {
+			text += " with the leverage " + p.Leverage.String()
+			if !l.MaxLeverage.IsZero() && l.MaxLeverage.Less(p.Leverage) {
+				s.Warnings = append(s.Warnings, fmt.Sprintf("the position in %s has the leverage %s; the bot may keep that while it is open, but set at most %s afterwards",
+					p.Symbol, p.Leverage, l.MaxLeverage))
+			}
+		}
+		s.Facts = append(s.Facts, "position: "+text+"; it counts against the budget, and the bot may close it")
+	}
+}
+
+func (s *Survey) addOrders(orders []trade.ListedOrder, assetOf func(symbol string) string) {
+	counts := map[string]int{}
+	s.InOpenSales = map[string]money.Amount{}
+	for _, o := range orders {
+		counts[o.Symbol]++
+		if asset := assetOf(o.Symbol); o.Kind == trade.Spot && o.Side == "sell" && o.Filled.Less(o.Qty) {
+			s.InOpenSales[asset] = s.InOpenSales[asset].Add(o.Qty.Sub(o.Filled))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		s.Facts = append(s.Facts, fmt.Sprintf("open orders: %d for %s; the bot may cancel them, and entries count against the budget", counts[name], name))
+	}
+}
