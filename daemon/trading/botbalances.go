@@ -16,15 +16,17 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
 )
 
-// addBalances adds what the account has of the limit's spot symbols, so that the operator can say whose account it is.
-func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wire.Environment, limit risk.Limit, inOpenSales map[string]money.Amount, response *warderv1.PlanBotResponse) {
+// addBalances adds what the account has of the limit's spot symbols, so that the operator can say whose account it is. For a pattern, these
+// are the symbols that open orders sell, and the adopted ones.
+func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wire.Environment, limit risk.Limit, survey bot.Survey, adopt []*warderv1.AdoptedCoins, response *warderv1.PlanBotResponse) {
 	var assets, symbols []string
-	for _, name := range limit.Symbols {
-		if asset := of.Profile.AssetOf(name); !symbol.Parse(name).IsContract && !slices.Contains(assets, asset) {
+	for _, name := range slices.Concat(limit.Symbols, survey.SoldSymbols, rpc.ConvertAll(adopt, (*warderv1.AdoptedCoins).GetSymbol)) {
+		if asset := of.Profile.AssetOf(name); !symbol.Parse(name).IsContract && !symbol.IsPattern(name) && !slices.Contains(assets, asset) {
 			assets, symbols = append(assets, asset), append(symbols, name)
 		}
 	}
@@ -39,7 +41,7 @@ func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wir
 		return
 	}
 	for i, asset := range assets {
-		response.Balances = append(response.Balances, &warderv1.AssetBalance{Asset: asset, Quantity: amounts[asset].String(), Symbol: symbols[i], InOpenSales: fromAmount(inOpenSales[asset])})
+		response.Balances = append(response.Balances, &warderv1.AssetBalance{Asset: asset, Quantity: amounts[asset].String(), Symbol: symbols[i], InOpenSales: fromAmount(survey.InOpenSales[asset])})
 	}
 	if !limit.Dedicated || limit.MaxPosition.IsZero() {
 		return
@@ -63,7 +65,7 @@ func toAdoptedCoins(messages []*warderv1.AdoptedCoins, p *broker.Profile, limit 
 			return nil, fmt.Errorf("%w: the quantity of %s to adopt must be above 0", rpc.ErrField, m.GetSymbol())
 		case pair.IsContract || !p.HasMarket(trade.Spot) || len(limit.Markets) > 0 && !slices.Contains(limit.Markets, trade.Spot):
 			return nil, fmt.Errorf("%w: only coins of a spot market whose prices Warder reads can be adopted; a position in futures or margin needs no adoption", rpc.ErrField)
-		case !slices.ContainsFunc(limit.Symbols, func(name string) bool { return symbol.Parse(name) == pair }):
+		case !slices.ContainsFunc(limit.Symbols, func(name string) bool { return symbol.ParseEntry(name).Names(pair, false) }):
 			return nil, fmt.Errorf("%w: cannot adopt %s, which is not among the bot's spot symbols", rpc.ErrField, m.GetSymbol())
 		case keys[symbol.Key(m.GetSymbol())]:
 			return nil, fmt.Errorf("%w: %s is adopted twice; state the sum once", rpc.ErrField, m.GetSymbol())

@@ -83,6 +83,9 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err != nil {
 		return nil, err
 	}
+	if err := s.controls.CheckPatternFeature(ctx, &limit); err != nil {
+		return nil, err
+	}
 	if limit.WithoutQuorum, err = s.planWithoutQuorum(ctx, request.GetWithoutQuorum()); err != nil {
 		return nil, err
 	}
@@ -112,7 +115,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", of.Profile.Title, cluster.ErrNoLeader)
 	}
 	rpc.Release(ctx) // the broker may be slow
-	if err := s.checkAtBroker(ctx, of, environment, limit, response); err != nil {
+	if err := s.checkAtBroker(ctx, of, environment, limit, request.GetAdopt(), response); err != nil {
 		return nil, err
 	}
 	response.Warnings = append(response.Warnings, s.watcher.WarnIfUnheard(ctx, of.Credential.Namespace)...)
@@ -172,7 +175,7 @@ func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBo
 }
 
 // checkAtBroker checks the key, the limit's symbols and the account, and adds the results to the response.
-func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, stated *wire.Environment, limit risk.Limit, response *warderv1.PlanBotResponse) error {
+func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, stated *wire.Environment, limit risk.Limit, adopt []*warderv1.AdoptedCoins, response *warderv1.PlanBotResponse) error {
 	environment, rights, err := s.orders.CheckKey(ctx, of, stated)
 	switch {
 	case errors.Is(err, account.ErrUnsupported):
@@ -213,6 +216,6 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 		return err
 	}
 	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, append(response.Warnings, survey.Warnings...)
-	s.addBalances(ctx, of, environment, limit, survey.InOpenSales, response)
+	s.addBalances(ctx, of, environment, limit, survey, adopt, response)
 	return nil
 }

@@ -98,9 +98,9 @@ func (s riskService) allowedSymbols(who identity.Principal, credentials []tradin
 		for _, l := range s.controls.LimitsOf(c.Handle) {
 			appliesToAll := l.Identity == identity.Principal{} || l.Identity == who
 			if appliesToAll || who == (identity.Principal{}) {
-				allowed = append(allowed, l.Symbols...)
+				allowed = append(allowed, slices.DeleteFunc(slices.Clone(l.Symbols), symbol.IsPattern)...)
 			}
-			isRestricted = isRestricted || appliesToAll && len(l.Symbols) > 0
+			isRestricted = isRestricted || appliesToAll && len(l.Symbols) > 0 && !l.HasPattern()
 		}
 		isComplete = isComplete && isRestricted
 	}
@@ -143,10 +143,10 @@ func (s riskService) findAtBrokers(ctx context.Context, scope risk.Scope, creden
 // symbolWarnings names the new symbols of a limit that its broker does not list, and those that Warder cannot check.
 func (s riskService) symbolWarnings(ctx context.Context, l, previous *risk.Limit, profile *broker.Profile) (warnings []string) {
 	added := slices.DeleteFunc(slices.Clone(l.Symbols), func(name string) bool {
-		return slices.Contains(previous.Symbols, name) && slices.Equal(previous.Markets, l.Markets)
+		return symbol.IsPattern(name) || slices.Contains(previous.Symbols, name) && slices.Equal(previous.Markets, l.Markets)
 	})
-	if len(added) == 0 || !profile.SupportsTrading() {
-		return nil
+	if warnings = l.PatternWarnings(previous); len(added) == 0 || !profile.SupportsTrading() {
+		return warnings
 	}
 	ctx, stop := context.WithTimeout(ctx, maxSymbolSearch)
 	defer stop()

@@ -92,6 +92,10 @@ const ObservingLimits = "observing-limits"
 // would not keep these records complete, and Warder would later take its own orders for a stranger's, so the feature is not reversible.
 const AccountWatch = "account-watch"
 
+// SymbolPatterns is the feature for limits that allow all symbols with one quote currency. Earlier releases would refuse the exits from
+// these symbols, so the feature is not reversible.
+const SymbolPatterns = "symbol-patterns"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -118,4 +122,5 @@ var features = []Feature{
 	{Name: Notifications, Release: "0.3.0"},
 	{Name: ObservingLimits, Release: "0.3.0"},
 	{Name: AccountWatch, Release: "0.3.0"},
+	{Name: SymbolPatterns, Release: "0.3.0"},
 }

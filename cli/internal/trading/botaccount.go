@@ -2,6 +2,7 @@ package trading
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"warder/cli/internal/input"
@@ -18,9 +19,16 @@ func (r *botAdder) foundCoins() string {
 	return strings.Join(found, ", ")
 }
 
+func (r *botAdder) hasPattern() bool {
+	return strings.Contains(strings.Join(r.request.GetSymbols(), ""), "*")
+}
+
 // askWhoseAccount shows the balances at a terminal, and reports whether the operator says that the account is dedicated.
 func (r *botAdder) askWhoseAccount() bool {
 	if r.options.statesAccount || r.sharesCredential() || len(r.plan.GetBalances()) == 0 || !input.IsTerminal(r.Stdin) {
+		return false
+	}
+	if r.hasPattern() { // such an account cannot be dedicated
 		return false
 	}
 	found := r.foundCoins()
@@ -40,6 +48,8 @@ func (r *botAdder) accountWarnings() []string {
 		return []string{"--adopt is ignored, because the bot exists and may have traded; to change its coins, run: " + r.assignCommand("SYMBOL=QUANTITY")}
 	case len(r.request.GetAdopt()) > 0:
 		return append(r.openSaleWarnings(), "Warder does not follow the bot's earlier orders; if one is filled before the bot replaces it, run: "+r.assignCommand("SYMBOL=QUANTITY"))
+	case found == "" && r.hasPattern() && slices.Contains(r.plan.GetLimit().GetMarkets(), "spot"):
+		return []string{"the bot may sell none of the account's coins; if it has trades open, run before it starts: " + r.assignCommand("SYMBOL=QUANTITY")}
 	case found == "":
 		return nil
 	case r.plan.GetLimit().GetDedicatedAccount():

@@ -88,7 +88,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.exchange, "exchange", "", `the exchange; "warder exchange list" shows all`)
-	f.StringSliceVar(&o.symbols, "symbols", nil, "what the bot may trade: BTC/USDT is spot, BTC/USDT:USDT a futures contract; all need the same quote currency")
+	f.StringSliceVar(&o.symbols, "symbols", nil, "what the bot may trade: BTC/USDT is spot, BTC/USDT:USDT a futures contract, '*/USDT' every pair in USDT; all need the same quote currency")
 	f.StringVar(&o.budget, "budget", "", "how much the bot may hold, in the quote currency of its symbols")
 	f.StringSliceVar(&o.markets, "markets", nil, "spot, margin, futures or options (default: what the symbols say)")
 	f.StringVar(&o.environment, "environment", secrets.AnyEnvironment, secrets.EnvironmentHelp)

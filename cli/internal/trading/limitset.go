@@ -62,7 +62,7 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 	}
 	addIdentityFlag(cmd, &identities)
 	f := cmd.Flags()
-	f.StringArray("symbols", nil, "allowed symbols, in any usual spelling, for example BTCUSDT,ETH/USDT")
+	f.StringArray("symbols", nil, "allowed symbols, in any usual spelling, for example BTCUSDT,ETH/USDT; '*/USDT' allows every pair in USDT")
 	f.StringArray("markets", nil, "allowed kinds of markets: spot, margin, futures, options")
 	f.StringArray("margin-modes", nil, "margin modes that a request may set: isolated, cross")
 	f.StringArray("max-position", nil, "largest value of all long positions, and of all short ones, as AMOUNT; or of one symbol, as SYMBOL=AMOUNT")

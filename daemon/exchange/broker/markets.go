@@ -105,7 +105,7 @@ func (p *Profile) QuoteCurrency(name string) string {
 	if p.IsShare(name) {
 		return p.ShareCurrency
 	}
-	pair := symbol.Parse(name)
+	pair := symbol.ParseEntry(name)
 	if p.QuoteFirst && pair.Quote != "" {
 		return pair.Base
 	}

@@ -24,6 +24,9 @@ type Pair struct {
 // Names reports whether p, as a person wrote it, names a traded symbol. inFutures says that the symbol is traded as a contract.
 func (p Pair) Names(traded Pair, inFutures bool) bool {
 	traded.IsContract = traded.IsContract || inFutures && p.IsContract
+	if p.IsPattern() {
+		traded.Base = anyCoin
+	}
 	return p == traded
 }
 

@@ -65,3 +65,44 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestPatterns(t *testing.T) {
+	for _, c := range []struct {
+		entry, name              string
+		inFutures, names, covers bool
+	}{
+		{"*/USDT", "SOLUSDT", false, true, true},
+		{"*/usdt", "sol_usdt", false, true, true},
+		{"*/USDT", "SOL-USDT-SWAP", true, false, true},
+		{"*/USDT", "ETHBTC", false, false, false},
+		{"*/USDT", "USDTTRY", false, false, false},
+		{"*/USD", "BTCFDUSD", false, false, false},
+		{"*/USD", "XXBTZUSD", false, true, true},
+		{"*/USDT", "", false, false, false},
+		{"*/USDT:USDT", "SOLUSDT", true, true, true},
+		{"*/USDT:USDT", "SOLUSDT", false, false, true},
+		{"*/USDT:USDT", "XBTUSDTM", true, true, true},
+		{"*/USDT:USDT", "BTCUSDT_270326", true, false, false},
+		{"*/USDT:USDT", "BTC-27DEC27-50000-C-USDT", false, false, false},
+	} {
+		if names, covers := symbol.ParseEntry(c.entry).Names(symbol.Parse(c.name), c.inFutures), symbol.Includes(c.entry, c.name); names != c.names || covers != c.covers {
+			t.Errorf("%+v: got %v and %v", c, names, covers)
+		}
+	}
+	for _, entry := range []string{"*", "*/*", "*USDT", "BTC/*", "B*/USDT", "*/MOON", "*/USDT:BTC", "*/USDT:USDT-270326"} {
+		if symbol.IsPattern(entry) {
+			t.Errorf("%s is a pattern", entry)
+		}
+	}
+}
+
+func FuzzParseEntry(f *testing.F) {
+	f.Add("*/USDT", "BTCUSDT")
+	f.Add("*/usd:usd", "*/USD")
+	f.Fuzz(func(t *testing.T, entry, name string) {
+		allowed, traded := symbol.ParseEntry(entry), symbol.Parse(name)
+		if traded.IsPattern() || allowed.Names(traded, true) && (traded.Quote != allowed.Quote || !symbol.Includes(entry, name)) {
+			t.Errorf("%+v allows %+v, which has another currency, or which readings miss", allowed, traded)
+		}
+	})
+}

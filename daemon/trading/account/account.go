@@ -73,7 +73,7 @@ func (c Client) forOneCall(ctx context.Context) Client {
 
 // Filter selects a part of an account. An empty field selects everything.
 type Filter struct {
-	Symbols []string // in any spelling, see [symbol.Key]
+	Symbols []string // in any spelling, or patterns; see [symbol.Includes]
 	Kinds   []trade.MarketKind
 	Lists   []string // names of lists of orders
 	// HasSymbol, if set, decides which of the broker's symbols belong to Symbols.
@@ -91,14 +91,13 @@ func (f Filter) hasSymbol(name string) bool {
 	if f.HasSymbol != nil {
 		return f.HasSymbol(name)
 	}
-	key := symbol.Key(name)
-	return slices.ContainsFunc(f.Symbols, func(wanted string) bool { return symbol.Key(wanted) == key })
+	return slices.ContainsFunc(f.Symbols, func(wanted string) bool { return symbol.Includes(wanted, name) })
 }
 
 // hasQuote reports whether a selected symbol can have one of some quote currencies. No currencies stand for all.
 func (f Filter) hasQuote(quotes []string) bool {
 	return len(quotes) == 0 || len(f.Symbols) == 0 || f.HasSymbol != nil || slices.ContainsFunc(f.Symbols, func(name string) bool {
-		quote := symbol.Parse(name).Quote
+		quote := symbol.ParseEntry(name).Quote
 		return quote == "" || slices.Contains(quotes, quote)
 	})
 }
@@ -203,7 +202,7 @@ func (c Client) spell(f Filter, markets []string) ([]string, error) {
 			spelled = append(spelled, wanted)
 		}
 	}
-	if len(spelled) == 0 {
+	if len(spelled) == 0 || slices.ContainsFunc(f.Symbols, symbol.IsPattern) {
 		return nil, errors.New("the exchange lists this for one symbol at a time; name the symbols")
 	}
 	slices.Sort(spelled)

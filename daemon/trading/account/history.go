@@ -9,13 +9,14 @@ import (
 
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/expr"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 )
 
 // RecentOrders returns the ended orders that were placed since a time. The result can also have
 // open orders, and some brokers leave out the orders without fills.
 //
-// Where the broker lists all symbols in one request, the result has all. Elsewhere it has only the given symbols, which can have any spelling.
+// Where the broker lists all symbols in one request, the result has all. Elsewhere it has only the given symbols, in any spelling, without patterns.
 //
 // The error is [ErrUnsupported] if the broker does not list ended orders, and [ErrNoAccess] if the key may read none of the lists. With any other
 // error, RecentOrders also returns the orders that it could read.
@@ -61,7 +62,7 @@ func (c Client) readHistories(ctx context.Context, f Filter, symbols []string, s
 func (c Client) readHistory(ctx context.Context, l *accountspec.OrderListSpec, q *accountspec.Query, symbols []string, since time.Time) (orders []trade.ListedOrder, err error) {
 	spelled := []string{""}
 	if q.PerSymbol() {
-		if len(symbols) == 0 {
+		if symbols = slices.DeleteFunc(slices.Clone(symbols), symbol.IsPattern); len(symbols) == 0 {
 			return nil, nil
 		}
 		if spelled, err = c.spell(Filter{Symbols: symbols}, l.Markets()); err != nil {

@@ -22,6 +22,8 @@ type Survey struct {
 	Problems []string
 	// InOpenSales is how much of each asset the open spot orders sell.
 	InOpenSales map[string]money.Amount
+	// SoldSymbols are the symbols of these orders.
+	SoldSymbols []string
 }
 
 // SurveyAccount reads what a limit will need of an account. If the broker says that the key or the account's mode rules out trading, the
@@ -91,7 +93,7 @@ func (s *Survey) addOrders(orders []trade.ListedOrder, assetOf func(symbol strin
 	for _, o := range orders {
 		counts[o.Symbol]++
 		if asset := assetOf(o.Symbol); o.Kind == trade.Spot && o.Side == "sell" && o.Filled.Less(o.Qty) {
-			s.InOpenSales[asset] = s.InOpenSales[asset].Add(o.Qty.Sub(o.Filled))
+			s.InOpenSales[asset], s.SoldSymbols = s.InOpenSales[asset].Add(o.Qty.Sub(o.Filled)), append(s.SoldSymbols, o.Symbol)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {

@@ -93,7 +93,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 		l.MaxDailyLoss = r.Budget.Div(money.Int(5), money.Down)
 	}
 	err = l.FitTo(p)
-	return l, append(notes, l.MissingExits(p)...), err
+	return l, slices.Concat(notes, l.MissingExits(p), l.PatternWarnings(&risk.Limit{})), err
 }
 
 // chooseMarkets returns the kinds of markets in which the bot trades.
@@ -106,7 +106,7 @@ func chooseMarkets(p *broker.Profile, r Request) (markets []trade.MarketKind, er
 	markets = slices.Clone(r.Markets)
 	hasOnlyFutures := p.HasMarket(trade.Futures) && !p.HasMarket(trade.Spot)
 	for _, name := range r.Symbols {
-		switch isContract := symbol.Parse(name).IsContract; {
+		switch isContract := symbol.ParseEntry(name).IsContract; {
 		case len(r.Markets) > 0 && isContract && !slices.Contains(markets, trade.Futures):
 			return nil, fmt.Errorf("%w: %s is a futures contract, but futures are not among the markets", risk.ErrInvalid, name)
 		case len(r.Markets) > 0:

@@ -42,6 +42,9 @@ func CheckSymbols(ctx context.Context, site Site, symbols []string, markets []tr
 	polling.Go(func() { _ = prices.Run(ctx) }) // it ends only with ctx
 
 	for _, name := range symbols {
+		if symbol.IsPattern(name) {
+			continue
+		}
 		candidates := site.listingsOf(name, markets)
 		if len(candidates) == 0 {
 			unchecked = append(unchecked, name)

@@ -75,7 +75,7 @@ func (l *Limit) checkSymbol(o *order) (entry string, err error) {
 	switch {
 	case o.Symbol == "":
 		return "", l.exceededError("only some symbols are allowed, and the request does not state one")
-	case !isAllowed:
+	case !isAllowed || strings.Contains(o.Symbol, "*"):
 		return "", l.exceededError("the symbol %s is not allowed", o.Symbol)
 	}
 	return entry, nil

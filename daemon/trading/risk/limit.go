@@ -28,7 +28,7 @@ type Limit struct {
 	// Identity restricts the limit to one identity's orders. If it is zero, the limit applies to the orders of all identities together.
 	Identity identity.Principal `json:"identity,omitzero"`
 
-	Symbols        []string               `json:"symbols,omitempty"` // orders for other symbols are refused
+	Symbols        []string               `json:"symbols,omitempty"` // orders for other symbols are refused; see [symbol.ParseEntry]
 	BySymbol       map[string]SymbolLimit `json:"by_symbol,omitempty"`
 	MaxValue       money.Amount           `json:"max_value,omitzero"`         // of one order
 	NoMarketOrders bool                   `json:"no_market_orders,omitempty"` // refuses orders without a limit price
@@ -162,8 +162,13 @@ func (l *Limit) find(name string, kind trade.MarketKind) (entry string, ok bool)
 	if slices.Contains(l.Symbols, name) {
 		return name, true
 	}
-	traded := symbol.Parse(name)
-	at := slices.IndexFunc(l.pairs, func(allowed symbol.Pair) bool { return allowed.Names(traded, kind == trade.Futures) })
+	traded := symbol.ParseEntry(name)
+	at := -1
+	for i, allowed := range l.pairs { // a listed symbol comes before a pattern, because it can have bounds of its own
+		if allowed.Names(traded, kind == trade.Futures) && (at < 0 || l.pairs[at].IsPattern()) {
+			at = i
+		}
+	}
 	if at < 0 || name == "" {
 		return "", false
 	}

@@ -22,7 +22,7 @@ func decodeLimit(text []byte, revision uint64) (Limit, error) {
 	}
 	l.Revision = revision
 	for _, name := range l.Symbols {
-		l.pairs = append(l.pairs, symbol.Parse(name))
+		l.pairs = append(l.pairs, symbol.ParseEntry(name))
 	}
 	return l, nil
 }

@@ -31,7 +31,7 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 			return cmp.Or(err, ErrOldCluster)
 		}
 		passesAlone, err := upgrade.Enabled(tx, version.ExitsWithoutQuorum)
-		if err := cmp.Or(err, l.requireDeadManFeature(tx), l.CheckWithoutQuorum(passesAlone)); err != nil {
+		if err := cmp.Or(err, l.requireDeadManFeature(tx), l.requirePatternFeature(tx), l.CheckWithoutQuorum(passesAlone)); err != nil {
 			return err
 		}
 		if isWide, err := upgrade.Enabled(tx, version.WideAmounts); err != nil || !isWide && l.hasWideAmount() {

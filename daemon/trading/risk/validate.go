@@ -42,8 +42,8 @@ func (l *Limit) validate() error {
 		return invalid("a limit in money needs a list of symbols with the same quote currency, because 100 BTC and 100 USDT are different amounts")
 	}
 	for _, name := range l.Symbols {
-		if strings.ContainsAny(name, ",;*") {
-			return invalid("%q is not one symbol; list each symbol by itself", name)
+		if strings.ContainsAny(name, ",;*") && !symbol.IsPattern(name) {
+			return invalid("%q is not one symbol; list each symbol by itself, or write */USDT or */USDT:USDT for all that are priced in one kind of money", name)
 		}
 		for bounded := range l.BySymbol {
 			if bounded != name && symbol.Parse(bounded) == symbol.Parse(name) && l.BySymbol[bounded] != l.BySymbol[name] {
@@ -102,7 +102,7 @@ func (l *Limit) validate() error {
 // FitTo returns an error if a broker does not support a part of the limit, or if the limit's amounts have no single currency. It clears
 // Currency if the symbols show it.
 func (l *Limit) FitTo(p *broker.Profile) error {
-	if err := cmp.Or(l.validate(), l.checkCurrency(p), l.checkSupport(p), l.checkDeadMan(p)); err != nil {
+	if err := cmp.Or(l.validate(), l.checkPatterns(p), l.checkCurrency(p), l.checkSupport(p), l.checkDeadMan(p)); err != nil {
 		return err
 	}
 	if !l.hasMoney() || !slices.ContainsFunc(l.Symbols, func(name string) bool { return p.QuoteCurrency(name) == "" }) {

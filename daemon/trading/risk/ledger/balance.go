@@ -126,7 +126,7 @@ func (b *book) readBalances(ctx context.Context, reader Account, profile *broker
 	read := &balanceReading{balances: balances{At: b.cfg.Clock(), Assets: map[string]*balance{}}, places: map[string]place{}}
 	var ofLimits []string
 	for _, name := range s.needs.Filter.Symbols {
-		if !symbol.Parse(name).IsContract && selects(account.Filter{Symbols: []string{name}, Kinds: s.needs.Filter.Kinds}, name, trade.Spot) {
+		if !symbol.Parse(name).IsContract && !symbol.IsPattern(name) && selects(account.Filter{Symbols: []string{name}, Kinds: s.needs.Filter.Kinds}, name, trade.Spot) {
 			ofLimits = append(ofLimits, name)
 			read.add(profile, name)
 		}

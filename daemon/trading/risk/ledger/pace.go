@@ -1,14 +1,18 @@
 package ledger
 
 import (
+	"slices"
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
 )
 
 const (
 	// symbolsPerAccount is how many symbols cost about as much of a rate limit as the rest of a reading.
 	symbolsPerAccount = 4
+	// accountsPerPattern is how many accounts cost about as much as one whose readings list the orders of all symbols.
+	accountsPerPattern = 4
 	// loadLife is for how long after its last reading an account slows down the readings of others.
 	loadLife = 5 * time.Minute
 )
@@ -23,6 +27,9 @@ type load struct {
 // nextInterval notes that this node reads the account, and returns the time until its next reading.
 func (b *book) nextInterval(profile *broker.Profile, needs *Needs) time.Duration {
 	own, accounts := &load{profile.Name, 1 + max(0, len(needs.Filter.Symbols)-1)/symbolsPerAccount, b.cfg.Clock()}, 0
+	if slices.ContainsFunc(needs.Filter.Symbols, symbol.IsPattern) {
+		own.accounts = max(own.accounts, accountsPerPattern)
+	}
 	b.readingLoad.Store(own)
 	for _, other := range b.allBooks() {
 		if l := other.readingLoad.Load(); l != nil && l.profile == own.profile && own.read.Sub(l.read).Abs() < loadLife {

@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/problem"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -414,7 +415,7 @@ func (b *book) readCoinPrices(ctx context.Context, reader Account, needs *Needs,
 
 // selects reports whether a filter, which has symbols, includes a symbol in a kind of market.
 func selects(f account.Filter, name string, kind trade.MarketKind) bool {
-	return (len(f.Kinds) == 0 || slices.Contains(f.Kinds, kind)) && slices.ContainsFunc(f.Symbols, func(other string) bool { return isSamePair(other, name) })
+	return (len(f.Kinds) == 0 || slices.Contains(f.Kinds, kind)) && slices.ContainsFunc(f.Symbols, func(entry string) bool { return symbol.Includes(entry, name) })
 }
 
 // store adds a snapshot to the record.
