@@ -31,7 +31,11 @@ func TestNoRealExchangeInTheTutorial(t *testing.T) {
 	t.Parallel()
 	enter := startTutorial(t)
 	added, _ := enter("warder bot add grid --exchange binance --symbols BTC/USDT --budget 1000 --field api_key=@api-key --field secret=@secret")
-	const run = "timeout 60 warder agent run --context grid/context.yaml -- "
+	const run = "timeout 60 warder agent run --allow-real-keys --context grid/context.yaml -- "
+	if output, _ := enter("unset BINANCE_API_KEY; " + run + "bot --once"); !strings.Contains(output, "set BINANCE_API_KEY") {
+		t.Errorf("without the export, the bot prints:\n%s", output)
+	}
+	enter("export BINANCE_API_KEY=wrong BINANCE_SECRET=wrong")
 	for _, command := range []string{run + "bot --once", "timeout 60 bot --once"} {
 		if output, _ := enter(command); !strings.Contains(output, "<APIError> code=-") {
 			t.Errorf("%s got no answer from the simulated exchange:\n%s", command, output)

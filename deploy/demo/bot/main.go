@@ -27,6 +27,10 @@ func main() {
 	once := flag.Bool("once", false, "place one order and exit")
 	pause := flag.Duration("random", 0, "buy and sell at random with about this `pause`, and continue after a refusal")
 	flag.Parse()
+	if b.client.APIKey == "" || b.client.SecretKey == "" {
+		fmt.Println("set BINANCE_API_KEY and BINANCE_SECRET to the bot's key pair")
+		os.Exit(1)
+	}
 	if err := b.run(*once, *pause); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
