@@ -46,6 +46,9 @@ func (r *botAdder) accountWarnings() []string {
 	switch found := r.foundCoins(); {
 	case len(r.options.adopt) > 0 && r.couldTradeBefore():
 		return []string{"--adopt is ignored, because the bot exists and may have traded; to change its coins, run: " + r.assignCommand("SYMBOL=QUANTITY")}
+	case r.options.observe && !r.request.GetDedicatedAccount() && (found != "" || r.hasPattern()):
+		return []string{fmt.Sprintf("until the limit is enforced, the bot can sell all coins in the account%s; afterwards only those that it has bought or adopted. To change these, run: %s",
+			strings.TrimSuffix(", such as "+found, ", such as "), r.assignCommand("SYMBOL=QUANTITY"))}
 	case len(r.request.GetAdopt()) > 0:
 		return append(r.openSaleWarnings(), "Warder does not follow the bot's earlier orders; if one is filled before the bot replaces it, run: "+r.assignCommand("SYMBOL=QUANTITY"))
 	case found == "" && r.hasPattern() && slices.Contains(r.plan.GetLimit().GetMarkets(), "spot"):

@@ -89,6 +89,7 @@ func TestBotAddLooksAtTheAccount(t *testing.T) {
 		placeByHand(t, stub, "spot", engine.Order{Side: engine.Sell, Qty: 0.006, Price: 1e6})
 		u.run("bot add guest --out DIR/a"+atBinance, "open orders sell 0.006 BTC", "warder limit assign trading/guest --identity workload:trading/guest BTC/USDT=0.006")
 		u.run("limit show guest", "!own coins")
+		u.run("bot add observed --out DIR/c --observe"+atBinance, "until the limit is enforced, the bot can sell", "!may not sell", "!not replace it")
 
 		const add = "bot add heir --out DIR/b" + atBinance + " --adopt "
 		for text, want := range map[string]string{
