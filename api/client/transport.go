@@ -70,7 +70,8 @@ func newBrokerTransport(config Config) *http1.Transport {
 		Timeout: config.DialTimeout, Control: setTCPUserTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: maxSilence / 2, Interval: maxSilence / 4, Count: 2},
 	}
-	return &http1.Transport{IdleTimeout: 90 * time.Second, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+	// A node waits 5 s for the first request of a connection.
+	return &http1.Transport{IdleTimeout: 90 * time.Second, SpareTimeout: time.Second, Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		return dialNode(ctx, dialer, config, address, "http/1.1")
 	}}
 }

@@ -32,6 +32,7 @@ type connection struct {
 	reader     *bufio.Reader // reads from stream through limited
 	writer     *bufio.Writer
 	unfinished bool        // the server may still expect the rest of the last request
+	wasUsed    bool        // it has carried a request
 	idleTimer  *time.Timer // guarded by pool.mu
 }
 

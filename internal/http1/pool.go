@@ -11,8 +11,8 @@ const maxIdle = 64
 
 // pool holds the unused connections to one host. It is safe for concurrent use.
 type pool struct {
-	idleTimeout time.Duration
-	freed       chan *connection // unbuffered; passes a connection directly to a request that waits for one
+	idleTimeout, spareTimeout time.Duration
+	freed                     chan *connection // unbuffered; passes a connection directly to a request that waits for one
 
 	mu     sync.Mutex
 	idle   []*connection // the most recently used connection is last; guarded by mu
@@ -47,10 +47,14 @@ func (p *pool) put(conn *connection) {
 	default:
 	}
 	p.idle = append(p.idle, conn)
+	timeout := p.idleTimeout
+	if !conn.wasUsed && p.spareTimeout > 0 {
+		timeout = p.spareTimeout
+	}
 	if conn.idleTimer == nil {
-		conn.idleTimer = time.AfterFunc(p.idleTimeout, func() { p.closeIfIdle(conn) })
+		conn.idleTimer = time.AfterFunc(timeout, func() { p.closeIfIdle(conn) })
 	} else {
-		conn.idleTimer.Reset(p.idleTimeout)
+		conn.idleTimer.Reset(timeout)
 	}
 }
 

@@ -16,6 +16,9 @@ type Transport struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// IdleTimeout is how long an unused connection stays open.
 	IdleTimeout time.Duration
+	// SpareTimeout, if set, replaces IdleTimeout for a connection that has never carried a request. A server closes such a connection much
+	// earlier, and a request that is sent at that moment has an unknown outcome.
+	SpareTimeout time.Duration
 
 	mu    sync.Mutex
 	pools map[string]*pool // by the URL's host; guarded by mu
@@ -51,6 +54,7 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 		idle.put(conn)
 		return nil, notSent(request, err)
 	}
+	conn.wasUsed = true
 	stopWatching := context.AfterFunc(ctx, conn.close)
 	response, err := conn.roundTrip(request)
 	if err != nil {
@@ -81,7 +85,7 @@ func (t *Transport) poolFor(host string) *pool {
 		t.pools = map[string]*pool{}
 	}
 	if t.pools[host] == nil {
-		t.pools[host] = &pool{idleTimeout: t.IdleTimeout, freed: make(chan *connection)}
+		t.pools[host] = &pool{idleTimeout: t.IdleTimeout, spareTimeout: t.SpareTimeout, freed: make(chan *connection)}
 	}
 	return t.pools[host]
 }

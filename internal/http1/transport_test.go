@@ -270,6 +270,31 @@ func TestSlowHandshakes(t *testing.T) {
 	})
 }
 
+// The first request gives up during the handshake, so its connection is spare. The server would close that one when the second request arrives.
+func TestSpareConnectionIsClosedEarly(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		transport, dials := pipeTransport(func(conn net.Conn) { answerAll(conn, 0) }), 0
+		defer transport.CloseIdleConnections()
+		dial := transport.Dial
+		transport.SpareTimeout, transport.Dial = time.Second, func(ctx context.Context, address string) (net.Conn, error) {
+			dials++
+			time.Sleep(time.Second)
+			return dial(ctx, address)
+		}
+		brief, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		if _, err := get(brief, transport, "https://node"); !isNotSent(err) {
+			t.Fatalf("the first request: %v", err)
+		}
+		for range 2 {
+			time.Sleep(5 * time.Second)
+			if _, err := get(t.Context(), transport, "https://node"); err != nil || dials != 2 {
+				t.Errorf("got %v after %d dials, want one new connection that stays open", err, dials)
+			}
+		}
+	})
+}
+
 func TestHeaderWithLineBreakIsRefused(t *testing.T) {
 	request, _ := http.NewRequest(http.MethodGet, "https://broker", nil)
 	request.Header.Set("A", "1\r\nB: 2")
