@@ -145,7 +145,7 @@ endpoints:
   - {<<: *action, rpc_methods: [scheduleCancel], class: cancel, sets_timer: true, params: +signed_schedule}
   - {methods: [POST], paths: [/info], class: read}
 account:
-  interval: 30s # a reading weighs about 24; an address may use 1,200 in a minute
+  interval: 35s # a reading weighs about 24; an address may use 1,200 in a minute
   spacing: 12s
   ok: not(is('/status', 'err'))
   rejected: any(is('/status', 'err'), has('/response/data/statuses/0/error'))
