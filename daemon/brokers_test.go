@@ -302,10 +302,14 @@ func TestCancellationsAreLeftOfTheRateLimit(t *testing.T) {
 		time.Sleep(left) // Binance's limit begins again with each minute
 	}
 	read, order, cancel := b.sign("GET", "/api/v3/account", ""), b.sign("POST", "/api/v3/order", limitOrder), b.sign("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=1")
+	read.Header.Set("Report", "5000")
+	if first, second := b.send(t, read), b.send(t, read); first.outcome != gateway.Answered || second.outcome != gateway.Unsent {
+		t.Errorf("two reads of a bot without orders: %+v, %+v", first, second)
+	}
 	for _, c := range []struct {
 		used          string // of 6000
 		reads, orders bool
-	}{{"4000", true, true}, {"5000", false, true}, {"5500", false, false}} {
+	}{{"5000", true, true}, {"5500", true, false}, {"5600", false, false}} { // a bot with orders may need to read for its exit
 		cancel.Header.Set("Report", c.used)
 		order.Header.Set("Report", c.used)
 		read.Header.Set("Report", c.used)

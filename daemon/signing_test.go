@@ -19,6 +19,7 @@ import (
 	"warder/api/gateway"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
+	"warder/internal/stubexchange"
 )
 
 // sentRequest is a signed request as an exchange receives it. An attacker can change every part of it.
@@ -362,7 +363,8 @@ func TestAttacksThroughTheGateway(t *testing.T) {
 			if forged.body != "" {
 				changed.Header.Set("Content-Type", "application/json")
 			}
-			if got := b.send(t, changed); got.outcome != gateway.Refused || len(exchange.Requests()) > before {
+			isForged := func(r stubexchange.Request) bool { return r.Method == forged.method && r.Path == forged.path } // the node sends its own too
+			if got := b.send(t, changed); got.outcome != gateway.Refused || slices.ContainsFunc(exchange.Requests()[before:], isForged) {
 				t.Errorf("the changed request %s %s %s: %+v", changed.Method, changed.URL, changed.Body, got)
 			}
 		})
