@@ -152,7 +152,7 @@ func parseCall(t *testing.T, args []string) (*cobra.Command, error) {
 
 func TestWrongExamplesAreFound(t *testing.T) {
 	for _, example := range []string{
-		"  warder credential lst", "  warder status --verbose", "  sudo warder key show", "  cat x | warder halt", "  warder server --develop",
+		"  warder credential lst", "  warder status --verbose", "  sudo warder key show", "  cat x | warder limit assign main BTCUSDT=1", "  warder server --develop",
 		"  warder backup schedule \\\n  --every often",
 	} {
 		if _, err := parseCall(t, warderCalls(example)[0]); err == nil {
