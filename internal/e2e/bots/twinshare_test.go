@@ -36,6 +36,10 @@ func checkShare(t *testing.T, m *twinMarket, bots int, maxPercent float64) {
 		const cycle = 12 * time.Minute
 		f := newFleet(t, m, bots)
 		f.trade(tradeTime)
+		mayRefuse := 0
+		if m.exchange.name == "bitget" { // it allows one check of a key in a second, and two parts of the node can check a new key at once
+			mayRefuse = min(f.weights.Refused(), 1)
+		}
 		weights := map[stubexchange.Pool]int{}
 		for _, r := range f.trade(cycle) {
 			for _, c := range r.Charges() {
@@ -50,7 +54,7 @@ func checkShare(t *testing.T, m *twinMarket, bots int, maxPercent float64) {
 			}
 		}
 		t.Logf("%.1f %% of %s", highest, fullest)
-		if highest == 0 || highest > maxPercent || f.weights.Refused() > 0 {
+		if highest == 0 || highest > maxPercent || f.weights.Refused() > mayRefuse {
 			t.Errorf("Warder has used %.1f %% of %s, want at most %v %%; the exchange has refused %d requests", highest, fullest, maxPercent, f.weights.Refused())
 		}
 	})
