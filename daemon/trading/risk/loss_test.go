@@ -258,7 +258,7 @@ func TestDelistedDustStopsNothing(t *testing.T) {
 		e.delisted = "BTCUSDT"
 		e.wait(time.Minute)
 		e.refuse(n, with(spot("buy", 1), func(o *trade.OrderFacts) { o.Symbol = "ETHUSDT" }), refusal)
-		if refusal == "" && !slices.ContainsFunc(e.status(n).Notices, func(text string) bool { return strings.Contains(text, "dust of BTCUSDT has no price") }) {
+		if refusal == "" && !slices.ContainsFunc(e.status(n).Notices, func(text string) bool { return strings.Contains(text, "BTCUSDT has no price") }) {
 			t.Errorf("the notices are %q", e.status(n).Notices)
 		}
 	}
