@@ -35,8 +35,8 @@ func TestFIXWithQuickFIXGo(t *testing.T) {
 		b.expect("35=A|")
 		b.replaceAndCancel()
 		b.fill()
+		b.exceedLimit() // after the quotes of the list, a purchase could pass as an exit
 		b.placeList()
-		b.exceedLimit()
 		b.halt()
 		b.checkCounted()
 		b.repeatLogon()
