@@ -13,7 +13,7 @@ var (
 	crashLine = regexp.MustCompile(`^\s*(panic: |fatal error: |WARNING: DATA RACE|FAIL: )`)
 	// entryLine matches the first line that t.Log, t.Error and t.Fatal print.
 	entryLine = regexp.MustCompile(`^\s+(\S+\.go):(\d+): `)
-	logCall   = regexp.MustCompile(`\.Logf?\(`)
+	logCall   = regexp.MustCompile(`\b[lL]ogf?\(`) // tests pass t.Logf to the product as its log function
 )
 
 // message returns why the test failed, in one line.
