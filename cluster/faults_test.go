@@ -100,6 +100,7 @@ func TestConcurrentProposalsShareRaftEntries(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader := c.Leader()
+		c.Network.Delay(time.Millisecond, 1) // virtual time passes only after all proposals are waiting
 		before, _ := c.Machine(leader).Calls()
 		var all sync.WaitGroup
 		var mu sync.Mutex
