@@ -2,6 +2,7 @@ package risk_test
 
 import (
 	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 
@@ -168,5 +169,13 @@ func TestInvalidHalts(t *testing.T) {
 	}
 	if err := n.Resume(t.Context(), risk.Scope{Broker: "okx"}); !errors.Is(err, risk.ErrNotFound) {
 		t.Errorf("resume without a halt: %v", err)
+	}
+}
+
+func TestRequestBeforeTheFirstLoadReadsTheRules(t *testing.T) {
+	e, _ := openExchange(t)
+	n := risk.New(risk.Config{DB: e.db, Current: func() error { return nil }, Clock: e.now, Logger: slog.New(slog.DiscardHandler)})
+	if err := n.CheckSigning(t.Context(), request(spot("buy", 1)), false); err != nil {
+		t.Errorf("got %v", err)
 	}
 }

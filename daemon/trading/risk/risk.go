@@ -107,7 +107,9 @@ type rules struct {
 	stale  error                               // why the rules may be out of date; only rulesFor sets it
 }
 
-// New returns the controls that are stored in the database. Call [Controls.Run]; until it has loaded them, every order is refused.
+var errNotLoaded = errors.New("the halts and limits are not loaded yet")
+
+// New returns the controls that are stored in the database. Call [Controls.Run].
 func New(cfg Config) *Controls {
 	c := &Controls{cfg: cfg, watcher: cfg.DB.Watch(kv.K(haltPrefix), kv.K(limitPrefix), upgrade.StateKey()), refills: make(chan *quotaAccount, 64), accounts: map[accountKey]*quotaAccount{}}
 	c.cancels = &cancelCounter{db: cfg.DB, id: rand.Text(), byOwner: map[limitScope]localCounts{}}
@@ -116,7 +118,7 @@ func New(cfg Config) *Controls {
 	}
 	c.ledger = c.newLedger()
 	c.local.all, c.local.err = outage.Load[Halt](cfg.Outage, localHaltsName)
-	c.rules.Store(&rules{err: errors.New("the halts and limits are not loaded yet")})
+	c.rules.Store(&rules{err: errNotLoaded})
 	return c
 }
 
@@ -245,7 +247,7 @@ func (c *Controls) currentRules(ctx context.Context) (*rules, error) {
 
 // knownRules is like currentRules, but does not ask whether the node is up to date.
 func (c *Controls) knownRules(ctx context.Context) (*rules, error) {
-	if c.watcher.HasUnseen() || c.rules.Load().err != nil && c.cfg.Outage.IsSeparated() {
+	if err := c.rules.Load().err; c.watcher.HasUnseen() || err != nil && (errors.Is(err, errNotLoaded) || c.cfg.Outage.IsSeparated()) {
 		if err := c.Reload(ctx); err != nil {
 			return nil, fmt.Errorf("read the trading halts and limits: %w", err)
 		}
