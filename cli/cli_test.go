@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -103,14 +102,7 @@ func scriptParams(t *testing.T) testscript.Params {
 			"upgradestatus": setUpgradeStatus,
 			// stopnode stops the node. Testscript has a "stop" of its own, which ends the script.
 			"stopnode": func(ts *testscript.TestScript, _ bool, _ []string) {
-				server := ts.Value("fake").(*fake).server
-				server.Close()
-				// A socket that is bound and does not listen refuses connections, and keeps other tests' nodes off the port.
-				socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
-				ts.Check(err)
-				ts.Defer(func() { _ = syscall.Close(socket) })
-				ts.Check(syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
-				ts.Check(syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: server.Listener.Addr().(*net.TCPAddr).Port}))
+				ts.Value("fake").(*fake).server.Close()
 			},
 			// code runs warder and compares its exit code: code 2 warder …
 			"code": checkExitCode,

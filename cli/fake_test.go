@@ -18,6 +18,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -87,7 +88,7 @@ func newFake(t testing.TB) *fake {
 // serve starts a node. It has its own audit log and shares all other state with the other nodes.
 func (f *fake) serve(t testing.TB, node string, log *fakeAudit) *httptest.Server {
 	t.Helper()
-	server := httptest.NewUnstartedServer(f.handler(t, false, log))
+	server := &httptest.Server{Listener: listenOnReservedPort(t), Config: &http.Server{Handler: f.handler(t, false, log), ReadHeaderTimeout: time.Minute}}
 	pool := x509.NewCertPool()
 	pool.AddCert(f.ca)
 	nodeKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -100,6 +101,22 @@ func (f *fake) serve(t testing.TB, node string, log *fakeAudit) *httptest.Server
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	return server
+}
+
+// listenOnReservedPort returns a listener whose port stays taken until the test ends. So no other test's node answers for a stopped one.
+func listenOnReservedPort(t testing.TB) net.Listener {
+	t.Helper()
+	// This socket does not listen, so the port refuses connections once the listener is closed.
+	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	must(t, err)
+	t.Cleanup(func() { must(t, syscall.Close(socket)) })
+	must(t, syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
+	must(t, syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
+	address, err := syscall.Getsockname(socket)
+	must(t, err)
+	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", address.(*syscall.SockaddrInet4).Port))
+	must(t, err)
+	return listener
 }
 
 func must(t testing.TB, err error) {
