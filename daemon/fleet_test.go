@@ -209,7 +209,7 @@ func TestRenewalAfterExpiry(t *testing.T) {
 	f.refuses(latest, renewPath, "", next.csr, "^401 .*allows no renewal this late")
 	f.warder("device profile put plant/meters --issuer devices --lifetime 1h --renew-after-expiry 1d")
 	f.refuses(older, renewPath, "", next.csr, "^401 .*not its latest")
-	f.refuses(latest, enrolPath, "", next.csr, "^401 ")
+	f.refuses(older, enrolPath, "", next.csr, "^401 .*not its latest")
 	if got := f.node.post(t, caller{http: f.client(latest).Client}, "/warder.v1.IdentityService/RenewCertificate", "{}"); got.reason != "CERTIFICATE_EXPIRED" {
 		t.Errorf("an expired certificate at an RPC: %d %s", got.status, got.body)
 	}

@@ -96,6 +96,10 @@ const AccountWatch = "account-watch"
 // these symbols, so the feature is not reversible.
 const SymbolPatterns = "symbol-patterns"
 
+// FleetUpkeep is the feature for the order of device profiles, the groups that a device has from its profile, and deleted devices. Earlier
+// releases would drop these fields, and accept the tokens of a deleted device, so the feature is not reversible.
+const FleetUpkeep = "fleet-upkeep"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -123,4 +127,5 @@ var features = []Feature{
 	{Name: ObservingLimits, Release: "0.3.0"},
 	{Name: AccountWatch, Release: "0.3.0"},
 	{Name: SymbolPatterns, Release: "0.3.0"},
+	{Name: FleetUpkeep, Release: "0.3.0"},
 }

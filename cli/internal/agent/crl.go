@@ -2,9 +2,13 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/pem"
+	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -27,23 +31,7 @@ func newAgentCRLCmd(sess *session.Session) *cobra.Command {
 A list changes with each revocation, and once a day. The file is replaced in one step. If no node answers, it stays as it is.`,
 		Example: "  warder agent crl plant/devices --out devices.crl --exec 'systemctl reload mosquitto'",
 		RunE: session.Run(sess.DialAnonymously, func(c *session.Client) error {
-			return c.Keep(file, func(ctx context.Context, old []byte) (text []byte, _ error) {
-				if len(old) > 0 && !bytes.Contains(old, []byte(crlType)) {
-					return nil, failure.New("choose another path", "%s has something else than revocation lists", file.Path)
-				}
-				for _, name := range c.Args {
-					der, err := c.FetchPublic(ctx, "/device-ca/"+output.FullName(input.SplitName(name, c.Settings.Namespace))+".crl")
-					if err != nil {
-						return nil, err
-					}
-					list, err := x509.ParseRevocationList(der)
-					if err != nil {
-						return nil, failure.New("check --endpoint", "the revocation list of %s: %w", name, err)
-					}
-					text = append(text, pem.EncodeToMemory(&pem.Block{Type: crlType, Bytes: newerList(list, old)})...)
-				}
-				return text, nil
-			})
+			return c.Keep(file, func(ctx context.Context, old []byte) ([]byte, error) { return updateLists(ctx, c, file.Path, old) })
 		}),
 	}
 	cmd.Flags().StringVar(&file.Path, "out", "", "the file")
@@ -52,15 +40,65 @@ A list changes with each revocation, and once a day. The file is replaced in one
 	return command.Require(cmd, "out")
 }
 
-// newerList returns the fetched list in DER, unless the file has one of its CA that is as new. Each node signs its own, and may lag behind.
-// A restore of a backup can lower the number, so a later time counts too.
-func newerList(fetched *x509.RevocationList, file []byte) []byte {
+// updateLists returns the file's next content. If only some lists can be fetched, it returns the content and an error.
+func updateLists(ctx context.Context, c *session.Client, path string, file []byte) (text []byte, _ error) {
+	if len(file) > 0 && !bytes.Contains(file, []byte(crlType)) {
+		return nil, failure.New("choose another path", "%s has something else than revocation lists", path)
+	}
+	var old, lists []*x509.RevocationList
 	for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {
-		old, err := x509.ParseRevocationList(block.Bytes)
-		if err == nil && old.Number != nil && fetched.Number != nil && bytes.Equal(old.AuthorityKeyId, fetched.AuthorityKeyId) &&
-			old.Number.Cmp(fetched.Number) >= 0 && !fetched.ThisUpdate.After(old.ThisUpdate) {
-			return old.Raw
+		if list, err := x509.ParseRevocationList(block.Bytes); err == nil {
+			old = append(old, list)
 		}
 	}
-	return fetched.Raw
+	var failed []string
+	var cause error
+	for _, name := range c.Args {
+		list, err := fetchList(ctx, c, name)
+		if err != nil {
+			failed, cause = append(failed, name), cmp.Or(cause, err)
+			continue
+		}
+		if at := slices.IndexFunc(old, hasIssuerOf(list)); at >= 0 && isAsNew(old[at], list) {
+			list = old[at]
+		}
+		lists = append(lists, list)
+	}
+	if len(lists) == 0 {
+		return nil, cause
+	}
+	if cause != nil {
+		cause = fmt.Errorf("the list of %s is not up to date: %w", strings.Join(failed, " and "), cause)
+		for _, list := range old { // without its list, a broker would refuse all devices of a CA
+			if !slices.ContainsFunc(lists, hasIssuerOf(list)) {
+				lists = append(lists, list)
+			}
+		}
+	}
+	for _, list := range lists {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: crlType, Bytes: list.Raw})...)
+	}
+	return text, cause
+}
+
+func fetchList(ctx context.Context, c *session.Client, name string) (*x509.RevocationList, error) {
+	der, err := c.FetchPublic(ctx, "/device-ca/"+output.FullName(input.SplitName(name, c.Settings.Namespace))+".crl")
+	if err != nil {
+		return nil, err
+	}
+	list, err := x509.ParseRevocationList(der)
+	if err != nil {
+		return nil, failure.New("check --endpoint", "the revocation list of %s: %w", name, err)
+	}
+	return list, nil
+}
+
+func hasIssuerOf(list *x509.RevocationList) func(*x509.RevocationList) bool {
+	return func(other *x509.RevocationList) bool { return bytes.Equal(other.AuthorityKeyId, list.AuthorityKeyId) }
+}
+
+// isAsNew reports whether the file's list is as new as the fetched one. Each node signs its own, and may lag behind.
+// A restore of a backup can lower the number, so a later time counts too.
+func isAsNew(old, fetched *x509.RevocationList) bool {
+	return old.Number != nil && fetched.Number != nil && old.Number.Cmp(fetched.Number) >= 0 && !fetched.ThisUpdate.After(old.ThisUpdate)
 }

@@ -2,6 +2,7 @@ package session
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"os"
 	"time"
@@ -51,7 +52,7 @@ func (k *KeptFile) AddFlags(cmd *cobra.Command) {
 }
 
 // Keep replaces the file in one step whenever fetch returns another content, until the command ends. fetch gets the current content.
-// After an error, the file stays as it is. That ends the command only if there is no file yet.
+// After an error, the file stays as it is, unless fetch also returns a content. An error ends the command only if there is no file yet.
 func (sess *Session) Keep(k KeptFile, fetch func(ctx context.Context, old []byte) ([]byte, error)) error {
 	if k.Refresh < time.Second {
 		return failure.New("give at least 1s", "--refresh %s is too short", k.Refresh)
@@ -60,6 +61,10 @@ func (sess *Session) Keep(k KeptFile, fetch func(ctx context.Context, old []byte
 	for {
 		old, missing := os.ReadFile(k.Path)
 		content, err := fetch(ctx, old)
+		var incomplete error
+		if content != nil && missing == nil {
+			incomplete, err = err, nil
+		}
 		if err == nil && !bytes.Equal(content, old) {
 			err, mustRunHook = certfile.WriteShared(k.Path, content, 0o644), true
 		}
@@ -72,7 +77,7 @@ func (sess *Session) Keep(k KeptFile, fetch func(ctx context.Context, old []byte
 			}
 			mustRunHook = err != nil
 		}
-		if k.Once {
+		if err = cmp.Or(err, incomplete); k.Once {
 			return err
 		} else if err != nil && ctx.Err() == nil {
 			sess.Noticef("%s; next attempt in %s", failure.Summary(err), k.Refresh)

@@ -1,19 +1,24 @@
 package ca
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/signingkey"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -40,6 +45,8 @@ type Profile struct {
 	CRLURL           string          `json:"crl_url,omitempty"`
 	// ChallengeKey derives the secrets that TPMs must decrypt. It never leaves the cluster.
 	ChallengeKey string `json:"challenge_key"`
+	// Order is higher than that of each profile that the cluster had when this one was created. Before the feature [version.FleetUpkeep], it is 0.
+	Order uint64 `json:"order,omitempty"`
 }
 
 // Holder is what a profile can write into a device's certificate.
@@ -125,22 +132,48 @@ func (s *Store) PutProfile(ctx context.Context, p Profile) error {
 		if _, err := Get(tx, p.Namespace, p.CA); err != nil {
 			return err
 		}
-		others, err := ListProfiles(tx, p.Namespace)
+		hasUpkeep, err := upgrade.Enabled(tx, version.FleetUpkeep)
 		if err != nil {
 			return err
 		}
-		count := len(others)
-		p.ChallengeKey = rand.Text()
-		for _, old := range others {
-			if old.Name == p.Name {
-				p.ChallengeKey, count = old.ChallengeKey, count-1
-			}
+		old, err := GetProfile(tx, p.Namespace, p.Name)
+		if errors.Is(err, ErrNoProfile) {
+			old, err = newProfile(tx, p.Namespace, hasUpkeep)
 		}
-		if count >= maxProfiles {
-			return ErrTooMany
+		if err != nil {
+			return err
 		}
+		p.ChallengeKey, p.Order = old.ChallengeKey, old.Order
 		return kvjson.Put(tx, profileKey(p.Namespace, p.Name), p)
 	})
+}
+
+// newProfile returns the fields that a new profile gets and then keeps.
+func newProfile(tx *kv.Tx, namespace identity.Name, hasUpkeep bool) (Profile, error) {
+	all, err := ListProfiles(tx, identity.Name{})
+	p, count := Profile{ChallengeKey: rand.Text()}, 0
+	for _, other := range all {
+		if other.Namespace == namespace {
+			count++
+		}
+		if hasUpkeep {
+			p.Order = max(p.Order, other.Order+1)
+		}
+	}
+	if count >= maxProfiles {
+		return p, ErrTooMany
+	}
+	return p, err
+}
+
+// OldestProfile returns the oldest profile of all namespaces. found is false if there is none, or if it is unknown which one is the oldest.
+func OldestProfile(tx *kv.Tx) (oldest Profile, found bool, err error) {
+	all, err := ListProfiles(tx, identity.Name{})
+	slices.SortFunc(all, func(a, b Profile) int { return cmp.Compare(a.Order, b.Order) })
+	if len(all) == 0 || len(all) > 1 && all[0].Order == all[1].Order {
+		return oldest, false, err
+	}
+	return all[0], true, err
 }
 
 // DeleteProfile deletes a profile. checkUnused runs in the same transaction.

@@ -6,7 +6,6 @@ import (
 	"errors"
 
 	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
@@ -69,12 +68,8 @@ func (s *Server) authenticateByManufacturer(ctx context.Context, e evidence) (ac
 }
 
 func (s *Server) authenticateByDeviceCA(ctx context.Context, e evidence) (access.Caller, error) {
-	if len(e.request.chain) == 0 || len(e.request.chain[0].URIs) != 1 {
-		return access.Caller{}, errNoDeviceCertificate
-	}
-	leaf := e.request.chain[0]
-	device, err := identity.ParseSPIFFE(leaf.URIs[0].String(), s.cfg.TrustDomain)
-	if err != nil || device.Kind != identity.Device {
+	device, leaf := s.claimedDevice(e.request)
+	if leaf == nil {
 		return access.Caller{}, errNoDeviceCertificate
 	}
 	if err := s.cfg.DB.Barrier(ctx); err != nil {

@@ -5,12 +5,11 @@
 //	/.well-known/est/NAMESPACE.PROFILE/OPERATION
 //	/est/NAMESPACE/PROFILE/.well-known/est/OPERATION
 //
-// Without a profile in the path, the token or the device's certificate decides. Other requests then use the cluster's only profile.
+// Without a profile in the path, the token or the device's certificate decides. Other requests then use the cluster's oldest profile.
 package est
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -19,7 +18,6 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/listener"
 	"warder/daemon/core/pki"
@@ -88,6 +86,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // answer returns the operation's name for the metrics, and the certificates of the response.
 func (s *Server) answer(r *http.Request) (name string, chain [][]byte, err error) {
 	asked := parseRequest(r)
+	if err := s.interpret(r, asked); err != nil {
+		return asked.operation, nil, err
+	}
 	switch r.Method + " " + asked.operation {
 	case "GET cacerts":
 		chain, err = s.caCertificates(r, asked)
@@ -123,16 +124,16 @@ func (s *Server) caCertificates(r *http.Request, asked *request) ([][]byte, erro
 	})
 }
 
-// findProfile returns the profile that the path names, or else the cluster's only one.
+// findProfile returns the profile that the path names, or else the cluster's oldest one.
 func (r *request) findProfile(tx *kv.Tx) (ca.Profile, error) {
 	if !r.profile.IsZero() {
 		return ca.GetProfile(tx, r.namespace, r.profile)
 	}
-	all, err := ca.ListProfiles(tx, identity.Name{})
-	if err != nil || len(all) != 1 {
-		return ca.Profile{}, errors.Join(err, errProfile)
+	oldest, found, err := ca.OldestProfile(tx)
+	if err == nil && !found {
+		err = errProfile
 	}
-	return all[0], nil
+	return oldest, err
 }
 
 // issue authorizes a request and runs it. Malformed requests go to the pipeline too, so that they are rate-limited and audited.

@@ -99,7 +99,8 @@ func writeCertificates(w http.ResponseWriter, r *http.Request, chain [][]byte) e
 		return err
 	}
 	text := base64.StdEncoding.AppendEncode(nil, der)
-	if strings.Contains(r.UserAgent(), "libest") { // libest needs line breaks, and strongSwan 5.9.8 fails on them
+	// OpenSSL's decoder needs line ends, which RFC 8951 allows in section 3.1. strongSwan 5.9.8 fails on them, and sends no User-Agent.
+	if r.UserAgent() != "" {
 		text = append(bytes.Join(slices.Collect(slices.Chunk(text, 64)), []byte("\n")), '\n')
 	}
 	w.Header().Set("Content-Transfer-Encoding", "base64")
@@ -131,7 +132,8 @@ func WriteError(w http.ResponseWriter, r *http.Request, err error, explain func(
 	case !known:
 		status = http.StatusServiceUnavailable
 	case status == http.StatusUnauthorized:
-		w.Header().Set("WWW-Authenticate", `Basic realm="estrealm"`) // libest sends its password only after this
+		// libest sends its password only after this header, and knows only this spelling, which Header.Set would change.
+		w.Header()["WWW-Authenticate"] = []string{`Basic realm="estrealm"`}
 	case status == http.StatusInternalServerError:
 		logger.Error("request failed with an internal error", "request", listener.RequestID(r.Context()), "error", err)
 	}
