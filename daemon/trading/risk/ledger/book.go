@@ -208,8 +208,8 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 		if err != nil {
 			return err
 		}
-		before, err := r.encode()
-		if err != nil {
+		before, _, err := tx.Get(recordKey(b.of))
+		if err != nil && !errors.Is(err, kv.ErrNotFound) {
 			return err
 		}
 		b.addOwnState(r)

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -30,6 +31,15 @@ func (r *record) encode() ([]byte, error) {
 		}
 		return e.WriteToken(jsontext.Int(a.Units()))
 	})))
+}
+
+// decode is the reverse of encode. Each sale decodes the record twice, and this decoder is faster than encoding/json.
+func decode(text []byte) (*record, error) {
+	r := new(record)
+	if err := json.Unmarshal(text, r, jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false)); err != nil {
+		return nil, fmt.Errorf("decode the stored state of an account: %w", err)
+	}
+	return r, nil
 }
 
 // canStore reports whether encode keeps these amounts exact.

@@ -13,7 +13,6 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/internal/version"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 const prefix = "trading-account"
@@ -68,7 +67,7 @@ func readRecord(tx *kv.Tx, of credential.Handle) (r *record, revision uint64, er
 
 // decodeRecord decodes a record, and notes which features the transaction may use.
 func decodeRecord(tx *kv.Tx, text []byte) (r *record, err error) {
-	if r, err = kvjson.Decode[*record](text); err == nil {
+	if r, err = decode(text); err == nil {
 		r.hasWideFeature, err = upgrade.Enabled(tx, version.WideAmounts)
 	}
 	if err == nil {
