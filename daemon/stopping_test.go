@@ -110,7 +110,11 @@ func TestStatusRequestsSucceedDuringShutdown(t *testing.T) {
 	defer watcher.CloseIdleConnections()
 	var all sync.WaitGroup
 	var answers atomic.Int64
+	var begun sync.WaitGroup // ends when each watcher has had an answer, or has given up
+	begun.Add(8)
 	watch := func(method, path, body string) {
+		hasBegun := sync.OnceFunc(begun.Done)
+		defer hasBegun()
 		for {
 			request, err := http.NewRequestWithContext(t.Context(), method, "http://socket"+path, strings.NewReader(body))
 			if err != nil {
@@ -124,6 +128,7 @@ func TestStatusRequestsSucceedDuringShutdown(t *testing.T) {
 			}
 			_ = response.Body.Close()
 			answers.Add(1)
+			hasBegun()
 		}
 	}
 	for range 4 {
@@ -131,6 +136,7 @@ func TestStatusRequestsSucceedDuringShutdown(t *testing.T) {
 		all.Go(func() { watch(http.MethodPost, "/warder.v1.SystemService/GetStatus", "{}") })
 	}
 	n.awaitReady(t)
+	begun.Wait()
 	if err := run.end(); err != nil {
 		t.Errorf("the node ended with %v", err)
 	}
