@@ -1,10 +1,12 @@
 package pkcs11
 
 import (
+	"bytes"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/subtle"
 	"errors"
+	"maps"
 	"sync"
 
 	p11 "github.com/miekg/pkcs11"
@@ -25,6 +27,7 @@ type canary struct {
 	session         *session
 	key             p11.ObjectHandle // 0 if the token has neither a root key nor temporary keys
 	noTemporaryKeys bool
+	ownRoots        keySet // root keys that Warder has named or created, whatever their label is
 	plain           []byte
 	sealed          []byte
 }
@@ -35,6 +38,7 @@ var errCanary = errors.New("the HSM returned the wrong plaintext for the health 
 func (e *engine) initCanary() error {
 	e.canary.mu.Lock()
 	defer e.canary.mu.Unlock()
+	e.canary.ownRoots = maps.Clone(e.expected) // no request runs yet
 	public, err := e.chooseCanaryKey()
 	if err != nil {
 		return e.startupError("finding or generating an RSA key for the health check", err)
@@ -77,7 +81,7 @@ func (e *engine) startupError(what string, err error) error {
 	if permanent := e.permanentError(what, err); permanent != nil {
 		return permanent
 	}
-	return e.errorf(hsm.ErrUnavailable, "%s failed (%s): check that the HSM is connected and its service runs", what, codeName(err))
+	return e.errorf(hsm.ErrUnavailable, "%s failed (%s): %s", what, codeName(err), e.advice(err))
 }
 
 // resetCanary prepares a new test ciphertext for the health check after the engine has replaced all sessions.
@@ -114,7 +118,7 @@ func (e *engine) chooseCanaryKey() (*rsa.PublicKey, error) {
 		return nil, err
 	}
 	for _, root := range roots {
-		if public, err := e.rsaPublic(s, root); err == nil && public.N.BitLen() == hsm.RSABits {
+		if public, err := e.rsaPublic(s, root); err == nil && public.N.BitLen() == hsm.RSABits && e.isOwnRoot(s, root, public) {
 			e.canary.key = root
 			return public, nil
 		}
@@ -137,6 +141,21 @@ func (e *engine) chooseCanaryKey() (*rsa.PublicKey, error) {
 	e.canary.key = pair.private
 	public, err := e.rsaPublic(s, pair.public)
 	return public, errors.Join(err, e.destroyObjects(s, pair.public))
+}
+
+// rootLabelPrefix begins the labels of a node's root keys.
+const rootLabelPrefix = "warder-root-"
+
+// isOwnRoot reports whether a key is one of Warder's root keys. Another application's key may refuse OAEP, and each use of it may be logged
+// or billed. The caller holds canary.mu.
+func (e *engine) isOwnRoot(s *session, key p11.ObjectHandle, public *rsa.PublicKey) bool {
+	values, err := e.ctx.GetAttributeValue(s.handle, key, []*p11.Attribute{attr(p11.CKA_LABEL, nil)})
+	if err == nil && bytes.HasPrefix(values[0].Value, []byte(rootLabelPrefix)) {
+		return true
+	}
+	fp, err := hsm.FingerprintOf(public)
+	_, isKnown := e.canary.ownRoots[fp.String()]
+	return err == nil && isKnown
 }
 
 // encrypt encrypts a new secret and checks that the token decrypts it. The caller holds mu.
@@ -192,14 +211,18 @@ func (e *engine) useCanarySession(what string, check func(*session) error) error
 	if err == nil || isTokenError(err) {
 		return err
 	}
-	return e.errorf(hsm.ErrUnavailable, "%s failed (%s): check that the HSM is connected and its service runs", what, codeName(err))
+	return e.errorf(hsm.ErrUnavailable, "%s failed (%s): %s", what, codeName(err), e.advice(err))
 }
 
 // refreshCanary selects the health check's key again after the engine has created or destroyed a root key. If that fails, it closes the
 // canary's session, so that the next health check logs in again.
 func (e *engine) refreshCanary() {
+	e.mu.Lock()
+	known := maps.Clone(e.expected)
+	e.mu.Unlock()
 	e.canary.mu.Lock()
 	defer e.canary.mu.Unlock()
+	e.canary.ownRoots = known
 	if e.canary.session == nil {
 		return
 	}

@@ -39,7 +39,15 @@ func (e *engine) tryRootKey() ([][]byte, error) {
 			if err != nil {
 				return err
 			}
-			return (&canary{session: s, key: pair.private}).encrypt(e, public, e.info.OAEP)
+			fp, err := hsm.FingerprintOf(public)
+			if err != nil {
+				return err
+			}
+			found, err := e.findRootKey(s, fp) // as a node does at each start
+			if err != nil {
+				return err
+			}
+			return (&canary{session: s, key: found}).encrypt(e, public, e.info.OAEP)
 		})
 	})
 }

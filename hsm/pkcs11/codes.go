@@ -55,6 +55,12 @@ func classify(err error) errorClass {
 	return classUnclear
 }
 
+// isUnreadable reports whether an object lacks an attribute, or the token does not show it.
+func isUnreadable(err error) bool {
+	code, _ := errors.AsType[p11.Error](err)
+	return code == p11.CKR_ATTRIBUTE_TYPE_INVALID || code == p11.CKR_ATTRIBUTE_SENSITIVE || code == p11.CKR_FUNCTION_REJECTED
+}
+
 // codeName returns the name of the return code for messages, such as "CKR_PIN_INCORRECT".
 func codeName(err error) string {
 	if c, ok := errors.AsType[p11.Error](err); ok {
@@ -86,7 +92,18 @@ func (e *engine) loginError(err error) error {
 	case classLocked:
 		return e.errorf(hsm.ErrPINLocked, "the PIN is locked (%s): let the token's security officer reset it, then run `warder operator unseal`, or repeat init or join", codeName(err))
 	}
-	return e.errorf(hsm.ErrUnavailable, "login failed (%s): check that the HSM is connected and its service runs", codeName(err))
+	return e.errorf(hsm.ErrUnavailable, "login failed (%s): %s", codeName(err), e.advice(err))
+}
+
+// advice says what the operator can do about a failed call.
+func (e *engine) advice(err error) string {
+	switch {
+	case classify(err) != classFull:
+		return "check that the HSM is connected and its service runs"
+	case e.isYubiHSM(): // it has one code for both
+		return "its audit log or its storage is full: read and acknowledge the log with `audit get` and `audit set` in yubihsm-shell, or destroy keys that are no longer used"
+	}
+	return "destroy keys that are no longer used, or use a larger token"
 }
 
 // permanentError converts err to a tokenError if a retry cannot fix it. Otherwise it returns nil.
@@ -97,7 +114,7 @@ func (e *engine) permanentError(what string, err error) error {
 	case classMechanism:
 		return e.errorf(hsm.ErrMechanism, "%s: the module does not support this (%s): check its firmware and policy, or use another module", what, codeName(err))
 	case classFull:
-		return e.errorf(hsm.ErrTokenFull, "%s: the token is full (%s): destroy keys that are no longer used, or use a larger token", what, codeName(err))
+		return e.errorf(hsm.ErrTokenFull, "%s: the token is full (%s): %s", what, codeName(err), e.advice(err))
 	case classPIN, classLocked:
 		return e.loginError(err)
 	}

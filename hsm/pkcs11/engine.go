@@ -117,6 +117,8 @@ func (e *engine) findToken() error {
 		return nil
 	case matches > 1:
 		return e.errorf(hsm.ErrTokenMissing, "%d tokens match: give the serial number too; the module shows %s", matches, list)
+	case list == "" && e.isOpenSC():
+		return e.errorf(hsm.ErrTokenMissing, "not found; the module shows no token at all: %s", polkitAdvice())
 	case len(e.expected) > 0:
 		return e.errorf(hsm.ErrTokenMissing, "the token with this node's keys is missing: connect it or put it back, or correct its label and serial number (another token cannot replace it); the module shows %s", cmp.Or(list, "none"))
 	case list == "":
@@ -265,7 +267,7 @@ func (e *engine) checkHealthAfterError(what string, err error) error {
 	if checkErr == nil || !errors.Is(checkErr, hsm.ErrUnavailable) {
 		return checkErr
 	}
-	return e.errorf(hsm.ErrUnavailable, "%s failed (%s), and so did the health check: check that the HSM is connected and its service runs", what, codeName(err))
+	return e.errorf(hsm.ErrUnavailable, "%s failed (%s), and so did the health check: %s", what, codeName(err), e.advice(err))
 }
 
 // runOnSession runs work on a pooled session. Any error other than a tokenError closes the session, because the session may be broken.

@@ -65,7 +65,14 @@ func ecPairSpec(algorithm signing.Algorithm) pairSpec {
 	}
 }
 
-func (e *engine) generatePair(s *session, spec pairSpec) (pair keyPair, err error) {
+func (e *engine) generatePair(s *session, spec pairSpec) (keyPair, error) {
+	if e.isYubiHSM() && spec.onToken {
+		return e.generateOnYubiHSM(s, spec)
+	}
+	return e.generateAndCheck(s, spec)
+}
+
+func (e *engine) generateAndCheck(s *session, spec pairSpec) (pair keyPair, err error) {
 	public, private := spec.templates()
 	if e.isCloudKMS() {
 		if !spec.onToken {

@@ -45,6 +45,9 @@ func (e *engine) findRootKey(s *session, fp hsm.Fingerprint) (p11.ObjectHandle, 
 	var matches []p11.ObjectHandle
 	for _, key := range keys {
 		public, err := e.rsaPublic(s, key)
+		if isUnreadable(err) { // another application's key; a YubiHSM's search also returns keys for ECDH
+			continue
+		}
 		if err != nil {
 			return 0, err
 		}

@@ -30,6 +30,9 @@ func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == parentVerb {
 		os.Exit(runParent(os.Args[2]))
 	}
+	if len(os.Args) == 3 && os.Args[1] == otherProgramVerb {
+		os.Exit(runOtherProgram(os.Args[2]))
+	}
 	os.Exit(runTests(m))
 }
 

@@ -13,6 +13,7 @@
  *   FUNCTION drop 0             all sessions are closed before the function starts, as if the token was reset
  *   FUNCTION mech 0x210a        the function returns CKR_MECHANISM_INVALID for this mechanism
  *   FUNCTION ignore 1           the function ignores the template and makes the new key extractable; 2: not sensitive
+ *   C_GenerateKeyPair late 0x30 the key pair is generated, and the function returns this code
  *   C_GetAttributeValue leak 1  all keys are reported as extractable; 2: as not sensitive
  *   C_GetTokenInfo flags 2      the token reports these flags besides its own
  *   C_GetTokenInfo swap 1       the token reports another serial number; 2: another label
@@ -54,7 +55,7 @@ static void record(const char *name)
 
 /* lie says how to falsify the answer of a function. */
 struct lie {
-	int leak, flags, swap, ignore;
+	int leak, flags, swap, ignore, late;
 };
 
 /* spoil weakens the protection in the template of a private or secret key, as lie says. */
@@ -98,6 +99,8 @@ static int fault(const char *name, CK_MECHANISM_TYPE mechanism, struct lie *lie,
 		lie->swap = value;
 	if (lie && strcmp(kind, "ignore") == 0)
 		lie->ignore = value;
+	if (lie && strcmp(kind, "late") == 0)
+		lie->late = value;
 	if (lie && strcmp(kind, "leak") == 0)
 		lie->leak = value;
 	if (strcmp(kind, "rv") == 0)
@@ -191,6 +194,8 @@ static CK_RV kms_generate(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ULONG n, C
 		spoil(lie, template, count);                           \
 		if ((rv = place(template, count)) != CKR_OK)           \
 			return rv;                                     \
+		if (lie.late && real->name arguments == CKR_OK)        \
+			return lie.late;                               \
 		PASS(name, arguments)                                  \
 	}
 #define NONE ((CK_MECHANISM_TYPE)-1)
@@ -199,7 +204,7 @@ static CK_RV p_Initialize(CK_VOID_PTR a) CALL(C_Initialize, NONE, (a))
 static CK_RV p_GetSlotList(CK_BBOOL p, CK_SLOT_ID_PTR l, CK_ULONG_PTR n) CALL(C_GetSlotList, NONE, (p, l, n))
 static CK_RV p_Login(CK_SESSION_HANDLE s, CK_USER_TYPE u, CK_UTF8CHAR_PTR p, CK_ULONG n) CALL(C_Login, NONE, (s, u, p, n))
 static CK_RV p_CloseSession(CK_SESSION_HANDLE s) CALL(C_CloseSession, NONE, (s))
-static CK_RV p_FindObjectsInit(CK_SESSION_HANDLE s, CK_ATTRIBUTE_PTR t, CK_ULONG n) CALL(C_FindObjectsInit, NONE, (s, t, n))
+static CK_RV search(CK_SESSION_HANDLE s, CK_ATTRIBUTE_PTR t, CK_ULONG n) CALL(C_FindObjectsInit, NONE, (s, t, n))
 static CK_RV p_FindObjects(CK_SESSION_HANDLE s, CK_OBJECT_HANDLE_PTR o, CK_ULONG m, CK_ULONG_PTR n) PASS(C_FindObjects, (s, o, m, n))
 static CK_RV p_FindObjectsFinal(CK_SESSION_HANDLE s) PASS(C_FindObjectsFinal, (s))
 static CK_RV p_CreateObject(CK_SESSION_HANDLE s, CK_ATTRIBUTE_PTR t, CK_ULONG n, CK_OBJECT_HANDLE_PTR o) PASS(C_CreateObject, (s, t, n, o))
@@ -217,6 +222,25 @@ static CK_RV p_GenerateKeyPair(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRI
 {
 	place(a, n);
 	return imitates("kms") ? kms_generate(s, m, n, b, o, p, q) : generate_pair(s, m, a, n, b, o, p, q);
+}
+
+/* A YubiHSM searches by capabilities, and takes a key for ECDH for one that decrypts. So the type of the key does not narrow such a search. */
+static CK_RV p_FindObjectsInit(CK_SESSION_HANDLE s, CK_ATTRIBUTE_PTR t, CK_ULONG n)
+{
+	CK_ATTRIBUTE_PTR type = find(CKA_KEY_TYPE, t, n), decrypt = find(CKA_DECRYPT, t, n);
+	CK_ATTRIBUTE wider[n + 1];
+	CK_ULONG i;
+	for (i = 0; i < n; i++)
+		wider[i] = imitates("yubihsm") && decrypt && t + i == type ? *decrypt : t[i];
+	return search(s, wider, n);
+}
+
+static CK_RV p_GetInfo(CK_INFO_PTR info)
+{
+	CK_RV rv = real->C_GetInfo(info);
+	if (imitates("opensc"))
+		memcpy(info->manufacturerID, "OpenSC Project                  ", 32);
+	return rv;
 }
 
 static CK_RV p_WrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_OBJECT_HANDLE k, CK_BYTE_PTR o, CK_ULONG_PTR n)
@@ -251,6 +275,8 @@ static CK_RV p_GetTokenInfo(CK_SLOT_ID i, CK_TOKEN_INFO_PTR t)
 		memcpy(t->manufacturerID, "Google                          ", 32);
 		memcpy(t->model, "Cloud KMS Token ", 16);
 	}
+	if (imitates("yubihsm"))
+		memcpy(t->model, "YubiHSM         ", 16);
 	if (lie.swap == 1)
 		t->serialNumber[0] ^= 1;
 	if (lie.swap == 2)
@@ -286,6 +312,7 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST_PTR_PTR list)
 		return CKR_GENERAL_ERROR;
 	ours = *real;
 	ours.C_Initialize = p_Initialize;
+	ours.C_GetInfo = p_GetInfo;
 	ours.C_GetSlotList = p_GetSlotList;
 	ours.C_GetTokenInfo = p_GetTokenInfo;
 	ours.C_OpenSession = p_OpenSession;

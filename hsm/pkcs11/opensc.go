@@ -1,0 +1,23 @@
+package pkcs11
+
+import (
+	"fmt"
+	"os"
+	"os/user"
+	"strconv"
+)
+
+func (e *engine) isOpenSC() bool {
+	info, err := e.ctx.GetInfo()
+	return err == nil && trimPadding(info.ManufacturerID) == "OpenSC Project"
+}
+
+// polkitAdvice says what to do if OpenSC shows no card. It shows none if pcscd refuses the user, and polkit's default refuses every service.
+func polkitAdvice() string {
+	name := strconv.Itoa(os.Getuid())
+	if current, err := user.Current(); err == nil {
+		name = current.Username
+	}
+	return fmt.Sprintf("check that the card is connected and pcscd runs. If `journalctl -u pcscd` says \"NOT authorized\", add a rule to /etc/polkit-1/rules.d that "+
+		"allows the user %q the actions org.debian.pcsc-lite.access_pcsc and org.debian.pcsc-lite.access_card", name)
+}
