@@ -81,7 +81,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 	m.db = kv.New(m.store, log, m.holder)
 	m.keeper = seal.NewKeeper(seal.Config{
 		NodeIdentity: saved, Store: m.store, DB: m.db, Holder: m.holder, Cluster: voterLister{m.raft}, OpenToken: m.hsm.takeOwnership, Clock: m.program.Clock, Logger: m.logger,
-		AuditRotation: m.auditDataKeyRotation,
+		AuditRotation: m.auditDataKeyRotation, CheckInterval: m.cfg.HSM.CheckInterval,
 	})
 	if err = m.wire(saved); err == nil {
 		err = m.registerParts()

@@ -32,7 +32,9 @@ func newHSMCluster(t *testing.T) *hsmCluster {
 	if !testing.Short() { // only the long form lets the module hang, and it has the machine for itself
 		c.hsm.Timeout = 3 * time.Second
 	}
-	c.Cluster = testcluster.New(t, testcluster.Options{Config: c.hsm.Config})
+	c.Cluster = testcluster.New(t, testcluster.Options{Config: func(t testing.TB, n *testcluster.Node) string {
+		return c.hsm.Config(t, n) + "  check_interval: 5s\n"
+	}})
 	created, err := c.Client.Keys.CreateKey(t.Context(), &warderv1.CreateKeyRequest{
 		Namespace: "plant", Name: "meter", Algorithm: warderv1.KeyAlgorithm_KEY_ALGORITHM_ECDSA_P256_SHA256, Custody: warderv1.KeyCustody_KEY_CUSTODY_HSM,
 		Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY, Shared: true, Owner: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE, Namespace: "plant", Name: "meter"},

@@ -83,6 +83,8 @@ type HSM struct {
 	Sessions int           `yaml:"sessions"`  // parallel sessions, 1 to 64; default 8
 	Timeout  time.Duration `yaml:"timeout"`   // if a call takes longer, the process with the library is restarted; default 10s
 	InitArgs string        `yaml:"init_args"` // arguments of C_Initialize, which some libraries need (NSS)
+
+	CheckInterval time.Duration `yaml:"check_interval"` // time between two test decryptions, which an HSM may log or bill, 1s to 24h; default 1m
 }
 
 // TLS says how callers can connect. The cluster's own CA always issues the certificate.
@@ -259,6 +261,7 @@ func (c *Config) setDefaults() {
 	if c.HSM != (HSM{}) {
 		setDefault(&c.HSM.Sessions, 8)
 		setDefault(&c.HSM.Timeout, 10*time.Second)
+		setDefault(&c.HSM.CheckInterval, time.Minute)
 	}
 	setDefault(&c.TLS.MinVersion, "1.2")
 	c.Limits.SetDefaults()

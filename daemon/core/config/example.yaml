@@ -44,6 +44,8 @@ hsm:
   # The number of parallel sessions. If one call takes longer than the timeout, Warder restarts the process with the library.
   sessions: 8
   timeout: 10s
+  # The time between two test decryptions. Raise it if the HSM logs or bills each operation.
+  check_interval: 1m
   # Arguments for the initialisation, which some libraries need (NSS).
   init_args: ""
 

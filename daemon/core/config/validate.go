@@ -95,6 +95,7 @@ func (v *validator) checkHSMOrDev(c *Config) {
 		"must name the source of the PIN: file:/absolute/path, env:NAME, credential:NAME, fd:N or prompt; if you wrote the PIN itself here, change the PIN")
 	v.checkNumber("hsm.sessions", int64(h.Sessions), 1, 64) // as in hsm/pkcs11
 	v.checkDuration("hsm.timeout", h.Timeout, 100*time.Millisecond, 5*time.Minute)
+	v.checkDuration("hsm.check_interval", h.CheckInterval, time.Second, 24*time.Hour)
 	v.check(len(h.InitArgs) <= 1024 && isPrintableASCII(h.InitArgs), "hsm.init_args", "must have at most 1024 printable characters")
 }
 

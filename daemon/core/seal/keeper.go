@@ -20,9 +20,6 @@ import (
 // maintenanceInterval is the longest time between two calls of Keeper.maintain. A change of the watched records triggers a call at once.
 const maintenanceInterval = time.Second
 
-// hsmCheckInterval is the time between two health checks of the HSM.
-const hsmCheckInterval = 5 * time.Second
-
 // ErrSealedByOperator means that an operator sealed this node. It stays sealed until an operator unseals it.
 var ErrSealedByOperator = problem.Public(problem.Sealed, "an operator sealed this node: run `warder operator unseal` on it")
 
@@ -32,7 +29,7 @@ type Cluster interface {
 	Voters(ctx context.Context) ([]string, error)
 }
 
-// Config configures a Keeper. All fields except Logger, Clock and EncryptionLimit are required.
+// Config configures a Keeper. All fields except Logger, Clock, CheckInterval and EncryptionLimit are required.
 type Config struct {
 	NodeIdentity NodeIdentity
 	Store        *kv.Store
@@ -44,6 +41,8 @@ type Config struct {
 	OpenToken func(ctx context.Context) (hsm.Token, error)
 	Clock     func() time.Time
 	Logger    *slog.Logger
+	// CheckInterval is the time between two health checks of an HSM that works. Some HSMs log or bill each one. The default is a minute.
+	CheckInterval time.Duration
 	// EncryptionLimit replaces DefaultEncryptionLimit. It must be much larger than the number of records.
 	EncryptionLimit int64
 	// AuditRotation is called before the keeper rotates a data key that has reached the limit. If it fails, the rotation waits.
@@ -79,6 +78,7 @@ func NewKeeper(cfg Config) *Keeper {
 		cfg.Clock = time.Now
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	cfg.CheckInterval = cmp.Or(cfg.CheckInterval, time.Minute)
 	cfg.EncryptionLimit = cmp.Or(cfg.EncryptionLimit, DefaultEncryptionLimit)
 	return &Keeper{cfg: cfg, tokenErr: hsm.ErrUnavailable, hsmErr: hsm.ErrUnavailable}
 }
@@ -105,13 +105,6 @@ func (k *Keeper) Token() (hsm.Token, error) {
 		return nil, k.tokenErr
 	}
 	return k.token, nil
-}
-
-// HSMError returns the result of the last health check of the HSM; nil means that it works.
-func (k *Keeper) HSMError() error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.hsmErr
 }
 
 // Sealed reports whether this node has no open keyring.
@@ -186,7 +179,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 				k.cfg.Logger.Warn("seal maintenance failed; will retry", "error", text)
 			}
 		}
-		if now := k.cfg.Clock(); now.Sub(lastCheck) >= hsmCheckInterval {
+		if now := k.cfg.Clock(); now.Sub(lastCheck).Abs() >= k.checkInterval() {
 			lastCheck = now
 			k.checkHSM(ctx)
 		}
@@ -268,24 +261,6 @@ func (k *Keeper) login(ctx context.Context, forOperator bool) error {
 	defer k.mu.Unlock()
 	k.token, k.tokenErr, k.hsmErr = token, err, err
 	return err
-}
-
-// checkHSM runs the HSM's health check and logs when its result changes.
-func (k *Keeper) checkHSM(ctx context.Context) {
-	token, err := k.Token()
-	if err == nil {
-		err = token.Check(ctx)
-	}
-	if ctx.Err() != nil {
-		return
-	}
-	k.mu.Lock()
-	before := k.hsmErr
-	k.hsmErr = err
-	k.mu.Unlock()
-	if (err == nil) != (before == nil) {
-		k.cfg.Logger.Warn("HSM health changed", "healthy", err == nil, "error", errorText(err))
-	}
 }
 
 // openKeyring decrypts the newest version of the sealed keyring. It does nothing if that version is open.
