@@ -1,7 +1,11 @@
 package archive
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"errors"
+	"io/fs"
 	"path"
 	"slices"
 	"time"
@@ -18,6 +22,9 @@ const keptFullBackups = 2
 //
 // A full store has no space for moving a manifest. Expire then deletes the data first. If it is interrupted, an expired backup stays listed
 // without its data until the next call.
+//
+// A backup that the store refuses to delete stays whole, with the backups that it builds on. Expire deletes the others, and then returns
+// an error that is [fs.ErrPermission].
 func Expire(ctx context.Context, store storage.Store, key *Key, clusterID string, before time.Time, keep ...string) error {
 	ids, err := IDs(ctx, store)
 	if err != nil {
@@ -47,37 +54,70 @@ func Expire(ctx context.Context, store storage.Store, key *Key, clusterID string
 			expired = append(expired, m)
 		}
 	}
-	notMoved := moveToExpired(ctx, store, expired)
+	e := expiry{store: store, kept: kept}
+	notMoved := e.moveToExpired(ctx, expired)
 	if notMoved != nil && !storage.IsFull(notMoved) {
 		return notMoved
 	}
-	if err := deleteUnusedData(ctx, store, kept, before); err != nil || notMoved == nil {
-		return err
+	err = e.deleteUnusedData(ctx, before)
+	if err == nil && notMoved != nil {
+		err = e.moveToExpired(ctx, expired)
 	}
-	return moveToExpired(ctx, store, expired)
+	return cmp.Or(err, e.refusal)
 }
 
-func moveToExpired(ctx context.Context, store storage.Store, manifests []*Manifest) error {
+// expiry is the state of one call of [Expire].
+type expiry struct {
+	store   storage.Store
+	kept    map[string]bool // by ID
+	refusal error           // the store's first one
+}
+
+// isRefusal reports whether the store has refused a change, and notes that.
+func (e *expiry) isRefusal(err error) bool {
+	if !errors.Is(err, fs.ErrPermission) {
+		return false
+	}
+	e.refusal = cmp.Or(e.refusal, err)
+	return true
+}
+
+// moveToExpired takes manifests with the newest first.
+func (e *expiry) moveToExpired(ctx context.Context, manifests []*Manifest) error {
 	for _, m := range manifests {
-		if err := store.Put(ctx, manifestName(expiredFolder, m.ID), m.Bytes()); err != nil {
-			return err
+		if !e.kept[m.ID] {
+			err := e.move(ctx, m)
+			if e.kept[m.ID] = e.isRefusal(err); err != nil && !e.kept[m.ID] {
+				return err
+			}
 		}
-		if err := store.Delete(ctx, m.FileName()); err != nil {
-			return err
+		if e.kept[m.ID] && !m.IsFull() {
+			e.kept[m.Parent] = true
 		}
 	}
 	return nil
 }
 
+func (e *expiry) move(ctx context.Context, m *Manifest) error {
+	name := manifestName(expiredFolder, m.ID)
+	if err := e.store.Put(ctx, name, m.Bytes()); err != nil {
+		// A lock also refuses to replace the copy that an earlier attempt has made.
+		if earlier, readErr := e.store.Get(ctx, name); readErr != nil || !bytes.Equal(earlier, m.Bytes()) {
+			return err
+		}
+	}
+	return e.store.Delete(ctx, m.FileName())
+}
+
 // deleteUnusedData deletes the state and the changes of old backups that have expired or were never finished.
-func deleteUnusedData(ctx context.Context, store storage.Store, kept map[string]bool, before time.Time) error {
-	names, err := store.List(ctx, dataFolder)
+func (e *expiry) deleteUnusedData(ctx context.Context, before time.Time) error {
+	names, err := e.store.List(ctx, dataFolder)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		if id := path.Base(path.Dir(name)); validID.MatchString(id) && !kept[id] && id < before.UTC().Format(idTimeLayout) {
-			if err := store.Delete(ctx, name); err != nil {
+		if id := path.Base(path.Dir(name)); validID.MatchString(id) && !e.kept[id] && id < before.UTC().Format(idTimeLayout) {
+			if err := e.store.Delete(ctx, name); err != nil && !e.isRefusal(err) {
 				return err
 			}
 		}

@@ -21,6 +21,7 @@ import (
 
 	"filippo.io/age"
 
+	"warder/api/archive"
 	"warder/api/archive/storage"
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -248,6 +249,40 @@ func (w *timedWrites) check(t *testing.T, cluster *testcluster.Cluster, presentB
 	}
 	if t.Logf("%d earlier writes are restored, and %d later ones are not", present, absent); present == 0 {
 		t.Error("there were no writes to check")
+	}
+}
+
+// TestDeletedBackupsOfABucketWithVersions deletes the newest backup and then all files, as an attacker on a node could.
+func TestDeletedBackupsOfABucketWithVersions(t *testing.T) {
+	t.Parallel()
+	d := newDisaster(t)
+	d.s3.KeepVersions(t)
+	d.backUp(t, "verified")
+	d.backUp(t, "verified")
+	store, err := storage.Open(storage.Config{Location: d.s3.Location, CredentialsFile: d.s3.CredentialsFile})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ids, err := archive.IDs(t.Context(), store)
+	if out := d.Run(t, "backup", "verify", "--from", d.s3.Location); err != nil || strings.Contains(out, "deleted") {
+		t.Fatalf("%v: %s", err, out)
+	}
+	newest := ids[len(ids)-1]
+	for _, part := range []string{newest, ""} {
+		for _, folder := range []string{"manifests", "data", "audit"} {
+			names, err := store.List(t.Context(), folder)
+			for _, name := range names {
+				if strings.Contains(name, part) {
+					err = errors.Join(err, store.Delete(t.Context(), name))
+				}
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if out := d.Run(t, "backup", "verify", "--from", d.s3.Location); !strings.Contains(out, newest) || !strings.Contains(out, "somebody has deleted") {
+			t.Errorf("want the backup %s and a warning in:\n%s", newest, out)
+		}
 	}
 }
 

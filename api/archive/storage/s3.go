@@ -87,10 +87,14 @@ func (b *bucket) Put(ctx context.Context, name string, data []byte) error {
 	return b.wrapError("write", name, err)
 }
 
-func (b *bucket) Get(ctx context.Context, name string) (data []byte, err error) {
+func (b *bucket) Get(ctx context.Context, name string) ([]byte, error) {
+	return b.GetVersion(ctx, name, "")
+}
+
+func (b *bucket) GetVersion(ctx context.Context, name, version string) (data []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s3Timeout)
 	defer cancel()
-	object, info, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+	object, info, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{VersionID: version})
 	if err == nil {
 		data, err = readLimited(object, info.Size)
 	}
@@ -107,6 +111,30 @@ func (b *bucket) List(ctx context.Context, folder string) (names []string, err e
 		names = append(names, strings.TrimPrefix(object.Key, b.prefix))
 	}
 	return names, b.wrapError("list", folder, ctx.Err()) // the iterator ends without an error when ctx ends
+}
+
+func (b *bucket) ListDeleted(ctx context.Context, folder string) (map[string]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s3Timeout)
+	defer cancel()
+	isDeleted, newest := map[string]bool{}, map[string]minio.ObjectInfo{}
+	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + folder + "/", Recursive: true, WithVersions: true}) {
+		name := strings.TrimPrefix(object.Key, b.prefix)
+		switch other, hasOther := newest[name]; {
+		case object.Err != nil:
+			return nil, b.wrapError("list the versions in", folder, object.Err)
+		case object.IsDeleteMarker:
+			isDeleted[name] = isDeleted[name] || object.IsLatest
+		case !hasOther || object.LastModified.After(other.LastModified):
+			newest[name] = object
+		}
+	}
+	versions := map[string]string{}
+	for name, object := range newest {
+		if isDeleted[name] {
+			versions[name] = object.VersionID
+		}
+	}
+	return versions, b.wrapError("list the versions in", folder, ctx.Err())
 }
 
 func (b *bucket) Delete(ctx context.Context, name string) error {
@@ -126,6 +154,10 @@ func (b *bucket) wrapError(operation, name string, err error) error {
 		err = fs.ErrNotExist
 	case response.StatusCode == http.StatusInsufficientStorage, strings.HasSuffix(response.Code, "QuotaExceeded"): // S3 has no standard code
 		err = fmt.Errorf("%w: %w", syscall.ENOSPC, err)
+	case response.Code == minio.AccessDenied, response.Code == "ObjectLockedByBucketPolicy": // the second is from a bucket lock of Cloudflare R2
+		err = fmt.Errorf("%w: %w", fs.ErrPermission, err)
+	case response.StatusCode == http.StatusNotImplemented:
+		err = fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 	}
 	return fmt.Errorf("%s %s/%s: %w", operation, b, name, err)
 }

@@ -1,7 +1,9 @@
 package storage_test
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -9,7 +11,7 @@ import (
 	"warder/api/archive/storage"
 )
 
-func TestFullBucketIsRecognized(t *testing.T) {
+func TestFullAndLockedBucketsAreRecognized(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "id")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	for _, test := range []struct {
@@ -21,6 +23,7 @@ func TestFullBucketIsRecognized(t *testing.T) {
 		{http.StatusBadRequest, "XMinioAdminBucketQuotaExceeded", true},
 		{http.StatusForbidden, "QuotaExceeded", true},
 		{http.StatusForbidden, "AccessDenied", false},
+		{http.StatusConflict, "ObjectLockedByBucketPolicy", false},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(test.status)
@@ -33,6 +36,9 @@ func TestFullBucketIsRecognized(t *testing.T) {
 		}
 		if err := bucket.Put(t.Context(), "file", []byte("data")); err == nil || storage.IsFull(err) != test.full {
 			t.Errorf("%s: got %v; want full %t", test.code, err, test.full)
+		}
+		if err := bucket.Delete(t.Context(), "file"); errors.Is(err, fs.ErrPermission) == test.full {
+			t.Errorf("%s: got %v; want a refusal unless the bucket is full", test.code, err)
 		}
 	}
 }

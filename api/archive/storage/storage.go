@@ -22,10 +22,20 @@ type Store interface {
 	Get(ctx context.Context, name string) ([]byte, error)
 	// List returns the full names of all files below a folder, at any depth. A missing folder is empty.
 	List(ctx context.Context, folder string) ([]string, error)
-	// Delete deletes a file if it exists.
+	// Delete deletes a file if it exists. The error is [io/fs.ErrPermission] if the file is locked, or the store does not allow it.
 	Delete(ctx context.Context, name string) error
 	// String names the store in messages. It contains no secret.
 	String() string
+}
+
+// Versioned is a [Store] that may keep the content of deleted files, as a bucket with versioning or Object Lock does.
+type Versioned interface {
+	Store
+	// ListDeleted returns the last version of each deleted file below a folder, by the file's full name. The error is
+	// [errors.ErrUnsupported] if the server knows no versions.
+	ListDeleted(ctx context.Context, folder string) (map[string]string, error)
+	// GetVersion is Get for one version of a file.
+	GetVersion(ctx context.Context, name, version string) ([]byte, error)
 }
 
 // IsFull reports whether err means that a store has no space left, or has reached its quota.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"sync/atomic"
 
@@ -39,7 +40,7 @@ func withBackups(ctx context.Context, sess *session.Session, from string, fn fun
 		return err
 	}
 	if _, local := store.(storage.Folder); !local {
-		return fn(store)
+		return withDeleted(ctx, sess, store, fn)
 	}
 	file, err := os.Open(from)
 	if err != nil {
@@ -50,6 +51,21 @@ func withBackups(ctx context.Context, sess *session.Session, from string, fn fun
 		return fn(store)
 	}
 	return withUnpacked(ctx, sess, file, fn)
+}
+
+// withDeleted calls fn with a bucket's backups, also those that a delete marker hides. Otherwise a restore could silently take an older one.
+func withDeleted(ctx context.Context, sess *session.Session, bucket storage.Store, fn func(storage.Store) error) error {
+	whole, found, err := archive.WithDeleted(ctx, bucket)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		sess.Logf("warning: cannot look for deleted backups, so newer ones may be hidden; allow s3:ListBucketVersions and s3:GetObjectVersion")
+		return fn(bucket)
+	case err != nil:
+		return err
+	case found > 0:
+		sess.Logf("warning: somebody has deleted %d files of backups that had not expired; Warder reads their last versions in %s", found, bucket)
+	}
+	return fn(whole)
 }
 
 func withUnpacked(ctx context.Context, sess *session.Session, tarFile io.Reader, fn func(storage.Store) error) (err error) {

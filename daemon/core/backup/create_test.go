@@ -102,6 +102,31 @@ func TestBackupsExpireOnlyAfterTheirTime(t *testing.T) {
 	n.wantStored("34567")
 }
 
+// A bucket's lock is longer than the time for which the schedule keeps backups.
+func TestLockedBackupsDoNotStopTheExpiry(t *testing.T) {
+	n := newNode(t)
+	n.backUp("FiFiF")
+	n.check(n.SetSchedule(t.Context(), backup.Schedule{Every: time.Hour, Keep: time.Hour}))
+	n.now = n.now.Add(day)
+	isWarned := func() bool {
+		return strings.Contains(strings.Join(n.Warnings(t.Context()), ""), "expired backups were not deleted")
+	}
+
+	n.destination.locked = []string{n.backups[3].ID, n.backups[4].ID}
+	n.backUp("FFF")
+	n.wantStored("234567") // the locked backup 3 builds on backup 2
+	if missing, err := n.backups[2].MissingFiles(t.Context(), n.destination); len(missing) > 0 || err != nil || !isWarned() {
+		t.Errorf("a kept backup lacks %v (%v), or the warning is missing: %q", missing, err, n.Warnings(t.Context()))
+	}
+
+	n.destination.locked = []string{}
+	n.backUp("F")
+	n.wantStored("678")
+	if isWarned() {
+		t.Error("the warning stays after the locks have ended")
+	}
+}
+
 func TestBackupIsFullIfItCannotContinueTheChain(t *testing.T) {
 	n := newNode(t)
 	if n.backUp("Fi").IsFull() {

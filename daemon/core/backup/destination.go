@@ -70,9 +70,7 @@ func (s *Service) create(ctx context.Context, j *job, full bool) (*warderv1.Veri
 	if !result.GetBackup().GetFull() {
 		return result, nil
 	}
-	if err := s.deleteExpired(ctx, j, key, nil); err != nil {
-		s.cfg.Logger.Warn("cannot delete expired backups; will retry after the next full backup", "error", err)
-	}
+	s.recordExpiry(ctx, s.deleteExpired(ctx, j, key, nil))
 	return result, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/x509"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"slices"
@@ -97,16 +98,29 @@ func (l *followerLog) Propose(ctx context.Context, batch []byte) ([]byte, error)
 type fillableStore struct {
 	storage.Store
 	isFull atomic.Bool
+	// locked are the IDs of backups whose files can be created, but neither replaced nor deleted.
+	locked []string
 }
 
 func (s *fillableStore) Put(ctx context.Context, name string, data []byte) error {
 	if s.isFull.Load() {
 		return syscall.ENOSPC
 	}
+	if _, err := s.Get(ctx, name); err == nil && s.isLocked(name) {
+		return fs.ErrPermission
+	}
 	return s.Store.Put(ctx, name, data)
 }
 
+// isLocked also holds for the copy of a manifest among the expired ones, because it is younger than any lock.
+func (s *fillableStore) isLocked(name string) bool {
+	return s.locked != nil && strings.HasPrefix(name, "expired/") || slices.ContainsFunc(s.locked, func(id string) bool { return strings.Contains(name, id) })
+}
+
 func (s *fillableStore) Delete(ctx context.Context, name string) error {
+	if s.isLocked(name) {
+		return fs.ErrPermission
+	}
 	if strings.HasPrefix(name, "data/") {
 		s.isFull.Store(false)
 	}

@@ -73,6 +73,9 @@ func (s Status) OverdueWarning(now time.Time) string {
 func statusPrefix() kv.Key { return kv.K("backup") }
 func statusKey() kv.Key    { return kv.K("backup", "status") }
 
+// expiryKey has a [Failure] while expired backups cannot be deleted. It is no part of the status, from which earlier releases would drop it.
+func expiryKey() kv.Key { return kv.K("backup", "expiry") }
+
 func readStatus(tx *kv.Tx) (status Status, err error) {
 	_, err = kvjson.Find(tx, statusKey(), &status)
 	return status, err
@@ -100,9 +103,31 @@ func (s *Service) recordFailure(ctx context.Context, failure error) error {
 		return failure
 	}
 	s.cfg.Logger.Error("backup failed", "error", failure)
-	return errors.Join(failure, s.updateStatus(ctx, func(status *Status) {
-		status.Failure = &Failure{Time: s.cfg.Clock().UTC(), Node: s.cfg.NodeIdentity.Node, Error: fmt.Sprintf("%.500v", failure)}
-	}))
+	return errors.Join(failure, s.updateStatus(ctx, func(status *Status) { status.Failure = s.describe(failure) }))
+}
+
+// recordExpiry makes every node's status show whether the expired backups were deleted.
+func (s *Service) recordExpiry(ctx context.Context, failure error) {
+	if ctx.Err() != nil {
+		return
+	}
+	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if failure != nil {
+			return kvjson.Put(tx, expiryKey(), s.describe(failure))
+		}
+		found, err := kvjson.Find(tx, expiryKey(), new(Failure))
+		if found {
+			tx.Delete(expiryKey())
+		}
+		return err
+	})
+	if err = errors.Join(failure, err); err != nil {
+		s.cfg.Logger.Warn("cannot delete expired backups; will retry after the next full backup", "error", err)
+	}
+}
+
+func (s *Service) describe(failure error) *Failure {
+	return &Failure{Time: s.cfg.Clock().UTC(), Node: s.cfg.NodeIdentity.Node, Error: fmt.Sprintf("%.500v", failure)}
 }
 
 // needsOldShares reports whether the recovery key was replaced after a backup.
@@ -149,6 +174,10 @@ func (s *Service) Warnings(ctx context.Context) (warnings []string) {
 	}
 	if every != 0 && s.cfg.Destination == nil {
 		warnings = append(warnings, ErrNoDestination.Error())
+	}
+	if failure, found, _ := kvread.Find[Failure](ctx, s.cfg.DB, expiryKey()); found {
+		warnings = append(warnings, fmt.Sprintf("some expired backups were not deleted (%s): allow that, or make --keep of warder backup schedule "+
+			"longer than the bucket's lock; the next full backup tries again", failure.Error))
 	}
 	for _, gap := range status.Gaps {
 		warnings = append(warnings, "in the last backup, "+gap+": start or remove that node, then run warder backup create")

@@ -8,7 +8,12 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
 )
+
+const access, secret = "e2e-access", "e2e-secret"
 
 // S3 is a real S3 server (versitygw) with one bucket. It verifies the signature of each request.
 type S3 struct {
@@ -21,7 +26,6 @@ type S3 struct {
 // StartS3 starts a server, which runs until the test ends.
 func StartS3(t testing.TB) *S3 {
 	t.Helper()
-	const access, secret = "e2e-access", "e2e-secret"
 	root, address := t.TempDir(), FreeAddress(t)
 	s := &S3{
 		Address: address, Location: "s3://backups/prod?endpoint=http://" + address,
@@ -32,7 +36,8 @@ func StartS3(t testing.TB) *S3 {
 		t.Fatal(err)
 	}
 	program := filepath.Join(moduleDir(t, "warder"), ".build", "bin", "versitygw")
-	server := exec.CommandContext(t.Context(), program, "--access", access, "--secret", secret, "--port", address, "--quiet", "posix", "--sidecar", t.TempDir(), root)
+	server := exec.CommandContext(t.Context(), program, "--access", access, "--secret", secret, "--port", address, "--quiet", "posix",
+		"--sidecar", t.TempDir(), "--versioning-dir", t.TempDir(), root)
 	if err := server.Start(); err != nil {
 		t.Fatalf("start the S3 server: %v; run: make deps-s3", err)
 	}
@@ -50,4 +55,16 @@ func StartS3(t testing.TB) *S3 {
 // Config returns the configuration lines with which a node writes its backups to the server.
 func (s *S3) Config() string {
 	return fmt.Sprintf("backup:\n  destination: %s\n  credentials_file: %s\n", s.Location, s.CredentialsFile)
+}
+
+// KeepVersions makes the bucket keep the content of the files that are deleted from now on.
+func (s *S3) KeepVersions(t testing.TB) {
+	t.Helper()
+	client, err := minio.New(s.Address, &minio.Options{Creds: credentials.NewStaticV4(access, secret, "")})
+	if err == nil {
+		err = client.EnableVersioning(t.Context(), "backups")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }
