@@ -127,18 +127,29 @@ func readState(txn *badger.Txn) (storeSummary, error) {
 
 // getRow returns a copy of a row, or nil if there is none.
 func getRow(txn *badger.Txn, key []byte) (row, error) {
-	item, err := txn.Get(key)
+	b, err := copyValue(func() (*badger.Item, error) { return txn.Get(key) }, nil)
 	if errors.Is(err, badger.ErrKeyNotFound) {
 		return nil, nil
-	}
-	var b []byte
-	if err == nil {
-		b, err = item.ValueCopy(nil)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: read row %x: %w", ErrDamaged, key, err)
 	}
 	return b, nil
+}
+
+// copyValue copies a row into buffer. If Badger cannot read its value log, it only logs that, and returns an empty value. No row is empty.
+// The second attempt finds the item again, because Badger may have moved its value to another file.
+func copyValue(find func() (*badger.Item, error), buffer []byte) ([]byte, error) {
+	for range 2 {
+		item, err := find()
+		if err == nil {
+			buffer, err = item.ValueCopy(buffer)
+		}
+		if err != nil || len(buffer) > 0 {
+			return buffer, err
+		}
+	}
+	return nil, errors.New("the value log is unreadable")
 }
 
 // eachRow calls fn for every row whose key has the given prefix, in key order, beginning at the key start. It leaves out the
@@ -151,6 +162,7 @@ func eachRow(txn *badger.Txn, prefix, start []byte, fn func(key []byte, r row) e
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: prefix})
 	defer it.Close()
 	var key, value []byte
+	current := func() (*badger.Item, error) { return it.Item(), nil } //nolint:unparam // copyValue needs this signature
 	read := func(move func()) (more bool, err error) {
 		err = recoverAsDamaged(func() (err error) {
 			move()
@@ -158,7 +170,7 @@ func eachRow(txn *badger.Txn, prefix, start []byte, fn func(key []byte, r row) e
 				return nil
 			}
 			key = it.Item().Key()
-			if value, err = it.Item().ValueCopy(value); err != nil {
+			if value, err = copyValue(current, value); err != nil {
 				return fmt.Errorf("%w: read row %x: %w", ErrDamaged, key, err)
 			}
 			return nil

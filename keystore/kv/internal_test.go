@@ -1,8 +1,11 @@
 package kv
 
 import (
+	"bytes"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -44,6 +47,35 @@ func TestErrorThatBadgerOnlyLogsStopsTheStore(t *testing.T) {
 	}
 	if m, err := readMark(dir); err != nil || m.files != nil {
 		t.Errorf("Close has recorded the checksums of %d possibly damaged files, %v", len(m.files), err)
+	}
+}
+
+// Badger returns an empty value and no error if it cannot read a value from its log.
+func TestUnreadableValueIsAnError(t *testing.T) {
+	dir := t.TempDir()
+	s := openTestStore(t, dir)
+	key, value := []byte("key"), strings.Repeat("canary", inlineValue)
+	if err := writeTransaction(s.gen.db, func(yield func(string, row) bool) { yield(string(key), newRow(1, []byte(value))) }, s.state); err != nil {
+		t.Fatal(err)
+	}
+	logs, _ := filepath.Glob(filepath.Join(s.gen.db.Opts().ValueDir, "*.vlog"))
+	file, err := os.OpenFile(logs[len(logs)-1], os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := make([]byte, 4096)
+	_, readErr := file.ReadAt(start, 0)
+	_, writeErr := file.WriteAt([]byte("X"), int64(bytes.Index(start, []byte(value))))
+	if err := errors.Join(readErr, writeErr, file.Close()); err != nil {
+		t.Fatal(err)
+	}
+	txn := s.gen.db.NewTransaction(false)
+	defer txn.Discard()
+	if r, err := getRow(txn, key); !errors.Is(err, ErrDamaged) {
+		t.Errorf("one row: got %d bytes, %v; want %v", len(r), err, ErrDamaged)
+	}
+	if err := eachRow(txn, key, key, func([]byte, row) error { return nil }); !errors.Is(err, ErrDamaged) {
+		t.Errorf("a scan: got %v; want %v", err, ErrDamaged)
 	}
 }
 
