@@ -253,3 +253,27 @@ func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 	awaitLog("(?s)could not be renewed.*renewed the certificate")
 	f.warder(0, reveal, canarySecret)
 }
+
+// TestPolicyOfTheGuideForBranches signs in with both forms of GitHub's subjects, and from a branch whose name is not ASCII.
+func TestPolicyOfTheGuideForBranches(t *testing.T) {
+	t.Parallel()
+	f := newWorkloadFixture(t, startNode(t))
+	f.addIssuer("github-actions", "repository_id", "456")
+	page, err := os.ReadFile("../docs/guides/sign-in.md")
+	failOn(t, err)
+	policy := regexp.MustCompile("(?s)only jobs on the main branch.*?```cedar(.*?)```").FindSubmatch(page)[1]
+	f.write("main.cedar", strings.NewReplacer("shop/db", "trading/db", "shop/github", "trading/github-actions").Replace(string(policy)))
+	f.warder(0, "policy put trading/main $DIR/main.cedar $ADMIN")
+	for subject, code := range map[string]int{
+		"repo:acme/shop:ref:refs/heads/main": 0, "repo:acme@123/shop@456:ref:refs/heads/main": 0, "repo:acme@123/shop@456:ref:refs/heads/größe": 2,
+	} {
+		f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": subject})
+		f.warder(code, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN", map[int]string{0: canarySecret, 2: "PERMISSION_DENIED"}[code])
+	}
+	f.warder(0, "policy delete trading/main --yes $ADMIN")
+	f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": "repo:acme/shop:ref:refs/heads/修正"})
+	f.warder(0, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN", canarySecret)
+	f.warder(0, "audit search $ADMIN", "heads/gr%C3%B6%C3%9Fe")
+	f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": "repo:acme/shop:ref:\u009b2J"})
+	f.warder(2, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN")
+}

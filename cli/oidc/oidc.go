@@ -3,6 +3,7 @@
 package oidc
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -40,12 +41,19 @@ func (f Flow) WithDeviceCode(ctx context.Context, show func(address, code string
 		options = append(options, oauth2.SetAuthURLParam("client_secret", config.ClientSecret))
 	}
 	device, err := config.DeviceAuth(ctx, options...)
+	var proof []oauth2.AuthCodeOption
+	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && bytes.Contains(refused.Body, []byte("code_challenge")) {
+		// A client at Keycloak can require PKCE (RFC 7636) here too, although RFC 8628 does not define it.
+		verifier := oauth2.GenerateVerifier()
+		proof = append(proof, oauth2.VerifierOption(verifier))
+		device, err = config.DeviceAuth(ctx, append(options, oauth2.S256ChallengeOption(verifier))...)
+	}
 	if err != nil {
 		return "", describe(err)
 	}
 	device.Interval = max(device.Interval, 0) // package oauth2 panics on a negative interval
 	show(device.VerificationURI, device.UserCode)
-	return idToken(config.DeviceAccessToken(ctx, device))
+	return idToken(config.DeviceAccessToken(ctx, device, proof...))
 }
 
 // configure returns the client's settings, and a context with the HTTP client for package oauth2.

@@ -29,7 +29,7 @@ func (g *Grant) auditAttributes() map[string]any {
 		signIn := g.caller.signInFacts()
 		note(verify.NoteSignIn, summarizeSignIn(signIn))
 		note(verify.NoteSignInIssuer, signIn.Issuer)
-		note(verify.NoteSignInSubject, signIn.Subject)
+		note(verify.NoteSignInSubject, EscapeNonASCII(signIn.Subject))
 	}
 	if approval := g.target.Approval; approval != nil && approval.Hash != "" {
 		all[verify.NoteApproval] = approval.Hash

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
@@ -110,7 +112,7 @@ func (s *Store) checkProof(ctx context.Context, v *Verified, presented attempt) 
 		return err
 	}
 	if v.SignIn.Subject = v.claims.text("sub"); !isSubject(v.SignIn.Subject) {
-		return refusef("the subject must have 1 to %d printable ASCII characters", maxSubject)
+		return refusef("the subject must be printable text of 1 to %d bytes", maxSubject)
 	}
 	if preset == OIDC {
 		if err := v.checkIDToken(s.cfg.Clock(), s.cfg.Leeway); err != nil {
@@ -123,8 +125,9 @@ func (s *Store) checkProof(ctx context.Context, v *Verified, presented attempt) 
 // maxSubject is the longest subject, in bytes (OpenID Connect Core, section 2).
 const maxSubject = 255
 
+// isSubject allows more than OpenID's ASCII, because a CI job's subject contains the name of its branch.
 func isSubject(text string) bool {
-	return text != "" && len(text) <= maxSubject && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
+	return text != "" && len(text) <= maxSubject && utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
 }
 
 func (v *Verified) findIdentity(tx *kv.Tx) (err error) {
