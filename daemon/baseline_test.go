@@ -193,6 +193,8 @@ func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string)
 		"DelegationService/IssueDelegatedToken", "FirmwareService/SignImage", "FirmwareService/CertifyKey"} {
 		n.callJSON(t, method, bodies[method])
 	}
+	n.callJSON(t, "DeviceCAService/CreateDeviceCA", strings.Replace(bodies["DeviceCAService/CreateDeviceCA"], canaryName, "successor", 1))
+	n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"default","name":"`+canaryName+`","ca":"successor","subject":"CN={name}","lifetime":"60s"}}`)
 	for _, method := range []string{"DeviceCAService/ListDeviceCAs", "FleetService/GetDevice"} {
 		calls = append(calls, recordedCall{method, bodies[method], n.callJSON(t, method, bodies[method])})
 	}

@@ -203,7 +203,7 @@ func TestRenewalAfterExpiry(t *testing.T) {
 	f := newFleetFixture(t, "--lifetime 1h")
 	key, next := newDeviceKey(t), newDeviceKey(t)
 	older := f.obtain(nil, enrolPath, f.token("a"), key)
-	latest := f.obtain(older, renewPath, "", key)
+	latest := f.obtain(f.obtain(older, renewPath, "", key), renewPath, "", key)
 	f.skip(2 * time.Hour)
 	f.warder("device show plant/a", "state +expired")
 	f.refuses(latest, renewPath, "", next.csr, "^401 .*allows no renewal this late")
@@ -220,7 +220,8 @@ func TestRenewalAfterExpiry(t *testing.T) {
 	if !f.obtain(latest, renewPath, "", next).Leaf.Equal(renewed.Leaf) {
 		t.Error("a repeated renewal has got another certificate")
 	}
-	f.refuses(latest, renewPath, "", key.csr, "^401 .*not its latest")
+	renewed = f.obtain(f.obtain(latest, renewPath, "", key), renewPath, "", next) // as if the answer had been lost
+	f.refuses(latest, renewPath, "", key.csr, "^401 ")
 	f.fails("device token plant/a", "has enrolled already")
 	f.skip(26 * time.Hour)
 	f.refuses(renewed, renewPath, "", next.csr, "^401 .*this late")

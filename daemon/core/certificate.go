@@ -40,6 +40,7 @@ func issueAndBindCertificate(ctx context.Context, authority *pki.Authority, iden
 // deviceIssuer is the proof of a caller whose certificate comes from a device CA.
 type deviceIssuer interface {
 	Renew(ctx context.Context, device identity.Principal, presented *x509.Certificate, csr []byte) (pki.Certificate, error)
+	AnchorsPEM(ctx context.Context, device identity.Principal) (string, error)
 }
 
 // Renew issues a new certificate to the caller. Mutual TLS has proved that the caller holds its current key, and
@@ -52,7 +53,11 @@ func Renew(ctx context.Context, authority *pki.Authority, identities *registry.R
 		if err != nil {
 			return nil, err
 		}
-		return rpc.FromCertificate(ctx, authority, renewed)
+		message, err := rpc.FromCertificate(ctx, authority, renewed)
+		if err == nil {
+			message.CaCertificatePem, err = issuer.AnchorsPEM(ctx, caller.Principal)
+		}
+		return message, err
 	}
 	return issueAndBindCertificate(ctx, authority, identities, caller.Identity, csr, pki.Lifetime(caller.Certificate))
 }

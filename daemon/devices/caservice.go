@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
 	"warder/daemon/devices/ca"
+	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/fleet"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/signingkey"
@@ -28,18 +29,20 @@ type caService struct {
 	db      *kv.DB
 	cas     *ca.Store
 	devices *fleet.Store
+	tokens  *delegation.Service
 }
 
-func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store) *rpc.Service {
+func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delegation.Service) *rpc.Service {
 	configure := func(resolve rpc.TargetResolver) access.Operation {
 		return access.Operation{Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve}
 	}
 	byName := configure(rpc.TargetByName(policy.DeviceCA))
-	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, caService{db, cas, devices}, rpc.Rows{
+	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, caService{db, cas, devices, tokens}, rpc.Rows{
 		"CreateDeviceCA": byName, "InstallDeviceCA": byName, "DeleteDeviceCA": byName,
-		"ListDeviceCAs":       {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
-		"PutDeviceProfile":    configure(profileTarget),
-		"DeleteDeviceProfile": configure(rpc.TargetByName(policy.DeviceProfile)),
+		"ListDeviceCAs":         {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"PutDeviceProfile":      configure(profileTarget),
+		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile)),
+		"CountDependentDevices": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: countTarget},
 	})
 }
 
@@ -146,4 +149,32 @@ func fromProfile(p ca.Profile) *warderv1.DeviceProfile {
 func (s caService) DeleteDeviceProfile(ctx context.Context, _ *warderv1.DeleteDeviceProfileRequest) (*warderv1.DeleteDeviceProfileResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
 	return &warderv1.DeleteDeviceProfileResponse{}, s.devices.DeleteProfile(ctx, at.Namespace, at.Name)
+}
+
+// countTarget resolves a count for the whole cluster to the namespace "system".
+func countTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	if message.(*warderv1.CountDependentDevicesRequest).GetNamespace() == "" {
+		return access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: policy.SystemNamespace()}}, nil
+	}
+	return rpc.NamespaceTarget(ctx, caller, message)
+}
+
+func (s caService) CountDependentDevices(ctx context.Context, request *warderv1.CountDependentDevicesRequest) (*warderv1.CountDependentDevicesResponse, error) {
+	if request.GetNamespace() != "" {
+		counts, err := s.devices.Count(ctx, rpc.AuthorizedResource(ctx).Namespace)
+		return &warderv1.CountDependentDevicesResponse{Cas: fromCounts(counts.ByCA), Profiles: fromCounts(counts.ByProfile)}, err
+	}
+	enrolled, ofClusterCA, err := s.devices.CountEnrolled()
+	holders, tokenErr := s.tokens.CountDevices(ctx)
+	return &warderv1.CountDependentDevicesResponse{Enrolled: enrolled, OfClusterCa: ofClusterCA, TokenHolders: holders}, cmp.Or(err, tokenErr)
+}
+
+func fromCounts(counts map[identity.Name]uint64) (messages []*warderv1.DeviceCount) {
+	for name, devices := range counts {
+		if !name.IsZero() {
+			messages = append(messages, &warderv1.DeviceCount{Name: name.String(), Devices: devices})
+		}
+	}
+	slices.SortFunc(messages, func(a, b *warderv1.DeviceCount) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	return messages
 }

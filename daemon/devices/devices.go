@@ -47,7 +47,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	tokens, cas, signer := enrolment.NewTokens(n.DB, n.Clock), ca.New(n.DB, keys, n.Self.TrustDomain, n.Clock), firmware.New(n.DB, keys, n.Clock)
 	devices := fleet.New(fleet.Config{DB: n.DB, Identities: n.Identities, Authority: n.Authority, CAs: cas, Tokens: tokens, Clock: n.Clock})
 	delegated := delegation.New(n.DB, keys, n.Tokens, n.Self.TrustDomain, n.Clock)
-	public := documents{n, keys, cas, delegated}
+	public, ends := documents{n, keys, cas, delegated}, endings{n}
 	server := est.New(est.Config{
 		DB: n.DB, Access: n.Access, Fleet: devices, TrustDomain: n.Self.TrustDomain, AdmitPublic: public.admit,
 		TokenEvidence: func(token string) access.Evidence { return admission.Evidence{Token: token, Kind: identity.Device} },
@@ -56,7 +56,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	return Devices{Fleet: devices, Tokens: tokens, Parts: []feature.Parts{{
 		Name: "devices",
 		Services: []*rpc.Service{
-			NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices), newFleetService(devices),
+			NewDeviceService(devices, n.Identities, n.Authority), newCAService(n.DB, cas, devices, delegated), newFleetService(devices),
 			newDelegationService(delegated, n.Clock), newFirmwareService(keys, signer, n.Clock),
 		},
 		Routes:         append(public.routes(), feature.Routes(server, est.Paths()...)...),
@@ -67,20 +67,8 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 				return errors.Join(tokens.DeleteExpired(ctx), cas.DeleteExpired(ctx), signer.DeleteExpired(ctx))
 			}},
 		},
-		Warnings: func() []string { return cas.Warnings(context.Background()) },
-		Troubles: func(ctx context.Context) ([]feature.Trouble, error) {
-			ending, err := cas.Ending(ctx)
-			return rpc.ConvertAll(ending, caTrouble), err
-		},
+		Warnings: ends.warnings, Troubles: ends.troubles,
 	}}}
-}
-
-func caTrouble(ending ca.CA) feature.Trouble {
-	name := ending.Namespace.String() + "/" + ending.Name.String()
-	return feature.Trouble{
-		Kind: "certificate-ending", Subject: name, Namespace: ending.Namespace, Title: "the device CA " + name + " needs a replacement",
-		Text: "the certificate of the device CA " + name + " expires or has expired within 90 days: see warder device ca list, and move its profiles to a new CA",
-	}
 }
 
 var (

@@ -75,6 +75,9 @@ func (s deviceService) EnrolDevice(ctx context.Context, _ *warderv1.EnrolDeviceR
 		return nil, err
 	}
 	message, err := rpc.FromCertificate(ctx, s.authority, issued)
+	if err == nil {
+		message.CaCertificatePem, err = s.fleet.AnchorsPEM(ctx, rpc.CallerOf(ctx).Principal)
+	}
 	return &warderv1.EnrolDeviceResponse{Certificate: message, Principal: rpc.FromPrincipal(rpc.CallerOf(ctx).Principal)}, kv.WrapPostCommitReadError(err)
 }
 

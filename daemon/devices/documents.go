@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"warder/api/signedtime"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/ratelimit"
@@ -25,6 +27,7 @@ import (
 	"warder/daemon/devices/est"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore"
+	"warder/keystore/kv"
 )
 
 const pemType = "application/x-pem-file"
@@ -45,6 +48,7 @@ type document func(ctx context.Context, rest string) (contentType string, body [
 func (d documents) routes() []feature.Route {
 	return []feature.Route{
 		d.route("/device-ca/", d.authority), d.route("/keys/", d.publicKeys), d.route(feed.TrustPath(""), d.trust), d.route(signedtime.Path, d.time),
+		d.route("/authority/", d.clusterCA),
 	}
 }
 
@@ -84,12 +88,15 @@ func parseFullName(text string) (namespace, name identity.Name, err error) {
 	return namespace, name, err
 }
 
-// authority serves NAMESPACE/NAME.pem and NAMESPACE/NAME.crl.
+// authority serves NAMESPACE/NAME.pem, NAMESPACE/NAME.crl and NAMESPACE/NAME.issuers.
 func (d documents) authority(ctx context.Context, rest string) (string, []byte, error) {
 	rest, kind, _ := strings.Cut(rest, ".")
 	namespace, name, err := parseFullName(rest)
-	if err != nil || kind != "pem" && kind != "crl" {
+	if err != nil || !slices.Contains([]string{"pem", "crl", "issuers"}, kind) {
 		return "", nil, errNoDocument
+	}
+	if kind == "issuers" {
+		return d.issuers(ctx, namespace, name)
 	}
 	if kind == "crl" {
 		list, err := d.cas.CRL(ctx, namespace, name)
@@ -100,6 +107,24 @@ func (d documents) authority(ctx context.Context, rest string) (string, []byte, 
 		_, err = authority.Certificate()
 	}
 	return pemType, pki.EncodePEM(authority.Chain...), err
+}
+
+// issuers serves the names of a CA and of those that have replaced it, one on each line.
+func (d documents) issuers(ctx context.Context, namespace, name identity.Name) (_ string, text []byte, _ error) {
+	all, err := kvread.View(ctx, d.node.DB, func(tx *kv.Tx) ([]ca.CA, error) { return ca.WithSuccessors(tx, namespace, name, d.node.Clock()) })
+	for _, issuer := range all {
+		text = fmt.Appendf(text, "%s/%s\n", namespace, issuer.Name)
+	}
+	return "text/plain; charset=utf-8", text, err
+}
+
+// clusterCA serves ca.pem, for clients that have no certificate to renew.
+func (d documents) clusterCA(ctx context.Context, rest string) (string, []byte, error) {
+	if rest != "ca.pem" {
+		return "", nil, errNoDocument
+	}
+	roots, err := d.node.Authority.RootsPEM(ctx)
+	return pemType, roots, err
 }
 
 // publicKeys serves the public keys of a key's versions that are not destroyed, the newest first.

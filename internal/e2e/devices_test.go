@@ -92,7 +92,7 @@ func TestDeviceClients(t *testing.T) {
 	t.Run("strongSwan", func(t *testing.T) {
 		s.run(t, `URL=$NODE/est/plant/meters
 			pki --estca --url $URL --cacert ca.pem --outform pem --caout fetched.pem
-			cmp fetched.pem devices.pem
+			cmp fetched.pem devices.pem; cmp fetched-2.pem ca.pem
 			for key in first second; do pki --gen --type ecdsa --size 256 --outform pem >$key.key; pki --req --in $key.key --dn CN=any >$key.csr; done
 			pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in first.csr --userpass d:$(warder device token plant/swan --profile meters) --outform pem >first.pem
 			pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in second.csr --cert first.pem --key first.key --outform pem >second.pem
@@ -144,10 +144,14 @@ func checkMosquitto(t *testing.T, s deviceShell) {
 	s.start(t, "/usr/sbin/mosquitto -c mosquitto.conf")
 	const publish = `publish() { mosquitto_pub $MQTT --cert $1/certificate.pem --key $1/key.pem -t meters/$2; }; `
 	s.await(t, publish+`test -z "$(publish one one 2>&1)"`)
-	s.start(t, `"$WARDER_E2E_BINARY" agent crl plant/devices --out devices.crl --refresh 1s --exec 'kill -HUP $(cat broker.pid)'`)
+	s.start(t, `"$WARDER_E2E_BINARY" agent crl plant/devices --out devices.crl --ca-out devices.pem --refresh 1s --exec 'kill -HUP $(cat broker.pid)'`)
 	s.run(t, publish+`publish one two; refused publish foreign one; refused publish operator admin
 		warder device revoke plant/one --yes`, "Not authorized")
 	s.await(t, publish+`refused publish one one; publish two two`)
+	s.run(t, `cp -r two stale; warder device ca create plant/second; warder device ca rotate plant/devices --to second
+		warder identity renew --context two/context.yaml; openssl x509 -in two/certificate.pem -noout -issuer`, "second")
+	s.await(t, publish+`test -z "$(publish two two 2>&1)"; publish stale two; refused publish one one`)
+	s.run(t, `warder device ca rotate plant/second --to devices`)
 }
 
 func checkTPMs(t *testing.T, s deviceShell) {

@@ -100,6 +100,10 @@ const SymbolPatterns = "symbol-patterns"
 // releases would drop these fields, and accept the tokens of a deleted device, so the feature is not reversible.
 const FleetUpkeep = "fleet-upkeep"
 
+// DeviceRollover is the feature for the CAs that a device profile has had. Earlier releases would forget them, and brokers would then lose
+// the revocation list of a new CA, so the feature is not reversible.
+const DeviceRollover = "device-rollover"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -128,4 +132,5 @@ var features = []Feature{
 	{Name: AccountWatch, Release: "0.3.0"},
 	{Name: SymbolPatterns, Release: "0.3.0"},
 	{Name: FleetUpkeep, Release: "0.3.0"},
+	{Name: DeviceRollover, Release: "0.3.0"},
 }

@@ -901,6 +901,185 @@ func (*DeleteDeviceProfileResponse) Descriptor() ([]byte, []int) {
 	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{13}
 }
 
+type CountDependentDevicesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for the whole cluster, which needs the right to read the devices of the namespace "system".
+	Namespace     string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountDependentDevicesRequest) Reset() {
+	*x = CountDependentDevicesRequest{}
+	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountDependentDevicesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountDependentDevicesRequest) ProtoMessage() {}
+
+func (x *CountDependentDevicesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountDependentDevicesRequest.ProtoReflect.Descriptor instead.
+func (*CountDependentDevicesRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *CountDependentDevicesRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+// Revoked devices do not count.
+type CountDependentDevicesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// For a namespace: the devices that have a valid certificate from each CA, or get their next one from it.
+	Cas []*DeviceCount `protobuf:"bytes,1,rep,name=cas,proto3" json:"cas,omitempty"`
+	// For a namespace: the devices of each profile.
+	Profiles []*DeviceCount `protobuf:"bytes,2,rep,name=profiles,proto3" json:"profiles,omitempty"`
+	// For the cluster: the devices that have enrolled. They verify the nodes with the cluster's CA.
+	Enrolled uint64 `protobuf:"varint,3,opt,name=enrolled,proto3" json:"enrolled,omitempty"`
+	// For the cluster: those of them that have a valid certificate from the cluster's CA.
+	OfClusterCa uint64 `protobuf:"varint,4,opt,name=of_cluster_ca,json=ofClusterCa,proto3" json:"of_cluster_ca,omitempty"`
+	// For the cluster: the devices that have got a delegated token.
+	TokenHolders  uint64 `protobuf:"varint,5,opt,name=token_holders,json=tokenHolders,proto3" json:"token_holders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountDependentDevicesResponse) Reset() {
+	*x = CountDependentDevicesResponse{}
+	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountDependentDevicesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountDependentDevicesResponse) ProtoMessage() {}
+
+func (x *CountDependentDevicesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountDependentDevicesResponse.ProtoReflect.Descriptor instead.
+func (*CountDependentDevicesResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *CountDependentDevicesResponse) GetCas() []*DeviceCount {
+	if x != nil {
+		return x.Cas
+	}
+	return nil
+}
+
+func (x *CountDependentDevicesResponse) GetProfiles() []*DeviceCount {
+	if x != nil {
+		return x.Profiles
+	}
+	return nil
+}
+
+func (x *CountDependentDevicesResponse) GetEnrolled() uint64 {
+	if x != nil {
+		return x.Enrolled
+	}
+	return 0
+}
+
+func (x *CountDependentDevicesResponse) GetOfClusterCa() uint64 {
+	if x != nil {
+		return x.OfClusterCa
+	}
+	return 0
+}
+
+func (x *CountDependentDevicesResponse) GetTokenHolders() uint64 {
+	if x != nil {
+		return x.TokenHolders
+	}
+	return 0
+}
+
+type DeviceCount struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Devices       uint64                 `protobuf:"varint,2,opt,name=devices,proto3" json:"devices,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeviceCount) Reset() {
+	*x = DeviceCount{}
+	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeviceCount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeviceCount) ProtoMessage() {}
+
+func (x *DeviceCount) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeviceCount.ProtoReflect.Descriptor instead.
+func (*DeviceCount) Descriptor() ([]byte, []int) {
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *DeviceCount) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DeviceCount) GetDevices() uint64 {
+	if x != nil {
+		return x.Devices
+	}
+	return 0
+}
+
 var File_warder_v1_deviceca_proto protoreflect.FileDescriptor
 
 const file_warder_v1_deviceca_proto_rawDesc = "" +
@@ -969,14 +1148,26 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x1aDeleteDeviceProfileRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x1d\n" +
-	"\x1bDeleteDeviceProfileResponse2\xbf\x04\n" +
+	"\x1bDeleteDeviceProfileResponse\"b\n" +
+	"\x1cCountDependentDevicesRequest\x12B\n" +
+	"\tnamespace\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"\xe2\x01\n" +
+	"\x1dCountDependentDevicesResponse\x12(\n" +
+	"\x03cas\x18\x01 \x03(\v2\x16.warder.v1.DeviceCountR\x03cas\x122\n" +
+	"\bprofiles\x18\x02 \x03(\v2\x16.warder.v1.DeviceCountR\bprofiles\x12\x1a\n" +
+	"\benrolled\x18\x03 \x01(\x04R\benrolled\x12\"\n" +
+	"\rof_cluster_ca\x18\x04 \x01(\x04R\vofClusterCa\x12#\n" +
+	"\rtoken_holders\x18\x05 \x01(\x04R\ftokenHolders\";\n" +
+	"\vDeviceCount\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\adevices\x18\x02 \x01(\x04R\adevices2\xb0\x05\n" +
 	"\x0fDeviceCAService\x12U\n" +
 	"\x0eCreateDeviceCA\x12 .warder.v1.CreateDeviceCARequest\x1a!.warder.v1.CreateDeviceCAResponse\x12]\n" +
 	"\x0fInstallDeviceCA\x12!.warder.v1.InstallDeviceCARequest\x1a\".warder.v1.InstallDeviceCAResponse\"\x03\x90\x02\x02\x12W\n" +
 	"\rListDeviceCAs\x12\x1f.warder.v1.ListDeviceCAsRequest\x1a .warder.v1.ListDeviceCAsResponse\"\x03\x90\x02\x02\x12U\n" +
 	"\x0eDeleteDeviceCA\x12 .warder.v1.DeleteDeviceCARequest\x1a!.warder.v1.DeleteDeviceCAResponse\x12`\n" +
 	"\x10PutDeviceProfile\x12\".warder.v1.PutDeviceProfileRequest\x1a#.warder.v1.PutDeviceProfileResponse\"\x03\x90\x02\x02\x12d\n" +
-	"\x13DeleteDeviceProfile\x12%.warder.v1.DeleteDeviceProfileRequest\x1a&.warder.v1.DeleteDeviceProfileResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x13DeleteDeviceProfile\x12%.warder.v1.DeleteDeviceProfileRequest\x1a&.warder.v1.DeleteDeviceProfileResponse\x12o\n" +
+	"\x15CountDependentDevices\x12'.warder.v1.CountDependentDevicesRequest\x1a(.warder.v1.CountDependentDevicesResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_deviceca_proto_rawDescOnce sync.Once
@@ -990,61 +1181,68 @@ func file_warder_v1_deviceca_proto_rawDescGZIP() []byte {
 	return file_warder_v1_deviceca_proto_rawDescData
 }
 
-var file_warder_v1_deviceca_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_warder_v1_deviceca_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_warder_v1_deviceca_proto_goTypes = []any{
-	(*DeviceCA)(nil),                    // 0: warder.v1.DeviceCA
-	(*CreateDeviceCARequest)(nil),       // 1: warder.v1.CreateDeviceCARequest
-	(*CreateDeviceCAResponse)(nil),      // 2: warder.v1.CreateDeviceCAResponse
-	(*InstallDeviceCARequest)(nil),      // 3: warder.v1.InstallDeviceCARequest
-	(*InstallDeviceCAResponse)(nil),     // 4: warder.v1.InstallDeviceCAResponse
-	(*ListDeviceCAsRequest)(nil),        // 5: warder.v1.ListDeviceCAsRequest
-	(*ListDeviceCAsResponse)(nil),       // 6: warder.v1.ListDeviceCAsResponse
-	(*DeleteDeviceCARequest)(nil),       // 7: warder.v1.DeleteDeviceCARequest
-	(*DeleteDeviceCAResponse)(nil),      // 8: warder.v1.DeleteDeviceCAResponse
-	(*DeviceProfile)(nil),               // 9: warder.v1.DeviceProfile
-	(*PutDeviceProfileRequest)(nil),     // 10: warder.v1.PutDeviceProfileRequest
-	(*PutDeviceProfileResponse)(nil),    // 11: warder.v1.PutDeviceProfileResponse
-	(*DeleteDeviceProfileRequest)(nil),  // 12: warder.v1.DeleteDeviceProfileRequest
-	(*DeleteDeviceProfileResponse)(nil), // 13: warder.v1.DeleteDeviceProfileResponse
-	(KeyAlgorithm)(0),                   // 14: warder.v1.KeyAlgorithm
-	(KeyCustody)(0),                     // 15: warder.v1.KeyCustody
-	(*timestamppb.Timestamp)(nil),       // 16: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),         // 17: google.protobuf.Duration
+	(*DeviceCA)(nil),                      // 0: warder.v1.DeviceCA
+	(*CreateDeviceCARequest)(nil),         // 1: warder.v1.CreateDeviceCARequest
+	(*CreateDeviceCAResponse)(nil),        // 2: warder.v1.CreateDeviceCAResponse
+	(*InstallDeviceCARequest)(nil),        // 3: warder.v1.InstallDeviceCARequest
+	(*InstallDeviceCAResponse)(nil),       // 4: warder.v1.InstallDeviceCAResponse
+	(*ListDeviceCAsRequest)(nil),          // 5: warder.v1.ListDeviceCAsRequest
+	(*ListDeviceCAsResponse)(nil),         // 6: warder.v1.ListDeviceCAsResponse
+	(*DeleteDeviceCARequest)(nil),         // 7: warder.v1.DeleteDeviceCARequest
+	(*DeleteDeviceCAResponse)(nil),        // 8: warder.v1.DeleteDeviceCAResponse
+	(*DeviceProfile)(nil),                 // 9: warder.v1.DeviceProfile
+	(*PutDeviceProfileRequest)(nil),       // 10: warder.v1.PutDeviceProfileRequest
+	(*PutDeviceProfileResponse)(nil),      // 11: warder.v1.PutDeviceProfileResponse
+	(*DeleteDeviceProfileRequest)(nil),    // 12: warder.v1.DeleteDeviceProfileRequest
+	(*DeleteDeviceProfileResponse)(nil),   // 13: warder.v1.DeleteDeviceProfileResponse
+	(*CountDependentDevicesRequest)(nil),  // 14: warder.v1.CountDependentDevicesRequest
+	(*CountDependentDevicesResponse)(nil), // 15: warder.v1.CountDependentDevicesResponse
+	(*DeviceCount)(nil),                   // 16: warder.v1.DeviceCount
+	(KeyAlgorithm)(0),                     // 17: warder.v1.KeyAlgorithm
+	(KeyCustody)(0),                       // 18: warder.v1.KeyCustody
+	(*timestamppb.Timestamp)(nil),         // 19: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),           // 20: google.protobuf.Duration
 }
 var file_warder_v1_deviceca_proto_depIdxs = []int32{
-	14, // 0: warder.v1.DeviceCA.algorithm:type_name -> warder.v1.KeyAlgorithm
-	15, // 1: warder.v1.DeviceCA.custody:type_name -> warder.v1.KeyCustody
-	16, // 2: warder.v1.DeviceCA.not_after:type_name -> google.protobuf.Timestamp
-	17, // 3: warder.v1.DeviceCA.crl_lifetime:type_name -> google.protobuf.Duration
-	14, // 4: warder.v1.CreateDeviceCARequest.algorithm:type_name -> warder.v1.KeyAlgorithm
-	15, // 5: warder.v1.CreateDeviceCARequest.custody:type_name -> warder.v1.KeyCustody
-	17, // 6: warder.v1.CreateDeviceCARequest.lifetime:type_name -> google.protobuf.Duration
-	17, // 7: warder.v1.CreateDeviceCARequest.crl_lifetime:type_name -> google.protobuf.Duration
+	17, // 0: warder.v1.DeviceCA.algorithm:type_name -> warder.v1.KeyAlgorithm
+	18, // 1: warder.v1.DeviceCA.custody:type_name -> warder.v1.KeyCustody
+	19, // 2: warder.v1.DeviceCA.not_after:type_name -> google.protobuf.Timestamp
+	20, // 3: warder.v1.DeviceCA.crl_lifetime:type_name -> google.protobuf.Duration
+	17, // 4: warder.v1.CreateDeviceCARequest.algorithm:type_name -> warder.v1.KeyAlgorithm
+	18, // 5: warder.v1.CreateDeviceCARequest.custody:type_name -> warder.v1.KeyCustody
+	20, // 6: warder.v1.CreateDeviceCARequest.lifetime:type_name -> google.protobuf.Duration
+	20, // 7: warder.v1.CreateDeviceCARequest.crl_lifetime:type_name -> google.protobuf.Duration
 	0,  // 8: warder.v1.CreateDeviceCAResponse.ca:type_name -> warder.v1.DeviceCA
 	0,  // 9: warder.v1.InstallDeviceCAResponse.ca:type_name -> warder.v1.DeviceCA
 	0,  // 10: warder.v1.ListDeviceCAsResponse.cas:type_name -> warder.v1.DeviceCA
 	9,  // 11: warder.v1.ListDeviceCAsResponse.profiles:type_name -> warder.v1.DeviceProfile
-	17, // 12: warder.v1.DeviceProfile.lifetime:type_name -> google.protobuf.Duration
-	17, // 13: warder.v1.DeviceProfile.renew_after_expiry:type_name -> google.protobuf.Duration
+	20, // 12: warder.v1.DeviceProfile.lifetime:type_name -> google.protobuf.Duration
+	20, // 13: warder.v1.DeviceProfile.renew_after_expiry:type_name -> google.protobuf.Duration
 	9,  // 14: warder.v1.PutDeviceProfileRequest.profile:type_name -> warder.v1.DeviceProfile
 	9,  // 15: warder.v1.PutDeviceProfileResponse.profile:type_name -> warder.v1.DeviceProfile
-	1,  // 16: warder.v1.DeviceCAService.CreateDeviceCA:input_type -> warder.v1.CreateDeviceCARequest
-	3,  // 17: warder.v1.DeviceCAService.InstallDeviceCA:input_type -> warder.v1.InstallDeviceCARequest
-	5,  // 18: warder.v1.DeviceCAService.ListDeviceCAs:input_type -> warder.v1.ListDeviceCAsRequest
-	7,  // 19: warder.v1.DeviceCAService.DeleteDeviceCA:input_type -> warder.v1.DeleteDeviceCARequest
-	10, // 20: warder.v1.DeviceCAService.PutDeviceProfile:input_type -> warder.v1.PutDeviceProfileRequest
-	12, // 21: warder.v1.DeviceCAService.DeleteDeviceProfile:input_type -> warder.v1.DeleteDeviceProfileRequest
-	2,  // 22: warder.v1.DeviceCAService.CreateDeviceCA:output_type -> warder.v1.CreateDeviceCAResponse
-	4,  // 23: warder.v1.DeviceCAService.InstallDeviceCA:output_type -> warder.v1.InstallDeviceCAResponse
-	6,  // 24: warder.v1.DeviceCAService.ListDeviceCAs:output_type -> warder.v1.ListDeviceCAsResponse
-	8,  // 25: warder.v1.DeviceCAService.DeleteDeviceCA:output_type -> warder.v1.DeleteDeviceCAResponse
-	11, // 26: warder.v1.DeviceCAService.PutDeviceProfile:output_type -> warder.v1.PutDeviceProfileResponse
-	13, // 27: warder.v1.DeviceCAService.DeleteDeviceProfile:output_type -> warder.v1.DeleteDeviceProfileResponse
-	22, // [22:28] is the sub-list for method output_type
-	16, // [16:22] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	16, // 16: warder.v1.CountDependentDevicesResponse.cas:type_name -> warder.v1.DeviceCount
+	16, // 17: warder.v1.CountDependentDevicesResponse.profiles:type_name -> warder.v1.DeviceCount
+	1,  // 18: warder.v1.DeviceCAService.CreateDeviceCA:input_type -> warder.v1.CreateDeviceCARequest
+	3,  // 19: warder.v1.DeviceCAService.InstallDeviceCA:input_type -> warder.v1.InstallDeviceCARequest
+	5,  // 20: warder.v1.DeviceCAService.ListDeviceCAs:input_type -> warder.v1.ListDeviceCAsRequest
+	7,  // 21: warder.v1.DeviceCAService.DeleteDeviceCA:input_type -> warder.v1.DeleteDeviceCARequest
+	10, // 22: warder.v1.DeviceCAService.PutDeviceProfile:input_type -> warder.v1.PutDeviceProfileRequest
+	12, // 23: warder.v1.DeviceCAService.DeleteDeviceProfile:input_type -> warder.v1.DeleteDeviceProfileRequest
+	14, // 24: warder.v1.DeviceCAService.CountDependentDevices:input_type -> warder.v1.CountDependentDevicesRequest
+	2,  // 25: warder.v1.DeviceCAService.CreateDeviceCA:output_type -> warder.v1.CreateDeviceCAResponse
+	4,  // 26: warder.v1.DeviceCAService.InstallDeviceCA:output_type -> warder.v1.InstallDeviceCAResponse
+	6,  // 27: warder.v1.DeviceCAService.ListDeviceCAs:output_type -> warder.v1.ListDeviceCAsResponse
+	8,  // 28: warder.v1.DeviceCAService.DeleteDeviceCA:output_type -> warder.v1.DeleteDeviceCAResponse
+	11, // 29: warder.v1.DeviceCAService.PutDeviceProfile:output_type -> warder.v1.PutDeviceProfileResponse
+	13, // 30: warder.v1.DeviceCAService.DeleteDeviceProfile:output_type -> warder.v1.DeleteDeviceProfileResponse
+	15, // 31: warder.v1.DeviceCAService.CountDependentDevices:output_type -> warder.v1.CountDependentDevicesResponse
+	25, // [25:32] is the sub-list for method output_type
+	18, // [18:25] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_deviceca_proto_init() }
@@ -1059,7 +1257,7 @@ func file_warder_v1_deviceca_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_deviceca_proto_rawDesc), len(file_warder_v1_deviceca_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -14,8 +14,6 @@ import (
 
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/input"
-	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
 
@@ -23,18 +21,27 @@ const crlType = "X509 CRL"
 
 func newAgentCRLCmd(sess *session.Session) *cobra.Command {
 	var file session.KeptFile
+	var caFile string
 	cmd := &cobra.Command{
 		Use:   "crl CA [CA…]",
 		Short: "Keep the revocation lists of device CAs in a file, for the servers that devices call",
 		Long: `Keep the revocation lists of device CAs in one PEM file. The lists are public, so --endpoint and --ca are enough.
 
-A list changes with each revocation, and once a day. The file is replaced in one step. If no node answers, it stays as it is.`,
-		Example: "  warder agent crl plant/devices --out devices.crl --exec 'systemctl reload mosquitto'",
+A list changes with each revocation, and once a day. The file is replaced in one step. If no node answers, it stays as it is.
+
+After "warder device ca rotate", the file also has the list of the new CA. With --ca-out, a server gets that CA's certificates too.`,
+		Example: "  warder agent crl plant/devices --out devices.crl --ca-out devices.pem --exec ./reload",
 		RunE: session.Run(sess.DialAnonymously, func(c *session.Client) error {
+			if caFile != "" && slices.ContainsFunc([]string{file.Path, c.Settings.CA}, func(other string) bool { return isSameFile(caFile, other) }) {
+				return failure.New("choose another path", "--ca-out would replace the file of --out or --ca")
+			} else if caFile != "" {
+				file.Also = func(ctx context.Context) (bool, error) { return updateChains(ctx, c, caFile) }
+			}
 			return c.Keep(file, func(ctx context.Context, old []byte) ([]byte, error) { return updateLists(ctx, c, file.Path, old) })
 		}),
 	}
 	cmd.Flags().StringVar(&file.Path, "out", "", "the file")
+	cmd.Flags().StringVar(&caFile, "ca-out", "", "also keep the certificates of the CAs, up to their roots, in this file")
 	cmd.Flags().BoolVar(&file.Once, "once", false, "write the file and exit")
 	file.AddFlags(cmd)
 	return command.Require(cmd, "out")
@@ -51,9 +58,8 @@ func updateLists(ctx context.Context, c *session.Client, path string, file []byt
 			old = append(old, list)
 		}
 	}
-	var failed []string
-	var cause error
-	for _, name := range c.Args {
+	names, failed, cause := findIssuers(ctx, c)
+	for _, name := range names {
 		list, err := fetchList(ctx, c, name)
 		if err != nil {
 			failed, cause = append(failed, name), cmp.Or(cause, err)
@@ -82,7 +88,7 @@ func updateLists(ctx context.Context, c *session.Client, path string, file []byt
 }
 
 func fetchList(ctx context.Context, c *session.Client, name string) (*x509.RevocationList, error) {
-	der, err := c.FetchPublic(ctx, "/device-ca/"+output.FullName(input.SplitName(name, c.Settings.Namespace))+".crl")
+	der, err := c.FetchPublic(ctx, "/device-ca/"+name+".crl")
 	if err != nil {
 		return nil, err
 	}

@@ -6,8 +6,10 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"warder/internal/usertext"
 )
@@ -53,4 +55,24 @@ func authorityName(block *pem.Block) string {
 		return ""
 	}
 	return fmt.Sprintf("%q %q", certificate.Subject.CommonName, certificate.PermittedURIDomains)
+}
+
+// caUpdateTime is how long before its end a cluster's CA is sure to have a successor.
+const caUpdateTime = 3 * 365 * 24 * time.Hour
+
+// CAUpdateDueAt returns from when a newer CA file should be fetched. ok is false if the file has no CA of a cluster. With several clusters,
+// the earliest one counts.
+func CAUpdateDueAt(path string) (due time.Time, ok bool) {
+	text, _ := usertext.ReadFile(path) // dialling reports the error
+	ends := map[string]time.Time{}
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		root, err := x509.ParseCertificate(block.Bytes)
+		if name := authorityName(block); err == nil && len(root.PermittedURIDomains) > 0 && root.NotAfter.After(ends[name]) {
+			ends[name] = root.NotAfter
+		}
+	}
+	if len(ends) == 0 {
+		return due, false
+	}
+	return slices.MinFunc(slices.Collect(maps.Values(ends)), time.Time.Compare).Add(-caUpdateTime), true
 }

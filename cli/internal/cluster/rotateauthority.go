@@ -56,6 +56,9 @@ certificates at once. Callers that have not renewed theirs need a new one from a
 }
 
 func startAuthorityRotation(ctx context.Context, c *session.Client, yes bool) (*warderv1.RotationStatus, error) {
+	if count := c.CountDevices("").GetEnrolled(); count > 0 {
+		c.Noticef("this authority verifies the nodes for %s; each gets the new one when it renews, but only if it has missed at most three rotations", session.Devices(count))
+	}
 	if err := c.Confirm(yes, "replace the cluster's certificate authority"); err != nil {
 		return nil, err
 	}
@@ -68,6 +71,10 @@ func dropOldAuthority(ctx context.Context, c *session.Client, yes bool) (*warder
 	running, err := c.Cluster.GetRotation(ctx, &warderv1.GetRotationRequest{Kind: warderv1.RotationKind_ROTATION_KIND_AUTHORITY})
 	if err != nil && !errors.Is(err, client.ErrNotFound) { // without a rotation, the error of DropOldAuthority names the next step
 		return nil, err
+	}
+	if counts := c.CountDevices(""); counts.GetEnrolled() > 0 {
+		c.Noticef("the cluster has %s, %d without a device CA; those are locked out unless they have renewed, and all trust the old authority until they renew",
+			session.Devices(counts.GetEnrolled()), counts.GetOfClusterCa())
 	}
 	lockedOut := strings.Join(waitingIdentities(running.GetRotation()), " ")
 	if err := c.Confirm(yes, "refuse all certificates of the old authority, and lock out %s", output.Safe(cmp.Or(lockedOut, "programs that still use one"))); err != nil {

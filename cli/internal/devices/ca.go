@@ -27,7 +27,7 @@ func listCAs(c *session.Client, namespace string) (*warderv1.ListDeviceCAsRespon
 
 func newCACmd(sess *session.Session) *cobra.Command {
 	return command.Parent("ca", "Manage the certificate authorities of a namespace's devices",
-		newCACreateCmd(sess), newCAInstallCmd(sess), newCAListCmd(sess), newCAShowCmd(sess), newCADeleteCmd(sess))
+		newCACreateCmd(sess), newCAInstallCmd(sess), newCAListCmd(sess), newCAShowCmd(sess), newCARotateCmd(sess), newCADeleteCmd(sess))
 }
 
 func newCACreateCmd(sess *session.Session) *cobra.Command {
@@ -83,7 +83,8 @@ func addCARows(t *output.Table, ca *warderv1.DeviceCA) {
 }
 
 func newCAInstallCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	var yes bool
+	cmd := &cobra.Command{
 		Use: "install NAME FILE [FILE…]", Short: "Store the certificate that your root has issued for a CA, with the root's",
 		Example: "  warder device ca install plant/devices devices.pem root.pem",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
@@ -91,10 +92,15 @@ func newCAInstallCmd(sess *session.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if err := confirmRoot(c, yes, namespace, name, chain); err != nil {
+				return err
+			}
 			reply, err := caService(c).InstallDeviceCA(c.Context(), &warderv1.InstallDeviceCARequest{Namespace: namespace, Name: name, ChainPem: chain})
 			return c.ShowResponse(reply, err, func(t *output.Table) { addCARows(t, reply.GetCa()) })
 		}),
 	}
+	command.AddYesFlag(cmd, &yes)
+	return cmd
 }
 
 func newCAListCmd(sess *session.Session) *cobra.Command {
@@ -154,12 +160,19 @@ func newCAShowCmd(sess *session.Session) *cobra.Command {
 }
 
 func newCADeleteCmd(sess *session.Session) *cobra.Command {
-	return sess.WithConfirmation(&cobra.Command{
+	var yes bool
+	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Destroy a device CA that no profile and no valid certificate needs",
 		Example: "  warder device ca delete plant/old",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			sayCADevices(c, namespace, name)
+			if err := c.Confirm(yes, "permanently destroy the key of device CA %s", c.Args[0]); err != nil {
+				return err
+			}
 			reply, err := caService(c).DeleteDeviceCA(c.Context(), &warderv1.DeleteDeviceCARequest{Namespace: namespace, Name: name})
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("deleted", output.FullName(namespace, name)) })
 		}),
-	}, "permanently destroy the key of device CA %s")
+	}
+	command.AddYesFlag(cmd, &yes)
+	return cmd
 }

@@ -130,17 +130,26 @@ A verifier learns of a revocation only from a newer file, so run this command re
 }
 
 func newFeedRotateKeyCmd(sess *session.Session) *cobra.Command {
-	var dropOld bool
+	var dropOld, yes bool
 	cmd := &cobra.Command{
 		Use: "rotate-key", Short: "Replace the key that signs delegated tokens; verifiers then need a new trust",
 		Example: "  warder feed rotate-key",
 		RunE: sess.Call(func(c *session.Client) error {
+			if counts := c.CountDevices(""); counts != nil && dropOld {
+				c.Noticef("the tokens and the archived readings of %s will no longer verify", session.Devices(counts.GetTokenHolders()))
+			} else if counts != nil {
+				c.Noticef("this key has signed the tokens of %s; those stay valid", session.Devices(counts.GetTokenHolders()))
+			}
+			if err := c.Confirm(yes, "replace the key that signs delegated tokens"); err != nil {
+				return err
+			}
 			reply, err := delegationService(c).RotateDelegationKey(c.Context(), &warderv1.RotateDelegationKeyRequest{DropOld: dropOld})
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("active version", reply.GetVersion()) })
 		}),
 	}
 	cmd.Flags().BoolVar(&dropOld, "drop-old", false, "also end all earlier tokens of all namespaces, for example after a leak")
-	return sess.WithConfirmation(cmd, "replace the key that signs delegated tokens")
+	command.AddYesFlag(cmd, &yes)
+	return cmd
 }
 
 // changedFile notices that a file was replaced.

@@ -35,6 +35,7 @@ func newProfilePutCmd(sess *session.Session) *cobra.Command {
 	p := &warderv1.DeviceProfile{}
 	var manufacturers, tpmMakers []string
 	var lifetime, grace time.Duration
+	var yes bool
 	cmd := &cobra.Command{
 		Use: "put NAME", Short: "Create a profile, or replace all its settings",
 		Long: `Create a profile, or replace all its settings. Devices get a change when they renew. Only the key comes from a device's request.
@@ -50,6 +51,9 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 				return err
 			}
 			if p.TpmMakersPem, err = c.ReadCertificates(tpmMakers...); err != nil {
+				return err
+			}
+			if err := confirmProfile(c, yes, p); err != nil {
 				return err
 			}
 			reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p})
@@ -68,6 +72,7 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 	f.BoolVar(&p.ListedOnly, "listed-only", false, "with --manufacturer: admit only devices that the inventory lists with this profile")
 	f.StringArrayVar(&tpmMakers, "tpm-maker", nil, "file with a CA of TPMs; the device's key must be in such a TPM; may be repeated")
 	f.StringVar(&p.CrlUrl, "crl-url", "", "address of the revocation list, for the certificates")
+	command.AddYesFlag(cmd, &yes)
 	return command.Require(cmd, "issuer")
 }
 
@@ -93,7 +98,7 @@ func addProfileRows(t *output.Table, p *warderv1.DeviceProfile) {
 func subjects(text string) (all []string) {
 	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
 		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
-			all = append(all, certificate.Subject.String())
+			all = append(all, certificate.Subject.String()+", until "+certificate.NotAfter.Format(time.DateOnly))
 		}
 	}
 	return all
@@ -131,12 +136,19 @@ func newProfileShowCmd(sess *session.Session) *cobra.Command {
 }
 
 func newProfileDeleteCmd(sess *session.Session) *cobra.Command {
-	return sess.WithConfirmation(&cobra.Command{
+	var yes bool
+	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a profile that only revoked devices have",
 		Example: "  warder device profile delete plant/prototypes",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			sayProfileDevices(c, namespace, name)
+			if err := c.Confirm(yes, "delete the profile %s", c.Args[0]); err != nil {
+				return err
+			}
 			reply, err := caService(c).DeleteDeviceProfile(c.Context(), &warderv1.DeleteDeviceProfileRequest{Namespace: namespace, Name: name})
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("deleted", output.FullName(namespace, name)) })
 		}),
-	}, "delete the profile %s")
+	}
+	command.AddYesFlag(cmd, &yes)
+	return cmd
 }

@@ -43,6 +43,8 @@ type KeptFile struct {
 	Path, Hook string
 	Refresh    time.Duration
 	Once       bool
+	// Also updates a second file after each fetch, and reports whether it has changed. It is optional.
+	Also func(context.Context) (changed bool, err error)
 }
 
 // AddFlags adds --exec and --refresh.
@@ -53,17 +55,22 @@ func (k *KeptFile) AddFlags(cmd *cobra.Command) {
 
 // Keep replaces the file in one step whenever fetch returns another content, until the command ends. fetch gets the current content.
 // After an error, the file stays as it is, unless fetch also returns a content. An error ends the command only if there is no file yet.
-func (sess *Session) Keep(k KeptFile, fetch func(ctx context.Context, old []byte) ([]byte, error)) error {
+func (c *Client) Keep(k KeptFile, fetch func(ctx context.Context, old []byte) ([]byte, error)) error {
 	if k.Refresh < time.Second {
 		return failure.New("give at least 1s", "--refresh %s is too short", k.Refresh)
 	}
-	ctx, mustRunHook := sess.Context(), true // also at the start, because an earlier run may have ended between the two steps
+	ctx, mustRunHook := c.Context(), true // also at the start, because an earlier run may have ended between the two steps
 	for {
+		c.followAuthority(ctx)
 		old, missing := os.ReadFile(k.Path)
 		content, err := fetch(ctx, old)
 		var incomplete error
 		if content != nil && missing == nil {
 			incomplete, err = err, nil
+		}
+		if err == nil && k.Also != nil {
+			changed, failed := k.Also(ctx)
+			incomplete, mustRunHook = cmp.Or(incomplete, failed), mustRunHook || changed
 		}
 		if err == nil && !bytes.Equal(content, old) {
 			err, mustRunHook = certfile.WriteShared(k.Path, content, 0o644), true
@@ -72,7 +79,7 @@ func (sess *Session) Keep(k KeptFile, fetch func(ctx context.Context, old []byte
 			return err
 		}
 		if err == nil && mustRunHook {
-			if err = sess.RunShell(ctx, k.Hook); err != nil {
+			if err = c.RunShell(ctx, k.Hook); err != nil {
 				err = failure.New("correct the --exec command", "%s is up to date, but the --exec command failed: %w", k.Path, err)
 			}
 			mustRunHook = err != nil
@@ -80,11 +87,20 @@ func (sess *Session) Keep(k KeptFile, fetch func(ctx context.Context, old []byte
 		if err = cmp.Or(err, incomplete); k.Once {
 			return err
 		} else if err != nil && ctx.Err() == nil {
-			sess.Noticef("%s; next attempt in %s", failure.Summary(err), k.Refresh)
+			c.Noticef("%s; next attempt in %s", failure.Summary(err), k.Refresh)
 		}
-		sess.notifySystemd("READY=1")
+		c.notifySystemd("READY=1")
 		if Sleep(ctx, k.Refresh) != nil {
 			return nil //nolint:nilerr // a signal is the normal end
+		}
+	}
+}
+
+// followAuthority updates the CA file in its last years. A client without a certificate has no renewal that would do that.
+func (c *Client) followAuthority(ctx context.Context) {
+	if due, ok := certfile.CAUpdateDueAt(c.Settings.CA); ok && time.Now().After(due) {
+		if roots, err := c.Fetch(ctx, "/authority/ca.pem", nil); err == nil { // the caller's own request reports a node that does not answer
+			c.updateCAFile(c.Settings.CA, roots)
 		}
 	}
 }

@@ -13,11 +13,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/smallstep/pkcs7"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"warder/api/client"
 	"warder/api/sessioncert"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/devicekey"
@@ -31,6 +33,20 @@ import (
 // certificate file by a rename. Parallel renewals and a crash at any moment therefore leave a certificate that matches the
 // key.
 func (sess *Session) Renew(ctx context.Context, s settings.Context) (*warderv1.RenewCertificateResponse, error) {
+	reply, err := sess.renewOnce(ctx, s)
+	if err != nil || reply.GetCertificate().GetCaCertificatePem() != "" {
+		return reply, err
+	}
+	// The answer over EST has no issuers and no CA file, and both may have changed while the device was away.
+	complete, err := sess.renewOnce(ctx, s)
+	if err != nil {
+		sess.Noticef("the certificate was renewed, but its issuers and the CA file were not updated: %s; run: warder identity renew", failure.Summary(err))
+		return reply, nil
+	}
+	return complete, nil
+}
+
+func (sess *Session) renewOnce(ctx context.Context, s settings.Context) (*warderv1.RenewCertificateResponse, error) {
 	path, err := filepath.EvalSymlinks(s.Certificate)
 	if err != nil {
 		return nil, failure.New("check the context file", "certificate: %w", err)
@@ -58,29 +74,42 @@ func (sess *Session) Renew(ctx context.Context, s settings.Context) (*warderv1.R
 		return nil, err
 	}
 	defer c.Close()
-	if time.Now().After(pair.Leaf.NotAfter) && isFromDeviceCA(pair.Leaf) {
-		renewed, err := c.renewExpired(ctx, pair, csr.Raw)
-		if err != nil {
-			return nil, err
-		}
-		return &warderv1.RenewCertificateResponse{Certificate: renewed}, certfile.Replace(file, path, s.Key, s.TPM, renewed.GetChainPem())
-	}
-	reply, err := c.Identities.RenewCertificate(ctx, &warderv1.RenewCertificateRequest{Csr: csr.Raw})
+	reply, err := c.requestRenewal(ctx, pair, csr.Raw)
 	if err != nil {
 		return nil, err
 	}
-	// An old CA file works until its certificate expires, so a read-only file must not prevent the renewal.
-	if err := certfile.UpdateCAFile(s.CA, []byte(reply.GetCertificate().GetCaCertificatePem())); err != nil {
-		sess.Noticef("CA file %s was not updated: %v; make its directory writable, or copy the file of another caller", s.CA, err)
+	if roots := reply.GetCertificate().GetCaCertificatePem(); roots != "" {
+		sess.updateCAFile(s.CA, []byte(roots))
 	}
 	return reply, certfile.Replace(file, path, s.Key, s.TPM, reply.GetCertificate().GetChainPem())
+}
+
+// updateCAFile only warns of a failure. An old CA file works until its certificate expires, so a read-only file must stop nothing.
+func (sess *Session) updateCAFile(path string, roots []byte) {
+	if err := certfile.UpdateCAFile(path, roots); err != nil {
+		sess.Noticef("CA file %s was not updated: %v; make its directory writable, or copy the file of another caller", path, err)
+	}
+}
+
+// requestRenewal uses EST for a device's certificate that the RPCs refuse: one that has expired, or whose key a restore has lost.
+func (c *Client) requestRenewal(ctx context.Context, old *tls.Certificate, csr []byte) (*warderv1.RenewCertificateResponse, error) {
+	if time.Now().After(old.Leaf.NotAfter) && isFromDeviceCA(old.Leaf) {
+		return c.renewOverEST(ctx, old, csr)
+	}
+	reply, err := c.Identities.RenewCertificate(ctx, &warderv1.RenewCertificateRequest{Csr: csr})
+	refusals := []warderv1.Reason{warderv1.Reason_REASON_CERTIFICATE_WRONG_KEY, warderv1.Reason_REASON_CERTIFICATE_UNKNOWN, warderv1.Reason_REASON_CERTIFICATE_EXPIRED}
+	if isFromDeviceCA(old.Leaf) && slices.Contains(refusals, client.Reason(err)) {
+		if recovered, failed := c.renewOverEST(ctx, old, csr); failed == nil {
+			return recovered, nil
+		}
+	}
+	return reply, err
 }
 
 // isFromDeviceCA reports whether a certificate has a subject. Those of the cluster's own CA have none.
 func isFromDeviceCA(certificate *x509.Certificate) bool { return len(certificate.Subject.Names) > 0 }
 
-// renewExpired renews a device's certificate over EST. Only there can a profile accept one that has expired.
-func (c *Client) renewExpired(ctx context.Context, old *tls.Certificate, csr []byte) (*warderv1.Certificate, error) {
+func (c *Client) renewOverEST(ctx context.Context, old *tls.Certificate, csr []byte) (*warderv1.RenewCertificateResponse, error) {
 	answer, err := c.Fetch(ctx, "/.well-known/est/simplereenroll", base64.StdEncoding.AppendEncode(nil, csr))
 	if err != nil {
 		return nil, failure.Refusal("ask an operator for a new enrolment token", "renew the expired certificate: %w", err)
@@ -99,7 +128,7 @@ func (c *Client) renewExpired(ctx context.Context, old *tls.Certificate, csr []b
 	for _, der := range chain {
 		renewed.ChainPem += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 	}
-	return renewed, nil
+	return &warderv1.RenewCertificateResponse{Certificate: renewed}, nil
 }
 
 const (
@@ -109,6 +138,15 @@ const (
 	// renewalTimeout limits an automatic renewal. The user is waiting for the command to end.
 	renewalTimeout = 5 * time.Second
 )
+
+// renewalDueAt returns when a certificate should be renewed. One that outlasts the CA file is due early, because a renewal updates that file.
+func renewalDueAt(own *x509.Certificate, caFile string) time.Time {
+	due := certfile.RenewalDueAt(own)
+	if update, ok := certfile.CAUpdateDueAt(caFile); ok && isFromDeviceCA(own) && update.Before(due) && update.After(own.NotBefore.Add(output.Day)) {
+		return update
+	}
+	return due
+}
 
 // renewIfDue runs after each command that used the context's certificate. If a third of the validity period is left and the
 // command succeeded, it renews the certificate. Otherwise it warns if the certificate expires soon. Its errors do not change the
@@ -126,7 +164,7 @@ func (sess *Session) renewIfDue(ctx context.Context, succeeded bool) {
 		return // only a new sign-in replaces such a certificate
 	}
 	end := own.NotAfter.UTC().Format(time.RFC3339)
-	if now.After(certfile.RenewalDueAt(own)) && succeeded {
+	if now.After(renewalDueAt(own, sess.renewable.CA)) && succeeded {
 		ctx, cancel := context.WithTimeout(ctx, renewalTimeout)
 		defer cancel()
 		reply, err := sess.Renew(ctx, *sess.renewable)

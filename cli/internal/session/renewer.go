@@ -23,6 +23,7 @@ type Renewer struct {
 	report func(format string, args ...any)
 	// AfterExpiry means that renew needs no valid certificate.
 	AfterExpiry bool
+	caFile      string // which Renew updates; optional
 }
 
 // maxPause is the longest time between two checks of the certificate. Timers stand still while a machine is suspended, so a
@@ -43,6 +44,9 @@ func (r *Renewer) run(ctx context.Context) error {
 			return failure.New("ask an operator to issue a new one: warder identity issue", "the certificate expired at %s", own.NotAfter.UTC().Format(time.RFC3339))
 		}
 		due := certfile.RenewalDueAt(own).Add(-time.Duration(early * float64(certfile.ValidityPeriod(own)/12)))
+		if forCAFile := renewalDueAt(own, r.caFile); forCAFile.Before(due) {
+			due = forCAFile.Add(time.Duration(early * float64(30*output.Day))) // the whole fleet has the same file
+		}
 		pause := min(time.Until(due), maxPause)
 		if pause > 0 && !due.Equal(reported) {
 			r.report("the certificate expires at %s and will be renewed at %s", own.NotAfter.UTC().Format(time.RFC3339), due.UTC().Format(time.RFC3339))
@@ -67,6 +71,7 @@ func (r *Renewer) run(ctx context.Context) error {
 // KeepRenewing renews the context file's certificate before each expiry.
 func (sess *Session) KeepRenewing(ctx context.Context, s settings.Context, hook string) error {
 	return sess.RunRenewer(ctx, Renewer{
+		caFile:  s.CA,
 		Current: func() (*x509.Certificate, error) { return certfile.Read(s.Certificate) },
 		Renew: func(ctx context.Context) error {
 			if _, err := sess.Renew(ctx, s); err != nil {

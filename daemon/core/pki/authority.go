@@ -100,6 +100,9 @@ func (a *Authority) read(tx *kv.Tx) (state, error) {
 		return state{}, errors.New("the CA's stored key cannot sign")
 	}
 	s := state{rotation: stored.Rotation}
+	if latest := s.rotation.Started.Add(MaxTTL + dropDelay); s.rotation.DropAfter.After(latest) {
+		s.rotation.DropAfter = latest // release 0.2.0 also waited for the certificates of device CAs
+	}
 	if s.ca, err = parseCA(stored.Certificate, key, a.trustDomain); err != nil {
 		return state{}, err
 	}

@@ -90,8 +90,10 @@ func (s state) startRotation(tx *kv.Tx, callers Callers, now time.Time) error {
 	}
 	lastExpiry := now
 	for caller := range callers.All() {
-		if newest, ok := caller.NewestKey(); ok && newest.Ends.After(lastExpiry) {
-			lastExpiry = newest.Ends
+		for _, key := range caller.Keys {
+			if !key.DeviceCA && key.Ends.After(lastExpiry) {
+				lastExpiry = key.Ends
+			}
 		}
 	}
 	rotation := Rotation{Started: now.UTC(), DropAfter: lastExpiry.Add(dropDelay).UTC()}

@@ -179,3 +179,33 @@ func TestOnlyAnExpiredCAIsReplaced(t *testing.T) {
 	r.checkTrusted(second, r.roots(), false)
 	r.checkTrusted(r.issue(), r.roots(), true)
 }
+
+func TestAnchorsLastForTheWholeAbsence(t *testing.T) {
+	r := newRotationTest(t)
+	const period = pki.RootTTL - pki.RotateBefore
+	r.now = noon.Add(period - time.Hour)
+	anchors, err := r.Anchors(t.Context(), pki.MaxAbsence)
+	r.check(err, nil)
+	plain, away := r.roots(), r.now
+	if short, _ := r.Anchors(t.Context(), pki.RotateBefore); string(pki.EncodePEM(short...)) != string(plain) {
+		t.Error("a short absence gets other certificates than the CA file has")
+	}
+	for range 3 {
+		r.now = r.now.Add(2 * time.Hour)
+		r.advance(pki.PhaseNodes, 0)
+		r.check(r.DropOld(t.Context(), parse(t, r.issue().DER)), nil)
+		r.now = r.now.Add(period - time.Hour)
+	}
+	r.now = away.Add(pki.MaxAbsence)
+	r.checkTrusted(r.issue(), pki.EncodePEM(anchors...), true)
+	r.checkTrusted(r.issue(), plain, false)
+}
+
+func TestOnlyItsOwnCertificatesDelayTheDropOfACA(t *testing.T) {
+	r := newRotationTest(t)
+	r.key = registry.Key{Ends: noon.Add(pki.RootTTL), DeviceCA: true}
+	r.check(r.StartRotation(t.Context(), r), nil)
+	r.advance(pki.PhaseCallers, 0)
+	r.now = r.now.Add(25 * time.Hour)
+	r.advance(pki.PhaseDrop, 0)
+}

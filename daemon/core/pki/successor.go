@@ -25,7 +25,7 @@ func (c *CA) newSuccessor(now time.Time) (*CA, error) {
 		return nil, err
 	}
 	template := *next.certificate
-	template.SerialNumber = newSerial()
+	template.SerialNumber, template.NotAfter = newSerial(), c.certificate.NotAfter.Add(MaxAbsence) // see [Authority.Anchors]
 	cross, err := x509.CreateCertificate(rand.Reader, &template, c.certificate, next.key.Public(), c.key)
 	if err != nil {
 		return nil, fmt.Errorf("create the cross-certificate: %w", err)

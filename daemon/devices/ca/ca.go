@@ -9,7 +9,6 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -118,6 +117,9 @@ func (s *Store) Create(ctx context.Context, ca CA, lifetime time.Duration) (CA, 
 		}
 		if len(others) >= maxCAs {
 			return ErrTooMany
+		}
+		if err == nil {
+			err = forgetName(tx, ca.Namespace, ca.Name)
 		}
 		if err == nil {
 			_, err = pair.Store(tx, ca.Namespace, ca.Name)
@@ -259,24 +261,4 @@ func (s *Store) Issue(ctx context.Context, profile Profile, to Holder, public cr
 		return pki.Certificate{}, fmt.Errorf("issue a certificate: %w", err)
 	}
 	return pki.ParseIssued(append([][]byte{der}, ca.Chain[:len(ca.Chain)-1]...)) // verifiers have the root
-}
-
-// warnBefore is how long before the expiry of a CA's certificate operators are warned.
-const warnBefore = 90 * day
-
-// Warnings returns what needs an operator's attention. It names no CA, because callers of all namespaces read it.
-func (s *Store) Warnings(ctx context.Context) []string {
-	if ending, _ := s.Ending(ctx); len(ending) > 0 { // a sealed node has its own warning
-		return []string{"the certificate of a device CA expires or has expired within 90 days: see warder device ca list, and move its profiles to a new CA"}
-	}
-	return nil
-}
-
-// Ending returns the CAs whose certificate expires or has expired within 90 days.
-func (s *Store) Ending(ctx context.Context) ([]CA, error) {
-	all, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]CA, error) { return List(tx, identity.Name{}) })
-	return slices.DeleteFunc(all, func(ca CA) bool {
-		own, err := ca.Certificate()
-		return err != nil || own.NotAfter.Sub(s.clock()).Abs() >= warnBefore
-	}), err
 }

@@ -52,13 +52,22 @@ type revocation struct {
 
 // Revoke puts a certificate on its CA's revocation list, or releases it.
 func Revoke(tx *kv.Tx, namespace identity.Name, certificate Issued, reason Reason, now time.Time) error {
-	key, changes := kv.K(revokedPrefix, namespace.String(), certificate.CA.String(), certificate.Serial), changesKey(namespace, certificate.CA)
+	key, changes := revokedKey(namespace, certificate), changesKey(namespace, certificate.CA)
 	tx.Add(changes, 1, kv.NoUpperLimit)
 	if err := kvjson.Put(tx, changes, now.UTC()); err != nil || reason == Released {
 		tx.Delete(key)
 		return err
 	}
 	return kvjson.Put(tx, key, revocation{certificate, now.UTC(), reason})
+}
+
+// IsRevoked reports whether a certificate is on its CA's revocation list.
+func IsRevoked(tx *kv.Tx, namespace identity.Name, certificate Issued) (bool, error) {
+	return kvjson.Find(tx, revokedKey(namespace, certificate), &revocation{})
+}
+
+func revokedKey(namespace identity.Name, certificate Issued) kv.Key {
+	return kv.K(revokedPrefix, namespace.String(), certificate.CA.String(), certificate.Serial)
 }
 
 func changesKey(namespace, name identity.Name) kv.Key {

@@ -43,6 +43,8 @@ type Profile struct {
 	ListedOnly       bool            `json:"listed_only,omitempty"`
 	TPMMakers        [][]byte        `json:"tpm_makers,omitempty"` // certificates in DER
 	CRLURL           string          `json:"crl_url,omitempty"`
+	// FormerCAs are those that the profile has named before, the oldest first. Some may be deleted.
+	FormerCAs []identity.Name `json:"former_cas,omitempty"`
 	// ChallengeKey derives the secrets that TPMs must decrypt. It never leaves the cluster.
 	ChallengeKey string `json:"challenge_key"`
 	// Order is higher than that of each profile that the cluster had when this one was created. Before the feature [version.FleetUpkeep], it is 0.
@@ -139,14 +141,18 @@ func (s *Store) PutProfile(ctx context.Context, p Profile) error {
 		old, err := GetProfile(tx, p.Namespace, p.Name)
 		if errors.Is(err, ErrNoProfile) {
 			old, err = newProfile(tx, p.Namespace, hasUpkeep)
+		} else if err == nil {
+			err = p.inherit(tx, old)
 		}
 		if err != nil {
 			return err
 		}
 		p.ChallengeKey, p.Order = old.ChallengeKey, old.Order
-		return kvjson.Put(tx, profileKey(p.Namespace, p.Name), p)
+		return p.put(tx)
 	})
 }
+
+func (p Profile) put(tx *kv.Tx) error { return kvjson.Put(tx, profileKey(p.Namespace, p.Name), p) }
 
 // newProfile returns the fields that a new profile gets and then keeps.
 func newProfile(tx *kv.Tx, namespace identity.Name, hasUpkeep bool) (Profile, error) {

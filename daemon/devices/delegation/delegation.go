@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
@@ -148,6 +149,21 @@ func FollowIdentity(tx *kv.Tx, before, after registry.Identity) error {
 	}
 	tx.Delete(seriesKey(after.Principal))
 	return kvjson.Put(tx, kv.K(revokedPrefix, after.Principal.Namespace.String(), series), series)
+}
+
+// CountDevices returns how many devices have got a token since their last revocation or suspension.
+func (s *Service) CountDevices(ctx context.Context) (uint64, error) {
+	return kvread.View(ctx, s.db, func(tx *kv.Tx) (count uint64, _ error) {
+		for item, err := range tx.Scan(kv.K(seriesPrefix)) {
+			if err != nil {
+				return 0, err
+			}
+			if strings.HasPrefix(item.Key.Parts()[1], identity.Device.String()+":") {
+				count++
+			}
+		}
+		return count, nil
+	})
 }
 
 // Trust returns what verifies the tokens of a namespace.

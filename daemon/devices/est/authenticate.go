@@ -84,5 +84,8 @@ func (s *Server) authenticateByDeviceCA(ctx context.Context, e evidence) (access
 		return access.Caller{}, errRevoked
 	}
 	known, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (registry.Identity, error) { return registry.GetTx(tx, device) })
+	if errors.Is(err, registry.ErrNotFound) { // a restore has lost the enrolment, and the renewal repeats it
+		known, err = registry.Identity{Principal: device}, nil
+	}
 	return access.Caller{Identity: known, Method: byDeviceCA, Certificate: leaf, CertificateHash: sha256.Sum256(leaf.Raw)}, err
 }

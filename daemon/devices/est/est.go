@@ -111,17 +111,11 @@ func (s *Server) caCertificates(r *http.Request, asked *request) ([][]byte, erro
 	if err := s.cfg.AdmitPublic(r); err != nil {
 		return nil, err
 	}
-	return kvread.View(r.Context(), s.cfg.DB, func(tx *kv.Tx) ([][]byte, error) {
-		profile, err := asked.findProfile(tx)
-		if err != nil {
-			return nil, err
-		}
-		authority, err := ca.Get(tx, profile.Namespace, profile.CA)
-		if err == nil {
-			_, err = authority.Certificate()
-		}
-		return authority.Chain, err
-	})
+	profile, err := kvread.View(r.Context(), s.cfg.DB, asked.findProfile)
+	if err != nil {
+		return nil, err
+	}
+	return s.cfg.Fleet.CACertificates(r.Context(), profile)
 }
 
 // findProfile returns the profile that the path names, or else the cluster's oldest one.

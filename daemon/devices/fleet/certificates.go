@@ -61,12 +61,8 @@ func (s *Store) Recognize(ctx context.Context, p identity.Principal, leaf *x509.
 		if issued = r.has(leaf); err != nil || issued {
 			return err
 		}
-		cas, err := ca.List(tx, p.Namespace)
-		issued = slices.ContainsFunc(cas, func(one ca.CA) bool {
-			own, err := one.Certificate()
-			return err == nil && bytes.Equal(own.RawSubject, leaf.RawIssuer) && leaf.CheckSignatureFrom(own) == nil
-		})
-		revoked = issued
+		issued, err = r.recoverLost(tx, leaf)
+		revoked = issued && !r.has(leaf)
 		return err
 	})
 	return issued, revoked, err
@@ -85,6 +81,12 @@ func (s *Store) planRenewal(tx *kv.Tx, of identity.Principal, presented *x509.Ce
 	if p.record, err = read(tx, of); err != nil {
 		return p, err
 	}
+	isLost := !p.has(presented)
+	if isLost {
+		if _, err := p.recoverLost(tx, presented); err != nil {
+			return p, err
+		}
+	}
 	if !p.has(presented) || p.isSuspended() {
 		return p, fmt.Errorf("%w: %s is suspended, or its certificate is revoked", ErrNotAdmitted, of)
 	}
@@ -101,7 +103,7 @@ func (s *Store) planRenewal(tx *kv.Tx, of identity.Principal, presented *x509.Ce
 		return p, fmt.Errorf("%w, and its profile allows no renewal this late", ErrExpired)
 	case p.isRepeat:
 		return p, nil
-	case late > 0 && serial != p.Latest.Serial:
+	case late > 0 && !isLost && serial != p.Latest.Serial && serial != p.Latest.Renews: // the latest one may never have arrived
 		return p, fmt.Errorf("%w, and is not its latest one", ErrExpired)
 	case len(p.profile.TPMMakers) > 0 && key != p.AttestedKey:
 		return p, fmt.Errorf("%w: the profile demands a TPM, so a renewal must keep the key that a TPM attested at enrolment", ErrNotAdmitted)
@@ -116,7 +118,7 @@ func (e *Entry) validCertificates(now time.Time) []certificate {
 }
 
 // Renew issues a new certificate by the device's profile. The caller has checked that the device holds the key of the presented certificate.
-// That certificate may have expired, if the profile allows it and it is the device's latest.
+// That certificate may have expired, if the profile allows it and the device has not renewed a later one.
 func (s *Store) Renew(ctx context.Context, of identity.Principal, presented *x509.Certificate, csr []byte) (pki.Certificate, error) {
 	public, key, err := pki.VerifyCSR(csr)
 	if err != nil {
@@ -160,6 +162,11 @@ func (s *Store) storeRenewal(tx *kv.Tx, r record, profile ca.Profile, issued pki
 		r.Certificates = slices.Delete(r.Certificates, oldest, oldest+1)
 	}
 	r.add(profile, issued, renews)
+	if !r.registered { // a restore has lost the enrolment
+		r.Generation++
+		_, err := s.cfg.Identities.CreateTx(tx, r.Principal, profile.Groups, registryKey(profile, issued))
+		return cmp.Or(err, r.put(tx))
+	}
 	bind := func(i *registry.Identity) { i.BindKey(registryKey(profile, issued), now) }
 	return cmp.Or(s.cfg.Identities.ChangeTx(tx, r.Principal, bind), r.put(tx))
 }

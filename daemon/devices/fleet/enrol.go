@@ -227,7 +227,7 @@ func (s *Store) register(tx *kv.Tx, p plan, issued pki.Certificate, token *enrol
 	id, needsToken, key := p.ID, p.NeedsToken, registryKey(p.profile, issued)
 	if !p.registered {
 		_, err = s.cfg.Identities.CreateTx(tx, p.Principal, p.groups, key)
-	} else if err = s.revoke(tx, &p.record); err == nil {
+	} else if err = s.endEarlier(tx, &p.record); err == nil {
 		err = s.cfg.Identities.ChangeTx(tx, p.Principal, func(i *registry.Identity) { i.Groups, i.Keys = p.groups, []registry.Key{key} })
 	}
 	if err != nil || errors.Is(signingkey.RequireFeature(tx), signingkey.ErrOldCluster) {
@@ -244,6 +244,16 @@ func (s *Store) register(tx *kv.Tx, p plan, issued pki.Certificate, token *enrol
 	}
 	p.add(p.profile, issued, "")
 	return p.put(tx)
+}
+
+// endEarlier ends the certificates of a device that enrols again. If all have expired, so have its delegated tokens. Those are then not
+// revoked, so that its archived readings still verify.
+func (s *Store) endEarlier(tx *kv.Tx, r *record) error {
+	if now := s.cfg.Clock(); r.state(now) == Expired && len(r.validCertificates(now)) == 0 {
+		r.Certificates = nil
+		return nil
+	}
+	return s.revoke(tx, r)
 }
 
 func registryKey(profile ca.Profile, issued pki.Certificate) registry.Key {

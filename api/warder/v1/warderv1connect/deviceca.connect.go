@@ -53,6 +53,9 @@ const (
 	// DeviceCAServiceDeleteDeviceProfileProcedure is the fully-qualified name of the DeviceCAService's
 	// DeleteDeviceProfile RPC.
 	DeviceCAServiceDeleteDeviceProfileProcedure = "/warder.v1.DeviceCAService/DeleteDeviceProfile"
+	// DeviceCAServiceCountDependentDevicesProcedure is the fully-qualified name of the
+	// DeviceCAService's CountDependentDevices RPC.
+	DeviceCAServiceCountDependentDevicesProcedure = "/warder.v1.DeviceCAService/CountDependentDevices"
 )
 
 // DeviceCAServiceClient is a client for the warder.v1.DeviceCAService service.
@@ -69,6 +72,8 @@ type DeviceCAServiceClient interface {
 	PutDeviceProfile(context.Context, *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error)
 	// DeleteDeviceProfile deletes a profile that only revoked devices have.
 	DeleteDeviceProfile(context.Context, *v1.DeleteDeviceProfileRequest) (*v1.DeleteDeviceProfileResponse, error)
+	// CountDependentDevices says how many devices depend on a namespace's CAs and profiles, or on the cluster's CA and its key for delegated tokens.
+	CountDependentDevices(context.Context, *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error)
 }
 
 // NewDeviceCAServiceClient constructs a client for the warder.v1.DeviceCAService service. By
@@ -121,17 +126,25 @@ func NewDeviceCAServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(deviceCAServiceMethods.ByName("DeleteDeviceProfile")),
 			connect.WithClientOptions(opts...),
 		),
+		countDependentDevices: connect.NewClient[v1.CountDependentDevicesRequest, v1.CountDependentDevicesResponse](
+			httpClient,
+			baseURL+DeviceCAServiceCountDependentDevicesProcedure,
+			connect.WithSchema(deviceCAServiceMethods.ByName("CountDependentDevices")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // deviceCAServiceClient implements DeviceCAServiceClient.
 type deviceCAServiceClient struct {
-	createDeviceCA      *connect.Client[v1.CreateDeviceCARequest, v1.CreateDeviceCAResponse]
-	installDeviceCA     *connect.Client[v1.InstallDeviceCARequest, v1.InstallDeviceCAResponse]
-	listDeviceCAs       *connect.Client[v1.ListDeviceCAsRequest, v1.ListDeviceCAsResponse]
-	deleteDeviceCA      *connect.Client[v1.DeleteDeviceCARequest, v1.DeleteDeviceCAResponse]
-	putDeviceProfile    *connect.Client[v1.PutDeviceProfileRequest, v1.PutDeviceProfileResponse]
-	deleteDeviceProfile *connect.Client[v1.DeleteDeviceProfileRequest, v1.DeleteDeviceProfileResponse]
+	createDeviceCA        *connect.Client[v1.CreateDeviceCARequest, v1.CreateDeviceCAResponse]
+	installDeviceCA       *connect.Client[v1.InstallDeviceCARequest, v1.InstallDeviceCAResponse]
+	listDeviceCAs         *connect.Client[v1.ListDeviceCAsRequest, v1.ListDeviceCAsResponse]
+	deleteDeviceCA        *connect.Client[v1.DeleteDeviceCARequest, v1.DeleteDeviceCAResponse]
+	putDeviceProfile      *connect.Client[v1.PutDeviceProfileRequest, v1.PutDeviceProfileResponse]
+	deleteDeviceProfile   *connect.Client[v1.DeleteDeviceProfileRequest, v1.DeleteDeviceProfileResponse]
+	countDependentDevices *connect.Client[v1.CountDependentDevicesRequest, v1.CountDependentDevicesResponse]
 }
 
 // CreateDeviceCA calls warder.v1.DeviceCAService.CreateDeviceCA.
@@ -188,6 +201,15 @@ func (c *deviceCAServiceClient) DeleteDeviceProfile(ctx context.Context, req *v1
 	return nil, err
 }
 
+// CountDependentDevices calls warder.v1.DeviceCAService.CountDependentDevices.
+func (c *deviceCAServiceClient) CountDependentDevices(ctx context.Context, req *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error) {
+	response, err := c.countDependentDevices.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // DeviceCAServiceHandler is an implementation of the warder.v1.DeviceCAService service.
 type DeviceCAServiceHandler interface {
 	// CreateDeviceCA generates a CA's key. The CA is self-signed, unless it is to be signed by another CA.
@@ -202,6 +224,8 @@ type DeviceCAServiceHandler interface {
 	PutDeviceProfile(context.Context, *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error)
 	// DeleteDeviceProfile deletes a profile that only revoked devices have.
 	DeleteDeviceProfile(context.Context, *v1.DeleteDeviceProfileRequest) (*v1.DeleteDeviceProfileResponse, error)
+	// CountDependentDevices says how many devices depend on a namespace's CAs and profiles, or on the cluster's CA and its key for delegated tokens.
+	CountDependentDevices(context.Context, *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error)
 }
 
 // NewDeviceCAServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -250,6 +274,13 @@ func NewDeviceCAServiceHandler(svc DeviceCAServiceHandler, opts ...connect.Handl
 		connect.WithSchema(deviceCAServiceMethods.ByName("DeleteDeviceProfile")),
 		connect.WithHandlerOptions(opts...),
 	)
+	deviceCAServiceCountDependentDevicesHandler := connect.NewUnaryHandlerSimple(
+		DeviceCAServiceCountDependentDevicesProcedure,
+		svc.CountDependentDevices,
+		connect.WithSchema(deviceCAServiceMethods.ByName("CountDependentDevices")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/warder.v1.DeviceCAService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case DeviceCAServiceCreateDeviceCAProcedure:
@@ -264,6 +295,8 @@ func NewDeviceCAServiceHandler(svc DeviceCAServiceHandler, opts ...connect.Handl
 			deviceCAServicePutDeviceProfileHandler.ServeHTTP(w, r)
 		case DeviceCAServiceDeleteDeviceProfileProcedure:
 			deviceCAServiceDeleteDeviceProfileHandler.ServeHTTP(w, r)
+		case DeviceCAServiceCountDependentDevicesProcedure:
+			deviceCAServiceCountDependentDevicesHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -295,4 +328,8 @@ func (UnimplementedDeviceCAServiceHandler) PutDeviceProfile(context.Context, *v1
 
 func (UnimplementedDeviceCAServiceHandler) DeleteDeviceProfile(context.Context, *v1.DeleteDeviceProfileRequest) (*v1.DeleteDeviceProfileResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.DeleteDeviceProfile is not implemented"))
+}
+
+func (UnimplementedDeviceCAServiceHandler) CountDependentDevices(context.Context, *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.CountDependentDevices is not implemented"))
 }

@@ -1,0 +1,71 @@
+package agent
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/pem"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"warder/cli/internal/certfile"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// findIssuers returns the full names of the CAs in the arguments, and of those that have replaced them. failed has the arguments that no
+// node has answered for.
+func findIssuers(ctx context.Context, c *session.Client) (names, failed []string, cause error) {
+	for _, arg := range c.Args {
+		given := output.FullName(input.SplitName(arg, c.Settings.Namespace))
+		text, err := c.FetchPublic(ctx, "/device-ca/"+given+".issuers")
+		if err != nil && strings.Contains(err.Error(), "no such public document") { // the answer of release 0.2.0
+			text, err = []byte(given), nil
+		}
+		if err != nil {
+			failed, cause = append(failed, arg), cmp.Or(cause, err)
+		}
+		for _, name := range strings.Fields(string(text)) {
+			if !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names, failed, cause
+}
+
+// updateChains writes the certificates of the CAs to a file. After an error, it adds certificates and removes none.
+func updateChains(ctx context.Context, c *session.Client, path string) (changed bool, _ error) {
+	old, _ := os.ReadFile(path) // if it cannot be read, it is written anew
+	names, _, cause := findIssuers(ctx, c)
+	var all, text []byte
+	for _, name := range names {
+		chain, err := c.FetchPublic(ctx, "/device-ca/"+name+".pem")
+		all, cause = append(all, chain...), cmp.Or(cause, err)
+	}
+	if cause != nil {
+		all = append(all, old...)
+	}
+	if len(old) > 0 && (certfile.CheckOnlyCertificates(path) != nil || !bytes.Contains(old, []byte("CERTIFICATE"))) {
+		return false, failure.New("choose another path for --ca-out", "%s has something else than certificates", path)
+	}
+	for block, rest := pem.Decode(all); block != nil; block, rest = pem.Decode(rest) {
+		if one := pem.EncodeToMemory(block); !bytes.Contains(text, one) { // two CAs can have the same root
+			text = append(text, one...)
+		}
+	}
+	if bytes.Equal(text, old) {
+		return false, cause
+	}
+	return true, cmp.Or(certfile.WriteShared(path, text, 0o644), cause)
+}
+
+func isSameFile(a, b string) bool {
+	first, _ := os.Stat(a) // a missing file is compared by its path
+	second, _ := os.Stat(b)
+	return filepath.Clean(a) == filepath.Clean(b) || os.SameFile(first, second)
+}

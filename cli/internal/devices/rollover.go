@@ -1,0 +1,152 @@
+package devices
+
+import (
+	"encoding/pem"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+func newCARotateCmd(sess *session.Session) *cobra.Command {
+	var to string
+	var yes bool
+	cmd := &cobra.Command{
+		Use: "rotate NAME", Short: "Move all profiles of a device CA to another CA",
+		Long: `Let another CA sign for all profiles of this one. The profiles keep their other settings, and devices move when they renew.
+Create the other CA first. Delete the old one when its certificates have expired.
+
+"warder agent crl" follows to the new CA by itself. With --ca-out, it also gives a server the new CA's certificates.`,
+		Example: "  warder device ca rotate plant/devices --to second",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			successor, err := nameIn(namespace, "--to", to)
+			if err != nil {
+				return err
+			}
+			profiles, err := profilesToMove(c, namespace, name, successor)
+			if err != nil {
+				return err
+			}
+			sayCADevices(c, namespace, name)
+			if err := askAtTerminal(c, yes, "let the CA "+successor+" sign their next certificates"); err != nil {
+				return err
+			}
+			moved := &warderv1.ListDeviceCAsResponse{}
+			for _, p := range profiles {
+				p.Ca = successor
+				reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p})
+				if err != nil {
+					c.Noticef("%d of %d profiles have moved; run the command again for the others", len(moved.GetProfiles()), len(profiles))
+					return err
+				}
+				moved.Profiles = append(moved.Profiles, reply.GetProfile())
+			}
+			c.Notice("make a backup now: an earlier one does not know this rotation")
+			return c.Show(moved, func(t *output.Table) {
+				t.Row("PROFILE", "ISSUER")
+				for _, p := range moved.GetProfiles() {
+					t.Row(output.FullName(namespace, p.GetName()), p.GetCa())
+				}
+			})
+		}),
+	}
+	cmd.Flags().StringVar(&to, "to", "", "the CA that signs from now on")
+	command.AddYesFlag(cmd, &yes)
+	return command.Require(cmd, "to")
+}
+
+// profilesToMove returns the profiles of a CA, if its successor can sign for them.
+func profilesToMove(c *session.Client, namespace, name, successor string) ([]*warderv1.DeviceProfile, error) {
+	all, err := listCAs(c, namespace)
+	if err != nil {
+		return nil, err
+	}
+	next, err := findByName(all.GetCas(), "ca", successor)
+	profiles := slices.DeleteFunc(all.GetProfiles(), func(p *warderv1.DeviceProfile) bool { return p.GetCa() != name })
+	switch {
+	case err != nil:
+		return nil, err
+	case successor == name:
+		return nil, failure.New("create another CA with: warder device ca create", "--to names the same CA")
+	case next.GetNotAfter().AsTime().Before(time.Now()):
+		return nil, failure.Refusal("give it one with: warder device ca install", "the CA %s has no valid certificate", successor)
+	case len(profiles) == 0:
+		return nil, failure.Refusal("see: warder device profile list", "no profile names the CA %s", output.FullName(namespace, name))
+	}
+	return profiles, nil
+}
+
+// askAtTerminal asks for confirmation only where a person can answer.
+func askAtTerminal(c *session.Client, yes bool, effect string) error {
+	return c.Confirm(yes || !input.IsTerminal(c.Stdin), "%s", effect)
+}
+
+// sayCADevices says how many devices depend on a CA. It reports whether any may.
+func sayCADevices(c *session.Client, namespace, name string) bool {
+	counts := c.CountDevices(namespace)
+	return counts == nil || sayDevices(c, counts.GetCas(), "CA", namespace, name)
+}
+
+// sayProfileDevices is like sayCADevices, for a profile.
+func sayProfileDevices(c *session.Client, namespace, name string) bool {
+	counts := c.CountDevices(namespace)
+	return counts == nil || sayDevices(c, counts.GetProfiles(), "profile", namespace, name)
+}
+
+func sayDevices(c *session.Client, counts []*warderv1.DeviceCount, kind, namespace, name string) bool {
+	count, _ := findByName(counts, kind, name) // nil if no device depends on it
+	c.Noticef("the %s %s serves %s", kind, output.FullName(namespace, name), session.Devices(count.GetDevices()))
+	return count.GetDevices() > 0
+}
+
+// confirmProfile asks before a change of a profile that can cut its devices off.
+func confirmProfile(c *session.Client, yes bool, p *warderv1.DeviceProfile) error {
+	all, _ := listCAs(c, p.GetNamespace()) // storing a profile needs no right to read it
+	old, err := findByName(all.GetProfiles(), "profile", p.GetName())
+	if err != nil {
+		return nil //nolint:nilerr // a new profile has no devices
+	}
+	var effects []string
+	if old.GetCa() != p.GetCa() {
+		effects = append(effects, fmt.Sprintf("move them from the CA %s to %s, whose certificates and revocation list their servers need", old.GetCa(), p.GetCa()))
+	}
+	if grace := p.GetRenewAfterExpiry().AsDuration(); grace < old.GetRenewAfterExpiry().AsDuration() {
+		effects = append(effects, fmt.Sprintf("shorten --renew-after-expiry from %s to %s, also for devices that are away now",
+			output.Duration(old.GetRenewAfterExpiry().AsDuration()), output.Duration(grace)))
+	}
+	if len(effects) == 0 || !sayProfileDevices(c, p.GetNamespace(), p.GetName()) {
+		return nil
+	}
+	return warnOrAsk(c, yes, strings.Join(effects, ", and "))
+}
+
+// confirmRoot asks before a CA that has devices gets another root.
+func confirmRoot(c *session.Client, yes bool, namespace, name, chain string) error {
+	all, _ := listCAs(c, namespace) // installing needs no right to read
+	old, _ := findByName(all.GetCas(), "ca", name)
+	var root []byte
+	for block, rest := pem.Decode([]byte(old.GetChainPem())); block != nil; block, rest = pem.Decode(rest) {
+		root = pem.EncodeToMemory(block)
+	}
+	if strings.Contains(chain, string(root)) || !sayCADevices(c, namespace, name) {
+		return nil
+	}
+	return warnOrAsk(c, yes, "put their CA under another root, which their servers need")
+}
+
+// warnOrAsk asks at a terminal, and otherwise states the effect.
+func warnOrAsk(c *session.Client, yes bool, effect string) error {
+	if yes || !input.IsTerminal(c.Stdin) {
+		c.Notice("this will " + effect)
+	}
+	return askAtTerminal(c, yes, effect)
+}

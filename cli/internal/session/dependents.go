@@ -1,0 +1,31 @@
+package session
+
+import (
+	"fmt"
+
+	"connectrpc.com/connect"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/cli/internal/failure"
+)
+
+// CountDevices returns how many devices depend on the CAs and profiles of a namespace, or for "" on the cluster's keys. After a failure,
+// it returns nil: a missing count must not prevent the replacement of a stolen key.
+func (c *Client) CountDevices(namespace string) *warderv1.CountDependentDevicesResponse {
+	service := client.Service(c.Client, warderv1connect.NewDeviceCAServiceClient)
+	counts, err := service.CountDependentDevices(c.Context(), &warderv1.CountDependentDevicesRequest{Namespace: namespace})
+	if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented { // nodes before 0.3.0 cannot count
+		c.Notice("cannot count the devices that depend on this: " + failure.Summary(err))
+	}
+	return counts
+}
+
+// Devices returns a text such as "1 device".
+func Devices(count uint64) string {
+	if count == 1 {
+		return "1 device"
+	}
+	return fmt.Sprintf("%d devices", count)
+}

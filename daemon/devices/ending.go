@@ -1,0 +1,93 @@
+package devices
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/feature"
+	"warder/daemon/core/identity"
+	"warder/daemon/devices/ca"
+	"warder/keystore/kv"
+)
+
+// Operators get a message a year before a certificate ends, and another one 90 days before.
+const (
+	firstNotice = 365 * 24 * time.Hour
+	lastNotice  = 90 * 24 * time.Hour
+)
+
+// What the status says. It names nothing, because callers of all namespaces read it.
+const (
+	chainWarning = "a certificate in the chain of a device CA ends within a year, or has ended: see warder device ca list, " +
+		"and install a new chain or run warder device ca rotate"
+	makerWarning  = "a certificate of a manufacturer in a device profile ends within a year: see warder device profile show, and add its successor"
+	formerWarning = "a former CA of the cluster ends within a year: devices that have not fetched cacerts or renewed with warder since its rotation must do so"
+)
+
+// endings finds the certificates that devices depend on, and that end soon.
+type endings struct{ node *feature.Node }
+
+type ending struct {
+	namespace identity.Name
+	what      string // such as "the device CA plant/devices"
+	subject   string
+	at        time.Time
+	warning   string
+}
+
+func (e endings) find(ctx context.Context) (found []ending, _ error) {
+	var cas []ca.CA
+	var profiles []ca.Profile
+	former, formerErr := e.node.Authority.NextFormerEnd(ctx)
+	err := e.node.DB.View(ctx, func(tx *kv.Tx) (err error) {
+		if cas, err = ca.List(tx, identity.Name{}); err == nil {
+			profiles, err = ca.ListProfiles(tx, identity.Name{})
+		}
+		return err
+	})
+	now := e.node.Clock()
+	add := func(namespace identity.Name, what string, certificates [][]byte, since time.Time, warning string) {
+		for _, der := range certificates {
+			if one, err := x509.ParseCertificate(der); err == nil && one.NotAfter.After(since) && one.NotAfter.Sub(now) < firstNotice {
+				found = append(found, ending{namespace, what, one.Subject.String(), one.NotAfter, warning})
+			}
+		}
+	}
+	for _, one := range cas {
+		add(one.Namespace, fmt.Sprintf("the device CA %s/%s", one.Namespace, one.Name), one.Chain, now.Add(-lastNotice), chainWarning)
+	}
+	for _, p := range profiles {
+		add(p.Namespace, fmt.Sprintf("the profile %s/%s", p.Namespace, p.Name), slices.Concat(p.Manufacturers, p.TPMMakers), now, makerWarning)
+		ofCluster := ending{p.Namespace, "the devices of " + p.Namespace.String(), "a former CA of the cluster", former, formerWarning}
+		if !former.IsZero() && former.Sub(now) < firstNotice && !slices.Contains(found, ofCluster) {
+			found = append(found, ofCluster)
+		}
+	}
+	return found, errors.Join(err, formerErr)
+}
+
+func (e endings) warnings() (warnings []string) {
+	found, _ := e.find(context.Background()) // a sealed node has its own warning
+	for _, one := range found {
+		if !slices.Contains(warnings, one.warning) {
+			warnings = append(warnings, one.warning)
+		}
+	}
+	return warnings
+}
+
+func (e endings) troubles(ctx context.Context) (troubles []feature.Trouble, _ error) {
+	found, err := e.find(ctx)
+	for _, one := range found {
+		day := one.at.UTC().Format(time.DateOnly)
+		troubles = append(troubles, feature.Trouble{
+			Kind: "certificate-ending", Subject: fmt.Sprintln(one.what, one.subject, day, one.at.Sub(e.node.Clock()) < lastNotice), Namespace: one.namespace,
+			Title: fmt.Sprintf("a certificate for %s ends on %s", one.what, day), Text: fmt.Sprintf("%s; this concerns %s", one.warning, one.subject),
+		})
+	}
+	return troubles, err
+}
