@@ -35,7 +35,9 @@ The preset oidc is for people and "warder login". Register a native app at your 
 http://127.0.0.1/callback. Give its --client-id here. Then run "warder issuer link" for each person.
 
 Without --keys-file and --keys-url, the node finds the keys by OIDC discovery. Nodes connect to private addresses only if their
-setting issuers.private_networks permits it.`
+setting issuers.private_networks permits it.
+
+When the keys change, repeat the command with the new ones and the same other flags. The issuer's sessions go on.`
 
 // issuerAddOptions are the flags of "warder issuer add". Most flags set a field of settings directly.
 type issuerAddOptions struct {

@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -10,6 +11,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"regexp"
 
 	"github.com/go-jose/go-jose/v4"
 )
@@ -29,8 +31,14 @@ func parseKeys(text []byte, use string) (keys []jose.JSONWebKey, err error) {
 		return keys, err
 	}
 	var set struct{ Keys []json.RawMessage }
-	if json.Unmarshal(text, &set) != nil || set.Keys == nil || len(set.Keys) > maxKeys {
-		return nil, fmt.Errorf("want a JWK set with at most %d keys", maxKeys)
+	err = json.Unmarshal(text, &set)
+	switch syntax, isInvalid := errors.AsType[*json.SyntaxError](err); {
+	case isInvalid:
+		return nil, fmt.Errorf("want a JWK set, but %s", describeSyntax(text[:syntax.Offset]))
+	case err != nil || set.Keys == nil:
+		return nil, errors.New(`want a JWK set: an object with a list in "keys"`)
+	case len(set.Keys) > maxKeys:
+		return nil, fmt.Errorf("want a JWK set with at most %d keys, but it has %d", maxKeys, len(set.Keys))
 	}
 	for _, encoded := range set.Keys {
 		var key jose.JSONWebKey
@@ -45,6 +53,17 @@ func parseKeys(text []byte, use string) (keys []jose.JSONWebKey, err error) {
 		}
 	}
 	return keys, nil
+}
+
+var trailingComma = regexp.MustCompile(`,\s*[]}]\z`)
+
+// describeSyntax says what is wrong with JSON whose last byte the parser has refused.
+func describeSyntax(read []byte) string {
+	lineOf := func(offset int) int { return 1 + bytes.Count(read[:offset], []byte("\n")) }
+	if at := trailingComma.FindIndex(read); at != nil {
+		return fmt.Sprintf("line %d has a comma before a closing bracket, which JSON does not allow", lineOf(at[0]))
+	}
+	return fmt.Sprintf("line %d is not valid JSON: check quotes, commas and brackets", lineOf(max(0, len(read)-1)))
 }
 
 // isSupportedKey reports whether a public key is neither weak nor expensive to verify with.

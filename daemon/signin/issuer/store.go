@@ -53,7 +53,7 @@ func New(cfg Config) *Store {
 }
 
 // Add registers an issuer, and returns it with its defaults and discovered addresses. It reads the issuer's keys once, so that a mistake
-// appears now and not at the first sign-in.
+// appears now and not at the first sign-in. If the issuer exists and only its keys or their source differ, Add replaces those, and the sessions go on.
 func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 	issuer.setDefaults(s.cfg.Audience)
 	if err := issuer.validate(); err != nil {
@@ -67,13 +67,18 @@ func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	issuer.AddedAt, issuer.Registration = s.cfg.Clock().UTC(), rand.Text()
+	var stored *Issuer
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		others, err := kvjson.List[*Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
-		switch {
+		stored = &issuer
+		switch at := slices.IndexFunc(others, func(other *Issuer) bool { return other.ID == issuer.ID }); {
 		case err != nil:
 			return err
-		case slices.ContainsFunc(others, func(other *Issuer) bool { return other.ID == issuer.ID }):
-			return fmt.Errorf("%w: %s", ErrExists, issuer.ID)
+		case at >= 0:
+			stored = others[at]
+			if err := stored.takeKeysOf(issuer); err != nil {
+				return err
+			}
 		case len(others) >= maxIssuers:
 			return fmt.Errorf("%w: a namespace can have %d issuers", ErrTooMany, maxIssuers)
 		case issuer.Preset != OIDC: // an identity that is created later could have more rights than the caller
@@ -81,12 +86,28 @@ func (s *Store) Add(ctx context.Context, issuer Issuer) (*Issuer, error) {
 				return err
 			}
 		}
-		return kvjson.Put(tx, issuerKey(issuer.ID), issuer)
+		return kvjson.Put(tx, issuerKey(issuer.ID), stored)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &issuer, nil
+	return stored, nil
+}
+
+// takeKeysOf replaces the keys or their source. It returns [ErrExists] unless that is the only difference. Other settings decide who has a
+// session, so a change of them must end the sessions.
+func (i *Issuer) takeKeysOf(next Issuer) error {
+	isSame := func(a, b Condition) bool { return a.Claim == b.Claim && slices.Equal(a.Values, b.Values) }
+	if i.Removing || i.Preset != next.Preset || i.URL != next.URL || i.Audience != next.Audience || i.Identity != next.Identity || i.TTL != next.TTL ||
+		i.SingleUse != next.SingleUse || i.AccountClaim != next.AccountClaim || i.PublicClientSecret != next.PublicClientSecret ||
+		!slices.EqualFunc(i.Conditions, next.Conditions, isSame) {
+		return fmt.Errorf("%w: %s; only its keys can be replaced, so repeat its other settings, or remove it first", ErrExists, i.ID)
+	}
+	if i.Keys == next.Keys && i.KeysURL == next.KeysURL && i.CA == next.CA {
+		return fmt.Errorf("%w: %s, and it has these keys", ErrExists, i.ID)
+	}
+	i.Keys, i.KeysURL, i.CA = next.Keys, next.KeysURL, next.CA
+	return nil
 }
 
 // Get returns an issuer, or [ErrNotFound].

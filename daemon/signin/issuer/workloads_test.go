@@ -47,6 +47,52 @@ func TestPresetsAdmitOnlyTheirTenant(t *testing.T) {
 	}
 }
 
+func TestIssuerThatIsAddedAgainGetsItsNewKeys(t *testing.T) {
+	f := newFixture(t)
+	settings := f.settings(issuer.JWT, "sub=job")
+	settings.Keys = f.stub.JWKS()
+	id, old := f.add(settings), f.token()
+	before := f.accepts(id, old)
+	_, err := f.Add(t.Context(), settings)
+	wantError(t, err, issuer.ErrExists)
+
+	f.stub.RotateKey(jose.ES256)
+	settings.Keys = f.stub.JWKS()
+	for _, change := range []func(*issuer.Issuer){
+		func(i *issuer.Issuer) {
+			i.Conditions = []issuer.Condition{{Claim: "sub", Values: []string{"job", "other"}}}
+		},
+		func(i *issuer.Issuer) { i.Audience = "other" },
+		func(i *issuer.Issuer) { i.TTL = 24 * time.Hour },
+	} {
+		changed := settings
+		change(&changed)
+		_, err = f.Add(t.Context(), changed)
+		wantError(t, err, issuer.ErrExists)
+	}
+	f.refuses(id, f.token(), "no key")
+	f.add(settings)
+	f.refuses(id, old, "no key")
+	if after := f.accepts(id, f.token()); after.Origin().Registration != before.Origin().Registration {
+		t.Error("the tokens from before the change belong to another registration")
+	}
+}
+
+func TestMistakeInAJWKSetIsNamed(t *testing.T) {
+	f := newFixture(t)
+	for keys, message := range map[string]string{
+		"{\"keys\": [\n{},\n]}":  "line 2 has a comma before a closing bracket",
+		"{\"keys\": [\n{}\n{}]}": "line 3 is not valid JSON",
+		`{"keys": [`:             "line 1 is not valid JSON",
+		`{"kty": "EC"}`:          `a list in "keys"`,
+		`{"keys": [{}` + strings.Repeat(",{}", 64) + "]}": "it has 65",
+	} {
+		settings := f.settings(issuer.JWT, "sub=job")
+		settings.Keys = keys
+		f.invalid(settings, message)
+	}
+}
+
 func TestUnsafeRegistrationsAreRefused(t *testing.T) {
 	f := newFixture(t)
 	private, err := f.stub.Key().MarshalJSON()
@@ -198,7 +244,7 @@ func FuzzProof(fuzz *testing.F) {
 		if slices.ContainsFunc(f.refusals(ids[1]), func(r issuer.Refusal) bool { return strings.HasPrefix(r.Cause, "this node cannot fetch") }) {
 			t.Fatal("the input has not reached the claims, because the stub serves no keys")
 		}
-		svids.Keys = input
+		svids.Keys, svids.TTL = input, 2*time.Hour // with another setting, valid keys are not stored
 		if _, err := f.Add(t.Context(), svids); !errors.Is(err, issuer.ErrExists) {
 			wantError(t, err, issuer.ErrInvalid)
 		}
