@@ -277,3 +277,24 @@ func TestPolicyOfTheGuideForBranches(t *testing.T) {
 	f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.GitHubActions("456"), stubissuer.Claims{"sub": "repo:acme/shop:ref:\u009b2J"})
 	f.warder(2, revealPassword+" $CA --sign-in trading/github-actions --proof env:ID_TOKEN")
 }
+
+func TestImportKeepsWhatAnEmptyValueWouldErase(t *testing.T) {
+	t.Parallel()
+	f := newWorkloadFixture(t, startNode(t))
+	const export = "credential export trading/db --type env $ADMIN"
+	for _, step := range []struct{ file, flags, want string }{
+		{"password=\nuser=ann\nnote=\n", "update", "note=''\npassword='" + canarySecret + "'\nuser='ann'\n"},
+		{"password=\n", "update", "note=''\npassword='" + canarySecret + "'\nuser='ann'\n"},
+		{"password=\nhost=db\n", "replace", "host='db'\npassword='" + canarySecret + "'\n"},
+		{"password=\n", "update --allow-empty", "host='db'\npassword=''\n"},
+	} {
+		f.write("new.env", step.file)
+		output := f.warder(0, "credential import $DIR/new.env trading/db $ADMIN --existing "+step.flags)
+		if got := f.warder(0, export); got != step.want || strings.Contains(output, "keeps its password") == strings.Contains(step.flags, "--allow-empty") {
+			t.Errorf("%+v: the credential has %q after:\n%s", step, got, output)
+		}
+	}
+	f.write("secret.yaml", "apiVersion: v1\nkind: Secret\nmetadata:\n  name: shop.db\ndata:\n  password: aXQncyAkNQ==\n")
+	f.warder(0, "credential import $DIR/secret.yaml -n trading $ADMIN", "is a Kubernetes Secret")
+	f.warder(0, "credential export trading/shop-db --type env $ADMIN", `password="it's \\\$5"`, "warning: dotenv")
+}

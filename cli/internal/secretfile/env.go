@@ -4,20 +4,23 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
 // The libraries for .env files replace $NAME in a value, which would silently change a password. So this file has its own parser.
 // It accepts what the shell, Docker Compose and dotenv read alike, and refuses a ${NAME} that some of them replace.
 var (
-	blankLine    = regexp.MustCompile(`\A[ \t]*(#.*)?(\n|\z)`)
-	assignment   = regexp.MustCompile(`\A[ \t]*(?:export[ \t]+)?([\pL\pN_.\-/]+)[ \t]*=([ \t]*)`)
-	singleQuoted = regexp.MustCompile(`\A'([^']*)'`)
-	doubleQuoted = regexp.MustCompile(`(?s)\A"((?:[^"\\]|\\.)*)"`)
-	base64Line   = regexp.MustCompile(`\A[A-Za-z0-9+/]{16,}\z`)
-	base64End    = regexp.MustCompile(`\A[A-Z0-9/]*[a-z][A-Za-z0-9/]*==?(\n|\z)`)
-	knownEscape  = regexp.MustCompile("\\\\[nrt\"\\\\$`]")
-	comment      = regexp.MustCompile(`[ \t]+#.*`)
+	blankLine       = regexp.MustCompile(`\A[ \t]*(#.*)?(\n|\z)`)
+	assignment      = regexp.MustCompile(`\A[ \t]*(?:export[ \t]+)?([\pL\pN_.\-/]+)[ \t]*=([ \t]*)`)
+	singleQuoted    = regexp.MustCompile(`\A'([^']*)'`)
+	doubleQuoted    = regexp.MustCompile(`(?s)\A"((?:[^"\\]|\\.)*)"`)
+	base64Line      = regexp.MustCompile(`\A[A-Za-z0-9+/]{16,}\z`)
+	base64End       = regexp.MustCompile(`\A[A-Z0-9/]*[a-z][A-Za-z0-9/]*==?(\n|\z)`)
+	knownEscape     = regexp.MustCompile("\\\\[nrt\"\\\\$`]")
+	variable        = regexp.MustCompile(`(?:\A|[^\\])\$([A-Za-z_]\w*)`)
+	capitalsAtStart = regexp.MustCompile(`\A"?\$[A-Z_][A-Z0-9_]*(["/:\s]|\z)`)
+	comment         = regexp.MustCompile(`[ \t]+#.*`)
 
 	unescaper = strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t", `\"`, `"`, `\\`, `\`, `\$`, `$`, "\\`", "`")
 	escaper   = strings.NewReplacer("\r", `\r`, `"`, `\"`, `\`, `\\`, `$`, `\$`, "`", "\\`")
@@ -39,11 +42,34 @@ func parseEnv(text string) (entries []Entry, err error) {
 			if err != nil {
 				return nil, lineError(line, "%s: %v", start[1], err)
 			}
-			entries, size = append(entries, Entry{[]string{start[1]}, value, line}), len(text)-len(rest)
+			size = len(text) - len(rest)
+			entries = append(entries, Entry{[]string{start[1]}, value, line, warnOfVariable(text[len(start[0]):size], entries)})
 		}
 		line, text = line+strings.Count(text[:size], "\n"), text[size:]
 	}
 	return entries, nil
+}
+
+// warnOfVariable returns a warning if a value, as it is written, seems to refer to a variable. A password with a $ rarely does.
+func warnOfVariable(written string, earlier []Entry) string {
+	if strings.HasPrefix(written, "'") {
+		return ""
+	}
+	for _, found := range variable.FindAllStringSubmatch(comment.ReplaceAllString(written, ""), 8) {
+		if capitalsAtStart.MatchString(written) || slices.ContainsFunc(earlier, func(e Entry) bool { return e.Path[0] == found[1] }) {
+			return "the value seems to refer to a variable, and Warder replaces none; write the result, or put the text in single quotes"
+		}
+	}
+	return ""
+}
+
+// IsAmbiguousInEnv reports whether no form of a value in a .env file is read alike by the shell, dotenv and python-dotenv.
+// [Format] then writes the form for the shell.
+func IsAmbiguousInEnv(value string) bool {
+	if strings.ContainsAny(value, "'\r") {
+		return strings.ContainsAny(value, "\r\"\\$`")
+	}
+	return strings.Contains(value, "${") || strings.Contains(value, `\\`) || strings.HasSuffix(value, `\`)
 }
 
 var errVariable = errors.New("the value refers to a variable, and Warder replaces none; write the result, or put the text in single quotes")

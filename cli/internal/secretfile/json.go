@@ -46,7 +46,7 @@ func parseJSON(text []byte) (entries []Entry, err error) {
 			if value == nil {
 				value = ""
 			}
-			entries = append(entries, Entry{slices.Clone(path), fmt.Sprint(value), lineAt(decoder.InputOffset())})
+			entries = append(entries, Entry{Path: slices.Clone(path), Value: fmt.Sprint(value), Line: lineAt(decoder.InputOffset())})
 			path = path[:len(path)-1]
 		}
 	}

@@ -4,8 +4,10 @@
 package secretfile
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -15,6 +17,8 @@ type Entry struct {
 	Path  []string // the keys that lead to it; one key in a .env file
 	Value string
 	Line  int
+	// Warning says that other tools read another value there, or is "".
+	Warning string
 }
 
 // The types of files.
@@ -42,14 +46,20 @@ func TypeOf(path string) string {
 }
 
 // Parse returns the entries of a text in UTF-8 with LF as its line end, in their order. It keeps keys that occur twice.
-func Parse(fileType string, text []byte) ([]Entry, error) {
+func Parse(fileType string, text []byte) (entries []Entry, err error) {
 	switch fileType {
 	case Env:
-		return parseEnv(string(text))
+		entries, err = parseEnv(string(text))
 	case JSON:
-		return parseJSON(text)
+		entries, err = parseJSON(text)
+	default:
+		entries, err = parseYAML(text)
 	}
-	return parseYAML(text)
+	isChecksum := func(e Entry) bool { return strings.Join(e.Path, "_") == "sops_mac" }
+	if sopsChecksum.Match(text) && (err != nil || slices.ContainsFunc(entries, isChecksum)) { // otherwise such a file is one of the values
+		return nil, errors.New("sops has encrypted this file; import the output of: sops decrypt FILE")
+	}
+	return entries, err
 }
 
 // Format is the inverse of [Parse]. The paths must have one key each, or two keys each and be sorted.

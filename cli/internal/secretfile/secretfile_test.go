@@ -51,6 +51,9 @@ func TestErrorsNameTheLineAndNoValue(t *testing.T) {
 		{"yaml", "a: 1\nb: !s3cr3t", "line 2: anchors, aliases and tags"},
 		{"yaml", "a: &s3cr3t", "line 1: anchors, aliases and tags"},
 		{"yaml", "a: [s3cr3t]", `"a" is a list`},
+		{"env", "A=ENC[AES256_GCM,data:s3cr3t,type:str]\nsops_mac=ENC[AES256_GCM,data:x,type:str]\n", "sops decrypt"},
+		{"yaml", "a: ENC[AES256_GCM,data:s3cr3t]\nsops:\n    age:\n        - recipient: x\n    mac: ENC[AES256_GCM,data:x]\n", "sops decrypt"},
+		{"json", `{"a": "ENC[AES256_GCM,data:s3cr3t]", "sops": {"mac": "ENC[AES256_GCM,data:x]"}}`, "sops decrypt"},
 		{"yaml", "a: 1\n---\nb: s3cr3t", "more than one"},
 	} {
 		if _, err := secretfile.Parse(c.fileType, []byte(c.text)); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "s3cr3t") {
@@ -59,14 +62,46 @@ func TestErrorsNameTheLineAndNoValue(t *testing.T) {
 	}
 }
 
+func TestUnwrap(t *testing.T) {
+	const answer = `{"request_id": "1", "lease_id": "", "lease_duration": 0, "renewable": false, "warnings": null, "data": %s}`
+	for _, c := range []struct{ fileType, text, want string }{
+		{"json", fmt.Sprintf(answer, `{"data": {"user": "ann"}, "metadata": {"custom_metadata": null, "version": 3}}`), `1 user="ann"; `},
+		{"json", fmt.Sprintf(answer, `{"data": "x", "user": "ann"}`), `1 data="x"; 1 user="ann"; `},
+		{"yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\ndata:\n  a: YQ==\n  b: YQ==\nstringData:\n  b: YQ==\n", `db5 a="a"; 8 b="YQ=="; `},
+		{"yaml", "kind: Secret\ndata:\n  a: YQ==\n", `1 kind="Secret"; 3 data/a="YQ=="; `},
+	} {
+		entries, err := secretfile.Parse(c.fileType, []byte(c.text))
+		got, unwrapErr := secretfile.Unwrap(entries)
+		if err != nil || unwrapErr != nil || got.Name+describe(got.Entries) != c.want {
+			t.Errorf("%q:\n got %s%s, %v, %v\nwant %s", c.text, got.Name, describe(got.Entries), err, unwrapErr, c.want)
+		}
+	}
+}
+
+func TestWarningsAboutEnvFiles(t *testing.T) {
+	for value, want := range map[string]bool{
+		`$a`: true, `"x:$a/y"`: true, `$HOME/bin`: true, `'$a'`: false, `"\$a"`: false, `pa$$w0rd`: false, `$2b$12$abc`: false, `x # $a`: false,
+	} {
+		if entries, err := secretfile.Parse("env", []byte("a=1\nb="+value)); err != nil || (entries[1].Warning != "") != want {
+			t.Errorf("reading %s: got %+v, %v; want a warning: %t", value, entries, err, want)
+		}
+	}
+	for value, want := range map[string]bool{`it's $5`: true, `it's "x"`: true, `${A}`: true, `a\\b`: true, `it's`: false, `$5 "x" \n`: false} {
+		if secretfile.IsAmbiguousInEnv(value) != want {
+			t.Errorf("writing %s: want a warning: %t", value, want)
+		}
+	}
+}
+
 // FuzzFiles parses any text, and checks that it comes back unchanged as the value in a file of each type.
 func FuzzFiles(f *testing.F) {
-	for _, seed := range []string{"", "a=1", `{"a":{"b":1}}`, "a: b", "it's \"${x}\"\r\n\\n`", "\xff\x00", " null\n", "\uFEFF\u2028"} {
+	for _, seed := range []string{"", "a=1", `{"a":{"b":1}}`, "a: b", "it's \"${x}\"\r\n\\n`", "\xff\x00", " null\n", "\uFEFF\u2028", "sops:\n  mac: ENC[AES256_GCM,data:x]"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
 		for _, fileType := range []string{secretfile.Env, secretfile.JSON, secretfile.YAML} {
-			secretfile.Parse(fileType, []byte(value))
+			parsed, _ := secretfile.Parse(fileType, []byte(value))
+			secretfile.Unwrap(parsed)
 			text, err := secretfile.Format(fileType, []secretfile.Entry{{Path: []string{"a"}, Value: value}, {Path: []string{"b"}, Value: "last"}})
 			if err != nil && fileType != secretfile.YAML && usertext.Check([]byte(value)) != nil {
 				continue

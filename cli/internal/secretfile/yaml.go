@@ -56,7 +56,7 @@ func appendMapping(entries []Entry, parent []string, mapping *yaml.Node) (_ []En
 				return nil, lineError(key.Line, "binary data must be in base64")
 			}
 		}
-		entries = append(entries, Entry{path, value, key.Line})
+		entries = append(entries, Entry{Path: path, Value: value, Line: key.Line})
 	}
 	return entries, nil
 }

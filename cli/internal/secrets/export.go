@@ -59,6 +59,11 @@ The command needs credential.reveal for each credential, and writes nothing unle
 			if err != nil {
 				return err
 			}
+			for _, e := range entries {
+				if fileType == secretfile.Env && secretfile.IsAmbiguousInEnv(e.Value) {
+					c.Logf("warning: dotenv or python-dotenv would read another value for %s, because of a quote, a backslash or a $; choose --type json for them", e.Path[0])
+				}
+			}
 			text, err := secretfile.Format(fileType, entries)
 			switch {
 			case err != nil:

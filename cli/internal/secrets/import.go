@@ -33,6 +33,8 @@ type importedCredential struct {
 
 	source string // the keys that have become the name
 	values []*warderv1.SecretField
+	// had are the fields of the active version. kept are those of them that stay, because the file's value is empty.
+	had, kept []string
 }
 
 type importedField struct {
@@ -45,7 +47,7 @@ func (i *importedCredential) String() string { return output.FullName(i.Namespac
 
 func newCredentialImportCmd(sess *session.Session) *cobra.Command {
 	var fileType, existing string
-	var isDryRun bool
+	var isDryRun, allowEmpty bool
 	cmd := &cobra.Command{
 		Use:   "import FILE [NAME]",
 		Short: "Store the secrets of a .env, JSON or YAML file",
@@ -57,7 +59,8 @@ With NAME, all values become fields of that credential. Nested keys are joined w
 Without NAME, each group of values becomes a credential of the namespace. Its keys are joined with hyphens, in lower case: prod/db becomes
 prod-db. A value at the top becomes the field "value" of its own credential: DATABASE_URL becomes database-url.
 
-The command checks the whole file first, and stores nothing if two keys would get the same name.`,
+The command checks the whole file first, and stores nothing if two keys would get the same name. An empty value leaves an existing
+field as it is, unless you add --allow-empty. Of a Kubernetes Secret, or of the output of "vault kv get -format=json", it takes only the values.`,
 		Example: `  warder credential import .env shop/app --dry-run
   warder credential import .env shop/app
   warder credential import secrets.yaml --namespace shop --existing skip`,
@@ -71,22 +74,30 @@ The command checks the whole file first, and stores nothing if two keys would ge
 			if suggestion := suggestName(args[len(args)-1]); len(args) > 1 && suggestion != "" {
 				return failure.New("try "+suggestion, "invalid name %q: a name has lower-case letters, digits and single hyphens", args[1])
 			}
-			entries, err := readEntries(sess, args[0], fileType)
+			file, err := readEntries(sess, args[0], fileType)
 			if err != nil {
 				return err
 			}
+			if len(args) == 1 && file.Name != "" {
+				args = append(args, toName(file.Name))
+			}
 			return sess.WithClient(func(c *session.Client) error {
-				plan, err := planImport(entries, c.Settings.Namespace, args[1:])
+				plan, err := planImport(file.Entries, c.Settings.Namespace, args[1:])
 				if err != nil {
 					return err
 				}
 				if err := c.WithProgress(func(report output.ReportFunc) error {
-					if err := chooseActions(c, plan, existing, report); err != nil || isDryRun {
+					if err := chooseActions(c, plan, existing, allowEmpty, report); err != nil || isDryRun {
 						return err
 					}
 					return storeAll(c, plan, report)
 				}); err != nil {
 					return err
+				}
+				for _, own := range plan {
+					if len(own.kept) > 0 {
+						c.Logf("warning: %s keeps its %s, because the file's value is empty; add --allow-empty to store that", own, strings.Join(own.kept, ", "))
+					}
 				}
 				return c.Show(map[string]any{"dryRun": isDryRun, "credentials": plan}, func(t *output.Table) { addImportRows(t, plan, isDryRun) })
 			})
@@ -95,6 +106,7 @@ The command checks the whole file first, and stores nothing if two keys would ge
 	addTypeFlag(cmd, &fileType, "(default: by the file's name)")
 	cmd.Flags().StringVar(&existing, "existing", "refuse", "what to do with a credential that exists: refuse, skip, replace (a new version with only these fields) or update (keep its other fields)")
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "only print what the command would store")
+	cmd.Flags().BoolVar(&allowEmpty, "allow-empty", false, "let an empty value replace that of an existing field")
 	command.CompleteFlagValues(cmd, "existing", "refuse", "skip", "replace", "update")
 	return cmd
 }
@@ -108,25 +120,36 @@ func checkType(fileType string) error {
 	return input.CheckOneOf("--type", fileType, secretfile.Env, secretfile.JSON, secretfile.YAML)
 }
 
-func readEntries(sess *session.Session, path, fileType string) ([]secretfile.Entry, error) {
+func readEntries(sess *session.Session, path, fileType string) (file secretfile.Unwrapped, err error) {
 	if fileType = cmp.Or(fileType, secretfile.TypeOf(path)); fileType == "" {
-		return nil, failure.New("add --type env, json or yaml", "the name %s does not show the file's type", path)
+		return file, failure.New("add --type env, json or yaml", "the name %s does not show the file's type", path)
 	}
 	if err := checkType(fileType); err != nil {
-		return nil, err
+		return file, err
 	}
 	text, err := sess.ReadLongText("file to import", path, maxImport)
 	if err != nil {
-		return nil, err
+		return file, err
 	}
 	entries, err := secretfile.Parse(fileType, text)
-	if err == nil && len(entries) == 0 {
+	if err == nil {
+		file, err = secretfile.Unwrap(entries)
+	}
+	if err == nil && len(file.Entries) == 0 {
 		err = errors.New("the file has no value")
 	}
 	if err != nil {
-		return nil, failure.New("correct the file; nothing was stored", "%s: %w", path, err)
+		return file, failure.New("correct the file; nothing was stored", "%s: %w", path, err)
 	}
-	return entries, nil
+	if file.Kind != "" {
+		sess.Noticef("%s is %s, so only the secret's own values count", path, file.Kind)
+	}
+	for _, e := range file.Entries {
+		if e.Warning != "" {
+			sess.LogWarnings([]string{fmt.Sprintf("line %d: %s: %s", e.Line, e.Path[0], e.Warning)})
+		}
+	}
+	return file, nil
 }
 
 // planImport gives each entry a credential and a field. only has the name of the one credential, or is empty.
@@ -169,7 +192,7 @@ func planImport(entries []secretfile.Entry, namespace string, only []string) (pl
 }
 
 // chooseActions looks up each credential, and decides what happens to it.
-func chooseActions(c *session.Client, plan []*importedCredential, existing string, report output.ReportFunc) error {
+func chooseActions(c *session.Client, plan []*importedCredential, existing string, allowEmpty bool, report output.ReportFunc) error {
 	for i, own := range plan {
 		report(&warderv1.Progress{Step: "checking", Done: uint64(i), Total: uint64(len(plan)), Unit: "credentials"})
 		reply, err := c.Credentials.GetCredential(client.Linearizable(c.Context()), &warderv1.GetCredentialRequest{Namespace: own.Namespace, Name: own.Name})
@@ -185,8 +208,42 @@ func chooseActions(c *session.Client, plan []*importedCredential, existing strin
 		default:
 			own.Action = existing
 		}
+		if own.Action != "skip" && !allowEmpty {
+			own.keepFields(reply.GetCredential())
+		}
 	}
 	return nil
+}
+
+// keepFields notes the existing fields that the file would make empty. An empty value often comes from a template, or from a program that has failed.
+func (i *importedCredential) keepFields(existing *warderv1.Credential) {
+	for _, version := range existing.GetVersions() {
+		if version.GetNumber() == existing.GetActiveVersion() {
+			i.had = version.GetFieldNames()
+		}
+	}
+	for _, field := range i.values {
+		if len(field.GetValue()) == 0 && slices.Contains(i.had, field.GetName()) {
+			i.kept = append(i.kept, field.GetName())
+		}
+	}
+}
+
+// rotation returns the request for a new version, or nil if nothing would change.
+func (i *importedCredential) rotation() *warderv1.RotateCredentialRequest {
+	request := &warderv1.RotateCredentialRequest{
+		Namespace: i.Namespace, Name: i.Name, KeepOtherFields: i.Action == "update" || len(i.kept) > 0,
+		Fields: slices.DeleteFunc(slices.Clone(i.values), func(f *warderv1.SecretField) bool { return slices.Contains(i.kept, f.GetName()) }),
+	}
+	if i.Action == "replace" && len(i.kept) > 0 {
+		request.RemoveFields = slices.DeleteFunc(slices.Clone(i.had), func(name string) bool {
+			return slices.ContainsFunc(i.Fields, func(f importedField) bool { return f.Name == name })
+		})
+	}
+	if len(request.GetFields())+len(request.GetRemoveFields()) == 0 {
+		return nil
+	}
+	return request
 }
 
 // storeAll stores one credential after the other, and stops at the first error.
@@ -198,9 +255,9 @@ func storeAll(c *session.Client, plan []*importedCredential, report output.Repor
 		case "create":
 			_, err = c.Credentials.PutCredential(c.Context(), &warderv1.PutCredentialRequest{Namespace: own.Namespace, Name: own.Name, Profile: staticProfile, Fields: own.values})
 		default:
-			_, err = c.Credentials.RotateCredential(c.Context(), &warderv1.RotateCredentialRequest{
-				Namespace: own.Namespace, Name: own.Name, Fields: own.values, KeepOtherFields: own.Action == "update",
-			})
+			if request := own.rotation(); request != nil {
+				_, err = c.Credentials.RotateCredential(c.Context(), request)
+			}
 		}
 		if err != nil && i > 0 {
 			return fmt.Errorf("the first %d of %d credentials are done, so a second run needs --existing; credential %s: %w", i, len(plan), own, err)
@@ -216,10 +273,14 @@ func addImportRows(t *output.Table, plan []*importedCredential, isDryRun bool) {
 	t.Row("KEY", "CREDENTIAL", "FIELD", "ACTION")
 	for _, own := range plan {
 		for i, field := range own.Fields {
+			action := own.Action
+			if slices.Contains(own.kept, field.Name) {
+				action = "keep"
+			}
 			if len(own.values[i].GetValue()) == 0 {
 				field.Name += " (empty)"
 			}
-			t.Row(strings.Join(field.From, "/"), own, field.Name, own.Action)
+			t.Row(strings.Join(field.From, "/"), own, field.Name, action)
 		}
 	}
 	if isDryRun {
