@@ -55,7 +55,7 @@ var ErrSecretTooOld = errors.New("the cluster has not confirmed the secret for t
 // both cases. It is safe for concurrent use.
 type SecretStore struct {
 	client *Client
-	config SecretStoreConfig
+	config SecretStoreConfig // mu guards its Names
 
 	mu      sync.RWMutex
 	entries map[string]secretEntry // guarded by mu
@@ -63,7 +63,13 @@ type SecretStore struct {
 
 // Format prints no value.
 func (s *SecretStore) Format(f fmt.State, _ rune) {
-	_, _ = fmt.Fprintf(f, "[store of the secrets %v]", s.config.Names)
+	_, _ = fmt.Fprintf(f, "[store of the secrets %v]", s.names())
+}
+
+func (s *SecretStore) names() []string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.config.Names
 }
 
 type secretEntry struct {
@@ -84,6 +90,24 @@ func NewSecretStore(ctx context.Context, c *Client, config SecretStoreConfig) (*
 		return nil, failures[0]
 	}
 	return s, nil
+}
+
+// Add reads a further credential, and keeps it up to date from then on. If that fails, the store stays as it was.
+func (s *SecretStore) Add(ctx context.Context, name string) error {
+	if slices.Contains(s.names(), name) {
+		return nil
+	}
+	began := time.Now()
+	secret, err := s.client.ReadCredential(Linearizable(ctx), name)
+	if err != nil {
+		return fmt.Errorf("read credential %s: %w", name, err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, isKnown := s.entries[name]; !isKnown {
+		s.config.Names, s.entries[name] = append(slices.Clone(s.config.Names), name), secretEntry{secret: secret, confirmedAt: began}
+	}
+	return nil
 }
 
 // isWorkloadOrDevice reports whether the SPIFFE ID of the client's certificate, /ns/<namespace>/<kind>/<name>, has one of these kinds.
@@ -169,10 +193,11 @@ func (s *SecretStore) untilNextExpiry() time.Duration {
 // refresh reads each credential once, and returns the errors in the order of the names.
 func (s *SecretStore) refresh(ctx context.Context) []error {
 	const concurrentReads = 16
-	failures := make([]error, len(s.config.Names))
+	names := s.names()
+	failures := make([]error, len(names))
 	var readers errgroup.Group
 	readers.SetLimit(concurrentReads)
-	for i, name := range s.config.Names {
+	for i, name := range names {
 		readers.Go(func() error { failures[i] = s.refreshOne(ctx, name); return nil })
 	}
 	_ = readers.Wait() // the errors are in failures

@@ -3,6 +3,7 @@ package agent
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -33,20 +34,22 @@ func (r *childRunner) close() { signal.Stop(r.signals) }
 // When stop delivers, run sends SIGTERM, and SIGKILL after patience. stop may be nil.
 //
 // Without a terminal, these two signals also reach the program's children, which have its secrets too. At a terminal, a process group of
-// its own would keep the program from reading its input.
+// its own would keep the program from reading its input. They also reach the children that a program leaves when a signal has ended it.
 func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time.Duration) (code int, wasStopped bool, err error) {
 	terminal := input.IsTerminal(program.Stdin)
 	signalAll := prepareSignals(program, stop != nil && !terminal)
 	if err := program.Start(); err != nil {
-		return 0, false, failure.New("check the command after --", "start the program: %w", err)
+		return 0, false, failure.New("check the command after --", "%w", startError{err})
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- program.Wait() }()
 	var kill <-chan time.Time
+	var wasSignalled bool
 	for { // an error from a signal means that the program has exited
 		select {
 		case received := <-r.signals:
 			r.wasTerminated = r.wasTerminated || received == syscall.SIGTERM || received == syscall.SIGINT && wasStopped
+			wasSignalled = true
 			// After Ctrl-C, the terminal has sent the signal to the program too. Many skip their clean shutdown on a second signal.
 			if fromTerminal := terminal && (received == syscall.SIGINT || received == syscall.SIGQUIT); !fromTerminal {
 				_ = program.Process.Signal(received)
@@ -57,6 +60,9 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 		case <-kill:
 			kill, _ = nil, signalAll(syscall.SIGKILL)
 		case err := <-ended:
+			if wasSignalled && !wasStopped && signalAll(0) == nil { // as "npm start" and a shell do
+				kill, _ = time.After(patience), signalAll(syscall.SIGTERM)
+			}
 			for kill != nil && signalAll(0) == nil { // its children are still running
 				select {
 				case <-kill:
@@ -73,4 +79,20 @@ func (r *childRunner) run(program *exec.Cmd, stop <-chan struct{}, patience time
 			return program.ProcessState.ExitCode(), wasStopped, nil
 		}
 	}
+}
+
+// startError means that the program could not be started.
+type startError struct{ cause error }
+
+func (e startError) Error() string { return "start the program: " + e.cause.Error() }
+
+// withShellExitCode gives a startError the exit code of a shell: 127 if the program does not exist, and otherwise 126.
+func withShellExitCode(err error) error {
+	switch failed, ok := errors.AsType[startError](err); {
+	case !ok:
+		return err
+	case errors.Is(failed.cause, exec.ErrNotFound) || errors.Is(failed.cause, fs.ErrNotExist):
+		return failure.WithExitCode(err, 127)
+	}
+	return failure.WithExitCode(err, 126)
 }

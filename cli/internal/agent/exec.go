@@ -31,7 +31,7 @@ func newExecCmd(sess *session.Session) *cobra.Command {
 		Use:   "exec COMMAND [ARGUMENT…]",
 		Short: "Run a program with secrets in its environment",
 		Long: `Run a program with the fields of credentials as environment variables. The command passes signals on to the program, and ends with
-its exit code.
+its exit code. If it cannot start the program, the code is 127 for a missing one, and otherwise 126.
 
 With --env-from, each field becomes a variable of the same name; dots and hyphens become underscores. The command refuses two fields for
 one variable, and fields that would choose the program's code, such as PATH or LD_PRELOAD. --env names any variable, and wins over
@@ -46,13 +46,13 @@ program's children.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			lockStderr(sess)
 			return sess.WithClient(func(c *session.Client) error {
-				return execWithSecrets(c, o, func(variables []string) *exec.Cmd {
+				return withShellExitCode(execWithSecrets(c, o, func(variables []string) *exec.Cmd {
 					program := exec.Command(args[0], args[1:]...)
 					program.Stdin, program.Stdout, program.Stderr = sess.Stdin, sess.Stdout, sess.Stderr
 					inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WARDER_TOKEN=") })
 					program.Env = append(inherited, variables...) // the last value of a name counts
 					return program
-				})
+				}))
 			})
 		},
 	}

@@ -3,10 +3,15 @@
 package agent_test
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
+
+	"warder/cli"
 )
 
 func TestSecretsOverrideInheritedVariables(t *testing.T) {
@@ -43,5 +48,34 @@ func TestProgramIsStoppedAtMaxAge(t *testing.T) {
 	got := n.run(t.Context(), "exec --env-from app --restart --refresh 1s --max-age 1001ms -- sleep 60")
 	if got.code != 2 || !strings.Contains(got.stderr, "has not confirmed the secret for too long") {
 		t.Errorf("exit code %d: %s", got.code, got.stderr)
+	}
+}
+
+func TestProgramThatCannotStartGivesTheExitCodeOfAShell(t *testing.T) {
+	n := startNode(t)
+	n.writeContext(t, 24*time.Hour)
+	for program, want := range map[string]int{"no-such-program": 127, "$DIR/missing": 127, "$DIR/context.yaml": 126} {
+		for _, flags := range []string{"", "--restart"} {
+			if got := n.run(t.Context(), "exec --env-from app "+flags+" -- "+program); got.code != want || !strings.Contains(got.stderr, "start the program") {
+				t.Errorf("%s %s: exit code %d, want %d: %s", flags, program, got.code, want, got.stderr)
+			}
+		}
+	}
+}
+
+// The shell does not pass SIGTERM on, as "npm start" does not. The test is not parallel, because it signals its own process.
+func TestTerminationReachesTheProgramsChildren(t *testing.T) {
+	n := startNode(t)
+	n.writeContext(t, 24*time.Hour)
+	const server = `trap 'echo stopped; exit' TERM; kill -TERM $0; for i in $(seq 600); do sleep 0.1; done`
+	output, err := os.Create(filepath.Join(n.dir, "output"))
+	check(t, err)
+	defer output.Close()
+	code := cli.Run(t.Context(), cli.Env{
+		Args:   []string{"exec", "--context", filepath.Join(n.dir, "context.yaml"), "--env-from", "app", "--restart", "--stop-timeout", "1m", "--", "sh", "-c", `sh -c "$0" $PPID; true`, server},
+		Stdout: output, Stderr: output, Getenv: func(string) string { return "" },
+	})
+	if text, _ := os.ReadFile(output.Name()); code != 128+int(syscall.SIGTERM) || !strings.Contains(string(text), "stopped") {
+		t.Errorf("exit code %d, and the server has not been stopped: %s", code, text)
 	}
 }

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"text/template"
 
+	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
@@ -23,6 +25,8 @@ import (
 type secretFile struct {
 	path        string
 	credentials []string
+	// source is the path of the template, or "". text is what the agent has read there.
+	source, text string
 	// render returns the content. value returns a field of one of the credentials.
 	render func(value func(fieldRef) (string, error)) ([]byte, error)
 }
@@ -34,7 +38,7 @@ func parseFiles(c *session.Client, plain, templates []string) (files []secretFil
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, secretFile{path, []string{from.credential}, func(value func(fieldRef) (string, error)) ([]byte, error) {
+		files = append(files, secretFile{path: path, credentials: []string{from.credential}, render: func(value func(fieldRef) (string, error)) ([]byte, error) {
 			content, err := value(from)
 			return []byte(content), err
 		}})
@@ -78,7 +82,7 @@ func parseTemplate(c *session.Client, path, source string) (secretFile, error) {
 	if err != nil {
 		return secretFile{}, err
 	}
-	file := secretFile{path: path}
+	file := secretFile{path: path, source: source, text: string(text)}
 	var lookUp func(fieldRef) (string, error) // nil during the run without values
 	parsed, err := template.New(source).Funcs(template.FuncMap{
 		"secret": func(credential, field string) (string, error) {
@@ -120,6 +124,26 @@ func parseTemplate(c *session.Client, path, source string) (secretFile, error) {
 	return file, nil
 }
 
+// withEdits returns the file as its template is now. If that cannot be used, it returns f and the reason.
+func (f secretFile) withEdits(ctx context.Context, w *watcher) (secretFile, error) {
+	if info, err := os.Stat(f.source); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+		return f, nil //nolint:nilerr // the template that the agent has read still works
+	}
+	edited, err := parseTemplate(w.Client, f.path, f.source)
+	if err != nil || edited.text == f.text {
+		return f, err
+	}
+	for _, name := range edited.credentials {
+		if err := w.store.Add(ctx, name); err != nil {
+			return f, err
+		}
+	}
+	if _, err := edited.content(w); err != nil {
+		return f, err
+	}
+	return edited, nil
+}
+
 // content returns what the file must contain now.
 func (f secretFile) content(w *watcher) ([]byte, error) {
 	if err := w.checkNotWithdrawn(f.credentials); err != nil {
@@ -128,9 +152,10 @@ func (f secretFile) content(w *watcher) ([]byte, error) {
 	return f.render(w.value)
 }
 
-// has reports whether the file exists with this content and mode.
-func (f secretFile) has(content []byte, mode fs.FileMode) bool {
-	if info, err := os.Stat(f.path); err != nil || info.Mode().Perm() != mode && runtime.GOOS != "windows" || info.Size() != int64(len(content)) {
+// has reports whether the file exists with this content, mode and owner.
+func (f secretFile) has(content []byte, mode fs.FileMode, owner *certfile.Owner) bool {
+	info, err := os.Stat(f.path)
+	if err != nil || info.Mode().Perm() != mode && runtime.GOOS != "windows" || info.Size() != int64(len(content)) || owner != nil && !owner.Owns(info) {
 		return false
 	}
 	old, err := os.ReadFile(f.path)

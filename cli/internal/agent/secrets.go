@@ -1,11 +1,7 @@
 package agent
 
 import (
-	"context"
-	"errors"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -21,7 +17,8 @@ type secretsOptions struct {
 	watchOptions
 	vaultOptions
 	files, templates []string
-	mode, reload     string
+	mode, owner      string
+	reload           string
 	once             bool
 }
 
@@ -33,7 +30,7 @@ func newAgentSecretsCmd(sess *session.Session) *cobra.Command {
 		Long: `Write secrets to files, and keep them up to date. A file is replaced in one step. After a change, the command runs --reload.
 
 A template is one of Go's text/template. {{ secret "shop/db" "password" }} is a field's value. The functions json, shell, base64 and
-urlquery quote it, as in {{ secret "shop/db" "password" | json }}.
+urlquery quote it, as in {{ secret "shop/db" "password" | json }}. An edited template counts from the next --refresh.
 
 If the cluster refuses a secret, or has not answered for --max-age, the command deletes the files that contain it. It writes them again
 when it gets the secret back. The files stay when the command ends, or cannot start.
@@ -54,6 +51,7 @@ your user, and send the token from --vault-token-file.`,
 	f.StringArrayVar(&o.files, "file", nil, "file with one field, as `PATH=CREDENTIAL:FIELD`; may be repeated")
 	f.StringArrayVar(&o.templates, "template", nil, "file from a template, as `PATH=TEMPLATE`; may be repeated")
 	f.StringVar(&o.mode, "mode", "0600", "permissions of the files")
+	f.StringVar(&o.owner, "owner", "", "owner of the files, as `USER:GROUP`, USER or :GROUP (default: the one that a file has)")
 	f.StringVar(&o.reload, "reload", "", "shell `command` to run after a file was written or deleted; repeated until it succeeds")
 	f.BoolVar(&o.once, "once", false, "write the files and exit, for example in an init container")
 	o.watchOptions.addFlags(cmd)
@@ -65,6 +63,10 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	mode, err := strconv.ParseUint(o.mode, 8, 9)
 	if err != nil || mode&0o400 == 0 || mode&0o022 != 0 {
 		return failure.New("give an octal mode such as 0600 or 0640", "--mode %q must let the owner read, and nobody else write", o.mode)
+	}
+	owner, err := certfile.ParseOwner(o.owner)
+	if err != nil {
+		return failure.New("give a user and a group of this machine, as in root:www-data", "--owner: %w", err)
 	}
 	files, err := parseFiles(c, o.files, o.templates)
 	if err != nil {
@@ -91,7 +93,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 		return err
 	}
 	defer w.Close()
-	keeper := &fileKeeper{watcher: w, files: files, mode: fs.FileMode(mode), reload: o.reload}
+	keeper := &fileKeeper{watcher: w, files: files, mode: fs.FileMode(mode), owner: owner, lastOwners: map[string]*certfile.Owner{}, reload: o.reload}
 	serve, err := o.startVault(w, paths)
 	if err != nil {
 		return err
@@ -113,104 +115,4 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 		keeper.reloadOrLog(c.Context())
 	}
 	return err
-}
-
-// fileKeeper keeps files up to date, and tells their readers.
-type fileKeeper struct {
-	*watcher
-	files       []secretFile
-	mode        fs.FileMode
-	reload      string
-	needsReload bool
-}
-
-// writeAll writes the files for the first time. It writes none if a value is missing.
-func (k *fileKeeper) writeAll() (err error) {
-	if _, err := os.Lstat(k.markPath()); err == nil {
-		k.needsReload = true
-	}
-	contents := make([][]byte, len(k.files))
-	for i, file := range k.files {
-		if contents[i], err = file.content(k.watcher); err != nil {
-			return err
-		}
-	}
-	for i, file := range k.files {
-		if err := k.write(file, contents[i]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// update writes or deletes each file as its secrets demand. What fails is tried again at the next call.
-func (k *fileKeeper) update(ctx context.Context) {
-	for _, file := range k.files {
-		content, err := file.content(k.watcher)
-		if err == nil {
-			err = k.write(file, content)
-		}
-		if isWithdrawn(err) {
-			k.remove(file, err)
-		} else if err != nil {
-			k.Noticef("%s keeps its old content: %s", file.path, describe(err))
-		}
-	}
-	k.reloadOrLog(ctx)
-}
-
-func (k *fileKeeper) write(file secretFile, content []byte) error {
-	if file.has(content, k.mode) {
-		return nil
-	}
-	var err error
-	if k.reload != "" {
-		err = certfile.WriteShared(k.markPath(), nil, 0o600)
-	}
-	if err == nil {
-		err = certfile.WriteShared(file.path, content, k.mode)
-	}
-	if err != nil {
-		return failure.New("check that the directory exists, and that the agent may write to it", "write %s: %w", file.path, err)
-	}
-	k.needsReload = true
-	k.Noticef("wrote %s", file.path)
-	return nil
-}
-
-// markPath names the file that exists until a replacement has been followed by a reload. So the next run knows of a reload that has failed.
-func (k *fileKeeper) markPath() string {
-	if len(k.files) == 0 {
-		return ""
-	}
-	dir, name := filepath.Split(k.files[0].path)
-	return filepath.Join(dir, "."+name+".reload")
-}
-
-func (k *fileKeeper) remove(file secretFile, why error) {
-	switch err := os.Remove(file.path); {
-	case err == nil:
-		k.needsReload = true
-		k.Noticef("deleted %s: %s", file.path, describe(why))
-	case !errors.Is(err, fs.ErrNotExist):
-		k.Noticef("a secret that may no longer be used is still on the disk: %s", err)
-	}
-}
-
-func (k *fileKeeper) reloadIfNeeded(ctx context.Context) error {
-	if !k.needsReload {
-		return nil
-	}
-	if err := k.RunShell(ctx, k.reload); err != nil {
-		return failure.New("the files are up to date; correct the --reload command", "--reload command %q failed: %w", k.reload, err)
-	}
-	k.needsReload = false
-	_ = os.Remove(k.markPath()) // a mark that stays only causes another reload
-	return nil
-}
-
-func (k *fileKeeper) reloadOrLog(ctx context.Context) {
-	if err := k.reloadIfNeeded(ctx); err != nil {
-		k.Notice(err.Error())
-	}
 }

@@ -4,6 +4,7 @@ package agent_test
 
 import (
 	"context"
+	"crypto/x509/pkix"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"warder/api/sessioncert"
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/virtualtime"
 )
@@ -26,10 +28,10 @@ type secretsAgent struct {
 }
 
 // withAgent runs test in virtual time. The agent reads every 25 minutes, and its certificate expires after lifetime.
-func withAgent(t *testing.T, lifetime time.Duration, test func(*testing.T, *secretsAgent)) {
+func withAgent(t *testing.T, lifetime time.Duration, test func(*testing.T, *secretsAgent), extensions ...pkix.Extension) {
 	n := startNode(t)
 	virtualtime.Test(t, func(t *testing.T) {
-		n.writeContext(t, lifetime)
+		n.writeContext(t, lifetime, extensions...)
 		check(t, os.WriteFile(filepath.Join(n.dir, "template"), []byte(`{{ secret "app" "PASSWORD" }} {{ secret "db" "PASSWORD" }}`), 0o600))
 		ctx, stop := context.WithCancel(t.Context())
 		a := &secretsAgent{node: n, t: t, started: time.Now(), stop: stop}
@@ -66,23 +68,60 @@ func (a *secretsAgent) wantFilesAt(age time.Duration, want string) {
 
 const year = 365 * 24 * time.Hour
 
-func TestFilesAreDeletedWhenTheCertificateHasExpired(t *testing.T) {
-	withAgent(t, time.Minute, func(t *testing.T, a *secretsAgent) {
-		a.wantFilesAt(59*time.Second, "app both db")
-		a.wantFilesAt(2*time.Minute, "")
-		if got := a.wait(); got.code == 0 || !strings.Contains(got.stderr, "the certificate expired") {
-			t.Errorf("exit code %d: %s", got.code, got.stderr)
-		}
-	})
+func TestFilesOutlastTheCertificateUntilMaxAge(t *testing.T) {
+	for name, isLost := range map[string]bool{"expired": false, "lost": true} {
+		t.Run(name, func(t *testing.T) {
+			withAgent(t, 20*time.Minute, func(t *testing.T, a *secretsAgent) {
+				a.fail("app", warderv1.Reason_REASON_CERTIFICATE_EXPIRED)
+				a.fail("db", warderv1.Reason_REASON_CERTIFICATE_EXPIRED)
+				if isLost {
+					check(t, os.Remove(filepath.Join(a.dir, "own.pem")))
+				}
+				a.wantFilesAt(59*time.Minute, "app both db")
+				a.wantFilesAt(61*time.Minute, "")
+				a.writeContext(t, year)
+				a.fail("app", noFailure)
+				a.wantFilesAt(80*time.Minute, "app")
+				if a.stop(); !strings.Contains(a.wait().stderr, "an operator must issue a new one") {
+					t.Errorf("the agent has not said what helps: %s", a.wait().stderr)
+				}
+			})
+		})
+	}
 }
 
-func TestFilesAreDeletedWhenTheCertificateIsLost(t *testing.T) {
-	withAgent(t, 2*time.Minute, func(t *testing.T, a *secretsAgent) {
-		check(t, os.Remove(filepath.Join(a.dir, "own.pem")))
-		a.wantFilesAt(119*time.Second, "")
-		if got := a.wait(); got.code == 0 {
-			t.Errorf("exit code 0: %s", got.stderr)
+// A sidecar has written the context, and cannot sign in again during an outage.
+func TestFilesOutlastASignInUntilMaxAge(t *testing.T) {
+	signIn, err := sessioncert.Info{ID: "1", Method: "jwt", Issuer: "shop/kubernetes"}.Extension()
+	check(t, err)
+	withAgent(t, 20*time.Minute, func(t *testing.T, a *secretsAgent) {
+		a.fail("db", warderv1.Reason_REASON_SEALED)
+		a.wantFilesAt(59*time.Minute, "app both db")
+		a.wantFilesAt(61*time.Minute, "app")
+		if a.stop(); a.wait().code != 0 || strings.Contains(a.wait().stderr, "renew") {
+			t.Errorf("exit code %d, or the agent has tried to renew a sign-in: %s", a.wait().code, a.wait().stderr)
 		}
+	}, signIn)
+}
+
+func TestEditedTemplateIsRenderedAgain(t *testing.T) {
+	withAgent(t, year, func(t *testing.T, a *secretsAgent) {
+		for i, step := range []struct{ template, want string }{
+			{`{{ secret "new" "PASSWORD" }}`, "secret of new"},
+			{`{{ secret "new" `, "secret of new"},
+			{`{{ secret "denied" "PASSWORD" }}`, "secret of new"},
+			{`= {{ secret "db" "PASSWORD" }}`, "= secret of db"},
+		} {
+			a.fail("denied", warderv1.Reason_REASON_PERMISSION_DENIED)
+			check(t, os.WriteFile(filepath.Join(a.dir, "template"), []byte(step.template), 0o600))
+			a.wantFilesAt(time.Duration(i+1)*25*time.Minute+time.Minute, "app both db")
+			if got, _ := os.ReadFile(filepath.Join(a.dir, "both")); string(got) != step.want {
+				t.Errorf("%s gives %q, want %q", step.template, got, step.want)
+			}
+		}
+		check(t, os.Remove(filepath.Join(a.dir, "template")))
+		a.fail("db", warderv1.Reason_REASON_PERMISSION_DENIED)
+		a.wantFilesAt(126*time.Minute, "app")
 	})
 }
 

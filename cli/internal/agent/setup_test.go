@@ -8,6 +8,7 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -91,12 +92,12 @@ func (n *node) fail(credential string, why warderv1.Reason) {
 }
 
 // writeContext writes a context file with a certificate that expires after lifetime.
-func (n *node) writeContext(t *testing.T, lifetime time.Duration) {
+func (n *node) writeContext(t *testing.T, lifetime time.Duration, extensions ...pkix.Extension) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	check(t, err)
 	template := &x509.Certificate{
 		NotBefore: time.Now(), NotAfter: time.Now().Add(lifetime), IsCA: true, BasicConstraintsValid: true,
-		URIs: []*url.URL{{Scheme: "spiffe", Host: "warder.test", Path: "/ns/shop/operator/ann"}},
+		URIs: []*url.URL{{Scheme: "spiffe", Host: "warder.test", Path: "/ns/shop/operator/ann"}}, ExtraExtensions: extensions,
 	}
 	certificate, certificateErr := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	key, keyErr := x509.MarshalPKCS8PrivateKey(private)

@@ -62,12 +62,16 @@ func describe(err error) string {
 	return err.Error()
 }
 
-// run keeps the secrets and the caller's certificate up to date, until ctx ends or the certificate has expired.
+// run keeps the secrets and the caller's certificate up to date, until ctx ends. An expired certificate is no revocation, so the values
+// then stay until they are too old.
 func (w *watcher) run(ctx context.Context, refreshed func()) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { w.store.Run(ctx, refreshed); return nil })
-	if w.Workload != nil || w.Settings.Certificate != "" {
-		group.Go(func() error { return keepCertificate(ctx, w.Session, w.Settings, "") })
+	switch {
+	case w.Workload != nil:
+		group.Go(func() error { return keepSigningIn(ctx, w.Session, w.Settings, "") })
+	case w.Settings.Certificate != "":
+		group.Go(func() error { return w.KeepRenewingAfterExpiry(ctx, w.Settings) })
 	}
 	return group.Wait()
 }

@@ -21,6 +21,7 @@ import (
 // Replace writes the certificate chain to a temporary file, checks that it matches the key, and renames the file
 // to path.
 func Replace(file *os.File, path, key, tpm, chain string) error {
+	_ = OwnerToKeep(path).give(file) // everybody may read a certificate
 	_, err := file.WriteString(chain)
 	if err := errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close()); err != nil {
 		return failure.New("check the disk; the old certificate is still in place", "write the new certificate: %w", err)

@@ -19,15 +19,23 @@ func ReplaceShared(path string, data []byte) error {
 	return WriteShared(path, data, info.Mode().Perm())
 }
 
-// WriteShared creates or replaces a file in one step. Its temporary file is new, so no other user of the directory can have it open.
+// WriteShared creates or replaces a file in one step. The file keeps its owner and group if this process may set them.
 func WriteShared(path string, data []byte, mode fs.FileMode) error {
+	if err := WriteSharedFor(OwnerToKeep(path), path, data, mode); !errors.Is(err, ErrOwner) {
+		return err
+	}
+	return WriteSharedFor(nil, path, data, mode)
+}
+
+// WriteSharedFor is WriteShared with an owner, which may be nil. Its temporary file is new, so no other user of the directory can have it open.
+func WriteSharedFor(owner *Owner, path string, data []byte, mode fs.FileMode) error {
 	file, err := os.CreateTemp(filepath.Dir(path), ".renewal-*")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.Remove(file.Name()) }() // after a success, the file has another name
 	_, err = file.Write(data)
-	if err := errors.Join(err, file.Chmod(mode), file.Sync(), file.Close()); err != nil {
+	if err := errors.Join(err, owner.give(file), file.Chmod(mode), file.Sync(), file.Close()); err != nil {
 		return err
 	}
 	return durable.Rename(file.Name(), path)

@@ -4,11 +4,12 @@ package certfile
 
 import (
 	"io/fs"
-	"os"
 	"syscall"
 )
 
-func isOwn(file fs.FileInfo) bool {
-	owner, known := file.Sys().(*syscall.Stat_t)
-	return known && int(owner.Uid) == os.Getuid()
+func ownerOf(file fs.FileInfo) *Owner {
+	if owner, known := file.Sys().(*syscall.Stat_t); known {
+		return &Owner{int(owner.Uid), int(owner.Gid)}
+	}
+	return nil
 }

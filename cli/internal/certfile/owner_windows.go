@@ -2,5 +2,5 @@ package certfile
 
 import "io/fs"
 
-// isOwn is false, because Windows has neither Unix's owners nor its modes. A file gets the permissions of its folder.
-func isOwn(fs.FileInfo) bool { return false }
+// ownerOf returns nil, because Windows has neither Unix's owners nor its modes. A file gets the permissions of its folder.
+func ownerOf(fs.FileInfo) *Owner { return nil }

@@ -33,14 +33,20 @@ func NoServer() error {
 	return New("install the complete program instead of the static client, or build with CGO_ENABLED=1", "this build of warder has no server")
 }
 
-// refusalError gives a client-side error the exit code 2, as if a node had refused the request.
-type refusalError struct{ error }
+// codedError gives a client-side error another exit code than 1.
+type codedError struct {
+	error
+	code int
+}
 
-func (r *refusalError) Unwrap() error { return r.error }
+func (e *codedError) Unwrap() error { return e.error }
 
-// Refusal is like [New], but the command exits with code 2.
+// WithExitCode sets the exit code of an error from [New].
+func WithExitCode(err error, code int) error { return &codedError{err, code} }
+
+// Refusal is like [New], but the command exits with code 2, as if a node had refused the request.
 func Refusal(hint, format string, args ...any) error {
-	return &refusalError{New(hint, format, args...)}
+	return WithExitCode(New(hint, format, args...), exitRemote)
 }
 
 // Report is the error message for the user, as text or JSON.
@@ -64,8 +70,8 @@ func NewReport(command string, err error) (Report, int) {
 	}
 	if own, ok := errors.AsType[*Local](err); ok {
 		r.Next = own.hint
-		if _, ok := errors.AsType[*refusalError](err); ok {
-			return r, exitRemote
+		if coded, ok := errors.AsType[*codedError](err); ok {
+			return r, coded.code
 		}
 		return r, exitLocal
 	}

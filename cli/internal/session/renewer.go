@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"warder/api/sessioncert"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
@@ -82,6 +83,35 @@ func (sess *Session) KeepRenewing(ctx context.Context, s settings.Context, hook 
 			}
 			return nil
 		},
+	})
+}
+
+// KeepRenewingAfterExpiry is like KeepRenewing, but it goes on when the certificate has expired or cannot be read. Somebody may replace the file.
+func (sess *Session) KeepRenewingAfterExpiry(ctx context.Context, s settings.Context) error {
+	last, err := certfile.Read(s.Certificate)
+	if err != nil {
+		return err
+	}
+	if sessioncert.Read(last) != nil { // only a new sign-in replaces it, and the agent that wrote the context does that
+		sess.notifySystemd("READY=1")
+		<-ctx.Done()
+		return nil
+	}
+	return sess.RunRenewer(ctx, Renewer{
+		Current: func() (*x509.Certificate, error) {
+			if current, err := certfile.Read(s.Certificate); err == nil { // otherwise, the renewal reports the error
+				last = current
+			}
+			return last, nil
+		},
+		Renew: func(ctx context.Context) error {
+			_, err := sess.Renew(ctx, s)
+			if err != nil && time.Now().After(last.NotAfter) {
+				return fmt.Errorf("the certificate expired at %s, so an operator must issue a new one: warder identity issue", last.NotAfter.UTC().Format(time.RFC3339))
+			}
+			return err
+		},
+		AfterExpiry: true,
 	})
 }
 
