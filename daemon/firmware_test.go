@@ -76,7 +76,7 @@ func TestSignedImagesVerify(t *testing.T) {
 	}
 	f.warder("key import pkcs1 $DIR/rsa --algorithm rsa-3072-pkcs1-sha256"+flags, "active, imported")
 	f.fails("firmware sign pkcs1 "+newerImage+" --out $DIR/x", "MCUboot cannot verify rsa-3072-pkcs1")
-	f.fails("firmware sign p256 $DIR/rsa --out $DIR/x", "not a binary, little-endian MCUboot image")
+	f.fails("firmware sign p256 $DIR/rsa --out $DIR/x", "does not begin with an MCUboot header")
 }
 
 func TestRollbackIsRefused(t *testing.T) {

@@ -116,4 +116,6 @@ type WrappedKey struct {
 	Algorithm SigningAlgorithm
 	Public    []byte // DER SubjectPublicKeyInfo
 	Blob      []byte // the wrapped private key; its format depends on the token
+	// SaltLength lets [Token.SignWrapped] use another salt with RSA-PSS, in bytes. 0 is the length of the digest.
+	SaltLength int
 }

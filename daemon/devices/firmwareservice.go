@@ -18,6 +18,7 @@ import (
 	"warder/daemon/devices/firmware"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/signingkey"
+	"warder/internal/mcuboot"
 )
 
 // maxImageRequest is the largest request with an image, in bytes. The image has 16 MiB, and a third more in JSON.
@@ -71,12 +72,19 @@ func newRecord(ctx context.Context) *signingkey.Signed {
 	return &signingkey.Signed{Signer: rpc.CallerOf(ctx).Principal, Approval: rpc.GrantOf(ctx).Approval()}
 }
 
+var imageSchemes = map[warderv1.ImageScheme]mcuboot.Scheme{
+	warderv1.ImageScheme_IMAGE_SCHEME_SHA384: mcuboot.SHA384,
+	warderv1.ImageScheme_IMAGE_SCHEME_SHA512: mcuboot.SHA512,
+	warderv1.ImageScheme_IMAGE_SCHEME_PURE:   mcuboot.Pure,
+}
+
 func (s firmwareService) imageTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := secrets.KeyTarget(ctx, s.keys, caller, message)
 	if err != nil {
 		return target, err
 	}
-	image, invalid := firmware.NewImage(target.Object.(signingkey.Key), message.(*warderv1.SignImageRequest).GetImage())
+	request := message.(*warderv1.SignImageRequest)
+	image, invalid := firmware.NewImage(target.Object.(signingkey.Key), request.GetImage(), imageSchemes[request.GetScheme()], request.GetUpdateBootRecord())
 	addSigning(&target, signingkey.LevelExact, image.Digest, func() error { return cmp.Or(invalid, s.signer.CheckImage(ctx, image)) })
 	target.Object, target.Context["image_version"], target.Context["security_counter"] = image, image.Version.String(), int64(image.SecurityCounter)
 	return target, nil
@@ -85,8 +93,8 @@ func (s firmwareService) imageTarget(ctx context.Context, caller access.Caller, 
 func (s firmwareService) SignImage(ctx context.Context, _ *warderv1.SignImageRequest) (*warderv1.SignImageResponse, error) {
 	image, record := rpc.AuthorizedObject[firmware.Image](ctx), newRecord(ctx)
 	signature, err := s.signer.SignImage(ctx, image, record)
-	version, _ := image.Key.Active()
-	return &warderv1.SignImageResponse{Signature: signature.Bytes, PublicKey: version.Public, Record: fromRecord(*record)}, err
+	version, _ := image.Key.Signing()
+	return &warderv1.SignImageResponse{Signature: signature.Bytes, PublicKey: version.Public, Record: fromRecord(*record), Warnings: image.Key.Warnings()}, err
 }
 
 func (s firmwareService) grantTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
@@ -100,8 +108,9 @@ func (s firmwareService) grantTarget(ctx context.Context, caller access.Caller, 
 func (s firmwareService) CreateSigningGrant(ctx context.Context, request *warderv1.CreateSigningGrantRequest) (*warderv1.CreateSigningGrantResponse, error) {
 	grant := &firmware.Grant{Signed: *newRecord(ctx), Epoch: rpc.CallerOf(ctx).Epoch, Left: request.GetSignatures(), Expires: s.clock().Add(request.GetTtl().AsDuration()).UTC()}
 	grant.Input, grant.Command = request.GetInput(), request.GetCommand()
-	id, err := s.signer.CreateGrant(ctx, rpc.AuthorizedObject[signingkey.Key](ctx), grant)
-	return &warderv1.CreateSigningGrantResponse{Id: id, ExpiresAt: rpc.Timestamp(grant.Expires), Version: grant.Version}, err
+	key := rpc.AuthorizedObject[signingkey.Key](ctx)
+	id, err := s.signer.CreateGrant(ctx, key, grant)
+	return &warderv1.CreateSigningGrantResponse{Id: id, ExpiresAt: rpc.Timestamp(grant.Expires), Version: grant.Version, Warnings: key.Warnings()}, err
 }
 
 func (s firmwareService) useTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
@@ -111,6 +120,7 @@ func (s firmwareService) useTarget(ctx context.Context, caller access.Caller, me
 	}
 	request := message.(*warderv1.SignWithGrantRequest)
 	use := firmware.Use{Key: target.Object.(signingkey.Key), ID: request.GetGrant(), Signer: identity.Creator{Principal: caller.Principal, Epoch: caller.Epoch}, Digest: request.GetDigest()}
+	use.Key.SaltLength = int(request.GetSaltLength())
 	addSigning(&target, signingkey.LevelGrant, use.Digest, func() error {
 		_, err := s.signer.FindGrant(ctx, use)
 		return err
@@ -165,6 +175,7 @@ func (s firmwareService) ResetImageVersion(ctx context.Context, _ *warderv1.Rese
 
 func (s firmwareService) CertifyKey(ctx context.Context, request *warderv1.CertifyKeyRequest) (*warderv1.CertifyKeyResponse, error) {
 	key, err := s.authorizedKey(ctx)
+	key.Chosen = request.GetKeyVersion()
 	text := request.GetChainPem()
 	if err == nil && text == "" {
 		text, err = s.selfSign(ctx, key, request)

@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -87,13 +88,14 @@ func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithK
 		return nil, err
 	}
 	record := &signingkey.Signed{Level: signingkey.LevelDigest, Signer: rpc.CallerOf(ctx).Principal, Approval: rpc.GrantOf(ctx).Approval()}
-	signature, err := s.keys.SignAndRecord(ctx, rpc.AuthorizedObject[signingkey.Key](ctx), algorithm, signingInput(request), record, nil)
+	key := rpc.AuthorizedObject[signingkey.Key](ctx)
+	signature, err := s.keys.SignAndRecord(ctx, key, algorithm, signingInput(request), record, nil)
 	if err != nil {
 		return nil, err
 	}
 	return &warderv1.SignWithKeyResponse{
 		Signature: signature.Bytes, Algorithm: KeyAlgorithms.Wire(signature.Algorithm),
-		Version: signature.Version, Custody: KeyCustodies.Wire(signature.Custody),
+		Version: signature.Version, Custody: KeyCustodies.Wire(signature.Custody), Warnings: key.Warnings(),
 	}, nil
 }
 
@@ -163,6 +165,9 @@ func KeyTarget(ctx context.Context, keys *signingkey.Keys, caller access.Caller,
 	if err != nil {
 		return access.Target{Resource: resource}, fmt.Errorf("key %s/%s: %w", resource.Namespace, resource.Name, err)
 	}
+	if request, ok := message.(interface{ GetKeyVersion() uint32 }); ok {
+		key.Chosen = request.GetKeyVersion()
+	}
 	return access.Target{Resource: resource, Object: key, Context: keyPolicyContext(key.Spec, caller)}, nil
 }
 
@@ -179,8 +184,9 @@ func (s keyService) signingTarget(ctx context.Context, caller access.Caller, mes
 func AddSigning(target *access.Target, level signingkey.Level) {
 	key := target.Object.(signingkey.Key)
 	target.Context["level"], target.Notes = string(level), map[string]string{}
-	target.Check = func(caller access.Caller) error { return key.Spec.CheckSigner(caller.Principal) }
-	if version, ok := key.Active(); ok {
+	version, unusable := key.Signing()
+	target.Check = func(caller access.Caller) error { return cmp.Or(key.Spec.CheckSigner(caller.Principal), unusable) }
+	if unusable == nil {
 		target.Notes[verify.NoteKeyVersion] = fmt.Sprint(version.Number)
 	}
 }

@@ -71,6 +71,14 @@ func testFirmwareKeys(t *testing.T, token hsm.Token, importer hsm.KeyImporter, o
 				t.Errorf("%s: no valid signature (%v)", name, err)
 			}
 		}
+		const longestSalt = 3072/8 - hsm.DigestSize - 2
+		salted, input := algorithm, algorithm.Input([]byte("firmware"))
+		salted.Salt, generated.SaltLength = longestSalt, longestSalt
+		if signature, err := other.SignWrapped(t.Context(), id, generated, input); !algorithm.PSS {
+			wantError(t, "signing with a salt, but without PSS", err, hsm.ErrBadInput)
+		} else if err != nil || !salted.Verify(public, input, signature) {
+			t.Errorf("%s: no valid signature with the longest salt (%v)", name, err)
+		}
 		_, err = importer.ImportWrapped(t.Context(), id, hsm.RSA4096PSSSHA256, pkcs8)
 		wantError(t, "importing a key of another algorithm", err, hsm.ErrBadInput)
 	}

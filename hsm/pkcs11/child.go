@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
@@ -217,7 +218,7 @@ func (e *engine) perform(op operation, in [][]byte) ([][]byte, error) {
 			return nil, err
 		}
 		return e.findOrCreateTransportKey()
-	case opCreateKEK, opHasKEK, opExportKEK, opImportKEK, opGenerate, opImportKey, opSignWrapped:
+	case opCreateKEK, opHasKEK, opExportKEK, opImportKEK, opGenerate, opImportKey, opSignWrapped, opSignSalted:
 		return e.performKEKOp(op, in)
 	}
 	return nil, e.errorf(hsm.ErrBadInput, "the module process does not support operation %d", op)
@@ -257,7 +258,14 @@ func (e *engine) performKEKOp(op operation, in [][]byte) ([][]byte, error) {
 		defer clear(in[2])
 		return e.newWrapped(id, hsm.SigningAlgorithm(in[1]), in[2])
 	}
-	return e.signWrapped(id, hsm.WrappedKey{Algorithm: hsm.SigningAlgorithm(in[1]), Public: in[2], Blob: in[3]}, in[4])
+	key := hsm.WrappedKey{Algorithm: hsm.SigningAlgorithm(in[1]), Public: in[2], Blob: in[3]}
+	if op == opSignSalted {
+		var err error
+		if key.SaltLength, err = strconv.Atoi(string(in[5])); err != nil {
+			return nil, e.errorf(hsm.ErrBadInput, "the length of a salt must be a number")
+		}
+	}
+	return e.signWrapped(id, key, in[4])
 }
 
 func (e *engine) encodeInfo() [][]byte {

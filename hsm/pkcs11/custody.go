@@ -217,6 +217,9 @@ func (e *engine) signWrapped(id []byte, key hsm.WrappedKey, digest []byte) ([][]
 	if err := e.checkDigest(digest, algorithm); err != nil {
 		return nil, err
 	}
+	if algorithm, err = algorithm.WithSalt(key.SaltLength); err != nil {
+		return nil, e.errorf(hsm.ErrBadInput, "signing: %s", err.Error())
+	}
 	blob, err := e.parseWrappedKey(key)
 	if err != nil {
 		return nil, err

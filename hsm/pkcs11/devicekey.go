@@ -1,6 +1,7 @@
 package pkcs11
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/rsa"
@@ -138,7 +139,7 @@ func (e *engine) signDigest(s *session, key p11.ObjectHandle, algorithm signing.
 	case algorithm.Curve != nil:
 		return e.signECDSA(s, key, digest)
 	case algorithm.PSS:
-		mechanism = p11.NewMechanism(p11.CKM_RSA_PKCS_PSS, p11.NewPSSParams(p11.CKM_SHA256, p11.CKG_MGF1_SHA256, hsm.DigestSize))
+		mechanism = p11.NewMechanism(p11.CKM_RSA_PKCS_PSS, p11.NewPSSParams(p11.CKM_SHA256, p11.CKG_MGF1_SHA256, uint(cmp.Or(algorithm.Salt, hsm.DigestSize))))
 	default:
 		digest = append([]byte(signing.SHA256DigestInfo), digest...)
 	}

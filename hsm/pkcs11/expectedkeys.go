@@ -168,7 +168,7 @@ func keyUsedByOperation(op operation, in, out [][]byte) (name string, fp hsm.Fin
 		}
 		fp = sha256.Sum256(out[0])
 		return map[operation]string{opCreateRoot: fp.String(), opNodeKey: nodeLabel, opTransport: transportLabel}[op], fp
-	case opCreateKEK, opExportKEK, opImportKEK, opGenerate, opImportKey, opSignWrapped:
+	case opCreateKEK, opExportKEK, opImportKEK, opGenerate, opImportKey, opSignWrapped, opSignSalted:
 		return kekName(in[0]), fp
 	case opHasKEK:
 		if len(out) == 1 && string(out[0]) == "\x01" {

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"strconv"
 
 	"warder/hsm"
 )
@@ -192,6 +193,9 @@ func (t *token) newWrapped(ctx context.Context, op operation, id hsm.KEKID, alg 
 }
 
 func (t *token) SignWrapped(ctx context.Context, id hsm.KEKID, key hsm.WrappedKey, digest []byte) ([]byte, error) {
+	if key.SaltLength != 0 {
+		return t.runSingleResult(ctx, opSignSalted, id[:], []byte(key.Algorithm), key.Public, key.Blob, digest, []byte(strconv.Itoa(key.SaltLength)))
+	}
 	return t.runSingleResult(ctx, opSignWrapped, id[:], []byte(key.Algorithm), key.Public, key.Blob, digest)
 }
 

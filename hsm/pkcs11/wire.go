@@ -47,6 +47,7 @@ const (
 	opTryNodeKey                       // -> nothing
 	opCreateToken                      // as opOpen, and in its place -> nothing
 	opImportKey                        // id, algorithm, PKCS #8 -> SPKI, blob
+	opSignSalted                       // as opSignWrapped, then the salt's length in decimal digits -> signature
 )
 
 // requestFieldCount returns the number of fields in a request. known is false for an unknown operation.
@@ -64,6 +65,8 @@ func (op operation) requestFieldCount() (n int, known bool) {
 		return 3, true
 	case opSignWrapped:
 		return 5, true
+	case opSignSalted:
+		return 6, true
 	}
 	return 0, false
 }

@@ -156,6 +156,9 @@ func (t *token) SignWrapped(ctx context.Context, id hsm.KEKID, key hsm.WrappedKe
 	if err := cmp.Or(t.checkOpen(ctx), err); err != nil {
 		return nil, err
 	}
+	if algorithm, err = algorithm.WithSalt(key.SaltLength); err != nil {
+		return nil, fmt.Errorf("%w: %w", hsm.ErrBadInput, err)
+	}
 	aead, err := t.kekCipher(id)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,5 @@
-// Package mcuboot reads and signs images of the boot loader MCUboot. Their integers are little-endian:
+// Package mcuboot reads and signs images of the boot loader MCUboot. A node uses [Parse] and a [Key]; the command also uses [Load] for the
+// file around the signed part. Integers are little-endian:
 //
 //	header │ code │ protected TLVs (optional) │ TLVs │ padding and trailer (optional)
 //	└────────────── signed ─────────────────┘
@@ -8,30 +9,25 @@
 package mcuboot
 
 import (
-	"bytes"
 	"cmp"
-	"crypto"
-	"crypto/rsa"
-	"crypto/x509"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
-
-	"warder/internal/signing"
 )
 
 // The constants of MCUboot's bootutil/image.h.
 const (
-	imageMagic, tlvMagic, protectedMagic = 0x96f3b83d, 0x6907, 0x6908
-	headerSize                           = 32
-	flagsEncrypted, flagsCompressed      = 0x0c, 0xe00
+	imageMagic, tlvMagic, protectedMagic          = 0x96f3b83d, 0x6907, 0x6908
+	headerSize                                    = 32
+	flagsEncrypted, flagROMFixed, flagsCompressed = 0x0c, 0x100, 0xe00
 
-	tlvKeyHash, tlvSHA256, tlvSHA384             = 0x01, 0x10, 0x11
-	tlvRSA2048, tlvECDSA, tlvRSA3072, tlvEd25519 = 0x20, 0x22, 0x23, 0x24
-	tlvLastOfSigning                             = 0x2f // keys, hashes and signatures have the types up to this
-	tlvSecurityCounter                           = 0x50
+	tlvKeyHash, tlvPublicKey, tlvSHA256, tlvSHA384, tlvSHA512 = 0x01, 0x02, 0x10, 0x11, 0x12
+	tlvRSA2048, tlvECDSA224, tlvECDSA, tlvRSA3072, tlvEd25519 = 0x20, 0x21, 0x22, 0x23, 0x24
+	tlvPure                                                   = 0x25
+	tlvLastOfSigning                                          = 0x2f // keys, hashes and signatures have the types up to this
+	tlvSecurityCounter, tlvBootRecord                         = 0x50, 0x60
 )
 
 var order = binary.LittleEndian
@@ -59,6 +55,8 @@ type Image struct {
 	SecurityCounter uint32 // 0 if the image has none
 	Signed          []byte // what a signature covers
 	Rest            []byte
+
+	protected []tlv
 }
 
 type tlv struct {
@@ -66,17 +64,22 @@ type tlv struct {
 	value []byte
 }
 
-// Parse parses an image, or only its signed part.
+// Parse parses a binary image, or only its signed part.
 func Parse(file []byte) (image Image, err error) {
-	if len(file) < headerSize || order.Uint32(file) != imageMagic {
-		return image, errors.New("it is not a binary, little-endian MCUboot image; add the header with imgtool sign, without a key")
+	switch {
+	case len(file) >= headerSize && binary.BigEndian.Uint32(file) == imageMagic:
+		return image, errors.New("it is big-endian (imgtool's --endian big), which Warder does not sign")
+	case len(file) < headerSize || order.Uint32(file) != imageMagic:
+		return image, errors.New("it does not begin with an MCUboot header; add one with imgtool sign, without a key")
 	}
 	header, protected, code := uint64(order.Uint16(file[8:])), uint64(order.Uint16(file[10:])), uint64(order.Uint32(file[12:]))
-	switch end := header + code + protected; {
+	switch end, flags := header+code+protected, order.Uint32(file[16:]); {
 	case header < headerSize || end > uint64(len(file)):
 		return image, fmt.Errorf("its header says that it has %d bytes or more, but it has %d", end, len(file))
-	case order.Uint32(file[16:])&(flagsEncrypted|flagsCompressed) != 0:
-		return image, errors.New("it is encrypted or compressed, so its signature would cover other bytes")
+	case flags&flagsEncrypted != 0:
+		return image, errors.New("it is encrypted (imgtool's --encrypt), and a signature must cover the plain code, which Warder cannot check")
+	case flags&flagsCompressed != 0:
+		return image, errors.New("it is compressed (imgtool's --compression), and needs a second signature of the plain code, which Warder cannot check")
 	default:
 		image.Signed, image.Rest = file[:end], file[end:]
 	}
@@ -85,11 +88,11 @@ func Parse(file []byte) (image Image, err error) {
 		return image, nil
 	}
 	entries, rest, err := parseTLVs(image.Signed[header+code:], protectedMagic)
-	counters := slices.DeleteFunc(entries, func(entry tlv) bool { return entry.kind != tlvSecurityCounter })
+	counters := slices.DeleteFunc(slices.Clone(entries), func(entry tlv) bool { return entry.kind != tlvSecurityCounter })
 	if err != nil || len(rest) > 0 || len(counters) > 1 || len(counters) == 1 && len(counters[0].value) != 4 {
 		return image, errors.New("its protected TLVs are malformed")
 	}
-	if len(counters) == 1 {
+	if image.protected = entries; len(counters) == 1 {
 		image.SecurityCounter = order.Uint32(counters[0].value)
 	}
 	return image, nil
@@ -111,62 +114,23 @@ func parseTLVs(data []byte, magic uint16) (entries []tlv, rest []byte, err error
 	return entries, data[size:], nil
 }
 
-// signatureKind returns the type of the TLV for an algorithm's signatures.
-func signatureKind(algorithm signing.Algorithm) (uint16, error) {
-	switch {
-	case algorithm.Curve != nil:
-		return tlvECDSA, nil
-	case algorithm.Bits == 0:
-		return tlvEd25519, nil
-	case algorithm.PSS && algorithm.Bits == 2048:
-		return tlvRSA2048, nil
-	case algorithm.PSS && algorithm.Bits == 3072:
-		return tlvRSA3072, nil
-	}
-	return 0, fmt.Errorf("MCUboot cannot verify %s: it knows ECDSA, Ed25519, and RSA-PSS with 2048 or 3072 bits", algorithm.Name)
-}
-
-// Digest returns what a key signs. Ed25519 takes the SHA-256 as its message.
-func Digest(algorithm signing.Algorithm, data []byte) ([]byte, error) {
-	_, err := signatureKind(algorithm)
-	algorithm.Hash = cmp.Or(algorithm.Hash, crypto.SHA256)
-	return algorithm.Input(data), err
-}
-
-// WithSignature returns the image's file with this signature in place of any earlier one. spki is the public key.
-func (i Image) WithSignature(algorithm signing.Algorithm, spki, signature []byte) ([]byte, error) {
-	kept, padding, err := parseTLVs(i.Rest, tlvMagic)
-	if err != nil {
-		return nil, err
-	}
-	kind, err := signatureKind(algorithm)
-	if err != nil {
-		return nil, err
-	}
-	if public, _ := x509.ParsePKIXPublicKey(spki); algorithm.Bits > 0 && algorithm.Fits(public) {
-		spki = x509.MarshalPKCS1PublicKey(public.(*rsa.PublicKey))
-	}
-	digest, _ := Digest(algorithm, i.Signed) // the algorithm is known
-	keyHash, _ := Digest(algorithm, spki)
-	entries := []tlv{{tlvSHA256, digest}, {tlvKeyHash, keyHash}, {kind, signature}}
-	if algorithm.Hash == crypto.SHA384 {
-		entries[0].kind = tlvSHA384
-	}
-	var area []byte
-	for _, entry := range append(entries, slices.DeleteFunc(kept, func(entry tlv) bool { return entry.kind <= tlvLastOfSigning })...) {
+func encodeTLVs(entries []tlv, magic uint16) ([]byte, error) {
+	area := make([]byte, 4)
+	for _, entry := range entries {
 		area = append(order.AppendUint16(order.AppendUint16(area, entry.kind), uint16(len(entry.value))), entry.value...)
 	}
-	if len(area)+4 > math.MaxUint16 {
-		return nil, errors.New("its TLVs leave no room for a signature")
+	if len(area) > math.MaxUint16 {
+		return nil, errors.New("its TLVs would have more than 64 KiB")
 	}
-	area = append(order.AppendUint16(order.AppendUint16(nil, tlvMagic), uint16(len(area)+4)), area...)
-	if len(padding) == 0 {
-		return slices.Concat(i.Signed, area), nil
+	order.PutUint16(area, magic)
+	order.PutUint16(area[2:], uint16(len(area)))
+	return area, nil
+}
+
+// find returns the value of the first TLV of a type, or nil.
+func find(entries []tlv, kind uint16) []byte {
+	if at := slices.IndexFunc(entries, func(entry tlv) bool { return entry.kind == kind }); at >= 0 {
+		return entries[at].value
 	}
-	// A padded image fills its slot, so the trailer must stay where it is.
-	erased, growth := padding[:1], len(area)-(len(i.Rest)-len(padding))
-	if growth > len(padding) || growth > 0 && !bytes.Equal(padding[:growth], bytes.Repeat(erased, growth)) {
-		return nil, errors.New("its padding leaves no room for a signature")
-	}
-	return slices.Concat(i.Signed, area, bytes.Repeat(erased, max(0, -growth)), padding[max(0, growth):]), nil
+	return nil
 }

@@ -2,6 +2,7 @@
 package signing
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -13,6 +14,7 @@ import (
 	"crypto/x509"
 	"encoding/asn1"
 	"errors"
+	"fmt"
 	"math/big"
 	"slices"
 )
@@ -24,6 +26,7 @@ type Algorithm struct {
 	Curve elliptic.Curve // for ECDSA, whose signatures are ASN.1 DER (RFC 3279, section 2.2.3)
 	Bits  int            // for RSA
 	PSS   bool           // RSASSA-PSS with MGF1 and a salt as long as the digest, instead of PKCS #1 v1.5 (RFC 8017)
+	Salt  int            // for PSS: another length of the salt, in bytes
 	X509  x509.SignatureAlgorithm
 }
 
@@ -94,10 +97,19 @@ func (a Algorithm) ParsePrivateKey(der []byte) (crypto.Signer, error) {
 	return nil, errors.New("the private key is not a key for " + a.Name + " in PKCS #8")
 }
 
+// WithSalt returns the algorithm with another length of the salt; 0 is the usual one. The bound is that of RFC 8017, section 9.1.1.
+func (a Algorithm) WithSalt(length int) (Algorithm, error) {
+	if length != 0 && (!a.PSS || length < 0 || length > a.Bits/8-a.Hash.Size()-2) {
+		return a, fmt.Errorf("%s cannot have a salt of %d bytes", a.Name, length)
+	}
+	a.Salt = length
+	return a, nil
+}
+
 // Options returns the options for [crypto.Signer.Sign].
 func (a Algorithm) Options() crypto.SignerOpts {
 	if a.PSS {
-		return &rsa.PSSOptions{Hash: a.Hash, SaltLength: rsa.PSSSaltLengthEqualsHash}
+		return &rsa.PSSOptions{Hash: a.Hash, SaltLength: cmp.Or(a.Salt, a.Hash.Size())}
 	}
 	return a.Hash
 }

@@ -26,14 +26,77 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ImageScheme says what the boot loader verifies.
+type ImageScheme int32
+
+const (
+	// The image's SHA-384 for a key on P-384, and its SHA-256 for the other keys.
+	ImageScheme_IMAGE_SCHEME_UNSPECIFIED ImageScheme = 0
+	// Only for P-384.
+	ImageScheme_IMAGE_SCHEME_SHA384 ImageScheme = 1
+	// Only for Ed25519.
+	ImageScheme_IMAGE_SCHEME_SHA512 ImageScheme = 2
+	// Ed25519 signs the image itself. The record has the image's SHA-512.
+	ImageScheme_IMAGE_SCHEME_PURE ImageScheme = 3
+)
+
+// Enum value maps for ImageScheme.
+var (
+	ImageScheme_name = map[int32]string{
+		0: "IMAGE_SCHEME_UNSPECIFIED",
+		1: "IMAGE_SCHEME_SHA384",
+		2: "IMAGE_SCHEME_SHA512",
+		3: "IMAGE_SCHEME_PURE",
+	}
+	ImageScheme_value = map[string]int32{
+		"IMAGE_SCHEME_UNSPECIFIED": 0,
+		"IMAGE_SCHEME_SHA384":      1,
+		"IMAGE_SCHEME_SHA512":      2,
+		"IMAGE_SCHEME_PURE":        3,
+	}
+)
+
+func (x ImageScheme) Enum() *ImageScheme {
+	p := new(ImageScheme)
+	*p = x
+	return p
+}
+
+func (x ImageScheme) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ImageScheme) Descriptor() protoreflect.EnumDescriptor {
+	return file_warder_v1_firmware_proto_enumTypes[0].Descriptor()
+}
+
+func (ImageScheme) Type() protoreflect.EnumType {
+	return &file_warder_v1_firmware_proto_enumTypes[0]
+}
+
+func (x ImageScheme) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ImageScheme.Descriptor instead.
+func (ImageScheme) EnumDescriptor() ([]byte, []int) {
+	return file_warder_v1_firmware_proto_rawDescGZIP(), []int{0}
+}
+
 type SignImageRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// The part of the image that a signature covers: header, code and protected TLVs.
-	Image         []byte `protobuf:"bytes,3,opt,name=image,proto3" json:"image,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Image []byte `protobuf:"bytes,3,opt,name=image,proto3" json:"image,omitempty"`
+	// The version of the key that signs. It must not be destroyed. The default is the active one.
+	KeyVersion uint32      `protobuf:"varint,4,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
+	Scheme     ImageScheme `protobuf:"varint,5,opt,name=scheme,proto3,enum=warder.v1.ImageScheme" json:"scheme,omitempty"`
+	// Sign the image with another boot record, as imgtool would write it for this key: with the key's hash as the signer, and with the name and
+	// the size of the scheme's hash. The caller must make the same change to its file.
+	UpdateBootRecord bool `protobuf:"varint,6,opt,name=update_boot_record,json=updateBootRecord,proto3" json:"update_boot_record,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SignImageRequest) Reset() {
@@ -87,12 +150,34 @@ func (x *SignImageRequest) GetImage() []byte {
 	return nil
 }
 
+func (x *SignImageRequest) GetKeyVersion() uint32 {
+	if x != nil {
+		return x.KeyVersion
+	}
+	return 0
+}
+
+func (x *SignImageRequest) GetScheme() ImageScheme {
+	if x != nil {
+		return x.Scheme
+	}
+	return ImageScheme_IMAGE_SCHEME_UNSPECIFIED
+}
+
+func (x *SignImageRequest) GetUpdateBootRecord() bool {
+	if x != nil {
+		return x.UpdateBootRecord
+	}
+	return false
+}
+
 type SignImageResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Signature []byte                 `protobuf:"bytes,1,opt,name=signature,proto3" json:"signature,omitempty"`
 	// DER SubjectPublicKeyInfo of the version that has signed.
 	PublicKey     []byte           `protobuf:"bytes,2,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
 	Record        *SignatureRecord `protobuf:"bytes,3,opt,name=record,proto3" json:"record,omitempty"`
+	Warnings      []string         `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -148,6 +233,13 @@ func (x *SignImageResponse) GetRecord() *SignatureRecord {
 	return nil
 }
 
+func (x *SignImageResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 type CreateSigningGrantRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -157,7 +249,9 @@ type CreateSigningGrantRequest struct {
 	Command    string `protobuf:"bytes,4,opt,name=command,proto3" json:"command,omitempty"`
 	Signatures uint32 `protobuf:"varint,5,opt,name=signatures,proto3" json:"signatures,omitempty"`
 	// A minute to 4 hours.
-	Ttl           *durationpb.Duration `protobuf:"bytes,6,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	Ttl *durationpb.Duration `protobuf:"bytes,6,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	// As in SignImageRequest.
+	KeyVersion    uint32 `protobuf:"varint,7,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -234,12 +328,20 @@ func (x *CreateSigningGrantRequest) GetTtl() *durationpb.Duration {
 	return nil
 }
 
+func (x *CreateSigningGrantRequest) GetKeyVersion() uint32 {
+	if x != nil {
+		return x.KeyVersion
+	}
+	return 0
+}
+
 type CreateSigningGrantResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	ExpiresAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 	// The only version of the key that signs under this grant.
-	Version       uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	Version       uint32   `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	Warnings      []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -295,12 +397,23 @@ func (x *CreateSigningGrantResponse) GetVersion() uint32 {
 	return 0
 }
 
+func (x *CreateSigningGrantResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 type SignWithGrantRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Grant         string                 `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
-	Digest        []byte                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Grant     string                 `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
+	Digest    []byte                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The grant's version. The default is the active one, so a rotation ends a grant unless the caller names the version.
+	KeyVersion uint32 `protobuf:"varint,5,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
+	// For RSA-PSS: the salt's length in bytes. The default is 32.
+	SaltLength    uint32 `protobuf:"varint,6,opt,name=salt_length,json=saltLength,proto3" json:"salt_length,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -361,6 +474,20 @@ func (x *SignWithGrantRequest) GetDigest() []byte {
 		return x.Digest
 	}
 	return nil
+}
+
+func (x *SignWithGrantRequest) GetKeyVersion() uint32 {
+	if x != nil {
+		return x.KeyVersion
+	}
+	return 0
+}
+
+func (x *SignWithGrantRequest) GetSaltLength() uint32 {
+	if x != nil {
+		return x.SaltLength
+	}
+	return 0
 }
 
 type SignWithGrantResponse struct {
@@ -763,7 +890,9 @@ type CertifyKeyRequest struct {
 	// Store this certificate of another CA, with its issuers, instead of a self-signed one.
 	ChainPem string `protobuf:"bytes,8,opt,name=chain_pem,json=chainPem,proto3" json:"chain_pem,omitempty"`
 	// Replace a certificate that the version has already.
-	Replace       bool `protobuf:"varint,9,opt,name=replace,proto3" json:"replace,omitempty"`
+	Replace bool `protobuf:"varint,9,opt,name=replace,proto3" json:"replace,omitempty"`
+	// As in SignImageRequest.
+	KeyVersion    uint32 `protobuf:"varint,10,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -861,6 +990,13 @@ func (x *CertifyKeyRequest) GetReplace() bool {
 	return false
 }
 
+func (x *CertifyKeyRequest) GetKeyVersion() uint32 {
+	if x != nil {
+		return x.KeyVersion
+	}
+	return 0
+}
+
 type CertifyKeyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The certificates, or the request.
@@ -910,16 +1046,21 @@ var File_warder_v1_firmware_proto protoreflect.FileDescriptor
 
 const file_warder_v1_firmware_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/firmware.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xae\x01\n" +
+	"\x18warder/v1/firmware.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xb7\x02\n" +
 	"\x10SignImageRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\"\n" +
-	"\x05image\x18\x03 \x01(\fB\f\xbaH\tz\a\x10 \x18\x80\x80\x80\bR\x05image\"\x84\x01\n" +
+	"\x05image\x18\x03 \x01(\fB\f\xbaH\tz\a\x10 \x18\x80\x80\x80\bR\x05image\x12\x1f\n" +
+	"\vkey_version\x18\x04 \x01(\rR\n" +
+	"keyVersion\x128\n" +
+	"\x06scheme\x18\x05 \x01(\x0e2\x16.warder.v1.ImageSchemeB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06scheme\x12,\n" +
+	"\x12update_boot_record\x18\x06 \x01(\bR\x10updateBootRecord\"\xa0\x01\n" +
 	"\x11SignImageResponse\x12\x1c\n" +
 	"\tsignature\x18\x01 \x01(\fR\tsignature\x12\x1d\n" +
 	"\n" +
 	"public_key\x18\x02 \x01(\fR\tpublicKey\x122\n" +
-	"\x06record\x18\x03 \x01(\v2\x1a.warder.v1.SignatureRecordR\x06record\"\xda\x02\n" +
+	"\x06record\x18\x03 \x01(\v2\x1a.warder.v1.SignatureRecordR\x06record\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\xfb\x02\n" +
 	"\x19CreateSigningGrantRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x124\n" +
@@ -929,17 +1070,24 @@ const file_warder_v1_firmware_proto_rawDesc = "" +
 	"signatures\x18\x05 \x01(\rB\n" +
 	"\xbaH\a*\x05\x18\xe8\a(\x01R\n" +
 	"signatures\x12?\n" +
-	"\x03ttl\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x12\xbaH\x0f\xc8\x01\x01\xaa\x01\t\"\x03\b\xc0p2\x02\b<R\x03ttl\"\x81\x01\n" +
+	"\x03ttl\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x12\xbaH\x0f\xc8\x01\x01\xaa\x01\t\"\x03\b\xc0p2\x02\b<R\x03ttl\x12\x1f\n" +
+	"\vkey_version\x18\a \x01(\rR\n" +
+	"keyVersion\"\x9d\x01\n" +
 	"\x1aCreateSigningGrantResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x129\n" +
 	"\n" +
 	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\rR\aversion\"\xd0\x01\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\x9c\x02\n" +
 	"\x14SignWithGrantRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x1d\n" +
 	"\x05grant\x18\x03 \x01(\tB\a\xbaH\x04r\x02(@R\x05grant\x12!\n" +
-	"\x06digest\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x10 \x180R\x06digest\"5\n" +
+	"\x06digest\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x10 \x180R\x06digest\x12\x1f\n" +
+	"\vkey_version\x18\x05 \x01(\rR\n" +
+	"keyVersion\x12)\n" +
+	"\vsalt_length\x18\x06 \x01(\rB\b\xbaH\x05*\x03\x18\x80\x04R\n" +
+	"saltLength\"5\n" +
 	"\x15SignWithGrantResponse\x12\x1c\n" +
 	"\tsignature\x18\x01 \x01(\fR\tsignature\"\xda\x02\n" +
 	"\x0fSignatureRecord\x12.\n" +
@@ -970,7 +1118,7 @@ const file_warder_v1_firmware_proto_rawDesc = "" +
 	"\x18ResetImageVersionRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x1b\n" +
-	"\x19ResetImageVersionResponse\"\xab\x03\n" +
+	"\x19ResetImageVersionResponse\"\xcc\x03\n" +
 	"\x11CertifyKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\"\n" +
@@ -981,9 +1129,17 @@ const file_warder_v1_firmware_proto_rawDesc = "" +
 	"\x11code_signing_only\x18\x06 \x01(\bR\x0fcodeSigningOnly\x12\x18\n" +
 	"\arequest\x18\a \x01(\bR\arequest\x12&\n" +
 	"\tchain_pem\x18\b \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\bchainPem\x12\x18\n" +
-	"\areplace\x18\t \x01(\bR\areplace\"&\n" +
+	"\areplace\x18\t \x01(\bR\areplace\x12\x1f\n" +
+	"\vkey_version\x18\n" +
+	" \x01(\rR\n" +
+	"keyVersion\"&\n" +
 	"\x12CertifyKeyResponse\x12\x10\n" +
-	"\x03pem\x18\x01 \x01(\tR\x03pem2\x97\x04\n" +
+	"\x03pem\x18\x01 \x01(\tR\x03pem*t\n" +
+	"\vImageScheme\x12\x1c\n" +
+	"\x18IMAGE_SCHEME_UNSPECIFIED\x10\x00\x12\x17\n" +
+	"\x13IMAGE_SCHEME_SHA384\x10\x01\x12\x17\n" +
+	"\x13IMAGE_SCHEME_SHA512\x10\x02\x12\x15\n" +
+	"\x11IMAGE_SCHEME_PURE\x10\x032\x97\x04\n" +
 	"\x0fFirmwareService\x12F\n" +
 	"\tSignImage\x12\x1b.warder.v1.SignImageRequest\x1a\x1c.warder.v1.SignImageResponse\x12a\n" +
 	"\x12CreateSigningGrant\x12$.warder.v1.CreateSigningGrantRequest\x1a%.warder.v1.CreateSigningGrantResponse\x12R\n" +
@@ -1005,51 +1161,54 @@ func file_warder_v1_firmware_proto_rawDescGZIP() []byte {
 	return file_warder_v1_firmware_proto_rawDescData
 }
 
+var file_warder_v1_firmware_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_warder_v1_firmware_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_warder_v1_firmware_proto_goTypes = []any{
-	(*SignImageRequest)(nil),           // 0: warder.v1.SignImageRequest
-	(*SignImageResponse)(nil),          // 1: warder.v1.SignImageResponse
-	(*CreateSigningGrantRequest)(nil),  // 2: warder.v1.CreateSigningGrantRequest
-	(*CreateSigningGrantResponse)(nil), // 3: warder.v1.CreateSigningGrantResponse
-	(*SignWithGrantRequest)(nil),       // 4: warder.v1.SignWithGrantRequest
-	(*SignWithGrantResponse)(nil),      // 5: warder.v1.SignWithGrantResponse
-	(*SignatureRecord)(nil),            // 6: warder.v1.SignatureRecord
-	(*ListSignaturesRequest)(nil),      // 7: warder.v1.ListSignaturesRequest
-	(*ListSignaturesResponse)(nil),     // 8: warder.v1.ListSignaturesResponse
-	(*ResetImageVersionRequest)(nil),   // 9: warder.v1.ResetImageVersionRequest
-	(*ResetImageVersionResponse)(nil),  // 10: warder.v1.ResetImageVersionResponse
-	(*CertifyKeyRequest)(nil),          // 11: warder.v1.CertifyKeyRequest
-	(*CertifyKeyResponse)(nil),         // 12: warder.v1.CertifyKeyResponse
-	(*durationpb.Duration)(nil),        // 13: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),      // 14: google.protobuf.Timestamp
-	(*Principal)(nil),                  // 15: warder.v1.Principal
+	(ImageScheme)(0),                   // 0: warder.v1.ImageScheme
+	(*SignImageRequest)(nil),           // 1: warder.v1.SignImageRequest
+	(*SignImageResponse)(nil),          // 2: warder.v1.SignImageResponse
+	(*CreateSigningGrantRequest)(nil),  // 3: warder.v1.CreateSigningGrantRequest
+	(*CreateSigningGrantResponse)(nil), // 4: warder.v1.CreateSigningGrantResponse
+	(*SignWithGrantRequest)(nil),       // 5: warder.v1.SignWithGrantRequest
+	(*SignWithGrantResponse)(nil),      // 6: warder.v1.SignWithGrantResponse
+	(*SignatureRecord)(nil),            // 7: warder.v1.SignatureRecord
+	(*ListSignaturesRequest)(nil),      // 8: warder.v1.ListSignaturesRequest
+	(*ListSignaturesResponse)(nil),     // 9: warder.v1.ListSignaturesResponse
+	(*ResetImageVersionRequest)(nil),   // 10: warder.v1.ResetImageVersionRequest
+	(*ResetImageVersionResponse)(nil),  // 11: warder.v1.ResetImageVersionResponse
+	(*CertifyKeyRequest)(nil),          // 12: warder.v1.CertifyKeyRequest
+	(*CertifyKeyResponse)(nil),         // 13: warder.v1.CertifyKeyResponse
+	(*durationpb.Duration)(nil),        // 14: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),      // 15: google.protobuf.Timestamp
+	(*Principal)(nil),                  // 16: warder.v1.Principal
 }
 var file_warder_v1_firmware_proto_depIdxs = []int32{
-	6,  // 0: warder.v1.SignImageResponse.record:type_name -> warder.v1.SignatureRecord
-	13, // 1: warder.v1.CreateSigningGrantRequest.ttl:type_name -> google.protobuf.Duration
-	14, // 2: warder.v1.CreateSigningGrantResponse.expires_at:type_name -> google.protobuf.Timestamp
-	14, // 3: warder.v1.SignatureRecord.time:type_name -> google.protobuf.Timestamp
-	15, // 4: warder.v1.SignatureRecord.signer:type_name -> warder.v1.Principal
-	6,  // 5: warder.v1.ListSignaturesResponse.records:type_name -> warder.v1.SignatureRecord
-	14, // 6: warder.v1.CertifyKeyRequest.not_before:type_name -> google.protobuf.Timestamp
-	14, // 7: warder.v1.CertifyKeyRequest.not_after:type_name -> google.protobuf.Timestamp
-	0,  // 8: warder.v1.FirmwareService.SignImage:input_type -> warder.v1.SignImageRequest
-	2,  // 9: warder.v1.FirmwareService.CreateSigningGrant:input_type -> warder.v1.CreateSigningGrantRequest
-	4,  // 10: warder.v1.FirmwareService.SignWithGrant:input_type -> warder.v1.SignWithGrantRequest
-	7,  // 11: warder.v1.FirmwareService.ListSignatures:input_type -> warder.v1.ListSignaturesRequest
-	9,  // 12: warder.v1.FirmwareService.ResetImageVersion:input_type -> warder.v1.ResetImageVersionRequest
-	11, // 13: warder.v1.FirmwareService.CertifyKey:input_type -> warder.v1.CertifyKeyRequest
-	1,  // 14: warder.v1.FirmwareService.SignImage:output_type -> warder.v1.SignImageResponse
-	3,  // 15: warder.v1.FirmwareService.CreateSigningGrant:output_type -> warder.v1.CreateSigningGrantResponse
-	5,  // 16: warder.v1.FirmwareService.SignWithGrant:output_type -> warder.v1.SignWithGrantResponse
-	8,  // 17: warder.v1.FirmwareService.ListSignatures:output_type -> warder.v1.ListSignaturesResponse
-	10, // 18: warder.v1.FirmwareService.ResetImageVersion:output_type -> warder.v1.ResetImageVersionResponse
-	12, // 19: warder.v1.FirmwareService.CertifyKey:output_type -> warder.v1.CertifyKeyResponse
-	14, // [14:20] is the sub-list for method output_type
-	8,  // [8:14] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	0,  // 0: warder.v1.SignImageRequest.scheme:type_name -> warder.v1.ImageScheme
+	7,  // 1: warder.v1.SignImageResponse.record:type_name -> warder.v1.SignatureRecord
+	14, // 2: warder.v1.CreateSigningGrantRequest.ttl:type_name -> google.protobuf.Duration
+	15, // 3: warder.v1.CreateSigningGrantResponse.expires_at:type_name -> google.protobuf.Timestamp
+	15, // 4: warder.v1.SignatureRecord.time:type_name -> google.protobuf.Timestamp
+	16, // 5: warder.v1.SignatureRecord.signer:type_name -> warder.v1.Principal
+	7,  // 6: warder.v1.ListSignaturesResponse.records:type_name -> warder.v1.SignatureRecord
+	15, // 7: warder.v1.CertifyKeyRequest.not_before:type_name -> google.protobuf.Timestamp
+	15, // 8: warder.v1.CertifyKeyRequest.not_after:type_name -> google.protobuf.Timestamp
+	1,  // 9: warder.v1.FirmwareService.SignImage:input_type -> warder.v1.SignImageRequest
+	3,  // 10: warder.v1.FirmwareService.CreateSigningGrant:input_type -> warder.v1.CreateSigningGrantRequest
+	5,  // 11: warder.v1.FirmwareService.SignWithGrant:input_type -> warder.v1.SignWithGrantRequest
+	8,  // 12: warder.v1.FirmwareService.ListSignatures:input_type -> warder.v1.ListSignaturesRequest
+	10, // 13: warder.v1.FirmwareService.ResetImageVersion:input_type -> warder.v1.ResetImageVersionRequest
+	12, // 14: warder.v1.FirmwareService.CertifyKey:input_type -> warder.v1.CertifyKeyRequest
+	2,  // 15: warder.v1.FirmwareService.SignImage:output_type -> warder.v1.SignImageResponse
+	4,  // 16: warder.v1.FirmwareService.CreateSigningGrant:output_type -> warder.v1.CreateSigningGrantResponse
+	6,  // 17: warder.v1.FirmwareService.SignWithGrant:output_type -> warder.v1.SignWithGrantResponse
+	9,  // 18: warder.v1.FirmwareService.ListSignatures:output_type -> warder.v1.ListSignaturesResponse
+	11, // 19: warder.v1.FirmwareService.ResetImageVersion:output_type -> warder.v1.ResetImageVersionResponse
+	13, // 20: warder.v1.FirmwareService.CertifyKey:output_type -> warder.v1.CertifyKeyResponse
+	15, // [15:21] is the sub-list for method output_type
+	9,  // [9:15] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_firmware_proto_init() }
@@ -1063,13 +1222,14 @@ func file_warder_v1_firmware_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_firmware_proto_rawDesc), len(file_warder_v1_firmware_proto_rawDesc)),
-			NumEnums:      0,
+			NumEnums:      1,
 			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_warder_v1_firmware_proto_goTypes,
 		DependencyIndexes: file_warder_v1_firmware_proto_depIdxs,
+		EnumInfos:         file_warder_v1_firmware_proto_enumTypes,
 		MessageInfos:      file_warder_v1_firmware_proto_msgTypes,
 	}.Build()
 	File_warder_v1_firmware_proto = out.File

@@ -903,7 +903,9 @@ type SignWithKeyRequest struct {
 	//
 	//	*SignWithKeyRequest_Digest
 	//	*SignWithKeyRequest_Message
-	Input         isSignWithKeyRequest_Input `protobuf_oneof:"input"`
+	Input isSignWithKeyRequest_Input `protobuf_oneof:"input"`
+	// The version that signs; the default is the active one. A key for firmware signs with each version that is not destroyed.
+	KeyVersion    uint32 `protobuf:"varint,6,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -984,6 +986,13 @@ func (x *SignWithKeyRequest) GetMessage() []byte {
 	return nil
 }
 
+func (x *SignWithKeyRequest) GetKeyVersion() uint32 {
+	if x != nil {
+		return x.KeyVersion
+	}
+	return 0
+}
+
 type isSignWithKeyRequest_Input interface {
 	isSignWithKeyRequest_Input()
 }
@@ -1008,6 +1017,7 @@ type SignWithKeyResponse struct {
 	Algorithm     KeyAlgorithm           `protobuf:"varint,2,opt,name=algorithm,proto3,enum=warder.v1.KeyAlgorithm" json:"algorithm,omitempty"`
 	Version       uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 	Custody       KeyCustody             `protobuf:"varint,4,opt,name=custody,proto3,enum=warder.v1.KeyCustody" json:"custody,omitempty"`
+	Warnings      []string               `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1068,6 +1078,13 @@ func (x *SignWithKeyResponse) GetCustody() KeyCustody {
 		return x.Custody
 	}
 	return KeyCustody_KEY_CUSTODY_UNSPECIFIED
+}
+
+func (x *SignWithKeyResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type DestroyKeyVersionRequest struct {
@@ -1239,20 +1256,23 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"5\n" +
 	"\x11RotateKeyResponse\x12 \n" +
-	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xad\x02\n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xce\x02\n" +
 	"\x12SignWithKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
 	"\talgorithm\x18\x03 \x01(\x0e2\x17.warder.v1.KeyAlgorithmB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\talgorithm\x12#\n" +
 	"\x06digest\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x10 \x180H\x00R\x06digest\x12'\n" +
-	"\amessage\x18\x05 \x01(\fB\v\xbaH\bz\x06\x10\x01\x18\x80\x80\x04H\x00R\amessageB\x0e\n" +
-	"\x05input\x12\x05\xbaH\x02\b\x01\"\xb5\x01\n" +
+	"\amessage\x18\x05 \x01(\fB\v\xbaH\bz\x06\x10\x01\x18\x80\x80\x04H\x00R\amessage\x12\x1f\n" +
+	"\vkey_version\x18\x06 \x01(\rR\n" +
+	"keyVersionB\x0e\n" +
+	"\x05input\x12\x05\xbaH\x02\b\x01\"\xd1\x01\n" +
 	"\x13SignWithKeyResponse\x12\x1c\n" +
 	"\tsignature\x18\x01 \x01(\fR\tsignature\x125\n" +
 	"\talgorithm\x18\x02 \x01(\x0e2\x17.warder.v1.KeyAlgorithmR\talgorithm\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12/\n" +
-	"\acustody\x18\x04 \x01(\x0e2\x15.warder.v1.KeyCustodyR\acustody\"\xb5\x01\n" +
+	"\acustody\x18\x04 \x01(\x0e2\x15.warder.v1.KeyCustodyR\acustody\x12\x1a\n" +
+	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\xb5\x01\n" +
 	"\x18DestroyKeyVersionRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +

@@ -22,8 +22,8 @@ type Key struct {
 	Algorithm   signing.Algorithm // ECDSA or RSA
 	Public      crypto.PublicKey
 	Certificate *x509.Certificate // may be nil
-	// Sign signs a digest of the algorithm. An ECDSA signature is in ASN.1 DER.
-	Sign func(ctx context.Context, digest []byte) ([]byte, error)
+	// Sign signs a digest of the algorithm. An ECDSA signature is in ASN.1 DER. saltLength is 0 unless RSA-PSS needs an unusual one.
+	Sign func(ctx context.Context, digest []byte, saltLength int) ([]byte, error)
 	// Refused gets the cause of each failed signature, because the tool learns only a code.
 	Refused func(error)
 }

@@ -1,13 +1,9 @@
 package p11
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
-	"errors"
-	"fmt"
-
-	"warder/internal/signing"
+	"maps"
+	"slices"
 )
 
 // The calls (p11-kit, rpc-message.h).
@@ -16,13 +12,15 @@ const (
 	callGetTokenInfo, callGetMechanismList, callGetMechanismInfo                           = 6, 7, 8
 	callOpenSession, callCloseSession, callCloseAllSessions, callGetSessionInfo            = 10, 11, 12, 13
 	callLogin, callLogout, callGetAttributeValue                                           = 18, 19, 24
-	callFindObjectsInit, callFindObjects, callFindObjectsFinal, callSignInit, callSign     = 26, 27, 28, 42, 43
+	callFindObjectsInit, callFindObjects, callFindObjectsFinal                             = 26, 27, 28
+	callSignInit, callSign, callSignUpdate, callSignFinal                                  = 42, 43, 44, 45
 )
 
 // resultTypes has the types of each call's results. Other calls have none.
 var resultTypes = map[uint32]string{
 	callError: "u", callGetInfo: "vsusv", callGetSlotList: "au", callGetSlotInfo: "ssuvv", callGetTokenInfo: "ssssuuuuuuuuuuuvvs", callGetMechanismList: "au",
 	callGetMechanismInfo: "uuu", callOpenSession: "u", callGetSessionInfo: "uuuu", callGetAttributeValue: "aAu", callFindObjects: "au", callSign: "ay",
+	callSignFinal: "ay",
 }
 
 // The constants of PKCS #11 2.40, pkcs11t.h.
@@ -31,7 +29,6 @@ const (
 	ckrKeyHandleInvalid, ckrMechanismInvalid, ckrObjectHandleInvalid, ckrOperationNotInitialized = 0x60, 0x70, 0x82, 0x91
 	ckrSessionCount, ckrSessionHandleInvalid, ckrBufferTooSmall                                  = 0xb1, 0xb3, 0x150
 
-	ckmRSAPKCS, ckmRSAPSS, ckmSHA256, ckmECDSA, ckgMGF1SHA256                          = 0x1, 0xd, 0x250, 0x1041, 2
 	ckfTokenPresent, ckfWriteProtected, ckfSerialSession, ckfTokenInitialized, ckfSign = 0x1, 0x2, 0x4, 0x400, 0x800
 	cksROUserFunctions                                                                 = 1
 )
@@ -48,21 +45,11 @@ type token struct {
 
 type session struct {
 	found   []uint64
-	signing bool
+	signing *operation // nil unless a signature has begun
 }
 
 func newToken(key Key) *token {
 	return &token{key: key, objects: key.objects(), sessions: map[uint64]*session{}}
-}
-
-func (k Key) mechanism() uint64 {
-	switch {
-	case k.Algorithm.Curve != nil:
-		return ckmECDSA
-	case k.Algorithm.PSS:
-		return ckmRSAPSS
-	}
-	return ckmRSAPKCS
 }
 
 // answer returns the body of the response to a request's body.
@@ -113,9 +100,10 @@ func (t *token) perform(ctx context.Context, call uint32, r *request, w *respons
 		w.padded("", 16)
 	case callGetMechanismList:
 		r.ulong()
-		w.list(r.uint32(), t.key.mechanism())
+		w.list(r.uint32(), slices.Sorted(maps.Keys(t.key.mechanisms()))...)
 	case callGetMechanismInfo:
-		if r.ulong(); r.ulong() != t.key.mechanism() {
+		r.ulong()
+		if _, has := t.key.mechanisms()[r.ulong()]; !has {
 			return ckrMechanismInvalid
 		}
 		w.ulongs(256, 4096, ckfSign)
@@ -128,7 +116,7 @@ func (t *token) perform(ctx context.Context, call uint32, r *request, w *respons
 		w.ulongs(t.lastSession)
 	case callCloseSession:
 		delete(t.sessions, r.ulong())
-	case callGetSessionInfo, callGetAttributeValue, callFindObjectsInit, callFindObjects, callFindObjectsFinal, callSignInit, callSign:
+	case callGetSessionInfo, callGetAttributeValue, callFindObjectsInit, callFindObjects, callFindObjectsFinal, callSignInit, callSign, callSignUpdate, callSignFinal:
 		if s := t.sessions[r.ulong()]; s != nil {
 			return t.performInSession(ctx, s, call, r, w)
 		}
@@ -156,72 +144,9 @@ func (t *token) performInSession(ctx context.Context, s *session, call uint32, r
 		w.list(count, s.found[:count]...)
 		s.found = s.found[count:]
 	case callSignInit:
-		code = t.checkMechanism(r)
-		s.signing = code == ckrOK
-	case callSign:
-		return t.sign(ctx, s, r, w)
+		s.signing, code = t.key.beginSignature(r)
+	case callSign, callSignUpdate, callSignFinal:
+		return t.sign(ctx, s, call, r, w)
 	}
 	return code
-}
-
-// checkMechanism reads the arguments of C_SignInit from their end, because versions of p11-kit write the start of the parameters differently.
-func (t *token) checkMechanism(r *request) uint64 {
-	mechanism, tail := uint64(r.uint32()), 8
-	if mechanism == ckmRSAPSS {
-		tail += 24
-	}
-	r.take(len(r.String) - tail)
-	if mechanism != t.key.mechanism() || mechanism == ckmRSAPSS && (r.ulong() != ckmSHA256 || r.ulong() != ckgMGF1SHA256 || r.ulong() != sha256.Size) {
-		t.key.Refused(fmt.Errorf("the tool has asked for another mechanism, hash or salt length than that of the key's %s", t.key.Algorithm.Name))
-		return ckrMechanismInvalid
-	}
-	if r.ulong() != privateHandle {
-		return ckrKeyHandleInvalid
-	}
-	return ckrOK
-}
-
-func (t *token) sign(ctx context.Context, s *session, r *request, w *response) uint64 {
-	data, room, algorithm := r.bytes(), r.uint32(), t.key.Algorithm
-	size := algorithm.Bits / 8
-	if algorithm.Curve != nil {
-		size = algorithm.Curve.Params().BitSize / 4
-	}
-	if !s.signing || r.broken {
-		return ckrOperationNotInitialized
-	} else if int64(room) < int64(size) { // the tool asks for the size, which must not use up a signature
-		w.AddUint8(0)
-		w.AddUint32(uint32(size))
-		return ckrOK
-	}
-	s.signing = false
-	signature, err := digestOf(algorithm, data)
-	if err == nil {
-		signature, err = t.key.Sign(ctx, signature)
-	}
-	if err == nil && algorithm.Curve != nil {
-		signature, err = algorithm.ECDSAFromDER(signature)
-	}
-	if err != nil {
-		t.key.Refused(err)
-		return ckrFunctionFailed
-	}
-	w.AddUint8(1)
-	w.sized(signature)
-	return ckrOK
-}
-
-// digestOf returns the digest in the input of C_Sign. ECDSA reads a digest as a number of at most the key's size (FIPS 186-5, section 6.4.1).
-// So a P-384 key can sign a SHA-256 digest with zeros before it.
-func digestOf(algorithm signing.Algorithm, data []byte) ([]byte, error) {
-	size, hasPrefix := algorithm.Hash.Size(), true
-	if algorithm.Curve != nil && len(data) >= sha256.Size && len(data) <= 2*sha256.Size {
-		data = append(make([]byte, max(0, size-len(data))), data...)[:size]
-	} else if algorithm.Bits > 0 && !algorithm.PSS {
-		data, hasPrefix = bytes.CutPrefix(data, []byte(signing.SHA256DigestInfo))
-	}
-	if !hasPrefix || len(data) != size {
-		return nil, errors.New("the tool has not sent a SHA-256 digest, which for CKM_RSA_PKCS must be in a DigestInfo")
-	}
-	return data, nil
 }

@@ -8,6 +8,7 @@
 package p11
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -19,7 +20,8 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 )
 
-const maxFrame = 1 << 20
+// maxFrame has room for an image that a tool passes to one C_Sign.
+const maxFrame = 129 << 20
 
 // Serve answers connections until ctx ends. It closes the listener.
 func Serve(ctx context.Context, listener net.Listener, key Key) {
@@ -57,11 +59,11 @@ func ServeConn(ctx context.Context, conn io.ReadWriter, key Key) error {
 		if options > maxFrame || size > maxFrame {
 			return errors.New("the frame is too large")
 		}
-		frame := make([]byte, options+size)
-		if _, err := io.ReadFull(conn, frame); err != nil {
+		var frame bytes.Buffer // grows only as the bytes arrive
+		if _, err := io.CopyN(&frame, conn, int64(options+size)); err != nil {
 			return err
 		}
-		body := t.answer(ctx, frame[options:])
+		body := t.answer(ctx, frame.Bytes()[options:])
 		response = append(binary.BigEndian.AppendUint64(header[:4:4], uint64(len(body))), body...) // no options
 	}
 }

@@ -174,9 +174,11 @@ export const keysPage = () => inventoryPage({
 });
 
 /** @param {Key} key */
-const rotate = ({ namespace, name }) => ask(`Rotate the key ${namespace}/${name}?`, [
-  h("p", {}, "A new version signs from now on. The present one signs no more, and its public key still verifies old signatures."),
-  note("Whoever verifies signatures, such as a device's bootloader, needs the new public key."),
+const rotate = ({ namespace, name, purpose }) => ask(`Rotate the key ${namespace}/${name}?`, [
+  h("p", {}, "A new version signs from now on. The present one's public key still verifies old signatures."),
+  note(purpose === "KEY_PURPOSE_FIRMWARE"
+    ? "Devices that have shipped refuse what the new version signs. Sign their firmware with --key-version; warder firmware list shows what each version has signed."
+    : "The present version signs no more. Whoever verifies signatures needs the new public key."),
 ], {
   text: "Rotate key",
   async run() {

@@ -35,9 +35,9 @@ import (
 )
 
 type signOptions struct {
-	input, module string
-	signatures    uint32
-	ttl           time.Duration
+	input, module          string
+	signatures, keyVersion uint32
+	ttl                    time.Duration
 }
 
 func newAgentSignCmd(sess *session.Session) *cobra.Command {
@@ -47,7 +47,8 @@ func newAgentSignCmd(sess *session.Session) *cobra.Command {
 		Short: "Run a build tool that signs with a firmware key over PKCS#11",
 		Long: `Run a build tool that signs with a key in the cluster. The tool loads p11-kit's client module, and uses the key pkcs11:token=warder.
 The module's path is in PKCS11_MODULE_PATH and RAUC_PKCS11_MODULE. The token has the key's certificate too, and needs no PIN.
-It signs digests that the tool has computed: with CKM_ECDSA, with CKM_RSA_PKCS, or with CKM_RSA_PKCS_PSS and a salt of 32 bytes.
+Its slot is 1, and its label is the key's name. It has CKM_ECDSA, CKM_RSA_PKCS or CKM_RSA_PKCS_PSS, and their forms that hash, such as
+CKM_ECDSA_SHA256. For ECDSA and PSS, those need p11-kit 0.25 or later. RSA uses SHA-256, and PSS the salt length that the tool asks for.
 
 The command first asks for a grant: so many signatures with this key, for this input and this tool, within this time. If a policy demands
 approvals, they apply to the grant. Approvers and "warder firmware list" see the tool's command line, so keep secrets out of it. The
@@ -62,6 +63,7 @@ The exit code is the tool's. It is not 0 if a signature has failed, or if the to
 	f.StringVar(&o.input, "input", "", "the file or directory that the tool signs; the grant has its SHA-256")
 	f.Uint32Var(&o.signatures, "signatures", 1, "how many signatures the tool may make, at most 1000")
 	command.DurationVar(f, &o.ttl, "ttl", 10*time.Minute, "how long the tool may sign, 1m to 4h")
+	session.AddKeyVersionFlag(cmd, &o.keyVersion)
 	f.StringVar(&o.module, "module", "", "path of p11-kit-client.so (default: search for it)")
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
 		return failure.New("write -- before the tool's command", "%w", err)
@@ -81,6 +83,9 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 	if request.Input, err = hashInput(issuer.Session, o.input); err != nil {
 		return err
 	}
+	if request.KeyVersion, err = issuer.AskKeyVersion(request.GetNamespace(), request.GetName(), o.keyVersion); err != nil {
+		return err
+	}
 	scope := session.NewGrant("key.sign", "key", request.GetNamespace(), request.GetName())
 	scope.Actions = append(scope.Actions, "key.read")
 	c, err := issuer.DialWithGrant(scope, time.Minute)
@@ -93,7 +98,8 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 	if err != nil {
 		return err
 	}
-	key, err := toTokenKey(stored.GetKey())
+	version := cmp.Or(request.GetKeyVersion(), stored.GetKey().GetActiveVersion())
+	key, err := toTokenKey(stored.GetKey(), version)
 	if err != nil {
 		return err
 	}
@@ -101,15 +107,18 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 	if err != nil {
 		return err
 	}
-	if now, err := hashInput(c.Session, o.input); err != nil || now != request.GetInput() || grant.GetVersion() != stored.GetKey().GetActiveVersion() {
+	if now, err := hashInput(c.Session, o.input); err != nil || now != request.GetInput() || grant.GetVersion() != version {
 		return failure.New("run the command again", "the input or the key has changed while the command waited for its grant")
 	}
+	c.LogWarnings(grant.GetWarnings())
 	var made atomic.Int32
 	var failed atomic.Pointer[error]
 	tool.Stdin, tool.Stdout, tool.Stderr = c.Stdin, c.Stdout, c.Stderr
 	key.Refused = func(err error) { failed.CompareAndSwap(nil, &err) }
-	key.Sign = func(ctx context.Context, digest []byte) ([]byte, error) {
-		reply, err := firmware.SignWithGrant(ctx, &warderv1.SignWithGrantRequest{Namespace: request.GetNamespace(), Name: request.GetName(), Grant: grant.GetId(), Digest: digest})
+	key.Sign = func(ctx context.Context, digest []byte, saltLength int) ([]byte, error) {
+		reply, err := firmware.SignWithGrant(ctx, &warderv1.SignWithGrantRequest{
+			Namespace: request.GetNamespace(), Name: request.GetName(), Grant: grant.GetId(), Digest: digest, KeyVersion: request.GetKeyVersion(), SaltLength: uint32(saltLength),
+		})
 		made.Add(1)
 		return reply.GetSignature(), err
 	}
@@ -169,15 +178,15 @@ func findClientModule(given string) (string, error) {
 	return "", fmt.Errorf("p11-kit-client.so: %w", fs.ErrNotExist)
 }
 
-// toTokenKey returns a key's active version.
-func toTokenKey(stored *warderv1.Key) (key p11.Key, err error) {
+// toTokenKey returns a version of a key.
+func toTokenKey(stored *warderv1.Key, number uint32) (key p11.Key, err error) {
 	key.Label = stored.GetName()
 	key.Algorithm, _ = signing.ByName(output.Enum(stored.GetAlgorithm()))
 	if key.Algorithm.Hash == 0 {
 		return key, failure.New("use a key for ECDSA or RSA", "p11-kit cannot pass on signatures of %s", output.Enum(stored.GetAlgorithm()))
 	}
 	for _, version := range stored.GetVersions() {
-		if version.GetNumber() != stored.GetActiveVersion() {
+		if version.GetNumber() != number {
 			continue
 		}
 		if block, _ := pem.Decode([]byte(version.GetCertificatePem())); block != nil {
@@ -185,6 +194,9 @@ func toTokenKey(stored *warderv1.Key) (key p11.Key, err error) {
 		}
 		key.Public, err = x509.ParsePKIXPublicKey(version.GetPublicKey())
 		return key, err
+	}
+	if number != 0 {
+		return key, failure.New("list the versions with: warder key show", "the key has no version %d", number)
 	}
 	return key, failure.New("create one with: warder key rotate", "the key has no active version")
 }

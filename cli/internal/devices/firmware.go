@@ -1,9 +1,7 @@
 package devices
 
 import (
-	"crypto/x509"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,18 +9,12 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/cli/internal/certfile"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
-	"warder/internal/mcuboot"
-	"warder/internal/signing"
 )
-
-// The largest file of an image with its padding, and the largest signed part.
-const maxImageFile, maxSignedPart = 64 << 20, 16 << 20
 
 func newFirmwareCmd(sess *session.Session) *cobra.Command {
 	return command.Parent("firmware", `Sign MCUboot images, and list what a key has signed; for other formats, see "agent sign"`,
@@ -31,70 +23,6 @@ func newFirmwareCmd(sess *session.Session) *cobra.Command {
 
 func firmwareService(c *session.Client) warderv1connect.FirmwareServiceClient {
 	return client.Service(c.Client, warderv1connect.NewFirmwareServiceClient)
-}
-
-func newFirmwareSignCmd(sess *session.Session) *cobra.Command {
-	var out string
-	cmd := &cobra.Command{
-		Use: "sign KEY IMAGE", Short: "Sign an MCUboot image, unless it is a rollback",
-		Long: `Sign an image that "imgtool sign" has made, without a key or with a development key. The cluster reads the version and the security
-counter from the image. It refuses the image if either is below that of an image that the key has signed.`,
-		Example: "  warder firmware sign plant/boot zephyr.unsigned.bin --out zephyr.signed.bin",
-		RunE: func(_ *cobra.Command, args []string) error {
-			file, err := sess.ReadLongFile("image", args[1], maxImageFile)
-			if err != nil {
-				return err
-			}
-			image, err := mcuboot.Parse(file)
-			if err == nil { // so that no signature and no approval is spent on an image without room
-				_, err = image.WithSignature(signing.All()[0], nil, make([]byte, 72))
-			}
-			if err == nil && len(image.Signed) > maxSignedPart {
-				err = fmt.Errorf("it has more than %d MiB", maxSignedPart>>20)
-			}
-			if err != nil {
-				return failure.New("give the binary that imgtool has written", "image %s: %w", args[1], err)
-			}
-			if err := certfile.CheckNotExist(out); err != nil {
-				return err
-			}
-			return sess.WithScopedToken(args[0], "key.sign", "key", func(c *session.Client, namespace, name string) error {
-				reply, err := firmwareService(c).SignImage(c.Context(), &warderv1.SignImageRequest{Namespace: namespace, Name: name, Image: image.Signed})
-				if err != nil {
-					return failure.WithHint(err, client.ReasonError(warderv1.Reason_REASON_TOO_LARGE), "raise limits.body_bytes on the nodes above the image's size")
-				}
-				if err := writeSignedImage(out, image, reply); err != nil {
-					return err
-				}
-				return c.Show(reply, func(t *output.Table) {
-					t.Row("version", reply.GetRecord().GetImageVersion())
-					t.Row("security counter", reply.GetRecord().GetSecurityCounter())
-					t.Row("digest", reply.GetRecord().GetDigest())
-					t.Row("written to", out)
-				})
-			})
-		},
-	}
-	cmd.Flags().StringVar(&out, "out", "", "new file for the signed image")
-	return command.Require(cmd, "out")
-}
-
-// writeSignedImage verifies the node's signature, and writes the image with it.
-func writeSignedImage(path string, image mcuboot.Image, reply *warderv1.SignImageResponse) error {
-	public, _ := x509.ParsePKIXPublicKey(reply.GetPublicKey()) // no algorithm verifies after an error
-	algorithms := signing.All()
-	at := slices.IndexFunc(algorithms, func(a signing.Algorithm) bool {
-		digest, err := mcuboot.Digest(a, image.Signed)
-		return err == nil && a.Verify(public, digest, reply.GetSignature())
-	})
-	if at < 0 {
-		return failure.New("report this as a bug of the server", "the signature does not match the image")
-	}
-	signed, err := image.WithSignature(algorithms[at], reply.GetPublicKey(), reply.GetSignature())
-	if err != nil {
-		return failure.New("make the image smaller, or its slot larger", "image: %w", err)
-	}
-	return certfile.WriteNew(path, signed, 0o644)
 }
 
 func newFirmwareListCmd(sess *session.Session) *cobra.Command {
@@ -129,7 +57,7 @@ func newFirmwareCertifyCmd(sess *session.Session) *cobra.Command {
 	var chain []string
 	cmd := &cobra.Command{
 		Use: "certify KEY", Short: "Give a firmware key a code-signing certificate, and print it",
-		Long: `Give the key's active version a self-signed certificate, and print it. "warder key show KEY --pem" prints it again.
+		Long: `Give a version of the key a self-signed certificate, and print it. "warder key show KEY --pem" prints it again.
 
 By default, it is valid from 1970 to 9999 and has no extended usage, so that RAUC accepts it on a device without a clock.
 For a certificate from another CA, get a request with --request, and store the answer with --install.`,
@@ -159,6 +87,7 @@ For a certificate from another CA, get a request with --request, and store the a
 	f.BoolVar(&request.Request, "request", false, "print a certificate request for another CA, and store nothing")
 	f.StringArrayVar(&chain, "install", nil, "file with another CA's certificate for the key, or with its issuers; may be repeated")
 	f.BoolVar(&request.Replace, "replace", false, "replace the key's certificate; verifiers that trust the old one refuse what is signed with the new")
+	session.AddKeyVersionFlag(cmd, &request.KeyVersion)
 	cmd.MarkFlagsOneRequired("subject", "install")
 	cmd.MarkFlagsMutuallyExclusive("subject", "install")
 	for _, own := range []string{"not-before", "not-after", "code-signing-only"} {

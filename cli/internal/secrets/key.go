@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"encoding/pem"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -118,20 +119,51 @@ func printPublicKey(sess *session.Session, key *warderv1.Key, version uint32, as
 	return failure.New("list the versions with: warder key show", "key %s has no version %d", output.FullName(key.GetNamespace(), key.GetName()), version)
 }
 
+// unknownDevices ends each statement about what depends on a firmware key.
+const unknownDevices = "Warder does not know which devices have taken this firmware, or which version their boot loaders trust"
+
 func newKeyRotateCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	var yes bool
+	cmd := &cobra.Command{
 		Use: "rotate NAME", Short: "Create a new version of a key; new signatures use it",
+		Long: `Create a new version of a key, and make it the active one.
+
+Devices that have shipped do not know the new version of a firmware key. So the command says what the earlier versions have signed, and
+asks at a terminal. Those versions still sign with --key-version.`,
 		Example: "  warder key rotate plant/meter-7",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			explain := func(key *warderv1.Key, earlier []uint32) {
+				c.NoticeSignatures(key, earlier...)
+				c.Notice(unknownDevices)
+				c.LogWarnings([]string{"devices that trust an earlier version refuse what the new one signs; sign their firmware with --key-version"})
+			}
+			var shown *warderv1.Key
+			if !yes && input.IsTerminal(c.Stdin) {
+				shown = c.FirmwareKey(namespace, name)
+			}
+			if shown != nil {
+				explain(shown, session.UsableVersions(shown))
+				if err := c.Confirm(false, "make a new version of the firmware key %s the active one", output.FullName(namespace, name)); err != nil {
+					return err
+				}
+			}
 			reply, err := c.Keys.RotateKey(c.Context(), &warderv1.RotateKeyRequest{Namespace: namespace, Name: name})
+			if key := reply.GetKey(); shown == nil && key.GetPurpose() == warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE {
+				explain(key, slices.DeleteFunc(session.UsableVersions(key), func(number uint32) bool { return number == key.GetActiveVersion() }))
+			}
 			return c.ShowResponse(reply, err, func(t *output.Table) { addKeyRows(t, reply.GetKey()) })
 		}),
 	}
+	command.AddYesFlag(cmd, &yes)
+	return cmd
 }
 
 func newKeyDestroyCmd(sess *session.Session) *cobra.Command {
-	return sess.WithConfirmation(&cobra.Command{
+	var yes bool
+	cmd := &cobra.Command{
 		Use: "destroy NAME VERSION", Short: "Permanently destroy the private key of one version",
+		Long: `Permanently destroy the private key of one version. For a firmware key, the command first says what the version has signed.
+Devices that trust only this version can never take another update.`,
 		Example: "  warder key destroy plant/meter-7 1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			version, err := parseVersionNumber(args[1])
@@ -139,15 +171,26 @@ func newKeyDestroyCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
+				if key := c.FirmwareKey(namespace, name); slices.Contains(session.UsableVersions(key), version) {
+					c.NoticeSignatures(key, version)
+					c.Notice(unknownDevices)
+					c.LogWarnings([]string{"devices that trust only this version can never take another update once it is destroyed"})
+				}
+				if err := c.Confirm(yes, "permanently destroy version %s of key %s", args[1], args[0]); err != nil {
+					return err
+				}
 				reply, err := c.Keys.DestroyKeyVersion(c.Context(), &warderv1.DestroyKeyVersionRequest{Namespace: namespace, Name: name, Version: version})
 				return c.ShowResponse(reply, err, func(t *output.Table) { addKeyRows(t, reply.GetKey()) })
 			})
 		},
-	}, "permanently destroy version %[2]s of key %[1]s")
+	}
+	command.AddYesFlag(cmd, &yes)
+	return cmd
 }
 
 func newKeySignCmd(sess *session.Session) *cobra.Command {
 	var digest, out, algorithm string
+	var version uint32
 	cmd := &cobra.Command{
 		Use:   "sign NAME [FILE]",
 		Short: "Sign a file or a digest; prints the signature in base64, or writes it raw with --out",
@@ -162,11 +205,12 @@ With ECDSA and RSA the file may have any size. Only its digest leaves this machi
 				return err
 			}
 			return sess.WithScopedToken(args[0], "key.sign", "key", func(c *session.Client, namespace, name string) error {
-				request.Namespace, request.Name = namespace, name
+				request.Namespace, request.Name, request.KeyVersion = namespace, name, version
 				reply, err := c.Keys.SignWithKey(c.Context(), request)
 				if err != nil {
 					return err
 				}
+				c.LogWarnings(reply.GetWarnings())
 				if out != "" {
 					return certfile.WriteNew(out, reply.GetSignature(), 0o644)
 				}
@@ -174,6 +218,7 @@ With ECDSA and RSA the file may have any size. Only its digest leaves this machi
 			})
 		},
 	}
+	session.AddKeyVersionFlag(cmd, &version)
 	cmd.Flags().StringVar(&digest, "digest", "", "the digest in hex, instead of a file")
 	cmd.Flags().StringVar(&out, "out", "", "file to write the raw signature to")
 	cmd.Flags().StringVar(&algorithm, "algorithm", "ecdsa-p256-sha256", "the key's algorithm, as for warder key create")

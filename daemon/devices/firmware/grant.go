@@ -11,7 +11,6 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
 	"warder/daemon/secrets/signingkey"
-	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -30,11 +29,11 @@ func grantKey(key signingkey.Key, id string) kv.Key {
 	return kv.K(grantPrefix, key.Namespace.String(), key.Name.String(), "id-"+id)
 }
 
-// CreateGrant stores a grant for the key's active version, and returns its ID.
+// CreateGrant stores a grant for the version that signs, and returns its ID.
 func (s *Signer) CreateGrant(ctx context.Context, key signingkey.Key, grant *Grant) (id string, err error) {
-	version, ok := key.Active()
-	if !ok {
-		return "", keystore.ErrNoActiveVersion
+	version, err := key.Signing()
+	if err != nil {
+		return "", err
 	}
 	id, grant.Level, grant.Version = rand.Text(), signingkey.LevelGrant, version.Number
 	return id, s.db.Update(ctx, func(tx *kv.Tx) error {
@@ -55,15 +54,15 @@ type Use struct {
 
 func (s *Signer) readGrant(tx *kv.Tx, use Use) (grant Grant, err error) {
 	_, err = kvjson.Find(tx, grantKey(use.Key, use.ID), &grant)
-	switch active, _ := use.Key.Active(); {
+	switch version, _ := use.Key.Signing(); {
 	case err != nil:
 		return grant, err
 	case use.Signer != identity.Creator{Principal: grant.Signer, Epoch: grant.Epoch} || !s.clock().Before(grant.Expires):
 		return grant, fmt.Errorf("%w: it is unknown or has expired", ErrGrant)
 	case grant.Left == 0:
 		return grant, fmt.Errorf("%w: its signatures are used up", ErrGrant)
-	case grant.Version != active.Number:
-		return grant, fmt.Errorf("%w: the key was rotated", ErrGrant)
+	case grant.Version != version.Number:
+		return grant, fmt.Errorf("%w: it is for version %d, and the key was rotated or the request names another", ErrGrant, grant.Version)
 	}
 	return grant, nil
 }

@@ -69,6 +69,12 @@ func TestGrantCoversOnlyWhatWasGranted(t *testing.T) {
 		"another ID":     func(g *granted) { g.use.ID += "A" },
 		"expired":        func(g *granted) { g.now = g.now.Add(time.Hour) },
 		"used up":        func(g *granted) { g.check(g.sign()) },
+		"another version": func(g *granted) {
+			var err error
+			g.use.Key, err = g.keys.Rotate(g.t.Context(), g.use.Key.Namespace, g.use.Key.Name)
+			g.check(err)
+			g.use.Key.Chosen = 2
+		},
 		"rotated": func(g *granted) {
 			var err error
 			g.use.Key, err = g.keys.Rotate(g.t.Context(), g.use.Key.Namespace, g.use.Key.Name)

@@ -48,24 +48,32 @@ func highestKey(key signingkey.Key) kv.Key {
 	return kv.K(highestPrefix, key.Namespace.String(), key.Name.String())
 }
 
-// Image is an image with the digest that its key signs.
+// Image is an image with the key that signs it.
 type Image struct {
 	mcuboot.Image
 	Key    signingkey.Key
 	Digest []byte
+
+	input []byte // what the key signs
 }
 
-// NewImage parses the signed part of an image.
-func NewImage(key signingkey.Key, signed []byte) (image Image, err error) {
+// NewImage parses the signed part of an image. If updateBootRecord is set, it names the key in the image's boot record.
+func NewImage(key signingkey.Key, signed []byte, scheme mcuboot.Scheme, updateBootRecord bool) (image Image, err error) {
 	image.Key = key
+	var bootKey mcuboot.Key
+	version, _ := key.Signing() // the caller reports that error
 	if image.Image, err = mcuboot.Parse(signed); err == nil {
-		image.Digest, err = mcuboot.Digest(key.Spec.Scheme(), signed)
+		bootKey, err = mcuboot.NewKey(key.Spec.Scheme(), version.Public, scheme)
+	}
+	if err == nil && updateBootRecord {
+		image.Image, err = image.WithSigner(bootKey)
 	}
 	if err != nil {
 		return image, fmt.Errorf("%w: %w", ErrImage, err)
 	} else if len(image.Rest) > 0 {
 		return image, fmt.Errorf("%w: send only its header, code and protected TLVs", ErrImage)
 	}
+	image.Digest, image.input = bootKey.Digest(image.Signed), bootKey.Input(image.Image)
 	return image, nil
 }
 
@@ -90,7 +98,7 @@ func (s *Signer) CheckImage(ctx context.Context, image Image) error {
 func (s *Signer) SignImage(ctx context.Context, image Image, record *signingkey.Signed) (signingkey.Signature, error) {
 	record.Level, record.ImageVersion, record.SecurityCounter = signingkey.LevelExact, image.Version.String(), image.SecurityCounter
 	record.Digest = fmt.Sprintf("%x", image.Digest)
-	return s.keys.SignAndRecord(ctx, image.Key, image.Key.Spec.Algorithm, image.Digest, record, func(tx *kv.Tx) error {
+	return s.keys.SignAndRecord(ctx, image.Key, image.Key.Spec.Algorithm, image.input, record, func(tx *kv.Tx) error {
 		if err := image.checkOrder(tx); err != nil {
 			return err
 		}

@@ -11,7 +11,6 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
-	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -29,7 +28,7 @@ func (k *Keys) Certificate(ctx context.Context, key Key, version uint32) (string
 	return chain, err
 }
 
-// SelfSign returns a certificate for the active version, or a request for one, in PEM. template gives its subject, dates and extended usage.
+// SelfSign returns a certificate for the version that signs, or a request for one, in PEM. template gives its subject, dates and extended usage.
 func (k *Keys) SelfSign(ctx context.Context, key Key, template *x509.Certificate, isRequest bool, record *Signed) (string, error) {
 	signer, err := k.Signer(ctx, key, record)
 	if err != nil {
@@ -44,11 +43,11 @@ func (k *Keys) SelfSign(ctx context.Context, key Key, template *x509.Certificate
 	return string(pki.EncodePEM(der)), err
 }
 
-// StoreCertificate stores the active version's certificate with its issuers, and returns them in that order.
+// StoreCertificate stores the certificate of the version that signs with its issuers, and returns them in that order.
 func (k *Keys) StoreCertificate(ctx context.Context, key Key, text string, replace bool) (string, error) {
-	version, ok := key.Active()
-	if !ok {
-		return "", keystore.ErrNoActiveVersion
+	version, err := key.Signing()
+	if err != nil {
+		return "", err
 	}
 	chain, err := ChainOf(version.Public, text)
 	if err != nil {

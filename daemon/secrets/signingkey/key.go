@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"warder/daemon/core/identity"
@@ -98,6 +99,10 @@ type Key struct {
 	Spec            Spec
 	Versions        []KeyVersion
 	Revision        uint64
+
+	// A request can set these fields. They are not stored.
+	Chosen     uint32 // the version that signs; 0 is the active one
+	SaltLength int    // for RSA-PSS; 0 is the usual one
 }
 
 // KeyVersion is one version of a key. Public is its public key as DER SubjectPublicKeyInfo (RFC 5280, section 4.1.2.7).
@@ -118,6 +123,36 @@ func (k Key) Active() (version KeyVersion, ok bool) {
 		}
 	}
 	return KeyVersion{}, false
+}
+
+// Signing returns the version that signs.
+func (k Key) Signing() (KeyVersion, error) {
+	if active, ok := k.Active(); ok && (k.Chosen == 0 || k.Chosen == active.Number) {
+		return active, nil
+	} else if k.Chosen == 0 {
+		return KeyVersion{}, keystore.ErrNoActiveVersion
+	}
+	switch at := slices.IndexFunc(k.Versions, func(v KeyVersion) bool { return v.Number == k.Chosen }); {
+	case at < 0:
+		return KeyVersion{}, fmt.Errorf("%w: version %d of key %s/%s", keystore.ErrNoVersion, k.Chosen, k.Namespace, k.Name)
+	case k.Versions[at].State == keystore.Destroyed:
+		return KeyVersion{}, fmt.Errorf("%w: version %d of key %s/%s", keystore.ErrDestroyed, k.Chosen, k.Namespace, k.Name)
+	case k.Spec.Purpose != PurposeFirmware:
+		return KeyVersion{}, fmt.Errorf("%w: version %d is retired, and only a key for firmware signs with such a version", ErrInput, k.Chosen)
+	default:
+		return k.Versions[at], nil
+	}
+}
+
+// Warnings tells a signer who has chosen no version that devices may trust an earlier one.
+func (k Key) Warnings() []string {
+	isRetired := func(v KeyVersion) bool { return v.State == keystore.Retired }
+	if k.Spec.Purpose != PurposeFirmware || k.Chosen != 0 || !slices.ContainsFunc(k.Versions, isRetired) {
+		return nil
+	}
+	active, _ := k.Active()
+	return []string{fmt.Sprintf("version %d of key %s/%s signs, and devices that trust only an earlier version refuse its signatures; choose one with --key-version",
+		active.Number, k.Namespace, k.Name)}
 }
 
 // versionInfo is the public data of a key version, stored as JSON.

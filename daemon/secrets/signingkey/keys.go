@@ -72,8 +72,8 @@ func (k *Keys) Import(ctx context.Context, namespace, name identity.Name, spec S
 	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) { return pair.Store(tx, namespace, name) })
 }
 
-// Rotate adds a new version, makes it active and retires the previous one, which signs no new requests. The private key of the
-// retired version is kept until Destroy, because requests that had already started may still need it.
+// Rotate adds a new version, makes it active and retires the previous one, whose private key is kept until Destroy.
+// Requests that had already started may still need it, and a firmware key signs with it on request.
 func (k *Keys) Rotate(ctx context.Context, namespace, name identity.Name) (Key, error) {
 	return k.RotateIf(ctx, namespace, name, func(*kv.Tx, Key) error { return nil })
 }

@@ -24,6 +24,8 @@ type Pair struct {
 	public   []byte          // DER SubjectPublicKeyInfo
 	material keystore.Secret // PKCS #8 for custody "sealed", and HSM-encrypted for "hsm"
 	imported bool
+
+	saltLength int // of RSA-PSS in an HSM
 }
 
 // NewPair returns a pair with the private key in pkcs8, or generates one if that is empty. The caller must call [Pair.Wipe].
@@ -126,7 +128,7 @@ func (p Pair) sign(ctx context.Context, input []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return token.SignWrapped(ctx, id, hsm.WrappedKey{Algorithm: p.spec.Algorithm, Public: p.public, Blob: p.material.Reveal()}, input)
+	return token.SignWrapped(ctx, id, hsm.WrappedKey{Algorithm: p.spec.Algorithm, Public: p.public, Blob: p.material.Reveal(), SaltLength: p.saltLength}, input)
 }
 
 // parse returns the private key of custody "sealed".

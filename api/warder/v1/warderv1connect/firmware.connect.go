@@ -67,7 +67,7 @@ type FirmwareServiceClient interface {
 	ListSignatures(context.Context, *v1.ListSignaturesRequest) (*v1.ListSignaturesResponse, error)
 	// ResetImageVersion forgets the highest version and security counter that a key has signed.
 	ResetImageVersion(context.Context, *v1.ResetImageVersionRequest) (*v1.ResetImageVersionResponse, error)
-	// CertifyKey gives the active version of a key a code-signing certificate, or returns a request for one.
+	// CertifyKey gives a version of a key a code-signing certificate, or returns a request for one.
 	CertifyKey(context.Context, *v1.CertifyKeyRequest) (*v1.CertifyKeyResponse, error)
 }
 
@@ -198,7 +198,7 @@ type FirmwareServiceHandler interface {
 	ListSignatures(context.Context, *v1.ListSignaturesRequest) (*v1.ListSignaturesResponse, error)
 	// ResetImageVersion forgets the highest version and security counter that a key has signed.
 	ResetImageVersion(context.Context, *v1.ResetImageVersionRequest) (*v1.ResetImageVersionResponse, error)
-	// CertifyKey gives the active version of a key a code-signing certificate, or returns a request for one.
+	// CertifyKey gives a version of a key a code-signing certificate, or returns a request for one.
 	CertifyKey(context.Context, *v1.CertifyKeyRequest) (*v1.CertifyKeyResponse, error)
 }
 

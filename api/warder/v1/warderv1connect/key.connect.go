@@ -58,8 +58,8 @@ type KeyServiceClient interface {
 	ListKeys(context.Context, *v1.ListKeysRequest) (*v1.ListKeysResponse, error)
 	// GetKey returns a key's properties and public keys.
 	GetKey(context.Context, *v1.GetKeyRequest) (*v1.GetKeyResponse, error)
-	// RotateKey creates a new version of a key and makes it active. The previous version signs no more, but its public key can
-	// still verify old signatures.
+	// RotateKey creates a new version of a key and makes it active. The previous version's public key can still verify old signatures.
+	// It signs no more, unless the key is for firmware and a request names the version.
 	RotateKey(context.Context, *v1.RotateKeyRequest) (*v1.RotateKeyResponse, error)
 	// SignWithKey signs a digest or a message. Signing does not change anything, so a caller that got no answer may repeat the
 	// call. Each call counts as one use of the caller's token.
@@ -193,8 +193,8 @@ type KeyServiceHandler interface {
 	ListKeys(context.Context, *v1.ListKeysRequest) (*v1.ListKeysResponse, error)
 	// GetKey returns a key's properties and public keys.
 	GetKey(context.Context, *v1.GetKeyRequest) (*v1.GetKeyResponse, error)
-	// RotateKey creates a new version of a key and makes it active. The previous version signs no more, but its public key can
-	// still verify old signatures.
+	// RotateKey creates a new version of a key and makes it active. The previous version's public key can still verify old signatures.
+	// It signs no more, unless the key is for firmware and a request names the version.
 	RotateKey(context.Context, *v1.RotateKeyRequest) (*v1.RotateKeyResponse, error)
 	// SignWithKey signs a digest or a message. Signing does not change anything, so a caller that got no answer may repeat the
 	// call. Each call counts as one use of the caller's token.
