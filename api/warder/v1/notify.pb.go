@@ -30,11 +30,11 @@ type Receiver struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// "webhook", "slack", "discord", "ntfy", "telegram" or "email".
+	// "webhook", "slack", "discord", "ntfy", "telegram", "email" or "heartbeat". A heartbeat gets pings instead of messages.
 	Type string `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
 	// The name of the credential, in the same namespace, that holds the address and the secrets.
 	Credential string `protobuf:"bytes,4,opt,name=credential,proto3" json:"credential,omitempty"`
-	// Some of "alert", "halt", "loss-limit" and "approval".
+	// Some of "alert", "halt", "loss-limit" and "approval"; none for a heartbeat. "command" means that a Telegram receiver takes commands.
 	Events []string `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
 	// The number of messages that wait for their first or next attempt.
 	Waiting    uint32                 `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
@@ -163,7 +163,7 @@ type PutReceiverRequest struct {
 	Name       string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Type       string                 `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
 	Credential string                 `protobuf:"bytes,4,opt,name=credential,proto3" json:"credential,omitempty"`
-	// If it is empty, the receiver gets all events.
+	// See Receiver.events. If it is empty or has only "command", the receiver gets all events. A heartbeat must have none.
 	Events        []string `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
