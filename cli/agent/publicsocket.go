@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"strings"
 	"sync"
 	"time"
@@ -28,6 +29,9 @@ const (
 // relayUntilLogin connects the bot with the broker directly, until a message has a lease. It returns the messages that the node must get,
 // or nil if the connection has ended.
 func (s *botSocket) relayUntilLogin(ctx context.Context) (repeated []botMessage) {
+	if s.closesForRealKey(s.request.URL, s.request.Header, nil) {
+		return nil
+	}
 	direct := s.newDirectSocket(ctx)
 	defer direct.close()
 	timer := time.AfterFunc(loginWait, direct.connect)
@@ -47,8 +51,7 @@ func (s *botSocket) relayUntilLogin(ctx context.Context) (repeated []botMessage)
 			}
 			return append(repeated, m)
 		}
-		if s.refusesRealKey(s.host, "", nil, m.data) {
-			wsconn.Close(s.bot, websocket.StatusPolicyViolation, "warder agent: the message is signed with a real key; give the bot its lease")
+		if s.closesForRealKey("", nil, m.data) {
 			return nil
 		}
 		if size <= maxRepeated && (count < repeatedFirstMessages || bytes.Contains(bytes.ToLower(m.data), []byte("subscri"))) {
@@ -59,6 +62,15 @@ func (s *botSocket) relayUntilLogin(ctx context.Context) (repeated []botMessage)
 			return nil
 		}
 	}
+}
+
+// closesForRealKey ends the connection if the agent refuses its opening request, or a message.
+func (s *botSocket) closesForRealKey(address string, header http.Header, message []byte) bool {
+	isRefused := s.refusesRealKey(s.host, address, header, message)
+	if isRefused {
+		wsconn.Close(s.bot, websocket.StatusPolicyViolation, "warder agent: the login or message is signed with a real key; give the bot its lease")
+	}
+	return isRefused
 }
 
 // directSocket is the agent's own connection to a broker. It passes the broker's messages to the bot.

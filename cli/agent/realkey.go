@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
@@ -33,7 +34,9 @@ func (p signaturePlaces) hasSignature(host, address string, header http.Header, 
 		case "header":
 			return header.Get(name) != ""
 		case "json":
-			return hasMember(body, name)
+			name, condition, isConditional := strings.Cut(name, " if ")
+			pointer, text, _ := strings.Cut(condition, "=")
+			return hasMember(body, name) && (!isConditional || member(body, pointer) == text)
 		default:
 			_, query, _ := strings.Cut(address, "?")
 			params, _ := url.ParseQuery(query + "&" + string(body)) // it returns the parameters that are valid
@@ -42,21 +45,26 @@ func (p signaturePlaces) hasSignature(host, address string, header http.Header, 
 	})
 }
 
-// hasMember reports whether a JSON text has a value at a pointer. Of an array, it looks at the first element.
 func hasMember(text []byte, pointer string) bool {
-	var value any
+	value := member(text, pointer)
+	return value != nil && value != ""
+}
+
+// member returns the value that a JSON text has at a pointer, or nil.
+func member(text []byte, pointer string) (value any) {
 	if json.Unmarshal(text, &value) != nil {
-		return false
+		return nil
 	}
 	for name := range strings.SplitSeq(strings.TrimPrefix(pointer, "/"), "/") {
-		if list, _ := value.([]any); name == "0" && len(list) > 0 {
-			value = list[0]
+		list, _ := value.([]any)
+		if index, err := strconv.Atoi(name); err == nil && index >= 0 && index < len(list) {
+			value = list[index]
 		} else {
 			object, _ := value.(map[string]any)
 			value = object[name]
 		}
 	}
-	return value != nil && value != ""
+	return value
 }
 
 // refusesRealKey reports a request without a lease to the cluster if it is signed, and says whether the agent must refuse it.

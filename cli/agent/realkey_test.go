@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-var testPlaces = signaturePlaces{"host": {"header:X-Sign", "param:signature", "json:/args/0/sign"}}
+var testPlaces = signaturePlaces{"host": {"header:X-Sign", "param:signature", "json:/args/0/sign", "json:/args/2 if /op=auth"}}
 
 func TestWhichRequestsAreSigned(t *testing.T) {
 	for _, c := range []struct {
@@ -15,6 +15,9 @@ func TestWhichRequestsAreSigned(t *testing.T) {
 		{"symbol=signature", "", `{"args":[{"channel":"sign"}]}`, false},
 		{"signature=", "", `{"args":[{"sign":""}]}`, false},
 		{"", "", `{"args":[]}`, false},
+		{"", "", `{"op":"subscribe","args":["a","b","c"]}`, false},
+		{"", "", `{"op":["auth"],"args":["a","b","c"]}`, false},
+		{"", "", `{"op":"auth","args":["key",1,"00"]}`, true},
 		{"a=%zz&signature=1", "", "", true},
 		{"", "1", "", true},
 		{"", "", "a=1&signature=1", true},

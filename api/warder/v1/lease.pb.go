@@ -684,6 +684,7 @@ type Broker struct {
 	// The URL of a GET request that only reads, for benchmarks. It may be empty.
 	SampleUrl string `protobuf:"bytes,41,opt,name=sample_url,json=sampleUrl,proto3" json:"sample_url,omitempty"`
 	// Where a request or a WebSocket message has its signature or secret: "header:NAME", "query:NAME", "form:NAME", "param:NAME" or "json:/POINTER".
+	// "json:/POINTER if /POINTER=TEXT" applies only to messages that have that text at the second pointer.
 	SignaturePlaces []string `protobuf:"bytes,50,rep,name=signature_places,json=signaturePlaces,proto3" json:"signature_places,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache

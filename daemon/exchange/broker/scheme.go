@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -135,23 +136,41 @@ func (s *Scheme) markSecretAssignments() {
 	mark(s.Place)
 }
 
-// SignaturePlaces returns where the profile's requests and messages have a signature or a secret. It leaves out the elements of JSON arrays, because
-// public messages have those too.
-func (p *Profile) SignaturePlaces() (places []string) {
-	for i := range p.Schemes {
-		s := &p.Schemes[i]
-		for _, step := range slices.Concat(s.Insert, s.Place) {
-			isElement := step.At.Kind == wire.InJSON && strings.HasSuffix(strings.TrimRight(step.At.Name, "0123456789"), "/")
-			if !isElement && (step.Value.Tree.Mentions(map[string]bool{"signature": true}) || s.ContainsSecret && step.isSecret && !step.ForCredential) {
-				places = append(places, string(step.At.Kind)+":"+step.At.Name)
-			}
-		}
-	}
+// SignaturePlaces returns where the profile's requests and messages have a signature or a secret. See warderv1.Broker.SignaturePlaces.
+func (p *Profile) SignaturePlaces() []string {
+	places := p.signaturePlaces("")
 	for i := range p.Sockets {
-		places = append(places, p.Sockets[i].Profile.SignaturePlaces()...)
+		var nameAt string
+		if match := nameInJSON.FindStringSubmatch(p.Sockets[i].MessageName.Source); match != nil {
+			nameAt = match[1]
+		}
+		places = append(places, p.Sockets[i].Profile.signaturePlaces(nameAt)...)
 	}
 	slices.Sort(places)
 	return slices.Compact(places)
+}
+
+var nameInJSON = regexp.MustCompile(`^json\('(/[^']*)'\)$`)
+
+// signaturePlaces names an element of a JSON array only together with the message's name, which is at the pointer nameAt. Public messages have
+// such elements too.
+func (p *Profile) signaturePlaces(nameAt string) (places []string) {
+	for i := range p.Schemes {
+		s := &p.Schemes[i]
+		for _, step := range slices.Concat(s.Insert, s.Place) {
+			place := string(step.At.Kind) + ":" + step.At.Name
+			isSecret := step.Value.Tree.Mentions(map[string]bool{"signature": true}) || s.ContainsSecret && step.isSecret && !step.ForCredential
+			isElement := step.At.Kind == wire.InJSON && strings.HasSuffix(strings.TrimRight(step.At.Name, "0123456789"), "/")
+			if isSecret && !isElement {
+				places = append(places, place)
+			} else if isSecret && nameAt != "" {
+				for _, name := range s.Match.RPCMethods {
+					places = append(places, place+" if "+nameAt+"="+name)
+				}
+			}
+		}
+	}
+	return places
 }
 
 // schemeFor returns the scheme that signs the request.

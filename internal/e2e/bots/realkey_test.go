@@ -56,11 +56,16 @@ func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
 	if got := public.call(http.MethodGet, "https://api.binance.com/api/v3/ticker/price?symbol=BTCUSDT", http.Header{"X-Mbx-Apikey": {"none"}}); !strings.Contains(got, "price") {
 		t.Errorf("a public request: got %s", got)
 	}
-	socket, err := dialAgent(t.Context(), refusing.Addr().String(), "wss://ws-api.binance.com/ws-api/v3")
-	must(t, err)
-	defer socket.Close()
-	must(t, socket.Write([]byte(`{"id":1,"method":"order.place","params":{"apiKey":"real","signature":"00"}}`), false))
-	if answer, _, err := socket.Read(t.Context()); err == nil || !strings.Contains(err.Error(), "signed with a real key") {
-		t.Errorf("a WebSocket message: got %s, %v", answer, err)
+	for address, message := range map[string]string{
+		"wss://ws-api.binance.com/ws-api/v3": `{"id":1,"method":"order.place","params":{"apiKey":"real","signature":"00"}}`,
+		"wss://stream.bybit.com/v5/trade":    `{"op":"auth","args":["real",1800000000000,"00"]}`,
+	} {
+		socket, err := dialAgent(t.Context(), refusing.Addr().String(), address)
+		must(t, err)
+		must(t, socket.Write([]byte(message), false))
+		if answer, _, err := socket.Read(t.Context()); err == nil || !strings.Contains(err.Error(), "signed with a real key") {
+			t.Errorf("a message to %s: got %s, %v", address, answer, err)
+		}
+		socket.Close()
 	}
 }
