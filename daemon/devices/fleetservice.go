@@ -3,6 +3,7 @@ package devices
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -86,7 +87,18 @@ func (s fleetService) ListDevices(ctx context.Context, request *warderv1.ListDev
 	}
 	names, _ := rpc.ToNames(texts) // the names of stored devices
 	found, err := s.get(ctx, names...)
-	return &warderv1.ListDevicesResponse{Devices: found, NextPageToken: next}, err
+	response := &warderv1.ListDevicesResponse{Devices: found, NextPageToken: next}
+	if err != nil || len(found) > 0 || rpc.CallerOf(ctx).Principal.Namespace != policy.SystemNamespace() { // the others cannot leave their namespace
+		return response, err
+	}
+	all, err := s.devices.Namespaces(ctx)
+	for _, other := range all {
+		if other != namespace && rpc.Permits(ctx, deviceRead, policy.Resource{Type: policy.Namespace, Namespace: other}) {
+			response.OtherNamespaces = append(response.OtherNamespaces, other.String())
+		}
+	}
+	slices.Sort(response.OtherNamespaces)
+	return response, err
 }
 
 // stateTarget resolves a change of a device's state. Resuming and replacing a device let somebody act as that device.

@@ -695,8 +695,10 @@ type ListDevicesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Devices       []*Device              `protobuf:"bytes,1,rep,name=devices,proto3" json:"devices,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// If there is no device to show: the other namespaces that have enrolled devices or a device CA, and whose devices the caller may list, sorted.
+	OtherNamespaces []string `protobuf:"bytes,3,rep,name=other_namespaces,json=otherNamespaces,proto3" json:"other_namespaces,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListDevicesResponse) Reset() {
@@ -741,6 +743,13 @@ func (x *ListDevicesResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
+}
+
+func (x *ListDevicesResponse) GetOtherNamespaces() []string {
+	if x != nil {
+		return x.OtherNamespaces
+	}
+	return nil
 }
 
 type SetDeviceStateRequest struct {
@@ -902,10 +911,11 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x04R\tpageToken\x12'\n" +
 	"\x06labels\x18\x04 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\x10\"\x05r\x03(\x80\bR\x06labels\x126\n" +
 	"\x05state\x18\x05 \x01(\x0e2\x16.warder.v1.DeviceStateB\b\xbaH\x05\x82\x01\x02\x10\x01R\x05state\x12\x18\n" +
-	"\x02id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\"j\n" +
+	"\x02id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\"\x95\x01\n" +
 	"\x13ListDevicesResponse\x12+\n" +
 	"\adevices\x18\x01 \x03(\v2\x11.warder.v1.DeviceR\adevices\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xe3\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12)\n" +
+	"\x10other_namespaces\x18\x03 \x03(\tR\x0fotherNamespaces\"\xe3\x01\n" +
 	"\x15SetDeviceStateRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +

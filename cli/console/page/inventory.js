@@ -21,7 +21,7 @@ let chosenNamespace = "";
  * @typedef {object} Inventory
  * @property {string} title
  * @property {string[]} headings
- * @property {(request: {namespace: string, pageToken: string, pageSize: number}) => Promise<{items: Item[], nextPageToken: string, warning?: string}>} list
+ * @property {(request: {namespace: string, pageToken: string, pageSize: number}) => Promise<{items: Item[], nextPageToken: string, warning?: string, otherNamespaces?: string[]}>} list
  * @property {(item: Item) => string[]} texts What a search looks at.
  * @property {(item: Item) => Content[]} cells
  * @property {HTMLSelectElement} [filter]
@@ -73,6 +73,8 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
     /** @type {typeof start | undefined} */
     let next;
     let [missing, count, oldest] = ["", 0, Infinity];
+    /** @type {string[]} */
+    let hinted = [];
     do {
       const request = { namespace, pageToken, pageSize: search ? searchedAtOnce : 4 * perPage };
       const id = JSON.stringify([request, filter?.value]);
@@ -83,6 +85,7 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
       }
       if (count > 0 && search && !known) show(body, items.length > 0 && table(headings, items.map(cells)), note(`Searching… ${amount(count)} ${noun} so far.`));
       const page = await list(request);
+      hinted = page.otherNamespaces ?? [];
       const pageTexts = page.items.map((item) => texts(item).join("\n"));
       if (request.pageSize === searchedAtOnce) searched.set(id, { texts: pageTexts, nextPageToken: page.nextPageToken, readAt: Date.now() });
       for (; offset < page.items.length && !next; offset++) {
@@ -94,7 +97,7 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
     } while (pageToken && !next && isWanted());
     const age = oldest < Infinity && note(`This search can miss what has changed since ${clock(oldest)}. Refresh reads the list again.`);
     if (!items.length && places.length === 1) {
-      const candidates = all.filter((other) => other !== namespace).slice(0, 20);
+      const candidates = [...new Set([...hinted, ...all])].filter((other) => other !== namespace).slice(0, 20);
       const counts = await Promise.all(candidates.map((other) => list({ namespace: other, pageToken: "", pageSize: 1 }).then(({ items }) => items.length, () => 0)));
       const others = candidates.filter((_, i) => counts[i] > 0).slice(0, 8);
       return [empty(search || filter?.value ? `No ${noun} match in the namespace ${namespace}.` : `The namespace ${namespace} has no ${noun}.`,
@@ -197,7 +200,7 @@ export function devicesPage() {
     title: "Devices",
     headings: ["Name", "State", "Model and labels", "Last contact", "Certificate expires", ""],
     filter,
-    list: (request) => read("ListDevices", { ...request, state: filter.value || undefined }).then(({ devices, nextPageToken }) => ({ items: devices, nextPageToken })),
+    list: (request) => read("ListDevices", { ...request, state: filter.value || undefined }).then(({ devices, ...rest }) => ({ items: devices, ...rest })),
     texts: (/** @type {Device} */ device) => [device.name, device.id, device.model, ...device.labels],
     cells: (device) => {
       const state = enumText(device.state, "DEVICE_STATE");

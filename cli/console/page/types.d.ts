@@ -94,7 +94,7 @@ export interface Results {
   ListApprovals: Paged & { approvals: Approval[] };
   ListCredentials: Paged & { credentials: Credential[]; otherNamespaces: string[] };
   ListDeviceCAs: { cas: (Named & { notAfter?: string })[] };
-  ListDevices: Paged & { devices: Device[] };
+  ListDevices: Paged & { devices: Device[]; otherNamespaces: string[] };
   ListHalts: { halts: Halt[] };
   ListIdentities: Paged & { identities: Identity[] };
   ListKeys: Paged & { keys: Key[] };

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -267,4 +268,22 @@ func nameForID(tx *kv.Tx, namespace identity.Name, id string) (name identity.Nam
 		}
 	}
 	return name, fmt.Errorf("%w: other devices have the names for this ID, so give it a name", signingkey.ErrInput)
+}
+
+// Namespaces returns those that have a device CA or an enrolled device, in no order. It does not read the inventory, which can be large.
+func (s *Store) Namespaces(ctx context.Context) ([]identity.Name, error) {
+	found := map[identity.Name]bool{}
+	for known := range s.cfg.Identities.All() {
+		if known.Principal.Kind == identity.Device {
+			found[known.Principal.Namespace] = true
+		}
+	}
+	err := s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		all, err := ca.List(tx, identity.Name{})
+		for i := range all {
+			found[all[i].Namespace] = true
+		}
+		return err
+	})
+	return slices.Collect(maps.Keys(found)), err
 }

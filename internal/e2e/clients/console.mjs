@@ -281,6 +281,19 @@ const steps = {
     return String(elapsed);
   },
 
+  // The empty list of one namespace leads to another one.
+  async findDevicesElsewhere(empty, other, device, back) {
+    const choose = async (namespace) => {
+      await main.locator("input[list=namespaces]").fill(namespace);
+      await main.locator("input[list=namespaces]").blur();
+    };
+    await choose(empty);
+    await press(other, main);
+    await see(device);
+    await choose(back);
+    await see("meter-000000");
+  },
+
   async searchDevices(search, text) {
     const started = Date.now();
     await page.getByLabel("Search devices").fill(search);

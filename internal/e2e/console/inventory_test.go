@@ -53,6 +53,9 @@ func (s scene) useDevices() {
 	s.Run(s.t, "device", "enrol", "--enrolment-token", "@"+token, "--out", filepath.Join(s.t.TempDir(), "press"))
 
 	count, fleet := 100_000, client.Service(s.Client, warderv1connect.NewFleetServiceClient)
+	s.run("device ca create plant/devices --custody sealed") // the namespace has no credential
+	_, err := fleet.ImportDevices(s.t.Context(), &warderv1.ImportDevicesRequest{Namespace: "plant", Entries: []*warderv1.DeviceEntry{{Name: "lathe"}}})
+	check(s.t, err)
 	if testing.Short() {
 		count = 2400
 	}
@@ -70,11 +73,12 @@ func (s scene) useDevices() {
 		check(s.t, err)
 	}
 	s.t.Logf("the first page of %d devices took %s ms", count, s.browser("pageDevices"))
+	s.browser("findDevicesElsewhere", "system", "plant", "lathe", "trading")
 	s.t.Logf("the first search took %s ms", s.browser("searchDevices", "ONERROR", hostile))
 	s.t.Logf("the second search took %s ms", s.browser("searchDevices", "press", "in 20 days"))
 
 	s.t.Log("A search says that it can miss a change, and finds it after Refresh.")
-	_, err := fleet.ImportDevices(s.t.Context(), &warderv1.ImportDevicesRequest{Namespace: "trading", Entries: []*warderv1.DeviceEntry{{Name: "meter-001500", Model: "M-300"}}})
+	_, err = fleet.ImportDevices(s.t.Context(), &warderv1.ImportDevicesRequest{Namespace: "trading", Entries: []*warderv1.DeviceEntry{{Name: "meter-001500", Model: "M-300"}}})
 	check(s.t, err)
 	s.browser("searchDevices", "M-300", "No devices match")
 	s.browser("seeHere", "This search can miss what has changed")
