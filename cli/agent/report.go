@@ -14,9 +14,11 @@ import (
 )
 
 const (
-	// reportInterval is the time between two reports to the cluster, which misses an agent after three.
+	// reportInterval is after how long without contact the agent reports to the cluster, which misses it after three times as long.
 	reportInterval = 25 * time.Second
-	// reportRetry is the pause after a report that has failed, or that was not needed.
+	// longestReportPause applies while a bot's requests reach the nodes. After ten minutes, the cluster would take the agent for one that sends no reports.
+	longestReportPause = 4 * time.Minute
+	// reportRetry is how often the agent checks whether a report is due.
 	reportRetry = 5 * time.Second
 	// reportTimeout leaves time to try another node.
 	reportTimeout = 15 * time.Second
@@ -33,6 +35,8 @@ type reporter struct {
 	lastUse    time.Time
 	bypass     string // the host, until a node has got it
 	lastBypass time.Time
+	reported   time.Time // when a node has last got a report
+	answered   time.Time // when an exchange has last answered through a node
 }
 
 // noteUse notes that a bot's request or connection begins (1) or ends (-1), or only that the bot is there (0).
@@ -40,6 +44,19 @@ func (r *reporter) noteUse(change int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.active, r.lastUse = r.active+change, time.Now()
+}
+
+// noteAnswer notes a request that has passed a node. It shows the cluster that the agent runs, and saves the audit record of a report.
+func (r *reporter) noteAnswer(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.answered = now
+}
+
+func (r *reporter) isDue(now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return now.Sub(r.reported) >= longestReportPause || min(now.Sub(r.reported), now.Sub(r.answered)) >= reportInterval
 }
 
 // noteBypass reports whether the cluster will get the host, because no other bypass was reported lately.
@@ -60,14 +77,11 @@ func (r *reporter) noteBypass(host string) bool {
 // keepReporting tells the cluster that the agent runs, until ctx ends. The last report has a bypass that is left.
 func (a *Agent) keepReporting(ctx context.Context) {
 	for ctx.Err() == nil {
-		pause := reportRetry
-		if a.report(ctx, a.leases.hasAny()) {
-			pause = reportInterval
-		}
+		a.report(ctx, a.leases.hasAny() && a.reporter.isDue(time.Now()))
 		select {
 		case <-ctx.Done():
 		case <-a.reporter.wake:
-		case <-time.After(pause):
+		case <-time.After(reportRetry):
 		}
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportRetry)
@@ -75,8 +89,8 @@ func (a *Agent) keepReporting(ctx context.Context) {
 	a.report(last, false)
 }
 
-// report sends a report if isDue is set or a bypass waits. It returns false if the next attempt should follow soon.
-func (a *Agent) report(ctx context.Context, isDue bool) bool {
+// report sends a report if isDue is set or a bypass waits.
+func (a *Agent) report(ctx context.Context, isDue bool) {
 	r := &a.reporter
 	r.mu.Lock()
 	request := &warderv1.ReportAgentRequest{BypassHost: r.bypass, BypassRefused: r.bypass != "" && a.config.RefuseRealKeys}
@@ -87,18 +101,17 @@ func (a *Agent) report(ctx context.Context, isDue bool) bool {
 	}
 	r.mu.Unlock()
 	if !isDue && request.GetBypassHost() == "" {
-		return false
+		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	_, err := client.Service(a.config.Client, warderv1connect.NewAlertServiceClient).ReportAgent(ctx, request)
-	if err != nil { // checkNodes logs an outage. A node of an earlier release lacks the method.
-		return connect.CodeOf(err) == connect.CodeUnimplemented
+	if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented { // checkNodes logs an outage. A node of an earlier release lacks the method.
+		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.bypass == request.GetBypassHost() {
+	if r.reported = time.Now(); r.bypass == request.GetBypassHost() {
 		r.bypass = ""
 	}
-	return true
 }

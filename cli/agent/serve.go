@@ -131,6 +131,8 @@ func (a *Agent) forwardToNode(w http.ResponseWriter, r *http.Request, wanted bro
 	defer response.Body.Close()
 	if outcome := gateway.Outcome(response.Header.Get(gateway.OutcomeHeader)); outcome != gateway.Answered {
 		a.config.Log("%s request to %s: %s with status %d (request %s)", r.Method, wanted.host, outcome, response.StatusCode, response.Header.Get(gateway.RequestHeader))
+	} else {
+		a.reporter.noteAnswer(time.Now())
 	}
 	maps.DeleteFunc(response.Header, func(name string, _ []string) bool { return http1.IsHopByHop(name) })
 	w.Header()["Content-Type"] = nil // if the broker has sent none, net/http must not guess one
