@@ -1,0 +1,44 @@
+package core
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+)
+
+func TestDevicesShareOneTroubleForEachDayOfExpiry(t *testing.T) {
+	now := time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC)
+	ending := func(kind identity.Kind, name string, hours time.Duration) registry.Identity {
+		return registry.Identity{Principal: accesstest.CallerNamed(kind, "plant", name).Principal, Keys: []registry.Key{{Ends: now.Add(hours * time.Hour)}}}
+	}
+	var got []string
+	for _, trouble := range certificateTroubles([]registry.Identity{
+		ending(identity.Device, "a", 1), ending(identity.Device, "b", 2), ending(identity.Device, "c", 24), ending(identity.Operator, "ann", 1), ending(identity.Workload, "job", -1),
+	}, now) {
+		got = append(got, trouble.Kind+" "+trouble.Subject)
+	}
+	want := []string{
+		"certificate-ending operator:plant/ann 2027-03-01T10:00:00Z", "certificate-ended workload:plant/job 2027-03-01T08:00:00Z",
+		"certificate-ending plant 2027-03-01", "certificate-ending plant 2027-03-02",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestMissingBackupsAreATrouble(t *testing.T) {
+	var status backup.Status
+	status.Schedule.Every, status.Verified.ID, status.Verified.Time = 24*time.Hour, "last", time.Now()
+	if got := backupTroubles(status, time.Now().Add(30*time.Hour)); len(got) > 0 {
+		t.Errorf("after one missing backup: got %+v", got)
+	}
+	if got := backupTroubles(status, time.Now().Add(60*time.Hour)); len(got) != 1 || got[0].Kind != "backup-failed" || !strings.Contains(got[0].Text, "warder backup create") {
+		t.Errorf("after two missing backups: got %+v", got)
+	}
+}
