@@ -10,8 +10,9 @@ FAULTS.fix      := FIX|HostileBotOverFIX|LeaseOfOpenWebSocket
 FAULTS.hostile  := HostileBot$$|HostileBotDuringFaults|HostileBotOverWebSocket|DeadManSwitch|Relay
 FAULTS.honest   := HonestBot|CCXTPro|BotAt|Hyperliquid
 FAULTS.twin     := Twin
+FAULTS.quiet    := QuietDay|QuietSessions
 FAULTS.manual   := OperationsPage|Tutorial|PagesAbout|OAuthPage|Console|DeviceClients|TradingClients|MbedTLS|TPM|Replay
-FAULT_PARTS     := crash disk network machine state upgrade socket fix hostile honest twin manual
+FAULT_PARTS     := crash disk network machine state upgrade socket fix hostile honest twin quiet manual
 FAULT_PACKAGES  := ./internal/e2e ./internal/e2e/bots ./internal/e2e/console ./cli/agent ./daemon/alerts/watch/detect
 
 # The tests get their own mount namespace. Otherwise a container that starts meanwhile would inherit their mounts.

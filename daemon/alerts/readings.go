@@ -1,7 +1,9 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -18,7 +20,7 @@ import (
 
 const (
 	// followInterval is how often the leader looks at the readings of accounts. That costs no request.
-	followInterval = 15 * time.Second
+	followInterval = 10 * time.Second
 	// readingDelay is how late a reading can be although it succeeds.
 	readingDelay = 20 * time.Second
 	// dustShare is the share of a position limit up to which a bot's coins are no position. Rounding leaves such coins after a sale.
@@ -32,6 +34,10 @@ type followedAccount struct {
 	positions []ledger.Position
 	shrunk    account.Filter // since the last search for liquidations
 	searched  time.Time
+
+	inflow               money.Amount
+	missing, unexplained []ledger.MissingCoins // the latter have no alert yet
+	needsReview          bool                  // money or coins have left
 }
 
 // note adds the positions in futures or margin that have lost a tenth of their value to a.shrunk.
@@ -48,7 +54,7 @@ func (a *followedAccount) note(positions []ledger.Position) {
 	a.positions = positions
 }
 
-// followReadings finds dead keys and liquidations before the next review does.
+// followReadings finds dead keys, liquidations and outflows before the next review does, and reports missing coins.
 func (w *watcher) followReadings(ctx context.Context) error {
 	w.step(ctx, stepTimeout, &w.followingFails, func(ctx context.Context) error {
 		limits, err := w.trading.Risk.AllLimits(ctx)
@@ -63,8 +69,14 @@ func (w *watcher) followReadings(ctx context.Context) error {
 			if followed[of] != nil {
 				continue
 			}
-			followed[of] = w.follow(ctx, of)
-			if a, now := followed[of], w.node.Clock(); len(a.shrunk.Symbols) > 0 && now.Sub(a.searched).Abs() >= liquidationPause {
+			a := w.follow(ctx, of)
+			if followed[of] = a; a.needsReview {
+				a.needsReview = false
+				searches.Go(func() error { return w.reviewNow(ctx, of) })
+				continue
+			}
+			searches.Go(func() error { return w.reportMissing(ctx, of, a) })
+			if now := w.node.Clock(); len(a.shrunk.Symbols) > 0 && now.Sub(a.searched).Abs() >= liquidationPause {
 				in := a.shrunk
 				a.shrunk, a.searched = account.Filter{}, now
 				searches.Go(func() error { return w.reviewer.FindLiquidations(ctx, of, in) })
@@ -85,12 +97,33 @@ func (w *watcher) follow(ctx context.Context, of credential.Handle) *followedAcc
 	if err != nil { // the ledger reports that itself
 		return a
 	}
-	// With a loss limit, the leader reads the account also while no bot trades.
-	if !status.LossSince.IsZero() && w.node.Clock().Sub(status.ReadAt) > max(status.Interval, ledger.IdleInterval)+readingDelay {
+	if w.isOverdue(&status) {
 		w.keys.suspect(of)
 	}
 	a.note(status.Positions)
+	a.needsReview = a.noteMissing(status.Missing, w.node.Clock()) || status.Inflow.Less(a.inflow)
+	a.inflow = status.Inflow
 	return a
+}
+
+// isOverdue reports whether the readings of an account fail. With a loss limit, the leader reads it also while no bot trades.
+func (w *watcher) isOverdue(status *ledger.Status) bool {
+	return !status.LossSince.IsZero() && w.node.Clock().Sub(status.ReadAt) > max(status.Interval, ledger.IdleInterval)+readingDelay
+}
+
+// checkReadings returns why an account's loss or its balances are not followed.
+func (w *watcher) checkReadings(ctx context.Context, of credential.Handle, client account.Client) error {
+	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
+	if err == nil && w.isOverdue(&status) {
+		status, err = w.trading.Risk.Ledger().Status(ctx, of, true)
+	}
+	if err = cmp.Or(err, status.Unread); err != nil || !status.LacksBalances {
+		return err
+	}
+	if _, err := client.Balances(ctx, nil); err != nil {
+		return fmt.Errorf("balances: %w", err)
+	}
+	return nil
 }
 
 // holdsPosition reports whether a bot holds more than dust. An exchange does not say whose a position in futures is.

@@ -15,7 +15,7 @@ import (
 const maxUnreviewedWarnings = 5
 
 func (w *watcher) reviewAccounts(ctx context.Context) error {
-	w.step(ctx, 2*review.Interval, &w.reviewFails, func(ctx context.Context) error {
+	w.step(ctx, 4*review.Interval, &w.reviewFails, func(ctx context.Context) error {
 		accounts, err := w.accountsWithLimits(ctx)
 		if err != nil {
 			return err
@@ -48,7 +48,24 @@ func (w *watcher) accountsWithLimits(ctx context.Context) (accounts []review.Acc
 			}
 		}
 	}
+	peers := map[string]int{}
+	for _, a := range accounts {
+		peers[a.Profile]++
+	}
+	for i := range accounts {
+		accounts[i].Peers = peers[accounts[i].Profile]
+	}
 	return accounts, nil
+}
+
+// reviewNow reviews one account without waiting for its round.
+func (w *watcher) reviewNow(ctx context.Context, of credential.Handle) error {
+	accounts, err := w.accountsWithLimits(ctx)
+	if at := slices.IndexFunc(accounts, func(a review.Account) bool { return a.Credential == of }); at >= 0 {
+		defer signal(w.hasNews)
+		return w.reviewer.ReviewNow(ctx, accounts[at])
+	}
+	return err
 }
 
 func (w *watcher) countUnreviewed() float64 {

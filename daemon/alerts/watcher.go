@@ -48,6 +48,7 @@ type watcher struct {
 
 	followed       map[credential.Handle]*followedAccount
 	followingFails bool
+	undecided      []string // see [watch.Analyst.Undecided]; guarded by mu
 }
 
 func watchParts(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading) feature.Parts {
@@ -56,7 +57,9 @@ func watchParts(n *feature.Node, observer *Observer, credentials *credential.Sto
 	for _, kind := range detect.Kinds() {
 		w.raised.WithLabelValues(string(kind.Kind))
 	}
-	w.reviewer = review.New(review.Config{DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: trade.Orders.Account, Worth: trade.Risk.Worth, Collector: w.collector, Raise: w.raise})
+	w.reviewer = review.New(review.Config{
+		DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: trade.Orders.Account, Worth: trade.Risk.Worth, Collector: w.collector, CheckReadings: w.checkReadings, Raise: w.raise,
+	})
 	return feature.Parts{
 		Name:     "watching",
 		Services: []*rpc.Service{newAlertService(observer, w.credentials, n.Identities, trade.Risk.Halts)},
@@ -131,6 +134,9 @@ func (w *watcher) analyse(ctx context.Context) error {
 			if w.queue(findings...); err == nil && analyst.IsAnalysing() {
 				w.analysedAt.Store(w.node.Clock().Unix())
 			}
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.undecided = analyst.Undecided()
 			return err
 		})
 	}

@@ -43,6 +43,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	}
 	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
 	response.Coins, response.Notices = rpc.ConvertAll(status.Coins, fromCoins), status.Notices
+	response.ReviewGaps = s.reviewGaps(ctx, profile)
 	return response, nil
 }
 

@@ -1817,7 +1817,9 @@ type GetAccountResponse struct {
 	// The first reading of each minute since loss_since, the oldest first. Each node keeps its own in memory, so it lacks the time before its start.
 	LossHistory []*LossSample `protobuf:"bytes,9,rep,name=loss_history,json=lossHistory,proto3" json:"loss_history,omitempty"`
 	// For people: what has happened in the account without the bots, such as a split or a sale by hand, and the command that helps.
-	Notices       []string `protobuf:"bytes,16,rep,name=notices,proto3" json:"notices,omitempty"`
+	Notices []string `protobuf:"bytes,16,rep,name=notices,proto3" json:"notices,omitempty"`
+	// What the reviews of the account do not find within two minutes, in sentences for people.
+	ReviewGaps    []string `protobuf:"bytes,60,rep,name=review_gaps,json=reviewGaps,proto3" json:"review_gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1918,6 +1920,13 @@ func (x *GetAccountResponse) GetLossHistory() []*LossSample {
 func (x *GetAccountResponse) GetNotices() []string {
 	if x != nil {
 		return x.Notices
+	}
+	return nil
+}
+
+func (x *GetAccountResponse) GetReviewGaps() []string {
+	if x != nil {
+		return x.ReviewGaps
 	}
 	return nil
 }
@@ -2435,7 +2444,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\arefresh\x18\x03 \x01(\bR\arefresh\x12*\n" +
-	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\"\x81\x04\n" +
+	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\"\xa2\x04\n" +
 	"\x12GetAccountResponse\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x128\n" +
 	"\x18reading_interval_seconds\x18\x02 \x01(\x03R\x16readingIntervalSeconds\x12#\n" +
@@ -2447,7 +2456,9 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"loss_since\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tlossSince\x12O\n" +
 	"\x16spot_positions_of_bots\x18\b \x03(\v2\x1a.warder.v1.AccountPositionR\x13spotPositionsOfBots\x128\n" +
 	"\floss_history\x18\t \x03(\v2\x15.warder.v1.LossSampleR\vlossHistory\x12\x18\n" +
-	"\anotices\x18\x10 \x03(\tR\anotices\"U\n" +
+	"\anotices\x18\x10 \x03(\tR\anotices\x12\x1f\n" +
+	"\vreview_gaps\x18< \x03(\tR\n" +
+	"reviewGaps\"U\n" +
 	"\n" +
 	"LossSample\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x12\x12\n" +

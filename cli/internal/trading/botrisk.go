@@ -178,14 +178,14 @@ func (f *botFacts) lossNow() string {
 
 func (f *botFacts) readings() []string {
 	if !f.hasAmount((*warderv1.TradingLimit).GetMaxPosition) && !f.hasAmount((*warderv1.TradingLimit).GetMaxDailyLoss) {
-		return []string{}
+		return append([]string{}, f.account.GetReviewGaps()...)
 	}
 	lines := []string{fmt.Sprintf("every %d s while the bot trades, so a loss can grow for that long before entries stop; last reading: %s",
 		f.account.GetReadingIntervalSeconds(), cmp.Or(output.Time(f.account.GetReadAt()), "none"))}
 	if problem := f.account.GetRefreshError(); problem != "" {
 		lines = append(lines, "the account cannot be read now, and without a fresh reading entries are refused: "+problem)
 	}
-	return append(lines, f.account.GetNotices()...)
+	return append(append(lines, f.account.GetNotices()...), f.account.GetReviewGaps()...)
 }
 
 func (f *botFacts) atRisk() []string {

@@ -115,6 +115,7 @@ func addAccountRows(t *output.Table, account *warderv1.GetAccountResponse, ident
 		}
 	}
 	t.Rows("notice", account.GetNotices())
+	t.Rows("reviews", account.GetReviewGaps())
 	if account.GetReadAt() != nil {
 		t.Row("account read", fmt.Sprintf("%s; every %d s while bots trade", output.Time(account.GetReadAt()), account.GetReadingIntervalSeconds()))
 	}

@@ -102,6 +102,14 @@ func (a *Analyst) Step(ctx context.Context) ([]detect.Finding, error) {
 // IsAnalysing reports whether the last step has run the detector.
 func (a *Analyst) IsAnalysing() bool { return a.detector != nil }
 
+// Undecided returns [detect.Detector.Undecided] after the last step.
+func (a *Analyst) Undecided() []string {
+	if a.detector == nil {
+		return nil
+	}
+	return a.detector.Undecided()
+}
+
 func (a *Analyst) readFeatures(ctx context.Context) error {
 	return a.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
 		a.hasFeature, err = upgrade.Enabled(tx, version.AccountWatch)

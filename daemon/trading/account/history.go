@@ -92,10 +92,19 @@ func (c Client) readHistory(ctx context.Context, l *accountspec.OrderListSpec, q
 //
 // The errors are those of [Client.RecentOrders].
 func (c Client) Outflows(ctx context.Context, since time.Time) ([]trade.Outflow, error) {
+	return c.readOutflows(ctx, since, c.equities(Filter{}))
+}
+
+// Withdrawals is [Client.Outflows] for only the broker's separate lists of withdrawals.
+func (c Client) Withdrawals(ctx context.Context, since time.Time) ([]trade.Outflow, error) {
+	return c.readOutflows(ctx, since, nil)
+}
+
+func (c Client) readOutflows(ctx context.Context, since time.Time, equities []*accountspec.EquitySpec) ([]trade.Outflow, error) {
 	c = c.forOneCall(ctx)
 	exists := func(s *accountspec.FlowSpec) bool { return s.HasOutflows() && s.Request.ExistsIn(c.environment()) }
 	specs := where(c.Profile.Account.Withdrawals, exists)
-	for _, equity := range c.equities(Filter{}) {
+	for _, equity := range equities {
 		specs = append(specs, where(equity.Flows, exists)...)
 	}
 	if len(specs) == 0 {

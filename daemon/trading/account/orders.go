@@ -105,11 +105,6 @@ func (c Client) readOpenBySymbol(ctx context.Context, l *accountspec.OrderListSp
 	return rows, !slices.ContainsFunc(errs, func(err error) bool { return err != nil && !errors.Is(err, ErrNotFound) }), noAccessAtAll(errs)
 }
 
-// HasCostlyLists reports whether reading the open orders of all symbols costs much more of the rate limit than reading those of some.
-func (c Client) HasCostlyLists() bool {
-	return slices.ContainsFunc(c.lists(Filter{}), func(l *accountspec.OrderListSpec) bool { return l.OpenInSymbol != nil })
-}
-
 // symbolsToList returns the symbols for which a list needs a request. It returns one empty symbol if one request lists all.
 func (c Client) symbolsToList(ctx context.Context, l *accountspec.OrderListSpec, f Filter) (symbols []string, err error) {
 	switch {

@@ -96,7 +96,7 @@ func TestNotificationsArriveOnceWhenTheLeaderIsKilled(t *testing.T) {
 	awaitAlert(t, c.Client, "decoy")
 }
 
-// TestOnlyAForeignOrderRaisesAnAlert takes six minutes, because the detector waits for late IDs.
+// TestOnlyAForeignOrderRaisesAnAlert takes four minutes, because the detector waits for late IDs.
 func TestOnlyAForeignOrderRaisesAnAlert(t *testing.T) {
 	f := newFixture(t)
 	f.startNode(t)
@@ -113,7 +113,7 @@ func TestOnlyAForeignOrderRaisesAnAlert(t *testing.T) {
 			return nil
 		})
 	}
-	testcluster.Sleep(t, 135*time.Second) // a new leader does not know the IDs of earlier orders
+	testcluster.Sleep(t, 35*time.Second) // a new leader does not know the IDs of earlier orders
 	buy()
 	testcluster.Sleep(t, 70*time.Second) // so that an alert about that order would come first
 	foreign := s.account.Open(engine.Filter{})[0]

@@ -16,7 +16,7 @@ import (
 	"warder/internal/stubexchange/engine"
 )
 
-// reviewedNode is a node whose clock a test can set. Each change by three minutes or more starts a review. The exchanges keep the real time.
+// reviewedNode is a node whose clock a test can set. Each change by 90 seconds or more starts a review. The exchanges keep the real time.
 type reviewedNode struct {
 	*fixture
 	offset  atomic.Int64
@@ -95,7 +95,6 @@ func TestAReviewFindsATakeover(t *testing.T) {
 	s.stub.Withdraw("hyperliquid", "USDC", 50)
 	s.stub.AddKey("hyperliquid", "thief")
 	n.reviewAt(s, 7*time.Minute, endedOrders)
-	n.offset.Add(int64(time.Minute)) // the leader judges the listed orders once in a minute
 	for kind, text := range map[string]string{
 		"foreign-order": fmt.Sprintf("the order %d to buy", foreign.ID), "foreign-transfer": "50 USDC left", "key-change": `the new API key "thief"`,
 	} {

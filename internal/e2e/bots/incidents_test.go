@@ -22,8 +22,8 @@ import (
 // incidentDelay is the time in which trouble must have its alert.
 const incidentDelay = 2 * time.Minute
 
-// foreignOrderDelay is the longest time until a foreign order has its alert, where reviews are most frequent.
-const foreignOrderDelay = 6 * time.Minute
+// foreignOrderDelay is the time in which a foreign order has its alert, also at an exchange with a scarce rate limit.
+const foreignOrderDelay = 7 * time.Minute
 
 // withNewBot runs a test in virtual time, with a bot that was added a minute ago.
 func withNewBot(t *testing.T, m *twinMarket, test func(*twin)) {
@@ -104,7 +104,7 @@ func TestATakeoverDuringARestartIsFoundAlthoughTheBotHasAStop(t *testing.T) {
 		w.stub.Withdraw("binance", w.instrument.Base, 3.75)
 		time.Sleep(time.Hour)
 		w.node.start()
-		w.run(hold, foreignOrderDelay)
+		w.run(hold, incidentDelay)
 		w.wantAlerts("to sell 1.5 "+w.instrument.Symbol+" (value ", "foreign-transfer: 25 USDT left", "foreign-transfer: 3.75 "+w.instrument.Base+" left")
 	})
 }
@@ -117,7 +117,7 @@ func TestARevokedKeyHasOneAlert(t *testing.T) {
 				other, err := stubexchange.NewKey()
 				must(w.t, err)
 				w.stub.ReplaceKey(other)
-				for _, rounds := range []time.Duration{incidentDelay, 2 * review.Interval} {
+				for _, rounds := range []time.Duration{incidentDelay, 4 * review.Interval} {
 					for range rounds / (4 * roundTime) {
 						w.run(do, 4*roundTime)
 					}
@@ -135,7 +135,7 @@ func TestALiquidationHasOneAlert(t *testing.T) {
 		w.account.Cancel(engine.Filter{})
 		_, err := w.account.Place(engine.Order{Instrument: w.instrument, Side: engine.Sell, Qty: w.amount, ClientID: "autoclose-1"})
 		must(w.t, err)
-		for _, wait := range []time.Duration{90 * time.Second, foreignOrderDelay} { // the first ends before the next review
+		for _, wait := range []time.Duration{80 * time.Second, foreignOrderDelay} { // the first ends before the next review
 			time.Sleep(wait)
 			w.wantAlerts("liquidation: The exchange has liquidated")
 		}

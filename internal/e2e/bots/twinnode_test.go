@@ -34,6 +34,7 @@ import (
 	"warder/daemon/alerts"
 	"warder/daemon/core/access"
 	"warder/daemon/core/access/accesstest"
+	"warder/daemon/core/approval"
 	"warder/daemon/core/audit"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
@@ -68,6 +69,8 @@ type virtualNode struct {
 	rpcs     *rpc.Server
 	bot      access.Caller
 	policies *policy.Store
+
+	identities *registry.Registry
 
 	clockError atomic.Int64 // in nanoseconds
 	freeDisk   atomic.Int64 // in bytes
@@ -140,8 +143,12 @@ func (v *virtualNode) start() {
 	}
 
 	var services []*rpc.Service
-	member := alerts.Member{Ready: n.Access.CheckNodeHealthy, Features: func() []feature.Parts { return nil }}
-	for _, parts := range slices.Concat(trade.Parts, secrets.New(n, stores, trade.Risk, trade.Orders)[:1], alerts.New(n, observer, stores.Credentials, trade, member)) {
+	var features []feature.Parts
+	member := alerts.Member{Ready: n.Access.CheckNodeHealthy, Features: func() []feature.Parts { return features }}
+	ofSecrets := secrets.New(n, stores, trade.Risk, trade.Orders)
+	rotation := feature.Parts{Name: "rotation", Troubles: ofSecrets[2].Troubles}
+	features = slices.Concat(trade.Parts, []feature.Parts{ofSecrets[0], rotation}, alerts.New(n, observer, stores.Credentials, trade, member))
+	for _, parts := range features {
 		services = append(services, parts.Services...)
 		v.startParts(n, parts)
 	}
@@ -223,6 +230,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 	cfg, err := config.Config{Node: "one", DataDir: v.dir("data"), TrustDomain: "twin.test", Dev: true}.ValidateWithDefaults()
 	must(t, err)
 	cfg.Brokers.Proxy = "no port" // so that the node could reach nothing with its own dialer
+	cfg.Notify.PrivateNetworks = []string{"127.0.0.0/8"}
 	store := v.openStore(cfg.Node)
 	raft := v.startMember(cfg.Node, storeMachine{store}, true)
 	var others []*cluster.Node
@@ -254,7 +262,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 		}))
 	}
 	identities, policies := registry.New(db, raft.Now, nil), policy.New(db, logger)
-	v.policies = policies
+	v.policies, v.identities = policies, identities
 	tokens, err := token.New(token.Config{DB: db, Identities: identities, Issuer: "https://" + cfg.TrustDomain, Leeway: cfg.ClockSkew, Clock: raft.Now})
 	must(t, err)
 	records, err := audit.Open(audit.Config{
@@ -283,6 +291,7 @@ func (v *virtualNode) openCore(members int) *feature.Node {
 		Config: cfg, Settings: func() config.Config { return cfg }, Self: seal.NodeIdentity{Node: cfg.Node}, Clock: raft.Now, Logger: logger,
 		Observe: func(string, string, time.Duration) {}, Cluster: raft, DB: db, Holder: holder, Audit: records,
 		Access: pipeline, Identities: identities, Tokens: tokens, Policies: policies,
+		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: raft.Now, Logger: logger}),
 	}
 }
 
@@ -302,11 +311,13 @@ func (v *virtualNode) startParts(n *feature.Node, parts feature.Parts) {
 	}
 	for _, job := range parts.Jobs {
 		v.run(func(ctx context.Context) error {
+			tick := time.NewTicker(job.Every)
+			defer tick.Stop()
 			for {
 				select {
 				case <-ctx.Done():
 					return nil
-				case <-time.After(job.Every):
+				case <-tick.C:
 				}
 				if job.When == nil || job.When() {
 					_ = job.Run(ctx) // a member only logs the error

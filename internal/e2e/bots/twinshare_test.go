@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/internal/stubexchange"
 	"warder/internal/virtualtime"
 )
@@ -33,7 +34,7 @@ func TestTwinRateLimit(t *testing.T) {
 // checkShare takes the average over a whole cycle of reviews. The first minutes, in which the node learns everything, do not count.
 func checkShare(t *testing.T, m *twinMarket, bots int, maxPercent float64) {
 	virtualtime.Test(t, func(t *testing.T) {
-		const cycle = 12 * time.Minute
+		const cycle = accountspec.MaxReviewTurn * accountspec.ReviewRound
 		f := newFleet(t, m, bots)
 		f.trade(tradeTime)
 		mayRefuse := 0

@@ -89,6 +89,7 @@ func (d *Detector) Step(now time.Time, activities []*Activity) []Finding {
 	}
 	d.matchOrders(now)
 	d.checkSilences(now)
+	d.checkListedOrders(now)
 	if now.Sub(d.lastSweep).Abs() >= time.Minute {
 		d.lastSweep = now
 		d.sweep(now)
@@ -305,7 +306,6 @@ func (d *Detector) checkSecrets(w *watched, a *Activity) {
 
 // sweep checks what no request announces, and forgets what is old.
 func (d *Detector) sweep(now time.Time) {
-	spawning := map[string]bool{}
 	for identity, w := range d.identities {
 		if now.Sub(w.LastSeen) > forgetAfter {
 			delete(d.identities, identity)
@@ -316,11 +316,10 @@ func (d *Detector) sweep(now time.Time) {
 			w.secrets, w.places = nil, nil
 		}
 		maps.DeleteFunc(w.Spawned, func(_ string, day int64) bool { return dayOf(now)-day > 2*pastDays })
-		for credential := range w.Spawned {
-			spawning[credential] = true
-		}
 	}
-	d.checkListedOrders(now, spawning)
+	if now.Sub(d.started) > idLife { // the first reviews after a gap need the old IDs
+		d.accounts.forget(now)
+	}
 	maps.DeleteFunc(d.reported, func(_ string, at time.Time) bool { return now.Sub(at) > 2*repeatAfter })
 	maps.DeleteFunc(d.books, func(_ bookKey, book []*restingOrder) bool {
 		return len(book) == 0 || now.Sub(book[len(book)-1].Time) > longWindow

@@ -21,6 +21,7 @@ const (
 	ForeignOrder    Kind = "foreign-order"
 	ForeignTransfer Kind = "foreign-transfer"
 	Outflow         Kind = "outflow"
+	MissingCoins    Kind = "missing-coins"
 	KeyChange       Kind = "key-change"
 	Blind           Kind = "blind"
 	DeadKey         Kind = "dead-key"
@@ -60,6 +61,7 @@ func Kinds() []Description {
 		{ForeignOrder, "an order or a fill that did not come through Warder"},
 		{ForeignTransfer, "a withdrawal or a transfer that did not come through Warder"},
 		{Outflow, "a withdrawal or a transfer that may have come through Warder"},
+		{MissingCoins, "the balance lacks coins of the bots, and no order or outflow explains that"},
 		{KeyChange, "a new key at the exchange, or new rights of the stored key"},
 		{Blind, "Warder cannot review an account, or cannot tell whose an order is"},
 		{DeadKey, "the exchange rejects the stored key"},
@@ -95,7 +97,7 @@ func (k Kind) Exists() bool {
 
 // IsAboutAccount reports whether alerts of the kind are about an account at an exchange, and not about an identity.
 func (k Kind) IsAboutAccount() bool {
-	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, KeyChange, Blind, DeadKey, Liquidation}, k)
+	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, MissingCoins, KeyChange, Blind, DeadKey, Liquidation}, k)
 }
 
 // NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.

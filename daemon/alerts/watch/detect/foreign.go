@@ -6,17 +6,20 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync"
 	"time"
 )
 
 const (
 	// MaxListedAge is the age up to which an order in a reading is judged. Reviews can look further back.
-	MaxListedAge = 15 * time.Minute
+	MaxListedAge = 30 * time.Minute
 	// MaxReviewGap is how far a review looks back after a gap. Exchanges bound the period of one request.
 	MaxReviewGap = 24 * time.Hour
 	// idDelay covers slow answers, the nodes' reports, and the difference between the clocks of a node and the exchange.
 	idDelay = 2 * time.Minute
-	// clockMargin covers only the difference between those clocks.
+	// judgeDelay is the age from which an unknown order is reported. Its ID would have arrived by then.
+	judgeDelay = 90 * time.Second
+	// clockMargin covers only the difference between the clocks.
 	clockMargin = 30 * time.Second
 	// idLife is how long an ID is kept at least.
 	idLife = MaxListedAge + 3*idDelay
@@ -237,9 +240,8 @@ func (s *accounts) excuse(a *Account, o *ListedOrder) bool {
 	return false
 }
 
-// checkListedOrders reports the listed orders that Warder has not sent, or of which it cannot tell. spawning has the credentials whose
-// orders can spawn any others.
-func (d *Detector) checkListedOrders(now time.Time, spawning map[string]bool) {
+// checkListedOrders reports the listed orders that Warder has not sent, or of which it cannot tell.
+func (d *Detector) checkListedOrders(now time.Time) {
 	if now.Sub(d.started).Abs() < clockMargin { // other nodes may still report what they have sent without a leader
 		return
 	}
@@ -248,19 +250,41 @@ func (d *Detector) checkListedOrders(now time.Time, spawning map[string]bool) {
 	}
 	for _, siblings := range d.accounts.byNamespace {
 		for _, a := range siblings {
-			d.judge(a, now, spawning[a.Credential])
+			if len(a.Waiting) > 0 {
+				d.judge(a, now)
+			}
 		}
-	}
-	if now.Sub(d.started) > idLife { // the first reviews after a gap need the old IDs
-		d.accounts.forget(now)
 	}
 }
 
-func (d *Detector) judge(a *Account, now time.Time, isSpawning bool) {
+// Undecided returns the credentials whose accounts have an unknown order that is too young to be judged.
+func (d *Detector) Undecided() (credentials []string) {
+	for _, siblings := range d.accounts.byNamespace {
+		for _, a := range siblings {
+			if slices.ContainsFunc(a.Waiting, func(o ListedOrder) bool { return !d.accounts.knows(a, o.ID) }) {
+				credentials = append(credentials, a.Credential)
+			}
+		}
+	}
+	return credentials
+}
+
+// isSpawning reports whether the orders of a credential can spawn any others.
+func (d *Detector) isSpawning(credential string) bool {
+	for _, w := range d.identities {
+		if _, has := w.Spawned[credential]; has {
+			return true
+		}
+	}
+	return false
+}
+
+func (d *Detector) judge(a *Account, now time.Time) {
+	isSpawning := sync.OnceValue(func() bool { return d.isSpawning(a.Credential) })
 	type group struct{ doubt, event string }
 	s, unknown := &d.accounts, map[group][]ListedOrder{}
 	a.Waiting = slices.DeleteFunc(a.Waiting, func(o ListedOrder) bool {
-		if now.Sub(o.Created).Abs() < idDelay {
+		if now.Sub(o.Created).Abs() < judgeDelay {
 			return false
 		}
 		if a.hasChanged = true; s.knows(a, o.ID) || o.Created.After(now) {
@@ -274,7 +298,7 @@ func (d *Detector) judge(a *Account, now time.Time, isSpawning bool) {
 				g.doubt = a.Doubts[at].Reason
 			} else if o.Created.Before(s.Restored.Add(clockMargin)) {
 				g.doubt = wasRestored
-			} else if isSpawning {
+			} else if isSpawning() {
 				g = group{doubt: spawnsOrders} // such orders are usual here, so they share one alert
 			}
 			unknown[g] = append(unknown[g], o)

@@ -12,7 +12,7 @@ import (
 )
 
 // liquidationTime is how far [Reviewer.FindLiquidations] looks back. The liquidations of a symbol within one such period share an alert.
-const liquidationTime = 2 * Interval
+const liquidationTime = 6 * time.Minute
 
 // FindLiquidations reports the latest liquidations in a part of an account, without waiting for its review.
 func (r *Reviewer) FindLiquidations(ctx context.Context, of credential.Handle, in account.Filter) error {

@@ -24,7 +24,7 @@ func (v *review) symbols() []string {
 
 func (v *review) readOpenOrders(ctx context.Context) error {
 	filter := account.Filter{Symbols: v.symbols()}
-	if v.hasTurn() || !v.client.HasCostlyLists() {
+	if hasTurn := !v.isExtra && v.round%v.pace.Turn == 0; hasTurn || !v.client.Profile.Account.HasCostlyLists() {
 		filter.HasSymbol = func(string) bool { return true }
 	}
 	orders, err := v.client.OpenOrders(ctx, filter)

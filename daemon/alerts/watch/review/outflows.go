@@ -35,9 +35,21 @@ const (
 
 const outflowOverlap = 10 * time.Minute
 
-func (v *review) readOutflows(ctx context.Context, since time.Time) error {
+func (v *review) reviewOutflows(ctx context.Context) error {
+	last := &v.known.OutflowsRead
+	if v.pace.IsCrowded && !v.isDue(v.pace.Turn, *last) {
+		return try(ctx, "the withdrawals", func(ctx context.Context) error {
+			return v.readOutflows(ctx, v.client.Withdrawals, v.startOf(outflowOverlap, *last))
+		})
+	}
+	return v.catchUp(ctx, "the withdrawals and transfers", last, outflowOverlap, func(ctx context.Context, since time.Time) error {
+		return v.readOutflows(ctx, v.client.Outflows, since)
+	})
+}
+
+func (v *review) readOutflows(ctx context.Context, list func(context.Context, time.Time) ([]trade.Outflow, error), since time.Time) error {
 	known := &v.known
-	outflows, err := v.client.Outflows(ctx, since)
+	outflows, err := list(ctx, since)
 	seen, oldest := map[string]time.Time{}, v.startOf(outflowOverlap, known.OutflowsRead)
 	maps.Copy(seen, known.Outflows)
 	maps.DeleteFunc(seen, func(_ string, at time.Time) bool { return at.Before(oldest) })

@@ -30,7 +30,7 @@ import (
 
 const (
 	// Interval is the time between two reviews of an account, unless the rate limit is scarce.
-	Interval = 3 * time.Minute
+	Interval = accountspec.ReviewRound
 	// maxPause is the longest pause between the reviews of two accounts. Accounts share an exchange's rate limit for the node's address.
 	maxPause = 10 * time.Second
 	// readTimeout bounds one reading of an account.
@@ -38,10 +38,6 @@ const (
 	// minFailures is how many reviews in a row must fail before an account counts as unreviewed.
 	minFailures = 2
 	maxProblem  = 400 // bytes
-	// maxTurns is after how many reviews it is an account's turn at the latest. Its open orders are then younger than [detect.MaxListedAge].
-	maxTurns = 4
-	// slowReadings is the interval between readings from which an account is reviewed half as often. Twice that halves it again.
-	slowReadings = 30 * time.Second
 
 	recordPrefix = "watch-review"
 )
@@ -52,6 +48,7 @@ type Account struct {
 	Profile    string    // its name
 	KeyStored  time.Time // when the credential's active version was created
 	Symbols    []string  // for exchanges that list one symbol at a time
+	Peers      int       // the number of reviewed accounts with that profile
 }
 
 // Config configures a Reviewer. Every field is required.
@@ -64,6 +61,8 @@ type Config struct {
 	Worth func(context.Context, credential.Handle, trade.OrderFacts) (money.Amount, error)
 	// Collector gets the orders that the exchanges list.
 	Collector *detect.Collector
+	// CheckReadings returns why the limits cannot follow the account, or nil.
+	CheckReadings func(context.Context, credential.Handle, account.Client) error
 	// Raise stores a finding.
 	Raise func(context.Context, detect.Finding) error
 }
@@ -72,6 +71,7 @@ type Config struct {
 type Reviewer struct {
 	cfg    Config
 	rounds atomic.Int64
+	busy   sync.Map // by credential, a channel that is full during a review
 }
 
 // New returns a node's reviewer.
@@ -109,7 +109,7 @@ func (r *Reviewer) ReviewAll(ctx context.Context, accounts []Account) error {
 		return err
 	}
 	errs, isWanted := make([]error, len(accounts)), map[credential.Handle]bool{}
-	round, atExchange, places := int(r.rounds.Add(1)), map[string]int{}, make([]int, len(accounts))
+	round, atExchange, places := int(r.rounds.Add(1)-1), map[string]int{}, make([]int, len(accounts))
 	for i, a := range accounts {
 		isWanted[a.Credential], places[i] = true, atExchange[a.Profile]
 		atExchange[a.Profile]++
@@ -119,13 +119,21 @@ func (r *Reviewer) ReviewAll(ctx context.Context, accounts []Account) error {
 		if i > 0 && !pause(ctx, min(maxPause, Interval*3/4/time.Duration(len(accounts)))) || !r.cfg.Leads() {
 			break
 		}
-		reviews.Go(func() { errs[i] = r.review(ctx, a, round+places[i], atExchange[a.Profile]) })
+		reviews.Go(func() { errs[i] = r.review(ctx, &review{Reviewer: r, account: a, round: round + 2*places[i]}) })
 	}
 	reviews.Wait()
 	return cmp.Or(cmp.Or(errs...), r.deleteOldTransfers(ctx), r.cfg.DB.DeleteIf(ctx, kv.K(recordPrefix), func(value []byte) bool {
 		known, err := kvjson.Decode[record](value)
 		return err != nil || !isWanted[known.Credential]
 	}))
+}
+
+// ReviewNow reviews an account between two rounds. An exchange's failure is left to the next round.
+func (r *Reviewer) ReviewNow(ctx context.Context, a Account) error {
+	if err := r.cfg.DB.View(ctx, watch.RequireFeature); err != nil {
+		return err
+	}
+	return r.review(ctx, &review{Reviewer: r, account: a, isExtra: true})
 }
 
 // pause reports whether the time has passed before ctx has ended.
@@ -145,19 +153,26 @@ type review struct {
 	client   account.Client
 	now      time.Time
 	known    record
-	isFirst  bool
-	round    int // each account at an exchange has another one at the same time
-	accounts int // at the exchange
+	isExtra  bool // it is part of no round
+	round    int  // the accounts at an exchange are two rounds apart, so they have their turns one after the other
+	pace     accountspec.ReviewPace
 	complete detect.Review
 	findings []detect.Finding
 }
 
-func (r *Reviewer) review(ctx context.Context, a Account, round, accounts int) error {
-	v := &review{Reviewer: r, account: a, round: round, accounts: accounts, now: r.cfg.Clock().UTC()}
+func (r *Reviewer) review(ctx context.Context, v *review) error {
+	a := v.account
+	busy, _ := r.busy.LoadOrStore(a.Credential, make(chan struct{}, 1))
+	select {
+	case busy.(chan struct{}) <- struct{}{}:
+		defer func() { <-busy.(chan struct{}) }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	v.now = r.cfg.Clock().UTC()
 	err := r.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		v.known = record{Credential: a.Credential, Began: latest(a.KeyStored, v.now.Add(-detect.MaxReviewGap)).UTC().Truncate(time.Second)} // some exchanges state only whole seconds
-		exists, err := kvjson.Find(tx, recordKey(a.Credential), &v.known)
-		v.isFirst = !exists
+		_, err := kvjson.Find(tx, recordKey(a.Credential), &v.known)
 		return err
 	})
 	if err != nil {
@@ -167,7 +182,7 @@ func (r *Reviewer) review(ctx context.Context, a Account, round, accounts int) e
 		return nil
 	} else if failure == nil {
 		v.known.Failures, v.known.Problem = 0, ""
-	} else {
+	} else if !v.isExtra {
 		text := failure.Error()
 		v.known.Failures, v.known.Problem = v.known.Failures+1, strings.ToValidUTF8(text[:min(len(text), maxProblem)], "")
 		if v.known.Failures == minFailures {
@@ -203,23 +218,9 @@ func (v *review) raiseFindings(ctx context.Context) error {
 
 var errNotDue = errors.New("the account is reviewed in a later round")
 
-// stride returns the number of rounds between two reviews. Reviews slow down with the readings, because both share the rate limit.
-func (v *review) stride() int {
-	switch interval := v.client.Profile.Account.ReadingIntervalAmong(v.accounts); {
-	case interval >= 2*slowReadings:
-		return maxTurns
-	case interval >= slowReadings:
-		return 2
-	}
-	return 1
-}
-
-// hasTurn reports whether this review reads the lists that cost much of a rate limit which the accounts share.
-func (v *review) hasTurn() bool {
-	if v.stride() > 1 {
-		return v.round%maxTurns == 0
-	}
-	return v.round%min(v.accounts, maxTurns) == 0
+// isDue reports whether something that was last read at a time is read in this round. A new leader counts the rounds from 0.
+func (v *review) isDue(rounds int, lastRead time.Time) bool {
+	return v.isExtra || v.round%rounds == 0 || lastRead.IsZero() || v.now.Sub(lastRead).Abs() >= time.Duration(rounds)*Interval+Interval/2
 }
 
 // read tries all readings, and returns the first failure. A reading that the exchange does not offer is none.
@@ -231,9 +232,9 @@ func (v *review) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	last := v.known.OrdersRead
-	isOverdue := !last.IsZero() && v.now.Sub(last).Abs() >= time.Duration(v.stride())*Interval // a new leader counts the rounds from 0
-	if !v.isFirst && v.known.Failures == 0 && v.round%v.stride() != 0 && !isOverdue {
+	ctx = new(account.ModeCache).Use(ctx, Interval) // some exchanges allow few requests for the modes
+	v.pace = v.client.Profile.Account.ReviewPaceAmong(v.account.Peers)
+	if v.known.Failures == 0 && !v.isDue(v.pace.Stride, v.known.OrdersRead) {
 		return errNotDue
 	}
 	openErr := try(ctx, "the open orders", v.readOpenOrders) // first, so that no order is missed that is filled meanwhile
@@ -243,9 +244,10 @@ func (v *review) read(ctx context.Context) error {
 	}
 	return cmp.Or(
 		openErr, endedErr,
-		v.catchUp(ctx, "the withdrawals and transfers", &v.known.OutflowsRead, outflowOverlap, v.readOutflows),
+		v.reviewOutflows(ctx),
 		try(ctx, "the list of keys", v.readKeys),
 		try(ctx, "the key's rights", v.readRights),
+		try(ctx, "the account for its limits", func(ctx context.Context) error { return v.cfg.CheckReadings(ctx, v.account.Credential, v.client) }),
 	)
 }
 

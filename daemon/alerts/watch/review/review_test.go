@@ -136,6 +136,7 @@ func (f *fixture) changeLeader() {
 		Worth: func(context.Context, credential.Handle, trade.OrderFacts) (money.Amount, error) {
 			return money.Amount{}, errors.ErrUnsupported
 		},
+		CheckReadings: func(context.Context, credential.Handle, account.Client) error { return nil },
 		Raise: func(_ context.Context, finding detect.Finding) error {
 			if f.raiseErr == nil {
 				f.findings = append(f.findings, finding)
@@ -284,7 +285,7 @@ func TestOutflowsAreNotForeignForAnHourAfterATransferThroughWarder(t *testing.T)
 		time.Sleep(55 * time.Minute)
 		f.stub.Withdraw("binance", "BTC", 2)
 		f.expect("outflow: 2 BTC left")
-		time.Sleep(2 * time.Minute)
+		time.Sleep(5 * time.Minute)
 		f.stub.Withdraw("binance", "BTC", 3)
 		f.expect("foreign-transfer: 3 BTC left")
 	})
@@ -315,8 +316,7 @@ func TestTooManyOutflowsAreAFailure(t *testing.T) {
 		f.expect(append(slices.Repeat([]string{"0.001 BTC left"}, 20), "0.48 BTC left")...)
 		f.expect("blind: Warder cannot review")
 		f.expectProblem("more than 500")
-		f.expect()
-		f.expect()
+		time.Sleep(10 * time.Minute)
 		f.expect("blind: Warder has not reviewed the withdrawals")
 		for range 5 {
 			f.expect()
@@ -332,7 +332,7 @@ func TestAGapOfMoreThanADayIsReported(t *testing.T) {
 		f.account.KeyStored, f.clockError = time.Now().Add(-30*time.Hour), -25*time.Hour
 		f.expect()
 		f.clockError = 0
-		f.expect("blind: Warder has not reviewed the ended orders of trading/key from 2027-01-04T14:03:00Z to", "blind: Warder has not reviewed the withdrawals")
+		f.expect("blind: Warder has not reviewed the ended orders of trading/key from 2027-01-04T14:01:30Z to", "blind: Warder has not reviewed the withdrawals")
 		f.expect()
 	})
 }
@@ -416,10 +416,10 @@ func TestAccountsTakeTurnsWithCostlyLists(t *testing.T) {
 		var accounts []review.Account
 		for i := range 4 {
 			a := f.account
-			a.Credential.Name, a.Profile = identity.MustName(fmt.Sprint("key", i)), "binance"
+			a.Credential.Name, a.Profile, a.Peers = identity.MustName(fmt.Sprint("key", i)), "binance", 4
 			accounts = append(accounts, a)
 		}
-		for round := 1; round <= 4; round++ {
+		for round := 1; round <= 8; round++ {
 			must(t, f.ReviewAll(t.Context(), accounts))
 			whole := 0
 			for _, r := range f.stub.Requests() {
@@ -427,7 +427,7 @@ func TestAccountsTakeTurnsWithCostlyLists(t *testing.T) {
 					whole++
 				}
 			}
-			if whole != round {
+			if whole != (round+1)/2 {
 				t.Fatalf("%d rounds have read the orders of all symbols %d times", round, whole)
 			}
 		}

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"warder/daemon/exchange/money"
@@ -9,6 +10,24 @@ import (
 
 // returnTime is for how long missing coins can come back to the bots. A broker's balance can be wrong for some minutes.
 const returnTime = 15 * time.Minute
+
+// haveLeft ends the notice about missing coins, after their asset.
+const haveLeft = " have left the account without their orders, so they no longer count"
+
+// MissingCoins is a notice about coins of the bots that the balance lacks.
+type MissingCoins struct {
+	At          time.Time // in UTC
+	Asset, Text string
+}
+
+func (r *record) missingCoins() (all []MissingCoins) {
+	for _, n := range r.Notices {
+		if start, isAboutThem := strings.CutSuffix(n.Text, haveLeft); isAboutThem {
+			all = append(all, MissingCoins{n.At.UTC(), start[strings.LastIndexByte(start, ' ')+1:], n.Text})
+		}
+	}
+	return all
+}
 
 // missing is what the comparison with the balance has lately taken from a bot.
 type missing struct {
@@ -29,7 +48,7 @@ func (h *holding) takeAway(qty money.Amount) {
 	canReturn := !slices.ContainsFunc(h.coins, func(c *coins) bool { return c.Stopped != "" && c.Missing.Qty.IsZero() }) // an operator must look anyway
 	isReported := held.Less(qty.Mul(money.Int(100))) && h.s.needs.Dust.Less(scale(value, qty, held))
 	if isReported {
-		h.report("%s of the bots' %s %s have left the account without their orders, so they no longer count", qty, held, h.asset)
+		h.report("%s of the bots' %s %s"+haveLeft, qty, held, h.asset)
 	}
 	mayBeSold := !h.unfollowedSince().IsZero()
 	for _, c := range h.coins {

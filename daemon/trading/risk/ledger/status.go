@@ -33,6 +33,11 @@ type Status struct {
 	LossHistory []Sample  // since LossSince, as far as this node has seen it; the caller must not change it
 	// Notices tell the owner what has happened in the account without the bots, and which command helps.
 	Notices []string
+	Missing []MissingCoins // among the notices
+	// Inflow is the net inflow from a start that moves on every few minutes. It is zero without a loss limit.
+	Inflow money.Amount
+	// LacksBalances means that bots have coins, and that the last readings could not compare them with the balances.
+	LacksBalances bool
 }
 
 // Position is what counts against position limits in one slot.
@@ -94,6 +99,8 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 	r, samples := b.copy, b.history.samples
 	b.mu.Unlock()
 	s.ReadAt, s.Interval, s.Notices = r.Reading.Began, r.Reading.Interval, r.notices(l.cfg.Clock())
+	s.Missing, s.Inflow = r.missingCoins(), r.Day.Inflow
+	s.LacksBalances = r.hasBalancesFeature && r.Reading.Began.Sub(r.Balances.At) > balancesLife && slices.ContainsFunc(r.Coins, (*coins).mayHaveCoins)
 	s.Positions = r.positions(func(slot Slot) (Slot, bool) { return Slot{Symbol: slot.Symbol, Kind: slot.Kind, Side: slot.Side}, true })
 	s.OfBots = r.positions(func(slot Slot) (Slot, bool) {
 		return slot, slot.Kind == trade.Spot && slot.Owner != identity.Principal{}
