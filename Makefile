@@ -72,7 +72,7 @@ run: deps demo-programs ## start three nodes with SoftHSM tokens, show the main 
 demo: deps demo-programs ## like run, but exit at the end
 	@deploy/demo/demo
 
-tutorial: demo-programs ## start a node and a simulated exchange, and open a shell for docs/tutorial.md
+tutorial: demo-programs ## start a node and a simulated exchange, and open a shell for docs/tutorial.md; MOVING_PRICE=1 moves the prices
 	@deploy/demo/tutorial
 
 # The tests keep their files in memory if there are 4 GiB of room, and programs may run from there. `make faults` uses disks.

@@ -155,6 +155,11 @@ func serveBinance(s *Server, key Key, r *Request) Response {
 	if body := c.servePublic(); body != nil {
 		return Response{http.StatusOK, body}
 	}
+	if body, err := c.serveMarketData(s); err != nil {
+		return Response{http.StatusBadRequest, c.refusal(err)}
+	} else if body != nil {
+		return Response{http.StatusOK, body}
+	}
 	if response, isForKey := c.serveListenKey(key, r); isForKey {
 		return response
 	}
@@ -217,6 +222,8 @@ func (c binanceCall) servePublic() any {
 		return object{"serverTime": time.Now().UnixMilli()}
 	case "GET exchangeInfo":
 		return object{"timezone": "UTC", "serverTime": time.Now().UnixMilli(), "rateLimits": list{}, "symbols": describeAll(c.Instruments(c.market), binanceMarket)}
+	case "GET equity/market/exchangeInfo": // ccxt asks for it whenever it loads the markets
+		return object{"symbols": list{}}
 	case "GET ticker/price":
 		prices := c.Tickers(c.market)
 		ticker := func(symbol string) object { return object{"symbol": symbol, "price": decimal(prices[symbol])} }
@@ -246,10 +253,7 @@ func binanceMarket(i engine.Instrument) object {
 	if i.Kind == engine.Inverse {
 		step, market["contractSize"] = "1", i.ContractSize
 	}
-	tick := "0.01"
-	if i.Quote == "BTC" {
-		tick = "0.00001"
-	}
+	tick := decimal(binanceTick(i))
 	market["filters"] = list{
 		object{"filterType": "PRICE_FILTER", "minPrice": tick, "maxPrice": "1000000", "tickSize": tick},
 		object{"filterType": "LOT_SIZE", "minQty": step, "maxQty": "9000", "stepSize": step},

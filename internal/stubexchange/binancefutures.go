@@ -57,7 +57,7 @@ func (c binanceCall) serveFutures() (any, error) {
 	case "DELETE algoOpenOrders", "DELETE algo/allOpenOrders", "DELETE conditional/allOpenOrders":
 		return c.cancelAll(c.stops())
 	case "GET userTrades":
-		return describeAll(binancePage(c.Fills(c.inList("")), c.params), binanceTrade), nil
+		return describeAll(binancePage(c.Fills(c.inList("")), c.params), binanceFuturesTrade), nil
 	}
 	return c.serveFuturesAccount()
 }
@@ -83,7 +83,7 @@ func (c binanceCall) serveFuturesAccount() (any, error) {
 		}), nil
 	case "GET leverageBracket":
 		return describeAll(c.Instruments(c.market), func(i engine.Instrument) object {
-			return object{"symbol": i.Symbol, "brackets": list{object{"bracket": 1, "initialLeverage": 125, "notionalFloor": 0, "notionalCap": 1e9, "maintMarginRatio": 0.004}}}
+			return object{"symbol": i.Symbol, "brackets": list{object{"bracket": 1, "initialLeverage": 125, "notionalFloor": 0, "notionalCap": 1e9, "maintMarginRatio": maintenanceMargin, "cum": 0}}}
 		}), nil
 	case "POST leverage":
 		i, err := c.instrument()
@@ -273,11 +273,23 @@ func binanceStopOrder(o engine.Order) object {
 	}
 }
 
+func binanceFuturesTrade(f engine.Fill) object {
+	return object{
+		"symbol": f.Order.Symbol, "id": f.ID, "orderId": f.Order.ID, "side": strings.ToUpper(f.Order.Side), "positionSide": strings.ToUpper(cmp.Or(f.Order.PositionSide, "both")),
+		"price": decimal(f.Price), "qty": decimal(f.Qty), "quoteQty": decimal(f.Value), "realizedPnl": decimal(f.Profit),
+		"commission": decimal(f.Fee), "commissionAsset": f.Order.FeeAsset, "time": f.Time.UnixMilli(), "buyer": f.Order.Side == engine.Buy, "maker": false,
+	}
+}
+
 func (c binanceCall) describePosition(p engine.Position) object {
+	isolated := 0.0
+	if c.marginMode(p.Symbol) == "isolated" {
+		isolated = initialMargin(c.Account, p) + p.Unrealized
+	}
 	return object{
 		"symbol": p.Symbol, "positionSide": strings.ToUpper(cmp.Or(p.PositionSide, "both")), "positionAmt": decimal(p.Qty), "entryPrice": decimal(p.EntryPrice),
 		"markPrice": decimal(p.MarkPrice), "unRealizedProfit": decimal(p.Unrealized), "notional": decimal(p.Value(p.Qty, p.MarkPrice)), "marginAsset": p.SettlesIn(),
-		"leverage": decimal(c.Leverage(p.Instrument)), "marginType": c.marginMode(p.Symbol), "liquidationPrice": "0", "isolatedMargin": "0",
+		"leverage": decimal(c.Leverage(p.Instrument)), "marginType": c.marginMode(p.Symbol), "liquidationPrice": "0", "isolatedMargin": decimal(isolated),
 	}
 }
 

@@ -70,6 +70,9 @@ func serveBybit(s *Server, key Key, r *Request) Response {
 	case "/v5/order/cancel-batch":
 		return bybitBatch(f, a.cancel)
 	}
+	if handle := a.marketHandler(s, r.Method+" "+r.Path); handle != nil {
+		return bybitAnswer(handle(f))
+	}
 	if handle := a.handler(r.Method + " " + r.Path); handle != nil {
 		return bybitAnswer(handle(f))
 	}
@@ -87,8 +90,6 @@ func (a bybitAccount) handler(endpoint string) bybitHandler {
 		return always(object{"timeSecond": strconv.FormatInt(time.Now().Unix(), 10)})
 	case "GET /v5/market/instruments-info":
 		return a.instruments
-	case "GET /v5/market/tickers":
-		return a.tickers
 	case "GET /v5/user/query-api":
 		wallet := strings.Fields(a.Setting("wallet_permissions", "AccountTransfer"))
 		return always(object{
@@ -160,7 +161,7 @@ func (a bybitAccount) instruments(f fields) (object, error) {
 		listed = nil
 	}
 	return object{"category": f.text("category"), "nextPageCursor": "", "list": describeAll(listed, func(i engine.Instrument) object {
-		info := object{"symbol": i.Symbol, "baseCoin": i.Base, "quoteCoin": i.Quote, "status": "Trading", "priceFilter": object{"tickSize": "0.1"}}
+		info := object{"symbol": i.Symbol, "baseCoin": i.Base, "quoteCoin": i.Quote, "status": "Trading", "priceFilter": object{"tickSize": decimal(tenthTick(i))}}
 		switch i.Kind {
 		case engine.Spot:
 			info["lotSizeFilter"] = object{"basePrecision": "0.000001", "quotePrecision": "0.0000001", "minOrderQty": "0.00001", "minOrderAmt": "1"}
@@ -169,21 +170,11 @@ func (a bybitAccount) instruments(f fields) (object, error) {
 		case engine.Inverse:
 			info["contractType"], info["settleCoin"], info["lotSizeFilter"] = "InversePerpetual", i.Base, object{"qtyStep": "1", "minOrderQty": "1"}
 		}
+		if i.Kind != engine.Spot {
+			info["leverageFilter"], info["fundingInterval"] = object{"minLeverage": "1", "maxLeverage": "100.00", "leverageStep": "0.01"}, fundingInterval.Minutes()
+		}
 		return info
 	})}, nil
-}
-
-func (a bybitAccount) tickers(f fields) (object, error) {
-	tickers := list{}
-	for symbol, price := range a.Tickers(f.text("category")) {
-		if symbol == cmp.Or(f.text("symbol"), symbol) {
-			tickers = append(tickers, object{"symbol": symbol, "lastPrice": decimal(price), "bid1Price": decimal(price), "ask1Price": decimal(price)})
-		}
-	}
-	if len(tickers) == 0 {
-		return nil, engine.ErrUnknownSymbol
-	}
-	return object{"category": f.text("category"), "list": tickers}, nil
 }
 
 func (a bybitAccount) balances(f fields) (object, error) {
@@ -231,7 +222,8 @@ func (a bybitAccount) positions(f fields) (object, error) {
 		return object{
 			"symbol": p.Symbol, "side": bybitSide(p.Side()), "size": decimal(p.Size()), "positionIdx": bybitPositionIndex(p.PositionSide),
 			"avgPrice": decimal(p.EntryPrice), "markPrice": decimal(p.MarkPrice), "positionValue": decimal(p.Value(p.Size(), p.EntryPrice)),
-			"unrealisedPnl": decimal(p.Unrealized), "leverage": decimal(a.Leverage(p.Instrument)),
+			"unrealisedPnl": decimal(p.Unrealized), "leverage": decimal(a.Leverage(p.Instrument)), "liqPrice": "",
+			"positionIM": decimal(initialMargin(a.Account, p)), "positionBalance": decimal(initialMargin(a.Account, p)),
 		}
 	}), err
 }

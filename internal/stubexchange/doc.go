@@ -4,6 +4,9 @@
 // documents them, with code of its own, and answers in the exchange's format. Exchanges that list instruments keep their books in
 // package engine; the others execute every valid order at once. So a test can count what was bought and sold.
 //
+// Binance, Bybit and OKX also publish books, candles, tickers, leverage tiers and funding rates, which is enough for freqtrade. Prices stand
+// still unless a test sets them, or [Server.MovePrices] runs.
+//
 // [Server.AddFault] makes endpoints slow or lets them fail. [Server.Weights] charges the published weights. In virtual time, clients use
 // [Server.RoundTrip] or [Server.Dial] instead of the proxy.
 package stubexchange

@@ -54,14 +54,11 @@ func serveOKX(s *Server, key Key, r *Request) Response {
 	switch path {
 	case "public/instruments":
 		return okxData(a.describeInstruments(r.Param("instType"))...)
-	case "market/tickers":
-		var tickers list
-		for symbol, price := range a.Tickers(r.Param("instType")) {
-			tickers = append(tickers, object{"instId": symbol, "last": decimal(price)})
-		}
-		return okxData(tickers...)
 	case "public/underlying":
 		return okxData()
+	}
+	if rows, err := a.readMarketData(s, path, r.queryFields()); !errors.Is(err, errOKXEndpoint) {
+		return okxAnswer(r, rows, err)
 	}
 	if code, problem := verifyOKX(key, r); problem != "" {
 		return Response{http.StatusUnauthorized, object{"code": code, "msg": problem, "data": list{}}}
@@ -94,7 +91,7 @@ func (a okxAccount) describeInstruments(instType string) (rows list) {
 }
 
 func okxInstrument(i engine.Instrument) object {
-	row := object{"instType": i.Market, "instId": i.Symbol, "instIdCode": okxCode(i.Symbol), "state": "live", "tickSz": "0.1"}
+	row := object{"instType": i.Market, "instId": i.Symbol, "instIdCode": okxCode(i.Symbol), "state": "live", "tickSz": decimal(tenthTick(i))}
 	if i.ContractSize == 0 {
 		maps.Copy(row, object{"baseCcy": i.Base, "quoteCcy": i.Quote, "lotSz": "0.00000001", "minSz": "0.00001"})
 		return row

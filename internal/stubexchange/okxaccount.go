@@ -37,7 +37,10 @@ func (a okxAccount) read(path string, q fields) (list, error) {
 		})}}, nil
 	case "account/positions":
 		return describeAll(a.Positions(), a.describePosition), nil
-	case "account/bills":
+	case "account/leverage-info":
+		i, err := a.instrument(q.text("instId"), true)
+		return list{object{"instId": i.Symbol, "mgnMode": q.text("mgnMode"), "posSide": "net", "lever": decimal(a.Leverage(i))}}, err
+	case "account/bills", "account/bills-archive":
 		billType := func(e engine.Entry) string { return map[bool]string{true: "1", false: "2"}[e.Type == engine.Transfer] }
 		bills := slices.DeleteFunc(a.Ledger("", okxBegin(q)), func(e engine.Entry) bool { return q.text("type") != "" && q.text("type") != billType(e) })
 		return okxPage(bills, q, func(e engine.Entry) int { return e.ID }, func(e engine.Entry) object {
@@ -55,6 +58,8 @@ func (a okxAccount) describePosition(p engine.Position) object {
 		"instType": p.Market, "instId": p.Symbol, "mgnMode": a.Setting("margin_mode/"+p.Symbol, "cross"), "posSide": cmp.Or(p.PositionSide, "net"),
 		"pos": decimal(p.Size()), "avgPx": decimal(p.EntryPrice), "markPx": decimal(p.MarkPrice), "upl": decimal(p.Unrealized), "lever": decimal(a.Leverage(p.Instrument)),
 	}
+	margin := map[bool]string{true: "margin", false: "imr"}[row["mgnMode"] == "isolated"]
+	row[margin], row["notionalUsd"], row["liqPx"] = decimal(initialMargin(a.Account, p)), decimal(p.Value(p.Size(), p.MarkPrice)), ""
 	if p.Market == "MARGIN" {
 		row["posSide"], row["posCcy"] = "net", map[string]string{engine.Buy: p.Base, engine.Sell: p.Quote}[p.Side()]
 	} else if p.PositionSide == "" {

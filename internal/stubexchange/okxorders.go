@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"warder/internal/stubexchange/engine"
 )
@@ -327,6 +328,15 @@ func describeOKXOrder(o engine.Order) object {
 	return row
 }
 
+func describeOKXFill(f engine.Fill) object {
+	o := f.Order
+	return object{
+		"instType": o.Market, "instId": o.Symbol, "tradeId": strconv.Itoa(f.ID), "billId": strconv.Itoa(f.ID), "ordId": strconv.Itoa(o.ID), "clOrdId": o.Extra["clOrdId"],
+		"side": o.Side, "posSide": cmp.Or(o.PositionSide, "net"), "fillPx": decimal(f.Price), "fillSz": decimal(f.Qty), "fillPnl": decimal(f.Profit),
+		"execType": "T", "fee": decimal(-f.Fee), "feeCcy": o.FeeAsset, "ts": okxTime(f.Time),
+	}
+}
+
 // describeAlgo describes an algo order. The engine keeps the second leg of a pair as the next order.
 func (a okxAccount) describeAlgo(first engine.Order) object {
 	row := okxListed(first)
@@ -401,7 +411,11 @@ func (a okxAccount) readOrders(path string, q fields) (list, error) {
 		return nil, errOKXNoOrder
 	case "trade/orders-pending":
 		return page(a.Open(filter), describeOKXOrder)
-	case "trade/orders-history":
+	case "trade/fills", "trade/fills-history":
+		filter.ID, filter.Since = parseID(q.text("ordId")), time.Time{}
+		fills := slices.DeleteFunc(a.Fills(filter), func(f engine.Fill) bool { return f.Time.Before(okxBegin(q)) })
+		return okxPage(fills, q, func(f engine.Fill) int { return f.ID }, describeOKXFill), nil
+	case "trade/orders-history", "trade/orders-history-archive":
 		return page(slices.DeleteFunc(a.Orders(filter), engine.Order.IsOpen), describeOKXOrder)
 	case "trade/orders-algo-pending", "trade/orders-algo-history":
 		isOfType := okxIsIn(strings.Split(q.text("ordType"), ",")...)

@@ -93,6 +93,7 @@ type Server struct {
 	exchanges []exchange
 	market    *engine.Market
 	customer  atomic.Pointer[customer]
+	isMoving  atomic.Bool // see MovePrices
 
 	// Intercept, if set, sees each request before the exchange does. If it returns false, the exchange does not answer, and the
 	// connection ends. Set it before the first request.

@@ -5,12 +5,12 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io/fs"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -26,7 +26,7 @@ func main() {
 	caFile := flag.String("ca-file", "exchanges.pem", "`file` to write the exchanges' certificate authority to")
 	keyFile := flag.String("key-file", "exchange-key.json", "`file` with the API key for all exchanges; a missing file is created with a new key")
 	walletFile := flag.String("wallet-file", "", "`file` to write the account's address (api_key) and the API wallet (private_key) for Hyperliquid to")
-	isMoving := flag.Bool("moving-price", false, "move the price of Bitcoin at random between 48500 and 50000, instead of keeping it at 50000")
+	isMoving := flag.Bool("moving-price", false, "move Bitcoin between 48500 and 50000 and Ether between 2425 and 2500, instead of keeping them at 50000 and 2500")
 	flag.Parse()
 	if err := run(*listen, *caFile, *keyFile, *walletFile, *isMoving); err != nil {
 		fmt.Fprintln(os.Stderr, "stubexchange:", err)
@@ -53,7 +53,7 @@ func run(listen, caFile, keyFile, walletFile string, isMoving bool) error {
 	output := json.NewEncoder(os.Stdout)
 	exchanges.Executed = func(o stubexchange.Order) { _ = output.Encode(o) } // the order is executed, even if nobody reads the line
 	if isMoving {
-		go movePrice(exchanges)
+		go exchanges.MovePrices(context.Background(), func(bitcoin float64) { setPrice(exchanges, bitcoin) })
 	}
 	listener, err := net.Listen("tcp", listen)
 	if err != nil {
@@ -67,17 +67,9 @@ func run(listen, caFile, keyFile, walletFile string, isMoving bool) error {
 	return server.Serve(listener)
 }
 
-func setPrice(exchanges *stubexchange.Server, price int) {
+func setPrice(exchanges *stubexchange.Server, price float64) {
 	for _, symbol := range []string{"BTCUSDT", "BTC-USDT", "BTC_USDT", "XBTUSDT", "btcusdt", "BTC/USDC:USDC"} { // the same pair, as each exchange spells it
-		exchanges.SetPrice(symbol, strconv.Itoa(price))
-	}
-}
-
-// movePrice changes the price once a second, for ever. A purchase with the limit price 50000 is always filled.
-func movePrice(exchanges *stubexchange.Server) {
-	for price := 49250; ; price = min(max(price+rand.N(41)-20, 48500), 50000) {
-		setPrice(exchanges, price)
-		time.Sleep(time.Second)
+		exchanges.SetPrice(symbol, strconv.FormatFloat(price, 'f', -1, 64))
 	}
 }
 
