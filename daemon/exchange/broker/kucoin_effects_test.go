@@ -77,7 +77,8 @@ func TestEffectsOfKuCoinFuturesOrders(t *testing.T) {
 		{"the closing side alone", "v1/orders", sale + `,"positionSide":"LONG"}`, "increases futures sell 2 at market mode=hedge isolated in futures"},
 		{"closing a position", "v1/orders", `{"symbol":"XBTUSDTM","type":"market","closeOrder":true}`, "reduces futures at market isolated in futures"},
 		{"KuCoin chooses the side", "v1/orders", `{"symbol":"XBTUSDTM","side":"buy","price":"1","closeOrder":true}`, "reduces futures at 1 isolated in futures"},
-		{"a size and the whole position", "v1/orders", sale + `,"closeOrder":true}`, "increases futures at market isolated in futures"},
+		{"a size and the whole position", "v1/orders", sale + `,"closeOrder":true}`, "increases futures sell 2 at market isolated in futures"},
+		{"a size, a price and the whole position", "v1/orders", `{"symbol":"XBTUSDTM","side":"buy","price":"1","size":2,"closeOrder":true}`, "increases futures at 1 isolated in futures"},
 		{"a spot symbol", "v1/orders", `{"symbol":"BTC-USDT","side":"sell","type":"market","size":2,"reduceOnly":true}`, "increases futures sell 2 at market isolated in futures"},
 		{"an amount of money at a low price", "v1/orders", `{"symbol":"XBTUSDTM","side":"sell","price":"1","valueQty":"9"}`, "increases futures sell for 9 at 1 no-value isolated in futures"},
 		{

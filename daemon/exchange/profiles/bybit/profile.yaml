@@ -188,7 +188,7 @@ attributes:
   loan: {borrows: &borrows "single(path, '(borrow|renew|[/-]loan)$')"}
   loan_amount: {symbol: param('coin'), qty: param('amount'), borrows: *borrows}
 params:
-  # Some clients also send position_idx and stop_order_id, which the broker does not know and ignores.
+  # Some clients also send position_idx, stop_order_id and, in an amendment, positionIdx, which the broker does not know and ignores.
   order: >-
     category symbol isLeverage side orderType qty marketUnit slippageToleranceType slippageTolerance price|bboSideType bboLevel
     triggerDirection orderFilter triggerPrice triggerBy orderIv timeInForce positionIdx orderLinkId takeProfit stopLoss tpTriggerBy
@@ -196,7 +196,7 @@ params:
     position_idx
   amend: >-
     category symbol orderId orderLinkId orderIv triggerPrice qty price tpslMode takeProfit stopLoss tpTriggerBy slTriggerBy triggerBy
-    tpLimitPrice slLimitPrice stop_order_id
+    tpLimitPrice slLimitPrice stop_order_id positionIdx
   stop: >-
     category symbol tpslMode positionIdx takeProfit stopLoss trailingStop tpTriggerBy slTriggerBy activePrice tpSize slSize tpLimitPrice
     slLimitPrice tpOrderType slOrderType

@@ -105,11 +105,12 @@ attributes:
     refuse: [*two_margin_modes]
     parts: [{role: alternative, if: yes, attributes: oco_stop}]
   oco_stop: {qty: param('size'), price: param('limitPrice'), trigger: param('stopPrice'), trigger_when: "if(is('side', 'sell'), 'falls', 'rises')"}
-  # The size of futures orders is in lots. With closeOrder, KuCoin chooses the size and the side.
+  # The size of futures orders is in lots. With closeOrder, KuCoin chooses the size and the side. A market order that also states them, as
+  # OctoBot's does, counts as stated: either KuCoin executes that, or it only closes the position.
   futures:
     symbol: param('symbol')
-    side: if(on('closeOrder'), '', param('side'))
-    qty: if(on('closeOrder'), '', param('size'))
+    side: if(all(on('closeOrder'), not(all(is('type', 'market'), on('size')))), '', param('side'))
+    qty: if(all(on('closeOrder'), not(is('type', 'market'))), '', param('size'))
     quote_qty: if(on('closeOrder'), '', param('valueQty'))
     price: if(is('type', '', 'limit'), param('price'), '')
     market: if(single(path, '/copy-trade/'), 'copy-trading', if(single(param('symbol'), 'USD[TC]M$'), 'futures', 'inverse'))

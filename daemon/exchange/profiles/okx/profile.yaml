@@ -245,7 +245,7 @@ attributes:
   loan: {<<: *amount, borrows: "not(is('side', 'repay'))"}
   term_loan: {symbol: param('ccy'), borrows: "not(single(path, '/repay[a-z-]*$'))"}
 params:
-  # Some clients also send postOnly and hedged, which the broker does not know and ignores.
+  # Some clients also send postOnly and hedged, and in an amendment marginMode, stopLossPrice and takeProfitPrice, which the broker does not know and ignores.
   order: >-
     instId tdMode ccy clOrdId tag side posSide ordType sz px|pxUsd|pxVol reduceOnly tgtCcy banAmend pxAmendType tradeQuoteCcy stpId stpMode
     rpiTakerAccess isElpTakerAccess slippagePct quickMgnType attachAlgoOrds[attached] tpTriggerPx tpTriggerPxType tpOrdPx slTriggerPx
@@ -260,7 +260,7 @@ params:
     callbackRatio|callbackSpread activePx pxVar|pxSpread szLimit pxLimit timeInterval chaseType chaseVal maxChaseType maxChaseVal
   amend: >-
     instId cxlOnFail ordId clOrdId reqId newSz newPx|newPxUsd|newPxVol pxAmendType newTpTriggerPx newTpTriggerPxType newTpOrdPx newTpOrdKind
-    newSlTriggerPx newSlTriggerPxType newSlOrdPx attachAlgoOrds[attached] rpiTakerAccess isElpTakerAccess
+    newSlTriggerPx newSlTriggerPxType newSlOrdPx attachAlgoOrds[attached] rpiTakerAccess isElpTakerAccess marginMode stopLossPrice takeProfitPrice
   amend_algo: >-
     instId algoId algoClOrdId cxlOnFail reqId newSz newTpTriggerPx newTpTriggerPxType newTpOrdPx newTpOrdKind newSlTriggerPx
     newSlTriggerPxType newSlOrdPx newTriggerPx newTriggerPxType newOrdPx attachAlgoOrds[attached]
