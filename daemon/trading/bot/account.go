@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk"
@@ -50,8 +51,9 @@ func SurveyAccount(ctx context.Context, client account.Client, l risk.Limit) (s 
 		s.noteFailure("positions", err)
 		s.addPositions(positions, l)
 		if !l.MaxDailyLoss.IsZero() {
-			_, err = client.Equity(ctx, filter)
+			equity, err := client.Equity(ctx, filter)
 			s.noteFailure("equity", err)
+			s.warnOfCoinsInEquity(equity, l.MaxDailyLoss)
 		}
 	}
 	orders, err := client.OpenOrders(ctx, filter)
@@ -71,6 +73,23 @@ func (s *Survey) noteFailure(what string, err error) {
 		next = `remove the limit on positions or losses with "warder limit set"`
 	}
 	s.Problems = append(s.Problems, fmt.Sprintf("Warder cannot read the %s, and refuses entries until it can (%s); %s", what, strings.ToValidUTF8(err.Error(), "?"), next))
+}
+
+// warnOfCoinsInEquity warns if a fall of the account's coins by a tenth would halt the bot, although it has lost nothing.
+func (s *Survey) warnOfCoinsInEquity(equity trade.Equity, maxLoss money.Amount) {
+	var assets []string
+	var dollars money.Amount
+	for asset, v := range equity.Coins {
+		if !symbol.IsDollar(asset) {
+			assets, dollars = append(assets, asset), dollars.Add(v.Dollars)
+		}
+	}
+	if dollars.Less(maxLoss.Mul(money.Int(10))) {
+		return
+	}
+	slices.Sort(assets)
+	s.Warnings = append(s.Warnings, fmt.Sprintf("the daily loss also counts the account's %s, worth %.0f dollars, so their fall by %.2g %% halts the bot's entries: "+
+		"move them out of the trading account, or give the bot a subaccount", strings.Join(assets, ", "), dollars.Float64(), 100*maxLoss.Float64()/dollars.Float64()))
 }
 
 func (s *Survey) addPositions(positions []trade.Position, l risk.Limit) {

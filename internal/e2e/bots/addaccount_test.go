@@ -65,6 +65,18 @@ func TestBotAddLooksAtTheAccount(t *testing.T) {
 		u.run("bot add unread --out DIR/a"+atBinance, "cannot read the open orders", "NOT READY", "!works")
 	})
 
+	t.Run("coins that count for the daily loss are named", func(t *testing.T) {
+		const futures, warning = "--symbols BTC/USDT:USDT", "the daily loss also counts the account's BTC, ETH, worth 525000 dollars, so their fall by 0.038 % halts"
+		for exchange, wallet := range map[string]string{"bybit": "UNIFIED", "okx": ""} {
+			u := f.newUserAt(t, exchange)
+			u.run(u.addCommand("rich-"+exchange, exchange, futures), warning)
+			u.run(u.addCommand("spot-"+exchange, exchange, "--symbols BTC/USDT"), "!also counts")
+			f.stubs[exchange].Account(exchange).SetBalance(wallet, "BTC", 0.01)
+			f.stubs[exchange].Account(exchange).SetBalance(wallet, "ETH", 0)
+			u.run(u.addCommand("poor-"+exchange, exchange, futures), "!also counts")
+		}
+	})
+
 	t.Run("margin may borrow where it has to", func(t *testing.T) {
 		u := f.newUserAt(t, "kraken")
 		u.run(u.addCommand("plain", "kraken", "--symbols BTC/USD --format json"), `"noBorrowing": true`)
