@@ -168,11 +168,14 @@ func (h *orderHistory) count(r *warderv1.AuditRecord) {
 
 // bounds returns a bound for each thing that the history shows. present may be nil.
 func (h *orderHistory) bounds(present *warderv1.TradingLimit, isForIdentity bool) (bounds []suggestedBound) {
+	hasOnlyFutures := h.markets["futures"] && !h.markets["spot"] && !h.markets["margin"]
 	addList := func(flag string, seen map[string]bool, allowed []string) {
 		delete(seen, "")
 		names := slices.Sorted(maps.Keys(seen))
 		for _, name := range names {
-			if !slices.ContainsFunc(allowed, func(other string) bool { return isSameSpelling(name, other) }) {
+			if !slices.ContainsFunc(allowed, func(other string) bool {
+				return isSameSpelling(name, other) || hasOnlyFutures && namesContract(other, name)
+			}) {
 				allowed = append(slices.Clip(allowed), name)
 			}
 		}

@@ -253,8 +253,16 @@ func isSameSpelling(a, b string) bool {
 	return strings.EqualFold(letters(a), letters(b))
 }
 
+// namesContract reports whether a name such as BTC/USDT:USDT stands for an exchange's symbol of futures, such as BTCUSDT or BTC-USDT-SWAP.
+func namesContract(name, contract string) bool {
+	pair, settle, _ := strings.Cut(name, ":")
+	return settle != "" && !strings.Contains(settle, "-") && isSameSpelling(pair, strings.TrimSuffix(contract, "-SWAP"))
+}
+
 func hasSymbol(r *warderv1.AuditRecord, symbol string) bool {
-	matches := func(name string) bool { return isSameSpelling(name, symbol) }
+	matches := func(name string) bool {
+		return isSameSpelling(name, symbol) || audit.Attribute(r, "market") == "futures" && namesContract(symbol, name)
+	}
 	return matches(audit.Attribute(r, "symbol")) ||
 		slices.ContainsFunc(ordersInBatch(r), func(order string) bool { return slices.ContainsFunc(strings.Fields(order), matches) })
 }

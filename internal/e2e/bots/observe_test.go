@@ -72,6 +72,22 @@ func TestFromAnObservingLimitToAnEnforcedOne(t *testing.T) {
 	}
 }
 
+func TestSuggestAndSearchKnowTheUsualNamesOfFutures(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.startNode(t)
+	s, u := f.newSessionAt(t, "okx")
+	u.run("limit set " + s.credential + " --symbols BTC/USDT:USDT --observe")
+	swap, err := s.account.Instrument("SWAP", "BTC-USDT-SWAP")
+	must(t, err)
+	if a := s.send(s.plainRequest(swap, engine.Buy, 500, -0.001)); !a.isAdmitted() {
+		t.Fatalf("got %+v", a)
+	}
+	u.run("limit suggest "+s.credential, "--symbols BTC/USDT:USDT ")
+	u.run("orders search --symbol BTC/USDT:USDT --credential "+s.credential, "BTC-USDT-SWAP")
+	u.run("orders search --symbol ETH/USDT:USDT --credential "+s.credential, "!BTC-USDT-SWAP")
+}
+
 func TestObservingLimitChangesNoOrder(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return inFutures(m) && at("binance", "bybit")(m) }, func(t *testing.T, w *twin) {
