@@ -27,6 +27,16 @@ func TestPagesAboutDevices(t *testing.T) {
 	followPages(t, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
 }
 
+// TestFreqtradePage has testdata/bin/freqtrade in place of the real program.
+func TestFreqtradePage(t *testing.T) {
+	t.Parallel()
+	enter := followPages(t, tutorialPage{"guides/freqtrade.md", ""})
+	output, succeeded := enter("warder agent run --context freq/context.yaml -- freqtrade trade --config config.json")
+	if _, entry, _ := strings.Cut(output, "the trade is closed"); succeeded || !strings.Contains(entry, "Warder: ") || strings.Contains(entry, "FILLED") {
+		t.Errorf("above the enforced limit, the stop and the exit must pass, and no entry:\n%s", output)
+	}
+}
+
 func TestNoRealExchangeInTheTutorial(t *testing.T) {
 	t.Parallel()
 	enter := startTutorial(t)
@@ -50,8 +60,10 @@ func TestNoRealExchangeInTheTutorial(t *testing.T) {
 // tutorialPage is a page with the file name of its policy.
 type tutorialPage struct{ file, policy string }
 
-func followPages(t *testing.T, pages ...tutorialPage) {
+// followPages enters the pages' commands in the tutorial's shell, and returns the function that enters further ones.
+func followPages(t *testing.T, pages ...tutorialPage) func(command string) (output string, succeeded bool) {
 	enter := startTutorial(t)
+	freqtrade := regexp.MustCompile(`(?s)"exchange": \{.*\n\}`)
 	lease := regexp.MustCompile(`"apiKey": "(\w+)",\s+"secret": "(\S+)",`)
 	for _, page := range pages {
 		text, err := os.ReadFile("../../docs/" + page.file)
@@ -75,9 +87,13 @@ func followPages(t *testing.T, pages ...tutorialPage) {
 				if pair := lease.FindStringSubmatch(output); pair != nil {
 					enter("export BINANCE_API_KEY=" + pair[1] + " BINANCE_SECRET=" + pair[2])
 				}
+				if lines := freqtrade.FindString(output); lines != "" {
+					enter("cat >config.json <<'END'\n{" + lines + "}\nEND")
+				}
 			}
 		}
 	}
+	return enter
 }
 
 // startTutorial runs the script of "make tutorial", and returns a function that enters a command in its shell.
@@ -87,13 +103,17 @@ func startTutorial(t *testing.T) func(command string) (output string, succeeded 
 	if err != nil {
 		t.Fatal(err)
 	}
+	programs, err := filepath.Abs("testdata/bin")
+	if err != nil {
+		t.Fatal(err)
+	}
 	var ports []string
 	for range 4 {
 		_, port, _ := strings.Cut(testcluster.FreeAddress(t), ":")
 		ports = append(ports, port)
 	}
 	shell := exec.Command(script)
-	shell.Env = append(os.Environ(), "WARDER_TUTORIAL_PORTS="+strings.Join(ports, " "))
+	shell.Env = append(os.Environ(), "WARDER_TUTORIAL_PORTS="+strings.Join(ports, " "), "MOVING_PRICE=", "PATH="+programs+":"+os.Getenv("PATH"))
 	shell.Env = append(shell.Env, "HTTPS_PROXY=http://"+testcluster.FreeAddress(t), "NO_PROXY=", "no_proxy=") // whatever the script does, no real exchange is reached
 	input, err := shell.StdinPipe()
 	if err != nil {
