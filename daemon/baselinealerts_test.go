@@ -3,7 +3,17 @@ package daemon_test
 import (
 	"errors"
 	"testing"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 )
+
+// createBaselineBotState lets an agent report. The node stores that at the latest when it stops.
+func (n *testNode) createBaselineBotState(t *testing.T) {
+	_, err := client.Service(n.dial(t, n.workload(t, "trading", "reporter")), warderv1connect.NewAlertServiceClient).ReportAgent(t.Context(), &warderv1.ReportAgentRequest{})
+	failOn(t, err)
+}
 
 // createBaselineAlerts stores an alert, a response, a decoy and a receiver. It returns calls that read them.
 func (n *testNode) createBaselineAlerts(t *testing.T) (calls []recordedCall) {
@@ -20,10 +30,11 @@ func (n *testNode) createBaselineAlerts(t *testing.T) (calls []recordedCall) {
 		}
 		return nil
 	})
+	n.createBaselineBotState(t)
 	for _, method := range []string{"AlertService/ListAlerts", "AlertService/GetAlertSettings", "NotificationService/ListReceivers"} {
 		answer := n.callJSON(t, method, `{`+namespace+`}`)
 		delete(answer, "kinds") // a later release can have more
 		calls = append(calls, recordedCall{method, `{` + namespace + `}`, answer})
 	}
-	return calls
+	return append(calls, recordedCall{Method: "BotStatusService/ListBotStatuses", Request: `{"namespace":"trading"}`})
 }

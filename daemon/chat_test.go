@@ -66,7 +66,7 @@ func TestAChatCanOnlyLowerRisk(t *testing.T) {
 	f.say("/halt other/key", "only in the namespace trading")
 	f.say("/halt typo", "has failed")
 	f.warder("halt --credential other/* --reason elsewhere")
-	f.say("/status", "Halts: 0", "Open alerts: 0")
+	f.say("/status", "Bots: 0", "Halts: 0", "Open alerts: 0")
 
 	f.say("/halt@warder_bot", `Halted: trading \(reduce-only\): by Telegram user 7`)
 	f.say("/resume", "no command of Warder")
@@ -84,6 +84,16 @@ func TestAChatCanOnlyLowerRisk(t *testing.T) {
 	f.pipe(`forbid (principal, action == Action::"trading.halt", resource) when { principal.sign_in.method == "telegram" };`, "policy put system/no-chat -")
 	f.say("/halt", "no policy permits")
 	f.warder("audit search --format json", `(?s)telegram/OldCommand.*RiskService/HaltTrading.*telegram/UnknownCommand.*AlertService/AcknowledgeAlert`, `method=telegram`)
+}
+
+func TestAChatAndTheMetricsShowTheStatesOfBots(t *testing.T) {
+	f := newChatFixture(t, "trading")
+	for _, namespace := range []string{"trading", "other"} {
+		f.warder("identity create workload:" + namespace + "/key --group warder-bots")
+	}
+	f.say("/status", "Bots: 1", "trading/key: blocked by Warder. The bot is incomplete", "warder bot add", "!other/key")
+	f.warder("status", "other/key is blocked by Warder")
+	f.match("the metrics", f.node.metrics(t), []string{`warder_bots{state="blocked"} 2\n`, `warder_bots{state="trading"} 0\n`})
 }
 
 func TestAChatEndsNoThrottleAndEndsWithItsOperator(t *testing.T) {

@@ -160,6 +160,7 @@ const (
 	NoteLimits    = NotePrefix + "limits"     // which trading limit or halt decided
 	NoteClientID  = NotePrefix + "client_id"  // the ID that a bot has given its order
 	NoteDryRun    = NotePrefix + "dry_run"    // "true" if a request to close positions has asked only for the plan
+	NoteResult    = NotePrefix + "result"     // rejected, partly-rejected or unclear, if an exchange's answer shows that
 	NoteBatchSize = NotePrefix + "batch_size" // the number of orders in a batch
 	NoteOrder     = NotePrefix + "order_"     // followed by two digits: one of the first orders of a batch
 )

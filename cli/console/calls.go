@@ -34,6 +34,7 @@ func rpcs(c *client.Client) map[string]call {
 		"HaltTrading":       forward(c.Risk.HaltTrading),
 		"ListAlerts":        forward(alerts.ListAlerts),
 		"ListApprovals":     forward(c.Approvals.ListApprovals),
+		"ListBotStatuses":   forward(client.Service(c, warderv1connect.NewBotStatusServiceClient).ListBotStatuses),
 		"ListCredentials":   forward(c.Credentials.ListCredentials),
 		"ListDeviceCAs":     forward(authorities.ListDeviceCAs),
 		"ListDevices":       forward(fleet.ListDevices),

@@ -39,11 +39,19 @@ type order struct {
 	Refusal string    `json:"refusal"` // the reason's name; empty if the order was allowed
 	Why     string    `json:"why"`
 	Outcome string    `json:"outcome"` // the exchange's answer; empty if none is recorded
+	Result  string    `json:"result"`  // see [audit.Result]; empty like Outcome
 }
 
 type minuteCount struct {
 	Allowed int `json:"allowed"`
 	Refused int `json:"refused"`
+	// Failed and Unclear are among the allowed. A failed order was rejected by the exchange, or has not reached it.
+	Failed  int `json:"failed"`
+	Unclear int `json:"unclear"`
+}
+
+func (c *minuteCount) add(other minuteCount) {
+	*c = minuteCount{c.Allowed + other.Allowed, c.Refused + other.Refused, c.Failed + other.Failed, c.Unclear + other.Unclear}
 }
 
 // activity is what one node has recorded of one bot.
@@ -186,7 +194,7 @@ func (n *nodeOrders) add(r *warderv1.AuditRecord) {
 func (a *activity) add(r *warderv1.AuditRecord) {
 	if strings.HasSuffix(r.GetMethod(), audit.OutcomeMethod) {
 		if at := slices.IndexFunc(a.orders, func(o order) bool { return o.Request == r.GetRequestId() }); at >= 0 {
-			a.orders[at].Outcome = describeOutcome(r)
+			a.addOutcome(&a.orders[at], r)
 		}
 		return
 	}
@@ -226,12 +234,20 @@ func describeOrder(r *warderv1.AuditRecord) string {
 	return fact("side") + " " + fact("qty") + " " + fact("symbol") + " at " + fact("price")
 }
 
-func describeOutcome(r *warderv1.AuditRecord) string {
-	text := strings.TrimSpace(audit.Attribute(r, "outcome") + " " + audit.Attribute(r, "status"))
-	if id := audit.Attribute(r, "order_id"); id != "" {
-		text += ", order " + id
+func (a *activity) addOutcome(o *order, r *warderv1.AuditRecord) {
+	o.Result = audit.Result(r)
+	o.Outcome = strings.TrimPrefix(audit.AnswerText(r), o.Result+": ")
+	count := a.minutes[o.Time.Unix()/60]
+	switch o.Result {
+	case "accepted", "answered":
+	case "refused": // while it waited for its turn
+		count.Allowed, count.Refused = count.Allowed-1, count.Refused+1
+	case "unclear":
+		count.Unclear++
+	default:
+		count.Failed++
 	}
-	return text
+	a.minutes[o.Time.Unix()/60] = count
 }
 
 // summarize adds up what the nodes have recorded.
@@ -244,10 +260,9 @@ func summarize(logs []*nodeOrders, selected botKey, firstMinute int64) orderRepo
 			total := totals[key]
 			total.botKey = key
 			for minute, count := range a.minutes {
-				total.Allowed, total.Refused = total.Allowed+count.Allowed, total.Refused+count.Refused
+				total.add(count)
 				if isSelected {
-					sum := &report.Minutes[min(max(minute-firstMinute, 0), orderMinutes-1)] // a node's clock can be ahead
-					sum.Allowed, sum.Refused = sum.Allowed+count.Allowed, sum.Refused+count.Refused
+					report.Minutes[min(max(minute-firstMinute, 0), orderMinutes-1)].add(count) // a node's clock can be ahead
 				}
 			}
 			if len(a.orders) > 0 && a.orders[len(a.orders)-1].Time.After(total.Last) {

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 )
 
@@ -48,12 +49,46 @@ func TestOrdersAreCountedOnce(t *testing.T) {
 		}
 	}
 	log.add(250, 1000, warderv1.Decision_DECISION_ALLOW)
-	expect(1000, minuteCount{250, 0}, maxOrders, maxLeases)
+	expect(1000, minuteCount{Allowed: 250, Refused: 0}, maxOrders, maxLeases)
 	log.add(3, 1001, warderv1.Decision_DECISION_DENY)
-	expect(1000, minuteCount{250, 3}, maxOrders, maxLeases)
-	expect(1001, minuteCount{0, 3}, 3, 3)
+	expect(1000, minuteCount{Allowed: 250, Refused: 3}, maxOrders, maxLeases)
+	expect(1001, minuteCount{Allowed: 0, Refused: 3}, 3, 3)
 
 	*log = fakeLog{origin: "after a restore"}
 	log.add(300, 1002, warderv1.Decision_DECISION_ALLOW)
-	expect(1001, minuteCount{300, 0}, maxOrders, maxLeases)
+	expect(1001, minuteCount{Allowed: 300, Refused: 0}, maxOrders, maxLeases)
+}
+
+func TestOrdersThatTheExchangeHasNotAcceptedAreCounted(t *testing.T) {
+	log, node := &fakeLog{}, &nodeOrders{}
+	text := func(name, value string) *warderv1.ContextAttribute {
+		return &warderv1.ContextAttribute{Name: name, Value: &warderv1.ContextAttribute_StringValue{StringValue: value}}
+	}
+	answered, ok := text("outcome", "answered"), text("status", "200")
+	outcomes := map[string][]*warderv1.ContextAttribute{
+		"accepted":        {answered, ok, text("order_id", "7")},
+		"answered":        {answered, ok},
+		"rejected":        {answered, text("status", "401")},
+		"partly-rejected": {answered, ok, text("order_id", "7"), text(verify.NoteResult, "partly-rejected")},
+		"unsent":          {text("outcome", "unsent"), text("status", "503")},
+		"unclear":         {text("outcome", "unknown"), text("status", "504")},
+		"refused":         {text("outcome", "refused"), text("status", "400")},
+	}
+	for result, facts := range outcomes {
+		log.add(2, 1000, warderv1.Decision_DECISION_ALLOW)
+		decision, outcome := log.entries[len(log.entries)-2].GetRecord(), log.entries[len(log.entries)-1].GetRecord()
+		decision.RequestId, outcome.RequestId, outcome.Method, outcome.Context = result, result, "gateway/rest/outcome", facts
+	}
+	if err := node.catchUp(t.Context(), log.search, 1000); err != nil {
+		t.Fatal(err)
+	}
+	report := summarize([]*nodeOrders{node}, botKey{"workload:a/bot", "a/key"}, 1000)
+	if want := (minuteCount{Allowed: 6, Refused: 1, Failed: 3, Unclear: 1}); report.Bots[0].minuteCount != want || report.Minutes[0] != want {
+		t.Errorf("got %+v, want %+v", report.Bots, want)
+	}
+	for _, o := range report.Orders {
+		if o.Result != o.Request {
+			t.Errorf("got the result %q, want %q", o.Result, o.Request)
+		}
+	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Restores is the part of alerts in a restore.
-var Restores = feature.Restores{"watching": {watch.FindRevocations}, "notifications": {notify.FindRevocations}}
+var Restores = feature.Restores{"watching": {watch.FindRevocations}, "notifications": {notify.FindRevocations}, "bot states": {feature.NothingToList}}
 
 // Member is what only the whole node knows.
 type Member struct {
@@ -28,5 +28,5 @@ type Member struct {
 
 // New returns the features that raise alerts about what observer sees, respond to them, and notify people.
 func New(n *feature.Node, observer *Observer, credentials *credential.Store, trade *trading.Trading, member Member) []feature.Parts {
-	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer, credentials, trade, member)}
+	return []feature.Parts{watchParts(n, observer, credentials, trade), notifyParts(n, observer, credentials, trade, member), botStateParts(n, observer, credentials, trade)}
 }

@@ -27,7 +27,7 @@ const (
 	// maxCommandAge keeps a command that Telegram has held during an outage from taking effect long afterwards.
 	maxCommandAge = 5 * time.Minute
 	// A reply has at most 2000 bytes, so each list in it is bounded.
-	maxChatLines, maxChatLine = 3, 160
+	maxChatLines, maxChatLine, maxChatReply = 3, 160, 1950
 
 	ownURL   = "https://node.invalid"
 	chatHelp = "/status shows the state.\n/ack NAMESPACE/ID acknowledges an alert.\n/halt refuses all entries, and lets exits pass; " +
@@ -140,7 +140,33 @@ func (c chat) status(ctx context.Context) string {
 	add("Open alerts", alerts, err)
 	status, err := warderv1connect.NewSystemServiceClient(c.rpcs, ownURL).GetStatus(ctx, &warderv1.GetStatusRequest{})
 	add("Warnings", slices.Concat(status.GetProblems(), c.absentNodes(ctx), status.GetWarnings()), err)
-	return strings.Join(lines, "\n")
+	text := strings.Join(lines, "\n")
+	return c.describeBots(ctx, maxChatReply-len(text)) + "\n" + text
+}
+
+// describeBots returns a line for each bot, as far as room bytes allow. Those that need attention come first.
+func (c chat) describeBots(ctx context.Context, room int) string {
+	listed, err := warderv1connect.NewBotStatusServiceClient(c.rpcs, ownURL).ListBotStatuses(ctx, &warderv1.ListBotStatusesRequest{
+		Namespace: c.receiver.Namespace.String(), AllNamespaces: true,
+	})
+	if err != nil {
+		return "Bots are unknown: " + c.explain(err)
+	}
+	text := fmt.Sprintf("Bots: %d", len(listed.GetBots()))
+	for i, bot := range listed.GetBots() {
+		line := "\n- " + botName(bot) + ": " + bot.GetTitle()
+		if bot.GetLimitNotEnforced() {
+			line += ", limit not enforced"
+		}
+		if why := ". " + bot.GetReason() + " " + bot.GetNextStep(); bot.GetNextStep() != "" && i < maxChatLines && len(text+line+why) <= room {
+			line += why
+		}
+		if len(text+line) > room {
+			return text + fmt.Sprintf("\n- and %d more", len(listed.GetBots())-i)
+		}
+		text += line
+	}
+	return text
 }
 
 // absentNodes names the members that do not answer, which the status lacks. Every receiver gets messages about them.

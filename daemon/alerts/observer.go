@@ -103,10 +103,16 @@ func (w *Observer) SawCredentialRequest(r access.CredentialRequest) {
 
 // SawRequest implements [trading.Watcher].
 func (w *Observer) SawRequest(o gateway.Observed) {
+	if o.Credential == (credential.Handle{}) {
+		if o.Sender.Kind == identity.Workload {
+			w.collector.AddRefusedLease(o.Sender.String(), w.clock(), watch.OneLine(o.Explanation))
+		}
+		return
+	}
 	var room [2]detect.Order
 	r := detect.Request{
 		ID: o.ID, Time: w.clock(), Identity: o.Sender.String(), Credential: o.Credential.String(),
-		Certificate: binary.BigEndian.Uint64(o.Certificate[:]), Address: o.Remote.Addr(), Orders: room[:0],
+		Certificate: binary.BigEndian.Uint64(o.Certificate[:]), Address: o.Remote.Addr(), Orders: room[:0], ForState: noteForState(&o),
 	}
 	switch {
 	case o.Refusal != nil:

@@ -208,6 +208,13 @@ groups:
         annotations:
           summary: "Trading is halted on {{ $labels.job }}."
           runbook: docs/operate/alerts.md#wardertradinghalted
+      - alert: WarderBotCannotTrade
+        expr: max by (job, state) (warder_bots{state=~"failing|blocked"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A bot on {{ $labels.job }} is {{ $labels.state }}."
+          runbook: docs/operate/alerts.md#warderbotcannottrade
       # The counter does not exist before its first request, so increase() alone would miss that request.
       - alert: WarderOrderOutcomeUnknown
         expr: |

@@ -285,6 +285,17 @@ tests:
             exp_annotations: {summary: "Trading is halted on warder.", runbook: "docs/operate/alerts.md#wardertradinghalted"}
   - interval: 1m
     input_series:
+      - {series: 'warder_bots{job="warder", instance="node-1", state="failing"}', values: 0x60 1x180}
+      - {series: 'warder_bots{job="warder", instance="node-1", state="idle"}', values: 1x240}
+    alert_rule_test:
+      - {alertname: WarderBotCannotTrade, eval_time: 63m}
+      - alertname: WarderBotCannotTrade
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: warder, state: failing}
+            exp_annotations: {summary: "A bot on warder is failing.", runbook: "docs/operate/alerts.md#warderbotcannottrade"}
+  - interval: 1m
+    input_series:
       - {series: 'warder_requests_total{job="warder", instance="node-1", method="gateway/rest", reason="outcome_unknown"}', values: 1x60 2x180}
     alert_rule_test:
       - {alertname: WarderOrderOutcomeUnknown, eval_time: 60m}

@@ -79,7 +79,7 @@ func TestTailsNeverRunOnInSilence(t *testing.T) {
 	asWatcher := "--context=" + filepath.Join(watcher, "context.yaml")
 	buy(there, "0.001")
 	orders, audit := startTail(t, c, "orders", "tail", asWatcher), startTail(t, c, "audit", "tail", "-f", "--endpoint", dying.Endpoint())
-	orders.await(t, "buy 0.001 BTCUSDT at 50000  answered 200")
+	orders.await(t, "buy 0.001 BTCUSDT at 50000  accepted: answered 200")
 	audit.await(t, "credential.use")
 
 	dying.Kill()
@@ -88,14 +88,14 @@ func TestTailsNeverRunOnInSilence(t *testing.T) {
 	late := startTail(t, c, "orders", "tail", "--timeout", "10s")
 	late.await(t, "node "+dying.ID+" does not answer")
 	buy(here, "0.002")
-	orders.await(t, "buy 0.002 BTCUSDT at 50000  answered 200")
+	orders.await(t, "buy 0.002 BTCUSDT at 50000  accepted: answered 200")
 	dying.Start(t)
 	buy(there, "0.003")
 	for _, tail := range []runningTail{orders, late} {
-		tail.await(t, "buy 0.003 BTCUSDT at 50000  answered 200")
+		tail.await(t, "buy 0.003 BTCUSDT at 50000  accepted: answered 200")
 		tail.await(t, "node "+dying.ID+" answers again")
 	}
-	if count := strings.Count(orders.text(), "buy 0.001 BTCUSDT at 50000  answered 200"); count != 1 {
+	if count := strings.Count(orders.text(), "buy 0.001 BTCUSDT at 50000  accepted: answered 200"); count != 1 {
 		t.Errorf("the first order was printed %d times:\n%s", count, orders.text())
 	}
 

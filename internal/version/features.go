@@ -104,6 +104,10 @@ const FleetUpkeep = "fleet-upkeep"
 // the revocation list of a new CA, so the feature is not reversible.
 const DeviceRollover = "device-rollover"
 
+// BotStates is the feature for the records of what became of each bot's requests. Earlier releases would not keep them up to date, so the
+// feature is not reversible.
+const BotStates = "bot-states"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -133,4 +137,5 @@ var features = []Feature{
 	{Name: SymbolPatterns, Release: "0.3.0"},
 	{Name: FleetUpkeep, Release: "0.3.0"},
 	{Name: DeviceRollover, Release: "0.3.0"},
+	{Name: BotStates, Release: "0.3.0"},
 }

@@ -716,7 +716,11 @@ type GetStatusResponse struct {
 	// The brokers that the node has sent requests to since it started, sorted by host.
 	Brokers []*BrokerStatus `protobuf:"bytes,28,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	// Not set if recovery is not set up, the node is sealed, or the caller lacks the permission cluster.read.
-	Recovery      *Recovery `protobuf:"bytes,29,opt,name=recovery,proto3" json:"recovery,omitempty"`
+	Recovery *Recovery `protobuf:"bytes,29,opt,name=recovery,proto3" json:"recovery,omitempty"`
+	// The bots whose limits the caller may list, those that need attention first, at most 20. Empty while the node is out of date.
+	Bots []*BotStatus `protobuf:"bytes,30,rep,name=bots,proto3" json:"bots,omitempty"`
+	// The number of such bots that did not fit.
+	MoreBots      uint32 `protobuf:"varint,31,opt,name=more_bots,json=moreBots,proto3" json:"more_bots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -952,6 +956,20 @@ func (x *GetStatusResponse) GetRecovery() *Recovery {
 		return x.Recovery
 	}
 	return nil
+}
+
+func (x *GetStatusResponse) GetBots() []*BotStatus {
+	if x != nil {
+		return x.Bots
+	}
+	return nil
+}
+
+func (x *GetStatusResponse) GetMoreBots() uint32 {
+	if x != nil {
+		return x.MoreBots
+	}
+	return 0
 }
 
 // BrokerStatus is what a node knows about a broker from its responses.
@@ -1343,7 +1361,7 @@ var File_warder_v1_system_proto protoreflect.FileDescriptor
 
 const file_warder_v1_system_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/system.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17warder/v1/cluster.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\x1a\x18warder/v1/recovery.proto\x1a\x14warder/v1/risk.proto\"\xf3\x02\n" +
+	"\x16warder/v1/system.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19warder/v1/botstatus.proto\x1a\x17warder/v1/cluster.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\x1a\x18warder/v1/recovery.proto\x1a\x14warder/v1/risk.proto\"\xf3\x02\n" +
 	"\x12InitClusterRequest\x12D\n" +
 	"\fcluster_name\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\vclusterName\x12N\n" +
 	"\ftrust_domain\x18\x02 \x01(\tB+\xbaH(r&\x18\xff\x012!^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$R\vtrustDomain\x12P\n" +
@@ -1384,7 +1402,7 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x128\n" +
 	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x12\x1c\n" +
 	"\tendpoints\x18\x03 \x03(\tR\tendpoints\"\x12\n" +
-	"\x10GetStatusRequest\"\xb3\t\n" +
+	"\x10GetStatusRequest\"\xfa\t\n" +
 	"\x11GetStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
 	"\n" +
@@ -1422,7 +1440,9 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\bwarnings\x18\x1a \x03(\tR\bwarnings\x12%\n" +
 	"\x05halts\x18\x1b \x03(\v2\x0f.warder.v1.HaltR\x05halts\x121\n" +
 	"\abrokers\x18\x1c \x03(\v2\x17.warder.v1.BrokerStatusR\abrokers\x12/\n" +
-	"\brecovery\x18\x1d \x01(\v2\x13.warder.v1.RecoveryR\brecovery\"\xa1\x01\n" +
+	"\brecovery\x18\x1d \x01(\v2\x13.warder.v1.RecoveryR\brecovery\x12(\n" +
+	"\x04bots\x18\x1e \x03(\v2\x14.warder.v1.BotStatusR\x04bots\x12\x1b\n" +
+	"\tmore_bots\x18\x1f \x01(\rR\bmoreBots\"\xa1\x01\n" +
 	"\fBrokerStatus\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12+\n" +
 	"\x0frate_limit_left\x18\x02 \x01(\x01H\x00R\rrateLimitLeft\x88\x01\x01\x12<\n" +
@@ -1510,8 +1530,9 @@ var file_warder_v1_system_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil),            // 22: google.protobuf.Timestamp
 	(*Halt)(nil),                             // 23: warder.v1.Halt
 	(*Recovery)(nil),                         // 24: warder.v1.Recovery
-	(*Principal)(nil),                        // 25: warder.v1.Principal
-	(OaepHash)(0),                            // 26: warder.v1.OaepHash
+	(*BotStatus)(nil),                        // 25: warder.v1.BotStatus
+	(*Principal)(nil),                        // 26: warder.v1.Principal
+	(OaepHash)(0),                            // 27: warder.v1.OaepHash
 }
 var file_warder_v1_system_proto_depIdxs = []int32{
 	18, // 0: warder.v1.IssueOperatorCertificateResponse.identity:type_name -> warder.v1.Identity
@@ -1528,31 +1549,32 @@ var file_warder_v1_system_proto_depIdxs = []int32{
 	23, // 11: warder.v1.GetStatusResponse.halts:type_name -> warder.v1.Halt
 	13, // 12: warder.v1.GetStatusResponse.brokers:type_name -> warder.v1.BrokerStatus
 	24, // 13: warder.v1.GetStatusResponse.recovery:type_name -> warder.v1.Recovery
-	21, // 14: warder.v1.BrokerStatus.clock_offset:type_name -> google.protobuf.Duration
-	25, // 15: warder.v1.EndingCertificate.principal:type_name -> warder.v1.Principal
-	22, // 16: warder.v1.EndingCertificate.not_after:type_name -> google.protobuf.Timestamp
-	25, // 17: warder.v1.RecoveredOperator.principal:type_name -> warder.v1.Principal
-	22, // 18: warder.v1.RecoveredOperator.issued_at:type_name -> google.protobuf.Timestamp
-	26, // 19: warder.v1.HsmStatus.oaep_hash:type_name -> warder.v1.OaepHash
-	22, // 20: warder.v1.KeyringStatus.root_rotated_at:type_name -> google.protobuf.Timestamp
-	22, // 21: warder.v1.KeyringStatus.data_rotated_at:type_name -> google.protobuf.Timestamp
-	1,  // 22: warder.v1.SystemService.InitCluster:input_type -> warder.v1.InitClusterRequest
-	3,  // 23: warder.v1.SystemService.JoinCluster:input_type -> warder.v1.SystemServiceJoinClusterRequest
-	5,  // 24: warder.v1.SystemService.Unseal:input_type -> warder.v1.UnsealRequest
-	7,  // 25: warder.v1.SystemService.Seal:input_type -> warder.v1.SealRequest
-	9,  // 26: warder.v1.SystemService.IssueOperatorCertificate:input_type -> warder.v1.IssueOperatorCertificateRequest
-	11, // 27: warder.v1.SystemService.GetStatus:input_type -> warder.v1.GetStatusRequest
-	2,  // 28: warder.v1.SystemService.InitCluster:output_type -> warder.v1.InitClusterResponse
-	4,  // 29: warder.v1.SystemService.JoinCluster:output_type -> warder.v1.SystemServiceJoinClusterResponse
-	6,  // 30: warder.v1.SystemService.Unseal:output_type -> warder.v1.UnsealResponse
-	8,  // 31: warder.v1.SystemService.Seal:output_type -> warder.v1.SealResponse
-	10, // 32: warder.v1.SystemService.IssueOperatorCertificate:output_type -> warder.v1.IssueOperatorCertificateResponse
-	12, // 33: warder.v1.SystemService.GetStatus:output_type -> warder.v1.GetStatusResponse
-	28, // [28:34] is the sub-list for method output_type
-	22, // [22:28] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	25, // 14: warder.v1.GetStatusResponse.bots:type_name -> warder.v1.BotStatus
+	21, // 15: warder.v1.BrokerStatus.clock_offset:type_name -> google.protobuf.Duration
+	26, // 16: warder.v1.EndingCertificate.principal:type_name -> warder.v1.Principal
+	22, // 17: warder.v1.EndingCertificate.not_after:type_name -> google.protobuf.Timestamp
+	26, // 18: warder.v1.RecoveredOperator.principal:type_name -> warder.v1.Principal
+	22, // 19: warder.v1.RecoveredOperator.issued_at:type_name -> google.protobuf.Timestamp
+	27, // 20: warder.v1.HsmStatus.oaep_hash:type_name -> warder.v1.OaepHash
+	22, // 21: warder.v1.KeyringStatus.root_rotated_at:type_name -> google.protobuf.Timestamp
+	22, // 22: warder.v1.KeyringStatus.data_rotated_at:type_name -> google.protobuf.Timestamp
+	1,  // 23: warder.v1.SystemService.InitCluster:input_type -> warder.v1.InitClusterRequest
+	3,  // 24: warder.v1.SystemService.JoinCluster:input_type -> warder.v1.SystemServiceJoinClusterRequest
+	5,  // 25: warder.v1.SystemService.Unseal:input_type -> warder.v1.UnsealRequest
+	7,  // 26: warder.v1.SystemService.Seal:input_type -> warder.v1.SealRequest
+	9,  // 27: warder.v1.SystemService.IssueOperatorCertificate:input_type -> warder.v1.IssueOperatorCertificateRequest
+	11, // 28: warder.v1.SystemService.GetStatus:input_type -> warder.v1.GetStatusRequest
+	2,  // 29: warder.v1.SystemService.InitCluster:output_type -> warder.v1.InitClusterResponse
+	4,  // 30: warder.v1.SystemService.JoinCluster:output_type -> warder.v1.SystemServiceJoinClusterResponse
+	6,  // 31: warder.v1.SystemService.Unseal:output_type -> warder.v1.UnsealResponse
+	8,  // 32: warder.v1.SystemService.Seal:output_type -> warder.v1.SealResponse
+	10, // 33: warder.v1.SystemService.IssueOperatorCertificate:output_type -> warder.v1.IssueOperatorCertificateResponse
+	12, // 34: warder.v1.SystemService.GetStatus:output_type -> warder.v1.GetStatusResponse
+	29, // [29:35] is the sub-list for method output_type
+	23, // [23:29] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_system_proto_init() }
@@ -1560,6 +1582,7 @@ func file_warder_v1_system_proto_init() {
 	if File_warder_v1_system_proto != nil {
 		return
 	}
+	file_warder_v1_botstatus_proto_init()
 	file_warder_v1_cluster_proto_init()
 	file_warder_v1_common_proto_init()
 	file_warder_v1_identity_proto_init()

@@ -1,5 +1,5 @@
 // Finds the bots. A bot has no record of its own: it is an identity together with a credential of an exchange.
-/** @import { Credential, Halt } from "./types.js" */
+/** @import { BotStatus, Credential, Halt } from "./types.js" */
 import { ignoreDenial, namespaces, read, readPages, seldom } from "./api.js";
 import { fullName, principalText } from "./format.js";
 
@@ -7,6 +7,7 @@ import { fullName, principalText } from "./format.js";
  * @typedef {object} Bot
  * @property {string} identity Empty for a credential with a limit that no known bot uses.
  * @property {Credential} credential
+ * @property {BotStatus} [status] Only a workload has one.
  * @property {boolean} isDisabled
  * @property {boolean} isObserved One of its limits is not enforced.
  */
@@ -24,23 +25,26 @@ export async function findBots() {
     const pages = await readPages("ListCredentials", { namespace }, seldom).catch(ignoreDenial);
     const credentials = (pages ?? []).flatMap((page) => page.credentials).filter(({ profile }) => profile !== "static");
     if (!credentials.length) return [];
-    const [limited, identityPages] = await Promise.all([
+    const [limited, identityPages, listed] = await Promise.all([
       read("ListLimits", { namespace }).catch(ignoreDenial),
       readPages("ListIdentities", { namespace, kind: "PRINCIPAL_KIND_WORKLOAD" }, seldom).catch(ignoreDenial),
+      read("ListBotStatuses", { namespace }).catch(() => undefined), // Halt must work without it, as with a node before 0.3.0
     ]);
     const identities = (identityPages ?? []).flatMap((page) => page.identities);
     const disabled = new Set(identities.filter(({ state }) => state === "IDENTITY_STATE_DISABLED").map(({ principal }) => principalText(principal)));
     const added = identities.filter(({ groups }) => groups.includes("warder-bots")).map(({ principal }) => principal);
     return credentials.flatMap((credential) => {
       const limits = limited?.limits.filter(({ name }) => name === credential.name) ?? [];
+      const statuses = listed?.bots.filter((bot) => bot.credential === fullName(credential)) ?? [];
       const users = new Set([
+        ...statuses.map(({ identity }) => principalText(identity)),
         ...limits.map(({ identity }) => principalText(identity)),
         ...added.filter(({ name }) => name === credential.name).map(principalText),
         ...(orders?.bots ?? []).filter((bot) => bot.credential === fullName(credential)).map((bot) => bot.identity),
       ]);
       if (users.size > 1) users.delete("");
       return [...users].map((identity) => ({
-        identity, credential, isDisabled: disabled.has(identity),
+        identity, credential, isDisabled: disabled.has(identity), status: statuses.find((bot) => principalText(bot.identity) === identity),
         isObserved: limits.some((limit) => limit.observe && ["", identity].includes(principalText(limit.identity))),
       }));
     });

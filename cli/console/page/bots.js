@@ -4,6 +4,7 @@
 import { act, done } from "./action.js";
 import { ignoreDenial, read } from "./api.js";
 import { botKey, botName, findBots, haltsOf } from "./botlist.js";
+import { failedView, resultBadge, resultText, stateView } from "./botstate.js";
 import { chart } from "./chart.js";
 import { ask } from "./dialog.js";
 import { address, badge, button, code, detail, empty, field, h, input, matches, note, table, warning, when } from "./dom.js";
@@ -30,7 +31,7 @@ export function botsPage() {
     if (!selected) choose(bots[0]);
     const found = bots.filter((bot) => matches(search, bot.identity, fullName(bot.credential), bot.credential.profile));
     if (!found.length) return empty("No bot matches.");
-    return page(found, (shown) => table(["Bot", "State", "Account", "#Orders in an hour", "#Refused", "Last order", ""], shown.map((bot) => {
+    return page(found, (shown) => table(["Bot", "State", "Account", "#Orders in an hour", "#Refused", "#Failed", "Last order", ""], shown.map((bot) => {
       const counts = orders?.bots.filter(({ identity, credential }) => identity === bot.identity && ["", fullName(bot.credential)].includes(credential)) ?? [];
       const { namespace, name, profile, environment } = bot.credential;
       const scope = bot.identity ? { identity: parsePrincipal(bot.identity) } : { namespace, credential: name };
@@ -40,10 +41,11 @@ export function botsPage() {
       };
       return [
         [button(botName(bot), select, { class: "link", "aria-current": selected === idOf(bot) && "true" }), !bot.identity && detail("no bot has used it lately")],
-        [halted ? state(bot, haltsOf(bot, halted.halts)) : "–", bot.isObserved && detail("limit not enforced")],
+        [bot.status ? stateView(bot.status) : halted ? state(bot, haltsOf(bot, halted.halts)) : "–", bot.isObserved && detail("limit not enforced")],
         [fullName(bot.credential), detail(profile, environment && `, ${environment}`)],
         orders ? amount(counts.reduce((sum, { allowed, refused }) => sum + allowed + refused, 0)) : "–",
         orders ? amount(counts.reduce((sum, { refused }) => sum + refused, 0)) : "–",
+        orders ? failedView(counts) : "–",
         when(counts.flatMap(({ last }) => last ?? []).sort().at(-1)),
         button("Halt", () => halt(scope), { "aria-label": `Halt ${botName(bot)}` }),
       ];
@@ -52,13 +54,13 @@ export function botsPage() {
   return [list, details];
 }
 
-/** @param {Bot} bot @param {Halt[]} halts */
+/** For a row to which the nodes give no state. @param {Bot} bot @param {Halt[]} halts */
 function state(bot, halts) {
   const whole = halts.filter(({ scope }) => !scope?.symbol);
   if (bot.isDisabled) return badge("disabled", "bad");
   if (whole.some(({ reduceOnly }) => !reduceOnly)) return badge("halted", "bad");
   if (whole.length) return badge("reduce-only", "warn");
-  return [badge("active", "good"), halts.length > 0 && detail("a symbol is halted")];
+  return [badge("not halted"), halts.length > 0 && detail("a symbol is halted")];
 }
 
 /** @param {Bot} bot */
@@ -76,9 +78,9 @@ function botDetails(bot) {
         const x = minutes.map((_, i) => firstMinute + i + 0.5);
         return [
           await chart(body, `Orders in each minute of the last hour, at most ${Math.max(...totals)}`, [
-            { class: "refused", isBars: true, x, y: totals }, { class: "allowed", isBars: true, x, y: minutes.map(({ allowed }) => allowed) },
+            { class: "refused", isBars: true, x, y: totals }, { class: "allowed", isBars: true, x, y: minutes.map(({ allowed, failed, unclear }) => allowed - failed - unclear) },
           ]),
-          note(h("span", { class: "legend allowed" }, "allowed"), h("span", { class: "legend refused" }, "refused")),
+          note(h("span", { class: "legend allowed" }, "accepted"), h("span", { class: "legend refused" }, "refused or failed")),
         ];
       }),
       panel("Change of equity today", async (body) => equity(body, await read("GetAccount", { namespace, name, withLossHistory: true })))),
@@ -94,15 +96,15 @@ function botDetails(bot) {
 
 /** @param {Orders} report @param {View} view */
 function latestOrders({ orders, warnings }, { search, page }) {
-  const found = orders.filter((order) => matches(search, order.what, order.refusal.replaceAll("-", " ") || "allowed", order.why, order.outcome));
+  const found = orders.filter((order) => matches(search, order.what, resultText(order), order.why, order.outcome));
   return [warnings.map(warning), found.length ? page(found, orderTable) : empty(orders.length ? "None of the latest orders matches." : "No orders in the last hour.")];
 }
 
 /** @param {Order[]} orders */
-const orderTable = (orders) => table(["Time", "Order", "Result"], orders.map(({ time, request, what, refusal, why, outcome }) => [
-  h("a", { href: address("audit", { request, since: "1d" }), class: "time" }, clock(time)),
-  [what, detail(refusal ? sentence(why) : outcome || "no answer recorded")],
-  refusal ? badge(refusal.replaceAll("-", " "), "bad") : badge("allowed", "good"),
+const orderTable = (orders) => table(["Time", "Order", "Result"], orders.map((order) => [
+  h("a", { href: address("audit", { request: order.request, since: "1d" }), class: "time" }, clock(order.time)),
+  [order.what, detail(order.refusal ? sentence(order.why) : order.outcome || "Warder has allowed it")],
+  resultBadge(order),
 ]));
 
 /** @param {Bot} bot @param {Account} account */

@@ -2,6 +2,7 @@
 import { alertSummary, openAlerts } from "./alerts.js";
 import { ignoreDenial, namespaces, operator, read, seldom } from "./api.js";
 import { pendingApprovals } from "./approvals.js";
+import { total } from "./botstate.js";
 import { badge, code, detail, empty, facts, h, note, table, warning, when } from "./dom.js";
 import { rotationStatus } from "./due.js";
 import { duration, enumText, fullName, plural, principalText, secondsUntil } from "./format.js";
@@ -48,8 +49,8 @@ async function tradingTile() {
 
 async function ordersTile() {
   const { bots, warnings } = await read("orders");
-  const [allowed, refused] = bots.reduce(([a, r], bot) => [a + bot.allowed, r + bot.refused], [0, 0]);
-  const text = `${refused.toLocaleString("en")} refused${warnings.length ? "; some are missing" : ""}`;
+  const [allowed, refused, failed] = [total(bots, "allowed"), total(bots, "refused"), total(bots, "failed") + total(bots, "unclear")];
+  const text = `${refused.toLocaleString("en")} refused, ${failed.toLocaleString("en")} failed at the exchange${warnings.length ? "; some are missing" : ""}`;
   return figure((allowed + refused).toLocaleString("en"), "", text);
 }
 

@@ -32,8 +32,9 @@ export interface Account {
   spotPositionsOfBots: (Account["positions"][number] & { identity: Principal })[];
   coins: { identity: Principal; symbol: string; quantity: string; inOpenSales: string }[];
 }
-export interface Count { allowed: number; refused: number }
-export interface Order { time: string; request: string; what: string; refusal: string; why: string; outcome: string }
+export interface Count { allowed: number; refused: number; failed: number; unclear: number }
+export interface Order { time: string; request: string; what: string; refusal: string; why: string; outcome: string; result: string }
+export interface BotStatus { identity: Principal; credential: string; state: string; title: string; reason: string; nextStep: string; notes: string[] }
 export interface Orders {
   bots: (Count & { identity: string; credential: string; last?: string })[]; warnings: string[];
   firstMinute: number; minutes: Count[]; orders: Order[]; leases: Record<string, string>;
@@ -92,6 +93,7 @@ export interface Results {
   HaltTrading: { halt: Halt; warnings: string[] };
   ListAlerts: Paged & { alerts: Alert[] };
   ListApprovals: Paged & { approvals: Approval[] };
+  ListBotStatuses: { bots: BotStatus[] };
   ListCredentials: Paged & { credentials: Credential[]; otherNamespaces: string[] };
   ListDeviceCAs: { cas: (Named & { notAfter?: string })[] };
   ListDevices: Paged & { devices: Device[]; otherNamespaces: string[] };

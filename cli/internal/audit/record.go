@@ -3,7 +3,9 @@ package audit
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -106,9 +108,36 @@ func OrderText(r *warderv1.AuditRecord) string {
 	return text
 }
 
-// AnswerText describes the broker's answer in the record of an outcome, such as "answered 200, order 7".
+// Result says what became of a request, from the record of its outcome: accepted, rejected, partly-rejected, unclear, unsent or refused.
+// It is "answered" if the answer shows no failure and names no order. Without a record, it is "unclear".
+func Result(r *warderv1.AuditRecord) string {
+	outcome, noted := Attribute(r, "outcome"), Attribute(r, verify.NoteResult)
+	status, _ := strconv.Atoi(Attribute(r, "status")) // records before 0.3.0 have no note
+	switch {
+	case noted != "":
+		return noted
+	case outcome == "unsent" || outcome == "refused":
+		return outcome
+	case outcome != "answered" || status >= http.StatusInternalServerError || status == http.StatusRequestTimeout:
+		return "unclear"
+	case status >= http.StatusBadRequest:
+		return "rejected"
+	case Attribute(r, "order_id") != "":
+		return "accepted"
+	}
+	return outcome
+}
+
+// AnswerText describes the broker's answer in the record of an outcome, such as "accepted: answered 200, order 7".
 func AnswerText(r *warderv1.AuditRecord) string {
-	text := Attribute(r, "outcome") + " " + Attribute(r, "status")
+	outcome := Attribute(r, "outcome")
+	text := outcome + " " + Attribute(r, "status")
+	if outcome == "unknown" { // the status is the node's own
+		text = "no answer"
+	}
+	if result := Result(r); result != outcome {
+		text = result + ": " + text
+	}
 	if id := Attribute(r, "order_id"); id != "" {
 		text += ", order " + id
 	}

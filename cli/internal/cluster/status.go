@@ -278,14 +278,20 @@ func latestStatus(all []nodeStatus) (latest *warderv1.GetStatusResponse) {
 	return latest
 }
 
-// addNoticeRows lists the recovery set-up, halts of trading, identities whose certificate expires soon or has expired, and operators that got
-// a certificate over a node's local socket.
+// addNoticeRows lists the recovery set-up, halts of trading, bots, identities whose certificate expires soon or has expired, and operators
+// that got a certificate over a node's local socket.
 func addNoticeRows(t *output.Table, s *warderv1.GetStatusResponse) {
 	if r := s.GetRecovery(); r != nil {
 		t.Row("recovery", fmt.Sprintf("key %s, %d of %d shares needed, last drill %s", r.GetKeyId(), r.GetThreshold(), len(r.GetHolders()), backup.LastDrillText(r)))
 	}
 	for _, one := range s.GetHalts() {
 		t.Row("trading halted", halts.Text(one))
+	}
+	for _, bot := range s.GetBots() {
+		t.Row("bot", strings.TrimSpace(fmt.Sprintf("%s is %s. %s %s", output.BotName(bot), output.BotState(bot), bot.GetReason(), bot.GetNextStep())))
+	}
+	if more := s.GetMoreBots(); more > 0 {
+		t.Row("bot", fmt.Sprintf("%d more; list them with: warder bot list", more))
 	}
 	for _, one := range s.GetEndingCertificates() {
 		t.Row("certificate expires", output.Principal(one.GetPrincipal())+" at "+output.Time(one.GetNotAfter()))

@@ -130,3 +130,16 @@ func YesNo(value bool) string {
 func ShellQuote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
+
+// BotName returns a bot's name as namespace/name.
+func BotName(bot *warderv1.BotStatus) string {
+	return FullName(bot.GetIdentity().GetNamespace(), bot.GetIdentity().GetName())
+}
+
+// BotState returns a bot's state for people.
+func BotState(bot *warderv1.BotStatus) string {
+	if bot.GetLimitNotEnforced() {
+		return bot.GetTitle() + ", limit not enforced"
+	}
+	return bot.GetTitle()
+}

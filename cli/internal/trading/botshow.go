@@ -34,12 +34,18 @@ type botSummary struct {
 	ExperimentalNote string `json:"experimentalNote,omitempty"`
 	// IsRevoked means that the state is "incomplete" because the bot has had no certificate since a revocation.
 	IsRevoked bool `json:"revoked,omitempty"`
+	// Status is the state that the nodes give the bot. State says only whether its set-up and the halts let it trade.
+	Status json.Marshaler `json:"status,omitempty"`
 
+	status *warderv1.BotStatus
 	limits []*warderv1.TradingLimit
 }
 
 // stateText returns the state for people. In JSON, a revoked bot keeps the state that programs know.
 func (s botSummary) stateText() string {
+	if s.status != nil {
+		return output.BotState(s.status)
+	}
 	if s.IsRevoked {
 		return "revoked"
 	}
@@ -88,7 +94,10 @@ func newBotListCmd(sess *session.Session) *cobra.Command {
 		Short: "List the bots",
 		Long: `List the bots that "warder bot add" has created, in all namespaces that you may read, or in that of --namespace.
 
-In JSON, "bots" has those of your namespace, and "otherBots" the rest.`,
+A bot is trading, idle, offline, failing at the exchange, blocked by Warder, or halted. The reason and the next step follow the table.
+
+In JSON, "bots" has those of your namespace, and "otherBots" the rest. "status" has a bot's state. The older "state" says only whether its
+set-up and the halts let it trade.`,
 		Example: "  warder bot list\n  warder bot list --namespace trading",
 		RunE:    sess.Call(listBots),
 	}
@@ -122,6 +131,7 @@ func listBots(c *session.Client) error {
 		for _, row := range rows {
 			t.Row(row...)
 		}
+		t.AppendText(explainStates(slices.Concat(bots, others)))
 	})
 }
 
@@ -143,6 +153,10 @@ func summarizeBots(ctx context.Context, c *session.Client, namespace string) ([]
 		return nil, err
 	}
 	bots := []botSummary{}
+	if len(names) == 0 {
+		return bots, nil
+	}
+	statuses := readBotStatuses(ctx, c, namespace)
 	for _, name := range names {
 		b, o, err := findBot(ctx, c, output.FullName(namespace, name))
 		if err != nil {
@@ -152,7 +166,9 @@ func summarizeBots(ctx context.Context, c *session.Client, namespace string) ([]
 		if err != nil {
 			return nil, err
 		}
-		bots = append(bots, summarizeBot(b, o, inspection.GetHalts()))
+		summary := summarizeBot(b, o, inspection.GetHalts())
+		summary.addStatus(statuses)
+		bots = append(bots, summary)
 	}
 	return bots, nil
 }
@@ -223,6 +239,7 @@ func showBot(c *session.Client) (err error) {
 		OwnersCoins: output.MessageJSON(f.inspection.GetOwnersCoins()),
 		DeadMan:     f.deadMan(), WithoutQuorum: f.withoutQuorum(),
 	}
+	r.addStatus(readBotStatuses(ctx, c, f.bot.namespace))
 	r.NotEnforced = f.dropObservingLimits()
 	r.MayTrade, r.EntriesStop, r.AtRisk = f.mayTrade(), f.entriesStop(), f.atRisk()
 	if r.Blocked, err = f.bot.blocked(ctx, c); err != nil {
@@ -249,10 +266,7 @@ func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, e
 
 func (r botReport) addRows(t *output.Table) {
 	t.Row("bot", r.Bot)
-	t.Row("state", r.stateText()+map[string]string{
-		"incomplete": `: it has no policy or no certificate; repeat "warder bot add"`, "disabled": ": all its requests are refused, also exits",
-		"revoked": `: all its requests are refused, also exits; to close its positions, run "warder close ` + r.Bot + `"`,
-	}[r.stateText()])
+	r.addStateRows(t)
 	t.Row("credential", fmt.Sprintf("%s at %s (%s)", r.Credential, r.Exchange, r.Environment))
 	t.RowIfSet("experimental", r.ExperimentalNote)
 	var missing []string

@@ -125,7 +125,7 @@ func (h *orderHistory) add(entry *warderv1.TailAuditResponse) error {
 	}
 	decision := h.waiting[r.GetRequestId()]
 	delete(h.waiting, r.GetRequestId())
-	if decision != nil && audit.Attribute(r, "outcome") == "answered" && parseNumber(audit.Attribute(r, "status")) < 300 {
+	if decision != nil && audit.Attribute(r, "outcome") == "answered" && audit.Result(r) != "rejected" && parseNumber(audit.Attribute(r, "status")) < 300 {
 		h.count(decision)
 	}
 	return nil

@@ -60,7 +60,10 @@ func (f *orderFilter) query(namespace, since, until string) (query *warderv1.Sea
 }
 
 const ordersHelp = `Each line shows an order, or another request that a bot sent through the gateway: who sent it, with which credential, the
-decision of the policies and limits, the exchange's answer, and how long node and exchange took.`
+decision of the policies and limits, the outcome at the exchange, and how long node and exchange took.
+
+An order is refused by Warder, unsent, accepted, rejected, partly-rejected, or unclear: the exchange may have executed it. "answered" alone
+means that the answer names no order and shows no failure. In JSON, this word is "result".`
 
 func newOrdersSearchCmd(sess *session.Session) *cobra.Command {
 	var since, until string
@@ -134,6 +137,17 @@ type auditedOrder struct {
 // isComplete reports whether there will be no further record about the order.
 func (o auditedOrder) isComplete() bool {
 	return o.Outcome != nil || o.Decision.GetDecision() == warderv1.Decision_DECISION_DENY || audit.Attribute(o.Decision, "class") == "read"
+}
+
+// result returns the word of [audit.Result], or "sent" for a read, whose answer is not recorded.
+func (o auditedOrder) result() string {
+	switch {
+	case o.Decision.GetDecision() == warderv1.Decision_DECISION_DENY:
+		return "refused"
+	case o.Outcome == nil && audit.Attribute(o.Decision, "class") == "read":
+		return "sent"
+	}
+	return audit.Result(o.Outcome)
 }
 
 // orderPrinter combines the two audit records of each order, and prints the order. The outcome record follows the decision record, on the same
@@ -213,7 +227,7 @@ func (l *orderPrinter) printAll() error {
 
 func (l *orderPrinter) print(o auditedOrder) error {
 	if l.sess.JSON() {
-		record := map[string]any{"decision": output.MessageJSON(o.Decision)}
+		record := map[string]any{"decision": output.MessageJSON(o.Decision), "result": o.result()}
 		if o.Outcome != nil {
 			record["outcome"] = output.MessageJSON(o.Outcome)
 		}
@@ -285,7 +299,7 @@ func outcomeText(o auditedOrder) string {
 	case r == nil && audit.Attribute(o.Decision, "class") == "read":
 		return "sent"
 	case r == nil:
-		return "allowed, outcome not recorded"
+		return "unclear: allowed, outcome not recorded"
 	case r.GetAction() == audit.CloseAction:
 		return audit.AnswerText(r) + " (closing)"
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/ratelimit"
 	"warder/keystore/kv"
@@ -39,6 +40,7 @@ type Store struct {
 type view struct {
 	isLoaded  bool
 	open      []Alert
+	lastSeen  map[string]time.Time             // of all alerts, by subject
 	throttled map[identity.Principal]time.Time // until when
 	decoys    map[[2]identity.Name]bool
 }
@@ -63,7 +65,7 @@ func (s *Store) Refresh(ctx context.Context) error {
 	if s.view.Load().isLoaded && !s.changes.HasUnseen() {
 		return nil
 	}
-	seen, next := s.changes.ChangeCount(), &view{isLoaded: true, throttled: map[identity.Principal]time.Time{}, decoys: map[[2]identity.Name]bool{}}
+	seen, next := s.changes.ChangeCount(), &view{isLoaded: true, lastSeen: map[string]time.Time{}, throttled: map[identity.Principal]time.Time{}, decoys: map[[2]identity.Name]bool{}}
 	var alerts []Alert
 	var settings []Settings
 	err := s.db.View(ctx, func(tx *kv.Tx) (err error) {
@@ -76,6 +78,9 @@ func (s *Store) Refresh(ctx context.Context) error {
 		return fmt.Errorf("read the alerts: %w", err)
 	}
 	for _, a := range alerts {
+		if a.LastSeen.After(next.lastSeen[a.Subject]) {
+			next.lastSeen[a.Subject] = a.LastSeen
+		}
 		if !a.IsOpen() {
 			continue
 		}
@@ -114,6 +119,9 @@ func (s *Store) update(ctx context.Context, change func(*kv.Tx) error) error {
 
 // Open returns the open alerts of all namespaces. Callers must not modify them.
 func (s *Store) Open() []Alert { return s.view.Load().open }
+
+// LastSeen returns when an alert with a finding's subject was last seen, even if it is not open. It is zero if there is none.
+func (s *Store) LastSeen(f detect.Finding) time.Time { return s.view.Load().lastSeen[f.Subject()] }
 
 // IsDecoy reports whether a credential is a decoy.
 func (s *Store) IsDecoy(namespace, name identity.Name) bool {

@@ -1,6 +1,9 @@
 package access
 
-import "warder/daemon/core/problem"
+import (
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+)
 
 // The reasons for which the pipeline refuses a request.
 var (
@@ -34,6 +37,8 @@ type Refusal struct {
 	Policies []string
 	// UnknownCaller means that the caller was not identified. Such refusals share one audit record.
 	UnknownCaller bool
+	// Caller is zero for an unknown caller.
+	Caller identity.Principal
 }
 
 func (r *Refusal) Error() string { return r.Cause.Error() }

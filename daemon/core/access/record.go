@@ -67,7 +67,7 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 	if refused == nil {
 		return nil
 	}
-	refusal := &Refusal{Cause: refused, UnknownCaller: !known}
+	refusal := &Refusal{Cause: refused, UnknownCaller: !known, Caller: g.caller.Principal}
 	if g.caller.Principal.Kind == identity.Operator {
 		refusal.Policies = g.policies
 	}
@@ -101,6 +101,7 @@ type Outcome struct {
 	Outcome       string
 	Status        int    // of the service's HTTP response
 	OrderID       string // at the broker; empty if there is none
+	Result        string // see [verify.NoteResult]; can be empty
 	BeforeSending time.Duration
 	AtBroker      time.Duration // from sending the request until the response arrived
 }
@@ -111,6 +112,9 @@ func (g *Grant) RecordOutcome(ctx context.Context, o Outcome) error {
 	facts := map[string]any{"outcome": o.Outcome, "status": int64(o.Status), "node_us": o.BeforeSending.Microseconds(), "broker_us": o.AtBroker.Microseconds()}
 	if o.OrderID != "" && isRecordable(o.OrderID) {
 		facts["order_id"] = o.OrderID
+	}
+	if o.Result != "" {
+		facts[verify.NoteResult] = o.Result
 	}
 	inputs, err := verify.Inputs(facts)
 	if err != nil {
@@ -193,7 +197,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		policy.TypeString: verify.Text, policy.TypeLong: verify.Number, policy.TypeBool: verify.Flag,
 	}
 	inputs := map[string]verify.Kind{
-		"outcome": verify.Text, "status": verify.Number, "order_id": verify.Text, "node_us": verify.Number, "broker_us": verify.Number,
+		"outcome": verify.Text, "status": verify.Number, "order_id": verify.Text, "node_us": verify.Number, "broker_us": verify.Number, verify.NoteResult: verify.Text,
 		verify.NoteSignIn: verify.Text, verify.NoteSignInIssuer: verify.Text, verify.NoteSignInSubject: verify.Text,
 		verify.NoteApproval: verify.Text, verify.NoteLimits: verify.Text, verify.NoteClientID: verify.Text, verify.NoteBatchSize: verify.Number,
 		verify.NoteWouldRefuse: verify.Text, verify.NoteValue: verify.Text, verify.NotePosition: verify.Text, verify.NoteLoss: verify.Text,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
+	"warder/api/verify"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
@@ -95,6 +96,9 @@ func (a *ClosingAccount) send(ctx context.Context, call broker.LeasedCall) (*ord
 	request := step.Context // all steps have one request ID, so the outcome repeats what it is about
 	step.Context = map[string]any{"outcome": string(result.Outcome), "status": int64(result.Status)}
 	maps.Copy(step.Context, request)
+	if o.verdict != "" {
+		step.Context[verify.NoteResult] = string(o.verdict)
+	}
 	if result.Outcome == protocol.Answered && wire.IsSafeIdentifier(o.settlement.OrderID) {
 		step.Context["order_id"] = access.EscapeNonASCII(o.settlement.OrderID)
 	}

@@ -3,18 +3,21 @@ package gateway
 import (
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"net/netip"
 	"slices"
 
 	protocol "warder/api/gateway"
+	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/lease"
 	"warder/daemon/trading/risk"
 )
 
-// Observed is a bot's request that has ended.
+// Observed is a bot's request that has ended. If its lease was not valid, it has only Sender, Refusal and Explanation.
 type Observed struct {
 	ID          string
 	Remote      netip.AddrPort
@@ -31,6 +34,12 @@ type Observed struct {
 	Settlement  risk.Settlement
 	IsInDoubt   bool               // see [risk.Reservation.IsInDoubt]
 	LimitOwner  identity.Principal // after a refusal or a sale in doubt; see [risk.Controls.LimitOwner]
+
+	Verdict        Verdict
+	LimitRevision  uint64 // after a refusal; see [risk.Controls.LimitRevision]
+	IsCancellation bool
+	IsOwn          bool // the node has made the request for Sender, to close a position
+	IsCanceled     bool // the bot has given it up before it was sent
 }
 
 // Purpose says what a bot seems to want with a request. A limit may not be able to prove it. It is 0 for reads and transfers, and for requests
@@ -64,22 +73,36 @@ func purposeOf(call *broker.Call) Purpose {
 }
 
 func (o *order) observe(result *Result) {
-	if o.cfg.Observe == nil || o.sender == (identity.Principal{}) {
+	if o.cfg.Observe == nil {
 		return
 	}
+	if o.sender == (identity.Principal{}) {
+		o.observeRefusedLease(result.Err)
+		return
+	}
+	call := cmp.Or(o.call.Call, o.unverified)
 	observed := Observed{
 		ID: o.request.ID, Remote: o.request.Remote, Sender: o.sender, Certificate: o.certificate, Credential: o.credential, Call: o.call.Call,
-		Purpose: purposeOf(cmp.Or(o.call.Call, o.unverified)), Outcome: result.Outcome, Status: result.Status, Refusal: result.Err, Settlement: o.settlement,
-		IsInDoubt: o.isInDoubt,
+		Purpose: purposeOf(call), Outcome: result.Outcome, Status: result.Status, Refusal: result.Err, Settlement: o.settlement,
+		IsInDoubt: o.isInDoubt, Verdict: o.verdict, IsOwn: o.entry == o.own, IsCanceled: result.Reason == "canceled",
 	}
 	if observed.Purpose != 0 {
-		observed.Exchange = o.profile.Name
+		observed.Exchange, observed.IsCancellation = o.profile.Name, call.Class() == broker.ClassCancel || call.Effect() == trade.Stops
 	}
 	if result.Err != nil {
 		_, observed.Explanation = o.cfg.Explain(result.Err)
+		observed.LimitRevision = o.cfg.Risk.LimitRevision(o.credential, o.sender)
 	}
 	if result.Err != nil || o.isInDoubt {
 		observed.LimitOwner = o.cfg.Risk.LimitOwner(o.credential, o.sender, result.Err)
 	}
 	o.cfg.Observe(observed)
+}
+
+func (o *order) observeRefusedLease(err error) {
+	isAboutLease := slices.ContainsFunc([]error{lease.ErrInvalid, lease.ErrExpired, lease.ErrRevoked, lease.ErrForeign}, func(known error) bool { return errors.Is(err, known) })
+	if refusal, ok := errors.AsType[*access.Refusal](err); ok && isAboutLease && !refusal.UnknownCaller {
+		_, explanation := o.cfg.Explain(err)
+		o.cfg.Observe(Observed{Sender: refusal.Caller, Refusal: err, Explanation: explanation})
+	}
 }

@@ -53,6 +53,7 @@ type order struct {
 	session *brokerlogin.Session // nil unless the broker wants a login
 	// settlement is what is known about the request at the broker. It is true at every moment, so also after a panic.
 	settlement       risk.Settlement
+	verdict          Verdict
 	sentAt, answered time.Time
 	isInDoubt        bool // it sells coins that the bot does not have for certain
 }
@@ -239,6 +240,7 @@ func (o *order) send(ctx context.Context) Result {
 			o.settlement.Gone = append(o.settlement.Gone, gone)
 		}
 	}
+	o.verdict = o.judge(&response)
 	o.noteEnvironment(&response)
 	return Result{Outcome: protocol.Answered, Reason: "unspecified", Response: response}
 }
@@ -257,7 +259,7 @@ func isCutShort(err error, waited time.Duration) bool {
 // recordOutcome adds the result to the audit log, except for a read that has reached the transport. If that fails, the bot must still get the
 // broker's response.
 func (o *order) recordOutcome(ctx context.Context, grant *access.Grant, result *Result) {
-	outcome := access.Outcome{Outcome: string(result.Outcome), Status: result.Status, OrderID: o.settlement.OrderID}
+	outcome := access.Outcome{Outcome: string(result.Outcome), Status: result.Status, OrderID: o.settlement.OrderID, Result: string(o.verdict)}
 	if !o.sentAt.IsZero() {
 		if o.call.Class() == broker.ClassRead {
 			return

@@ -39,7 +39,7 @@ type Config struct {
 	Explain func(error) (why warderv1.Reason, message string)
 	// NoteBot, if set, learns the credential of each bot's request that the policies permit.
 	NoteBot func(credential.Handle)
-	// Observe, if set, learns what became of each request with a valid lease. It must not block.
+	// Observe, if set, learns what became of each request with a valid certificate. It must not block.
 	Observe func(Observed)
 	Clock   func() time.Time
 	Logger  *slog.Logger

@@ -209,3 +209,11 @@ func (c *Controls) LimitOwner(of credential.Handle, who identity.Principal, refu
 	}
 	return identity.Principal{}
 }
+
+// LimitRevision returns a number that changes whenever one of an identity's limits for a credential does.
+func (c *Controls) LimitRevision(of credential.Handle, who identity.Principal) (sum uint64) {
+	for _, l := range c.rules.Load().limitsFor(&Request{Credential: of, Principal: who}) {
+		sum += l.Revision
+	}
+	return sum
+}

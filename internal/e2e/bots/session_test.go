@@ -91,6 +91,7 @@ type session struct {
 	credential   string
 	key          stubexchange.Key
 	environment  environment
+	leaseID      string
 	leaseFields  map[string][]byte
 	lease        *secretfield.Fields
 	socket       *botSocket           // for requests with the method WS
@@ -153,7 +154,7 @@ func (s *session) createLease() {
 	f, e, t := s.fixture, s.exchange, s.t
 	f.operate(t, "create a lease", func(ctx context.Context) error {
 		created, err := f.bot.Leases.CreateLease(ctx, &warderv1.CreateLeaseRequest{Namespace: namespace, Name: s.credential, Ttl: durationpb.New(time.Hour)})
-		s.leaseFields = map[string][]byte{}
+		s.leaseID, s.leaseFields = created.GetId(), map[string][]byte{}
 		for _, field := range created.GetFields() {
 			s.leaseFields[field.GetName()] = field.GetValue()
 		}

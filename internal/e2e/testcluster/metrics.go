@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Metric returns the value of a metric without labels.
+// Metric returns the value of a metric. name includes its labels.
 func (n *Node) Metric(t testing.TB, name string) float64 {
 	t.Helper()
 	response, err := http.Get("http://" + n.Metrics + "/metrics")

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/alerts/watch/botstate"
 	"warder/daemon/exchange/trade"
 )
 
@@ -38,6 +39,7 @@ type Request struct {
 	Cancelled   string // the ID of an order that has ended without a fill
 	// SpawnsOrders means that any orders with unknown IDs can follow at any time, as those of a strategy.
 	SpawnsOrders bool
+	ForState     botstate.Request
 }
 
 // Order is an order or a cancellation.
@@ -217,6 +219,7 @@ type Collector struct {
 	mu         sync.Mutex
 	activities map[activityKey]*Activity
 	reviewed   []*Activity
+	bots       botstate.Notes
 	lastOrders map[string]time.Time // by credential
 	orders     int
 	dropped    uint64
@@ -224,7 +227,7 @@ type Collector struct {
 
 // NewCollector returns the collector of a node.
 func NewCollector(node string) *Collector {
-	return &Collector{node: node, activities: map[activityKey]*Activity{}, lastOrders: map[string]time.Time{}}
+	return &Collector{node: node, activities: map[activityKey]*Activity{}, bots: botstate.Notes{}, lastOrders: map[string]time.Time{}}
 }
 
 // activity returns nil if the collector is full.
@@ -249,6 +252,7 @@ func (c *Collector) Add(r *Request) (isUrgent bool) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.bots.AddRequest(r.Identity, credential, r.Time, r.ForState)
 	a := c.activity(r.Identity, credential, r.Time)
 	if a == nil {
 		return false
@@ -282,6 +286,7 @@ func (c *Collector) Add(r *Request) (isUrgent bool) {
 func (c *Collector) AddAgent(identity, request string, now, botSeen time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.bots.AddAgent(identity, now, botSeen)
 	if a := c.activity(identity, "", now); a != nil {
 		a.Agent = &AgentReport{Evidence{c.node, request, now}, botSeen}
 		a.Requests.add(a.Agent.Last)
@@ -398,4 +403,19 @@ func (c *Collector) Dropped() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.dropped
+}
+
+// AddRefusedLease notes a request with a lease that is not valid.
+func (c *Collector) AddRefusedLease(identity string, now time.Time, why string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.bots.AddRefusedLease(identity, now, why)
+}
+
+// TakeBots returns what the requests since the last call say about the states of bots.
+func (c *Collector) TakeBots() (notes botstate.Notes) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	notes, c.bots = c.bots, botstate.Notes{}
+	return notes
 }

@@ -1,0 +1,30 @@
+// Shows the state that the nodes give a bot, and what became of an order.
+/** @import { BotStatus, Count, Order } from "./types.js" */
+import { badge, detail } from "./dom.js";
+import { amount } from "./format.js";
+
+/** @type {Record<string, "good" | "warn" | "bad">} */
+const tones = {
+  trading: "good", offline: "warn", failing: "bad", blocked: "bad", halted: "bad",
+  accepted: "good", rejected: "bad", "partly-rejected": "warn", unclear: "warn", unsent: "bad", refused: "bad",
+};
+
+/** @param {BotStatus} status */
+export const stateView = ({ state, title, reason, nextStep, notes }) => [
+  badge(title, tones[state]), [reason, nextStep, ...notes].map((text) => text && detail(text)),
+];
+
+/** Returns Warder's refusal, or else the outcome at the exchange. @param {Order} order */
+export const resultText = ({ refusal, result }) => (refusal || result || "no answer recorded").replaceAll("-", " ");
+
+/** @param {Order} order */
+export const resultBadge = (order) => badge(resultText(order), order.refusal ? "bad" : tones[order.result]);
+
+/** @param {Count[]} counts @param {keyof Count} name */
+export const total = (counts, name) => counts.reduce((sum, count) => sum + count[name], 0);
+
+/** Counts the orders that Warder has allowed, and that the exchange has not accepted. @param {Count[]} counts */
+export function failedView(counts) {
+  const [failed, unclear] = [total(counts, "failed"), total(counts, "unclear")];
+  return [amount(failed + unclear), unclear > 0 && detail(`${amount(unclear)} unclear`)];
+}
