@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"net/http"
@@ -206,7 +207,7 @@ func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string)
 
 // createBaselineRecords stores records of many kinds, and returns calls that read and change them. Add each new kind here.
 func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
-	account := n.createBaselineAccount(t)
+	account := append(n.createBaselineAccount(t), n.createBaselineJournal(t)...)
 	bodies := requests(t, "default")
 	const trading = `"scope":{"namespace":"trading","credential":"binance"}` // only a credential that can trade can be halted
 	bodies["RiskService/HaltTrading"], bodies["RiskService/ResumeTrading"] = `{`+trading+`,"reason":"none"}`, `{`+trading+`}`
@@ -275,6 +276,29 @@ func (n *testNode) createBaselineAccount(t *testing.T) []recordedCall {
 		{"CredentialService/GetCredential", request, map[string]any{"credential": map[string]any{"environment": "production"}}},
 		{"RiskService/GetLimit", request, map[string]any{"limit": map[string]any{"markets": []any{"spot"}, "maxPosition": "5000", "noBorrowing": true, "sellInDoubt": true, "closeOnLoss": true}}},
 		{"RiskService/GetAccount", request, map[string]any{"coins": []any{assigned["coins"], wide["coins"]}}},
+	}
+}
+
+// createBaselineJournal stores a day's result and a fill. It returns calls that read them.
+func (n *testNode) createBaselineJournal(t *testing.T) []recordedCall {
+	const name = `"namespace":"default","name":"journal"`
+	putBinanceKey(t, n.client, "default", "journal", realKey.ID)
+	n.callJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxDailyLoss":"500"}}`)
+	n.permit(t, "default", "journal", `permit (principal == Workload::"default/journal", action == Action::"credential.use", resource);`)
+	b := n.botWith(t, "journal", "journal")
+	b.send(t, b.sign("POST", "/api/v3/order", limitOrder))
+	const request = `{` + name + `}`
+	var fills any
+	eventually(t, "the journal has the fill", func() error {
+		if fills = n.callJSON(t, "JournalService/ListFills", request)["fills"]; fmt.Sprint(fills) == "[]" || fills == nil {
+			return errors.New("there is none")
+		}
+		return nil
+	})
+	day := n.callJSON(t, "JournalService/GetResults", request)["days"].([]any)[0].(map[string]any)
+	return []recordedCall{
+		{"JournalService/ListFills", request, map[string]any{"fills": fills}},
+		{"JournalService/GetResults", request, map[string]any{"days": []any{map[string]any{"date": day["date"], "since": day["since"]}}}},
 	}
 }
 

@@ -39,7 +39,11 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 		response.Loss, response.LossSince = status.Loss.String(), rpc.Timestamp(status.LossSince)
 	}
 	if request.GetWithLossHistory() {
-		response.LossHistory = rpc.ConvertAll(status.LossHistory, fromSample)
+		samples, err := s.controls.Ledger().WholeLossHistory(ctx, of, &status)
+		if err != nil {
+			return nil, err
+		}
+		response.LossHistory = rpc.ConvertAll(samples, fromSample)
 	}
 	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
 	response.Coins, response.Notices = rpc.ConvertAll(status.Coins, fromCoins), status.Notices

@@ -54,6 +54,7 @@ func newServer(t testing.TB) *testServer {
 		core.NewPolicyService(p.Policies, p.Registry, PolicyReviewer(p.Registry, s.Credentials), time.Now),
 		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now),
 		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
+		NewJournalService(s.Risk, s.Credentials),
 		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }),
 	)
 	return s

@@ -37,7 +37,7 @@ import (
 )
 
 // Restores is the part of trading in a restore.
-var Restores = feature.Restores{"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList}, "closing": {feature.NothingToList}}
+var Restores = feature.Restores{"trading": {risk.FindRevocations}, "broker logins": {brokerlogin.FindRevocations}, "rules": {feature.NothingToList}, "closing": {feature.NothingToList}, "journal": {feature.NothingToList}}
 
 // Watcher learns what bots do, and can refuse their entries.
 type Watcher interface {
@@ -129,7 +129,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,
 		Close:    connections.Close,
-	}, loginParts(n, logins), closer, {
+	}, loginParts(n, logins), closer, t.journalParts(n), {
 		Name: "rules",
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			return DiagnoseRules(ctx, n.Access, rpc.CallerOf(ctx), credentials, profiles, t.Risk)

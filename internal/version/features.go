@@ -108,6 +108,10 @@ const DeviceRollover = "device-rollover"
 // feature is not reversible.
 const BotStates = "bot-states"
 
+// TradingJournal is the feature for storing the equity, daily results and fills of accounts. Earlier releases would not delete them with their
+// credential, so the feature is not reversible.
+const TradingJournal = "trading-journal"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -138,4 +142,5 @@ var features = []Feature{
 	{Name: FleetUpkeep, Release: "0.3.0"},
 	{Name: DeviceRollover, Release: "0.3.0"},
 	{Name: BotStates, Release: "0.3.0"},
+	{Name: TradingJournal, Release: "0.3.0"},
 }

@@ -1814,7 +1814,7 @@ type GetAccountResponse struct {
 	LossSince *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=loss_since,json=lossSince,proto3" json:"loss_since,omitempty"`
 	// Each bot's part of the spot positions. A limit for one identity counts these, and all positions in other markets.
 	SpotPositionsOfBots []*AccountPosition `protobuf:"bytes,8,rep,name=spot_positions_of_bots,json=spotPositionsOfBots,proto3" json:"spot_positions_of_bots,omitempty"`
-	// The first reading of each minute since loss_since, the oldest first. Each node keeps its own in memory, so it lacks the time before its start.
+	// The first reading of each minute since loss_since, the oldest first. For the time before the node's start, one of each 5 minutes.
 	LossHistory []*LossSample `protobuf:"bytes,9,rep,name=loss_history,json=lossHistory,proto3" json:"loss_history,omitempty"`
 	// For people: what has happened in the account without the bots, such as a split or a sale by hand, and the command that helps.
 	Notices []string `protobuf:"bytes,16,rep,name=notices,proto3" json:"notices,omitempty"`

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/journal"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -173,6 +174,9 @@ func (r *record) apply(s settlement, now time.Time) {
 	if s.isVoid {
 		return
 	}
+	if s.state != nil && (o.Kind != trade.Spot || s.isUnfollowed && !r.isLeftToBalance(o)) { // Warder learns no more about it
+		r.noteNewFill(o, s.state, now)
+	}
 	if o.Kind != trade.Spot && !r.expectFill(o, s.state) {
 		return
 	}
@@ -222,6 +226,7 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 		after, err := r.encode()
 		if err == nil && !bytes.Equal(before, after) {
 			tx.Put(recordKey(b.of), after)
+			journal.AddFills(tx, b.of, r.newFills)
 		}
 		return err
 	})

@@ -191,6 +191,7 @@ func (r *record) advanceCreditOrder(wanted *order, state *trade.ListedOrder, now
 	switch {
 	case o == nil || o.ID != state.ID || o.Side != state.Side || !isSamePair(o.Symbol, state.Symbol):
 	case state.Ended:
+		r.noteNewFill(&o.order, state, now)
 		r.endCreditOrder(c, *o, state.Filled, now)
 	default:
 		o.Seen = now

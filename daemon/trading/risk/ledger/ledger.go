@@ -17,6 +17,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/outage"
+	"warder/daemon/trading/risk/journal"
 	"warder/keystore/kv"
 )
 
@@ -184,7 +185,7 @@ func (l *Ledger) load(ctx context.Context) error {
 	})
 }
 
-// Forget deletes the record of a credential. A later credential with the same name may belong to another account.
+// Forget deletes the record and the journal of a credential. A later credential with the same name may belong to another account.
 func (l *Ledger) Forget(ctx context.Context, of credential.Handle) error {
 	err := l.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		_, _, err := tx.Get(recordKey(of))
@@ -197,7 +198,10 @@ func (l *Ledger) Forget(ctx context.Context, of credential.Handle) error {
 		return fmt.Errorf("delete the record of the account of %s: %w", of, err)
 	}
 	l.mu.Lock()
-	defer l.mu.Unlock()
 	delete(l.books, of)
+	l.mu.Unlock()
+	if err := journal.Forget(ctx, l.cfg.DB, of); err != nil {
+		return fmt.Errorf("delete the journal of %s: %w", of, err)
+	}
 	return nil
 }

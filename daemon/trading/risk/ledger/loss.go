@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/journal"
 	"warder/keystore/kv"
 )
 
@@ -248,7 +249,9 @@ func (r *record) countLoss(needs *Needs, e *equityReading) {
 
 // storeLoss counts the loss, and halts the credential if it has reached the limit.
 func (b *book) storeLoss(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
+	last := r.Day.reading()
 	if needs.MaxLoss.IsZero() {
+		journal.AddReading(tx, b.of, last, journal.Reading{})
 		r.Day = day{}
 		return nil
 	}
@@ -258,11 +261,14 @@ func (b *book) storeLoss(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error 
 	if r.Day.IsHalted {
 		if isHalted, err := b.cfg.IsHalted(tx, b.of); err != nil {
 			return err
-		} else if !isHalted {
-			r.Day = day{}
+		} else if !isHalted { // the day's result must not lack what has happened since the last reading
+			r.countLoss(needs, s.equity)
+			journal.AddReading(tx, b.of, last, r.Day.reading())
+			last, r.Day = r.Day.reading(), day{}
 		}
 	}
-	if r.countLoss(needs, s.equity); r.Day.Loss.Less(needs.MaxLoss) || r.Day.IsHalted || needs.ObservesLoss {
+	r.countLoss(needs, s.equity)
+	if journal.AddReading(tx, b.of, last, r.Day.reading()); r.Day.Loss.Less(needs.MaxLoss) || r.Day.IsHalted || needs.ObservesLoss {
 		return nil
 	}
 	r.Day.IsHalted = true

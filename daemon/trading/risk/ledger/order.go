@@ -176,6 +176,7 @@ func (r *record) advance(o *order, state *trade.ListedOrder, now time.Time) {
 	if o.Side == sell || o.Qty == largestOld {
 		o.Qty = money.Max(o.Qty, state.Qty) // the order may have been amended, or stored in the old format
 	}
+	r.noteNewFill(o, state, now)
 	r.addFills(o, fills{state.Filled, money.Max(o.Cost, state.Cost), money.Max(o.Fee, state.Fee), money.Max(o.QuoteFee, state.QuoteFee)})
 	if r.addOtherFee(o, state); !state.Ended {
 		return

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/journal"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -47,6 +48,8 @@ type record struct {
 	hasWideFeature, hasLeewayFeature bool
 	hasBalancesFeature               bool     // the same for [version.AccountBalances]
 	unlogged                         []string // the new ones of Notices
+
+	newFills []journal.Fill // that the journal gets with this change of the record
 }
 
 // readRecord returns a credential's record and its revision. If there is none, it returns an empty record and 0.

@@ -19,13 +19,17 @@ const longestHistory = 23 * time.Hour
 // leaveToBalance notes a sale whose end Warder cannot find out, and reports whether the balances will show it. The bot then keeps the coins
 // until they leave the account, so the loss has their price until then, and that of the sale afterwards.
 func (r *record) leaveToBalance(sale *order) bool {
-	if !r.Balances.ShowSales || !sale.IsLimited || r.lastBalance(sale.Symbol) == nil {
+	if !r.isLeftToBalance(sale) {
 		return false
 	}
 	if c := r.getOrAddCoins(sale.place); c.Unfollowed.IsZero() {
 		c.Unfollowed = sale.Sent
 	}
 	return true
+}
+
+func (r *record) isLeftToBalance(sale *order) bool {
+	return r.Balances.ShowSales && sale.IsLimited && r.lastBalance(sale.Symbol) != nil
 }
 
 // unfollowedSince returns the time of the first such sale of the asset, or the zero time.
@@ -94,6 +98,7 @@ func (h *holding) bookUnfollowedSales() {
 			for _, c := range h.coins {
 				if c.Unfollowed.IsZero() != isSeller {
 					sold := c.remove(qty)
+					h.noteUnfollowedSale(c, sale, sold, h.s.Began)
 					qty, c.Cash = qty.Sub(sold), c.Cash.Add(scale(sale.Cost.Sub(sale.QuoteFee), sold, sale.Filled))
 				}
 			}

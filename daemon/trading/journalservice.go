@@ -1,0 +1,125 @@
+package trading
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/accountspec"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/journal"
+	"warder/internal/version"
+)
+
+const noJournal = "the cluster keeps results and fills only with the feature " + version.TradingJournal + "; `warder upgrade check` says what it waits for"
+
+type journalService struct {
+	controls    *risk.Controls
+	credentials *credential.Store
+}
+
+// NewJournalService returns warder.v1.JournalService. Its RPCs are authorized like GetAccount.
+func NewJournalService(controls *risk.Controls, credentials *credential.Store) *rpc.Service {
+	return rpc.NewService[warderv1connect.JournalServiceHandler](warderv1connect.NewJournalServiceHandler, journalService{controls, credentials}, rpc.Rows{
+		"GetResults": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
+		"ListFills":  {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
+	})
+}
+
+func (t *Trading) journalParts(n *feature.Node) feature.Parts {
+	return feature.Parts{
+		Name:     "journal",
+		Services: []*rpc.Service{NewJournalService(t.Risk, t.credentials)},
+		Jobs:     []feature.Job{{Every: time.Hour, When: n.Leads, Slow: true, Run: func(ctx context.Context) error { return journal.Tidy(ctx, n.DB, n.Clock()) }}},
+	}
+}
+
+func (s journalService) GetResults(ctx context.Context, _ *warderv1.GetResultsRequest) (*warderv1.GetResultsResponse, error) {
+	of := secrets.AuthorizedCredential(ctx)
+	if _, err := profileOf(ctx, s.credentials, of); err != nil {
+		return nil, err
+	}
+	results, err := s.controls.Ledger().Results(ctx, of)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.GetResultsResponse{
+		Days: rpc.ConvertAll(results.Days, func(d journal.Day) *warderv1.DailyResult {
+			return &warderv1.DailyResult{Date: d.Date, Result: d.Result.String(), Since: rpc.Timestamp(d.Since), Until: rpc.Timestamp(d.Until), Equity: d.Equity.String()}
+		}),
+		Equity: rpc.ConvertAll(results.Points, func(p journal.Point) *warderv1.EquityPoint {
+			return &warderv1.EquityPoint{ReadAt: rpc.Timestamp(p.At), Equity: p.Equity.String(), AfterGap: p.IsAfterGap}
+		}),
+	}
+	if !results.HasLossLimit {
+		response.NotRecorded = "Warder reads the equity only of accounts with a daily loss limit, and " + of.String() + " has none"
+	} else if !results.HasJournal {
+		response.NotRecorded = noJournal
+	}
+	return response, nil
+}
+
+func (s journalService) ListFills(ctx context.Context, request *warderv1.ListFillsRequest) (*warderv1.ListFillsResponse, error) {
+	of := secrets.AuthorizedCredential(ctx)
+	profile, err := profileOf(ctx, s.credentials, of)
+	if err != nil {
+		return nil, err
+	}
+	owner, err := rpc.ToOptionalPrincipal(request.GetIdentity())
+	if err != nil {
+		return nil, err
+	}
+	limits, err := s.controls.LimitsOfBots(of, owner)
+	if err != nil {
+		return nil, err
+	}
+	fills, hasJournal, err := s.controls.Ledger().Fills(ctx, of, owner)
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListFillsResponse{NotCovered: []string{noJournal}, Fills: rpc.ConvertAll(fills, func(f journal.Fill) *warderv1.RecordedFill {
+		return &warderv1.RecordedFill{
+			SeenAt: rpc.Timestamp(f.Seen), Identity: rpc.FromOptionalPrincipal(f.Owner), Symbol: f.Symbol, Market: string(f.Kind), Side: f.Side,
+			Quantity: f.Qty.String(), Price: fromAmount(f.Price()), OrderId: f.OrderID,
+		}
+	})}
+	if hasJournal {
+		response.NotCovered = unknownFills(profile, limits)
+	}
+	return response, nil
+}
+
+// unknownFills returns a sentence for each kind of market in which the bots may trade, and in which Warder does not follow their orders.
+func unknownFills(p *broker.Profile, limits []risk.Limits) (texts []string) {
+	if len(p.Markets) == 0 {
+		return []string{fmt.Sprintf("Warder does not follow orders at %s, so it knows no fills there", p.Title)}
+	}
+	for _, kind := range trade.MarketKinds() {
+		hasAnswer := func(l accountspec.OrderListSpec) bool {
+			return l.Answer != nil && slices.ContainsFunc(l.Markets(), func(name string) bool { return p.Markets[name].Kind == kind })
+		}
+		known := "no fills there"
+		switch {
+		case !p.HasMarket(kind) || kind == trade.Spot && p.Account.FollowsSpot() || !slices.ContainsFunc(limits, func(l risk.Limits) bool { return l.AllowMarket(kind) }):
+			continue
+		case kind == trade.Spot && p.Account.Unfilled != nil:
+			known = "only the fills of the orders that it looks up for --sell-in-doubt and --count-fills"
+		case kind != trade.Spot && slices.ContainsFunc(p.Account.Orders, hasAnswer):
+			known = "only the fills that the exchange states in its answer to a bot's order, under a position limit"
+		}
+		texts = append(texts, fmt.Sprintf("Warder does not follow %s orders at %s, so it knows %s", kind, p.Title, known))
+	}
+	return texts
+}
