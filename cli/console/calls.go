@@ -23,13 +23,16 @@ import (
 func rpcs(c *client.Client) map[string]call {
 	fleet, authorities := client.Service(c, warderv1connect.NewFleetServiceClient), client.Service(c, warderv1connect.NewDeviceCAServiceClient)
 	alerts, rotation := client.Service(c, warderv1connect.NewAlertServiceClient), client.Service(c, warderv1connect.NewRotationServiceClient)
+	journal, closer := client.Service(c, warderv1connect.NewJournalServiceClient), client.Service(c, warderv1connect.NewCloseServiceClient)
 	return map[string]call{
 		"AcknowledgeAlert":  forward(alerts.AcknowledgeAlert),
 		"Approve":           forward(c.Approvals.Approve),
+		"ClosePositions":    toTheEnd(forward(closer.ClosePositions)),
 		"GetAccount":        forward(c.Risk.GetAccount),
 		"GetApproval":       forward(c.Approvals.GetApproval),
 		"GetBackupStatus":   forward(c.Backups.GetBackupStatus),
 		"GetLimit":          forward(c.Risk.GetLimit),
+		"GetResults":        forward(journal.GetResults),
 		"GetRotationStatus": forward(rotation.GetRotationStatus),
 		"HaltTrading":       forward(c.Risk.HaltTrading),
 		"ListAlerts":        forward(alerts.ListAlerts),
@@ -38,6 +41,7 @@ func rpcs(c *client.Client) map[string]call {
 		"ListCredentials":   forward(c.Credentials.ListCredentials),
 		"ListDeviceCAs":     forward(authorities.ListDeviceCAs),
 		"ListDevices":       forward(fleet.ListDevices),
+		"ListFills":         forward(journal.ListFills),
 		"ListHalts":         forward(c.Risk.ListHalts),
 		"ListIdentities":    forward(c.Identities.ListIdentities),
 		"ListKeys":          forward(c.Keys.ListKeys),
@@ -87,6 +91,18 @@ func forward[Request, Response proto.Message](rpc func(context.Context, Request)
 			return nil, err
 		}
 		return output.MessageJSON(response), nil // with empty lists and texts, so that the page need not check for them
+	}
+}
+
+// closeTimeout exceeds the node's own time for closing, so that the operator learns what remains.
+const closeTimeout = 90 * time.Second
+
+// toTheEnd lets a call go on if the page is closed. Otherwise a position could stay open after its stop was cancelled.
+func toTheEnd(do call) call {
+	return func(ctx context.Context, body []byte) (any, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+		defer cancel()
+		return do(ctx, body)
 	}
 }
 

@@ -18,9 +18,11 @@ type chartRequest struct {
 	Width, Height int
 	Ticks         []chartdraw.Tick
 	WholeNumbers  bool
+	WithoutZero   bool // the scale need not include 0
 	Series        []struct {
 		Class  string // for the style sheet, which has the colours
 		IsBars bool
+		IsBand bool // Y is 1 for a bar of the whole height, or 0; the scale must include 0
 		X, Y   []float64
 	}
 }
@@ -49,23 +51,40 @@ func drawChart(_ context.Context, r chartRequest) (any, error) {
 		YAxis:          chartdraw.YAxis{Style: style("scale"), TickStyle: style("scale"), GridMajorStyle: hidden, GridMinorStyle: hidden},
 		YAxisSecondary: chartdraw.YAxis{Style: hidden},
 	}
-	var lowest, highest float64
+	var values []float64
 	for _, s := range r.Series {
 		if len(s.X) == 0 || len(s.X) != len(s.Y) {
 			return nil, failure.New("report this as a bug", "a series has %d times and %d values", len(s.X), len(s.Y))
 		}
-		lowest, highest = min(lowest, slices.Min(s.Y)), max(highest, slices.Max(s.Y))
-		line := chartdraw.ContinuousSeries{Style: style(s.Class), XValues: s.X, YValues: s.Y}
-		if s.IsBars {
-			chart.Series = append(chart.Series, chartdraw.HistogramSeries{Style: line.Style, InnerSeries: line})
-		} else {
-			chart.Series = append(chart.Series, line)
+		if !s.IsBand {
+			values = append(values, s.Y...)
 		}
 	}
-	if highest-lowest > 1e18 {
+	if !r.WithoutZero || len(values) == 0 {
+		values = append(values, 0)
+	}
+	lowest, highest := slices.Min(values), slices.Max(values)
+	if max(highest, -lowest) > 1e15 {
 		return nil, failure.New("report this as a bug", "the values are too large for a chart")
 	}
 	chart.YAxis.Ticks = roundTicks(lowest, highest, r.WholeNumbers)
+	for _, s := range r.Series {
+		factors := []float64{1}
+		if s.IsBand { // one bar below 0, and one above
+			factors = []float64{chart.YAxis.Ticks[0].Value, chart.YAxis.Ticks[len(chart.YAxis.Ticks)-1].Value}
+		}
+		for _, factor := range factors {
+			line := chartdraw.ContinuousSeries{Style: style(s.Class), XValues: s.X}
+			for _, y := range s.Y {
+				line.YValues = append(line.YValues, y*factor)
+			}
+			if s.IsBars {
+				chart.Series = append(chart.Series, chartdraw.HistogramSeries{Style: line.Style, InnerSeries: line})
+			} else {
+				chart.Series = append(chart.Series, line)
+			}
+		}
+	}
 	for _, tick := range chart.YAxis.Ticks { // the library's own grid lines cannot have a class
 		across := []float64{r.Ticks[0].Value, r.Ticks[len(r.Ticks)-1].Value}
 		grid := chartdraw.ContinuousSeries{Style: style("grid"), XValues: across, YValues: []float64{tick.Value, tick.Value}}
@@ -86,7 +105,7 @@ func drawChart(_ context.Context, r chartRequest) (any, error) {
 // roundTicks returns about four ticks that cover a range. Their distance is 1, 2 or 5 times a power of ten.
 func roundTicks(lowest, highest float64, wholeNumbers bool) (ticks []chartdraw.Tick) {
 	distance := (highest - lowest) / 4
-	if wholeNumbers || distance < 1e-9 {
+	if wholeNumbers || distance < 1e-9*max(1, highest, -lowest) {
 		distance = max(distance, 1)
 	}
 	exponent := math.Floor(math.Log10(distance))

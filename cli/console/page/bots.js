@@ -6,13 +6,16 @@ import { ignoreDenial, read } from "./api.js";
 import { botKey, botName, findBots, haltsOf } from "./botlist.js";
 import { failedView, resultBadge, resultText, stateView } from "./botstate.js";
 import { chart } from "./chart.js";
+import { closePositions } from "./close.js";
 import { ask } from "./dialog.js";
 import { address, badge, button, code, detail, empty, field, h, input, matches, note, table, warning, when } from "./dom.js";
 import { amount, clock, fullName, parsePrincipal, principalText, sentence } from "./format.js";
 import { halt } from "./halts.js";
+import { daysPanel, equityPanel, fillsPanel, resultsPanel } from "./journal.js";
 import { changeLimit, limitView } from "./limits.js";
 import { listPanel } from "./list.js";
 import { panel } from "./panel.js";
+import { resumeBot } from "./resume.js";
 
 /** @param {Bot} bot */
 const idOf = (bot) => JSON.stringify(botKey(bot));
@@ -47,7 +50,10 @@ export function botsPage() {
         orders ? amount(counts.reduce((sum, { refused }) => sum + refused, 0)) : "–",
         orders ? failedView(counts) : "–",
         when(counts.flatMap(({ last }) => last ?? []).sort().at(-1)),
-        button("Halt", () => halt(scope), { "aria-label": `Halt ${botName(bot)}` }),
+        h("div", { class: "buttons" },
+          button("Halt", () => halt(scope), { "aria-label": `Halt ${botName(bot)}` }),
+          button("Close", () => closePositions(bot), { "aria-label": `Close the positions of ${botName(bot)}` }),
+          button("Resume", () => resumeBot(bot, bots), { "aria-label": `Resume ${botName(bot)}`, class: halted && !haltsOf(bot, halted.halts).length && "quiet" })),
       ];
     })));
   }, 8);
@@ -84,6 +90,7 @@ function botDetails(bot) {
         ];
       }),
       panel("Change of equity today", async (body) => equity(body, await read("GetAccount", { namespace, name, withLossHistory: true })))),
+    h("div", { class: "pair" }, resultsPanel(bot), equityPanel(bot)),
     h("div", { class: "pair" },
       h("div", { class: "stack" },
         panel("Limits", async () => limits(bot, await account())),
@@ -91,6 +98,7 @@ function botDetails(bot) {
       h("div", { class: "stack" },
         panel("Positions of the account", async () => positions(bot, await account())),
         listPanel("Latest orders", "Search orders", async (view) => latestOrders(await orders(), view)))),
+    h("div", { class: "pair uneven" }, daysPanel(bot), fillsPanel(bot)),
   ];
 }
 
@@ -123,7 +131,7 @@ async function limits(bot, account) {
   }).concat(all.length ? [h("div", { class: "note" }, "The gauges include what nodes have reserved for the next orders.")] : []);
 }
 
-const maxGap = 3; // minutes; the line has a gap where there is no reading
+const maxGap = 10; // minutes; the cluster stores a reading every 5, and the line has a gap where there is none
 
 /** @param {HTMLElement} body @param {Account} account */
 async function equity(body, { readAt, loss, lossSince, lossHistory }) {

@@ -1,5 +1,5 @@
 /** @import { Content } from "./dom.js" */
-import { button, h, problem, show } from "./dom.js";
+import { button, h, note, problem, show } from "./dom.js";
 
 /**
  * @typedef {object} Choice
@@ -19,7 +19,7 @@ import { button, h, problem, show } from "./dom.js";
 export function ask(title, content, ...choices) {
   const errors = h("div");
   const buttons = choices.map((choice) => h("button", { class: choice.isDangerous ? "danger" : "primary" }, choice.text));
-  const close = button(choices.length ? "Cancel" : "Close", () => dialog.close());
+  const close = button(choices.length ? "Cancel" : "OK", () => dialog.close());
   const form = h("form", {}, h("h2", {}, title), content, errors, h("footer", {}, close, buttons));
   const dialog = h("dialog", { "aria-label": title }, form);
   let isRunning = false;
@@ -53,6 +53,25 @@ export function ask(title, content, ...choices) {
     };
     document.body.append(dialog);
     dialog.showModal();
-    (form.querySelector("input") ?? close).focus({ preventScroll: true });
+    ([...form.querySelectorAll("input")].find(({ type }) => type !== "checkbox") ?? close).focus({ preventScroll: true });
   });
+}
+
+/**
+ * Shows a dialog until a slow read has ended. It returns undefined if the operator has cancelled.
+ * @template Result
+ * @param {string} title
+ * @param {string} text
+ * @param {Promise<Result>} reading
+ */
+export async function whileWaiting(title, text, reading) {
+  const dialog = h("dialog", { "aria-label": title });
+  dialog.append(h("form", {}, h("h2", {}, title), note(text), h("footer", {}, button("Cancel", () => dialog.close()))));
+  document.body.append(dialog);
+  dialog.showModal();
+  const [result] = await Promise.allSettled([reading]);
+  const isWanted = dialog.open;
+  dialog.close();
+  dialog.remove();
+  return isWanted ? result : undefined;
 }

@@ -25,6 +25,12 @@ export function amount(value, unit = "") {
   return `${number.toLocaleString("en", { maximumFractionDigits: Math.abs(number) < 1 ? 8 : 2 })} ${unit}`.trim();
 }
 
+/** Shows an amount with all its decimals. @param {string} decimal */
+export const exact = (decimal) => decimal.replace(/\d+/, (whole) => BigInt(whole).toLocaleString("en"));
+
+/** Shows a gain or a loss. @param {number} value */
+export const signed = (value) => value.toLocaleString("en", { minimumFractionDigits: 2, maximumFractionDigits: 2, signDisplay: "exceptZero" });
+
 /** @param {number} count @param {string} noun */
 export const plural = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 
@@ -47,6 +53,9 @@ export function relative(time) {
 
 /** Returns the time of day in the browser's time zone. @param {string | number} time */
 export const clock = (time) => new Date(time).toLocaleTimeString("en-GB");
+
+/** Returns a day, such as "2 Mar". @param {string | number} time @param {string} [timeZone] The default is the browser's. */
+export const dayText = (time, timeZone) => new Date(time).toLocaleDateString("en-GB", { day: "numeric", month: "short", timeZone });
 
 /** @param {string} time */
 export const dateAndClock = (time) => `${new Date(time).toLocaleDateString("en-GB", { day: "numeric", month: "short", year: "numeric" })}, ${clock(time)}`;

@@ -16,10 +16,10 @@ export function scopeText({ namespace, credential, broker, symbol, identity } = 
 }
 
 /** @param {Halt} halt */
-const author = (halt) => principalText(halt.haltedBy) || (halt.byAlert && `the alert ${halt.byAlert}`) || (halt.byLossLimit ? "the daily loss limit" : "a node");
+export const author = (halt) => principalText(halt.haltedBy) || (halt.byAlert && `the alert ${halt.byAlert}`) || (halt.byLossLimit ? "the daily loss limit" : "a node");
 
 /** @param {Halt} halt */
-const kind = (halt) => (halt.reduceOnly ? badge("reduce-only", "warn") : badge("halted", "bad"));
+export const kind = (halt) => (halt.reduceOnly ? badge("reduce-only", "warn") : badge("halted", "bad"));
 
 /** Reads nothing before it halts, so that it works while other requests fail. @param {Scope} scope */
 export function halt(scope) {

@@ -14,8 +14,9 @@ import { Panel } from "./panel.js";
  * @param {string} title
  * @param {string} searchLabel
  * @param {(view: View) => Promise<Content>} load
+ * @param {Content} filters
  */
-export function listPanel(title, searchLabel, load, perPage = 10) {
+export function listPanel(title, searchLabel, load, perPage = 10, filters = undefined) {
   let first = 0;
   /** @param {number} start */
   const go = (start) => {
@@ -35,10 +36,10 @@ export function listPanel(title, searchLabel, load, perPage = 10) {
       ];
     },
   };
-  const tools = searchBox(searchLabel, (text) => {
+  const box = searchBox(searchLabel, (text) => {
     view.search = text;
     go(0);
   });
-  const list = new Panel(title, () => load(view), { tools });
+  const list = new Panel(title, () => load(view), { tools: [filters, box] });
   return list.element;
 }

@@ -35,6 +35,16 @@ export interface Account {
 export interface Count { allowed: number; refused: number; failed: number; unclear: number }
 export interface Order { time: string; request: string; what: string; refusal: string; why: string; outcome: string; result: string }
 export interface BotStatus { identity: Principal; credential: string; state: string; title: string; reason: string; nextStep: string; notes: string[] }
+export interface DailyResult { date: string; result: string; since: string; until: string; equity: string }
+export interface Journal { days: DailyResult[]; equity: { readAt: string; equity: string; afterGap: boolean }[]; notRecorded: string }
+export interface Fills {
+  fills: { seenAt: string; identity?: Principal; symbol: string; market: string; side: string; quantity: string; price: string; orderId: string }[];
+  notCovered: string[];
+}
+export interface ClosedPosition {
+  symbol: string; market: string; side: string; quantity: string; remaining: string; inDoubt: string; orders: string; outcome: string; notes: string[];
+}
+export interface Closing { halt?: Halt; results: { complete: boolean; positions: ClosedPosition[]; problems: string[]; notCovered: string[] }[] }
 export interface Orders {
   bots: (Count & { identity: string; credential: string; last?: string })[]; warnings: string[];
   firstMinute: number; minutes: Count[]; orders: Order[]; leases: Record<string, string>;
@@ -85,10 +95,12 @@ export interface Results {
   chart: { width: number; height: number; shapes: Shape[] };
   AcknowledgeAlert: { alert: Alert };
   Approve: { approval: Approval };
+  ClosePositions: Closing;
   GetAccount: Account;
   GetApproval: { approval: Approval };
   GetBackupStatus: { schedule?: { every: string; keep: string }; destination: string; verifiedTime?: string; warnings: string[] };
   GetLimit: { limit: Limit };
+  GetResults: Journal;
   GetRotationStatus: RotationStatus;
   HaltTrading: { halt: Halt; warnings: string[] };
   ListAlerts: Paged & { alerts: Alert[] };
@@ -97,6 +109,7 @@ export interface Results {
   ListCredentials: Paged & { credentials: Credential[]; otherNamespaces: string[] };
   ListDeviceCAs: { cas: (Named & { notAfter?: string })[] };
   ListDevices: Paged & { devices: Device[]; otherNamespaces: string[] };
+  ListFills: Fills;
   ListHalts: { halts: Halt[] };
   ListIdentities: Paged & { identities: Identity[] };
   ListKeys: Paged & { keys: Key[] };

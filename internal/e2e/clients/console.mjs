@@ -75,6 +75,38 @@ async function review(resource) {
   await see("Exactly what is asked", dialog);
 }
 
+/** Opens the page of a bot. @param {string} name */
+async function chooseBot(name) {
+  await visit("bots");
+  await press(name, main);
+  await main.getByRole("heading", { name, exact: true }).waitFor();
+}
+
+/** @param {string} name */
+const region = (name) => main.getByRole("region", { name, exact: true });
+
+/** Returns an answer of GetResults for 90 days, of which the 4th to 6th before today have no readings. */
+function longJournal() {
+  const [hour, now] = [3_600_000, Date.now()];
+  const today = now - (now % (24 * hour));
+  /** @param {number} time */
+  const iso = (time) => new Date(time).toISOString();
+  /** @param {number} time */
+  const gained = (time) => Math.round(((time - today) / hour) * 0.6 + 260 * Math.sin((time - today) / hour / 70) + 60 * Math.sin((time - today) / hour / 9));
+  /** @param {number} time */
+  const equity = (time) => String(25_000 + gained(time) + (time > today - 40 * 24 * hour ? 2000 : 0)); // a deposit
+  const starts = Array.from({ length: 91 }, (_, i) => today - (90 - i) * 24 * hour).filter((start) => ![4, 5, 6].includes((today - start) / 24 / hour));
+  const times = starts.flatMap((start) => [0, 6, 12, 18].map((hours) => start + hours * hour)).filter((time) => time <= now);
+  return {
+    notRecorded: "",
+    equity: times.map((time, i) => ({ readAt: iso(time), equity: equity(time), afterGap: time - times[i - 1] > 6 * hour })),
+    days: starts.map((start) => {
+      const [since, until] = [start + (start === today - 72 * hour ? 9.5 * hour : 0), Math.min(start + 24 * hour - 60_000, now)];
+      return { date: iso(start).slice(0, 10), since: iso(since), until: iso(until), result: String(gained(until) - gained(since)), equity: equity(until) };
+    }),
+  };
+}
+
 /** @type {Record<string, (...args: string[]) => Promise<string | void>>} */
 const steps = {
   async open(address) {
@@ -167,6 +199,110 @@ const steps = {
     await press(large, main);
   },
 
+  async seeFills(name, ...texts) {
+    await chooseBot(name);
+    const row = texts.reduce((rows, text) => rows.filter({ hasText: text }), region("Fills").getByRole("row").filter({ hasText: name }));
+    await row.first().waitFor();
+  },
+
+  async seeFillsOfAll(other) {
+    assert.equal(await region("Fills").getByText(other).count(), 0);
+    await region("Fills").getByLabel("Of all bots").check();
+    await see(other, region("Fills"));
+  },
+
+  async seeResults(name) {
+    await chooseBot(name);
+    await page.getByRole("img", { name: /^Result of each day: -[\d.]+ in [12] days? with readings/ }).waitFor();
+    await page.getByRole("img", { name: /^Equity: -[\d.]+ on/ }).waitFor();
+    await see("from ", region("Days, in UTC"));
+    await picture("journal-new", true);
+  },
+
+  // The cluster is only minutes old. The tests of package risk check what it stores in 90 days.
+  async seeLongJournal() {
+    await page.route("**/api/GetResults*", (route) => route.fulfill({ json: longJournal() }));
+    await visit("bots");
+    await page.getByRole("img", { name: "in 88 days with readings" }).waitFor();
+    assert.equal(await region("Days, in UTC").getByRole("row").filter({ hasText: "no readings" }).count(), 3);
+    await see("from 09:30", region("Days, in UTC"));
+    const lines = region("Equity of the account").locator("path.line");
+    assert.equal(await lines.count(), 2);
+    await picture("journal-light", true);
+    await page.emulateMedia({ colorScheme: "dark" });
+    await picture("journal-dark", true);
+    await page.emulateMedia({ colorScheme: "light" });
+    await page.getByLabel("Period of the equity").selectOption("24 hours");
+    await lines.nth(1).waitFor({ state: "detached" });
+    await page.unroute("**/api/GetResults*");
+    await visit("bots");
+  },
+
+  press: (name) => press(name),
+
+  async planClosing(name, ...texts) {
+    await visit("bots");
+    await press(`Close the positions of ${name}`, main);
+    for (const text of texts) await see(text, dialog);
+    await picture(texts.includes("to close") ? "dialog-close-plan" : "dialog-close-without-plan");
+  },
+
+  async finishClosing(result, ...texts) {
+    await dialog.getByRole("button", { name: /^Close/ }).click();
+    for (const text of texts) await see(text, dialog);
+    await picture(`dialog-close-${result}`);
+    await press("OK");
+  },
+
+  async askForApproval(action) {
+    await press(action);
+    await see("others must approve this first", dialog);
+    await picture(`dialog-${action.split(" ")[0].toLowerCase()}-approval`);
+    const request = await dialog.getByRole("alert").locator("code").innerText();
+    await press("Cancel");
+    return request;
+  },
+
+  async openResume(name) {
+    await visit("bots");
+    await press(`Resume ${name}`, main);
+    await dialog.waitFor();
+  },
+
+  async tryResume(name, text) {
+    await steps.openResume(name);
+    await see(text, dialog);
+    await press("OK");
+  },
+
+  // A halt that also covers other bots ends only if the operator ticks it.
+  async resumeBot(name, widerHalt, message) {
+    await steps.openResume(name);
+    if (widerHalt) {
+      await press("Resume");
+      await see("Tick a halt", dialog);
+      await dialog.getByLabel(widerHalt).check();
+    } else {
+      await picture("dialog-resume-bot");
+    }
+    await press("Resume");
+    await seeDone(message);
+    await picture(widerHalt ? "resumed" : "resumed-but-halted");
+    for (const toast of (await page.locator(".toast.warn").all()).reverse()) await press("Dismiss", toast);
+  },
+
+  async failToCloseAndResume(name) {
+    await press(`Close the positions of ${name}`, main);
+    await see(`You may not close the positions of ${name}`, dialog);
+    await picture("dialog-close-denied");
+    await press("OK");
+    await steps.openResume(name);
+    await press("Resume");
+    await see("no policy permits", dialog.getByRole("alert"));
+    await picture("dialog-resume-denied");
+    await press("Cancel");
+  },
+
   // The operator uses only the keyboard.
   async haltAll(reason) {
     await visit("keys");
@@ -244,9 +380,7 @@ const steps = {
   },
 
   async revokeLease(name, hostile) {
-    await visit("bots");
-    await press(name, main);
-    await main.getByRole("heading", { name, exact: true }).waitFor();
+    await chooseBot(name);
     await press("Revoke by ID", main);
     await dialog.getByLabel("ID of the lease").fill(hostile);
     await press("Revoke lease");
@@ -264,7 +398,7 @@ const steps = {
     await press(`2 versions of ${name}`, main);
     await see("retired", dialog.locator("tbody"));
     await picture("dialog-versions");
-    await press("Close");
+    await press("OK");
   },
 
   async pageDevices() {
@@ -406,7 +540,7 @@ const steps = {
     await page.getByRole("row").filter({ hasText: "at most 1100" }).first().getByRole("button").click();
     await see("at most 1100", dialog);
     await picture("dialog-denial");
-    await press("Close");
+    await press("OK");
     await visit("bots");
     await main.locator("a.time").first().click();
     await see("(outcome)");

@@ -31,7 +31,7 @@ const accepted = "orderId" // in the exchange's answer
 
 const reviewPolicy = `
 @approvals("1")
-forbid (principal == Operator::"system/bob", action in [Action::"policy.write", Action::"trading.resume"], resource);
+forbid (principal == Operator::"system/bob", action in [Action::"policy.write", Action::"trading.resume", Action::"trading.close"], resource);
 permit (principal == Operator::"system/bob", action == Action::"approval.break-glass", resource);
 @second_factor("5m")
 forbid (principal == Operator::"system/alice", action in [Action::"approval.approve", Action::"alert.acknowledge"], resource);`
@@ -48,7 +48,7 @@ func TestConsole(t *testing.T) {
 	s.run("identity create operator:trading/guest")
 	// Later, a certificate for an approver would need an approval itself.
 	alice, aliceAgain, guest := s.issue("operator:system/alice"), s.issue("operator:system/alice"), s.issue("operator:trading/guest")
-	aliceBriefly := s.issue("operator:system/alice --ttl 10d")
+	aliceBriefly, bob := s.issue("operator:system/alice --ttl 10d"), s.issue("operator:system/bob")
 	console, address := startConsole(t, alice, "true")
 	s.browser("open", address)
 	s.browser("openAsStranger", address, "already used")
@@ -60,7 +60,7 @@ func TestConsole(t *testing.T) {
 	s.useDevices()
 	s.useOverview()
 	s.useAlerts()
-	s.useApprovals()
+	s.useApprovals(bob)
 	s.useAudit()
 	s.browser("typeEverywhere", hostile)
 	s.run("halt --credential trading/grid --reason", hostile+"\u202e"+strings.Repeat("W", 300))
@@ -69,7 +69,7 @@ func TestConsole(t *testing.T) {
 	s.browser("visitAll", "full")
 
 	t.Log("The console halts trading while the leader is dead, and says when its data is stale.")
-	leader := s.Leader(t)
+	firstEquity, leader := s.firstEquity(), s.Leader(t)
 	leader.Kill()
 	s.browser("see", "overview", "2 of 3", "no answer")
 	s.browser("haltAll", "without the leader")
@@ -84,6 +84,10 @@ func TestConsole(t *testing.T) {
 	s.WaitReady(t, leader)
 	s.useSecurityKey(aliceAgain)
 	s.acknowledgeWithKey(aliceBriefly)
+
+	t.Log("Another console has the results and fills, although the leader has changed and a node has restarted.")
+	s.seeJournal(firstEquity)
+	s.closeWithApprovals(bob)
 	s.useFewRights(guest)
 }
 
@@ -100,6 +104,10 @@ func (s scene) useBots() {
 	s.run("bot show trading/grid") // reads the account
 	s.browser("seeCharts")
 	s.browser("seePositions", "trading/trend", "trading/grid")
+	s.browser("seeFills", "trading/grid", "buy", "0.012", "50,000")
+	s.browser("seeFillsOfAll", "trading/trend")
+	s.browser("seeResults", "trading/grid")
+	s.browser("seeLongJournal")
 
 	s.browser("changeLimit", hostile)
 	grid.expect("0.003", "at most 120")
@@ -117,6 +125,8 @@ func (s scene) useBots() {
 	grid.expect("0.0002", accepted)
 	s.browser("resume", "workload:trading/trend")
 	trend.expect("0.0002", accepted)
+
+	s.closeAndResume(grid, trend)
 
 	s.browser("revokeLease", "trading/trend", hostile)
 	trend.expect("0.0002", "revoked")
@@ -155,12 +165,11 @@ func (s scene) addApp(identity string) (password string, code func() string) {
 	return added.GetPassword(), func() string { return factortest.Code(secret, time.Now().Add(30*time.Second)) }
 }
 
-func (s scene) useApprovals() {
+func (s scene) useApprovals(bob string) {
 	password, code := s.addApp("operator:system/admin") // the author of a policy that demands a factor must show one
 	_, err := s.Client.Factors.ProveFactor(s.t.Context(), &warderv1.ProveFactorRequest{Proof: &warderv1.FactorProof{Password: password, Code: code()}})
 	check(s.t, err)
 	password, code = s.addApp("operator:system/alice")
-	bob := s.issue("operator:system/bob")
 	s.run("policy put system/review", writeFile(s.t, reviewPolicy))
 	var hash string
 	for _, name := range []string{"good", "bad", "later", "urgent"} {
@@ -233,8 +242,10 @@ func (s scene) useFewRights(context string) {
 	s.browser("see", "audit", "Your policies do not permit you to see this")
 	s.browser("failToHalt")
 	s.browser("visitAll", "denied")
-	s.run("policy put trading/guest", writeFile(s.t, `permit (principal == Operator::"trading/guest", action, resource);`))
+	s.run("policy put trading/guest", writeFile(s.t, `permit (principal == Operator::"trading/guest", action, resource)
+		unless { action in [Action::"trading.close", Action::"trading.resume"] };`))
 	s.browser("see", "bots", "trading/grid")
 	s.browser("haltOwnNamespace")
 	s.expect("halt list", "namespace trading")
+	s.browser("failToCloseAndResume", "trading/grid")
 }
