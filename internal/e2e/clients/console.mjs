@@ -238,6 +238,24 @@ const steps = {
     await visit("bots");
   },
 
+  async seeState(name, state, reason) {
+    await chooseBot(name);
+    const row = region("Bots").getByRole("row").filter({ has: page.getByRole("button", { name, exact: true }) });
+    await row.locator(".badge").getByText(state, { exact: true }).waitFor();
+    await see(reason, row);
+    await loaded();
+    await picture(`state-${state.split(" ")[0]}`, true);
+  },
+
+  async seeAllStates() {
+    await chooseBot("trading/grid");
+    await loaded();
+    await picture("states-light");
+    await page.emulateMedia({ colorScheme: "dark" });
+    await picture("states-dark");
+    await page.emulateMedia({ colorScheme: "light" });
+  },
+
   press: (name) => press(name),
 
   async planClosing(name, ...texts) {
@@ -283,11 +301,11 @@ const steps = {
       await see("Tick a halt", dialog);
       await dialog.getByLabel(widerHalt).check();
     } else {
-      await picture("dialog-resume-bot");
+      await picture(`dialog-resume-${name.split("/")[1]}`);
     }
     await press("Resume");
     await seeDone(message);
-    await picture(widerHalt ? "resumed" : "resumed-but-halted");
+    if (message.includes("still")) await picture("resumed-but-halted");
     for (const toast of (await page.locator(".toast.warn").all()).reverse()) await press("Dismiss", toast);
   },
 

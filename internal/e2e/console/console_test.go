@@ -55,6 +55,7 @@ func TestConsole(t *testing.T) {
 	s.browser("visitAll", "empty")
 
 	s.useBots()
+	s.seeStates()
 	s.useSecrets()
 	s.useKeys()
 	s.useDevices()

@@ -159,12 +159,17 @@ func (f *fixture) addBot(name string, node int, flags string) *bot {
 
 // buy sends an order, and returns the answer.
 func (b *bot) buy(symbol, quantity string) string {
-	query := fmt.Sprintf("symbol=%s&side=BUY&type=LIMIT&timeInForce=GTC&quantity=%s&price=50000&newClientOrderId=%s&timestamp=%d",
-		url.QueryEscape(symbol), quantity, rand.Text(), time.Now().UnixMilli())
+	return b.send(http.MethodPost, "/api/v3/order",
+		fmt.Sprintf("symbol=%s&side=BUY&type=LIMIT&timeInForce=GTC&quantity=%s&price=50000&newClientOrderId=%s", url.QueryEscape(symbol), quantity, rand.Text()))
+}
+
+// send signs a request, and returns the answer.
+func (b *bot) send(method, path, query string) string {
+	query += fmt.Sprintf("&timestamp=%d", time.Now().UnixMilli())
 	mac := hmac.New(sha256.New, []byte(b.lease["secret"]))
 	mac.Write([]byte(query))
 	response, err := b.client.SendToBroker(b.t.Context(), client.BrokerRequest{
-		Method: http.MethodPost, URL: "https://api.binance.com/api/v3/order?" + query + "&signature=" + hex.EncodeToString(mac.Sum(nil)),
+		Method: method, URL: "https://api.binance.com" + path + "?" + query + "&signature=" + hex.EncodeToString(mac.Sum(nil)),
 		Header: http.Header{"X-Mbx-Apikey": {b.lease["api_key"]}}, Lease: b.lease["api_key"],
 	})
 	if err != nil {
