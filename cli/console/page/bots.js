@@ -34,7 +34,7 @@ export function botsPage() {
     if (!selected) choose(bots[0]);
     const found = bots.filter((bot) => matches(search, bot.identity, fullName(bot.credential), bot.credential.profile));
     if (!found.length) return empty("No bot matches.");
-    return page(found, (shown) => table(["Bot", "State", "Account", "#Orders in an hour", "#Refused", "#Failed", "Last order", ""], shown.map((bot) => {
+    return page(found, (shown) => table(["Bot and account", "State", "#Orders in an hour", "#Refused", "#Failed", "Last order", ""], shown.map((bot) => {
       const counts = orders?.bots.filter(({ identity, credential }) => identity === bot.identity && ["", fullName(bot.credential)].includes(credential)) ?? [];
       const { namespace, name, profile, environment } = bot.credential;
       const scope = bot.identity ? { identity: parsePrincipal(bot.identity) } : { namespace, credential: name };
@@ -43,9 +43,9 @@ export function botsPage() {
         return refresh();
       };
       return [
-        [button(botName(bot), select, { class: "link", "aria-current": selected === idOf(bot) && "true" }), !bot.identity && detail("no bot has used it lately")],
-        [bot.status ? stateView(bot.status) : halted ? state(bot, haltsOf(bot, halted.halts)) : "–", bot.isObserved && detail("limit not enforced")],
-        [fullName(bot.credential), detail(profile, environment && `, ${environment}`)],
+        h("div", { class: "name" }, button(botName(bot), select, { class: "link", "aria-current": selected === idOf(bot) && "true" }),
+          detail(bot.identity ? fullName(bot.credential) : "no bot has used it lately"), detail(profile, environment && `, ${environment}`)),
+        [bot.status ? stateView(bot.status, selected === idOf(bot)) : halted ? state(bot, haltsOf(bot, halted.halts)) : "–", bot.isObserved && detail("limit not enforced")],
         orders ? amount(counts.reduce((sum, { allowed, refused }) => sum + allowed + refused, 0)) : "–",
         orders ? amount(counts.reduce((sum, { refused }) => sum + refused, 0)) : "–",
         orders ? failedView(counts) : "–",
@@ -76,6 +76,7 @@ function botDetails(bot) {
   const orders = () => read("orders", botKey(bot));
   return [
     h("h2", { class: "subject" }, botName(bot)),
+    h("div", { class: "pair" }, resultsPanel(bot), equityPanel(bot)),
     h("div", { class: "pair" },
       panel("Orders in each minute", async (body) => {
         const { firstMinute, minutes } = await orders();
@@ -90,7 +91,6 @@ function botDetails(bot) {
         ];
       }),
       panel("Change of equity today", async (body) => equity(body, await read("GetAccount", { namespace, name, withLossHistory: true })))),
-    h("div", { class: "pair" }, resultsPanel(bot), equityPanel(bot)),
     h("div", { class: "pair" },
       h("div", { class: "stack" },
         panel("Limits", async () => limits(bot, await account())),

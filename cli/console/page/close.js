@@ -21,7 +21,7 @@ function row({ symbol, market, side, quantity, remaining, inDoubt, orders, outco
   const name = enumText(outcome, "CLOSE_OUTCOME");
   return [
     [symbol, detail(market)],
-    quantity === "0" ? "none" : `${side === "sell" ? "short" : "long"} ${exact(quantity)}`,
+    quantity === "0" ? "none" : [exact(quantity), detail(side === "sell" ? "short" : "long")],
     orders,
     ...(isPlan ? [] : [[exact(remaining), inDoubt && detail(`${exact(inDoubt)} in doubt`)]]),
     badge(...(outcomes[name] ?? [name])),
@@ -46,7 +46,7 @@ const isComplete = ({ results }) => results.every(({ complete }) => complete);
 /** @param {Bot} bot @param {Closing} closing */
 function showResult(bot, closing) {
   const staying = closing.results.flatMap(({ positions }) => positions).filter(({ outcome }) => outcome === "CLOSE_OUTCOME_OUTSIDE_LIMIT").length;
-  return ask(isComplete(closing) ? `Closed the positions of ${botName(bot)}` : `Not everything of ${botName(bot)} is closed`, [
+  return ask(isComplete(closing) ? `Closed the positions of ${botName(bot)}` : `Could not close everything for ${botName(bot)}`, [
     !isComplete(closing) && h("p", { class: "message bad", role: "alert" }, "Something remains or is in doubt. Close again, or close the rest at the exchange."),
     describe(closing, false),
     staying > 0 && warning(`the account keeps ${plural(staying, "position")} that the limit does not cover.`),
@@ -79,7 +79,7 @@ export async function closePositions(bot) {
         void showResult(bot, await act("ClosePositions", { scope, reason: "asked in the console" })); // also if this dialog was closed meanwhile
       } catch (error) {
         if (!(error instanceof Failure) || isDenial(error) || error.report.approval) throw error;
-        throw new Failure({ ...error.report, next: "positions may still be open; it is safe to repeat this" });
+        throw new Failure({ ...error.report, next: `positions may still be open, and closing is safe to repeat${error.report.next ? `; ${error.report.next}` : ""}` });
       } finally {
         awaitLatestChanges();
         refreshAll();

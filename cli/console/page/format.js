@@ -59,3 +59,9 @@ export const dayText = (time, timeZone) => new Date(time).toLocaleDateString("en
 
 /** @param {string} time */
 export const dateAndClock = (time) => `${new Date(time).toLocaleDateString("en-GB", { day: "numeric", month: "short", year: "numeric" })}, ${clock(time)}`;
+
+/** Replaces the times in UTC in a node's sentence. Those of today lose their date. @param {string} text */
+export const withLocalTimes = (text) => text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (time) => {
+  if (Number.isNaN(Date.parse(time))) return time;
+  return new Date(time).toDateString() === new Date().toDateString() ? clock(time) : dateAndClock(time);
+});

@@ -73,7 +73,7 @@ export async function haltList() {
 /** The line below the top bar of every page. */
 export async function haltBanner() {
   const { halts } = await read("ListHalts");
-  const widest = halts.find((one) => scopeText(one.scope) === scopeText({})) ?? halts[0];
+  const widest = halts.find((one) => scopeText(one.scope) === scopeText({})) ?? halts.find((one) => !one.reduceOnly) ?? halts[0];
   return widest && h("p", { class: widest.reduceOnly ? "warn" : "bad" },
     h("strong", {}, widest.reduceOnly ? "Reduce-only: " : "Halted: "), scopeText(widest.scope),
     halts.length > 1 && `, and ${plural(halts.length - 1, "more halt")}`, ". ", h("a", { href: "#overview" }, "See the halts"));

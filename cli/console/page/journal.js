@@ -58,14 +58,16 @@ export const resultsPanel = (bot) => new Panel("Result of each day", async (body
   const slots = allDays(journal.days, 14);
   const x = slots.map(({ start }) => (start + oneDay / 2) / 60_000);
   const results = slots.map(({ day }) => Number(day?.result ?? 0));
+  const gaps = slots.map(({ start, day }) => Number(!day && start > Date.parse(journal.days[0].date)));
   const text = `${signed(results.reduce((sum, one) => sum + one, 0))} in ${plural(journal.days.length, "day")} with readings`;
   return [
     await chart(body, `Result of each day: ${text}`, [
-      { class: "gap", isBars: true, isBand: true, x, y: slots.map(({ day }) => (day ? 0 : 1)) },
+      { class: "gap", isBars: true, isBand: true, x, y: gaps },
       { class: "gain", isBars: true, x, y: results.map((one) => Math.max(one, 0)) },
       { class: "loss", isBars: true, x, y: results.map((one) => Math.min(one, 0)) },
     ], { inDays: true }),
-    note(h("strong", {}, `${text}.`), " Deposits and withdrawals do not count. ", h("span", { class: "legend gap" }, "no readings")),
+    note(h("strong", {}, `${text}.`), " This is the account's result, without deposits and withdrawals. ",
+      gaps.includes(1) && h("span", { class: "legend gap" }, "no readings")),
   ];
 }).element;
 

@@ -43,7 +43,7 @@ export async function resumeBot(bot, all) {
           left = [...left, ...haltsOf(bot, remaining)].filter(({ scope }) => !ended.includes(scopeText(scope)));
         }
       } finally {
-        const still = [...new Set(left.map(({ scope }) => `${botName(bot)} is still halted by the halt of ${scopeText(scope)}.`))];
+        const still = [...new Set(left.map(({ scope }) => `The halt of ${scopeText(scope)} still covers ${botName(bot)}.`))];
         awaitLatestChanges();
         if (ended.length) done(still.length ? `Ended the halt of ${ended.join(", and of ")}.` : `Resumed ${botName(bot)}.`, [...still, ...disabled]);
       }

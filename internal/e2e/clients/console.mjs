@@ -65,6 +65,7 @@ async function checkMarkup() {
 /** @param {string} name */
 async function picture(name, fullPage = false) {
   await checkMarkup();
+  if (screenshots && fullPage) await page.evaluate(() => scrollTo(0, 0)); // otherwise the top bar hides a part of the page
   if (screenshots) await page.screenshot({ path: `${screenshots}/${name}.png`, fullPage });
 }
 
@@ -248,12 +249,17 @@ const steps = {
   },
 
   async seeAllStates() {
-    await chooseBot("trading/grid");
-    await loaded();
-    await picture("states-light");
+    await page.route("**/api/GetResults*", (route) => route.fulfill({ json: longJournal() }));
+    await visit("bots");
+    await page.getByRole("img", { name: "Equity: " }).waitFor();
+    const { y = 0, height = 0 } = (await region("Equity of the account").boundingBox()) ?? {};
+    await page.setViewportSize({ width: wide.width, height: Math.round(y + height + 12) });
+    await picture("states-light"); // docs/guides/console.png
     await page.emulateMedia({ colorScheme: "dark" });
     await picture("states-dark");
     await page.emulateMedia({ colorScheme: "light" });
+    await page.setViewportSize(wide);
+    await page.unroute("**/api/GetResults*");
   },
 
   press: (name) => press(name),
@@ -269,6 +275,9 @@ const steps = {
     await dialog.getByRole("button", { name: /^Close/ }).click();
     for (const text of texts) await see(text, dialog);
     await picture(`dialog-close-${result}`);
+    await page.setViewportSize({ width: 380, height: 700 });
+    await picture(`dialog-close-${result}-narrow`);
+    await page.setViewportSize(wide);
     await press("OK");
   },
 
@@ -305,7 +314,7 @@ const steps = {
     }
     await press("Resume");
     await seeDone(message);
-    if (message.includes("still")) await picture("resumed-but-halted");
+    if (message.includes("still covers trading/trend")) await picture("resumed-but-halted");
     for (const toast of (await page.locator(".toast.warn").all()).reverse()) await press("Dismiss", toast);
   },
 

@@ -29,7 +29,7 @@ func (s scene) closeAndResume(grid, trend *bot) {
 
 	endFault := s.exchange.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.RateLimited})
 	s.browser("planClosing", "trading/trend", "to close")
-	s.browser("finishClosing", "incomplete", "Not everything of trading/trend is closed", "failed")
+	s.browser("finishClosing", "incomplete", "Could not close everything for trading/trend", "failed")
 	endFault()
 	s.browser("planClosing", "trading/trend", "to close")
 	s.browser("finishClosing", "complete", "Closed the positions of trading/trend", "Entries stay halted")
@@ -41,7 +41,7 @@ func (s scene) closeAndResume(grid, trend *bot) {
 	grid.expect("0.0002", accepted)
 
 	s.run("halt --credential trading/grid --reason", hostile)
-	s.browser("resumeBot", "trading/trend", "", "trading/trend is still halted by the halt of credential trading/grid")
+	s.browser("resumeBot", "trading/trend", "", "The halt of credential trading/grid still covers trading/trend")
 	trend.expect("0.0002", "onerror")
 	s.browser("resumeBot", "trading/trend", "credential trading/grid", "Resumed trading/trend")
 	trend.expect("0.0002", accepted)
@@ -63,5 +63,5 @@ func (s scene) closeWithApprovals(context string) {
 	}
 	s.browser("openResume", "trading/grid")
 	approve(s.browser("askForApproval", "Resume"))
-	s.browser("resumeBot", "trading/grid", "", "still halted by the halt of all trading")
+	s.browser("resumeBot", "trading/grid", "", "The halt of all trading still covers")
 }
