@@ -74,6 +74,45 @@ func TestDevicesOutliveTheClustersFirstCA(t *testing.T) {
 	}
 }
 
+// The cluster begins eight years ago, so that the commands run after the rotation of its CA.
+func TestCommandsFollowTheClustersCA(t *testing.T) {
+	t.Parallel()
+	f := fleetFixture{&backupFixture{t: t, dir: t.TempDir()}}
+	f.clockOffset.Store(int64(-8 * oneYear))
+	f.startEmptyNode("one")
+	f.node.initCluster(t)
+	f.node.callJSON(t, "DeviceCAService/CreateDeviceCA", fmt.Sprintf(newDeviceCA, "devices", false))
+	for name, lifetime := range map[string]time.Duration{"sleeper": oneYear, "lamp": 19 * oneYear} {
+		f.node.callJSON(t, "DeviceCAService/PutDeviceProfile", fmt.Sprintf(
+			`{"profile":{"namespace":"plant","name":%q,"ca":"devices","subject":"CN={name}","lifetime":"%.0fs","renewAfterExpiry":"300000000s"}}`, name, lifetime.Seconds()))
+		d := f.enrolOverEST(name, name)
+		key, err := x509.MarshalPKCS8PrivateKey(d.certificate.PrivateKey)
+		f.check(err)
+		f.writeFile(name+".pem", []byte(f.node.authority))
+		f.writeFile(name+".key", pemKey(key))
+		f.writeFile(name+".crt", pki.EncodePEM(d.certificate.Certificate...))
+		f.writeFile(name+".yaml", fmt.Appendf(nil, "ca: %s.pem\ncertificate: %[1]s.crt\nkey: %[1]s.key\nendpoints: [\"https://%s\"]\n", name, f.node.cfg.API.Advertise))
+	}
+	f.node.callJSON(t, "PolicyService/PutPolicy", `{"namespace":"plant","name":"all","text":"permit (principal is Device, action == Action::\"token.delegate\", resource);"}`)
+	f.writeFile("broker.pem", []byte(f.node.authority))
+	f.age(0)
+
+	f.warder("identity renew --context $DIR/sleeper.yaml")
+	f.notices("feed token --out $DIR/feed --context $DIR/lamp.yaml", "renewed certificate")
+	f.notices("feed token --out $DIR/feed --context $DIR/lamp.yaml", "!renewed certificate")
+	f.warder("agent crl plant/devices --out $DIR/list --once --ca $DIR/broker.pem")
+	f.age(6 * oneYear)
+	for name, wantLong := range map[string]bool{"sleeper": true, "lamp": true, "broker": false} {
+		d := f.newDevice(name, "lamp")
+		d.anchors, _ = os.ReadFile(f.dir + "/" + name + ".pem")
+		block, _ := pem.Decode(d.anchors)
+		root, err := x509.ParseCertificate(block.Bytes)
+		if f.check(errors.Join(err, d.fetchAnchors())); time.Until(root.NotAfter) > pki.RootTTL != wantLong {
+			t.Errorf("the CA file of %s ends on %s", name, root.NotAfter)
+		}
+	}
+}
+
 const newDeviceCA = `{"namespace":"plant","name":%q,"subject":"CN=%[1]s","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_HSM",
 	"lifetime":"631152000s","crlLifetime":"2592000s","external":%t}`
 
@@ -149,6 +188,20 @@ func TestRestoreStrandsNoDevice(t *testing.T) {
 		}
 	}
 	f.check(asleep.renewOverEST(""))
+}
+
+func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a restore takes two seconds")
+	}
+	f := setUpFleet(newBackupFixture(t), "")
+	backup := f.backUp("", "full")
+	asDevice := f.enrol("a")
+	f.restore(backup)
+	f.fails("identity renew"+asDevice, "CERTIFICATE_WRONG_KEY")
+	f.pipe("name\na\n", "device import - -n plant --profile meters")
+	f.warder("identity renew" + asDevice)
+	f.warder("feed token --out $DIR/feed" + asDevice)
 }
 
 // makersRoot is the offline root of a maker of devices.

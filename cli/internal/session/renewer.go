@@ -112,6 +112,7 @@ func (sess *Session) KeepRenewingAfterExpiry(ctx context.Context, s settings.Con
 			return err
 		},
 		AfterExpiry: true,
+		caFile:      s.CA,
 	})
 }
 

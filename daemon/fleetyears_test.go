@@ -1,0 +1,305 @@
+package daemon_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/api/feed"
+	"warder/internal/seedtest"
+)
+
+const fleetStep = 60 * oneDay
+
+// agingFleet is a cluster with its devices, its maker and a broker.
+type agingFleet struct {
+	*backupFixture
+	random  *rand.Rand
+	born    time.Duration // the clock offset of the first day
+	elapsed time.Duration
+	devices []*agingDevice
+	broker  *simulatedDevice // has no certificate
+	root    makersRoot
+	seen    map[string]int // what has happened, to show that the run has covered it
+}
+
+type agingDevice struct {
+	*simulatedDevice
+	usesWarder bool // the client of release 0.2.0, instead of EST
+	sleepy     bool
+	wakes      time.Duration
+	revoked    bool
+	isLost     bool // it holds a certificate that a restore has lost
+}
+
+// TestFleetLivesForDecades begins with a cluster and devices that release 0.2.0 has made; testdata/record-fleet says how. Some devices sleep
+// for three years whenever their renewal is due. Package synctest cannot run a node with sockets, so the test sets the node's clock.
+func TestFleetLivesForDecades(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a node reads its clock once in a second")
+	}
+	t.Parallel()
+	f := openRecordedFleet(t)
+	events := f.plan()
+	for f.elapsed = 0; f.elapsed < 25*oneYear && !t.Failed(); f.elapsed += fleetStep {
+		f.age(f.born + f.elapsed)
+		for _, event := range events[f.elapsed] {
+			event()
+		}
+		f.maintainCAs()
+		f.runDevices()
+		f.checkBroker()
+	}
+	for _, d := range f.devices {
+		count, err := f.verifyArchive(d.simulatedDevice)
+		if f.seen["an archived reading"] += count; d.revoked && (count > 0 || len(d.readings) > 0 && !errors.Is(err, feed.ErrRevoked)) || !d.revoked && err != nil {
+			t.Errorf("%s, revoked %t: %d archived readings verify: %v", d.name, d.revoked, count, err)
+		}
+	}
+	t.Log(f.seen)
+	for _, what := range []string{"a renewal after three years", "a lost answer", "a certificate that a restore lost", "a refused return", "a new root", "a deleted CA", "an archived reading"} {
+		if f.seen[what] == 0 {
+			t.Errorf("the run lacks %s", what)
+		}
+	}
+}
+
+func openRecordedFleet(t *testing.T) *agingFleet {
+	f := &agingFleet{backupFixture: &backupFixture{t: t, dir: t.TempDir()}, random: seedtest.Rand(t), seen: map[string]int{}}
+	f.startEmptyNode("one")
+	f.check(f.run.end())
+	dir := f.node.cfg.DataDir
+	f.check(errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)))
+	runTar(t, "--no-same-owner", "-xzf", "testdata/fleet-0.2.0.tar.gz", "-C", dir)
+	root, err := tls.LoadX509KeyPair(dir+"/root.pem", dir+"/root.key")
+	f.check(err)
+	f.root, f.born = makersRoot{root.Leaf, root.PrivateKey}, time.Until(root.Leaf.NotBefore.Add(time.Hour))
+	folders, _ := filepath.Glob(dir + "/devices/*")
+	for _, folder := range folders {
+		name := filepath.Base(folder)
+		kind, number, _ := strings.Cut(name, "-")
+		d := &agingDevice{simulatedDevice: f.newDevice(name, strings.Replace(kind, "warder", "meters", 1)), usesWarder: kind == "warder", sleepy: number > "1", revoked: name == "meters-5"}
+		certificate, err := tls.LoadX509KeyPair(folder+"/certificate.pem", folder+"/key.pem")
+		f.check(err)
+		d.certificate = &certificate
+		d.anchors, _ = os.ReadFile(folder + "/ca.pem")
+		d.readings, _ = os.ReadFile(folder + "/feed.jsonl") // only Warder's own client has signed one
+		f.devices, f.node.authority = append(f.devices, d), string(d.anchors)
+	}
+	f.broker = f.newDevice("broker", "")
+	f.clockOffset.Store(int64(f.born))
+	f.run = f.node.launch(t)
+	f.node.socketClient(t)
+	f.retry("operator certificate admin --socket $SOCKET --out $DIR/admin")
+	f.setUpRecovery("shares")
+	return f
+}
+
+// plan returns what the operator does at which age. The cluster also rotates its CA by itself, three times.
+func (f *agingFleet) plan() map[time.Duration][]func() {
+	events := map[time.Duration][]func(){}
+	between := func(first, last time.Duration, event func()) {
+		at := (first*oneYear + time.Duration(f.random.Int64N(int64((last-first)*oneYear)))).Truncate(fleetStep)
+		events[at] = append(events[at], event)
+	}
+	call := func(method, body string) func() { return func() { f.node.callJSON(f.t, method, body) } }
+	for year := range time.Duration(20) {
+		between(year, year+1, func() { f.addDevice() })
+	}
+	for _, year := range []time.Duration{1, 9, 17} {
+		between(year, year+7, call("DelegationService/RotateDelegationKey", `{}`))
+		between(year, year+7, f.revokeOne)
+		between(year, year+7, f.revokeOne)
+	}
+	between(1, 3, call("ClusterService/RotateData", `{}`))
+	between(22, 24, call("ClusterService/RotateRoot", `{}`))
+	between(4, 12, f.loseAnHour)
+	between(12, 21, f.loseAnHour)
+	between(8, 9, func() { f.rotateCA("second", true) })
+	between(17, 20, func() { f.rotateCA("third", false) })
+	between(15, 17, func() {
+		call("ClusterService/RotateAuthority", `{}`)()
+		f.age(f.born + f.elapsed)
+		eventually(f.t, "the old authority is dropped", func() error {
+			if got := f.node.post(f.t, f.node.operator, "/warder.v1.ClusterService/DropOldAuthority", `{}`); got.status != http.StatusOK {
+				return errors.New(string(got.body))
+			}
+			return nil
+		})
+	})
+	between(3, 6, func() { // one device stays away for longer than its profile allows, and needs a token
+		d := f.addDevice()
+		d.sleepy, d.wakes = false, f.elapsed+5*oneYear
+		events[d.wakes.Truncate(fleetStep)] = append(events[d.wakes.Truncate(fleetStep)], func() {
+			if err := d.renewOverEST(""); !d.revoked && (err == nil || !strings.Contains(err.Error(), "this late")) {
+				f.t.Errorf("%s after five years: %v", d.name, err)
+			} else if !d.revoked {
+				f.must(d, d.renewOverEST(f.invite(d.simulatedDevice)))
+			}
+		})
+	})
+	return events
+}
+
+func (f *agingFleet) must(d *agingDevice, err error) {
+	f.t.Helper()
+	if err != nil {
+		f.t.Fatalf("%s is stranded in year %.2f: %v", d.name, f.elapsed.Hours()/oneYear.Hours(), err)
+	}
+}
+
+// addDevice enrols a device that the factory has given the present CA file.
+func (f *agingFleet) addDevice() *agingDevice {
+	d := &agingDevice{simulatedDevice: f.newDevice(f.nextName(), "meters"), sleepy: f.random.IntN(4) > 0}
+	_, d.anchors = fleetFixture{f.backupFixture}.client(nil).send("/authority/ca.pem", "", nil)
+	f.must(d, d.renewOverEST(f.invite(d.simulatedDevice)))
+	f.must(d, d.signReading())
+	f.devices = append(f.devices, d)
+	return d
+}
+
+func (f *agingFleet) nextName() string { return fmt.Sprint("later-", len(f.devices)) }
+
+func (f *agingFleet) revokeOne() {
+	d := f.devices[f.random.IntN(len(f.devices))]
+	if !d.isLost && d.name != "meters-1" { // no list can name a certificate that the cluster has not seen since a restore
+		d.revoked = true
+		f.node.callJSON(f.t, "FleetService/SetDeviceState", `{"namespace":"plant","name":"`+d.name+`","state":"DEVICE_STATE_REVOKED"}`)
+	}
+}
+
+// loseAnHour restores a backup, after which devices have enrolled and renewed.
+func (f *agingFleet) loseAnHour() {
+	f.node.callJSON(f.t, "FleetService/ImportDevices", `{"namespace":"plant","entries":[{"name":"`+f.nextName()+`","profile":"meters"}]}`)
+	backup := f.backUp("--full --socket $SOCKET", "full")
+	f.clockOffset.Add(int64(time.Hour))
+	for _, d := range f.devices {
+		if !d.revoked && d.wakes <= f.elapsed && (d.name == "meters-1" || f.random.IntN(2) == 0) {
+			f.renew(d)
+			d.isLost = true
+		}
+	}
+	enrolled := f.addDevice()
+	enrolled.isLost, enrolled.readings = true, nil // the series of its token is lost too, so no revocation could name it
+	f.restore(backup)
+	f.age(f.born + f.elapsed + 2*time.Hour)
+}
+
+// rotateCA moves all profiles to a new CA, which is under the maker's root or self-signed.
+func (f *agingFleet) rotateCA(name string, underRoot bool) {
+	f.node.callJSON(f.t, "DeviceCAService/CreateDeviceCA", fmt.Sprintf(newDeviceCA, name, underRoot))
+	if underRoot {
+		f.install(name)
+	}
+	for profile, settings := range map[string]string{"meters": `"lifetime":"31536000s","renewAfterExpiry":"94608000s"`, "lamps": `"lifetime":"315360000s"`} {
+		f.node.callJSON(f.t, "DeviceCAService/PutDeviceProfile",
+			fmt.Sprintf(`{"profile":{"namespace":"plant","name":%q,"ca":%q,"subject":"CN={name}","groups":["meters"],%s}}`, profile, name, settings))
+	}
+}
+
+func (f *agingFleet) install(name string) {
+	for _, ca := range f.node.callJSON(f.t, "DeviceCAService/ListDeviceCAs", `{"namespace":"plant"}`)["cas"].([]any) {
+		if ca := ca.(map[string]any); ca["name"] == name {
+			chain := f.certify(f.root, ca["requestPem"].(string), f.root.certificate.NotAfter)
+			f.node.callJSON(f.t, "DeviceCAService/InstallDeviceCA", fmt.Sprintf(`{"namespace":"plant","name":%q,"chainPem":%q}`, name, chain))
+		}
+	}
+}
+
+// maintainCAs replaces the maker's root when the status warns, and deletes the first CA as soon as the cluster allows that.
+func (f *agingFleet) maintainCAs() {
+	if f.seen["a new root"] == 0 && strings.Contains(f.statusWarnings(), "chain of a device CA") {
+		f.root = f.newMakersRoot("Second root", 30*oneYear)
+		f.install("second")
+		f.seen["a new root"]++
+	}
+	if f.node.post(f.t, f.node.operator, "/warder.v1.DeviceCAService/DeleteDeviceCA", `{"namespace":"plant","name":"devices"}`).status == http.StatusOK {
+		f.seen["a deleted CA"]++
+	}
+}
+
+func (f *agingFleet) runDevices() {
+	for _, d := range f.devices {
+		leaf := d.certificate.Leaf
+		switch isDue := leaf.NotAfter.Sub(f.node.clock()) < leaf.NotAfter.Sub(leaf.NotBefore)/3; {
+		case d.revoked:
+			d.anchors = f.broker.anchors // a thief does not depend on verifying the node
+			if renewal, token := d.obtain("", newDeviceKey(f.t).PrivateKey), d.signReading(); renewal == nil || token == nil || !strings.Contains(renewal.Error(), ": 401 ") {
+				f.t.Errorf("%s was revoked, and gets: %v; %v", d.name, renewal, token)
+			}
+			f.seen["a refused return"]++
+		case d.wakes > f.elapsed:
+		case isDue && d.sleepy && f.elapsed-d.wakes > oneYear && f.random.IntN(2) == 0:
+			d.wakes = f.elapsed + 3*oneYear
+		case isDue:
+			if f.node.clock().Sub(leaf.NotAfter) > 2*oneYear {
+				f.seen["a renewal after three years"]++
+			}
+			f.renew(d)
+			f.must(d, d.signReading())
+		case d.profile == "lamps" && f.elapsed%(12*fleetStep) == 0: // it would renew too late for the CA file that release 0.2.0 gave it
+			f.must(d, d.fetchAnchors())
+		}
+	}
+}
+
+func (f *agingFleet) renew(d *agingDevice) {
+	renew := func() error { return d.renewOverEST("") }
+	if d.usesWarder {
+		renew = d.renewLikeTheFirstClient
+	}
+	if before := *d.simulatedDevice; f.random.IntN(4) == 0 {
+		f.must(d, renew())
+		*d.simulatedDevice = before
+		f.seen["a lost answer"]++
+	}
+	if f.must(d, renew()); d.isLost {
+		f.seen["a certificate that a restore lost"]++
+		d.isLost = false
+	}
+}
+
+// checkBroker fetches what "warder agent crl plant/devices --ca-out" does, and checks whom a broker would then admit.
+func (f *agingFleet) checkBroker() {
+	fetch := func(path string) []byte {
+		text, err := f.broker.send(path, "", nil)
+		if err != nil {
+			f.t.Fatalf("the broker: %v", err)
+		}
+		return text
+	}
+	f.broker.anchors = fetch("/authority/ca.pem")
+	var authorities []*x509.Certificate
+	var lists []*x509.RevocationList
+	for _, name := range strings.Fields(string(fetch("/device-ca/plant/devices.issuers"))) {
+		for block, rest := pem.Decode(fetch("/device-ca/" + name + ".pem")); block != nil; block, rest = pem.Decode(rest) {
+			one, err := x509.ParseCertificate(block.Bytes)
+			f.check(err)
+			authorities = append(authorities, one)
+		}
+		if list, err := x509.ParseRevocationList(fetch("/device-ca/" + name + ".crl")); err == nil && list.NextUpdate.After(f.node.clock()) {
+			lists = append(lists, list)
+		}
+	}
+	for _, d := range f.devices {
+		leaf := d.certificate.Leaf
+		chains, err := leaf.Verify(trustOf(authorities, f.node.clock()))
+		admitted := err == nil && slices.ContainsFunc(lists, func(list *x509.RevocationList) bool {
+			isListed := slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(leaf.SerialNumber) == 0 })
+			return list.CheckSignatureFrom(chains[0][1]) == nil && !isListed
+		})
+		if admitted == d.revoked && (d.revoked || d.wakes <= f.elapsed) {
+			f.t.Errorf("in year %.2f, %s is revoked: %t, admitted by the broker: %t (%v)", f.elapsed.Hours()/oneYear.Hours(), d.name, d.revoked, admitted, err)
+		}
+	}
+}
