@@ -2,15 +2,19 @@ package devices
 
 import (
 	"bytes"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/usertext"
 )
 
 // row is a line of an inventory file.
@@ -30,76 +34,131 @@ var (
 	// failed matches what a spreadsheet writes for a formula that has failed.
 	failed = regexp.MustCompile(`^#(N/A|NV|[A-Z/0]+[!?]|#+)$`)
 	// rounded matches what a spreadsheet makes of a long number.
-	rounded = regexp.MustCompile(`^\d([.,]\d+)?[Ee]\+\d+$`)
+	rounded = regexp.MustCompile(`^\d([.,]\d+[Ee]\+?|[Ee]\+)\d+$`)
+	// separatorLine matches the line with which a file tells Excel its separator.
+	separatorLine = regexp.MustCompile(`(?i)^\x{FEFF}?"?sep=([^\pL\pN"[:^ascii:]])"?[,;\s]*$`)
+	quoted        = regexp.MustCompile(`"[^"]*"`)
+	// total matches the caption of a sum in some languages, as in "Total:", "Berlin Total" or "Summe (120 Geräte)".
+	total = regexp.MustCompile(`(?i)^(.* )?((sub-?|sous-)?total(s|e|es)?|totaal|sum|summe|summa|suma|somme|gesamt(summe|ergebnis)?|ergebnis|итого|合計|合计)([ :(].*)?$`)
 )
 
 func toKey(heading string) string {
 	return strings.Trim(notInKey.ReplaceAllString(strings.ToLower(heading), "-"), "-")
 }
 
-// parseInventory parses CSV with commas, semicolons or tabs. Its first line has the headings. idColumn may name the one of the ID.
-func parseInventory(text []byte, idColumn string) (rows []row, idHeading string, err error) {
-	first, rest, _ := bytes.Cut(bytes.TrimLeft(text, "\n"), []byte("\n"))
-	if bytes.HasPrefix(bytes.ToLower(bytes.Trim(first, `"`)), []byte("sep=")) { // Excel's own line
-		text = slices.Concat(bytes.Repeat([]byte("\n"), bytes.Count(text, []byte("\n"))-bytes.Count(rest, []byte("\n"))), rest)
-	}
-	reader := csv.NewReader(bytes.NewReader(text))
-	reader.FieldsPerRecord = -1
-	unquoted := regexp.MustCompile(`"[^"]*"`).ReplaceAll(first, nil)
-	reader.Comma = slices.MaxFunc([]rune{',', ';', '\t'}, func(a, b rune) int {
-		return bytes.Count(unquoted, []byte(string(a))) - bytes.Count(unquoted, []byte(string(b)))
-	})
-	headings, err := reader.Read()
-	if errors.Is(err, io.EOF) {
-		return nil, "", errors.New("it is empty")
-	} else if err != nil {
-		return nil, "", err
-	}
-	keys, err := toKeys(headings, idColumn)
-	if at := slices.Index(keys, idKey); at >= 0 {
-		idHeading = headings[at]
-	}
-	seen := map[string]int{}
-	for err == nil {
-		var cells []string
-		if cells, err = reader.Read(); err == nil && strings.TrimSpace(strings.Join(cells, "")) != "" {
-			r := toRow(keys, cells)
-			r.line, _ = reader.FieldPos(0)
-			r.checkUnique(seen)
-			rows = append(rows, r)
-		}
-	}
-	if !errors.Is(err, io.EOF) {
-		return nil, "", err
-	} else if len(rows) == 0 {
-		return nil, "", errors.New("it has headings, but no device")
-	}
-	return rows, idHeading, nil
+// inventory is a parsed file.
+type inventory struct {
+	rows      []row
+	idHeading string
+	notices   []string // about lines that are no devices, and about doubtful cells
 }
 
-// toKeys returns the field or the label for each column.
-func toKeys(headings []string, idColumn string) (keys []string, err error) {
-	for _, heading := range headings {
-		key := toKey(heading)
-		if key != "" && slices.Contains(keys, key) {
-			return nil, fmt.Errorf("two columns have the heading %.40q", heading)
+func (v *inventory) noticef(format string, args ...any) {
+	v.notices = append(v.notices, fmt.Sprintf(format, args...))
+}
+
+// decode returns a file's text in UTF-8. A file that is not in Unicode is in Windows-1252, as Excel saves "CSV" in America and western Europe.
+func (v *inventory) decode(file []byte) (string, error) {
+	text := usertext.Normalize(file)
+	err := usertext.Check(text)
+	isWide := func(r rune) bool { return r >= utf8.RuneSelf && r != utf8.RuneError }
+	if err == nil || bytes.HasPrefix(file, []byte("\uFEFF")) || bytes.IndexByte(file, 0) >= 0 || bytes.ContainsFunc(text, isWide) {
+		return string(text), err
+	}
+	decoded, _ := charmap.Windows1252.NewDecoder().String(string(text)) // never fails
+	if strings.ContainsRune(decoded, utf8.RuneError) {
+		return "", err
+	}
+	at := strings.IndexFunc(decoded, isWide)
+	line, _, _ := strings.Cut(decoded[strings.LastIndexByte(decoded[:at], '\n')+1:], "\n")
+	v.noticef(`the file is not in UTF-8, and is read as Windows-1252: if %.80q is wrong, save it as "CSV UTF-8"`, line)
+	return decoded, nil
+}
+
+// parseInventory parses CSV with commas, semicolons or tabs. idColumn may name the column of the ID.
+func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
+	text, err := v.decode(file)
+	if err != nil {
+		return v, fmt.Errorf(`%w: save it from the spreadsheet as "CSV UTF-8"`, err)
+	}
+	h, err := findHeader(text, idColumn)
+	if err != nil {
+		return v, err
+	}
+	for _, title := range h.titles {
+		v.noticef("skipped %.80q above the headings", title)
+	}
+	if at := slices.Index(h.keys, idKey); at >= 0 {
+		v.idHeading = h.headings[at]
+	}
+	seen := map[string]int{}
+	for {
+		cells, err := h.reader.Read()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return v, err
 		}
-		keys = append(keys, key)
-	}
-	candidates := idHeadings
-	if idColumn != "" {
-		candidates = []string{toKey(idColumn)}
-	}
-	for _, candidate := range candidates {
-		if at := slices.Index(keys, candidate); at >= 0 {
-			keys[at] = idKey
-			return keys, nil
+		line, _ := h.reader.FieldPos(0)
+		switch filled := filledCells(cells); {
+		case len(filled) == 0, separatorLine.MatchString(strings.Join(cells, string(h.reader.Comma))):
+		case h.isRepeatedBy(cells):
+			v.noticef("skipped line %d, which repeats the headings", line)
+			if h.keys, err = toKeys(cells, idColumn); err != nil { // their order may differ
+				return v, err
+			}
+		case slices.Contains(h.titles, strings.Join(filled, " ")):
+			v.noticef("skipped line %d, which repeats the title", line)
+		case isTotal(h.keys, cells, len(v.rows)):
+			v.noticef("skipped line %d, which is a total: %.80q", line, strings.Join(filled, " "))
+		default:
+			r := toRow(h.keys, cells)
+			r.line = line
+			r.checkUnique(seen)
+			v.checkRounding(&r)
+			v.rows = append(v.rows, r)
 		}
 	}
-	if idColumn != "" || !slices.Contains(keys, "name") {
-		return nil, fmt.Errorf("name the column of the IDs with --id-column; the headings are %.200q", strings.Join(headings, ", "))
+	if len(v.rows) == 0 {
+		return v, errors.New("it has headings, but no device")
 	}
-	return keys, nil
+	return v, nil
+}
+
+func filledCells(cells []string) (filled []string) {
+	for _, cell := range cells {
+		if cell = trim(cell); cell != "" {
+			filled = append(filled, cell)
+		}
+	}
+	return filled
+}
+
+func trim(cell string) string { return string(usertext.Trim([]byte(cell))) }
+
+// isTotal reports whether a line sums up the devices above it. A device whose first cell happens to be "Total" has an ID that is no such count.
+func isTotal(keys, cells []string, devices int) bool {
+	var id string
+	if at := slices.Index(keys, idKey); at >= 0 && at < len(cells) {
+		id = trim(cells[at])
+	}
+	count, err := strconv.Atoi(strings.NewReplacer(",", "", ".", "").Replace(id))
+	isCount := err == nil && count <= devices && id[0] != '0'
+	return total.MatchString(id) || (id == "" || isCount) && total.MatchString(filledCells(cells)[0])
+}
+
+// checkRounding refuses a name or ID that has lost digits. In another cell, such a number may be meant.
+func (v *inventory) checkRounding(r *row) {
+	for _, value := range []string{r.entry.GetName(), r.entry.GetId()} {
+		if rounded.MatchString(value) {
+			r.problem = "the spreadsheet has rounded the ID to " + value + ": format its column as text, and enter it again"
+		}
+	}
+	for _, label := range append([]string{"model=" + r.entry.GetModel()}, r.entry.GetLabels()...) {
+		if key, value, _ := strings.Cut(label, "="); rounded.MatchString(value) {
+			v.noticef("line %d: the spreadsheet may have rounded %.40q to %.40s", r.line, key, value)
+		}
+	}
 }
 
 // idKey marks the column of the ID. No heading becomes this key.
@@ -109,7 +168,7 @@ func toRow(keys, cells []string) row {
 	r := row{entry: &warderv1.DeviceEntry{}}
 	fields := map[string]*string{"name": &r.entry.Name, idKey: &r.entry.Id, "model": &r.entry.Model, "profile": &r.entry.Profile}
 	for i, cell := range cells {
-		cell = strings.TrimSpace(cell)
+		cell = trim(cell)
 		if len(cell) >= 3 && strings.HasPrefix(cell, `="`) && strings.HasSuffix(cell, `"`) { // keeps leading zeros in a spreadsheet
 			cell = cell[2 : len(cell)-1]
 		}
@@ -128,9 +187,6 @@ func toRow(keys, cells []string) row {
 		default:
 			r.entry.Labels = append(r.entry.Labels, keys[i]+"="+cell)
 		}
-	}
-	if rounded.MatchString(r.entry.GetId()) {
-		r.problem = "the spreadsheet has rounded the ID to " + r.entry.GetId() + ": format its column as text, and enter it again"
 	}
 	return r
 }

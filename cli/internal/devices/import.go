@@ -12,7 +12,6 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
-	"warder/internal/usertext"
 )
 
 // The limits of an inventory file and of one request.
@@ -35,6 +34,7 @@ type importReport struct {
 	IDColumn string         `json:"idColumn,omitempty"`
 	Counts   map[string]int `json:"counts"`
 	Rows     []importedRow  `json:"rows"`
+	Notices  []string       `json:"notices,omitempty"`
 }
 
 type importedRow struct {
@@ -49,7 +49,7 @@ func newDeviceImportCmd(sess *session.Session) *cobra.Command {
 	var o importOptions
 	cmd := &cobra.Command{
 		Use: "import FILE", Short: "Add devices to the inventory from a CSV file, or change their entries",
-		Long: `Add devices to the namespace's inventory, or change their entries. The first line of the file has the headings:
+		Long: `Add devices to the namespace's inventory, or change their entries. The file needs a line with headings:
 
   id, serial, serial number or mac    the maker's own ID
   name                                the name in Warder; the default is made from the ID
@@ -57,7 +57,10 @@ func newDeviceImportCmd(sess *session.Session) *cobra.Command {
   labels                              key=value, with spaces between them; "key=" removes one
   any other                           a label: "Install date" becomes the key install-date
 
-Commas, semicolons or tabs can separate the columns. An empty cell changes nothing. The command applies the valid lines and lists the others.
+Commas, semicolons or tabs can separate the columns. The file can be in UTF-8, UTF-16 or Windows-1252. Titles above the headings, repeated
+headings and totals are skipped with a notice. An ID that a spreadsheet has rounded, such as 1.23E+11, is refused.
+
+An empty cell changes nothing. The command applies the valid lines and lists the others.
 You can repeat it. With --format json, it reports every line.`,
 		Example: "  warder device import batch-7.csv --namespace plant --profile meters --label batch=7 --dry-run",
 		RunE:    sess.Call(func(c *session.Client) error { return importDevices(c, o) }),
@@ -78,15 +81,12 @@ func importDevices(c *session.Client, o importOptions) error {
 	if err != nil {
 		return err
 	}
-	text = usertext.Normalize(text)
-	if err := usertext.Check(text); err != nil {
-		return failure.New(`save it from the spreadsheet as "CSV UTF-8"`, "inventory %s: %w", c.Args[0], err)
-	}
-	rows, idHeading, err := parseInventory(text, o.idColumn)
+	file, err := parseInventory(text, o.idColumn)
 	if err != nil {
 		return failure.New("see warder device import --help; nothing was imported", "inventory %s: %w", c.Args[0], err)
 	}
-	report := importReport{DryRun: o.dryRun, IDColumn: idHeading, Counts: map[string]int{"created": 0, "updated": 0, "unchanged": 0, "refused": 0}}
+	rows := file.rows
+	report := importReport{DryRun: o.dryRun, IDColumn: file.idHeading, Notices: file.notices, Counts: map[string]int{"created": 0, "updated": 0, "unchanged": 0, "refused": 0}}
 	var valid []int
 	for i, r := range rows {
 		r.entry.Profile, r.entry.Labels = cmp.Or(r.entry.GetProfile(), profile), slices.Concat(o.labels, r.entry.GetLabels())
@@ -131,6 +131,9 @@ func (report importReport) show(c *session.Client) error {
 			if r.Problem != "" {
 				t.Row(fmt.Sprintf("line %d", r.Line), cmp.Or(r.ID, r.Name), r.Problem)
 			}
+		}
+		for _, notice := range report.Notices {
+			t.AppendText(output.Safe(notice) + "\n")
 		}
 		n := report.Counts
 		t.AppendText(fmt.Sprintf("%d created, %d updated, %d unchanged, %d refused\n", n["created"], n["updated"], n["unchanged"], n["refused"]))

@@ -1,0 +1,97 @@
+package devices
+
+import (
+	"cmp"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// header is the line of the headings, and what came before it.
+type header struct {
+	reader         *csv.Reader // of the lines after it
+	headings, keys []string
+	titles         []string
+}
+
+// maxTitleLines is how many lines can come before the headings.
+const maxTitleLines = 20
+
+// findHeader returns the first line that names a column of IDs or names. The lines above it must have fewer cells, because they could
+// otherwise be the real headings and devices.
+func findHeader(text, idColumn string) (header, error) {
+	var comma rune
+	var above []string
+	var firstErr error
+	for number := 0; number <= maxTitleLines && text != ""; number++ {
+		line, rest, _ := strings.Cut(text, "\n")
+		if match := separatorLine.FindStringSubmatch(line); match != nil {
+			comma = rune(match[1][0])
+		} else if trim(strings.Trim(line, ",;\"\t")) != "" {
+			h := header{reader: newReader(strings.Repeat("\n", number)+text, cmp.Or(comma, guessComma(line)))}
+			var err error
+			if h.headings, err = h.reader.Read(); err == nil {
+				h.keys, err = toKeys(h.headings, idColumn)
+			}
+			isWidest := true
+			for _, title := range above {
+				cells, _ := newReader(title, h.reader.Comma).Read() // a title need not be CSV
+				cells = filledCells(cells)
+				h.titles, isWidest = append(h.titles, cmp.Or(strings.Join(cells, " "), title)), isWidest && len(cells) < len(filledCells(h.headings))
+			}
+			if err == nil && (isWidest || idColumn != "") {
+				return h, nil
+			}
+			above, firstErr = append(above, line), cmp.Or(firstErr, err)
+		}
+		text = rest
+	}
+	return header{}, cmp.Or(firstErr, errors.New("it is empty"))
+}
+
+func guessComma(line string) rune {
+	unquoted := quoted.ReplaceAllString(line, "")
+	return slices.MaxFunc([]rune{',', ';', '\t'}, func(a, b rune) int { return strings.Count(unquoted, string(a)) - strings.Count(unquoted, string(b)) })
+}
+
+func newReader(text string, comma rune) *csv.Reader {
+	reader := csv.NewReader(strings.NewReader(text))
+	reader.Comma, reader.FieldsPerRecord, reader.TrimLeadingSpace = comma, -1, !unicode.IsSpace(comma)
+	return reader
+}
+
+// isRepeatedBy reports whether a line has the same headings, in any order. Joined files and printed pages have such lines.
+func (h header) isRepeatedBy(cells []string) bool {
+	own, other := filledCells(h.headings), filledCells(cells)
+	return len(own) == len(other) && !slices.ContainsFunc(own, func(heading string) bool {
+		return !slices.ContainsFunc(other, func(cell string) bool { return strings.EqualFold(cell, heading) })
+	})
+}
+
+// toKeys returns the field or the label for each column.
+func toKeys(headings []string, idColumn string) (keys []string, err error) {
+	for _, heading := range headings {
+		key := toKey(heading)
+		if key != "" && slices.Contains(keys, key) {
+			return nil, fmt.Errorf("two columns have the heading %.40q", heading)
+		}
+		keys = append(keys, key)
+	}
+	candidates := idHeadings
+	if idColumn != "" {
+		candidates = []string{toKey(idColumn)}
+	}
+	for _, candidate := range candidates {
+		if at := slices.Index(keys, candidate); at >= 0 {
+			keys[at] = idKey
+			return keys, nil
+		}
+	}
+	if idColumn != "" || !slices.Contains(keys, "name") {
+		return nil, fmt.Errorf("name the column of the IDs with --id-column; the headings are %.200q", strings.Join(headings, ", "))
+	}
+	return keys, nil
+}
