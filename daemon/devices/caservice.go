@@ -62,7 +62,10 @@ func (s caService) CreateDeviceCA(ctx context.Context, request *warderv1.CreateD
 func (s caService) InstallDeviceCA(ctx context.Context, request *warderv1.InstallDeviceCARequest) (*warderv1.InstallDeviceCAResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
 	installed, err := s.cas.Install(ctx, at.Namespace, at.Name, request.GetChainPem())
-	return &warderv1.InstallDeviceCAResponse{Ca: fromCA(installed)}, err
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.InstallDeviceCAResponse{Ca: fromCA(installed), Warnings: s.cas.Review(ctx, at.Namespace, at.Name, identity.Name{})}, nil
 }
 
 func (s caService) DeleteDeviceCA(ctx context.Context, _ *warderv1.DeleteDeviceCARequest) (*warderv1.DeleteDeviceCAResponse, error) {
@@ -89,9 +92,7 @@ func fromCA(authority ca.CA) *warderv1.DeviceCA {
 		ChainPem: string(pki.EncodePEM(authority.Chain...)), RequestPem: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: authority.Request})),
 		Algorithm: secrets.KeyAlgorithms.Wire(authority.Key.Algorithm), Custody: secrets.KeyCustodies.Wire(authority.Key.Custody),
 	}
-	if own, err := authority.Certificate(); err == nil {
-		message.NotAfter = rpc.Timestamp(own.NotAfter)
-	}
+	message.NotAfter = rpc.Timestamp(authority.NotAfter())
 	return message
 }
 
@@ -126,7 +127,10 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}
-	return &warderv1.PutDeviceProfileResponse{Profile: fromProfile(p)}, s.cas.PutProfile(ctx, p)
+	if err := s.cas.PutProfile(ctx, p); err != nil {
+		return nil, err
+	}
+	return &warderv1.PutDeviceProfileResponse{Profile: fromProfile(p), Warnings: s.cas.Review(ctx, p.Namespace, p.CA, p.Name)}, nil
 }
 
 func toAuthorities(what, text string) ([][]byte, error) {

@@ -36,7 +36,8 @@ type DeviceCA struct {
 	// The CA's certificate, followed by its issuers. Empty while the CA waits for its certificate.
 	ChainPem string `protobuf:"bytes,6,opt,name=chain_pem,json=chainPem,proto3" json:"chain_pem,omitempty"`
 	// A certificate request for the CA's key.
-	RequestPem    string                 `protobuf:"bytes,7,opt,name=request_pem,json=requestPem,proto3" json:"request_pem,omitempty"`
+	RequestPem string `protobuf:"bytes,7,opt,name=request_pem,json=requestPem,proto3" json:"request_pem,omitempty"`
+	// When the first certificate of the chain expires.
 	NotAfter      *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
 	CrlLifetime   *durationpb.Duration   `protobuf:"bytes,9,opt,name=crl_lifetime,json=crlLifetime,proto3" json:"crl_lifetime,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -346,8 +347,10 @@ func (x *InstallDeviceCARequest) GetChainPem() string {
 }
 
 type InstallDeviceCAResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ca            *DeviceCA              `protobuf:"bytes,1,opt,name=ca,proto3" json:"ca,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Ca    *DeviceCA              `protobuf:"bytes,1,opt,name=ca,proto3" json:"ca,omitempty"`
+	// For people: the chain shortens or forbids the certificates of the CA's profiles.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -385,6 +388,13 @@ func (*InstallDeviceCAResponse) Descriptor() ([]byte, []int) {
 func (x *InstallDeviceCAResponse) GetCa() *DeviceCA {
 	if x != nil {
 		return x.Ca
+	}
+	return nil
+}
+
+func (x *InstallDeviceCAResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -586,11 +596,11 @@ type DeviceProfile struct {
 	DnsNames []string `protobuf:"bytes,5,rep,name=dns_names,json=dnsNames,proto3" json:"dns_names,omitempty"`
 	// The certificate is for TLS servers too, and not only for clients.
 	Server bool `protobuf:"varint,6,opt,name=server,proto3" json:"server,omitempty"`
-	// A minute to 100 years. A certificate never outlives its CA.
+	// A minute to 100 years. A certificate never outlives its CA's chain.
 	Lifetime *durationpb.Duration `protobuf:"bytes,7,opt,name=lifetime,proto3" json:"lifetime,omitempty"`
 	// How long after its expiry a device can renew its latest certificate over EST.
 	RenewAfterExpiry *durationpb.Duration `protobuf:"bytes,8,opt,name=renew_after_expiry,json=renewAfterExpiry,proto3" json:"renew_after_expiry,omitempty"`
-	// Each device joins these groups when it enrols.
+	// Each device joins these groups when it enrols. When it renews, it gets the changes since.
 	Groups []string `protobuf:"bytes,9,rep,name=groups,proto3" json:"groups,omitempty"`
 	// Devices with a certificate from one of these CAs can enrol over EST without a token.
 	ManufacturersPem string `protobuf:"bytes,10,opt,name=manufacturers_pem,json=manufacturersPem,proto3" json:"manufacturers_pem,omitempty"`
@@ -770,8 +780,10 @@ func (x *PutDeviceProfileRequest) GetProfile() *DeviceProfile {
 }
 
 type PutDeviceProfileResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Profile       *DeviceProfile         `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Profile *DeviceProfile         `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
+	// For people: the CA's chain shortens or forbids the profile's certificates.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -809,6 +821,13 @@ func (*PutDeviceProfileResponse) Descriptor() ([]byte, []int) {
 func (x *PutDeviceProfileResponse) GetProfile() *DeviceProfile {
 	if x != nil {
 		return x.Profile
+	}
+	return nil
+}
+
+func (x *PutDeviceProfileResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1112,9 +1131,10 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x16InstallDeviceCARequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12&\n" +
-	"\tchain_pem\x18\x03 \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\bchainPem\">\n" +
+	"\tchain_pem\x18\x03 \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\bchainPem\"Z\n" +
 	"\x17InstallDeviceCAResponse\x12#\n" +
-	"\x02ca\x18\x01 \x01(\v2\x13.warder.v1.DeviceCAR\x02ca\"W\n" +
+	"\x02ca\x18\x01 \x01(\v2\x13.warder.v1.DeviceCAR\x02ca\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"W\n" +
 	"\x14ListDeviceCAsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"t\n" +
 	"\x15ListDeviceCAsResponse\x12%\n" +
@@ -1142,9 +1162,10 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x0etpm_makers_pem\x18\f \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\ftpmMakersPem\x12!\n" +
 	"\acrl_url\x18\r \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06crlUrl\"U\n" +
 	"\x17PutDeviceProfileRequest\x12:\n" +
-	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileB\x06\xbaH\x03\xc8\x01\x01R\aprofile\"N\n" +
+	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileB\x06\xbaH\x03\xc8\x01\x01R\aprofile\"j\n" +
 	"\x18PutDeviceProfileResponse\x122\n" +
-	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileR\aprofile\"\x94\x01\n" +
+	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileR\aprofile\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x94\x01\n" +
 	"\x1aDeleteDeviceProfileRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x1d\n" +

@@ -57,6 +57,7 @@ The subject can contain {name}, {namespace}, {id} and {model}, from the inventor
 				return err
 			}
 			reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p})
+			defer c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) { addProfileRows(t, reply.GetProfile()) })
 		}),
 	}

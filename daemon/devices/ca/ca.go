@@ -236,7 +236,7 @@ func (s *Store) signerOf(ctx context.Context, ca CA) (*x509.Certificate, crypto.
 	return own, signer, err
 }
 
-// Issue issues a certificate for a public key by a profile.
+// Issue issues a certificate for a public key by a profile, and verifies it against the CA's whole chain.
 func (s *Store) Issue(ctx context.Context, profile Profile, to Holder, public crypto.PublicKey) (pki.Certificate, error) {
 	template, err := profile.template(to, s.trustDomain)
 	if err != nil {
@@ -250,15 +250,21 @@ func (s *Store) Issue(ctx context.Context, profile Profile, to Holder, public cr
 	if err != nil {
 		return pki.Certificate{}, err
 	}
-	now := s.clock()
-	if now.After(own.NotAfter) {
-		return pki.Certificate{}, fmt.Errorf("%w: that of %s/%s has expired", ErrNotValid, ca.Namespace, ca.Name)
+	chain, err := ca.issuers()
+	if err != nil {
+		return pki.Certificate{}, err
 	}
-	template.SignatureAlgorithm, template.NotBefore = ca.Key.Scheme().X509, now.Add(-pki.Backdate)
-	template.NotAfter = now.Add(min(profile.Lifetime, own.NotAfter.Sub(now)))
+	now := s.clock()
+	if err := chain.setValidity(template, profile.Lifetime, now); err != nil {
+		return pki.Certificate{}, err
+	}
+	template.SignatureAlgorithm = ca.Key.Scheme().X509
 	der, err := x509.CreateCertificate(rand.Reader, template, own, public, signer)
 	if err != nil {
 		return pki.Certificate{}, fmt.Errorf("issue a certificate: %w", err)
+	}
+	if err := chain.verify(der, now); err != nil {
+		return pki.Certificate{}, err
 	}
 	return pki.ParseIssued(append([][]byte{der}, ca.Chain[:len(ca.Chain)-1]...)) // verifiers have the root
 }

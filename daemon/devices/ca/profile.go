@@ -49,12 +49,16 @@ type Profile struct {
 	ChallengeKey string `json:"challenge_key"`
 	// Order is higher than that of each profile that the cluster had when this one was created. Before the feature [version.FleetUpkeep], it is 0.
 	Order uint64 `json:"order,omitempty"`
+	// FirstGroups is what Groups was before that feature, for the devices from that time. It is nil until the profile is put again.
+	FirstGroups []identity.Name `json:"first_groups,omitzero"`
 }
 
 // Holder is what a profile can write into a device's certificate.
 type Holder struct {
 	Principal identity.Principal
 	ID, Model string
+	// HasCertificate means that the device is in use. It is not refused for a character in its serialNumber, which release 0.2.0 accepted.
+	HasCertificate bool
 }
 
 var placeholder = regexp.MustCompile(`\{[^{}]*\}`)
@@ -69,8 +73,12 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 			return nil, fmt.Errorf("%w: the profile's subject has %s, but the inventory has none for %s: add it with warder device import", signingkey.ErrInput, used, to.Principal)
 		}
 	}
-	expand := func(text string) string {
-		return placeholder.ReplaceAllStringFunc(text, func(used string) string { return values[used] })
+	expand := func(key, text string) string {
+		text = placeholder.ReplaceAllStringFunc(text, func(used string) string { return values[used] })
+		if key == "SERIALNUMBER" && to.HasCertificate {
+			return signingkey.EscapeSerialNumber(text)
+		}
+		return text
 	}
 	template = &x509.Certificate{
 		URIs: []*url.URL{to.Principal.SPIFFE(trustDomain)}, BasicConstraintsValid: true,
@@ -111,7 +119,11 @@ func (p Profile) check() error {
 	case p.CRLURL != "" && (err != nil || !strings.HasPrefix(address.Scheme, "http") || address.Host == "" || address.String() != p.CRLURL):
 		return fmt.Errorf("%w: the address of the revocation list must be an HTTP URL in ASCII", signingkey.ErrInput)
 	}
-	return p.CheckHolder(Holder{identity.Principal{Kind: identity.Device, Namespace: p.Namespace, Name: identity.MustName("x")}, "x", "x"})
+	return p.CheckHolder(p.example())
+}
+
+func (p Profile) example() Holder {
+	return Holder{Principal: identity.Principal{Kind: identity.Device, Namespace: p.Namespace, Name: identity.MustName("x")}, ID: "xx", Model: "xx"}
 }
 
 // Pool returns stored certificates as a pool.
@@ -147,7 +159,10 @@ func (s *Store) PutProfile(ctx context.Context, p Profile) error {
 		if err != nil {
 			return err
 		}
-		p.ChallengeKey, p.Order = old.ChallengeKey, old.Order
+		p.ChallengeKey, p.Order, p.FirstGroups = old.ChallengeKey, old.Order, old.FirstGroups
+		if hasUpkeep && p.FirstGroups == nil {
+			p.FirstGroups = append([]identity.Name{}, old.Groups...)
+		}
 		return p.put(tx)
 	})
 }

@@ -33,7 +33,7 @@ func FuzzSubject(f *testing.F) {
 	f.Add("/CN={id}, O=Acme, Inc.", ",OU=admins")
 	f.Fuzz(func(t *testing.T, subject, id string) {
 		plain, plainErr := signingkey.ParseSubject(subject, nil)
-		expanded, err := signingkey.ParseSubject(subject, func(value string) string { return strings.ReplaceAll(value, "{id}", id) })
+		expanded, err := signingkey.ParseSubject(subject, func(_, value string) string { return strings.ReplaceAll(value, "{id}", id) })
 		if plainErr == nil && err == nil && len(plain.ExtraNames) != len(expanded.ExtraNames) {
 			t.Errorf("%v has become %v", plain, expanded)
 		}
