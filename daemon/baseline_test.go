@@ -185,7 +185,7 @@ func writeBaseline(t *testing.T) {
 	runTar(t, "--sparse", "--numeric-owner", "-czf", baselineArchive(version.Release), "-C", n.cfg.DataDir, ".")
 }
 
-// createBaselineDevices stores a device CA, a profile, a revoked device, a series of delegated tokens, and the history of the key "wrapped".
+// createBaselineDevices stores a device CA, a profile, a revoked and a deleted device, a series of delegated tokens, and the history of the key "wrapped".
 func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string) (calls []recordedCall) {
 	for _, method := range []string{"FirmwareService/SignImage", "FirmwareService/ListSignatures", "FirmwareService/CertifyKey"} {
 		bodies[method] = strings.Replace(bodies[method], canaryName, "wrapped", 1)
@@ -196,6 +196,9 @@ func (n *testNode) createBaselineDevices(t *testing.T, bodies map[string]string)
 	}
 	n.callJSON(t, "DeviceCAService/CreateDeviceCA", strings.Replace(bodies["DeviceCAService/CreateDeviceCA"], canaryName, "successor", 1))
 	n.callJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"default","name":"`+canaryName+`","ca":"successor","subject":"CN={name}","lifetime":"60s"}}`)
+	for _, method := range []string{"FleetService/ImportDevices", "FleetService/DeleteDevice"} {
+		n.callJSON(t, method, strings.ReplaceAll(bodies[method], canaryName, "deleted"))
+	}
 	for _, method := range []string{"DeviceCAService/ListDeviceCAs", "FleetService/GetDevice"} {
 		calls = append(calls, recordedCall{method, bodies[method], n.callJSON(t, method, bodies[method])})
 	}

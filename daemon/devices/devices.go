@@ -61,6 +61,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		},
 		Routes:         append(public.routes(), feature.Routes(server, est.Paths()...)...),
 		Authenticators: server.Authenticators(),
+		Loops:          []func(context.Context) error{devices.Run},
 		Jobs: []feature.Job{
 			{Every: time.Minute, When: n.Current, Run: devices.StoreContacts},
 			{Every: time.Hour, When: n.Leads, Run: func(ctx context.Context) error {
@@ -78,8 +79,8 @@ var (
 	deviceConfigure = declare("device.configure", operators, "create or delete a device CA or a profile", nil, policy.DeviceCA, policy.DeviceProfile)
 	deviceImport    = declare("device.import", operators, "add devices to the inventory, and set their IDs, labels and profiles", nil, policy.Namespace)
 	deviceRead      = declare("device.read", programs, "read or list devices, device CAs and profiles", nil, policy.Device, policy.Namespace)
-	deviceSetState  = declare("device.set-state", operators, "suspend, resume, revoke or replace a device",
-		[]policy.ContextAttribute{{Name: "state", Type: policy.TypeString, Doc: "suspended, active, revoked, or pending for a replacement"}}, policy.Device)
+	deviceSetState  = declare("device.set-state", operators, "suspend, resume, revoke, replace or delete a device",
+		[]policy.ContextAttribute{{Name: "state", Type: policy.TypeString, Doc: "suspended, active, revoked, deleted, or pending for a replacement"}}, policy.Device)
 	tokenDelegate = declare("token.delegate", append(programs, identity.Device), "get a token with which one signs by oneself", []policy.ContextAttribute{
 		{Name: "purpose", Type: policy.TypeString, Doc: "telemetry, firmware or order"}, {Name: "ttl", Type: policy.TypeLong, Doc: "requested validity period, in seconds"},
 	}, policy.Token)

@@ -8,7 +8,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
@@ -27,6 +26,7 @@ func newFleetService(devices *fleet.Store) *rpc.Service {
 		"GetDevice":      {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Device)},
 		"ListDevices":    {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"SetDeviceState": {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: stateTarget},
+		"DeleteDevice":   {Action: deviceSetState, Callers: access.Registered, Limit: ratelimit.Write, Resolve: deletionTarget},
 	})
 }
 
@@ -57,28 +57,23 @@ func (s fleetService) ImportDevices(ctx context.Context, request *warderv1.Impor
 	return response, err
 }
 
-// get returns devices of the request's namespace.
-func (s fleetService) get(ctx context.Context, names ...identity.Name) (messages []*warderv1.Device, err error) {
-	all, err := s.devices.Get(ctx, rpc.AuthorizedResource(ctx).Namespace, names...)
-	for _, d := range all {
-		messages = append(messages, &warderv1.Device{
-			Namespace: d.Principal.Namespace.String(), Name: d.Principal.Name.String(), Id: d.ID, Model: d.Model, Labels: d.Labels, Profile: d.Profile.String(),
-			LastContact: rpc.Timestamp(d.Contact), CertificateNotAfter: rpc.Timestamp(d.NotAfter), CertificateSerial: d.Latest.Serial, State: states.Wire(d.State),
-		})
+func fromStatus(d fleet.Status) *warderv1.Device {
+	return &warderv1.Device{
+		Namespace: d.Principal.Namespace.String(), Name: d.Principal.Name.String(), Id: d.ID, Model: d.Model, Labels: d.Labels, Profile: d.Profile.String(),
+		LastContact: rpc.Timestamp(d.Contact), CertificateNotAfter: rpc.Timestamp(d.NotAfter), CertificateSerial: d.Latest.Serial, State: states.Wire(d.State),
+		HasEnrolled: d.HasEnrolled,
 	}
-	return messages, err
 }
 
 func (s fleetService) GetDevice(ctx context.Context, _ *warderv1.GetDeviceRequest) (*warderv1.GetDeviceResponse, error) {
-	found, err := s.get(ctx, rpc.AuthorizedResource(ctx).Name)
-	if err != nil {
-		return nil, err
-	}
-	return &warderv1.GetDeviceResponse{Device: found[0]}, nil
+	at := rpc.AuthorizedResource(ctx)
+	found, err := s.devices.Get(ctx, fleet.Principal(at.Namespace, at.Name))
+	return &warderv1.GetDeviceResponse{Device: fromStatus(found)}, err
 }
 
 func (s fleetService) ListDevices(ctx context.Context, request *warderv1.ListDevicesRequest) (*warderv1.ListDevicesResponse, error) {
-	namespace, filter := rpc.AuthorizedResource(ctx).Namespace, fleet.Filter{Labels: request.GetLabels(), State: states[request.GetState()], ID: request.GetId()}
+	namespace := rpc.AuthorizedResource(ctx).Namespace
+	filter := fleet.Filter{Labels: request.GetLabels(), State: states[request.GetState()], ID: request.GetId(), Search: request.GetSearch()}
 	texts, next, err := s.lister.Page(fmt.Sprintf("%s %q", namespace, filter), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) {
 		return s.devices.Names(ctx, namespace, filter)
 	})
@@ -86,8 +81,8 @@ func (s fleetService) ListDevices(ctx context.Context, request *warderv1.ListDev
 		return nil, err
 	}
 	names, _ := rpc.ToNames(texts) // the names of stored devices
-	found, err := s.get(ctx, names...)
-	response := &warderv1.ListDevicesResponse{Devices: found, NextPageToken: next}
+	found, err := s.devices.GetAll(ctx, namespace, names)
+	response := &warderv1.ListDevicesResponse{Devices: rpc.ConvertAll(found, fromStatus), NextPageToken: next}
 	if err != nil || len(found) > 0 || rpc.CallerOf(ctx).Principal.Namespace != policy.SystemNamespace() { // the others cannot leave their namespace
 		return response, err
 	}
@@ -116,9 +111,20 @@ func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetD
 	if err := s.devices.SetState(ctx, fleet.Principal(at.Namespace, at.Name), states[request.GetState()], request.GetId()); err != nil {
 		return nil, err
 	}
-	found, err := s.get(ctx, at.Name)
+	found, err := s.devices.Get(ctx, fleet.Principal(at.Namespace, at.Name))
 	if err != nil {
 		return nil, kv.WrapPostCommitReadError(err)
 	}
-	return &warderv1.SetDeviceStateResponse{Device: found[0]}, nil
+	return &warderv1.SetDeviceStateResponse{Device: fromStatus(found)}, nil
+}
+
+func deletionTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.TargetByName(policy.Device)(ctx, caller, message)
+	target.Context = map[string]any{"state": "deleted"}
+	return target, err
+}
+
+func (s fleetService) DeleteDevice(ctx context.Context, _ *warderv1.DeleteDeviceRequest) (*warderv1.DeleteDeviceResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	return &warderv1.DeleteDeviceResponse{}, s.devices.Delete(ctx, fleet.Principal(at.Namespace, at.Name))
 }

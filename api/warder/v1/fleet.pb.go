@@ -158,8 +158,10 @@ type Device struct {
 	CertificateNotAfter *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=certificate_not_after,json=certificateNotAfter,proto3" json:"certificate_not_after,omitempty"`
 	// Of the certificate from the device's last enrolment, or from its last renewal at a device CA.
 	CertificateSerial string `protobuf:"bytes,10,opt,name=certificate_serial,json=certificateSerial,proto3" json:"certificate_serial,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The device has had a certificate at some time, so it cannot be deleted.
+	HasEnrolled   bool `protobuf:"varint,11,opt,name=has_enrolled,json=hasEnrolled,proto3" json:"has_enrolled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Device) Reset() {
@@ -260,6 +262,13 @@ func (x *Device) GetCertificateSerial() string {
 		return x.CertificateSerial
 	}
 	return ""
+}
+
+func (x *Device) GetHasEnrolled() bool {
+	if x != nil {
+		return x.HasEnrolled
+	}
+	return false
 }
 
 // DeviceEntry describes a device for the inventory. An empty field keeps its stored value.
@@ -614,7 +623,9 @@ type ListDevicesRequest struct {
 	// Only devices in this state.
 	State DeviceState `protobuf:"varint,5,opt,name=state,proto3,enum=warder.v1.DeviceState" json:"state,omitempty"`
 	// Only the device with this ID.
-	Id            string `protobuf:"bytes,6,opt,name=id,proto3" json:"id,omitempty"`
+	Id string `protobuf:"bytes,6,opt,name=id,proto3" json:"id,omitempty"`
+	// Only devices that have each of these words somewhere in their name, ID, model or labels. Case does not matter.
+	Search        string `protobuf:"bytes,7,opt,name=search,proto3" json:"search,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -687,6 +698,13 @@ func (x *ListDevicesRequest) GetState() DeviceState {
 func (x *ListDevicesRequest) GetId() string {
 	if x != nil {
 		return x.Id
+	}
+	return ""
+}
+
+func (x *ListDevicesRequest) GetSearch() string {
+	if x != nil {
+		return x.Search
 	}
 	return ""
 }
@@ -866,11 +884,99 @@ func (x *SetDeviceStateResponse) GetDevice() *Device {
 	return nil
 }
 
+type DeleteDeviceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteDeviceRequest) Reset() {
+	*x = DeleteDeviceRequest{}
+	mi := &file_warder_v1_fleet_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteDeviceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteDeviceRequest) ProtoMessage() {}
+
+func (x *DeleteDeviceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_fleet_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteDeviceRequest.ProtoReflect.Descriptor instead.
+func (*DeleteDeviceRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_fleet_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *DeleteDeviceRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *DeleteDeviceRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type DeleteDeviceResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteDeviceResponse) Reset() {
+	*x = DeleteDeviceResponse{}
+	mi := &file_warder_v1_fleet_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteDeviceResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteDeviceResponse) ProtoMessage() {}
+
+func (x *DeleteDeviceResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_fleet_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteDeviceResponse.ProtoReflect.Descriptor instead.
+func (*DeleteDeviceResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_fleet_proto_rawDescGZIP(), []int{12}
+}
+
 var File_warder_v1_fleet_proto protoreflect.FileDescriptor
 
 const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\n" +
-	"\x15warder/v1/fleet.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfe\x02\n" +
+	"\x15warder/v1/fleet.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa1\x03\n" +
 	"\x06Device\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -882,7 +988,8 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\flast_contact\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\vlastContact\x12N\n" +
 	"\x15certificate_not_after\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x13certificateNotAfter\x12-\n" +
 	"\x12certificate_serial\x18\n" +
-	" \x01(\tR\x11certificateSerial\"\xb2\x01\n" +
+	" \x01(\tR\x11certificateSerial\x12!\n" +
+	"\fhas_enrolled\x18\v \x01(\bR\vhasEnrolled\"\xb2\x01\n" +
 	"\vDeviceEntry\x12\x1c\n" +
 	"\x04name\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x04name\x12\x18\n" +
 	"\x02id\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\x12\x1e\n" +
@@ -903,7 +1010,7 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\">\n" +
 	"\x11GetDeviceResponse\x12)\n" +
-	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\"\xa0\x02\n" +
+	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\"\xc2\x02\n" +
 	"\x12ListDevicesRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
@@ -911,7 +1018,8 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x04R\tpageToken\x12'\n" +
 	"\x06labels\x18\x04 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\x10\"\x05r\x03(\x80\bR\x06labels\x126\n" +
 	"\x05state\x18\x05 \x01(\x0e2\x16.warder.v1.DeviceStateB\b\xbaH\x05\x82\x01\x02\x10\x01R\x05state\x12\x18\n" +
-	"\x02id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\"\x95\x01\n" +
+	"\x02id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\x12 \n" +
+	"\x06search\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x06search\"\x95\x01\n" +
 	"\x13ListDevicesResponse\x12+\n" +
 	"\adevices\x18\x01 \x03(\v2\x11.warder.v1.DeviceR\adevices\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12)\n" +
@@ -923,7 +1031,11 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x05state\x12\x18\n" +
 	"\x02id\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\"C\n" +
 	"\x16SetDeviceStateResponse\x12)\n" +
-	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device*\xae\x01\n" +
+	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\"\x8d\x01\n" +
+	"\x13DeleteDeviceRequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x16\n" +
+	"\x14DeleteDeviceResponse*\xae\x01\n" +
 	"\vDeviceState\x12\x1c\n" +
 	"\x18DEVICE_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14DEVICE_STATE_PENDING\x10\x01\x12\x17\n" +
@@ -936,12 +1048,13 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\x16IMPORT_OUTCOME_CREATED\x10\x01\x12\x1a\n" +
 	"\x16IMPORT_OUTCOME_UPDATED\x10\x02\x12\x1c\n" +
 	"\x18IMPORT_OUTCOME_UNCHANGED\x10\x03\x12\x1a\n" +
-	"\x16IMPORT_OUTCOME_REFUSED\x10\x042\xde\x02\n" +
+	"\x16IMPORT_OUTCOME_REFUSED\x10\x042\xaf\x03\n" +
 	"\fFleetService\x12W\n" +
 	"\rImportDevices\x12\x1f.warder.v1.ImportDevicesRequest\x1a .warder.v1.ImportDevicesResponse\"\x03\x90\x02\x02\x12K\n" +
 	"\tGetDevice\x12\x1b.warder.v1.GetDeviceRequest\x1a\x1c.warder.v1.GetDeviceResponse\"\x03\x90\x02\x02\x12Q\n" +
 	"\vListDevices\x12\x1d.warder.v1.ListDevicesRequest\x1a\x1e.warder.v1.ListDevicesResponse\"\x03\x90\x02\x02\x12U\n" +
-	"\x0eSetDeviceState\x12 .warder.v1.SetDeviceStateRequest\x1a!.warder.v1.SetDeviceStateResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x0eSetDeviceState\x12 .warder.v1.SetDeviceStateRequest\x1a!.warder.v1.SetDeviceStateResponse\x12O\n" +
+	"\fDeleteDevice\x12\x1e.warder.v1.DeleteDeviceRequest\x1a\x1f.warder.v1.DeleteDeviceResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_fleet_proto_rawDescOnce sync.Once
@@ -956,7 +1069,7 @@ func file_warder_v1_fleet_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_fleet_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_warder_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_warder_v1_fleet_proto_goTypes = []any{
 	(DeviceState)(0),               // 0: warder.v1.DeviceState
 	(ImportOutcome)(0),             // 1: warder.v1.ImportOutcome
@@ -971,12 +1084,14 @@ var file_warder_v1_fleet_proto_goTypes = []any{
 	(*ListDevicesResponse)(nil),    // 10: warder.v1.ListDevicesResponse
 	(*SetDeviceStateRequest)(nil),  // 11: warder.v1.SetDeviceStateRequest
 	(*SetDeviceStateResponse)(nil), // 12: warder.v1.SetDeviceStateResponse
-	(*timestamppb.Timestamp)(nil),  // 13: google.protobuf.Timestamp
+	(*DeleteDeviceRequest)(nil),    // 13: warder.v1.DeleteDeviceRequest
+	(*DeleteDeviceResponse)(nil),   // 14: warder.v1.DeleteDeviceResponse
+	(*timestamppb.Timestamp)(nil),  // 15: google.protobuf.Timestamp
 }
 var file_warder_v1_fleet_proto_depIdxs = []int32{
 	0,  // 0: warder.v1.Device.state:type_name -> warder.v1.DeviceState
-	13, // 1: warder.v1.Device.last_contact:type_name -> google.protobuf.Timestamp
-	13, // 2: warder.v1.Device.certificate_not_after:type_name -> google.protobuf.Timestamp
+	15, // 1: warder.v1.Device.last_contact:type_name -> google.protobuf.Timestamp
+	15, // 2: warder.v1.Device.certificate_not_after:type_name -> google.protobuf.Timestamp
 	3,  // 3: warder.v1.ImportDevicesRequest.entries:type_name -> warder.v1.DeviceEntry
 	1,  // 4: warder.v1.ImportedDevice.outcome:type_name -> warder.v1.ImportOutcome
 	5,  // 5: warder.v1.ImportDevicesResponse.results:type_name -> warder.v1.ImportedDevice
@@ -989,12 +1104,14 @@ var file_warder_v1_fleet_proto_depIdxs = []int32{
 	7,  // 12: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
 	9,  // 13: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
 	11, // 14: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
-	6,  // 15: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
-	8,  // 16: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
-	10, // 17: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
-	12, // 18: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
-	15, // [15:19] is the sub-list for method output_type
-	11, // [11:15] is the sub-list for method input_type
+	13, // 15: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
+	6,  // 16: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
+	8,  // 17: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
+	10, // 18: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
+	12, // 19: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
+	14, // 20: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
+	16, // [16:21] is the sub-list for method output_type
+	11, // [11:16] is the sub-list for method input_type
 	11, // [11:11] is the sub-list for extension type_name
 	11, // [11:11] is the sub-list for extension extendee
 	0,  // [0:11] is the sub-list for field type_name
@@ -1011,7 +1128,7 @@ func file_warder_v1_fleet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_fleet_proto_rawDesc), len(file_warder_v1_fleet_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

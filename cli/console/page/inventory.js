@@ -21,14 +21,14 @@ let chosenNamespace = "";
  * @typedef {object} Inventory
  * @property {string} title
  * @property {string[]} headings
- * @property {(request: {namespace: string, pageToken: string, pageSize: number}) => Promise<{items: Item[], nextPageToken: string, warning?: string, otherNamespaces?: string[]}>} list
- * @property {(item: Item) => string[]} texts What a search looks at.
+ * @property {(request: {namespace: string, pageToken: string, pageSize: number}, search: string) => Promise<{items: Item[], nextPageToken: string, warning?: string, otherNamespaces?: string[]}>} list
+ * @property {(item: Item) => string[]} [texts] What a search looks at. Without it, the nodes search.
  * @property {(item: Item) => Content[]} cells
  * @property {HTMLSelectElement} [filter]
  */
 
 /**
- * Shows a list of any length. The API cannot search for a part of a name, so a search reads on until the page is full.
+ * Shows a list of any length. Where the nodes cannot search, a search reads on until the page is full.
  * Later searches skip the parts of the list that had no match, and read the others again. So the entries that they show are current.
  * @template Item
  * @param {Inventory<Item>} inventory
@@ -72,24 +72,25 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
     let { pageToken, offset } = places.at(-1) ?? start;
     /** @type {typeof start | undefined} */
     let next;
+    const ownSearch = texts ? search : "";
     let [missing, count, oldest] = ["", 0, Infinity];
     /** @type {string[]} */
     let hinted = [];
     do {
-      const request = { namespace, pageToken, pageSize: search ? searchedAtOnce : 4 * perPage };
+      const request = { namespace, pageToken, pageSize: ownSearch ? searchedAtOnce : 4 * perPage };
       const id = JSON.stringify([request, filter?.value]);
       const known = searched.get(id);
       if (known && !known.texts.some((text) => matches(search, text))) {
         [pageToken, offset, count, oldest] = [known.nextPageToken, 0, count + known.texts.length, Math.min(oldest, known.readAt)];
         continue;
       }
-      if (count > 0 && search && !known) show(body, items.length > 0 && table(headings, items.map(cells)), note(`Searching… ${amount(count)} ${noun} so far.`));
-      const page = await list(request);
+      if (count > 0 && ownSearch && !known) show(body, items.length > 0 && table(headings, items.map(cells)), note(`Searching… ${amount(count)} ${noun} so far.`));
+      const page = await list(request, search);
       hinted = page.otherNamespaces ?? [];
-      const pageTexts = page.items.map((item) => texts(item).join("\n"));
+      const pageTexts = page.items.map((item) => texts?.(item).join("\n") ?? "");
       if (request.pageSize === searchedAtOnce) searched.set(id, { texts: pageTexts, nextPageToken: page.nextPageToken, readAt: Date.now() });
       for (; offset < page.items.length && !next; offset++) {
-        if (!matches(search, pageTexts[offset])) continue;
+        if (!matches(ownSearch, pageTexts[offset])) continue;
         if (items.length < perPage) items.push(page.items[offset]);
         else next = { pageToken, offset };
       }
@@ -98,7 +99,7 @@ function inventoryPage({ title, headings, list, texts, cells, filter }) {
     const age = oldest < Infinity && note(`This search can miss what has changed since ${clock(oldest)}. Refresh reads the list again.`);
     if (!items.length && places.length === 1) {
       const candidates = [...new Set([...hinted, ...all])].filter((other) => other !== namespace).slice(0, 20);
-      const counts = await Promise.all(candidates.map((other) => list({ namespace: other, pageToken: "", pageSize: 1 }).then(({ items }) => items.length, () => 0)));
+      const counts = await Promise.all(candidates.map((other) => list({ namespace: other, pageToken: "", pageSize: 1 }, "").then(({ items }) => items.length, () => 0)));
       const others = candidates.filter((_, i) => counts[i] > 0).slice(0, 8);
       return [empty(search || filter?.value ? `No ${noun} match in the namespace ${namespace}.` : `The namespace ${namespace} has no ${noun}.`,
         others.length > 0 && [" Look in ", others.map((other, i) => [i > 0 && ", ", button(other, () => choose(other), { class: "link" })]), "."]), age];
@@ -200,9 +201,9 @@ export function devicesPage() {
     title: "Devices",
     headings: ["Name", "State", "Model and labels", "Last contact", "Certificate expires", ""],
     filter,
-    list: (request) => read("ListDevices", { ...request, state: filter.value || undefined }).then(({ devices, ...rest }) => ({ items: devices, ...rest })),
-    texts: (/** @type {Device} */ device) => [device.name, device.id, device.model, ...device.labels],
-    cells: (device) => {
+    list: (request, search) => read("ListDevices", { ...request, state: filter.value || undefined, search: search || undefined })
+      .then(({ devices, ...rest }) => ({ items: devices, ...rest })),
+    cells: (/** @type {Device} */ device) => {
       const state = enumText(device.state, "DEVICE_STATE");
       return [
         [h("strong", {}, device.name), detail(device.id)],

@@ -40,8 +40,8 @@ func (l labels) list(c *session.Client, request *warderv1.ListDevicesRequest) (*
 	return session.FetchAllPages(client.Linearizable(c.Context()), fleetService(c).ListDevices, request)
 }
 
-// selectDevices returns the device in the command's argument, or those with the labels that are in one of the states. It never returns none.
-func (l labels) selectDevices(c *session.Client, states ...warderv1.DeviceState) ([]*warderv1.Device, error) {
+// selectDevices returns the device in the command's argument, or those with the labels to which the command applies. It never returns none.
+func (l labels) selectDevices(c *session.Client, applies func(*warderv1.Device) bool) ([]*warderv1.Device, error) {
 	if (len(c.Args) == 0) == (len(l) == 0) {
 		return nil, failure.New("give one of them", "name either a device or --label")
 	}
@@ -51,13 +51,19 @@ func (l labels) selectDevices(c *session.Client, states ...warderv1.DeviceState)
 	}
 	reply, err := l.list(c, &warderv1.ListDevicesRequest{})
 	count := len(reply.GetDevices())
-	chosen := slices.DeleteFunc(reply.GetDevices(), func(d *warderv1.Device) bool { return len(states) > 0 && !slices.Contains(states, d.GetState()) })
+	chosen := slices.DeleteFunc(reply.GetDevices(), func(d *warderv1.Device) bool { return !applies(d) })
 	if err == nil && len(chosen) == 0 {
 		err = failure.Refusal("see the labels and states with: warder device list --namespace NAMESPACE",
 			"the command applies to none of the %d devices with these labels in the namespace %s", count, c.Settings.Namespace)
 	}
 	return chosen, err
 }
+
+func inState(states ...warderv1.DeviceState) func(*warderv1.Device) bool {
+	return func(d *warderv1.Device) bool { return slices.Contains(states, d.GetState()) }
+}
+
+func anyDevice(*warderv1.Device) bool { return true }
 
 // result is what a command has done with one device.
 type result struct {
@@ -106,12 +112,12 @@ func forEach(c *session.Client, devices []*warderv1.Device, do func(*warderv1.De
 
 func newDeviceListCmd(sess *session.Session) *cobra.Command {
 	var selected labels
-	var state, id string
+	var state, id, search string
 	cmd := &cobra.Command{
 		Use: "list", Short: "List the namespace's devices",
-		Example: "  warder device list --namespace plant --label site=berlin --state expired",
+		Example: "  warder device list --namespace plant --label site=berlin --state expired\n  warder device list --namespace plant --search 'm3 berlin'",
 		RunE: sess.Call(func(c *session.Client) (err error) {
-			request := &warderv1.ListDevicesRequest{Id: id}
+			request := &warderv1.ListDevicesRequest{Id: id, Search: search}
 			if c.Cmd.Flags().Changed("id") && id == "" {
 				return failure.New("give an ID, or leave the flag out", "--id is empty")
 			}
@@ -132,6 +138,7 @@ func newDeviceListCmd(sess *session.Session) *cobra.Command {
 	selected.addFlag(cmd)
 	cmd.Flags().StringVar(&state, "state", "", "only devices that are pending, active, expired, suspended or revoked")
 	cmd.Flags().StringVar(&id, "id", "", "only the device with this ID of its maker")
+	cmd.Flags().StringVar(&search, "search", "", "only devices with each of these words somewhere in their name, ID, model or labels")
 	return cmd
 }
 

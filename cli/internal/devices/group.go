@@ -29,6 +29,7 @@ func newDeviceCmd(sess *session.Session) *cobra.Command {
 		newDeviceResumeCmd(sess),
 		newDeviceRevokeCmd(sess),
 		newDeviceReplaceCmd(sess),
+		newDeviceDeleteCmd(sess),
 		command.Uses(session.AnonymousFlags, newDeviceEnrolCmd(sess)),
 		command.Uses(session.AnonymousFlags, newDeviceTimeCmd(sess)),
 		newDeviceRenewCmd(sess),

@@ -61,7 +61,7 @@ The profile decides which device CA issues the certificate. Without any, the clu
 			if c.Cmd.Flags().Changed("profile") && o.profile == "" {
 				return failure.New("name a profile, or leave the flag out", "--profile is empty")
 			}
-			devices, err := selected.selectDevices(c, states...)
+			devices, err := selected.selectDevices(c, inState(states...))
 			if err != nil {
 				return err
 			}
@@ -96,16 +96,16 @@ func setState(c *session.Client, d *warderv1.Device, state warderv1.DeviceState,
 	return err
 }
 
-// withDevices completes a command that acts on one device, or on those with a label that are in one of the states. If effect is not
+// withDevices completes a command that acts on one device, or on those with a label to which it applies. If effect is not
 // empty, the command asks for confirmation.
-func withDevices(sess *session.Session, cmd *cobra.Command, effect string, states []warderv1.DeviceState, do func(*session.Client, *warderv1.Device, *result) error) *cobra.Command {
+func withDevices(sess *session.Session, cmd *cobra.Command, effect string, applies func(*warderv1.Device) bool, do func(*session.Client, *warderv1.Device, *result) error) *cobra.Command {
 	var selected labels
 	yes := effect == ""
 	if selected.addFlag(cmd); !yes {
 		command.AddYesFlag(cmd, &yes)
 	}
 	cmd.RunE = sess.Call(func(c *session.Client) error {
-		devices, err := selected.selectDevices(c, states...)
+		devices, err := selected.selectDevices(c, applies)
 		if err != nil {
 			return err
 		}
@@ -129,21 +129,38 @@ func newDeviceSuspendCmd(sess *session.Session) *cobra.Command {
 	return withDevices(sess, &cobra.Command{
 		Use: "suspend [NAME]", Short: "Refuse devices until they are resumed, and put their certificates on hold",
 		Example: "  warder device suspend --namespace plant --label batch=7",
-	}, "", []warderv1.DeviceState{pending, active, expired, suspended}, changeTo(suspended))
+	}, "", inState(pending, active, expired, suspended), changeTo(suspended))
 }
 
 func newDeviceResumeCmd(sess *session.Session) *cobra.Command {
 	return withDevices(sess, &cobra.Command{
 		Use: "resume [NAME]", Short: "Accept suspended devices again; their signing tokens stay revoked",
 		Example: "  warder device resume plant/meter-7",
-	}, "", []warderv1.DeviceState{suspended}, changeTo(active))
+	}, "", inState(suspended), changeTo(active))
 }
 
 func newDeviceRevokeCmd(sess *session.Session) *cobra.Command {
 	return withDevices(sess, &cobra.Command{
 		Use: "revoke [NAME]", Short: "Revoke the certificates and tokens of devices; only a new enrolment readmits them",
 		Example: "  warder device revoke plant/meter-7",
-	}, "revoke all certificates and tokens of", nil, changeTo(revoked))
+	}, "revoke all certificates and tokens of", anyDevice, changeTo(revoked))
+}
+
+func newDeviceDeleteCmd(sess *session.Session) *cobra.Command {
+	neverEnrolled := func(d *warderv1.Device) bool { return !d.GetHasEnrolled() }
+	return withDevices(sess, &cobra.Command{
+		Use: "delete [NAME]", Short: "Delete devices that have never enrolled, and end their enrolment tokens",
+		Long: `Delete a device that has never enrolled, or all such devices with a label. To undo an import without a label, repeat it with --label first.
+
+The name and the ID become free. If the device was revoked or suspended, a manufacturer's certificate with its ID stays refused.`,
+		Example: "  warder device delete --namespace plant --label batch=7",
+	}, "delete", neverEnrolled, func(c *session.Client, d *warderv1.Device, r *result) error {
+		_, err := fleetService(c).DeleteDevice(c.Context(), &warderv1.DeleteDeviceRequest{Namespace: d.GetNamespace(), Name: d.GetName()})
+		if err == nil {
+			r.State = "deleted"
+		}
+		return err
+	})
 }
 
 func newDeviceReplaceCmd(sess *session.Session) *cobra.Command {
@@ -164,7 +181,7 @@ With --id, the device gets that ID, and hardware with a manufacturer's certifica
 	}
 	command.DurationVar(cmd.Flags(), &o.ttl, "ttl", 7*output.Day, "lifetime of the token, at most 30d")
 	cmd.Flags().StringVar(&id, "id", "", "the maker's ID of the new hardware")
-	withDevices(sess, cmd, "revoke and replace", []warderv1.DeviceState{pending, active, expired, suspended, revoked}, func(c *session.Client, d *warderv1.Device, r *result) error {
+	withDevices(sess, cmd, "revoke and replace", anyDevice, func(c *session.Client, d *warderv1.Device, r *result) error {
 		state := revoked
 		if id != "" {
 			state = pending

@@ -38,13 +38,7 @@ func (chain issuers) firstToEnd() *x509.Certificate {
 }
 
 // NotAfter returns when the first certificate of the CA's chain expires. It is zero if the CA has no certificate yet.
-func (c CA) NotAfter() time.Time {
-	chain, err := c.issuers()
-	if err != nil {
-		return time.Time{}
-	}
-	return chain.firstToEnd().NotAfter
-}
+func (c CA) NotAfter() time.Time { return firstEnd(c.Chain) }
 
 // setValidity gives a certificate its lifetime, or what is left of the chain's.
 func (chain issuers) setValidity(template *x509.Certificate, lifetime time.Duration, now time.Time) error {

@@ -29,6 +29,8 @@ type Token struct {
 	Registered bool          `json:"registered,omitempty"` // the device was registered before, and enrols again
 	Generation uint64        `json:"generation,omitempty"` // of the device's entry in the inventory; the token ends when that changes
 	Answer     string        `json:"answer,omitempty"`     // the serial number of the certificate for which the token was used
+	// ProfileGroups are those of Groups that the profile has given. It is nil before the feature [version.FleetUpkeep].
+	ProfileGroups []identity.Name `json:"profile_groups,omitzero"`
 }
 
 // repeatWindow is how long a used token can at least fetch its answer again.

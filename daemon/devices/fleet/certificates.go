@@ -162,11 +162,21 @@ func (s *Store) storeRenewal(tx *kv.Tx, r record, profile ca.Profile, issued pki
 		r.Certificates = slices.Delete(r.Certificates, oldest, oldest+1)
 	}
 	r.add(profile, issued, renews)
+	before, err := r.groupsFromProfile(tx)
+	if err == nil {
+		r.ProfileGroups, err = storableGroups(tx, profile)
+	}
+	if err != nil {
+		return err
+	}
 	if !r.registered { // a restore has lost the enrolment
 		r.Generation++
 		_, err := s.cfg.Identities.CreateTx(tx, r.Principal, profile.Groups, registryKey(profile, issued))
 		return cmp.Or(err, r.put(tx))
 	}
-	bind := func(i *registry.Identity) { i.BindKey(registryKey(profile, issued), now) }
+	bind := func(i *registry.Identity) {
+		i.BindKey(registryKey(profile, issued), now)
+		i.Groups = followProfile(i.Groups, before, profile.Groups)
+	}
 	return cmp.Or(s.cfg.Identities.ChangeTx(tx, r.Principal, bind), r.put(tx))
 }

@@ -23,6 +23,7 @@ import (
 	"warder/daemon/devices/enrolment"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // PlanInvitation completes the record of an enrolment token from the inventory and the profile. It refuses a device with a valid
@@ -49,17 +50,18 @@ func (s *Store) PlanInvitation(ctx context.Context, token *enrolment.Token, reEn
 		}
 		token.Profile, token.Registered, token.Generation = cmp.Or(token.Profile, r.Profile), r.registered, r.Generation
 		if len(token.Groups) == 0 {
-			token.Groups = r.known.Groups
+			token.Groups, err = r.ownGroups(tx)
 		}
-		if token.Profile.IsZero() {
-			return nil
+		if err != nil || token.Profile.IsZero() {
+			return err
 		}
 		profile, err := ca.GetProfile(tx, r.Principal.Namespace, token.Profile)
 		if err != nil {
 			return err
 		}
 		token.Groups = slices.Concat(token.Groups, profile.Groups)
-		return profile.CheckHolder(r.holder())
+		token.ProfileGroups, err = storableGroups(tx, profile)
+		return cmp.Or(err, profile.CheckHolder(r.holder()))
 	})
 }
 
@@ -161,8 +163,14 @@ func (s *Store) planByToken(tx *kv.Tx, a Application, token *enrolment.Token, p 
 	case token.Profile.IsZero():
 		return nil
 	}
-	if p.profile, err = ca.GetProfile(tx, a.Device.Namespace, token.Profile); err != nil || len(p.profile.TPMMakers) == 0 {
+	if p.profile, err = ca.GetProfile(tx, a.Device.Namespace, token.Profile); err != nil {
 		return err
+	}
+	if token.ProfileGroups != nil {
+		p.groups = followProfile(p.groups, token.ProfileGroups, p.profile.Groups)
+	}
+	if len(p.profile.TPMMakers) == 0 {
+		return nil
 	}
 	return s.verifier(p.profile, token).Verify(a.TPM, a.TPMSecret, a.public)
 }
@@ -238,6 +246,9 @@ func (s *Store) register(tx *kv.Tx, p plan, issued pki.Certificate, token *enrol
 	} else if err := setID(tx, &p.Entry, id); err != nil {
 		return err
 	}
+	if p.ProfileGroups, err = storableGroups(tx, p.profile); err != nil {
+		return err
+	}
 	p.Profile, p.Revoked, p.NeedsToken, p.Generation = p.profile.Name, false, needsToken, p.Generation+1
 	if p.AttestedKey = (registry.KeyHash{}); len(p.profile.TPMMakers) > 0 {
 		p.AttestedKey = issued.Key
@@ -280,11 +291,19 @@ func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error)
 	if name, err := nameForID(tx, a.Device.Namespace, a.ID); err != nil || name != a.Device.Name {
 		return cmp.Or(err, ErrChanged)
 	}
-	p.groups = slices.Concat(p.known.Groups, p.profile.Groups)
+	own, err := p.ownGroups(tx)
+	if err != nil {
+		return err
+	}
+	p.groups = slices.Concat(own, p.profile.Groups)
+	isKnown, err := kvjson.Find(tx, idKey(a.Device.Namespace, a.ID), new(identity.Name))
+	if err != nil {
+		return err
+	}
 	switch state := p.state(s.cfg.Clock()); {
 	case !p.listed && p.profile.ListedOnly, p.listed && p.Profile != a.Profile:
 		return fmt.Errorf("%w: the inventory does not list the ID %q with the profile %s", ErrNotAdmitted, a.ID, a.Profile)
-	case p.listed && !strings.EqualFold(p.ID, a.ID), state == Revoked:
+	case p.listed && !strings.EqualFold(p.ID, a.ID), !p.listed && isKnown, state == Revoked:
 		return fmt.Errorf("%w: the device with the ID %q was revoked or replaced", ErrNotAdmitted, a.ID)
 	case p.NeedsToken:
 		return fmt.Errorf("%w: the device with the ID %q needs an enrolment token", ErrNotAdmitted, a.ID)

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/core/cache"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/pki"
@@ -55,11 +56,12 @@ type Config struct {
 // Store keeps the devices of all namespaces. It is safe for concurrent use.
 type Store struct {
 	cfg      Config
+	index    *cache.View[index]
 	contacts sync.Map // a time.Time for each identity.Principal whose contact is not stored yet
 }
 
-// New returns the store of the devices in cfg.DB.
-func New(cfg Config) *Store { return &Store{cfg: cfg} }
+// New returns the store of the devices in cfg.DB. The caller runs [Store.Run].
+func New(cfg Config) *Store { return &Store{cfg: cfg, index: newIndex(cfg.DB)} }
 
 // Principal returns the principal of a device.
 func Principal(namespace, name identity.Name) identity.Principal {
@@ -73,8 +75,10 @@ type Entry struct {
 	Model     string             `json:"model,omitempty"`
 	Labels    []string           `json:"labels,omitempty"` // each as key=value, sorted
 	Profile   identity.Name      `json:"profile,omitzero"`
-	Suspended bool               `json:"suspended,omitempty"`
-	Revoked   bool               `json:"revoked,omitempty"`
+	// ProfileGroups are the groups that the profile had at the device's latest enrolment or renewal. It is nil before the feature [version.FleetUpkeep].
+	ProfileGroups []identity.Name `json:"profile_groups,omitzero"`
+	Suspended     bool            `json:"suspended,omitempty"`
+	Revoked       bool            `json:"revoked,omitempty"`
 	// NeedsToken means that a manufacturer's certificate with the ID does not admit the device. Only a replacement by ID ends that.
 	NeedsToken bool `json:"needs_token,omitempty"`
 	// AttestedKey is the key of the latest enrolment, if a TPM has attested it.
@@ -101,7 +105,7 @@ type answer struct {
 }
 
 func (e *Entry) holder() ca.Holder {
-	return ca.Holder{Principal: e.Principal, ID: e.ID, Model: e.Model}
+	return ca.Holder{Principal: e.Principal, ID: e.ID, Model: e.Model, HasCertificate: e.Latest.Serial != ""}
 }
 
 // record is a device as one transaction sees it. A device that an earlier release enrolled has an identity but no entry.
@@ -122,7 +126,10 @@ func idKey(namespace identity.Name, id string) kv.Key {
 
 func read(tx *kv.Tx, p identity.Principal) (r record, err error) {
 	r.Principal = p
-	if r.listed, err = kvjson.Find(tx, entryKey(p), &r.Entry); err != nil {
+	if r.listed, err = kvjson.Find(tx, entryKey(p), &r.Entry); err == nil && !r.listed {
+		r.Generation, err = generationAfterDeletion(tx, p)
+	}
+	if err != nil {
 		return r, err
 	}
 	if r.known, err = registry.GetTx(tx, p); errors.Is(err, registry.ErrNotFound) {
@@ -287,13 +294,15 @@ func checkNoEntry(namespace identity.Name, uses func(Entry) bool) func(*kv.Tx) e
 	}
 }
 
-// FindRevocations reports the devices that were suspended, revoked or enrolled between two states. A restore takes their certificates off the
+// FindRevocations reports the devices that were suspended, revoked, enrolled or deleted between two states. A restore takes their certificates off the
 // revocation list, or lets them enrol again.
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
 	return earlier.EachChanged(kv.K(entryPrefix), later, func(item kv.Item, laterValue []byte) error {
 		before, err := kvjson.Decode[Entry](item.Value)
-		after, _ := kvjson.Decode[Entry](laterValue) // entries are never deleted
+		after, _ := kvjson.Decode[Entry](laterValue) // zero if it is deleted
 		switch object := "device " + strings.Join(item.Key.Parts()[1:], "/"); {
+		case laterValue == nil:
+			report(object, "was deleted")
 		case after.Generation > before.Generation:
 			report(object, "was revoked or has enrolled")
 		case after.Suspended && !before.Suspended:

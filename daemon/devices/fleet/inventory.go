@@ -36,81 +36,39 @@ type Status struct {
 	Entry
 	State             State
 	Contact, NotAfter time.Time
+	HasEnrolled       bool
 }
 
-// Get returns the devices of a namespace with the given names, or [ErrNotFound].
-func (s *Store) Get(ctx context.Context, namespace identity.Name, names ...identity.Name) ([]Status, error) {
+// Get returns a device, or [ErrNotFound].
+func (s *Store) Get(ctx context.Context, p identity.Principal) (Status, error) {
+	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (Status, error) { return s.status(tx, p) })
+}
+
+// GetAll returns the devices of a namespace with the given names. It leaves out those that were deleted since they were listed.
+func (s *Store) GetAll(ctx context.Context, namespace identity.Name, names []identity.Name) ([]Status, error) {
 	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (all []Status, _ error) {
 		for _, name := range names {
-			r, err := readExisting(tx, Principal(namespace, name))
-			if err != nil {
+			if one, err := s.status(tx, Principal(namespace, name)); err == nil {
+				all = append(all, one)
+			} else if !errors.Is(err, ErrNotFound) {
 				return nil, err
 			}
-			contact, err := storedContact(tx, r.Entry)
-			if err != nil {
-				return nil, err
-			}
-			if recent, ok := s.contacts.Load(r.Principal); ok {
-				contact = recent.(time.Time)
-			}
-			newest, _ := r.known.NewestKey()
-			all = append(all, Status{r.Entry, r.state(s.cfg.Clock()), contact, newest.Ends})
 		}
 		return all, nil
 	})
 }
 
-// Filter selects devices. Empty fields select all.
-type Filter struct {
-	Labels []string
-	State  State
-	ID     string
-}
-
-// decode returns a stored entry. Without a filter it has only the principal, from the key: decoding would take half of a list's time.
-func (f Filter) decode(namespace identity.Name, item kv.Item) (Entry, error) {
-	if len(f.Labels) > 0 || f.State != "" || f.ID != "" {
-		return kvjson.Decode[Entry](item.Value)
+func (s *Store) status(tx *kv.Tx, p identity.Principal) (Status, error) {
+	r, err := readExisting(tx, p)
+	if err != nil {
+		return Status{}, err
 	}
-	parts := item.Key.Parts()
-	name, err := identity.ParseName(parts[len(parts)-1])
-	return Entry{Principal: Principal(namespace, name)}, err
-}
-
-// Names returns the names of a namespace's devices, in no particular order.
-func (s *Store) Names(ctx context.Context, namespace identity.Name, filter Filter) (names []string, err error) {
-	add := func(e Entry) {
-		r := record{Entry: e}
-		if filter.State != "" {
-			r.known, r.registered = s.cfg.Identities.Lookup(e.Principal)
-		}
-		lacks := func(label string) bool { return !slices.Contains(e.Labels, label) }
-		if !slices.ContainsFunc(filter.Labels, lacks) && (filter.ID == "" || strings.EqualFold(filter.ID, e.ID)) &&
-			(filter.State == "" || filter.State == r.state(s.cfg.Clock())) {
-			names = append(names, e.Principal.Name.String())
-		}
+	contact, err := storedContact(tx, r.Entry)
+	if recent, ok := s.contacts.Load(r.Principal); ok {
+		contact = recent.(time.Time)
 	}
-	listed := map[identity.Name]bool{}
-	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {
-			if err := cmp.Or(err, ctx.Err()); err != nil { // a large fleet takes long enough for a caller to give up
-				return err
-			}
-			e, err := filter.decode(namespace, item)
-			if err != nil {
-				return err
-			}
-			listed[e.Principal.Name] = true
-			add(e)
-		}
-		return nil
-	})
-	for known := range s.cfg.Identities.All() {
-		if p := known.Principal; p == Principal(namespace, p.Name) && !listed[p.Name] {
-			add(Entry{Principal: p})
-		}
-	}
-	return names, cmp.Or(err, s.cfg.Identities.Problem())
+	newest, _ := r.known.NewestKey()
+	return Status{r.Entry, r.state(s.cfg.Clock()), contact, newest.Ends, r.registered}, err
 }
 
 // Row is a device to import. An empty field keeps its stored value, and the label "key=" removes that label.
@@ -207,28 +165,39 @@ func (e *Entry) setLabels(labels []string) error {
 	return nil
 }
 
-func (e *Entry) setProfile(tx *kv.Tx, text string) (err error) {
+// setProfile moves a device to a profile. That changes no group, now or at the next renewal, because an importer may not give rights.
+func (r *record) setProfile(tx *kv.Tx, text string) (err error) {
 	if text == "" {
 		return nil
 	}
-	if e.Profile, err = identity.ParseName(text); err != nil {
+	before := r.Profile
+	if r.Profile, err = identity.ParseName(text); err != nil {
 		return fmt.Errorf("profile: %w", err)
 	}
-	_, err = ca.GetProfile(tx, e.Principal.Namespace, e.Profile)
+	profile, err := ca.GetProfile(tx, r.Principal.Namespace, r.Profile)
+	if err == nil && r.registered && r.Profile != before {
+		r.ProfileGroups, err = storableGroups(tx, profile)
+	}
 	return err
 }
 
 // setFirstID gives a device without an ID one that no device has had. So an import cannot undo a revocation or a replacement, and cannot let
-// other hardware act as an enrolled device.
+// other hardware act as an enrolled device. An ID that a deleted device has left barred can be used again, but then needs a token.
 func (r *record) setFirstID(tx *kv.Tx, id string) error {
 	if r.ID != "" {
 		return fmt.Errorf("%w: %s has the ID %q; change it with warder device replace", signingkey.ErrInput, r.Principal, r.ID)
 	}
 	var holder identity.Name
-	if found, err := kvjson.Find(tx, idKey(r.Principal.Namespace, id), &holder); found || err != nil {
-		return cmp.Or(err, fmt.Errorf("%w: %s has this ID, or had it", signingkey.ErrInput, Principal(r.Principal.Namespace, holder)))
+	isKnown, err := kvjson.Find(tx, idKey(r.Principal.Namespace, id), &holder)
+	if err != nil {
+		return err
 	}
-	r.NeedsToken = r.NeedsToken || r.registered
+	if isKnown {
+		if other, err := read(tx, Principal(r.Principal.Namespace, holder)); err != nil || other.listed {
+			return cmp.Or(err, fmt.Errorf("%w: %s has this ID, or had it", signingkey.ErrInput, other.Principal))
+		}
+	}
+	r.NeedsToken = r.NeedsToken || r.registered || isKnown
 	return setID(tx, &r.Entry, id)
 }
 

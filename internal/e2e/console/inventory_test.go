@@ -77,11 +77,11 @@ func (s scene) useDevices() {
 	s.t.Logf("the first search took %s ms", s.browser("searchDevices", "ONERROR", hostile))
 	s.t.Logf("the second search took %s ms", s.browser("searchDevices", "press", "in 20 days"))
 
-	s.t.Log("A search says that it can miss a change, and finds it after Refresh.")
+	s.t.Log("The nodes search, so a search finds a change.")
 	_, err = fleet.ImportDevices(s.t.Context(), &warderv1.ImportDevicesRequest{Namespace: "trading", Entries: []*warderv1.DeviceEntry{{Name: "meter-001500", Model: "M-300"}}})
 	check(s.t, err)
-	s.browser("searchDevices", "M-300", "No devices match")
-	s.browser("seeHere", "This search can miss what has changed")
+	s.browser("searchDevices", "M-300 nothing", "No devices match")
+	s.browser("searchDevices", "m-300", "Devices")
 	s.browser("refresh", "meter-001500")
 
 	s.browser("revokeDevice", "zebra")

@@ -13,6 +13,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,8 +21,10 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/client"
 	"warder/api/feed"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/internal/e2e/rawhttp"
 	"warder/internal/e2e/testcluster"
 )
@@ -62,6 +65,57 @@ func TestEnrolment(t *testing.T) {
 				fmt.Sprint(highest>>20), fmt.Sprint(highestOwn>>20))
 		}
 	}
+	r.publish(t)
+}
+
+// TestInventorySearch compares the nodes' search with a client that reads the list until its page is full.
+func TestInventorySearch(t *testing.T) {
+	const perPage = 25
+	count, cluster := shortOrLong(2000, 100_000), newFleet(t)
+	node, fleet := nodeServer(cluster.Nodes[0]), client.Service(cluster.Client, warderv1connect.NewFleetServiceClient)
+	for first := 0; first < count; first += 200 {
+		request := &warderv1.ImportDevicesRequest{Namespace: "plant"}
+		for i := first; i < first+200; i++ {
+			request.Entries = append(request.Entries, &warderv1.DeviceEntry{Id: fmt.Sprintf("SN%06d", i), Model: "M-200", Labels: []string{fmt.Sprint("batch=", i/200)}})
+		}
+		_, err := fleet.ImportDevices(t.Context(), request)
+		expectNoError(t, err)
+	}
+	// page returns the first matches, and the node's CPU time for them in milliseconds.
+	page := func(request *warderv1.ListDevicesRequest, word string) (names []string, cost float64) {
+		before := node.cpuTime(t)
+		for more := true; more && len(names) < perPage; {
+			reply, err := fleet.ListDevices(t.Context(), request)
+			expectNoError(t, err)
+			for _, d := range reply.GetDevices() {
+				if strings.Contains(strings.ToLower(fmt.Sprintln(d.GetName(), d.GetId(), d.GetModel(), d.GetLabels())), word) {
+					names = append(names, d.GetName())
+				}
+			}
+			request.PageToken = reply.GetNextPageToken()
+			more = request.GetPageToken() != ""
+		}
+		return names[:min(len(names), perPage)], float64((node.cpuTime(t) - before).Microseconds()) / 1000
+	}
+	r := &table{title: fmt.Sprintf("A page of a search among %d devices", count), columns: []string{"matches", "CPU of the node if the client searches, ms", "if the node searches", "ratio"}}
+	for _, search := range [][2]string{{"one", fmt.Sprintf("sn%06d", count-1)}, {"the last 200", fmt.Sprint("batch=", count/200-1)}, {"all", "m-200"}} {
+		var byClient, byNode []float64
+		for range shortOrLong(1, 5) {
+			want, old := page(&warderv1.ListDevicesRequest{Namespace: "plant", PageSize: 1000}, search[1])
+			const repeats = 10 // the system counts CPU time in steps of 10 ms
+			var cost float64
+			for range repeats {
+				got, one := page(&warderv1.ListDevicesRequest{Namespace: "plant", PageSize: 4 * perPage, Search: search[1]}, "")
+				if cost += one / repeats; len(got) == 0 || !slices.Equal(got, want) {
+					t.Fatalf("%s: the node finds %v, and the client %v", search[1], got, want)
+				}
+			}
+			byClient, byNode = append(byClient, old), append(byNode, cost)
+		}
+		r.add(search[0], spread(byClient), spread(byNode), spread(ratios(byNode, byClient)))
+	}
+	_, own := testcluster.Memory(t, node.pid)
+	t.Logf("the node has %d MiB without mapped files", own>>20)
 	r.publish(t)
 }
 

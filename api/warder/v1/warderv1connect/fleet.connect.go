@@ -46,6 +46,9 @@ const (
 	// FleetServiceSetDeviceStateProcedure is the fully-qualified name of the FleetService's
 	// SetDeviceState RPC.
 	FleetServiceSetDeviceStateProcedure = "/warder.v1.FleetService/SetDeviceState"
+	// FleetServiceDeleteDeviceProcedure is the fully-qualified name of the FleetService's DeleteDevice
+	// RPC.
+	FleetServiceDeleteDeviceProcedure = "/warder.v1.FleetService/DeleteDevice"
 )
 
 // FleetServiceClient is a client for the warder.v1.FleetService service.
@@ -58,6 +61,8 @@ type FleetServiceClient interface {
 	ListDevices(context.Context, *v1.ListDevicesRequest) (*v1.ListDevicesResponse, error)
 	// SetDeviceState suspends, resumes, revokes or replaces a device.
 	SetDeviceState(context.Context, *v1.SetDeviceStateRequest) (*v1.SetDeviceStateResponse, error)
+	// DeleteDevice removes a device that has never enrolled, and ends its enrolment tokens.
+	DeleteDevice(context.Context, *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error)
 }
 
 // NewFleetServiceClient constructs a client for the warder.v1.FleetService service. By default, it
@@ -98,6 +103,12 @@ func NewFleetServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithSchema(fleetServiceMethods.ByName("SetDeviceState")),
 			connect.WithClientOptions(opts...),
 		),
+		deleteDevice: connect.NewClient[v1.DeleteDeviceRequest, v1.DeleteDeviceResponse](
+			httpClient,
+			baseURL+FleetServiceDeleteDeviceProcedure,
+			connect.WithSchema(fleetServiceMethods.ByName("DeleteDevice")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -107,6 +118,7 @@ type fleetServiceClient struct {
 	getDevice      *connect.Client[v1.GetDeviceRequest, v1.GetDeviceResponse]
 	listDevices    *connect.Client[v1.ListDevicesRequest, v1.ListDevicesResponse]
 	setDeviceState *connect.Client[v1.SetDeviceStateRequest, v1.SetDeviceStateResponse]
+	deleteDevice   *connect.Client[v1.DeleteDeviceRequest, v1.DeleteDeviceResponse]
 }
 
 // ImportDevices calls warder.v1.FleetService.ImportDevices.
@@ -145,6 +157,15 @@ func (c *fleetServiceClient) SetDeviceState(ctx context.Context, req *v1.SetDevi
 	return nil, err
 }
 
+// DeleteDevice calls warder.v1.FleetService.DeleteDevice.
+func (c *fleetServiceClient) DeleteDevice(ctx context.Context, req *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error) {
+	response, err := c.deleteDevice.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // FleetServiceHandler is an implementation of the warder.v1.FleetService service.
 type FleetServiceHandler interface {
 	// ImportDevices adds devices to the inventory, or changes their entries. It applies the valid entries, and reports the others.
@@ -155,6 +176,8 @@ type FleetServiceHandler interface {
 	ListDevices(context.Context, *v1.ListDevicesRequest) (*v1.ListDevicesResponse, error)
 	// SetDeviceState suspends, resumes, revokes or replaces a device.
 	SetDeviceState(context.Context, *v1.SetDeviceStateRequest) (*v1.SetDeviceStateResponse, error)
+	// DeleteDevice removes a device that has never enrolled, and ends its enrolment tokens.
+	DeleteDevice(context.Context, *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error)
 }
 
 // NewFleetServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -191,6 +214,12 @@ func NewFleetServiceHandler(svc FleetServiceHandler, opts ...connect.HandlerOpti
 		connect.WithSchema(fleetServiceMethods.ByName("SetDeviceState")),
 		connect.WithHandlerOptions(opts...),
 	)
+	fleetServiceDeleteDeviceHandler := connect.NewUnaryHandlerSimple(
+		FleetServiceDeleteDeviceProcedure,
+		svc.DeleteDevice,
+		connect.WithSchema(fleetServiceMethods.ByName("DeleteDevice")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/warder.v1.FleetService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case FleetServiceImportDevicesProcedure:
@@ -201,6 +230,8 @@ func NewFleetServiceHandler(svc FleetServiceHandler, opts ...connect.HandlerOpti
 			fleetServiceListDevicesHandler.ServeHTTP(w, r)
 		case FleetServiceSetDeviceStateProcedure:
 			fleetServiceSetDeviceStateHandler.ServeHTTP(w, r)
+		case FleetServiceDeleteDeviceProcedure:
+			fleetServiceDeleteDeviceHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -224,4 +255,8 @@ func (UnimplementedFleetServiceHandler) ListDevices(context.Context, *v1.ListDev
 
 func (UnimplementedFleetServiceHandler) SetDeviceState(context.Context, *v1.SetDeviceStateRequest) (*v1.SetDeviceStateResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FleetService.SetDeviceState is not implemented"))
+}
+
+func (UnimplementedFleetServiceHandler) DeleteDevice(context.Context, *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FleetService.DeleteDevice is not implemented"))
 }

@@ -1,0 +1,170 @@
+package daemon_test
+
+import (
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/daemon"
+	"warder/daemon/core/backup"
+	"warder/daemon/core/feature"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// installUnder creates the CA plant/NAME for 20 years below a new root, which change adjusts. The warnings must match the patterns.
+func (f fleetFixture) installUnder(name string, change func(root *x509.Certificate), patterns ...string) {
+	f.t.Helper()
+	f.warder("device ca create plant/" + name + " --external --subject O=Acme,CN=devices")
+	block, _ := pem.Decode([]byte(f.warder("device ca show plant/" + name + " --request")))
+	request, err := x509.ParseCertificateRequest(block.Bytes)
+	f.check(err)
+	own := x509.Certificate{
+		RawSubject: request.RawSubject, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(20, 0, 0),
+		IsCA: true, BasicConstraintsValid: true, MaxPathLen: -1, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+	}
+	root, key := own, newDeviceKey(f.t)
+	root.RawSubject, root.Subject = nil, pkix.Name{CommonName: "root"}
+	change(&root)
+	var text []byte
+	for template, public := range map[*x509.Certificate]any{&own: request.PublicKey, &root: key.Public()} {
+		der, err := x509.CreateCertificate(rand.Reader, template, &root, public, key.PrivateKey)
+		f.check(err)
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	f.writeFile("chain", text)
+	f.notices("device ca install plant/"+name+" $DIR/chain", patterns...)
+}
+
+func TestCertificatesEndWithTheRoot(t *testing.T) {
+	f, key, end := newFleetFixture(t, ""), newDeviceKey(t), time.Now().AddDate(0, 0, 20).UTC().Truncate(time.Second)
+	warning := `warning: .*"CN=root" ends on ` + end.Format(time.DateOnly) + ".*shortened"
+	f.installUnder("short", func(root *x509.Certificate) { root.NotAfter = end }, warning)
+	f.notices("device profile put plant/meters --issuer short --renew-after-expiry 1d", warning)
+	f.notices("device profile put plant/brief --issuer short --lifetime 1d", "!warning")
+	f.warder("device ca show plant/short --format json", end.Format(time.RFC3339))
+	issued := f.obtain(nil, enrolPath, f.token("a"), key)
+	if !issued.Leaf.NotAfter.Equal(end) {
+		t.Errorf("the certificate ends at %s, and the root at %s", issued.Leaf.NotAfter, end)
+	}
+	f.skip(20*24*time.Hour + time.Hour)
+	f.refuses(issued, renewPath, "", key.csr, `^409 .*"CN=root" has expired`)
+}
+
+// constrainSubjects returns a change that permits (tag 0) or excludes (tag 1) the subjects that begin with an organization.
+func constrainSubjects(tag int, organization string) func(*x509.Certificate) {
+	wrap := func(class, tag int, content []byte) []byte {
+		der, _ := asn1.Marshal(asn1.RawValue{Class: class, Tag: tag, IsCompound: true, Bytes: content})
+		return der
+	}
+	name, _ := asn1.Marshal(pkix.Name{Organization: []string{organization}}.ToRDNSequence())
+	subtree := wrap(asn1.ClassUniversal, asn1.TagSequence, wrap(asn1.ClassContextSpecific, 4, name))
+	value := wrap(asn1.ClassUniversal, asn1.TagSequence, wrap(asn1.ClassContextSpecific, tag, subtree))
+	return func(root *x509.Certificate) {
+		root.ExtraExtensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 30}, Critical: true, Value: value}}
+	}
+}
+
+func TestCertificatesKeepTheRootsConstraints(t *testing.T) {
+	f, key := newFleetFixture(t, ""), newDeviceKey(t)
+	for name, c := range map[string]struct {
+		change                    func(*x509.Certificate)
+		refused, reason, accepted string // the flags of a profile, why it fails, and flags that work
+	}{
+		"dns": {func(c *x509.Certificate) { c.PermittedDNSDomains = []string{"acme.example"} },
+			"--dns {name}.other.example", "other.example.* not permitted", "--dns {name}.acme.example"},
+		"uri":       {func(c *x509.Certificate) { c.PermittedURIDomains = []string{"acme.example"} }, "", "spiffe:.* not permitted", ""},
+		"usage":     {func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth} }, "--server", "for serverAuth", "--lifetime 1d"},
+		"permitted": {constrainSubjects(0, "ACME"), "--subject CN={name},O=Acme", "permits only subjects", "--subject O=Acme,CN={name}"},
+		"excluded":  {constrainSubjects(1, "Other"), "--subject O=other,CN={name}", "excludes the subject", "--subject O=Acme,CN={name}"},
+		"critical": {func(c *x509.Certificate) {
+			c.ExtraExtensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 999, 1}, Critical: true, Value: asn1.NullBytes}}
+		}, "", "unknown critical extension 2.999.1", ""},
+	} {
+		f.installUnder(name, c.change)
+		put := "device profile put plant/meters --issuer " + name + " "
+		f.notices(put+c.refused, "warning: .*no certificate.*"+c.reason)
+		token := f.token(name)
+		f.refuses(nil, enrolPath, token, key.csr, "^409 .*"+c.reason)
+		if c.accepted != "" {
+			f.notices(put+c.accepted, "!warning")
+			f.obtain(nil, enrolPath, token, key)
+		}
+	}
+}
+
+func TestSerialNumberIsPrintable(t *testing.T) {
+	f, key := newFleetFixture(t, ""), newDeviceKey(t)
+	f.pipe("name,id\nold,AB_ü\nnew,AB_12\n", "device import - -n plant --profile meters")
+	old, token := f.obtain(nil, enrolPath, f.token("old"), key), f.token("new")
+	const put = "device profile put plant/meters --issuer devices --subject CN={name},"
+	f.fails(put+"serialNumber=AB_12", `serialNumber "AB_12" has "_"`)
+	f.fails(put+"C=D", "two letters")
+	f.fails("device ca create plant/other --subject CN=ca,serialNumber=AB_12", `has "_"`)
+	f.warder(put + "serialNumber={id}")
+	f.fails("device token plant/new", `has "_"`)
+	f.refuses(nil, enrolPath, token, key.csr, `^400 .*has "_"`)
+	const want = "\x13\x0bAB=5F=C3=BC" // a PrintableString
+	if subject := f.obtain(old, renewPath, "", key).Leaf.RawSubject; !strings.HasSuffix(string(subject), want) {
+		t.Errorf("the renewed subject is %q", subject)
+	}
+}
+
+func TestGroupsFollowTheProfile(t *testing.T) {
+	f := newFleetFixture(t, "--group beta")
+	const put = "device profile put plant/meters --issuer devices "
+	var certificate *tls.Certificate
+	next := func(path, token, groups string) {
+		t.Helper()
+		certificate = f.obtain(certificate, path, strings.TrimSpace(token), newDeviceKey(t))
+		f.warder("identity show device:plant/a", "groups +"+groups+"\n")
+	}
+	token := f.warder("device token plant/a --profile meters --group own")
+	f.warder(put + "--group meters,lab")
+	next(enrolPath, token, "lab meters own")
+	f.warder(put + "--group meters,field")
+	next(renewPath, "", "field meters own")
+	f.warder("identity groups device:plant/a meters own")
+	next(renewPath, "", "meters own")
+	f.warder(put + "--group field")
+	next(enrolPath, f.warder("device token plant/a --re-enrol"), "field own")
+
+	t.Log("An import gives no group.")
+	f.warder("device profile put plant/powerful --issuer devices --group field,powerful")
+	f.pipe("name\na\n", "device import - -n plant --profile powerful")
+	next(renewPath, "", "field own")
+	f.warder("device profile put plant/powerful --issuer devices --group powerful")
+	next(renewPath, "", "own")
+}
+
+func TestGroupsOfADeviceFromAnEarlierRelease(t *testing.T) {
+	t.Parallel()
+	var db *kv.DB
+	base := &backupFixture{t: t, dir: t.TempDir(), features: []daemon.Feature{{
+		Name: "records", Restore: []backup.RevocationFinder{feature.NothingToList},
+		New: func(n *feature.Node) feature.Parts { db = n.DB; return feature.Parts{} },
+	}}}
+	base.startEmptyNode("one")
+	base.warder("operator init --socket $SOCKET")
+	f, key := setUpFleet(base, "--group beta"), newDeviceKey(t)
+	certificate := f.obtain(nil, enrolPath, strings.TrimSpace(f.warder("device token plant/a --profile meters --group own")), key)
+	for key, field := range map[kv.Key]string{kv.K("device-entry", "plant", "a"): "profile_groups", kv.K("device-profile", "plant", "meters"): "first_groups"} {
+		f.check(db.Update(t.Context(), func(tx *kv.Tx) error { // as release 0.2.0 stored them
+			record, err := kvjson.Get[map[string]json.RawMessage](tx, key)
+			delete(record, field)
+			return errors.Join(err, kvjson.Put(tx, key, record))
+		}))
+	}
+	f.warder("device profile put plant/meters --issuer devices --group meters")
+	f.warder("device profile put plant/meters --issuer devices --group meters,field")
+	f.obtain(certificate, renewPath, "", key)
+	f.warder("identity show device:plant/a", "groups +field meters own\n")
+}

@@ -1,0 +1,57 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// The errors of [Store.Delete].
+var (
+	ErrHasEnrolled = problem.Public(problem.IllegalState, "a device that has enrolled stays in the inventory", problem.Hint("revoke it with: warder device revoke NAME"))
+	ErrNoDeletion  = problem.Public(problem.IllegalState, "deleting a device needs the feature "+version.FleetUpkeep+"; `warder upgrade check` says what it waits for")
+)
+
+// deletion is what remains of a deleted entry. Without it, the device's enrolment tokens would be valid for a new device of its name.
+type deletion struct {
+	Generation uint64 `json:"generation"`
+}
+
+func deletionKey(p identity.Principal) kv.Key {
+	return kv.K("device-deleted", p.Namespace.String(), p.Name.String())
+}
+
+func generationAfterDeletion(tx *kv.Tx, p identity.Principal) (uint64, error) {
+	var deleted deletion
+	_, err := kvjson.Find(tx, deletionKey(p), &deleted)
+	return deleted.Generation, err
+}
+
+// Delete removes a device that has never enrolled, and ends its enrolment tokens. Its name and ID become free. But if a manufacturer's
+// certificate could not enrol the device, the ID stays barred from that, so that a deletion undoes no revocation or suspension.
+func (s *Store) Delete(ctx context.Context, p identity.Principal) error {
+	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		r, err := readExisting(tx, p)
+		if err != nil {
+			return err
+		} else if r.registered {
+			return fmt.Errorf("%s: %w", p, ErrHasEnrolled)
+		}
+		if isEnabled, err := upgrade.Enabled(tx, version.FleetUpkeep); err != nil {
+			return err
+		} else if !isEnabled {
+			return ErrNoDeletion
+		}
+		if r.ID != "" && !r.NeedsToken && !r.Suspended {
+			tx.Delete(idKey(p.Namespace, r.ID))
+		}
+		tx.Delete(entryKey(p))
+		return kvjson.Put(tx, deletionKey(p), deletion{r.Generation + 1})
+	})
+}

@@ -1,0 +1,53 @@
+package fleet
+
+import (
+	"errors"
+	"slices"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/devices/ca"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// A device has groups from its profile, and groups that an operator gave it. It gets only the changes of its profile's groups, so that
+// a renewal does not undo what an operator did to this one device.
+
+// followProfile applies to groups how a profile's groups have changed from before to now.
+func followProfile(groups, before, now []identity.Name) []identity.Name {
+	return slices.Concat(without(groups, without(before, now)), without(without(now, before), groups))
+}
+
+func without(groups, others []identity.Name) []identity.Name {
+	return slices.DeleteFunc(slices.Clone(groups), func(group identity.Name) bool { return slices.Contains(others, group) })
+}
+
+// groupsFromProfile returns the groups that the profile has given to a device.
+func (e *Entry) groupsFromProfile(tx *kv.Tx) ([]identity.Name, error) {
+	if e.ProfileGroups != nil || e.Profile.IsZero() {
+		return e.ProfileGroups, nil
+	}
+	profile, err := ca.GetProfile(tx, e.Principal.Namespace, e.Profile)
+	switch {
+	case errors.Is(err, ca.ErrNoProfile): // that of a revoked device can be deleted
+		return nil, nil
+	case profile.FirstGroups != nil:
+		return profile.FirstGroups, err
+	}
+	return profile.Groups, err
+}
+
+// ownGroups returns a device's groups that are not from its profile.
+func (r *record) ownGroups(tx *kv.Tx) ([]identity.Name, error) {
+	given, err := r.groupsFromProfile(tx)
+	return without(r.known.Groups, given), err
+}
+
+// storableGroups returns a profile's groups for a record. It returns nil only if the cluster cannot store them yet.
+func storableGroups(tx *kv.Tx, profile ca.Profile) ([]identity.Name, error) {
+	if isEnabled, err := upgrade.Enabled(tx, version.FleetUpkeep); err != nil || !isEnabled {
+		return nil, err
+	}
+	return append([]identity.Name{}, profile.Groups...), nil
+}

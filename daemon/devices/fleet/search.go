@@ -1,0 +1,118 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+
+	"warder/daemon/core/cache"
+	"warder/daemon/core/identity"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// index has in memory what filters need of each entry. The store cannot search, because its keys are blinded and its values encrypted.
+type index struct {
+	mu      sync.RWMutex
+	entries map[kv.Target]*summary
+}
+
+// summary is the part of an [Entry] that filters look at.
+type summary struct {
+	namespace, name    identity.Name
+	id                 string
+	labels             []string
+	text               string // the name, ID, model and labels in lower case, each on a line
+	suspended, revoked bool
+}
+
+func summarize(item *kv.Item) *summary {
+	// Decoding only these fields skips the certificates. A damaged entry stays in the list, and reading it then fails.
+	e, _ := kvjson.Decode[struct {
+		ID, Model          string
+		Labels             []string
+		Suspended, Revoked bool
+	}](item.Value)
+	s := &summary{id: e.ID, labels: e.Labels, suspended: e.Suspended, revoked: e.Revoked}
+	parts := item.Key.Parts()
+	s.namespace, _ = identity.ParseName(parts[1])
+	s.name, _ = identity.ParseName(parts[len(parts)-1])
+	s.text = strings.ToLower(strings.Join(append([]string{s.name.String(), e.ID, e.Model}, e.Labels...), "\n"))
+	return s
+}
+
+func newIndex(db *kv.DB) *cache.View[index] {
+	records, loaded := db.Follow(kv.K(entryPrefix)), &index{}
+	return cache.NewView(records.Watcher, func(ctx context.Context) (*index, error) {
+		err := records.CatchUp(ctx, func() { loaded = &index{entries: map[kv.Target]*summary{}} }, func(_ *kv.Tx, change kv.Change) error {
+			loaded.mu.Lock()
+			defer loaded.mu.Unlock()
+			if change.Item == nil {
+				delete(loaded.entries, change.Target)
+			} else {
+				loaded.entries[change.Target] = summarize(change.Item)
+			}
+			return nil
+		})
+		if err != nil {
+			loaded = nil // a sealed node keeps no copy; the next call begins anew
+		}
+		return loaded, err
+	}, errors.New("the inventory has not been loaded yet"))
+}
+
+// Run keeps the inventory's copy in memory up to date, until ctx ends.
+func (s *Store) Run(ctx context.Context) error { return s.index.Run(ctx) }
+
+// Filter selects devices. Empty fields select all.
+type Filter struct {
+	Labels []string
+	State  State
+	ID     string
+	Search string // each of its words must be somewhere in the name, ID, model or labels, in any case
+}
+
+// Names returns the names of a namespace's devices, in no particular order. It sees every change that this node has applied.
+func (s *Store) Names(ctx context.Context, namespace identity.Name, filter Filter) (names []string, err error) {
+	if err := s.index.Reload(ctx); err != nil {
+		return nil, err
+	}
+	words, now := strings.Fields(strings.ToLower(filter.Search)), s.cfg.Clock()
+	matches := func(one *summary) bool {
+		if slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(one.text, word) }) ||
+			slices.ContainsFunc(filter.Labels, func(label string) bool { return !slices.Contains(one.labels, label) }) ||
+			filter.ID != "" && !strings.EqualFold(filter.ID, one.id) {
+			return false
+		}
+		if filter.State == "" {
+			return true
+		}
+		r := record{Entry: Entry{Suspended: one.suspended, Revoked: one.revoked}}
+		r.known, r.registered = s.cfg.Identities.Lookup(Principal(namespace, one.name))
+		return r.state(now) == filter.State
+	}
+	unlisted := map[identity.Name]bool{} // a device that an earlier release enrolled has no entry
+	for known := range s.cfg.Identities.All() {
+		if p := known.Principal; p == Principal(namespace, p.Name) && matches(&summary{name: p.Name, text: p.Name.String()}) {
+			unlisted[p.Name] = true
+		}
+	}
+	current := s.index.Current()
+	current.mu.RLock()
+	defer current.mu.RUnlock()
+	for _, one := range current.entries {
+		if one.namespace != namespace {
+			continue
+		}
+		if delete(unlisted, one.name); matches(one) {
+			names = append(names, one.name.String())
+		}
+	}
+	for name := range unlisted {
+		names = append(names, name.String())
+	}
+	return names, cmp.Or(s.index.Problem(), s.cfg.Identities.Problem())
+}
