@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
@@ -109,6 +110,8 @@ func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
 			}
 		case slices.Contains(h.titles, strings.Join(filled, " ")):
 			v.noticef("skipped line %d, which repeats the title", line)
+		case !strings.ContainsFunc(strings.Join(filled, ""), func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }):
+			v.noticef("skipped line %d, which has no letter or digit", line)
 		case isTotal(h.keys, cells, len(v.rows)):
 			v.noticef("skipped line %d, which is a total: %.80q", line, strings.Join(filled, " "))
 		default:

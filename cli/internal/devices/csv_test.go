@@ -37,6 +37,7 @@ func TestSpreadsheets(t *testing.T) {
 		"asset,system\nA,Mac\nB,Linux\n":                           "error: name the column*asset, system*",
 		"id\n1.23E+11\n1.23E+11\n1.5E12\n1E5\n":                    "2 *rounded the ID to 1.23E+11*|3 *rounded the ID to 1.23E+11*|4 *rounded*|5 1E5 []",
 		"id;imei\nA;3,5E+14\n":                                     `2 A [imei=3,5E+14]|line 2: *rounded "imei" to 3,5E+14`,
+		"id,site\n--,----\nA,x\n":                                  "3 A [site=x]|skipped line 2*no letter*",
 		"id\nTotal\n":                                              "error: it has headings, but no device",
 	} {
 		for form, file := range usertexttest.Saved(text) {
