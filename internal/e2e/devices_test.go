@@ -92,7 +92,7 @@ func TestDeviceClients(t *testing.T) {
 	t.Run("strongSwan", func(t *testing.T) {
 		s.run(t, `URL=$NODE/est/plant/meters
 			pki --estca --url $URL --cacert ca.pem --outform pem --caout fetched.pem
-			cmp fetched.pem devices.pem; cmp fetched-2.pem ca.pem
+			cmp fetched.pem devices.pem; cmp fetched-root-2.pem ca.pem
 			for key in first second; do pki --gen --type ecdsa --size 256 --outform pem >$key.key; pki --req --in $key.key --dn CN=any >$key.csr; done
 			pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in first.csr --userpass d:$(warder device token plant/swan --profile meters) --outform pem >first.pem
 			pki --est --url $URL --cacert ca.pem --cacert fetched.pem --in second.csr --cert first.pem --key first.key --outform pem >second.pem

@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"slices"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
@@ -115,7 +116,13 @@ func (s *Server) caCertificates(r *http.Request, asked *request) ([][]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	return s.cfg.Fleet.CACertificates(r.Context(), profile)
+	all, err := s.cfg.Fleet.CACertificates(r.Context(), profile)
+	// strongSwan reads the list backwards, and saves only the first root under the name that its user has given. Azure IoT Edge sends
+	// no User-Agent either, but has credentials, and needs the issuers in their order.
+	if r.UserAgent() == "" && asked.token == "" && len(asked.chain) == 0 {
+		slices.Reverse(all)
+	}
+	return all, err
 }
 
 // findProfile returns the profile that the path names, or else the cluster's oldest one.
