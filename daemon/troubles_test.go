@@ -72,7 +72,7 @@ func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
 	f.addReceiver("system/all", "slack")
 	f.addReceiver("trading/own", "ntfy")
 	f.warder("identity create workload:trading/bot --out $DIR/bot --ttl 8d")
-	f.warder("device ca create plant/devices --custody sealed --lifetime 100d")
+	f.warder("device ca create plant/devices --custody sealed --lifetime 300d")
 	f.destinationFull.Store(true)
 	f.fails("backup create")
 	f.await("slack", "a backup failed on node one")
@@ -84,7 +84,7 @@ func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
 	f.await("ntfy", "the certificate of workload:trading/bot has expired")
 	f.clockOffset.Add(int64(16 * oneDay))
 	f.await("slack", "the certificate of operator:system/admin ends soon")
-	f.await("slack", "the device CA plant/devices needs a replacement")
+	f.await("slack", "the device CA plant/devices ends on")
 	for kind, want := range map[string]int{"slack": 6, "ntfy": 3} {
 		if got := f.receivers.Messages(kind, ""); len(got) != want {
 			t.Errorf("%s has not %d messages: %v", kind, want, got)

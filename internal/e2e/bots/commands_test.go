@@ -232,7 +232,7 @@ func TestBotCommands(t *testing.T) {
 		u.write("p.cedar", `permit (principal == Workload::"trading/shown", action == Action::"credential.use", resource == Credential::"trading/shown")
 			when { context.class == "withdraw" && context.method == "POST" };`)
 		u.run("policy put payouts DIR/p.cedar")
-		u.run("bot show shown", "let the bot withdraw", "!transfer")
+		u.run("bot show shown", "let the bot withdraw", "!let the bot transfer")
 		u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)")
 		u.run("bot show trend", "the whole account", "subaccount")
 	})

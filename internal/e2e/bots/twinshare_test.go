@@ -83,6 +83,7 @@ func newFleet(t *testing.T, m *twinMarket, size int) *fleet {
 		w.credential = fmt.Sprint("bot-", i)
 		w.connectThrough(node, false)
 	}
+	time.Sleep(roundTime) // the user starts the bots
 	return f
 }
 
