@@ -193,6 +193,16 @@ func checkBuildTools(t *testing.T, s deviceShell) {
 			sign sh -c 'osslsigncode sign -pkcs11module "$PKCS11_MODULE_PATH" -certs releases.pem -key pkcs11:token=warder -in script.ps1 -out $0' $algorithm.ps1
 			osslsigncode verify -CAfile releases.pem $algorithm.ps1
 		done`)
+	// Debian does not ship U-Boot's verifier. Its releases up to 2022.01 accept only the longest salt.
+	s.run(t, `for padding in pkcs-1.5 pss; do
+			name=rsa-2048-pkcs1-sha256 options=(-sha256)
+			[[ $padding == pss ]] && name=rsa-2048-pss-sha256 options+=(-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:max)
+			echo '/dts-v1/; / { description = "meter"; images { kernel { data = /incbin/("script.ps1"); type = "kernel"; arch = "arm"; os = "linux"; compression = "none";
+				signature { algo = "sha256,rsa2048"; padding = "'$padding'"; key-name-hint = "'$name'"; }; }; }; configurations { }; };' >kernel.its
+			warder agent sign plant/$name --input script.ps1 -- mkimage -f kernel.its -N pkcs11 -k token=warder kernel.itb
+			printf "$(printf '\\x%s' $(fdtget -t bx kernel.itb /images/kernel/signature value))" >signature
+			openssl dgst "${options[@]}" -verify <(warder key show plant/$name --public) -signature signature script.ps1
+		done`)
 	s.run(t, `key=plant/rsa-2048-pss-sha256; sign() { warder agent sign $key --input script.ps1 -- "$@"; }
 		dgst='openssl dgst -sha256 -engine pkcs11 -keyform engine -sign pkcs11:token=warder -out signature script.ps1'
 		refused sign $dgst
