@@ -61,7 +61,7 @@ export function auditPage(parameters) {
 }
 
 /** @param {AuditRecord} record */
-const decision = (record) => (record.decision === "deny" ? badge(record.reason.replaceAll("-", " "), "bad") : badge("allowed", "good"));
+const decision = (record) => (record.decision === "deny" ? badge(record.reason.replaceAll("-", " "), "bad") : badge("allowed")); // not green: the exchange can still reject an order
 
 /** @param {AuditRecord} record */
 const showRecord = (record) => ask(record.decision === "deny" ? "Why this was denied" : "Audit record", [
