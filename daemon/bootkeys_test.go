@@ -136,6 +136,11 @@ func TestSignedImagesKeepTheirOptions(t *testing.T) {
 	}
 	f.answer("", sign+"full-key.bin --out $DIR/other", 0, "warning: the input is signed with ECDSA")
 
+	f.answer("", sign+"plain.bin --out $DIR/at-0.hex", 0, "warning: .* begins at 0.*--hex-address")
+	if memory, err := ihex.Parse([]byte(f.readFile("at-0.hex"))); err != nil || string(memory.Segments[0].Data) != f.readFile("plain.bin") {
+		t.Errorf("the HEX file without an address differs from the binary (%v)", err)
+	}
+
 	// A pure signature covers more than Ed25519 keys sign otherwise.
 	large := slices.Concat([]byte(f.readFile("plain.bin")[:32]), make([]byte, 200<<10))
 	binary.LittleEndian.PutUint32(large[12:], 200<<10)
@@ -152,7 +157,6 @@ func TestSignedImagesKeepTheirOptions(t *testing.T) {
 		"$DIR/damaged --out $DIR/x":                     "it is damaged",
 		sampleImages + "nearly-full.bin --out $DIR/x":   "swap trailer(.|\n)*--trailer-size",
 		sampleImages + "pure.bin --out $DIR/x":          "--pure, which needs a key for ed25519",
-		sampleImages + "plain.bin --out $DIR/x.hex":     "--hex-address",
 		sampleImages + "confirmed.hex --out $DIR/x.bin": "has a gap",
 	} {
 		f.fails("firmware sign p256 "+arguments, cause)

@@ -90,7 +90,12 @@ func (o imageOptions) readImage(sess *session.Session, path string, hasAddress b
 	}
 	switch {
 	case extension == ".hex" || extension != ".bin" && file.IsHex():
-		if err := file.ToHex(address); err != nil {
+		err := file.ToHex(address)
+		if errors.Is(err, mcuboot.ErrAddress) {
+			sess.Logf("warning: the image states no address, so the HEX file begins at 0, where the boot loader usually is; before you flash it, give --hex-address")
+			err = file.ToHex(0)
+		}
+		if err != nil {
 			return file, failure.New("give the slot's address with --hex-address, or write a .bin file", "image %s: %w", path, err)
 		}
 	case hasAddress:
