@@ -45,7 +45,7 @@ deps-browser: ## install the browser that the end-to-end tests run
 	@deploy/install-packages chromium-headless-shell bsdutils
 
 deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json ## install the client libraries that the end-to-end tests run
-	@deploy/install-packages libmbedtls-dev mosquitto mosquitto-clients strongswan-pki libstrongswan-standard-plugins libstrongswan-extra-plugins \
+	@deploy/install-packages libmbedtls-dev libwolfssl-dev gnutls-bin mosquitto mosquitto-clients strongswan-pki libstrongswan-standard-plugins libstrongswan-extra-plugins \
 		rauc squashfs-tools osslsigncode u-boot-tools device-tree-compiler swtpm-tools python3-cbor2 python3-cryptography
 
 internal/e2e/clients/node_modules/.package-lock.json: internal/e2e/clients/package-lock.json

@@ -107,6 +107,20 @@ func TestDeviceClients(t *testing.T) {
 			warder feed trust -n plant --out trust.json
 			warder feed verify --trust trust.json --from-start small.feed`, `device:plant/small 1 \S+ 42.7 kWh`)
 	})
+	t.Run("wolfSSL", func(t *testing.T) {
+		s.run(t, `cc -Wall -Wextra -Werror -o wolfssl $SOURCE/internal/e2e/testdata/wolfssl-client.c -lwolfssl`)
+		checkTLSLibrary(t, s, "wolfssl", `./wolfssl $PORT $minor "$@"`)
+	})
+	t.Run("GnuTLS", func(t *testing.T) {
+		// At the end of its input, gnutls-cli closes the connection, which cancels the request. The FIFO has no end.
+		s.run(t, `mkfifo gnutls.in`)
+		checkTLSLibrary(t, s, "gnutls", `{ cat >&3; gnutls-cli --logfile gnutls.log --priority NORMAL:-VERS-ALL:+VERS-TLS1.$minor --x509cafile $1 \
+			${2:+--x509certfile $2 --x509keyfile $3} --verify-hostname $HOST -p $PORT 127.0.0.1 <&3; } 3<>gnutls.in`)
+		s.run(t, `certtool --verify --load-ca-certificate devices.pem --infile gnutls-3-second.pem`, "Verified")
+	})
+	t.Run("openssl base64", func(t *testing.T) {
+		s.run(t, `curl -sSf --cacert ca.pem $NODE/.well-known/est/cacerts | openssl base64 -d | openssl pkcs7 -inform DER -print_certs`, "CN ?= ?devices")
+	})
 	t.Run("jose and cbor2", func(t *testing.T) {
 		s.run(t, `warder device token plant/signer --profile meters >signer.token; enrol signer
 			warder feed trust -n plant --out trust.json
@@ -127,6 +141,27 @@ func TestDeviceClients(t *testing.T) {
 			warder identity renew --context secure/context.yaml`)
 	})
 	t.Run("build tools", func(t *testing.T) { checkBuildTools(t, s) })
+}
+
+// checkTLSLibrary enrols and renews over EST with TLS 1.2 and 1.3, and trusts only what cacerts has returned. The script send sends its input
+// to the node. Its arguments are the files of the CA and optionally of the certificate and the key.
+func checkTLSLibrary(t *testing.T, s deviceShell, library, send string) {
+	s.run(t, `send() { `+send+`; }
+		certificates() { sed '1,/^\r$/d' | base64 -d | openssl pkcs7 -inform DER -print_certs | sed -n '/BEGIN/,/END/p'; }
+		request() {
+			csr=$(openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout $name-$2.key -subj /CN=any -outform DER | base64)
+			printf 'POST /.well-known/est/plant.meters/%s HTTP/1.0\r\nAuthorization: Basic %s\r\nContent-Length: %d\r\n\r\n%s' $1 "${3-}" ${#csr} "$csr"
+		}
+		for minor in 2 3; do
+			name=`+library+`-$minor
+			password=$(printf d:%s $(warder device token plant/$name --profile meters) | base64 -w0)
+			printf 'GET /.well-known/est/plant.meters/cacerts HTTP/1.0\r\n\r\n' | send ca.pem | certificates >$name-ca.pem
+			request simpleenroll first $password | send $name-ca.pem | certificates >$name-first.pem
+			request simplereenroll second | send $name-ca.pem $name-first.pem $name-first.key | certificates >$name-second.pem
+			openssl verify -CAfile devices.pem $name-first.pem $name-second.pem
+			diff <(openssl x509 -in $name-second.pem -noout -pubkey) <(openssl pkey -in $name-second.key -pubout)
+			request simplereenroll third >$name.request; refused send devices.pem $name-second.pem $name-second.key <$name.request
+		done`)
 }
 
 func checkMosquitto(t *testing.T, s deviceShell) {
