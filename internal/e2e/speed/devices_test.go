@@ -99,23 +99,17 @@ func TestInventorySearch(t *testing.T) {
 	}
 	r := &table{title: fmt.Sprintf("A page of a search among %d devices", count), columns: []string{"matches", "CPU of the node if the client searches, ms", "if the node searches", "ratio"}}
 	for _, search := range [][2]string{{"one", fmt.Sprintf("sn%06d", count-1)}, {"the last 200", fmt.Sprint("batch=", count/200-1)}, {"all", "m-200"}} {
-		var byClient, byNode []float64
-		for range shortOrLong(1, 5) {
-			want, old := page(&warderv1.ListDevicesRequest{Namespace: "plant", PageSize: 1000}, search[1])
-			const repeats = 10 // the system counts CPU time in steps of 10 ms
-			var cost float64
-			for range repeats {
-				got, one := page(&warderv1.ListDevicesRequest{Namespace: "plant", PageSize: 4 * perPage, Search: search[1]}, "")
-				if cost += one / repeats; len(got) == 0 || !slices.Equal(got, want) {
-					t.Fatalf("%s: the node finds %v, and the client %v", search[1], got, want)
-				}
+		want, byClient := page(&warderv1.ListDevicesRequest{Namespace: "plant", PageSize: 1000}, search[1])
+		const repeats = 10 // the system counts CPU time in steps of 10 ms
+		var byNode float64
+		for range repeats {
+			got, cost := page(&warderv1.ListDevicesRequest{Namespace: "plant", PageSize: 4 * perPage, Search: search[1]}, "")
+			if byNode += cost / repeats; len(got) == 0 || !slices.Equal(got, want) {
+				t.Fatalf("%s: the node finds %v, and the client %v", search[1], got, want)
 			}
-			byClient, byNode = append(byClient, old), append(byNode, cost)
 		}
-		r.add(search[0], spread(byClient), spread(byNode), spread(ratios(byNode, byClient)))
+		r.add(search[0], formatNumber(byClient), formatNumber(byNode), formatNumber(byNode/byClient))
 	}
-	_, own := testcluster.Memory(t, node.pid)
-	t.Logf("the node has %d MiB without mapped files", own>>20)
 	r.publish(t)
 }
 
