@@ -45,11 +45,7 @@ type closeService struct {
 }
 
 // closingParts returns the feature that closes positions.
-func (t *Trading) closingParts(n *feature.Node, watcher Watcher) (feature.Parts, error) {
-	node := identity.Principal{Kind: identity.Node, Namespace: policy.SystemNamespace()}
-	if err := node.Name.UnmarshalText([]byte(n.Self.Node)); err != nil {
-		return feature.Parts{}, fmt.Errorf("the node's name: %w", err)
-	}
+func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher Watcher) feature.Parts {
 	record := func(ctx context.Context, step access.Target) error {
 		return n.AuditOwnStep(context.WithoutCancel(ctx), feature.OwnStep{Name: "CloseOnLoss", Action: tradingClose, Resource: step.Resource, Facts: step.Facts()})
 	}
@@ -69,7 +65,7 @@ func (t *Trading) closingParts(n *feature.Node, watcher Watcher) (feature.Parts,
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Warnings = append(status.Warnings, t.unclosedLosses(ctx)...)
 		},
-	}, nil
+	}
 }
 
 func closeTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {

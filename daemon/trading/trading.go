@@ -3,6 +3,7 @@ package trading
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
@@ -96,9 +98,9 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 	t.fixSessions = fix.New(fix.Config{
 		Path: t.Orders, Brokers: connections, Connection: signin.Connection, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
 	})
-	closer, err := t.closingParts(n, watcher)
-	if err != nil {
-		return nil, err
+	node := identity.Principal{Kind: identity.Node, Namespace: policy.SystemNamespace()}
+	if err := node.Name.UnmarshalText([]byte(n.Self.Node)); err != nil {
+		return nil, fmt.Errorf("the node's name: %w", err)
 	}
 	t.Parts = []feature.Parts{{
 		Name: "trading",
@@ -106,6 +108,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.WarnOfUnreached),
 			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader),
 			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader, watcher),
+			t.newBotCheckService(n, node),
 		},
 		Routes: []feature.Route{
 			{Path: protocol.Path, Handler: rest.New(rest.Config{Path: t.Orders, Transport: connections, Connection: signin.Connection, Observe: n.Observe})},
@@ -129,7 +132,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,
 		Close:    connections.Close,
-	}, loginParts(n, logins), closer, t.journalParts(n), {
+	}, loginParts(n, logins), t.closingParts(n, node, watcher), t.journalParts(n), {
 		Name: "rules",
 		Diagnose: func(ctx context.Context) diagnose.Findings {
 			return DiagnoseRules(ctx, n.Access, rpc.CallerOf(ctx), credentials, profiles, t.Risk)

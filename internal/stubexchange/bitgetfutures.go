@@ -14,7 +14,8 @@ func (c bitgetCall) serveFutures(route string) Response {
 	orders := engine.Filter{Market: c.market(), Symbol: c.symbol(), List: engine.Plain}
 	switch route {
 	case "account/account":
-		return bitgetData(object{"marginCoin": c.text("marginCoin"), "posMode": c.positionMode()})
+		mode := map[bool]string{true: "isolated", false: "crossed"}[c.account.Setting("margin_mode/"+c.symbol(), "") == "isolated"]
+		return bitgetData(object{"marginCoin": c.text("marginCoin"), "posMode": c.positionMode(), "marginMode": mode})
 	case "account/accounts":
 		return bitgetData(describeAll(c.account.Balances(c.market()), func(b engine.Balance) object {
 			return object{"marginCoin": b.Asset, "available": decimal(b.Free), "locked": "0", "accountEquity": decimal(b.Total + b.Unrealized), "usdtEquity": decimal(b.Dollars)}

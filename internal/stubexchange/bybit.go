@@ -218,6 +218,9 @@ func (a bybitAccount) positions(f fields) (object, error) {
 	open := slices.DeleteFunc(a.Positions(filter.Market), func(p engine.Position) bool {
 		return p.Symbol != cmp.Or(filter.Symbol, p.Symbol) || !filter.Match(engine.Order{Instrument: p.Instrument})
 	})
+	if i, unlisted := a.Instrument(filter.Market, filter.Symbol); unlisted == nil && len(open) == 0 && a.Hedge() { // a named symbol has its empty positions
+		open = []engine.Position{{Instrument: i, PositionSide: engine.Long}, {Instrument: i, PositionSide: engine.Short}}
+	}
 	return bybitPage(f, open, func(p engine.Position) object {
 		return object{
 			"symbol": p.Symbol, "side": bybitSide(p.Side()), "size": decimal(p.Size()), "positionIdx": bybitPositionIndex(p.PositionSide),

@@ -73,6 +73,8 @@ func (a kucoinAccount) serveFutures(c kucoinCall) (any, error) {
 		return describeAll(a.Positions(), func(p engine.Position) object { return a.describePosition(p, "currentQty") }), nil
 	case "GET v2/position/getPositionMode":
 		return object{"positionMode": map[bool]int{false: 0, true: 1}[a.Hedge()]}, nil
+	case "GET v2/position/getMarginMode":
+		return object{"symbol": c.text("symbol"), "marginMode": strings.ToUpper(a.Setting("margin_mode/"+c.text("symbol"), "isolated"))}, nil
 	case "GET v1/account-overview":
 		return a.futuresBalance(cmp.Or(c.text("currency"), "XBT")), nil
 	case "GET v1/transaction-history":

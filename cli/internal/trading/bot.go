@@ -36,6 +36,7 @@ func newBotCmd(sess *session.Session) *cobra.Command {
 		newBotAddCmd(sess),
 		newBotListCmd(sess),
 		sess.CompleteArg(newBotShowCmd(sess), "policy.read", botNames),
+		sess.CompleteArg(newBotCheckCmd(sess), "policy.read", botNames),
 		sess.CompleteArg(newBotRemoveCmd(sess), "policy.read", botNames),
 		command.Uses("format", newBotKeyCmd(sess)),
 		command.Uses(session.LocalFlags+" endpoint", newBotConnectCmd(sess)),

@@ -50,7 +50,9 @@ type Spec struct {
 	// NotCovered names the kinds of orders that no entry of Orders cancels.
 	NotCovered []string `yaml:"not_covered"`
 
-	Closing ClosingSpec `yaml:"closing"`
+	Closing    ClosingSpec     `yaml:"closing"`
+	TestOrders []TestOrderSpec `yaml:"test_orders"` // the first that applies is used
+	Quotas     []Quota         `yaml:"quotas"`
 }
 
 // defaultReadingInterval applies to profiles that state no interval.
@@ -104,7 +106,7 @@ func (a *Spec) ReadsList(name string) bool {
 
 // Compile compiles the account's requests and expressions.
 func (a *Spec) Compile(p *Profile) error {
-	if len(a.Key)+len(a.Modes)+len(a.Obstacles)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals)+len(a.Balances) == 0 && a.Keys == nil && a.Splits == nil && a.Unfilled == nil && a.Rejected.Source+a.Overloaded.Source == "" {
+	if len(a.Key)+len(a.Modes)+len(a.Obstacles)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals)+len(a.Balances)+len(a.TestOrders)+len(a.Quotas) == 0 && a.Keys == nil && a.Splits == nil && a.Unfilled == nil && a.Rejected.Source+a.Overloaded.Source == "" {
 		return nil
 	}
 	if a.Interval < 0 {
@@ -147,6 +149,12 @@ func (a *Spec) Compile(p *Profile) error {
 		errs = append(errs, syntax.Within("splits", a.Splits.compile(sc)))
 	}
 	errs = append(errs, syntax.Within("closing", a.Closing.compile(sc)))
+	for i := range a.TestOrders {
+		errs = append(errs, syntax.Within(fmt.Sprintf("test_orders %d", i+1), a.TestOrders[i].compile(sc)))
+	}
+	for i := range a.Quotas {
+		errs = append(errs, syntax.Within(fmt.Sprintf("quotas %d", i+1), a.Quotas[i].check()))
+	}
 	if a.Keys != nil {
 		errs = append(errs, syntax.Within("keys", a.Keys.compile(sc)))
 	}

@@ -158,13 +158,21 @@ type LotSpec struct {
 	MaxQty        expr.Expression `yaml:"max_qty"` // of a market order
 	MinValue      expr.Expression `yaml:"min_value"`
 	PriceDecimals expr.Expression `yaml:"price_decimals"`
+
+	// Closing does not depend on the other expressions.
+	Tick         expr.Expression `yaml:"tick"`
+	TickDecimals expr.Expression `yaml:"tick_decimals"` // instead of Tick
+	Base         expr.Expression `yaml:"base"`
+	Quote        expr.Expression `yaml:"quote"`
 }
 
 // Lot says which sizes an order can have. A number is 0 if there is no such rule.
 type Lot struct {
 	Step, MinQty, MaxQty money.Amount
 	MinValue             money.Amount // in the quote currency
-	PriceStep            money.Amount
+	PriceStep            money.Amount // of a closing order that needs a price
+	Tick                 money.Amount // the step of a test order's price
+	Base, Quote          string       // the symbol's coins, or ""
 }
 
 // Floor returns the largest quantity up to qty that is a multiple of the step.
@@ -184,7 +192,7 @@ func (l Lot) IsDust(qty, price money.Amount) bool {
 func (s *LotSpec) compile(sc *accountScope) error {
 	s.Request.isPublic = !s.NeedsKey
 	return errors.Join(sc.profile.checkMarketNames(s.Markets...), s.Request.compile(sc, listOrObject, "symbol"), sc.CompileAll(expr.Bool, &s.Skip),
-		sc.CompileAll(expr.Text, &s.Step, &s.Decimals, &s.MinQty, &s.MaxQty, &s.MinValue, &s.PriceDecimals))
+		sc.CompileAll(expr.Text, &s.Step, &s.Decimals, &s.MinQty, &s.MaxQty, &s.MinValue, &s.PriceDecimals, &s.Tick, &s.TickDecimals, &s.Base, &s.Quote))
 }
 
 // Read returns the rules in the rows.
@@ -214,5 +222,10 @@ func (s *LotSpec) Read(rows []expr.Row) (Lot, error) {
 	l.MaxQty, _ = first("max_qty", &s.MaxQty)
 	l.MinValue, _ = first("min_value", &s.MinValue)
 	l.Step, l.PriceStep = cmp.Or(l.Step, stepOf("decimals", &s.Decimals)), stepOf("price_decimals", &s.PriceDecimals)
-	return l, r.Err
+	err := r.Err
+	l.Tick, _ = first("tick", &s.Tick)
+	l.Tick = cmp.Or(l.Tick, stepOf("tick_decimals", &s.TickDecimals), l.PriceStep)
+	r.Row = rows[0]
+	l.Base, l.Quote = r.Text(&s.Base), r.Text(&s.Quote)
+	return l, err
 }

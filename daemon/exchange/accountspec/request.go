@@ -116,7 +116,7 @@ func (t *RequestTemplate) hasJSONBody() bool {
 // Cancels reports whether the request cancels orders.
 func (t *RequestTemplate) Cancels() bool { return t.purpose == cancels }
 
-// Closes reports whether the request places an order of a [ClosingSpec].
+// Closes reports whether the request places an order of a [ClosingSpec] or a [TestOrderSpec].
 func (t *RequestTemplate) Closes() bool { return t.purpose == closes }
 
 // Build fills in the placeholders.

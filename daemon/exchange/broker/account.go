@@ -36,7 +36,7 @@ func (p *Profile) compileAccount() error {
 }
 
 // OwnCall returns a request that Warder makes itself. It creates a LeasedCall without verifying a lease, so it checks that the request only
-// reads or cancels, unless it is a closing order.
+// reads or cancels, unless it is a closing order or a test order.
 func (p *Profile) OwnCall(t *accountspec.RequestTemplate, e *wire.Environment, a accountspec.Arguments) (LeasedCall, error) {
 	r, err := t.Build(e, a)
 	if err != nil {

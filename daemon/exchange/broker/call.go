@@ -98,6 +98,9 @@ func (c *Call) Path() string { return c.request.Path }
 // Method returns the HTTP method, or "WS" for a WebSocket message.
 func (c *Call) Method() string { return c.request.Method }
 
+// Unsigned returns the request as it was parsed.
+func (c *Call) Unsigned() wire.Request { return c.request.ToRequest() }
+
 // JSON returns the JSON body, or nil. Callers must not modify it.
 func (c *Call) JSON() *wire.JSON { return c.request.JSON }
 

@@ -22,6 +22,7 @@ var NewKeys = []string{
 	"account.balances", "account.splits", "account.key.account_id", "account.**.other_fee", "account.**.other_fee_asset",
 	"account.closing", "account.equity.coins",
 	"account.**.forced",
+	"account.test_orders", "account.quotas",
 	"account.obstacles", "margin_borrows",
 }
 

@@ -62,7 +62,7 @@ type Client struct {
 // forOneCall returns a copy of the client whose requests share one reading of the account's modes.
 func (c Client) forOneCall(ctx context.Context) Client {
 	reader, turn := c, make(chan struct{}, 1)
-	read := sync.OnceValues(func() ([]string, error) { return reader.cachedModes(ctx) })
+	read := sync.OnceValues(func() ([]string, error) { return reader.CachedModes(ctx) })
 	c.modes = func() ([]string, error) {
 		turn <- struct{}{} // virtual time passes while a goroutine waits for a channel, but not for a sync.Once
 		defer func() { <-turn }()

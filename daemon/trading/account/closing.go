@@ -178,17 +178,21 @@ func (c ClosingClient) sendCancellations(ctx context.Context, l *accountspec.Ord
 		requests, err = append(requests, more...), cmp.Or(err, unsafe)
 	}
 	_, errs := inParallel(requests, maxConcurrent, func(r accountspec.Cancellation) ([]struct{}, error) {
-		call, err := c.Profile.OwnCall(r.Request, c.environment(), r.Arguments)
-		if err != nil {
-			return nil, err
-		}
-		status, body, err := c.Send(ctx, call)
-		if err == nil && status/100 != 2 || err == nil && len(body) > 0 && !call.Succeeded(status, body) {
-			err = fmt.Errorf("the exchange has answered with the status %d: %s", status, Excerpt(body))
-		}
-		return nil, err
+		return nil, c.sendCancellation(ctx, r.Request, r.Arguments)
 	})
 	return cmp.Or(cmp.Or(errs...), err)
+}
+
+func (c ClosingClient) sendCancellation(ctx context.Context, request *accountspec.RequestTemplate, a accountspec.Arguments) error {
+	call, err := c.Profile.OwnCall(request, c.environment(), a)
+	if err != nil {
+		return err
+	}
+	status, body, err := c.Send(ctx, call)
+	if err == nil && (status/100 != 2 || len(body) > 0 && !call.Succeeded(status, body)) {
+		err = fmt.Errorf("the exchange has answered with the status %d: %s", status, Excerpt(body))
+	}
+	return err
 }
 
 func (c ClosingClient) selectRequest(requests []accountspec.ClosingRequest, list string, name accountspec.OrderName) *accountspec.ClosingRequest {

@@ -35,7 +35,8 @@ func (m *ModeCache) Use(ctx context.Context, life time.Duration) context.Context
 // Clear makes the next call read the modes.
 func (m *ModeCache) Clear() { m.last.Store(nil) }
 
-func (c Client) cachedModes(ctx context.Context) ([]string, error) {
+// CachedModes is [Client.Modes], but uses and fills the cache of ctx, if there is one.
+func (c Client) CachedModes(ctx context.Context) ([]string, error) {
 	cache, hasCache := ctx.Value(cacheKey{}).(cacheUse)
 	if !hasCache {
 		return c.Modes(ctx)
@@ -56,7 +57,7 @@ func (c Client) confirmCachedModes(ctx context.Context) error {
 	if cache.old == nil || !cache.last.CompareAndSwap(cache.old, nil) { // this reading has read them
 		return nil
 	}
-	modes, err := c.cachedModes(ctx)
+	modes, err := c.CachedModes(ctx)
 	if partial, isPartial := errors.AsType[*PartialModesError](err); isPartial {
 		modes, err = partial.With(cache.old.modes), nil
 	}

@@ -25,54 +25,95 @@ type Survey struct {
 	InOpenSales map[string]money.Amount
 	// SoldSymbols are the symbols of these orders.
 	SoldSymbols []string
+
+	orders []trade.ListedOrder
 }
 
 // SurveyAccount reads what a limit will need of an account. If the broker says that the key or the account's mode rules out trading, the
 // error wraps [risk.ErrInvalid].
 func SurveyAccount(ctx context.Context, client account.Client, l risk.Limit) (s Survey, err error) {
-	filter := account.Filter{Symbols: l.Symbols, Kinds: l.Markets}
-	if len(l.Markets) == 0 { // the exchange does not tell markets apart
-		filter.Kinds = []trade.MarketKind{trade.Spot}
+	if err := s.readObstacles(ctx, client, l); err != nil || l.MaxPosition.IsZero() && l.MaxDailyLoss.IsZero() {
+		return s, err
 	}
-	obstacles, err := client.Obstacles(ctx, filter, !l.MaxDailyLoss.IsZero())
-	if len(obstacles) > 0 {
-		return s, fmt.Errorf("%w: the bot could not trade at %s: %s", risk.ErrInvalid, client.Profile.Title, strings.Join(obstacles, ". Also, "))
-	} else if err != nil {
-		s.Warnings = append(s.Warnings, "Warder cannot tell whether the key may trade: "+strings.ToValidUTF8(err.Error(), "?"))
+	if hasDerivatives(l) {
+		_ = s.readModes(ctx, client) // a reading that needs a mode reports its failure
 	}
-	if l.MaxPosition.IsZero() && l.MaxDailyLoss.IsZero() {
-		return s, nil
-	}
-	if slices.ContainsFunc(l.Markets, func(kind trade.MarketKind) bool { return kind != trade.Spot }) {
-		if modes, err := client.Modes(ctx); err == nil && len(modes) > 0 { // a reading that needs a mode reports its failure
-			s.Facts = append(s.Facts, "modes: "+strings.Join(modes, ", "))
-		}
-		positions, err := client.Positions(ctx, filter)
-		s.noteFailure("positions", err)
-		s.addPositions(positions, l)
-		if !l.MaxDailyLoss.IsZero() {
-			equity, err := client.Equity(ctx, filter)
-			s.noteFailure("equity", err)
-			s.warnOfCoinsInEquity(equity, l.MaxDailyLoss)
+	for _, r := range s.readings(client, l) {
+		if err := r.read(ctx); err != nil {
+			s.Problems = append(s.Problems, explainFailure(r.name, err))
 		}
 	}
-	orders, err := client.OpenOrders(ctx, filter)
-	s.noteFailure("open orders", err)
-	s.addOrders(orders, client.Profile.AssetOf)
 	return s, nil
 }
 
-func (s *Survey) noteFailure(what string, err error) {
-	next := `check with "warder bot show" whether this has passed`
+func filterOf(l risk.Limit) account.Filter {
+	if len(l.Markets) == 0 { // the exchange does not tell markets apart
+		return account.Filter{Symbols: l.Symbols, Kinds: []trade.MarketKind{trade.Spot}}
+	}
+	return account.Filter{Symbols: l.Symbols, Kinds: l.Markets}
+}
+
+func hasDerivatives(l risk.Limit) bool {
+	return slices.ContainsFunc(l.Markets, func(kind trade.MarketKind) bool { return kind != trade.Spot })
+}
+
+func (s *Survey) readObstacles(ctx context.Context, client account.Client, l risk.Limit) error {
+	obstacles, err := client.Obstacles(ctx, filterOf(l), !l.MaxDailyLoss.IsZero())
+	if len(obstacles) > 0 {
+		return fmt.Errorf("%w: the bot could not trade at %s: %s", risk.ErrInvalid, client.Profile.Title, strings.Join(obstacles, ". Also, "))
+	} else if err != nil {
+		s.Warnings = append(s.Warnings, "Warder cannot tell whether the key may trade: "+strings.ToValidUTF8(err.Error(), "?"))
+	}
+	return nil
+}
+
+func (s *Survey) readModes(ctx context.Context, client account.Client) error {
+	modes, err := client.CachedModes(ctx)
+	if len(modes) > 0 {
+		s.Facts = append(s.Facts, "modes: "+strings.Join(modes, ", "))
+	}
+	return err
+}
+
+// reading reads one part of an account into a survey.
+type reading struct {
+	name string
+	read func(context.Context) error
+}
+
+// readings returns the parts that each regular reading for a limit has.
+func (s *Survey) readings(client account.Client, l risk.Limit) (all []reading) {
+	filter := filterOf(l)
+	if hasDerivatives(l) && (!l.MaxPosition.IsZero() || !l.MaxDailyLoss.IsZero()) {
+		all = append(all, reading{"positions", func(ctx context.Context) error {
+			positions, err := client.Positions(ctx, filter)
+			s.addPositions(positions, l)
+			return err
+		}})
+	}
+	if hasDerivatives(l) && !l.MaxDailyLoss.IsZero() {
+		all = append(all, reading{"equity", func(ctx context.Context) error {
+			equity, err := client.Equity(ctx, filter)
+			s.warnOfCoinsInEquity(equity, l.MaxDailyLoss)
+			return err
+		}})
+	}
+	return append(all, reading{"open orders", func(ctx context.Context) (err error) {
+		s.orders, err = client.OpenOrders(ctx, filter)
+		s.addOrders(s.orders, client.Profile.AssetOf)
+		return err
+	}})
+}
+
+func explainFailure(what string, err error) string {
+	next := `"warder bot check" shows whether this has passed`
 	switch {
-	case err == nil:
-		return
 	case errors.Is(err, account.ErrNoAccess):
 		next = "open and fund the account for this market, and give the key the right to read it"
 	case errors.Is(err, account.ErrUnsupported):
 		next = `remove the limit on positions or losses with "warder limit set"`
 	}
-	s.Problems = append(s.Problems, fmt.Sprintf("Warder cannot read the %s, and refuses entries until it can (%s); %s", what, strings.ToValidUTF8(err.Error(), "?"), next))
+	return fmt.Sprintf("Warder cannot read the %s, and refuses entries until it can (%s); %s", what, strings.ToValidUTF8(err.Error(), "?"), next)
 }
 
 // warnOfCoinsInEquity warns if a fall of the account's coins by a tenth would halt the bot, although it has lost nothing.

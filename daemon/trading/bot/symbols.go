@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
@@ -33,14 +34,8 @@ type Site struct {
 // CheckSymbols returns an error that wraps [risk.ErrInvalid] unless the broker publishes a price for each symbol, in one of the markets.
 // Empty markets mean all. unchecked lists the symbols of markets whose prices Warder cannot read.
 func CheckSymbols(ctx context.Context, site Site, symbols []string, markets []trade.MarketKind) (unchecked []string, err error) {
-	// The node's own prices would go on polling for wrong symbols, and with a key that may never be stored.
-	prices := market.New(market.Config{Fetch: site.Fetch, Logger: slog.New(slog.DiscardHandler)})
-	ctx, stop := context.WithCancel(market.WithSignedFetch(ctx, site.Credential, site.FetchWithKey))
-	var polling sync.WaitGroup
-	defer polling.Wait()
+	ctx, prices, stop := site.openPrices(ctx)
 	defer stop()
-	polling.Go(func() { _ = prices.Run(ctx) }) // it ends only with ctx
-
 	for _, name := range symbols {
 		if symbol.IsPattern(name) {
 			continue
@@ -48,12 +43,22 @@ func CheckSymbols(ctx context.Context, site Site, symbols []string, markets []tr
 		candidates := site.listingsOf(name, markets)
 		if len(candidates) == 0 {
 			unchecked = append(unchecked, name)
-		} else if err := findPrice(ctx, prices, candidates); err != nil {
+		} else if _, _, err := findPrice(ctx, prices, candidates); err != nil {
 			return nil, fmt.Errorf("%w: cannot find the symbol %s at %s: %s; check it, or write it as the exchange does", risk.ErrInvalid, name, site.Profile.Title,
 				strings.TrimPrefix(err.Error(), market.ErrUnknown.Error()+": "))
 		}
 	}
 	return unchecked, nil
+}
+
+// openPrices returns prices for one command, and the context in which to read them. The node's own prices would go on polling for wrong
+// symbols, and with a key that may never be stored.
+func (s Site) openPrices(ctx context.Context) (_ context.Context, _ *market.Prices, stop func()) {
+	prices := market.New(market.Config{Fetch: s.Fetch, Logger: slog.New(slog.DiscardHandler)})
+	ctx, cancel := context.WithCancel(market.WithSignedFetch(ctx, s.Credential, s.FetchWithKey))
+	var polling sync.WaitGroup
+	polling.Go(func() { _ = prices.Run(ctx) }) // it ends only with ctx
+	return ctx, prices, func() { cancel(); polling.Wait() }
 }
 
 // listing is a name that a market may have for a symbol.
@@ -82,18 +87,16 @@ func (s Site) listingsOf(name string, kinds []trade.MarketKind) []listing {
 	return append(spelled, asWritten...)
 }
 
-// findPrice returns nil if one of the listings has a price, and otherwise the first error.
-func findPrice(ctx context.Context, prices *market.Prices, listings []listing) (first error) {
+// findPrice returns the first of the listings that has a price, and otherwise the first error.
+func findPrice(ctx context.Context, prices *market.Prices, listings []listing) (_ listing, _ money.Amount, first error) {
 	for _, l := range listings {
-		_, err := prices.Price(ctx, l.market, l.name)
+		price, err := prices.Price(ctx, l.market, l.name)
 		if err == nil {
-			return nil
+			return l, price, nil
 		}
-		if first == nil {
-			first = err
-		}
+		first = cmp.Or(first, err)
 	}
-	return errors.Join(first, ctx.Err())
+	return listing{}, money.Amount{}, errors.Join(first, ctx.Err())
 }
 
 // CheckSymbolsWithoutKey is [CheckSymbols] before the key is known. Without an environment in the site, the symbols may exist in any. It

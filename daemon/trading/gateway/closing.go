@@ -45,15 +45,18 @@ func (p *Path) ClosingAccount(ctx context.Context, of credential.Handle, by Clos
 	client := account.Client{Profile: d.Profile, Send: a.readOrCancel, Clock: p.cfg.Clock, Symbols: p.symbolLookup}
 	client.Environment = p.environmentOf(ctx, of, d, client, true)
 	client.Clock = p.clockAt(hostsIn(d.Profile, client.Environment))
-	a.ClosingClient = client.ForClosing(ctx, func(ctx context.Context, r wire.Request) (int, []byte, error) {
-		response, err := p.cfg.Brokers.sendPublic(ctx, r)
-		if err != nil { // only the log has the cause, which can contain addresses in the node's network
-			p.cfg.Logger.WarnContext(ctx, "cannot read an exchange's lot sizes", "exchange", d.Profile.Name, "error", err)
-			return 0, nil, errors.New("the exchange has not answered")
-		}
-		return response.Status, response.Body, nil
-	})
+	a.ClosingClient = client.ForClosing(ctx, p.SendPublic)
 	return a, nil
+}
+
+// SendPublic sends a request without a signature, such as one for lot sizes.
+func (p *Path) SendPublic(ctx context.Context, r wire.Request) (status int, body []byte, err error) {
+	response, err := p.cfg.Brokers.sendPublic(ctx, r)
+	if err != nil { // only the log has the cause, which can contain addresses in the node's network
+		p.cfg.Logger.WarnContext(ctx, "cannot read an exchange's lot sizes", "host", hostOf(r.URL), "error", err)
+		return 0, nil, errors.New("the exchange has not answered")
+	}
+	return response.Status, response.Body, nil
 }
 
 func (a *ClosingAccount) readOrCancel(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {

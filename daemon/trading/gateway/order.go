@@ -39,6 +39,7 @@ type order struct {
 	profile     *broker.Profile
 	destination credential.Destination // zero for the node's own requests
 	unstoredKey *secretfield.Fields    // see Account.Key
+	testsFor    identity.Principal     // the bot, if the request is its test order
 	unverified  *broker.Call           // as the bot has sent it; only for alerts
 	call        broker.LeasedCall
 	botAhead    time.Duration // how far the clock that has accepted the bot's timestamp is ahead of the node's

@@ -6,6 +6,7 @@ import (
 
 	"warder/api/verify"
 	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
@@ -32,6 +33,9 @@ func (o *order) checkRateLimit() error {
 
 // reserve asks the trading limits. If they refuse a request that names exits by their client IDs, it asks again with the broker's IDs.
 func (o *order) reserve(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
+	if o.testsFor != (identity.Principal{}) {
+		return risk.Reservation{}, o.cfg.Risk.CheckTestOrder(ctx, o.riskRequest(caller, o.call.Call), o.testsFor)
+	}
 	if o.charge.priority == exitPriority {
 		ctx = market.ForExit(ctx)
 	}

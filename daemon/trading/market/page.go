@@ -50,6 +50,11 @@ func priceSchedule(refresh time.Duration) refreshSchedule {
 	return refreshSchedule{refresh: refresh, maxAge: refresh + time.Second, idle: 5 * time.Minute, recheck: refresh}
 }
 
+// PricePause returns the time between two requests for a page of prices while orders need it. sameHost is the number of pages at its host.
+func PricePause(l *trade.Listing, sameHost int) time.Duration {
+	return max(priceSchedule(l.Refresh).refresh, time.Duration(sameHost)*cmp.Or(l.Spacing, hostPause))
+}
+
 func contractSchedule() refreshSchedule {
 	return refreshSchedule{refresh: time.Hour, maxAge: 24 * time.Hour, idle: 2 * time.Hour, recheck: time.Minute}
 }

@@ -149,6 +149,18 @@ func (a *admission) admit(ctx context.Context) error {
 	return nil
 }
 
+// CheckTestOrder returns an error if a halt of the sender or of a bot stops the bot's test order. No limit counts that order: it must not
+// take a part of what the running bot may use.
+func (c *Controls) CheckTestOrder(ctx context.Context, r Request, bot identity.Principal) error {
+	current, err := c.currentRules(ctx)
+	if err != nil {
+		return err
+	}
+	ofBot := r
+	ofBot.Principal = bot
+	return cmp.Or(current.checkHalts(&r, r.orders()), current.checkHalts(&ofBot, r.orders()))
+}
+
 // checkLoan refuses a transfer that borrows, if a limit forbids borrowing. No other part of a limit applies to transfers.
 func (s *rules) checkLoan(r *Request) error {
 	for _, l := range s.limitsFor(r) {

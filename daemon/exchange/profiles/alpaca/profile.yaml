@@ -115,6 +115,14 @@ account:
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '422'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/message')))
   key: {request: {url: "https://api.alpaca.markets/v2/account"}, account_id: "field('/id')"}
+  quotas: [{for: data.alpaca., limit: 200, window: 1m}, {except: data.alpaca., limit: 200, window: 1m}]
+  test_orders: # no order is post-only
+    - markets: [crypto]
+      <<: &test_order {method: POST, url: "https://api.alpaca.markets/v2/orders", cancel: {method: DELETE, url: "https://api.alpaca.markets/v2/orders/{id}"}}
+      body: '{"symbol":"{symbol}","side":"buy","type":"limit","time_in_force":"gtc","qty":"{qty}","limit_price":"{price}","client_order_id":"{client_id}"}'
+    - markets: [shares]
+      <<: *test_order
+      body: '{"symbol":"{symbol}","side":"buy","type":"limit","time_in_force":"day","qty":"{qty}","limit_price":"{price}","client_order_id":"{client_id}"}'
   closing:
     orders:
       - markets: [crypto]
@@ -139,6 +147,7 @@ account:
         skip: not(eq(field('/symbol'), symbol))
         step: field('/min_trade_increment')
         min_qty: field('/min_order_size')
+        tick: field('/price_increment')
   orders:
     - name: orders
       open: {url: "https://api.alpaca.markets/v2/orders?status=open&limit=500", limit: 500, next_page: {cursor: "last('/id')", param: before_order_id}}

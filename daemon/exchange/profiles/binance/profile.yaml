@@ -1109,6 +1109,30 @@ account:
         - kinds: [futures]
           if: all(is('/enableFutures', 'false'), not(on('/enablePortfolioMarginTrading')))
           because: the key may not trade futures; turn on "Enable Futures" for it
+  quotas:
+    - for: [/api/v3/]
+      limit: 6000
+      window: 1m
+      weights: {/account: 20, /openOrders: 80, "/openOrders?symbol": 6, /ticker/price: 4}
+    - for: [/fapi/, /dapi/]
+      limit: 2400
+      window: 1m
+      weights: {/account: 5, /balance: 5, /positionRisk: 5, /income: 30, /dapi/v1/income: 20, Orders: 40, "Orders?symbol": 1, /ticker/price: 2}
+  test_orders:
+    - markets: [spot]
+      method: POST
+      url: https://api.binance.com/api/v3/order?symbol={symbol}&side=BUY&type=LIMIT_MAKER&quantity={qty}&price={price}&newClientOrderId={client_id}
+      cancel: {method: DELETE, url: "https://api.binance.com/api/v3/order?symbol={symbol}&orderId={id}"}
+    - markets: [um, um-btc]
+      settings: {url: "https://fapi.binance.com/fapi/v1/positionSide/dual"}
+      if: is('/dualSidePosition', 'true')
+      method: POST
+      url: https://fapi.binance.com/fapi/v1/order?symbol={symbol}&side=BUY&positionSide=LONG&type=LIMIT&timeInForce=GTX&quantity={qty}&price={price}&newClientOrderId={client_id}
+      cancel: &um_test_cancel {method: DELETE, url: "https://fapi.binance.com/fapi/v1/order?symbol={symbol}&orderId={id}"}
+    - markets: [um, um-btc]
+      method: POST
+      url: https://fapi.binance.com/fapi/v1/order?symbol={symbol}&side=BUY&type=LIMIT&timeInForce=GTX&quantity={qty}&price={price}&newClientOrderId={client_id}
+      cancel: *um_test_cancel
   closing:
     orders:
       - {markets: [spot], method: POST, url: "https://api.binance.com/api/v3/order?symbol={symbol}&side=SELL&type=MARKET&quantity={qty}&newClientOrderId={client_id}"}
@@ -1139,11 +1163,18 @@ account:
         min_qty: if(is('/filterType', 'LOT_SIZE'), field('/minQty'), '')
         max_qty: if(is('/filterType', 'MARKET_LOT_SIZE'), field('/maxQty'), '')
         min_value: field('/minNotional')
+        tick: field('/tickSize')
+        base: find('/symbols', '/symbol', symbol, '/baseAsset')
+        quote: find('/symbols', '/symbol', symbol, '/quoteAsset')
       - &futures_lots
         markets: [um, um-btc]
         request: {url: "https://fapi.binance.com/fapi/v1/exchangeInfo", rows: /symbols}
         skip: not(eq(field('/symbol'), symbol))
         max_qty: if(is('/filters/2/filterType', 'MARKET_LOT_SIZE'), field('/filters/2/maxQty'), '')
+        tick: field('/filters/0/tickSize')
+        step: field('/filters/1/stepSize')
+        min_qty: field('/filters/1/minQty')
+        min_value: cat(opt(field('/filters/3/notional')), opt(field('/filters/4/notional')), opt(field('/filters/5/notional')))
       - {<<: *futures_lots, markets: [cm], request: {url: "https://dapi.binance.com/dapi/v1/exchangeInfo", rows: /symbols}}
   orders:
     # A key without the right for a market gets the same error as an invalid key (-2015), or -1002 from the wallet's API.

@@ -647,6 +647,49 @@ account:
       mode: *coin_mode
     - request: {url: "https://api.bitget.com/api/v3/account/settings", row: /data}
       mode: lookup(field('/holdMode'), '', 'hedge_mode', 'unified hedge_mode', 'one_way_mode', 'unified one_way_mode')
+  quotas:
+    - {limit: 6000, window: 1m}
+    - {for: /all-position, limit: 5, window: 1s, per_path: true}
+    - {for: [/v2/mix/account/, /v2/mix/order/, /v2/spot/account/assets], limit: 10, window: 1s, per_path: true}
+    - {for: [/market/, /v2/spot/trade/, /api/v3/], limit: 20, window: 1s, per_path: true}
+  test_orders:
+    - markets: [spot]
+      in_mode: [unified one_way_mode, unified hedge_mode]
+      <<: &unified_test
+        method: POST
+        url: https://api.bitget.com/api/v3/trade/place-order
+        cancel: {method: POST, url: "https://api.bitget.com/api/v3/trade/cancel-order", body: '{"orderId":"{id}"}'}
+      body: '{"category":"SPOT","symbol":"{symbol}","side":"buy","orderType":"limit","timeInForce":"post_only","qty":"{qty}","price":"{price}","clientOid":"{client_id}"}'
+    - markets: [spot]
+      method: POST
+      url: https://api.bitget.com/api/v2/spot/trade/place-order
+      body: '{"symbol":"{symbol}","side":"buy","orderType":"limit","force":"post_only","size":"{qty}","price":"{price}","clientOid":"{client_id}"}'
+      cancel: {method: POST, url: "https://api.bitget.com/api/v2/spot/trade/cancel-order", body: '{"symbol":"{symbol}","orderId":"{id}"}'}
+    - markets: [USDT-FUTURES]
+      in_mode: unified hedge_mode
+      <<: *unified_test
+      body: >-
+        {"category":"USDT-FUTURES","symbol":"{symbol}","side":"buy","posSide":"long","orderType":"limit","timeInForce":"post_only","qty":"{qty}",
+        "price":"{price}","clientOid":"{client_id}"}
+    - markets: [USDT-FUTURES]
+      in_mode: unified one_way_mode
+      <<: *unified_test
+      body: '{"category":"USDT-FUTURES","symbol":"{symbol}","side":"buy","orderType":"limit","timeInForce":"post_only","qty":"{qty}","price":"{price}","clientOid":"{client_id}"}'
+    - markets: [USDT-FUTURES]
+      settings: {url: "https://api.bitget.com/api/v2/mix/account/account?productType=USDT-FUTURES&symbol={symbol}&marginCoin=USDT", row: /data}
+      if: is('/posMode', 'hedge_mode')
+      <<: &classic_test
+        method: POST
+        url: https://api.bitget.com/api/v2/mix/order/place-order
+        cancel: {method: POST, url: "https://api.bitget.com/api/v2/mix/order/cancel-order", body: '{"productType":"USDT-FUTURES","symbol":"{symbol}","orderId":"{id}"}'}
+      body: >-
+        {"productType":"USDT-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"USDT","side":"buy","tradeSide":"open",
+        "orderType":"limit","force":"post_only","size":"{qty}","price":"{price}","clientOid":"{client_id}"}
+    - markets: [USDT-FUTURES]
+      <<: *classic_test
+      body: >-
+        {"productType":"USDT-FUTURES","symbol":"{symbol}","marginMode":"{field:/marginMode}","marginCoin":"USDT","side":"buy",
+        "orderType":"limit","force":"post_only","size":"{qty}","price":"{price}","clientOid":"{client_id}"}
   closing:
     orders:
       - markets: [spot]
@@ -728,6 +771,16 @@ account:
         skip: not(eq(field('/symbol'), symbol))
         decimals: field('/quantityPrecision')
         min_value: if(is('/quoteCoin', 'USDT', 'USDC'), field('/minTradeUSDT'), '')
+        tick_decimals: field('/pricePrecision')
+        base: field('/baseCoin')
+        quote: field('/quoteCoin')
+      - markets: [USDT-FUTURES]
+        request: {url: "https://api.bitget.com/api/v2/mix/market/contracts?productType=USDT-FUTURES&symbol={symbol}", rows: /data}
+        skip: not(eq(field('/symbol'), symbol))
+        step: field('/sizeMultiplier')
+        min_qty: field('/minTradeNum')
+        min_value: field('/minTradeUSDT')
+        tick_decimals: if(is('/priceEndStep', '1'), field('/pricePlace'), minus(field('/pricePlace'), '1'))
   orders:
     - name: spot
       market: spot

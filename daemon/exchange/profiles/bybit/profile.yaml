@@ -422,6 +422,27 @@ account:
       mode: >-
         if(all(has('/permissions/ContractTrade'), not(any(has('/permissions/ContractTrade/0'), has('/permissions/Derivatives/0'), has('/permissions/Options/0')))),
           'spot-only', 'derivatives')
+  quotas:
+    - {limit: 600, window: 5s}
+    - {for: [/v5/order/, /v5/position/, /v5/account/], limit: 50, window: 1s, per_path: true}
+    - {for: /v5/user/, limit: 10, window: 1s, per_path: true}
+  test_orders:
+    - markets: [spot]
+      <<: &test_order {method: POST, url: "https://api.bybit.com/v5/order/create"}
+      body: '{"category":"spot","symbol":"{symbol}","side":"Buy","orderType":"Limit","timeInForce":"PostOnly","qty":"{qty}","price":"{price}","orderLinkId":"{client_id}"}'
+      cancel: {method: POST, url: "https://api.bybit.com/v5/order/cancel", body: '{"category":"spot","symbol":"{symbol}","orderId":"{id}"}'}
+    - markets: [linear]
+      settings: {url: "https://api.bybit.com/v5/position/list?category=linear&symbol={symbol}", rows: /result/list} # with a symbol, it lists empty positions too
+      if: is('/positionIdx', '1', '2')
+      <<: *test_order
+      body: >-
+        {"category":"linear","symbol":"{symbol}","side":"Buy","orderType":"Limit","timeInForce":"PostOnly","qty":"{qty}","price":"{price}",
+        "positionIdx":1,"orderLinkId":"{client_id}"}
+      cancel: &test_cancel {method: POST, url: "https://api.bybit.com/v5/order/cancel", body: '{"category":"linear","symbol":"{symbol}","orderId":"{id}"}'}
+    - markets: [linear]
+      <<: *test_order
+      body: '{"category":"linear","symbol":"{symbol}","side":"Buy","orderType":"Limit","timeInForce":"PostOnly","qty":"{qty}","price":"{price}","orderLinkId":"{client_id}"}'
+      cancel: *test_cancel
   closing:
     orders:
       - markets: [spot]
@@ -461,9 +482,16 @@ account:
         step: field('/lotSizeFilter/basePrecision')
         max_qty: field('/lotSizeFilter/maxMarketOrderQty')
         min_value: field('/lotSizeFilter/minOrderAmt')
+        tick: field('/priceFilter/tickSize')
+        base: field('/baseCoin')
+        quote: field('/quoteCoin')
       - markets: [linear]
         request: {url: "https://api.bybit.com/v5/market/instruments-info?category=linear&symbol={symbol}", rows: /result/list}
         max_qty: field('/lotSizeFilter/maxMktOrderQty')
+        step: field('/lotSizeFilter/qtyStep')
+        min_qty: field('/lotSizeFilter/minOrderQty')
+        min_value: field('/lotSizeFilter/minNotionalValue')
+        tick: field('/priceFilter/tickSize')
       - markets: [inverse]
         request: {url: "https://api.bybit.com/v5/market/instruments-info?category=inverse&symbol={symbol}", rows: /result/list}
         max_qty: field('/lotSizeFilter/maxMktOrderQty')

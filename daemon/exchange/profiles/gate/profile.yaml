@@ -327,6 +327,18 @@ account:
     - {request: {url: "https://api.gateio.ws/api/v4/account/detail"}, addresses: "list('/ip_whitelist')", account_id: "field('/user_id')"}
     - request: {url: "https://api.gateio.ws/api/v4/spot/accounts?currency=USDT"}
     - request: {url: "https://api.gateio.ws/api/v4/futures/usdt/accounts"}
+  quotas: [{limit: 200, window: 10s, per_path: true}]
+  test_orders:
+    - markets: [spot]
+      method: POST
+      url: https://api.gateio.ws/api/v4/spot/orders
+      body: '{"currency_pair":"{symbol}","side":"buy","type":"limit","time_in_force":"poc","amount":"{qty}","price":"{price}","text":"t-{short_client_id}"}'
+      cancel: {method: DELETE, url: "https://api.gateio.ws/api/v4/spot/orders/{id}?currency_pair={symbol}"}
+    - markets: [usdt]
+      method: POST
+      url: https://api.gateio.ws/api/v4/futures/usdt/orders
+      body: '{"contract":"{symbol}","size":"{qty}","price":"{price}","tif":"poc","text":"t-{short_client_id}"}'
+      cancel: {method: DELETE, url: "https://api.gateio.ws/api/v4/futures/usdt/orders/{id}"}
   closing:
     orders:
       - markets: [spot]
@@ -360,7 +372,13 @@ account:
         decimals: field('/amount_precision')
         min_qty: field('/min_base_amount')
         min_value: field('/min_quote_amount')
-      - {markets: [usdt], request: {url: "https://api.gateio.ws/api/v4/futures/usdt/contracts/{symbol}"}, max_qty: "field('/market_order_size_max')"}
+        tick_decimals: field('/precision')
+      - markets: [usdt]
+        request: {url: "https://api.gateio.ws/api/v4/futures/usdt/contracts/{symbol}"}
+        max_qty: field('/market_order_size_max')
+        step: "'1'"
+        min_qty: field('/order_size_min')
+        tick: field('/order_price_round')
   orders:
     - name: spot
       market: spot

@@ -163,6 +163,15 @@ account:
   modes: # with portfolio margin or an unknown mode, the reading fails
     - request: {method: POST, url: *info, body: '{"type":"userAbstraction"}', ok: "is('', 'default', 'disabled', 'unifiedAccount')"}
       mode: if(is('', 'unifiedAccount'), 'unified', 'standard')
+  quotas: [{limit: 1200, window: 1m, weights: {/info: 20, '"allMids"': 2, clearinghouseState: 2, spotClearinghouseState: 2}}]
+  test_orders:
+    - markets: [perpetuals, spot]
+      method: POST
+      url: https://api.hyperliquid.xyz/exchange
+      body: >-
+        {"action":{"type":"order","orders":[{"a":{symbol_id},"b":true,"p":"{price}","s":"{qty}","r":false,"t":{"limit":{"tif":"Alo"}},
+        "c":"0x{client_id}"}],"grouping":"na"},"nonce":{now_ms}}
+      cancel: {method: POST, url: "https://api.hyperliquid.xyz/exchange", body: '{"action":{"type":"cancel","cancels":[{"a":{symbol_id},"o":{id}}]},"nonce":{now_ms}}'}
   closing:
     orders: # there are no market orders
       - markets: [perpetuals]
@@ -193,6 +202,8 @@ account:
         request: {method: POST, url: *info, body: '{"type":"meta"}', rows: /universe}
         skip: not(eq(cat(upper(field('/name')), '/USDC:USDC'), symbol))
         price_decimals: minus('6', field('/szDecimals'))
+        decimals: field('/szDecimals')
+        min_value: "'10'"
       - markets: [spot]
         request: {method: POST, url: *info, body: '{"type":"spotMeta"}', rows: /universe}
         skip: not(eq(upper(opt(cat(find('/tokens', '/index', field('/tokens/0'), '/name'), '/', find('/tokens', '/index', field('/tokens/1'), '/name')))), symbol))

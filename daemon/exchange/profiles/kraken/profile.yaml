@@ -314,6 +314,13 @@ account: # docs.kraken.com/api-reference/account-data
         - kinds: [margin]
           if: all(has('/permissions'), not(contains('/permissions', 'query-ledger')))
           because: the key may not read deposits and withdrawals, which the daily loss needs; give it the right "Query ledger entries"
+  quotas: [{for: /0/private/, limit: 20, window: 20s, weights: {Ledgers: 2, TradesHistory: 2}}] # in the tier Pro
+  test_orders:
+    - markets: [spot]
+      method: POST
+      url: https://api.kraken.com/0/private/AddOrder
+      body: nonce={nonce}&pair={symbol}&type=buy&ordertype=limit&oflags=post&volume={qty}&price={price}&cl_ord_id={client_id}
+      cancel: {method: POST, url: "https://api.kraken.com/0/private/CancelOrder", body: "nonce={nonce}&txid={id}"}
   closing:
     orders:
       - markets: [spot]
@@ -337,6 +344,8 @@ account: # docs.kraken.com/api-reference/account-data
         decimals: field('/lot_decimals')
         min_qty: field('/ordermin')
         min_value: field('/costmin')
+        tick: field('/tick_size')
+        tick_decimals: field('/pair_decimals')
   orders:
     - name: orders # a stop order keeps its ID when it fires
       open: {method: POST, url: "https://api.kraken.com/0/private/OpenOrders", body: "nonce={nonce}", rows: /result/open}

@@ -380,6 +380,39 @@ account:
     # An account without classic futures has no position mode.
     - request: {url: "https://api-futures.kucoin.com/api/v2/position/getPositionMode", row: /data, no_access: "not(is('/code', '200000'))"}
       mode: lookup(field('/positionMode'), '', '0', 'one-way', '1', 'hedge')
+  quotas:
+    - {for: &public [/market/, /api/v1/ticker], limit: 2000, window: 30s, weights: {/: 2}}
+    - {for: [/api/v1/accounts, /account/mode], limit: 2000, window: 30s, weights: {/accounts: 5, /accounts/ledgers: 2, /account/mode: 30}}
+    - {for: api-futures., except: *public, limit: 2000, window: 30s, weights: {/: 2, /account-overview: 5, /stopOrders: 6}}
+    - {for: api.kucoin., except: [/market/, /api/v1/accounts, /account/mode], limit: 4000, window: 30s, weights: {/: 2, /stop-order: 8}}
+  test_orders:
+    - markets: [spot]
+      in_mode: unified
+      method: POST
+      url: https://api.kucoin.com/api/ua/v1/unified/order/place
+      body: '{"tradeType":"SPOT","symbol":"{symbol}","side":"BUY","orderType":"LIMIT","postOnly":true,"size":"{qty}","sizeUnit":"BASECCY","price":"{price}","clientOid":"{client_id}"}'
+      cancel: {method: POST, url: "https://api.kucoin.com/api/ua/v1/unified/order/cancel", body: '{"tradeType":"SPOT","symbol":"{symbol}","orderId":"{id}"}'}
+    - markets: [spot]
+      method: POST
+      url: https://api.kucoin.com/api/v1/hf/orders
+      body: '{"symbol":"{symbol}","side":"buy","type":"limit","postOnly":true,"size":"{qty}","price":"{price}","clientOid":"{client_id}"}'
+      cancel: {method: DELETE, url: "https://api.kucoin.com/api/v1/hf/orders/{id}?symbol={symbol}"}
+    - markets: [futures]
+      in_mode: hedge
+      <<: &futures_test
+        settings: {url: "https://api-futures.kucoin.com/api/v2/position/getMarginMode?symbol={symbol}", row: /data, in_mode: classic}
+        method: POST
+        url: https://api-futures.kucoin.com/api/v1/orders
+        cancel: {method: DELETE, url: "https://api-futures.kucoin.com/api/v1/orders/{id}"}
+      body: >-
+        {"symbol":"{symbol}","side":"buy","positionSide":"LONG","type":"limit","postOnly":true,"size":{qty},"price":"{price}","leverage":1,
+        "marginMode":"{field:/marginMode}","clientOid":"{client_id}"}
+    - markets: [futures]
+      in_mode: one-way
+      <<: *futures_test
+      body: >-
+        {"symbol":"{symbol}","side":"buy","type":"limit","postOnly":true,"size":{qty},"price":"{price}","leverage":1,
+        "marginMode":"{field:/marginMode}","clientOid":"{client_id}"}
   closing:
     orders:
       - markets: [spot]
@@ -441,6 +474,12 @@ account:
         step: field('/baseIncrement')
         min_qty: field('/baseMinSize')
         min_value: field('/minFunds')
+        tick: field('/priceIncrement')
+      - markets: [futures]
+        request: {url: "https://api-futures.kucoin.com/api/v1/contracts/active", rows: /data}
+        skip: not(eq(field('/symbol'), symbol))
+        step: field('/lotSize')
+        tick: field('/tickSize')
   orders:
     - name: spot
       market: spot

@@ -427,6 +427,25 @@ account:
   modes:
     - {request: *config, mode: "if(is('/posMode', 'long_short_mode'), 'long-short', if(all(is('/posMode', 'net_mode'), is('/acctLv', '2', '3')), 'net', ''))"}
     - {request: *config, mode: "lookup(field('/acctLv'), '', '2', 'single-currency', '3', 'multi-currency', '4', 'multi-currency')"}
+  quotas:
+    - {for: /account/config, limit: 5, window: 2s, per_path: true}
+    - {for: [/account/balance, /account/positions, /account/bills], limit: 10, window: 2s, per_path: true}
+    - {for: [/market/tickers, /orders-algo-pending, /tradingBot/], limit: 20, window: 2s, per_path: true}
+    - {for: /trade/orders-pending, limit: 60, window: 2s, per_path: true}
+  test_orders:
+    - markets: [spot]
+      in_mode: multi-currency
+      <<: &test_order
+        method: POST
+        url: https://www.okx.com/api/v5/trade/order
+        cancel: {method: POST, url: "https://www.okx.com/api/v5/trade/cancel-order", body: '{"instId":"{symbol}","ordId":"{id}"}'}
+      body: &cross_test '{"instId":"{symbol}","tdMode":"cross","side":"buy","ordType":"post_only","sz":"{qty}","px":"{price}","clOrdId":"{client_id}"}'
+    - {markets: [spot], <<: *test_order, body: '{"instId":"{symbol}","tdMode":"cash","side":"buy","ordType":"post_only","sz":"{qty}","px":"{price}","clOrdId":"{client_id}"}'}
+    - markets: [swap]
+      in_mode: long-short
+      <<: *test_order
+      body: '{"instId":"{symbol}","tdMode":"cross","side":"buy","posSide":"long","ordType":"post_only","sz":"{qty}","px":"{price}","clOrdId":"{client_id}"}'
+    - {markets: [swap], <<: *test_order, body: *cross_test}
   closing:
     orders:
       - markets: [spot] # these accounts refuse tdMode=cash
@@ -463,7 +482,14 @@ account:
         skip: &other_symbol not(eq(field('/instId'), symbol))
         step: field('/lotSz')
         min_qty: field('/minSz')
-      - {markets: [swap], request: {url: "https://www.okx.com/api/v5/public/instruments?instType=SWAP&instId={symbol}", rows: /data}, skip: *other_symbol, max_qty: "field('/maxMktSz')"}
+        tick: field('/tickSz')
+      - markets: [swap]
+        request: {url: "https://www.okx.com/api/v5/public/instruments?instType=SWAP&instId={symbol}", rows: /data}
+        skip: *other_symbol
+        max_qty: field('/maxMktSz')
+        step: field('/lotSz')
+        min_qty: field('/minSz')
+        tick: field('/tickSz')
       - {markets: [futures], request: {url: "https://www.okx.com/api/v5/public/instruments?instType=FUTURES&instId={symbol}", rows: /data}, skip: *other_symbol, max_qty: "field('/maxMktSz')"}
   orders:
     - name: orders

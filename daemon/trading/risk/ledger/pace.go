@@ -6,6 +6,7 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
+	"warder/daemon/secrets/credential"
 )
 
 const (
@@ -37,6 +38,19 @@ func (b *book) nextInterval(profile *broker.Profile, needs *Needs) time.Duration
 		}
 	}
 	return profile.Account.ReadingIntervalAmong(accounts)
+}
+
+// Pace is the time between two readings of each part of an account, while its bots trade.
+type Pace struct{ Orders, Balances, Flows, Modes time.Duration }
+
+// Pace returns how often this node reads an account. Positions and the equity are read with the orders.
+func (l *Ledger) Pace(of credential.Handle, profile *broker.Profile) Pace {
+	interval := max(l.book(of).current().Reading.Interval, profile.Account.ReadingInterval())
+	pace := Pace{Orders: interval, Balances: max(interval, balancesLife), Flows: slowInterval(interval), Modes: slowInterval(interval)}
+	if interval <= cheapInterval {
+		pace.Flows = interval
+	}
+	return pace
 }
 
 // slowInterval returns for how long readings rely on what rarely changes: the account's modes, and its deposits and withdrawals.

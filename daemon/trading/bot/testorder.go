@@ -1,0 +1,289 @@
+package bot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk"
+)
+
+// The times of a test order add up to less than a node's default timeout for a request.
+const (
+	placeTimeout   = 5 * time.Second
+	cancelTimeout  = 15 * time.Second
+	requestTimeout = 4 * time.Second // of each request in that time, so that one slow list leaves time to cancel
+	firstPause     = 200 * time.Millisecond
+)
+
+// OrderState says what has become of a test order.
+type OrderState int
+
+// The states.
+const (
+	NotPlaced OrderState = iota + 1
+	Cancelled
+	MayBeFilled
+	MayBeOpen
+)
+
+// TestOrder is the result of [Checker.TryOrder].
+type TestOrder struct {
+	State                OrderState
+	Symbol, ID, ClientID string
+	Qty, Price           money.Amount
+}
+
+// Tester sends a test order, and the requests that take it back.
+type Tester interface {
+	Place(context.Context, broker.LeasedCall) (_ risk.Settlement, status int, body []byte, err error)
+	ReadOrCancel(context.Context, broker.LeasedCall) (status int, body []byte, err error)
+}
+
+// TryOrder places the smallest bid and cancels it. wanted is a symbol, or "" for any. Once the order is sent, the end of ctx stops nothing.
+func (c *Checker) TryOrder(ctx context.Context, tester Tester, wanted string) (TestOrder, []Item) {
+	ctx = new(account.ModeCache).Use(ctx, time.Minute)
+	lasting, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepTimeout+placeTimeout+cancelTimeout)
+	defer cancel()
+	after := c.Client
+	after.Send = c.list.noting(tester.ReadOrCancel)
+	t := &trial{Checker: c, after: after.ForClosing(lasting, c.SendPublic), result: TestOrder{State: NotPlaced}}
+	c.list.run("test order", 0, func(i *Item) {
+		preparing, cancel := context.WithTimeout(ctx, stepTimeout)
+		defer cancel()
+		if err := cmp.Or(t.prepare(preparing, wanted), ctx.Err()); err != nil {
+			i.set(Failed, "nothing was placed: %v", err)
+		} else {
+			t.place(lasting, tester, i)
+		}
+		if t.earlier > 0 {
+			i.Detail += fmt.Sprintf("; earlier test orders that were open, and are cancelled now: %d", t.earlier)
+		}
+	})
+	if t.result.State != NotPlaced {
+		c.list.run("cancellation", 0, func(i *Item) { t.takeBack(lasting, i) })
+	}
+	return t.result, c.list.items
+}
+
+// trial is one test order.
+type trial struct {
+	*Checker
+	after   account.ClosingClient // for the requests that nothing may hold back
+	in      listing
+	order   account.TestOrder
+	result  TestOrder
+	earlier int
+}
+
+// prepare builds the order. It fails unless Warder can read the open orders, because it could not find the order again.
+func (t *trial) prepare(ctx context.Context, wanted string) error {
+	if len(t.Site.Profile.Account.TestOrders) == 0 {
+		return fmt.Errorf("Warder knows no test order for %s", t.Site.Profile.Title)
+	}
+	filter := filterOf(t.limit)
+	if err := t.cancelEarlier(ctx, filter); err != nil {
+		return err
+	}
+	var shorts []trade.Position
+	if hasDerivatives(t.limit) {
+		positions, err := t.Client.Positions(ctx, filter)
+		if err != nil {
+			return fmt.Errorf("cannot read the positions: %w", err)
+		}
+		shorts = slices.DeleteFunc(positions, func(p trade.Position) bool { return p.Side != "sell" || p.IsHedged })
+	}
+	listings, err := t.chooseSymbol(wanted, shorts)
+	if err != nil {
+		return err
+	}
+	last, unit, err := t.readPrice(ctx, listings)
+	if err != nil {
+		return err
+	}
+	if t.order, err = t.Client.ForClosing(ctx, t.SendPublic).TestOrder(ctx, t.in.market, t.in.name, last, unit); err != nil {
+		return err
+	}
+	t.result.Symbol, t.result.Qty, t.result.Price = t.in.name, t.order.Qty, t.order.Price
+	t.result.ClientID = t.order.Call.Orders()[0].ClientID
+	for _, l := range t.Limits {
+		if most := cmp.Or(l.MaxValue, l.MaxPosition); !most.IsZero() && most.Less(t.order.Value) {
+			return fmt.Errorf("the smallest order for %s is worth %s, and the limit allows only %s; the bot cannot trade it either", t.in.name, t.order.Value, most)
+		}
+	}
+	return nil
+}
+
+func (t *trial) readPrice(ctx context.Context, listings []listing) (last, unit money.Amount, err error) {
+	ctx, prices, stop := t.Site.openPrices(ctx)
+	defer stop()
+	if t.in, last, err = findPrice(ctx, prices, listings); err == nil {
+		unit, err = unitValue(ctx, prices, t.in)
+	}
+	return last, unit, err
+}
+
+func (t *trial) cancelEarlier(ctx context.Context, filter account.Filter) error {
+	open, err := t.Client.OpenOrders(ctx, filter)
+	if err != nil {
+		return fmt.Errorf("cannot read the open orders: %w", err)
+	}
+	for _, o := range slices.DeleteFunc(open, func(o trade.ListedOrder) bool { return !account.IsTestOrder(o) }) {
+		if err := t.after.CancelTestOrder(ctx, o.Market, o.Symbol, o.ID); err != nil {
+			return fmt.Errorf("the earlier test order %s for %s is still open, so cancel it at the exchange: %w", o.ID, o.Symbol, err)
+		}
+		t.earlier++
+	}
+	return nil
+}
+
+// chooseSymbol returns where the broker could list the symbol of the order. A bid would reduce a short position, and brokers then cancel the
+// bot's own exits, so such a symbol is left out.
+func (t *trial) chooseSymbol(wanted string, shorts []trade.Position) ([]listing, error) {
+	names := t.examples()
+	if wanted != "" {
+		names = []string{wanted}
+	}
+	failure := errors.New("the bot's limit names no symbol; choose one with --symbol")
+	for _, name := range names {
+		listings := slices.DeleteFunc(t.Site.listingsOf(name, t.limit.Markets), func(l listing) bool {
+			return slices.ContainsFunc(t.Limits, func(limit risk.Limit) bool { return !limit.Allows(l.name, l.market.Kind) })
+		})
+		isAllowed := len(listings) > 0
+		listings = slices.DeleteFunc(listings, func(l listing) bool { return !t.Site.Profile.Account.HasTestOrder(l.market.Name) })
+		switch {
+		case !isAllowed:
+			failure = fmt.Errorf("the bot's limit does not allow %.64q; choose one of its symbols with --symbol", name)
+		case len(listings) == 0:
+			failure = fmt.Errorf("Warder knows no test order for the market of %s", name)
+		case slices.ContainsFunc(shorts, func(p trade.Position) bool { return symbol.Key(p.Symbol) == symbol.Key(name) }):
+			failure = fmt.Errorf("the account is short in %s, and a bid could make the exchange cancel the bot's exits; repeat the command later", name)
+		default:
+			return listings, nil
+		}
+	}
+	return nil, failure
+}
+
+func (t *trial) place(ctx context.Context, tester Tester, i *Item) {
+	ctx, cancel := context.WithTimeout(ctx, placeTimeout)
+	defer cancel()
+	settled, status, body, err := tester.Place(ctx, t.order.Call)
+	if settled.IsSent {
+		t.list.note(t.order.Call.Unsigned(), status, body)
+	}
+	if err == nil {
+		err = fmt.Errorf("the exchange has answered with the status %d: %s", status, account.Excerpt(body))
+	}
+	what := fmt.Sprintf("buy %s %s at %s, worth %s", t.order.Qty, t.in.name, t.order.Price, t.order.Value.Round(2, money.Up))
+	switch t.result.ID = settled.OrderID; {
+	case !settled.IsSent || settled.Rejected:
+		i.set(Failed, "%s, was not placed: %v", what, err)
+	case settled.OrderID == "":
+		t.result.State = MayBeOpen
+		i.set(Failed, "%s, has no clear answer: %v", what, err)
+	default:
+		t.result.State = MayBeOpen
+		i.set(OK, "%s, has the ID %s", what, settled.OrderID)
+	}
+}
+
+// progress is what the broker has said about a sent order.
+type progress struct {
+	wasListed, isCancelled, hasEnded, isFillKnown bool
+	filled                                        money.Amount
+	unread, uncancelled                           error // of the last failed requests
+}
+
+// takeBack cancels the order until the broker confirms its end. It reads the open orders first, which proves that Warder understands their rows.
+func (t *trial) takeBack(ctx context.Context, i *Item) {
+	ctx, cancel := context.WithTimeout(ctx, cancelTimeout)
+	defer cancel()
+	var p progress
+	for round := 0; ctx.Err() == nil; round++ {
+		isGone := t.findOpen(ctx, &p)
+		if t.result.ID != "" && round > 0 {
+			t.lookUp(ctx, &p)
+		}
+		if p.hasEnded = p.hasEnded || isGone && (p.isCancelled || p.wasListed); p.hasEnded {
+			break
+		}
+		mayLag := round == 0 && isGone // some brokers list an order a moment after their answer
+		if t.result.ID != "" && !mayLag {
+			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+			err := t.after.CancelTestOrder(ctx, t.in.market, t.in.name, t.result.ID)
+			p.isCancelled, p.uncancelled = p.isCancelled || err == nil, cmp.Or(p.uncancelled, err)
+			cancel()
+		}
+		select {
+		case <-time.After(firstPause << min(round, 3)):
+		case <-ctx.Done():
+		}
+	}
+	t.report(&p, i)
+}
+
+// findOpen reads the open orders, and reports whether they lack the order.
+func (t *trial) findOpen(ctx context.Context, p *progress) (isGone bool) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	open, err := t.after.OpenOrders(ctx, account.Filter{Symbols: []string{t.in.name}, Kinds: []trade.MarketKind{t.in.market.Kind}, Lists: t.lists()})
+	at := slices.IndexFunc(open, func(o trade.ListedOrder) bool { return t.order.Is(o) || t.result.ID != "" && o.ID == t.result.ID })
+	if p.unread = cmp.Or(p.unread, err); at >= 0 {
+		t.result.ID, p.wasListed, p.filled = open[at].ID, true, money.Max(p.filled, open[at].Filled)
+	}
+	return err == nil && at < 0
+}
+
+func (t *trial) lists() []string {
+	return slices.DeleteFunc([]string{t.order.Call.Orders()[0].List}, func(name string) bool { return name == "" })
+}
+
+// lookUp reads the order's state where the ledger does so too.
+func (t *trial) lookUp(ctx context.Context, p *progress) {
+	list := t.order.Call.Orders()[0].List
+	if t.in.market.Kind != trade.Spot || !t.Site.Profile.Account.FollowsOrders(list) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	state, err := t.after.LookUp(ctx, list, t.in.name, t.result.ID)
+	if err == nil {
+		p.hasEnded, p.isFillKnown, p.filled = state.Ended, state.Ended, money.Max(p.filled, state.Filled)
+	} else if !errors.Is(err, account.ErrNotFound) { // some brokers forget a cancelled order without fills
+		p.unread = cmp.Or(p.unread, err)
+	}
+}
+
+func (t *trial) report(p *progress, i *Item) {
+	const next = `cancel it at the exchange, or run the command again with --test-order, which cancels earlier test orders first`
+	name := fmt.Sprintf("the order for %s with the client ID %s", t.in.name, t.result.ClientID)
+	switch t.result.State = Cancelled; {
+	case !p.hasEnded && t.result.ID == "" && p.unread == nil:
+		t.result.State = MayBeOpen
+		i.set(Failed, "the exchange has not listed %s for %s, so it probably has not got it; if it appears, %s", name, cancelTimeout, next)
+	case !p.hasEnded:
+		t.result.State = MayBeOpen
+		i.set(Failed, "%s MAY BE OPEN (%v); %s", name, cmp.Or(p.uncancelled, p.unread, errors.New("the exchange keeps listing it")), next)
+	case !p.filled.IsZero():
+		t.result.State = MayBeFilled
+		i.set(Failed, "%s has ended, but %s were filled; they are not the bot's, so sell them at the exchange", name, p.filled)
+	case !p.isCancelled && !p.isFillKnown:
+		t.result.State = MayBeFilled
+		i.set(Failed, "%s has ended without a confirmed cancellation (%v); look at the exchange whether it was filled", name, p.uncancelled)
+	case p.unread != nil:
+		i.set(Failed, "the order is cancelled, but Warder could not read it: %v", p.unread)
+	case !p.wasListed:
+		i.set(Warning, "the order is cancelled, but the exchange has never listed it as open")
+	default:
+		i.Detail = "the exchange has listed the order as open, and then cancelled it"
+	}
+}
