@@ -26,7 +26,7 @@ import (
 func (s botService) addBalances(ctx context.Context, of gateway.Account, in *wire.Environment, limit risk.Limit, survey bot.Survey, adopt []*warderv1.AdoptedCoins, response *warderv1.PlanBotResponse) {
 	var assets, symbols []string
 	for _, name := range slices.Concat(limit.Symbols, survey.SoldSymbols, rpc.ConvertAll(adopt, (*warderv1.AdoptedCoins).GetSymbol)) {
-		if asset := of.Profile.AssetOf(name); !symbol.Parse(name).IsContract && !symbol.IsPattern(name) && !slices.Contains(assets, asset) {
+		if asset := of.Profile.AssetIn(name, limit.Symbols); !symbol.Parse(name).IsContract && !symbol.IsPattern(name) && !slices.Contains(assets, asset) {
 			assets, symbols = append(assets, asset), append(symbols, name)
 		}
 	}
@@ -65,12 +65,12 @@ func toAdoptedCoins(messages []*warderv1.AdoptedCoins, p *broker.Profile, limit 
 			return nil, fmt.Errorf("%w: the quantity of %s to adopt must be above 0", rpc.ErrField, m.GetSymbol())
 		case pair.IsContract || !p.HasMarket(trade.Spot) || len(limit.Markets) > 0 && !slices.Contains(limit.Markets, trade.Spot):
 			return nil, fmt.Errorf("%w: only coins of a spot market whose prices Warder reads can be adopted; a position in futures or margin needs no adoption", rpc.ErrField)
-		case !slices.ContainsFunc(limit.Symbols, func(name string) bool { return symbol.ParseEntry(name).Names(pair, false) }):
+		case !slices.ContainsFunc(limit.Symbols, func(name string) bool { return symbol.ParseEntry(name).Matches(m.GetSymbol(), false) }):
 			return nil, fmt.Errorf("%w: cannot adopt %s, which is not among the bot's spot symbols", rpc.ErrField, m.GetSymbol())
 		case keys[symbol.Key(m.GetSymbol())]:
 			return nil, fmt.Errorf("%w: %s is adopted twice; state the sum once", rpc.ErrField, m.GetSymbol())
 		}
-		asset := p.AssetOf(m.GetSymbol())
+		asset := p.AssetIn(m.GetSymbol(), limit.Symbols)
 		adopted[asset], keys[symbol.Key(m.GetSymbol())] = adopted[asset].Add(quantity), true
 	}
 	return adopted, nil
@@ -86,7 +86,7 @@ func (s botService) checkAdoptedCoins(of gateway.Account, adopter *warderv1.Prin
 		free, _ := money.ParsePlain(b.GetQuantity()) // 0 for a short position
 		if adopter != nil {                          // only a shared credential has other bots
 			for _, c := range s.controls.Ledger().CoinsOf(of.Credential) {
-				if c.Owner != own && of.Profile.AssetOf(c.Symbol) == b.GetAsset() {
+				if c.Owner != own && of.Profile.AssetIn(c.Symbol, []string{b.GetSymbol()}) == b.GetAsset() {
 					free = free.Sub(money.Min(free, c.Qty))
 				}
 			}
@@ -111,7 +111,7 @@ func (s botService) valueOfCoins(ctx context.Context, of gateway.Account, in *wi
 			if m == nil || m.Kind != trade.Spot || pair.IsContract || unvalued[asset].Sign() <= 0 {
 				continue
 			}
-			found := directory.Find(ctx, []*trade.Market{m}, entry, func(listed string, _ trade.MarketKind) bool { return pair.Names(symbol.Parse(listed), false) })
+			found := directory.Find(ctx, []*trade.Market{m}, entry, func(listed string, _ trade.MarketKind) bool { return pair.Matches(listed, false) })
 			if len(found.Names) == 0 {
 				continue
 			}

@@ -79,6 +79,9 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		return nil, cmp.Or(err, risk.ErrNoLeeway)
 	}
 	wanted.IsOldCluster = !hasLeeway
+	splitting, stop := context.WithTimeout(ctx, maxSymbolSearch)
+	defer stop()
+	wanted.Symbols = bot.SplitSymbols(splitting, s.orders.Client(of, environment).ForClosing(splitting, s.orders.SendPublic), wanted.Symbols)
 	limit, notes, err := bot.DefaultLimit(of.Profile, wanted)
 	if err != nil {
 		return nil, err

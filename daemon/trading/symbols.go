@@ -158,7 +158,7 @@ func (s riskService) symbolWarnings(ctx context.Context, l, previous *risk.Limit
 		searching.Go(func() error {
 			pair := symbol.Parse(entry)
 			findings[i] = directory.Find(ctx, markets, entry, func(name string, kind trade.MarketKind) bool {
-				return pair.Names(symbol.Parse(name), kind == trade.Futures)
+				return pair.Matches(name, kind == trade.Futures)
 			})
 			return nil
 		})

@@ -97,6 +97,14 @@ func (p *Profile) AssetOf(name string) string {
 	return symbol.Parse(name).Base
 }
 
+// AssetIn is [Profile.AssetOf] for a name as the broker writes it. A limit's symbols say where its coins meet, as BTC/U does for BTCU.
+func (p *Profile) AssetIn(name string, symbols []string) string {
+	if p.IsShare(name) {
+		return p.AssetOf(name)
+	}
+	return p.AssetOf(symbol.AsWritten(name, symbols))
+}
+
 // QuoteCurrency returns the currency of a symbol's prices, with its usual name in upper case. It returns "" if the symbol does not show it.
 func (p *Profile) QuoteCurrency(name string) string {
 	if p.takesStakes { // a stake on EURUSD is in the currency of the account

@@ -30,6 +30,27 @@ func (p Pair) Names(traded Pair, inFutures bool) bool {
 	return p == traded
 }
 
+// Matches is [Pair.Names] for a name as the broker writes it. If that has no separator, p says where its coins meet: BTC/U matches BTCU,
+// although [Parse] knows no such currency.
+func (p Pair) Matches(name string, inFutures bool) bool {
+	return p.Names(Parse(name), inFutures) || p.isJoinedIn(name) && (inFutures || !p.IsContract)
+}
+
+func (p Pair) isJoinedIn(name string) bool {
+	base, hasQuote := strings.CutSuffix(strings.ToUpper(name), p.Quote)
+	return hasQuote && p.Quote != "" && p.Rest+p.Variant == "" && !p.IsPattern() && usualName(base) == p.Base
+}
+
+// AsWritten returns the entry of a list of symbols that separates the coins of a name, or else the name.
+func AsWritten(name string, entries []string) string {
+	for _, entry := range entries {
+		if Parse(entry).isJoinedIn(name) {
+			return entry
+		}
+	}
+	return name
+}
+
 // IsDollar reports whether a currency is the US dollar, or a coin that stands for one.
 func IsDollar(currency string) bool { return slices.Contains(dollars, currency) }
 
@@ -42,6 +63,7 @@ var (
 	dollars    = []string{"FDUSD", "USDT", "USDC", "USD1", "USDE", "USD", "TUSD", "DAI"}
 	otherMoney = []string{"EUR", "GBP", "JPY", "CHF", "CAD", "AUD", "TRY", "BRL", "IDR", "KRW", "MXN", "PLN", "ZAR", "ARS", "UAH", "INR"}
 	// quotes are the currencies that Parse recognizes at the end of a symbol without a separator. The first match decides.
+	// A limit can have any other currency: see [Pair.Matches].
 	quotes = slices.Concat(dollars, otherMoney, []string{"BTC", "XBT", "ETH", "BNB", "SOL", "XRP", "TRX"})
 	// rareQuotes come before quotes, but only after a coin of at least three letters, so that no name of a share is split.
 	rareQuotes = []string{"USDQ", "USDR", "USDS", "EURC", "EURI", "EUROP", "AED", "COP", "CZK", "HKD", "KZT", "NGN", "RUB", "SGD", "MNT"}
@@ -82,7 +104,8 @@ func parseUpperCase(text string) Pair {
 	rest := parts[1:]
 	base, quote, isContract := splitJoined(parts[0])
 	switch {
-	case len(rest) > 0 && !isContractWord(rest[0]) && unicode.IsLetter([]rune(rest[0])[0]) && (quote == "" || len(rest[0]) >= 3) && !strings.Contains(text, "."):
+	case len(rest) > 0 && !isContractWord(rest[0]) && unicode.IsLetter([]rune(rest[0])[0]) && !strings.Contains(text, ".") &&
+		(quote == "" || len(rest[0]) >= 3 || strings.HasPrefix(pair, parts[0]+"/")):
 		base, quote, rest = parts[0], rest[0], rest[1:]
 	case isContract:
 		p.IsContract = true

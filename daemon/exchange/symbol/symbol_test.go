@@ -37,6 +37,7 @@ func TestSpellings(t *testing.T) {
 		{"XXBTEUROP XBTEUROP BTC/EUROP", symbol.Pair{Base: "BTC", Quote: "EUROP"}},
 		{"MERLUSD", symbol.Pair{Base: "MERL", Quote: "USD"}},
 		{"SHIBIDR SHIB/IDR", symbol.Pair{Base: "SHIB", Quote: "IDR"}},
+		{"WBTC/U", symbol.Pair{Base: "WBTC", Quote: "U"}},
 		{"ETHU", symbol.Pair{Base: "ETHU"}},
 		{"BNBUSD", symbol.Pair{Base: "BNB", Quote: "USD"}},
 		{"ADAEUR", symbol.Pair{Base: "ADA", Quote: "EUR"}},
@@ -51,6 +52,27 @@ func TestSpellings(t *testing.T) {
 			if got := symbol.Parse(spelling); got != c.want {
 				t.Errorf("%s: got %+v, want %+v", spelling, got, c.want)
 			}
+		}
+	}
+}
+
+func TestAnEntrySplitsAJoinedName(t *testing.T) {
+	for _, c := range []struct {
+		entry, name     string
+		inFutures, want bool
+	}{
+		{"BTC/U", "BTCU", false, true},
+		{"BTC/USDG", "XBTUSDG", false, true},
+		{"PEPE/RLUSD", "PEPERLUSD", false, true},
+		{"BTC/U:U", "BTCU", true, true},
+		{"BTC/U:U", "BTCU", false, false},
+		{"BTC/U", "BTCUSDT", false, false},
+		{"BTC/U", "WBTCU", false, false},
+		{"ME/RLUSD", "MERL_USD", false, false},
+		{"*/USDT", "*USDT", false, false},
+	} {
+		if got := symbol.ParseEntry(c.entry).Matches(c.name, c.inFutures); got != c.want || got && symbol.AsWritten(c.name, []string{"ETH/U", c.entry}) != c.entry {
+			t.Errorf("%+v: got %v", c, got)
 		}
 	}
 }

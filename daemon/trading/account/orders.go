@@ -92,7 +92,7 @@ func (c Client) readOpenBySymbol(ctx context.Context, l *accountspec.OrderListSp
 	}
 	markets := slices.DeleteFunc(l.Markets(), func(name string) bool { return c.Profile.Markets[name].Symbol == "" })
 	hasUnknownSpelling := slices.ContainsFunc(f.Symbols, func(name string) bool { // as a future with an expiry has
-		pair := symbol.Parse(name)
+		pair := symbol.Parse(symbol.AsWritten(name, f.Symbols))
 		return pair.Quote == "" || pair.Rest != ""
 	})
 	symbols, _ := c.spell(f, markets) // none if no market has a spelling

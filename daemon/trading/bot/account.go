@@ -100,7 +100,7 @@ func (s *Survey) readings(client account.Client, l risk.Limit) (all []reading) {
 	}
 	return append(all, reading{"open orders", func(ctx context.Context) (err error) {
 		s.orders, err = client.OpenOrders(ctx, filter)
-		s.addOrders(s.orders, client.Profile.AssetOf)
+		s.addOrders(s.orders, func(name string) string { return client.Profile.AssetIn(name, l.Symbols) })
 		return err
 	}})
 }

@@ -264,7 +264,7 @@ func (c *Checker) readPrices(ctx context.Context, i *Item) (found []listing) {
 func (c *Checker) readBalances(ctx context.Context, spot []listing, survey *Survey) error {
 	var assets []string
 	for _, l := range spot {
-		assets = appendNew(assets, []string{c.Site.Profile.AssetOf(l.name)})
+		assets = appendNew(assets, []string{c.Site.Profile.AssetIn(l.name, c.limit.Symbols)})
 	}
 	amounts, err := c.Client.Balances(ctx, assets)
 	for _, asset := range assets {

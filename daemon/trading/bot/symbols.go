@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/daemon/trading/account"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 )
@@ -51,6 +52,33 @@ func CheckSymbols(ctx context.Context, site Site, symbols []string, markets []tr
 	return unchecked, nil
 }
 
+// maxSplitSymbols is for how many symbols [SplitSymbols] asks the broker. Each needs a request.
+const maxSplitSymbols = 20
+
+// SplitSymbols writes the spot symbols whose currency Warder does not know as the broker's own list has them: BTCU becomes BTC/U. A symbol
+// stays as it is if the broker does not say.
+func SplitSymbols(ctx context.Context, client account.ClosingClient, symbols []string) []string {
+	symbols, asked := slices.Clone(symbols), 0
+	for _, lots := range client.Profile.Account.Closing.Lots {
+		if lots.Base.Source == "" || len(lots.Markets) == 0 || client.Market(lots.Markets[0]) == nil {
+			continue
+		}
+		m := client.Market(lots.Markets[0])
+		for i, name := range symbols {
+			pair := symbol.ParseEntry(name)
+			listed := m.Spell(pair.Base, pair.Quote)
+			if pair.IsPattern() || pair.IsContract || pair.Quote != "" && symbol.Parse(listed) == pair || asked == maxSplitSymbols {
+				continue
+			}
+			asked++
+			if lot, err := client.Lot(ctx, client.Coins(ctx, m, listed)); err == nil && lot.Quote != "" && strings.EqualFold(m.Spell(lot.Base, lot.Quote), listed) {
+				symbols[i] = lot.Base + "/" + lot.Quote
+			}
+		}
+	}
+	return symbols
+}
+
 // openPrices returns prices for one command, and the context in which to read them. The node's own prices would go on polling for wrong
 // symbols, and with a key that may never be stored.
 func (s Site) openPrices(ctx context.Context) (_ context.Context, _ *market.Prices, stop func()) {
@@ -77,7 +105,7 @@ func (s Site) listingsOf(name string, kinds []trade.MarketKind) []listing {
 			continue
 		}
 		usual := m.Spell(pair.Base, pair.Quote)
-		if usual != "" && pair.Quote != "" && pair.Names(symbol.Parse(usual), m.Kind == trade.Futures) {
+		if usual != "" && pair.Quote != "" && pair.Matches(usual, m.Kind == trade.Futures) {
 			spelled = append(spelled, listing{m, usual})
 		}
 		if usual != name {

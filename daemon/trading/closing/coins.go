@@ -182,9 +182,13 @@ func (c *coins) refresh(ctx context.Context, attempts int) {
 	}
 }
 
+func (c *coins) assetOf(name string) string {
+	return c.account.Profile.AssetIn(name, c.limits.symbols())
+}
+
 // amount returns how many coins are the bot's. The balance bounds them, and in a dedicated account it adds those that no bot is known to have.
 func (c *coins) amount(ctx context.Context) money.Amount {
-	asset := c.account.Profile.AssetOf(c.Symbol)
+	asset := c.assetOf(c.Symbol)
 	balances, err := c.account.Balances(ctx, []string{asset})
 	balance, own := money.Max(money.Amount{}, balances[asset]), money.Max(money.Amount{}, c.holding.Qty.Sub(c.withheld))
 	switch {
@@ -201,7 +205,7 @@ func (c *coins) amount(ctx context.Context) money.Amount {
 	}
 	rest := balance
 	for _, other := range c.cfg.Controls.Ledger().CoinsOf(c.Credential) {
-		if c.account.Profile.AssetOf(other.Symbol) == asset && (other.Owner != c.Owner || symbol.Key(other.Symbol) != symbol.Key(c.Symbol)) {
+		if c.assetOf(other.Symbol) == asset && (other.Owner != c.Owner || symbol.Key(other.Symbol) != symbol.Key(c.Symbol)) {
 			rest = rest.Sub(other.Qty)
 		}
 	}

@@ -19,7 +19,7 @@ func (c *coins) withhold(ctx context.Context, unmerged []string, unread error) {
 	}
 	// Otherwise only root can have sold there, and a mere doubt should not keep an operator from getting out.
 	botsCanSell := c.cfg.Controls.Outage().IsSeparated() || c.cfg.Controls.TimesWithoutQuorum()[c.Credential] > 0
-	asset := c.account.Profile.AssetOf(c.Symbol)
+	asset := c.assetOf(c.Symbol)
 	balances, err := c.account.Balances(ctx, []string{asset})
 	var why []string
 	if missing := c.holding.LeastBalance.Sub(money.Max(money.Amount{}, balances[asset])); err == nil && missing.Sign() > 0 {

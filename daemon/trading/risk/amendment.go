@@ -46,7 +46,7 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 		if err := current.checkHalts(&a.request, []order{exit}); err != nil { // before the coins are reserved
 			return err
 		}
-		if err := a.ledger.ResizeSale(ctx, a.ledgerOrder(&exit, exit.Side), a.leeway().Fees); errors.As(err, &o.notOwn) {
+		if err := a.ledger.ResizeSale(ctx, a.ledgerOrder(&exit, exit.Side), a.adoptableQty(&target), a.leeway().Fees); errors.As(err, &o.notOwn) {
 			return nil
 		} else if err != nil {
 			return err
@@ -55,6 +55,14 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 	}
 	*o = exit
 	return nil
+}
+
+// adoptableQty returns the quantity of a listed stop that Warder could follow from now on, or 0. A bot's stop can be older than Warder.
+func (a *admission) adoptableQty(stop *trade.OrderFacts) money.Amount {
+	if stop.Trigger == "" || len(stop.Alternatives) > 0 || !a.request.Profile.Account.FollowsOrders(stop.List) {
+		return money.Amount{}
+	}
+	return stop.Qty
 }
 
 // cannotBorrow reports whether a spot sale certainly does not borrow. Some lists of orders do not say that.

@@ -16,6 +16,9 @@ import (
 // which the limit restricts. The order's effect decides which parts apply.
 func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	entry, err := l.checkSymbol(o)
+	if entry != "" && p.IsShare(o.Symbol) && !symbol.ParseEntry(entry).Names(symbol.Parse(o.Symbol), true) { // the share BRK/B is not BRKB
+		err = l.exceededError("the symbol %s is not allowed", o.Symbol)
+	}
 	if err != nil && o.Effect == trade.Reduces {
 		return fmt.Errorf("%w; --symbols and --markets apply to exits too, and `warder halt --reduce-only` stops only entries", err)
 	} else if err != nil {

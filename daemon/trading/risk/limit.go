@@ -169,6 +169,11 @@ func (l *Limit) find(name string, kind trade.MarketKind) (entry string, ok bool)
 			at = i
 		}
 	}
+	if at < 0 || l.pairs[at].IsPattern() { // its currency may be one that only the entry shows
+		if joined := slices.IndexFunc(l.pairs, func(p symbol.Pair) bool { return !p.IsPattern() && p.Matches(name, kind == trade.Futures) }); joined >= 0 {
+			at = joined
+		}
+	}
 	if at < 0 || name == "" {
 		return "", false
 	}

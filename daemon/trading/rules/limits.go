@@ -148,7 +148,7 @@ func (l *oldLimit) checkSpellings(p *broker.Profile) {
 		pair := symbol.Parse(name)
 		for _, market := range p.Markets {
 			spelled := market.Spell(pair.Base, pair.Quote)
-			if pair.Quote != "" && spelled != "" && !slices.Contains(l.GetSymbols(), spelled) && pair.Names(symbol.Parse(spelled), market.Kind == trade.Futures) {
+			if pair.Quote != "" && spelled != "" && !slices.Contains(l.GetSymbols(), spelled) && pair.Matches(spelled, market.Kind == trade.Futures) {
 				matches = append(matches, name+" also allows "+spelled)
 			}
 		}

@@ -89,6 +89,16 @@ func TestBotAddLooksAtTheAccount(t *testing.T) {
 		}
 	})
 
+	t.Run("symbols come from the exchange's list", func(t *testing.T) {
+		u := f.newUserAt(t, "binance")
+		for _, pair := range [][2]string{{"BTC", "U"}, {"BTC", "EURI"}, {"XRP", "RLUSD"}, {"PEPE", "RLUSD"}} {
+			stub.Market().SetPrice(pair[0]+pair[1], 2)
+			stub.Account("binance").List(engine.Instrument{Market: "spot", Wallet: "spot", Symbol: pair[0] + pair[1], Base: pair[0], Quote: pair[1]})
+			u.run(u.addCommand(strings.ToLower(pair[0]+pair[1]), "binance", "--symbols "+pair[0]+"/"+pair[1]), "works", "1000 "+pair[1])
+		}
+		u.refuse(u.addCommand("unlisted", "binance", "--symbols ETH/U"), "cannot find the symbol ETH/U")
+	})
+
 	t.Run("positions are shown", func(t *testing.T) {
 		u := f.newUserAt(t, "binance")
 		placeByHand(t, stub, "um", engine.Order{Side: engine.Buy, Qty: 0.01})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -91,7 +92,9 @@ func (l *Ledger) RefreshExits(ctx context.Context, of credential.Handle, name st
 
 // ResizeSale lets a bot's open sale with the ID in AmendedID have a new quantity, if the bot has the coins. The record keeps the larger
 // quantity until the sale ends, because the broker may refuse the change. The error is a [*NotOwnError] if the coins are not the bot's.
-func (l *Ledger) ResizeSale(ctx context.Context, o Order, withFees bool) error {
+//
+// If adoptable is not 0, it is the quantity with which the broker lists the sale. A sale that no bot has sent then becomes this bot's.
+func (l *Ledger) ResizeSale(ctx context.Context, o Order, adoptable money.Amount, withFees bool) error {
 	b, f := l.book(o.Credential), o.Facts
 	ownSale := func(r *record) *order {
 		if sale := r.findSpotOrder(f.Symbol, f.AmendedID); sale != nil && sale.Owner == o.Owner && sale.IsOwnSale && !sale.HasTwoIDs {
@@ -107,6 +110,12 @@ func (l *Ledger) ResizeSale(ctx context.Context, o Order, withFees bool) error {
 	}) {
 		return nil
 	}
+	adopted := b.newTicket(o).order
+	adopted.ID, adopted.Qty, adopted.IsOwnSale, adopted.Amends, adopted.Seen = f.AmendedID, money.Max(f.Qty, adoptable), true, false, adopted.Sent
+	b.mu.Lock()
+	b.lastNumber++
+	adopted.Key = b.orderKey()
+	b.mu.Unlock()
 	store := func(*doubt) error {
 		var refusal *NotOwnError
 		err := b.update(ctx, func(_ *kv.Tx, r *record) error {
@@ -121,6 +130,10 @@ func (l *Ledger) ResizeSale(ctx context.Context, o Order, withFees bool) error {
 				if more := rest(f.Qty, sale.Qty); more.IsZero() || !refusal.Own.Add(fees).Less(refusal.InOpenSales.Add(more)) {
 					sale.Qty, refusal = sale.Qty.Add(more), nil
 				}
+			} else if !adoptable.IsZero() && !r.knows(f.Symbol, f.AmendedID) && !refusal.Own.Add(fees).Less(refusal.InOpenSales.Add(adopted.Qty)) {
+				sale := adopted
+				sale.IsStop = r.hasBalancesFeature
+				r.Orders, refusal = append(r.Orders, &sale), nil
 			}
 			return nil
 		})

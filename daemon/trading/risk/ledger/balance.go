@@ -128,14 +128,14 @@ func (b *book) readBalances(ctx context.Context, reader Account, profile *broker
 	for _, name := range s.needs.Filter.Symbols {
 		if !symbol.Parse(name).IsContract && !symbol.IsPattern(name) && selects(account.Filter{Symbols: []string{name}, Kinds: s.needs.Filter.Kinds}, name, trade.Spot) {
 			ofLimits = append(ofLimits, name)
-			read.add(profile, name)
+			read.add(profile.AssetIn(name, s.needs.Filter.Symbols), name)
 		}
 	}
 	hasShares := slices.ContainsFunc(ofLimits, profile.IsShare) // a split of the owner's shares must not pass for new after a bot's purchase
 	for _, c := range r.Coins {
 		if c.mayHaveCoins() {
 			hasShares = hasShares || profile.IsShare(c.Symbol)
-			read.add(profile, c.Symbol)
+			read.add(r.assetOf(profile, c.Symbol, s.needs.Filter.Symbols), c.Symbol)
 		}
 	}
 	if len(read.Assets) == 0 || len(s.needs.Filter.Symbols) == 0 {
@@ -168,8 +168,20 @@ func (b *book) readBalances(ctx context.Context, reader Account, profile *broker
 	return nil
 }
 
-func (b *balanceReading) add(profile *broker.Profile, name string) {
-	asset := profile.AssetOf(name)
+// assetOf returns the coin or share of a bot's symbol. Only the limits say where the coins of some names meet, so the last balances
+// remember that for a symbol that has left them.
+func (r *record) assetOf(profile *broker.Profile, name string, ofLimits []string) string {
+	if !profile.IsShare(name) && symbol.AsWritten(name, ofLimits) == name {
+		for _, asset := range slices.Sorted(maps.Keys(r.Balances.Assets)) {
+			if r.Balances.Assets[asset].isOf(name) {
+				return asset
+			}
+		}
+	}
+	return profile.AssetIn(name, ofLimits)
+}
+
+func (b *balanceReading) add(asset, name string) {
 	if b.Assets[asset] == nil {
 		b.Assets[asset] = &balance{}
 	}

@@ -13,7 +13,7 @@ import (
 // findPlaces finds the markets and prices of the assets that a dedicated account has. An asset without a price has no value.
 func (b *book) findPlaces(ctx context.Context, profile *broker.Profile, symbols []string, s *snapshot) {
 	for _, name := range symbols {
-		asset := profile.AssetOf(name)
+		asset := profile.AssetIn(name, s.needs.Filter.Symbols)
 		if _, isFound := s.balances.places[asset]; isFound || s.balances.Assets[asset].Qty.IsZero() {
 			continue
 		}

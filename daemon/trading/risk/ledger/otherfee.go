@@ -6,6 +6,7 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 )
 
@@ -51,7 +52,7 @@ func (b *book) readFeePrices(ctx context.Context, reader Account, profile *broke
 		}
 	}
 	for pair := range s.feePrice {
-		s.feePrice[pair], _ = b.convert(ctx, reader, profile, pair.asset, money.Int(1), profile.QuoteCurrency(pair.symbol))
+		s.feePrice[pair], _ = b.convert(ctx, reader, profile, pair.asset, money.Int(1), profile.QuoteCurrency(symbol.AsWritten(pair.symbol, s.needs.Filter.Symbols)))
 	}
 }
 

@@ -45,7 +45,7 @@ func (h *holding) unfollowedSince() (since time.Time) {
 // readUnfollowedSales adds the ended orders to a reading of balances, if coins are missing after such a sale.
 func (r *record) readUnfollowedSales(ctx context.Context, reader Account, profile *broker.Profile, read *balanceReading) error {
 	for _, c := range r.Coins {
-		now := read.Assets[profile.AssetOf(c.Symbol)]
+		now := read.Assets[r.assetOf(profile, c.Symbol, nil)]
 		if c.Unfollowed.IsZero() || now == nil || !now.Qty.Less(r.heldOf(now)) {
 			continue
 		}
