@@ -2,7 +2,9 @@ package trading
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -47,7 +49,7 @@ func (t *Trading) newBotCheckService(n *feature.Node, self identity.Principal) *
 func (s botCheckService) testOrderTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
 	resource, err := rpc.NamedResource(policy.Credential, message.(*warderv1.PlaceTestOrderRequest))
 	return access.Target{Resource: resource, Check: func(caller access.Caller) error {
-		if !s.node.Policies.Current().CouldPermit(caller.PolicyRequest(policy.LimitWrite, resource, nil)) {
+		if s.node.Policies.Current().Decide(caller.PolicyRequest(policy.LimitWrite, resource, nil)).Denied() {
 			return fmt.Errorf("%w: a test order needs the action %s", access.ErrDenied, policy.LimitWrite)
 		}
 		return nil
@@ -130,14 +132,42 @@ func (s botCheckService) CheckBot(ctx context.Context, request *warderv1.CheckBo
 	return response, nil
 }
 
-// missingClasses returns the classes of requests that a bot needs, and that no policy could permit it.
-func (s botCheckService) missingClasses(b checkedBot) (missing []string) {
+// decide returns what the policies say about a request of the bot.
+func (s botCheckService) decide(b checkedBot, facts map[string]any) policy.Decision {
+	asked := policyRequest(b.Identity, policy.CredentialUse, b.credential)
+	asked.Context = facts
+	return s.node.Policies.Current().Decide(asked)
+}
+
+// checkPolicies reports the first class of requests that the bot needs and lacks. A policy that forbids trading can depend on the order.
+func (s botCheckService) checkPolicies(b checkedBot) (bot.Result, string) {
+	if b.State != registry.Enabled {
+		return bot.Failed, fmt.Sprintf(`the identity %s is disabled; see "warder identity show"`, b.Principal)
+	}
 	for _, class := range []broker.Class{broker.ClassRead, broker.ClassTrade, broker.ClassCancel} {
 		if !s.node.Policies.Current().CouldPermitClass(policyRequest(b.Identity, policy.CredentialUse, b.credential), b.profile.Name, string(class)) {
-			missing = append(missing, string(class))
+			return bot.Failed, fmt.Sprintf(`no policy lets the bot %s; see "warder policy list"`, class)
+		}
+		method := map[bool]string{true: http.MethodGet, false: http.MethodPost}[class == broker.ClassRead]
+		d := s.decide(b, map[string]any{"broker": b.profile.Name, "class": string(class), "host": b.profile.Hosts[0], "method": method})
+		if d.Denied() && len(d.Policies) > 0 {
+			return bot.Warning, fmt.Sprintf("%s forbids the bot some or all requests to %s", strings.Join(d.Policies, ", "), class)
 		}
 	}
-	return missing
+	return bot.OK, "the bot may read, trade and cancel"
+}
+
+// botTester sends only an order that the policies would also permit the bot.
+type botTester struct {
+	*gateway.Tester
+	isDenied func(broker.LeasedCall) bool
+}
+
+func (t botTester) Place(ctx context.Context, call broker.LeasedCall) (_ risk.Settlement, status int, body []byte, err error) {
+	if t.isDenied(call) {
+		return risk.Settlement{}, 0, nil, errors.New("the bot is disabled, or the policies would deny it this order")
+	}
+	return t.Tester.Place(ctx, call)
 }
 
 // checkRules returns the items about what Warder itself allows the bot.
@@ -145,14 +175,9 @@ func (s botCheckService) checkRules(ctx context.Context, b checkedBot) (items []
 	add := func(name string, result bot.Result, format string, args ...any) {
 		items = append(items, bot.Item{Name: name, Result: result, Detail: fmt.Sprintf(format, args...)})
 	}
-	switch missing := s.missingClasses(b); {
-	case !rpc.Permits(ctx, policy.PolicyRead, policy.Resource{Type: policy.Namespace, Namespace: b.credential.Namespace}):
-	case b.State != registry.Enabled:
-		add("policy", bot.Failed, `the identity %s is disabled; see "warder identity show"`, b.Principal)
-	case len(missing) > 0:
-		add("policy", bot.Failed, `no policy lets the bot %s; see "warder policy list"`, strings.Join(missing, " or "))
-	default:
-		add("policy", bot.OK, "the bot may read, trade and cancel")
+	if rpc.Permits(ctx, policy.PolicyRead, policy.Resource{Type: policy.Namespace, Namespace: b.credential.Namespace}) {
+		result, detail := s.checkPolicies(b)
+		add("policy", result, "%s", detail)
 	}
 	switch {
 	case len(b.limits) == 0:
@@ -175,10 +200,13 @@ func (s botCheckService) PlaceTestOrder(ctx context.Context, request *warderv1.P
 	if err != nil {
 		return nil, err
 	}
-	if b.State != registry.Enabled || slices.Contains(s.missingClasses(b), string(broker.ClassTrade)) {
-		return nil, fmt.Errorf("%w: %s may not trade, so it gets no test order", access.ErrDenied, b.Principal)
+	node := gateway.Closer{Principal: s.self, Record: rpc.GrantOf(ctx).RecordStep}
+	tester := botTester{
+		Tester: s.Orders.Tester(rpc.RequestOf(ctx), gateway.Account{Credential: b.credential, Profile: b.profile}, b.Principal, node),
+		isDenied: func(call broker.LeasedCall) bool {
+			return b.State != registry.Enabled || s.decide(b, call.PolicyContext()).Denied()
+		},
 	}
-	tester := s.Orders.Tester(rpc.RequestOf(ctx), gateway.Account{Credential: b.credential, Profile: b.profile}, b.Principal, gateway.Closer{Principal: s.self, Record: rpc.GrantOf(ctx).RecordStep})
 	checker, err := s.newChecker(ctx, b, request.GetWithShapes())
 	if err != nil {
 		return nil, err

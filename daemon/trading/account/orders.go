@@ -27,6 +27,16 @@ func (c Client) lists(f Filter) []*accountspec.OrderListSpec {
 // OpenOrders returns the open orders, including those that only reduce a position. A market without access counts as empty. If that is so
 // for all selected markets, OpenOrders returns [ErrNoAccess].
 func (c Client) OpenOrders(ctx context.Context, f Filter) ([]trade.ListedOrder, error) {
+	return c.openOrders(ctx, f, true, false)
+}
+
+// PlainOrders is [Client.OpenOrders] without the lists of stops and strategies, which can need many requests.
+func (c Client) PlainOrders(ctx context.Context, f Filter) ([]trade.ListedOrder, error) {
+	return c.openOrders(ctx, f, false)
+}
+
+// openOrders reads the lists with each of some values of ReadFirst, in that order.
+func (c Client) openOrders(ctx context.Context, f Filter, rounds ...bool) ([]trade.ListedOrder, error) {
 	c = c.forOneCall(ctx)
 	isReadable := func(l *accountspec.OrderListSpec) bool { return !l.CancelOnly }
 	if !slices.ContainsFunc(c.lists(Filter{}), isReadable) {
@@ -34,7 +44,7 @@ func (c Client) OpenOrders(ctx context.Context, f Filter) ([]trade.ListedOrder, 
 	}
 	var orders []trade.ListedOrder
 	var errs []error
-	for _, isFirst := range []bool{true, false} {
+	for _, isFirst := range rounds {
 		lists := slices.DeleteFunc(c.lists(f), func(l *accountspec.OrderListSpec) bool { return l.CancelOnly || l.ReadFirst != isFirst })
 		more, moreErrs := inParallel(lists, len(lists), func(l *accountspec.OrderListSpec) ([]trade.ListedOrder, error) {
 			names, err := c.openIn(ctx, l, f)

@@ -106,7 +106,7 @@ func (s *Survey) readings(client account.Client, l risk.Limit) (all []reading) {
 }
 
 func explainFailure(what string, err error) string {
-	next := `"warder bot check" shows whether this has passed`
+	next := `if this lasts, "warder bot check --report" describes the exchange's answers for a bug report`
 	switch {
 	case errors.Is(err, account.ErrNoAccess):
 		next = "open and fund the account for this market, and give the key the right to read it"

@@ -55,7 +55,7 @@ type Checker struct {
 // NewChecker returns a checker.
 func NewChecker(cfg CheckConfig) *Checker {
 	c := &Checker{CheckConfig: cfg, list: checklist{withShapes: cfg.WithShapes}}
-	c.Client.Send, c.SendPublic = c.list.noting(cfg.Client.Send), c.list.notingPublic(cfg.SendPublic)
+	c.Client.Send, c.SendPublic = repeatingIfLimited(c.list.noting(cfg.Client.Send)), c.list.notingPublic(cfg.SendPublic)
 	c.Site.Fetch, c.Site.FetchWithKey = c.list.notingPrices(cfg.Site.Fetch), c.list.notingPrices(cfg.Site.FetchWithKey)
 	for _, l := range cfg.Limits {
 		c.limit.Symbols, c.limit.Markets = appendNew(c.limit.Symbols, l.Symbols), appendNew(c.limit.Markets, l.Markets)
@@ -81,7 +81,7 @@ func (c *Checker) needsReadings() bool {
 
 // Read runs each reading once. One that fails does not end the check, unless the broker does not accept the key.
 func (c *Checker) Read(ctx context.Context) []Item {
-	ctx = new(account.ModeCache).Use(ctx, time.Minute)
+	ctx, c.Client.Send = new(account.ModeCache).Use(ctx, time.Minute), askingOnce(c.Client.Send)
 	step := func(name string, interval time.Duration, read func(context.Context, *Item)) {
 		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()
@@ -175,7 +175,7 @@ func (c *Checker) steps(listings []listing) (steps []checkStep) {
 	if slices.ContainsFunc(spot, func(l listing) bool { return client.Profile.IsShare(l.name) }) && c.needsReadings() {
 		add("splits", c.Pace.Balances, "a split of shares would count as a loss", func(ctx context.Context) error { return ignoreResult(client.Splits(ctx, since)) })
 	}
-	if len(spot) > 0 && len(spec.Closing.Lots) > 0 {
+	if len(spot) > 0 && len(spec.Closing.Lots) > 0 && !client.Profile.IsShare(spot[0].name) {
 		add("lot sizes", 0, `"warder close" cannot sell the bot's coins`, func(ctx context.Context) error {
 			closing := client.ForClosing(ctx, c.SendPublic)
 			return ignoreResult(closing.Lot(ctx, closing.Coins(ctx, spot[0].market, spot[0].name)))

@@ -75,8 +75,9 @@ func (c *checklist) note(r wire.Request, status int, body []byte) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.current.Requests++
-	c.current.regular = append(c.current.regular, sentRequest{r.URL, string(r.Body)})
+	if c.current.Requests++; status != http.StatusTooManyRequests {
+		c.current.regular = append(c.current.regular, sentRequest{r.URL, string(r.Body)})
+	}
 	if shape.Request != "" && !slices.ContainsFunc(c.current.Shapes, func(s Shape) bool {
 		return s.Request == shape.Request && s.Status == shape.Status && s.Code == shape.Code && slices.Equal(s.Fields, shape.Fields)
 	}) {
@@ -90,6 +91,42 @@ func (c *checklist) noting(send sender) sender {
 	return func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
 		status, body, err := send(ctx, call)
 		c.note(call.Unsigned(), status, body)
+		return status, body, err
+	}
+}
+
+// limitedPause outlasts the windows in which brokers limit single endpoints.
+const limitedPause = 2500 * time.Millisecond
+
+// repeatingIfLimited repeats a read once after the status 429. A regular reading can have used up the endpoint's limit at that moment.
+func repeatingIfLimited(send sender) sender {
+	return func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
+		status, body, err := send(ctx, call)
+		if status != http.StatusTooManyRequests {
+			return status, body, err
+		}
+		select {
+		case <-time.After(limitedPause):
+			return send(ctx, call)
+		case <-ctx.Done():
+			return status, body, err
+		}
+	}
+}
+
+// askingOnce reuses answers. Several items need the same one, and Bitget describes a key only once in a second.
+func askingOnce(send sender) sender {
+	var answers sync.Map // by sentRequest
+	return func(ctx context.Context, call broker.LeasedCall) (int, []byte, error) {
+		r := call.Unsigned()
+		key := sentRequest{r.URL, string(r.Body)}
+		if body, isKnown := answers.Load(key); isKnown {
+			return http.StatusOK, body.([]byte), nil
+		}
+		status, body, err := send(ctx, call)
+		if status == http.StatusOK && err == nil {
+			answers.Store(key, body)
+		}
 		return status, body, err
 	}
 }

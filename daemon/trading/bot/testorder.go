@@ -132,7 +132,7 @@ func (t *trial) readPrice(ctx context.Context, listings []listing) (last, unit m
 }
 
 func (t *trial) cancelEarlier(ctx context.Context, filter account.Filter) error {
-	open, err := t.Client.OpenOrders(ctx, filter)
+	open, err := t.Client.PlainOrders(ctx, filter)
 	if err != nil {
 		return fmt.Errorf("cannot read the open orders: %w", err)
 	}
@@ -200,7 +200,7 @@ func (t *trial) place(ctx context.Context, tester Tester, i *Item) {
 type progress struct {
 	wasListed, isCancelled, hasEnded, isFillKnown bool
 	filled                                        money.Amount
-	unread, uncancelled                           error // of the last failed requests
+	unread, uncancelled, failedLookup             error
 }
 
 // takeBack cancels the order until the broker confirms its end. It reads the open orders first, which proves that Warder understands their rows.
@@ -210,7 +210,9 @@ func (t *trial) takeBack(ctx context.Context, i *Item) {
 	var p progress
 	for round := 0; ctx.Err() == nil; round++ {
 		isGone := t.findOpen(ctx, &p)
-		if t.result.ID != "" && round > 0 {
+		if t.result.ID != "" && round > 0 && isGone && t.in.market.Kind != trade.Spot {
+			t.findFill(ctx, &p)
+		} else if t.result.ID != "" && round > 0 {
 			t.lookUp(ctx, &p)
 		}
 		if p.hasEnded = p.hasEnded || isGone && (p.isCancelled || p.wasListed); p.hasEnded {
@@ -235,7 +237,7 @@ func (t *trial) takeBack(ctx context.Context, i *Item) {
 func (t *trial) findOpen(ctx context.Context, p *progress) (isGone bool) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	open, err := t.after.OpenOrders(ctx, account.Filter{Symbols: []string{t.in.name}, Kinds: []trade.MarketKind{t.in.market.Kind}, Lists: t.lists()})
+	open, err := t.after.PlainOrders(ctx, t.filter())
 	at := slices.IndexFunc(open, func(o trade.ListedOrder) bool { return t.order.Is(o) || t.result.ID != "" && o.ID == t.result.ID })
 	if p.unread = cmp.Or(p.unread, err); at >= 0 {
 		t.result.ID, p.wasListed, p.filled = open[at].ID, true, money.Max(p.filled, open[at].Filled)
@@ -243,8 +245,8 @@ func (t *trial) findOpen(ctx context.Context, p *progress) (isGone bool) {
 	return err == nil && at < 0
 }
 
-func (t *trial) lists() []string {
-	return slices.DeleteFunc([]string{t.order.Call.Orders()[0].List}, func(name string) bool { return name == "" })
+func (t *trial) filter() account.Filter {
+	return account.Filter{Symbols: []string{t.in.name}, Kinds: []trade.MarketKind{t.in.market.Kind}}
 }
 
 // lookUp reads the order's state where the ledger does so too.
@@ -256,10 +258,20 @@ func (t *trial) lookUp(ctx context.Context, p *progress) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	state, err := t.after.LookUp(ctx, list, t.in.name, t.result.ID)
-	if err == nil {
+	if p.failedLookup = nil; err == nil {
 		p.hasEnded, p.isFillKnown, p.filled = state.Ended, state.Ended, money.Max(p.filled, state.Filled)
 	} else if !errors.Is(err, account.ErrNotFound) { // some brokers forget a cancelled order without fills
-		p.unread = cmp.Or(p.unread, err)
+		p.failedLookup = err
+	}
+}
+
+// findFill looks for an order that is not open among the ended ones. Some brokers accept the cancellation of a filled order.
+func (t *trial) findFill(ctx context.Context, p *progress) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	ended, _ := t.after.RecentFills(ctx, t.filter(), t.Client.Clock().Add(-time.Minute)) // without them, the cancellation's answer decides
+	if at := slices.IndexFunc(ended, func(o trade.ListedOrder) bool { return o.ID == t.result.ID && !o.Filled.IsZero() }); at >= 0 {
+		p.hasEnded, p.filled = true, ended[at].Filled
 	}
 }
 
@@ -272,15 +284,15 @@ func (t *trial) report(p *progress, i *Item) {
 		i.set(Failed, "the exchange has not listed %s for %s, so it probably has not got it; if it appears, %s", name, cancelTimeout, next)
 	case !p.hasEnded:
 		t.result.State = MayBeOpen
-		i.set(Failed, "%s MAY BE OPEN (%v); %s", name, cmp.Or(p.uncancelled, p.unread, errors.New("the exchange keeps listing it")), next)
+		i.set(Failed, "%s MAY BE OPEN or filled (%v); %s", name, cmp.Or(p.uncancelled, p.unread, errors.New("the exchange keeps listing it")), next)
 	case !p.filled.IsZero():
 		t.result.State = MayBeFilled
-		i.set(Failed, "%s has ended, but %s were filled; they are not the bot's, so sell them at the exchange", name, p.filled)
+		i.set(Failed, "%s has ended, but %s were filled; the bot knows nothing of them, so sell them at the exchange", name, p.filled)
 	case !p.isCancelled && !p.isFillKnown:
 		t.result.State = MayBeFilled
 		i.set(Failed, "%s has ended without a confirmed cancellation (%v); look at the exchange whether it was filled", name, p.uncancelled)
-	case p.unread != nil:
-		i.set(Failed, "the order is cancelled, but Warder could not read it: %v", p.unread)
+	case p.failedLookup != nil || p.unread != nil && !p.wasListed:
+		i.set(Failed, "the order is cancelled, but Warder could not read it: %v", cmp.Or(p.failedLookup, p.unread))
 	case !p.wasListed:
 		i.set(Warning, "the order is cancelled, but the exchange has never listed it as open")
 	default:

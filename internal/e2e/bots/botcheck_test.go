@@ -92,8 +92,7 @@ func TestCheckBesideARunningBot(t *testing.T) {
 		sent := len(w.stub.Requests())
 		reply := w.checkBot()
 		text := checklistText(reply.GetItems())
-		t.Logf("%s%.1f %% of %s", text, reply.GetRateLimitPercent(), reply.GetRateLimit())
-		if strings.Contains(text, "FAILED") || !strings.Contains(text, "open orders OK") || !strings.Contains(text, "prices OK") || strings.Contains(text, "positions OK") != w.isFutures() {
+		if strings.Contains(text, "FAILED") || strings.Contains(text, "429") || !strings.Contains(text, "open orders OK") || !strings.Contains(text, "prices OK") || strings.Contains(text, "positions OK") != w.isFutures() {
 			t.Errorf("got\n%s", text)
 		}
 		if percent := reply.GetRateLimitPercent(); percent <= 0 || percent > 10 {
@@ -117,7 +116,7 @@ func TestCheckBesideARunningBot(t *testing.T) {
 			shapes += strings.ToUpper(fmt.Sprint(item.GetAnswers()))
 		}
 		for _, private := range []string{w.key.ID, w.instrument.Base, "USDT", "XBT", "10000", "50000", placed.GetOrder().GetClientId()} {
-			if strings.Contains(shapes, strings.ToUpper(private)) || !strings.Contains(shapes, "/[]/") {
+			if strings.Contains(shapes, strings.ToUpper(private)) || !strings.Contains(shapes, "DECIMAL TEXT") {
 				t.Errorf("%s is in %s", private, shapes)
 			}
 		}
@@ -137,20 +136,17 @@ func TestCheckBesideARunningBot(t *testing.T) {
 func TestCheckKnowsTheWeightsOfReadings(t *testing.T) {
 	forClosingMarkets(t, hasTestOrder, func(t *testing.T, w *twin) {
 		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
-		time.Sleep(time.Minute)
-		items := w.checkBot().GetItems()
-		orders := items[slices.IndexFunc(items, func(i *warderv1.CheckItem) bool { return i.GetName() == "open orders" })]
-		time.Sleep(time.Minute)
-		sent := len(w.stub.Requests())
-		w.testOrder(orderCancelled, "", 0) // it begins with the same reading
+		time.Sleep(100*time.Second + time.Second/3) // between the node's own requests
+		first := len(w.stub.Requests())
+		var orders *warderv1.CheckItem
+		for _, orders = range w.checkBot().GetItems() {
+			if orders.GetName() == "open orders" {
+				break
+			}
+			first += int(orders.GetRequests())
+		}
 		percents, highest := map[stubexchange.Pool]float64{}, 0.0
-		requests := slices.DeleteFunc(w.stub.Requests()[sent:], func(r stubexchange.Request) bool {
-			return !slices.ContainsFunc(orders.GetAnswers(), func(a *warderv1.AnswerShape) bool {
-				matches, _ := filepath.Match(a.GetRequest(), r.Method+" "+r.Host+r.Path)
-				return matches
-			})
-		})
-		for _, r := range requests[:orders.GetRequests()] {
+		for _, r := range w.stub.Requests()[first:][:orders.GetRequests()] {
 			for _, c := range r.Charges() {
 				percents[c.Pool] += 100 * float64(c.Weight) / float64(c.Pool.Limit) * c.Pool.Window.Seconds() / float64(orders.GetIntervalSeconds())
 				highest = max(highest, percents[c.Pool])
@@ -228,8 +224,7 @@ func TestTestOrderIsNeverLeftSilently(t *testing.T) {
 		time.Sleep(time.Minute)
 		market, coin := w.stub.Market(), w.instrument.Base
 		afterOrder.Store(new(func() { market.SetAssetPrice(coin, 0.9*market.AssetPrice(coin)) }))
-		time.Sleep(time.Minute)
-		if reply, err := w.checks().PlaceTestOrder(t.Context(), testOrderRequest()); err != nil || reply.GetOrder().GetState() == orderCancelled || !strings.Contains(checklistText(reply.GetItems()), "filled") {
+		if reply, err := w.checks().PlaceTestOrder(t.Context(), testOrderRequest()); err != nil || !strings.Contains(checklistText(reply.GetItems()), "were filled") {
 			t.Errorf("after a fill: %v, %v", checklistText(reply.GetItems()), err)
 		}
 	})
@@ -256,13 +251,13 @@ func TestTestOrderObeysHaltsAndPolicies(t *testing.T) {
 		}
 		forbid(`(principal is Operator, action == Action::"credential.use", resource)`)
 		w.testOrder(orderNotPlaced, "was not placed", 0)
-		for _, text := range []string{`(principal is Operator, action == Action::"limit.write", resource)`, `(principal is Workload, action == Action::"credential.use", resource)`} {
-			forbid(text)
-			if _, err := w.checks().PlaceTestOrder(t.Context(), testOrderRequest()); connect.CodeOf(err) != connect.CodePermissionDenied {
-				t.Errorf("%s: got %v", text, err)
-			}
+		forbid(`(principal is Operator, action == Action::"limit.write", resource)`)
+		if _, err := w.checks().PlaceTestOrder(t.Context(), testOrderRequest()); connect.CodeOf(err) != connect.CodePermissionDenied {
+			t.Errorf("without limit.write: got %v", err)
 		}
-		if text := checklistText(w.checkBot().GetItems()); !strings.Contains(text, "policy FAILED") || len(w.account.Orders(engine.Filter{})) > 0 {
+		forbid(`(principal is Workload, action == Action::"credential.use", resource)`)
+		w.testOrder(orderNotPlaced, "would deny it this order", 0)
+		if text := checklistText(w.checkBot().GetItems()); !strings.Contains(text, "forbids the bot") || len(w.account.Orders(engine.Filter{})) > 0 {
 			t.Errorf("got %d orders and\n%s", len(w.account.Orders(engine.Filter{})), text)
 		}
 		forbid(`(principal, action == Action::"credential.use", resource) when { context.class == "cancel" }`) // it must not strand the order
@@ -289,7 +284,7 @@ func TestBotCheckCommand(t *testing.T) {
 	f.startNode(t)
 	u := f.newUserAt(t, "binance")
 	u.run("bot add grid --out DIR/a" + atBinance)
-	t.Log(u.run("bot check grid", "open orders", "% of the fullest rate limit (6000 in 60 s", "has passed", "No order was tried"))
+	u.run("bot check grid", "open orders", "% of the fullest rate limit (6000 in 60 s", "has passed", "No order was tried")
 	u.refuse("bot check nobody", "there is no bot")
 	u.refuse("bot check grid --symbol BTC/USDT", "add --test-order")
 	u.refuse("bot check grid --report --test-order", "needs the name of a file")
