@@ -67,7 +67,7 @@ func SplitSymbols(ctx context.Context, client account.ClosingClient, symbols []s
 		for i, name := range symbols {
 			pair := symbol.ParseEntry(name)
 			listed := m.Spell(pair.Base, pair.Quote)
-			if pair.IsPattern() || pair.IsContract || pair.Quote != "" && symbol.Parse(listed) == pair || asked == maxSplitSymbols {
+			if pair.IsPattern() || pair.IsContract || pair.Rest != "" || pair.Quote != "" && symbol.Parse(listed) == pair || asked == maxSplitSymbols {
 				continue
 			}
 			asked++
