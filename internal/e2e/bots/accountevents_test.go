@@ -9,12 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
-
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
 	"warder/internal/stubexchange"
 	"warder/internal/stubexchange/engine"
 	"warder/internal/virtualtime"
@@ -40,34 +36,6 @@ func (w *twin) add(isDedicated bool) {
 	time.Sleep(roundTime)
 }
 
-// tries sends a limit order that can be filled at once, and reports whether the exchange has got it.
-func (w *twin) tries(side string, qty float64) bool {
-	what, request, price := entering, w.Entry, w.account.Price(w.instrument)*1.001
-	if w.failures = nil; side == engine.Sell {
-		what, request, price = exiting, w.Exit, w.account.Price(w.instrument)*0.999
-	}
-	placed, _ := w.place(what, request, w.newOrder(side, roundQuantity(qty, w.instrument), price))
-	return placed.ID != 0
-}
-
-func (w *twin) quantityFor(dollars float64) float64 {
-	return dollars / w.instrument.Value(1, w.account.Price(w.instrument))
-}
-
-func (w *twin) mustTrade(side string, qty float64) {
-	w.t.Helper()
-	if !w.tries(side, qty) {
-		w.t.Fatalf("cannot %s %v: %q", side, qty, w.failures)
-	}
-}
-
-func (w *twin) mustBeRefused(side string, qty float64, reason string) {
-	w.t.Helper()
-	if w.tries(side, qty) || !strings.Contains(w.failures[0], reason) {
-		w.t.Fatalf("%s %v: got %q, want %q", side, qty, w.failures, reason)
-	}
-}
-
 // buy buys coins for some dollars, lets Warder read the account, and returns how many the account has gained.
 func (w *twin) buy(dollars float64) float64 {
 	w.t.Helper()
@@ -75,10 +43,6 @@ func (w *twin) buy(dollars float64) float64 {
 	w.mustTrade(engine.Buy, w.quantityFor(dollars))
 	time.Sleep(time.Minute)
 	return w.account.Holding(w.instrument) - before
-}
-
-func (w *twin) ownersClient() connect.HTTPClient {
-	return w.node.clientOf(accesstest.CallerNamed(identity.Operator, namespace, "owner").Caller)
 }
 
 // wantLoss checks the day's loss, and that there is a notice with a text, or none at all.
@@ -92,11 +56,6 @@ func (w *twin) wantLoss(least, most float64, notice string) {
 	if err != nil || loss < least || loss > most || account.GetRefreshError() != "" || hasNotice != (notice != "") {
 		w.t.Fatalf("want a loss from %v to %v and the notice %q, got %v", least, most, notice, account)
 	}
-}
-
-func (w *twin) movePrice(factor float64) {
-	market := w.stub.Market()
-	market.SetAssetPrice(w.instrument.Base, market.AssetPrice(w.instrument.Base)*factor)
 }
 
 func TestAccountAfterASaleByHand(t *testing.T) {
