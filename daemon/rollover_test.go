@@ -195,13 +195,36 @@ func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
 		t.Skip("a restore takes two seconds")
 	}
 	f := setUpFleet(newBackupFixture(t), "")
+	f.warder("device ca create plant/other")
+	f.warder("device profile put plant/other --issuer other --group other")
 	backup := f.backUp("", "full")
 	asDevice := f.enrol("a")
 	f.restore(backup)
 	f.fails("identity renew"+asDevice, "CERTIFICATE_WRONG_KEY")
+	f.pipe("name\na\n", "device import - -n plant --profile other")
+	f.fails("identity renew"+asDevice, "CERTIFICATE_WRONG_KEY")
 	f.pipe("name\na\n", "device import - -n plant --profile meters")
 	f.warder("identity renew" + asDevice)
 	f.warder("feed token --out $DIR/feed" + asDevice)
+}
+
+// After an import, such a device renews as if it had never been revoked.
+func TestRestoreListsRevokedDevicesThatTheBackupLacks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a restore takes two seconds")
+	}
+	f := setUpFleet(newBackupFixture(t), "")
+	old := f.backUp("", "full")
+	for _, name := range []string{"stolen", "paused", "replaced", "honest"} {
+		f.enrol(name)
+	}
+	f.warder("device revoke plant/stolen --yes")
+	f.warder("device suspend plant/paused")
+	f.warder("device replace plant/replaced --id SN-2 --yes")
+	f.backUp("", "incremental")
+	f.loseDisk()
+	f.fails("backup restore "+old+" --socket $SOCKET --from $DIR/backups --yes", "--undo-revocations", "!honest",
+		"device plant/stolen .*revoked", "device plant/paused .*suspended", "device plant/replaced .*revoked")
 }
 
 // makersRoot is the offline root of a maker of devices.

@@ -297,7 +297,7 @@ func checkNoEntry(namespace identity.Name, uses func(Entry) bool) func(*kv.Tx) e
 // FindRevocations reports the devices that were suspended, revoked, enrolled or deleted between two states. A restore takes their certificates off the
 // revocation list, or lets them enrol again.
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
-	return earlier.EachChanged(kv.K(entryPrefix), later, func(item kv.Item, laterValue []byte) error {
+	err := earlier.EachChanged(kv.K(entryPrefix), later, func(item kv.Item, laterValue []byte) error {
 		before, err := kvjson.Decode[Entry](item.Value)
 		after, _ := kvjson.Decode[Entry](laterValue) // zero if it is deleted
 		switch object := "device " + strings.Join(item.Key.Parts()[1:], "/"); {
@@ -307,6 +307,23 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 			report(object, "was revoked or has enrolled")
 		case after.Suspended && !before.Suspended:
 			report(object, "was suspended")
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	// A device that the earlier state lacks can renew as soon as the inventory lists it again. See [record.recoverLost].
+	return later.EachChanged(kv.K(entryPrefix), earlier, func(item kv.Item, earlierValue []byte) error {
+		if earlierValue != nil {
+			return nil
+		}
+		added, err := kvjson.Decode[Entry](item.Value)
+		switch object := "device " + strings.Join(item.Key.Parts()[1:], "/"); {
+		case added.Revoked || added.Generation > 1:
+			report(object, "was added, and then revoked or enrolled again")
+		case added.Suspended:
+			report(object, "was added, and then suspended")
 		}
 		return err
 	})

@@ -22,6 +22,12 @@ func (r *record) recoverLost(tx *kv.Tx, leaf *x509.Certificate) (issued bool, er
 	if at < 0 || !r.predates(leaf) {
 		return at >= 0, err
 	}
+	if !r.registered { // the device will get the profile's groups, so an import must not give it the profile of another CA
+		profile, err := ca.GetProfile(tx, r.Principal.Namespace, r.Profile)
+		if err != nil || profile.CA != cas[at].Name && !slices.Contains(profile.FormerCAs, cas[at].Name) {
+			return true, err
+		}
+	}
 	hash := sha256.Sum256(leaf.Raw)
 	lost := certificate{Issued: ca.Issued{CA: cas[at].Name, Serial: leaf.SerialNumber.Text(16), NotAfter: leaf.NotAfter}, Hash: hash[:]}
 	revoked, err := ca.IsRevoked(tx, r.Principal.Namespace, lost.Issued)
