@@ -40,17 +40,18 @@ type botCheckService struct {
 func (t *Trading) newBotCheckService(n *feature.Node, self identity.Principal) *rpc.Service {
 	s := botCheckService{t, n, self}
 	return rpc.NewService[warderv1connect.BotCheckServiceHandler](warderv1connect.NewBotCheckServiceHandler, s, rpc.Rows{
-		"CheckBot":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential)},
-		"PlaceTestOrder": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.testOrderTarget},
+		"CheckBot":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.checkTarget},
+		// No limit counts the order, so it is authorized and approved as a change of the limits is. The policies decide about the order too.
+		"PlaceTestOrder": {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Credential)},
 	})
 }
 
-// testOrderTarget admits only callers who could change the limits, because no limit counts the order. The policies decide about the order too.
-func (s botCheckService) testOrderTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
-	resource, err := rpc.NamedResource(policy.Credential, message.(*warderv1.PlaceTestOrderRequest))
+// checkTarget admits only callers who could change the limits. A check shows the owner's coins too, and uses the exchange's rate limit.
+func (s botCheckService) checkTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	resource, err := rpc.NamedResource(policy.Credential, message)
 	return access.Target{Resource: resource, Check: func(caller access.Caller) error {
 		if s.node.Policies.Current().Decide(caller.PolicyRequest(policy.LimitWrite, resource, nil)).Denied() {
-			return fmt.Errorf("%w: a test order needs the action %s", access.ErrDenied, policy.LimitWrite)
+			return fmt.Errorf("%w: a check needs the action %s", access.ErrDenied, policy.LimitWrite)
 		}
 		return nil
 	}}, err

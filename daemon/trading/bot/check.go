@@ -283,7 +283,7 @@ func (c *Checker) readEndedOrders(ctx context.Context, in listing, since time.Ti
 			lists = appendNew(lists, []string{l.Name})
 		}
 	}
-	failure := error(account.ErrUnsupported)
+	failure := account.ErrUnsupported
 	for _, list := range lists {
 		_, err := c.Client.Recent(ctx, list, in.name, since)
 		isAbsent := errors.Is(err, account.ErrNoAccess) || errors.Is(err, account.ErrUnsupported) // the account can be of the kind that another list is for

@@ -74,6 +74,18 @@ func TestObservingLossLimitHaltsNothing(t *testing.T) {
 	}
 }
 
+func TestObservingLossLimitRefusesNothingBesideAnEnforcedLimit(t *testing.T) {
+	e, _ := openExchange(t)
+	e.upgrade()
+	n := e.node()
+	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(200), Observe: true})
+	e.limit(n, risk.Limit{Identity: bot("one"), MaxPosition: money.Int(1000)})
+	e.observe(n, futures("buy", 1), "")
+	e.equity -= 300e8
+	e.wait(2 * time.Minute)
+	e.observe(n, futures("buy", 1), "the daily loss may be at most 200")
+}
+
 func TestHaltsAndOtherLimitsApplyBesideAnObservingLimit(t *testing.T) {
 	e, _ := openExchange(t)
 	e.upgrade()

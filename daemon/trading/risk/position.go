@@ -122,6 +122,10 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 	if offset := a.cfg.ClockOffset().Abs(); offset > maxListingOffset {
 		return fmt.Errorf("%w: it differs by %s from the other nodes' clocks, which is too much for a limit on positions or losses", ErrClock, offset.Round(time.Millisecond))
 	}
+	if needs.ObservesLoss && a.request.skipsObserving { // another limit needs the reading, but not the loss in it
+		enforced := *needs
+		enforced.MaxLoss, needs = money.Amount{}, &enforced
+	}
 	if err := a.ledger.AdmitEntries(ctx, a.request.Credential, needs); err != nil {
 		return a.limits[at].explainReading(err)
 	}

@@ -46,11 +46,11 @@ const (
 // BotCheckServiceClient is a client for the warder.v1.BotCheckService service.
 type BotCheckServiceClient interface {
 	// CheckBot runs each reading that the bot's limits need. A reading that fails is an item of the response, and no error.
-	// It needs the action limit.read.
+	// It needs the action limit.read, and a policy must also permit the caller limit.write.
 	CheckBot(context.Context, *v1.CheckBotRequest) (*v1.CheckBotResponse, error)
 	// PlaceTestOrder bids for the smallest quantity, 5 % below the market, and cancels the bid, also if the caller has gone.
 	// It first cancels the test orders that earlier calls have left. No limit counts the order; the halts of the bot and the caller apply.
-	// It needs the action limit.read. A policy must permit the caller limit.write, and credential.use for the order.
+	// It needs the action limit.write. A policy must also permit the caller credential.use for the order.
 	PlaceTestOrder(context.Context, *v1.PlaceTestOrderRequest) (*v1.PlaceTestOrderResponse, error)
 }
 
@@ -108,11 +108,11 @@ func (c *botCheckServiceClient) PlaceTestOrder(ctx context.Context, req *v1.Plac
 // BotCheckServiceHandler is an implementation of the warder.v1.BotCheckService service.
 type BotCheckServiceHandler interface {
 	// CheckBot runs each reading that the bot's limits need. A reading that fails is an item of the response, and no error.
-	// It needs the action limit.read.
+	// It needs the action limit.read, and a policy must also permit the caller limit.write.
 	CheckBot(context.Context, *v1.CheckBotRequest) (*v1.CheckBotResponse, error)
 	// PlaceTestOrder bids for the smallest quantity, 5 % below the market, and cancels the bid, also if the caller has gone.
 	// It first cancels the test orders that earlier calls have left. No limit counts the order; the halts of the bot and the caller apply.
-	// It needs the action limit.read. A policy must permit the caller limit.write, and credential.use for the order.
+	// It needs the action limit.write. A policy must also permit the caller credential.use for the order.
 	PlaceTestOrder(context.Context, *v1.PlaceTestOrderRequest) (*v1.PlaceTestOrderResponse, error)
 }
 
