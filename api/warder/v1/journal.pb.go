@@ -548,8 +548,8 @@ const file_warder_v1_journal_proto_rawDesc = "" +
 	"\border_id\x18\b \x01(\tR\aorderId2\xad\x01\n" +
 	"\x0eJournalService\x12N\n" +
 	"\n" +
-	"GetResults\x12\x1c.warder.v1.GetResultsRequest\x1a\x1d.warder.v1.GetResultsResponse\"\x03\x90\x02\x01\x12K\n" +
-	"\tListFills\x12\x1b.warder.v1.ListFillsRequest\x1a\x1c.warder.v1.ListFillsResponse\"\x03\x90\x02\x01B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"GetResults\x12\x1c.warder.v1.GetResultsRequest\x1a\x1d.warder.v1.GetResultsResponse\"\x03\x90\x02\x02\x12K\n" +
+	"\tListFills\x12\x1b.warder.v1.ListFillsRequest\x1a\x1c.warder.v1.ListFillsResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_journal_proto_rawDescOnce sync.Once

@@ -33,7 +33,7 @@ func TestPatternHoldsThePositionLimit(t *testing.T) {
 		if a := s.buy(last, 600, 0.01); a.isAdmitted() || !strings.Contains(a.body, "all long positions") {
 			t.Errorf("beyond the limit, for %s: %+v", last.Symbol, a)
 		}
-		f.newUser(t, s.key).run("limit show "+s.credential, first.Symbol, "!cannot")
+		f.newUser(t, s.key).run("limit show "+s.credential, first.Symbol, "!cannot show", "!cannot read")
 	})
 }
 

@@ -66,14 +66,14 @@ func NewJournalServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			httpClient,
 			baseURL+JournalServiceGetResultsProcedure,
 			connect.WithSchema(journalServiceMethods.ByName("GetResults")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
 		listFills: connect.NewClient[v1.ListFillsRequest, v1.ListFillsResponse](
 			httpClient,
 			baseURL+JournalServiceListFillsProcedure,
 			connect.WithSchema(journalServiceMethods.ByName("ListFills")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
 	}
@@ -122,14 +122,14 @@ func NewJournalServiceHandler(svc JournalServiceHandler, opts ...connect.Handler
 		JournalServiceGetResultsProcedure,
 		svc.GetResults,
 		connect.WithSchema(journalServiceMethods.ByName("GetResults")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
 	journalServiceListFillsHandler := connect.NewUnaryHandlerSimple(
 		JournalServiceListFillsProcedure,
 		svc.ListFills,
 		connect.WithSchema(journalServiceMethods.ByName("ListFills")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
 	return "/warder.v1.JournalService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
