@@ -60,7 +60,7 @@ func endpointCharges(r *Request, limit int, window time.Duration) []Charge {
 var bybitLimits = map[string]int{
 	"/v5/order/create": 10, "/v5/order/amend": 10, "/v5/order/cancel": 10, "/v5/order/cancel-all": 10, "/v5/order/realtime": 50, "/v5/order/history": 50,
 	"/v5/execution/list": 50, "/v5/position/list": 50, "/v5/position/set-leverage": 10, "/v5/account/wallet-balance": 50,
-	"/v5/account/transaction-log": 50, "/v5/asset/withdraw/query-record": 5, "/v5/user/query-api": 10,
+	"/v5/account/transaction-log": 25, "/v5/asset/withdraw/query-record": 5, "/v5/user/query-api": 10,
 }
 
 // okxLimits are requests in two seconds, as github.com/JKorf/OKX.Net and, for tradingBot, ccxt have them from OKX's documents.

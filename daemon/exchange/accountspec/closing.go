@@ -160,6 +160,7 @@ type LotSpec struct {
 	PriceDecimals expr.Expression `yaml:"price_decimals"`
 
 	// Closing does not depend on the other expressions.
+	MinBuyValue  expr.Expression `yaml:"min_buy_value"`
 	Tick         expr.Expression `yaml:"tick"`
 	TickDecimals expr.Expression `yaml:"tick_decimals"` // instead of Tick
 	Base         expr.Expression `yaml:"base"`
@@ -170,6 +171,7 @@ type LotSpec struct {
 type Lot struct {
 	Step, MinQty, MaxQty money.Amount
 	MinValue             money.Amount // in the quote currency
+	MinBuyValue          money.Amount // like MinValue, but it does not apply to sales
 	PriceStep            money.Amount // of a closing order that needs a price
 	Tick                 money.Amount // the step of a test order's price
 	Base, Quote          string       // the symbol's coins, or ""
@@ -192,7 +194,7 @@ func (l Lot) IsDust(qty, price money.Amount) bool {
 func (s *LotSpec) compile(sc *accountScope) error {
 	s.Request.isPublic = !s.NeedsKey
 	return errors.Join(sc.profile.checkMarketNames(s.Markets...), s.Request.compile(sc, listOrObject, "symbol"), sc.CompileAll(expr.Bool, &s.Skip),
-		sc.CompileAll(expr.Text, &s.Step, &s.Decimals, &s.MinQty, &s.MaxQty, &s.MinValue, &s.PriceDecimals, &s.Tick, &s.TickDecimals, &s.Base, &s.Quote))
+		sc.CompileAll(expr.Text, &s.Step, &s.Decimals, &s.MinQty, &s.MaxQty, &s.MinValue, &s.PriceDecimals, &s.MinBuyValue, &s.Tick, &s.TickDecimals, &s.Base, &s.Quote))
 }
 
 // Read returns the rules in the rows.
@@ -223,6 +225,7 @@ func (s *LotSpec) Read(rows []expr.Row) (Lot, error) {
 	l.MinValue, _ = first("min_value", &s.MinValue)
 	l.Step, l.PriceStep = cmp.Or(l.Step, stepOf("decimals", &s.Decimals)), stepOf("price_decimals", &s.PriceDecimals)
 	err := r.Err
+	l.MinBuyValue, _ = first("min_buy_value", &s.MinBuyValue)
 	l.Tick, _ = first("tick", &s.Tick)
 	l.Tick = cmp.Or(l.Tick, stepOf("tick_decimals", &s.TickDecimals), l.PriceStep)
 	r.Row = rows[0]

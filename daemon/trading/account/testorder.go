@@ -52,7 +52,7 @@ func (c ClosingClient) TestOrder(ctx context.Context, market *trade.Market, name
 		return t, fmt.Errorf("the exchange does not state the steps of quantities and prices for %s, or no price is below the market", name)
 	}
 	const reserve = 1.01e8 // brokers compare a rounded value with their minimum
-	least := money.Max(lot.MinQty, lot.MinValue.Mul(money.FromUnits(reserve)).Mul(last).Div(unitValue.Mul(t.Price), money.Up))
+	least := money.Max(lot.MinQty, money.Max(lot.MinValue, lot.MinBuyValue).Mul(money.FromUnits(reserve)).Mul(last).Div(unitValue.Mul(t.Price), money.Up))
 	t.Qty = money.Max(least, lot.Step).Div(lot.Step, money.Up).Round(0, money.Up).Mul(lot.Step).Round(money.Decimals, money.Up)
 	t.Value = t.Qty.Mul(unitValue).Mul(t.Price).Div(last, money.Up)
 

@@ -158,6 +158,20 @@ func TestCheckKnowsTheWeightsOfReadings(t *testing.T) {
 	})
 }
 
+// Gate divides some contracts, and Alpaca refuses to buy coins for less than 10 USD.
+func TestTestOrderIsTheSmallestThatIsAccepted(t *testing.T) {
+	forClosingMarkets(t, titled("gate-futures", "alpaca-crypto"), func(t *testing.T, w *twin) {
+		w.account.Set("order_size_min", "0.1")
+		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		time.Sleep(time.Minute)
+		w.testOrder(orderCancelled, "cancellation OK", 0)
+		o := w.account.Orders(engine.Filter{})[0]
+		if value := o.Value(o.Qty, o.Price); w.isFutures() && o.Qty != 0.1 || !w.isFutures() && (value < 10 || value > 10.2) {
+			t.Errorf("the order for %v is worth %v", o.Qty, value)
+		}
+	})
+}
+
 func TestTestOrderInOtherModes(t *testing.T) {
 	forClosingMarkets(t, func(m *twinMarket) bool {
 		return hasTestOrder(m) && m.isFutures() && m.exchange.name != "hyperliquid" || slices.Contains([]string{"okx", "kucoin", "bitget"}, m.exchange.name)

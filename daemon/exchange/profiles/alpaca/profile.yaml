@@ -147,6 +147,7 @@ account:
         skip: not(eq(field('/symbol'), symbol))
         step: field('/min_trade_increment')
         min_qty: field('/min_order_size')
+        min_buy_value: if(ends_with(field('/symbol'), '/USD'), '10', '') # the list of assets does not state it
         tick: field('/price_increment')
   orders:
     - name: orders

@@ -425,6 +425,7 @@ account:
   quotas:
     - {limit: 600, window: 5s}
     - {for: [/v5/order/, /v5/position/, /v5/account/], limit: 50, window: 1s, per_path: true}
+    - {for: /v5/account/transaction-log, limit: 25, window: 1s, per_path: true}
     - {for: /v5/user/, limit: 10, window: 1s, per_path: true}
   test_orders:
     - markets: [spot]

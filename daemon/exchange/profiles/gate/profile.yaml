@@ -376,8 +376,7 @@ account:
       - markets: [usdt]
         request: {url: "https://api.gateio.ws/api/v4/futures/usdt/contracts/{symbol}"}
         max_qty: field('/market_order_size_max')
-        step: "'1'"
-        min_qty: field('/order_size_min')
+        step: if(is('/order_size_min', '0'), '1', field('/order_size_min')) # some contracts can be divided
         tick: field('/order_price_round')
   orders:
     - name: spot
