@@ -24,6 +24,13 @@ import (
 func (f fleetFixture) installUnder(name string, change func(root *x509.Certificate), patterns ...string) {
 	f.t.Helper()
 	f.warder("device ca create plant/" + name + " --external --subject O=Acme,CN=devices")
+	f.writeChain(name, change)
+	f.notices("device ca install plant/"+name+" $DIR/chain", patterns...)
+}
+
+// writeChain writes the file "chain" for the CA plant/NAME.
+func (f fleetFixture) writeChain(name string, change func(root *x509.Certificate)) {
+	f.t.Helper()
 	block, _ := pem.Decode([]byte(f.warder("device ca show plant/" + name + " --request")))
 	request, err := x509.ParseCertificateRequest(block.Bytes)
 	f.check(err)
@@ -41,7 +48,54 @@ func (f fleetFixture) installUnder(name string, change func(root *x509.Certifica
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
 	f.writeFile("chain", text)
-	f.notices("device ca install plant/"+name+" $DIR/chain", patterns...)
+}
+
+func permitDNS(root *x509.Certificate) { root.PermittedDNSDomains = []string{".acme.example"} }
+func permitURI(root *x509.Certificate) { root.PermittedURIDomains = []string{".acme.example"} }
+
+func TestRotationChecksTheNewChain(t *testing.T) {
+	f := newFleetFixture(t, "")
+	const rotate = "device ca rotate plant/devices --to "
+	f.warder("device profile put plant/servers --issuer devices --dns {name}.other.example")
+	f.installUnder("uri", permitURI)
+	f.installUnder("dns", permitDNS)
+	f.fails(rotate+"uri", "profile plant/meters.*spiffe:.* not permitted")
+	f.fails(rotate+"dns", "profile plant/servers.*other.example.* not permitted")
+	f.warder("device profile list -n plant", "meters +devices", "servers +devices")
+	f.installUnder("short", func(root *x509.Certificate) { root.NotAfter = time.Now().AddDate(0, 0, 20) })
+	f.notices(rotate+"short", `warning: .*"CN=root" ends on .*shortened`)
+	f.notices("device ca rotate plant/short --to devices", "!warning")
+}
+
+func TestNewChainMustAllowTheProfiles(t *testing.T) {
+	f := newFleetFixture(t, "")
+	const install, show = "device ca install plant/second $DIR/chain", "device ca show plant/second --pem"
+	f.installUnder("second", permitDNS)
+	before := f.warder(show)
+	f.writeChain("second", permitURI)
+	for _, subject := range []string{"CN={name}", "CN={name}.other.example"} { // with the second, devices can only renew
+		f.warder("device profile put plant/meters --issuer second --subject " + subject)
+		f.fails(install, "profile plant/meters.*spiffe:.* not permitted")
+	}
+	if f.warder(show) != before {
+		t.Error("the chain has changed")
+	}
+	f.writeChain("second", permitDNS)
+	f.notices(install, "warning: .*no certificate.*common name")
+}
+
+func TestCommonNameOutsideTheDNSConstraint(t *testing.T) {
+	f, key := newFleetFixture(t, ""), newDeviceKey(t)
+	const put, reason = "device profile put plant/meters --issuer dns --subject CN={name}.other.example", "common name.*other.example.* not permitted"
+	f.warder("device profile put plant/meters --issuer devices --subject CN={name}.other.example")
+	old := f.obtain(nil, enrolPath, f.token("old"), key)
+	f.installUnder("dns", permitDNS)
+	f.notices(put, "warning: .*no certificate.*"+reason)
+	token := f.token("new")
+	f.refuses(nil, enrolPath, token, key.csr, "^409 .*"+reason)
+	f.obtain(f.obtain(old, renewPath, "", key), renewPath, "", newDeviceKey(t))
+	f.notices(put+" --dns {name}.acme.example", "!warning")
+	f.obtain(nil, enrolPath, token, newDeviceKey(t))
 }
 
 func TestCertificatesEndWithTheRoot(t *testing.T) {

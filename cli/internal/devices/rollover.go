@@ -1,6 +1,8 @@
 package devices
 
 import (
+	"cmp"
+	"crypto/x509"
 	"encoding/pem"
 	"fmt"
 	"slices"
@@ -15,6 +17,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/devicecert"
 )
 
 func newCARotateCmd(sess *session.Session) *cobra.Command {
@@ -82,7 +85,37 @@ func profilesToMove(c *session.Client, namespace, name, successor string) ([]*wa
 	case len(profiles) == 0:
 		return nil, failure.Refusal("see: warder device profile list", "no profile names the CA %s", output.FullName(namespace, name))
 	}
-	return profiles, nil
+	return profiles, checkSuccessor(c, next, profiles)
+}
+
+// checkSuccessor refuses a CA whose chain forbids a profile's certificates, and warns if it shortens them.
+func checkSuccessor(c *session.Client, next *warderv1.DeviceCA, profiles []*warderv1.DeviceProfile) error {
+	var chain devicecert.Chain
+	for block, rest := pem.Decode([]byte(next.GetChainPem())); block != nil; block, rest = pem.Decode(rest) {
+		link, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return fmt.Errorf("the chain of the CA %s: %w", next.GetName(), err)
+		}
+		chain = append(chain, link)
+	}
+	status, err := c.System.GetStatus(c.Context(), &warderv1.GetStatusRequest{})
+	trustDomain := cmp.Or(status.GetTrustDomain(), c.Settings.TrustDomain)
+	if trustDomain == "" {
+		return cmp.Or(err, failure.New("use a context that has it", "the node does not state its trust domain, which the check of the new CA needs"))
+	}
+	isShortened := false
+	for _, p := range profiles {
+		example := devicecert.Profile{TrustDomain: trustDomain, Namespace: p.GetNamespace(), Subject: p.GetSubject(), DNSNames: p.GetDnsNames(), Server: p.GetServer()}
+		if err := chain.Try(example, time.Now()); err != nil {
+			return failure.Refusal("nothing has moved; change the profile, or give that CA another chain with: warder device ca install",
+				"the chain of the CA %s does not allow the certificates of the profile %s: %w", next.GetName(), output.FullName(p.GetNamespace(), p.GetName()), err)
+		}
+		isShortened = isShortened || time.Until(chain.FirstToEnd().NotAfter) < p.GetLifetime().AsDuration()
+	}
+	if isShortened {
+		c.LogWarnings([]string{chain.Shortening()})
+	}
+	return nil
 }
 
 // askAtTerminal asks for confirmation only where a person can answer.

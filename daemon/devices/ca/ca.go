@@ -8,6 +8,7 @@ import (
 	"crypto"
 	"crypto/rand"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
 	"warder/daemon/secrets/signingkey"
+	"warder/internal/devicecert"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -148,6 +150,9 @@ func (s *Store) Install(ctx context.Context, namespace, name identity.Name, text
 		if reason := s.checkChain(ca, chain); reason != "" {
 			return fmt.Errorf("%w: %s", signingkey.ErrInput, reason)
 		}
+		if err := s.checkProfiles(tx, ca, chain); err != nil {
+			return err
+		}
 		ca.Chain = signingkey.DER(chain)
 		return kvjson.Put(tx, caKey(namespace, name), ca)
 	})
@@ -255,7 +260,7 @@ func (s *Store) Issue(ctx context.Context, profile Profile, to Holder, public cr
 		return pki.Certificate{}, err
 	}
 	now := s.clock()
-	if err := chain.setValidity(template, profile.Lifetime, now); err != nil {
+	if err := setValidity(template, chain, profile.Lifetime, now); err != nil {
 		return pki.Certificate{}, err
 	}
 	template.SignatureAlgorithm = ca.Key.Scheme().X509
@@ -263,8 +268,8 @@ func (s *Store) Issue(ctx context.Context, profile Profile, to Holder, public cr
 	if err != nil {
 		return pki.Certificate{}, fmt.Errorf("issue a certificate: %w", err)
 	}
-	if err := chain.verify(der, now); err != nil {
-		return pki.Certificate{}, err
+	if err := chain.Verify(der, now); err != nil && (!to.HasCertificate || !errors.Is(err, devicecert.ErrCommonName)) {
+		return pki.Certificate{}, fmt.Errorf("%w: %w", ErrConstraint, err)
 	}
 	return pki.ParseIssued(append([][]byte{der}, ca.Chain[:len(ca.Chain)-1]...)) // verifiers have the root
 }

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/pki"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/signingkey"
+	"warder/internal/devicecert"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -57,7 +58,8 @@ type Profile struct {
 type Holder struct {
 	Principal identity.Principal
 	ID, Model string
-	// HasCertificate means that the device is in use. It is not refused for a character in its serialNumber, which release 0.2.0 accepted.
+	// HasCertificate means that the device is in use. It is not refused for what release 0.2.0 accepted: a character in its serialNumber,
+	// or a common name outside the DNS names that the chain allows.
 	HasCertificate bool
 }
 
@@ -76,7 +78,7 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 	expand := func(key, text string) string {
 		text = placeholder.ReplaceAllStringFunc(text, func(used string) string { return values[used] })
 		if key == "SERIALNUMBER" && to.HasCertificate {
-			return signingkey.EscapeSerialNumber(text)
+			return devicecert.EscapeSerialNumber(text)
 		}
 		return text
 	}

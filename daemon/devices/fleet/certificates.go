@@ -130,7 +130,9 @@ func (s *Store) Renew(ctx context.Context, of identity.Principal, presented *x50
 	} else if planned.isRepeat {
 		return pki.ParseIssued(planned.Latest.Chain)
 	}
-	issued, err := s.cfg.CAs.Issue(ctx, planned.profile, planned.holder(), public)
+	holder := planned.holder()
+	holder.HasCertificate = true // also if a restore has lost the enrolment
+	issued, err := s.cfg.CAs.Issue(ctx, planned.profile, holder, public)
 	if err != nil {
 		return issued, err
 	}

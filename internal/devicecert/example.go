@@ -1,0 +1,43 @@
+package devicecert
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// Profile is what a chain can forbid of a device profile.
+type Profile struct {
+	TrustDomain, Namespace, Subject string
+	DNSNames                        []string
+	Server                          bool
+}
+
+// Try verifies a profile's certificate for a device named x. A new key signs it in place of the CA's, so that it is valid nowhere else.
+func (chain Chain) Try(p Profile, now time.Time) (err error) {
+	values := strings.NewReplacer("{name}", "x", "{namespace}", p.Namespace, "{id}", "xx", "{model}", "xx")
+	template := &x509.Certificate{
+		URIs:      []*url.URL{{Scheme: "spiffe", Host: p.TrustDomain, Path: "/ns/" + p.Namespace + "/device/x"}},
+		NotBefore: now, NotAfter: now.Add(time.Minute), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}
+	if template.Subject, err = ParseSubject(p.Subject, func(_, value string) string { return values.Replace(value) }); err != nil {
+		return err
+	}
+	for _, pattern := range p.DNSNames {
+		template.DNSNames = append(template.DNSNames, values.Replace(pattern))
+	}
+	if p.Server {
+		template.ExtKeyUsage = append(template.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
+	}
+	public, private, _ := ed25519.GenerateKey(nil) // never fails
+	own := *chain[0]
+	own.PublicKey = public
+	der, err := x509.CreateCertificate(rand.Reader, template, &own, public, private)
+	if err != nil {
+		return err
+	}
+	return append(Chain{&own}, chain[1:]...).Verify(der, now)
+}
