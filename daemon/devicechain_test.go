@@ -67,6 +67,19 @@ func TestRotationChecksTheNewChain(t *testing.T) {
 	f.notices("device ca rotate plant/short --to devices", "!warning")
 }
 
+func TestDeletingACASaysUntilWhenToWait(t *testing.T) {
+	f, key := newFleetFixture(t, ""), newDeviceKey(t)
+	const remove = "device ca delete plant/devices --yes"
+	first := f.obtain(nil, enrolPath, f.token("a"), key)
+	f.skip(time.Hour)
+	last := f.obtain(nil, enrolPath, f.token("b"), newDeviceKey(t))
+	f.fails(remove, "profile meters names", "device ca rotate")
+	f.warder("device ca create plant/second")
+	f.warder("device ca rotate plant/devices --to second")
+	f.obtain(first, renewPath, "", key)
+	f.fails(remove, "plant/b, is valid until "+last.Leaf.NotAfter.Format(time.RFC3339), "wait until then", "!move its")
+}
+
 func TestNewChainMustAllowTheProfiles(t *testing.T) {
 	f := newFleetFixture(t, "")
 	const install, show = "device ca install plant/second $DIR/chain", "device ca show plant/second --pem"

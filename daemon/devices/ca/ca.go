@@ -37,8 +37,11 @@ var (
 	ErrNoProfile = problem.Public(problem.NotFound, "no such device profile", problem.Hint("list them with: warder device profile list"))
 	ErrExists    = problem.Public(problem.AlreadyExists, "a device CA with this name exists")
 	ErrTooMany   = problem.Public(problem.LimitReached, "a namespace can have at most 16 device CAs and 64 profiles")
-	ErrInUse     = problem.Public(problem.IllegalState, "it is still in use", problem.Hint("move its devices to another profile or CA, or revoke them"))
-	ErrNotValid  = problem.Public(problem.IllegalState, "the device CA has no valid certificate", problem.Hint("give it one with: warder device ca install"))
+	ErrInUse     = problem.Public(problem.IllegalState, "it is still in use", problem.Hint("move its devices to another profile, or revoke them"))
+	ErrNamed     = problem.Public(problem.IllegalState, "it is still in use", problem.Hint("move its profiles with: warder device ca rotate NAME --to NEW"))
+	ErrUnexpired = problem.Public(problem.IllegalState, "it is still in use",
+		problem.Hint("wait until then, because a certificate stays valid after its device has moved, and needs this CA's revocation list"))
+	ErrNotValid = problem.Public(problem.IllegalState, "the device CA has no valid certificate", problem.Hint("give it one with: warder device ca install"))
 )
 
 // CA is the stored record of a device CA. The keystore has its key under the same name.
@@ -191,7 +194,7 @@ func (s *Store) Delete(ctx context.Context, namespace, name identity.Name, check
 		profiles, err := ListProfiles(tx, namespace)
 		for _, profile := range profiles {
 			if profile.CA == name {
-				return fmt.Errorf("%w: the profile %s names the CA", ErrInUse, profile.Name)
+				return fmt.Errorf("%w: the profile %s names the CA", ErrNamed, profile.Name)
 			}
 		}
 		if err == nil {

@@ -12,7 +12,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -269,29 +268,51 @@ func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) e
 
 // DeleteCA deletes a CA, unless a device has an unexpired certificate from it.
 func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) error {
-	isValid := func(c certificate) bool { return c.CA == name && c.NotAfter.After(s.cfg.Clock()) }
-	return s.cfg.CAs.Delete(ctx, namespace, name, checkNoEntry(namespace, func(e Entry) bool { return slices.ContainsFunc(e.Certificates, isValid) }))
+	return s.cfg.CAs.Delete(ctx, namespace, name, func(tx *kv.Tx) error {
+		var holder identity.Principal
+		var end time.Time
+		err := eachEntry(tx, namespace, func(e Entry) error {
+			for _, c := range e.Certificates {
+				if c.CA == name && c.NotAfter.After(end) {
+					holder, end = e.Principal, c.NotAfter
+				}
+			}
+			return nil
+		})
+		if err == nil && end.After(s.cfg.Clock()) {
+			return fmt.Errorf("%w: its last certificate, that of %s, is valid until %s", ca.ErrUnexpired, holder, end.UTC().Format(time.RFC3339))
+		}
+		return err
+	})
 }
 
 // DeleteProfile deletes a profile, unless a device that is not revoked has it.
 func (s *Store) DeleteProfile(ctx context.Context, namespace, name identity.Name) error {
-	return s.cfg.CAs.DeleteProfile(ctx, namespace, name, checkNoEntry(namespace, func(e Entry) bool { return e.Profile == name && !e.Revoked }))
+	return s.cfg.CAs.DeleteProfile(ctx, namespace, name, func(tx *kv.Tx) error {
+		return eachEntry(tx, namespace, func(e Entry) error {
+			if e.Profile == name && !e.Revoked {
+				return fmt.Errorf("%w by %s", ca.ErrInUse, e.Principal)
+			}
+			return nil
+		})
+	})
 }
 
-func checkNoEntry(namespace identity.Name, uses func(Entry) bool) func(*kv.Tx) error {
-	return func(tx *kv.Tx) error {
-		for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {
-			if err != nil {
-				return err
-			}
-			if entry, err := kvjson.Decode[Entry](item.Value); err != nil {
-				return err
-			} else if uses(entry) {
-				return fmt.Errorf("%w by %s", ca.ErrInUse, entry.Principal)
-			}
+// eachEntry visits a namespace's inventory, until the first error.
+func eachEntry(tx *kv.Tx, namespace identity.Name, visit func(Entry) error) error {
+	for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {
+		if err != nil {
+			return err
 		}
-		return nil
+		entry, err := kvjson.Decode[Entry](item.Value)
+		if err == nil {
+			err = visit(entry)
+		}
+		if err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 // FindRevocations reports the devices that were suspended, revoked, enrolled or deleted between two states. A restore takes their certificates off the
