@@ -39,6 +39,8 @@ var (
 	// separatorLine matches the line with which a file tells Excel its separator.
 	separatorLine = regexp.MustCompile(`(?i)^\x{FEFF}?"?sep=([^\pL\pN"[:^ascii:]])"?[,;\s]*$`)
 	quoted        = regexp.MustCompile(`"[^"]*"`)
+	// pageNumber matches the footer of a printed page in some languages, as in "Page 1 of 2" or "Seite 1/2".
+	pageNumber = regexp.MustCompile(`(?i)^(page|seite|p[aá]gina) +\d+( *(of|von|sur|de|di|van|/) *\d+)?$`)
 	// total matches the caption of a sum in some languages, as in "Total:", "Berlin Total" or "Summe (120 Geräte)".
 	total = regexp.MustCompile(`(?i)^(.* )?((sub-?|sous-)?total(s|e|es)?|totaal|sum|summe|summa|suma|somme|gesamt(summe|ergebnis)?|ergebnis|итого|合計|合计)([ :(].*)?$`)
 )
@@ -112,6 +114,8 @@ func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
 			v.noticef("skipped line %d, which repeats the title", line)
 		case !strings.ContainsFunc(strings.Join(filled, ""), func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }):
 			v.noticef("skipped line %d, which has no letter or digit", line)
+		case pageNumber.MatchString(strings.Join(filled, " ")), pageNumber.MatchString(idCell(h.keys, cells)):
+			v.noticef("skipped line %d, which is a page number: %.80q", line, strings.Join(filled, " "))
 		case isTotal(h.keys, cells, len(v.rows)):
 			v.noticef("skipped line %d, which is a total: %.80q", line, strings.Join(filled, " "))
 		default:
@@ -139,12 +143,17 @@ func filledCells(cells []string) (filled []string) {
 
 func trim(cell string) string { return string(usertext.Trim([]byte(cell))) }
 
+// idCell returns a line's ID, or "".
+func idCell(keys, cells []string) string {
+	if at := slices.Index(keys, idKey); at >= 0 && at < len(cells) {
+		return trim(cells[at])
+	}
+	return ""
+}
+
 // isTotal reports whether a line sums up the devices above it. A device whose first cell happens to be "Total" has an ID that is no such count.
 func isTotal(keys, cells []string, devices int) bool {
-	var id string
-	if at := slices.Index(keys, idKey); at >= 0 && at < len(cells) {
-		id = trim(cells[at])
-	}
+	id := idCell(keys, cells)
 	count, err := strconv.Atoi(strings.NewReplacer(",", "", ".", "").Replace(id))
 	isCount := err == nil && count <= devices && id[0] != '0'
 	return total.MatchString(id) || (id == "" || isCount) && total.MatchString(filledCells(cells)[0])

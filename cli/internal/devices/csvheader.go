@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -58,9 +59,24 @@ func guessComma(line string) rune {
 }
 
 func newReader(text string, comma rune) *csv.Reader {
-	reader := csv.NewReader(strings.NewReader(text))
+	reader := csv.NewReader(strings.NewReader(quoteTextFormulas(text, comma)))
 	reader.Comma, reader.FieldsPerRecord, reader.TrimLeadingSpace = comma, -1, !unicode.IsSpace(comma)
 	return reader
+}
+
+// quoteTextFormulas puts quotes around each cell such as ="00123", which Excel reads although it is no valid CSV.
+func quoteTextFormulas(text string, comma rune) string {
+	if !strings.Contains(text, `="`) {
+		return text
+	}
+	quotedOrFormula := regexp.MustCompile(`(?m)"[^"]*"|(?:^|` + regexp.QuoteMeta(string(comma)) + `) *="[^"\n]*" *`)
+	return quotedOrFormula.ReplaceAllStringFunc(text, func(match string) string {
+		if match[0] == '"' {
+			return match
+		}
+		before, value, _ := strings.Cut(strings.TrimRight(match, " "), `="`)
+		return strings.TrimRight(before, " ") + `"=""` + value + `""`
+	})
 }
 
 // isRepeatedBy reports whether a line has the same headings, in any order. Joined files and printed pages have such lines.
