@@ -44,7 +44,7 @@ func Load(data []byte) (f File, err error) {
 	}
 	first, isImage := f.memory.Segments[0].Data, func(s ihex.Segment) bool { return len(s.Data) >= 4 && order.Uint32(s.Data) == imageMagic }
 	if slices.ContainsFunc(f.memory.Segments[1:], isImage) {
-		return f, errors.New("it is a merged file with several programs; sign each image before you merge them")
+		return f, ErrMerged
 	}
 	if f.Image, err = Parse(first); err != nil {
 		return f, err
@@ -53,8 +53,28 @@ func Load(data []byte) (f File, err error) {
 	if f.tlvs, rest, err = parseTLVs(f.Rest, tlvMagic); err != nil {
 		return f, err
 	}
+	if containsImage(rest) || slices.ContainsFunc(f.memory.Segments[1:], func(s ihex.Segment) bool { return containsImage(s.Data) }) {
+		return f, ErrMerged
+	}
 	f.size = len(first) - len(rest)
 	return f, f.readTLVs()
+}
+
+// ErrMerged means that a file has more than one program. A signature would cover only the first.
+var ErrMerged = errors.New("it is a merged file with several programs")
+
+// containsImage reports whether data has a header that leads to TLVs. The header's magic alone can occur in other data.
+func containsImage(data []byte) bool {
+	magic := order.AppendUint32(nil, imageMagic)
+	for at := bytes.Index(data, magic); at >= 0 && len(data)-at >= headerSize; at = bytes.Index(data, magic) {
+		header := data[at:]
+		end := uint64(order.Uint16(header[8:])) + uint64(order.Uint16(header[10:])) + uint64(order.Uint32(header[12:]))
+		if end+2 <= uint64(len(header)) && order.Uint16(header[end:]) == tlvMagic {
+			return true
+		}
+		data = header[len(magic):]
+	}
+	return false
 }
 
 func (f *File) readTLVs() error {

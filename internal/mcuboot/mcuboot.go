@@ -30,6 +30,13 @@ const (
 	tlvSecurityCounter, tlvBootRecord                         = 0x50, 0x60
 )
 
+// The kinds of images that Warder does not sign.
+var (
+	ErrBigEndian  = errors.New("it is big-endian (imgtool's --endian big), which Warder does not sign")
+	ErrEncrypted  = errors.New("it is encrypted (imgtool's --encrypt), and a signature must cover the plain code, which Warder cannot check")
+	ErrCompressed = errors.New("it is compressed (imgtool's --compression), and needs a second signature of the plain code, which Warder cannot check")
+)
+
 var order = binary.LittleEndian
 
 // Version is the version of an image.
@@ -68,7 +75,7 @@ type tlv struct {
 func Parse(file []byte) (image Image, err error) {
 	switch {
 	case len(file) >= headerSize && binary.BigEndian.Uint32(file) == imageMagic:
-		return image, errors.New("it is big-endian (imgtool's --endian big), which Warder does not sign")
+		return image, ErrBigEndian
 	case len(file) < headerSize || order.Uint32(file) != imageMagic:
 		return image, errors.New("it does not begin with an MCUboot header; add one with imgtool sign, without a key")
 	}
@@ -77,9 +84,9 @@ func Parse(file []byte) (image Image, err error) {
 	case header < headerSize || end > uint64(len(file)):
 		return image, fmt.Errorf("its header says that it has %d bytes or more, but it has %d", end, len(file))
 	case flags&flagsEncrypted != 0:
-		return image, errors.New("it is encrypted (imgtool's --encrypt), and a signature must cover the plain code, which Warder cannot check")
+		return image, ErrEncrypted
 	case flags&flagsCompressed != 0:
-		return image, errors.New("it is compressed (imgtool's --compression), and needs a second signature of the plain code, which Warder cannot check")
+		return image, ErrCompressed
 	default:
 		image.Signed, image.Rest = file[:end], file[end:]
 	}

@@ -138,6 +138,23 @@ func TestRefusalsNameTheirCause(t *testing.T) {
 	}
 }
 
+func TestJoinedImagesAreRefused(t *testing.T) {
+	plain, room := read("plain.bin"), bytes.Repeat([]byte{0xff}, 501)
+	for _, joined := range [][]byte{
+		slices.Concat(plain, plain), slices.Concat(read("signed/plain.bin"), plain), slices.Concat(plain, room, read("protected.bin")),
+		slices.Concat(read("padded.bin"), read("encrypted.bin")),
+	} {
+		for _, data := range [][]byte{joined, ihex.File{Segments: []ihex.Segment{{Data: joined}}}.Encode()} {
+			if _, err := mcuboot.Load(data); !errors.Is(err, mcuboot.ErrMerged) {
+				t.Errorf("%d bytes: got %v", len(data), err)
+			}
+		}
+	}
+	if _, err := mcuboot.Load(slices.Concat(plain, room, plain[:4], room)); err != nil {
+		t.Errorf("with only a header's magic in other data: %v", err)
+	}
+}
+
 func TestSignatureStaysOutOfTheTrailer(t *testing.T) {
 	const growth, room = 104, 3140
 	for _, name := range []string{"nearly-full.bin", "nearly-full.hex"} {

@@ -68,6 +68,9 @@ func TestMechanisms(t *testing.T) {
 		"SHA256_RSA_PKCS":         {pkcs1, 0x40, nil, image, sum256[:], ""},
 		"SHA256_RSA_PKCS_PSS":     {rsaPSS, 0x43, pss(sha256Mechanism, 32), image, sum256[:], ""},
 		"the longest salt":        {rsaPSS, 0xd, pss(sha256Mechanism, 350), sum256[:], sum256[:], ""},
+		"OpenSSL's max":           {rsaPSS, 0xd, pss(sha256Mechanism, 1<<64-3), sum256[:], sum256[:], ""},
+		"OpenSSL's auto":          {rsaPSS, 0xd, pss(sha256Mechanism, 1<<64-2), sum256[:], sum256[:], ""},
+		"max in 32 bits":          {rsaPSS, 0xd, pss(sha256Mechanism, 1<<32-3), sum256[:], sum256[:], ""},
 		"too long a salt":         {rsaPSS, 0xd, pss(sha256Mechanism, 351), sum256[:], nil, "salt of 351"},
 		"no salt":                 {rsaPSS, 0xd, pss(sha256Mechanism, 0), sum256[:], nil, "salt of 0"},
 		"PSS with SHA-1":          {rsaPSS, 0xd, pss(0x220, 32), sum256[:], nil, "another hash"},
@@ -104,7 +107,7 @@ func TestMechanisms(t *testing.T) {
 				if algorithm.Curve != nil {
 					signature, _ = signing.ECDSAToDER(signature)
 				} else if algorithm.PSS {
-					algorithm.Salt = int(c.parameters[2])
+					algorithm.Salt = int(min(c.parameters[2], 350))
 				}
 				if signatures != i+1 || !algorithm.Verify(private.Public(), c.digest, signature) {
 					t.Errorf("dialogue %d: %d signatures, or an invalid one (%s)", i, signatures, refusal)

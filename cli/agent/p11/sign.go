@@ -56,7 +56,7 @@ func (k Key) beginSignature(r *request) (*operation, uint64) {
 		if r.ulong() != ckmSHA256 || r.ulong() != ckgMGF1SHA256 {
 			return refuse("the tool has asked for another hash than that of the key's %s", k.Algorithm.Name)
 		}
-		salt := r.ulong()
+		salt := k.saltLength(r.ulong())
 		if _, err := k.Algorithm.WithSalt(int(min(salt, maxFrame))); err != nil || salt == 0 {
 			return refuse("the tool has asked for a salt of %d bytes, which the key's %s cannot have", salt, k.Algorithm.Name)
 		} else if salt != sha256.Size {
@@ -67,6 +67,15 @@ func (k Key) beginSignature(r *request) (*operation, uint64) {
 		return nil, ckrKeyHandleInvalid
 	}
 	return o, ckrOK
+}
+
+// saltLength resolves the negative lengths of OpenSSL's rsa.h, which its engine for PKCS #11 can pass on as unsigned numbers of 32 or 64 bits.
+func (k Key) saltLength(given uint64) uint64 {
+	const auto, longest = 2, 3 // without their sign; for a signature, both mean the longest
+	if negated := -given; negated == auto || negated == longest || given == 1<<32-auto || given == 1<<32-longest {
+		return uint64(k.Algorithm.Bits/8 - sha256.Size - 2)
+	}
+	return given
 }
 
 // sign answers C_Sign, C_SignUpdate and C_SignFinal.

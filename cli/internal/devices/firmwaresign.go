@@ -81,7 +81,7 @@ func (o imageOptions) readImage(sess *session.Session, path string, hasAddress b
 		err = fmt.Errorf("it has more than %d MiB", maxSignedPart>>20)
 	}
 	if err != nil {
-		return file, failure.New("build the image again with imgtool sign, and give its file unchanged", "image %s: %w", path, err)
+		return file, failure.New(adviceForInput(err), "image %s: %w", path, err)
 	}
 	file.FullKey, file.TrailerSize = o.keyFormat == "full" || o.keyFormat == "" && file.FullKey, int64(o.trailerSize)
 	address, extension := int64(-1), strings.ToLower(filepath.Ext(o.out))
@@ -106,6 +106,21 @@ func (o imageOptions) readImage(sess *session.Session, path string, hasAddress b
 		}
 	}
 	return file, explainImageError(path, file.Check())
+}
+
+// adviceForInput returns the next step for a file that cannot be loaded.
+func adviceForInput(err error) string {
+	switch {
+	case errors.Is(err, mcuboot.ErrEncrypted):
+		return "run imgtool sign without --encrypt, if your boot loader accepts plain images; encrypted ones need imgtool with a key file"
+	case errors.Is(err, mcuboot.ErrCompressed):
+		return "run imgtool sign without --compression, if the plain image fits its slot; compressed ones need imgtool with a key file"
+	case errors.Is(err, mcuboot.ErrBigEndian):
+		return "run imgtool sign without --endian big, if the device is little-endian; a big-endian one needs imgtool with a key file"
+	case errors.Is(err, mcuboot.ErrMerged):
+		return "sign each image before you merge them"
+	}
+	return "build the image again with imgtool sign, and give its file unchanged"
 }
 
 func explainImageError(path string, err error) error {
