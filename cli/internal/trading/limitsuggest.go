@@ -118,7 +118,7 @@ type orderHistory struct {
 func (h *orderHistory) add(entry *warderv1.TailAuditResponse) error {
 	r := entry.GetRecord()
 	if !strings.HasSuffix(r.GetMethod(), audit.OutcomeMethod) {
-		if r.GetDecision() == warderv1.Decision_DECISION_ALLOW && audit.Attribute(r, "class") == "trade" {
+		if r.GetDecision() == warderv1.Decision_DECISION_ALLOW && audit.Attribute(r, "class") == "trade" && !isTestOrder(r) {
 			h.waiting[r.GetRequestId()] = r
 		}
 		return nil
@@ -129,6 +129,11 @@ func (h *orderHistory) add(entry *warderv1.TailAuditResponse) error {
 		h.count(decision)
 	}
 	return nil
+}
+
+// isTestOrder recognizes the orders of "warder bot check" by the beginning of their client IDs, before which some exchanges need a prefix.
+func isTestOrder(r *warderv1.AuditRecord) bool {
+	return strings.HasPrefix(strings.TrimPrefix(strings.TrimPrefix(audit.Attribute(r, verify.NoteClientID), "t-"), "0x"), "7e570bde")
 }
 
 func (h *orderHistory) count(r *warderv1.AuditRecord) {
