@@ -40,7 +40,7 @@ type botCheckService struct {
 func (t *Trading) newBotCheckService(n *feature.Node, self identity.Principal) *rpc.Service {
 	s := botCheckService{t, n, self}
 	return rpc.NewService[warderv1connect.BotCheckServiceHandler](warderv1connect.NewBotCheckServiceHandler, s, rpc.Rows{
-		"CheckBot":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.checkTarget},
+		"CheckBot": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.checkTarget},
 		// No limit counts the order, so it is authorized and approved as a change of the limits is. The policies decide about the order too.
 		"PlaceTestOrder": {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.TargetByName(policy.Credential)},
 	})
@@ -103,6 +103,7 @@ func (s botCheckService) newChecker(ctx context.Context, b checkedBot, withShape
 	}
 	return bot.NewChecker(bot.CheckConfig{
 		Client: client, SendPublic: s.Orders.SendPublic, Limits: b.limits, Pace: s.Risk.Ledger().Pace(b.credential, b.profile), WithShapes: withShapes,
+		Coins: s.Risk.Ledger().CoinsOf(b.credential),
 		Site: bot.Site{
 			Credential: b.credential, Profile: b.profile, Environment: client.Environment, Fetch: s.Orders.Fetch,
 			FetchWithKey: func(ctx context.Context, url string) ([]byte, time.Time, error) {

@@ -26,6 +26,7 @@ import (
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
 )
 
 type botService struct {
@@ -122,6 +123,10 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		return nil, err
 	}
 	response.Warnings = append(response.Warnings, s.watcher.WarnIfUnheard(ctx, of.Credential.Namespace)...)
+	if len(adopted) > 0 && len(response.GetBalances()) == 0 {
+		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder could not compare the adopted coins with the account's balance at %s; check the quantities there, "+
+			`and correct a wrong one with "warder limit assign %s"`, of.Profile.Title, of.Credential))
+	}
 	if err := s.checkAdoptedCoins(of, request.GetIdentity(), adopted, response.GetBalances()); err != nil {
 		return nil, err
 	}
@@ -202,12 +207,13 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot check the symbols before a person has logged in at %s", of.Profile.Title))
 		return nil
 	}
-	unchecked, err := bot.CheckSymbols(ctx, bot.Site{
+	site := bot.Site{
 		Credential: of.Credential, Profile: of.Profile, Environment: environment, Fetch: s.orders.Fetch,
 		FetchWithKey: func(ctx context.Context, url string) ([]byte, time.Time, error) {
 			return s.orders.FetchAs(ctx, of, url)
 		},
-	}, limit.Symbols, limit.Markets)
+	}
+	unchecked, err := bot.CheckSymbols(ctx, site, limit.Symbols, limit.Markets)
 	if len(unchecked) > 0 {
 		response.Warnings = append(response.Warnings, fmt.Sprintf("Warder cannot check whether %s has the symbols %s", of.Profile.Title, strings.Join(unchecked, ", ")))
 	}
@@ -220,5 +226,20 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 	}
 	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, append(response.Warnings, survey.Warnings...)
 	s.addBalances(ctx, of, environment, limit, survey, adopt, response)
+	s.checkEntries(ctx, of, site, limit, adopt, response)
 	return nil
+}
+
+// checkEntries warns if the planned limit leaves no room for entries.
+func (s botService) checkEntries(ctx context.Context, of gateway.Account, site bot.Site, limit risk.Limit, adopt []*warderv1.AdoptedCoins, response *warderv1.PlanBotResponse) {
+	entries := bot.Entries{Site: site, Client: s.orders.Client(of, site.Environment), SendPublic: s.orders.SendPublic, Limits: []risk.Limit{limit}}
+	for _, coins := range adopt {
+		if qty, err := risk.ParseAmount(coins.GetQuantity()); err == nil && !limit.Dedicated { // addBalances values a dedicated account
+			entries.Coins = append(entries.Coins, ledger.Coins{Owner: limit.Identity, Symbol: coins.GetSymbol(), Qty: qty})
+		}
+	}
+	warnings, noneFits := entries.Check(ctx)
+	if response.Warnings = append(response.Warnings, warnings...); noneFits {
+		response.Problems = append(response.Problems, "the budget is less than the smallest order of each symbol; see the warnings")
+	}
 }

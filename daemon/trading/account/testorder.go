@@ -77,6 +77,15 @@ func (c ClosingClient) TestOrder(ctx context.Context, market *trade.Market, name
 	return t, nil
 }
 
+// SmallestValue returns what the smallest purchase is worth, if one unit of quantity is worth unitValue. It is 0 if the broker states no minimum.
+func (c ClosingClient) SmallestValue(ctx context.Context, market *trade.Market, name string, unitValue money.Amount) (money.Amount, error) {
+	lot, err := c.Lot(ctx, c.Coins(ctx, market, name))
+	if err != nil || unitValue.Sign() <= 0 {
+		return money.Amount{}, err
+	}
+	return money.Max(money.Max(lot.MinQty, lot.Step).Mul(unitValue), money.Max(lot.MinValue, lot.MinBuyValue)), nil
+}
+
 // testOrders returns the entries for a market and the account's modes.
 func (c ClosingClient) testOrders(market *trade.Market) []*accountspec.TestOrderSpec {
 	return where(c.Profile.Account.TestOrders, func(s *accountspec.TestOrderSpec) bool {

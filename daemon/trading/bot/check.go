@@ -40,7 +40,8 @@ type CheckConfig struct {
 	Site       Site
 	Client     account.Client // with the node's authority to read
 	SendPublic PublicSender
-	Limits     []risk.Limit // that apply to the bot
+	Limits     []risk.Limit   // that apply to the bot
+	Coins      []ledger.Coins // of all bots of the credential
 	Pace       ledger.Pace
 	WithShapes bool
 }
@@ -181,12 +182,44 @@ func (c *Checker) steps(listings []listing) (steps []checkStep) {
 			return ignoreResult(closing.Lot(ctx, closing.Coins(ctx, spot[0].market, spot[0].name)))
 		})
 	}
+	if len(listings) > 0 {
+		steps = append(steps, checkStep{"entries", 0, func(ctx context.Context, i *Item) { c.checkEntries(ctx, spot, i) }})
+	}
 	add("account ID", 0, "Warder does not notice a new key of another account", func(ctx context.Context) error {
 		id, err := client.AccountID(ctx)
 		return cmp.Or(err, map[bool]error{true: account.ErrUnsupported}[id == ""])
 	})
 	add("withdrawals", 0, "Warder cannot report withdrawals", func(ctx context.Context) error { return ignoreResult(client.Outflows(ctx, since)) })
 	return steps
+}
+
+// checkEntries adds an item only if the limits leave no room for some entries.
+func (c *Checker) checkEntries(ctx context.Context, spot []listing, i *Item) {
+	e := Entries{Site: c.Site, Client: c.Client, SendPublic: c.SendPublic, Limits: c.Limits, Coins: c.Coins}
+	if c.limit.Dedicated && c.needsReadings() {
+		e.Coins = nil
+		for _, l := range spot {
+			asset := c.Site.Profile.AssetIn(l.name, c.limit.Symbols)
+			amounts, err := c.Client.Balances(ctx, []string{asset})
+			if err != nil { // the item "balances" says so
+				break
+			}
+			e.Coins = append(e.Coins, ledger.Coins{Symbol: l.name, Qty: amounts[asset]})
+		}
+	}
+	warnings, noneFits := e.Check(ctx)
+	if noneFits && slices.ContainsFunc(c.Limits, func(l risk.Limit) bool { return l.Observe }) { // such a limit refuses nothing
+		e.Limits, e.Coins = slices.DeleteFunc(slices.Clone(c.Limits), func(l risk.Limit) bool { return l.Observe }), nil
+		_, noneFits = e.Check(ctx)
+	}
+	switch detail := strings.Join(warnings, ". Also, "); {
+	case noneFits:
+		i.set(Failed, "%s", detail)
+	case detail != "":
+		i.set(Warning, "%s", detail)
+	default:
+		i.Result = 0
+	}
 }
 
 func ignoreResult[T any](_ T, err error) error { return err }

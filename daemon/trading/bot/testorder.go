@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"warder/daemon/exchange/broker"
@@ -64,6 +65,9 @@ func (c *Checker) TryOrder(ctx context.Context, tester Tester, wanted string) (T
 		} else {
 			t.place(lasting, tester, i)
 		}
+		if len(t.leftOut) > 0 && t.in.name != "" {
+			i.Detail += "; left out, because the account holds them or has open orders for them: " + strings.Join(t.leftOut, ", ")
+		}
 		if t.earlier > 0 {
 			i.Detail += fmt.Sprintf("; earlier test orders that were open, and are cancelled now: %d", t.earlier)
 		}
@@ -82,6 +86,7 @@ type trial struct {
 	order   account.TestOrder
 	result  TestOrder
 	earlier int
+	leftOut []string // the symbols in which the bid could block an exit
 }
 
 // prepare builds the order. It fails unless Warder can read the open orders, because it could not find the order again.
@@ -101,7 +106,15 @@ func (t *trial) prepare(ctx context.Context, wanted string) error {
 		}
 		shorts = slices.DeleteFunc(positions, func(p trade.Position) bool { return p.Side != "sell" || p.IsHedged })
 	}
-	listings, err := t.chooseSymbol(wanted, shorts)
+	names := t.examples()
+	if wanted != "" {
+		names = []string{wanted}
+	}
+	inUse, err := t.findInUse(ctx, names, filter)
+	if err != nil {
+		return err
+	}
+	listings, err := t.chooseSymbol(names, inUse, shorts)
 	if err != nil {
 		return err
 	}
@@ -145,13 +158,35 @@ func (t *trial) cancelEarlier(ctx context.Context, filter account.Filter) error 
 	return nil
 }
 
-// chooseSymbol returns where the broker could list the symbol of the order. A bid would reduce a short position, and brokers then cancel the
-// bot's own exits, so such a symbol is left out.
-func (t *trial) chooseSymbol(wanted string, shorts []trade.Position) ([]listing, error) {
-	names := t.examples()
-	if wanted != "" {
-		names = []string{wanted}
+// findInUse returns the symbols that an account at a broker of shares holds, or has an open order for. To prevent wash trades, such a broker
+// refuses market and stop sales while a bid is open, also of coins.
+func (t *trial) findInUse(ctx context.Context, names []string, filter account.Filter) ([]string, error) {
+	if t.Site.Profile.ShareCurrency == "" {
+		return nil, nil
 	}
+	assetOf := func(name string) string { return t.Site.Profile.AssetIn(name, t.limit.Symbols) }
+	open, err := t.Client.OpenOrders(ctx, filter)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the open orders: %w", err)
+	}
+	var assets []string
+	for _, name := range names {
+		assets = appendNew(assets, []string{assetOf(name)})
+	}
+	held, err := t.Client.Balances(ctx, assets)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read what the account holds: %w", err)
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return held[assetOf(name)].IsZero() && !slices.ContainsFunc(open, func(o trade.ListedOrder) bool {
+			return assetOf(o.Symbol) == assetOf(name) && !account.IsTestOrder(o)
+		})
+	}), nil
+}
+
+// chooseSymbol returns where the broker could list the symbol of the order. A bid would reduce a short position, and brokers then cancel the
+// bot's own exits, so such a symbol is left out, as are those in use.
+func (t *trial) chooseSymbol(names, inUse []string, shorts []trade.Position) ([]listing, error) {
 	failure := errors.New("the bot's limit names no symbol; choose one with --symbol")
 	for _, name := range names {
 		listings := slices.DeleteFunc(t.Site.listingsOf(name, t.limit.Markets), func(l listing) bool {
@@ -166,6 +201,10 @@ func (t *trial) chooseSymbol(wanted string, shorts []trade.Position) ([]listing,
 			failure = fmt.Errorf("Warder knows no test order for the market of %s", name)
 		case slices.ContainsFunc(shorts, func(p trade.Position) bool { return symbol.Key(p.Symbol) == symbol.Key(name) }):
 			failure = fmt.Errorf("the account is short in %s, and a bid could make the exchange cancel the bot's exits; repeat the command later", name)
+		case slices.Contains(inUse, name):
+			t.leftOut = append(t.leftOut, name)
+			failure = fmt.Errorf("the account holds %s or has open orders there, and %s would refuse market and stop sales while the bid is open; "+
+				"choose another symbol with --symbol, or repeat the command later", strings.Join(t.leftOut, ", "), t.Site.Profile.Title)
 		default:
 			return listings, nil
 		}

@@ -85,8 +85,65 @@ func (w *twin) expectNoAlerts() {
 	}
 }
 
+// emptyShareAccount removes the holdings for which a broker of shares gets no test order.
+func (w *twin) emptyShareAccount() {
+	if w.exchange.profile.ShareCurrency != "" {
+		for _, name := range w.Symbols {
+			i, err := w.account.Instrument(w.Market, name)
+			must(w.t, err)
+			w.account.SetBalance(i.Wallet, i.Base, 0)
+		}
+	}
+}
+
+// Alpaca refuses market and stop sales in a symbol while a bid is open.
+func TestTestOrderNeverBlocksAnExit(t *testing.T) {
+	forClosingMarkets(t, titled("alpaca-crypto"), func(t *testing.T, w *twin) {
+		w.emptyShareAccount()
+		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, 1)
+		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+		time.Sleep(time.Minute)
+		second := w.secondInstrument()
+		if got := w.testOrder(orderCancelled, "has open orders for them: "+w.Symbols[0], 0).GetOrder().GetSymbol(); got != second.Symbol {
+			t.Errorf("the bid was for %s", got)
+		}
+		_, err := w.account.Place(engine.Order{Instrument: second, Side: engine.Buy, Qty: 1, Price: w.account.Price(second) / 2})
+		must(t, err)
+		w.testOrder(orderNotPlaced, "would refuse market and stop sales", 1)
+	})
+}
+
+func TestSetUpThatCannotEnterIsNamed(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.startNode(t)
+	const tooLarge, tooMany, uncompared = "the smallest order for BTC/USDT:USDT is worth 50, and the limit allows only 20", "coins are worth 30000", "could not compare"
+	u := f.newUserAt(t, "bybit")
+	u.run(u.addCommand("small", "bybit", "--symbols BTC/USDT:USDT --budget 20"), tooLarge, "NOT READY", "!works")
+	u.refuse("bot check small", tooLarge, "has failed: entries")
+	u.run("limit set small --observe")
+	u.run("bot check small", tooLarge, "has passed")
+	u = f.newUserAt(t, "bybit")
+	u.run(u.addCommand("partly", "bybit", "--symbols BTC/USDT:USDT,ETH/USDT --budget 20"), tooLarge, "!for ETH", "!NOT READY")
+	u.run("bot check partly", tooLarge, "has passed")
+
+	u = f.newUserAt(t, "binance")
+	u.run("bot add typo --out DIR/a --adopt BTC/USDT=0.6"+atBinance, tooMany, "cannot enter; if a quantity is wrong", "!"+uncompared)
+	u.run("bot check typo", tooMany, "warder limit assign trading/typo", "has passed")
+	u.run("limit assign typo --identity workload:typo BTC/USDT=0.006")
+	u.run("bot check typo", "!cannot enter")
+	u = f.newUserAt(t, "binance")
+	u.run("bot add full --out DIR/b --dedicated-account" + atBinance)
+	u.run("bot check full", "the account's coins are worth")
+
+	u = f.newUserAt(t, "binance")
+	f.stubs["binance"].AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "v3/account", Failure: stubexchange.Disconnected})
+	u.run("bot add unread --out DIR/c --adopt BTC/USDT=0.006"+atBinance, uncompared, "!cannot enter")
+}
+
 func TestCheckBesideARunningBot(t *testing.T) {
 	forClosingMarkets(t, hasTestOrder, func(t *testing.T, w *twin) {
+		w.emptyShareAccount()
 		c := enterWithStop(t, w, 1, false)
 		account, limit := w.ledgerOfBot()
 		sent := len(w.stub.Requests())
@@ -102,13 +159,18 @@ func TestCheckBesideARunningBot(t *testing.T) {
 			t.Errorf("the check has sent %s", w.stub.Requests()[sent+i].RequestURI())
 		}
 
+		if w.Market == "shares" { // the bot holds its only symbol
+			w.testOrder(orderNotPlaced, "the account holds AAPL", 2)
+			return
+		}
 		placed := w.testOrder(orderCancelled, "cancellation OK", 2)
 		orders := w.account.Orders(engine.Filter{})
-		last, price := orders[len(orders)-1], w.account.Price(w.instrument)
+		last := orders[len(orders)-1]
+		price := w.account.Price(last.Instrument)
 		if last.ID != c.stop.ID+2 || last.Filled > 0 || last.Price > 0.95*price || last.Price < 0.94*price || last.TimeInForce != engine.PostOnly && w.exchange.name != "alpaca" {
 			t.Errorf("at the price %v, the last order is %+v", price, last)
 		}
-		if value := last.Value(last.Qty, last.Price); value > 110 && w.Market != "shares" {
+		if value := last.Value(last.Qty, last.Price); value > 110 {
 			t.Errorf("the order is worth %v", value)
 		}
 		var shapes string
@@ -162,6 +224,7 @@ func TestCheckKnowsTheWeightsOfReadings(t *testing.T) {
 func TestTestOrderIsTheSmallestThatIsAccepted(t *testing.T) {
 	forClosingMarkets(t, titled("gate-futures", "alpaca-crypto"), func(t *testing.T, w *twin) {
 		w.account.Set("order_size_min", "0.1")
+		w.emptyShareAccount()
 		w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
 		time.Sleep(time.Minute)
 		w.testOrder(orderCancelled, "cancellation OK", 0)
@@ -194,6 +257,7 @@ func TestTestOrderInOtherModes(t *testing.T) {
 
 func TestTestOrderIsNeverLeftSilently(t *testing.T) {
 	forClosingMarkets(t, hasTestOrder, func(t *testing.T, w *twin) {
+		w.emptyShareAccount()
 		var afterOrder atomic.Pointer[func()]
 		w.stub.LoseAnswer = func(r *stubexchange.Request) bool {
 			if r.Endpoint() == stubexchange.Orders {
@@ -313,6 +377,7 @@ func TestBotCheckCommand(t *testing.T) {
 		t.Errorf("got %+v", result)
 	}
 	u.run("orders search --format json", result.TestOrder.ClientID)
+	u.refuse("limit suggest grid", "has accepted no order")
 	report, err := os.ReadFile(filepath.Join(u.dir, "report.json"))
 	must(t, err)
 	if text := string(report); !strings.Contains(text, "/[]/origQty: decimal text") || strings.Contains(text, "ETH") || strings.Contains(text, "grid") {

@@ -1,0 +1,161 @@
+package bot
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
+)
+
+// entriesTimeout is how long [Entries.Check] asks the broker.
+const entriesTimeout = 4 * time.Second
+
+// Entries describes what decides whether a bot's limits leave room for an entry.
+type Entries struct {
+	Site       Site
+	Client     account.Client
+	SendPublic PublicSender
+	Limits     []risk.Limit
+	// Coins are those of all bots of the credential. In a dedicated account they have no owner.
+	Coins []ledger.Coins
+}
+
+// Check warns of each symbol whose smallest order a limit refuses, and of coins that exceed a position limit. It says nothing about what
+// it cannot read. noneFits means that the limits refuse the smallest order of every symbol.
+func (e Entries) Check(ctx context.Context) (warnings []string, noneFits bool) {
+	ctx, cancel := context.WithTimeout(ctx, entriesTimeout)
+	defer cancel()
+	ctx, prices, stop := e.Site.openPrices(ctx)
+	defer stop()
+	coinWarnings := e.checkCoins(ctx, prices)
+	if len(e.Site.Profile.Account.Closing.Lots) == 0 {
+		return coinWarnings, false
+	}
+	var names []string
+	var kinds []trade.MarketKind
+	for _, l := range e.Limits {
+		names, kinds = appendNew(names, l.Symbols), appendNew(kinds, l.Markets)
+	}
+	client, mayFit := e.Client.ForClosing(ctx, fetchingOnce(e.SendPublic)), len(names) > maxCheckedSymbols
+	for _, name := range names[:min(len(names), maxCheckedSymbols)] {
+		if symbol.IsPattern(name) {
+			mayFit = true
+			continue
+		}
+		listings := e.Site.listingsOf(name, kinds)
+		allowed := slices.DeleteFunc(slices.Clone(listings), func(in listing) bool {
+			return slices.ContainsFunc(e.Limits, func(l risk.Limit) bool { return !l.Allows(name, in.market.Kind) && !l.Allows(in.name, in.market.Kind) })
+		})
+		if len(allowed) == 0 && len(listings) > 0 { // it is another bot's symbol
+			continue
+		}
+		if refusal := e.checkSmallest(ctx, client, prices, name, allowed); refusal != "" {
+			warnings = append(warnings, refusal)
+		} else {
+			mayFit = true
+		}
+	}
+	return append(warnings, coinWarnings...), len(warnings) > 0 && !mayFit
+}
+
+// checkSmallest returns "" unless a limit is known to refuse the smallest order in each market that lists a symbol.
+func (e Entries) checkSmallest(ctx context.Context, client account.ClosingClient, prices *market.Prices, name string, listings []listing) (refusal string) {
+	for len(listings) > 0 {
+		in, _, err := findPrice(ctx, prices, listings)
+		if err != nil {
+			break
+		}
+		unit, err := unitValue(ctx, prices, in)
+		if err != nil {
+			return ""
+		}
+		value, err := client.SmallestValue(ctx, in.market, in.name, unit)
+		most, limit := largestEntry(e.Limits, name)
+		if err != nil || most.IsZero() || !most.Less(value) {
+			return ""
+		}
+		refusal = cmp.Or(refusal, fmt.Sprintf("the smallest order for %s is worth %s, and the limit allows only %s, so the bot cannot enter there; raise its amounts with: %s",
+			name, value.Round(valueDecimals(value), money.Up), most, limit.SetCommand()))
+		listings = slices.DeleteFunc(listings, func(other listing) bool { return other.market.Kind == in.market.Kind })
+	}
+	return refusal
+}
+
+// largestEntry returns the lowest bound on the value of one entry, and the limit that has it. 0 means that there is none.
+func largestEntry(limits []risk.Limit, name string) (most money.Amount, of *risk.Limit) {
+	for i := range limits {
+		l := &limits[i]
+		for _, bound := range []money.Amount{l.MaxValue, l.MaxPosition, l.BySymbol[name].MaxPosition, l.Rates[risk.ValuePerDay], l.Rates[risk.OpenExposure]} {
+			if !bound.IsZero() && (of == nil || bound.Less(most)) {
+				most, of = bound, l
+			}
+		}
+	}
+	return most, of
+}
+
+func (e Entries) checkCoins(ctx context.Context, prices *market.Prices) (warnings []string) {
+	for _, l := range e.Limits {
+		var value money.Amount
+		for _, c := range e.Coins {
+			if l.MaxPosition.IsZero() || c.Qty.Sign() <= 0 || !slices.Contains([]identity.Principal{{}, c.Owner}, l.Identity) && !e.isDedicated() {
+				continue
+			}
+			if _, price, err := findPrice(ctx, prices, e.Site.listingsOf(c.Symbol, []trade.MarketKind{trade.Spot})); err == nil {
+				value = value.Add(c.Qty.Mul(price))
+			}
+		}
+		if !l.MaxPosition.Less(value) {
+			continue
+		}
+		whose, next := "the bot's", fmt.Sprintf(`if a quantity is wrong, correct it with "warder limit assign %s"`, l.Credential)
+		if e.isDedicated() {
+			whose, next = "the account's", "sell coins, or move them out of the account"
+		} else if slices.ContainsFunc(e.Coins, func(c ledger.Coins) bool { return c.Owner != e.Coins[0].Owner }) && l.Identity == (identity.Principal{}) {
+			whose = "the bots'"
+		}
+		warnings = append(warnings, fmt.Sprintf("%s coins are worth %s, and the position limit is only %s, so the bot cannot enter; %s",
+			whose, value.Round(valueDecimals(value), money.Up), l.MaxPosition, next))
+	}
+	return warnings
+}
+
+func (e Entries) isDedicated() bool {
+	return slices.ContainsFunc(e.Limits, func(l risk.Limit) bool { return l.Dedicated })
+}
+
+// valueDecimals keeps the digits of a small value, such as one in BTC.
+func valueDecimals(value money.Amount) int32 {
+	if value.Less(money.Int(1)) {
+		return money.Decimals
+	}
+	return 2
+}
+
+// fetchingOnce reuses answers, because some brokers have one long list for the lot sizes of all symbols. It is not safe for concurrent use.
+func fetchingOnce(send PublicSender) PublicSender {
+	answers := map[sentRequest][]byte{}
+	return func(ctx context.Context, r wire.Request) (int, []byte, error) {
+		key := sentRequest{r.URL, string(r.Body)}
+		if body, isKnown := answers[key]; isKnown {
+			return http.StatusOK, body, nil
+		}
+		status, body, err := send(ctx, r)
+		if status == http.StatusOK && err == nil {
+			answers[key] = body
+		}
+		return status, body, err
+	}
+}
