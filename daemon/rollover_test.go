@@ -342,6 +342,15 @@ func TestWarningsAYearBeforeAChainEnds(t *testing.T) {
 	f.writeFile("maker", pki.EncodePEM(f.newMakersRoot("Chips", 300*oneDay).certificate.Raw))
 	f.warder("device profile put plant/meters --issuer devices --manufacturer $DIR/maker", "CN=Chips, until")
 	f.warder("status", "manufacturer in a device profile ends within a year")
+	f.warder("key create releases" + bootKeyFlags)
+	for _, left := range []time.Duration{370 * oneDay, 360 * oneDay} {
+		f.warder("firmware certify releases --subject CN=Releases --replace --not-after " + time.Now().Add(left).Format(time.DateOnly))
+		f.warder("status", map[bool]string{false: "!"}[left < oneYear]+"chain of a firmware key ends within a year")
+	}
+	f.warder("key rotate releases")
+	f.warder("status", "chain of a firmware key")
+	f.warder("key destroy releases 1 --yes")
+	f.warder("status", "!chain of a firmware key")
 	if testing.Short() {
 		return // a node looks for messages once in a second
 	}

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/devices/ca"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 )
 
@@ -25,11 +26,15 @@ const (
 	chainWarning = "a certificate in the chain of a device CA ends within a year, or has ended: see warder device ca list, " +
 		"and install a new chain or run warder device ca rotate"
 	makerWarning  = "a certificate of a manufacturer in a device profile ends within a year: see warder device profile show, and add its successor"
+	signerWarning = "a certificate in the chain of a firmware key ends within a year, and devices then refuse updates: see warder key show --pem, and run warder firmware certify --replace"
 	formerWarning = "a former CA of the cluster ends within a year: devices that have not fetched cacerts or renewed with warder since its rotation must do so"
 )
 
 // endings finds the certificates that devices depend on, and that end soon.
-type endings struct{ node *feature.Node }
+type endings struct {
+	node *feature.Node
+	keys *signingkey.Keys
+}
 
 type ending struct {
 	namespace identity.Name
@@ -42,10 +47,14 @@ type ending struct {
 func (e endings) find(ctx context.Context) (found []ending, _ error) {
 	var cas []ca.CA
 	var profiles []ca.Profile
+	var signers []signingkey.Certified
 	former, formerErr := e.node.Authority.NextFormerEnd(ctx)
 	err := e.node.DB.View(ctx, func(tx *kv.Tx) (err error) {
 		if cas, err = ca.List(tx, identity.Name{}); err == nil {
 			profiles, err = ca.ListProfiles(tx, identity.Name{})
+		}
+		if err == nil {
+			signers, err = e.keys.ListCertified(tx)
 		}
 		return err
 	})
@@ -59,6 +68,9 @@ func (e endings) find(ctx context.Context) (found []ending, _ error) {
 	}
 	for _, one := range cas {
 		add(one.Namespace, fmt.Sprintf("the device CA %s/%s", one.Namespace, one.Name), one.Chain, now.Add(-lastNotice), chainWarning)
+	}
+	for _, key := range signers {
+		add(key.Namespace, fmt.Sprintf("version %d of the key %s/%s", key.Chosen, key.Namespace, key.Name), signingkey.DER(key.Chain), now.Add(-lastNotice), signerWarning)
 	}
 	for _, p := range profiles {
 		add(p.Namespace, fmt.Sprintf("the profile %s/%s", p.Namespace, p.Name), slices.Concat(p.Manufacturers, p.TPMMakers), now, makerWarning)

@@ -6,11 +6,15 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
+	"strconv"
 
+	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
+	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -18,14 +22,56 @@ import (
 var errCertified = problem.Public(problem.AlreadyExists, "the key has a certificate, and verifiers that trust it would refuse another",
 	problem.Hint("print it with warder key show KEY --pem, or give --replace"))
 
+const certificatePrefix = "key-certificate"
+
 func certificateKey(key Key, version uint32) kv.Key {
-	return kv.K("key-certificate", key.Namespace.String(), key.Name.String(), fmt.Sprint(version))
+	return kv.K(certificatePrefix, key.Namespace.String(), key.Name.String(), fmt.Sprint(version))
 }
 
 // Certificate returns the code-signing certificate of a key's version with its issuers, in PEM. It is empty if there is none.
 func (k *Keys) Certificate(ctx context.Context, key Key, version uint32) (string, error) {
 	chain, _, err := kvread.Find[string](ctx, k.db, certificateKey(key, version))
 	return chain, err
+}
+
+// Certified is a key with the certificate of its version Chosen, and that certificate's issuers.
+type Certified struct {
+	Key
+	Chain []*x509.Certificate
+}
+
+// ListCertified returns the versions that have a certificate and can still sign, in all namespaces.
+func (k *Keys) ListCertified(tx *kv.Tx) (all []Certified, _ error) {
+	for item, err := range tx.Scan(kv.K(certificatePrefix)) {
+		if err != nil {
+			return nil, err
+		}
+		one, err := k.readCertified(tx, item)
+		if err != nil && !errors.Is(err, keystore.ErrNotFound) {
+			return nil, err
+		}
+		if _, err := one.Signing(); err == nil {
+			all = append(all, one)
+		}
+	}
+	return all, nil
+}
+
+func (k *Keys) readCertified(tx *kv.Tx, item kv.Item) (one Certified, err error) {
+	parts := item.Key.Parts()
+	namespace, namespaceErr := identity.ParseName(parts[1])
+	name, nameErr := identity.ParseName(parts[2])
+	version, versionErr := strconv.ParseUint(parts[3], 10, 32)
+	text, textErr := kvjson.Decode[string](item.Value)
+	if err := errors.Join(namespaceErr, nameErr, versionErr, textErr); err != nil {
+		return one, err
+	}
+	if one.Key, err = k.Read(tx, namespace, name); err != nil {
+		return one, err
+	}
+	one.Chosen = uint32(version)
+	one.Chain, err = ParseCertificates("the chain", text)
+	return one, err
 }
 
 // SelfSign returns a certificate for the version that signs, or a request for one, in PEM. template gives its subject, dates and extended usage.
