@@ -5,12 +5,12 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"warder/cluster"
 	"warder/daemon/core/access"
 	"warder/daemon/core/audit"
+	"warder/daemon/core/listener"
 	"warder/daemon/core/seal"
 	"warder/internal/durable"
 	"warder/internal/format0"
@@ -93,12 +93,12 @@ func (s *storage) openState() (*kv.Store, error) {
 }
 
 func (s *storage) openRaft(config cluster.Config) (*cluster.Node, error) {
-	listener, err := net.Listen("tcp", s.cfg.Cluster.Listen)
+	peers, err := listener.ListenTCP(s.cfg.Cluster.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("listen for other nodes on %s: %w", s.cfg.Cluster.Listen, err)
 	}
 	config.ID, config.Advertise, config.NonVoting = s.cfg.Node, s.cfg.Cluster.Advertise, s.cfg.Cluster.NonVoting
-	config.Dir, config.Machine, config.Listener = s.dataPath(raftFolder), stateMachine{s.store}, listener
+	config.Dir, config.Machine, config.Listener = s.dataPath(raftFolder), stateMachine{s.store}, peers
 	config.Moved = func(node string) string { return s.settings().Cluster.MovedTo(node) }
 	config.Clock, config.Logger = s.program.Clock, s.logger
 	config.Timing = cluster.Timing{ClockSkew: cmp.Or(s.program.memberClockSkew, s.cfg.ClockSkew), RoundTrip: s.cfg.Cluster.RoundTrip, SnapshotEntries: uint64(s.cfg.Cluster.SnapshotEntries)}

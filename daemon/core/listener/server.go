@@ -114,7 +114,7 @@ func Open(cfg Config) (*Server, error) {
 func (s *Server) open() error {
 	connections, memory := s.newConnectionPool(), s.newMemoryPool()
 	for _, address := range s.cfg.Addresses {
-		inner, err := net.Listen("tcp", address)
+		inner, err := ListenTCP(address)
 		if err != nil {
 			return fmt.Errorf("listen for API requests on %s: %w", address, err)
 		}
@@ -137,7 +137,7 @@ func (s *Server) open() error {
 		s.add("socket", inner, s.newHTTPServer(s.cfg.SocketHandler, s.newMemoryPool()))
 	}
 	if s.cfg.MetricsAddress != "" {
-		inner, err := net.Listen("tcp", s.cfg.MetricsAddress)
+		inner, err := ListenTCP(s.cfg.MetricsAddress)
 		if err != nil {
 			return fmt.Errorf("listen for metrics requests on %s: %w", s.cfg.MetricsAddress, err)
 		}
