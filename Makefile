@@ -48,6 +48,11 @@ deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json 
 	@deploy/install-packages libmbedtls-dev libwolfssl-dev gnutls-bin mosquitto mosquitto-clients strongswan-pki libstrongswan-standard-plugins libstrongswan-extra-plugins \
 		rauc squashfs-tools osslsigncode u-boot-tools device-tree-compiler swtpm-tools python3-cbor2 python3-cryptography
 
+.PHONY: deps-workloads
+deps-workloads: deps ## install PostgreSQL, Vault and its clients, sops and Kubernetes for the tests; needs micromamba
+	@deploy/install-packages python3-hvac
+	@deploy/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 postgresql=18.6 kubernetes-server kubernetes-client etcd
+
 internal/e2e/clients/node_modules/.package-lock.json: internal/e2e/clients/package-lock.json
 	@command -v npm >/dev/null || deploy/install-packages nodejs npm
 	npm ci --prefix internal/e2e/clients --ignore-scripts --no-audit --no-fund
@@ -178,9 +183,13 @@ e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests an
 	$(E2E) -short ./internal/e2e/speed
 	deploy/demo/demo
 
+.PHONY: workloads
+workloads: build deps-test deps-workloads ## run the tests with real databases, Vault and Kubernetes; RUN= selects tests
+	$(E2E) -parallel 2 -run '$(RUN)' ./internal/e2e/workloads
+
 include deploy/faults.mk
 
-bench: build deps ## measure the speed for docs/reference/performance.md, in up to an hour on an idle machine; RUN= selects tests
+bench: build deps deps-workloads ## measure the speed for docs/reference/performance.md, in up to an hour on an idle machine; RUN= selects tests
 	@rm -f $(BUILD)/performance.md
 	WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
 		$(GOTEST) -tags e2e -count 1 -timeout 90m -v -run '$(RUN)' ./internal/e2e/speed
@@ -240,7 +249,7 @@ ci: linters test breaking race smoke ## run what CI runs
 
 nightly: ## run what is too slow or too random for CI, with a random seed; SEED= repeats a run
 	@seed=$(if $(filter command,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
-		$(MAKE) --no-print-directory SEED=$$seed clients-check test-long fuzz race-long e2e benchmarks
+		$(MAKE) --no-print-directory SEED=$$seed clients-check test-long fuzz race-long e2e workloads benchmarks
 	@echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files

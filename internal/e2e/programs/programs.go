@@ -1,0 +1,31 @@
+// Package programs starts other people's programs for tests, on loopback. "make deps-workloads" installs them.
+package programs
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// Path returns the path of a program from conda-forge. It fails the test if the program is missing.
+func Path(t testing.TB, name string) string {
+	t.Helper()
+	path := filepath.Join(repository(t), ".build", "bin", "programs", "bin", name)
+	if _, err := os.Stat(path); err != nil {
+		t.Fatalf("%s is missing; run make deps-workloads", name)
+	}
+	return path
+}
+
+// repository returns the nearest folder above the working directory that has the Makefile.
+func repository(t testing.TB) string {
+	t.Helper()
+	dir, err := os.Getwd()
+	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "Makefile")); err == nil {
+			return dir
+		}
+	}
+	t.Fatal("the test does not run in the repository")
+	return ""
+}
