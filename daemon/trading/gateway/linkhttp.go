@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"net"
 	"net/http"
+	"time"
 
 	"github.com/coder/websocket"
 
@@ -12,9 +13,45 @@ import (
 	"warder/daemon/core/ratelimit"
 )
 
-// AcceptLink accepts the WebSocket that carries a link. After an error, it has answered the request.
-func AcceptLink(w http.ResponseWriter, opening *http.Request) (*websocket.Conn, error) {
-	return websocket.Accept(smallBuffers{w}, opening, nil)
+// Opening is a protocol's side of the request that opens a link.
+type Opening interface {
+	// Open takes the request along the order path, where it calls [Links.Reserve]. isOpen means that the broker has accepted the connection.
+	// Otherwise body is for the agent.
+	Open(*http.Request) (result Result, isOpen bool, body []byte)
+	// Accepted returns what relays the messages, now that the agent is connected too.
+	Accepted() Relayed
+	// Abandon closes the connection to the broker, if there is one. It is called instead of Accepted, also after a panic.
+	Abandon()
+}
+
+// Serve answers an agent's request for a link, and relays the link in the background if the node and the broker accept it.
+// maxMessage is the size in bytes of the bot's longest message.
+func (s *Links) Serve(w http.ResponseWriter, request *http.Request, maxMessage int64, newOpening func(*Link) Opening) {
+	began, l := time.Now(), s.newLink(request)
+	opening, isStarted := newOpening(l), false
+	defer func() {
+		if !isStarted {
+			opening.Abandon()
+			s.release(l)
+		}
+	}()
+	result, isOpen, body := opening.Open(request)
+	s.cfg.Observe(s.cfg.Name, result.Reason, time.Since(began))
+	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
+	w.Header().Set(protocol.RequestHeader, l.ID)
+	if !isOpen {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(refuseLink(w.Header(), &result))
+		_, _ = w.Write(body) // an error means that the agent has disconnected
+		return
+	}
+	var err error
+	if l.Agent, err = websocket.Accept(smallBuffers{w}, request, nil); err != nil { // Accept has answered
+		return
+	}
+	l.Agent.SetReadLimit(1 + maxMessage)
+	s.start(l, opening.Accepted())
+	isStarted = true
 }
 
 // smallBuffers gives a connection smaller buffers than those of net/http, because most connections are idle.
@@ -29,8 +66,8 @@ func (w smallBuffers) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	return conn, bufio.NewReadWriter(bufio.NewReaderSize(conn, 256), bufio.NewWriterSize(conn, 1<<10)), nil
 }
 
-// RefuseLink sets the headers of the response to an opening request that has failed, and returns its status.
-func RefuseLink(header http.Header, result *Result) (status int) {
+// refuseLink sets the headers of the response to an opening request that has failed, and returns its status.
+func refuseLink(header http.Header, result *Result) (status int) {
 	if result.Message != "" {
 		header.Set(protocol.MessageHeader, base64.StdEncoding.EncodeToString([]byte(result.Message)))
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/http"
 	"net/netip"
@@ -13,6 +14,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/coder/websocket"
 
 	protocol "warder/api/gateway"
 	"warder/daemon/core/access"
@@ -27,6 +30,13 @@ import (
 // CheckInterval is how often the node checks that its links may stay open.
 const CheckInterval = 400 * time.Millisecond
 
+// The node pings the agent, because a bot's messages can be rare, and an open link holds back a dead-man switch.
+const (
+	PingInterval = 20 * time.Second
+	// PingTimeout is longer than a message can keep a link from reading.
+	PingTimeout = 45 * time.Second
+)
+
 // maxRenewal is the size in bytes above which a text cannot be a renewal.
 const maxRenewal = 255
 
@@ -35,24 +45,29 @@ var errStopping = problem.Public(problem.ShuttingDown, "the node is stopping")
 // Link is what the connections that agents keep open have in common, whatever their protocol.
 type Link struct {
 	ID string // of the opening request
-	// Session is set by the protocol, before [Links.Start].
+	// Session is set by the protocol, in [Opening.Open].
 	Session *Session
+	// Agent is the connection to the bot's agent. It is set before [Opening.Accepted].
+	Agent *websocket.Conn
 	// IsCutOff is set by the protocol when the bot has left or may send nothing more. The link is then no longer checked.
 	IsCutOff atomic.Bool
 
-	request   Request  // what all messages have in common
-	origin    [32]byte // a digest of who has opened the link, and to where
+	links     *Links
+	relayed   Relayed
+	lastPing  time.Time // only for Links.Run
+	request   Request   // what all messages have in common
+	origin    [32]byte  // a digest of who has opened the link, and to where
 	renewal   atomic.Pointer[string]
 	owner     identity.Principal
 	isCounted bool
 }
 
-// NewLink returns the link that an agent's request opens. method names the protocol in the audit log.
-func NewLink(opening *http.Request, method string, connection access.Evidence) *Link {
+// newLink returns the link that an agent's request opens.
+func (s *Links) newLink(opening *http.Request) *Link {
 	remote, _ := netip.ParseAddrPort(opening.RemoteAddr) // net/http always sets a valid one for TCP
 	header := opening.Header
-	l := &Link{ID: cmp.Or(listener.RequestID(opening.Context()), rand.Text()), request: Request{
-		Remote: remote, Connection: connection, Request: wire.Request{Method: method}, Lease: lease.Presented{Text: header.Get(protocol.LeaseHeader)},
+	l := &Link{ID: cmp.Or(listener.RequestID(opening.Context()), rand.Text()), links: s, lastPing: time.Now(), request: Request{
+		Remote: remote, Connection: s.cfg.Connection(opening), Request: wire.Request{Method: s.cfg.Method}, Lease: lease.Presented{Text: header.Get(protocol.LeaseHeader)},
 	}}
 	l.renewal.Store(new(header.Get(protocol.RenewalHeader)))
 	var certificate []byte
@@ -82,6 +97,23 @@ func (l *Link) Renew(renewal []byte) bool {
 	return true
 }
 
+// AbortAfterPanic keeps a panic from ending the node. Defer it in the link's goroutines. The panic's value may contain a secret, so the log
+// gets only its type.
+func (l *Link) AbortAfterPanic() {
+	if cause := recover(); cause != nil {
+		l.links.cfg.Logger.Error("the relay of a bot's connection panicked", "protocol", l.links.cfg.Method, "incident", l.ID, "cause", fmt.Sprintf("%T", cause))
+		l.relayed.Abort("Warder: internal error, incident " + l.ID)
+	}
+}
+
+func (l *Link) pingAgent() {
+	ctx, cancel := context.WithTimeout(context.Background(), PingTimeout)
+	defer cancel()
+	if l.Agent.Ping(ctx) != nil {
+		_ = l.Agent.CloseNow() // the protocol's reader then ends the link
+	}
+}
+
 // Relayed is a protocol's side of a link.
 type Relayed interface {
 	// Run relays the messages until the link has ended.
@@ -90,13 +122,29 @@ type Relayed interface {
 	Checked(now time.Time, err error)
 	// Stop ends the link, because the node stops. It must not wait.
 	Stop()
+	// Abort ends the link at once after an internal error. text is for the bot. It must not wait.
+	Abort(text string)
 }
 
-// Links are the open links of one protocol. They are safe for concurrent use.
+// LinksConfig configures Links. Every field is required.
+type LinksConfig struct {
+	Name           string // of the protocol's messages in metrics
+	Method         string // names the protocol in the audit log
+	Plural         string // names the links in errors
+	MaxPerIdentity int
+	// Connection returns the client certificate that a request came with.
+	Connection func(*http.Request) access.Evidence
+	// Observe is called once for every opening request, with its duration and, if it was refused, the reason.
+	Observe func(operation, reason string, took time.Duration)
+	Logger  *slog.Logger
+}
+
+// Links are the links of one protocol, and their life cycle: admission, the checks of the lease and the agent, and the node's end.
+// They are safe for concurrent use.
 type Links struct {
-	maxPerIdentity int
-	errTooMany     error
-	running        sync.WaitGroup
+	cfg        LinksConfig
+	errTooMany error
+	running    sync.WaitGroup
 
 	mu         sync.Mutex // guards the fields below
 	open       map[*Link]Relayed
@@ -104,12 +152,12 @@ type Links struct {
 	isStopped  bool
 }
 
-// NewLinks returns an empty set. what is the plural for its links in errors. Call [Links.Run].
-func NewLinks(what string, maxPerIdentity int) *Links {
+// NewLinks returns an empty set. Call [Links.Run].
+func NewLinks(cfg LinksConfig) *Links {
 	return &Links{
-		maxPerIdentity: maxPerIdentity, open: map[*Link]Relayed{}, byIdentity: map[identity.Principal]int{},
+		cfg: cfg, open: map[*Link]Relayed{}, byIdentity: map[identity.Principal]int{},
 		errTooMany: problem.Public(problem.LimitReached,
-			fmt.Sprintf("the identity has %d open %s on this node; close those that the bot does not need", maxPerIdentity, what)),
+			fmt.Sprintf("the identity has %d open %s on this node; close those that the bot does not need", cfg.MaxPerIdentity, cfg.Plural)),
 	}
 }
 
@@ -135,7 +183,7 @@ func (s *Links) snapshot() map[*Link]Relayed {
 	return maps.Clone(s.open)
 }
 
-// Reserve counts a link that is being opened, once. The caller must then call Start or Release.
+// Reserve counts a link that is being opened, once.
 func (s *Links) Reserve(l *Link, by identity.Principal) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -144,7 +192,7 @@ func (s *Links) Reserve(l *Link, by identity.Principal) error {
 		return errStopping
 	case l.isCounted:
 		return nil
-	case s.byIdentity[by] >= s.maxPerIdentity:
+	case s.byIdentity[by] >= s.cfg.MaxPerIdentity:
 		return s.errTooMany
 	}
 	l.owner, l.isCounted = by, true
@@ -153,8 +201,8 @@ func (s *Links) Reserve(l *Link, by identity.Principal) error {
 	return nil
 }
 
-// Release stops counting a link, if it is counted.
-func (s *Links) Release(l *Link) {
+// release stops counting a link, if it is counted.
+func (s *Links) release(l *Link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !l.isCounted {
@@ -168,8 +216,9 @@ func (s *Links) Release(l *Link) {
 	s.running.Done()
 }
 
-// Start relays a reserved link in the background, so that the memory of its HTTP request is freed.
-func (s *Links) Start(l *Link, relayed Relayed) {
+// start relays a reserved link in the background, so that the memory of its HTTP request is freed.
+func (s *Links) start(l *Link, relayed Relayed) {
+	l.relayed = relayed
 	s.mu.Lock()
 	s.open[l] = relayed
 	isStopped := s.isStopped
@@ -178,7 +227,7 @@ func (s *Links) Start(l *Link, relayed Relayed) {
 		relayed.Stop()
 	}
 	go func() {
-		defer s.Release(l)
+		defer s.release(l)
 		relayed.Run()
 	}()
 }
@@ -227,8 +276,13 @@ func (s *Links) checkAll(ctx context.Context, now time.Time) {
 			err = l.Session.Check(ctx, key.renewal)
 			results[key] = err
 		}
-		if ctx.Err() == nil {
-			relayed.Checked(now, err)
+		if ctx.Err() != nil {
+			return
+		}
+		relayed.Checked(now, err)
+		if now.Sub(l.lastPing) >= PingInterval {
+			l.lastPing = now
+			s.Go(l.pingAgent)
 		}
 	}
 }

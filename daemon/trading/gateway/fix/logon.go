@@ -38,34 +38,28 @@ const (
 
 // ServeHTTP implements http.Handler.
 func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
-	began := time.Now()
-	o := &opening{session: r.newSession(request), previous: protocol.ParseFIXPosition(request.Header.Get(protocol.FIXPositionHeader))}
-	defer func() {
-		if o.agent == nil { // also after a panic
-			o.hangUp()
-			r.links.Release(o.Link)
-		}
-	}()
-	result := o.logOn(request)
-	r.cfg.Observe(Name, result.Reason, time.Since(began))
-	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
-	w.Header().Set(protocol.RequestHeader, o.ID)
-	if o.answer.Type() != typeLogon {
-		if result.Outcome == protocol.Answered {
-			result.Message = o.refusal
-		}
-		w.WriteHeader(gateway.RefuseLink(w.Header(), &result))
-		return
-	}
-	agent, err := gateway.AcceptLink(w, request)
-	if err != nil { // AcceptLink has answered
-		return
-	}
-	agent.SetReadLimit(1 + protocol.MaxFIXBotMessage)
-	o.startSides()
-	o.agent = agent
-	r.links.Start(o.Link, o.session)
+	r.links.Serve(w, request, protocol.MaxFIXBotMessage, func(l *gateway.Link) gateway.Opening {
+		return &opening{session: r.newSession(l, request), previous: protocol.ParseFIXPosition(request.Header.Get(protocol.FIXPositionHeader))}
+	})
 }
+
+// Open implements [gateway.Opening].
+func (o *opening) Open(request *http.Request) (result gateway.Result, isOpen bool, _ []byte) {
+	result = o.logOn(request)
+	if isOpen = o.answer.Type() == typeLogon; !isOpen && result.Outcome == protocol.Answered {
+		result.Message = o.refusal
+	}
+	return result, isOpen, nil
+}
+
+// Accepted implements [gateway.Opening].
+func (o *opening) Accepted() gateway.Relayed {
+	o.startSides()
+	return o.session
+}
+
+// Abandon implements [gateway.Opening].
+func (o *opening) Abandon() { o.hangUp() }
 
 // opening is a bot's Logon on the order path. It implements [gateway.Message].
 type opening struct {

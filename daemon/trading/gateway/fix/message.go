@@ -126,7 +126,7 @@ func (m *message) run() {
 	defer m.finish()
 	defer m.endTurn()
 	defer close(m.settled)
-	defer m.dropAfterPanic()
+	defer m.AbortAfterPanic()
 	defer func() {
 		if m.uncount != nil {
 			m.uncount()

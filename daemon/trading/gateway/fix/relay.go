@@ -45,7 +45,9 @@ type Relay struct {
 
 // New returns a relay. Call [Relay.Run].
 func New(cfg Config) *Relay {
-	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), links: gateway.NewLinks("FIX sessions", maxPerIdentity)}
+	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), links: gateway.NewLinks(gateway.LinksConfig{
+		Name: Name, Method: "FIX", Plural: "FIX sessions", MaxPerIdentity: maxPerIdentity, Connection: cfg.Connection, Observe: cfg.Observe, Logger: cfg.Logger,
+	})}
 }
 
 // Users returns the user of each open session.

@@ -19,7 +19,7 @@ const readyID = "warder-ready"
 // readExchange handles the exchange's messages until its side ends.
 func (s *session) readExchange() {
 	defer close(s.exchangeClosed)
-	defer s.dropAfterPanic()
+	defer s.AbortAfterPanic()
 	s.askIfReady()
 	var m received
 	err := s.exchange.catchUp()

@@ -3,7 +3,6 @@ package fix
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -29,8 +28,6 @@ const (
 	drainTimeout = 5 * time.Second
 	// logoutTimeout is how long the node waits for the exchange's answer to a Logout.
 	logoutTimeout = 2 * time.Second
-	// The node pings the agent, because a bot's heartbeats can be rare, and an open session holds back a dead-man switch.
-	pingInterval, pingTimeout = 20 * time.Second, 45 * time.Second
 	// maxKept is how many bytes of its latest messages a bot can have sent again.
 	maxKept = 256 << 10
 
@@ -44,7 +41,6 @@ type session struct {
 	// These fields do not change after the opening.
 	hasToken             bool
 	fix                  *fixsession.Session
-	agent                *websocket.Conn
 	conn                 net.Conn // to the exchange
 	fromExchange         *fixwire.Reader
 	botSender, botTarget string
@@ -57,8 +53,6 @@ type session struct {
 	// Only readBot uses these fields.
 	numberBeforeReset uint32 // that of the Logon, until the first message after a reset that the bot has not asked for
 	lastOriginal      string // the SendingTime of the bot's last Logon or application message that was no repetition
-
-	lastPing time.Time // only for Checked
 
 	queue    queue
 	spare    chan *turn // to the goroutine that waits for a message, if there is one
@@ -84,10 +78,10 @@ type ending struct {
 
 var plainLogout = fixmsg.Message{{Tag: tagMsgType, Value: typeLogout}}
 
-func (r *Relay) newSession(request *http.Request) *session {
+func (r *Relay) newSession(l *gateway.Link, request *http.Request) *session {
 	s := &session{
-		Relay: r, Link: gateway.NewLink(request, "FIX", r.cfg.Connection(request)), hasToken: request.Header.Get(protocol.FIXTokenHeader) == "true",
-		lastPing: time.Now(), spare: make(chan *turn),
+		Relay: r, Link: l, hasToken: request.Header.Get(protocol.FIXTokenHeader) == "true",
+		spare: make(chan *turn),
 		ready: make(chan struct{}), endings: make(chan ending, 1), exchangeClosed: make(chan struct{}), idle: make(chan struct{}, 1),
 	}
 	s.markReady, s.queue.start = sync.OnceFunc(func() { close(s.ready) }), s.startMessage
@@ -139,7 +133,7 @@ func (s *session) cutOff(text string) {
 	}
 	s.links.Go(func() {
 		s.bot.logOut(fixwire.AppendField(nil, tagText, fixwire.Text(text)))
-		wsconn.Close(s.agent, status, text)
+		wsconn.Close(s.Agent, status, text)
 	})
 }
 
@@ -168,23 +162,11 @@ func (s *session) Checked(now time.Time, err error) {
 	if s.bot.sent.Load() == 0 { // Run has not answered the Logon yet
 		return
 	}
-	if now.Sub(s.lastPing) > pingInterval {
-		s.lastPing = now
-		s.links.Go(s.pingAgent)
-	}
 	if err := s.bot.keepAlive(now, gateway.CheckInterval, s.links.Go); err != nil {
 		s.drop(ending{text: "Warder: from the bot, " + err.Error()})
 	}
 	if err := s.exchange.keepAlive(now, gateway.CheckInterval, s.links.Go); err != nil {
 		s.end(ending{text: "Warder: from the exchange, " + err.Error() + checkOrders})
-	}
-}
-
-func (s *session) pingAgent() {
-	ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
-	defer cancel()
-	if s.agent.Ping(ctx) != nil {
-		_ = s.agent.CloseNow() // readBot then ends the session
 	}
 }
 
@@ -207,13 +189,8 @@ func (s *session) awaitIdle() {
 	}
 }
 
-// dropAfterPanic keeps a panic from ending the node. The panic's value may contain a secret, so the log gets only its type.
-func (s *session) dropAfterPanic() {
-	if cause := recover(); cause != nil {
-		s.cfg.Logger.Error("the relay of a FIX session panicked", "incident", s.ID, "cause", fmt.Sprintf("%T", cause))
-		s.drop(ending{text: "Warder: internal error, incident " + s.ID})
-	}
-}
+// Abort implements [gateway.Relayed].
+func (s *session) Abort(text string) { s.drop(ending{text: text}) }
 
 func readMessage(r *fixwire.Reader) (received, error) {
 	data, err := r.Next()
@@ -225,7 +202,7 @@ func readMessage(r *fixwire.Reader) (received, error) {
 
 // readBot handles the bot's messages until its side ends.
 func (s *session) readBot() {
-	defer s.dropAfterPanic()
+	defer s.AbortAfterPanic()
 	reader := fixwire.NewReader(&agentStream{session: s}, protocol.MaxFIXBotMessage)
 	for {
 		m, err := readMessage(reader)
@@ -290,7 +267,7 @@ func (a *agentStream) Read(p []byte) (n int, err error) {
 }
 
 func (a *agentStream) nextMessage() error {
-	_, message, err := a.agent.Reader(context.Background())
+	_, message, err := a.Agent.Reader(context.Background())
 	var kind [1]byte
 	if err == nil {
 		_, err = io.ReadFull(message, kind[:])
@@ -310,7 +287,7 @@ func (s *session) writeToAgent(message []byte) error {
 	if len(data) <= maxBuffer {
 		s.toAgent = data
 	}
-	if wsconn.Write(s.agent, data, true, writeTimeout) != nil {
+	if wsconn.Write(s.Agent, data, true, writeTimeout) != nil {
 		s.drop(ending{text: "Warder: the bot has left, or does not read its messages"})
 		return errBroken
 	}

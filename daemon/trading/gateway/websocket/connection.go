@@ -2,7 +2,6 @@ package websocket
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"sync"
 	"sync/atomic"
@@ -20,8 +19,6 @@ import (
 const (
 	// writeTimeout is how long a side may take to accept a frame.
 	writeTimeout = 5 * time.Second
-	// pingTimeout is longer than a message can keep the connection from reading.
-	pingTimeout = messageTimeout + 15*time.Second
 	// maxGreetings is how many of the broker's first frames can be greetings.
 	maxGreetings = 8
 )
@@ -33,7 +30,6 @@ type connection struct {
 	// These fields do not change after the opening.
 	network netip.Prefix
 	stream  *wsstream.Stream
-	agent   *websocket.Conn
 	broker  wsconn.Conn
 
 	// Only the message that has the turn uses these fields.
@@ -70,7 +66,7 @@ func (c *connection) Run() {
 // cutOff closes the bot's side. It does not wait.
 func (c *connection) cutOff(status websocket.StatusCode, reason string) {
 	if !c.IsCutOff.Swap(true) {
-		c.links.Go(func() { wsconn.Close(c.agent, status, reason) })
+		c.links.Go(func() { wsconn.Close(c.Agent, status, reason) })
 	}
 }
 
@@ -84,19 +80,16 @@ func (c *connection) closeBrokerNow() {
 	c.links.Go(func() { _ = c.broker.CloseNow() }) // it may be closed already
 }
 
-// closeAfterPanic keeps a panic from ending the node. The panic's value may contain a secret, so the log gets only its type.
-func (c *connection) closeAfterPanic() {
-	if cause := recover(); cause != nil {
-		c.cfg.Logger.Error("the relay of a WebSocket panicked", "incident", c.ID, "cause", fmt.Sprintf("%T", cause))
-		c.cutOff(websocket.StatusInternalError, "Warder: internal error, incident "+c.ID)
-		c.closeBrokerNow()
-	}
+// Abort implements [gateway.Relayed].
+func (c *connection) Abort(text string) {
+	c.cutOff(websocket.StatusInternalError, text)
+	c.closeBrokerNow()
 }
 
 // readAgent handles the agent's messages until the bot's side ends.
 func (c *connection) readAgent() error {
 	for {
-		_, data, err := c.agent.Read(context.Background())
+		_, data, err := c.Agent.Read(context.Background())
 		if err != nil {
 			return err
 		}
@@ -120,7 +113,7 @@ func (c *connection) readAgent() error {
 // readBroker passes the broker's frames on until the broker's side ends.
 func (c *connection) readBroker() {
 	defer close(c.brokerClosed)
-	defer c.closeAfterPanic()
+	defer c.AbortAfterPanic()
 	var err error
 	for err == nil {
 		err = c.relayFrame()
@@ -166,7 +159,7 @@ func (c *connection) relayFrame() error {
 }
 
 func (c *connection) writeToBot(f framing.Frame) {
-	if !c.IsCutOff.Load() && wsconn.Write(c.agent, f.Data, f.IsBinary, writeTimeout) != nil {
+	if !c.IsCutOff.Load() && wsconn.Write(c.Agent, f.Data, f.IsBinary, writeTimeout) != nil {
 		c.cutOff(websocket.StatusPolicyViolation, "Warder: the bot does not read its messages")
 	}
 }
@@ -178,21 +171,19 @@ func (c *connection) writeToBroker(f framing.Frame) error {
 // maxKeepAlives is how many keep-alives may pass between two pings. Further ones are decided like other messages, and so rate-limited.
 const maxKeepAlives = 40
 
-// pingIfDue pings both sides, and closes one that does not answer.
+// pingIfDue pings the broker, and closes the connection if the broker does not answer. Some brokers close connections without pings.
 func (c *connection) pingIfDue(now time.Time) {
-	if now.Sub(c.lastPing) < pingInterval {
+	if now.Sub(c.lastPing) < gateway.PingInterval {
 		return
 	}
 	c.lastPing = now
 	c.keepAlives.Store(0)
-	for _, side := range []wsconn.Conn{c.agent, c.broker} {
-		c.links.Go(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
-			defer cancel()
-			before := c.brokerFrames.Load()
-			if side.Ping(ctx) != nil && (side == c.agent || c.brokerFrames.Load() == before) { // not every broker answers pings
-				_ = side.CloseNow() // it may be closed already
-			}
-		})
-	}
+	c.links.Go(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), gateway.PingTimeout)
+		defer cancel()
+		before := c.brokerFrames.Load()
+		if c.broker.Ping(ctx) != nil && c.brokerFrames.Load() == before { // not every broker answers pings
+			_ = c.broker.CloseNow() // it may be closed already
+		}
+	})
 }

@@ -44,7 +44,7 @@ func (c *connection) handle(frame framing.Frame) {
 	c.messages.Go(func() {
 		defer m.endTurn()
 		defer close(m.settled)
-		defer c.closeAfterPanic()
+		defer c.AbortAfterPanic()
 		m.run()
 	})
 	<-turn

@@ -21,32 +21,31 @@ import (
 
 // ServeHTTP implements http.Handler.
 func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
-	began := time.Now()
-	c := r.newConnection(request)
-	defer c.releaseUnlessStarted() // also after a panic
-	result := c.connect(request)
-	r.cfg.Observe(Name, result.Reason, time.Since(began))
-	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
-	w.Header().Set(protocol.RequestHeader, c.ID)
-	if c.broker == nil {
-		c.refuseOpening(w, request.Header, &result)
-		return
-	}
-	agent, err := gateway.AcceptLink(w, request)
-	if err != nil { // AcceptLink has answered
-		return
-	}
-	agent.SetReadLimit(1 + protocol.MaxBotMessage)
-	c.agent = agent
-	r.links.Start(c.Link, c)
+	r.links.Serve(w, request, protocol.MaxBotMessage, func(l *gateway.Link) gateway.Opening {
+		c := &connection{Relay: r, Link: l, brokerClosed: make(chan struct{}), lastPing: time.Now()}
+		if request.Header.Get(protocol.GreetedHeader) == "true" {
+			c.greetingsLeft = maxGreetings
+		}
+		return c
+	})
 }
 
-func (r *Relay) newConnection(request *http.Request) *connection {
-	c := &connection{Relay: r, Link: gateway.NewLink(request, "WS", r.cfg.Connection(request)), brokerClosed: make(chan struct{}), lastPing: time.Now()}
-	if request.Header.Get(protocol.GreetedHeader) == "true" {
-		c.greetingsLeft = maxGreetings
+// Open implements [gateway.Opening].
+func (c *connection) Open(request *http.Request) (result gateway.Result, isOpen bool, body []byte) {
+	if result = c.connect(request); c.broker != nil {
+		return result, true, nil
 	}
-	return c
+	return result, false, c.refusalOfOpening(request.Header, &result)
+}
+
+// Accepted implements [gateway.Opening].
+func (c *connection) Accepted() gateway.Relayed { return c }
+
+// Abandon implements [gateway.Opening].
+func (c *connection) Abandon() {
+	if c.broker != nil {
+		_ = c.broker.CloseNow() // nothing was sent on it
+	}
 }
 
 // connect takes the opening request along the order path. It sets c.broker if the broker has accepted the connection.
@@ -68,29 +67,16 @@ func (c *connection) connect(request *http.Request) (result gateway.Result) {
 	return result
 }
 
-// releaseUnlessStarted releases what a connection holds that the relay has not started.
-func (c *connection) releaseUnlessStarted() {
-	if c.agent != nil {
-		return
+// refusalOfOpening returns the answer to an opening request that Warder or the broker has refused.
+func (c *connection) refusalOfOpening(header http.Header, result *gateway.Result) []byte {
+	if result.Outcome == protocol.Answered {
+		return result.Body
 	}
-	if c.broker != nil {
-		_ = c.broker.CloseNow() // nothing was sent on it
+	if login, err := base64.StdEncoding.DecodeString(header.Get(protocol.LoginHeader)); err == nil && len(login) > 0 && c.stream != nil {
+		return c.stream.Refusal(framing.Frame{Data: login}, result.Err, result.Outcome != protocol.Refused, result.Message)[0].Data
 	}
-	c.links.Release(c.Link)
-}
-
-// refuseOpening answers an opening request that Warder or the broker has refused.
-func (c *connection) refuseOpening(w http.ResponseWriter, header http.Header, result *gateway.Result) {
-	status, body := gateway.RefuseLink(w.Header(), result), result.Body
-	if result.Outcome != protocol.Answered {
-		body, _ = json.Marshal(map[string]string{"error": result.Message}) // cannot fail for strings
-		if login, err := base64.StdEncoding.DecodeString(header.Get(protocol.LoginHeader)); err == nil && len(login) > 0 && c.stream != nil {
-			body = c.stream.Refusal(framing.Frame{Data: login}, result.Err, result.Outcome != protocol.Refused, result.Message)[0].Data
-		}
-	}
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
-	_, _ = w.Write(body) // an error means that the agent has disconnected
+	body, _ := json.Marshal(map[string]string{"error": result.Message}) // cannot fail for strings
+	return body
 }
 
 // opening is the request that opens a connection. It implements [gateway.Message].

@@ -22,12 +22,8 @@ import (
 // Name names WebSocket messages in the audit log and in metrics.
 const Name = "gateway/websocket"
 
-const (
-	// pingInterval is how often the node pings both sides of a connection. Some brokers close connections without pings.
-	pingInterval = 20 * time.Second
-	// maxPerIdentity is how many connections one identity may have on a node.
-	maxPerIdentity = 128
-)
+// maxPerIdentity is how many connections one identity may have on a node.
+const maxPerIdentity = 128
 
 // Dialer connects to exchanges, and reads their frames. [gateway.Connections] implements it.
 type Dialer interface {
@@ -59,7 +55,9 @@ type Relay struct {
 
 // New returns a relay. Call [Relay.Run].
 func New(cfg Config) *Relay {
-	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), links: gateway.NewLinks("WebSockets", maxPerIdentity)}
+	return &Relay{cfg: cfg, entry: cfg.Path.Entry(gateway.EntryConfig{Name: Name}), links: gateway.NewLinks(gateway.LinksConfig{
+		Name: Name, Method: "WS", Plural: "WebSockets", MaxPerIdentity: maxPerIdentity, Connection: cfg.Connection, Observe: cfg.Observe, Logger: cfg.Logger,
+	})}
 }
 
 // Users returns the user of each open connection.
