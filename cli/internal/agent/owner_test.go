@@ -45,8 +45,10 @@ func TestOwnerOfAFile(t *testing.T) {
 			t.Errorf("%+v: the owner is %s: %s", test, ownerOf(t, path), got.stderr)
 		}
 	}
-	if got := n.run(t.Context(), "agent secrets --once --file $DIR/x=db:PASSWORD --owner no-such-user"); got.code != 1 {
-		t.Errorf("an unknown user: exit code %d: %s", got.code, got.stderr)
+	for _, owner := range []string{"no-such-user", ":"} {
+		if got := n.run(t.Context(), "agent secrets --once --file $DIR/x=db:PASSWORD --owner "+owner); got.code != 1 {
+			t.Errorf("--owner %s: exit code %d: %s", owner, got.code, got.stderr)
+		}
 	}
 }
 

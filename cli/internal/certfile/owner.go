@@ -23,6 +23,9 @@ func ParseOwner(text string) (*Owner, error) {
 		return nil, nil
 	}
 	name, group, _ := strings.Cut(text, ":")
+	if name+group == "" {
+		return nil, errors.New("neither a user nor a group is named")
+	}
 	if found, err := user.Lookup(name); err == nil {
 		name = found.Uid
 	}
