@@ -126,7 +126,7 @@ expires. The key stays in memory, unless --out asks for a context that other pro
 	cmd.Flags().BoolVar(&o.anyUser, "any-user", false, "let all users of this machine use the agent, for example a bot in a container with another user ID")
 	cmd.Flags().StringVar(&o.out, "out", "", "with --sign-in: directory in which the agent keeps a context for other programs")
 	cmd.Flags().BoolVar(&o.once, "once", false, "with --out: write the context and exit, for example in an init container")
-	cmd.AddCommand(newAgentRunCmd(sess), command.Uses(secretFlags, newAgentSecretsCmd(sess)),
+	cmd.AddCommand(newAgentRunCmd(sess), command.Uses(secretFlags, newAgentSecretsCmd(sess)), command.Uses(secretFlags, newAgentKubernetesCmd(sess)),
 		command.Uses(session.AnonymousFlags+" namespace", newAgentCRLCmd(sess)), command.Uses(secretFlags+" wait-for-approval", newAgentSignCmd(sess)))
 	return cmd
 }
