@@ -35,8 +35,9 @@ urlquery quote it, as in {{ secret "shop/db" "password" | json }}. An edited tem
 If the cluster refuses a secret, or has not answered for --max-age, the command deletes the files that contain it. It writes them again
 when it gets the secret back. The files stay when the command ends, or cannot start.
 
-With --vault-listen, the command also answers reads of Vault's KV version 2 API, for the paths in --vault-path. A program must belong to
-your user, and send the token from --vault-token-file.`,
+With --vault-listen, the command also answers Vault's clients: what they ask at their start, and reads, lists and metadata of the paths in
+--vault-path. A program must belong to your user, and send the token from --vault-token-file. Lists of imported folders, and metadata of
+older versions, need the action credential.read.`,
 		Example: `  warder agent secrets --file /run/web/tls.key=shop/tls:tls.key --reload 'nginx -s reload'
   warder agent secrets --template /run/web/app.conf=app.conf.tmpl --once
   warder agent secrets --vault-listen 127.0.0.1:8200 --vault-path secret/app=shop/app \
@@ -72,29 +73,27 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 	if err != nil {
 		return err
 	}
-	paths, err := o.parsePaths(c.Settings.Namespace)
+	served, err := o.parseVault(c.Settings.Namespace)
 	switch {
 	case err != nil:
 		return err
-	case len(files)+len(paths) == 0:
+	case len(files) == 0 && !o.servesVault():
 		return failure.New("add --file, --template or --vault-path", "no secret given")
-	case o.once && len(paths) > 0:
+	case o.once && o.servesVault():
 		return failure.New("leave one of them out", "--once and --vault-listen exclude each other")
 	}
 	var names []string
 	for _, file := range files {
 		names = append(names, file.credentials...)
 	}
-	for _, credential := range paths {
-		names = append(names, credential)
-	}
+	names = append(names, served...)
 	w, err := newWatcher(c, o.watchOptions, names)
 	if err != nil {
 		return err
 	}
 	defer w.Close()
 	keeper := &fileKeeper{watcher: w, files: files, mode: fs.FileMode(mode), owner: owner, lastOwners: map[string]*certfile.Owner{}, reload: o.reload}
-	serve, err := o.startVault(w, paths)
+	serve, err := o.startVault(w)
 	if err != nil {
 		return err
 	}

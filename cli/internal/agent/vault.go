@@ -6,64 +6,89 @@ import (
 	"errors"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"warder/cli/agent"
+	"warder/cli/agent/vault"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/internal/usertext"
 )
 
+// vaultEngine is the flags of one of Vault's engines.
+type vaultEngine interface {
+	addFlags(*cobra.Command)
+	// isUsed reports whether the flags list anything.
+	isUsed() bool
+	// parse checks the flags, and returns the credentials that the watcher must read at its start.
+	parse(namespace string) (credentials []string, err error)
+	// mount adds the engines and handlers for the parsed flags.
+	mount(*watcher, *vault.Server) error
+}
+
 // vaultOptions are the flags for Vault's API.
 type vaultOptions struct {
 	listen, tokenFile string
-	paths             []string
+	engines           []vaultEngine
 }
 
 func (o *vaultOptions) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&o.listen, "vault-listen", "", "`address` for Vault's API: a loopback address, or unix:///path")
-	f.StringArrayVar(&o.paths, "vault-path", nil, "path in Vault with its mount, and the credential behind it, as `MOUNT/PATH=CREDENTIAL`; may be repeated")
 	f.StringVar(&o.tokenFile, "vault-token-file", "", "`file` with the token that programs must send; created if it does not exist")
+	o.engines = []vaultEngine{
+		&kvOptions{},
+	}
+	for _, engine := range o.engines {
+		engine.addFlags(cmd)
+	}
 }
 
-var vaultPath = regexp.MustCompile(`^[^/\s]+(/[^/\s]+)+$`)
+func (o vaultOptions) servesVault() bool { return o.listen != "" }
 
-// parsePaths returns the credentials by their paths in Vault.
-func (o vaultOptions) parsePaths(namespace string) (map[string]string, error) {
-	if isOn := len(o.paths) > 0; isOn != (o.listen != "") || isOn != (o.tokenFile != "") {
-		return nil, failure.New("give all three, or none", "--vault-listen, --vault-path and --vault-token-file belong together")
+// parseVault checks the flags, and returns the credentials that the engines need.
+func (o vaultOptions) parseVault(namespace string) (credentials []string, err error) {
+	if isOn := slices.ContainsFunc(o.engines, vaultEngine.isUsed); isOn != o.servesVault() || isOn != (o.tokenFile != "") {
+		return nil, failure.New("give all three, or none", "--vault-listen, --vault-token-file and a flag such as --vault-path belong together")
 	}
-	paths := map[string]string{}
-	for _, text := range o.paths {
-		path, credential, _ := strings.Cut(text, "=")
-		if !vaultPath.MatchString(path) || credential == "" || paths[path] != "" {
-			return nil, failure.New("name each path once, as in --vault-path secret/app=shop/app", "invalid --vault-path %q", text)
+	for _, engine := range o.engines {
+		more, err := engine.parse(namespace)
+		if err != nil {
+			return nil, err
 		}
-		paths[path] = fullName(credential, namespace)
+		credentials = append(credentials, more...)
 	}
-	return paths, nil
+	return credentials, nil
 }
 
-// startVault opens the listener, and returns the function that serves it. Without paths, that function does nothing.
-func (o vaultOptions) startVault(w *watcher, paths map[string]string) (serve func(context.Context) error, err error) {
-	if len(paths) == 0 {
+// startVault opens the listener, and returns the function that serves it. Without --vault-listen, that function does nothing.
+func (o vaultOptions) startVault(w *watcher) (serve func(context.Context) error, err error) {
+	if !o.servesVault() {
 		return func(context.Context) error { return nil }, nil
 	}
 	token, err := readOrCreateVaultToken(o.tokenFile)
 	if err != nil {
 		return nil, err
 	}
+	server := vault.NewServer(token)
+	for _, engine := range o.engines {
+		if err := engine.mount(w, server); err != nil {
+			return nil, err
+		}
+	}
 	listener, err := listenLocally(w.Context(), "--vault-listen", o.listen)
 	if err != nil {
 		return nil, err
 	}
-	w.Noticef("Vault's API listens on %s; its token is in %s", listener.Addr(), o.tokenFile)
-	vault := &agent.Vault{Token: token, Paths: paths, Secrets: w.store, Log: w.Noticef}
-	return func(ctx context.Context) error { return vault.Serve(ctx, listener) }, nil
+	w.Noticef("Vault's API listens on %s; its token is in %s; it serves %s", listener.Addr(), o.tokenFile, strings.Join(server.Paths(), ", "))
+	return func(ctx context.Context) error { return agent.ServeOwnUser(ctx, listener, server, w.Noticef) }, nil
 }
+
+// vaultPath matches a path in Vault without a slash at either end.
+var vaultPath = regexp.MustCompile(`^[^/\p{Cc}]+(/[^/\p{Cc}]+)*$`)
 
 var vaultToken = regexp.MustCompile(`^wva\.[A-Z2-7]{26}$`)
 

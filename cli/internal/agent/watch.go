@@ -17,6 +17,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/vaultorigin"
 )
 
 // watchOptions are the flags of the commands that keep secrets up to date.
@@ -121,7 +122,7 @@ func (w *watcher) fields(credential string) (map[string]string, error) {
 	if err != nil {
 		return nil, withdrawnError{err}
 	}
-	return secret.Fields, nil
+	return vaultorigin.Values(secret.Fields), nil
 }
 
 func (w *watcher) value(of fieldRef) (string, error) {

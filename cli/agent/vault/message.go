@@ -1,0 +1,162 @@
+package vault
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"warder/api/client"
+	"warder/api/reason"
+	warderv1 "warder/api/warder/v1"
+)
+
+// maxBody is the longest body of a request, in bytes. It is Vault's default.
+const maxBody = 32 << 20
+
+// Operation is what a request asks for.
+type Operation int
+
+// The operations. Vault's clients have several spellings for each.
+const (
+	Other Operation = iota // DELETE, PATCH and unknown methods
+	Read                   // GET or HEAD
+	List                   // LIST, or GET with ?list=true
+	Write                  // PUT or POST
+)
+
+// Request is a client's request.
+type Request struct {
+	Operation Operation
+	Mount     string // without slashes at its ends; empty outside the mounts
+	Path      string // below the mount or the handler's path, not escaped
+	Query     url.Values
+	body      io.ReadCloser
+}
+
+func newRequest(r *http.Request) *Request {
+	request := &Request{Path: strings.TrimPrefix(r.URL.Path, "/v1/"), Query: r.URL.Query(), body: r.Body}
+	switch isList, _ := strconv.ParseBool(request.Query.Get("list")); {
+	case r.Method == "LIST", r.Method == http.MethodGet && isList:
+		request.Operation = List
+	case r.Method == http.MethodGet, r.Method == http.MethodHead:
+		request.Operation = Read
+	case r.Method == http.MethodPut, r.Method == http.MethodPost:
+		request.Operation = Write
+	}
+	return request
+}
+
+// Decode parses the JSON body into a value. An empty body leaves the value as it is. The error quotes nothing of the body.
+func (r *Request) Decode(into any) error {
+	err := json.NewDecoder(http.MaxBytesReader(nil, r.body, maxBody)).Decode(into)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
+		return Errorf(http.StatusBadRequest, "failed to parse JSON input: field %q has the wrong type", wrong.Field)
+	}
+	if _, isTooLong := errors.AsType[*http.MaxBytesError](err); isTooLong {
+		return Errorf(http.StatusRequestEntityTooLarge, "the body is longer than 32 MiB")
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
+		return Errorf(http.StatusBadRequest, "failed to parse JSON input")
+	}
+	return nil
+}
+
+// Response is the answer to a request. All fields are optional.
+type Response struct {
+	Status        int // the default is 200
+	Data          any
+	Warnings      []string
+	LeaseID       string
+	LeaseDuration int // in seconds
+	Renewable     bool
+
+	auth      any
+	mountType string
+	top       map[string]any // members beside "data"
+	isBare    bool           // the body has only the members of top
+}
+
+// Error is a refusal in Vault's form.
+type Error struct {
+	Status  int
+	Message string // must contain no secret
+}
+
+func (e *Error) Error() string { return e.Message }
+
+// Errorf returns an [*Error].
+func Errorf(status int, format string, args ...any) error {
+	return &Error{status, fmt.Sprintf(format, args...)}
+}
+
+// Unsupported returns the error for what Vault does and the agent does not, such as "wrap responses". Its status is not 404, because
+// clients would drop the message.
+func Unsupported(what string) error {
+	return Errorf(http.StatusMethodNotAllowed, "unsupported operation: Warder's agent does not %s", what)
+}
+
+var (
+	// ErrMissing says that a path has no value. Clients recognize that by the empty list of errors.
+	ErrMissing error = &Error{Status: http.StatusNotFound}
+	errDenied        = Errorf(http.StatusForbidden, "permission denied")
+)
+
+// toError translates an error of Warder's client. Clients repeat a request after status 503, and give up after 400 or 403.
+func toError(err error) *Error {
+	if own, ok := errors.AsType[*Error](err); ok {
+		return own
+	}
+	message, why := err.Error(), client.Reason(err)
+	if remote, ok := errors.AsType[*client.Error](err); ok {
+		message = strings.Replace(message, remote.Error(), remote.Message, 1)
+	}
+	switch {
+	case errors.Is(err, client.ErrInvalidArgument):
+		return &Error{http.StatusBadRequest, message}
+	case errors.Is(err, client.ErrRateLimited):
+		return &Error{http.StatusTooManyRequests, message}
+	case why == warderv1.Reason_REASON_UNSPECIFIED, why == warderv1.Reason_REASON_INTERNAL, reason.Lookup(why).Retry != reason.Never:
+		return &Error{http.StatusServiceUnavailable, message}
+	}
+	return &Error{http.StatusForbidden, "permission denied: Warder refuses the agent: " + message}
+}
+
+func write(w http.ResponseWriter, response *Response, err error) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	if err != nil {
+		refusal, messages := toError(err), []string{}
+		if refusal.Message != "" {
+			messages = append(messages, refusal.Message)
+		}
+		response = &Response{Status: refusal.Status, top: map[string]any{"errors": messages}, isBare: true}
+	}
+	if response == nil {
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+	body := response.top
+	if !response.isBare {
+		body = map[string]any{
+			"request_id": newRequestID(), "lease_id": response.LeaseID, "lease_duration": response.LeaseDuration, "renewable": response.Renewable,
+			"data": response.Data, "warnings": response.Warnings, "auth": response.auth, "wrap_info": nil, "mount_type": response.mountType,
+		}
+		maps.Copy(body, response.top)
+	}
+	w.WriteHeader(cmp.Or(response.Status, http.StatusOK))
+	_ = json.NewEncoder(w).Encode(body) // an error means that the program has gone
+}
+
+func newRequestID() string {
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // never fails
+	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
+}

@@ -1,0 +1,141 @@
+package agent
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/agent/vault"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/session"
+)
+
+// kvOptions are the flags for Vault's key-value engine.
+type kvOptions struct {
+	paths, mounts []string
+	engines       map[string]*vault.KV // by their mounts
+}
+
+func (o *kvOptions) addFlags(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&o.paths, "vault-path", nil,
+		"path in Vault and the credential behind it, as `MOUNT/PATH=CREDENTIAL`, or FOLDER/=NAMESPACE for what was imported from there; may be repeated")
+	cmd.Flags().StringArrayVar(&o.mounts, "vault-mount", nil, "mount that has slashes or is of version 1, as `MOUNT=kv-v1` or MOUNT=kv-v2; may be repeated")
+}
+
+func (o *kvOptions) isUsed() bool { return len(o.paths)+len(o.mounts) > 0 }
+
+var namespaceName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+
+func (o *kvOptions) parse(namespace string) (credentials []string, err error) {
+	o.engines = map[string]*vault.KV{}
+	for _, text := range o.mounts {
+		mount, version := cutAtLastEquals(text)
+		if mount = strings.TrimSuffix(mount, "/"); !vaultPath.MatchString(mount) || version != "kv-v1" && version != "kv-v2" || o.engines[mount] != nil {
+			return nil, failure.New("name each mount once, as in --vault-mount teams/a/kv=kv-v2", "invalid --vault-mount %q", text)
+		}
+		o.engines[mount] = &vault.KV{IsVersion1: version == "kv-v1", Listed: map[string]string{}, Folders: map[string]string{}}
+	}
+	for _, text := range o.paths {
+		fullPath, target := cutAtLastEquals(text)
+		engine, path := o.engineFor(fullPath)
+		switch isFolder := strings.HasSuffix(fullPath, "/"); {
+		case !vaultPath.MatchString(strings.TrimSuffix(fullPath, "/")), engine.Listed[path]+engine.Folders[path] != "",
+			isFolder && !namespaceName.MatchString(target), !isFolder && (path == "" || target == ""):
+			return nil, failure.New("name each path once, as in --vault-path secret/app=shop/app or secret/prod/=shop", "invalid --vault-path %q", text)
+		case isFolder:
+			engine.Folders[path] = target
+		default:
+			engine.Listed[path] = fullName(target, namespace)
+			credentials = append(credentials, engine.Listed[path])
+		}
+	}
+	for mount, engine := range o.engines {
+		if len(engine.Paths()) == 0 {
+			return nil, failure.New("add a --vault-path below it", "the mount %s has no path", mount)
+		}
+	}
+	return credentials, nil
+}
+
+// cutAtLastEquals splits NAME=VALUE, because a path in Vault may contain an equals sign.
+func cutAtLastEquals(text string) (name, value string) {
+	if at := strings.LastIndex(text, "="); at >= 0 {
+		return text[:at], text[at+1:]
+	}
+	return text, ""
+}
+
+// engineFor returns the engine of a path's longest mount, and the rest of the path. The default mount is the path's first part.
+func (o *kvOptions) engineFor(fullPath string) (engine *vault.KV, path string) {
+	mount, path, _ := strings.Cut(fullPath, "/")
+	for candidate := range o.engines {
+		if rest, fits := strings.CutPrefix(fullPath, candidate+"/"); fits && len(candidate) > len(mount) {
+			mount, path = candidate, rest
+		}
+	}
+	if o.engines[mount] == nil {
+		o.engines[mount] = &vault.KV{MayNest: true, Listed: map[string]string{}, Folders: map[string]string{}}
+	}
+	return o.engines[mount], path
+}
+
+func (o *kvOptions) mount(w *watcher, server *vault.Server) error {
+	for mount, engine := range o.engines {
+		engine.Credentials = kvCredentials{w.store, w.Client}
+		if err := server.Mount(mount, engine); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// kvCredentials implements [vault.Credentials].
+type kvCredentials struct {
+	*client.SecretStore
+	cluster *session.Client
+}
+
+func (k kvCredentials) Reveal(ctx context.Context, fullName string, version uint32) (client.Secret, error) {
+	if version == 0 {
+		return k.cluster.ReadCredential(client.Linearizable(ctx), fullName)
+	}
+	namespace, name := input.SplitName(fullName, "")
+	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.reveal", "credential", namespace, name), time.Minute)
+	if err != nil {
+		return client.Secret{}, err
+	}
+	defer c.Close()
+	reply, err := c.Credentials.RevealCredential(client.Linearizable(ctx), &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version})
+	secret := client.Secret{Version: reply.GetVersion(), Fields: map[string]string{}}
+	for _, field := range reply.GetFields() {
+		secret.Fields[field.GetName()] = string(field.GetValue())
+	}
+	return secret, err
+}
+
+func (k kvCredentials) Describe(ctx context.Context, fullName string) (*warderv1.Credential, error) {
+	namespace, name := input.SplitName(fullName, "")
+	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.read", "credential", namespace, name), time.Minute)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	reply, err := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
+	return reply.GetCredential(), err
+}
+
+func (k kvCredentials) List(ctx context.Context, namespace string) ([]*warderv1.Credential, error) {
+	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.read", "namespace", namespace, ""), time.Minute)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	reply, err := session.FetchAllPages(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: namespace})
+	return reply.GetCredentials(), err
+}

@@ -1,0 +1,56 @@
+package vaultorigin
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// Agents find stored credentials by these names, so the rules must never change.
+
+const (
+	maxName = 63          // of a credential or a field
+	maxStem = maxName - 9 // leaves room for a suffix
+)
+
+var (
+	notInName      = regexp.MustCompile(`[^a-z0-9]+`)
+	notInFieldName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
+	validFieldName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+)
+
+// Names returns the names that the credential for a path can have. The first is the usual one, such as prod-db for prod/db. The last ends
+// with a hash of mount and path. A path that is too long, or has no Latin letter or digit, has only that one.
+func Names(mount, path string) []string {
+	hash := sha256.Sum256([]byte(mount + "/" + path))
+	plain, suffixed := toName(path), strings.TrimPrefix(fmt.Sprintf("%s-%x", NamePrefix(path), hash[:4]), "-")
+	if plain == "" || len(plain) > maxName {
+		return []string{suffixed}
+	}
+	return []string{plain, suffixed}
+}
+
+// NamePrefix returns how the names of all paths in a folder begin.
+func NamePrefix(folder string) string {
+	name := toName(folder)
+	return strings.TrimSuffix(name[:min(len(name), maxStem)], "-")
+}
+
+func toName(path string) string {
+	return strings.Trim(notInName.ReplaceAllString(strings.ToLower(path), "-"), "-")
+}
+
+func isFieldName(key string) bool { return key != Field && validFieldName.MatchString(key) }
+
+// fieldName returns a field's name for a key that cannot be one. Later attempts have a number.
+func fieldName(key string, attempt int) string {
+	name := strings.TrimLeft(notInFieldName.ReplaceAllString(key, "_"), "._-")
+	if name == "" {
+		name = "field"
+	}
+	if attempt == 0 {
+		return name
+	}
+	return fmt.Sprintf("%s_%d", name[:min(len(name), maxStem)], attempt+1)
+}

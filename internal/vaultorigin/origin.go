@@ -1,0 +1,139 @@
+// Package vaultorigin converts between a secret of Vault's key-value engine and the fields of a credential.
+//
+// A credential's names are narrower than Vault's, and its values are bytes. So an imported credential has one more field, [Field], with
+// the original path, keys and JSON types. That field is a part of each version: going back to a version brings back its types.
+package vaultorigin
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+	"unicode/utf8"
+)
+
+// Field is the name of the field that has an [Origin] as JSON.
+const Field = "warder.vault"
+
+// Origin says where a credential was imported from. The zero value is that of any other credential.
+type Origin struct {
+	Source string `json:"source"` // Vault's address, and its namespace if there is one
+	Mount  string `json:"mount"`
+	Path   string `json:"path"` // below the mount
+	// Version is the secret's number in Vault, or 0 in version 1 of the engine. It became the credential's version StoredAs.
+	Version        uint32            `json:"version,omitempty"`
+	StoredAs       uint32            `json:"stored_as"`
+	Created        time.Time         `json:"created,omitzero"`
+	CustomMetadata map[string]string `json:"custom_metadata,omitempty"`
+	Keys           map[string]string `json:"keys,omitempty"`  // field -> key, if they differ
+	Types          map[string]string `json:"types,omitempty"` // field -> JSON type, unless it is a string
+}
+
+// Of returns the origin that a credential's fields record, or the zero value.
+func Of(fields map[string]string) (origin Origin) {
+	if json.Unmarshal([]byte(fields[Field]), &origin) != nil || origin.Mount == "" {
+		return Origin{}
+	}
+	return origin
+}
+
+// Values returns the fields without the one that records their origin.
+func Values(fields map[string]string) map[string]string {
+	if Of(fields).Mount != "" {
+		fields = maps.Clone(fields)
+		delete(fields, Field)
+	}
+	return fields
+}
+
+// Offset is what Vault's clients see added to the credential's version numbers.
+func (o Origin) Offset() int64 {
+	if o.Version == 0 {
+		return 0
+	}
+	return int64(o.Version) - int64(o.StoredAs)
+}
+
+// Fields returns the fields for a secret's data, with [Field]. A string is stored as its text, null as an empty value, and
+// any other value as JSON. It ignores o.Keys and o.Types.
+func (o Origin) Fields(data map[string]json.RawMessage) (map[string]string, error) {
+	fields, keys := map[string]string{}, slices.Sorted(maps.Keys(data))
+	o.Keys, o.Types = map[string]string{}, map[string]string{}
+	for _, key := range keys {
+		field := key
+		for attempt := 0; !isFieldName(key) && (attempt == 0 || !isFree(field, data, fields)); attempt++ {
+			field = fieldName(key, attempt)
+		}
+		if field != key {
+			o.Keys[field] = key
+		}
+		var text string
+		var compact bytes.Buffer
+		if err := json.Compact(&compact, data[key]); err != nil {
+			return nil, fmt.Errorf("the value of %q is not JSON", key)
+		}
+		switch kind := typeOf(compact.Bytes()); kind {
+		case "string":
+			_ = json.Unmarshal(compact.Bytes(), &text) // Compact has checked it
+		case "null":
+			o.Types[field] = kind
+		default:
+			o.Types[field], text = kind, compact.String()
+		}
+		fields[field] = text
+	}
+	record, err := json.Marshal(o)
+	fields[Field] = string(record)
+	return fields, err
+}
+
+func isFree(field string, data map[string]json.RawMessage, fields map[string]string) bool {
+	_, isKey := data[field]
+	_, isTaken := fields[field]
+	return isFieldName(field) && !isKey && !isTaken
+}
+
+// Data is the reverse of [Origin.Fields]. A value that was changed to something of another type is a string.
+func (o Origin) Data(fields map[string]string) (map[string]json.RawMessage, error) {
+	data := map[string]json.RawMessage{}
+	for field, text := range fields {
+		if field == Field && o.Mount != "" {
+			continue
+		}
+		if !utf8.ValidString(text) { // JSON would replace the bytes
+			return nil, fmt.Errorf("field %s is not text, so Vault's API cannot return it", field)
+		}
+		key, isRenamed := o.Keys[field]
+		if !isRenamed {
+			key = field
+		}
+		switch kind, value := o.Types[field], bytes.TrimSpace([]byte(text)); {
+		case kind == "null" && text == "":
+			data[key] = json.RawMessage("null")
+		case kind != "" && json.Valid(value) && typeOf(value) == kind:
+			data[key] = value
+		default:
+			data[key], _ = json.Marshal(text) // cannot fail for a string
+		}
+	}
+	return data, nil
+}
+
+// typeOf returns the type of valid JSON that begins with no space.
+func typeOf(value []byte) string {
+	switch value[0] {
+	case '"':
+		return "string"
+	case '{':
+		return "object"
+	case '[':
+		return "array"
+	case 't', 'f':
+		return "boolean"
+	case 'n':
+		return "null"
+	}
+	return "number"
+}
