@@ -86,9 +86,10 @@ func (u rollingUpgrade) finish(t *testing.T, program releaseProgram) {
 
 type rollingUpgrade struct {
 	*testcluster.Cluster
-	old, next   releaseProgram
-	oldFeatures []string // of the program old
-	load        *limitLoad
+	old, next    releaseProgram
+	oldFeatures  []string // of the program old
+	load         *limitLoad
+	afterRestart func() // if set, installOnAll calls it after each node
 }
 
 // installOnAll restarts the nodes that run another program. It takes the leader whenever it can, because that is the hardest order.
@@ -115,6 +116,9 @@ func (u rollingUpgrade) installOnAll(t *testing.T, program releaseProgram) {
 			t.Fatalf("node %s reports the version %q, want %s: %v", n.ID, status.GetVersion(), program.release, err)
 		}
 		n.Metric(t, fmt.Sprintf("warder_build_info{goversion=%q,version=%q}", runtime.Version(), program.release)) // fails if it is missing
+		if u.afterRestart != nil {
+			u.afterRestart()
+		}
 	}
 }
 

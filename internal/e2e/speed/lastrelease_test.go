@@ -13,8 +13,7 @@ import (
 )
 
 const (
-	lastRelease       = "0.2.0"
-	lastReleaseCommit = "2610a74d2932d92abfed22b8a2918039c184596a"
+	lastRelease = testcluster.LastRelease
 	// maxCostRatio is how much more an order may cost than with the last release.
 	maxCostRatio = 1.1
 )
@@ -29,7 +28,7 @@ func TestOrdersAgainstTheLastRelease(t *testing.T) {
 		c.Run(t, "bot", "add", namespace+"/bot", "--exchange", "binance", "--symbols", "BTC/USDT,ETH/USDT", "--budget", "50000", "--out", dir,
 			"--field", "api_key=env:KEY", "--field", "secret=env:SECRET")
 	}
-	old := testcluster.BuildCommit(t, lastReleaseCommit) // first, so that no idle agent loses its connections meanwhile
+	old := testcluster.BuildLastRelease(t) // first, so that no idle agent loses its connections meanwhile
 	today := botRoute(t, "this program", config, addBot)
 	t.Setenv(testcluster.BinaryEnv, old)
 	routes := []*route{botRoute(t, lastRelease, config, addBot), today}

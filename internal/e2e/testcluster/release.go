@@ -7,16 +7,24 @@ import (
 	"testing"
 )
 
-// The first release, and the commit that has its source.
+// The first and the last published release, and the commits that have their source.
 const (
 	FirstRelease       = "0.1.0"
 	firstReleaseCommit = "12c7dcfbdc470bbbd40d70ff63c3811fe6261433"
+	LastRelease        = "0.2.0"
+	lastReleaseCommit  = "2610a74d2932d92abfed22b8a2918039c184596a"
 )
 
 // BuildFirstRelease builds the program of [FirstRelease] from the Git history, and returns its path.
 func BuildFirstRelease(t testing.TB) (path string) {
 	t.Helper()
 	return BuildCommit(t, firstReleaseCommit)
+}
+
+// BuildLastRelease builds the program of [LastRelease] from the Git history, and returns its path.
+func BuildLastRelease(t testing.TB) (path string) {
+	t.Helper()
+	return BuildCommit(t, lastReleaseCommit)
 }
 
 // BuildCommit builds the program of a commit from the Git history, and returns its path.
