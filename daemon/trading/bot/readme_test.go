@@ -20,16 +20,14 @@ func TestReadmeCountsTheExchanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := func(*broker.Profile) bool { return true }
 	for text, works := range map[string]func(*broker.Profile) bool{
-		"one of %d exchanges and brokers":       all,
-		"limits on the number of orders | %d |": all,
-		"the value of market orders | %d |":     func(p *broker.Profile) bool { return len(p.Markets) > 0 },
-		"cancels the open orders | %d |":        func(p *broker.Profile) bool { return p.Account.CancelsOpenOrders() },
-		"limit on positions | %d |":             func(p *broker.Profile) bool { return len(risk.PositionMarkets(p)) > 0 },
-		"limit on the daily loss | %d |":        func(p *broker.Profile) bool { return len(risk.LossMarkets(p)) > 0 },
-		"closes the positions | %d |":           func(p *broker.Profile) bool { return len(p.Account.Closing.Orders) > 0 },
-		"dead-man switch | %d |":                func(p *broker.Profile) bool { return len(p.MarketsWithTimers()) > 0 },
+		"one of %d exchanges and brokers":   func(*broker.Profile) bool { return true },
+		"the value of market orders | %d |": func(p *broker.Profile) bool { return len(p.Markets) > 0 },
+		"cancels the open orders | %d |":    func(p *broker.Profile) bool { return p.Account.CancelsOpenOrders() },
+		"limit on positions | %d |":         func(p *broker.Profile) bool { return len(risk.PositionMarkets(p)) > 0 },
+		"limit on the daily loss | %d |":    func(p *broker.Profile) bool { return len(risk.LossMarkets(p)) > 0 },
+		"closes the positions | %d |":       func(p *broker.Profile) bool { return len(p.Account.Closing.Orders) > 0 },
+		"dead-man switch | %d |":            func(p *broker.Profile) bool { return len(p.MarketsWithTimers()) > 0 },
 	} {
 		count := 0
 		for _, name := range profiles.Names() {
