@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 	"unicode/utf8"
@@ -119,6 +120,18 @@ func (o Origin) Data(fields map[string]string) (map[string]json.RawMessage, erro
 		}
 	}
 	return data, nil
+}
+
+// Equal reports whether two JSON values are the same. Numbers must have the same spelling.
+func Equal(a, b json.RawMessage) bool {
+	var values [2]any
+	for i, text := range [][]byte{a, b} {
+		decoder := json.NewDecoder(bytes.NewReader(text))
+		if decoder.UseNumber(); decoder.Decode(&values[i]) != nil {
+			return false
+		}
+	}
+	return reflect.DeepEqual(values[0], values[1])
 }
 
 // typeOf returns the type of valid JSON that begins with no space.

@@ -31,6 +31,7 @@ func newCredentialCmd(sess *session.Session) *cobra.Command {
 		sess.CompleteArg(newCredentialShowCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialRotateCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialUpdateCmd(sess), "credential.read", CredentialNames),
+		sess.CompleteArg(newCredentialRollbackCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialLoginCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialLoginsCmd(sess), "credential.read", CredentialNames),
 		sess.CompleteArg(newCredentialLogoutCmd(sess), "credential.read", CredentialNames),
@@ -174,16 +175,16 @@ func newCredentialListCmd(sess *session.Session) *cobra.Command {
 		Example: "  warder credential list --namespace trading\n  warder credential list --all-namespaces",
 		RunE: sess.Call(func(c *session.Client) error {
 			namesOthers := all || sess.Flags.Namespace == "" && !c.JSON()
-			reply, err := listCredentials(c, c.Settings.Namespace, namesOthers)
+			reply, err := listCredentials(c.Context(), c, c.Settings.Namespace, namesOthers)
 			if !all && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // an older node
-				reply, err = listCredentials(c, c.Settings.Namespace, false)
+				reply, err = listCredentials(c.Context(), c, c.Settings.Namespace, false)
 			}
 			if err != nil {
 				return err
 			}
 			if others := reply.GetOtherNamespaces(); all {
 				for _, namespace := range others {
-					more, err := listCredentials(c, namespace, false)
+					more, err := listCredentials(c.Context(), c, namespace, false)
 					if err != nil {
 						return err
 					}
@@ -209,13 +210,13 @@ func newCredentialListCmd(sess *session.Session) *cobra.Command {
 	return cmd
 }
 
-func listCredentials(issuer *session.Client, namespace string, namesOthers bool) (*warderv1.ListCredentialsResponse, error) {
+func listCredentials(ctx context.Context, issuer *session.Client, namespace string, namesOthers bool) (*warderv1.ListCredentialsResponse, error) {
 	c, err := issuer.DialWithGrant(session.NewGrant("credential.read", "namespace", namespace, ""), time.Minute)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	return session.FetchAllPages(c.Context(), c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: namespace, WithOtherNamespaces: namesOthers})
+	return session.FetchAllPages(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: namespace, WithOtherNamespaces: namesOthers})
 }
 
 func newCredentialShowCmd(sess *session.Session) *cobra.Command {

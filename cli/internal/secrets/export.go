@@ -16,6 +16,7 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/secretfile"
 	"warder/cli/internal/session"
+	"warder/internal/vaultorigin"
 )
 
 func newCredentialExportCmd(sess *session.Session) *cobra.Command {
@@ -89,7 +90,7 @@ func chooseExported(c *session.Client) (namespace string, names []string, err er
 		namespace, name := input.SplitName(c.Args[0], c.Settings.Namespace)
 		return namespace, []string{name}, nil
 	}
-	list, err := listCredentials(c, c.Settings.Namespace, false)
+	list, err := listCredentials(c.Context(), c, c.Settings.Namespace, false)
 	for _, listed := range list.GetCredentials() {
 		if listed.GetProfile() == staticProfile && listed.GetActiveVersion() != 0 {
 			names = append(names, listed.GetName())
@@ -111,6 +112,9 @@ func revealAll(c *session.Client, namespace string, names []string, isNested boo
 			secret, err := c.ReadCredential(client.Linearizable(c.Context()), output.FullName(namespace, name))
 			if err != nil {
 				return fmt.Errorf("credential %s: %w", output.FullName(namespace, name), err)
+			}
+			if !isNested { // a program reads the file; that of a namespace is for another import
+				secret.Fields = vaultorigin.Values(secret.Fields)
 			}
 			for _, field := range slices.Sorted(maps.Keys(secret.Fields)) {
 				path := []string{field}

@@ -17,6 +17,7 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/secretfile"
 	"warder/cli/internal/session"
+	"warder/internal/vaultorigin"
 )
 
 // maxImport is the largest file to import, in bytes.
@@ -48,9 +49,10 @@ func (i *importedCredential) String() string { return output.FullName(i.Namespac
 func newCredentialImportCmd(sess *session.Session) *cobra.Command {
 	var fileType, existing string
 	var isDryRun, allowEmpty bool
+	var vault vaultImportOptions
 	cmd := &cobra.Command{
-		Use:   "import FILE [NAME]",
-		Short: "Store the secrets of a .env, JSON or YAML file",
+		Use:   "import [FILE] [NAME]",
+		Short: "Store the secrets of a .env, JSON or YAML file, or of a running Vault",
 		Long: `Store the secrets of a file, or of stdin (-), with the profile "static". The command prints where each value goes, but no value.
 
 With NAME, all values become fields of that credential. Nested keys are joined with dots, and other characters than letters, digits and
@@ -60,11 +62,32 @@ Without NAME, each group of values becomes a credential of the namespace. Its ke
 prod-db. A value at the top becomes the field "value" of its own credential: DATABASE_URL becomes database-url.
 
 The command checks the whole file first, and stores nothing if two keys would get the same name. An empty value leaves an existing
-field as it is, unless you add --allow-empty. Of a Kubernetes Secret, or of the output of "vault kv get -format=json", it takes only the values.`,
+field as it is, unless you add --allow-empty. Of a Kubernetes Secret, or of the output of "vault kv get -format=json", it takes only the values.
+
+With --from-vault, the command copies the current version of each secret below a path of Vault or OpenBao, and then compares both sides. It
+reads VAULT_ADDR, VAULT_TOKEN or ~/.vault-token, VAULT_NAMESPACE, VAULT_CACERT, VAULT_CLIENT_CERT and VAULT_CLIENT_KEY, or their BAO_ forms.
+secret/prod/db becomes prod-db, and "warder agent secrets" serves it with its path, keys and JSON types. A second run copies what has changed
+in Vault. What was changed in Warder needs --existing skip or replace. The exit code is 2 if a secret or a folder cannot be copied.
+You need the actions credential.write, credential.rotate, credential.read and credential.reveal.`,
 		Example: `  warder credential import .env shop/app --dry-run
   warder credential import .env shop/app
-  warder credential import secrets.yaml --namespace shop --existing skip`,
-		RunE: func(_ *cobra.Command, args []string) error {
+  warder credential import secrets.yaml --namespace shop --existing skip
+  warder credential import --from-vault secret/prod --namespace shop --dry-run`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch isFromVault := cmd.Flags().Changed("from-vault"); {
+			case isFromVault && (len(args) > 0 || strings.Trim(vault.path, "/") == ""):
+				return failure.New("write it as in --from-vault secret/prod --namespace shop", "--from-vault needs a path, and no argument")
+			case isFromVault:
+				if err := input.CheckOneOf("--existing", existing, "refuse", "skip", "replace"); err != nil {
+					return err
+				}
+				vault.existing, vault.isDryRun = existing, isDryRun
+				return importFromVault(sess, vault)
+			case len(args) == 0:
+				return failure.New("name a file, or add --from-vault", "missing argument FILE")
+			case vault.renameCollisions:
+				return failure.New("rename the keys in the file", "--rename-collisions needs --from-vault")
+			}
 			if err := input.CheckOneOf("--existing", existing, "refuse", "skip", "replace", "update"); err != nil {
 				return err
 			}
@@ -107,6 +130,9 @@ field as it is, unless you add --allow-empty. Of a Kubernetes Secret, or of the 
 	cmd.Flags().StringVar(&existing, "existing", "refuse", "what to do with a credential that exists: refuse, skip, replace (a new version with only these fields) or update (keep its other fields)")
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "only print what the command would store")
 	cmd.Flags().BoolVar(&allowEmpty, "allow-empty", false, "let an empty value replace that of an existing field")
+	cmd.Flags().StringVar(&vault.path, "from-vault", "", "copy a mount, folder or secret at this `path` of Vault's KV engine, instead of a file")
+	cmd.Flags().BoolVar(&vault.renameCollisions, "rename-collisions", false, "with --from-vault: add a hash of the path to a name that is taken")
+	cmd.MarkFlagsMutuallyExclusive("from-vault", "type")
 	command.CompleteFlagValues(cmd, "existing", "refuse", "skip", "replace", "update")
 	return cmd
 }
@@ -217,16 +243,22 @@ func chooseActions(c *session.Client, plan []*importedCredential, existing strin
 
 // keepFields notes the existing fields that the file would make empty. An empty value often comes from a template, or from a program that has failed.
 func (i *importedCredential) keepFields(existing *warderv1.Credential) {
-	for _, version := range existing.GetVersions() {
-		if version.GetNumber() == existing.GetActiveVersion() {
-			i.had = version.GetFieldNames()
-		}
-	}
+	i.had = activeFields(existing)
 	for _, field := range i.values {
 		if len(field.GetValue()) == 0 && slices.Contains(i.had, field.GetName()) {
 			i.kept = append(i.kept, field.GetName())
 		}
 	}
+}
+
+// activeFields returns the names of the fields of a credential's active version.
+func activeFields(credential *warderv1.Credential) []string {
+	for _, version := range credential.GetVersions() {
+		if version.GetNumber() == credential.GetActiveVersion() {
+			return version.GetFieldNames()
+		}
+	}
+	return nil
 }
 
 // rotation returns the request for a new version, or nil if nothing would change.
@@ -237,7 +269,7 @@ func (i *importedCredential) rotation() *warderv1.RotateCredentialRequest {
 	}
 	if i.Action == "replace" && len(i.kept) > 0 {
 		request.RemoveFields = slices.DeleteFunc(slices.Clone(i.had), func(name string) bool {
-			return slices.ContainsFunc(i.Fields, func(f importedField) bool { return f.Name == name })
+			return name == vaultorigin.Field || slices.ContainsFunc(i.Fields, func(f importedField) bool { return f.Name == name })
 		})
 	}
 	if len(request.GetFields())+len(request.GetRemoveFields()) == 0 {

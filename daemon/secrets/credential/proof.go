@@ -29,7 +29,7 @@ type Change struct {
 
 // AddVersion is like [Store.Rotate], but can keep fields of the active version.
 func (s *Store) AddVersion(ctx context.Context, h Handle, change Change, now time.Time) (Credential, error) {
-	return s.addVersion(ctx, h, change.Values, change.Grace, now, func(tx *kv.Tx) (Values, error) { return keptFields(tx, h, change, now) })
+	return s.addVersion(ctx, h, change, now, func(tx *kv.Tx) (Values, error) { return keptFields(tx, h, change, now) })
 }
 
 // AddProvedVersion is like [Store.AddVersion], but first passes the new version's key to prove, whose error stops it. If the credential
@@ -59,7 +59,7 @@ func (s *Store) AddProvedVersion(ctx context.Context, h Handle, change *Change, 
 	if err := prove(d, key); err != nil {
 		return Credential{}, err
 	}
-	return s.addVersion(ctx, h, change.Values, change.Grace, clock(), readKept)
+	return s.addVersion(ctx, h, *change, clock(), readKept)
 }
 
 // newKey returns the fields that a version with these values would have. It does not change the values.

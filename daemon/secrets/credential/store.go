@@ -108,8 +108,9 @@ func keptFields(tx *kv.Tx, h Handle, change Change, now time.Time) (Values, erro
 }
 
 // addVersion adds a version with the user's values, and with those that readKept returns under other names.
-func (s *Store) addVersion(ctx context.Context, h Handle, values Values, grace time.Duration, now time.Time, readKept func(*kv.Tx) (Values, error)) (Credential, error) {
-	if grace < 0 || grace > MaxGrace {
+func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now time.Time, readKept func(*kv.Tx) (Values, error)) (Credential, error) {
+	values := change.Values
+	if change.Grace < 0 || change.Grace > MaxGrace {
 		return Credential{}, fmt.Errorf("%w: the grace period must be between 0 and %s", ErrInvalid, MaxGrace)
 	}
 	isExtracted := false // the transaction may run again
@@ -131,6 +132,10 @@ func (s *Store) addVersion(ctx context.Context, h Handle, values Values, grace t
 			return keystore.Entry{}, err
 		}
 		defer kept.Wipe()
+		grace, err := keepImport(tx, h, entry, change, kept, now)
+		if err != nil {
+			return keystore.Entry{}, err
+		}
 		if err := checkSameDestination(d.Profile, kept, values); err != nil {
 			return keystore.Entry{}, err
 		}

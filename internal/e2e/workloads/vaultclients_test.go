@@ -26,6 +26,7 @@ var vaultScripts = []struct {
 }{
 	{"start.sh", nil},
 	{"kv.sh", prepareListedPaths},
+	{"imported.sh", prepareImportedTrees},
 }
 
 // TestVaultsClientsGetTheSameAnswers runs each part of the script at a real Vault and at the agent, and compares what it prints.

@@ -1,0 +1,179 @@
+// Package vaultsource reads a tree of secrets from the key-value engine of a running Vault or OpenBao. It changes nothing there.
+package vaultsource
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"warder/cli/internal/certfile"
+	"warder/cli/internal/failure"
+	"warder/internal/usertext"
+	"warder/internal/wait"
+)
+
+const (
+	concurrentRequests = 16
+	maxResponse        = 64 << 20 // bytes
+	requestTimeout     = time.Minute
+	// A busy server gets maxAttempts. The pause begins at firstPause and doubles, so they span more than the minute of a rate limit.
+	maxAttempts = 11
+	firstPause  = 100 * time.Millisecond
+)
+
+// Client sends requests to one server.
+type Client struct {
+	address, namespace, token string
+	http                      *http.Client
+}
+
+// New returns a client for the server that the variables of the vault or bao command name. The caller must close it.
+func New(getenv func(string) string, home string) (*Client, error) {
+	variable := func(name string) string {
+		if getenv("BAO_ADDR") == "" { // the other variables of OpenBao are for another server then
+			return getenv("VAULT_" + name)
+		}
+		return cmp.Or(getenv("BAO_"+name), getenv("VAULT_"+name))
+	}
+	c := &Client{address: strings.TrimRight(variable("ADDR"), "/"), namespace: strings.Trim(variable("NAMESPACE"), "/"), token: strings.TrimSpace(variable("TOKEN"))}
+	if other := strings.TrimRight(getenv("VAULT_ADDR"), "/"); other != "" && other != c.address {
+		return nil, failure.New("unset one of them", "VAULT_ADDR and BAO_ADDR name different servers")
+	}
+	if parsed, err := url.Parse(c.address); err != nil || parsed.Host == "" || parsed.User != nil || parsed.Scheme != "https" && parsed.Scheme != "http" {
+		return nil, failure.New("set it as in VAULT_ADDR=https://vault.example.org:8200", "neither VAULT_ADDR nor BAO_ADDR has a server's address")
+	}
+	if c.token == "" && home != "" {
+		text, _ := usertext.ReadFile(filepath.Join(home, ".vault-token")) // the next error covers that
+		c.token = string(usertext.Trim(text))
+	}
+	if c.token == "" {
+		return nil, failure.New(`run "vault login", or set VAULT_TOKEN`, "no token for %s", c.address)
+	}
+	config, err := tlsConfig(variable)
+	if err != nil {
+		return nil, err
+	}
+	transport := &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: concurrentRequests}
+	c.http = &http.Client{Transport: transport, Timeout: requestTimeout, CheckRedirect: followStandby}
+	return c, nil
+}
+
+func tlsConfig(variable func(string) string) (config *tls.Config, err error) {
+	config = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: variable("TLS_SERVER_NAME")}
+	if path := variable("CACERT"); path != "" {
+		if config.RootCAs, err = certfile.ReadCAPool(path); err != nil {
+			return nil, failure.New("correct VAULT_CACERT", "%w", err)
+		}
+	}
+	if path := variable("CLIENT_CERT"); path != "" {
+		pair, err := tls.LoadX509KeyPair(path, variable("CLIENT_KEY"))
+		if err != nil {
+			return nil, failure.New("correct VAULT_CLIENT_CERT and VAULT_CLIENT_KEY", "%w", err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// followStandby follows only the redirect with which a standby names the active server, and never from TLS to plain text.
+func followStandby(next *http.Request, earlier []*http.Request) error {
+	if len(earlier) > 1 || next.Response.StatusCode != http.StatusTemporaryRedirect || earlier[0].URL.Scheme == "https" && next.URL.Scheme != "https" {
+		return http.ErrUseLastResponse
+	}
+	return nil
+}
+
+// Close closes the connections.
+func (c *Client) Close() { c.http.CloseIdleConnections() }
+
+// String returns the server's address, and the namespace if there is one.
+func (c *Client) String() string {
+	if c.namespace == "" {
+		return c.address
+	}
+	return c.address + ", namespace " + c.namespace
+}
+
+// HasNamespace reports whether the requests name a namespace.
+func (c *Client) HasNamespace() bool { return c.namespace != "" }
+
+// statusError is an answer about one path, after which the others can still be read.
+type statusError struct {
+	status  int
+	message string
+}
+
+func (e *statusError) Error() string {
+	return strings.TrimSuffix(fmt.Sprintf("status %d: %.200s", e.status, e.message), ": ")
+}
+
+func statusOf(err error) int {
+	if refusal, ok := errors.AsType[*statusError](err); ok {
+		return refusal.status
+	}
+	return 0
+}
+
+// get decodes the member "data" of the answer for a path, also if the status is 404. query is empty, or begins with a question mark.
+func (c *Client) get(ctx context.Context, path, query string, data any) error {
+	address := c.address + (&url.URL{Path: "/v1/" + path}).EscapedPath() + query
+	for attempt, pause := 1, firstPause; ; attempt, pause = attempt+1, 2*pause {
+		err := c.getOnce(ctx, address, data)
+		switch status := statusOf(err); {
+		case err == nil:
+			return nil
+		case status == http.StatusTooManyRequests && attempt < maxAttempts:
+		case (status == 0 || status == http.StatusPreconditionFailed || status >= 500) && attempt < 3: // a broken connection, or a change of the leader
+		case status == 0, status == http.StatusTooManyRequests, status > 500:
+			return failure.New("check the server, VAULT_ADDR and VAULT_CACERT, and run the command again", "%s: %s", c, err.Error())
+		default:
+			return err
+		}
+		if err := wait.Sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *Client) getOnce(ctx context.Context, address string, data any) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("X-Vault-Token", c.token)
+	request.Header.Set("X-Vault-Request", "true") // Vault's own proxy can demand it
+	if c.namespace != "" {
+		request.Header.Set("X-Vault-Namespace", c.namespace)
+	}
+	response, err := c.http.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
+	if err != nil {
+		return err
+	}
+	body := struct {
+		Data   any
+		Errors []string
+	}{Data: data}
+	err = json.Unmarshal(text, &body)
+	switch {
+	case err != nil && (response.StatusCode == http.StatusOK || response.StatusCode == http.StatusNotFound): // the error could quote a secret
+		return fmt.Errorf("the answer with status %d is not Vault's JSON", response.StatusCode)
+	case response.StatusCode != http.StatusOK:
+		message := strings.Join(strings.Fields(strings.Join(body.Errors, "; ")), " ")
+		return &statusError{response.StatusCode, strings.TrimPrefix(message, "1 error occurred: * ")}
+	}
+	return nil
+}
