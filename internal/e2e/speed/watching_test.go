@@ -31,7 +31,7 @@ import (
 const profileEnv = "WARDER_SPEED_PROFILE"
 
 // watchingFunctions matches the packages that watch, and the functions of the order path that exist only to call them.
-var watchingFunctions = regexp.MustCompile(`^warder/daemon/(watch|notify)[./]|^warder/daemon/.*\)\.(observe|tellWatcher|checkWatcher|checkThrottle|checkPriceFeed|sawOpenOrders)$`)
+var watchingFunctions = regexp.MustCompile(`^warder/daemon/alerts[./]|^warder/daemon/.*\)\.(observe|tellWatcher|checkWatcher|checkThrottle|checkPriceFeed|sawOpenOrders)$`)
 
 // TestWatching measures which share of a node's CPU time goes to watching, while a bot with the defaults of "warder bot add" sends orders.
 // The node is the leader, so it also analyses them. The share leaves out the garbage collector's work in the background.
