@@ -49,9 +49,9 @@ deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json 
 		rauc squashfs-tools osslsigncode u-boot-tools device-tree-compiler swtpm-tools python3-cbor2 python3-cryptography
 
 .PHONY: deps-workloads
-deps-workloads: deps ## install PostgreSQL, Vault and its clients, sops and Kubernetes for the tests; needs micromamba
+deps-workloads: deps ## install PostgreSQL, Vault and its clients, sops, Kubernetes and nginx for the tests; needs micromamba
 	@deploy/install-packages python3-hvac
-	@deploy/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 postgresql=18.6 kubernetes-server kubernetes-client etcd
+	@deploy/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 postgresql=18.6 kubernetes-server kubernetes-client etcd nginx
 
 internal/e2e/clients/node_modules/.package-lock.json: internal/e2e/clients/package-lock.json
 	@command -v npm >/dev/null || deploy/install-packages nodejs npm
@@ -176,7 +176,7 @@ smoke: demo-programs deps-test deps-clients ## run one short end-to-end test of 
 	$(E2E) -short -p 3 -parallel 3 -run '^TestCrash$$/^leader$$|^($(SMOKE))$$' ./internal/e2e/console ./internal/e2e ./internal/e2e/bots
 
 # The measurements use all processors, and run alone.
-e2e: demo-programs deps-test deps-clients deps-s3 ## run the end-to-end tests and the measurements in their short form, and the demo
+e2e: demo-programs deps-test deps-clients deps-s3 deps-workloads ## run the end-to-end tests and the measurements in their short form, and the demo
 	$(E2E) -short -parallel 3 ./internal/e2e
 	$(E2E) -run 'TestHonestBot|TestDerivClient|TestReplay' ./internal/e2e/bots ./daemon/alerts/watch/detect
 	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXGarbled|TestHostileBotOverFIX|WithoutQuorum' ./internal/e2e/bots

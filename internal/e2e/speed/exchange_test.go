@@ -116,7 +116,7 @@ func runExchange(in io.Reader, out io.Writer) error {
 }
 
 // proxyListener accepts connections of clients that use the server as an HTTPS proxy. Nodes connect to local addresses only in this way.
-// It serves FIX connections itself.
+// It serves FIX connections itself. A client may also begin with TLS, as nginx does.
 type proxyListener struct {
 	net.Listener
 	config *tls.Config
@@ -127,7 +127,12 @@ func (l proxyListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.ReadRequest(bufio.NewReader(conn))
+	reader := bufio.NewReader(conn)
+	const handshakeRecord = 22
+	if first, err := reader.Peek(1); err == nil && first[0] == handshakeRecord {
+		return tls.Server(bufferedConn{conn, reader}, l.config), nil
+	}
+	request, err := http.ReadRequest(reader)
 	if err == nil {
 		_, err = io.WriteString(conn, "HTTP/1.1 200 OK\r\n\r\n")
 	}
@@ -139,6 +144,13 @@ func (l proxyListener) Accept() (net.Conn, error) {
 	}
 	return tls.Server(conn, l.config), nil
 }
+
+type bufferedConn struct {
+	net.Conn
+	reader *bufio.Reader
+}
+
+func (c bufferedConn) Read(p []byte) (int, error) { return c.reader.Read(p) }
 
 // dialExchange opens connections to the exchange itself.
 func dialExchange(t testing.TB, exchange *server, certificateFile string, count int) []*rawhttp.Conn {

@@ -24,6 +24,7 @@ func TestGateway(t *testing.T) {
 		newRoute(t, "through Warder, `audit.mode: relaxed`", "audit:\n  mode: relaxed\n", exchange, certificate),
 		newRoute(t, "through Warder", "", exchange, certificate),
 		newProxyRoute(t, exchange),
+		newNginxRoute(t, exchange),
 	}
 	for _, route := range routes { // now, because the agent closes new connections that send no request for ten seconds
 		if route.agent == nil {
@@ -100,11 +101,11 @@ func (r *route) measure(t testing.TB, rate int, duration time.Duration, request 
 	return m, (r.agent.cpuTime(t) - before).Seconds() * 1e6 / max(1, m.perSecond*time.Since(start).Seconds())
 }
 
-// measureLatency sends requests on each route in turn. rate is their number per second.
+// measureLatency sends requests on each route in turn. rate is their number per second. The first route is direct, and the last is the baseline.
 func measureLatency(t testing.TB, routes []*route, requests []exchangeRequest, rate int) {
 	t.Helper()
 	duration := time.Duration(shortOrLong(100, 1000)) * time.Millisecond
-	r := &table{title: fmt.Sprintf("Requests to an exchange, %d per second", rate), columns: []string{"request", "route", "p50 ms", "added, µs", "p99 ms", "added, µs", "CPU of the node, µs", "CPU of the agent, µs"}}
+	r := &table{title: fmt.Sprintf("Requests to an exchange, %d per second", rate), columns: []string{"request", "route", "p50 ms", "added, µs", "times the last route", "p99 ms", "added, µs", "CPU of the node, µs", "CPU of the agent, µs"}}
 	for _, request := range requests {
 		all, agentCPU := make([]rounds, len(routes)), make([][]float64, len(routes))
 		for _, route := range routes {
@@ -116,10 +117,12 @@ func measureLatency(t testing.TB, routes []*route, requests []exchangeRequest, r
 				all[i], agentCPU[i] = append(all[i], m), append(agentCPU[i], cpu)
 			}
 		}
-		r.add(request.name, routes[0].name, spread(all[0].values(p50)), "", spread(all[0].values(p99)), "", "", "")
+		r.add(request.name, routes[0].name, spread(all[0].values(p50)), "", "", spread(all[0].values(p99)), "", "", "")
+		baseline := added(all[len(all)-1].values(p50), all[0].values(p50))
 		for i, route := range routes[1:] {
 			m := all[i+1]
-			r.add("", route.name, spread(m.values(p50)), spread(added(m.values(p50), all[0].values(p50))), spread(m.values(p99)), spread(added(m.values(p99), all[0].values(p99))),
+			delay := added(m.values(p50), all[0].values(p50))
+			r.add("", route.name, spread(m.values(p50)), spread(delay), spread(ratios(delay, baseline)), spread(m.values(p99)), spread(added(m.values(p99), all[0].values(p99))),
 				spread(m.values(cpu)), spread(agentCPU[i+1]))
 		}
 	}
