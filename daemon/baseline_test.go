@@ -251,6 +251,7 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	const large = `"namespace":"default","name":"large"`
 	n.callJSON(t, "CredentialService/PutCredential", `{`+large+`,"profile":"static","fields":[{"name":"empty"},{"name":"key","value":"a2V5"}]}`)
 	calls = append(calls, recordedCall{"CredentialService/RevealCredential", `{` + large + `}`, n.callJSON(t, "CredentialService/RevealCredential", `{`+large+`}`)})
+	calls = append(calls, n.createBaselineEncryption(t, bodies)...)
 	calls = append(calls, n.createBaselineAlerts(t)...)
 	calls = append(calls, n.createBaselineDevices(t, bodies)...)
 	calls = append(calls, n.createBaselineApproval(t))

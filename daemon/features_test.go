@@ -140,7 +140,7 @@ func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
 		`"nil" has no part in a restore`:    {Name: "nil", New: noteParts, Restore: []backup.RevocationFinder{nil}},
 		`"trading" is registered twice`:     {Name: "trading", New: noteParts, Restore: notesFeature().Restore},
 		"NoteService/WriteNote has no row":  featureWith(feature.Parts{Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, nil, nil)}}),
-		"is registered twice":               featureWith(feature.Parts{Services: []*rpc.Service{secrets.NewKeyService(nil)}}),
+		"is registered twice":               featureWith(feature.Parts{Services: []*rpc.Service{secrets.NewKeyService(nil, nil)}}),
 		"route /oauth/ is registered twice": featureWith(feature.Parts{Routes: []feature.Route{{Path: "/oauth/"}}}),
 		"route / would hide RPCs":           featureWith(feature.Parts{Routes: []feature.Route{{Path: "/"}}}),
 		`"socket" is registered twice`:      featureWith(feature.Parts{Authenticators: []access.Authenticator{socket.NewAuthenticator()}}),

@@ -23,6 +23,7 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/seal"
 	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/signingkey"
 	"warder/daemon/trading/brokerlogin"
 	"warder/hsm"
 	"warder/internal/wait"
@@ -202,7 +203,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	r.identity = seal.NodeIdentity{ClusterID: original.ID, ClusterName: original.Name, TrustDomain: original.TrustDomain, Node: r.cfg.Node, Commitment: commitment[:]}
 	err := r.restored.DB.Update(ctx, func(tx *kv.Tx) (err error) {
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
-		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, r.program.Clock()))
+		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, r.program.Clock()), signingkey.NoteRestore(tx, r.program.Clock()))
 	})
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)

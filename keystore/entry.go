@@ -113,11 +113,12 @@ func (e *Entry) destroy(number uint32, now time.Time) error {
 	return nil
 }
 
-// addVersion adds an active version and returns its number. It retires the previous one and sets that version's destruction time to ends.
+// addVersion adds an active version and returns its number, which is at least lowest.
+// It retires the previous one and sets that version's destruction time to ends.
 // If the entry is full, addVersion removes the oldest destroyed versions. Their metadata then remains only in the audit log.
-func (e *Entry) addVersion(info []byte, now, ends time.Time) (uint32, error) {
-	number := uint32(1)
-	if n := len(e.Versions); n > 0 {
+func (e *Entry) addVersion(lowest uint32, info []byte, now, ends time.Time) (uint32, error) {
+	number := max(lowest, 1)
+	if n := len(e.Versions); n > 0 && e.Versions[n-1].Number >= number {
 		number = e.Versions[n-1].Number + 1
 	}
 	for i := range e.Versions {

@@ -39,7 +39,7 @@ func Create(tx *kv.Tx, ref Ref, info []byte, material Secret, versionInfo []byte
 	if len(info) > MaxInfo {
 		return Entry{}, fmt.Errorf("%w: info of %d bytes for %s; at most %d are allowed", ErrTooLarge, len(info), ref, MaxInfo)
 	}
-	return storeNewVersion(tx, Entry{Ref: ref, Info: info}, material, versionInfo, now, time.Time{})
+	return storeNewVersion(tx, Entry{Ref: ref, Info: info}, 1, material, versionInfo, now, time.Time{})
 }
 
 // SetInfo replaces an entry's info, and keeps its versions. entry must have been read in the same transaction.
@@ -64,18 +64,27 @@ func AddVersion(tx *kv.Tx, entry Entry, material Secret, versionInfo []byte, now
 		}
 		deleteMaterial(tx, entry.Ref, former.Number)
 	}
-	return storeNewVersion(tx, entry, material, versionInfo, now, ends)
+	return storeNewVersion(tx, entry, 1, material, versionInfo, now, ends)
+}
+
+// AddVersionFrom is like [AddVersion], but skips the numbers below lowest, and keeps the previous version until [Destroy].
+// If [Get] has returned [ErrNotFound] in the same transaction, an entry with only Ref and Info is created.
+func AddVersionFrom(tx *kv.Tx, entry Entry, lowest uint32, material Secret, versionInfo []byte, now time.Time) (Entry, error) {
+	if len(entry.Info) > MaxInfo {
+		return Entry{}, fmt.Errorf("%w: info of %d bytes for %s; at most %d are allowed", ErrTooLarge, len(entry.Info), entry.Ref, MaxInfo)
+	}
+	return storeNewVersion(tx, entry, lowest, material, versionInfo, now, time.Time{})
 }
 
 // storeNewVersion adds an active version to an entry, and writes the entry and the version's material.
-func storeNewVersion(tx *kv.Tx, entry Entry, material Secret, info []byte, now, ends time.Time) (Entry, error) {
+func storeNewVersion(tx *kv.Tx, entry Entry, lowest uint32, material Secret, info []byte, now, ends time.Time) (Entry, error) {
 	if n := material.Len(); n == 0 || n > MaxLargeMaterial {
 		return Entry{}, fmt.Errorf("%w: the material has %d bytes for %s; want 1 to %d", ErrTooLarge, n, entry.Ref, MaxLargeMaterial)
 	}
 	if len(info) > MaxInfo {
 		return Entry{}, fmt.Errorf("%w: version info of %d bytes for %s; at most %d are allowed", ErrTooLarge, len(info), entry.Ref, MaxInfo)
 	}
-	number, err := entry.addVersion(info, now, ends)
+	number, err := entry.addVersion(lowest, info, now, ends)
 	if err != nil {
 		return Entry{}, err
 	}

@@ -22,6 +22,7 @@ type Client struct {
 	Approvals   warderv1connect.ApprovalServiceClient
 	Credentials warderv1connect.CredentialServiceClient
 	Keys        warderv1connect.KeyServiceClient
+	Encryption  warderv1connect.EncryptionServiceClient
 	Devices     warderv1connect.DeviceServiceClient
 	Tokens      warderv1connect.TokenServiceClient
 	Backups     warderv1connect.BackupServiceClient
@@ -65,6 +66,7 @@ func Dial(config Config) (*Client, error) {
 	c.Approvals = Service(c, warderv1connect.NewApprovalServiceClient)
 	c.Credentials = Service(c, warderv1connect.NewCredentialServiceClient)
 	c.Keys = Service(c, warderv1connect.NewKeyServiceClient)
+	c.Encryption = Service(c, warderv1connect.NewEncryptionServiceClient)
 	c.Devices = Service(c, warderv1connect.NewDeviceServiceClient)
 	c.Tokens = Service(c, warderv1connect.NewTokenServiceClient)
 	c.Backups = Service(c, warderv1connect.NewBackupServiceClient)

@@ -13,18 +13,20 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/encryption"
 	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 )
 
 type keyService struct {
-	keys   *signingkey.Keys
-	lister *rpc.Lister
+	keys       *signingkey.Keys
+	encrypting *encryption.Service
+	lister     *rpc.Lister
 }
 
 // NewKeyService returns warder.v1.KeyService.
-func NewKeyService(keys *signingkey.Keys) *rpc.Service {
-	s := keyService{keys, rpc.NewLister()}
+func NewKeyService(keys *signingkey.Keys, encrypting *encryption.Service) *rpc.Service {
+	s := keyService{keys, encrypting, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.KeyServiceHandler](warderv1connect.NewKeyServiceHandler, s, rpc.Rows{
 		"CreateKey":         {Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget},
 		"ListKeys":          {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget},
@@ -71,6 +73,8 @@ func (s keyService) GetKey(ctx context.Context, _ *warderv1.GetKeyRequest) (*war
 	for _, version := range message.GetVersions() {
 		if err == nil && key.Spec.Purpose == signingkey.PurposeFirmware {
 			version.CertificatePem, err = s.keys.Certificate(ctx, key, version.GetNumber())
+		} else if err == nil && key.Spec.Purpose == signingkey.PurposeEncryption {
+			version.Encryptions, err = s.encrypting.Reported(ctx, key, version.GetNumber())
 		}
 	}
 	return &warderv1.GetKeyResponse{Key: message}, err
@@ -112,6 +116,10 @@ func fromKey(key signingkey.Key) *warderv1.Key {
 		Purpose: KeyPurposes.Wire(key.Spec.Purpose), Owner: rpc.FromPrincipal(key.Spec.Owner),
 		OwnerEnforced: key.Spec.OwnerEnforced, Published: key.Spec.Published,
 	}
+	if key.Spec.Purpose == signingkey.PurposeEncryption { // the maps lack these values, so that no request for a signing key can have them
+		message.Algorithm, message.Purpose = warderv1.KeyAlgorithm_KEY_ALGORITHM_AES_256_GCM, warderv1.KeyPurpose_KEY_PURPOSE_ENCRYPTION
+		message.Owner, message.MinVersion = nil, key.Spec.MinVersion
+	}
 	if active, ok := key.Active(); ok {
 		message.ActiveVersion = active.Number
 	}
@@ -145,10 +153,11 @@ func createKeyTarget(_ context.Context, caller access.Caller, message any) (acce
 }
 
 func keyPolicyContext(spec signingkey.Spec, caller access.Caller) map[string]any {
-	return map[string]any{
-		"purpose": string(spec.Purpose), "custody": string(spec.Custody), "algorithm": string(spec.Algorithm),
-		"owner": spec.Owner.Kind.String() + ":" + spec.Owner.Name.String(), "by_owner": spec.Owner == caller.Principal,
+	attributes := map[string]any{"purpose": string(spec.Purpose), "custody": string(spec.Custody), "algorithm": string(spec.Algorithm)}
+	if spec.Purpose != signingkey.PurposeEncryption {
+		attributes["owner"], attributes["by_owner"] = spec.Owner.Kind.String()+":"+spec.Owner.Name.String(), spec.Owner == caller.Principal
 	}
+	return attributes
 }
 
 func (s keyService) storedKeyTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {

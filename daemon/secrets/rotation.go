@@ -19,10 +19,7 @@ import (
 // rotationParts checks the keys of exchanges, rotates signing keys on their schedules, and reports on both.
 func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Checker, readers *rotation.Readers) feature.Parts {
 	schedules := &rotation.Schedules{
-		DB: n.DB, Keys: keys, Clock: n.Clock,
-		Audit: func(ctx context.Context, namespace, name identity.Name) error {
-			return n.AuditOwnStep(ctx, feature.OwnStep{Name: "RotateKey", Action: policy.KeyRotate, Resource: policy.Resource{Type: policy.Key, Namespace: namespace, Name: name}})
-		},
+		DB: n.DB, Keys: keys, Clock: n.Clock, Audit: rotationAuditor(n),
 		Explain: func(err error) string {
 			_, message := rpc.PublicReasonAndMessage(err)
 			return message
@@ -38,6 +35,13 @@ func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Chec
 			{Every: 5 * time.Minute, When: n.Leads, Slow: true, Run: func(ctx context.Context) error { return errors.Join(schedules.RotateDue(ctx), checks.CheckDue(ctx)) }},
 		},
 		Status: s.addWarnings, Diagnose: s.diagnose, Troubles: s.endingKeys,
+	}
+}
+
+// rotationAuditor returns the function that records a rotation which no caller has asked for.
+func rotationAuditor(n *feature.Node) func(ctx context.Context, namespace, name identity.Name) error {
+	return func(ctx context.Context, namespace, name identity.Name) error {
+		return n.AuditOwnStep(ctx, feature.OwnStep{Name: "RotateKey", Action: policy.KeyRotate, Resource: policy.Resource{Type: policy.Key, Namespace: namespace, Name: name}})
 	}
 }
 

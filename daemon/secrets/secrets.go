@@ -1,4 +1,4 @@
-// Package secrets stores credentials and signing keys, and rotates them. The packages below it have the logic. Start at [New].
+// Package secrets stores credentials and keys, and rotates them. The packages below it have the logic. Start at [New].
 package secrets
 
 import (
@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/encryption"
 	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
@@ -24,6 +25,7 @@ import (
 var Restores = feature.Restores{
 	"secrets":           {keystore.FindRevocations}, // the keystore holds the versions of credentials and keys
 	"exchange-profiles": {profile.FindRevocations, credential.FindMoves},
+	"encryption":        {signingkey.FindLostVersions},
 	"rotation":          {rotation.FindRevocations},
 }
 
@@ -47,16 +49,17 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 	credentials, keys := stores.Credentials, stores.Keys
 	checks := &rotation.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
 	readers := &rotation.Readers{DB: n.DB, Clock: n.Clock}
+	encrypting := encryption.New(encryption.Config{DB: n.DB, Keys: keys, AuditRotation: rotationAuditor(n)})
 	return []feature.Parts{{
 		Name:     "secrets",
-		Services: []*rpc.Service{NewCredentialService(credentials, limits, n.Policies, n.Tokens, checks, readers, n.Clock), NewKeyService(keys)},
+		Services: []*rpc.Service{NewCredentialService(credentials, limits, n.Policies, n.Tokens, checks, readers, n.Clock), NewKeyService(keys, encrypting)},
 		Loops:    []func(context.Context) error{credentials.Run, keys.Run},
 		Jobs: []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: func(ctx context.Context) error {
 			_, err := credentials.Sweep(ctx, n.Clock())
 			return err
 		}}},
 		Seal: func() { credentials.ClearCache(); keys.ClearCache() },
-	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers)}
+	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting)}
 }
 
 // custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.

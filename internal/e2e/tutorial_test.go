@@ -27,6 +27,11 @@ func TestPagesAboutDevices(t *testing.T) {
 	followPages(t, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
 }
 
+func TestEncryptionPage(t *testing.T) {
+	t.Parallel()
+	followPages(t, tutorialPage{"guides/encryption.md", "checkout.cedar"})
+}
+
 // TestFreqtradePage has testdata/bin/freqtrade in place of the real program.
 func TestFreqtradePage(t *testing.T) {
 	t.Parallel()

@@ -112,6 +112,9 @@ const BotStates = "bot-states"
 // credential, so the feature is not reversible.
 const TradingJournal = "trading-journal"
 
+// EncryptionKeys is the feature for keys that encrypt. Earlier releases would take them for damaged signing keys, so the feature is not reversible.
+const EncryptionKeys = "encryption-keys"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -143,4 +146,5 @@ var features = []Feature{
 	{Name: DeviceRollover, Release: "0.3.0"},
 	{Name: BotStates, Release: "0.3.0"},
 	{Name: TradingJournal, Release: "0.3.0"},
+	{Name: EncryptionKeys, Release: "0.3.0"},
 }

@@ -43,21 +43,24 @@ const (
 	KeyAlgorithm_KEY_ALGORITHM_RSA_2048_PSS_SHA256 KeyAlgorithm = 7
 	KeyAlgorithm_KEY_ALGORITHM_RSA_3072_PSS_SHA256 KeyAlgorithm = 8
 	KeyAlgorithm_KEY_ALGORITHM_RSA_4096_PSS_SHA256 KeyAlgorithm = 9
+	// AES-256-GCM with random nonces of 12 bytes (NIST SP 800-38D). Only keys of EncryptionService have it.
+	KeyAlgorithm_KEY_ALGORITHM_AES_256_GCM KeyAlgorithm = 10
 )
 
 // Enum value maps for KeyAlgorithm.
 var (
 	KeyAlgorithm_name = map[int32]string{
-		0: "KEY_ALGORITHM_UNSPECIFIED",
-		1: "KEY_ALGORITHM_ECDSA_P256_SHA256",
-		2: "KEY_ALGORITHM_ED25519",
-		3: "KEY_ALGORITHM_ECDSA_P384_SHA384",
-		4: "KEY_ALGORITHM_RSA_2048_PKCS1_SHA256",
-		5: "KEY_ALGORITHM_RSA_3072_PKCS1_SHA256",
-		6: "KEY_ALGORITHM_RSA_4096_PKCS1_SHA256",
-		7: "KEY_ALGORITHM_RSA_2048_PSS_SHA256",
-		8: "KEY_ALGORITHM_RSA_3072_PSS_SHA256",
-		9: "KEY_ALGORITHM_RSA_4096_PSS_SHA256",
+		0:  "KEY_ALGORITHM_UNSPECIFIED",
+		1:  "KEY_ALGORITHM_ECDSA_P256_SHA256",
+		2:  "KEY_ALGORITHM_ED25519",
+		3:  "KEY_ALGORITHM_ECDSA_P384_SHA384",
+		4:  "KEY_ALGORITHM_RSA_2048_PKCS1_SHA256",
+		5:  "KEY_ALGORITHM_RSA_3072_PKCS1_SHA256",
+		6:  "KEY_ALGORITHM_RSA_4096_PKCS1_SHA256",
+		7:  "KEY_ALGORITHM_RSA_2048_PSS_SHA256",
+		8:  "KEY_ALGORITHM_RSA_3072_PSS_SHA256",
+		9:  "KEY_ALGORITHM_RSA_4096_PSS_SHA256",
+		10: "KEY_ALGORITHM_AES_256_GCM",
 	}
 	KeyAlgorithm_value = map[string]int32{
 		"KEY_ALGORITHM_UNSPECIFIED":           0,
@@ -70,6 +73,7 @@ var (
 		"KEY_ALGORITHM_RSA_2048_PSS_SHA256":   7,
 		"KEY_ALGORITHM_RSA_3072_PSS_SHA256":   8,
 		"KEY_ALGORITHM_RSA_4096_PSS_SHA256":   9,
+		"KEY_ALGORITHM_AES_256_GCM":           10,
 	}
 )
 
@@ -158,6 +162,8 @@ const (
 	KeyPurpose_KEY_PURPOSE_TELEMETRY   KeyPurpose = 1
 	KeyPurpose_KEY_PURPOSE_FIRMWARE    KeyPurpose = 2
 	KeyPurpose_KEY_PURPOSE_ORDER       KeyPurpose = 3
+	// The key encrypts and never signs; see EncryptionService.
+	KeyPurpose_KEY_PURPOSE_ENCRYPTION KeyPurpose = 4
 )
 
 // Enum value maps for KeyPurpose.
@@ -167,12 +173,14 @@ var (
 		1: "KEY_PURPOSE_TELEMETRY",
 		2: "KEY_PURPOSE_FIRMWARE",
 		3: "KEY_PURPOSE_ORDER",
+		4: "KEY_PURPOSE_ENCRYPTION",
 	}
 	KeyPurpose_value = map[string]int32{
 		"KEY_PURPOSE_UNSPECIFIED": 0,
 		"KEY_PURPOSE_TELEMETRY":   1,
 		"KEY_PURPOSE_FIRMWARE":    2,
 		"KEY_PURPOSE_ORDER":       3,
+		"KEY_PURPOSE_ENCRYPTION":  4,
 	}
 )
 
@@ -215,8 +223,10 @@ type KeyVersion struct {
 	Imported bool `protobuf:"varint,6,opt,name=imported,proto3" json:"imported,omitempty"`
 	// The key's code-signing certificate, followed by its issuers; see FirmwareService.CertifyKey.
 	CertificatePem string `protobuf:"bytes,7,opt,name=certificate_pem,json=certificatePem,proto3" json:"certificate_pem,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// In GetKey, for a key that encrypts: the encryptions that the nodes have reported. They report every ten seconds.
+	Encryptions   uint64 `protobuf:"varint,8,opt,name=encryptions,proto3" json:"encryptions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyVersion) Reset() {
@@ -298,6 +308,13 @@ func (x *KeyVersion) GetCertificatePem() string {
 	return ""
 }
 
+func (x *KeyVersion) GetEncryptions() uint64 {
+	if x != nil {
+		return x.Encryptions
+	}
+	return 0
+}
+
 type Key struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -305,7 +322,7 @@ type Key struct {
 	Algorithm KeyAlgorithm           `protobuf:"varint,3,opt,name=algorithm,proto3,enum=warder.v1.KeyAlgorithm" json:"algorithm,omitempty"`
 	Custody   KeyCustody             `protobuf:"varint,4,opt,name=custody,proto3,enum=warder.v1.KeyCustody" json:"custody,omitempty"`
 	Purpose   KeyPurpose             `protobuf:"varint,5,opt,name=purpose,proto3,enum=warder.v1.KeyPurpose" json:"purpose,omitempty"`
-	// Who the key belongs to.
+	// Who the key belongs to. A key that encrypts has no owner.
 	Owner         *Principal             `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
 	Versions      []*KeyVersion          `protobuf:"bytes,7,rep,name=versions,proto3" json:"versions,omitempty"`
 	ActiveVersion uint32                 `protobuf:"varint,8,opt,name=active_version,json=activeVersion,proto3" json:"active_version,omitempty"`
@@ -314,7 +331,9 @@ type Key struct {
 	// Whatever the policies permit, only the owner signs with a key for telemetry, and no other device signs with any key.
 	OwnerEnforced bool `protobuf:"varint,11,opt,name=owner_enforced,json=ownerEnforced,proto3" json:"owner_enforced,omitempty"`
 	// Anyone can read the public keys at /keys/NAMESPACE/NAME.
-	Published     bool `protobuf:"varint,12,opt,name=published,proto3" json:"published,omitempty"`
+	Published bool `protobuf:"varint,12,opt,name=published,proto3" json:"published,omitempty"`
+	// For a key that encrypts: versions below this one neither decrypt nor encrypt.
+	MinVersion    uint32 `protobuf:"varint,13,opt,name=min_version,json=minVersion,proto3" json:"min_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -431,6 +450,13 @@ func (x *Key) GetPublished() bool {
 		return x.Published
 	}
 	return false
+}
+
+func (x *Key) GetMinVersion() uint32 {
+	if x != nil {
+		return x.MinVersion
+	}
+	return 0
 }
 
 type CreateKeyRequest struct {
@@ -1195,7 +1221,7 @@ var File_warder_v1_key_proto protoreflect.FileDescriptor
 
 const file_warder_v1_key_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/key.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xad\x02\n" +
+	"\x13warder/v1/key.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xcf\x02\n" +
 	"\n" +
 	"KeyVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12-\n" +
@@ -1207,7 +1233,8 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\n" +
 	"retired_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tretiredAt\x12\x1a\n" +
 	"\bimported\x18\x06 \x01(\bR\bimported\x12'\n" +
-	"\x0fcertificate_pem\x18\a \x01(\tR\x0ecertificatePem\"\xf2\x03\n" +
+	"\x0fcertificate_pem\x18\a \x01(\tR\x0ecertificatePem\x12 \n" +
+	"\vencryptions\x18\b \x01(\x04R\vencryptions\"\x93\x04\n" +
 	"\x03Key\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x125\n" +
@@ -1222,7 +1249,9 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\brevision\x18\n" +
 	" \x01(\x04R\brevision\x12%\n" +
 	"\x0eowner_enforced\x18\v \x01(\bR\rownerEnforced\x12\x1c\n" +
-	"\tpublished\x18\f \x01(\bR\tpublished\"\xc1\x03\n" +
+	"\tpublished\x18\f \x01(\bR\tpublished\x12\x1f\n" +
+	"\vmin_version\x18\r \x01(\rR\n" +
+	"minVersion\"\xc1\x03\n" +
 	"\x10CreateKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
@@ -1278,7 +1307,7 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
 	"\aversion\x18\x03 \x01(\rB\a\xbaH\x04*\x02(\x01R\aversion\"=\n" +
 	"\x19DestroyKeyVersionResponse\x12 \n" +
-	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key*\x82\x03\n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key*\xa1\x03\n" +
 	"\fKeyAlgorithm\x12\x1d\n" +
 	"\x19KEY_ALGORITHM_UNSPECIFIED\x10\x00\x12#\n" +
 	"\x1fKEY_ALGORITHM_ECDSA_P256_SHA256\x10\x01\x12\x19\n" +
@@ -1289,18 +1318,21 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"#KEY_ALGORITHM_RSA_4096_PKCS1_SHA256\x10\x06\x12%\n" +
 	"!KEY_ALGORITHM_RSA_2048_PSS_SHA256\x10\a\x12%\n" +
 	"!KEY_ALGORITHM_RSA_3072_PSS_SHA256\x10\b\x12%\n" +
-	"!KEY_ALGORITHM_RSA_4096_PSS_SHA256\x10\t*V\n" +
+	"!KEY_ALGORITHM_RSA_4096_PSS_SHA256\x10\t\x12\x1d\n" +
+	"\x19KEY_ALGORITHM_AES_256_GCM\x10\n" +
+	"*V\n" +
 	"\n" +
 	"KeyCustody\x12\x1b\n" +
 	"\x17KEY_CUSTODY_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fKEY_CUSTODY_HSM\x10\x01\x12\x16\n" +
-	"\x12KEY_CUSTODY_SEALED\x10\x02*u\n" +
+	"\x12KEY_CUSTODY_SEALED\x10\x02*\x91\x01\n" +
 	"\n" +
 	"KeyPurpose\x12\x1b\n" +
 	"\x17KEY_PURPOSE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15KEY_PURPOSE_TELEMETRY\x10\x01\x12\x18\n" +
 	"\x14KEY_PURPOSE_FIRMWARE\x10\x02\x12\x15\n" +
-	"\x11KEY_PURPOSE_ORDER\x10\x032\xdd\x03\n" +
+	"\x11KEY_PURPOSE_ORDER\x10\x03\x12\x1a\n" +
+	"\x16KEY_PURPOSE_ENCRYPTION\x10\x042\xdd\x03\n" +
 	"\n" +
 	"KeyService\x12F\n" +
 	"\tCreateKey\x12\x1b.warder.v1.CreateKeyRequest\x1a\x1c.warder.v1.CreateKeyResponse\x12H\n" +

@@ -25,13 +25,18 @@ import (
 )
 
 func newKeyCmd(sess *session.Session) *cobra.Command {
-	return command.Parent("key", "Create signing keys that never leave the cluster, and sign with them",
+	return command.Parent("key", "Create keys that never leave the cluster, and sign or encrypt with them",
 		newKeyCreateCmd(sess),
 		newKeyImportCmd(sess),
 		newKeyListCmd(sess),
 		sess.CompleteArg(newKeyShowCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newKeyRotateCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newKeySignCmd(sess), "key.read", keyNames),
+		sess.CompleteArg(newKeyEncryptCmd(sess), "key.read", keyNames),
+		sess.CompleteArg(newKeyDecryptCmd(sess), "key.read", keyNames),
+		sess.CompleteArg(newKeyRewrapCmd(sess), "key.read", keyNames),
+		sess.CompleteArg(newDataKeyCmd(sess), "key.read", keyNames),
+		sess.CompleteArg(newKeyMinVersionCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newKeyDestroyCmd(sess), "key.read", keyNames),
 	)
 }
@@ -41,6 +46,10 @@ func addKeyRows(t *output.Table, k *warderv1.Key) {
 	t.Row("algorithm", output.Enum(k.GetAlgorithm()))
 	t.Row("custody", output.Enum(k.GetCustody()))
 	t.Row("purpose", output.Enum(k.GetPurpose()))
+	if encrypts(k) {
+		addEncryptionRows(t, k)
+		return
+	}
 	t.Row("owner", output.Principal(k.GetOwner()))
 	enforced := output.YesNo(k.GetOwnerEnforced())
 	if k.GetOwnerEnforced() && k.GetPurpose() != warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY {
@@ -104,6 +113,9 @@ func newKeyShowCmd(sess *session.Session) *cobra.Command {
 }
 
 func printPublicKey(sess *session.Session, key *warderv1.Key, version uint32, asCertificate bool) error {
+	if encrypts(key) {
+		return failure.New("leave out --public and --pem", "key %s encrypts, and has no public key", output.FullName(key.GetNamespace(), key.GetName()))
+	}
 	version = cmp.Or(version, key.GetActiveVersion())
 	for _, v := range key.GetVersions() {
 		switch {
@@ -125,7 +137,7 @@ const unknownDevices = "Warder does not know which devices have taken this firmw
 func newKeyRotateCmd(sess *session.Session) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "rotate NAME", Short: "Create a new version of a key; new signatures use it",
+		Use: "rotate NAME", Short: "Create a new version of a key; new signatures and encryptions use it",
 		Long: `Create a new version of a key, and make it the active one.
 
 Devices that have shipped do not know the new version of a firmware key. So the command says what the earlier versions have signed, and
@@ -150,6 +162,8 @@ asks at a terminal. Those versions still sign with --key-version.`,
 			reply, err := c.Keys.RotateKey(c.Context(), &warderv1.RotateKeyRequest{Namespace: namespace, Name: name})
 			if key := reply.GetKey(); shown == nil && key.GetPurpose() == warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE {
 				explain(key, slices.DeleteFunc(session.UsableVersions(key), func(number uint32) bool { return number == key.GetActiveVersion() }))
+			} else if encrypts(key) {
+				c.Notice(backUpNow)
 			}
 			return c.ShowResponse(reply, err, func(t *output.Table) { addKeyRows(t, reply.GetKey()) })
 		}),
@@ -163,7 +177,9 @@ func newKeyDestroyCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "destroy NAME VERSION", Short: "Permanently destroy the private key of one version",
 		Long: `Permanently destroy the private key of one version. For a firmware key, the command first says what the version has signed.
-Devices that trust only this version can never take another update.`,
+Devices that trust only this version can never take another update.
+
+If the key encrypts, all data that the version has encrypted is lost. "warder key min-version" has an effect that you can undo.`,
 		Example: "  warder key destroy plant/meter-7 1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			version, err := parseVersionNumber(args[1])
@@ -171,7 +187,13 @@ Devices that trust only this version can never take another update.`,
 				return err
 			}
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
-				if key := c.FirmwareKey(namespace, name); slices.Contains(session.UsableVersions(key), version) {
+				switch key := c.ReadableKey(namespace, name); {
+				case key == nil:
+					c.LogWarnings([]string{"if this key encrypts, " + dataIsLost(version)})
+				case !slices.Contains(session.UsableVersions(key), version):
+				case encrypts(key):
+					c.LogWarnings([]string{dataIsLost(version)})
+				case key.GetPurpose() == warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE:
 					c.NoticeSignatures(key, version)
 					c.Notice(unknownDevices)
 					c.LogWarnings([]string{"devices that trust only this version can never take another update once it is destroyed"})

@@ -26,13 +26,34 @@ func (o *keyOptions) addFlags(cmd *cobra.Command, algorithm string) *cobra.Comma
 	f := cmd.Flags()
 	f.StringVar(&o.algorithm, "algorithm", algorithm, "ecdsa-p256-sha256, ecdsa-p384-sha384, ed25519, or rsa-BITS-PADDING-sha256 with 2048, 3072 or 4096 and pkcs1 or pss")
 	f.StringVar(&o.custody, "custody", "hsm", "where the private key is used; hsm: only inside the HSM; sealed: in the daemon's memory, and stored encrypted")
-	f.StringVar(&o.purpose, "purpose", "telemetry", "what the key signs: telemetry, firmware or order")
-	f.StringVar(&o.owner, "owner", "", "identity that owns the key, such as device:plant/meter-7; only it signs telemetry, and no other device signs at all")
+	f.StringVar(&o.purpose, "purpose", "telemetry", "what the key signs: telemetry, firmware or order; or encryption, for a key that encrypts")
+	f.StringVar(&o.owner, "owner", "", "identity that owns a signing key (required), such as device:plant/meter-7; only it signs telemetry, and no other device signs at all")
 	f.BoolVar(&o.shared, "shared", false, "let the policies alone decide who signs")
 	command.CompleteFlagValues(cmd, "algorithm", signing.Names(signing.All())...)
 	command.CompleteFlagValues(cmd, "custody", "hsm", "sealed")
-	command.CompleteFlagValues(cmd, "purpose", "telemetry", "firmware", "order")
-	return command.Require(cmd, "owner")
+	command.CompleteFlagValues(cmd, "purpose", "telemetry", "firmware", "order", "encryption")
+	cmd.PreRunE = o.check
+	return cmd
+}
+
+func (o *keyOptions) encrypts() bool { return strings.EqualFold(o.purpose, "encryption") }
+
+// check demands the flags that the purpose needs, and refuses those that it would ignore.
+func (o *keyOptions) check(cmd *cobra.Command, _ []string) error {
+	given := cmd.Flags().Changed
+	switch isAES := strings.EqualFold(o.algorithm, "aes-256-gcm"); {
+	case !o.encrypts() && isAES:
+		return failure.New("add --purpose encryption", "a key with the algorithm aes-256-gcm cannot sign")
+	case !o.encrypts() && !given("owner"):
+		return failure.New("give it as in --owner device:plant/meter-7; a key with --purpose encryption needs none", "--owner is required for a signing key")
+	case !o.encrypts():
+		return nil
+	case given("owner") || given("shared"):
+		return failure.New("leave out --owner and --shared; policies say who may use the key", "a key that encrypts has no owner")
+	case given("algorithm") && !isAES || given("custody") && !strings.EqualFold(o.custody, "sealed"):
+		return failure.New("leave out --algorithm and --custody", "a key that encrypts has the algorithm aes-256-gcm and the custody sealed")
+	}
+	return nil
 }
 
 // create creates a key, from the private key in PKCS #8 unless that is nil.
@@ -61,9 +82,14 @@ func newKeyCreateCmd(sess *session.Session) *cobra.Command {
 	var o keyOptions
 	return o.addFlags(&cobra.Command{
 		Use:     "create NAME",
-		Short:   "Create a signing key",
-		Example: "  warder key create plant/meter-7 --custody hsm --owner device:plant/meter-7",
-		RunE:    sess.CallWithName(func(c *session.Client, namespace, name string) error { return o.create(c, namespace, name, nil) }),
+		Short:   "Create a key that signs or encrypts",
+		Example: "  warder key create plant/meter-7 --custody hsm --owner device:plant/meter-7\n  warder key create shop/cards --purpose encryption",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			if o.encrypts() {
+				return createEncryptionKey(c, namespace, name, nil)
+			}
+			return o.create(c, namespace, name, nil)
+		}),
 	}, "ecdsa-p256-sha256")
 }
 
@@ -71,11 +97,20 @@ func newKeyImportCmd(sess *session.Session) *cobra.Command {
 	var o keyOptions
 	return o.addFlags(&cobra.Command{
 		Use:   "import NAME FILE",
-		Short: "Store an existing private key as a signing key",
+		Short: "Store an existing private key, or a transit key of Vault",
 		Long: `Store a private key from a file (- for stdin), in PEM or DER. It passes through a node's memory once, also for custody hsm.
-Only an RSA key needs --algorithm, for its padding. The command does not delete the file.`,
-		Example: "  warder key import plant/boot root-ec-p256.pem --purpose firmware --owner workload:plant/build",
+Only an RSA key needs --algorithm, for its padding. The command does not delete the file.
+
+With --purpose encryption, the file has Vault's description of a transit key and its export, both in JSON. The versions keep their
+numbers, so existing ciphertext still decrypts. Repeat the command after Vault has rotated the key. See docs/guides/encryption.md.`,
+		Example: `  warder key import plant/boot root-ec-p256.pem --purpose firmware --owner workload:plant/build
+  vault read -format=json transit/keys/cards >cards.json
+  vault read -format=json transit/export/encryption-key/cards >>cards.json
+  warder key import shop/cards cards.json --purpose encryption`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			if o.encrypts() {
+				return importTransitKey(c, namespace, name, c.Args[1])
+			}
 			key, err := c.ReadPrivateKey(c.Args[1])
 			if err != nil {
 				return err

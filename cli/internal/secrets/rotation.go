@@ -33,7 +33,7 @@ func newRotationStatusCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Show what is due, what has failed, and who still uses an old version",
-		Long: `Show the keys of exchanges, the schedules of signing keys, and the identities that have read an old version of a credential
+		Long: `Show the keys of exchanges, the schedules of keys, and the identities that have read an old version of a credential
 and not yet the active one. A read appears within ten seconds. Bots with a lease always use the active version.
 
 The command covers all namespaces that you may read, unless you give --namespace.`,
@@ -164,9 +164,9 @@ func newRotationScheduleCmd(sess *session.Session) *cobra.Command {
 	var off bool
 	cmd := &cobra.Command{
 		Use:   "schedule KEY",
-		Short: "Rotate a signing key whenever its active version reaches an age",
-		Long: `Let the cluster rotate a signing key by itself. Old versions keep their public keys, and are not destroyed. Whoever verifies
-the key's signatures must fetch each new public key. The command needs the action key.rotate.
+		Short: "Rotate a key whenever its active version reaches an age",
+		Long: `Let the cluster rotate a key by itself. Old versions are not destroyed, and still decrypt. Whoever verifies
+a key's signatures must fetch each new public key. The command needs the action key.rotate.
 
 Credentials have no schedule, because only their issuer can create the next one.`,
 		Example: "  warder rotation schedule plant/meter-7 --every 90d\n  warder rotation schedule plant/meter-7 --off",
@@ -182,7 +182,7 @@ Credentials have no schedule, because only their issuer can create the next one.
 			}
 			reply, err := rotationService(c).SetKeySchedule(c.Context(), request)
 			if !off {
-				err = failure.WithHint(err, client.ErrNotFound, "only signing keys have schedules, credentials do not; see warder key list")
+				err = failure.WithHint(err, client.ErrNotFound, "only keys have schedules, credentials do not; see warder key list")
 			}
 			c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) {

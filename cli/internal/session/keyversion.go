@@ -35,16 +35,22 @@ func (c *Client) withKeyReader(namespace, name string, fn func(*Client) error) e
 	return fn(reader)
 }
 
-// FirmwareKey returns a key if it is for firmware. After a failure, it returns nil: whoever may use a key need not be allowed to read it.
-func (c *Client) FirmwareKey(namespace, name string) (key *warderv1.Key) {
+// ReadableKey returns a key. After a failure, it returns nil: whoever may use a key need not be allowed to read it.
+func (c *Client) ReadableKey(namespace, name string) (key *warderv1.Key) {
 	_ = c.withKeyReader(namespace, name, func(reader *Client) error {
 		reply, err := reader.Keys.GetKey(c.Context(), &warderv1.GetKeyRequest{Namespace: namespace, Name: name})
-		if reply.GetKey().GetPurpose() == warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE {
-			key = reply.GetKey()
-		}
+		key = reply.GetKey()
 		return err
 	})
 	return key
+}
+
+// FirmwareKey is like [Client.ReadableKey], but returns only a key for firmware.
+func (c *Client) FirmwareKey(namespace, name string) *warderv1.Key {
+	if key := c.ReadableKey(namespace, name); key.GetPurpose() == warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE {
+		return key
+	}
+	return nil
 }
 
 // NoticeSignatures says what some versions of a firmware key have signed.

@@ -51,8 +51,11 @@ var (
 	CredentialDelete         = declare("credential.delete", on(Credential), operators(), nil, "delete a credential, or destroy one version")
 	KeyCreate                = declare("key.create", on(Key), operators(), keyContext(), "create a key")
 	KeyRead                  = declare("key.read", on(Key, Namespace), allExceptNodes(), nil, "read or list keys, without their private parts")
-	KeyRotate                = declare("key.rotate", on(Key), operators(), keyContext(), "replace the private key of a key, or schedule that")
+	KeyRotate                = declare("key.rotate", on(Key), operators(), keyContext(), "replace the private key of a key, schedule that, or set its lowest usable version")
 	KeySign                  = declare("key.sign", on(Key), allExceptNodes(), signingContext(), "sign a digest or message")
+	KeyEncrypt               = Declare(ActionSpec{Name: "key.encrypt", Resources: on(Key), Principals: allExceptNodes(), Feature: version.EncryptionKeys, Doc: "encrypt data, or generate a data key"})
+	KeyDecrypt               = Declare(ActionSpec{Name: "key.decrypt", Resources: on(Key), Principals: allExceptNodes(), Feature: version.EncryptionKeys, Doc: "decrypt data; outside the group system/admins, only a permit that names this action gives it"})
+	KeyRewrap                = Declare(ActionSpec{Name: "key.rewrap", Resources: on(Key), Principals: allExceptNodes(), Feature: version.EncryptionKeys, Doc: "encrypt data again with the active version, without seeing it"})
 	KeyDestroy               = declare("key.destroy", on(Key), operators(), nil, "destroy one version of a key")
 	DeviceEnrolmentToken     = declare("device.enrolment-token", on(Device), operators(), nil, "create a token with which one device can enrol")
 	DeviceRenew              = Declare(ActionSpec{Name: "device.renew", Resources: on(Device), Principals: []identity.Kind{identity.Device}, Feature: version.AccountLimits, Doc: "deprecated: renew a device's own certificate; needed only where a policy names this action"})
@@ -181,7 +184,7 @@ func issuerContext() []ContextAttribute {
 
 func keyContext() []ContextAttribute {
 	return []ContextAttribute{
-		{Name: "purpose", Type: TypeString, Doc: "telemetry, firmware or order"},
+		{Name: "purpose", Type: TypeString, Doc: "telemetry, firmware, order or encryption"},
 		{Name: "custody", Type: TypeString, Doc: "hsm or sealed"},
 		{Name: "algorithm", Type: TypeString, Doc: "such as ecdsa-p256-sha256"},
 		{Name: "owner", Type: TypeString, Default: "", Doc: "the key's owner in the key's namespace, such as device:meter-7"},

@@ -26,9 +26,9 @@ func (r *Reviewer) values(attribute string) []string {
 		"context.market":    {"spot", "margin", "futures", "options"},
 		"context.account":   {"demo", "real"},
 		"context.kind":      {"operator", "workload", "device", "node"},
-		"context.purpose":   {"telemetry", "firmware", "order"},
+		"context.purpose":   {"telemetry", "firmware", "order", "encryption"},
 		"context.custody":   {"hsm", "sealed"},
-		"context.algorithm": signing.Names(signing.All()),
+		"context.algorithm": append(signing.Names(signing.All()), "aes-256-gcm"),
 		"context.level":     {"digest", "grant", "exact"},
 		"context.state":     {"active", "suspended", "revoked", "pending"},
 		"principal.sign_in.method": {

@@ -72,7 +72,7 @@ func (q *cedarQuery) candidates(form func(statement) *cedar.Policy) statements {
 func (q *cedarQuery) counted(s statement) *cedar.Policy {
 	switch r := &q.source; {
 	case r.Action == ApprovalBreakGlass && !decidesBreakGlass(s.policy),
-		r.Action == ExchangeConfigure && !decidesBreakGlass(s.policy) && !r.isByAdministrator(),
+		(r.Action == ExchangeConfigure || r.Action == KeyDecrypt) && !decidesBreakGlass(s.policy) && !r.isByAdministrator(),
 		r.Action == IdentityIssueCertificate && r.Principal.Kind == identity.Workload && !decidesIssuingByWorkload(s.policy):
 		return nil
 	}

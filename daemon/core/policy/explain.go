@@ -46,7 +46,7 @@ func (s *Set) Explain(r Request) (Decision, []Finding, error) {
 		for _, statement := range p.all {
 			isDeciding := slices.Contains(decision.Policies, string(statement.id))
 			isPermit := statement.policy.Effect() == cedar.Permit
-			if !isDeciding && (!isPermit || examined == maxExamined || !statement.coversAction(q.request.Action)) {
+			if !isDeciding && (!isPermit || examined == maxExamined || !statement.coversAction(q.request.Action) || q.counted(statement) == nil) {
 				continue
 			}
 			examined++

@@ -33,7 +33,7 @@ func TestTheTableOfRPCsIsComplete(t *testing.T) {
 			service.Rows()[method] = row
 		}
 	}
-	keys := secrets.NewKeyService(nil)
+	keys := secrets.NewKeyService(nil, nil)
 	wantError("with a service twice", "is registered twice", append(services, keys)...)
 	row := keys.Rows()["GetKey"]
 	keys.Rows()["Invented"] = row

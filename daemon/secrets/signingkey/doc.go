@@ -7,4 +7,7 @@
 //   - "hsm": the private key exists only inside the members' HSMs. It is generated there, stored encrypted with a key that never leaves
 //     the HSMs, and decrypted by an HSM for each signature.
 //   - "sealed": the private key is stored encrypted with a data key, and used in this process.
+//
+// Keys that encrypt share the names, versions and schedules of signing keys, so this package stores them too (encryption.go). They never
+// sign. Package encryption uses them.
 package signingkey

@@ -39,15 +39,17 @@ type Purpose string
 
 // The purposes of keys.
 const (
-	PurposeTelemetry Purpose = "telemetry"
-	PurposeFirmware  Purpose = "firmware"
-	PurposeOrder     Purpose = "order"
+	PurposeTelemetry  Purpose = "telemetry"
+	PurposeFirmware   Purpose = "firmware"
+	PurposeOrder      Purpose = "order"
+	PurposeEncryption Purpose = "encryption"
 )
 
 // Errors of this package. It also returns errors of the packages keystore and hsm.
 var (
 	ErrAlgorithm          = problem.Public(problem.InvalidArgument, "invalid key algorithm")
 	ErrInput              = problem.Public(problem.InvalidArgument, "invalid input")
+	ErrPurpose            = problem.Public(problem.InvalidArgument, "the key has another purpose", problem.Hint("warder key list shows the purpose of each key"))
 	ErrCustodyUnsupported = problem.Public(problem.CustodyUnsupported, "the HSM does not support keys of this type")
 	ErrOwner              = problem.Public(problem.NamespaceForeign, "a key and its owner must be in the same namespace",
 		problem.Hint("create the key in its owner's namespace"))
@@ -66,16 +68,18 @@ func RequireFeature(tx *kv.Tx) error {
 	return err
 }
 
-// Spec describes a key. It never changes.
+// Spec describes a key. Only MinVersion ever changes.
 type Spec struct {
 	Algorithm hsm.SigningAlgorithm `json:"algorithm"`
 	Custody   Custody              `json:"custody"`
 	Purpose   Purpose              `json:"purpose"`
-	Owner     identity.Principal   `json:"owner"`
+	Owner     identity.Principal   `json:"owner,omitzero"` // a key that encrypts has none
 	// These fields are false for a key from before the feature [version.Devices].
 	OwnerEnforced bool `json:"owner_enforced,omitempty"` // see CheckSigner
 	Published     bool `json:"published,omitempty"`      // anyone may read the public keys
 	FullHistory   bool `json:"full_history,omitempty"`   // each signature of a firmware key has its record
+
+	MinVersion uint32 `json:"min_version,omitempty"` // of a key that encrypts: lower versions may not be used
 }
 
 // CheckSigner returns [ErrNotOwner] unless the principal may sign. An enforced owner is the only signer of telemetry, and the only device
@@ -127,6 +131,9 @@ func (k Key) Active() (version KeyVersion, ok bool) {
 
 // Signing returns the version that signs.
 func (k Key) Signing() (KeyVersion, error) {
+	if k.Spec.Purpose == PurposeEncryption {
+		return KeyVersion{}, fmt.Errorf("%w: %s/%s encrypts, and never signs", ErrPurpose, k.Namespace, k.Name)
+	}
 	if active, ok := k.Active(); ok && (k.Chosen == 0 || k.Chosen == active.Number) {
 		return active, nil
 	} else if k.Chosen == 0 {
@@ -157,7 +164,7 @@ func (k Key) Warnings() []string {
 
 // versionInfo is the public data of a key version, stored as JSON.
 type versionInfo struct {
-	Public   []byte `json:"public"`
+	Public   []byte `json:"public,omitempty"`
 	Imported bool   `json:"imported,omitempty"`
 }
 

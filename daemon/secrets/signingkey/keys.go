@@ -44,12 +44,15 @@ func (k *Keys) ref(namespace, name identity.Name) keystore.Ref {
 
 // Run removes the private keys from memory when a key changes anywhere in the cluster, and when ctx ends.
 func (k *Keys) Run(ctx context.Context) error {
-	watcher := k.db.Watch(keystore.Prefix(keyKind))
+	watcher := k.Watch()
 	defer watcher.Close()
 	defer k.cache.clear()
 	wait.OnEach(ctx, watcher.C(), k.cache.clear)
 	return nil
 }
+
+// Watch returns a watcher of all keys that callers use. The caller must close it.
+func (k *Keys) Watch() *kv.Watcher { return k.db.Watch(keystore.Prefix(keyKind)) }
 
 // ClearCache removes the private keys from memory. The node calls it when it is sealed.
 func (k *Keys) ClearCache() { k.cache.clear() }
@@ -101,7 +104,11 @@ func (k *Keys) RotateIf(ctx context.Context, namespace, name identity.Name, admi
 		if err != nil {
 			return keystore.Entry{}, err
 		}
-		return keystore.AddVersion(tx, entry, pair.material, pair.versionInfo(), k.clock(), time.Time{})
+		number, err := nextNumber(tx, current)
+		if err != nil {
+			return keystore.Entry{}, err
+		}
+		return keystore.AddVersionFrom(tx, entry, number, pair.material, pair.versionInfo(), k.clock())
 	})
 }
 

@@ -35,6 +35,9 @@ func (k *Keys) NewPair(ctx context.Context, spec Spec, pkcs8 []byte) (Pair, erro
 	var private crypto.Signer
 	var err error
 	switch {
+	case spec.Purpose == PurposeEncryption:
+		pair.material = newEncryptionKey()
+		return pair, nil
 	case !known:
 		return pair, fmt.Errorf("%w: unknown algorithm %q", ErrAlgorithm, spec.Algorithm)
 	case spec.Custody != CustodyHSM && spec.Custody != CustodySealed:

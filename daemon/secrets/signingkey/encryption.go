@@ -1,0 +1,213 @@
+package signingkey
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/internal/version"
+	"warder/keystore"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// encryptionKeySize is the size of an AES-256 key, in bytes.
+const encryptionKeySize = 32
+
+// EncryptionSpec describes each new key that encrypts.
+var EncryptionSpec = Spec{Algorithm: "aes-256-gcm", Custody: CustodySealed, Purpose: PurposeEncryption}
+
+// Errors about keys that encrypt.
+var (
+	ErrNoEncryption = problem.Public(problem.IllegalState, "the cluster does not use the feature "+version.EncryptionKeys+" yet",
+		problem.Hint("warder upgrade check says what it waits for"))
+	ErrOtherKey = problem.Public(problem.AlreadyExists, "another key has this name", problem.Hint("import the key under a new name"))
+)
+
+func newEncryptionKey() keystore.Secret {
+	material := make([]byte, encryptionKeySize)
+	_, _ = rand.Read(material) // never returns an error: if it fails, crypto/rand ends the process
+	return keystore.NewSecret(material)
+}
+
+// Newest returns the version with the highest number, in any state.
+func (k Key) Newest() KeyVersion { return k.Versions[len(k.Versions)-1] }
+
+// CheckEncrypts returns [ErrPurpose] for a signing key.
+func (k Key) CheckEncrypts() error {
+	if k.Spec.Purpose != PurposeEncryption {
+		return fmt.Errorf("%w: %s/%s signs, and never encrypts", ErrPurpose, k.Namespace, k.Name)
+	}
+	return nil
+}
+
+// EncryptionMaterial returns one version of a key that encrypts. The caller must wipe it.
+func (k *Keys) EncryptionMaterial(tx *kv.Tx, key Key, number uint32) (keystore.Secret, error) {
+	if err := key.CheckEncrypts(); err != nil {
+		return keystore.Secret{}, err
+	}
+	material, _, err := keystore.Material(tx, k.ref(key.Namespace, key.Name), number)
+	return material, err
+}
+
+// ImportedVersion is a version of a key that encrypts, from outside the cluster.
+type ImportedVersion struct {
+	Number   uint32
+	Material keystore.Secret
+}
+
+// CreateForEncryption creates a key that encrypts. It has the imported versions, whose numbers must ascend, or else one generated version.
+// With mayExtend, an import may add versions to an existing key.
+func (k *Keys) CreateForEncryption(ctx context.Context, namespace, name identity.Name, versions []ImportedVersion, mayExtend bool) (Key, error) {
+	info := Pair{imported: len(versions) > 0}.versionInfo()
+	if len(versions) == 0 {
+		versions, mayExtend = []ImportedVersion{{1, newEncryptionKey()}}, false
+		defer versions[0].Material.Wipe()
+	}
+	var previous uint32
+	for _, one := range versions {
+		if one.Number <= previous || one.Material.Len() != encryptionKeySize {
+			return Key{}, fmt.Errorf("%w: versions need ascending numbers, and keys of %d bytes", ErrInput, encryptionKeySize)
+		}
+		previous = one.Number
+	}
+	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) {
+		if isEnabled, err := upgrade.Enabled(tx, version.EncryptionKeys); !isEnabled {
+			return keystore.Entry{}, cmp.Or(err, ErrNoEncryption)
+		}
+		added := versions
+		entry, err := keystore.Get(tx, k.ref(namespace, name))
+		switch {
+		case errors.Is(err, keystore.ErrNotFound):
+			entry.Ref = k.ref(namespace, name)
+			entry.Info, err = json.Marshal(EncryptionSpec)
+		case err == nil && mayExtend:
+			added, err = k.newVersions(tx, entry, versions)
+		case err == nil:
+			err = fmt.Errorf("%w: key %s/%s", keystore.ErrExists, namespace, name)
+		}
+		for i := 0; i < len(added) && err == nil; i++ {
+			entry, err = keystore.AddVersionFrom(tx, entry, added[i].Number, added[i].Material, info, k.clock())
+		}
+		return entry, err
+	})
+}
+
+// newVersions returns the imported versions that a stored key lacks. The import must include the key's newest version. Otherwise a caller who
+// may not decrypt could make a key of its choice the active one.
+func (k *Keys) newVersions(tx *kv.Tx, entry keystore.Entry, versions []ImportedVersion) ([]ImportedVersion, error) {
+	key, err := fromEntry(entry)
+	if err != nil {
+		return nil, err
+	}
+	if key.CheckEncrypts() != nil {
+		return nil, fmt.Errorf("%w: %s/%s is a signing key", ErrOtherKey, key.Namespace, key.Name)
+	}
+	newest := key.Newest().Number
+	for i, one := range versions {
+		stored, err := k.EncryptionMaterial(tx, key, one.Number)
+		isSame := subtle.ConstantTimeCompare(stored.Reveal(), one.Material.Reveal()) == 1
+		stored.Wipe()
+		switch {
+		case errors.Is(err, keystore.ErrDestroyed) && one.Number < newest: // it stays destroyed
+		case err != nil && !errors.Is(err, keystore.ErrNoVersion):
+			return nil, err
+		case !isSame:
+			return nil, fmt.Errorf("%w: %s/%s lacks version %d of the import, or has another one", ErrOtherKey, key.Namespace, key.Name, one.Number)
+		case one.Number == newest:
+			return versions[i+1:], nil
+		}
+	}
+	return nil, fmt.Errorf("%w: the import lacks version %d of %s/%s", ErrOtherKey, newest, key.Namespace, key.Name)
+}
+
+// SetMinVersion sets [Spec.MinVersion].
+func (k *Keys) SetMinVersion(ctx context.Context, namespace, name identity.Name, number uint32) (Key, error) {
+	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) {
+		entry, err := keystore.Get(tx, k.ref(namespace, name))
+		if err != nil {
+			return entry, err
+		}
+		key, err := fromEntry(entry)
+		if err = cmp.Or(err, key.CheckEncrypts()); err != nil {
+			return entry, err
+		}
+		if newest := key.Newest().Number; number > newest {
+			return entry, fmt.Errorf("%w: the lowest version cannot be above the newest one, %d", ErrInput, newest)
+		}
+		key.Spec.MinVersion = number
+		info, err := json.Marshal(key.Spec)
+		if err != nil {
+			return entry, err
+		}
+		return keystore.SetInfo(tx, entry, info)
+	})
+}
+
+// skippedNumbers is how many version numbers a key that encrypts leaves out after a restore. Ciphertext of versions that were created after the
+// backup still exists, and must not be mistaken for that of a new version.
+const skippedNumbers = 1000
+
+func lastRestoreKey() kv.Key { return kv.K("key-restore", "last") }
+
+// NoteRestore stores the time of a restore in the restored state.
+func NoteRestore(tx *kv.Tx, now time.Time) error {
+	if isEnabled, err := upgrade.Enabled(tx, version.EncryptionKeys); !isEnabled {
+		return err
+	}
+	return kvjson.Put(tx, lastRestoreKey(), now.UTC())
+}
+
+// nextNumber returns the number of a key's next version.
+func nextNumber(tx *kv.Tx, key Key) (number uint32, err error) {
+	var restored time.Time
+	if key.Spec.Purpose == PurposeEncryption {
+		_, err = kvjson.Find(tx, lastRestoreKey(), &restored)
+	}
+	if number = key.Newest().Number + 1; key.Newest().Created.Before(restored) {
+		number += skippedNumbers
+	}
+	return number, err
+}
+
+// FindLostVersions reports the versions of keys that encrypt which a restore would lose, and the lowest versions that it would lower.
+func FindLostVersions(earlier, later *kv.Tx, report func(object, change string)) error {
+	return later.EachChanged(keystore.Prefix(keyKind), earlier, func(item kv.Item, earlierValue []byte) error {
+		after, err := fromItem(item)
+		if err != nil || after.Spec.Purpose != PurposeEncryption {
+			return err
+		}
+		var before Key
+		if earlierValue != nil {
+			if before, err = fromItem(kv.Item{Key: item.Key, Value: earlierValue}); err != nil {
+				return err
+			}
+		}
+		object := fmt.Sprintf("key %s/%s", after.Namespace, after.Name)
+		if earlierValue != nil && after.Spec.MinVersion > before.Spec.MinVersion {
+			report(object, fmt.Sprintf("got the lowest version %d", after.Spec.MinVersion))
+		}
+		for _, one := range after.Versions {
+			if one.State != keystore.Destroyed && (earlierValue == nil || one.Number > before.Newest().Number) {
+				report(fmt.Sprintf("%s version %d", object, one.Number), "was created: after this restore, nothing can decrypt its data")
+			}
+		}
+		return nil
+	})
+}
+
+func fromItem(item kv.Item) (Key, error) {
+	entry, err := keystore.EntryOf(item)
+	if err != nil {
+		return Key{}, err
+	}
+	return fromEntry(entry)
+}
