@@ -37,7 +37,7 @@ when it gets the secret back. The files stay when the command ends, or cannot st
 
 With --vault-listen, the command also answers Vault's clients: what they ask at their start, and reads, lists and metadata of the paths in
 --vault-path. A program must belong to your user, and send the token from --vault-token-file. Lists of imported folders, and metadata of
-older versions, need the action credential.read.`,
+older versions, need the action credential.read. For the keys in --vault-key, the command passes transit's encrypt and decrypt to the cluster.`,
 		Example: `  warder agent secrets --file /run/web/tls.key=shop/tls:tls.key --reload 'nginx -s reload'
   warder agent secrets --template /run/web/app.conf=app.conf.tmpl --once
   warder agent secrets --vault-listen 127.0.0.1:8200 --vault-path secret/app=shop/app \

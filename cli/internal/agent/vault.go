@@ -41,6 +41,7 @@ func (o *vaultOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.tokenFile, "vault-token-file", "", "`file` with the token that programs must send; created if it does not exist")
 	o.engines = []vaultEngine{
 		&kvOptions{},
+		&transitOptions{},
 	}
 	for _, engine := range o.engines {
 		engine.addFlags(cmd)

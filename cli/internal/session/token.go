@@ -31,7 +31,7 @@ func (sess *Session) WithScopedToken(text, action, resourceType string, fn func(
 // DialWithGrant returns a second client. If the caller needs a token and supplied none, it uses tokens with the grant, which c requests.
 func (c *Client) DialWithGrant(grant *warderv1.Grant, ttl time.Duration) (*Client, error) {
 	config := c.Config
-	if config.Token == nil && c.needsToken(c.Settings) {
+	if config.Token == nil && c.NeedsToken(c.Settings) {
 		config.Token = client.NewTokenSource(c.Client, []*warderv1.Grant{grant}, ttl).Token
 	}
 	return c.NewClient(c.Settings, config)
@@ -41,8 +41,8 @@ func NewGrant(action, resourceType, namespace, name string) *warderv1.Grant {
 	return &warderv1.Grant{Actions: []string{action}, Resource: &warderv1.Resource{Type: resourceType, Namespace: namespace, Name: name}}
 }
 
-// needsToken reports whether the caller is a workload or a device.
-func (sess *Session) needsToken(s settings.Context) bool {
+// NeedsToken reports whether the caller is a workload or a device.
+func (sess *Session) NeedsToken(s settings.Context) bool {
 	certificate, err := sess.OwnCertificate(s)
 	if err != nil {
 		return false

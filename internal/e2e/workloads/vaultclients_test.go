@@ -27,6 +27,7 @@ var vaultScripts = []struct {
 	{"start.sh", nil},
 	{"kv.sh", prepareListedPaths},
 	{"imported.sh", prepareImportedTrees},
+	{"transit.sh", prepareTransit},
 }
 
 // TestVaultsClientsGetTheSameAnswers runs each part of the script at a real Vault and at the agent, and compares what it prints.

@@ -1,0 +1,158 @@
+//go:build e2e
+
+package speed_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/internal/e2e/programs"
+	"warder/internal/e2e/rawhttp"
+	"warder/internal/e2e/testcluster"
+)
+
+// vaultServer is a real Vault as a team would run it: with Raft storage, TLS, and an audit device that writes a file.
+type vaultServer struct {
+	*server
+	rootToken string
+	token     string // of a caller whose policy permits reads and writes on all paths
+}
+
+// startVault starts an unsealed Vault without mounts, and stops it when the test ends.
+func startVault(t testing.TB) *vaultServer {
+	t.Helper()
+	dir, address, clusterAddress := t.TempDir(), testcluster.FreeAddress(t), testcluster.FreeAddress(t)
+	certificate, err := selfSigned("vault")
+	expectNoError(t, err)
+	key, err := x509.MarshalPKCS8PrivateKey(certificate.PrivateKey)
+	expectNoError(t, err)
+	pair := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
+	expectNoError(t, os.WriteFile(filepath.Join(dir, "tls.pem"), pair, 0o600))
+	expectNoError(t, os.WriteFile(filepath.Join(dir, "vault.hcl"), fmt.Appendf(nil, `
+		api_addr = "https://%s"
+		cluster_addr = "https://%s"
+		disable_mlock = true
+		storage "raft" { path = "." }
+		listener "tcp" {
+			address = %[1]q
+			cluster_address = %[2]q
+			tls_cert_file = "tls.pem"
+			tls_key_file = "tls.pem"
+		}`, address, clusterAddress), 0o600))
+	var log strings.Builder
+	process := exec.Command(programs.Path(t, "vault"), "server", "-config=vault.hcl")
+	process.Dir, process.Env, process.Stdout, process.Stderr = dir, programs.VaultEnv(dir, "https://"+address, ""), &log, &log
+	expectNoError(t, process.Start())
+	t.Cleanup(func() {
+		if _, _ = process.Process.Kill(), process.Wait(); t.Failed() {
+			t.Log(log.String())
+		}
+	})
+	v := &vaultServer{server: &server{address: address, pid: process.Process.Pid}}
+	var created struct {
+		Keys      []string
+		RootToken string `json:"root_token"`
+		Auth      struct {
+			Token string `json:"client_token"`
+		}
+	}
+	testcluster.Eventually(t, "Vault listens", 2*time.Minute, func() error { return v.call("GET", "sys/init", "", nil) })
+	expectNoError(t, v.call("POST", "sys/init", `{"secret_shares": 1, "secret_threshold": 1}`, &created))
+	v.rootToken = created.RootToken
+	v.write(t, "sys/unseal", fmt.Sprintf(`{"key": %q}`, created.Keys[0]))
+	testcluster.Eventually(t, "Vault leads", 2*time.Minute, func() error { return v.call("GET", "sys/health", "", nil) })
+	v.write(t, "sys/audit/file", fmt.Sprintf(`{"type": "file", "options": {"file_path": %q}}`, filepath.Join(dir, "audit.log")))
+	v.write(t, "sys/policies/acl/bot", `{"policy": "path \"*\" { capabilities = [\"read\", \"update\"] }"}`)
+	expectNoError(t, v.call("POST", "auth/token/create", `{"policies": ["bot"]}`, &created))
+	v.token = created.Auth.Token
+	return v
+}
+
+// call sends a request with the root token, and decodes the response into result unless that is nil.
+func (v *vaultServer) call(method, path, body string, result any) error {
+	request, err := http.NewRequest(method, "https://"+v.address+"/v1/"+path, strings.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("X-Vault-Token", v.rootToken)
+	response, err := (&http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode > http.StatusNoContent {
+		return fmt.Errorf("%s: status %d: %s (%v)", path, response.StatusCode, text, err)
+	}
+	if result == nil {
+		return nil
+	}
+	return json.Unmarshal(text, result)
+}
+
+func (v *vaultServer) write(t testing.TB, path, body string) {
+	t.Helper()
+	expectNoError(t, v.call("POST", path, body, nil))
+}
+
+// request returns a request of the measured caller: a POST with a body, and a GET without one.
+func (v *vaultServer) request(path, body string) []byte {
+	if body == "" {
+		return fmt.Appendf(nil, "GET /v1/%s HTTP/1.1\r\nHost: vault\r\nX-Vault-Token: %s\r\n\r\n", path, v.token)
+	}
+	return rawhttp.Post("/v1/"+path, v.token, body)
+}
+
+// sameJob is a request to a node, and the request that does its job at Vault.
+type sameJob struct {
+	name            string
+	toNode, toVault []byte
+}
+
+// compareWithVault publishes a table of the jobs. Both servers take turns in each round.
+func compareWithVault(t testing.TB, node *server, b *bot, vault *vaultServer, jobs ...sameJob) {
+	duration := time.Duration(shortOrLong(1000, 3000)) * time.Millisecond
+	toNode, toVault := dial(t, node, b.certificate, 64), dial(t, vault.server, nil, 64)
+	perCPUSecond := func(m measurement) float64 { return 1e6 / m.cpu }
+	r := &table{title: "A node and Vault, 64 connections", columns: []string{
+		"operation", "node, per CPU-second", "Vault, per CPU-second", "times Vault", "node, per second", "Vault, per second",
+	}}
+	for _, job := range jobs {
+		var own, other rounds
+		for range 1 + shortOrLong(1, 5) {
+			own = append(own, measure(t, node, toNode, 0, duration, repeated(job.toNode)))
+			other = append(other, measure(t, vault.server, toVault, 0, duration, repeated(job.toVault)))
+		}
+		own, other = own[1:], other[1:] // the first round warms up
+		r.add(job.name, spread(own.values(perCPUSecond)), spread(other.values(perCPUSecond)), spread(ratios(other.values(cpu), own.values(cpu))),
+			spread(own.values(perSecond)), spread(other.values(perSecond)))
+	}
+	r.publish(t)
+}
+
+// TestEncryptionAgainstVault encrypts 100 bytes in each request. Both servers check a token and a policy, and write an audit record.
+func TestEncryptionAgainstVault(t *testing.T) {
+	if _, err := os.Stat("../../../.build/bin/programs/bin/vault"); err != nil && testing.Short() {
+		t.Skip("it needs Vault: run make deps-workloads")
+	}
+	cluster, vault := newCluster(t, 1, ""), startVault(t)
+	b := createFixtures(t, cluster)
+	cluster.Run(t, "key", "create", namespace+"/data", "--purpose", "encryption")
+	b.token = cluster.IssueToken(t, b.certificate, testcluster.Grant("key.encrypt", "key", namespace, "data")).GetToken()
+	vault.write(t, "sys/mounts/transit", `{"type": "transit"}`)
+	vault.write(t, "transit/keys/data", `{}`)
+	encrypt := operation{path: "/warder.v1.EncryptionService/Encrypt", body: fmt.Sprintf(`{"namespace":%q,"name":"data","plaintext":%q}`, namespace, secretValue)}
+	compareWithVault(t, nodeServer(cluster.Nodes[0]), b, vault,
+		sameJob{"encrypt 100 bytes", encrypt.request(b), vault.request("transit/encrypt/data", fmt.Sprintf(`{"plaintext":%q}`, secretValue))})
+}
