@@ -32,7 +32,7 @@ func ParseCiphertext(text string) (Ciphertext, error) {
 	digits, encoded, hasData := strings.Cut(rest, ":")
 	number, err := strconv.ParseUint(digits, 10, 32)
 	if !hasStart || !hasData || err != nil || number == 0 {
-		return Ciphertext{}, fmt.Errorf("%w: it must begin with a version, as in %s1:", ErrMalformed, ciphertextStart)
+		return Ciphertext{}, fmt.Errorf("%w: it must begin with %s and the number of a version", ErrMalformed, ciphertextStart)
 	}
 	box, err := base64.StdEncoding.DecodeString(encoded)
 	if err != nil || len(box) < overhead {

@@ -3,6 +3,8 @@
 package workloads_test
 
 import (
+	"bytes"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/internal/e2e/programs"
 	"warder/internal/e2e/testcluster"
 )
@@ -84,4 +87,28 @@ func TestSopsFileDecryptsAfterVaultIsGone(t *testing.T) {
 	run("warder key rotate shop/sops; warder key min-version shop/sops 4", "")
 	run(decrypt, "password: secrets")
 	run("! "+strings.Replace(decrypt, "secrets.yaml", "old.yaml", 1), "below the key's")
+}
+
+// TestEachNodeUsesANewVersionAtOnce decrypts and rewraps at the followers, right after the leader has rotated the key and encrypted.
+func TestEachNodeUsesANewVersionAtOnce(t *testing.T) {
+	t.Parallel()
+	cluster := testcluster.New(t, testcluster.Options{Nodes: 3})
+	cluster.Run(t, "key", "create", "shop/cards", "--purpose", "encryption")
+	leader := cluster.Leader(t)
+	atLeader := cluster.Dial(t, leader)
+	for _, node := range cluster.Others(leader) {
+		atFollower := cluster.Dial(t, node)
+		for round := range 20 {
+			rotated, rotateErr := atLeader.Keys.RotateKey(t.Context(), &warderv1.RotateKeyRequest{Namespace: "shop", Name: "cards"})
+			dataKey, err := atLeader.Encryption.GenerateDataKey(t.Context(), &warderv1.GenerateDataKeyRequest{Namespace: "shop", Name: "cards"})
+			decrypted, decryptErr := atFollower.Encryption.Decrypt(t.Context(), &warderv1.DecryptRequest{Namespace: "shop", Name: "cards", Ciphertext: dataKey.GetCiphertext()})
+			rewrapped, rewrapErr := atFollower.Encryption.Rewrap(t.Context(), &warderv1.RewrapRequest{Namespace: "shop", Name: "cards", Ciphertext: dataKey.GetCiphertext()})
+			if err := errors.Join(rotateErr, err, decryptErr, rewrapErr); err != nil {
+				t.Fatalf("round %d: %v", round, err)
+			}
+			if !bytes.Equal(decrypted.GetPlaintext(), dataKey.GetPlaintext()) || rewrapped.GetKeyVersion() != rotated.GetKey().GetActiveVersion() {
+				t.Fatalf("round %d: another data key, or version %d instead of %d", round, rewrapped.GetKeyVersion(), rotated.GetKey().GetActiveVersion())
+			}
+		}
+	}
 }
