@@ -5,6 +5,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"sync"
@@ -68,15 +70,24 @@ func TestTokenSignsInOnceInTheWholeCluster(t *testing.T) {
 	}
 }
 
-// newIssuerCommands returns the command line of a cluster with the issuer system/sso for people. flags point to the stub.
-func newIssuerCommands(t *testing.T) (f *backupFixture, stub *stubissuer.Issuer, flags string) {
-	t.Parallel()
-	f, stub = &backupFixture{t: t, dir: t.TempDir(), node: newTestNode(t, "one")}, stubissuer.New(t)
+// newFixtureWithIssuers returns the command line of a cluster that reaches issuers on loopback.
+func newFixtureWithIssuers(t *testing.T) *backupFixture {
+	f := &backupFixture{t: t, dir: t.TempDir(), node: newTestNode(t, "one")}
 	f.node.cfg.Issuers.PrivateNetworks = []string{"127.0.0.0/8"}
+	noBrokers := httptest.NewServer(http.NotFoundHandler()) // setting a limit asks the broker for its symbols
+	t.Cleanup(noBrokers.Close)
+	f.node.cfg.Brokers.Proxy = noBrokers.Listener.Addr().String()
 	f.node.cfg.Backup.Destination = filepath.Join(f.dir, "backups")
 	f.run = f.node.launch(t)
 	f.node.socketClient(t)
 	f.warder("operator init --socket $SOCKET")
+	return f
+}
+
+// newIssuerCommands returns the command line of a cluster with the issuer system/sso for people. flags point to the stub.
+func newIssuerCommands(t *testing.T) (f *backupFixture, stub *stubissuer.Issuer, flags string) {
+	t.Parallel()
+	f, stub = newFixtureWithIssuers(t), stubissuer.New(t)
 	f.check(os.WriteFile(filepath.Join(f.dir, "issuer.pem"), []byte(stub.CA), 0o600))
 	flags = " --issuer-ca $DIR/issuer.pem --url " + stub.URL
 	f.fails("login", "no identity provider")

@@ -32,6 +32,11 @@ func TestEncryptionPage(t *testing.T) {
 	followPages(t, tutorialPage{"guides/encryption.md", "checkout.cedar"})
 }
 
+func TestApplyPage(t *testing.T) {
+	t.Parallel()
+	followPages(t, tutorialPage{"guides/apply.md", ""})
+}
+
 // TestFreqtradePage has testdata/bin/freqtrade in place of the real program.
 func TestFreqtradePage(t *testing.T) {
 	t.Parallel()

@@ -2,6 +2,7 @@
 package access
 
 import (
+	"warder/cli/internal/apply"
 	"warder/cli/internal/command"
 	"warder/cli/internal/session"
 )
@@ -17,5 +18,7 @@ func Group(sess *session.Session) command.Group {
 		command.Uses(session.ClusterFlags, newApprovalCmd(sess)),
 		newFactorCmd(sess),
 		newIssuerCmd(sess),
+		command.Uses(session.ClusterFlags, apply.NewApplyCmd(sess)),
+		apply.NewExportCmd(sess),
 	)
 }

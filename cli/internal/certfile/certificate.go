@@ -54,7 +54,10 @@ func Read(path string) (*x509.Certificate, error) {
 	if err != nil {
 		return nil, failure.New("check the context file", "certificate: %w", err)
 	}
-	block, _ := pem.Decode(text)
+	block, rest := pem.Decode(text)
+	for block != nil && block.Type != "CERTIFICATE" { // the key can be in the same file
+		block, rest = pem.Decode(rest)
+	}
 	if block == nil {
 		return nil, failure.New("check the context file", "certificate %s is not in PEM format", path)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
+	"warder/internal/issuerpreset"
 )
 
 // Errors of this package. Their texts are safe to return to callers.
@@ -91,11 +92,11 @@ func (i *Issuer) Scopes() []string {
 }
 
 func (i *Issuer) setDefaults(audience string) {
-	rules := presets()[i.Preset]
-	i.URL, i.TTL = cmp.Or(i.URL, rules.url), cmp.Or(i.TTL, rules.ttl)
+	defaults := issuerpreset.Of(string(i.Preset))
+	i.URL, i.TTL = cmp.Or(i.URL, defaults.URL), cmp.Or(i.TTL, defaults.TTL)
 	switch i.Preset {
 	case OIDC:
-		i.AccountClaim = cmp.Or(i.AccountClaim, "email")
+		i.AccountClaim = cmp.Or(i.AccountClaim, issuerpreset.AccountClaim)
 	case SPIFFEX509: // certificates have no audience
 	default:
 		i.Audience = cmp.Or(i.Audience, audience)

@@ -6,7 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
+
+	"warder/internal/issuerpreset"
 )
 
 // Preset is a kind of issuer.
@@ -25,12 +26,8 @@ const (
 	OIDC          Preset = "oidc" // an OpenID provider for people
 )
 
-// presetRules are a preset's defaults and requirements.
+// presetRules are a preset's requirements.
 type presetRules struct {
-	url string
-	ttl time.Duration
-	// singleUse is false if the platform gives a workload the same token again. A restarted process could otherwise not sign in.
-	singleUse bool
 	// tenantClaims distinguish the users of a shared issuer. A condition must demand an exact value for one of these claims.
 	// Names of repositories do not count, because a stranger can register a name that its owner has given up.
 	tenantClaims []string
@@ -38,30 +35,20 @@ type presetRules struct {
 }
 
 func presets() map[Preset]presetRules {
-	const job, workload, workingDay = 15 * time.Minute, time.Hour, 10 * time.Hour
 	return map[Preset]presetRules{
-		Kubernetes: {ttl: workload, tenantClaims: []string{"sub", "/kubernetes.io/namespace"}},
-		GitHubActions: {
-			url: "https://token.actions.githubusercontent.com", ttl: job, singleUse: true,
-			tenantClaims: []string{"repository_id", "repository_owner_id"}, sharedHosts: []string{"token.actions.githubusercontent.com"},
-		},
-		GitLab: {url: "https://gitlab.com", ttl: job, tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}},
-		Google: {
-			url: "https://accounts.google.com", ttl: workload,
-			tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"},
-		},
-		Azure:      {ttl: workload, tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
-		SPIFFEJWT:  {ttl: workload},
-		SPIFFEX509: {ttl: workload},
-		JWT:        {ttl: workload, singleUse: true},
-		OIDC:       {ttl: workingDay, singleUse: true},
+		Kubernetes:    {tenantClaims: []string{"sub", "/kubernetes.io/namespace"}},
+		GitHubActions: {tenantClaims: []string{"repository_id", "repository_owner_id"}, sharedHosts: []string{"token.actions.githubusercontent.com"}},
+		GitLab:        {tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}},
+		Google:        {tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"}},
+		Azure:         {tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
+		SPIFFEJWT:     {}, SPIFFEX509: {}, JWT: {}, OIDC: {},
 	}
 }
 
 func presetNames() []Preset { return slices.Sorted(maps.Keys(presets())) }
 
 // SingleUse returns the preset's default for [Issuer.SingleUse].
-func (p Preset) SingleUse() bool { return presets()[p].singleUse }
+func (p Preset) SingleUse() bool { return issuerpreset.Of(string(p)).SingleUse }
 
 // keyUse returns the parameter "use" of the keys that verify the preset's proofs (RFC 7517, section 4.2; SPIFFE Trust Domain and Bundle,
 // section 4.2.2).

@@ -1,0 +1,146 @@
+package apply
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"warder/api/client"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// exitDrift is the exit code of --check if the cluster differs from the folder.
+const exitDrift = 3
+
+type applyOptions struct{ dryRun, check, prune, acceptRisks, yes bool }
+
+// NewApplyCmd returns "warder apply".
+func NewApplyCmd(sess *session.Session) *cobra.Command {
+	var o applyOptions
+	cmd := &cobra.Command{
+		Use:   "apply FOLDER",
+		Short: "Make identities, policies, issuers, limits and device profiles match a folder",
+		Long: `Show how the cluster differs from a folder of files, ask, and then change the cluster. "warder export" writes such a folder. It has a
+subfolder for each namespace, with one file for each object:
+
+  operators/NAME.yaml, workloads/NAME.yaml, devices/NAME.yaml
+  policies/NAME.cedar
+  issuers/NAME.yaml
+  links/ISSUER.operator.NAMESPACE.NAME.yaml
+  limits/CREDENTIAL.yaml, limits/CREDENTIAL.workload.NAMESPACE.NAME.yaml
+  device-profiles/NAME.yaml
+
+The command refuses changes that would lock you out. It enables no disabled identity, and ends no halt. It stops at the first change that
+fails or needs an approval, with the exit code 2; repeat it to continue. See docs/guides/apply.md.`,
+		Example: `  warder apply config --dry-run
+  warder apply config --prune --yes --wait-for-approval`,
+		RunE: sess.Call(func(c *session.Client) error {
+			return newCluster(c).apply(client.Linearizable(c.Context()), c.Args[0], o)
+		}),
+	}
+	f := cmd.Flags()
+	f.BoolVar(&o.dryRun, "dry-run", false, "only show the difference")
+	f.BoolVar(&o.check, "check", false, "like --dry-run, but the exit code is 3 if there is a difference")
+	f.BoolVar(&o.prune, "prune", false, "in the folder's namespaces, delete the objects that have no file; identities are disabled instead")
+	f.BoolVar(&o.acceptRisks, "accept-risks", false, "also make the changes that are shown with a risk, such as removing a bound of a limit")
+	command.AddYesFlag(cmd, &o.yes)
+	return cmd
+}
+
+func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
+	files, err := readFolder(dir, c.audience)
+	if err != nil {
+		return err
+	}
+	p, err := c.makePlan(ctx, files, o.prune)
+	if err != nil {
+		return err
+	}
+	isDry := o.dryRun || o.check
+	if !c.JSON() {
+		p.print(c.Stdout)
+	} else if !isDry && !o.yes && input.IsTerminal(c.Stdin) {
+		p.print(c.Stderr)
+	}
+	switch {
+	case len(p.Refusals) > 0:
+		err = failure.Refusal("nothing was changed; correct the folder or the cluster", "%s", strings.Join(p.Refusals, "\n"))
+	case len(p.Changes) == 0:
+		c.PrintText("no changes")
+	case o.check:
+		err = failure.WithExitCode(failure.New("run warder apply to change the cluster, or warder export to change the folder", "the cluster differs from %s", dir), exitDrift)
+	case isDry:
+		c.PrintText("dry run: %s not made", count(len(p.Changes), "change"))
+	default:
+		err = c.execute(ctx, p, o)
+	}
+	if c.JSON() {
+		if printErr := c.PrintJSON(p, "  "); err == nil {
+			return printErr
+		}
+	}
+	return err
+}
+
+func (c *cluster) execute(ctx context.Context, p *plan, o applyOptions) error {
+	if at := slices.IndexFunc(p.Changes, func(ch *change) bool { return len(ch.Risks) > 0 }); at >= 0 && !o.acceptRisks {
+		return failure.New("if you mean all the risks that are shown, add --accept-risks", "nothing was changed, because of the risk for %s: %s", p.Changes[at].ref, p.Changes[at].Risks[0])
+	}
+	if err := c.Confirm(o.yes, "make %s", count(len(p.Changes), "change")); err != nil {
+		return err
+	}
+	if !o.yes { // the question may have been open for long
+		now, err := c.readFor(ctx, p.files, o.prune)
+		if err != nil {
+			return err
+		}
+		if !maps.EqualFunc(now, p.stored, isSameRecord) {
+			return failure.Refusal(repeatHint, "nothing was changed, because somebody else has changed the cluster meanwhile")
+		}
+	}
+	for i, ch := range p.Changes {
+		if err := c.write(ctx, ch); err != nil {
+			return fmt.Errorf("stopped after %d of %s: %s %s: %w", i, count(len(p.Changes), "change"), ch.Action, ch.ref, err)
+		}
+		ch.Done = true
+		c.PrintText("done: %s %s", ch.Action, ch.ref)
+		if !c.JSON() {
+			c.LogWarnings(ch.Warnings)
+		}
+	}
+	return nil
+}
+
+// print shows the changes for people.
+func (p *plan) print(to io.Writer) {
+	var text strings.Builder
+	for _, ch := range p.Changes {
+		fmt.Fprintf(&text, "%s %s\n", ch.Action, ch.ref)
+		for line := range strings.Lines(ch.Diff) {
+			text.WriteString("    " + line)
+		}
+		for _, risk := range ch.Risks {
+			fmt.Fprintf(&text, "  RISK: %s\n", risk)
+		}
+	}
+	for _, skipped := range p.Skipped {
+		fmt.Fprintf(&text, "skip %s\n", skipped)
+	}
+	fmt.Fprint(to, output.Escape(text.String()))
+}
+
+func count(n int, thing string) string {
+	if n == 1 {
+		return "1 " + thing
+	}
+	return fmt.Sprintf("%d %ss", n, thing)
+}

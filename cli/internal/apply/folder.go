@@ -1,0 +1,119 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/failure"
+	"warder/internal/usertext"
+)
+
+const layoutHint = `files are NAMESPACE/KIND/NAME.yaml or NAMESPACE/policies/NAME.cedar: see warder apply --help`
+
+// listFolder returns the files of the objects in a folder, and the files that have no valid path. It leaves out hidden files and Markdown.
+func listFolder(dir string) (files map[ref]string, foreign []string, _ error) {
+	files = map[ref]string{}
+	var visit func(folder string, depth int) error
+	visit = func(folder string, depth int) error {
+		entries, err := os.ReadDir(filepath.Join(dir, folder))
+		if err != nil {
+			return err
+		}
+		for _, entry := range entries {
+			file := path.Join(folder, entry.Name())
+			if strings.HasPrefix(entry.Name(), ".") || strings.HasSuffix(file, ".md") {
+				continue
+			}
+			info, err := os.Stat(filepath.Join(dir, file)) // follows links
+			r, isValid := parsePath(file)
+			switch {
+			case err != nil:
+			case info.IsDir() && depth < 2:
+				err = visit(file, depth+1)
+			case isValid && info.Mode().IsRegular() && files[r] == "":
+				files[r] = file
+			default:
+				foreign = append(foreign, file)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if err := visit("", 0); err != nil {
+		return nil, nil, failure.New("name a folder that you can read", "%w", err)
+	}
+	return files, foreign, nil
+}
+
+// readFolder returns the objects of a folder. It refuses a file with a wrong path, because its object would count as deleted.
+func readFolder(dir, audience string) (objects, error) {
+	files, foreign, err := listFolder(dir)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(foreign) > 0:
+		return nil, failure.New(layoutHint, "%s has files that belong to no object: %s", dir, strings.Join(foreign[:min(len(foreign), 10)], ", "))
+	case len(files) == 0:
+		return nil, failure.New("warder export writes a first folder; "+layoutHint, "%s has no objects", dir)
+	}
+	all := objects{}
+	for r, file := range files {
+		all[r] = &object{file: file}
+	}
+	var problems []error
+	for _, r := range all.sorted() {
+		if all[r], err = readObject(dir, files[r], r, audience); err == nil && r.kind == link && files[r.issuer()] == "" {
+			err = fmt.Errorf("a link needs the file of its issuer, %s", r.issuer().path())
+		}
+		if err != nil {
+			problems = append(problems, fmt.Errorf("%s: %w", filepath.Join(dir, files[r]), err))
+		}
+	}
+	if len(problems) > 0 {
+		return nil, failure.New("correct the files; nothing was changed", "%w", errors.Join(problems...))
+	}
+	return all, nil
+}
+
+func readObject(dir, file string, r ref, audience string) (*object, error) {
+	data, err := usertext.ReadFile(filepath.Join(dir, file))
+	if err != nil {
+		return nil, err
+	}
+	text := usertext.Normalize(data)
+	if err := usertext.Check(text); err != nil {
+		return nil, err
+	}
+	settings, err := parse(r, text)
+	if err != nil {
+		return nil, err
+	}
+	o := &object{settings: settings, file: file}
+	if secret := settingsOf[*warderv1.IssuerSettings](o).GetPublicClientSecret(); secret != "" && !strings.HasPrefix(secret, "env:") {
+		return nil, errors.New("files hold no secrets: write public_client_secret as env:VARIABLE")
+	}
+	return o, normalize(settings, audience)
+}
+
+// resolveClientSecret replaces the variable in an issuer's file with its value. If the variable is not set, the stored secret stays.
+func resolveClientSecret(file, stored *object, getenv func(string) string) error {
+	settings := settingsOf[*warderv1.IssuerSettings](file)
+	variable, ok := strings.CutPrefix(settings.GetPublicClientSecret(), "env:")
+	if !ok {
+		return nil
+	}
+	if settings.PublicClientSecret = getenv(variable); settings.GetPublicClientSecret() == "" {
+		settings.PublicClientSecret = settingsOf[*warderv1.IssuerSettings](stored).GetPublicClientSecret()
+	}
+	if settings.GetPublicClientSecret() == "" {
+		return failure.New("set it to the client secret", "%s: the variable %s is not set", file.file, variable)
+	}
+	return nil
+}

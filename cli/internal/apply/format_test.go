@@ -1,0 +1,59 @@
+package apply
+
+import (
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	warderv1 "warder/api/warder/v1"
+)
+
+// FuzzFile checks that an export writes each valid file so that it means the same.
+func FuzzFile(f *testing.F) {
+	f.Add("a/operators/b.yaml", "groups: [b, a, 'null', 007]\nstate: disabled")
+	f.Add("_con/policies/_nul.cedar", "permit (principal, action, resource); // ü\n\n")
+	f.Add("a/limits/b.workload.a.c.yaml", "symbols: ['*/USDT', X]\nmax_position: 01.50\nrates: [{kind: value-per-day, limit: 5}]\nsymbol_limits: [{symbol: X, min_price: 0.10}]\ndead_man: 90s")
+	f.Add("a/issuers/b.yaml", "preset: jwt\nidentity: workload:c\nsingle_use: false\nkeys: \"\\n\\t{\\r\\n}\"\nconditions: [{claim: '~', values: ['', ' a: #', \"a\\n \\n\"]}]")
+	f.Add("a/device-profiles/b.yaml", "{ca: c, subject: 'CN={name}', lifetime: 1d12h, server: true}")
+	f.Add("a/links/b.operator.a.c.yaml", "account: &a [*a]")
+	f.Fuzz(func(t *testing.T, file, text string) {
+		r, ok := parsePath(file)
+		if !ok {
+			return
+		}
+		if again, ok := parsePath(r.path()); !ok || again != r {
+			t.Fatalf("%s has the path %s, which names %s", r, r.path(), again)
+		}
+		settings, err := parse(r, []byte(text))
+		if err != nil || r.kind == policy || normalize(settings, "") != nil {
+			return
+		}
+		if _, err := proto.Marshal(settings); err != nil || settingsOf[*warderv1.IssuerSettings](&object{settings: settings}).GetPublicClientSecret() != "" {
+			return
+		}
+		written := render(r, &object{settings: settings})
+		if again, err := parse(r, []byte(written)); err != nil || !proto.Equal(again, settings) {
+			t.Errorf("%v is written as\n%s\nand read as %v: %v", settings, written, again, err)
+		}
+	})
+}
+
+// TestFilesCanHoldEachSetting fails if the API gets a setting of a type that files cannot hold.
+func TestFilesCanHoldEachSetting(t *testing.T) {
+	var check func(m protoreflect.Message)
+	check = func(m protoreflect.Message) {
+		for _, key := range keysOf(m) {
+			switch kind := key.Kind(); {
+			case kind == protoreflect.MessageKind && key.IsList():
+				check(m.NewField(key).List().NewElement().Message())
+			case kind == protoreflect.MessageKind && (key.Message().Name() == "Duration" || key.Message().Name() == "Principal"):
+			case kind != protoreflect.StringKind && kind != protoreflect.BoolKind && kind != protoreflect.EnumKind:
+				t.Errorf("files cannot hold %s: hide it in keysOf, or add its type to parseValue and renderValue", key.FullName())
+			}
+		}
+	}
+	for _, k := range kinds {
+		check(k.newSettings().ProtoReflect())
+	}
+}

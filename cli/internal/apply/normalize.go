@@ -1,0 +1,186 @@
+package apply
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/issuerpreset"
+	"warder/internal/usertext"
+)
+
+// normalize changes settings so that two are equal if they mean the same to a node. It returns an error for what a node would refuse, or
+// would store in another spelling. audience is the default audience of the cluster's issuers.
+func normalize(settings proto.Message, audience string) error {
+	clearHidden(settings.ProtoReflect())
+	switch s := settings.(type) {
+	case *warderv1.Identity:
+		if s.GetState() == warderv1.IdentityState_IDENTITY_STATE_ACTIVE {
+			s.State = warderv1.IdentityState_IDENTITY_STATE_UNSPECIFIED
+		}
+		s.Groups = slices.Compact(slices.Sorted(slices.Values(s.GetGroups())))
+		return checkNames("groups", s.GetGroups()...)
+	case *warderv1.Policy:
+		if s.Text = strings.TrimRight(string(usertext.Normalize([]byte(s.GetText()))), "\n"); len(s.GetText()) < maxPolicy {
+			s.Text += "\n"
+		}
+	case *warderv1.AccountLink:
+		if s.GetAccount() == "" {
+			return errors.New("account is missing")
+		}
+	case *warderv1.IssuerSettings:
+		return normalizeIssuer(s, audience)
+	case *warderv1.TradingLimit:
+		return normalizeLimit(s)
+	case *warderv1.DeviceProfile:
+		if s.GetCa() == "" || s.GetSubject() == "" || s.GetLifetime() == nil {
+			return errors.New("a profile needs ca, subject and lifetime")
+		}
+		return errors.Join(checkNames("ca", s.GetCa()), checkNames("groups", s.GetGroups()...),
+			normalizeCertificates("manufacturers_pem", &s.ManufacturersPem), normalizeCertificates("tpm_makers_pem", &s.TpmMakersPem))
+	}
+	return nil
+}
+
+// clearHidden clears the fields that are no keys in files, and the durations that are 0.
+func clearHidden(m protoreflect.Message) {
+	keys := keysOf(m)
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		switch {
+		case !slices.Contains(keys, field):
+			m.Clear(field)
+		case field.Message() == nil:
+		case field.IsList():
+			for i := range value.List().Len() {
+				clearHidden(value.List().Get(i).Message())
+			}
+		case proto.Size(value.Message().Interface()) == 0:
+			m.Clear(field)
+		}
+		return true
+	})
+}
+
+func checkNames(key string, names ...string) error {
+	for _, name := range names {
+		if !isName(name) {
+			return fmt.Errorf("%s: %.70q is not a name of lower-case letters, digits and single hyphens", key, name)
+		}
+	}
+	return nil
+}
+
+func normalizeCertificates(key string, text *string) error {
+	var encoded string
+	for block, rest := pem.Decode([]byte(*text)); block != nil; block, rest = pem.Decode(rest) {
+		if _, err := x509.ParseCertificate(block.Bytes); err != nil {
+			return fmt.Errorf("%s: a PEM block is not a certificate", key)
+		}
+		encoded += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: block.Bytes}))
+	}
+	if encoded == "" && *text != "" {
+		return fmt.Errorf("%s has no certificate in PEM", key)
+	}
+	*text = encoded
+	return nil
+}
+
+// normalizeIssuer leaves out the settings that have their default.
+func normalizeIssuer(s *warderv1.IssuerSettings, audience string) error {
+	defaults, isForPeople := issuerpreset.Of(s.GetPreset()), s.GetPreset() == "oidc"
+	if s.GetUrl() == defaults.URL {
+		s.Url = ""
+	}
+	if s.GetTtl().AsDuration() == defaults.TTL {
+		s.Ttl = nil
+	}
+	if s.GetSingleUse() == defaults.SingleUse {
+		s.SingleUse = nil
+	}
+	if isForPeople && s.GetAccountClaim() == issuerpreset.AccountClaim {
+		s.AccountClaim = ""
+	}
+	if !isForPeople && s.GetAudience() == audience {
+		s.Audience = ""
+	}
+	if s.GetPreset() == "" || isForPeople != (s.GetIdentity() == nil) {
+		return errors.New("an issuer needs a preset, and an identity unless the preset is oidc")
+	}
+	return nil
+}
+
+var (
+	amountPattern = regexp.MustCompile(`^0*([0-9]+)(?:(\.[0-9]*[1-9])0*|\.0+)?$`)
+	hoursPattern  = regexp.MustCompile(`^[a-z]{3}(-[a-z]{3})? \d\d:\d\d-\d\d:\d\d [A-Z]\S*$`)
+)
+
+func normalizeLimit(l *warderv1.TradingLimit) error {
+	amounts := []*string{&l.MaxOrderValue, &l.MaxPriceDeviation, &l.MarketOrderMargin, &l.MaxCancelRatio, &l.MaxPosition, &l.MaxDailyLoss, &l.MaxLeverage}
+	hasMoney := l.GetMaxOrderValue()+l.GetMaxPosition()+l.GetMaxDailyLoss() != ""
+	slices.SortStableFunc(l.GetRates(), func(a, b *warderv1.TradingRate) int { return int(a.GetKind() - b.GetKind()) })
+	for i, rate := range l.GetRates() {
+		if rate.GetKind() == 0 || rate.GetLimit() == "" || i > 0 && l.GetRates()[i-1].GetKind() == rate.GetKind() {
+			return errors.New("each of rates needs a limit, and a kind that no other has")
+		}
+		amounts, hasMoney = append(amounts, &rate.Limit), hasMoney || !strings.Contains(rate.GetKind().String(), "ORDER")
+	}
+	place := func(s *warderv1.SymbolLimit) int { return slices.Index(l.GetSymbols(), s.GetSymbol()) }
+	slices.SortStableFunc(l.GetSymbolLimits(), func(a, b *warderv1.SymbolLimit) int { return place(a) - place(b) })
+	l.SymbolLimits = slices.CompactFunc(l.GetSymbolLimits(), func(a, b *warderv1.SymbolLimit) bool { return proto.Equal(a, b) })
+	for i, s := range l.GetSymbolLimits() {
+		if place(s) < 0 || i > 0 && l.GetSymbolLimits()[i-1].GetSymbol() == s.GetSymbol() || s.GetMaxQuantity()+s.GetMinPrice()+s.GetMaxPrice()+s.GetMaxPosition() == "" {
+			return fmt.Errorf("symbol_limits: %.70q must be spelled as in symbols, appear once, and have a bound", s.GetSymbol())
+		}
+		amounts, hasMoney = append(amounts, &s.MaxQuantity, &s.MinPrice, &s.MaxPrice, &s.MaxPosition), hasMoney || s.GetMaxPosition() != ""
+	}
+	for _, amount := range amounts {
+		if *amount == "" {
+			continue
+		}
+		parts := amountPattern.FindStringSubmatch(*amount)
+		if parts == nil || parts[1]+parts[2] == "0" { // a node would read 0 as no limit
+			return fmt.Errorf("%.40q is not a plain decimal number above 0, such as 1000.5; leave the key out for no limit", *amount)
+		}
+		*amount = parts[1] + parts[2]
+	}
+	if l.Currency = strings.ToUpper(l.GetCurrency()); !hasMoney {
+		l.Currency = ""
+	}
+	if hours := l.GetTradingHours(); hours != "" && !hoursPattern.MatchString(hours) {
+		return errors.New("write trading_hours like mon-fri 09:00-17:30 Europe/Berlin")
+	}
+	return nil
+}
+
+// matches reports whether the cluster has what a file says. A file may leave out what the node finds out itself: a limit's currency, and the
+// address of an issuer's keys.
+func matches(file, stored *object) bool {
+	return stored != nil && !stored.isHalfRemoved && proto.Equal(file.settings, withoutDerived(stored, file).settings)
+}
+
+// withoutDerived returns stored without the settings that the node has found out and that file leaves out. Both can be nil.
+func withoutDerived(stored, file *object) *object {
+	if stored == nil || file == nil {
+		return stored
+	}
+	settings := proto.Clone(stored.settings)
+	switch s := settings.(type) {
+	case *warderv1.TradingLimit:
+		if settingsOf[*warderv1.TradingLimit](file).GetCurrency() == "" {
+			s.Currency = ""
+		}
+	case *warderv1.IssuerSettings:
+		if own := settingsOf[*warderv1.IssuerSettings](file); own.GetKeys()+own.GetKeysUrl() == "" {
+			s.KeysUrl = ""
+		}
+	}
+	return &object{settings: settings}
+}

@@ -1,0 +1,295 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cedar-policy/cedar-go"
+	"github.com/rogpeppe/go-internal/diff"
+	"google.golang.org/protobuf/proto"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+)
+
+// What a change does. Identities cannot be deleted.
+const (
+	create  = "create"
+	update  = "update"
+	replace = "replace"
+	disable = "disable"
+	remove  = "delete"
+)
+
+// botGroup is the group of the workloads that "warder bot add" creates. Each has the policy bot-NAME.
+const botGroup = "warder-bots"
+
+// change is one step of a plan.
+type change struct {
+	Action   string   `json:"action"`
+	Kind     kind     `json:"kind"`
+	Name     string   `json:"name"`
+	Identity string   `json:"identity,omitempty"`
+	Diff     string   `json:"diff,omitempty"`
+	Risks    []string `json:"risks,omitempty"`
+	Done     bool     `json:"done"`
+	Warnings []string `json:"warnings,omitempty"` // from the node
+
+	ref          ref
+	stored, file *object // nil for a new object, and for a deleted one
+	isPruned     bool
+}
+
+// plan is the output of "warder apply".
+type plan struct {
+	Changes  []*change `json:"changes"`            // in the order in which they are made
+	Skipped  []string  `json:"skipped,omitempty"`  // differences that stay, each with its reason
+	Refusals []string  `json:"refusals,omitempty"` // why no change is made
+
+	files, stored objects
+}
+
+func (p *plan) skip(r ref, reason string) { p.Skipped = append(p.Skipped, r.String()+": "+reason) }
+
+func (p *plan) refuse(r ref, format string, args ...any) {
+	p.Refusals = append(p.Refusals, r.String()+": "+fmt.Sprintf(format, args...))
+}
+
+func newChange(action string, r ref, stored, file *object) *change {
+	return &change{
+		Action: action, Kind: r.kind, Name: r.fullName(), Identity: r.identity, Diff: difference(r, withoutDerived(stored, file), file),
+		ref: r, stored: stored, file: file,
+	}
+}
+
+// difference returns the lines of a unified diff between the files of two objects. Either can be nil.
+func difference(r ref, from, to *object) string {
+	var text strings.Builder
+	for i, line := range slices.Collect(strings.Lines(string(diff.Diff("", []byte(render(r, from)), "", []byte(render(r, to)))))) {
+		if isHeader := i < 4; !isHeader && line[1:] != "{}\n" {
+			text.WriteString(line)
+		}
+	}
+	if was, is := settingsOf[*warderv1.IssuerSettings](from).GetPublicClientSecret(), settingsOf[*warderv1.IssuerSettings](to).GetPublicClientSecret(); was != is && was != "" && is != "" {
+		text.WriteString("+# public_client_secret has another value\n")
+	}
+	return text.String()
+}
+
+// makePlan compares the files with the cluster.
+func (c *cluster) makePlan(ctx context.Context, files objects, prune bool) (*plan, error) {
+	stored, err := c.readFor(ctx, files, prune)
+	if err != nil {
+		return nil, err
+	}
+	p := &plan{Changes: []*change{}, files: files, stored: stored}
+	for _, r := range files.sorted() {
+		if err := resolveClientSecret(files[r], stored[r], c.Getenv); err != nil {
+			return nil, err
+		}
+		if err := c.planFile(ctx, p, r, prune); err != nil {
+			return nil, err
+		}
+	}
+	for _, r := range stored.sorted() {
+		switch {
+		case files[r] != nil:
+		case r.kind == link && p.replaces(r.issuer()):
+			if !prune {
+				p.refuse(r, "it has no file, and replacing its issuer deletes it; export it, or add --prune")
+				continue
+			}
+			ch := newChange(remove, r, stored[r], nil)
+			ch.isPruned, p.Changes = true, append(p.Changes, ch)
+		case prune && !stored[r].isDisabled():
+			c.planPruning(p, r)
+		}
+	}
+	for _, ch := range p.Changes {
+		if err := c.findRisks(ctx, p, ch); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortStableFunc(p.Changes, func(a, b *change) int { return a.stage() - b.stage() })
+	return p, c.preventLockout(ctx, p)
+}
+
+func (p *plan) replaces(r ref) bool {
+	return slices.ContainsFunc(p.Changes, func(ch *change) bool { return ch.ref == r && ch.Action == replace })
+}
+
+// planFile adds the change that makes an object match its file.
+func (c *cluster) planFile(ctx context.Context, p *plan, r ref, prune bool) error {
+	file, stored, action := p.files[r], p.stored[r], update
+	if r.kind == link && p.replaces(r.issuer()) {
+		stored = nil // the links go with the old issuer
+	}
+	switch {
+	case matches(file, stored):
+		return nil
+	case stored.isDisabled() && !file.isDisabled():
+		p.refuse(r, `it is disabled, and apply enables nobody; add "state: disabled" to its file, or run: warder identity enable %s:%s`, r.kind, r.fullName())
+		return nil
+	case stored == nil:
+		action = create
+	case file.isDisabled() && !stored.isDisabled():
+		action = disable
+	case r.kind == link, r.kind == issuer && (stored.isHalfRemoved || !proto.Equal(withoutKeys(file), withoutKeys(stored))):
+		action = replace
+	}
+	ch := newChange(action, r, stored, file)
+	if who, ok := ch.subject(); ok {
+		identity, err := c.storedIdentity(ctx, p, who)
+		isPruned := prune && p.files[who] == nil && p.stored[who] != nil && who.kind != device && c.reasonToKeep(p, who) == ""
+		switch {
+		case err != nil:
+			return err
+		case identity == nil && p.files[who] == nil:
+			p.refuse(r, "%s does not exist; add the file %s", who, who.path())
+		case r.kind != limit && action != update && (identity.isDisabled() || p.files[who].isDisabled() || isPruned):
+			p.skip(r, fmt.Sprintf("%s is disabled, and gets no way to sign in", who))
+			return nil
+		case r.kind != limit && identity != nil && identity.version > 1:
+			ch.Risks = append(ch.Risks, fmt.Sprintf("lets somebody sign in as %s, which was once revoked or disabled", who))
+		}
+	}
+	p.Changes = append(p.Changes, ch)
+	return c.checkNeeds(ctx, p, ch)
+}
+
+func withoutKeys(o *object) proto.Message {
+	s := proto.CloneOf(settingsOf[*warderv1.IssuerSettings](o))
+	s.Keys, s.KeysUrl, s.CaCertificatePem = "", "", ""
+	return s
+}
+
+// subject returns the identity that a limit, an issuer or a link is for.
+func (ch *change) subject() (ref, bool) {
+	if ch.ref.kind.isIdentity() {
+		return ref{}, false
+	}
+	who := cmp.Or(ch.ref.principal(), settingsOf[*warderv1.IssuerSettings](ch.file).GetIdentity())
+	return identityRef(who), who != nil
+}
+
+// storedIdentity returns an identity of the cluster, or nil. One that the user may not read counts as active: the node checks it.
+func (c *cluster) storedIdentity(ctx context.Context, p *plan, who ref) (*object, error) {
+	if p.stored[who] != nil || p.files[who] != nil {
+		return p.stored[who], nil
+	}
+	found, err := c.get(ctx, who)
+	if errors.Is(err, client.ErrPermissionDenied) {
+		return &object{settings: &warderv1.Identity{}}, nil
+	}
+	return found, err
+}
+
+// checkNeeds refuses a limit without its credential, and a profile without its CA. Both have secrets, so no file describes them.
+func (c *cluster) checkNeeds(ctx context.Context, p *plan, ch *change) error {
+	switch r := ch.ref; r.kind {
+	case limit:
+		exists, err := c.hasCredential(ctx, r)
+		if !exists {
+			p.refuse(r, "the credential does not exist; store it first: warder credential put %s", r.fullName())
+		}
+		return err
+	case profile:
+		name := settingsOf[*warderv1.DeviceProfile](ch.file).GetCa()
+		reply, err := c.deviceCAs.ListDeviceCAs(ctx, &warderv1.ListDeviceCAsRequest{Namespace: r.namespace})
+		if !slices.ContainsFunc(reply.GetCas(), func(ca *warderv1.DeviceCA) bool { return ca.GetName() == name }) {
+			p.refuse(r, "its CA does not exist; create it first: warder device ca create %s/%s", r.namespace, name)
+		}
+		return err
+	}
+	return nil
+}
+
+// hasCredential reports whether the credential of a limit exists. One that the user may not read counts as existing.
+func (c *cluster) hasCredential(ctx context.Context, r ref) (bool, error) {
+	_, err := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: r.namespace, Name: r.name})
+	return !errors.Is(err, client.ErrNotFound), ignoreDenied(ignoreNotFound(err))
+}
+
+// planPruning adds the change that ends an object without a file.
+func (c *cluster) planPruning(p *plan, r ref) {
+	if reason := c.reasonToKeep(p, r); reason != "" {
+		p.skip(r, "it has no file, but stays, because "+reason)
+		return
+	}
+	ch := newChange(remove, r, p.stored[r], nil)
+	if r.kind.isIdentity() {
+		ch = newChange(disable, r, p.stored[r], &object{settings: &warderv1.Identity{Groups: p.stored[r].groups(), State: warderv1.IdentityState_IDENTITY_STATE_DISABLED}})
+	}
+	ch.isPruned, p.Changes = true, append(p.Changes, ch)
+}
+
+// reasonToKeep returns why pruning leaves an object alone, or "".
+func (c *cluster) reasonToKeep(p *plan, r ref) string {
+	switch {
+	case r == c.user:
+		return "it is your identity"
+	case c.isOwnSignIn(r):
+		return "you have signed in with it"
+	case r == ref{kind: policy, namespace: systemNamespace, name: "bootstrap"}:
+		return "the cluster has made it; use warder policy delete"
+	case r.kind != workload && r.kind != policy && r.kind != limit:
+		return ""
+	}
+	for _, bot := range p.bots(r.namespace) {
+		own := ref{kind: policy, namespace: bot.namespace, name: "bot-" + bot.name}
+		if r == bot || r == own || r.kind == limit && (r.identity == "" || identityRef(r.principal()) == bot) &&
+			strings.Contains(p.stored[own].policyText(), fmt.Sprintf("Credential::%q", r.fullName())) {
+			return "it belongs to a bot; use warder bot remove " + bot.fullName()
+		}
+	}
+	return ""
+}
+
+// bots returns the enabled workloads of a namespace that "warder bot add" has created.
+func (p *plan) bots(namespace string) (bots []ref) {
+	for r, o := range p.stored {
+		if r.kind == workload && r.namespace == namespace && !o.isDisabled() && slices.Contains(o.groups(), botGroup) {
+			bots = append(bots, r)
+		}
+	}
+	slices.SortFunc(bots, func(a, b ref) int { return cmp.Compare(a.name, b.name) })
+	return bots
+}
+
+// stage orders the changes. An object comes after those that it needs. What restricts comes before what permits, and goes after it. So a run
+// that stops half way leaves no bot with its policy and without its limit.
+func (ch *change) stage() int {
+	k, isPut := ch.ref.kind, ch.file != nil
+	var forbids, demandsApprovals bool
+	for _, s := range statementsOf(cmp.Or(ch.file, ch.stored)) {
+		_, hasApprovals := s.Annotations()["approvals"]
+		forbids, demandsApprovals = forbids || s.Effect() == cedar.Forbid, demandsApprovals || hasApprovals
+	}
+	return slices.Index([]bool{
+		k.isIdentity() && ch.stored == nil,
+		k == limit && isPut,
+		k == policy && forbids && !demandsApprovals && ch.stored == nil,
+		k == policy && forbids && !demandsApprovals && isPut,
+		k.isIdentity() && !ch.isPruned,
+		k == policy && !demandsApprovals && isPut,
+		k == profile && isPut,
+		k == link && !isPut, // its account may go to another operator
+		k == issuer && isPut,
+		k == link,
+		k == policy && isPut, // its approvers must be ready
+		k == issuer,
+		k.isIdentity(),
+		k == policy && !forbids,
+		true,
+	}, true)
+}
+
+// statementsOf returns the statements of a policy, and none for any other object.
+func statementsOf(o *object) cedar.PolicyList {
+	statements, _ := cedar.NewPolicyListFromBytes("", []byte(o.policyText())) // files were checked, and a node refuses other invalid policies
+	return statements
+}

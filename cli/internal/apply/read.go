@@ -1,0 +1,197 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"warder/api/client"
+	"warder/api/sessioncert"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/cli/internal/certfile"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+// cluster reads and writes objects.
+type cluster struct {
+	*session.Client
+	deviceCAs warderv1connect.DeviceCAServiceClient
+
+	user     ref               // the zero value if the caller is unknown
+	signIn   *sessioncert.Info // nil for an ordinary certificate
+	audience string            // the default for issuers
+}
+
+func newCluster(c *session.Client) *cluster {
+	cl := &cluster{Client: c, deviceCAs: client.Service(c.Client, warderv1connect.NewDeviceCAServiceClient), audience: "https://" + c.Settings.TrustDomain}
+	certificate, err := c.OwnCertificate(c.Settings)
+	if err != nil {
+		return cl // a token is enough to read
+	}
+	if p, err := input.ParsePrincipal(certfile.Principal(certificate), ""); err == nil {
+		cl.audience = "https://" + certificate.URIs[0].Host
+		if c.Config.Token == nil { // a token can be somebody else's
+			cl.user, cl.signIn = identityRef(p), sessioncert.Read(certificate)
+		}
+	}
+	return cl
+}
+
+// isOwnSignIn reports whether the user has signed in with an issuer or a link.
+func (c *cluster) isOwnSignIn(r ref) bool {
+	return c.signIn != nil && c.signIn.Issuer == r.fullName() && (r.kind == issuer || r.kind == link && identityRef(r.principal()) == c.user)
+}
+
+// add adds a record of the cluster to all. It refuses a record that a file cannot describe.
+func (c *cluster) add(all objects, r ref, o *object) error {
+	_ = normalize(o.settings, c.audience) // a node has accepted these settings
+	if parsed, ok := parsePath(r.path()); !ok || parsed != r {
+		return failure.New("run warder diagnose", "the node has returned the invalid name %.200q", r)
+	}
+	if len(o.settings.ProtoReflect().GetUnknown()) > 0 {
+		return failure.New("use the release of warder that the nodes run", "%s has settings that this program does not know", r)
+	}
+	all[r] = o
+	return nil
+}
+
+func (c *cluster) addIdentity(all objects, i *warderv1.Identity) error {
+	ends := i.GetCertificateNotAfter()
+	return c.add(all, identityRef(i.GetPrincipal()), &object{
+		settings: &warderv1.Identity{Groups: i.GetGroups(), State: i.GetState()}, version: i.GetEpoch(),
+		hasCertificate: len(i.GetKeyFingerprints()) > 0 && (ends == nil || ends.AsTime().After(time.Now())),
+	})
+}
+
+func (c *cluster) addLimit(all objects, l *warderv1.TradingLimit) error {
+	return c.add(all, ref{limit, l.GetNamespace(), l.GetName(), output.Principal(l.GetIdentity())}, &object{settings: l, version: l.GetRevision()})
+}
+
+// list adds a namespace's objects of some kinds to all. Links come with their issuers.
+func (c *cluster) list(ctx context.Context, all objects, namespace string, some ...kind) error {
+	for _, k := range some {
+		if err := c.listKind(ctx, all, namespace, k); err != nil {
+			return fmt.Errorf("read the %s of %s: %w", k.folder(), namespace, err)
+		}
+	}
+	return nil
+}
+
+func (c *cluster) listKind(ctx context.Context, all objects, namespace string, k kind) error {
+	switch k {
+	case link:
+		return nil
+	case limit:
+		reply, err := c.Risk.ListLimits(ctx, &warderv1.ListLimitsRequest{Namespace: namespace})
+		return each(reply.GetLimits(), err, func(l *warderv1.TradingLimit) error { return c.addLimit(all, l) })
+	case policy:
+		reply, err := session.FetchAllPages(ctx, c.Policies.ListPolicies, &warderv1.ListPoliciesRequest{Namespace: namespace})
+		return each(reply.GetPolicies(), err, func(p *warderv1.Policy) error { return c.fetch(ctx, all, ref{k, namespace, p.GetName(), ""}) })
+	case issuer:
+		reply, err := c.Issuers.ListIssuers(ctx, &warderv1.ListIssuersRequest{Namespace: namespace})
+		return each(reply.GetIssuers(), err, func(i *warderv1.Issuer) error { return c.fetch(ctx, all, ref{k, namespace, i.GetName(), ""}) })
+	case profile:
+		reply, err := c.deviceCAs.ListDeviceCAs(ctx, &warderv1.ListDeviceCAsRequest{Namespace: namespace})
+		return each(reply.GetProfiles(), err, func(p *warderv1.DeviceProfile) error {
+			return c.add(all, ref{k, namespace, p.GetName(), ""}, &object{settings: p})
+		})
+	}
+	only, _ := input.ParseEnum[warderv1.PrincipalKind]("kind", string(k)) // the remaining kinds are those of identities
+	reply, err := session.FetchAllPages(ctx, c.Identities.ListIdentities, &warderv1.ListIdentitiesRequest{Namespace: namespace, Kind: only})
+	return each(reply.GetIdentities(), err, func(i *warderv1.Identity) error { return c.addIdentity(all, i) })
+}
+
+func each[Item any](items []Item, err error, use func(Item) error) error {
+	for i := 0; i < len(items) && err == nil; i++ {
+		err = use(items[i])
+	}
+	return err
+}
+
+// get returns one object, or nil if the cluster does not have it.
+func (c *cluster) get(ctx context.Context, r ref) (*object, error) {
+	found := objects{}
+	if err := c.fetch(ctx, found, r); err != nil {
+		return nil, fmt.Errorf("read %s: %w", r, err)
+	}
+	return found[r], nil
+}
+
+// fetch adds an object to all if it exists. It may add others that come in the same response.
+func (c *cluster) fetch(ctx context.Context, all objects, r ref) error {
+	switch r.kind {
+	case profile:
+		return c.listKind(ctx, all, r.namespace, profile)
+	case limit:
+		reply, err := c.Risk.GetLimit(ctx, &warderv1.GetLimitRequest{Namespace: r.namespace, Name: r.name, Identity: r.principal()})
+		if err != nil {
+			return ignoreNotFound(err)
+		}
+		return c.addLimit(all, reply.GetLimit())
+	case policy:
+		reply, err := c.Policies.GetPolicy(ctx, &warderv1.GetPolicyRequest{Namespace: r.namespace, Name: r.name})
+		if err != nil {
+			return ignoreNotFound(err)
+		}
+		return c.add(all, r, &object{settings: &warderv1.Policy{Text: reply.GetPolicy().GetText()}, version: reply.GetPolicy().GetRevision()})
+	case issuer, link:
+		reply, err := c.Issuers.GetIssuer(ctx, &warderv1.GetIssuerRequest{Namespace: r.namespace, Name: r.name})
+		if err != nil {
+			return ignoreNotFound(err)
+		}
+		settings := &warderv1.IssuerSettings{}
+		proto.Merge(settings, reply.GetIssuer().GetSettings())
+		err = c.add(all, r.issuer(), &object{settings: settings, isHalfRemoved: reply.GetIssuer().GetRemoving()})
+		return each(reply.GetLinks(), err, func(l *warderv1.AccountLink) error {
+			return c.add(all, ref{link, r.namespace, r.name, output.Principal(l.GetPrincipal())}, &object{settings: l})
+		})
+	}
+	reply, err := c.Identities.GetIdentity(ctx, &warderv1.GetIdentityRequest{Principal: r.principal()})
+	if err != nil {
+		return ignoreNotFound(err)
+	}
+	return c.addIdentity(all, reply.GetIdentity())
+}
+
+// readFor returns the objects of the cluster that a folder concerns. Without prune, it reads only the kinds that have files, so that the user
+// needs no right to read the others. It never lists devices, because a fleet can be large.
+func (c *cluster) readFor(ctx context.Context, files objects, prune bool) (objects, error) {
+	stored := objects{}
+	for _, namespace := range files.namespaces() {
+		some := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k == device || !prune && !files.hasKind(namespace, k) })
+		if err := c.list(ctx, stored, namespace, some...); err != nil {
+			return nil, err
+		}
+	}
+	for r := range files {
+		if r.kind != device {
+			continue
+		}
+		if err := c.fetch(ctx, stored, r); err != nil {
+			return nil, fmt.Errorf("read %s: %w", r, err)
+		}
+	}
+	return stored, nil
+}
+
+func ignoreNotFound(err error) error {
+	if errors.Is(err, client.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+func ignoreDenied(err error) error {
+	if errors.Is(err, client.ErrPermissionDenied) {
+		return nil
+	}
+	return err
+}
