@@ -9,6 +9,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/audit"
+	"warder/daemon/core/audit/ship"
 	"warder/daemon/core/config"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
@@ -21,14 +22,15 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 	if err != nil {
 		return feature.Parts{}, err
 	}
-	firstUnshipped := func() uint64 {
+	lowest := func(index func(*ship.Shipper) uint64) uint64 {
 		first := n.Audit.Size()
 		for _, s := range shippers {
-			first = min(first, max(s.Next(), n.Audit.Start().Index))
+			first = min(first, max(index(s), n.Audit.Start().Index))
 		}
 		return first
 	}
-	retention := &auditRetention{node: n, retainer: &audit.Retainer{Log: n.Audit, Anchors: n.Anchors, Needed: firstUnshipped, Logger: n.Logger}}
+	needed := func() uint64 { return lowest((*ship.Shipper).Needed) }
+	retention := &auditRetention{node: n, retainer: &audit.Retainer{Log: n.Audit, Anchors: n.Anchors, Needed: needed, Logger: n.Logger}}
 	if n.Config.Backup.Destination != "" {
 		retention.retainer.Archive = archive
 	}
@@ -55,7 +57,7 @@ func auditParts(n *feature.Node, archive audit.Archive) (feature.Parts, error) {
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_audit_bytes", "Size of the node's audit log.", func() float64 { return float64(n.Audit.Usage().Bytes) }),
 			feature.Gauge("warder_audit_unshipped_records", "Audit records that a receiver in audit.ship has not confirmed.", func() float64 {
-				first := firstUnshipped()
+				first := lowest((*ship.Shipper).Next)
 				return float64(n.Audit.Size() - first)
 			}),
 			feature.Gauge("warder_audit_healthy", "1 while the audit log can be written.", func() float64 { return feature.OneIf(n.Audit.Healthy() == nil) }),

@@ -2,6 +2,7 @@ package core
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"warder/daemon/core/audit/ship"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
+	"warder/internal/usertext"
 )
 
 // newShippers returns a shipper for each receiver in audit.ship.
@@ -24,26 +26,46 @@ func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
 	if settings.RootCAs, err = config.ReadAuthorities("audit.ship.ca_file", cfg.CAFile); err != nil {
 		return nil, err
 	}
-	add := func(name string, receiver ship.Receiver) {
+	if cfg.CertificateFile != "" {
+		settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return readShippingCertificate(cfg) }
+		if _, err := readShippingCertificate(cfg); err != nil {
+			return nil, err
+		}
+	}
+	add := func(name string, receiver ship.Receiver, syslog *ship.Syslog) {
 		shippers = append(shippers, &ship.Shipper{
-			Name: name, Receiver: receiver, Log: n.Audit, Dir: filepath.Join(n.Config.DataDir, "audit-cursors"), Encode: encodeForShipping, Logger: n.Logger,
+			Name: name, Receiver: receiver, Syslog: syslog, Log: n.Audit, Dir: filepath.Join(n.Config.DataDir, "audit-cursors"), Encode: encodeForShipping, Logger: n.Logger,
 		})
 	}
 	if cfg.File != "" {
-		add("file", ship.File(cfg.File))
+		add("file", ship.File(cfg.File), nil)
 	}
 	if scheme, address, found := strings.Cut(cfg.Syslog, "://"); found {
-		receiver := ship.Syslog{Address: address}
-		if scheme == "tls" {
-			receiver.TLS = settings.Clone()
-			receiver.TLS.ServerName, _, _ = net.SplitHostPort(address) // the configuration is validated
+		server := ship.Server{Address: address}
+		if strings.HasSuffix(scheme, "tls") {
+			server.TLS = settings.Clone()
+			server.TLS.ServerName, _, _ = net.SplitHostPort(address) // the configuration is validated
 		}
-		add("syslog", receiver)
+		if strings.HasPrefix(scheme, "relp") {
+			add("syslog", ship.RELP{Dial: server.Dial}, nil)
+		} else {
+			add("syslog", nil, &ship.Syslog{Dial: server.Dial})
+		}
 	}
 	if cfg.OTLP != "" {
-		add("otlp", ship.OTLP{URL: cfg.OTLP, TLS: settings, HeadersFile: cfg.OTLPHeadersFile})
+		add("otlp", ship.OTLP{URL: cfg.OTLP, TLS: settings, HeadersFile: cfg.OTLPHeadersFile}, nil)
 	}
 	return shippers, nil
+}
+
+func readShippingCertificate(cfg config.Ship) (*tls.Certificate, error) {
+	certificate, certificateErr := usertext.ReadFile(cfg.CertificateFile)
+	key, keyErr := usertext.ReadFile(cfg.KeyFile)
+	pair, err := tls.X509KeyPair(usertext.Normalize(certificate), usertext.Normalize(key))
+	if err := cmp.Or(certificateErr, keyErr, err); err != nil {
+		return nil, fmt.Errorf("audit.ship.certificate_file and key_file: %w", err)
+	}
+	return &pair, nil
 }
 
 func encodeForShipping(entry verify.Entry) (ship.Record, error) {

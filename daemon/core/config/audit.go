@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -32,11 +33,14 @@ func (v *validator) checkAudit(c *Config) {
 	v.checkOptionalPath("audit.ship.file", ship.File)
 	v.checkOptionalPath("audit.ship.ca_file", ship.CAFile)
 	v.checkOptionalPath("audit.ship.otlp_headers_file", ship.OTLPHeadersFile)
+	v.checkOptionalPath("audit.ship.certificate_file", ship.CertificateFile)
+	v.checkOptionalPath("audit.ship.key_file", ship.KeyFile)
+	v.check((ship.CertificateFile == "") == (ship.KeyFile == ""), "audit.ship.key_file", "and audit.ship.certificate_file need each other")
 	relative, err := filepath.Rel(c.DataDir, ship.File)
 	v.check(err != nil || !filepath.IsLocal(relative), "audit.ship.file", "must be outside data_dir")
 	scheme, address, _ := strings.Cut(ship.Syslog, "://")
-	v.check(ship.Syslog == "" || (scheme == "tcp" || scheme == "tls") && validAddress(address) && hasSpecificHost(address), "audit.ship.syslog",
-		"must be tcp://HOST:PORT or tls://HOST:PORT; UDP could lose records")
+	v.check(ship.Syslog == "" || slices.Contains([]string{"relp", "relp+tls", "tcp", "tls"}, scheme) && validAddress(address) && hasSpecificHost(address), "audit.ship.syslog",
+		"must be HOST:PORT after relp://, relp+tls://, tcp:// or tls://; UDP could lose records")
 	collector, err := url.Parse(ship.OTLP)
 	v.check(ship.OTLP == "" || err == nil && (collector.Scheme == "http" || collector.Scheme == "https") && collector.Host != "" && collector.User == nil && len(collector.Path) > 1,
 		"audit.ship.otlp", "must be a URL with a path and without a password, such as https://collector.example.org:4318/v1/logs")

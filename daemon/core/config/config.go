@@ -145,10 +145,12 @@ type Retention struct {
 // Ship names the receivers to which the node sends each audit record.
 type Ship struct {
 	File            string `yaml:"file"`              // absolute path of a file outside data_dir, for lines of JSON
-	Syslog          string `yaml:"syslog"`            // tcp://HOST:PORT or tls://HOST:PORT of a syslog server
+	Syslog          string `yaml:"syslog"`            // HOST:PORT of a syslog server, after relp://, relp+tls://, tcp:// or tls://
 	OTLP            string `yaml:"otlp"`              // URL of an OTLP/HTTP collector, such as https://HOST:4318/v1/logs
 	OTLPHeadersFile string `yaml:"otlp_headers_file"` // absolute path of a file with HTTP headers for the collector, one "Name: value" on each line
 	CAFile          string `yaml:"ca_file"`           // absolute path of a PEM file with the authorities of the receivers' certificates; default: the system's
+	CertificateFile string `yaml:"certificate_file"`  // absolute path of a PEM file with a client certificate for the receivers; read for each connection
+	KeyFile         string `yaml:"key_file"`          // absolute path of a PEM file with that certificate's private key
 }
 
 // Backup says where the node writes backups.

@@ -100,7 +100,7 @@ audit:
   retention:
     max_age: 0s
     max_bytes: 0
-  # Receivers of every record: a file's path, tls://HOST:PORT or tcp://HOST:PORT, and https://HOST:4318/v1/logs.
+  # Receivers of every record: a file's path, HOST:PORT after relp+tls://, relp://, tls:// or tcp://, and https://HOST:4318/v1/logs.
   ship:
     file: ""
     syslog: ""
@@ -108,6 +108,9 @@ audit:
     # A file with HTTP headers for the collector, and a PEM file with the authorities of the receivers' certificates.
     otlp_headers_file: ""
     ca_file: ""
+    # PEM files with a client certificate and its key, if a receiver demands one.
+    certificate_file: ""
+    key_file: ""
 
 backup:
   # Where the node writes backups; use the same on all nodes. A shared folder, or s3://BUCKET/PREFIX. For other servers than

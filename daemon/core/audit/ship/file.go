@@ -39,5 +39,11 @@ func (path File) Send(_ context.Context, records []Record) (err error) {
 	if _, err := file.Write(lines); err != nil {
 		return errors.Join(err, file.Truncate(info.Size()))
 	}
-	return errors.Join(file.Sync(), durable.Sync(filepath.Dir(string(path))))
+	if err := errors.Join(file.Sync(), durable.Sync(filepath.Dir(string(path)))); err != nil {
+		return err
+	}
+	if now, err := os.Stat(string(path)); err != nil || !os.SameFile(info, now) { // a rotation may already have compressed or deleted it
+		return errors.New(string(path) + " was rotated during the write")
+	}
+	return nil
 }

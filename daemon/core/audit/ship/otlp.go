@@ -58,6 +58,12 @@ func (o OTLP) Send(ctx context.Context, records []Record) error {
 		return err
 	}
 	defer response.Body.Close()
+	if half := len(records) / 2; response.StatusCode == http.StatusRequestEntityTooLarge && half > 0 { // the same batch would never pass
+		if err := o.Send(ctx, records[:half]); err != nil {
+			return err
+		}
+		return o.Send(ctx, records[half:])
+	}
 	return checkResponse(response)
 }
 
@@ -74,8 +80,8 @@ func checkResponse(response *http.Response) error {
 	if err := json.NewDecoder(io.LimitReader(response.Body, 64<<10)).Decode(&answer); err != nil && !errors.Is(err, io.EOF) {
 		return errors.New("the answer is not OTLP's JSON")
 	}
-	if rejected, _ := answer.PartialSuccess.RejectedLogRecords.Int64(); rejected > 0 {
-		return fmt.Errorf("the collector has rejected %d records", rejected)
+	if rejected, _ := answer.PartialSuccess.RejectedLogRecords.Float64(); rejected > 0 {
+		return fmt.Errorf("the collector has rejected %.0f records", rejected)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 // Package ship sends a node's audit records to a file, a syslog server or an OTLP collector.
 //
-// Each receiver has a cursor on disk, which advances only after the receiver has confirmed a batch. So a receiver gets every record at least once.
+// Each receiver has a cursor on disk. After a failure or a restart, shipping continues there, and the retention keeps the records from there on.
+// The cursor advances when the receiver has acknowledged a batch. Plain [Syslog] has no acknowledgements, so its cursor stays a minute behind.
 package ship
 
 import (
@@ -21,7 +22,7 @@ import (
 	"warder/internal/wait"
 )
 
-// Receiver takes batches of records.
+// Receiver takes batches of records, and acknowledges them.
 type Receiver interface {
 	// Send returns nil only if the receiver has all the records.
 	Send(ctx context.Context, records []Record) error
@@ -37,13 +38,14 @@ type Record struct {
 type Shipper struct {
 	Name     string // the receiver's key in the configuration, and the name of its cursor's file
 	Receiver Receiver
+	Syslog   *Syslog // in place of Receiver
 	Log      *audit.Log
 	Dir      string // for the cursor
 	Encode   func(verify.Entry) (Record, error)
 	Logger   *slog.Logger
 
-	next    atomic.Uint64
-	failure atomic.Pointer[error]
+	next, cursor atomic.Uint64
+	failure      atomic.Pointer[error]
 }
 
 const (
@@ -54,6 +56,9 @@ const (
 
 // Next returns the index of the first record that the receiver has not confirmed.
 func (s *Shipper) Next() uint64 { return s.next.Load() }
+
+// Needed returns the index of the first record that the shipper may have to send, or to send again.
+func (s *Shipper) Needed() uint64 { return s.cursor.Load() }
 
 // Failure returns why the last batch was not delivered, or nil.
 func (s *Shipper) Failure() error {
@@ -68,38 +73,57 @@ func (s *Shipper) Run(ctx context.Context) error {
 	if err := s.readCursor(); err != nil {
 		return fmt.Errorf("read the cursor of audit.ship.%s: %w", s.Name, err)
 	}
+	send := s.sendBatch
+	if s.Syslog != nil {
+		send = (&stream{Shipper: s}).connect
+	}
 	for ctx.Err() == nil {
-		sent, err := s.sendBatch(ctx)
-		if err != nil && s.Failure() == nil && ctx.Err() == nil {
+		hasMore, err := send(ctx)
+		if ctx.Err() != nil {
+			break
+		}
+		if err != nil && s.Failure() == nil {
 			s.Logger.Warn("cannot ship audit records; will retry", "to", s.Name, "error", err)
 		}
 		s.failure.Store(&err)
-		if sent < batchSize {
+		if !hasMore || err != nil {
 			_ = wait.Sleep(ctx, pause) // the loop ends with ctx
 		}
 	}
 	return nil
 }
 
-func (s *Shipper) sendBatch(ctx context.Context) (sent int, err error) {
+// sendBatch gives the next records to the receiver.
+func (s *Shipper) sendBatch(ctx context.Context) (hasMore bool, err error) {
 	from := max(s.Next(), s.Log.Start().Index)
-	entries, err := s.Log.Entries(from, batchSize)
-	if err != nil || len(entries) == 0 {
-		return 0, err
-	}
-	records := make([]Record, len(entries))
-	for i, entry := range entries {
-		if records[i], err = s.Encode(entry); err != nil {
-			return 0, err
-		}
+	records, err := s.read(from)
+	if err != nil || len(records) == 0 {
+		return false, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	if err := s.Receiver.Send(ctx, records); err != nil {
-		return 0, err
+		return false, err
 	}
 	s.next.Store(from + uint64(len(records)))
-	return len(records), durable.WriteFile(filepath.Join(s.Dir, s.Name), fmt.Appendf(nil, "%s %d\n", s.Log.Origin(), s.Next()), 0o600)
+	return len(records) == batchSize, s.writeCursor(s.Next())
+}
+
+// read returns a batch of records.
+func (s *Shipper) read(from uint64) ([]Record, error) {
+	entries, err := s.Log.Entries(from, batchSize)
+	records := make([]Record, len(entries))
+	for i := 0; i < len(entries) && err == nil; i++ {
+		records[i], err = s.Encode(entries[i])
+	}
+	return records, err
+}
+
+func (s *Shipper) writeCursor(next uint64) error {
+	if s.cursor.Swap(next) == next {
+		return nil
+	}
+	return durable.WriteFile(filepath.Join(s.Dir, s.Name), fmt.Appendf(nil, "%s %d\n", s.Log.Origin(), next), 0o600)
 }
 
 // readCursor reads the log's origin and the next index. With a cursor of another log, or an unreadable one, shipping starts from the beginning.
@@ -111,6 +135,7 @@ func (s *Shipper) readCursor() error {
 	var next uint64
 	if _, invalid := fmt.Sscanf(string(text), s.Log.Origin().String()+" %d\n", &next); invalid == nil && next <= s.Log.Size() {
 		s.next.Store(next)
+		s.cursor.Store(next)
 	}
 	return err
 }

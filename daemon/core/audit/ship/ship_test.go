@@ -1,21 +1,17 @@
 package ship_test
 
 import (
-	"bufio"
 	"context"
 	"crypto/ed25519"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -87,54 +83,6 @@ func TestOutagesAndRestartsLoseNothing(t *testing.T) {
 	})
 }
 
-func TestSyslog(t *testing.T) {
-	certified := httptest.NewTLSServer(nil)
-	certified.Close()
-	trusting := certified.Client().Transport.(*http.Transport).TLSClientConfig.Clone()
-	trusting.ServerName = "127.0.0.1"
-	for name, settings := range map[string]*tls.Config{"tcp": nil, "tls": trusting} {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		must(t, err)
-		defer listener.Close()
-		if settings != nil {
-			listener = tls.NewListener(listener, certified.TLS)
-		}
-		send := func(serve func(net.Conn)) error {
-			sent := make(chan error, 1)
-			go func() {
-				sent <- ship.Syslog{Address: listener.Addr().String(), TLS: settings}.Send(t.Context(), twoRecords())
-			}()
-			conn, err := listener.Accept()
-			must(t, err)
-			serve(conn)
-			_ = conn.Close()
-			return <-sent
-		}
-		var messages []string
-		must(t, send(func(conn net.Conn) {
-			in := bufio.NewReader(conn)
-			for size := 0; ; {
-				if _, err := fmt.Fscanf(in, "%d", &size); err != nil {
-					return
-				}
-				message := make([]byte, 1+size)
-				_, err := io.ReadFull(in, message)
-				must(t, err)
-				messages = append(messages, string(message[1:]))
-			}
-		}))
-		const header = "<109>1 1970-01-01T00:00:01.000000Z one warder - audit - "
-		if !slices.Equal(messages, []string{header + `{"index":0}`, header + `{"index":1}`}) {
-			t.Errorf("%s: got %q", name, messages)
-		}
-		for range 50 {
-			if send(func(net.Conn) {}) == nil {
-				t.Fatalf("%s: a server that reads nothing has confirmed the records", name)
-			}
-		}
-	}
-}
-
 func TestOTLP(t *testing.T) {
 	answers := make(chan string, 1)
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -162,7 +110,8 @@ func TestOTLP(t *testing.T) {
 	receiver := ship.OTLP{URL: collector.URL + "/v1/logs", HeadersFile: filepath.Join(t.TempDir(), "headers")}
 	must(t, os.WriteFile(receiver.HeadersFile, []byte("\ufeffAuthorization: Bearer a:b\r\n\r\n"), 0o600))
 	for answer, isConfirmed := range map[string]bool{
-		"": true, `{"partialSuccess":{}}`: true, `{"partialSuccess":{"rejectedLogRecords":"1"}}`: false, "<html>sign in</html>": false, "redirect": false,
+		"": true, `{"partialSuccess":{}}`: true, `{"partialSuccess":{"rejectedLogRecords":"1"}}`: false,
+		`{"partialSuccess":{"rejectedLogRecords":1.0}}`: false, "<html>sign in</html>": false, "redirect": false,
 	} {
 		answers <- answer
 		if err := receiver.Send(t.Context(), twoRecords()); (err == nil) != isConfirmed {
@@ -172,5 +121,21 @@ func TestOTLP(t *testing.T) {
 	must(t, os.WriteFile(receiver.HeadersFile, []byte("Bearer hunter2:\n"), 0o600))
 	if err := receiver.Send(t.Context(), twoRecords()); err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("a malformed header: %v", err)
+	}
+}
+
+func TestOTLPSplitsABatchThatIsTooLarge(t *testing.T) {
+	accepted := make(chan string, 2)
+	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); strings.Count(string(body), "index") > 1 {
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+		} else {
+			accepted <- string(body)
+		}
+	}))
+	defer collector.Close()
+	must(t, ship.OTLP{URL: collector.URL}.Send(t.Context(), twoRecords()))
+	if len(accepted) != 2 || !strings.Contains(<-accepted, `index\":0`) || !strings.Contains(<-accepted, `index\":1`) {
+		t.Error("the collector must get each record once, in their order")
 	}
 }

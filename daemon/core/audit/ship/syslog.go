@@ -1,82 +1,144 @@
 package ship
 
 import (
+	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
-	"net"
-
-	"golang.org/x/sys/unix"
-
-	warderv1 "warder/api/warder/v1"
+	"time"
 )
 
-// Syslog sends messages of RFC 5424 over TCP or TLS, each after its length (RFC 6587, section 3.4.1; RFC 5425).
+// Syslog is a server for messages of RFC 5424, each after its length (RFC 6587, section 3.4.1; RFC 5425).
 //
-// Syslog has no acknowledgements. So each batch has a connection of its own, and counts as delivered when the server has read it to its end
-// and closed the connection.
+// It acknowledges nothing, and a proxy accepts records also while its server is down. But a working server closes a connection only after the
+// client, and then at once, whereas a proxy closes it whenever it gives up. So the shipper holds each connection for some seconds, and watches
+// when it ends. After any failure, it repeats the records of the minute before.
 type Syslog struct {
-	Address string      // host:port
-	TLS     *tls.Config // nil for plain TCP
+	Dial func(context.Context) (Conn, error)
 }
 
-// The priorities of allowed and refused requests: the facility "log audit" with the severities "informational" and "notice" (RFC 5424, section 6.2.1).
-const allowedPriority, refusedPriority = 13*8 + 6, 13*8 + 5
+const (
+	// Connections are held for these times in turn. With closeTime, their ranges do not overlap, so no timeout of a proxy can make two
+	// connections in a row look good. Both are shorter than usual timeouts for idle connections.
+	shortHold, longHold = 2 * time.Second, 4500 * time.Millisecond
+	// A server may need closeTime to close a connection, and readTime more for each record that it may not have read yet.
+	closeTime, readTime = 2 * time.Second, 5 * time.Millisecond
+	// repeatTime covers what a server has read and not stored when it crashes.
+	repeatTime = time.Minute
+)
 
-// Send implements [Receiver].
-func (s Syslog) Send(ctx context.Context, records []Record) error {
-	dialed, err := new(net.Dialer).DialContext(ctx, "tcp", s.Address)
+// stream ships records to a [Syslog] server.
+type stream struct {
+	*Shipper
+	connections int
+	// isTried means that a connection without records has been good since the start or the last failure. One good connection proves little: it
+	// may be the last that a proxy has given up, just in time.
+	isTried   bool
+	good      []goodConnection // since the last failure, as far as they are ahead of the cursor
+	sentTwice uint64           // the records before this index were in a good connection before the last failure
+}
+
+// goodConnection is a connection that the server has closed in time.
+type goodConnection struct {
+	next  uint64 // the index after its last record
+	ended time.Time
+}
+
+// connect ships records in one connection, and moves the cursor. Until that has reached the log's end, it also connects without records.
+func (s *stream) connect(ctx context.Context) (hasMore bool, err error) {
+	start := s.Log.Start().Index
+	if max(s.Needed(), start) == s.Log.Size() {
+		return false, nil
+	}
+	hold := shortHold
+	if s.connections++; s.connections%2 == 0 {
+		hold = longHold
+	}
+	next, err := s.send(ctx, max(s.Next(), start), hold)
 	if err != nil {
-		return err
+		s.isTried, s.good, s.sentTwice = false, nil, max(s.sentTwice, s.next.Swap(s.Needed()))
+		return false, err
 	}
-	socket := dialed.(*net.TCPConn)
-	defer socket.Close()
-	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	var conn interface {
-		io.ReadWriter
-		CloseWrite() error
-	} = socket
-	if s.TLS != nil {
-		conn = tls.Client(socket, s.TLS)
+	if !s.isTried {
+		s.isTried = true
+		return true, s.Failure()
 	}
-	var batch []byte
-	for _, record := range records {
-		r, priority := record.GetRecord(), refusedPriority
-		if r.GetDecision() == warderv1.Decision_DECISION_ALLOW {
-			priority = allowedPriority
+	s.next.Store(next)
+	cursor := s.Needed()
+	if len(s.good) > 0 { // otherwise a server that fails once a minute would get all records again each time
+		cursor = max(cursor, min(s.sentTwice, s.good[len(s.good)-1].next))
+	}
+	for s.good = append(s.good, goodConnection{next, time.Now()}); time.Since(s.good[0].ended) >= repeatTime; s.good = s.good[1:] {
+		cursor = max(cursor, s.good[0].next)
+	}
+	if cursor == next {
+		s.good = nil
+	}
+	return true, s.writeCursor(cursor)
+}
+
+var errClosedEarly = errors.New("the server or its proxy has closed the connection early")
+
+// send writes the records from an index on, as they come, for a time. It returns the index after the last one.
+func (s *stream) send(ctx context.Context, from uint64, hold time.Duration) (next uint64, err error) {
+	conn, err := s.Syslog.Dial(ctx)
+	if err != nil {
+		return 0, err
+	}
+	var readErr error
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		_, readErr = io.Copy(io.Discard, conn)
+	}()
+	abort := func() { _ = conn.Close() } // the reader or the writer reports it
+	defer func() { abort(); <-closed }()
+	defer context.AfterFunc(ctx, abort)()
+	deadline := time.AfterFunc(hold+sendTimeout, abort)
+	defer deadline.Stop()
+
+	next = from
+	for end := time.Now().Add(hold); time.Now().Before(end); {
+		var records []Record
+		if s.isTried {
+			records, err = s.read(next)
 		}
-		message := fmt.Sprintf("<%d>1 %s %s warder - audit - %s", priority, r.GetTime().AsTime().Format("2006-01-02T15:04:05.000000Z"), r.GetNodeId(), record.JSON)
+		if err == nil && len(records) > 0 {
+			_, err = conn.Write(countedMessages(records))
+		}
+		if err != nil {
+			return 0, err
+		}
+		next += uint64(len(records))
+		idle := min(pause, time.Until(end))
+		if len(records) == batchSize {
+			idle = 0
+		}
+		select {
+		case <-closed:
+		case <-time.After(idle):
+		}
+		select {
+		case <-closed:
+			return 0, cmp.Or(readErr, errClosedEarly)
+		default:
+		}
+	}
+	deadline.Reset(min(closeTime+time.Duration(next-from)*readTime, sendTimeout))
+	if err := conn.CloseWrite(); err != nil {
+		return 0, err
+	}
+	if <-closed; !deadline.Stop() {
+		return 0, errors.New("the server or its proxy has not closed the connection after the records")
+	}
+	return next, readErr
+}
+
+func countedMessages(records []Record) (batch []byte) {
+	for _, record := range records {
+		message := syslogMessage(record)
 		batch = fmt.Appendf(batch, "%d %s", len(message), message)
 	}
-	if _, err = conn.Write(batch); err == nil {
-		err = conn.CloseWrite()
-	}
-	if err == nil {
-		_, err = io.Copy(io.Discard, conn)
-	}
-	if err == nil {
-		err = checkAllAcknowledged(socket)
-	}
-	if err != nil {
-		return fmt.Errorf("%s has not confirmed the records by closing the connection after them: %w", s.Address, errors.Join(ctx.Err(), err))
-	}
-	return nil
-}
-
-// checkAllAcknowledged returns an error if the peer closed the connection before all data had reached it.
-func checkAllAcknowledged(socket *net.TCPConn) error {
-	raw, err := socket.SyscallConn()
-	if err != nil {
-		return err
-	}
-	var waiting int
-	if closed := raw.Control(func(fd uintptr) { waiting, err = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) }); closed != nil {
-		return closed
-	}
-	if err == nil && waiting > 0 {
-		return errors.New("it was closed too early")
-	}
-	return err
+	return batch
 }
