@@ -254,3 +254,40 @@ func TestNoSecretOfAFIXLogonReachesTheBot(t *testing.T) {
 		}
 	}
 }
+
+func TestFIXGatewaysThatOnlyRead(t *testing.T) {
+	const order, subscription = "35=D|11=a|55=X|54=1|38=1|40=1", "35=V|262=a|263=1|146=2|55=X|55=Y"
+	for _, row := range [][4]string{ // a profile, its address, further fields of the Logon, and a message
+		{"binance", "fix-dc.binance.com:9000", "|9406=Y", "35=XLQ|6136=a"},
+		{"binance", "fix-md.binance.com:9000", "", subscription + "|264=1|266=Y|267=2|269=0|269=1"},
+		{"binance", "fix-md.testnet.binance.vision:9000", "", "35=x|320=a|559=0|55=X"},
+		{"coinbase-exchange", "fix-dc.exchange.coinbase.com:6122", "|9406=Y", ""},
+		{"coinbase-exchange", "fix-md.exchange.coinbase.com:6121", "", subscription},
+	} {
+		c := fixCases()[row[0]]
+		c.address, c.logon = row[1], strings.Replace(c.logon, "|8013=Y", "", 1)+row[2]
+		r, err := newFIXRig(t, c)
+		if err != nil {
+			t.Errorf("%s: %v", row[1], err)
+			continue
+		}
+		if address, logon, err := r.logOn(1, true, fixNow); err != nil || address != row[1] || !strings.Contains(fixText(logon), row[2]) {
+			t.Errorf("%s: the Logon goes to %s: %v", row[1], address, err)
+		}
+		if call, _, err := r.sign(fixOf(row[3])); row[3] != "" && (err != nil || call.Class() != broker.ClassRead) {
+			t.Errorf("%s: %s: %v", row[1], row[3], err)
+		}
+		if _, _, err := r.sign(fixOf(order)); !errors.Is(err, broker.ErrUnclassified) {
+			t.Errorf("%s: an order: %v", row[1], err)
+		}
+	}
+}
+
+func TestKrakensLogonCanAskForRebasedQuantities(t *testing.T) {
+	c := fixCases()["kraken"]
+	c.logon += "|5051=Y"
+	r, _ := newFIXRig(t, c)
+	if _, logon, err := r.logOn(1, true, fixNow); err != nil || logon.Get(5051) != "Y" {
+		t.Errorf("got %s: %v", fixText(logon), err)
+	}
+}

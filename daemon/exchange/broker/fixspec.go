@@ -52,6 +52,8 @@ type FIXRules struct {
 	// KeepsNumbers means that a new connection continues the numbers of the last one, unless its Logon has 141=Y. Otherwise each connection
 	// begins with 1.
 	KeepsNumbers bool `yaml:"keeps_numbers"`
+	// Resumes means that each connection begins with 1, but that the broker then skips to the numbers of the last one if the Logon has 141=N.
+	Resumes bool `yaml:"resumes"`
 	// NoResetFlag means that the broker does not document ResetSeqNumFlag (141). Its Logon then has the flag only if the bot's has it.
 	NoResetFlag bool `yaml:"no_reset_flag"`
 	// NoResend means that the broker does not answer a ResendRequest.

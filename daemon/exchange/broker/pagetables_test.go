@@ -101,7 +101,10 @@ var tablesWithNotes = []struct {
 			return nil
 		}
 		keeps := p.yesOrNo(slices.Contains(p.values("fix.rules.keeps_numbers"), true), "")
-		return []string{cmp.Or(asCode(p.FIXAddresses()), "the credential's"), asCode(p.values("fix.versions")), keeps, p.note("fix")}
+		if slices.Contains(p.values("fix.rules.resumes"), true) {
+			keeps = "with `141=N`"
+		}
+		return []string{cmp.Or(asCode(p.FIXAddresses()), "the credential's"), asCode(slices.Compact(p.values("fix.versions"))), keeps, p.note("fix")}
 	}},
 	{"fix limits", "orders | value in money | open orders, positions, losses | exits during a halt of entries", func(p describedProfile) []string {
 		if len(p.FIX) == 0 {

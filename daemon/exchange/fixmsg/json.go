@@ -59,7 +59,11 @@ func (c *converter) members(set *allowlist.Set, first int) error {
 			break
 		}
 		if slices.Contains(seen, f.Tag) {
-			return wire.Malformedf("the tag %d is given twice", f.Tag)
+			err := wire.Malformedf("the tag %d is given twice", f.Tag)
+			if isListed { // another one can belong to a group that the profile does not know
+				return &Fault{RepeatedTag, name, err}
+			}
+			return err
 		}
 		if len(seen) > 0 {
 			c.text = append(c.text, ',')
@@ -116,7 +120,11 @@ func (c *converter) group(count Field, param allowlist.Param) error {
 		}
 	}
 	if entries == 0 || count.Value != strconv.Itoa(entries) {
-		return wire.Malformedf("the tag %d must count the entries that follow it; found %d that begin with the tag %d and have only listed tags", count.Tag, entries, first)
+		err := wire.Malformedf("the tag %d must count the entries that follow it; found %d that begin with the tag %d and have only listed tags", count.Tag, entries, first)
+		if entries > 0 && !slices.ContainsFunc(c.rest, func(f Field) bool { return f.Tag == first }) { // no unlisted tag has cut the group short
+			return &Fault{WrongGroupLen, strconv.Itoa(count.Tag), err}
+		}
+		return err
 	}
 	c.text = append(c.text, closing...)
 	return nil

@@ -66,6 +66,7 @@ func DataTagOf(lengthTag int) int {
 }
 
 // Parse parses one whole message, and checks its length and checksum. Its error is [wire.ErrMalformed], and contains no value.
+// If a tag is a number below 1, the error is a [Fault], and the result has the fields before it.
 //
 //	8=version | 9=length | 35=type | … | 10=checksum |
 //	                      └─── length ──┘
@@ -88,7 +89,11 @@ func Parse(frame []byte) (Message, error) {
 		name, after, found := strings.Cut(rest, "=")
 		tag, ok := Number(name)
 		if !found || !ok || name[0] == '0' || tag >= TagBeginString && tag <= 10 {
-			return nil, wire.Malformedf("field %d of the FIX message has an invalid tag", len(m)+2)
+			err := wire.Malformedf("field %d of the FIX message has an invalid tag", len(m)+2)
+			if _, isNumber := Number(strings.TrimPrefix(name, "-")); found && isNumber && (tag == 0 || name[0] == '-') {
+				return m, &Fault{InvalidTag, name, err}
+			}
+			return nil, err
 		}
 		size := strings.IndexByte(after, 1)
 		if before := m[len(m)-1]; DataTagOf(before.Tag) == tag {

@@ -155,6 +155,9 @@ func (s *Session) Read(m fixmsg.Message) Incoming {
 	if msgType == "8" && fields["39"] == "4" { // an ExecutionReport with the OrdStatus Canceled
 		in.CancelledID, in.Symbol = reader.Text(&spec.OrderID), m.Get(55)
 	}
+	if msgType == "8" {
+		s.states.note(m)
+	}
 	if m.MayBeRepeated() {
 		return in
 	}

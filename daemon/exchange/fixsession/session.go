@@ -44,6 +44,7 @@ type Session struct {
 
 	secrets atomic.Pointer[logonSecrets]
 	pending pending
+	states  states
 }
 
 // logonSecrets are the secrets of the real Logon.
@@ -88,7 +89,7 @@ func (s *Session) ParseLogon() (*broker.Call, error) {
 }
 
 // RealLogon returns the verified Logon with the number and the time of the broker's session. reset asks the broker to begin again at 1.
-// A broker that does not keep numbers is always asked.
+// A broker that neither keeps numbers nor resumes is always asked.
 func (s *Session) RealLogon(c broker.LeasedCall, seq int, reset bool, sendingTime time.Time) (broker.LeasedCall, error) {
 	fields := fixmsg.AppendFields(nil, c.JSON(), 0)
 	set := func(tag int, value string) {
@@ -102,7 +103,7 @@ func (s *Session) RealLogon(c broker.LeasedCall, seq int, reset bool, sendingTim
 	set(fixmsg.TagSendingTime, sendingTime.UTC().Format(fixwire.TimeFormat))
 	switch rules := s.gateway.Rules; {
 	case rules.NoResetFlag:
-	case reset || !rules.KeepsNumbers:
+	case reset || !rules.KeepsNumbers && !rules.Resumes:
 		set(fixmsg.TagResetSeqNum, "Y")
 	case fields.Get(fixmsg.TagResetSeqNum) != "":
 		set(fixmsg.TagResetSeqNum, "N")
@@ -222,10 +223,12 @@ const maxRefusedOrders = 100
 
 // Refusal returns the types and bodies of the messages with which the broker would refuse a bot's whole message. That message can be one
 // that [Session.Parse] does not accept. If it says that it may be a repetition, the result says nothing about the state of its orders.
+// An OrderCancelReject states the order's last known status, so it is used only if the session knows one.
 func (s *Session) Refusal(refused fixmsg.Message, message string, now time.Time) (messages []fixmsg.Message) {
 	orders := refused.Orders()
+	state, isKnown := s.states.find(refused)
 	row := s.gateway.Refusals[slices.IndexFunc(s.gateway.Refusals, func(r fixmsg.Refusal) bool {
-		fits := !refused.MayBeRepeated() && (r.EachOrder == "" || len(orders) > 0 && len(orders) <= maxRefusedOrders)
+		fits := !refused.MayBeRepeated() && (r.EachOrder == "" || len(orders) > 0 && len(orders) <= maxRefusedOrders) && (isKnown || !statesStatus(r))
 		return syntax.EmptyOrContains(r.Versions, s.logon.Get(fixmsg.TagBeginString)) && (len(r.Types) == 0 || fits && slices.Contains(r.Types, refused.Type()))
 	})]
 	message = strings.Map(func(r rune) rune {
@@ -241,6 +244,9 @@ func (s *Session) Refusal(refused fixmsg.Message, message string, now time.Time)
 	}
 	if row.Once != "" {
 		messages = append(messages, fillTemplate(row.Once, refused, message, now))
+	}
+	if isKnown && statesStatus(row) {
+		state.writeInto(messages[len(messages)-1])
 	}
 	return messages
 }

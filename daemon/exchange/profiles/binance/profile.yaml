@@ -432,6 +432,8 @@ params:
   fix_second: +fix_third next{fix_third}
   fix_third: +fix_order 25010[fix_instruction]
   fix_instruction: 25011 25012 25013
+  fix_symbol: "55"
+  fix_entry_type: "269"
   signed: recvWindow timestamp
   spot_order: >-
     +signed symbol side type timeInForce quantity|quoteOrderQty price|pegPriceType pegOffsetType pegOffsetValue stopPrice trailingDelta
@@ -1023,8 +1025,8 @@ fix: # fix-api.md and fix/schemas/spot-fix-oe.xml
     versions: [FIX.4.4]
     rules: {no_resend: true}
     logon: 25000 25035 25036 9406
-    key_hint: Binance accepts only Ed25519 keys for FIX; store one in the credential, and give the lease --key-type ed25519
-    schemes:
+    key_hint: &fix_key_hint Binance accepts only Ed25519 keys for FIX; store one in the credential, and give the lease --key-type ed25519
+    schemes: &fix_schemes
       - name: logon
         needs: [ed25519_key]
         strip: ["json:/553", "json:/96"]
@@ -1051,9 +1053,36 @@ fix: # fix-api.md and fix/schemas/spot-fix-oe.xml
       - {types: [F], once: "35=9 11?NONE 41 37 25015 66 55?NONE 434=1 25016=-2011 58={message}"}
       - {types: [q], once: "35=r 55?NONE 11?NONE 530=1 531=0 532=99 25016=-2011 58={message}"}
       - {types: [XAK], once: "35=XAR 11?NONE 41 37 55?NONE 38?0 25016=-2038 58={message}"}
-      - {once: "35=3 45={34} 372={35} 373=99 25016=-2010 58={message}"}
+      - &fix_reject {once: "35=3 45={34} 372={35} 373=99 25016=-2010 58={message}"}
     try_again: {25016: "-1003"}
     rate_limits: [{rpc_methods: [A], per: credential, limit: 15, window: 30s}]
+  - name: drop-copy
+    addresses:
+      fix-dc.binance.com:9000: api.binance.com
+      demo-fix-dc.binance.com:9000: demo-api.binance.com
+      fix-dc.testnet.binance.vision:9000: testnet.binance.vision
+    <<: &fix_reading
+      versions: [FIX.4.4]
+      rules: {no_resend: true}
+      logon: 25000 25035 25036 9406
+      key_hint: *fix_key_hint
+      schemes: *fix_schemes
+      refusals: [*fix_reject]
+      try_again: {25016: "-1003"}
+    messages: [{rpc_methods: [XLQ], class: read, params: 25000 6136}]
+    rate_limits: [{rpc_methods: [A], per: credential, limit: 15, window: 30s}]
+  - name: market-data # fix/schemas/spot-fix-md.xml
+    addresses:
+      fix-md.binance.com:9000: api.binance.com
+      demo-fix-md.binance.com:9000: demo-api.binance.com
+      fix-md.testnet.binance.vision:9000: testnet.binance.vision
+    <<: *fix_reading
+    groups: {146: 55, 267: 269}
+    messages:
+      - {rpc_methods: [V], class: read, params: "25000 262 263 264 266 146[fix_symbol] 267[fix_entry_type]"}
+      - {rpc_methods: [x], class: read, params: 25000 320 559 55}
+      - {rpc_methods: [XLQ], class: read, params: 25000 6136}
+    rate_limits: [{rpc_methods: [A], per: credential, limit: 300, window: 300s}]
 
 environments:
   - name: production

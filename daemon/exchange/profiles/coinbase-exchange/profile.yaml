@@ -62,6 +62,7 @@ attributes:
 params:
   fix_order: 11 18 21 38|152 1138 40 44 54 55 59 60 126 99 1109 3040 7928
   fix_cancel: 11 37 38 41 54 55 60
+  fix_symbol: "55"
   # Some clients also send trigger prices in parameters that the broker does not know and ignores.
   order: >-
     profile_id type side product_id stp stop stop_price price size|funds time_in_force cancel_after post_only client_oid max_floor
@@ -128,8 +129,9 @@ fix: # docs.cdp.coinbase.com/exchange/fix-api/order-entry-messages/order-entry-m
       fix-ord.exchange.coinbase.com:6121: api.exchange.coinbase.com
       fix-ord.sandbox.exchange.coinbase.com:6121: api-public.sandbox.exchange.coinbase.com
     versions: [FIXT.1.1]
+    rules: {resumes: true}
     logon: 1137 8001 8013 9406
-    schemes:
+    schemes: &fix_schemes
       - name: logon
         strip: ["json:/49", "json:/96", "json:/553", "json:/554"]
         # With 8013=Y, a disconnect would cancel the orders and stops of all bots, also for a bot that may only read.
@@ -166,7 +168,25 @@ fix: # docs.cdp.coinbase.com/exchange/fix-api/order-entry-messages/order-entry-m
       - {types: [G], once: "35=9 11 37 41?{11} 39=8 102=2 434=2 58={message}"}
       - {types: [q], once: "35=r 11 530=6 531=0 58={message}"}
       - {types: [S], once: "35=AI 131 117 55?NONE 132 133 134 135 297=5 58={message}"}
-      - {once: "35=j 45={34} 372={35} 379={11} 380=1 58={message}"}
+      - &fix_reject {once: "35=j 45={34} 372={35} 379={11} 380=1 58={message}"}
+  - name: drop-copy # docs.cdp.coinbase.com/exchange/fix-api/drop-copy
+    addresses:
+      fix-dc.exchange.coinbase.com:6122: api.exchange.coinbase.com
+      fix-dc.sandbox.exchange.coinbase.com:6122: api-public.sandbox.exchange.coinbase.com
+    <<: &fix_reading {versions: [FIXT.1.1], logon: 1137 9406, schemes: *fix_schemes, refusals: [*fix_reject], try_again: {58: "try again: {message}"}}
+    rules: {resumes: true}
+  - name: market-data # docs.cdp.coinbase.com/exchange/fix-api/market-data
+    addresses:
+      fix-md.exchange.coinbase.com:6121: api.exchange.coinbase.com
+      fix-md.exchange.coinbase.com:6122: api.exchange.coinbase.com
+      fix-md.sandbox.exchange.coinbase.com:6121: api-public.sandbox.exchange.coinbase.com
+      fix-md.sandbox.exchange.coinbase.com:6122: api-public.sandbox.exchange.coinbase.com
+    <<: *fix_reading
+    rules: {no_resend: true}
+    groups: {146: 55}
+    messages:
+      - {rpc_methods: [V], class: read, params: "262 263 264 146[fix_symbol]"}
+      - {rpc_methods: [x], class: read, params: 320 559}
 
 notes:
   fix: FIX 5.0 SP2; one session for each key; `8013=Y` becomes `S`

@@ -46,12 +46,17 @@ attributes:
     refuse: [{if: "all(on('134'), not(on('132')))", because: BidSize (134) needs BidPx (132)}]
   offer: {side: "'sell'", qty: "if(is('unit', 'quote'), '', param('135'))", price: param('133')}
   symbol: {symbol: param('55')}
+  # The gateway may prefer SecurityID (48) to the symbol, and a mass cancellation names no order.
+  selection: {symbol: "if(is('48', ''), opt(param('55')), '')"}
 params:
   header: 50 57 142 143
   # The symbol alone must name the instrument, so SecurityID (48) and the tags of derivatives are missing.
   instrument: 55 167 207 460
+  # A message that places nothing can repeat all that describes its order.
+  named: +instrument 48 22 65 107 200 201 202 231 461 541 15
   party: 448 447 452
-  order: 11 526 1 453[party] 21 18 110 111 100 +instrument 54 114 60 38|152 40 44 99 15 59 168 126 432 47 528 58 77 1138
+  order: 11 526 1 453[party] 21 18 110 111 100 +instrument 54 114 60 38|152 40 44 99 15 59 168 126 432 47 528 58 77 1138 386[session]
+  session: 336 625
   listed: 67 +order
   quote_set: 302 304 295[quote]
   quote: 299 +instrument 132 133 134 135 62 60 15
@@ -76,18 +81,18 @@ fix:
           - {at: "json:/56", value: cred('target_comp_id'), <<: *setting}
           - {at: "json:/host", value: cred('host'), <<: *setting}
           - {at: "json:/port", value: cred('port'), <<: *setting}
-    groups: {73: 11, 146: 55, 267: 269, 295: 299, 296: 302, 453: 448}
+    groups: {73: 11, 146: 55, 267: 269, 295: 299, 296: 302, 386: 336, 453: 448}
     messages:
       - {rpc_methods: [D], <<: &trade {class: trade, effect: increases, value: stated}, attributes: order, params: +header +order}
       - {rpc_methods: [G], <<: *trade, attributes: change, params: +header +order 37 41}
       - {rpc_methods: [E], <<: *trade, attributes: "73[order]", params: "+header 66 394 68 433 73[listed]"}
       - {rpc_methods: [S], <<: *trade, attributes: quote, params: +header 117 131 301 537 1 +instrument 132 133 134 135 62 60 15}
       - {rpc_methods: [i], <<: *trade, attributes: "296/*/295[quote]", params: "+header 117 131 301 537 1 296[quote_set]"}
-      - {rpc_methods: [F], class: cancel, attributes: symbol, params: "+header 11 37 41 66 1 453[party] +instrument 54 60 38 152 40 58"}
-      - {rpc_methods: [q], class: cancel, attributes: symbol, params: +header 11 530 1 +instrument 54 60 58}
+      - {rpc_methods: [F], class: cancel, attributes: symbol, params: "+header 11 526 583 37 41 586 66 1 581 660 453[party] +named 21 100 54 60 38 152 40 44 59 376 58"}
+      - {rpc_methods: [q], class: cancel, attributes: selection, params: "+header 11 526 530 1 453[party] 336 625 +named 54 60 58"}
       - {rpc_methods: [K], class: cancel, params: +header 66 60 58}
-      - {rpc_methods: [Z], class: cancel, params: +header 117 131 298 301 1}
-      - {rpc_methods: [H, AF, M], class: read, attributes: symbol, params: +header 11 37 66 584 585 790 1 +instrument 54}
+      - {rpc_methods: [Z], class: cancel, params: "+header 117 131 298 301 1 453[party]"}
+      - {rpc_methods: [H, AF, M], class: read, attributes: selection, params: "+header 11 526 37 66 584 585 790 1 453[party] +named 54"}
       - {rpc_methods: [AN], class: read, params: +header 710 724 263 1 581 715 60}
       - {rpc_methods: [V], class: read, params: "+header 262 263 264 265 266 267[entry_type] 146[quoted]"}
       - {rpc_methods: [x], class: read, params: +header 320 559 263 +instrument}

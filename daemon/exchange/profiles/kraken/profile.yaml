@@ -502,7 +502,7 @@ fix: # docs.kraken.com/api/docs/fix-api, for spot trading
     addresses: {"fix.kraken.com:4001": api.kraken.com, "colo-london.vip-fix.kraken.com:4001": api.kraken.com}
     versions: [FIX.4.4]
     rules: {keeps_numbers: true}
-    logon: 109 5025 5030 8674
+    logon: 109 5025 5030 5051 8674
     schemes:
       - name: logon
         strip: ["json:/553", "json:/554"]
