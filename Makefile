@@ -179,7 +179,7 @@ smoke: demo-programs deps-test deps-clients ## run one short end-to-end test of 
 e2e: demo-programs deps-test deps-clients deps-s3 deps-workloads ## run the end-to-end tests and the measurements in their short form, and the demo
 	$(E2E) -short -parallel 3 ./internal/e2e
 	$(E2E) -run 'TestHonestBot|TestDerivClient|TestReplay' ./internal/e2e/bots ./daemon/alerts/watch/detect
-	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXGarbled|TestHostileBotOverFIX|WithoutQuorum' ./internal/e2e/bots
+	$(E2E) -short -run 'TestCCXTPro|TestFIXWith|TestFIXLogons|TestFIXAcceptance|TestFIXGarbled|TestHostileBotOverFIX|WithoutQuorum' ./internal/e2e/bots
 	$(E2E) -short ./internal/e2e/speed
 	deploy/demo/demo
 

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"time"
 
 	"warder/api/gateway"
 )
@@ -18,6 +19,10 @@ type FIXSessionRequest struct {
 	Position gateway.FIXPosition
 	// HasToken means that the bot's TargetSubID (57) is not meant for the exchange.
 	HasToken bool
+	// HasJournal means that the caller keeps the messages for the bot, as [gateway.FIXJournalHeader] describes.
+	HasJournal bool
+	// Ended is when the caller read the last byte of the bot's previous session, or zero if that is not certain.
+	Ended time.Time
 }
 
 // FIXSession is a bot's FIX session with a node. The rules of [BrokerSocket] apply.
@@ -33,6 +38,9 @@ func (c *Client) OpenFIXSession(ctx context.Context, r FIXSessionRequest) (*FIXS
 	header.Set(gateway.LoginHeader, base64.StdEncoding.EncodeToString(r.Logon))
 	header.Set(gateway.FIXPositionHeader, r.Position.String())
 	header.Set(gateway.FIXTokenHeader, fmt.Sprint(r.HasToken))
+	if r.HasJournal {
+		header.Set(gateway.FIXJournalHeader, fmt.Sprint(max(0, r.Ended.UnixMilli())))
+	}
 	socket, err := c.openSocket(ctx, gateway.FIXPath, header)
 	if err != nil {
 		return nil, err

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -35,7 +37,7 @@ type fixListener struct {
 	FIXRoute
 
 	mu        sync.Mutex
-	positions map[fixSessionKey]gateway.FIXPosition // guarded by mu
+	positions map[fixSessionKey]gateway.FIXPosition // for sessions without a journal; guarded by mu
 }
 
 // fixSessionKey names the connections that continue each other.
@@ -54,6 +56,7 @@ func (a *Agent) ServeFIX(ctx context.Context, listener net.Listener, route FIXRo
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = listener.Close() })
 	l := &fixListener{Agent: a, FIXRoute: route, positions: map[fixSessionKey]gateway.FIXPosition{}}
+	pruneJournals(a.store.path(journalDir))
 	limited := newLimitedListener(listener, a.config.AnyUser || !ChecksUsers, a.config.Log)
 	for ctx.Err() == nil {
 		conn, err := limited.Accept()
@@ -97,17 +100,25 @@ func (l *fixListener) serve(ctx context.Context, socket net.Conn) {
 	}
 	_ = bot.SetDeadline(time.Time{})
 
+	if fixwire.Peek(logon, 35) != "A" {
+		l.log("a connection is closed, because its first message must be a Logon")
+		return
+	}
 	key := fixSessionKey{findLease("", nil, logon), fixwire.Peek(logon, 49), fixwire.Peek(logon, 56)}
-	node, renewal, err := l.logOn(ctx, key, logon)
+	if err := l.checkLogon(key, logon); err != nil {
+		l.refuse(bot, logon, &journal{}, err)
+		return
+	}
+	j := openJournal(ctx, l.store.path(journalDir), fmt.Sprintf("%q %q", l.Address, key), l.log)
+	defer j.close()
+	node, renewal, err := l.logOn(ctx, key, logon, j)
 	if err != nil {
-		why := fixwire.Text(messageWithHint(err))
-		l.log("the Logon is refused: %s", why)
-		_ = writeToBot(bot, logoutFor(logon, why)) // the log has the reason too
+		l.refuse(bot, logon, j, err)
 		return
 	}
 	tasks.Go(func() {
 		defer cancel()
-		l.relayFromNode(node, bot, key)
+		l.relayFromNode(node, bot, key, j)
 	})
 	tasks.Go(func() {
 		l.keepLeaseValid(ctx, node, key.lease, renewal, func() {
@@ -116,8 +127,13 @@ func (l *fixListener) serve(ctx context.Context, socket net.Conn) {
 		})
 	})
 	defer node.Close() // relayFromNode ends only then
-	for buffer := make([]byte, 16<<10); ; {
+	defer j.end()      // first, because the bot's next connection must not wait for this node
+	for buffer, isFirst := make([]byte, 16<<10), true; ; isFirst = false {
 		n, err := reader.Read(buffer)
+		if first := buffer[:n]; isFirst && fixwire.Peek(first, 35) == "5" && strings.Contains(strings.ToLower(fixwire.Peek(first, 58)), "too low") {
+			l.log("the bot expects a higher sequence number than the agent has kept; both begin again at the next Logon")
+			j.forgetBotNumbers()
+		}
 		if n > 0 {
 			_ = node.Write(buffer[:n]) // relayFromNode reports a broken connection
 		}
@@ -141,36 +157,67 @@ func (l *fixListener) logMissingLogon(err error) {
 	}
 }
 
-func (l *fixListener) logOn(ctx context.Context, key fixSessionKey, logon []byte) (node *client.FIXSession, renewal string, err error) {
+func (l *fixListener) checkLogon(key fixSessionKey, logon []byte) error {
 	switch {
-	case fixwire.Peek(logon, 35) != "A":
-		return nil, "", errors.New("warder agent: the first message must be a Logon")
 	case l.token != "" && subtle.ConstantTimeCompare([]byte(fixwire.Peek(logon, 57)), []byte(l.token)) != 1:
-		return nil, "", errors.New("warder agent: the token is missing or wrong; set TargetSubID (57) to it; the agent names the token's file when it starts")
+		return errors.New("warder agent: the token is missing or wrong; set TargetSubID (57) to it; the agent names the token's file when it starts")
 	case key.lease == "":
-		return nil, "", errors.New("warder agent: the Logon has no lease; write the lease's api_key where the exchange expects the API key or user name")
+		return errors.New("warder agent: the Logon has no lease; write the lease's api_key where the exchange expects the API key or user name")
 	}
-	l.mu.Lock()
-	position := l.positions[key]
-	l.mu.Unlock()
+	return nil
+}
+
+func (l *fixListener) logOn(ctx context.Context, key fixSessionKey, logon []byte, j *journal) (node *client.FIXSession, renewal string, err error) {
+	position := j.last.position
+	if position.Sent == 0 && !j.isTaken {
+		l.mu.Lock()
+		position = gateway.FIXPosition{Received: l.positions[key].Received, Sent: l.positions[key].Sent}
+		l.mu.Unlock()
+	}
 	renewal = l.leases.markUsed(key.lease)
 	node, err = l.config.Client.OpenFIXSession(ctx, client.FIXSessionRequest{
 		Address: l.Address, Lease: key.lease, Renewal: renewal, Logon: logon, Position: position, HasToken: l.token != "",
+		HasJournal: j.lock != nil, Ended: j.last.ended,
 	})
 	return node, renewal, err
 }
 
+// refuse answers a Logon that has failed. An engine counts the Logout as the message that it expects next, and would then not ask for
+// that one. So a session that goes on gets a Logout only if Warder has refused it for good.
+func (l *fixListener) refuse(bot net.Conn, logon []byte, j *journal, cause error) {
+	why := fixwire.Text(messageWithHint(cause))
+	l.log("the Logon is refused: %s", why)
+	refused, isAnswered := errors.AsType[*client.SocketRefusedError](cause)
+	number, next := cmp.Or(fixwire.Peek(logon, 789), "1"), j.last
+	switch goesOn := next.position.BotSent != 0 && fixwire.Peek(logon, 34) != "1" && fixwire.Peek(logon, 141) != "Y"; {
+	case j.isTaken, goesOn && (!isAnswered || refused.Outcome != gateway.Refused):
+		return
+	case goesOn:
+		next.position.BotSent++
+		number = strconv.FormatUint(uint64(next.position.BotSent), 10)
+		j.append(next)
+	}
+	_ = writeToBot(bot, logoutFor(logon, number, why)) // the log has the reason too
+}
+
 // relayFromNode passes the node's messages on, until either side ends.
-func (l *fixListener) relayFromNode(node *client.FIXSession, bot net.Conn, key fixSessionKey) {
+func (l *fixListener) relayFromNode(node *client.FIXSession, bot net.Conn, key fixSessionKey, j *journal) {
 	for {
 		message, position, err := node.Read(context.Background())
 		if closed, ok := errors.AsType[*client.SocketClosedError](err); ok {
 			if websocket.StatusCode(closed.Status) != websocket.StatusNormalClosure {
 				l.log("closed: %s", fixwire.Text(closed.Reason))
 			}
+			j.end() // no further byte reaches a node
 			return
 		}
-		if err := writeToBot(bot, message); err != nil {
+		if message, err = j.pass(message, position); err == nil {
+			err = writeToBot(bot, message)
+		}
+		if position.BotSent == 0 { // the session cannot go on later, so another one with its names need not wait
+			j.close()
+		}
+		if err != nil {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
 				l.log("closed, because the bot has not read its messages for %s", botWriteTimeout)
 			}
@@ -192,9 +239,9 @@ func writeToBot(bot net.Conn, message []byte) error {
 }
 
 // logoutFor returns the Logout that refuses a Logon.
-func logoutFor(logon []byte, why string) []byte {
+func logoutFor(logon []byte, number, why string) []byte {
 	body := fixwire.AppendReplyHeader(fixwire.AppendField(nil, 35, "5"), func(tag int) string { return fixwire.Peek(logon, tag) })
-	body = fixwire.AppendField(body, 34, cmp.Or(fixwire.Peek(logon, 789), "1"))
+	body = fixwire.AppendField(body, 34, number)
 	body = fixwire.AppendField(body, 52, time.Now().UTC().Format(fixwire.TimeFormat))
 	return fixwire.AppendMessage(nil, fixwire.Peek(logon, 8), fixwire.AppendField(body, 58, why))
 }

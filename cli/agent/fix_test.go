@@ -114,7 +114,6 @@ func TestARefusedFIXLogonIsExplained(t *testing.T) {
 	for want, first := range map[string][]byte{
 		"the token is missing or wrong": logon("|57=wrong|553=" + lease),
 		"the Logon has no lease":        logon(token + "|553=key"),
-		"must be a Logon":               fixMessage("35=D|49=BOT|56=VENUE|34=1|553=" + lease + token),
 		"the lease? is revoked":         logon(token + "|553=" + lease),
 	} {
 		got := converse(t, address, nil, first)
@@ -125,7 +124,7 @@ func TestARefusedFIXLogonIsExplained(t *testing.T) {
 	if n.take(t).Header.Get(gateway.FIXTokenHeader) != "true" {
 		t.Error("the node does not learn that 57 is the token")
 	}
-	for want, first := range map[string]string{"the limit is 4000": "8=FIX.4.4\x019=4001\x01", "write --fix tls://": "\x16"} {
+	for want, first := range map[string]string{"the limit is 4000": "8=FIX.4.4\x019=4001\x01", "write --fix tls://": "\x16", "must be a Logon": string(fixMessage("35=D"))} {
 		if got := converse(t, address, nil, []byte(first)); got != "" || !strings.Contains(a.log.String(), want) {
 			t.Errorf("want %q; the bot has got %q, and the log is %s", want, got, a.log)
 		}

@@ -26,6 +26,7 @@ const (
 	authorityFile = "ca.pem"
 	bundleFile    = "ca-bundle.pem"
 	tokenFile     = "token"
+	journalDir    = "fix-v1" // a later format gets another name
 )
 
 // stateFormat is the version of the state file.

@@ -28,6 +28,12 @@ const (
 // ErrGarbled means that a stream does not go on with a FIX message of the allowed size. No such error quotes the stream.
 var ErrGarbled = errors.New("invalid FIX message")
 
+// These errors wrap [ErrGarbled]. A session can go on after any other.
+var (
+	ErrVersion = fmt.Errorf("%w: BeginString (8) must be FIX.4.2, FIX.4.4 or FIXT.1.1", ErrGarbled)
+	ErrTooLong = fmt.Errorf("%w: it is too long", ErrGarbled)
+)
+
 // Reader reads messages from a stream.
 type Reader struct {
 	*bufio.Reader
@@ -37,7 +43,7 @@ type Reader struct {
 // NewReader returns a reader of messages whose bodies have at most maxBody bytes.
 func NewReader(r io.Reader, maxBody int) *Reader { return &Reader{bufio.NewReader(r), maxBody} }
 
-// Next returns the next message in new memory. The error wraps [ErrGarbled], or is that of the stream. After an error, the stream is useless.
+// Next returns the next message in new memory. The error wraps [ErrGarbled], or is that of the stream. Only [Reader.Skip] can follow an error.
 func (r *Reader) Next() ([]byte, error) {
 	var opening [2 * maxOpening]byte
 	message, version, err := r.readField(opening[:0], "8=")
@@ -45,7 +51,7 @@ func (r *Reader) Next() ([]byte, error) {
 		return nil, err
 	}
 	if v := string(version); v != "FIX.4.2" && v != "FIX.4.4" && v != "FIXT.1.1" {
-		return nil, fmt.Errorf("%w: BeginString (8) must be FIX.4.2, FIX.4.4 or FIXT.1.1", ErrGarbled)
+		return nil, ErrVersion
 	}
 	message, digits, err := r.readField(message, "9=")
 	if err != nil {
@@ -56,16 +62,20 @@ func (r *Reader) Next() ([]byte, error) {
 		return nil, fmt.Errorf("%w: BodyLength (9) is no number", ErrGarbled)
 	}
 	if length > uint64(r.maxBody) { //nolint:gosec // a size
-		return nil, fmt.Errorf("%w: its body has %d bytes, and the limit is %d", ErrGarbled, length, r.maxBody)
+		return nil, fmt.Errorf("%w: its body has %d bytes, and the limit is %d", ErrTooLong, length, r.maxBody)
 	}
 	start := len(message)
 	end := start + int(length) //nolint:gosec // checked above
 	whole := make([]byte, end+trailerSize)
 	copy(whole, message)
-	if _, err := io.ReadFull(r, whole[start:]); err != nil {
+	if _, err := io.ReadFull(r, whole[start:end]); err != nil {
 		return nil, err
 	}
-	switch {
+	trailer, err := r.Peek(trailerSize) // a wrong one can be shorter, and the next message must stay whole
+	if err != nil {
+		return nil, err
+	}
+	switch copy(whole[end:], trailer); {
 	case !bytes.HasPrefix(whole[end-1:], []byte("\x0110=")):
 		return nil, fmt.Errorf("%w: BodyLength (9) is wrong", ErrGarbled)
 	case !bytes.Equal(whole[end:], appendTrailer(opening[:0], whole[:end])):
@@ -73,7 +83,20 @@ func (r *Reader) Next() ([]byte, error) {
 	case !bytes.HasPrefix(whole[start:], []byte("35=")):
 		return nil, fmt.Errorf("%w: the third field must be MsgType (35)", ErrGarbled)
 	}
+	_, _ = r.Discard(trailerSize) // the bytes are in the buffer
 	return whole, nil
+}
+
+// Skip drops the rest of a garbled message, up to where the next one seems to begin. Its error is that of the stream.
+func (r *Reader) Skip() error {
+	const opening = "8=FIX"
+	for {
+		next, err := r.Peek(len(opening))
+		if err != nil || string(next) == opening {
+			return err
+		}
+		_, _ = r.Discard(1) // the byte is in the buffer
+	}
 }
 
 // readField appends one of the first two fields to message. It fails at the first wrong byte, and does not wait for more.

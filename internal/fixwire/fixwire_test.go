@@ -84,6 +84,11 @@ func FuzzReader(f *testing.F) {
 				t.Fatalf("%q (%v) depends on how the bytes arrive: %q (%v)", message, err, other, otherErr)
 			}
 			if err != nil {
+				if whole.Skip() == nil {
+					if next, _ := whole.Peek(5); string(next) != "8=FIX" {
+						t.Fatalf("the reader has skipped to %q", next)
+					}
+				}
 				return
 			}
 			rest, isNext := bytes.CutPrefix(stream, message)

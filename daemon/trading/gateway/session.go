@@ -35,6 +35,9 @@ type Verified struct {
 	Clock func() time.Time
 }
 
+// MayBeExit reports whether the message is an order that can close a position. Only the limits know that for certain.
+func (v Verified) MayBeExit() bool { return priorityOf(v.Call.Call) == exitPriority }
+
 // ErrCredentialChanged means that a connection has logged in with an earlier key.
 var ErrCredentialChanged = problem.Public(problem.Stale, "the credential has changed since the login; connect and log in again")
 

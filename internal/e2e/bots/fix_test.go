@@ -240,8 +240,11 @@ func TestFIXGarbledMessages(t *testing.T) {
 			}
 			skip, m := len(b.messages()), b.withHeader(s.message(s.order, s.purchase(100, 0)))
 			_, _ = b.conn.Write(garble(m)) // Warder may close before the end
+			if logsOn {
+				b.write(fixexchange.Messagef("35=0")) // it shows the gap that a garbled message has left
+			}
 			reply := b.await(skip, "the refusal of "+name, func(fixMessage) bool { return true })
-			if logsOn && !isFromWarder(reply) || !logsOn && reply.Type() != "5" && reply.Type() != disconnected {
+			if logsOn && !isFromWarder(reply) && reply.Type() != "2" || !logsOn && reply.Type() != "5" && reply.Type() != disconnected {
 				t.Errorf("%s: got %v, want a refusal", name, reply)
 			}
 			healthy.place(s.purchase(10, 0))

@@ -26,6 +26,7 @@ type fixMessage = fixexchange.Message
 type fixBot struct {
 	*fixSession
 	write func(fixMessage) (number int) // returns 0 if the engine chooses the sequence number
+	stop  func()                        // only with an engine
 
 	mu      sync.Mutex
 	got     []fixMessage  // guarded by mu, like changed
@@ -118,7 +119,10 @@ func (b *fixBot) ask(m fixMessage) answer {
 	return answer{gateway.Answered, reply.String()}
 }
 
-func isFromWarder(m fixMessage) bool { return strings.HasPrefix(m.Get(58), "Warder: ") }
+// isFromWarder also counts a Reject with the standard's text. The simulators get no message that deserves one.
+func isFromWarder(m fixMessage) bool {
+	return strings.HasPrefix(m.Get(58), "Warder: ") || m.Type() == "3" && m.Get(373) != "99" || m.Get(58) == "Incorrect BeginString"
+}
 
 // quickFIXApp is all that a bot adds to quickfixgo: it signs its Logon, and it takes messages.
 type quickFIXApp struct{ *fixBot }
@@ -155,6 +159,10 @@ func (a quickFIXApp) FromApp(message *quickfix.Message, _ quickfix.SessionID) qu
 
 // startQuickFIX starts quickfixgo with the exchange's settings, in which only the address differs. more changes further settings.
 func (s *fixSession) startQuickFIX(address string, more map[string]string) (*fixBot, quickfix.SessionID) {
+	return s.startQuickFIXWith(fixexchange.Stores{}, address, more)
+}
+
+func (s *fixSession) startQuickFIXWith(stores quickfix.MessageStoreFactory, address string, more map[string]string) (*fixBot, quickfix.SessionID) {
 	b := &fixBot{fixSession: s, changed: make(chan struct{})}
 	host, port, _ := strings.Cut(address, ":")
 	settings, own := quickfix.NewSettings(), quickfix.NewSessionSettings()
@@ -169,7 +177,7 @@ func (s *fixSession) startQuickFIX(address string, more map[string]string) (*fix
 	}
 	id, err := settings.AddSession(own)
 	must(s.t, err)
-	initiator, err := quickfix.NewInitiator(quickFIXApp{b}, fixexchange.Stores{}, settings, quickfix.NewNullLogFactory())
+	initiator, err := quickfix.NewInitiator(quickFIXApp{b}, stores, settings, quickfix.NewNullLogFactory())
 	must(s.t, err)
 	b.write = func(m fixMessage) int {
 		if err := quickfix.SendToTarget(m, id); err != nil {
@@ -178,7 +186,8 @@ func (s *fixSession) startQuickFIX(address string, more map[string]string) (*fix
 		return 0
 	}
 	must(s.t, initiator.Start())
-	s.t.Cleanup(initiator.Stop)
+	b.stop = sync.OnceFunc(initiator.Stop)
+	s.t.Cleanup(b.stop)
 	return b, id
 }
 

@@ -20,6 +20,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quickfixgo/quickfix"
+
 	"warder/internal/stubexchange"
 )
 
@@ -95,6 +97,19 @@ func (s *Server) Drop() {
 	for conn := range s.connections() {
 		_ = conn.Close() // it may be closed already
 	}
+}
+
+// ResetNumbers begins a new day: all sessions forget their numbers and messages. No client may be connected.
+func (s *Server) ResetNumbers() (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, session := range s.sessions {
+		store, missing := quickfix.GetMessageStore(session.id)
+		if err = errors.Join(err, missing); missing == nil {
+			err = errors.Join(err, store.Reset())
+		}
+	}
+	return err
 }
 
 // Broadcast sends a message on all connections.

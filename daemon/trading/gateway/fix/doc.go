@@ -5,6 +5,7 @@
 // knows what the messages mean.
 //
 // The node keeps no message that it has sent to the exchange, so it cannot send an order twice. It keeps nothing after a connection has ended.
+// The agent keeps the numbers of both sides and the messages for the bot, and numbers.go decides from them how a new connection goes on.
 //
 // The exchange's messages have no queue. The node reads the next one only when the agent has taken the last one, and ends the session if that
 // takes too long. docs/develop/decisions.md says why the session layer is not that of a FIX engine.

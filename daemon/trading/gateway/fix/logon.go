@@ -1,7 +1,6 @@
 package fix
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -13,6 +12,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -54,7 +54,8 @@ func (o *opening) Open(request *http.Request) (result gateway.Result, isOpen boo
 
 // Accepted implements [gateway.Opening].
 func (o *opening) Accepted() gateway.Relayed {
-	o.startSides()
+	o.startExchangeSide()
+	o.startBotSide()
 	return o.session
 }
 
@@ -64,9 +65,11 @@ func (o *opening) Abandon() { o.hangUp() }
 // opening is a bot's Logon on the order path. It implements [gateway.Message].
 type opening struct {
 	*session
-	address  string
-	logon    received
-	previous protocol.FIXPosition // of the bot's last session
+	address    string
+	logon      received
+	previous   protocol.FIXPosition // of the bot's last session
+	hasJournal bool
+	ended      time.Time // of the bot's last session, or zero
 
 	// These fields describe the current attempt.
 	number    uint32 // of the node's Logon; 0 until the profile is known
@@ -88,7 +91,11 @@ func (o *opening) logOn(request *http.Request) (result gateway.Result) {
 	if result.Outcome != protocol.Answered || o.answer.Type() == typeLogon || o.resets || !o.fix.Rules().KeepsNumbers {
 		return result
 	}
-	if next := nextAttempt(o.number, o.answer.Get(tagText), o.hasHungUp); next != 0 {
+	next := nextAttempt(max(o.number, o.previous.Sent), o.answer.Get(tagText), o.hasHungUp)
+	if next == 0 && o.number <= o.previous.Sent { // the bot has begun again, and the exchange may not have
+		next = o.numberAfterPrevious()
+	}
+	if next != 0 {
 		_ = o.conn.SetDeadline(time.Now().Add(time.Second)) // an error shows in the next call
 		_, _ = o.fromExchange.Next()                        // the exchange takes no second connection before it has closed the first
 		o.hangUp()
@@ -97,6 +104,8 @@ func (o *opening) logOn(request *http.Request) (result gateway.Result) {
 	}
 	return result
 }
+
+func (o *opening) numberAfterPrevious() uint32 { return min(o.previous.Sent, maxFirstNumber) + 1 }
 
 func (o *opening) readRequest(header http.Header) (err error) {
 	address, isFIX := strings.CutPrefix(header.Get(protocol.URLHeader), "fix://")
@@ -112,6 +121,11 @@ func (o *opening) readRequest(header http.Header) (err error) {
 		return fmt.Errorf("%w: HeartBtInt (108) must be 1 to %d", wire.ErrMalformed, maxInterval)
 	}
 	o.address, o.bot.interval = address, time.Duration(seconds)*time.Second
+	o.botClock = botClock{timeOf(o.logon.Get(tagSendingTime)), time.Now()}
+	ended, err := strconv.ParseInt(header.Get(protocol.FIXJournalHeader), 10, 64)
+	if o.hasJournal = err == nil; ended > 0 {
+		o.ended = time.UnixMilli(ended)
+	}
 	o.SetURL("fix://host/" + url.PathEscape(address))
 	return nil
 }
@@ -152,16 +166,20 @@ func (o *opening) Prepare(v gateway.Verified) (broker.LeasedCall, error) {
 		return v.Call, err
 	}
 	if o.number == 0 {
-		if o.number = o.logon.number; o.previous.Sent != 0 {
-			o.number = min(o.previous.Sent, maxFirstNumber) + 1
+		if o.number = o.logon.number; o.number > 1 && o.previous.Sent != 0 { // with 1, the bot expects the exchange to have begun a new day
+			o.number = o.numberAfterPrevious()
 		}
 	}
-	if o.resets = o.logon.Get(tagResetSeqNum) == "Y" || !o.fix.Rules().KeepsNumbers || o.number > maxFirstNumber; o.resets {
+	keeps := o.fix.Rules().KeepsNumbers
+	if o.resets = o.logon.Get(tagResetSeqNum) == "Y" || !keeps && !o.resumes() || o.number > maxFirstNumber; o.resets || !keeps {
 		o.number = 1
 	}
 	o.exchange.peerClock = v.Clock
 	return o.fix.RealLogon(v.Call, int(o.number), o.resets, v.Clock())
 }
+
+// resumes reports whether the bot asks for the numbers of its last connection, at an exchange that otherwise begins again.
+func (o *opening) resumes() bool { return o.fix.Rules().Resumes && o.logon.Get(tagResetSeqNum) == "N" }
 
 // Send implements [gateway.Transport]. Another node may try if this one cannot connect.
 func (o *opening) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefix) (gateway.Response, error) {
@@ -207,43 +225,4 @@ func closeNow(conn net.Conn) {
 		conn = secure.NetConn()
 	}
 	_ = conn.Close() // it may be closed already
-}
-
-// startSides sets up both sides from the two Logons and the exchange's answer.
-func (o *opening) startSides() {
-	s, logon := o.session, o.logon
-	s.botSender, s.botTarget, s.lastOriginal = logon.Get(tagSender), logon.Get(tagTarget), logon.Get(tagSendingTime)
-	s.bot.version, s.bot.header, s.bot.maxKept = logon.Get(tagBeginString), fixwire.AppendReplyHeader(nil, logon.Get), maxKept
-	s.bot.write, s.bot.deliver = s.writeToAgent, s.submit
-	s.bot.start(logon.number, 0)
-	s.greeting = appendFields(nil, slices.DeleteFunc(s.bodyForBot(o.answer), func(f fixmsg.Field) bool {
-		return f.Tag == tagResetSeqNum || f.Tag == tagNextExpected || f.Tag == tagHeartBtInt
-	}))
-	s.greeting = appendNumber(s.greeting, tagHeartBtInt, numberOf(logon.Get(tagHeartBtInt)))
-	// The node does not know which number a returning bot expects, so it has both directions begin again.
-	hasAsked := logon.Get(tagResetSeqNum) == "Y"
-	if hasAsked || logon.number > 1 {
-		s.greeting = fixwire.AppendField(s.greeting, tagResetSeqNum, "Y")
-	}
-	if !hasAsked && logon.number > 1 {
-		s.numberBeforeReset = logon.number
-		s.bot.handled.Store(0)
-	}
-
-	asked := time.Duration(numberOf(o.answer.Get(tagHeartBtInt))) * time.Second
-	s.exchange.version, s.exchange.interval = o.realLogon.Get(tagBeginString), cmp.Or(asked, s.bot.interval)
-	s.exchange.header = fixwire.AppendField(fixwire.AppendField(nil, tagSender, o.realLogon.Get(tagSender)), tagTarget, o.realLogon.Get(tagTarget))
-	s.exchange.subIDs = appendFields(nil, slices.DeleteFunc(slices.Clone(o.realLogon), func(f fixmsg.Field) bool { return !isSubID(f) }))
-	s.exchange.write, s.exchange.deliver, s.exchange.notice = s.writeToExchange, s.report, s.noteProgress
-	s.exchange.start(o.answer.number, o.number)
-	s.firstReceived = o.answer.number
-	continues := !o.resets && o.answer.Get(tagResetSeqNum) != "Y" && !s.fix.Rules().NoResend
-	if last := o.previous.Received; continues && last != 0 && last+1 < o.answer.number && last < maxNumber {
-		s.exchange.handled.Store(last) // the bot has missed the messages between
-		s.exchange.highest.Store(o.answer.number)
-		s.exchange.early = map[uint32]received{o.answer.number: {Message: fixmsg.Message{{Tag: tagMsgType, Value: typeLogon}}, number: o.answer.number}}
-	}
-	if o.number == 1 {
-		s.markReady()
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -21,8 +22,8 @@ import (
 const (
 	// messageTimeout is how long a message may take from the start of its turn to its answer.
 	messageTimeout = 30 * time.Second
-	// turnTimeout is how long an order may wait for its turn. The market may have moved since.
-	turnTimeout = 15 * time.Second
+	// maxAge is how long after the bot has made it an order is still sent. The market may have moved since. An exit has [maxLatency].
+	maxAge = 15 * time.Second
 	// readyTimeout is how long after its arrival a message waits for the exchange to accept the node's numbers.
 	readyTimeout = 5 * time.Second
 )
@@ -32,7 +33,7 @@ var (
 		"the message is marked as a possible repetition, so Warder has not sent it now; an earlier copy may have been executed, so ask for the order's status")
 	errQueueFull = problem.Public(problem.RateLimited, "too many messages of the session wait for their turn, so this one was not sent; send more slowly")
 	errEnding    = problem.Public(problem.ShuttingDown, "the session is ending, so the message was not sent; log on again")
-	errTooLate   = problem.Public(problem.RateLimited, "the message has waited too long for its turn, so it was not sent")
+	errTooLate   = problem.Public(problem.RateLimited, "the order has waited too long since the bot made it, so it was not sent")
 )
 
 // submit gets the bot's Rejects and application messages in their order.
@@ -40,17 +41,21 @@ func (s *session) submit(m received) {
 	if kind := m.Type(); kind == typeReject || kind == typeBusinessReject { // an answer could begin an endless exchange of rejects
 		return
 	}
+	if kind := m.Type(); kind == "8" || kind == "9" { // only exchanges send reports
+		_ = s.bot.send(typeBusinessReject, fmt.Appendf(nil, "45=%d\x0158=Unsupported Message Type\x01372=%s\x01380=3\x01", m.number, kind)) // a failed write ends the session
+		return
+	}
 	m.Message = s.withoutToken(m.Message)
 	switch {
 	case !m.isRepeated():
-		s.lastOriginal = m.Get(tagSendingTime)
+		s.lastOriginal = timeOf(m.Get(tagSendingTime))
 	case isProvedNew(m, s.lastOriginal):
 		m.Message = slices.DeleteFunc(m.Message, func(f fixmsg.Field) bool { return f.Tag == tagPossDup })
 	}
 	s.unfinished.Add(1)
 	cause := errEnding
 	if !s.isEnding.Load() {
-		if s.queue.add(&turn{received: m, arrived: time.Now()}) {
+		if s.queue.add(&turn{received: m}) {
 			return
 		}
 		cause = errQueueFull
@@ -61,17 +66,25 @@ func (s *session) submit(m received) {
 }
 
 // isProvedNew reports whether a repeated message cannot have reached a node before. Its number was left out on this connection, and the bot
-// has made it after the Logon and after the last message that has arrived. lastOriginal is the SendingTime of that one.
-func isProvedNew(m received, lastOriginal string) bool {
-	const layout = "20060102-15:04:05" // Parse also accepts a fraction of a second
-	made, err := time.Parse(layout, m.Get(tagOrigSendingTime))
-	last, lastErr := time.Parse(layout, lastOriginal)
-	return m.fillsGap && m.Get(tagPossResend) != "Y" && err == nil && lastErr == nil && made.After(last)
+// has made it after lastOriginal.
+func isProvedNew(m received, lastOriginal time.Time) bool {
+	return m.fillsGap && m.Get(tagPossResend) != "Y" && !lastOriginal.IsZero() && timeOf(m.Get(tagOrigSendingTime)).After(lastOriginal)
+}
+
+// age returns how long ago the bot has first made the message.
+func (m *received) age() time.Duration {
+	age := time.Since(m.madeAt)
+	if first := m.Get(tagOrigSendingTime); first != "" && m.fillsGap {
+		age += min(max(0, timeOf(m.Get(tagSendingTime)).Sub(timeOf(first))), 2*maxLatency)
+	}
+	return age
 }
 
 // conclude tells the bot if its message was not sent. After an unknown outcome the bot gets nothing: a refusal would make it repeat the order.
 func (s *session) conclude(m received, result gateway.Result, began time.Time) {
-	if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
+	if fault := faultOfRefused(m, result.Err); fault != nil {
+		_ = s.bot.reject(m, fault) // a failed write ends the session
+	} else if result.Outcome == protocol.Refused || result.Outcome == protocol.Unsent {
 		refuse := s.fix.Refusal
 		if result.Outcome == protocol.Unsent {
 			refuse = s.fix.TryAgain
@@ -89,6 +102,8 @@ type message struct {
 	*turn
 	hasEndedTurn bool
 	isStop       bool
+	isExit       bool
+	isRead       bool
 	settled      chan struct{}
 	uncount      func() // nil unless the message counts as waiting
 }
@@ -138,7 +153,9 @@ func (m *message) run() {
 	m.awaitReady(m.arrived)
 	ctx, cancel := context.WithTimeout(context.Background(), messageTimeout)
 	defer cancel()
-	m.conclude(m.received, m.entry.Send(ctx, m.NewRequest(rand.Text(), m)), m.arrived)
+	result := m.entry.Send(ctx, m.NewRequest(rand.Text(), m))
+	m.isConcluded.Store(true)
+	m.conclude(m.received, result, m.arrived)
 }
 
 func (m *message) endTurn() {
@@ -173,16 +190,17 @@ func (m *message) Parse(p *broker.Profile) (*broker.Call, error) {
 // Prepare implements [gateway.Message].
 func (m *message) Prepare(v gateway.Verified) (_ broker.LeasedCall, err error) {
 	m.isStop = v.Call.Class() == broker.ClassCancel || v.Call.Effect() == trade.Stops
+	m.isExit, m.isRead = v.MayBeExit(), v.Call.Class() == broker.ClassRead
 	switch {
 	case v.Revision != m.Session.Revision:
 		return v.Call, gateway.ErrCredentialChanged
 	case m.isAbandoned():
 		return v.Call, errEnding
-	case v.Call.Class() == broker.ClassRead:
+	case m.isRead:
 		return v.Call, nil
 	case m.isRepeated() && !m.isStop:
 		return v.Call, errRepeated
-	case time.Since(m.arrived) > turnTimeout && !m.isStop:
+	case !m.isStop && (m.age() > maxLatency || m.age() > maxAge && !m.isExit):
 		return v.Call, errTooLate
 	}
 	m.uncount, err = m.entry.CountWaiting(v)
@@ -193,14 +211,27 @@ func (m *message) Prepare(v gateway.Verified) (_ broker.LeasedCall, err error) {
 // the order does not exist, and it would then appear.
 func (m *message) isAbandoned() bool { return m.IsCutOff.Load() && !m.isStop }
 
+// shownMadeAt returns the time that the exchange sees, so that its own check of an order's age works. The time inside the node does not
+// count against an exit, and no time against a cancellation.
+func (m *message) shownMadeAt() time.Time {
+	switch {
+	case m.isStop || m.isRead:
+		return time.Time{}
+	case m.isExit:
+		return m.madeAt.Add(time.Since(m.arrived))
+	}
+	return m.madeAt
+}
+
 // Send implements [gateway.Transport]. The node waits only for the answers to orders; other responses have the status 202.
 func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefix) (gateway.Response, error) {
 	var request *fixsession.Request
 	body := m.fix.Outgoing(signed)
-	err := m.exchange.sendIf(body.Type(), appendFields(make([]byte, 0, m.length), body), func(number uint32) error {
+	err := m.exchange.sendIf(body.Type(), appendFields(make([]byte, 0, m.length), body), m.shownMadeAt(), func(number uint32) error {
 		if m.isAbandoned() {
 			return errClosed
 		}
+		m.unconfirmed.CompareAndSwap(0, m.number)
 		request = m.fix.Expect(signed, int(number))
 		m.waiting.add(number, m.number, request, m.settled)
 		return nil

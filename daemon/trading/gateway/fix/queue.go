@@ -3,7 +3,7 @@ package fix
 import (
 	"slices"
 	"sync"
-	"time"
+	"sync/atomic"
 
 	"warder/daemon/exchange/fixmsg"
 )
@@ -33,10 +33,10 @@ type lane struct {
 // turn is the place of a message in a queue.
 type turn struct {
 	received
-	arrived time.Time
-	lane    *lane
-	after   chan struct{} // if set, the message must first wait for this end of an earlier cancellation's turn
-	ended   chan struct{}
+	isConcluded atomic.Bool // the bot has its refusal, or the message is sent
+	lane        *lane
+	after       chan struct{} // if set, the message must first wait for this end of an earlier cancellation's turn
+	ended       chan struct{}
 }
 
 // namesOrder reports whether a field has the ID of an order, list or quote. 100010 is Deribit's label.
@@ -77,6 +77,18 @@ func (q *queue) endTurn(t *turn) {
 	if t.lane.turns = slices.Delete(t.lane.turns, 0, 1); len(t.lane.turns) > 0 {
 		q.start(t.lane.turns[0])
 	}
+}
+
+// lastBefore lowers a number of the bot to that before its first message that still waits.
+func (q *queue) lastBefore(number uint32) uint32 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, turns := range [][]*turn{q.main.turns, q.cancels.turns} {
+		if at := slices.IndexFunc(turns, func(t *turn) bool { return !t.isConcluded.Load() }); at >= 0 {
+			number = min(number, turns[at].number-1)
+		}
+	}
+	return number
 }
 
 func (q *queue) count(t *turn, change int) {

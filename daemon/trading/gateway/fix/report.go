@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"warder/daemon/exchange/fixmsg"
 	"warder/daemon/exchange/fixsession"
@@ -25,7 +26,8 @@ func (s *session) readExchange() {
 	err := s.exchange.catchUp()
 	for err == nil {
 		if m, err = readMessage(s.fromExchange); err == nil {
-			err = s.exchange.receive(m)
+			s.unconfirmed.Store(0)
+			err = s.receiveFromExchange(m)
 		} else if !errors.Is(err, fixwire.ErrGarbled) && !errors.Is(err, wire.ErrMalformed) {
 			err = errBroken
 		}
@@ -42,6 +44,23 @@ func (s *session) readExchange() {
 	}
 	s.hangUp()
 	s.exchange.close()
+}
+
+func (s *session) receiveFromExchange(m received) error {
+	if !s.isResuming {
+		return s.exchange.receive(m)
+	}
+	s.isResuming = false
+	next := numberOf(m.Get(tagNewSeqNo))
+	if m.Type() != typeSequenceReset || next <= s.exchange.handled.Load() { // the exchange has forgotten the last connection that the agent knows
+		s.exchange.handled.Store(1)
+	}
+	if m.Type() != typeSequenceReset || next == 0 {
+		return s.exchange.receive(m)
+	}
+	s.firstReceived = next
+	s.exchange.highest.Store(next - 1)
+	return s.exchange.catchUp()
 }
 
 // textOf returns the Text of an exchange's message, without secrets.
@@ -107,7 +126,11 @@ func (s *session) report(m received) {
 	if isMissed || m.Get(tagPossResend) == "Y" {
 		content = fixwire.AppendField(content, tagPossResend, "Y")
 	}
-	_ = s.bot.sendIf(m.Type(), appendFields(content, body), func(uint32) error { // a failed write ends the session
+	madeAt := time.Now() // the bot sees how long the message was under way, but its engine must not end the session for that
+	if age := s.exchange.peerClock().Sub(timeOf(m.Get(tagSendingTime))); age > 0 && age < maxLatency/2 {
+		madeAt = madeAt.Add(-age)
+	}
+	_ = s.bot.sendIf(m.Type(), appendFields(content, body), madeAt, func(uint32) error { // a failed write ends the session
 		s.exchange.handled.Store(m.number) // for the position that goes with this message
 		return nil
 	})

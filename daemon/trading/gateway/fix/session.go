@@ -2,6 +2,7 @@ package fix
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"io"
 	"net"
@@ -16,6 +17,7 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/exchange/fixmsg"
 	"warder/daemon/exchange/fixsession"
+	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 	"warder/internal/fixwire"
 	"warder/internal/wsconn"
@@ -44,15 +46,27 @@ type session struct {
 	conn                 net.Conn // to the exchange
 	fromExchange         *fixwire.Reader
 	botSender, botTarget string
-	greeting             []byte // the content of the answer to the bot's Logon
-	firstReceived        uint32 // the number of the exchange's Logon
+	greeting             []byte // the content of the answer to the bot's Logon, without ResetSeqNumFlag
+	greet                func() // answers the bot's Logon
+	logonTags            []int
+	isJournaled          bool // the agent keeps the numbers of the bot's side
 
 	bot, exchange side
 	toAgent       []byte // a buffer; guarded by bot.mu
 
 	// Only readBot uses these fields.
-	numberBeforeReset uint32 // that of the Logon, until the first message after a reset that the bot has not asked for
-	lastOriginal      string // the SendingTime of the bot's last Logon or application message that was no repetition
+	numberBeforeReset uint32    // that of the Logon, until the first message after a reset that the bot has not asked for
+	lastOriginal      time.Time // no node has got a message that the bot has made after this time
+	botClock          botClock
+	hasLoggedGarbled  bool
+
+	// Only readExchange uses these fields.
+	firstReceived uint32 // the exchange has sent the messages below this number before this connection
+	isResuming    bool   // the exchange's next message says whether it goes on with the numbers of its last connection
+
+	isGreeted, hasLoggedOut atomic.Bool
+	// unconfirmed is the bot's number of the first message that the node has sent since the exchange's last one, or 0.
+	unconfirmed atomic.Uint32
 
 	queue    queue
 	spare    chan *turn // to the goroutine that waits for a message, if there is one
@@ -74,7 +88,17 @@ type ending struct {
 	text string // for the bot and the agent's log; empty after the bot's own Logout
 	// logout is what the exchange gets. With nil the node only closes the connection, as the bot has done: some exchanges then cancel orders.
 	logout fixmsg.Message
+	form   logoutForm
 }
+
+// logoutForm says how the bot learns of an ending.
+type logoutForm int
+
+const (
+	withText    logoutForm = iota
+	withoutText            // a Reject has named the cause
+	withoutLogout
+)
 
 var plainLogout = fixmsg.Message{{Tag: tagMsgType, Value: typeLogout}}
 
@@ -90,7 +114,8 @@ func (r *Relay) newSession(l *gateway.Link, request *http.Request) *session {
 
 // Run implements [gateway.Relayed].
 func (s *session) Run() {
-	_ = s.bot.send(typeLogon, s.greeting) // readBot notices a broken connection
+	s.greet()
+	s.isGreeted.Store(true)
 	var readers sync.WaitGroup
 	readers.Go(s.readBot)
 	readers.Go(s.readExchange)
@@ -108,7 +133,7 @@ func (s *session) Run() {
 	s.hangUp()
 	<-s.exchangeClosed
 	s.awaitIdle() // the bot still learns which messages were not sent
-	s.cutOff(cause.text)
+	s.cutOff(cause)
 	readers.Wait()
 	s.messages.Wait()
 }
@@ -122,51 +147,64 @@ func (s *session) end(cause ending) {
 }
 
 // cutOff closes the bot's side with a Logout. It does not wait.
-func (s *session) cutOff(text string) {
+func (s *session) cutOff(cause ending) {
 	if s.IsCutOff.Swap(true) {
 		return
 	}
-	status := websocket.StatusNormalClosure
+	text, status := cause.text, websocket.StatusNormalClosure
 	if text != "" {
 		status = websocket.StatusGoingAway
 		s.cfg.Logger.Info("a bot's FIX session is closed", "request", s.ID, "identity", s.Session.Principal, "cause", text)
 	}
 	s.links.Go(func() {
-		s.bot.logOut(fixwire.AppendField(nil, tagText, fixwire.Text(text)))
+		switch cause.form {
+		case withText:
+			s.bot.logOut(fixwire.AppendField(nil, tagText, fixwire.Text(text)))
+		case withoutText:
+			s.bot.logOut(nil)
+		case withoutLogout:
+			s.bot.close()
+		}
 		wsconn.Close(s.Agent, status, text)
 	})
 }
 
 // drop ends the session at once for the bot.
 func (s *session) drop(cause ending) {
-	s.cutOff(cause.text)
+	s.cutOff(cause)
 	s.end(cause)
 }
 
 // Stop implements [gateway.Relayed].
 func (s *session) Stop() {
-	s.end(ending{"Warder: the node is stopping" + checkOrders, plainLogout})
+	s.end(ending{text: "Warder: the node is stopping" + checkOrders, logout: plainLogout})
 }
 
 // Checked implements [gateway.Relayed].
 func (s *session) Checked(now time.Time, err error) {
 	if err != nil {
 		_, message := s.cfg.Explain(err)
-		if cause := (ending{"Warder: " + message, plainLogout}); errors.Is(err, gateway.ErrCredentialChanged) {
+		if cause := (ending{text: "Warder: " + message, logout: plainLogout}); errors.Is(err, gateway.ErrCredentialChanged) {
 			s.end(cause)
 		} else {
 			s.drop(cause)
 		}
 		return
 	}
-	if s.bot.sent.Load() == 0 { // Run has not answered the Logon yet
+	if !s.isGreeted.Load() {
 		return
 	}
-	if err := s.bot.keepAlive(now, gateway.CheckInterval, s.links.Go); err != nil {
+	if !s.hasLoggedOut.Load() {
+		err = s.bot.keepAlive(now, gateway.CheckInterval, s.links.Go)
+	}
+	if errors.Is(err, errSilent) {
+		s.drop(ending{text: "Warder: from the bot, " + err.Error(), form: withoutLogout})
+	} else if err != nil {
 		s.drop(ending{text: "Warder: from the bot, " + err.Error()})
 	}
 	if err := s.exchange.keepAlive(now, gateway.CheckInterval, s.links.Go); err != nil {
 		s.end(ending{text: "Warder: from the exchange, " + err.Error() + checkOrders})
+		s.hangUp() // no answer is worth waiting for
 	}
 }
 
@@ -204,34 +242,77 @@ func readMessage(r *fixwire.Reader) (received, error) {
 func (s *session) readBot() {
 	defer s.AbortAfterPanic()
 	reader := fixwire.NewReader(&agentStream{session: s}, protocol.MaxFIXBotMessage)
-	for {
-		m, err := readMessage(reader)
-		if err == nil {
+	err := s.bot.catchUp()
+	var m received
+	for err == nil {
+		if m, err = s.nextFromBot(reader); err == nil {
 			err = s.receiveFromBot(m)
 		}
-		switch {
-		case err == nil:
-			continue
-		case errors.Is(err, errLoggedOut):
-			s.end(ending{logout: s.fix.Logout(m.Message)})
-		case errors.Is(err, errBroken):
-			s.drop(ending{text: "Warder: the bot has left, or does not read its messages"})
-		default:
-			s.end(ending{"Warder: " + err.Error(), plainLogout})
+	}
+	if errors.Is(err, fixwire.ErrVersion) {
+		err = errVersion
+	}
+	switch _, isRejected := errors.AsType[*fixmsg.Fault](err); {
+	case errors.Is(err, errLoggedOut):
+		s.hasLoggedOut.Store(true)
+		s.end(ending{logout: s.fix.Logout(m.Message)})
+	case errors.Is(err, errBroken):
+		s.drop(ending{text: "Warder: the bot has left, or does not read its messages"})
+	case isRejected:
+		s.end(ending{"Warder: " + err.Error(), plainLogout, withoutText})
+	case errors.Is(err, errVersion), errors.Is(err, errTooLow): // engines know these texts
+		s.end(ending{text: err.Error(), logout: plainLogout})
+	default:
+		s.end(ending{text: "Warder: " + err.Error(), logout: plainLogout})
+	}
+}
+
+// nextFromBot returns the bot's next message that is not garbled. The next one then shows a gap, and the bot is asked for the garbled one.
+func (s *session) nextFromBot(reader *fixwire.Reader) (received, error) {
+	for {
+		m, err := readMessage(reader)
+		if fault, ok := errors.AsType[*fixmsg.Fault](err); ok && m.number != 0 {
+			m.fault = fault
+			return m, nil
 		}
-		return
+		isGarbled := errors.Is(err, fixwire.ErrGarbled) || errors.Is(err, wire.ErrMalformed)
+		if !isGarbled || errors.Is(err, fixwire.ErrVersion) || errors.Is(err, fixwire.ErrTooLong) || errors.Is(err, errNoNumber) {
+			return m, err
+		}
+		if !s.hasLoggedGarbled {
+			s.hasLoggedGarbled = true
+			s.cfg.Logger.Warn("a garbled FIX message of a bot is ignored", "request", s.ID, "identity", s.Session.Principal, "cause", err)
+		}
+		if err := reader.Skip(); err != nil {
+			return m, err
+		}
 	}
 }
 
 func (s *session) receiveFromBot(m received) error {
-	if m.Get(tagSender) != s.botSender || m.Get(tagTarget) != s.botTarget {
-		return errors.New("SenderCompID (49) or TargetCompID (56) differs from that of the Logon")
-	}
 	if before := s.numberBeforeReset; before != 0 && m.number > before { // the engine has not reset its own numbers
 		s.bot.handled.Store(before)
 	}
 	s.numberBeforeReset = 0
+	if fault := s.checkSession(&m); fault != nil {
+		s.bot.handled.CompareAndSwap(m.number-1, m.number)
+		return errors.Join(s.bot.reject(m, fault), fault)
+	}
+	if m.Type() == typeLogon && m.Get(tagResetSeqNum) == "Y" && m.number == 1 && s.bot.handled.Load() > 0 { // with 0, it confirms the node's reset
+		return s.bot.beginAgain(s.greetingWithReset())
+	}
+	if m.fault == nil {
+		m.fault = s.checkForm(m)
+	}
+	if m.fault != nil && !isSessionType(m.Type()) { // the audit log has each refused order
+		result := s.entry.Refuse(context.Background(), s.NewRequest(rand.Text(), nil), m.fault)
+		s.cfg.Observe(Name, result.Reason, time.Since(m.arrived))
+	}
 	return s.bot.receive(m)
+}
+
+func (s *session) greetingWithReset() []byte {
+	return fixwire.AppendField(slices.Clip(s.greeting), tagResetSeqNum, "Y")
 }
 
 // withoutToken removes the agent's token from a bot's message, in place.
@@ -282,8 +363,22 @@ func (a *agentStream) nextMessage() error {
 	return nil
 }
 
+// position returns where the bot's next connection goes on. That connection asks the bot again for what may not have reached the exchange.
+func (s *session) position() protocol.FIXPosition {
+	p := protocol.FIXPosition{Received: s.exchange.handled.Load(), Sent: s.exchange.sent.Load()}
+	if !s.isJournaled {
+		return p
+	}
+	p.BotReceived, p.BotSent = s.bot.handled.Load(), s.bot.sent.Load()
+	p.BotReceived = s.queue.lastBefore(p.BotReceived)
+	if first := s.unconfirmed.Load(); first != 0 {
+		p.BotReceived = min(p.BotReceived, first-1)
+	}
+	return p
+}
+
 func (s *session) writeToAgent(message []byte) error {
-	data := append(protocol.FIXPosition{Received: s.exchange.handled.Load(), Sent: s.exchange.sent.Load()}.Append(s.toAgent[:0]), message...)
+	data := append(s.position().Append(s.toAgent[:0]), message...)
 	if len(data) <= maxBuffer {
 		s.toAgent = data
 	}

@@ -1,7 +1,6 @@
 package fix_test
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -64,7 +63,7 @@ func TestResendsNeverRepeatAnOrder(t *testing.T) {
 	gap := bot.next
 	bot.next += 2
 	bot.send(order("c"))
-	bot.expect(fmt.Sprintf("35=2|7=%d|16=%d", gap, gap+1))
+	bot.expect(fmt.Sprintf("35=2|7=%d|16=0", gap))
 	bot.send(fmt.Sprintf("%s|34=%d|43=Y|122=%s", order("a"), gap, before))
 	bot.expect("35=j|379=a")
 	later := inFIX(time.Now().Add(time.Second))
@@ -317,18 +316,10 @@ func TestAFaultEndsOnlyItsSession(t *testing.T) {
 	n := newNode(t)
 	other, otherExchange := n.logOn(quiet)
 	for want, message := range map[string]func(*peer) []byte{
-		"CheckSum": func(p *peer) []byte {
-			return bytes.Replace(p.encode(order("a")), []byte("152=10"), []byte("152=11"), 1)
-		},
 		"the limit":   func(*peer) []byte { return []byte("8=FIX.4.4\x019=65537\x01") },
-		"must begin":  func(*peer) []byte { return []byte("GET / HTTP/1.1\r\n") },
-		"invalid tag": func(p *peer) []byte { return p.encode(order("a") + "|x=1") },
+		"BeginString": func(*peer) []byte { return []byte("8=FIX.4.1\x01") },
 		"too low":     func(p *peer) []byte { return p.encode(order("a") + "|34=1") },
 		"MsgSeqNum":   func(p *peer) []byte { return p.encode(order("a") + "|34=99999999999") },
-		"NewSeqNo":    func(p *peer) []byte { return p.encode("35=4|36=1") },
-		"(49)": func(p *peer) []byte {
-			return (&peer{version: p.version, sender: "X", target: p.target, next: 2}).encode(order("a"))
-		},
 	} {
 		bot, exchange := n.logOn(quiet)
 		if err := bot.write(message(bot)); err != nil {

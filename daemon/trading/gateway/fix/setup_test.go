@@ -172,6 +172,7 @@ type peer struct {
 	version        string
 	sender, target string
 	next           int
+	behind         time.Duration // how old its SendingTime is
 	write          func([]byte) error
 	read           func() ([]byte, error)
 	close          func()
@@ -180,7 +181,7 @@ type peer struct {
 
 func (p *peer) encode(text string) []byte {
 	kind, rest, _ := strings.Cut(text+"|", "|")
-	header := fmt.Sprintf("%s|49=%s|56=%s|52=%s|", kind, p.sender, p.target, inFIX(time.Now()))
+	header := fmt.Sprintf("%s|49=%s|56=%s|52=%s|", kind, p.sender, p.target, inFIX(time.Now().Add(-p.behind)))
 	if !strings.Contains(text, "|34=") {
 		header += fmt.Sprintf("34=%d|", p.next)
 		p.next++

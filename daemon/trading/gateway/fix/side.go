@@ -67,6 +67,9 @@ var (
 	errLoggedOut = errors.New("the peer has logged out")
 	errSilent    = errors.New("no message has arrived for more than two heartbeat intervals")
 	errGap       = errors.New("a gap in the sequence numbers was not filled in time, so messages are lost")
+	errVersion   = errors.New("Incorrect BeginString")
+	errTooLow    = errors.New("MsgSeqNum too low")
+	errNoNumber  = fmt.Errorf("%w: MsgSeqNum (34) is missing or invalid", wire.ErrMalformed)
 	errClosed    = errors.New("the session has ended")
 )
 
@@ -78,20 +81,25 @@ type received struct {
 	number uint32
 	// fillsGap means that the node has asked for the message, because its number was left out on this connection.
 	fillsGap bool
+	fault    *fixmsg.Fault // if set, the message gets a Reject, and has no other effect
+	// madeAt and arrived are on the node's monotonic clock. Only messages of the bot have them.
+	madeAt, arrived time.Time
 }
 
 func (m *received) isRepeated() bool { return m.Get(tagPossDup) == "Y" || m.Get(tagPossResend) == "Y" }
 
+// isReset reports whether the message is a SequenceReset whose own number does not count.
+func (m *received) isReset() bool { return m.Type() == typeSequenceReset && m.Get(tagGapFill) != "Y" }
+
+// parse parses a message. After a [fixmsg.Fault], it returns the fields before the fault too.
 func parse(data []byte) (m received, err error) {
-	if m.Message, err = fixmsg.Parse(data); err != nil {
-		return m, err
-	}
+	m.Message, err = fixmsg.Parse(data)
 	const fieldSize = 24
-	m.length, m.size = len(data), len(data)+fieldSize*cap(m.Message)
-	if m.number = numberOf(m.Get(tagMsgSeqNum)); m.number == 0 {
-		return m, fmt.Errorf("%w: MsgSeqNum (34) is missing or invalid", wire.ErrMalformed)
+	m.length, m.size, m.number = len(data), len(data)+fieldSize*cap(m.Message), numberOf(m.Get(tagMsgSeqNum))
+	if err == nil && m.number == 0 && !m.isReset() {
+		return m, errNoNumber
 	}
-	return m, nil
+	return m, err
 }
 
 // numberOf returns 0 unless the text is a sequence number.
@@ -125,7 +133,10 @@ func appendFields(to []byte, fields fixmsg.Message) []byte {
 // side is the session layer towards one peer: numbers, heartbeats, gaps and resends. One goroutine calls receive; all may send.
 type side struct {
 	version string
-	header  []byte // the fields that name both parties
+	sender  string
+	header  []byte // the other fields that name the parties
+	// isAcceptor is set towards the bot. That side rejects faulty messages, and asks for all messages after a gap.
+	isAcceptor bool
 	// subIDs are the fields that only session messages get in addition. The bot writes them into its own messages.
 	subIDs   []byte
 	interval time.Duration
@@ -179,13 +190,19 @@ func (s *side) start(handled, sent uint32) {
 }
 
 // send sends a message with the next number. content has the fields after the header.
-func (s *side) send(kind string, content []byte) error { return s.sendIf(kind, content, nil) }
+func (s *side) send(kind string, content []byte) error {
+	return s.sendIf(kind, content, time.Time{}, nil)
+}
 
 // sendIf is send, but first passes the number to allow, which can stop the message. Nothing is written after [errClosed] or allow's error.
-func (s *side) sendIf(kind string, content []byte, allow func(number uint32) error) error {
+// Unless madeAt is zero, SendingTime shows the age of the message.
+func (s *side) sendIf(kind string, content []byte, madeAt time.Time, allow func(number uint32) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	number, now := s.sent.Load()+1, time.Now()
+	number := s.sent.Load() + 1
+	if madeAt.IsZero() {
+		madeAt = time.Now()
+	}
 	if s.isClosed {
 		return errClosed
 	}
@@ -196,9 +213,9 @@ func (s *side) sendIf(kind string, content []byte, allow func(number uint32) err
 	}
 	s.sent.Store(number)
 	if s.maxKept > 0 && !isSessionType(kind) {
-		s.keep(keptMessage{number, kind, now, content})
+		s.keep(keptMessage{number, kind, madeAt, content})
 	}
-	return s.writeLocked(kind, number, now, time.Time{}, content)
+	return s.writeLocked(kind, number, madeAt, time.Time{}, content)
 }
 
 func isSessionType(kind string) bool {
@@ -219,18 +236,21 @@ func (s *side) keep(m keptMessage) {
 }
 
 // writeLocked writes a message. first is when it was sent before, or zero.
-func (s *side) writeLocked(kind string, number uint32, now, first time.Time, content []byte) error {
-	body := appendNumber(append(fixwire.AppendField(s.body[:0], tagMsgType, kind), s.header...), tagMsgSeqNum, number)
-	sendingTime := now
+func (s *side) writeLocked(kind string, number uint32, madeAt, first time.Time, content []byte) error {
+	now, sendingTime := time.Now(), madeAt
 	if s.peerClock != nil {
-		sendingTime = s.peerClock()
+		sendingTime = s.peerClock().Add(madeAt.Sub(now).Truncate(time.Millisecond))
 	}
-	body = appendTime(body, tagSendingTime, sendingTime)
+	body := appendNumber(fixwire.AppendField(s.body[:0], tagMsgType, kind), tagMsgSeqNum, number)
+	if !first.IsZero() {
+		body = fixwire.AppendField(body, tagPossDup, "Y")
+	}
+	body = append(appendTime(fixwire.AppendField(body, tagSender, s.sender), tagSendingTime, sendingTime), s.header...)
 	if isSessionType(kind) {
 		body = append(body, s.subIDs...)
 	}
 	if !first.IsZero() {
-		body = appendTime(fixwire.AppendField(body, tagPossDup, "Y"), tagOrigSendingTime, first)
+		body = appendTime(body, tagOrigSendingTime, first)
 	}
 	body = append(body, content...)
 	framed := fixwire.AppendMessage(s.framed[:0], s.version, body)
@@ -245,6 +265,40 @@ func (s *side) writeLocked(kind string, number uint32, now, first time.Time, con
 
 func appendTime(to []byte, tag int, t time.Time) []byte {
 	return append(t.UTC().AppendFormat(append(strconv.AppendInt(to, int64(tag), 10), '='), fixwire.TimeFormat), 1)
+}
+
+// resume answers a Logon as Coinbase Exchange does: with the number 1, and then with a gap fill up to the next number.
+func (s *side) resume(greeting []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.writeLocked(typeLogon, 1, time.Now(), time.Time{}, greeting) == nil {
+		_ = s.writeLocked(typeSequenceReset, 2, time.Now(), time.Time{}, gapFillTo(s.sent.Load()+1)) // the reader notices a broken connection
+	}
+}
+
+func gapFillTo(next uint32) []byte {
+	return fixwire.AppendField(appendNumber(nil, tagNewSeqNo, next), tagGapFill, "Y")
+}
+
+// beginAgain answers a Logon with 141=Y inside the session. Only the caller of receive may call it.
+func (s *side) beginAgain(greeting []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isClosed {
+		return nil
+	}
+	s.early, s.earlyBytes, s.requested, s.kept, s.keptBytes = nil, 0, 0, nil, 0
+	s.highest.Store(0)
+	s.gapSince.Store(0)
+	s.start(1, 1)
+	return s.writeLocked(typeLogon, 1, time.Now(), time.Time{}, greeting)
+}
+
+// expectGap notes that the messages between handled and the peer's Logon are missing. catchUp then asks for them.
+func (s *side) expectGap(handled, logon uint32) {
+	s.handled.Store(handled)
+	s.highest.Store(logon)
+	s.early = map[uint32]received{logon: {Message: fixmsg.Message{{Tag: tagMsgType, Value: typeLogon}}, number: logon}}
 }
 
 // logOut sends a Logout as the last message.
@@ -271,23 +325,29 @@ func (s *side) receive(m received) error {
 	kind, expected := m.Type(), s.handled.Load()+1
 	switch {
 	case m.Get(tagBeginString) != s.version:
-		return errors.New("BeginString (8) differs from that of the Logon")
+		return errVersion
 	case kind == typeLogout:
 		s.handled.CompareAndSwap(m.number-1, m.number)
 		return errLoggedOut
-	case kind == typeSequenceReset && m.Get(tagGapFill) != "Y": // its own number does not count
+	case m.isReset():
 		if err := s.skipTo(m, expected); err != nil {
 			return err
 		}
 		return s.catchUp()
+	case m.number < expected && m.Get(tagPossDup) == "Y" && m.fault != nil:
+		return s.reject(m, m.fault)
 	case m.number < expected && m.Get(tagPossDup) == "Y":
 		return nil
+	case m.number < expected && kind == typeResendRequest && s.isAcceptor:
+		return s.answer(kind, m)
 	case m.number < expected:
-		return fmt.Errorf("MsgSeqNum too low, expecting %d but received %d", expected, m.number)
+		return fmt.Errorf("%w, expecting %d but received %d", errTooLow, expected, m.number)
 	}
 	s.highest.Store(max(s.highest.Load(), m.number))
-	if err := s.answer(kind, m); err != nil { // also across a gap: the peer may wait for the answer before it fills the gap
-		return err
+	if s.answersAtOnce(kind) {
+		if err := s.answer(kind, m); err != nil {
+			return err
+		}
 	}
 	if m.number == expected {
 		m.fillsGap = m.number <= s.requested
@@ -302,6 +362,9 @@ func (s *side) receive(m received) error {
 	}
 	return s.catchUp()
 }
+
+// answersAtOnce reports whether a type is answered across a gap: the peer may wait for the answer before it fills the gap.
+func (s *side) answersAtOnce(kind string) bool { return !s.isAcceptor || kind == typeResendRequest }
 
 // answer does what a session message asks for.
 func (s *side) answer(kind string, m received) (err error) {
@@ -324,20 +387,27 @@ func (s *side) answer(kind string, m received) (err error) {
 func (s *side) handle(m received) error {
 	s.gapSince.Store(0)
 	kind := m.Type()
-	if kind == typeSequenceReset {
-		return s.skipTo(m, m.number+1)
-	}
-	if !isSessionType(kind) {
+	if m.fault == nil && !isSessionType(kind) {
 		s.deliver(m)
 	}
 	s.handled.Store(m.number)
+	switch {
+	case m.fault != nil:
+		return s.reject(m, m.fault)
+	case kind == typeSequenceReset:
+		return s.skipTo(m, m.number+1)
+	case !s.answersAtOnce(kind):
+		return s.answer(kind, m)
+	}
 	return nil
 }
 
 // skipTo follows a SequenceReset. The messages that have arrived in the skipped range still count: their sender believes them delivered.
 func (s *side) skipTo(m received, lowest uint32) error {
 	next := numberOf(m.Get(tagNewSeqNo))
-	if next < lowest {
+	if next < lowest && s.isAcceptor {
+		return s.reject(m, &fixmsg.Fault{Reason: fixmsg.WrongValue})
+	} else if next < lowest {
 		return fmt.Errorf("NewSeqNo (36) must be at least %d", lowest)
 	}
 	for number := s.firstEarly(); number != 0 && number < next; number = s.firstEarly() {
@@ -388,11 +458,15 @@ func (s *side) catchUp() error {
 	if handled < s.requested {
 		return nil
 	}
-	if first := s.firstEarly(); first != 0 {
-		last = first - 1
+	var end uint32 // 0 asks for all
+	if s.requested = last; !s.isAcceptor {
+		if first := s.firstEarly(); first != 0 {
+			last = first - 1
+		}
+		end = min(last, handled+maxResend)
+		s.requested = end
 	}
-	s.requested = min(last, handled+maxResend)
-	if err := s.send(typeResendRequest, appendNumber(appendNumber(nil, tagBeginSeqNo, handled+1), tagEndSeqNo, s.requested)); !errors.Is(err, errClosed) {
+	if err := s.send(typeResendRequest, appendNumber(appendNumber(nil, tagBeginSeqNo, handled+1), tagEndSeqNo, end)); !errors.Is(err, errClosed) {
 		return err
 	}
 	return nil
@@ -414,7 +488,7 @@ func (s *side) resend(next, last uint32) error {
 			return nil
 		}
 		now := time.Now()
-		return s.writeLocked(typeSequenceReset, next, now, now, appendNumber(fixwire.AppendField(nil, tagGapFill, "Y"), tagNewSeqNo, number))
+		return s.writeLocked(typeSequenceReset, next, now, now, gapFillTo(number))
 	}
 	for _, m := range s.kept {
 		if m.number < next || m.number > last {
@@ -444,11 +518,12 @@ func (s *side) keepAlive(now time.Time, tick time.Duration, run func(func())) er
 		return errGap
 	}
 	mustTest := silence > patience && !s.isTested.Load()
-	if (mustTest || since(&s.lastSent)+tick > s.interval) && !s.isBeating.Swap(true) {
+	mustBeat := since(&s.lastSent)+tick > s.interval && (!s.isAcceptor || !s.isTested.Load())
+	if (mustTest || mustBeat) && !s.isBeating.Swap(true) {
 		kind, content := typeHeartbeat, []byte(nil)
 		if mustTest {
 			s.isTested.Store(true)
-			kind, content = typeTestRequest, fixwire.AppendField(nil, tagTestReqID, "warder")
+			kind, content = typeTestRequest, fixwire.AppendField(nil, tagTestReqID, "TEST")
 		}
 		run(func() {
 			defer s.isBeating.Store(false)

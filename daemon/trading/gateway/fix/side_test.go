@@ -112,6 +112,7 @@ func FuzzSide(f *testing.F) {
 	f.Add("35=1|34=9|112=a\n35=D|34=7\n35=4|34=1|36=2147483647\n35=D|34=2147483647\n35=5|34=1")
 	f.Fuzz(func(t *testing.T, lines string) {
 		s := newTestSide(t)
+		s.isAcceptor = len(lines)%2 == 0
 		_ = s.send("D", nil)
 		for line := range strings.SplitSeq(lines, "\n") {
 			if s.receiveText(line) != nil {
@@ -121,7 +122,7 @@ func FuzzSide(f *testing.F) {
 		if !slices.IsSorted(s.delivered) || len(slices.Compact(slices.Clone(s.delivered))) != len(s.delivered) {
 			t.Errorf("delivered: %v", s.delivered)
 		}
-		if slices.ContainsFunc(s.written[1:], func(m received) bool { return !isSessionType(m.Type()) }) {
+		if slices.ContainsFunc(s.written[1:], func(m received) bool { return m.Type() == "D" }) {
 			t.Errorf("written: %v", s.written)
 		}
 	})

@@ -16,6 +16,7 @@ import (
 	protocol "warder/api/gateway"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/fix"
 	"warder/daemon/trading/gateway/gatewaytest"
@@ -41,7 +42,11 @@ func (latePrices) Value(_ context.Context, order trade.OrderFacts, _ money.Amoun
 }
 
 func newMemoryNode(t *testing.T) *memoryNode {
-	n := &memoryNode{Node: gatewaytest.New(t, "fix", credentialValues("4.4"), latePrices{}), t: t, dialed: make(chan net.Conn, 1)}
+	return newMemoryNodeFor(t, "fix", credentialValues("4.4"))
+}
+
+func newMemoryNodeFor(t *testing.T, profile string, values credential.Values) *memoryNode {
+	n := &memoryNode{Node: gatewaytest.New(t, profile, values, latePrices{}), t: t, dialed: make(chan net.Conn, 1)}
 	n.relay = fix.New(fix.Config{
 		Path: n.Path, Brokers: n, Connection: gatewaytest.Connection, Explain: gatewaytest.Explain,
 		Observe: func(string, string, time.Duration) {}, Logger: slog.New(slog.DiscardHandler),
@@ -64,35 +69,64 @@ func (n *memoryNode) slowDownOrders() {
 
 func (n *memoryNode) logOn(l gatewaytest.Lease) (bot, exchange *peer) {
 	n.t.Helper()
-	bot = &peer{t: n.t, version: "FIX.4.4", sender: "BOT", target: "WARDER", next: 1}
-	header := http.Header{}
+	bot, exchange = n.connect(l, 1, "", http.Header{})
+	exchange.expect("35=A")
+	exchange.send("35=A|98=0" + quiet)
+	bot.expect("35=A")
+	return bot, exchange
+}
+
+// connect sends the Logon of a bot of the generic profile. The test then reads and answers the node's Logon.
+func (n *memoryNode) connect(l gatewaytest.Lease, number int, fields string, header http.Header) (bot, exchange *peer) {
+	bot = &peer{t: n.t, version: "FIX.4.4", sender: "BOT", target: "WARDER", next: number}
+	n.open(bot, address, l, "35=A|98=0|553="+l.Key+"|554="+l.Secret+quiet+fields, header)
+	return bot, n.accept("FIX.4.4", "VENUE", "FIRM")
+}
+
+func (n *memoryNode) open(bot *peer, address string, l gatewaytest.Lease, logon string, header http.Header) {
 	header.Set(protocol.URLHeader, "fix://"+address)
 	header.Set(protocol.LeaseHeader, l.Key)
-	header.Set(protocol.LoginHeader, base64.StdEncoding.EncodeToString(bot.encode("35=A|98=0|553="+l.Key+"|554="+l.Secret+quiet)))
-	opened := make(chan *websocket.Conn, 1)
-	go func() { opened <- must(gatewaytest.Dial(n.t.Context(), n.relay, header)) }()
+	header.Set(protocol.LoginHeader, base64.StdEncoding.EncodeToString(bot.encode(logon)))
+	var conn *websocket.Conn
+	opened := make(chan struct{})
+	go func() {
+		defer close(opened)
+		conn, _ = gatewaytest.Dial(n.t.Context(), n.relay, header) // the bot then reads nothing
+	}()
+	next := gatewaytest.ReadAhead(func() ([]byte, error) {
+		if <-opened; conn == nil {
+			return nil, net.ErrClosed
+		}
+		_, data, err := conn.Read(context.Background())
+		return data, err
+	})
+	bot.read = func() ([]byte, error) {
+		data, err := next()
+		position, message, ok := protocol.CutFIXPosition(data)
+		if ok {
+			bot.position = position
+		}
+		return message, err
+	}
+	bot.write = func(data []byte) error {
+		return conn.Write(n.t.Context(), websocket.MessageBinary, append([]byte{protocol.KindBinary}, data...))
+	}
+	bot.close = func() {
+		if <-opened; conn != nil {
+			conn.CloseNow()
+		}
+	}
+	n.t.Cleanup(bot.close)
+}
 
+// accept returns the exchange's side of the node's next connection.
+func (n *memoryNode) accept(version, sender, target string) *peer {
 	conn := <-n.dialed
-	exchange = &peer{t: n.t, version: "FIX.4.4", sender: "VENUE", target: "FIRM", next: 1, close: func() { conn.Close() }}
+	exchange := &peer{t: n.t, version: version, sender: sender, target: target, next: 1, close: func() { conn.Close() }}
 	exchange.read = gatewaytest.ReadAhead(fixwire.NewReader(conn, 1<<20).Next)
 	exchange.write = func(data []byte) error { _, err := conn.Write(data); return err }
 	n.t.Cleanup(exchange.close)
-	exchange.expect("35=A")
-	exchange.send("35=A|98=0" + quiet)
-
-	agent := <-opened
-	bot.read = gatewaytest.ReadAhead(func() ([]byte, error) {
-		_, data, err := agent.Read(context.Background())
-		_, message, _ := protocol.CutFIXPosition(data)
-		return message, err
-	})
-	bot.write = func(data []byte) error {
-		return agent.Write(n.t.Context(), websocket.MessageBinary, append([]byte{protocol.KindBinary}, data...))
-	}
-	bot.close = func() { agent.CloseNow() }
-	n.t.Cleanup(bot.close)
-	bot.expect("35=A")
-	return bot, exchange
+	return exchange
 }
 
 // Four orders take 16 seconds, which is longer than the fifth may wait.

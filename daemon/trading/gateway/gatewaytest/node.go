@@ -108,14 +108,14 @@ func (n *Node) Run(run func(context.Context) error) {
 }
 
 // Lease is a lease of the bot.
-type Lease struct{ ID, Key, Secret string }
+type Lease struct{ ID, Key, Secret, Passphrase string }
 
 // Issue returns a new lease.
 func (n *Node) Issue(ttl time.Duration) Lease {
 	n.t.Helper()
 	claims, fields, err := n.Leases.Issue(lease.Request{Subject: n.Bot, Namespace: n.Credential.Namespace, Name: n.Credential.Name, TTL: ttl}, n.profile)
 	check(n.t, err)
-	return Lease{claims.ID.String(), string(fields["api_key"]), string(fields["secret"])}
+	return Lease{claims.ID.String(), string(fields["api_key"]), string(fields["secret"]), string(fields["passphrase"])}
 }
 
 // Outcomes returns the outcomes in the audit log of the messages with a name, each with the exchange's ID of the order, such as "answered 77".

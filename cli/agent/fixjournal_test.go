@@ -1,0 +1,110 @@
+package agent_test
+
+import (
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"warder/api/gateway"
+	"warder/cli/agent"
+	"warder/internal/fixwire"
+)
+
+// sendingNode is a node that sends the next list of messages in each session. Each has its number on the bot's side as a prefix.
+func sendingNode(sessions chan []string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		messages := <-sessions
+		if len(messages) == 1 && !strings.Contains(messages[0], "=") {
+			answerWith(messages[0], http.StatusForbidden, "")(w, r)
+			return
+		}
+		conn, err := websocket.Accept(w, r, nil)
+		if err != nil {
+			return
+		}
+		defer conn.Close(websocket.StatusNormalClosure, "")
+		for _, text := range messages {
+			if text == "wait" {
+				_, _, _ = conn.Read(r.Context())
+				continue
+			}
+			position := gateway.FIXPosition{Received: 50, Sent: 40, BotReceived: 30, BotSent: uint32(text[0] - '0')}
+			_ = conn.Write(r.Context(), websocket.MessageBinary, append(position.Append(nil), fixMessage(text[2:])...))
+		}
+	}
+}
+
+func TestTheJournalOutlastsTheAgent(t *testing.T) {
+	ca, dir, sessions := newAuthority(t), t.TempDir(), make(chan []string, 1)
+	n := newNode(t, ca, sendingNode(sessions))
+	newAgent := func() string { return start(t, ca, func(c *agent.Config) { c.Dir = dir }, n).listenForFIX(t, false) }
+	address, returning := newAgent(), fixMessage("35=A|49=BOT|56=VENUE|34=31|108=30|553="+lease)
+	// session returns the bot's messages, and checks the position that the node has got.
+	session := func(first []byte, position string, messages ...string) (got []string) {
+		t.Helper()
+		sessions <- messages
+		reader := fixwire.NewReader(strings.NewReader(strings.ReplaceAll(converse(t, address, nil, first), "|", "\x01")), 2<<20)
+		for m, err := reader.Next(); err == nil; m, err = reader.Next() {
+			got = append(got, strings.Join(strings.Fields(strings.Join([]string{
+				fixwire.Peek(m, 35), fixwire.Peek(m, 34), fixwire.Peek(m, 43), fixwire.Peek(m, 122), fixwire.Peek(m, 36),
+			}, " ")), " "))
+		}
+		if header := n.take(t).Header; header.Get(gateway.FIXPositionHeader) != position {
+			t.Errorf("the node has got %v, want the position %s", header, position)
+		}
+		return got
+	}
+	expect := func(got []string, want ...string) {
+		t.Helper()
+		if !slices.Equal(got, want) {
+			t.Errorf("the bot has got %q, want %q", got, want)
+		}
+	}
+	session(logon("|553="+lease), "0 0", "1 35=A|34=1", "2 35=8|34=2|52=then", "3 35=X|34=3|52=then", "4 35=8|34=4|52=later")
+
+	files, err := filepath.Glob(filepath.Join(dir, "fix-v1", "*.new"))
+	must(t, err)
+	file, err := os.OpenFile(files[0], os.O_APPEND|os.O_WRONLY, 0)
+	must(t, err)
+	defer file.Close()
+	address = newAgent()
+	expect(session(returning, "50 40 30 4", "unsent")) // an engine would take a Logout for the report that it lacks
+	_, err = file.WriteString("a record that was cut short")
+	must(t, err)
+	expect(session(returning, "50 40 30 4", "refused"), "5 5")
+	expect(session(returning, "50 40 30 5", "6 35=A|34=6", "6 35=4|34=2|43=Y|36=7|123=Y"), "A 6", "8 2 Y then", "4 3 Y 4", "8 4 Y later", "4 5 Y 7")
+
+	// The bot finds the number too low, so both begin again.
+	sessions <- []string{"7 35=A|34=7", "wait"}
+	conn, err := net.Dial("tcp", address)
+	must(t, err)
+	defer conn.Close()
+	must(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	_, err = conn.Write(returning)
+	must(t, err)
+	reader := fixwire.NewReader(conn, 1000)
+	_, err = reader.Next()
+	must(t, err)
+	if ended := n.take(t).Header.Get(gateway.FIXJournalHeader); len(ended) < 13 {
+		t.Errorf("the last connection has ended at %q", ended)
+	}
+	_, err = conn.Write(fixMessage("35=5|58=MsgSeqNum too low, expecting 9 but received 7"))
+	must(t, err)
+	_, _ = reader.Next()
+	expect(session(returning, "50 40", "1 35=A|34=1|141=Y", "2 35=0|34=2", "2 35=4|34=1|43=Y|36=3|123=Y"), "A 1", "0 2", "4 1 Y 3")
+
+	// The journal keeps at least its last 4 MiB, and at most two files.
+	long, messages := "|52=then|58="+strings.Repeat("x", 1500_000), []string{"1 35=A|34=1"}
+	for _, number := range strings.Split("2345678", "") {
+		messages = append(messages, number+" 35=8|34="+number+long)
+	}
+	session(logon("|553="+lease), "50 40 30 2", messages...)
+	expect(session(returning, "50 40 30 8", "9 35=A|34=9", "9 35=4|34=2|43=Y|36=9|123=Y"), "A 9", "4 2 Y 5", "8 5 Y then", "8 6 Y then", "8 7 Y then", "8 8 Y then")
+}
