@@ -36,6 +36,7 @@ deps: ## install what Warder needs to run: SoftHSM 2, openssl, curl, jq
 
 deps-test: deps ## install what the tests need
 	@deploy/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2 libtpm2-pkcs11-1 swtpm tpm2-tools libengine-pkcs11-openssl
+	@deploy/install-postgresql
 
 deps-faults: deps ## install what `make faults` needs
 	@deploy/install-packages strace iproute2 iptables e2fsprogs xfsprogs nbdkit libnbd-bin fuse3

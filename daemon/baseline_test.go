@@ -163,7 +163,7 @@ func (n *testNode) callJSON(t *testing.T, method, body string) (decoded map[stri
 // writeBaseline fills a new node, stops it, and archives its data directory.
 func writeBaseline(t *testing.T) {
 	n := newNodeWithStubExchange(t)
-	n.cfg.Cluster.SnapshotEntries = 64
+	n.cfg.Cluster.SnapshotEntries, n.cfg.Databases.PrivateNetworks = 64, []string{"127.0.0.1/32"}
 	run := n.launch(t)
 	n.initCluster(t)
 	eventually(t, "all features are on, and the node has saved a snapshot", func() error {
@@ -256,7 +256,7 @@ func (n *testNode) createBaselineRecords(t *testing.T) (calls []recordedCall) {
 	calls = append(calls, n.createBaselineDevices(t, bodies)...)
 	calls = append(calls, n.createBaselineApproval(t))
 	calls = append(calls, account...)
-	calls = append(calls, n.createBaselineLogin(t))
+	calls = append(calls, n.createBaselineLogin(t), n.createBaselineDatabase(t))
 	for _, method := range []string{"IdentityService/IssueCertificate", "CredentialService/RotateCredential", "RiskService/ResumeTrading", "ClusterService/RotateData"} {
 		calls = append(calls, recordedCall{Method: method, Request: bodies[method]})
 	}

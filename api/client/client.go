@@ -23,6 +23,7 @@ type Client struct {
 	Credentials warderv1connect.CredentialServiceClient
 	Keys        warderv1connect.KeyServiceClient
 	Encryption  warderv1connect.EncryptionServiceClient
+	Databases   warderv1connect.DatabaseServiceClient
 	Devices     warderv1connect.DeviceServiceClient
 	Tokens      warderv1connect.TokenServiceClient
 	Backups     warderv1connect.BackupServiceClient
@@ -67,6 +68,7 @@ func Dial(config Config) (*Client, error) {
 	c.Credentials = Service(c, warderv1connect.NewCredentialServiceClient)
 	c.Keys = Service(c, warderv1connect.NewKeyServiceClient)
 	c.Encryption = Service(c, warderv1connect.NewEncryptionServiceClient)
+	c.Databases = Service(c, warderv1connect.NewDatabaseServiceClient)
 	c.Devices = Service(c, warderv1connect.NewDeviceServiceClient)
 	c.Tokens = Service(c, warderv1connect.NewTokenServiceClient)
 	c.Backups = Service(c, warderv1connect.NewBackupServiceClient)

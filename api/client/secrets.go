@@ -22,7 +22,7 @@ import (
 
 // SecretStoreConfig configures a [SecretStore]. Only Names is required.
 type SecretStoreConfig struct {
-	// Names are the credentials to read, each as namespace/name.
+	// Names are the credentials to read, each as namespace/name. For users of databases, see [IsDatabaseUser].
 	Names []string
 	// Refresh is the pause between two reads of each credential. Each read leaves an audit record. The default is 30 s.
 	Refresh time.Duration
@@ -75,7 +75,8 @@ func (s *SecretStore) names() []string {
 type secretEntry struct {
 	secret      Secret // without fields if the cluster has refused it, or has never returned it
 	confirmedAt time.Time
-	err         error // of the last read
+	err         error      // of the last read
+	users       []heldUser // of a database; the last one is in secret
 }
 
 // NewSecretStore reads the credentials with [Client.ReadCredential], and fails unless it gets all of them.
@@ -87,6 +88,7 @@ func NewSecretStore(ctx context.Context, c *Client, config SecretStoreConfig) (*
 	}
 	s := &SecretStore{client: c, config: config, entries: map[string]secretEntry{}}
 	if failures := s.refresh(ctx); len(failures) > 0 {
+		_ = s.ReleaseDatabaseUsers(ctx) // otherwise they expire
 		return nil, failures[0]
 	}
 	return s, nil
@@ -98,16 +100,35 @@ func (s *SecretStore) Add(ctx context.Context, name string) error {
 		return nil
 	}
 	began := time.Now()
-	secret, err := s.client.ReadCredential(Linearizable(ctx), name)
+	entry, err := s.read(Linearizable(ctx), name, secretEntry{})
 	if err != nil {
-		return fmt.Errorf("read credential %s: %w", name, err)
+		return err
 	}
+	entry.confirmedAt = began
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, isKnown := s.entries[name]; !isKnown {
-		s.config.Names, s.entries[name] = append(slices.Clone(s.config.Names), name), secretEntry{secret: secret, confirmedAt: began}
+		s.config.Names, s.entries[name] = append(slices.Clone(s.config.Names), name), entry
 	}
 	return nil
+}
+
+// read returns an entry with its current value. With an error, the entry keeps its old one.
+func (s *SecretStore) read(ctx context.Context, name string, entry secretEntry) (secretEntry, error) {
+	if IsDatabaseUser(name) {
+		entry, err := s.keepDatabaseUser(ctx, name, entry)
+		if err != nil && isRevocation(err) {
+			err = fmt.Errorf("read %s: %w", name, err)
+		} else if err != nil {
+			err = fmt.Errorf("read %s%s: %w", name, entry.describeUser(), err)
+		}
+		return entry, err
+	}
+	secret, err := s.client.ReadCredential(ctx, name)
+	if err != nil {
+		return entry, fmt.Errorf("read credential %s: %w", name, err)
+	}
+	return secretEntry{secret: secret}, nil
 }
 
 // isWorkloadOrDevice reports whether the SPIFFE ID of the client's certificate, /ns/<namespace>/<kind>/<name>, has one of these kinds.
@@ -149,7 +170,7 @@ func (s *SecretStore) Run(ctx context.Context, refreshed func()) {
 	rounds := make(chan []error)
 	go func() { // a cluster that does not answer makes a round long, which must not delay an expiry
 		defer close(rounds)
-		for wait.Sleep(ctx, s.config.Refresh) == nil {
+		for wait.Sleep(ctx, s.pause()) == nil {
 			rounds <- s.refresh(ctx)
 		}
 	}()
@@ -211,17 +232,14 @@ func (s *SecretStore) refreshOne(ctx context.Context, name string) error {
 	entry, isKnown := s.entries[name]
 	s.mu.RUnlock()
 	began := time.Now()
-	secret, err := s.client.ReadCredential(Linearizable(ctx), name)
+	entry, err := s.read(Linearizable(ctx), name, entry)
 	if !isKnown && errors.Is(err, ErrNoLeader) {
-		secret, err = s.client.ReadCredential(ctx, name)
+		entry, err = s.read(ctx, name, entry)
 	}
-	switch {
-	case err == nil:
-		entry = secretEntry{secret: secret, confirmedAt: began}
-	case isRevocation(err) || entry.secret.Fields == nil:
-		entry = secretEntry{err: fmt.Errorf("read credential %s: %w", name, err)}
-	default:
-		entry.err = fmt.Errorf("read credential %s: %w", name, err)
+	if entry.err = err; err == nil {
+		entry.confirmedAt = began
+	} else if isRevocation(err) {
+		entry = secretEntry{secret: Secret{Version: entry.secret.Version}, err: err}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -235,6 +253,7 @@ func isRevocation(err error) bool {
 	switch why {
 	case warderv1.Reason_REASON_UNSPECIFIED, warderv1.Reason_REASON_INTERNAL, warderv1.Reason_REASON_CANCELED,
 		warderv1.Reason_REASON_METHOD_UNKNOWN, warderv1.Reason_REASON_TOO_LARGE, // may come from a proxy
+		warderv1.Reason_REASON_LIMIT_REACHED, warderv1.Reason_REASON_CONFLICT, // no new database user at the moment
 		warderv1.Reason_REASON_TOKEN_NOT_BOUND, warderv1.Reason_REASON_TOKEN_EXPIRED, // after a renewal or a pause between the two requests
 		warderv1.Reason_REASON_CERTIFICATE_EXPIRED, warderv1.Reason_REASON_CERTIFICATE_NOT_YET_VALID:
 		return false
@@ -245,15 +264,9 @@ func isRevocation(err error) bool {
 // ReadCredential returns the active version of the credential namespace/name. For a workload or a device without [Config].Token, it
 // requests a new token each time. So a refusal is never about an old token.
 func (c *Client) ReadCredential(ctx context.Context, fullName string) (Secret, error) {
-	namespace, name, _ := strings.Cut(fullName, "/")
-	if c.config.Token == nil && c.isWorkloadOrDevice(ctx) {
-		issued, err := c.Tokens.IssueToken(ctx, &warderv1.IssueTokenRequest{Ttl: durationpb.New(time.Minute), Grants: []*warderv1.Grant{{
-			Actions: []string{"credential.reveal"}, Resource: &warderv1.Resource{Type: "credential", Namespace: namespace, Name: name},
-		}}})
-		if err != nil {
-			return Secret{}, err
-		}
-		ctx = context.WithValue(ctx, tokenKey{}, issued.GetToken())
+	ctx, namespace, name, err := c.withOwnToken(ctx, "credential.reveal", "credential", fullName)
+	if err != nil {
+		return Secret{}, err
 	}
 	response, err := c.Credentials.RevealCredential(ctx, &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name})
 	if err != nil {
@@ -264,4 +277,16 @@ func (c *Client) ReadCredential(ctx context.Context, fullName string) (Secret, e
 		secret.Fields[field.GetName()] = string(field.GetValue())
 	}
 	return secret, nil
+}
+
+// withOwnToken splits a resource's full name. If the caller needs a token and has none, the context gets a new one for the action.
+func (c *Client) withOwnToken(ctx context.Context, action, resourceType, fullName string) (_ context.Context, namespace, name string, err error) {
+	namespace, name, _ = strings.Cut(fullName, "/")
+	if c.config.Token != nil || !c.isWorkloadOrDevice(ctx) {
+		return ctx, namespace, name, nil
+	}
+	issued, err := c.Tokens.IssueToken(ctx, &warderv1.IssueTokenRequest{Ttl: durationpb.New(time.Minute), Grants: []*warderv1.Grant{{
+		Actions: []string{action}, Resource: &warderv1.Resource{Type: resourceType, Namespace: namespace, Name: name},
+	}}})
+	return context.WithValue(ctx, tokenKey{}, issued.GetToken()), namespace, name, err
 }

@@ -163,6 +163,8 @@ const (
 	NoteResult    = NotePrefix + "result"     // rejected, partly-rejected or unclear, if an exchange's answer shows that
 	NoteBatchSize = NotePrefix + "batch_size" // the number of orders in a batch
 	NoteOrder     = NotePrefix + "order_"     // followed by two digits: one of the first orders of a batch
+
+	NoteDatabaseUser = NotePrefix + "database_user" // the name of a user in a database
 )
 
 // Notes about what an operator or a bot has asked for. NoteReason and NoteNewLimit are free texts; see [DecodeFreeText].

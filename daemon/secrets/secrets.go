@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/profile"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/encryption"
 	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signingkey"
@@ -27,6 +28,7 @@ var Restores = feature.Restores{
 	"exchange-profiles": {profile.FindRevocations, credential.FindMoves},
 	"encryption":        {signingkey.FindLostVersions},
 	"rotation":          {rotation.FindRevocations},
+	"databases":         {database.FindRevocations},
 }
 
 // Stores hold the secrets. They need no other product, so that trading and devices can use them before [New] uses trading.
@@ -59,7 +61,7 @@ func New(n *feature.Node, stores Stores, limits Limits, exchanges rotation.Excha
 			return err
 		}}},
 		Seal: func() { credentials.ClearCache(); keys.ClearCache() },
-	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting)}
+	}, profileParts(credentials, limits, n.Clock), rotationParts(n, keys, checks, readers), encryptionParts(n, keys, encrypting), databaseParts(n)}
 }
 
 // custodyKeySource provides [signingkey.Keys] with the HSM and the ID of the custody key, which wraps device keys.

@@ -115,6 +115,9 @@ const TradingJournal = "trading-journal"
 // EncryptionKeys is the feature for keys that encrypt. Earlier releases would take them for damaged signing keys, so the feature is not reversible.
 const EncryptionKeys = "encryption-keys"
 
+// Databases is the feature for short-lived users of databases. Earlier releases would not end these users, so the feature is not reversible.
+const Databases = "databases"
+
 // features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
 // explains when a change needs a feature, and how to add it.
 var features = []Feature{
@@ -147,4 +150,5 @@ var features = []Feature{
 	{Name: BotStates, Release: "0.3.0"},
 	{Name: TradingJournal, Release: "0.3.0"},
 	{Name: EncryptionKeys, Release: "0.3.0"},
+	{Name: Databases, Release: "0.3.0"},
 }

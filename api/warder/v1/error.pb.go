@@ -132,6 +132,8 @@ const (
 	Reason_REASON_RATE_LIMITED Reason = 57
 	// The node's hardware security module does not respond, or refuses the node.
 	Reason_REASON_HSM_UNAVAILABLE Reason = 58
+	// The node cannot reach a database, or the database refuses a step.
+	Reason_REASON_DATABASE_UNAVAILABLE Reason = 64
 	// A disk is full.
 	Reason_REASON_STORAGE_FULL Reason = 59
 	// The node cannot write its audit log, so it serves no requests.
@@ -200,6 +202,7 @@ var (
 		56: "REASON_OVERLOADED",
 		57: "REASON_RATE_LIMITED",
 		58: "REASON_HSM_UNAVAILABLE",
+		64: "REASON_DATABASE_UNAVAILABLE",
 		59: "REASON_STORAGE_FULL",
 		60: "REASON_AUDIT_UNAVAILABLE",
 		61: "REASON_SHUTTING_DOWN",
@@ -259,6 +262,7 @@ var (
 		"REASON_OVERLOADED":                56,
 		"REASON_RATE_LIMITED":              57,
 		"REASON_HSM_UNAVAILABLE":           58,
+		"REASON_DATABASE_UNAVAILABLE":      64,
 		"REASON_STORAGE_FULL":              59,
 		"REASON_AUDIT_UNAVAILABLE":         60,
 		"REASON_SHUTTING_DOWN":             61,
@@ -418,7 +422,7 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\bpolicies\x18\x05 \x03(\tR\bpolicies\x12\x14\n" +
 	"\x05field\x18\x06 \x01(\tR\x05field\x12\x1a\n" +
 	"\bapproval\x18\a \x01(\tR\bapproval\x12\x14\n" +
-	"\x05nonce\x18\b \x01(\fR\x05nonce*\x8f\f\n" +
+	"\x05nonce\x18\b \x01(\fR\x05nonce*\xb0\f\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REASON_UNAUTHENTICATED\x10\x01\x12\x1e\n" +
@@ -471,7 +475,8 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x16REASON_OUTCOME_UNKNOWN\x107\x12\x15\n" +
 	"\x11REASON_OVERLOADED\x108\x12\x17\n" +
 	"\x13REASON_RATE_LIMITED\x109\x12\x1a\n" +
-	"\x16REASON_HSM_UNAVAILABLE\x10:\x12\x17\n" +
+	"\x16REASON_HSM_UNAVAILABLE\x10:\x12\x1f\n" +
+	"\x1bREASON_DATABASE_UNAVAILABLE\x10@\x12\x17\n" +
 	"\x13REASON_STORAGE_FULL\x10;\x12\x1c\n" +
 	"\x18REASON_AUDIT_UNAVAILABLE\x10<\x12\x18\n" +
 	"\x14REASON_SHUTTING_DOWN\x10=\x12\x1c\n" +

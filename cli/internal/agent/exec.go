@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/api/client"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
@@ -39,9 +40,13 @@ one variable, and fields that would choose the program's code, such as PATH or L
 
 Without --restart, the program keeps its values until it ends. With --restart, the command starts it again after a rotation. It stops the
 program for good if the cluster refuses a secret, or has not answered for --max-age. Unless stdin is a terminal, it also stops the
-program's children.`,
+program's children.
+
+The name database/NAMESPACE/ROLE stands for a new user in a database, with the fields PGUSER, PGPASSWORD, PGHOST, PGPORT, PGDATABASE and
+DATABASE_URL. The command renews the user, and ends it when the program ends.`,
 		Example: `  warder exec --env-from shop/app -- ./server --port 8080
   warder exec --env PGPASSWORD=shop/db:password -- psql
+  warder exec --env-from database/shop/app -- psql
   warder exec --env-from shop/app --restart -- ./server`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			lockStderr(sess)
@@ -91,10 +96,41 @@ func execWithSecrets(c *session.Client, o execOptions, newProgram func(variables
 		return err
 	}
 	if !o.restart {
+		defer keepDatabaseUsers(w, wanted.credentials())()
 		c.ExitCode, _, err = runner.run(newProgram(variables), nil, 0)
 		return err
 	}
 	return runAndRestart(runner, w, wanted, variables, o.stopTimeout, newProgram)
+}
+
+// keepDatabaseUsers renews the users of a program that cannot get new ones, until stop is called.
+func keepDatabaseUsers(w *watcher, names []string) (stop func()) {
+	names = slices.DeleteFunc(names, func(name string) bool { return !client.IsDatabaseUser(name) })
+	if len(names) == 0 {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(w.Context())) // a signal is for the program, which may go on
+	var watching sync.WaitGroup
+	keepCertificate := sync.OnceFunc(func() { // not from the start, so that a short program gets no notices about it
+		watching.Go(func() {
+			if err := w.keepCertificate(ctx); err != nil {
+				w.Noticef("the program's database users are renewed only until the certificate expires: %s", describe(err))
+			}
+		})
+	})
+	watching.Go(func() {
+		warned := map[string]bool{}
+		w.store.Run(ctx, func() {
+			keepCertificate()
+			for _, name := range names {
+				if user, _ := w.store.Get(name); user.Version != 1 && !warned[name] {
+					w.Noticef("the program's user of %s can no longer be renewed; with --restart, the program would get the next one", name)
+					warned[name] = true
+				}
+			}
+		})
+	})
+	return func() { cancel(); watching.Wait() }
 }
 
 // runAndRestart runs the program again after each change of its variables, until it ends by itself or may no longer run.

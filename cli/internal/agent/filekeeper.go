@@ -63,6 +63,7 @@ func (k *fileKeeper) update(ctx context.Context) {
 }
 
 func (k *fileKeeper) write(file secretFile, content []byte) error {
+	k.keepsUsers = true
 	if file.has(content, k.mode, k.owner) {
 		return nil
 	}

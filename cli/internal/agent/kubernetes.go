@@ -210,6 +210,7 @@ func keepKubernetesSecrets(c *session.Client, o kubernetesOptions) error {
 	if failed := keeper.update(ctx); failed > 0 && (o.once || failed == len(secrets)) {
 		return failure.New("see the messages above", "%d of %d Secrets were not written", failed, len(secrets))
 	} else if o.once {
+		w.warnOfOnce(names)
 		return nil
 	}
 	if err = w.run(ctx, func() { keeper.update(ctx) }); err != nil { // nothing would notice a revocation any more
@@ -236,6 +237,7 @@ func (k kubernetesKeeper) update(ctx context.Context) (failed int) {
 		changed := false
 		if err == nil {
 			changed, err = k.api.Keep(ctx, content, k.mayRecreate)
+			k.keepsUsers = k.keepsUsers || err == nil
 		}
 		switch {
 		case changed:

@@ -101,6 +101,7 @@ func keepSecrets(c *session.Client, o secretsOptions) error {
 		return err
 	}
 	if o.once {
+		w.warnOfOnce(names)
 		return keeper.reloadIfNeeded(c.Context())
 	}
 	keeper.reloadOrLog(c.Context())

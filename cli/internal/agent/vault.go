@@ -42,6 +42,7 @@ func (o *vaultOptions) addFlags(cmd *cobra.Command) {
 	o.engines = []vaultEngine{
 		&kvOptions{},
 		&transitOptions{},
+		&databaseOptions{},
 	}
 	for _, engine := range o.engines {
 		engine.addFlags(cmd)

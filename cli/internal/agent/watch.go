@@ -32,6 +32,8 @@ func (o *watchOptions) addFlags(cmd *cobra.Command) {
 type watcher struct {
 	*session.Client
 	store *client.SecretStore
+	// keepsUsers means that a file or a Secret has the values, and outlasts the command. Otherwise Close ends the database users.
+	keepsUsers bool
 }
 
 // newWatcher reads the credentials. The caller must close the watcher.
@@ -52,7 +54,26 @@ func newWatcher(c *session.Client, o watchOptions, names []string) (*watcher, er
 		own.Close()
 		return nil, err
 	}
-	return &watcher{own, store}, nil
+	return &watcher{Client: own, store: store}, nil
+}
+
+// Close ends the database users that nobody needs any more, and closes the client.
+func (w *watcher) Close() {
+	if !w.keepsUsers {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(w.Context()), 5*time.Second)
+		defer cancel()
+		if err := w.store.ReleaseDatabaseUsers(ctx); err != nil {
+			w.Noticef("%s; it lasts until it expires", describe(err))
+		}
+	}
+	w.Client.Close()
+}
+
+// warnOfOnce says that --once leaves database users without renewals.
+func (w *watcher) warnOfOnce(names []string) {
+	if slices.ContainsFunc(names, client.IsDatabaseUser) {
+		w.Notice("with --once, nothing renews the database user: it ends after its role's --ttl")
+	}
 }
 
 // describe returns an error on one line, without the details of the request.
@@ -68,13 +89,18 @@ func describe(err error) string {
 func (w *watcher) run(ctx context.Context, refreshed func()) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { w.store.Run(ctx, refreshed); return nil })
+	group.Go(func() error { return w.keepCertificate(ctx) })
+	return group.Wait()
+}
+
+func (w *watcher) keepCertificate(ctx context.Context) error {
 	switch {
 	case w.Workload != nil:
-		group.Go(func() error { return keepSigningIn(ctx, w.Session, w.Settings, "") })
+		return keepSigningIn(ctx, w.Session, w.Settings, "")
 	case w.Settings.Certificate != "":
-		group.Go(func() error { return w.KeepRenewingAfterExpiry(ctx, w.Settings) })
+		return w.KeepRenewingAfterExpiry(ctx, w.Settings)
 	}
-	return group.Wait()
+	return nil
 }
 
 // fieldRef names one field of a credential.

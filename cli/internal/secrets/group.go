@@ -11,6 +11,7 @@ func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Secrets and keys", "store credentials and signing keys, and lend their use",
 		newCredentialCmd(sess),
 		newKeyCmd(sess),
+		newDatabaseCmd(sess),
 		newRotationCmd(sess),
 		newLeaseCmd(sess),
 		newTokenCmd(sess),

@@ -31,13 +31,14 @@ type Config struct {
 	HSM HSM  `yaml:"hsm"`
 	Dev bool `yaml:"dev"` // use a software token in data_dir instead of an HSM; for tests only
 
-	TLS     TLS     `yaml:"tls"`
-	Brokers Brokers `yaml:"brokers"`
-	Issuers Issuers `yaml:"issuers"`
-	Notify  Notify  `yaml:"notify"`
-	Limits  Limits  `yaml:"limits"`
-	Audit   Audit   `yaml:"audit"`
-	Backup  Backup  `yaml:"backup"`
+	TLS       TLS       `yaml:"tls"`
+	Brokers   Brokers   `yaml:"brokers"`
+	Issuers   Issuers   `yaml:"issuers"`
+	Notify    Notify    `yaml:"notify"`
+	Databases Databases `yaml:"databases"`
+	Limits    Limits    `yaml:"limits"`
+	Audit     Audit     `yaml:"audit"`
+	Backup    Backup    `yaml:"backup"`
 
 	Staleness time.Duration `yaml:"staleness_bound"`  // a node that may have missed changes for longer than this refuses requests, except exits without quorum; default 5s
 	ClockSkew time.Duration `yaml:"clock_skew_bound"` // allowed difference between clocks when certificates and tokens are checked; default 30s
@@ -107,6 +108,11 @@ type Issuers struct {
 // Notify says where the node may send notifications.
 type Notify struct {
 	PrivateNetworks []string `yaml:"private_networks"` // address ranges such as 10.0.0.0/24, besides all public addresses; default: none
+}
+
+// Databases says where the databases may be in which the node creates users.
+type Databases struct {
+	PrivateNetworks []string `yaml:"private_networks"` // address ranges such as 10.0.1.0/24, besides all public addresses; default: none
 }
 
 // Limits protect the node from callers that use too many resources.
@@ -251,6 +257,7 @@ func (c *Config) setDefaults() {
 	}
 	c.Brokers.PrivateNetworks = append([]string(nil), c.Brokers.PrivateNetworks...)
 	c.Issuers.PrivateNetworks = append([]string(nil), c.Issuers.PrivateNetworks...) // an empty list becomes nil
+	c.Databases.PrivateNetworks = append([]string(nil), c.Databases.PrivateNetworks...)
 	c.Notify.PrivateNetworks = append([]string(nil), c.Notify.PrivateNetworks...)
 	c.Cluster.Moved = append([]string(nil), c.Cluster.Moved...)
 	setDefault(&c.DataDir, "/var/lib/warder")

@@ -73,6 +73,11 @@ notify:
   # Address ranges that the node may connect to besides public addresses, such as [10.0.0.0/24].
   private_networks: []
 
+# Where the databases may be that `warder database put` registers.
+databases:
+  # Address ranges that the node may connect to besides public addresses, such as [10.0.1.0/24].
+  private_networks: []
+
 limits:
   # The number of open connections, in total and from one address, and of parallel streams of one HTTP/2 connection.
   connections: 4096

@@ -41,7 +41,7 @@ func isPublic(key string) bool {
 		"api.listen", "api.advertise", "cluster.listen", "cluster.advertise", "cluster.round_trip", "cluster.moved", "metrics.listen",
 		"hsm.module", "hsm.label", "hsm.serial", "hsm.timeout", "hsm.check_interval",
 		"tls.min_version", "brokers.ca_file", "brokers.private_networks", "issuers.private_networks",
-		"notify.private_networks",
+		"notify.private_networks", "databases.private_networks",
 		"limits.header_timeout", "limits.request_timeout", "limits.idle_timeout", "limits.shutdown_timeout",
 		"audit.mode", "audit.anchor_interval", "audit.retention.max_age", "audit.ship.file", "audit.ship.syslog", "log.level", "log.format":
 		return true

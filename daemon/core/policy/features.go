@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -41,6 +42,9 @@ func (s statement) newTerms(yield func(term, feature string) bool) {
 			return
 		}
 	}
+	if name := databaseType.Find(s.policy.MarshalCedar()); name != nil && !yield("the type "+strings.Trim(strings.TrimPrefix(string(name), "is "), ":"), version.Databases) {
+		return
+	}
 	for spec := range Actions() {
 		if spec.Feature != "" && s.namesAction(spec.Name) && !yield("the action "+string(spec.Name), spec.Feature) {
 			return
@@ -63,6 +67,9 @@ func newTypesIn(p *cedar.Policy) []string {
 	text := string(p.MarshalCedar())
 	return slices.DeleteFunc([]string{string(DeviceCA), string(DeviceProfile)}, func(name string) bool { return !strings.Contains(text, name) })
 }
+
+// databaseType matches the types [Database] and [DatabaseRole] in a formatted statement.
+var databaseType = regexp.MustCompile(`\bis Database(Role)?\b|\bDatabase(Role)?::`)
 
 // mentionedAttribute returns the name of the attribute that a term reads or tests in any value, or "".
 func mentionedAttribute(term ast.IsNode) string {

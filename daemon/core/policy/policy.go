@@ -61,6 +61,8 @@ const (
 
 	DeviceCA      ResourceType = "DeviceCA"
 	DeviceProfile ResourceType = "DeviceProfile"
+	Database      ResourceType = "Database"
+	DatabaseRole  ResourceType = "DatabaseRole"
 )
 
 // Resource is what an action applies to. Resources of the types Cluster, Audit and Namespace have no Name, all others must have one.

@@ -53,6 +53,7 @@ const (
 	Overloaded             = warderv1.Reason_REASON_OVERLOADED
 	RateLimited            = warderv1.Reason_REASON_RATE_LIMITED
 	HSMUnavailable         = warderv1.Reason_REASON_HSM_UNAVAILABLE
+	DatabaseUnavailable    = warderv1.Reason_REASON_DATABASE_UNAVAILABLE
 	StorageFull            = warderv1.Reason_REASON_STORAGE_FULL
 	AuditUnavailable       = warderv1.Reason_REASON_AUDIT_UNAVAILABLE
 	ShuttingDown           = warderv1.Reason_REASON_SHUTTING_DOWN

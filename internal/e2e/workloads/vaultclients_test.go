@@ -28,12 +28,13 @@ var vaultScripts = []struct {
 	{"kv.sh", prepareListedPaths},
 	{"imported.sh", prepareImportedTrees},
 	{"transit.sh", prepareTransit},
+	{"database.sh", prepareDatabaseRoles},
 }
 
 // TestVaultsClientsGetTheSameAnswers runs each part of the script at a real Vault and at the agent, and compares what it prints.
 func TestVaultsClientsGetTheSameAnswers(t *testing.T) {
 	t.Parallel()
-	vault, cluster := programs.StartVault(t), testcluster.New(t, testcluster.Options{Nodes: 1})
+	vault, cluster := programs.StartVault(t), testcluster.New(t, testcluster.Options{Nodes: 1, Config: withLocalDatabases})
 	createVaultClient(t, cluster)
 	var flags []string
 	for _, script := range vaultScripts {

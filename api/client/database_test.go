@@ -1,0 +1,98 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/virtualtime"
+)
+
+// oneRole is a cluster with one database role.
+type oneRole struct {
+	warderv1connect.DatabaseServiceClient
+	mu                    sync.Mutex
+	created               int
+	released              []string
+	replace               bool
+	renewal, creationFail warderv1.Reason
+}
+
+func (c *oneRole) answer(why warderv1.Reason) (*warderv1.DatabaseLease, error) {
+	if why != 0 {
+		return nil, &Error{Reason: why}
+	}
+	return &warderv1.DatabaseLease{ExpiresIn: durationpb.New(time.Minute), RenewWithin: durationpb.New(5 * time.Second), Replace: c.replace}, nil
+}
+
+func (c *oneRole) CreateDatabaseUser(context.Context, *warderv1.CreateDatabaseUserRequest) (*warderv1.CreateDatabaseUserResponse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	lease, err := c.answer(c.creationFail)
+	if err == nil {
+		c.created++
+	}
+	return &warderv1.CreateDatabaseUserResponse{User: fmt.Sprint("u", c.created), Password: "p", Host: "::1", Port: 5432, Dbname: "a/b?", Lease: lease}, err
+}
+
+func (c *oneRole) RenewDatabaseUser(context.Context, *warderv1.RenewDatabaseUserRequest) (*warderv1.RenewDatabaseUserResponse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	lease, err := c.answer(c.renewal)
+	return &warderv1.RenewDatabaseUserResponse{Lease: lease}, err
+}
+
+func (c *oneRole) ReleaseDatabaseUser(_ context.Context, request *warderv1.ReleaseDatabaseUserRequest) (*warderv1.ReleaseDatabaseUserResponse, error) {
+	c.released = append(c.released, request.GetUser())
+	return nil, nil
+}
+
+func TestStoreKeepsADatabaseUserUnlessItIsRefused(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		const name, gone, denied = "database/shop/app", warderv1.Reason_REASON_NOT_FOUND, warderv1.Reason_REASON_PERMISSION_DENIED
+		const down, full = warderv1.Reason_REASON_DATABASE_UNAVAILABLE, warderv1.Reason_REASON_LIMIT_REACHED
+		cluster := &oneRole{}
+		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{name}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		running.Go(func() { store.Run(ctx, nil) })
+		time.Sleep(time.Millisecond)
+		for i, step := range []struct {
+			replace           bool
+			renewal, creation warderv1.Reason
+			want              string
+		}{
+			{want: "u1"}, {renewal: down, want: "u1"}, {replace: true, creation: full, want: "u1"}, {replace: true, want: "u2"},
+			{renewal: gone, creation: down, want: "u2"}, {renewal: gone, want: "u3"}, {replace: true, want: "u4"},
+		} {
+			cluster.mu.Lock()
+			cluster.replace, cluster.renewal, cluster.creationFail = step.replace, step.renewal, step.creation
+			cluster.mu.Unlock()
+			time.Sleep(5 * time.Second) // less than Refresh
+			if got, err := store.Get(name); got.Fields["DATABASE_URL"] != "postgresql://"+step.want+":p@[::1]:5432/a%2Fb%3F" {
+				t.Errorf("step %d: got %v, %v, want the user %s", i, got.Fields, err, step.want)
+			}
+		}
+		stop()
+		running.Wait()
+		if err := store.ReleaseDatabaseUsers(t.Context()); err != nil || fmt.Sprint(cluster.released) != "[u1 u3 u4]" {
+			t.Errorf("released %v, %v", cluster.released, err)
+		}
+		store.refresh(t.Context())
+		cluster.renewal = denied
+		store.refresh(t.Context())
+		if _, err := store.Get(name); !errors.Is(err, ErrPermissionDenied) {
+			t.Errorf("after a refusal: %v", err)
+		}
+	})
+}

@@ -1,0 +1,158 @@
+package vault
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+)
+
+// maxIncrement is the longest renewal that the cluster accepts. It shortens each to the role's limits.
+const maxIncrement = 30 * 24 * time.Hour
+
+// DatabaseUsers creates and ends the caller's users in databases. See [client.Client].
+type DatabaseUsers interface {
+	CreateDatabaseUser(ctx context.Context, role string) (*warderv1.CreateDatabaseUserResponse, error)
+	RenewDatabaseUser(ctx context.Context, role, user string, ttl time.Duration) (*warderv1.DatabaseLease, error)
+	ReleaseDatabaseUser(ctx context.Context, role, user string) error
+}
+
+// databases answers Vault's database engine and its leases. A lease's ID is its path and the user's name. So the agent keeps no state,
+// and a lease outlasts its restart.
+type databases struct {
+	users DatabaseUsers
+	roles map[string]string
+}
+
+// databaseMount is the [Engine] for the paths of one mount.
+type databaseMount struct {
+	databases
+	paths []string
+}
+
+// MountDatabases serves users of databases. roles maps paths of the form MOUNT/creds/NAME to the full names of roles.
+func (s *Server) MountDatabases(users DatabaseUsers, roles map[string]string) error {
+	d, mounts := databases{users, roles}, map[string][]string{}
+	for path := range roles {
+		mount, name, _ := strings.Cut(path, "/creds/")
+		mounts[mount] = append(mounts[mount], "creds/"+name)
+	}
+	for mount, paths := range mounts {
+		if err := s.Mount(mount, databaseMount{d, paths}); err != nil {
+			return err
+		}
+	}
+	for _, folder := range []string{"sys/leases/", "sys/"} { // older clients use the second
+		s.Handle(folder+"renew", d.aboutLease(d.renew))
+		s.Handle(folder+"revoke", d.aboutLease(d.revoke))
+	}
+	s.Handle("sys/leases/lookup", d.aboutLease(d.lookUp))
+	return nil
+}
+
+func (m databaseMount) Type() (string, map[string]string) { return "database", nil }
+
+func (m databaseMount) Paths() []string { return m.paths }
+
+func (m databaseMount) Serve(ctx context.Context, r *Request) (*Response, error) {
+	name, isCreds := strings.CutPrefix(r.Path, "creds/")
+	if !isCreds || r.Operation != Read {
+		return nil, Unsupported(`manage databases; use "warder database"`)
+	}
+	role := m.roles[r.Mount+"/"+r.Path]
+	if role == "" {
+		return nil, Errorf(http.StatusBadRequest, "unknown role: %s", name)
+	}
+	user, err := m.users.CreateDatabaseUser(ctx, role)
+	if err != nil {
+		return nil, err
+	}
+	return &Response{
+		Data:    map[string]string{"username": user.GetUser(), "password": user.GetPassword()},
+		LeaseID: r.Mount + "/" + r.Path + "/" + user.GetUser(), LeaseDuration: secondsOf(user.GetLease()), Renewable: true,
+	}, nil
+}
+
+func secondsOf(lease *warderv1.DatabaseLease) int {
+	return int(lease.GetExpiresIn().AsDuration().Round(time.Second).Seconds())
+}
+
+// leaseRequest is a request about one lease.
+type leaseRequest struct {
+	id, role, user string
+	increment      time.Duration
+}
+
+var errNoLease = Errorf(http.StatusBadRequest, "lease not found")
+
+func (d databases) aboutLease(answer func(context.Context, leaseRequest) (*Response, error)) Handler {
+	return func(ctx context.Context, r *Request) (*Response, error) {
+		var body struct {
+			LeaseID   string `json:"lease_id"`
+			Increment json.RawMessage
+		}
+		if r.Operation != Write {
+			return nil, Unsupported("list leases")
+		}
+		if err := r.Decode(&body); err != nil {
+			return nil, err
+		}
+		id := cmp.Or(body.LeaseID, r.Path)
+		increment, err := parseIncrement(body.Increment)
+		switch lease := (leaseRequest{id, d.roles[path.Dir(id)], path.Base(id), increment}); {
+		case err != nil:
+			return nil, err
+		case lease.role == "":
+			return nil, errNoLease
+		default:
+			response, err := answer(ctx, lease)
+			if errors.Is(err, client.ErrNotFound) {
+				err = errNoLease
+			}
+			return response, err
+		}
+	}
+}
+
+// parseIncrement parses seconds or a duration such as "1h". If there is none, a lease gets as much as its role allows.
+func parseIncrement(value json.RawMessage) (time.Duration, error) {
+	text := strings.Trim(string(value), `"`)
+	if text == "" || text == "null" {
+		return maxIncrement, nil
+	}
+	increment, err := time.ParseDuration(text)
+	number, isDays := strings.CutSuffix(text, "d")
+	if count, notNumber := strconv.ParseUint(number, 10, 32); notNumber == nil && isDays {
+		increment, err = time.Duration(min(count, 30))*24*time.Hour, nil
+	} else if notNumber == nil {
+		increment, err = time.Duration(count)*time.Second, nil
+	}
+	if err != nil || increment < 0 {
+		return 0, Errorf(http.StatusBadRequest, `Field validation failed: "increment" must be seconds, or a duration such as 1h`)
+	}
+	return min(max(cmp.Or(increment, maxIncrement), time.Second), maxIncrement), nil
+}
+
+func (d databases) renew(ctx context.Context, r leaseRequest) (*Response, error) {
+	lease, err := d.users.RenewDatabaseUser(ctx, r.role, r.user, r.increment)
+	return &Response{LeaseID: r.id, LeaseDuration: secondsOf(lease), Renewable: true}, err
+}
+
+func (d databases) lookUp(ctx context.Context, r leaseRequest) (*Response, error) {
+	lease, err := d.users.RenewDatabaseUser(ctx, r.role, r.user, time.Second) // no renewal shortens a user
+	return &Response{Data: map[string]any{
+		"id": r.id, "ttl": secondsOf(lease), "expire_time": time.Now().UTC().Add(lease.GetExpiresIn().AsDuration()), "renewable": true, "issue_time": nil, "last_renewal": nil,
+	}}, err
+}
+
+func (d databases) revoke(ctx context.Context, r leaseRequest) (*Response, error) {
+	return nil, d.users.ReleaseDatabaseUser(ctx, r.role, r.user)
+}

@@ -1,0 +1,41 @@
+package agent
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"warder/cli/agent/vault"
+	"warder/cli/internal/failure"
+)
+
+// databaseOptions are the flags for Vault's database engine.
+type databaseOptions struct {
+	paths []string
+	roles map[string]string // MOUNT/creds/NAME -> the role's full name
+}
+
+func (o *databaseOptions) addFlags(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&o.paths, "vault-database", nil, "path in Vault and the database role behind it, as `MOUNT/creds/NAME=ROLE`; may be repeated")
+}
+
+func (o *databaseOptions) isUsed() bool { return len(o.paths) > 0 }
+
+func (o *databaseOptions) parse(namespace string) ([]string, error) {
+	o.roles = map[string]string{}
+	for _, text := range o.paths {
+		path, role := cutAtLastEquals(text)
+		if strings.Count(role, "/") == 2 { // as for files and variables
+			role = strings.TrimPrefix(role, "database/")
+		}
+		if _, name, _ := strings.Cut(path, "/creds/"); !vaultPath.MatchString(path) || name == "" || role == "" || strings.Count(role, "/") > 1 || o.roles[path] != "" {
+			return nil, failure.New("name each path once, as in --vault-database database/creds/app=shop/app", "invalid --vault-database %q", text)
+		}
+		o.roles[path] = fullName(role, namespace)
+	}
+	return nil, nil
+}
+
+func (o *databaseOptions) mount(w *watcher, server *vault.Server) error {
+	return server.MountDatabases(w.Client.Client, o.roles)
+}

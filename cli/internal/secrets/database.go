@@ -1,0 +1,154 @@
+package secrets
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+func newDatabaseCmd(sess *session.Session) *cobra.Command {
+	return command.Parent("database", "Give programs short-lived users of PostgreSQL",
+		newDatabasePutCmd(sess),
+		newDatabaseListCmd(sess),
+		newDatabaseRotateCmd(sess),
+		newDatabaseDeleteCmd(sess),
+		command.Parent("role", "Say which rights the users of a database get", newDatabaseRolePutCmd(sess), newDatabaseRoleDeleteCmd(sess)),
+		newDatabaseUsersCmd(sess),
+		newDatabaseRevokeCmd(sess),
+	)
+}
+
+func newDatabasePutCmd(sess *session.Session) *cobra.Command {
+	var request warderv1.PutDatabaseRequest
+	var password, caFile, tls string
+	cmd := &cobra.Command{
+		Use:   "put NAME",
+		Short: "Register a PostgreSQL server, or replace its settings",
+		Long: `Register a PostgreSQL server with the administrator that creates its users. The administrator needs CREATEROLE and INHERIT, and should
+serve only Warder. The node logs in before it stores anything. Give the address of the primary server itself, not that of a pooler.
+
+The command replaces all settings of an existing NAME. Only the password stays if you leave it out.
+
+A private address needs databases.private_networks in the configuration of every node. Only such an address may go without TLS.`,
+		Example: `  warder database put shop/main --address db.example.com --dbname shop --admin warder --password -
+  warder database put shop/main --address 10.0.1.5 --standby 10.0.1.6 --dbname shop --admin warder \
+      --tls verify-ca --database-ca ca.pem`,
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
+			if request.Tls, err = input.ParseEnum[warderv1.DatabaseTls]("--tls", tls); err != nil {
+				return err
+			}
+			if c.Cmd.Flags().Changed("database-ca") {
+				if request.CaCertificatePem, err = sess.ReadCertificates(caFile); err != nil {
+					return err
+				}
+			}
+			if c.Cmd.Flags().Changed("password") {
+				if request.Password, err = sess.ReadSecret("the administrator's password", password); err != nil {
+					return err
+				}
+				if request.Password = input.TrimLineEnding(request.Password); len(request.Password) == 0 {
+					return failure.New("check its source, or leave --password out to keep the stored one", "the password is empty")
+				}
+			}
+			request.Namespace, request.Name = namespace, name
+			reply, err := c.Databases.PutDatabase(c.Context(), &request)
+			c.LogWarnings(reply.GetWarnings())
+			return c.ShowResponse(reply, err, func(t *output.Table) { addDatabaseRows(t, reply.GetDatabase()) })
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&request.Address, "address", "", "the primary server, as `HOST[:PORT]`")
+	f.StringSliceVar(&request.Standbys, "standby", nil, "standby server on which Warder ends sessions too, as `HOST[:PORT]`; may be repeated")
+	f.StringVar(&request.Dbname, "dbname", "", "`name` of the database in the server")
+	f.StringVar(&request.Admin, "admin", "", "`name` of the administrator")
+	f.StringVar(&password, "password", "", "`source` of its password: @file, - (stdin or a prompt) or env:VARIABLE")
+	f.StringVar(&tls, "tls", "verify-full", "verify-full, verify-ca (accepts any host name) or disable")
+	f.StringVar(&caFile, "database-ca", "", "`file` with the server's CA certificates (default: the system's)")
+	command.CompleteFlagValues(cmd, "tls", "verify-full", "verify-ca", "disable")
+	return command.Require(cmd, "address", "dbname", "admin")
+}
+
+func addDatabaseRows(t *output.Table, d *warderv1.Database) {
+	t.Row("database", output.FullName(d.GetNamespace(), d.GetName()))
+	t.Row("address", d.GetAddress())
+	t.Rows("standby", d.GetStandbys())
+	t.Row("tls", output.Enum(d.GetTls()))
+	t.Row("admin", d.GetAdmin())
+	t.RowIfSet("rotated", output.Time(d.GetRotatedAt()))
+}
+
+func newDatabaseListCmd(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "List the databases and roles of a namespace",
+		Long:    "List the databases and roles of a namespace. SURVIVES is the longest outage of Warder after which a renewed user can still log in.",
+		Example: "  warder database list --namespace shop",
+		RunE: sess.Call(func(c *session.Client) error {
+			reply, err := c.Databases.ListDatabases(c.Context(), &warderv1.ListDatabasesRequest{Namespace: c.Settings.Namespace})
+			if err := c.ShowResponse(reply, err, func(t *output.Table) {
+				t.Row("DATABASE", "ADDRESS", "DBNAME", "ADMIN", "TLS", "ROTATED", "PROBLEM")
+				for _, d := range reply.GetDatabases() {
+					t.Row(output.FullName(d.GetNamespace(), d.GetName()), d.GetAddress(), d.GetDbname(), d.GetAdmin(), output.Enum(d.GetTls()), output.Time(d.GetRotatedAt()), d.GetFailure())
+				}
+			}); err != nil || c.JSON() || len(reply.GetRoles()) == 0 {
+				return err
+			}
+			c.PrintText("")
+			return c.Show(nil, func(t *output.Table) {
+				t.Row("ROLE", "DATABASE", "DBNAME", "RIGHTS OF", "TTL", "MAX TTL", "MAX USERS", "SURVIVES")
+				for _, r := range reply.GetRoles() {
+					t.Row(output.FullName(r.GetNamespace(), r.GetName()), r.GetDatabase(), r.GetDbname(), r.GetRole(), output.Duration(r.GetTtl().AsDuration()),
+						output.Duration(r.GetMaxTtl().AsDuration()), r.GetMaxUsers(), survivedOutage(r))
+				}
+			})
+		}),
+	}
+}
+
+func newDatabaseRotateCmd(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "rotate NAME",
+		Short: "Give the administrator a password that only Warder knows",
+		Long: `Give the administrator a random password that no request returns. Other programs that log in as the administrator stop working.
+
+Earlier backups have the old password. After restoring one, set a password in the server, and give it to "warder database put".`,
+		Example: "  warder database rotate shop/main",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			reply, err := c.Databases.RotateDatabasePassword(c.Context(), &warderv1.RotateDatabasePasswordRequest{Namespace: namespace, Name: name})
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				addDatabaseRows(t, reply.GetDatabase())
+				t.Row("next", "earlier backups lack the new password: warder backup create")
+			})
+		}),
+	}
+}
+
+func newDatabaseDeleteCmd(sess *session.Session) *cobra.Command {
+	var abandon bool
+	cmd := &cobra.Command{
+		Use:   "delete NAME",
+		Short: "Forget a server and its administrator's password",
+		Long: `Forget a server and its administrator's password. Delete its roles first. The command refuses while a user is not dropped yet, because
+nothing would end its sessions.`,
+		Example: "  warder database delete shop/main",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			reply, err := c.Databases.DeleteDatabase(c.Context(), &warderv1.DeleteDatabaseRequest{Namespace: namespace, Name: name, AbandonUsers: abandon})
+			if count := len(reply.GetAbandonedUsers()); count > 0 {
+				c.LogWarnings([]string{fmt.Sprintf("%d users may still exist in the server, and have sessions: drop them there", count)})
+			}
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				t.Row("deleted", output.FullName(namespace, name))
+				t.Rows("abandoned", reply.GetAbandonedUsers())
+			})
+		}),
+	}
+	cmd.Flags().BoolVar(&abandon, "abandon-users", false, "also forget the users that are not dropped yet, as for a server that no longer exists")
+	return sess.WithConfirmation(cmd, "delete the database %s from Warder, with its administrator's password")
+}

@@ -1,0 +1,158 @@
+package secrets
+
+import (
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+)
+
+func newDatabaseRolePutCmd(sess *session.Session) *cobra.Command {
+	var request warderv1.PutDatabaseRoleRequest
+	var database string
+	var ttl, maxTTL time.Duration
+	cmd := &cobra.Command{
+		Use:   "put NAME",
+		Short: "Store a role, or replace its settings",
+		Long: `Store a role, or replace all its settings. Whoever has the action database.connect for it gets users with the rights of --rights-of,
+which also owns what they create. The node first creates such a user, logs in with it, and drops it.
+
+A user ends --ttl after its last renewal, also while Warder is down. The agent renews it early, so it survives an outage of two thirds
+of --ttl. Before --max-ttl ends the renewals, the agent gets a new user.`,
+		Example: "  warder database role put shop/app --database main --rights-of app\n  warder database role put shop/report --database main --rights-of reader --ttl 15m --max-ttl 1h",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			own, short := input.SplitName(database, namespace)
+			if own != namespace {
+				return failure.New("name the role "+output.FullName(own, name), "a role and its database must be in one namespace")
+			}
+			request.Namespace, request.Name, request.Database = namespace, name, short
+			if c.Cmd.Flags().Changed("ttl") {
+				request.Ttl = durationpb.New(ttl)
+			}
+			if c.Cmd.Flags().Changed("max-ttl") {
+				request.MaxTtl = durationpb.New(maxTTL)
+			}
+			if request.GetMaxUsers() == 0 {
+				return failure.New("to hand out no users, delete the role", "--max-users must be at least 1")
+			}
+			reply, err := c.Databases.PutDatabaseRole(c.Context(), &request)
+			c.LogWarnings(reply.GetWarnings())
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				role := reply.GetRole()
+				t.Row("role", output.FullName(namespace, name))
+				t.Row("rights of", role.GetRole())
+				t.Row("lifetime", output.Duration(role.GetTtl().AsDuration())+", with renewals "+output.Duration(role.GetMaxTtl().AsDuration()))
+				t.Row("survives", "an outage of Warder of "+survivedOutage(role))
+				t.Row("secret", "database/"+output.FullName(namespace, name))
+			})
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&database, "database", "", "`name` that \"warder database put\" has given the server")
+	f.StringVar(&request.Role, "rights-of", "", "`role` in PostgreSQL whose rights the users get")
+	f.StringVar(&request.Dbname, "dbname", "", "`name` of the database that the users connect to (default: the administrator's)")
+	command.DurationVar(f, &ttl, "ttl", 3*time.Hour, "how long a user lasts after its creation or renewal, from 10s to 30d")
+	command.DurationVar(f, &maxTTL, "max-ttl", output.Day, "how long a user lasts with all renewals")
+	f.Uint32Var(&request.MaxUsers, "max-users", 100, "how many users each identity may have; a running program needs up to four")
+	return command.Require(cmd, "database", "rights-of")
+}
+
+func survivedOutage(role *warderv1.DatabaseRole) string {
+	return output.Duration(role.GetSurvivesOutage().AsDuration().Truncate(time.Second))
+}
+
+func newDatabaseRoleDeleteCmd(sess *session.Session) *cobra.Command {
+	return sess.WithConfirmation(&cobra.Command{
+		Use:     "delete NAME",
+		Short:   "Delete a role, and end its users",
+		Example: "  warder database role delete shop/app",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			reply, err := c.Databases.DeleteDatabaseRole(c.Context(), &warderv1.DeleteDatabaseRoleRequest{Namespace: namespace, Name: name})
+			return showEndedUsers(c, namespace, reply, err)
+		}),
+	}, "delete the database role %s, and end the sessions of its users")
+}
+
+func newDatabaseRevokeCmd(sess *session.Session) *cobra.Command {
+	var user, holder string
+	cmd := &cobra.Command{
+		Use:   "revoke ROLE",
+		Short: "End the users of a role",
+		Long: `Stop the logins of a role's users, end their sessions, and drop them. The command fails if one of them may still have access.
+
+A program that may still connect gets a new user at its next renewal. To lock it out, use "warder identity revoke" or change the policy.`,
+		Example: "  warder database revoke shop/app\n  warder database revoke shop/app --identity workload:shop/web",
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
+			request := &warderv1.RevokeDatabaseUsersRequest{Namespace: namespace, Name: name, User: user}
+			if c.Cmd.Flags().Changed("user") && user == "" {
+				return failure.New("name a user, or leave the flag out to end all", "--user is empty")
+			}
+			if c.Cmd.Flags().Changed("identity") {
+				if request.Holder, err = input.ParsePrincipal(holder, namespace); err != nil {
+					return err
+				}
+			}
+			reply, err := c.Databases.RevokeDatabaseUsers(c.Context(), request)
+			return showEndedUsers(c, namespace, reply, err)
+		}),
+	}
+	cmd.Flags().StringVar(&user, "user", "", "only the user with this `name`")
+	cmd.Flags().StringVar(&holder, "identity", "", "only the users of this identity, as `KIND:NAME`")
+	return sess.WithConfirmation(cmd, "end users of the database role %s, with their sessions")
+}
+
+type endedUsers interface {
+	proto.Message
+	GetDropped() uint32
+	GetUnfinished() []*warderv1.DatabaseUser
+}
+
+// showEndedUsers fails unless all users have lost their access.
+func showEndedUsers(c *session.Client, namespace string, reply endedUsers, err error) error {
+	if err := c.ShowResponse(reply, err, func(t *output.Table) {
+		t.Row("dropped", reply.GetDropped())
+		for _, u := range reply.GetUnfinished() {
+			t.Row(output.Enum(u.GetState()), u.GetUser(), u.GetFailure())
+		}
+	}); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(reply.GetUnfinished(), func(u *warderv1.DatabaseUser) bool {
+		return u.GetState() != warderv1.DatabaseUserState_DATABASE_USER_STATE_LOCKED
+	}) {
+		return failure.Refusal("the leader goes on with them; see warder database users --namespace "+namespace, "some users may still have access")
+	}
+	return nil
+}
+
+func newDatabaseUsersCmd(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "users",
+		Short: "List the database users of a namespace, and the drops that are unfinished",
+		Long: `List the database users of a namespace. One that is "ending" may still have access. One that is "locked" has lost it, and waits for its
+drop. The leader tries both again every ten seconds, and PROBLEM says why it has failed.`,
+		Example: "  warder database users --namespace shop",
+		RunE: sess.Call(func(c *session.Client) error {
+			reply, err := session.FetchAllPages(c.Context(), c.Databases.ListDatabaseUsers, &warderv1.ListDatabaseUsersRequest{Namespace: c.Settings.Namespace})
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				t.Row("USER", "ROLE", "IDENTITY", "STATE", "EXPIRES", "PROBLEM")
+				for _, u := range reply.GetUsers() {
+					holder := "unknown"
+					if u.GetHolder() != nil {
+						holder = output.Principal(u.GetHolder())
+					}
+					t.Row(u.GetUser(), u.GetRole(), holder, output.Enum(u.GetState()), output.Time(u.GetExpiresAt()), u.GetFailure())
+				}
+			})
+		}),
+	}
+}

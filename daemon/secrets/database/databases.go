@@ -1,0 +1,244 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/database/postgres"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// Database is a server with its administrator.
+type Database struct {
+	ID
+	postgres.Server
+	Password string `json:"password"`
+	// NextPassword is set during a rotation. The server then has either password.
+	NextPassword string    `json:"next_password,omitempty"`
+	Rotated      time.Time `json:"rotated,omitzero"`
+	Failure      string    `json:"failure,omitempty"` // of the last [Store.Check]
+}
+
+// Format prints no password.
+func (d Database) Format(f fmt.State, _ rune) { _, _ = fmt.Fprintf(f, "database %s", d.ID) }
+
+func (d Database) passwords() []string {
+	return slices.DeleteFunc([]string{d.Password, d.NextPassword}, func(password string) bool { return password == "" })
+}
+
+func (s *Store) database(ctx context.Context, id ID) (Database, error) {
+	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (Database, error) { return databaseTx(tx, id) })
+}
+
+func databaseTx(tx *kv.Tx, id ID) (Database, error) {
+	return kvread.Require[Database](tx, id.key(databasePrefix), fmt.Errorf("%w: %s", ErrNoDatabase, id))
+}
+
+// Databases returns the databases of a namespace, or for the zero name those of all.
+func (s *Store) Databases(ctx context.Context, namespace identity.Name) ([]Database, error) {
+	return kvread.List[Database](ctx, s.cfg.DB, below(databasePrefix, namespace))
+}
+
+func below(prefix string, namespace identity.Name) kv.Key {
+	if namespace.IsZero() {
+		return kv.K(prefix)
+	}
+	return kv.K(prefix, namespace.String())
+}
+
+// Put stores a database, if its administrator can log in and create users. An empty password keeps the stored one.
+func (s *Store) Put(ctx context.Context, id ID, server postgres.Server, password string) (d Database, warnings []string, err error) {
+	if server, err = withPorts(server); err != nil {
+		return d, nil, serverError(ErrSettings, err)
+	}
+	old, err := s.database(ctx, id)
+	if err != nil && !errors.Is(err, ErrNoDatabase) {
+		return d, nil, err
+	}
+	if d = (Database{ID: id, Server: server}); old.Admin == server.Admin {
+		d.Password, d.NextPassword, d.Rotated = old.Password, old.NextPassword, old.Rotated
+	}
+	if password != "" {
+		d.Password, d.Rotated = password, time.Time{}
+	}
+	if d.Password == "" {
+		return d, nil, fmt.Errorf("%w: a new administrator needs a password", ErrSettings)
+	}
+	err = s.withConn(ctx, Database{ID: id, Server: server, Password: d.Password, NextPassword: onlyIf(password == "", d.NextPassword)}, ErrSettings, func(conn *postgres.Conn) error {
+		warnings, err = conn.CheckAdmin(ctx)
+		return serverError(ErrSettings, err)
+	})
+	if err != nil {
+		return d, nil, err
+	}
+	return d, warnings, s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if err := checkReplacement(tx, old, d); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, id.key(databasePrefix), d)
+	})
+}
+
+func onlyIf(condition bool, text string) string {
+	if condition {
+		return text
+	}
+	return ""
+}
+
+// withPorts returns the server with all addresses as HOST:PORT.
+func withPorts(server postgres.Server) (postgres.Server, error) {
+	addresses := append([]string{server.Address}, server.Standbys...)
+	for i, address := range addresses {
+		host, port, err := postgres.ParseAddress(address)
+		if err != nil {
+			return server, err
+		}
+		addresses[i] = net.JoinHostPort(host, strconv.Itoa(int(port)))
+	}
+	server.Address, server.Standbys = addresses[0], addresses[1:]
+	return server, nil
+}
+
+// checkReplacement returns an error unless d may replace old, which is zero for a new database.
+func checkReplacement(tx *kv.Tx, old, d Database) error {
+	if isEnabled, err := upgrade.Enabled(tx, version.Databases); !isEnabled {
+		return cmp.Or(err, errFeature)
+	}
+	all, err := kvjson.List[Database](tx, kv.K(databasePrefix))
+	if err != nil {
+		return err
+	}
+	var current Database
+	neighbours := 0
+	for _, other := range all {
+		switch {
+		case other.ID == d.ID:
+			current = other
+		case other.Address == d.Address && other.Admin == d.Admin: // a rotation of one would lock the other out
+			return fmt.Errorf("%w: another entry has this server and administrator; give its roles a --dbname, or create another administrator", ErrSettings)
+		case other.Namespace == d.Namespace:
+			neighbours++
+		}
+	}
+	switch {
+	case !slices.Equal(current.passwords(), old.passwords()):
+		return ErrChanged
+	case neighbours >= maxDatabases:
+		return ErrTooMany
+	case current.Admin == "" || current.Admin == d.Admin:
+		return nil
+	}
+	users, err := kvjson.List[User](tx, d.key(userPrefix))
+	if len(users) > 0 {
+		return fmt.Errorf("%w: only %s can end its %d users, so the administrator cannot change", ErrInUse, current.Admin, len(users))
+	}
+	return err
+}
+
+// Rotate gives the administrator a random password. The cluster stores it before the server gets it, and keeps the old one until the
+// new one has worked. If a rotation is unfinished, Rotate finishes that one.
+func (s *Store) Rotate(ctx context.Context, id ID) (Database, error) {
+	d, err := s.database(ctx, id)
+	if err != nil {
+		return d, err
+	}
+	err = s.withConn(ctx, d, ErrUnavailable, func(conn *postgres.Conn) error {
+		d, err = s.rotate(ctx, conn, d, rand.Text())
+		return err
+	})
+	return d, err
+}
+
+// rotate finishes a rotation. If none is under way, it begins one with password, unless that is empty.
+func (s *Store) rotate(ctx context.Context, conn *postgres.Conn, d Database, password string) (Database, error) {
+	if err := conn.LockPassword(ctx); err != nil {
+		return d, serverError(ErrUnavailable, err)
+	}
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return d, err
+	}
+	d, err := s.change(ctx, d, func(d *Database) { d.NextPassword = cmp.Or(d.NextPassword, password) })
+	next := d.NextPassword
+	if err != nil || next == "" {
+		return d, err
+	}
+	refused, failure := conn.SetPassword(ctx, next)
+	if failure != nil && (!refused || conn.TryLogin(ctx, d.DBName, d.Admin, d.Password) != nil) {
+		return d, serverError(ErrUnavailable, fmt.Errorf("%w; Warder keeps both passwords, and finishes the rotation by itself", failure))
+	}
+	d, err = s.change(ctx, d, func(d *Database) {
+		if d.NextPassword != next {
+			return
+		}
+		if d.NextPassword = ""; failure == nil {
+			d.Password, d.Rotated = next, s.cfg.Clock()
+		}
+	})
+	return d, cmp.Or(err, serverError(ErrUnavailable, failure))
+}
+
+// change modifies the stored record of a database, unless its server or administrator has changed.
+func (s *Store) change(ctx context.Context, known Database, modify func(*Database)) (d Database, err error) {
+	err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if d, err = databaseTx(tx, known.ID); err != nil {
+			return err
+		}
+		if d.Address != known.Address || d.Admin != known.Admin {
+			return ErrChanged
+		}
+		modify(&d)
+		return kvjson.Put(tx, d.key(databasePrefix), d)
+	})
+	return d, err
+}
+
+// Delete deletes a database without roles. It refuses one that has users, unless abandon is set: then it forgets them, and returns
+// their names.
+func (s *Store) Delete(ctx context.Context, id ID, abandon bool) (abandoned []string, err error) {
+	remaining := func(tx *kv.Tx) ([]User, error) {
+		if _, err := databaseTx(tx, id); err != nil {
+			return nil, err
+		}
+		roles, err := kvjson.List[Role](tx, below(rolePrefix, id.Namespace))
+		if at := slices.IndexFunc(roles, func(r Role) bool { return r.Database == id.Name }); at >= 0 {
+			return nil, fmt.Errorf("%w: first delete its role %s", ErrInUse, roles[at].ID)
+		} else if err != nil {
+			return nil, err
+		}
+		return kvjson.List[User](tx, id.key(userPrefix))
+	}
+	if abandon {
+		users, err := kvread.View(ctx, s.cfg.DB, remaining)
+		if err == nil {
+			err = kvwrite.Each(ctx, s.cfg.DB, users, recordsPerBatch, deleteUser)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, u := range users {
+			abandoned = append(abandoned, u.Name)
+		}
+	}
+	return abandoned, s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		users, err := remaining(tx)
+		if len(users) > 0 {
+			return fmt.Errorf("%w: %d of its users are not dropped yet; wait, or forget them with --abandon-users", ErrInUse, len(users))
+		}
+		tx.Delete(id.key(databasePrefix))
+		return err
+	})
+}

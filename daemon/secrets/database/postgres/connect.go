@@ -1,0 +1,256 @@
+// Package postgres creates and ends users in a PostgreSQL server, as an administrator who need not be a superuser. Start at
+// [Server.Connect]. Names reach the server only as parameters or quoted identifiers, and passwords only as SCRAM verifiers.
+package postgres
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"warder/internal/publicip"
+)
+
+// TLS says how connections are protected. The values are those of libpq's sslmode.
+type TLS string
+
+// The kinds of protection.
+const (
+	VerifyFull TLS = "verify-full"
+	VerifyCA   TLS = "verify-ca"
+	NoTLS      TLS = "disable"
+)
+
+// The error codes that need their own handling (PostgreSQL's manual, appendix A).
+const (
+	codeWrongPassword = "28P01"
+	codeNoDatabase    = "3D000"
+	codeNoPrivilege   = "42501"
+	codeUndefined     = "42704"
+	codeLockTimeout   = "55P03"
+	codeInternal      = "XX000" // "tuple concurrently updated" has no code of its own
+)
+
+const connectTimeout = 3 * time.Second
+
+// Server says how to reach a primary server and its standbys.
+type Server struct {
+	Address  string   `json:"address"` // see [ParseAddress]
+	Standbys []string `json:"standbys,omitempty"`
+	DBName   string   `json:"dbname"`
+	Admin    string   `json:"admin"`
+	TLS      TLS      `json:"tls"`
+	CA       string   `json:"ca,omitempty"` // in PEM; empty means the system's
+}
+
+var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9.])?$`)
+
+// ParseAddress parses HOST or HOST:PORT. The default port is 5432.
+func ParseAddress(text string) (host string, port uint16, err error) {
+	host, digits, err := net.SplitHostPort(text)
+	if err != nil {
+		host, digits = strings.TrimSuffix(strings.TrimPrefix(text, "["), "]"), "5432"
+	}
+	host = strings.ToLower(host)
+	number, err := strconv.ParseUint(digits, 10, 16)
+	if ip, notIP := netip.ParseAddr(host); err != nil || number == 0 || ip.Zone() != "" || notIP != nil && !hostName.MatchString(host) {
+		return "", 0, errors.New("an address must be HOST or HOST:PORT, such as db.example.com:5432") // the text may be a URL with a password
+	}
+	return host, uint16(number), nil
+}
+
+// baseConfig is the start of every connection's configuration. pgx insists on creating it, and reads libpq's variables and the files
+// that they name. So they are hidden meanwhile, before the program has other goroutines.
+var baseConfig = func() *pgconn.Config {
+	for _, variable := range os.Environ() {
+		if name, value, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "PG") {
+			_ = os.Unsetenv(name)        // it fails only for an invalid name, which pgx does not read
+			defer os.Setenv(name, value) //nolint:errcheck // as above
+		}
+	}
+	// With a password and without TLS, pgx reads no file of the home directory.
+	config, err := pgconn.ParseConfig("host=unset user=unset password=unset sslmode=disable sslrootcert='' sslcert='' sslkey=''")
+	if err != nil {
+		panic(err)
+	}
+	config.ConnectTimeout, config.MaxProtocolMessageBodyLen = connectTimeout, 1<<20
+	config.RequireAuth = "scram-sha-256,md5,none" // never send the password itself
+	return config
+}()
+
+// adminSettings override what the owner of a database can set for all who connect to it.
+var adminSettings = map[string]string{
+	"application_name": "warder", "client_encoding": "UTF8", "search_path": "pg_catalog, pg_temp", "role": "none",
+	"standard_conforming_strings": "on", "default_transaction_read_only": "off", "synchronous_commit": "on",
+	"lock_timeout": "500ms", "statement_timeout": "10s",
+}
+
+// Conn is an administrator's connection to the primary server. It is not safe for concurrent use.
+type Conn struct {
+	primary   *pgconn.PgConn
+	server    Server
+	private   []netip.Prefix
+	password  string
+	standbys  map[string]standby // by address; opened at their first use
+	hasWaited bool               // a wait has timed out, so later ones are short
+}
+
+type standby struct {
+	conn *pgconn.PgConn
+	err  error
+}
+
+// Connect logs in as the administrator, with the first of the passwords that the server accepts. It connects only to public addresses
+// and to those in private.
+func (s Server) Connect(ctx context.Context, private []netip.Prefix, passwords ...string) (c *Conn, err error) {
+	c = &Conn{server: s, private: private, standbys: map[string]standby{}}
+	for _, c.password = range passwords {
+		if c.primary, err = c.openAsAdmin(ctx, s.Address, s.DBName); !IsWrongPassword(err) {
+			break
+		}
+	}
+	if IsWrongPassword(err) {
+		return nil, fmt.Errorf("%w; set a password for the administrator in the server, and give it to warder database put", err)
+	}
+	return c, err
+}
+
+// Close closes all connections.
+func (c *Conn) Close() {
+	closeConn(c.primary)
+	for _, s := range c.standbys {
+		closeConn(s.conn)
+	}
+}
+
+func closeConn(conn *pgconn.PgConn) {
+	if conn != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		_ = conn.Close(ctx) // every change is committed
+	}
+}
+
+func (c *Conn) openAsAdmin(ctx context.Context, address, dbname string) (*pgconn.PgConn, error) {
+	return c.open(ctx, address, dbname, c.server.Admin, c.password, adminSettings)
+}
+
+func (c *Conn) standby(ctx context.Context, address string) (*pgconn.PgConn, error) {
+	s, isOpen := c.standbys[address]
+	if !isOpen {
+		s.conn, s.err = c.openAsAdmin(ctx, address, c.server.DBName)
+		c.standbys[address] = s
+	}
+	return s.conn, s.err
+}
+
+func (c *Conn) open(ctx context.Context, address, dbname, user, password string, settings map[string]string) (_ *pgconn.PgConn, err error) {
+	config := baseConfig.Copy()
+	if config.Host, config.Port, err = ParseAddress(address); err != nil {
+		return nil, err
+	}
+	if config.TLSConfig, err = c.server.tlsConfig(config.Host); err != nil {
+		return nil, err
+	}
+	config.Database, config.User, config.Password, config.RuntimeParams = dbname, user, password, settings
+	config.DialFunc = (&net.Dialer{Control: c.checkAddress}).DialContext
+	conn, err := pgconn.ConnectConfig(ctx, config)
+	if _, isUnknown := errors.AsType[x509.UnknownAuthorityError](err); isUnknown {
+		return nil, fmt.Errorf("%w; give the server's CA certificate to warder database put", err)
+	}
+	return conn, err
+}
+
+// checkAddress is a net.Dialer's Control.
+func (c *Conn) checkAddress(_, address string, _ syscall.RawConn) error {
+	to, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return err
+	}
+	if err := publicip.Check(to.Addr(), c.private...); err != nil {
+		return fmt.Errorf("%w; see the node's setting databases.private_networks", err)
+	}
+	if c.server.TLS == NoTLS && !slices.ContainsFunc(c.private, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) }) {
+		return errors.New("only addresses in the node's setting databases.private_networks may go without TLS")
+	}
+	return nil
+}
+
+func (s Server) tlsConfig(host string) (*tls.Config, error) {
+	config := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
+	if s.CA != "" {
+		config.RootCAs = x509.NewCertPool()
+	}
+	switch {
+	case s.TLS == NoTLS && s.CA != "":
+		return nil, errors.New("a CA certificate has no use without TLS")
+	case s.TLS == NoTLS:
+		return nil, nil
+	case s.CA != "" && !config.RootCAs.AppendCertsFromPEM([]byte(s.CA)):
+		return nil, errors.New("the CA certificate is not a certificate in PEM")
+	case s.TLS == VerifyCA && s.CA == "": // anybody can get a certificate from the system's CAs
+		return nil, errors.New("verify-ca needs the server's own CA certificate")
+	case s.TLS == VerifyCA:
+		config.InsecureSkipVerify = true // VerifyConnection checks all but the name
+		config.VerifyConnection = func(state tls.ConnectionState) error {
+			options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
+			for _, certificate := range state.PeerCertificates[1:] {
+				options.Intermediates.AddCert(certificate)
+			}
+			_, err := state.PeerCertificates[0].Verify(options)
+			return err
+		}
+	}
+	return config, nil
+}
+
+// IsWrongPassword reports whether the server has refused a password.
+func IsWrongPassword(err error) bool { return hasCode(err, codeWrongPassword) }
+
+func hasCode(err error, codes ...string) bool {
+	refusal, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && slices.Contains(codes, refusal.Code)
+}
+
+// column returns the first column of a query's rows, as text.
+func column(ctx context.Context, conn *pgconn.PgConn, query string, arguments ...string) (values []string, err error) {
+	parameters := make([][]byte, len(arguments))
+	for i, argument := range arguments {
+		parameters[i] = []byte(argument)
+	}
+	result := conn.ExecParams(ctx, query, parameters, nil, nil, nil).Read()
+	for _, row := range result.Rows {
+		if len(row) > 0 {
+			values = append(values, string(row[0]))
+		}
+	}
+	return values, result.Err
+}
+
+// execute runs statements in one transaction. It repeats them if another session has changed the same role meanwhile.
+func execute(ctx context.Context, conn *pgconn.PgConn, statements ...string) (err error) {
+	for range 5 {
+		if _, err = conn.Exec(ctx, strings.Join(statements, "; ")).ReadAll(); !hasCode(err, codeInternal) {
+			break
+		}
+	}
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Detail != "" {
+		return fmt.Errorf("%w: %s", err, refusal.Detail)
+	}
+	return err
+}
+
+// quote returns a name as an identifier (PostgreSQL's manual, section 4.1.1).
+func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }

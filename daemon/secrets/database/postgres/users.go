@@ -1,0 +1,233 @@
+package postgres
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/pbkdf2"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"warder/daemon/core/problem"
+	"warder/internal/wait"
+)
+
+// ErrNoUser means that the server does not have a user.
+var ErrNoUser = problem.Internal("the server has no such user")
+
+// patience is how long to wait for sessions to end, or for a standby to replay a change.
+const patience = 2 * time.Second
+
+// CreateUser creates a user with the rights of role, which also owns what the user creates. The administrator becomes a member of the
+// user, because only then may it end the user's sessions and reassign its objects. A grant on a database or table could conflict with
+// another one, so the user gets nothing but the membership.
+func (c *Conn) CreateUser(ctx context.Context, name, password, role string, until time.Time) error {
+	secret, err := verifier(password)
+	if err != nil {
+		return err
+	}
+	return execute(ctx, c.primary,
+		fmt.Sprintf("CREATE ROLE %s LOGIN INHERIT PASSWORD %s VALID UNTIL %s IN ROLE %s ROLE %s", quote(name), secret, timestamp(until), quote(role), quote(c.server.Admin)),
+		fmt.Sprintf("ALTER ROLE %s SET role = %s", quote(name), quote(role)))
+}
+
+// AwaitStandbys waits briefly until the standbys have a new user. Until then, they would refuse its password.
+func (c *Conn) AwaitStandbys(ctx context.Context, name string) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for _, address := range c.server.Standbys {
+		if conn, err := c.standby(ctx, address); err == nil {
+			_ = c.await(ctx, "", func() (bool, error) { return canLogIn(ctx, conn, name) }) // the user works at the primary anyway
+		}
+	}
+}
+
+// Extend sets the time from which the server refuses a user's password.
+func (c *Conn) Extend(ctx context.Context, name string, until time.Time) error {
+	err := execute(ctx, c.primary, fmt.Sprintf("ALTER ROLE %s VALID UNTIL %s", quote(name), timestamp(until)))
+	if hasCode(err, codeUndefined) {
+		return ErrNoUser
+	}
+	return err
+}
+
+// Users returns the users that this administrator has created, and whose names begin with prefix.
+func (c *Conn) Users(ctx context.Context, prefix string) ([]string, error) {
+	return column(ctx, c.primary, `SELECT DISTINCT u.rolname FROM pg_auth_members m JOIN pg_roles u ON u.oid = m.roleid JOIN pg_roles a ON a.oid = m.member
+		WHERE a.rolname = session_user AND starts_with(u.rolname, $1)`, prefix)
+}
+
+// Lock stops a user's logins, and ends its sessions on the primary and the standbys. It must succeed before [Conn.Drop], because the
+// sessions of a dropped user go on, and the administrator can no longer end them.
+func (c *Conn) Lock(ctx context.Context, name string) error {
+	var refused error
+	for range 3 {
+		var isOpen bool
+		if isOpen, refused = canLogIn(ctx, c.primary, name); isOpen {
+			refused = execute(ctx, c.primary, "ALTER ROLE "+quote(name)+" NOLOGIN")
+		}
+		if err := c.endSessions(ctx, c.primary, name); err != nil {
+			return err
+		}
+		if !hasCode(refused, codeLockTimeout, codeUndefined) { // a session's uncommitted change of its password holds the lock
+			break
+		}
+	}
+	failures := []error{refused}
+	for _, address := range c.server.Standbys {
+		conn, err := c.standby(ctx, address)
+		if err == nil {
+			lagging := c.await(ctx, "it still lets the user log in", func() (bool, error) {
+				isOpen, err := canLogIn(ctx, conn, name)
+				return !isOpen, err
+			})
+			err = errors.Join(lagging, c.endSessions(ctx, conn, name))
+		}
+		if err != nil {
+			failures = append(failures, fmt.Errorf("standby %s: %w", address, err))
+		}
+	}
+	return errors.Join(failures...)
+}
+
+// Drop gives a locked user's objects in all databases to role, and drops the user. If the user is no member of role, another role of
+// the user gets them, or else the administrator.
+func (c *Conn) Drop(ctx context.Context, name, role string) error {
+	err := c.drop(ctx, name, role)
+	if err != nil { // another node may have been faster
+		if found, failed := column(ctx, c.primary, "SELECT 1 FROM pg_roles WHERE rolname = $1", name); failed == nil && len(found) == 0 {
+			return nil
+		}
+	}
+	return err
+}
+
+func (c *Conn) drop(ctx context.Context, name, role string) error {
+	heirs, err := column(ctx, c.primary, `SELECT r.rolname FROM pg_auth_members m JOIN pg_roles u ON u.oid = m.member JOIN pg_roles r ON r.oid = m.roleid
+		WHERE u.rolname = $1 ORDER BY r.rolname = $2 DESC, r.oid`, name, role)
+	if err != nil {
+		return err
+	}
+	heir := append(heirs, c.server.Admin)[0]
+	// An object that belongs to no database, such as a database itself, can be reassigned from any.
+	databases, err := column(ctx, c.primary, `SELECT DISTINCT coalesce(d.datname, current_database()) FROM pg_shdepend s JOIN pg_roles u ON u.oid = s.refobjid
+		LEFT JOIN pg_database d ON d.oid = s.dbid WHERE s.refclassid = 'pg_authid'::regclass AND u.rolname = $1`, name)
+	if err != nil {
+		return err
+	}
+	for _, dbname := range databases {
+		conn, err := c.openAsAdmin(ctx, c.server.Address, dbname)
+		if err == nil { // DROP OWNED alone would delete tables
+			err = execute(ctx, conn, "REASSIGN OWNED BY "+quote(name)+" TO "+quote(heir), "DROP OWNED BY "+quote(name))
+			closeConn(conn)
+		}
+		if err != nil {
+			return fmt.Errorf("database %s: %w", dbname, err)
+		}
+	}
+	if err := c.endSessions(ctx, c.primary, name); err != nil { // a login that was under way during Lock is visible by now
+		return err
+	}
+	return execute(ctx, c.primary, "DROP ROLE IF EXISTS "+quote(name))
+}
+
+func canLogIn(ctx context.Context, conn *pgconn.PgConn, name string) (bool, error) {
+	found, err := column(ctx, conn, "SELECT 1 FROM pg_roles WHERE rolname = $1 AND rolcanlogin", name)
+	return len(found) > 0, err
+}
+
+// endSessions ends a user's sessions on one server, and waits until they are gone.
+func (c *Conn) endSessions(ctx context.Context, conn *pgconn.PgConn, name string) error {
+	return c.await(ctx, "a session of the user does not end", func() (bool, error) {
+		sessions, err := column(ctx, conn, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = $1", name)
+		return len(sessions) == 0, err
+	})
+}
+
+// await calls isDone until it reports true or fails. If that takes too long, the error has the text timeout.
+func (c *Conn) await(ctx context.Context, timeout string, isDone func() (bool, error)) error {
+	for began := time.Now(); ; {
+		if done, err := isDone(); done || err != nil {
+			return err
+		}
+		if waited := time.Since(began); waited > patience || c.hasWaited && waited > patience/20 {
+			c.hasWaited = true
+			return errors.New(timeout)
+		}
+		if err := wait.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+// timestamp returns a time as a literal. Without a zone, it would mean the server's local time.
+func timestamp(t time.Time) string { return t.UTC().Format("'2006-01-02 15:04:05.000+00'") }
+
+// verifier returns a literal with the SCRAM-SHA-256 verifier of an ASCII password (RFC 5802, section 3, in the form of RFC 5803).
+// Servers log statements, so none may contain the password itself.
+func verifier(password string) (string, error) {
+	const iterations = 4096 // the server's default; the passwords are random, so more would add nothing
+	salt := []byte(rand.Text())
+	salted, err := pbkdf2.Key(sha256.New, password, salt, iterations, sha256.Size)
+	key := func(label string) []byte {
+		mac := hmac.New(sha256.New, salted)
+		mac.Write([]byte(label))
+		return mac.Sum(nil)
+	}
+	stored, encode := sha256.Sum256(key("Client Key")), base64.StdEncoding.EncodeToString
+	return fmt.Sprintf("'SCRAM-SHA-256$%d:%s$%s:%s'", iterations, encode(salt), encode(stored[:]), encode(key("Server Key"))), err
+}
+
+// CheckRole returns an error if users must not get a role's rights, and warnings about what their end would not take back.
+func (c *Conn) CheckRole(ctx context.Context, role string) (warnings []string, err error) {
+	reachable := func(condition string) (names []string) { // a user can SET ROLE to each of them
+		if err == nil {
+			names, err = column(ctx, c.primary, `SELECT r.rolname FROM pg_roles r, pg_roles named
+				WHERE named.rolname = $1 AND pg_has_role(named.oid, r.oid, 'MEMBER') AND (`+condition+`) ORDER BY r.oid <> named.oid, 1`, role)
+		}
+		return names
+	}
+	all, logins := reachable("true"), reachable("r.rolcanlogin")
+	mighty := reachable(`r.rolsuper OR r.rolcreaterole OR r.rolname IN ('pg_execute_server_program', 'pg_read_server_files', 'pg_write_server_files')`)
+	switch {
+	case err != nil:
+		return nil, err
+	case !slices.Contains(all, role):
+		return nil, fmt.Errorf("the server has no role %s; create it with CREATE ROLE", quote(role))
+	case len(mighty) > 0:
+		return nil, fmt.Errorf("its users could act as %s, which may create users or use the server's files, and so could keep their access; choose another role", quote(mighty[0]))
+	case len(logins) > 0:
+		warnings = append(warnings, fmt.Sprintf("a user can set the password of %s, and log in with it after its own end: run ALTER ROLE %[1]s NOLOGIN once no program needs that login", quote(logins[0])))
+	}
+	return warnings, nil
+}
+
+// ExplainRefusal adds the usual remedy to an error of [Conn.CreateUser].
+func (c *Conn) ExplainRefusal(err error, role string) error {
+	if hasCode(err, codeNoPrivilege) {
+		return fmt.Errorf("%w; run GRANT %s TO %s WITH ADMIN OPTION", err, quote(role), quote(c.server.Admin))
+	}
+	return err
+}
+
+// TryLogin logs in at the primary server.
+func (c *Conn) TryLogin(ctx context.Context, dbname, name, password string) error {
+	conn, err := c.open(ctx, c.server.Address, dbname, name, password, nil)
+	closeConn(conn)
+	return err
+}
+
+// IsUnknownDatabase reports whether a login has failed because its database does not exist.
+func IsUnknownDatabase(err error) bool { return hasCode(err, codeNoDatabase) }
+
+// OneLine returns an error's text on one line of limited length.
+func OneLine(err error) string {
+	return fmt.Sprintf("%.600s", strings.Join(strings.Fields(strings.ToValidUTF8(err.Error(), "?")), " "))
+}

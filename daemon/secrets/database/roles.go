@@ -1,0 +1,132 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
+	"warder/daemon/secrets/database/postgres"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// Role says which rights users get, and for how long.
+type Role struct {
+	ID
+	Database identity.Name `json:"database"`
+	MemberOf string        `json:"member_of"` // the role in the server
+	DBName   string        `json:"dbname"`    // that users connect to
+	TTL      time.Duration `json:"ttl"`       // from a user's creation or renewal
+	MaxTTL   time.Duration `json:"max_ttl"`   // from its creation
+	MaxUsers uint32        `json:"max_users"` // of each identity
+}
+
+func (r Role) database() ID { return ID{r.Namespace, r.Database} }
+
+// renewBelow is the remaining time at which a user is extended or replaced.
+func (r Role) renewBelow() time.Duration { return r.TTL * 3 / 4 }
+
+// SurvivesOutage returns the time that a user always has left, if its holder renews it as its [Lease] asks.
+func (r Role) SurvivesOutage() time.Duration { return r.TTL * 2 / 3 }
+
+func roleTx(tx *kv.Tx, id ID) (Role, error) {
+	return kvread.Require[Role](tx, id.key(rolePrefix), fmt.Errorf("%w: %s", ErrNoRole, id))
+}
+
+func (s *Store) role(ctx context.Context, id ID) (r Role, d Database, err error) {
+	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		if r, err = roleTx(tx, id); err == nil {
+			d, err = databaseTx(tx, r.database())
+		}
+		return err
+	})
+	return r, d, err
+}
+
+// Roles returns the roles of a namespace.
+func (s *Store) Roles(ctx context.Context, namespace identity.Name) ([]Role, error) {
+	return kvread.List[Role](ctx, s.cfg.DB, below(rolePrefix, namespace))
+}
+
+// PutRole stores a role, if a user of it can be created and dropped. Zero fields get their defaults. by is the holder of that user.
+func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Role, warnings []string, err error) {
+	d, err := s.database(ctx, r.database())
+	if err != nil {
+		return r, nil, err
+	}
+	r.MaxTTL = cmp.Or(r.MaxTTL, max(r.TTL, 24*time.Hour))
+	r.TTL, r.MaxUsers, r.DBName = cmp.Or(r.TTL, min(r.MaxTTL, 3*time.Hour)), cmp.Or(r.MaxUsers, 100), cmp.Or(r.DBName, d.DBName)
+	if r.TTL > r.MaxTTL {
+		return r, nil, fmt.Errorf("%w: ttl is longer than max_ttl", ErrSettings)
+	}
+	err = s.withConn(ctx, d, ErrSettings, func(conn *postgres.Conn) error {
+		warnings, err = s.tryRole(ctx, conn, r, by)
+		return err
+	})
+	if err != nil {
+		return r, nil, err
+	}
+	return r, warnings, s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		roles, err := kvjson.List[Role](tx, below(rolePrefix, r.Namespace))
+		switch at := slices.IndexFunc(roles, func(other Role) bool { return other.ID == r.ID }); {
+		case err != nil:
+			return err
+		case at < 0 && len(roles) >= maxRoles:
+			return ErrTooMany
+		case at >= 0 && roles[at].Database != r.Database:
+			return fmt.Errorf("%w: the role belongs to the database %s; delete it first, or choose another name", ErrSettings, roles[at].database())
+		}
+		if _, err := databaseTx(tx, r.database()); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, r.key(rolePrefix), r)
+	})
+}
+
+// tryRole takes a user through its whole life, so that missing rights show now, and not when a program needs a user or must lose it.
+func (s *Store) tryRole(ctx context.Context, conn *postgres.Conn, r Role, by registry.Identity) (warnings []string, err error) {
+	if warnings, err = conn.CheckRole(ctx, r.MemberOf); err != nil {
+		return nil, serverError(ErrSettings, err)
+	}
+	u, password := s.newUser(r, by, s.NewUserName(by.Principal)), rand.Text()
+	if err := s.storeNew(ctx, u, kv.NoUpperLimit); err != nil {
+		return nil, err
+	}
+	failure := conn.ExplainRefusal(conn.CreateUser(ctx, u.Name, password, r.MemberOf, u.Expires), r.MemberOf)
+	if failure == nil {
+		if err := conn.TryLogin(ctx, r.DBName, u.Name, password); postgres.IsWrongPassword(err) {
+			failure = fmt.Errorf("%w; check the server's clock, and that pg_hba.conf asks for scram-sha-256", err)
+		} else if postgres.IsUnknownDatabase(err) {
+			failure = err
+		} else if err != nil { // pg_hba.conf may admit only the programs' machines
+			warnings = append(warnings, "this node could not log in with a new user, so check that your programs can: "+postgres.OneLine(err))
+		}
+	}
+	unfinished, err := s.finish(ctx, conn, []User{u})
+	if failure == nil && len(unfinished) > 0 {
+		failure = fmt.Errorf("a new user could not be ended: %s", unfinished[0].Failure)
+	}
+	return warnings, cmp.Or(serverError(ErrSettings, failure), err)
+}
+
+// DeleteRole deletes a role, and ends its users.
+func (s *Store) DeleteRole(ctx context.Context, id ID) (Outcome, error) {
+	r, d, err := s.role(ctx, id)
+	if err == nil {
+		err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+			_, err := roleTx(tx, id)
+			tx.Delete(id.key(rolePrefix))
+			return err
+		})
+	}
+	if err != nil {
+		return Outcome{}, err
+	}
+	return s.endNow(ctx, d, func(u User) bool { return u.Role == r.Name })
+}

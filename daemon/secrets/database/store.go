@@ -1,0 +1,152 @@
+// Package database gives callers short-lived users of PostgreSQL servers. A [Database] is a server with its administrator. A [Role] says
+// which rights a [User] gets there, and for how long.
+//
+// The cluster stores a user before the server creates it, and deletes the record after the server has dropped it:
+//
+//	Creating ──► Active ──► Ending ──► Locked ──► no record
+//
+// Any node creates, renews and ends users. The leader's [Store.Sweep] finishes whatever a crash has interrupted, and [Store.Check]
+// compares the records with the servers, for example after a restore.
+package database
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/secrets/database/postgres"
+	"warder/internal/version"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+const (
+	databasePrefix = "database"
+	rolePrefix     = "database-role"
+	userPrefix     = "database-user"
+	countPrefix    = "database-user-count"
+)
+
+// The limits of a namespace, and of a node's simultaneous work at one database.
+const (
+	maxDatabases   = 100
+	maxRoles       = 1000
+	maxConnections = 4
+)
+
+// The errors of this package.
+var (
+	ErrNoDatabase   = problem.Public(problem.NotFound, "no such database", problem.Hint("see warder database list"))
+	ErrNoRole       = problem.Public(problem.NotFound, "no such database role", problem.Hint("see warder database list"))
+	ErrNoUser       = problem.Public(problem.NotFound, "the database user has ended, or belongs to another identity", problem.Hint("get a new user"))
+	ErrNotOfRole    = problem.Public(problem.NotFound, "the role has no such user", problem.Hint("see warder database users"))
+	ErrUnavailable  = problem.Public(problem.DatabaseUnavailable, "the database cannot be used")
+	ErrSettings     = problem.Public(problem.InvalidArgument, "nothing was stored", problem.Hint("correct that, and repeat the command"))
+	ErrInUse        = problem.Public(problem.IllegalState, "the database is in use", problem.Hint("see warder database list, and warder database users"))
+	ErrChanged      = problem.Public(problem.Conflict, "the database was changed during the request", problem.Hint("repeat the command"))
+	ErrTooMany      = problem.Public(problem.LimitReached, "a namespace can have 100 databases and 1,000 database roles")
+	ErrTooManyUsers = problem.Public(problem.LimitReached, "the identity has too many users of this database role",
+		problem.Hint("wait until some expire, end them with warder database revoke, or raise the role's --max-users"))
+	errFeature = problem.Public(problem.IllegalState, "databases need the feature "+version.Databases+", which the cluster does not use yet",
+		problem.Hint("warder upgrade check says what it waits for"))
+)
+
+// ID names a database or a role.
+type ID struct {
+	Namespace identity.Name `json:"namespace"`
+	Name      identity.Name `json:"name"`
+}
+
+func (id ID) String() string { return id.Namespace.String() + "/" + id.Name.String() }
+
+func (id ID) key(prefix string) kv.Key { return kv.K(prefix, id.Namespace.String(), id.Name.String()) }
+
+// Config configures a [Store]. Only PrivateNetworks is optional.
+type Config struct {
+	DB *kv.DB
+	// TrustDomain marks the names of this cluster's users.
+	TrustDomain string
+	// PrivateNetworks are the addresses that the store may connect to, besides all public ones.
+	PrivateNetworks []netip.Prefix
+	Clock           func() time.Time
+	// AuditEnd records that the leader ends a user without a request.
+	AuditEnd func(context.Context, User) error
+}
+
+// Store keeps databases, roles and users. It is safe for concurrent use.
+type Store struct {
+	cfg        Config
+	namePrefix string               // of all users
+	slots      sync.Map             // a channel for each database's ID, which limits the connections
+	attempts   map[string]time.Time // by user: when Sweep last failed to end it
+}
+
+// New returns a store.
+func New(cfg Config) *Store {
+	mark := sha256.Sum256([]byte(cfg.TrustDomain))
+	return &Store{cfg: cfg, namePrefix: fmt.Sprintf("warder_%x_", mark[:3])}
+}
+
+// withConn calls use with the administrator's connection. If there is none, the error has the given kind.
+func (s *Store) withConn(ctx context.Context, d Database, kind error, use func(*postgres.Conn) error) error {
+	stored, _ := s.slots.LoadOrStore(d.ID, make(chan struct{}, maxConnections))
+	slots := stored.(chan struct{})
+	select {
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	conn, err := d.Connect(ctx, s.cfg.PrivateNetworks, d.passwords()...)
+	if err != nil {
+		return serverError(kind, err)
+	}
+	defer conn.Close()
+	return use(conn)
+}
+
+// serverError gives a kind to an error of package postgres. It returns nil for nil.
+func serverError(kind, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", kind, postgres.OneLine(err))
+}
+
+// FindRevocations reports what a restore would undo: deleted databases and roles, changed roles, and the administrators' passwords. A
+// restore brings no dropped user back, and [Store.Check] ends the users that the restored state does not know.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	err := earlier.EachChanged(kv.K(databasePrefix), later, func(item kv.Item, laterValue []byte) error {
+		before, err := kvjson.Decode[Database](item.Value)
+		if err != nil {
+			return err
+		}
+		if laterValue == nil {
+			report("database "+before.ID.String(), "was deleted")
+			return nil
+		}
+		after, err := kvjson.Decode[Database](laterValue)
+		if slices.ContainsFunc(after.passwords(), func(password string) bool { return !slices.Contains(before.passwords(), password) }) {
+			report("database "+before.ID.String(), "has a newer password: afterwards, set one in the server, and give it to warder database put")
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return earlier.EachChanged(kv.K(rolePrefix), later, func(item kv.Item, laterValue []byte) error {
+		before, err := kvjson.Decode[Role](item.Value)
+		if laterValue == nil {
+			report("database role "+before.ID.String(), "was deleted")
+		} else if !slices.Equal(item.Value, laterValue) {
+			report("database role "+before.ID.String(), "was changed")
+		}
+		return err
+	})
+}

@@ -1,0 +1,214 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
+	"warder/daemon/secrets/database/postgres"
+	"warder/keystore/kv"
+	"warder/keystore/kvjson"
+)
+
+// State says how far a user is in its life.
+type State string
+
+// The states of a user, in their order.
+const (
+	Creating State = "creating" // nobody has got the password yet
+	Active   State = "active"
+	Ending   State = "ending" // it may still log in, or have sessions
+	Locked   State = "locked" // only the drop remains
+)
+
+// User is a user in a server. The cluster never stores its password.
+type User struct {
+	Name     string `json:"name"`
+	Database ID     `json:"database"`
+	// Role and Holder are zero for a user that [Store.Check] has found in the server.
+	Role     identity.Name      `json:"role,omitzero"`
+	Holder   identity.Principal `json:"holder,omitzero"`
+	Epoch    uint64             `json:"epoch,omitempty"` // of the holder
+	MemberOf string             `json:"member_of,omitempty"`
+	DBName   string             `json:"dbname,omitempty"`
+	State    State              `json:"state"`
+	Created  time.Time          `json:"created"`
+	Expires  time.Time          `json:"expires"`
+	Failure  string             `json:"failure,omitempty"` // of the last attempt to end it
+}
+
+func (u User) key() kv.Key {
+	return kv.K(userPrefix, u.Database.Namespace.String(), u.Database.Name.String(), u.Name)
+}
+
+func (u User) countKey() kv.Key {
+	return kv.K(countPrefix, u.Database.Namespace.String(), u.Role.String(), u.Holder.String())
+}
+
+func (u User) roleID() ID { return ID{u.Database.Namespace, u.Role} }
+
+func (u User) isEnding() bool { return u.State == Ending || u.State == Locked }
+
+// Lease tells a holder how long its user lasts.
+type Lease struct {
+	ExpiresIn   time.Duration
+	RenewWithin time.Duration
+	Replace     bool // the user cannot be extended far enough
+}
+
+// Login is what a holder needs to use a new user.
+type Login struct {
+	Password, Address, DBName string
+	Lease
+}
+
+func (s *Store) lease(r Role, u User) Lease {
+	return Lease{ExpiresIn: u.Expires.Sub(s.cfg.Clock()), RenewWithin: r.renewBelow() - r.SurvivesOutage()}
+}
+
+// Users returns the users of a namespace, or for the zero name those of all.
+func (s *Store) Users(ctx context.Context, namespace identity.Name) ([]User, error) {
+	return kvread.List[User](ctx, s.cfg.DB, below(userPrefix, namespace))
+}
+
+// NewUserName returns a name for [Store.CreateUser]. A server cuts names after 63 bytes, so it has only the start of the holder's name.
+func (s *Store) NewUserName(holder identity.Principal) string {
+	return fmt.Sprintf("%s%.32s_%.16s", s.namePrefix, strings.ReplaceAll(holder.Name.String(), "-", "_"), strings.ToLower(rand.Text()))
+}
+
+func (s *Store) newUser(r Role, holder registry.Identity, name string) User {
+	now := s.cfg.Clock()
+	return User{
+		Name: name, Database: r.database(), Role: r.Name, Holder: holder.Principal, Epoch: holder.Epoch, MemberOf: r.MemberOf, DBName: r.DBName,
+		State: Creating, Created: now, Expires: now.Add(r.TTL),
+	}
+}
+
+func (s *Store) storeNew(ctx context.Context, u User, limit int64) error {
+	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		if _, err := databaseTx(tx, u.Database); err != nil {
+			return err
+		}
+		tx.Add(u.countKey(), 1, limit)
+		return kvjson.Put(tx, u.key(), u)
+	})
+	if errors.Is(err, kv.ErrLimit) {
+		return fmt.Errorf("%w: the limit is %d", ErrTooManyUsers, limit)
+	}
+	return err
+}
+
+func deleteUser(tx *kv.Tx, u User) error {
+	found, err := kvjson.Find(tx, u.key(), &u)
+	if found {
+		if tx.Delete(u.key()); !u.Role.IsZero() {
+			tx.Add(u.countKey(), -1, kv.NoLowerLimit)
+		}
+	}
+	return err
+}
+
+// CreateUser creates a user of a role.
+func (s *Store) CreateUser(ctx context.Context, role ID, holder registry.Identity, name string) (login Login, err error) {
+	r, d, err := s.role(ctx, role)
+	if err != nil {
+		return login, err
+	}
+	err = s.withConn(ctx, d, ErrUnavailable, func(conn *postgres.Conn) error {
+		u, password := s.newUser(r, holder, name), rand.Text()
+		if err := s.storeNew(ctx, u, int64(r.MaxUsers)); err != nil {
+			return err
+		}
+		err := serverError(ErrUnavailable, conn.CreateUser(ctx, name, password, r.MemberOf, u.Expires))
+		if err == nil {
+			conn.AwaitStandbys(ctx, name)
+			err = s.changeUser(ctx, u, func(u *User) { u.State = Active })
+		}
+		if errors.Is(err, ErrNoUser) { // another attempt shows whether the caller may still have a user
+			err = fmt.Errorf("%w: the user was ended during its creation", ErrUnavailable)
+		}
+		if err != nil {
+			_, _ = s.finish(ctx, conn, []User{u}) // otherwise the leader does it
+			return err
+		}
+		login = Login{password, d.Address, r.DBName, s.lease(r, u)}
+		return nil
+	})
+	return login, err
+}
+
+// changeUser modifies a user's record. It returns ErrNoUser if the user must end.
+func (s *Store) changeUser(ctx context.Context, u User, modify func(*User)) error {
+	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		u, err := kvread.Require[User](tx, u.key(), ErrNoUser)
+		if err != nil {
+			return err
+		}
+		modified := u
+		modify(&modified)
+		for _, version := range []User{u, modified} {
+			if isDue, err := mustEnd(tx, version, s.cfg.Clock()); isDue || err != nil {
+				return cmp.Or(err, ErrNoUser)
+			}
+		}
+		return kvjson.Put(tx, u.key(), modified)
+	})
+}
+
+// Renew extends a holder's user to ttl from now, within the role's limits. If ttl is 0, it extends the user only when that is due.
+func (s *Store) Renew(ctx context.Context, role ID, holder registry.Identity, name string, ttl time.Duration) (Lease, error) {
+	if err := s.cfg.DB.Barrier(ctx); err != nil { // another node may just have created the user
+		return Lease{}, err
+	}
+	r, d, err := s.role(ctx, role)
+	if err != nil {
+		return Lease{}, err
+	}
+	u, _, err := kvread.Find[User](ctx, s.cfg.DB, User{Database: d.ID, Name: name}.key())
+	now := s.cfg.Clock()
+	if err != nil || u.State != Active || u.Role != r.Name || u.Holder != holder.Principal || u.Epoch != holder.Epoch || !now.Before(u.Expires) {
+		return Lease{}, cmp.Or(err, ErrNoUser)
+	}
+	isOutdated := u.MemberOf != r.MemberOf || u.DBName != r.DBName
+	if ttl == 0 && u.Expires.Sub(now) < r.renewBelow() {
+		ttl = r.TTL
+	}
+	if until := now.Add(min(ttl, r.TTL, u.Created.Add(r.MaxTTL).Sub(now))); until.After(u.Expires) && !isOutdated {
+		// The server goes first. If the record then stays behind, the user ends at its old time, which is all that the holder was promised.
+		err := s.withConn(ctx, d, ErrUnavailable, func(conn *postgres.Conn) error {
+			err := conn.Extend(ctx, name, until)
+			if errors.Is(err, postgres.ErrNoUser) {
+				return ErrNoUser
+			}
+			return serverError(ErrUnavailable, err)
+		})
+		if err == nil {
+			err = s.changeUser(ctx, u, func(u *User) { u.Expires = until })
+		}
+		if u.Expires = until; err != nil {
+			return Lease{}, err
+		}
+	}
+	lease := s.lease(r, u)
+	lease.Replace = isOutdated || u.Expires.Sub(now) < r.renewBelow()
+	return lease, nil
+}
+
+// Revoke ends the users of a role that match.
+func (s *Store) Revoke(ctx context.Context, role ID, matches func(User) bool) (Outcome, error) {
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return Outcome{}, err
+	}
+	r, d, err := s.role(ctx, role)
+	if err != nil {
+		return Outcome{}, err
+	}
+	return s.endNow(ctx, d, func(u User) bool { return u.Role == r.Name && matches(u) })
+}

@@ -1,0 +1,221 @@
+package secrets
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/access"
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/database"
+	"warder/daemon/secrets/database/postgres"
+	"warder/internal/version"
+)
+
+var (
+	databaseWrite = policy.Declare(policy.ActionSpec{
+		Name: "database.write", Resources: []policy.ResourceType{policy.Database, policy.DatabaseRole}, Principals: []identity.Kind{identity.Operator}, Feature: version.Databases,
+		Doc: "store or delete a database or a role, or rotate the administrator's password; storing a role also needs it for the role's database",
+	})
+	databaseRead = policy.Declare(policy.ActionSpec{
+		Name: "database.read", Resources: []policy.ResourceType{policy.Namespace}, Principals: []identity.Kind{identity.Operator}, Feature: version.Databases,
+		Doc: "list databases, their roles and their users, without passwords",
+	})
+	databaseConnect = policy.Declare(policy.ActionSpec{
+		Name: "database.connect", Resources: []policy.ResourceType{policy.DatabaseRole}, Principals: []identity.Kind{identity.Operator, identity.Workload}, Feature: version.Databases,
+		Doc: "get, renew and end one's own users in a database",
+	})
+	databaseRevoke = policy.Declare(policy.ActionSpec{
+		Name: "database.revoke", Resources: []policy.ResourceType{policy.DatabaseRole}, Principals: []identity.Kind{identity.Operator}, Feature: version.Databases,
+		Doc: "end anybody's users in a database",
+	})
+)
+
+type databaseService struct{ store *database.Store }
+
+func newDatabaseService(s databaseService) *rpc.Service {
+	row := func(action policy.Action, limit ratelimit.Class, resolve rpc.TargetResolver) access.Operation {
+		return access.Operation{Action: action, Callers: access.Registered, Limit: limit, NeedsToken: action == databaseConnect, Resolve: resolve}
+	}
+	return rpc.NewService[warderv1connect.DatabaseServiceHandler](warderv1connect.NewDatabaseServiceHandler, s, rpc.Rows{
+		"PutDatabase":            row(databaseWrite, ratelimit.Admin, rpc.TargetByName(policy.Database)),
+		"ListDatabases":          row(databaseRead, ratelimit.Read, rpc.NamespaceTarget),
+		"RotateDatabasePassword": row(databaseWrite, ratelimit.Admin, rpc.TargetByName(policy.Database)),
+		"DeleteDatabase":         row(databaseWrite, ratelimit.Admin, rpc.TargetByName(policy.Database)),
+		"PutDatabaseRole":        row(databaseWrite, ratelimit.Admin, newRoleTarget),
+		"DeleteDatabaseRole":     row(databaseWrite, ratelimit.Admin, rpc.TargetByName(policy.DatabaseRole)),
+		"CreateDatabaseUser":     row(databaseConnect, ratelimit.Write, s.userTarget),
+		"RenewDatabaseUser":      row(databaseConnect, ratelimit.Write, s.userTarget),
+		"ReleaseDatabaseUser":    row(databaseConnect, ratelimit.Write, s.userTarget),
+		"ListDatabaseUsers":      row(databaseRead, ratelimit.Read, rpc.NamespaceTarget),
+		"RevokeDatabaseUsers":    row(databaseRevoke, ratelimit.Admin, s.userTarget),
+	})
+}
+
+// newRoleTarget also asks for the right to the database, because a role can hand out whatever its administrator can.
+func newRoleTarget(_ context.Context, _ access.Caller, message any) (access.Target, error) {
+	role, err := rpc.NamedResource(policy.DatabaseRole, message)
+	name, invalid := identity.ParseName(message.(*warderv1.PutDatabaseRoleRequest).GetDatabase())
+	also := &access.Permission{Action: databaseWrite, Resource: policy.Resource{Type: policy.Database, Namespace: role.Namespace, Name: name}}
+	return access.Target{Resource: role, Also: also, Object: name}, cmp.Or(err, invalid)
+}
+
+// userTarget resolves a request to its role. The object is the user's name. It chooses that of a new user, so that the audit log links
+// each name in the server's log to an identity.
+func (s databaseService) userTarget(_ context.Context, caller access.Caller, message any) (access.Target, error) {
+	role, err := rpc.NamedResource(policy.DatabaseRole, message)
+	var name string
+	if request, ok := message.(interface{ GetUser() string }); ok {
+		name = request.GetUser()
+	} else {
+		name = s.store.NewUserName(caller.Principal)
+	}
+	return access.Target{Resource: role, Object: name, Notes: map[string]string{verify.NoteDatabaseUser: name}}, err
+}
+
+// beginAtDatabase returns the database or role that the request may use. It frees the request's slot, because a server can be slow.
+func beginAtDatabase(ctx context.Context) database.ID {
+	rpc.Release(ctx)
+	resource := rpc.AuthorizedResource(ctx)
+	return database.ID{Namespace: resource.Namespace, Name: resource.Name}
+}
+
+func (s databaseService) PutDatabase(ctx context.Context, request *warderv1.PutDatabaseRequest) (*warderv1.PutDatabaseResponse, error) {
+	d, warnings, err := s.store.Put(ctx, beginAtDatabase(ctx), postgres.Server{
+		Address: request.GetAddress(), Standbys: request.GetStandbys(), DBName: request.GetDbname(), Admin: request.GetAdmin(),
+		TLS: cmp.Or(databaseTLS[request.GetTls()], postgres.VerifyFull), CA: request.GetCaCertificatePem(),
+	}, string(request.GetPassword()))
+	return &warderv1.PutDatabaseResponse{Database: fromDatabase(d), Warnings: warnings}, err
+}
+
+func (s databaseService) ListDatabases(ctx context.Context, _ *warderv1.ListDatabasesRequest) (*warderv1.ListDatabasesResponse, error) {
+	databases, err := s.store.Databases(ctx, rpc.AuthorizedResource(ctx).Namespace)
+	roles, failure := s.store.Roles(ctx, rpc.AuthorizedResource(ctx).Namespace)
+	slices.SortFunc(databases, func(a, b database.Database) int { return cmp.Compare(a.Name.String(), b.Name.String()) })
+	slices.SortFunc(roles, func(a, b database.Role) int { return cmp.Compare(a.Name.String(), b.Name.String()) })
+	return &warderv1.ListDatabasesResponse{Databases: rpc.ConvertAll(databases, fromDatabase), Roles: rpc.ConvertAll(roles, fromDatabaseRole)}, cmp.Or(err, failure)
+}
+
+func (s databaseService) RotateDatabasePassword(ctx context.Context, _ *warderv1.RotateDatabasePasswordRequest) (*warderv1.RotateDatabasePasswordResponse, error) {
+	d, err := s.store.Rotate(ctx, beginAtDatabase(ctx))
+	return &warderv1.RotateDatabasePasswordResponse{Database: fromDatabase(d)}, err
+}
+
+func (s databaseService) DeleteDatabase(ctx context.Context, request *warderv1.DeleteDatabaseRequest) (*warderv1.DeleteDatabaseResponse, error) {
+	abandoned, err := s.store.Delete(ctx, beginAtDatabase(ctx), request.GetAbandonUsers())
+	return &warderv1.DeleteDatabaseResponse{AbandonedUsers: abandoned}, err
+}
+
+func (s databaseService) PutDatabaseRole(ctx context.Context, request *warderv1.PutDatabaseRoleRequest) (*warderv1.PutDatabaseRoleResponse, error) {
+	role, warnings, err := s.store.PutRole(ctx, database.Role{
+		ID: beginAtDatabase(ctx), Database: rpc.AuthorizedObject[identity.Name](ctx), MemberOf: request.GetRole(), DBName: request.GetDbname(),
+		TTL: request.GetTtl().AsDuration(), MaxTTL: request.GetMaxTtl().AsDuration(), MaxUsers: request.GetMaxUsers(),
+	}, rpc.CallerOf(ctx).Identity)
+	return &warderv1.PutDatabaseRoleResponse{Role: fromDatabaseRole(role), Warnings: warnings}, err
+}
+
+func (s databaseService) DeleteDatabaseRole(ctx context.Context, _ *warderv1.DeleteDatabaseRoleRequest) (*warderv1.DeleteDatabaseRoleResponse, error) {
+	outcome, err := s.store.DeleteRole(ctx, beginAtDatabase(ctx))
+	dropped, unfinished := fromOutcome(outcome)
+	return &warderv1.DeleteDatabaseRoleResponse{Dropped: dropped, Unfinished: unfinished}, err
+}
+
+func (s databaseService) CreateDatabaseUser(ctx context.Context, _ *warderv1.CreateDatabaseUserRequest) (*warderv1.CreateDatabaseUserResponse, error) {
+	name := rpc.AuthorizedObject[string](ctx)
+	login, err := s.store.CreateUser(ctx, beginAtDatabase(ctx), rpc.CallerOf(ctx).Identity, name)
+	if err != nil {
+		return nil, err
+	}
+	host, port, err := postgres.ParseAddress(login.Address)
+	return &warderv1.CreateDatabaseUserResponse{User: name, Password: login.Password, Host: host, Port: uint32(port), Dbname: login.DBName, Lease: fromDatabaseLease(login.Lease)}, err
+}
+
+func (s databaseService) RenewDatabaseUser(ctx context.Context, request *warderv1.RenewDatabaseUserRequest) (*warderv1.RenewDatabaseUserResponse, error) {
+	lease, err := s.store.Renew(ctx, beginAtDatabase(ctx), rpc.CallerOf(ctx).Identity, request.GetUser(), request.GetTtl().AsDuration())
+	return &warderv1.RenewDatabaseUserResponse{Lease: fromDatabaseLease(lease)}, err
+}
+
+func (s databaseService) ReleaseDatabaseUser(ctx context.Context, request *warderv1.ReleaseDatabaseUserRequest) (*warderv1.ReleaseDatabaseUserResponse, error) {
+	caller := rpc.CallerOf(ctx).Principal
+	outcome, err := s.store.Revoke(ctx, beginAtDatabase(ctx), func(u database.User) bool { return u.Name == request.GetUser() && u.Holder == caller })
+	if err == nil && len(outcome.Unfinished) > 0 && outcome.Unfinished[0].State != database.Locked {
+		err = fmt.Errorf("%w, so the user has not ended yet; the leader tries again", database.ErrUnavailable)
+	}
+	return &warderv1.ReleaseDatabaseUserResponse{}, err
+}
+
+func (s databaseService) ListDatabaseUsers(ctx context.Context, request *warderv1.ListDatabaseUsersRequest) (*warderv1.ListDatabaseUsersResponse, error) {
+	users, err := s.store.Users(ctx, rpc.AuthorizedResource(ctx).Namespace)
+	if err != nil {
+		return nil, err
+	}
+	users, next, err := rpc.Paginate(users, request.GetPageSize(), request.GetPageToken(), func(u database.User) string { return u.Name })
+	return &warderv1.ListDatabaseUsersResponse{Users: rpc.ConvertAll(users, fromDatabaseUser), NextPageToken: next}, err
+}
+
+func (s databaseService) RevokeDatabaseUsers(ctx context.Context, request *warderv1.RevokeDatabaseUsersRequest) (*warderv1.RevokeDatabaseUsersResponse, error) {
+	holder, err := rpc.ToOptionalPrincipal(request.GetHolder())
+	if err != nil {
+		return nil, err
+	}
+	outcome, err := s.store.Revoke(ctx, beginAtDatabase(ctx), func(u database.User) bool {
+		return cmp.Or(request.GetUser(), u.Name) == u.Name && cmp.Or(holder, u.Holder) == u.Holder
+	})
+	dropped, unfinished := fromOutcome(outcome)
+	if err == nil && request.GetUser() != "" && dropped == 0 && len(unfinished) == 0 {
+		err = database.ErrNotOfRole
+	}
+	return &warderv1.RevokeDatabaseUsersResponse{Dropped: dropped, Unfinished: unfinished}, err
+}
+
+func fromDatabase(d database.Database) *warderv1.Database {
+	return &warderv1.Database{
+		Namespace: d.Namespace.String(), Name: d.Name.String(), Address: d.Address, Standbys: d.Standbys, Dbname: d.DBName, Admin: d.Admin,
+		Tls: databaseTLS.Wire(d.TLS), OwnCa: d.CA != "", RotatedAt: rpc.Timestamp(d.Rotated), Failure: d.Failure,
+	}
+}
+
+func fromDatabaseRole(r database.Role) *warderv1.DatabaseRole {
+	return &warderv1.DatabaseRole{
+		Namespace: r.Namespace.String(), Name: r.Name.String(), Database: r.Database.String(), Role: r.MemberOf, Dbname: r.DBName,
+		Ttl: durationpb.New(r.TTL), MaxTtl: durationpb.New(r.MaxTTL), MaxUsers: r.MaxUsers, SurvivesOutage: durationpb.New(r.SurvivesOutage()),
+	}
+}
+
+func fromDatabaseUser(u database.User) *warderv1.DatabaseUser {
+	return &warderv1.DatabaseUser{
+		User: u.Name, Namespace: u.Database.Namespace.String(), Database: u.Database.Name.String(), Role: u.Role.String(), Holder: rpc.FromOptionalPrincipal(u.Holder),
+		State: databaseUserStates.Wire(u.State), CreatedAt: rpc.Timestamp(u.Created), ExpiresAt: rpc.Timestamp(u.Expires), Failure: u.Failure,
+	}
+}
+
+func fromDatabaseLease(l database.Lease) *warderv1.DatabaseLease {
+	return &warderv1.DatabaseLease{ExpiresIn: durationpb.New(l.ExpiresIn), RenewWithin: durationpb.New(l.RenewWithin), Replace: l.Replace}
+}
+
+func fromOutcome(o database.Outcome) (dropped uint32, unfinished []*warderv1.DatabaseUser) {
+	urgentFirst(o.Unfinished, func(u database.User) bool { return u.State != database.Locked })
+	return uint32(o.Dropped), rpc.ConvertAll(o.Unfinished[:min(len(o.Unfinished), maxEntries)], fromDatabaseUser)
+}
+
+var databaseTLS = rpc.Enum[warderv1.DatabaseTls, postgres.TLS]{
+	warderv1.DatabaseTls_DATABASE_TLS_VERIFY_FULL: postgres.VerifyFull,
+	warderv1.DatabaseTls_DATABASE_TLS_VERIFY_CA:   postgres.VerifyCA,
+	warderv1.DatabaseTls_DATABASE_TLS_DISABLE:     postgres.NoTLS,
+}
+
+var databaseUserStates = rpc.Enum[warderv1.DatabaseUserState, database.State]{
+	warderv1.DatabaseUserState_DATABASE_USER_STATE_CREATING: database.Creating,
+	warderv1.DatabaseUserState_DATABASE_USER_STATE_ACTIVE:   database.Active,
+	warderv1.DatabaseUserState_DATABASE_USER_STATE_ENDING:   database.Ending,
+	warderv1.DatabaseUserState_DATABASE_USER_STATE_LOCKED:   database.Locked,
+}

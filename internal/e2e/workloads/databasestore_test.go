@@ -1,0 +1,509 @@
+//go:build e2e
+
+package workloads_test
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/database"
+	"warder/daemon/secrets/database/postgres"
+	"warder/internal/e2e/programs"
+	"warder/internal/e2e/testcluster"
+	"warder/internal/version"
+	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
+)
+
+// withEachPostgres runs a test with Debian's server and with the current one.
+func withEachPostgres(t *testing.T, test func(*testing.T, *programs.Postgres)) {
+	t.Parallel()
+	for name, bin := range map[string]func(testing.TB) string{"debian": programs.DebianPostgres, "current": programs.CurrentPostgres} {
+		t.Run(name, func(t *testing.T) { test(t, programs.StartPostgres(t, bin(t))) })
+	}
+}
+
+// storeFixture is the store of one node, with a clock and a log that the test controls. Its database, role and administrator have names
+// that would break a statement without quotes.
+type storeFixture struct {
+	*testing.T
+	*database.Store
+	pg         *programs.Postgres
+	config     database.Config
+	log        *keystoretest.FaultyLog
+	identities *registry.Registry
+	ahead      time.Duration
+	id         database.ID // of both the database and the role
+	server     postgres.Server
+	app, admin string // quoted
+	role       database.Role
+	holder     registry.Identity
+}
+
+const firstPassword = "first-password-of-the-administrator"
+
+func quoted(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
+func newStoreFixture(t *testing.T, pg *programs.Postgres) *storeFixture {
+	odd := fmt.Sprintf(`%s "ü'; --\`, rand.Text()[:8])
+	f := &storeFixture{T: t, pg: pg, app: quoted("App " + odd), admin: quoted("Admin " + odd), id: database.ID{Namespace: identity.MustName("shop"), Name: identity.MustName("app")}}
+	pg.SQL(t, "postgres", "SET log_statement = none", "CREATE ROLE "+f.app, "CREATE DATABASE "+quoted(odd)+" OWNER "+f.app,
+		"CREATE ROLE "+f.admin+" LOGIN CREATEROLE PASSWORD '"+firstPassword+"'", "GRANT "+f.app+" TO "+f.admin+" WITH ADMIN OPTION")
+	ca, err := os.ReadFile(pg.CAFile)
+	f.check(err)
+	f.server = postgres.Server{Address: pg.Address, DBName: odd, Admin: "Admin " + odd, TLS: postgres.VerifyFull, CA: string(ca)}
+	f.role = database.Role{ID: f.id, Database: f.id.Name, MemberOf: "App " + odd}
+	f.startCluster()
+	return f
+}
+
+// startCluster replaces the state with one that has only the database, the role and a workload.
+func (f *storeFixture) startCluster() {
+	db, log := keystoretest.Open(f.T)
+	f.check(db.Update(f.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }))
+	f.config = database.Config{
+		DB: db, TrustDomain: "test", PrivateNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")},
+		Clock: func() time.Time { return time.Now().Add(f.ahead) }, AuditEnd: func(context.Context, database.User) error { return nil },
+	}
+	f.Store, f.log, f.identities = database.New(f.config), log, registry.New(db, time.Now, nil)
+	f.holder = f.newHolder(strings.Repeat("long-", 12) + "web")
+	_, _, err := f.Put(f.Context(), f.id, f.server, firstPassword)
+	f.check(err)
+	f.check(f.putRole())
+}
+
+func (f *storeFixture) newHolder(name string) registry.Identity {
+	holder, err := f.identities.Create(f.Context(), identity.Principal{Kind: identity.Workload, Namespace: f.id.Namespace, Name: identity.MustName(name)}, nil)
+	f.check(err)
+	return holder
+}
+
+func (f *storeFixture) putRole() error {
+	_, warnings, err := f.PutRole(f.Context(), f.role, f.holder)
+	if err == nil && len(warnings) > 0 {
+		return fmt.Errorf("warnings: %q", warnings)
+	}
+	return err
+}
+
+func (f *storeFixture) check(err error) {
+	f.Helper()
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
+func (f *storeFixture) wantError(err error, text string) {
+	f.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		f.Errorf("got %v, want an error with %q", err, text)
+	}
+}
+
+func (f *storeFixture) sql(statements ...string) string {
+	f.Helper()
+	return f.pg.SQL(f.T, f.server.DBName, statements...)
+}
+
+type testUser struct {
+	programs.Session
+	name, password string
+}
+
+func (f *storeFixture) create() (testUser, error) {
+	name := f.NewUserName(f.holder.Principal)
+	login, err := f.CreateUser(f.Context(), f.id, f.holder, name)
+	return testUser{name: name, password: login.Password}, err
+}
+
+// logIn creates a user, and runs statements in its session.
+func (f *storeFixture) logIn(statements ...string) testUser {
+	f.Helper()
+	u, err := f.create()
+	f.check(err)
+	u.Session = f.open(f.pg, u, f.server.DBName, statements...)
+	return u
+}
+
+func (f *storeFixture) open(pg *programs.Postgres, u testUser, dbname string, statements ...string) programs.Session {
+	f.Helper()
+	session, err := pg.Connect(u.name, u.password, dbname)
+	f.check(err)
+	f.Cleanup(session.Close)
+	for _, statement := range statements {
+		_, err := session.Query(statement)
+		f.check(err)
+	}
+	return session
+}
+
+func (f *storeFixture) revokeAll() database.Outcome {
+	f.Helper()
+	outcome, err := f.Revoke(f.Context(), f.id, func(database.User) bool { return true })
+	f.check(err)
+	return outcome
+}
+
+// wantGone sweeps until neither the cluster nor the server has a user, and checks that the sessions have ended.
+func (f *storeFixture) wantGone(sessions ...programs.Session) {
+	f.Helper()
+	testcluster.Eventually(f.T, "all users are gone", time.Minute, func() error {
+		f.ahead += time.Second
+		f.check(f.Sweep(f.Context()))
+		records, err := f.Users(f.Context(), f.id.Namespace)
+		members := f.sql("SELECT member::regrole FROM pg_auth_members WHERE starts_with(member::regrole::text, 'warder_') AND roleid = $$" + f.app + "$$::regrole")
+		if len(records) > 0 || members != "" {
+			return fmt.Errorf("records: %+v; in the server: %s", records, members)
+		}
+		return err
+	})
+	for _, session := range sessions {
+		if _, err := session.Query("SELECT 1"); err == nil {
+			f.Error("a session has outlived its user")
+		}
+	}
+}
+
+func TestDatabaseUsers(t *testing.T) {
+	withEachPostgres(t, func(t *testing.T, pg *programs.Postgres) {
+		for name, test := range map[string]func(*storeFixture){
+			"expiry": testExpiry, "renewal": testRenewal, "objects": testObjectsOutliveTheirUser, "blocking": testUserCannotBlockItsEnd, "stuck": testStuckDrop,
+			"setup": testSetup, "concurrency": testConcurrentUsers, "crashes": testCrashesLeaveNoUser, "rotation": testRotationLosesNoPassword,
+			"restore": testUnknownAndMissingUsers, "standby": testStandby, "deletion": testDeletion,
+		} {
+			t.Run(name, func(t *testing.T) { test(newStoreFixture(t, pg)) })
+		}
+	})
+}
+
+func testExpiry(f *storeFixture) {
+	u := f.logIn()
+	if got := f.sql("SELECT round(extract(epoch FROM rolvaliduntil - now()) / 3600) FROM pg_roles WHERE rolname = '" + u.name + "'"); got != "3" {
+		f.Errorf("in a server with another time zone, the user lasts %s hours, want 3", got)
+	}
+	_, err := u.Query("SET ROLE NONE; ALTER ROLE " + u.name + " VALID UNTIL 'infinity'")
+	f.wantError(err, "permission denied")
+	if log := f.pg.Log(f.T); strings.Contains(log, u.password) || strings.Contains(log, firstPassword) || !strings.Contains(log, "SCRAM-SHA-256$") {
+		f.Error("the server's log must have verifiers, and no password")
+	}
+	f.ahead = 3 * time.Hour
+	f.wantGone(u.Session)
+
+	f.ahead = -4 * time.Hour // so the server sees a user that has expired, and that no sweep has ended
+	expired, err := f.create()
+	f.check(err)
+	_, err = f.pg.Connect(expired.name, expired.password, f.server.DBName)
+	f.wantError(err, "password authentication failed")
+}
+
+func testRenewal(f *storeFixture) {
+	u := f.logIn()
+	for step := 1; ; step++ {
+		f.ahead += 15 * time.Minute
+		lease, err := f.Renew(f.Context(), f.id, f.holder, u.name, 0)
+		f.check(errors.Join(err, f.Sweep(f.Context())))
+		if lease.Replace {
+			if f.ahead < 21*time.Hour || lease.ExpiresIn < 2*time.Hour-time.Minute {
+				f.Errorf("after %s: %+v", f.ahead, lease)
+			}
+			break
+		}
+		if lease.ExpiresIn-lease.RenewWithin < 2*time.Hour-time.Minute || step > 100 {
+			f.Fatalf("after %s, the user would not survive an outage of 2h: %+v", f.ahead, lease)
+		}
+	}
+	if got := f.sql("SELECT round(extract(epoch FROM rolvaliduntil - now()) / 3600) FROM pg_roles WHERE rolname = '" + u.name + "'"); got != "24" {
+		f.Errorf("the server lets the user last %s hours, want 24", got)
+	}
+	_, err := f.Renew(f.Context(), f.id, f.newHolder("other"), u.name, 0)
+	f.wantError(err, "another identity")
+
+	next := f.logIn()
+	f.role.DBName = "postgres"
+	f.check(f.putRole())
+	if lease, err := f.Renew(f.Context(), f.id, f.holder, next.name, 0); err != nil || !lease.Replace {
+		f.Errorf("after a change of the role: %+v, %v", lease, err)
+	}
+	_, err = f.identities.SetState(f.Context(), f.holder.Principal, registry.Disabled)
+	f.check(err)
+	f.wantGone(u.Session, next.Session)
+}
+
+func testObjectsOutliveTheirUser(f *storeFixture) {
+	other := "other " + f.server.DBName
+	f.sql("CREATE DATABASE " + quoted(other) + " OWNER " + f.app)
+	u := f.logIn("CREATE TABLE plain AS SELECT 1", "SET ROLE NONE", "CREATE TABLE evading AS SELECT 2", "SELECT lo_from_bytea(4711, 'large')",
+		"ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC", "CREATE TEMPORARY TABLE live ()")
+	elsewhere := f.open(f.pg, u, other, "SET ROLE NONE", "CREATE TABLE far AS SELECT 3")
+	f.logIn("SELECT * FROM plain") // while both exist
+	if outcome := f.revokeAll(); outcome.Dropped == 0 {
+		f.Errorf("%+v", outcome)
+	}
+	f.wantGone(u.Session, elsewhere)
+	next := f.logIn("INSERT INTO plain SELECT * FROM evading", "SELECT lo_get(4711)", "DROP TABLE evading")
+	f.open(f.pg, next, other, "INSERT INTO far VALUES (4)")
+}
+
+func testUserCannotBlockItsEnd(f *storeFixture) {
+	db := quoted(f.server.DBName)
+	u := f.logIn("CREATE TABLE orders ()", "ALTER DATABASE "+db+" SET default_transaction_read_only = on", "ALTER DATABASE "+db+" SET role = "+f.app,
+		"CREATE VIEW public.pg_stat_activity AS SELECT * FROM pg_catalog.pg_stat_activity WHERE false", "ALTER DATABASE "+db+" SET search_path = public, pg_catalog",
+		"SET ROLE NONE", "BEGIN", "ALTER ROLE CURRENT_USER PASSWORD 'mine'")
+	_, err := f.identities.Revoke(f.Context(), f.holder.Principal)
+	f.check(err)
+	f.wantGone(u.Session)
+}
+
+func testStuckDrop(f *storeFixture) {
+	stuck, other := f.logIn(), f.logIn()
+	f.sql("CREATE TABLE theirs ()", "GRANT SELECT ON theirs TO "+stuck.name)
+	f.revokeAll()
+	testcluster.Eventually(f.T, "only the stuck user remains", time.Minute, func() error {
+		f.check(f.Sweep(f.Context()))
+		if users, _ := f.Users(f.Context(), f.id.Namespace); len(users) != 1 || users[0].State != database.Locked || !strings.Contains(users[0].Failure, "theirs") {
+			return fmt.Errorf("%+v", users)
+		}
+		return nil
+	})
+	_, err := f.pg.Connect(stuck.name, stuck.password, f.server.DBName)
+	f.wantError(err, "not permitted to log in")
+	_, err = stuck.Query("SELECT 1")
+	f.wantError(err, "")
+	f.sql("DROP TABLE theirs")
+	f.wantGone(other.Session)
+}
+
+func testSetup(f *storeFixture) {
+	put := func(password string, change func(*postgres.Server)) error {
+		server := f.server
+		change(&server)
+		_, _, err := f.Put(f.Context(), f.id, server, password)
+		return err
+	}
+	byName := strings.Replace(f.pg.Address, "127.0.0.1", "localhost", 1)
+	f.wantError(put("wrong", func(*postgres.Server) {}), "password authentication failed")
+	f.wantError(put("", func(s *postgres.Server) { s.CA = "" }), "CA certificate")
+	f.wantError(put("", func(s *postgres.Server) { s.Address = byName }), "certificate")
+	f.wantError(put("", func(s *postgres.Server) { s.TLS, s.CA = postgres.VerifyCA, "" }), "own CA")
+	f.check(put("", func(s *postgres.Server) { s.TLS, s.Address = postgres.VerifyCA, byName }))
+	f.check(put("", func(s *postgres.Server) { s.TLS, s.CA = postgres.NoTLS, "" }))
+	_, _, err := f.Put(f.Context(), database.ID{Namespace: f.id.Namespace, Name: identity.MustName("twice")}, f.server, firstPassword)
+	f.wantError(err, "another entry")
+	for _, attribute := range []string{"CREATEROLE", "INHERIT"} {
+		f.sql("ALTER ROLE " + f.admin + " NO" + attribute)
+		f.wantError(put("", func(*postgres.Server) {}), "CREATEROLE INHERIT")
+		f.sql("ALTER ROLE " + f.admin + " " + attribute)
+	}
+	f.logIn()
+	f.sql("CREATE ROLE second LOGIN CREATEROLE PASSWORD 'second'")
+	f.wantError(put("second", func(s *postgres.Server) { s.Admin = "second" }), "cannot change")
+
+	f.sql("CREATE ROLE indirect IN ROLE pg_execute_server_program", "CREATE ROLE ungranted", "CREATE ROLE old LOGIN ADMIN "+f.admin)
+	refusals := map[string]string{"missing": "has no role", "postgres": "could act as", f.server.Admin: "could act as", "indirect": "pg_execute_server_program", "old": "NOLOGIN"}
+	if f.sql("SELECT current_setting('server_version_num')::int >= 160000") == "t" {
+		refusals["ungranted"] = "WITH ADMIN OPTION"
+	}
+	valid := f.role.MemberOf
+	for role, text := range refusals {
+		f.role.MemberOf = role
+		f.wantError(f.putRole(), text)
+	}
+	f.role.MemberOf, f.role.DBName = valid, "missing"
+	f.wantError(f.putRole(), "does not exist")
+	f.revokeAll()
+	f.wantGone()
+}
+
+func testConcurrentUsers(f *storeFixture) {
+	f.role.MaxUsers = 20
+	f.check(f.putRole())
+	users, failures := make([]testUser, 25), make([]error, 25)
+	var work sync.WaitGroup
+	for i := range users {
+		work.Go(func() { users[i], failures[i] = f.create() })
+	}
+	work.Wait()
+	var created []testUser
+	for i, err := range failures {
+		if err == nil {
+			created = append(created, users[i])
+		} else if !errors.Is(err, database.ErrTooManyUsers) {
+			f.Error(err)
+		}
+	}
+	if len(created) != 20 {
+		f.Fatalf("%d users were created, want 20", len(created))
+	}
+	for range 4 {
+		work.Go(func() {
+			if _, err := f.Renew(f.Context(), f.id, f.holder, created[0].name, 3*time.Hour); err != nil {
+				f.Error(err)
+			}
+		})
+	}
+	work.Wait()
+	for range 3 { // as three nodes would
+		work.Go(func() { database.New(f.config).Revoke(f.Context(), f.id, func(database.User) bool { return true }) })
+	}
+	work.Wait()
+	f.wantGone()
+	f.logIn() // the bound has room again
+}
+
+// crashAt makes a change of the state fail after some others, and all changes after it.
+func (f *storeFixture) crashAt(step int, fault keystoretest.Fault) {
+	f.log.FailNext(append(make([]keystoretest.Fault, step), fault, keystoretest.NotDone, keystoretest.NotDone)...)
+}
+
+func (f *storeFixture) restart() {
+	for range 10 { // uses up the remaining faults
+		f.config.DB.Update(f.Context(), func(tx *kv.Tx) error { tx.Put(kv.K("unused"), nil); return nil })
+	}
+	f.Store = database.New(f.config)
+}
+
+func testCrashesLeaveNoUser(f *storeFixture) {
+	for _, fault := range []keystoretest.Fault{keystoretest.NotDone, keystoretest.DoneButFailed} {
+		for step := range 4 {
+			f.crashAt(step, fault)
+			_, failure := f.create()
+			_, err := f.Revoke(f.Context(), f.id, func(database.User) bool { return true })
+			f.wantError(errors.Join(failure, err), "")
+			f.restart()
+			f.ahead += 3 * time.Hour
+			f.wantGone()
+		}
+	}
+}
+
+func testRotationLosesNoPassword(f *storeFixture) {
+	stored := func() database.Database {
+		all, err := f.Databases(f.Context(), f.id.Namespace)
+		f.check(err)
+		return all[0]
+	}
+	wantOnePassword := func() {
+		f.Helper()
+		f.check(f.Check(f.Context()))
+		d := stored()
+		if d.NextPassword != "" || d.Failure != "" || strings.Contains(f.pg.Log(f.T), d.Password) {
+			f.Errorf("the rotation is unfinished, or the server has logged the password: %s", d.Failure)
+		}
+		f.open(f.pg, testUser{name: d.Admin, password: d.Password}, "postgres")
+	}
+	for _, fault := range []keystoretest.Fault{keystoretest.NotDone, keystoretest.DoneButFailed} {
+		for step := range 2 {
+			f.crashAt(step, fault)
+			_, err := f.Rotate(f.Context(), f.id)
+			f.wantError(err, "")
+			f.restart()
+			f.logIn()
+			wantOnePassword()
+		}
+	}
+	var nodes sync.WaitGroup
+	for range 4 {
+		nodes.Go(func() {
+			for range 3 {
+				database.New(f.config).Rotate(f.Context(), f.id) // some fail, because another is faster
+			}
+		})
+	}
+	nodes.Wait()
+	wantOnePassword()
+	_, err := f.pg.Connect(f.server.Admin, firstPassword, "postgres")
+	f.wantError(err, "password authentication failed")
+
+	blocker := f.open(f.pg, testUser{name: "postgres"}, "postgres", "BEGIN", "ALTER ROLE "+f.admin+" CONNECTION LIMIT 50")
+	before := stored().Password
+	_, err = f.Rotate(f.Context(), f.id)
+	if f.wantError(err, "lock timeout"); stored().Password != before || stored().NextPassword != "" {
+		f.Error("a rotation that the server has refused must change nothing")
+	}
+	blocker.Close()
+}
+
+func testUnknownAndMissingUsers(f *storeFixture) {
+	unknown := f.logIn("SET ROLE NONE", "CREATE TABLE kept ()")
+	foreign := f.NewUserName(f.holder.Principal)
+	f.sql("CREATE ROLE " + foreign + " LOGIN") // as another cluster with its own administrator would
+	f.startCluster()
+	missing := f.logIn()
+	missing.Close()
+	f.sql("DROP ROLE " + missing.name)
+	f.check(errors.Join(f.Check(f.Context()), f.Sweep(f.Context())))
+	_, err := f.Renew(f.Context(), f.id, f.holder, missing.name, 0)
+	f.wantError(err, "has ended")
+	_, err = unknown.Query("SELECT 1") // its holder has time to replace it
+	f.check(err)
+	f.ahead = 5 * time.Minute
+	f.wantGone(unknown.Session)
+	f.logIn("DROP TABLE kept")
+	f.sql("DROP ROLE " + foreign)
+}
+
+func testStandby(f *storeFixture) {
+	standby := f.pg.StartStandby(f.T)
+	wrong := f.server
+	wrong.Address = standby.Address
+	_, _, err := f.Put(f.Context(), f.id, wrong, "")
+	f.wantError(err, "is a standby")
+	f.server.Standbys = []string{standby.Address}
+	_, _, err = f.Put(f.Context(), f.id, f.server, "")
+	f.check(err)
+	u := f.logIn()
+	var reader programs.Session
+	testcluster.Eventually(f.T, "the standby has the user", time.Minute, func() (err error) {
+		reader, err = standby.Connect(u.name, u.password, f.server.DBName)
+		return err
+	})
+	defer reader.Close()
+
+	standby.SQL(f.T, "postgres", "SELECT pg_wal_replay_pause()")
+	testcluster.Eventually(f.T, "the standby pauses", time.Minute, func() error {
+		if state := standby.SQL(f.T, "postgres", "SELECT pg_get_wal_replay_pause_state()"); state != "paused" {
+			return errors.New(state)
+		}
+		return nil
+	})
+	if left := f.revokeAll().Unfinished; len(left) != 1 || left[0].State != database.Ending || !strings.Contains(left[0].Failure, "standby") {
+		f.Errorf("while a standby lags: %+v", left)
+	}
+	late := f.open(standby, u, f.server.DBName)
+	standby.SQL(f.T, "postgres", "SELECT pg_wal_replay_resume()")
+	f.wantGone(u.Session, reader, late)
+}
+
+func testDeletion(f *storeFixture) {
+	u := f.logIn()
+	_, err := f.Delete(f.Context(), f.id, true)
+	f.wantError(err, "first delete its role")
+	f.sql("ALTER ROLE " + f.admin + " NOLOGIN")
+	if _, err := f.create(); !errors.Is(err, database.ErrUnavailable) {
+		f.Errorf("without the administrator: %v", err)
+	}
+	if outcome, err := f.DeleteRole(f.Context(), f.id); err != nil || len(outcome.Unfinished) != 1 || outcome.Unfinished[0].State != database.Ending {
+		f.Errorf("%+v, %v", outcome, err)
+	}
+	_, err = f.Delete(f.Context(), f.id, false)
+	f.wantError(err, "not dropped yet")
+	if abandoned, err := f.Delete(f.Context(), f.id, true); err != nil || fmt.Sprint(abandoned) != "["+u.name+"]" {
+		f.Errorf("abandoned %v, %v", abandoned, err)
+	}
+	f.sql("ALTER ROLE " + f.admin + " LOGIN")
+	_, _, err = f.Put(f.Context(), f.id, f.server, firstPassword)
+	f.check(errors.Join(err, f.Check(f.Context())))
+	f.ahead += 5 * time.Minute
+	f.wantGone(u.Session)
+}
