@@ -14,13 +14,10 @@ import (
 
 // TestImport measures "credential import --from-vault" with its comparison, from a real Vault into three nodes.
 func TestImport(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the programs of make deps-workloads")
-	}
 	vault, cluster := programs.StartVault(t), newCluster(t, 3, "")
 	cluster.Env = append(cluster.Env, programs.VaultEnv(t.TempDir(), vault.Address, vault.Token)...)
 	r := &table{title: "Import from Vault", columns: []string{"secrets", "first run, s", "of the first", "second run, s"}}
-	sizes, seconds := []int{1000, 10_000}, map[int][]float64{}
+	sizes, seconds := []int{shortOrLong(10, 1000), shortOrLong(100, 10_000)}, map[int][]float64{}
 	for _, size := range sizes {
 		var writers errgroup.Group
 		writers.SetLimit(2)

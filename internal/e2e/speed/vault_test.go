@@ -141,18 +141,30 @@ func compareWithVault(t testing.TB, node *server, b *bot, vault *vaultServer, jo
 	r.publish(t)
 }
 
-// TestEncryptionAgainstVault encrypts 100 bytes in each request. Both servers check a token and a policy, and write an audit record.
-func TestEncryptionAgainstVault(t *testing.T) {
-	if _, err := os.Stat("../../../.build/bin/programs/bin/vault"); err != nil && testing.Short() {
-		t.Skip("it needs Vault: run make deps-workloads")
-	}
+// TestAgainstVault compares the most frequent requests. Both servers check the caller and a policy, and write an audit record.
+// Vault issues batch tokens at an AppRole login, which is its cheapest way.
+func TestAgainstVault(t *testing.T) {
 	cluster, vault := newCluster(t, 1, ""), startVault(t)
 	b := createFixtures(t, cluster)
 	cluster.Run(t, "key", "create", namespace+"/data", "--purpose", "encryption")
-	b.token = cluster.IssueToken(t, b.certificate, testcluster.Grant("key.encrypt", "key", namespace, "data")).GetToken()
+	encrypter := &bot{token: cluster.IssueToken(t, b.certificate, testcluster.Grant("key.encrypt", "key", namespace, "data")).GetToken()}
+	vault.write(t, "sys/mounts/secret", `{"type": "kv-v2"}`)
 	vault.write(t, "sys/mounts/transit", `{"type": "transit"}`)
 	vault.write(t, "transit/keys/data", `{}`)
+	vault.write(t, "transit/keys/sealed", `{"type": "ecdsa-p256"}`)
+	vault.write(t, "transit/keys/eddsa", `{"type": "ed25519"}`)
+	vault.write(t, "sys/auth/approle", `{"type": "approle"}`)
+	vault.write(t, "auth/approle/role/bot", `{"token_type": "batch", "token_policies": "bot", "role_id": "bot"}`)
+	vault.write(t, "auth/approle/role/bot/custom-secret-id", `{"secret_id": "secret"}`)
+	testcluster.Eventually(t, "Vault's new mount is ready", time.Minute, func() error {
+		return vault.call("POST", "secret/data/static", `{"data": {"secret": "a secret of some length"}}`, nil)
+	})
 	encrypt := operation{path: "/warder.v1.EncryptionService/Encrypt", body: fmt.Sprintf(`{"namespace":%q,"name":"data","plaintext":%q}`, namespace, secretValue)}
 	compareWithVault(t, nodeServer(cluster.Nodes[0]), b, vault,
-		sameJob{"encrypt 100 bytes", encrypt.request(b), vault.request("transit/encrypt/data", fmt.Sprintf(`{"plaintext":%q}`, secretValue))})
+		sameJob{"read a secret", readSecret.request(b), vault.request("secret/data/static", "")},
+		sameJob{"issue a token", issueToken.request(b), rawhttp.Post("/v1/auth/approle/login", "", `{"role_id":"bot","secret_id":"secret"}`)},
+		sameJob{"sign an order, Ed25519", signEd25519.request(b), vault.request("transit/sign/eddsa", fmt.Sprintf(`{"input":%q}`, secretValue))},
+		sameJob{"sign a digest, P-256", signSealedKey.request(b),
+			vault.request("transit/sign/sealed", `{"prehashed":true,"input":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}`)},
+		sameJob{"encrypt 100 bytes", encrypt.request(encrypter), vault.request("transit/encrypt/data", fmt.Sprintf(`{"plaintext":%q}`, secretValue))})
 }
