@@ -46,9 +46,9 @@ func (e *SocketClosedError) Error() string {
 	return fmt.Sprintf("the WebSocket is closed with the status %d: %s", e.Status, e.Reason)
 }
 
-// BrokerSocket is a bot's WebSocket to a broker, through a node. Only Read must not be called concurrently. It must be called
+// BrokerSocket is a bot's WebSocket to a broker, through a node. Read must not be called concurrently. It must be called
 // continuously: a node closes the connection if a message is not read for some seconds.
-type BrokerSocket struct{ conn *websocket.Conn }
+type BrokerSocket struct{ conn *wsconn.Socket }
 
 const (
 	// socketOpenTimeout includes the node's connection to the broker.
@@ -101,7 +101,7 @@ func (c *Client) openSocketAt(ctx context.Context, e *endpoint, path string, hea
 	}
 	ctx, cancel := context.WithTimeout(ctx, socketOpenTimeout)
 	defer cancel()
-	conn, refusal, err := wsconn.Dial(ctx, wsconn.Transport(c.transport.brokers.Dial), "wss://"+e.base.Host+path, header)
+	conn, refusal, err := wsconn.DialSocket(ctx, wsconn.Transport(c.transport.brokers.Dial), "wss://"+e.base.Host+path, header)
 	switch {
 	case err != nil:
 		return nil, newError(err, path, &attempt{endpoint: e})
@@ -150,6 +150,19 @@ func (s *BrokerSocket) send(kind byte, data []byte) error {
 
 // Ping waits until the node shows that it still runs. That can take as long as the node needs for a message.
 func (s *BrokerSocket) Ping(ctx context.Context) error { return s.conn.Ping(ctx) }
+
+// PingBroker waits until the broker has answered a ping. A node before release 0.3.0 answers it itself. Calls must not overlap.
+func (s *BrokerSocket) PingBroker(ctx context.Context) error { return s.conn.Probe(ctx) }
+
+// OnBrokerPing sets a function that is called after the broker's pings, which the node answers. It must not wait. Set it before the first Read.
+func (s *BrokerSocket) OnBrokerPing(pinged func()) {
+	s.conn.OnPing = func(payload []byte) bool {
+		if wsconn.IsRelayed(payload) {
+			pinged()
+		}
+		return true
+	}
+}
 
 // Close closes the socket. The node still sends the messages that were written before.
 func (s *BrokerSocket) Close() { wsconn.Close(s.conn, websocket.StatusNormalClosure, "") }

@@ -14,11 +14,15 @@ import (
 
 	"warder/api/gateway"
 	"warder/internal/http1"
+	"warder/internal/wait"
 	"warder/internal/wsconn"
 )
 
 // loginWait is how long the agent waits for a login before it connects to the broker itself. Some bots wait for the broker's greeting.
 const loginWait = 250 * time.Millisecond
+
+// lastLoginWait is how long a bot can still log in through a node after the agent has failed to connect to the broker.
+const lastLoginWait = 2 * time.Second
 
 // When a bot logs in later, the node's new connection gets the bot's first messages again, and all that change subscriptions.
 const (
@@ -28,11 +32,11 @@ const (
 
 // relayUntilLogin connects the bot with the broker directly, until a message has a lease. It returns the messages that the node must get,
 // or nil if the connection has ended.
-func (s *botSocket) relayUntilLogin(ctx context.Context) (repeated []botMessage) {
+func (s *botSocket) relayUntilLogin() (repeated []botMessage) {
 	if s.closesForRealKey(s.request.URL, s.request.Header, nil) {
 		return nil
 	}
-	direct := s.newDirectSocket(ctx)
+	direct := s.public
 	defer direct.close()
 	timer := time.AfterFunc(loginWait, direct.connect)
 	defer timer.Stop()
@@ -80,7 +84,7 @@ type directSocket struct {
 	opened  chan struct{} // closed when conn or err is set
 	ended   chan struct{}
 
-	conn       *websocket.Conn
+	conn       *wsconn.Socket
 	err        error
 	hasRelayed bool // valid after ended
 }
@@ -95,15 +99,18 @@ func (s *botSocket) newDirectSocket(ctx context.Context) *directSocket {
 			close(d.opened)
 			if d.err == nil {
 				s.relayFromBroker(ctx, d)
-			} else if ctx.Err() == nil { // the bot can still log in through a node
+			} else if ctx.Err() == nil {
 				s.config.Log("WebSocket without a lease to %s: %s", s.host, d.err)
+				if wait.Sleep(ctx, lastLoginWait) == nil { // a bot that only listens would wait for ever
+					wsconn.Close(s.bot, websocket.StatusTryAgainLater, "warder agent: "+d.err.Error())
+				}
 			}
 		}()
 	})
 	return d
 }
 
-func (s *botSocket) dialBroker(ctx context.Context) (*websocket.Conn, error) {
+func (s *botSocket) dialBroker(ctx context.Context) (*wsconn.Socket, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -111,7 +118,7 @@ func (s *botSocket) dialBroker(ctx context.Context) (*websocket.Conn, error) {
 	maps.DeleteFunc(header, func(name string, _ []string) bool {
 		return http1.IsHopByHop(name) || strings.HasPrefix(name, "Sec-Websocket-")
 	})
-	conn, refusal, err := wsconn.Dial(ctx, s.direct.Transport, s.request.URL, header)
+	conn, refusal, err := wsconn.DialSocket(ctx, s.direct.Transport, s.request.URL, header)
 	switch {
 	case s.isSelfConnection(err):
 		return nil, errLoop
@@ -121,6 +128,10 @@ func (s *botSocket) dialBroker(ctx context.Context) (*websocket.Conn, error) {
 		return nil, fmt.Errorf("%s refuses the WebSocket with the status %d", s.host, refusal.Status)
 	}
 	conn.SetReadLimit(gateway.MaxBrokerMessage)
+	conn.OnPing = func([]byte) bool {
+		s.bot.Signal()
+		return true
+	}
 	return conn, nil
 }
 
@@ -150,6 +161,19 @@ func (d *directSocket) write(m botMessage) error {
 		_ = wsconn.Write(d.conn, m.data, m.isBinary, botWriteTimeout) // relayFromBroker reports a broken connection
 	}
 	return d.err
+}
+
+// ping waits until the connection is open, and the broker has answered a ping.
+func (d *directSocket) ping(ctx context.Context) error {
+	select {
+	case <-d.opened:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if d.err != nil {
+		return d.err
+	}
+	return d.conn.Probe(ctx)
 }
 
 // close ends the connection, and reports whether the bot has got a message from it.

@@ -51,7 +51,11 @@ type botSocket struct {
 	*Agent
 	host    string
 	request client.BrokerSocketRequest
-	bot     *websocket.Conn
+	bot     *wsconn.Socket
+
+	public   *directSocket // nil if the opening request has a lease
+	node     *client.BrokerSocket
+	loggedIn chan struct{} // closed when node is set
 }
 
 // serveSocket serves a WebSocket. It goes to the broker directly until the bot shows a lease, and from then on through a node.
@@ -70,11 +74,19 @@ func (a *Agent) serveSocket(w http.ResponseWriter, r *http.Request, wanted broke
 		defer node.Close()
 	}
 	// A web page gains nothing here without a lease, and bots send any Origin.
-	if s.bot, err = websocket.Accept(w, r, &websocket.AcceptOptions{InsecureSkipVerify: true}); err != nil {
+	if s.bot, err = wsconn.Accept(w, r, true); err != nil {
 		return // Accept has answered
 	}
 	s.bot.SetReadLimit(gateway.MaxBotMessage)
+	s.loggedIn = make(chan struct{})
+	s.bot.OnPing = func(payload []byte) bool {
+		s.bot.AnswerAfter(payload, s.pingBroker)
+		return false
+	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
+	if node == nil {
+		s.public = s.newDirectSocket(ctx)
+	}
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	defer cancel()
@@ -84,7 +96,7 @@ func (a *Agent) serveSocket(w http.ResponseWriter, r *http.Request, wanted broke
 	})
 	var first []botMessage
 	if node == nil {
-		if first = s.relayUntilLogin(ctx); first == nil {
+		if first = s.relayUntilLogin(); first == nil {
 			return
 		}
 		if node, err = s.openNode(ctx); err != nil {
@@ -93,6 +105,9 @@ func (a *Agent) serveSocket(w http.ResponseWriter, r *http.Request, wanted broke
 		}
 		defer node.Close()
 	}
+	s.node = node
+	close(s.loggedIn)
+	node.OnBrokerPing(s.bot.Signal)
 	tasks.Go(func() { s.relayFromNode(node) })
 	tasks.Go(func() {
 		s.keepLeaseValid(ctx, node, s.request.Lease, s.request.Renewal, func() {
@@ -101,6 +116,19 @@ func (a *Agent) serveSocket(w http.ResponseWriter, r *http.Request, wanted broke
 	})
 	s.relayToNode(node, first)
 	node.Close() // relayFromNode ends only then
+}
+
+// pingBroker waits until the broker has answered a ping on the connection that the bot uses.
+func (s *botSocket) pingBroker(ctx context.Context) error {
+	if s.public != nil && s.public.ping(ctx) == nil {
+		return nil
+	}
+	select {
+	case <-s.loggedIn:
+		return s.node.PingBroker(ctx)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 func (s *botSocket) openNode(ctx context.Context) (*client.BrokerSocket, error) {

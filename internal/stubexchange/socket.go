@@ -113,6 +113,13 @@ func (s *Server) Broadcast(text string) {
 	}
 }
 
+// PingSockets sends a ping on all WebSockets. It does not wait for the pongs.
+func (s *Server) PingSockets() {
+	for _, c := range s.openSockets() {
+		go c.conn.Ping(context.Background()) //nolint:errcheck // it ends with the connection
+	}
+}
+
 // EchoSockets makes each WebSocket send its URL, its headers and all messages that it has got, and then a last text. It returns their number.
 func (s *Server) EchoSockets(last string) int {
 	sockets := s.openSockets()

@@ -35,10 +35,21 @@ type Refusal struct {
 
 // Dial opens a WebSocket without compression, and follows no redirect. Exactly one result is set. The error does not quote the URL.
 func Dial(ctx context.Context, transport http.RoundTripper, address string, header http.Header) (*websocket.Conn, *Refusal, error) {
-	client := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	conn, response, err := websocket.Dial(ctx, address, &websocket.DialOptions{HTTPClient: client, HTTPHeader: header}) //nolint:bodyclose // Dial closes it
-	if err == nil {
-		return conn, nil, nil
+	s, refusal, err := DialSocket(ctx, transport, address, header)
+	if s == nil {
+		return nil, refusal, err
+	}
+	return s.Conn, nil, nil
+}
+
+// DialSocket is [Dial] for a relay.
+func DialSocket(ctx context.Context, transport http.RoundTripper, address string, header http.Header) (*Socket, *Refusal, error) {
+	s := newSocket(true)
+	client := &http.Client{Transport: dialingTransport{transport, s}, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	options := &websocket.DialOptions{HTTPClient: client, HTTPHeader: header, OnPingReceived: s.onPing, OnPongReceived: s.onPong}
+	conn, response, err := websocket.Dial(ctx, address, options) //nolint:bodyclose // Dial closes it
+	if s.Conn = conn; err == nil {
+		return s, nil, nil
 	}
 	if response != nil && response.StatusCode != http.StatusSwitchingProtocols {
 		body, _ := io.ReadAll(response.Body) // it is in memory

@@ -306,6 +306,12 @@ func (c LeasedCall) Nonce() (n uint64, ok bool) {
 	return n, err == nil
 }
 
+// TimeOfNonce returns the time at which a bot has made a nonce. A verified request's nonce is always a time.
+func (c LeasedCall) TimeOfNonce(n uint64) time.Time {
+	t, _ := expr.ParseTime(c.profile.Clock.Unit, strconv.FormatUint(n, 10)) // zero for any other number
+	return t
+}
+
 // WithNonce returns the same request with another nonce.
 func (c LeasedCall) WithNonce(n uint64) (LeasedCall, error) {
 	changed := *c.Call

@@ -17,7 +17,7 @@ type Frame struct {
 }
 
 // Codec converts the frames of one connection from and to JSON, which profiles describe.
-// One goroutine calls ReadIncoming, and another one the other methods.
+// Only one goroutine calls ReadIncoming. The other methods are safe for concurrent use.
 type Codec interface {
 	// ReadOutgoing returns the JSON in a bot's frame. Its errors wrap [wire.ErrMalformed].
 	ReadOutgoing(Frame) ([]byte, error)

@@ -17,7 +17,7 @@ import (
 	"warder/daemon/exchange/wire"
 )
 
-// Stream is what Warder knows about one WebSocket of a bot. One goroutine may read the broker's frames while another one parses the bot's.
+// Stream is what Warder knows about one WebSocket of a bot. One goroutine may read the broker's frames while others parse the bot's.
 type Stream struct {
 	socket  *broker.Socket
 	broker  *broker.Profile

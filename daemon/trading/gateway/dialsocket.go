@@ -15,7 +15,7 @@ func (c *Connections) DialSocket(ctx context.Context, url string, header http.He
 	if header.Get("User-Agent") == "" {
 		header.Set("User-Agent", "warder")
 	}
-	conn, refusal, err := wsconn.Dial(ctx, wsconn.Transport(c.transport.Dial), url, header)
+	conn, refusal, err := wsconn.DialSocket(ctx, wsconn.Transport(c.transport.Dial), url, header)
 	if conn != nil {
 		conn.SetReadLimit(maxResponse)
 		return conn, Response{Status: http.StatusOK}, nil

@@ -7,10 +7,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/coder/websocket"
-
 	protocol "warder/api/gateway"
 	"warder/daemon/core/ratelimit"
+	"warder/internal/wsconn"
 )
 
 // Opening is a protocol's side of the request that opens a link.
@@ -46,7 +45,7 @@ func (s *Links) Serve(w http.ResponseWriter, request *http.Request, maxMessage i
 		return
 	}
 	var err error
-	if l.Agent, err = websocket.Accept(smallBuffers{w}, request, nil); err != nil { // Accept has answered
+	if l.Agent, err = wsconn.Accept(smallBuffers{w}, request, false); err != nil { // Accept has answered
 		return
 	}
 	l.Agent.SetReadLimit(1 + maxMessage)

@@ -15,8 +15,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/coder/websocket"
-
 	protocol "warder/api/gateway"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
@@ -25,6 +23,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/lease"
+	"warder/internal/wsconn"
 )
 
 // CheckInterval is how often the node checks that its links may stay open.
@@ -48,7 +47,7 @@ type Link struct {
 	// Session is set by the protocol, in [Opening.Open].
 	Session *Session
 	// Agent is the connection to the bot's agent. It is set before [Opening.Accepted].
-	Agent *websocket.Conn
+	Agent *wsconn.Socket
 	// IsCutOff is set by the protocol when the bot has left or may send nothing more. The link is then no longer checked.
 	IsCutOff atomic.Bool
 

@@ -112,6 +112,24 @@ func (s *nonceQueues) waitForTurn(ctx context.Context, of credential.Handle, by 
 	return ordered, turn, nil
 }
 
+// maxOvertaking is by how much a bot's request may be older than one of its others that the broker has already got. It leaves room for
+// the order in which the queue sends.
+const maxOvertaking = 5 * time.Second
+
+var errOvertaken = fmt.Errorf("%w: the order is stale, because the exchange has already got a request with a much later nonce", broker.ErrClock)
+
+// isOvertaken reports whether the broker would refuse the bot's own nonce as too low, which the node's nonce would hide. The bot may have
+// looked for the order meanwhile, and concluded that it is lost.
+func (t *nonceTurn) isOvertaken(call broker.LeasedCall) bool {
+	latest := call.TimeOfNonce(t.request.nonce).Add(maxOvertaking)
+	for sent := range t.queue.used {
+		if sent.lease == t.request.lease && sent.nonce > t.request.nonce && call.TimeOfNonce(sent.nonce).After(latest) {
+			return true
+		}
+	}
+	return false
+}
+
 // end passes the turn on. isSent means that the broker may have received the request.
 func (t *nonceTurn) end(isSent bool) {
 	if !isSent && !t.wasOffered {

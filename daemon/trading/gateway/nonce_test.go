@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"testing"
@@ -83,4 +84,33 @@ func TestABotCannotFillTheQueue(t *testing.T) {
 		}
 		time.Sleep(time.Minute) // the others end
 	})
+}
+
+// Kraken would refuse the bot's own nonce.
+func TestAnOvertakenEntryGetsNoFreshNonce(t *testing.T) {
+	n := newTestNode(t, "kraken")
+	const order = "&pair=XBTUSD&ordertype=limit&volume=0.001&price=50000&type="
+	now := time.Now()
+	send := func(age time.Duration, method, params string) Result {
+		return n.send(answering(http.StatusOK, `{"error":[]}`), n.signed(wire.Request{
+			Method: "POST", URL: "https://api.kraken.com/0/private/" + method, Body: fmt.Appendf(nil, "nonce=%d%s", now.Add(-age).UnixMilli(), params),
+			Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},
+		}))
+	}
+	for _, c := range []struct {
+		age            time.Duration
+		method, params string
+		want           error
+	}{
+		{11 * time.Second, "AddOrder", order + "buy", nil}, // late, but in its order
+		{0, "OpenOrders", "", nil},
+		{10 * time.Second, "AddOrder", order + "buy", broker.ErrClock},
+		{9 * time.Second, "AddOrder", order + "sell", nil},
+		{8 * time.Second, "CancelOrder", "&txid=O1", nil},
+		{time.Second, "AddOrder", order + "buy", nil},
+	} {
+		if result := send(c.age, c.method, c.params); !errors.Is(result.Err, c.want) {
+			t.Errorf("%s%s, %s old: got %v, want %v", c.method, c.params, c.age, result.Err, c.want)
+		}
+	}
 }

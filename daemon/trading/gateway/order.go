@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"slices"
 	"time"
 
 	protocol "warder/api/gateway"
@@ -126,6 +127,12 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	return result
 }
 
+// isEntry reports whether the request places an order that is no exit. Without limits, any spot sale may be one.
+func (o *order) isEntry() bool {
+	return o.needsQuorum && o.call.Effect() == trade.Increases &&
+		!slices.ContainsFunc(o.call.Orders(), func(f trade.OrderFacts) bool { return f.Kind == trade.Spot && f.Side == "sell" })
+}
+
 func (o *order) nonceUser(caller access.Caller) nonceUser {
 	if o.entry == o.own { // the node's nonces are the time, so several of its requests can have the same one
 		return nonceUser{principal: caller.Principal}
@@ -194,6 +201,9 @@ func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() err
 		return o.refused(err)
 	}
 	defer func() { turn.end(o.settlement.IsSent) }()
+	if o.isEntry() && turn.isOvertaken(call) {
+		return o.refused(errOvertaken)
+	}
 	if err := cmp.Or(recheck(), o.checkLeader(ctx, call), o.acquireSlot()); err != nil {
 		return o.refused(err)
 	}
@@ -207,6 +217,11 @@ func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() err
 func (o *order) send(ctx context.Context) Result {
 	if o.signErr != nil {
 		return o.refused(o.signErr)
+	}
+	if m, checks := o.request.Message.(EntryChecker); checks && o.isEntry() {
+		if err := m.CheckEntry(); err != nil {
+			return o.refused(err)
+		}
 	}
 	budgets, now := o.cfg.Brokers.budgets, o.cfg.Clock()
 	if err := budgets.spend(&o.charge, now); err != nil { // only now, so that refused requests cost nothing

@@ -24,6 +24,9 @@ type Message interface {
 	Prepare(Verified) (broker.LeasedCall, error)
 }
 
+// EntryChecker is a [Message] that can refuse an entry at the last moment. Exits and cancellations are sent however long they have waited.
+type EntryChecker interface{ CheckEntry() error }
+
 // Verified is a message whose lease is valid.
 type Verified struct {
 	Call      broker.LeasedCall

@@ -2,6 +2,7 @@ package websocket
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"sync"
 	"sync/atomic"
@@ -32,10 +33,9 @@ type connection struct {
 	stream  *wsstream.Stream
 	broker  wsconn.Conn
 
-	// Only the message that has the turn uses these fields.
-	isLoggedIn       bool
-	hasOutdatedLogin bool
-	hasSent          bool
+	turns                                 turns
+	isLoggedIn, hasOutdatedLogin, hasSent atomic.Bool
+	hasLeft                               atomic.Bool // the bot has closed the connection
 
 	ready             chan struct{} // nil unless the broker announces that it takes messages
 	hasWaitedForReady bool          // only for readAgent
@@ -57,6 +57,8 @@ type connection struct {
 func (c *connection) Run() {
 	go c.readBroker()
 	status, reason := wsconn.CloseReason(c.readAgent(), "")
+	c.hasLeft.Store(true)
+	c.turns.awaitFewerThan(1) // a bot may close right after its last order
 	c.cutOff(status, reason)
 	c.messages.Wait() // the limits need the answers, even if the bot has left
 	wsconn.Close(c.broker, websocket.StatusNormalClosure, "")
@@ -159,13 +161,29 @@ func (c *connection) relayFrame() error {
 }
 
 func (c *connection) writeToBot(f framing.Frame) {
-	if !c.IsCutOff.Load() && wsconn.Write(c.Agent, f.Data, f.IsBinary, writeTimeout) != nil {
+	// readAgent notices any other error.
+	if !c.IsCutOff.Load() && errors.Is(wsconn.Write(c.Agent, f.Data, f.IsBinary, writeTimeout), context.DeadlineExceeded) {
 		c.cutOff(websocket.StatusPolicyViolation, "Warder: the bot does not read its messages")
 	}
 }
 
 func (c *connection) writeToBroker(f framing.Frame) error {
 	return wsconn.Write(c.broker, f.Data, f.IsBinary, writeTimeout)
+}
+
+// relayPings lets the bot's pings prove that the broker answers, and tells the bot of the broker's pings.
+func (c *connection) relayPings(toBroker *wsconn.Socket) {
+	toBroker.OnPing = func([]byte) bool {
+		c.Agent.Signal()
+		return true
+	}
+	c.Agent.OnPing = func(payload []byte) bool {
+		if !wsconn.IsRelayed(payload) {
+			return true
+		}
+		c.Agent.AnswerAfter(payload, toBroker.Probe)
+		return false
+	}
 }
 
 // maxKeepAlives is how many keep-alives may pass between two pings. Further ones are decided like other messages, and so rate-limited.

@@ -20,7 +20,7 @@ const (
 // can be the answer to those.
 func (c *connection) awaitLoginAnswer() {
 	c.awaitsAcceptance.Store(true)
-	c.awaitsRefusal.Store(!c.hasSent)
+	c.awaitsRefusal.Store(!c.hasSent.Load())
 }
 
 // noteLogin notes the answer to that login, so that "warder status" can say that a session has ended.

@@ -19,16 +19,25 @@ import (
 	"warder/daemon/trading/gateway"
 )
 
-// messageTimeout is how long a message may take from its arrival to its answer.
-const messageTimeout = 30 * time.Second
+const (
+	// messageTimeout is how long a message may take from the start of its turn to its answer.
+	messageTimeout = 30 * time.Second
+	// maxAbandoned is the age above which an entry is not sent if the bot has left.
+	maxAbandoned = 2 * time.Second
+)
 
-var errNotLoggedIn = problem.Public(problem.LeaseInvalid, "the connection has not logged in with the lease")
+var (
+	errNotLoggedIn = problem.Public(problem.LeaseInvalid, "the connection has not logged in with the lease")
+	errAbandoned   = problem.Public(problem.IllegalState, "the bot has closed the connection while the order waited, so it was not sent")
+)
 
 // message is one message of a bot on the order path. It implements [gateway.Message].
 type message struct {
 	*connection
 	frame   framing.Frame
-	endTurn func() // lets the connection read the next message
+	arrived time.Time
+	turn    *turn
+	endTurn func() // lets the later messages go on
 	logsIn  bool
 
 	id, botID string // empty if the node does not wait for an answer
@@ -37,21 +46,24 @@ type message struct {
 	uncount   func() // nil unless the message counts as waiting
 }
 
-// handle takes a message along the order path. It returns when the message is sent or refused.
+// handle takes a message along the order path in the background. It waits only if too many messages wait.
 func (c *connection) handle(frame framing.Frame) {
-	turn := make(chan struct{})
-	m := &message{connection: c, frame: frame, endTurn: sync.OnceFunc(func() { close(turn) }), settled: make(chan struct{})}
+	t := &turn{size: len(frame.Data), ended: make(chan struct{}), outline: sync.OnceValue(func() wsstream.Outline { return c.stream.Outline(frame) })}
+	m := &message{connection: c, frame: frame, arrived: time.Now(), turn: t, endTurn: sync.OnceFunc(func() { c.turns.end(t) }), settled: make(chan struct{})}
+	earlier := c.turns.add(t)
 	c.messages.Go(func() {
 		defer m.endTurn()
 		defer close(m.settled)
 		defer c.AbortAfterPanic()
-		m.run()
+		m.awaitTurn(earlier)
+		if !c.IsCutOff.Load() {
+			m.run()
+		}
 	})
-	<-turn
+	c.turns.awaitFewerThan(maxWaiting)
 }
 
 func (m *message) run() {
-	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), messageTimeout)
 	defer cancel()
 	defer func() {
@@ -66,7 +78,7 @@ func (m *message) run() {
 			m.writeToBot(frame)
 		}
 	}
-	m.cfg.Observe(Name, result.Reason, time.Since(began))
+	m.cfg.Observe(Name, result.Reason, time.Since(m.arrived))
 }
 
 // Parse implements [gateway.Message].
@@ -84,12 +96,12 @@ func (m *message) Prepare(v gateway.Verified) (call broker.LeasedCall, err error
 	case v.Revision != m.Session.Revision:
 		return call, gateway.ErrCredentialChanged
 	case v.Call.Class() == broker.ClassRead: // bots keep a listen key for long, so an outdated token may still read
-		m.hasOutdatedLogin = m.hasOutdatedLogin || v.HasOutdatedToken
+		m.hasOutdatedLogin.CompareAndSwap(false, v.HasOutdatedToken)
 		return v.Call, nil
-	case v.HasOutdatedToken || m.hasOutdatedLogin:
+	case v.HasOutdatedToken || m.hasOutdatedLogin.Load():
 		m.mustReconnect.Store(true)
 		return call, gateway.ErrCredentialChanged
-	case !m.logsIn && !m.isLoggedIn:
+	case !m.logsIn && !m.isLoggedIn.Load():
 		return call, errNotLoggedIn
 	}
 	if m.uncount, err = m.entry.CountWaiting(v); err != nil {
@@ -98,6 +110,15 @@ func (m *message) Prepare(v gateway.Verified) (call broker.LeasedCall, err error
 	m.id = m.answers.newID()
 	call, m.botID, err = v.Call.WithID(m.id)
 	return call, err
+}
+
+// CheckEntry implements [gateway.EntryChecker]. On its next connection, the bot could learn that the order does not exist, and it would
+// then appear.
+func (m *message) CheckEntry() error {
+	if m.hasLeft.Load() && time.Since(m.arrived) > maxAbandoned {
+		return errAbandoned
+	}
+	return nil
 }
 
 // Send implements [gateway.Transport]. The node waits for no answer to a read; the response then has the status 202.
@@ -109,10 +130,10 @@ func (m *message) Send(ctx context.Context, signed *broker.Signed, _ netip.Prefi
 	if m.IsCutOff.Load() {
 		return gateway.Response{}, fmt.Errorf("%w: the connection is closing", gateway.ErrNotSent)
 	}
-	if m.logsIn && !m.isLoggedIn {
+	if m.logsIn && !m.isLoggedIn.Swap(true) {
 		m.awaitLoginAnswer()
 	}
-	m.isLoggedIn, m.hasSent = m.isLoggedIn || m.logsIn, true
+	m.hasSent.Store(true)
 	if m.id != "" {
 		m.answer = make(chan wsstream.Incoming, 1)
 		m.answers.expect(m)

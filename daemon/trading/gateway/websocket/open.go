@@ -17,6 +17,7 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/exchange/wsstream"
 	"warder/daemon/trading/gateway"
+	"warder/internal/wsconn"
 )
 
 // ServeHTTP implements http.Handler.
@@ -39,7 +40,12 @@ func (c *connection) Open(request *http.Request) (result gateway.Result, isOpen 
 }
 
 // Accepted implements [gateway.Opening].
-func (c *connection) Accepted() gateway.Relayed { return c }
+func (c *connection) Accepted() gateway.Relayed {
+	if toBroker, hasPings := c.broker.(*wsconn.Socket); hasPings {
+		c.relayPings(toBroker)
+	}
+	return c
+}
 
 // Abandon implements [gateway.Opening].
 func (c *connection) Abandon() {
@@ -60,7 +66,7 @@ func (c *connection) connect(request *http.Request) (result gateway.Result) {
 	}
 	c.SetURL("wss://host" + c.stream.Path())
 	c.Session, result = c.entry.Open(ctx, c.NewRequest(c.ID, &opening{c, request.Header}))
-	if c.isLoggedIn && result.Outcome == protocol.Answered {
+	if c.isLoggedIn.Load() && result.Outcome == protocol.Answered {
 		c.awaitLoginAnswer()
 		c.noteLogin(c.stream.LoginAtOpening(c.broker != nil, result.Status))
 	}
@@ -102,7 +108,8 @@ func (o *opening) Parse(p *broker.Profile) (*broker.Call, error) {
 
 // Prepare implements [gateway.Message].
 func (o *opening) Prepare(v gateway.Verified) (broker.LeasedCall, error) {
-	o.isLoggedIn, o.hasOutdatedLogin = v.Call.LogsIn(), v.HasOutdatedToken
+	o.isLoggedIn.Store(v.Call.LogsIn())
+	o.hasOutdatedLogin.Store(v.HasOutdatedToken)
 	return v.Call, o.links.Reserve(o.Link, v.Principal)
 }
 

@@ -37,7 +37,7 @@ type node struct {
 
 func newNode(t *testing.T) *node {
 	values := credential.Values{"api_key": keystore.NewSecret([]byte(realKey)), "secret": keystore.NewSecret([]byte("TheRealSecretOfTheAccount"))}
-	n := &node{Node: gatewaytest.New(t, "bybit", values, nil), t: t, dialed: make(chan *websocket.Conn, 1)}
+	n := &node{Node: gatewaytest.New(t, "bybit", values, slowPrices{}), t: t, dialed: make(chan *websocket.Conn, 1)}
 	n.Connections = n.Brokers
 	n.relay = relay.New(relay.Config{
 		Path: n.Path, Brokers: n, Profiles: n.Profiles, Connection: gatewaytest.Connection, Explain: gatewaytest.Explain,
