@@ -13,7 +13,8 @@ import (
 
 // DescribeBroker returns a profile as clients see it.
 func DescribeBroker(profile *broker.Profile) *warderv1.Broker {
-	listed := &warderv1.Broker{Name: profile.Name, Version: profile.Version, Title: profile.Title, Hosts: profile.Hosts, KeyFields: keyFieldsOf(profile), LeaseKeyTypes: profile.LeaseKeyTypes()}
+	listed := &warderv1.Broker{Name: profile.Name, Version: profile.Version, Title: profile.Title, KeyFields: keyFieldsOf(profile), LeaseKeyTypes: profile.LeaseKeyTypes()}
+	listed.Hosts = slices.Concat(profile.Hosts, profile.PublicHosts)
 	listed.KeylessUrls, listed.Websockets = profile.KeylessURLs(), profile.SocketAddresses()
 	listed.SignaturePlaces = profile.SignaturePlaces()
 	listed.FixGateways, listed.OnlyFix = profile.FIXAddresses(), len(profile.FIX) > 0 && len(profile.Endpoints) == 0

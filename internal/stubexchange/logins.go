@@ -25,13 +25,18 @@ type LoginRules struct {
 	TokenLifetime time.Duration
 	IdleLifetime  time.Duration // of a refresh token; 0 for no limit
 	Lifetime      time.Duration // of a login; 0 for no limit
+	// DeadTokenError replaces invalid_grant for a refresh token that no longer works.
+	DeadTokenError string
 }
 
 // loginRules returns the rules of an exchange's authorization server.
 func loginRules(exchange string) LoginRules {
 	switch exchange {
 	case "schwab": // schwab-py.readthedocs.io, "Authentication and Client Creation"
-		return LoginRules{RedirectURL: "https://127.0.0.1:8182", NeedsBasicAuth: true, TokenLifetime: 30 * time.Minute, Lifetime: 7 * 24 * time.Hour}
+		return LoginRules{
+			RedirectURL: "https://127.0.0.1:8182", NeedsBasicAuth: true, TokenLifetime: 30 * time.Minute, Lifetime: 7 * 24 * time.Hour,
+			DeadTokenError: "unsupported_token_type", // as its users report
+		}
 	case "ig": // version 3 of /session, as the library trading-ig uses it
 		return LoginRules{Rotates: true, TokenLifetime: time.Minute, IdleLifetime: 10 * time.Minute}
 	}
@@ -179,7 +184,9 @@ func (l *Logins) ServeToken(key Key, r *Request) Response {
 		tokens = l.begin()
 		delete(tokens, "refresh_token")
 	case "refresh_token":
-		tokens = l.renew(form.Get("refresh_token"))
+		if tokens = l.renew(form.Get("refresh_token")); tokens == nil && l.rules.DeadTokenError != "" {
+			return l.refuse(http.StatusBadRequest, "error", l.rules.DeadTokenError)
+		}
 	default:
 		return l.refuse(http.StatusBadRequest, "error", "unsupported_grant_type")
 	}

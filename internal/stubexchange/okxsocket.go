@@ -41,14 +41,14 @@ func (k *okxSocket) logIn(f fields) bool {
 
 func (k *okxSocket) handle(message []byte) {
 	f := messageFields(message)
-	op, args := f.text("op"), f.list("args")
+	op, args, now := f.text("op"), f.list("args"), strconv.FormatInt(time.Now().UnixMicro(), 10)
 	execute := map[string]func(fields) (int, error){
 		"order": k.account.placeOrder, "batch-orders": k.account.placeOrder, "amend-order": k.account.amendOrder, "batch-amend-orders": k.account.amendOrder,
 		"cancel-order": k.account.orderAction("trade/cancel-order"), "batch-cancel-orders": k.account.orderAction("trade/cancel-order"),
 	}[op]
 	fail := func(code, text string) {
 		if execute != nil {
-			k.send(object{"id": f["id"], "op": op, "code": code, "msg": text, "data": list{}})
+			k.send(object{"id": f["id"], "op": op, "code": code, "msg": text, "data": list{}, "inTime": now, "outTime": now})
 			return
 		}
 		k.send(object{"event": "error", "code": code, "msg": text, "connId": "1"})
@@ -76,7 +76,7 @@ func (k *okxSocket) handle(message []byte) {
 			order["instId"] = k.instID(order.text("instIdCode")) // OKX ignores the message's instId
 			return execute(order)
 		}).Body.(object)
-		answer["id"], answer["op"] = f["id"], op
+		answer["id"], answer["op"], answer["inTime"], answer["outTime"] = f["id"], op, now, now
 		k.send(answer)
 	default:
 		fail("60012", "Illegal request: "+string(message))

@@ -29,6 +29,8 @@ type Profile struct {
 	Name  string   `yaml:"name"`  // an identifier such as "binance"; policies see it as context.broker
 	Title string   `yaml:"title"` // the broker's name for people
 	Hosts []string `yaml:"hosts"` // requests may go to these hosts only
+	// PublicHosts have only public data. The agent passes requests to them on, and no key is ever sent there.
+	PublicHosts []string `yaml:"public_hosts"`
 
 	// Version is the number of a stored version, or 0 for a built-in profile.
 	Version     uint32 `yaml:"-"`
@@ -322,7 +324,7 @@ func LoadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
 	if err := p.compile(); err != nil {
 		return nil, err
 	}
-	hosts := slices.Clone(p.Hosts)
+	hosts := slices.Concat(p.Hosts, p.PublicHosts)
 	for _, address := range slices.Concat(p.SocketAddresses(), p.FIXAddresses()) {
 		host, _, _ := strings.Cut(strings.Replace(address, ":", "/", 1), "/")
 		hosts = append(hosts, host)

@@ -8,7 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"
 )
@@ -101,6 +103,8 @@ type SocketRefusal struct {
 	// Body is JSON with {message} inside a string. The string "{json:/id}" stands for that value of the bot's message, or for null.
 	// {name} stands for the message's name.
 	Body string `yaml:"body"`
+	// TimeUnit, if set, makes {time} stand for the current time, and the string "{time_number}" for that time as a number.
+	TimeUnit string `yaml:"time_unit"`
 }
 
 var refusalPlaceholder = regexp.MustCompile(`\{message\}|\{name\}|"\{json:(/[^"{}]*)?\}"`)
@@ -112,11 +116,26 @@ func (r *SocketRefusal) compile(p *Profile, isLast bool) error {
 	if !strings.Contains(r.Body, syntax.MessagePlaceholder) || !json.Valid([]byte(r.Body)) {
 		return fmt.Errorf("a refusal needs a body in JSON that contains %s", syntax.MessagePlaceholder)
 	}
-	return r.check(p)
+	if r.TimeUnit == "" {
+		return r.check(p)
+	}
+	if !json.Valid([]byte(r.bodyAt(time.Unix(1, 0)))) {
+		return errors.New("{time_number} needs a time_unit whose times are numbers")
+	}
+	return errors.Join(expr.CheckTimeUnit([]string{r.TimeUnit}), r.check(p))
 }
 
+func (r *SocketRefusal) bodyAt(now time.Time) string {
+	if r.TimeUnit == "" {
+		return r.Body
+	}
+	text := expr.FormatTime(r.TimeUnit, now)
+	return strings.NewReplacer("{time}", text, `"{time_number}"`, text).Replace(r.Body)
+}
+
+// BodyFor returns the body for a bot's decoded message.
 func (r *SocketRefusal) BodyFor(refused any, name, message string) []byte {
-	return refusalPlaceholder.ReplaceAllFunc([]byte(r.Body), func(placeholder []byte) []byte {
+	return refusalPlaceholder.ReplaceAllFunc([]byte(r.bodyAt(time.Now())), func(placeholder []byte) []byte {
 		pointer, isValue := strings.CutPrefix(strings.TrimSuffix(string(placeholder), `}"`), `"{json:`)
 		if !isValue {
 			quoted := wire.QuoteJSON(message)

@@ -30,7 +30,10 @@ type Socket struct {
 	AddHeaders map[string]string `yaml:"add_headers"`
 	// Tokens lists where the URL or a message has a token. A value there must be a stand-in.
 	Tokens []wire.Place `yaml:"tokens"`
-	// TokenInPath says that the path's last segment can be a token.
+	// TokenLists are the places of lists in which tokens can stand among other names: a JSON array, or a text with slashes between its
+	// elements. A token can have a suffix that begins with @.
+	TokenLists []wire.Place `yaml:"token_lists"`
+	// TokenInPath says that the path's segments can be tokens.
 	TokenInPath bool `yaml:"token_in_path"`
 
 	Framing framing.Name `yaml:"framing"`
@@ -69,9 +72,9 @@ type RestAPI struct {
 
 // compileSockets compiles the sockets. All other parts of the profile must be compiled.
 func (p *Profile) compileSockets() error {
-	for _, host := range p.PublicSocketHosts {
-		if !wire.ValidHost(host) {
-			return fmt.Errorf("public_socket_hosts: %q must be a name in lower case, without a port", host)
+	for key, hosts := range map[string][]string{"public_hosts": p.PublicHosts, "public_socket_hosts": p.PublicSocketHosts} {
+		if i := slices.IndexFunc(hosts, func(host string) bool { return !wire.ValidHost(host) }); i >= 0 {
+			return fmt.Errorf("%s: %q must be a name in lower case, without a port", key, hosts[i])
 		}
 	}
 	for i := range p.Sockets {

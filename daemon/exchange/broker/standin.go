@@ -30,8 +30,9 @@ const pathSeparator = "\x00"
 
 // token is a broker's token in a request or a response.
 type token struct {
-	at            wire.Place // zero for the path's last segment, and in a response
+	at            wire.Place // zero in the path, and in a response
 	standIn, real string
+	isInList      bool // the place has other text too
 }
 
 // AsRelayed returns the request as the gateway sends it. A request for a token has the class read if the bot gets only a stand-in,
@@ -49,13 +50,13 @@ func (c *Call) AsRelayed() *Call {
 // are replaced by stand-ins. Only the places that the profile lists count: the broker could store any other value, and show it to the bot.
 func (c LeasedCall) WithStandIns(standIns StandIns) (LeasedCall, error) {
 	socket := c.profile.socket
-	if len(c.profile.Tokens) == 0 && len(c.endpoint.StandIns) == 0 && (socket == nil || !socket.TokenInPath) {
+	if len(c.profile.Tokens) == 0 && len(c.endpoint.StandIns) == 0 && (socket == nil || !socket.TokenInPath && len(socket.TokenLists) == 0) {
 		return c, nil
 	}
 	changed := *c.Call
 	changed.standIns = standIns
-	if last := c.request.Segments[len(c.request.Segments)-1]; socket != nil && socket.TokenInPath && isStandIn(last) {
-		changed.tokens = []token{{standIn: last}}
+	if socket != nil {
+		changed.tokens = socket.listedTokens(c.request)
 	}
 	for _, at := range c.profile.Tokens {
 		text, found, err := c.request.Clone().Remove(at)
@@ -82,17 +83,54 @@ func (c LeasedCall) WithStandIns(standIns StandIns) (LeasedCall, error) {
 	return LeasedCall{&changed}, nil
 }
 
+// listedTokens returns the stand-ins that stand among other names, in the path and in the lists.
+func (s *Socket) listedTokens(request *wire.Parsed) (tokens []token) {
+	for _, segment := range request.Segments {
+		if s.TokenInPath && isStandIn(segment) {
+			tokens = append(tokens, token{standIn: segment})
+		}
+	}
+	add := func(at wire.Place, element string) {
+		if name, _, _ := strings.Cut(element, "@"); isStandIn(name) {
+			tokens = append(tokens, token{at: at, standIn: name, isInList: true})
+		}
+	}
+	for _, at := range s.TokenLists {
+		if !request.Has(at) {
+			continue
+		}
+		if at.Kind == wire.InJSON {
+			for _, i := range request.JSON.Children(request.JSON.ByPointer[at.Name]) {
+				add(wire.Place{Kind: wire.InJSON, Name: request.JSON.Nodes[i].Pointer}, request.JSON.Nodes[i].Value)
+			}
+			continue
+		}
+		list, _ := request.Param(at.Name) // an unreadable list has no stand-in
+		for element := range strings.SplitSeq(list, "/") {
+			add(at, element)
+		}
+	}
+	return tokens
+}
+
 // putTokens replaces the stand-ins in a request.
 func putTokens(p *wire.Parsed, tokens []token) error {
 	for _, t := range tokens {
 		text := t.real
 		switch t.at.Kind {
 		case "":
-			p.Path = strings.TrimSuffix(p.Path, t.standIn) + url.PathEscape(t.real)
+			p.Path = strings.Replace(p.Path, t.standIn, url.PathEscape(t.real), 1)
 			continue
 		case wire.InQuery, wire.InForm, wire.InParam:
 			text = url.QueryEscape(t.real)
 		case wire.InHeader, wire.InJSON:
+		}
+		if t.isInList {
+			list, _, err := p.Clone().Remove(t.at)
+			if err != nil {
+				return err
+			}
+			text = strings.Replace(list, t.standIn, text, 1)
 		}
 		if err := p.Put(t.at, text); err != nil {
 			return err

@@ -30,7 +30,7 @@ func addInputOperations(ops map[string]operation) {
 		"query_decoded": func(e *Evaluation) string { return e.Request.Query.Decoded() },
 		"body":          func(e *Evaluation) string { return string(e.Request.Body()) },
 		"body_sorted":   func(e *Evaluation) string { return e.Request.Form.Sorted() },
-		"ts":            func(e *Evaluation) string { return formatTime(e.TimeUnit, e.Now) },
+		"ts":            func(e *Evaluation) string { return FormatTime(e.TimeUnit, e.Now) },
 		"rand":          func(*Evaluation) string { return hex.EncodeToString(randomBytes()) },
 		"uuid":          func(*Evaluation) string { return NewUUID() },
 	}
@@ -39,7 +39,7 @@ func addInputOperations(ops map[string]operation) {
 	}
 	one, two := []Type{typeLiteral}, []Type{typeLiteral, typeLiteral}
 	ops["time"] = operation{params: one, result: Text, check: CheckTimeUnit, run: func(e *Evaluation, a []Value) (Value, error) {
-		return textValue(formatTime(string(a[0].Bytes), e.Now)), nil
+		return textValue(FormatTime(string(a[0].Bytes), e.Now)), nil
 	}}
 	ops["path_strip"] = operation{params: one, result: Text, run: func(e *Evaluation, a []Value) (Value, error) {
 		return textValue(strings.TrimPrefix(e.signedHostAndPath().Path, string(a[0].Bytes))), nil

@@ -23,8 +23,8 @@ const (
 	layoutS  = "2006-01-02T15:04:05"
 )
 
-// formatTime writes a time as the broker expects it. It returns "" if the unit is unknown.
-func formatTime(unit string, t time.Time) string {
+// FormatTime writes a time as the broker expects it. It returns "" if the unit is unknown.
+func FormatTime(unit string, t time.Time) string {
 	t = t.UTC()
 	switch unit {
 	case "ns":
@@ -67,7 +67,7 @@ func ParseTime(unit, written string) (time.Time, error) {
 }
 
 func CheckTimeUnit(literals []string) error {
-	if formatTime(literals[0], time.Unix(0, 0)) == "" {
+	if FormatTime(literals[0], time.Unix(0, 0)) == "" {
 		return fmt.Errorf("unknown time unit %q; use ns, us, ms, ms_or_us, s, iso_ms, iso_s or any", literals[0])
 	}
 	return nil

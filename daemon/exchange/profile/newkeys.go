@@ -11,6 +11,7 @@ import (
 // NewKeys are the keys of profiles that need the feature [version.ProfileKeys], because release 0.2.0 cannot load a file with one of them.
 // A point separates the levels, * stands for any name, and ** for any number of levels.
 var NewKeys = []string{
+	"public_hosts", "sockets.token_lists", "sockets.refusals.time_unit",
 	"fix.try_again",
 	"attributes.*.long_leverage", "attributes.*.short_leverage", "attributes.*.price_is_slippage",
 	"attributes.*.exit_flag", "attributes.*.id_instead", "attributes.*.cancelled", "entry_forms", "attributes.*.amended_id", "attributes.*.gets_new_id", "account.positions.hedged",

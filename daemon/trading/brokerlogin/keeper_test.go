@@ -91,6 +91,19 @@ func TestSilentNodeIsNeverOvertaken(t *testing.T) {
 	}
 }
 
+func TestDeadRefreshTokenNeedsAPersonAtOnce(t *testing.T) {
+	for _, code := range []string{"unsupported_token_type", "refresh_token_authentication_error"} {
+		inCluster(t, "schwab", func(t *testing.T, c *cluster) {
+			c.store()
+			c.logIn()
+			c.broker.ChangeRules(func(r *stubexchange.LoginRules) { r.Lifetime, r.DeadTokenError = time.Second, code })
+			c.wait(tokenLifetime + time.Second)
+			c.expectState(brokerlogin.LoggedOut, code)
+			c.expectCounts(counts{Logins: 1, Refusals: 1})
+		})
+	}
+}
+
 func TestLostAnswerIsRetriedOnlyWhenThatCannotHarm(t *testing.T) {
 	inCluster(t, "tradestation", func(t *testing.T, c *cluster) {
 		c.store()

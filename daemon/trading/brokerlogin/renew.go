@@ -137,7 +137,7 @@ func (r *record) settle(a attempt, used string, now time.Time) {
 	switch next := a.Tokens[loginspec.RefreshToken]; {
 	case r.IsRefused && !r.NeedsPerson:
 		r.RetryAt = now.Add(time.Minute << (2 * min(r.Failures-1, 3))) // 1, 4, 16 and 64 minutes
-	case r.IsRefused && a.ErrorCode == "invalid_grant": // RFC 6749, section 5.2
+	case r.IsRefused && isDeadToken(a.ErrorCode):
 		r.end(a.problem)
 	case r.IsRefused:
 		r.RetryAt = now.Add(time.Minute << min(r.Failures-1, 4))
@@ -146,6 +146,12 @@ func (r *record) settle(a attempt, used string, now time.Time) {
 	case a.outcome == unknown:
 		r.IsUncertain = r.isFragile()
 	}
+}
+
+// isDeadToken reports whether an error code says that the refresh token will never work again. RFC 6749, section 5.2, has the first.
+// Schwab sends the others.
+func isDeadToken(code string) bool {
+	return code == "invalid_grant" || code == "unsupported_token_type" || code == "refresh_token_authentication_error"
 }
 
 // giveUpClaim ends a claim that this node has made before it was restarted. Any answer is lost.

@@ -27,6 +27,7 @@ hosts:
   - demo-fapi.binance.com
   - demo-dapi.binance.com
   - ws-api.testnet.binance.vision
+public_hosts: [data-api.binance.vision]
 
 secret_fields:
   api_key: utf8
@@ -551,6 +552,7 @@ endpoints:
   - {methods: [POST, PUT], paths: *listen, class: token, stand_ins: [/listenKey, /token]}
   - {methods: [DELETE], paths: *listen, class: token}
   # These two are signed.
+  - {methods: [POST, PUT], paths: [/sapi/v1/equity/listenKey], class: token, stand_ins: [/listenKey]}
   - {methods: [POST, PUT, DELETE], paths: [/sapi/v1/userDataStream/isolated, /sapi/v1/equity/listenKey], class: token}
   # Transfers between sub-accounts by brokers and managers
   - methods: [POST]
@@ -959,7 +961,7 @@ sockets: # web-socket-api.md and web-socket-streams.md; for futures, the message
           blockTrades.historical, klines, uiKlines, avgPrice, ticker, ticker.24hr, ticker.tradingDay, ticker.price, ticker.book, referencePrice,
           referencePrice.calculation]
         <<: &query {class: read, attributes: "params{symbol}", params: "id method params{*}"}
-  # userDataStream.start is missing, because its answer has a listen key. Bots request one over REST.
+  # Spot has no listen keys any more. For futures, userDataStream.start is missing, because its answer has one; bots request it over REST.
   - name: usd-m
     <<: *api
     hosts: {ws-fapi.binance.com: fapi.binance.com, testnet.binancefuture.com: testnet.binancefuture.com}
@@ -984,6 +986,7 @@ sockets: # web-socket-api.md and web-socket-streams.md; for futures, the message
     hosts:
       stream.binance.com: api.binance.com
       stream.binance.us: api.binance.us
+      margin-stream.binance.com: api.binance.com
       fstream.binance.com: fapi.binance.com
       dstream.binance.com: dapi.binance.com
       demo-stream.binance.com: demo-api.binance.com
@@ -994,9 +997,11 @@ sockets: # web-socket-api.md and web-socket-streams.md; for futures, the message
       fstream.binancefuture.com: testnet.binancefuture.com
       dstream.binancefuture.com: testnet.binancefuture.com
     ports: ["9443"]
-    paths: [/ws, /ws/*, /stream, /private/ws, /private/ws/*, /private/stream, /pm/ws/*, /market/ws, /public/ws]
+    paths: [/ws, /ws/*, /ws/*/**, /stream, /private/ws, /private/ws/*, /private/stream, /market/ws, /public/ws,
+      /pm/ws, /pm/ws/*, /pm/stream, /pm-classic/ws, /pm-classic/ws/*, /pm-classic/stream]
     query: listenKey streams events timeUnit
-    tokens: ["query:listenKey", "query:streams"]
+    tokens: ["query:listenKey"]
+    token_lists: ["query:streams", "json:/params"]
     token_in_path: true
     message_name: json('/method')
     messages: [{rpc_methods: [SUBSCRIBE, UNSUBSCRIBE, LIST_SUBSCRIPTIONS, SET_PROPERTY, GET_PROPERTY], class: read, params: "id method params[]"}]
@@ -1005,12 +1010,14 @@ sockets: # web-socket-api.md and web-socket-streams.md; for futures, the message
     incoming:
       fill: >-
         all(single(field('/e', '/data/e'), '^(executionReport|ORDER_TRADE_UPDATE|ACCOUNT_UPDATE)$'), not(eq(field('/x', '/o/x', '/data/x', '/data/o/x'), 'NEW')))
+  - {<<: *streams, name: equity-streams, hosts: {nbstream.binance.com: api.binance.com}, paths: [/equity/ws, /equity/ws/*, /equity/stream]} # as in ccxt
   # Market data in SBE needs an API key (sbe-market-data-streams.md).
   - <<: *streams
     name: sbe-streams
     hosts: {stream-sbe.binance.com: api.binance.com, demo-stream-sbe.binance.com: demo-api.binance.com, stream-sbe.testnet.binance.vision: testnet.binance.vision}
     paths: [/ws, /ws/*, /stream]
     tokens: []
+    token_lists: []
     token_in_path: false
     headers: [X-MBX-APIKEY]
     schemes: [{name: key, match: {content: [none]}, strip: ["header:X-MBX-APIKEY"], place: [{at: "header:X-MBX-APIKEY", value: cred('api_key')}]}]
@@ -1399,7 +1406,7 @@ notes:
   review_outflows: coins; out of USD-M in dollar coins
   review_rights: yes, without single addresses
   websocket_orders: spot, USD-M
-  websockets: request listen keys over REST; deleting one has the class `token`, because all bots share it
+  websockets: spot has no listen keys, so use `userDataStream.subscribe.signature`; for futures, request them over REST; deleting one has the class `token`, because all bots share it
   key_check: permissions, whether there is a list of addresses, the end of the permission for spot
   fix: 'spot; the real key must be Ed25519, and so must the lease: `--key-type ed25519`'
   fix_value: as over REST

@@ -5,6 +5,7 @@ name: bitbank
 title: bitbank
 order_id: [/data/order_id]
 hosts: [api.bitbank.cc]
+public_hosts: [public.bitbank.cc]
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 schemes:

@@ -4,6 +4,7 @@ name: bitbns
 title: Bitbns
 order_id: [/id]
 hosts: [api.bitbns.com]
+public_hosts: [bitbns.com]
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 # All clients send JSON, and declare it as a form.

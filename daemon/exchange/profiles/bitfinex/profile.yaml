@@ -5,6 +5,7 @@ name: bitfinex
 title: Bitfinex
 order_id: [/4/0/4/0/0, /4/0/4/0, /4/0/0] # batches first: there, /4/0/0 is a time
 hosts: [api.bitfinex.com]
+public_hosts: [api-pub.bitfinex.com]
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 schemes:

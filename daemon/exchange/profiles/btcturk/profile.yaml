@@ -3,6 +3,7 @@ name: btcturk
 title: BtcTurk
 order_id: [/data/id]
 hosts: [api.btcturk.com]
+public_hosts: [graph-api.btcturk.com]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
 secret_fields: {api_key: utf8, secret: b64}
 clock: {unit: ms, window: 60s}

@@ -650,11 +650,17 @@ sockets: # v5/ws/connect and v5/websocket/trade/guideline
       stream.bybit.com: api.bybit.com
       stream.bytick.com: api.bytick.com
       stream.bybit.eu: api.bybit.eu
+      stream.bybit.id: api.bybit.id
+      stream.manepa.jp: api.manepa.jp
       stream.bybit.kz: api.bybit.kz
       stream.bybit.tr: api.bybit.tr
       stream.bybitgeorgia.ge: api.bybitgeorgia.ge
       stream-demo.bybit.com: api-demo.bybit.com
       stream-testnet.bybit.com: api-testnet.bybit.com
+      stream-demo.bybit.eu: api-demo.bybit.eu # these four as in ccxt
+      stream-demo.bybit.id: api-demo.bybit.id
+      stream-testnet.bybit.eu: api-testnet.bybit.eu
+      stream-testnet.bybit.id: api-testnet.bybit.id
     paths: [/v5/private]
     clock: {unit: ms, window: 3h} # hummingbot's login is valid for 10,000 seconds; the one that Bybit gets is valid for ten
     query: max_active_time
@@ -698,9 +704,9 @@ sockets: # v5/ws/connect and v5/websocket/trade/guideline
       - {rpc_methods: [order.cancel], class: cancel, attributes: "args[cancel]", params: "+message args[cancel]"}
       - {rpc_methods: [order.cancel-batch], class: cancel, attributes: "args/0/request[symbol]", params: "+message args[cancel_batch]"}
     refusals:
-      - {when: clock, body: '{"reqId":"{json:/reqId}","retCode":10002,"retMsg":"{message}","op":"{json:/op}","data":{}}'}
-      - {when: rate-limit, body: '{"reqId":"{json:/reqId}","retCode":10006,"retMsg":"{message}","op":"{json:/op}","data":{}}'}
-      - {body: '{"reqId":"{json:/reqId}","retCode":10005,"retMsg":"{message}","op":"{json:/op}","data":{}}'}
+      - {when: clock, time_unit: ms, body: '{"reqId":"{json:/reqId}","retCode":10002,"retMsg":"{message}","op":"{json:/op}","data":{},"retExtInfo":{},"header":{"Timenow":"{time}"},"connId":"0"}'}
+      - {when: rate-limit, time_unit: ms, body: '{"reqId":"{json:/reqId}","retCode":10006,"retMsg":"{message}","op":"{json:/op}","data":{},"retExtInfo":{},"header":{"Timenow":"{time}"},"connId":"0"}'}
+      - {time_unit: ms, body: '{"reqId":"{json:/reqId}","retCode":10005,"retMsg":"{message}","op":"{json:/op}","data":{},"retExtInfo":{},"header":{"Timenow":"{time}"},"connId":"0"}'}
     rate_limits: [*connections]
     incoming:
       id: field('/reqId')

@@ -272,8 +272,10 @@ sockets: # docs.deribit.com/articles/authentication. A login holds for its conne
       - {<<: *cancel_call, paths: []}
       - {<<: *read_call, paths: []}
     refusals:
-      - {when: rate-limit, body: '{"jsonrpc":"2.0","id":"{json:/id}","error":{"code":10028,"message":"too_many_requests","data":{"reason":"{message}"}}}'}
-      - {body: '{"jsonrpc":"2.0","id":"{json:/id}","error":{"code":13021,"message":"forbidden","data":{"reason":"{message}"}}}'}
+      - {hosts: [test.deribit.com], when: rate-limit, time_unit: us, body: '{"jsonrpc":"2.0","id":"{json:/id}","error":{"code":10028,"message":"too_many_requests","data":{"reason":"{message}"}},"usIn":"{time_number}","usOut":"{time_number}","usDiff":0,"testnet":true}'}
+      - {hosts: [test.deribit.com], time_unit: us, body: '{"jsonrpc":"2.0","id":"{json:/id}","error":{"code":13021,"message":"forbidden","data":{"reason":"{message}"}},"usIn":"{time_number}","usOut":"{time_number}","usDiff":0,"testnet":true}'}
+      - {when: rate-limit, time_unit: us, body: '{"jsonrpc":"2.0","id":"{json:/id}","error":{"code":10028,"message":"too_many_requests","data":{"reason":"{message}"}},"usIn":"{time_number}","usOut":"{time_number}","usDiff":0,"testnet":false}'}
+      - {time_unit: us, body: '{"jsonrpc":"2.0","id":"{json:/id}","error":{"code":13021,"message":"forbidden","data":{"reason":"{message}"}},"usIn":"{time_number}","usOut":"{time_number}","usDiff":0,"testnet":false}'}
     incoming:
       id: field('/id')
       status: if(is('/error/code', '11094', '13028', '13888'), '500', '200') # an internal error, a server that is unavailable, a timeout

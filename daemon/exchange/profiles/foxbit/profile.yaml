@@ -3,6 +3,7 @@ name: foxbit
 title: Foxbit
 order_id: [/id, /data/0/id]
 hosts: [api.foxbit.com.br]
+public_hosts: [metadata-v2.foxbit.com.br]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}

@@ -586,12 +586,15 @@ sockets: # Gate's "Spot WebSocket v4" and "Futures WebSocket v4". Public and pri
     refusals:
       - when: clock
         has: &request ["json:/payload/req_id"]
-        body: '{"request_id":"{json:/payload/req_id}","ack":false,"header":{"status":"401","channel":"{json:/channel}","event":"api"},"data":{"errs":{"label":"REQUEST_EXPIRED","message":"{message}"}}}'
+        time_unit: ms
+        body: '{"request_id":"{json:/payload/req_id}","ack":false,"header":{"response_time":"{time}","status":"401","channel":"{json:/channel}","event":"api"},"data":{"errs":{"label":"REQUEST_EXPIRED","message":"{message}"}}}'
       - when: rate-limit
         has: *request
-        body: '{"request_id":"{json:/payload/req_id}","ack":false,"header":{"status":"429","channel":"{json:/channel}","event":"api"},"data":{"errs":{"label":"TOO_MANY_REQUESTS","message":"{message}"}}}'
+        time_unit: ms
+        body: '{"request_id":"{json:/payload/req_id}","ack":false,"header":{"response_time":"{time}","status":"429","channel":"{json:/channel}","event":"api"},"data":{"errs":{"label":"TOO_MANY_REQUESTS","message":"{message}"}}}'
       - has: *request
-        body: '{"request_id":"{json:/payload/req_id}","ack":false,"header":{"status":"403","channel":"{json:/channel}","event":"api"},"data":{"errs":{"label":"FORBIDDEN","message":"{message}"}}}'
+        time_unit: ms
+        body: '{"request_id":"{json:/payload/req_id}","ack":false,"header":{"response_time":"{time}","status":"403","channel":"{json:/channel}","event":"api"},"data":{"errs":{"label":"FORBIDDEN","message":"{message}"}}}'
       - body: '{"id":"{json:/id}","time":"{json:/time}","channel":"{json:/channel}","event":"{json:/event}","error":{"code":4,"message":"{message}"},"result":{"status":"fail"}}'
     rate_limits: [{classes: [trade], per: endpoint}, {classes: [cancel], per: endpoint}]
     incoming:

@@ -126,7 +126,8 @@ endpoints:
   - {methods: [DELETE], paths: [/gateway/deal/workingorders/otc/*], class: cancel, params: ""}
   - {methods: [PUT], paths: [/gateway/deal/accounts/preferences], class: trade, effect: setting, params: trailingStopsEnabled}
   - {methods: [POST, PUT, DELETE], paths: [/gateway/deal/watchlists, /gateway/deal/watchlists/*, /gateway/deal/watchlists/*/*], class: trade, effect: setting, params: "name epic epics[]"}
-  - {methods: [GET], paths: [/gateway/deal/operations/application], class: keymgmt} # lists the user's API keys
+  # The user's API keys, with the allowances that trading-ig's rate limiter needs. The bot gets no key, and a stand-in works nowhere.
+  - {methods: [GET], paths: [/gateway/deal/operations/application], class: token, stand_ins: [/0/apiKey]}
   - methods: [GET]
     paths: [/gateway/deal/session, /gateway/deal/accounts, /gateway/deal/accounts/preferences, /gateway/deal/positions, /gateway/deal/positions/*,
       /gateway/deal/workingorders, /gateway/deal/confirms/*, /gateway/deal/history/**, /gateway/deal/markets, /gateway/deal/markets/*, /gateway/deal/prices/**,

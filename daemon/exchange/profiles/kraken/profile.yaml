@@ -453,8 +453,8 @@ sockets: # docs.kraken.com/exchange/api-reference/spot-websocket-v2 and spot-web
       - {rpc_methods: [cancel_all], class: cancel, attributes: cancel_all, params: "method req_id params{cancel_v2}"}
       - {rpc_methods: [cancel_all_orders_after], class: cancel, sets_timer: true, params: "method req_id params{timer_v2}"}
     refusals:
-      - {when: rate-limit, body: '{"method":"{json:/method}","req_id":"{json:/req_id}","success":false,"error":"EOrder:Rate limit exceeded: {message}"}'}
-      - {body: '{"method":"{json:/method}","req_id":"{json:/req_id}","success":false,"error":"EAccount:Invalid permissions: {message}"}'}
+      - {when: rate-limit, time_unit: iso_ms, body: '{"method":"{json:/method}","req_id":"{json:/req_id}","success":false,"error":"EOrder:Rate limit exceeded: {message}","time_in":"{time}","time_out":"{time}"}'}
+      - {time_unit: iso_ms, body: '{"method":"{json:/method}","req_id":"{json:/req_id}","success":false,"error":"EAccount:Invalid permissions: {message}","time_in":"{time}","time_out":"{time}"}'}
     incoming:
       id: field('/req_id')
       status: if(contains('/error', 'EService:', 'Internal error'), '500', '200')

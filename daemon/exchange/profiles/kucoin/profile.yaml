@@ -338,8 +338,8 @@ sockets: # kucoin.com/docs-new/websocket-api; the answer to bullet-private names
       - {rpc_methods: [margin.cancel], class: cancel, attributes: "args{cancel}", params: "id op args{cancel}"}
       - {rpc_methods: [futures.cancel, futures.multi_cancel], class: cancel, params: "id op args{*}"} # KuCoin ignores a symbol beside an ID
     refusals:
-      - {when: rate-limit, body: '{"id":"{json:/id}","op":"{json:/op}","code":"429000","msg":"{message}"}'}
-      - {body: '{"id":"{json:/id}","op":"{json:/op}","code":"130201","msg":"{message}"}'}
+      - {when: rate-limit, time_unit: ms, body: '{"id":"{json:/id}","op":"{json:/op}","code":"429000","msg":"{message}","inTime":"{time_number}","outTime":"{time_number}"}'}
+      - {time_unit: ms, body: '{"id":"{json:/id}","op":"{json:/op}","code":"130201","msg":"{message}","inTime":"{time_number}","outTime":"{time_number}"}'}
     rate_limits: [{content: [none], per: credential, limit: 30, window: 1m}]
     incoming:
       id: field('/id')

@@ -5,6 +5,7 @@ name: mercado-bitcoin
 title: Mercado Bitcoin
 order_id: [/response_data/order/order_id]
 hosts: [www.mercadobitcoin.net, api.mercadobitcoin.net]
+public_hosts: [www.mercadobitcoin.com.br]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s} # Mercado Bitcoin has no time limit

@@ -1,4 +1,5 @@
 # OANDA v20: a personal access token as a bearer token. Source: json/v20.json in github.com/oanda/v20-openapi.
+# That file predates guaranteed stops and candles/latest, which are in developer.oanda.com/rest-live-v20.
 name: oanda
 title: OANDA
 order_id: [/orderCreateTransaction/id, /longOrderCreateTransaction/id, /shortOrderCreateTransaction/id]
@@ -21,7 +22,7 @@ markets: # a unit is one of the instrument's first currency, or one contract tha
     symbol: "{base}_{quote}"
     ticker: {url: "https://{host}/v3/accounts/this_account/pricing?instruments={symbol}", price: /prices/*/closeoutAsk, needs_key: true}
 attributes:
-  # The last three types belong to an open trade, which they name by its ID. OANDA fills them at its own price.
+  # The last four types belong to an open trade, which they name by its ID. OANDA fills them at its own price.
   order:
     symbol: param('instrument')
     side: side(param('units'))
@@ -32,20 +33,21 @@ attributes:
     at_market: not(is('type', 'LIMIT'))
     trigger: if(is('type', '', 'MARKET', 'LIMIT'), '', param('price'))
     trigger_when: if(is('type', 'STOP'), if(contains('units', '-'), 'falls', 'rises'), if(is('type', 'MARKET_IF_TOUCHED'), 'reached', 'unknown'))
-    reduce_only: any(is('positionFill', 'REDUCE_ONLY'), is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'TRAILING_STOP_LOSS'))
-    by_id: is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'TRAILING_STOP_LOSS')
+    reduce_only: any(is('positionFill', 'REDUCE_ONLY'), is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'GUARANTEED_STOP_LOSS', 'TRAILING_STOP_LOSS'))
+    by_id: is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'GUARANTEED_STOP_LOSS', 'TRAILING_STOP_LOSS')
     client_id: param('clientExtensions/id')
     listed_in: "'orders'"
     refuse:
-      - if: not(is('type', '', 'MARKET', 'LIMIT', 'STOP', 'MARKET_IF_TOUCHED', 'TAKE_PROFIT', 'STOP_LOSS', 'TRAILING_STOP_LOSS'))
+      - if: not(is('type', '', 'MARKET', 'LIMIT', 'STOP', 'MARKET_IF_TOUCHED', 'TAKE_PROFIT', 'STOP_LOSS', 'GUARANTEED_STOP_LOSS', 'TRAILING_STOP_LOSS'))
         because: the order's type is not known
-      - if: all(is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'TRAILING_STOP_LOSS'), any(on('instrument'), on('units')))
+      - if: all(is('type', 'TAKE_PROFIT', 'STOP_LOSS', 'GUARANTEED_STOP_LOSS', 'TRAILING_STOP_LOSS'), any(on('instrument'), on('units')))
         because: an order for a trade cannot have an instrument or units
       - if: all(is('positionFill', 'REDUCE_ONLY'), not(eq(param('positionFill'), 'REDUCE_ONLY')))
         because: write REDUCE_ONLY in upper case
     parts:
       - {role: attached, attributes: "takeProfitOnFill{take_profit}"}
       - {role: attached, attributes: "stopLossOnFill{stop_loss}"}
+      - {role: attached, attributes: "guaranteedStopLossOnFill{stop_loss}"}
       - {role: attached, attributes: "trailingStopLossOnFill{stop_loss}"}
   take_profit: {price: param('price')}
   stop_loss: {trigger: param('price'), at_market: yes}
@@ -56,6 +58,7 @@ params:
   order: >-
     type instrument units price|distance priceBound timeInForce gtdTime positionFill triggerCondition tradeID|clientTradeID guaranteed
     clientExtensions{extensions} tradeClientExtensions{extensions} takeProfitOnFill{exit} stopLossOnFill{exit} trailingStopLossOnFill{exit}
+    guaranteedStopLossOnFill{exit}
   exit: price|distance timeInForce gtdTime guaranteed clientExtensions{extensions}
   extensions: id tag comment
 endpoints:
@@ -70,7 +73,7 @@ endpoints:
     attributes: position
     params: longUnits shortUnits longClientExtensions{extensions} shortClientExtensions{extensions}
   - {methods: [PUT], paths: [/v3/accounts/*/trades/*/close], class: trade, effect: reduces, attributes: trade, params: units}
-  - {methods: [PUT], paths: [/v3/accounts/*/trades/*/orders], class: trade, effect: reduces, attributes: trade, params: "takeProfit{exit} stopLoss{exit} trailingStopLoss{exit}"}
+  - {methods: [PUT], paths: [/v3/accounts/*/trades/*/orders], class: trade, effect: reduces, attributes: trade, params: "takeProfit{exit} stopLoss{exit} trailingStopLoss{exit} guaranteedStopLoss{exit}"}
   - methods: [PUT]
     paths: [/v3/accounts/*/orders/*/clientExtensions, /v3/accounts/*/trades/*/clientExtensions]
     class: trade
@@ -81,7 +84,7 @@ endpoints:
     paths: [/v3/accounts, /v3/accounts/*, /v3/accounts/*/summary, /v3/accounts/*/instruments, /v3/accounts/*/instruments/*/candles, /v3/accounts/*/changes,
       /v3/accounts/*/orders, /v3/accounts/*/orders/*, /v3/accounts/*/pendingOrders, /v3/accounts/*/trades, /v3/accounts/*/trades/*, /v3/accounts/*/openTrades,
       /v3/accounts/*/positions, /v3/accounts/*/positions/*, /v3/accounts/*/openPositions, /v3/accounts/*/transactions, /v3/accounts/*/transactions/*,
-      /v3/accounts/*/pricing, /v3/instruments/*/candles, /v3/instruments/*/orderBook, /v3/instruments/*/positionBook]
+      /v3/accounts/*/pricing, /v3/accounts/*/candles/latest, /v3/instruments/*/candles, /v3/instruments/*/orderBook, /v3/instruments/*/positionBook]
     class: read
 environments:
   - {name: live, hosts: [api-fxtrade.oanda.com]}

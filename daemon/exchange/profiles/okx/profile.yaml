@@ -719,8 +719,8 @@ sockets: # okx.com/docs-v5, "WebSocket" and "WS / Place order"
       - {when: rate-limit, rpc_methods: [login, subscribe, unsubscribe], body: '{"id":"{json:/id}","event":"error","code":"60014","msg":"{message}","connId":"0"}'}
       - {rpc_methods: [login], body: '{"event":"error","code":"60009","msg":"{message}","connId":"0"}'}
       - {rpc_methods: [subscribe, unsubscribe], body: '{"id":"{json:/id}","event":"error","code":"60012","msg":"{message}","connId":"0"}'}
-      - {when: rate-limit, body: '{"id":"{json:/id}","op":"{json:/op}","code":"50011","msg":"{message}","data":[]}'}
-      - {has: ["json:/id"], body: '{"id":"{json:/id}","op":"{json:/op}","code":"50027","msg":"{message}","data":[]}'}
+      - {when: rate-limit, time_unit: us, body: '{"id":"{json:/id}","op":"{json:/op}","code":"50011","msg":"{message}","data":[],"inTime":"{time}","outTime":"{time}"}'}
+      - {has: ["json:/id"], time_unit: us, body: '{"id":"{json:/id}","op":"{json:/op}","code":"50027","msg":"{message}","data":[],"inTime":"{time}","outTime":"{time}"}'}
       - {body: '{"event":"error","code":"60012","msg":"{message}","connId":"0"}'}
     rate_limits:
       - {content: [none], per: address, limit: 3, window: 1s}

@@ -3,6 +3,7 @@ name: woo
 title: WOO X
 order_id: [/data/orderId, /data/rows/0/orderId, /data/rows/0/algoOrderId]
 hosts: [api.woox.io, api.staging.woox.io]
+public_hosts: [api-pub.woox.io, api-pub.staging.woox.io]
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:
