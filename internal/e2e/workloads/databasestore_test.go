@@ -180,7 +180,7 @@ func TestDatabaseUsers(t *testing.T) {
 		for name, test := range map[string]func(*storeFixture){
 			"expiry": testExpiry, "renewal": testRenewal, "objects": testObjectsOutliveTheirUser, "blocking": testUserCannotBlockItsEnd, "stuck": testStuckDrop,
 			"setup": testSetup, "concurrency": testConcurrentUsers, "crashes": testCrashesLeaveNoUser, "rotation": testRotationLosesNoPassword,
-			"restore": testUnknownAndMissingUsers, "standby": testStandby, "deletion": testDeletion,
+			"restore": testUnknownAndMissingUsers, "standby": testStandby, "deletion": testDeletion, "lockout": testUserCannotLockTheAdministratorOut,
 		} {
 			t.Run(name, func(t *testing.T) { test(newStoreFixture(t, pg)) })
 		}
@@ -263,6 +263,19 @@ func testUserCannotBlockItsEnd(f *storeFixture) {
 	_, err := f.identities.Revoke(f.Context(), f.holder.Principal)
 	f.check(err)
 	f.wantGone(u.Session)
+}
+
+func testUserCannotLockTheAdministratorOut(f *storeFixture) {
+	db := quoted(f.server.DBName)
+	for _, statement := range []string{"ALTER DATABASE " + db + " CONNECTION LIMIT 0", "REVOKE CONNECT ON DATABASE " + db + " FROM PUBLIC, " + f.app} {
+		u := f.logIn(statement)
+		outcome := f.revokeAll()
+		if _, err := u.Query("SELECT 1"); err == nil {
+			f.Errorf("after %s, the session goes on: %+v", statement, outcome)
+		}
+		f.sql("ALTER DATABASE "+db+" CONNECTION LIMIT -1", "GRANT CONNECT ON DATABASE "+db+" TO PUBLIC")
+		f.wantGone()
+	}
 }
 
 func testStuckDrop(f *storeFixture) {

@@ -35,12 +35,14 @@ const (
 
 // The error codes that need their own handling (PostgreSQL's manual, appendix A).
 const (
-	codeWrongPassword = "28P01"
-	codeNoDatabase    = "3D000"
-	codeNoPrivilege   = "42501"
-	codeUndefined     = "42704"
-	codeLockTimeout   = "55P03"
-	codeInternal      = "XX000" // "tuple concurrently updated" has no code of its own
+	codeWrongPassword      = "28P01"
+	codeNoDatabase         = "3D000"
+	codeNoPrivilege        = "42501"
+	codeTooManyConnections = "53300"
+	codeClosedDatabase     = "55000"
+	codeUndefined          = "42704"
+	codeLockTimeout        = "55P03"
+	codeInternal           = "XX000" // "tuple concurrently updated" has no code of its own
 )
 
 const connectTimeout = 3 * time.Second
@@ -53,6 +55,8 @@ type Server struct {
 	Admin    string   `json:"admin"`
 	TLS      TLS      `json:"tls"`
 	CA       string   `json:"ca,omitempty"` // in PEM; empty means the system's
+	// SpareDBName, if set, is the database to connect to if DBName refuses the administrator. Its owner can make it do that.
+	SpareDBName string `json:"-"`
 }
 
 var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9.])?$`)
@@ -119,6 +123,12 @@ func (s Server) Connect(ctx context.Context, private []netip.Prefix, passwords .
 	for _, c.password = range passwords {
 		if c.primary, err = c.openAsAdmin(ctx, s.Address, s.DBName); !IsWrongPassword(err) {
 			break
+		}
+	}
+	if s.SpareDBName != "" && hasCode(err, codeNoDatabase, codeNoPrivilege, codeTooManyConnections, codeClosedDatabase) {
+		s.DBName, s.SpareDBName = s.SpareDBName, ""
+		if spare, failure := s.Connect(ctx, private, c.password); failure == nil {
+			return spare, nil
 		}
 	}
 	if IsWrongPassword(err) {
