@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -109,6 +110,12 @@ var (
 	errDenied        = Errorf(http.StatusForbidden, "permission denied")
 )
 
+// noRefusals are the reasons that say nothing about the agent's rights, although Warder's client does not repeat the request.
+var noRefusals = []warderv1.Reason{
+	warderv1.Reason_REASON_UNSPECIFIED, warderv1.Reason_REASON_INTERNAL, warderv1.Reason_REASON_CANCELED, warderv1.Reason_REASON_TOKEN_EXPIRED,
+	warderv1.Reason_REASON_TOKEN_NOT_BOUND, warderv1.Reason_REASON_CERTIFICATE_EXPIRED, warderv1.Reason_REASON_CERTIFICATE_NOT_YET_VALID,
+}
+
 // toError translates an error of Warder's client. Clients repeat a request after status 503, and give up after 400 or 403.
 func toError(err error) *Error {
 	if own, ok := errors.AsType[*Error](err); ok {
@@ -123,7 +130,7 @@ func toError(err error) *Error {
 		return &Error{http.StatusBadRequest, message}
 	case errors.Is(err, client.ErrRateLimited):
 		return &Error{http.StatusTooManyRequests, message}
-	case why == warderv1.Reason_REASON_UNSPECIFIED, why == warderv1.Reason_REASON_INTERNAL, reason.Lookup(why).Retry != reason.Never:
+	case slices.Contains(noRefusals, why), reason.Lookup(why).Retry != reason.Never:
 		return &Error{http.StatusServiceUnavailable, message}
 	}
 	return &Error{http.StatusForbidden, "permission denied: Warder refuses the agent: " + message}

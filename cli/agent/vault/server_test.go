@@ -19,7 +19,7 @@ import (
 type cluster struct {
 	fields   map[string]map[string]string
 	inMemory map[string]bool
-	isDown   bool
+	failure  error
 }
 
 var errDown = errors.New("no endpoint reached")
@@ -35,8 +35,8 @@ func (c *cluster) Add(_ context.Context, name string) error { c.inMemory[name] =
 
 func (c *cluster) Reveal(_ context.Context, name string, _ uint32) (client.Secret, error) {
 	switch {
-	case c.isDown:
-		return client.Secret{}, errDown
+	case c.failure != nil:
+		return client.Secret{}, c.failure
 	case c.fields[name] == nil:
 		return client.Secret{}, &client.Error{Reason: warderv1.Reason_REASON_NOT_FOUND}
 	}
@@ -141,8 +141,9 @@ func TestAnImportedSecretThatWasReadOutlastsAnOutage(t *testing.T) {
 	c := &cluster{}
 	expect := newServer(t, c)
 	expect("GET moved/data/a/b", "^200")
-	c.isDown = true
-	expect("GET moved/data/a/b", "^200")
-	expect("GET moved/data/later", "^503")
+	for _, c.failure = range []error{errDown, &client.Error{Reason: warderv1.Reason_REASON_CERTIFICATE_EXPIRED}} {
+		expect("GET moved/data/a/b", "^200")
+		expect("GET moved/data/later", "^503")
+	}
 	expect("LIST moved/metadata", "^503")
 }
