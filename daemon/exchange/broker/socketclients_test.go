@@ -194,3 +194,21 @@ func TestPublicHostsAreListedButGetNoKey(t *testing.T) {
 		t.Errorf("a request to sign: got %v", err)
 	}
 }
+
+// The libraries python-binance and binance (npm) send their API key with every request, so a node gets the public ones too.
+func TestBinancesPublicDataCanBeReadWithTheKeyAlone(t *testing.T) {
+	p := profile(t, "binance")
+	for url, isPublic := range map[string]bool{
+		"api.binance.com/api/v3/ping": true, "api.binance.com/api/v3/ticker/price?symbol=BTCUSDT": true, "fapi.binance.com/fapi/v1/klines?symbol=BTCUSDT": true,
+		"fapi.binance.com/futures/data/basis": true, "dapi.binance.com/dapi/v1/exchangeInfo?timestamp=1&signature=00": true,
+		"api.binance.com/api/v3/account": false, "fapi.binance.com/fapi/v1/userTrades": false, "fapi.binance.com/fapi/v2/balance": false,
+	} {
+		call, err := p.Parse(withOnlyHeader(getRequest(url), "X-MBX-APIKEY", "lease"))
+		if err == nil {
+			_, err = call.Verify(keyPair(t, p, "lease"), testTime())
+		}
+		if (err == nil) != isPublic || isPublic && call.Class() != broker.ClassRead {
+			t.Errorf("%s: got %v", url, err)
+		}
+	}
+}

@@ -22,7 +22,8 @@ function waysToOrder() {
   if (exchange === 'binance') {
     const socket = new binance.WebsocketAPIClient({ ...binanceAPI, pongTimeout: 60000 }, quiet)
     const rest = new binance.MainClient({ ...binanceKey, baseUrl: `http://${agent}/x/api.binance.com` }, { proxy: false })
-    return [() => socket.submitNewSpotOrder({ ...binanceOrder, timestamp: Date.now() }), () => rest.submitNewOrder({ ...binanceOrder })]
+    const afterReading = (place) => rest.getExchangeInfo().then(place) // the client sends its key there too
+    return [() => socket.submitNewSpotOrder({ ...binanceOrder, timestamp: Date.now() }), () => afterReading(() => rest.submitNewOrder({ ...binanceOrder }))]
   }
   const key = { apiKey: lease.api_key, apiSecret: lease.secret, apiPass: lease.passphrase }
   const order = { instId: 'BTC-USDT', tdMode: 'cash', side: 'buy', ordType: 'limit', sz: '0.001', px: '49900' }

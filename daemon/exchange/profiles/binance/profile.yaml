@@ -78,11 +78,26 @@ schemes:
     strip: ["header:X-MBX-APIKEY"]
     drop: [{if: yes, at: ["param:signature", "param:timestamp", "param:recvWindow"]}] # go-binance, hummingbot and nautilus_trader sign these too
     place: [{at: "header:X-MBX-APIKEY", value: cred('api_key')}]
-  # Old trades are public, but need an API key.
+  # Public data. Old trades need an API key, and python-binance and the npm package binance send it with every request.
   - name: key-only-read
     signature_covers: []
-    match: {methods: [GET], paths: [/api/v3/historicalTrades, /fapi/v1/historicalTrades, /dapi/v1/historicalTrades, /eapi/v1/historicalTrades]}
+    match:
+      methods: [GET]
+      paths: &public [
+        /api/v3/aggTrades, /api/v3/avgPrice, /api/v3/depth, /api/v3/exchangeInfo, /api/v3/executionRules, /api/v3/historicalBlockTrades,
+        /api/v3/historicalTrades, /api/v3/klines, /api/v3/ping, /api/v3/referencePrice, /api/v3/referencePrice/calculation, /api/v3/ticker,
+        /api/v3/ticker/*, /api/v3/time, /api/v3/trades, /api/v3/uiKlines, /fapi/v1/aggTrades, /fapi/v1/constituents, /fapi/v1/continuousKlines,
+        /fapi/v1/depth, /fapi/v1/exchangeInfo, /fapi/v1/fundingInfo, /fapi/v1/fundingRate, /fapi/v1/historicalTrades, /fapi/v1/indexPriceKlines,
+        /fapi/v1/klines, /fapi/v1/markPriceKlines, /fapi/v1/openInterest, /fapi/v1/ping, /fapi/v1/premiumIndex, /fapi/v1/premiumIndexKlines,
+        /fapi/v1/ticker/*, /fapi/v1/time, /fapi/v1/trades, /fapi/v1/assetIndex, /fapi/v1/convert/exchangeInfo, /fapi/v1/indexInfo,
+        /fapi/v1/insuranceBalance, /fapi/v1/rpiDepth, /fapi/v1/tradingSchedule, /dapi/v1/aggTrades, /dapi/v1/constituents, /dapi/v1/continuousKlines,
+        /dapi/v1/depth, /dapi/v1/exchangeInfo, /dapi/v1/fundingInfo, /dapi/v1/fundingRate, /dapi/v1/historicalTrades, /dapi/v1/indexPriceKlines,
+        /dapi/v1/klines, /dapi/v1/markPriceKlines, /dapi/v1/openInterest, /dapi/v1/ping, /dapi/v1/premiumIndex, /dapi/v1/premiumIndexKlines,
+        /dapi/v1/ticker/*, /dapi/v1/time, /dapi/v1/trades, /eapi/v1/depth, /eapi/v1/exchangeInfo, /eapi/v1/exerciseHistory, /eapi/v1/historicalTrades,
+        /eapi/v1/index, /eapi/v1/klines, /eapi/v1/mark, /eapi/v1/openInterest, /eapi/v1/ping, /eapi/v1/ticker, /eapi/v1/time, /eapi/v1/trades,
+        /fapi/v2/ticker/price, /futures/data/*, /papi/v1/ping, /sapi/v1/system/status, /sapi/v1/spot/delist-schedule, /sapi/v1/spot/open-symbol-list]
     strip: ["header:X-MBX-APIKEY"]
+    drop: [{if: yes, at: ["param:signature", "param:timestamp", "param:recvWindow"]}]
     place: [{at: "header:X-MBX-APIKEY", value: cred('api_key')}]
   - &rest
     name: rest-hmac
@@ -895,6 +910,7 @@ endpoints:
       - /papi/v2/**
     class: read
     attributes: symbol
+  - {methods: [GET], paths: *public, class: read}
   # The WebSocket API for credential.sign. The gateway uses sockets instead.
   - {methods: [WS], paths: [/ws-api/v3], rpc_methods: [order.test, sor.order.test], class: trade, effect: setting, attributes: "params{spot}", params: "id method params{spot_order}"}
   - {methods: [WS], paths: [/ws-api/v3], rpc_methods: [order.place, sor.order.place], class: trade, effect: increases, value: market, attributes: "params{spot}", params: "id method params{spot_order}"}
