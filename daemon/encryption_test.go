@@ -99,10 +99,17 @@ func TestKeysThatEncrypt(t *testing.T) {
 	f.warder("key decrypt cards $DIR/two --associated-data row-7")
 	f.warder("backup create")
 
+	// A new version does not wait for the next scheduled backup.
+	f.warder("backup schedule --every 7d")
+	before := strings.Count(f.warder("backup list"), "\n")
+	f.clockOffset.Store(int64(2 * time.Minute))
+	f.warder("key rotate moved")
+	f.awaitOutput("backup list", fmt.Sprintf(`(.*\n){%d}`, before+1))
+
 	// A restore names the versions that it loses, and their numbers are not used again.
 	f.loseDisk()
 	f.warder("backup restore "+old+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
-		"key default/cards version 2 was created: after this restore, nothing can decrypt", "key default/cards got the lowest version 2", "!moved")
+		"key default/cards version 2 was created: after this restore, nothing can decrypt", "key default/cards got the lowest version 2", "!moved version 3 was created")
 	f.retry("key decrypt cards $DIR/one --associated-data row-7")
 	f.pipe("x", "key encrypt cards")
 	f.warder("rotation schedule cards --every 1d")

@@ -66,12 +66,18 @@ func (s *Service) createIfDue(ctx context.Context, status Status) {
 	if s.needsOldShares(ctx, status.Verified) {
 		status.Verified = Reference{} // the holders may already have destroyed the old shares
 	}
+	request := s.pendingRequest(ctx)
+	if request != 0 && status.Failure == nil {
+		status.Schedule.Every = min(status.Schedule.Every, requestInterval)
+	}
 	if !status.isDue(s.cfg.Clock()) || !s.cfg.Cluster.IsLeader() || !s.uploads.inUse.TryAcquire(1) {
 		return
 	}
 	defer s.uploads.unlock()
 	if _, err := s.create(ctx, s.newJob(nil), false); err != nil {
 		_ = s.recordFailure(ctx, err) // it logs the error
+	} else if request != 0 {
+		s.endRequest(ctx, request)
 	}
 }
 

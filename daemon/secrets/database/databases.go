@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
@@ -200,7 +201,10 @@ func (s *Store) change(ctx context.Context, known Database, modify func(*Databas
 		if d.Address != known.Address || d.Admin != known.Admin {
 			return ErrChanged
 		}
-		modify(&d)
+		password := d.Password
+		if modify(&d); d.Password != password { // only the cluster knows the new one
+			backup.Request(tx)
+		}
 		return kvjson.Put(tx, d.key(databasePrefix), d)
 	})
 	return d, err

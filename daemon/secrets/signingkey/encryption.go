@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
@@ -95,6 +96,7 @@ func (k *Keys) CreateForEncryption(ctx context.Context, namespace, name identity
 			err = fmt.Errorf("%w: key %s/%s", keystore.ErrExists, namespace, name)
 		}
 		for i := 0; i < len(added) && err == nil; i++ {
+			backup.Request(tx)
 			entry, err = keystore.AddVersionFrom(tx, entry, added[i].Number, added[i].Material, info, k.clock())
 		}
 		return entry, err

@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/hsm"
@@ -107,6 +108,9 @@ func (k *Keys) RotateIf(ctx context.Context, namespace, name identity.Name, admi
 		number, err := nextNumber(tx, current)
 		if err != nil {
 			return keystore.Entry{}, err
+		}
+		if current.Spec.Purpose == PurposeEncryption {
+			backup.Request(tx)
 		}
 		return keystore.AddVersionFrom(tx, entry, number, pair.material, pair.versionInfo(), k.clock())
 	})
