@@ -245,7 +245,7 @@ func (s *Store) Check(ctx context.Context) error {
 		})
 	}
 	databases.Wait()
-	return errors.Join(append(failures, err)...)
+	return errors.Join(errors.Join(failures...), err)
 }
 
 // checkDatabase reads the server's users before and after the records, so that it mistakes no user that is just being created or dropped.

@@ -186,7 +186,8 @@ func (w *fixTwin) placeResting() (placed engine.Order) {
 		if !isUp || w.gateway.Connections() == 0 {
 			return errors.New("the bot has not logged on")
 		}
-		m, isPlaced := w.message(w.order, w.purchase(100, 0.01)), false
+		var isPlaced bool
+		m := w.message(w.order, w.purchase(100, 0.01))
 		a := w.bot().ask(m)
 		if placed, isPlaced = w.account.Find(engine.Filter{ClientID: m.Get(11)}); !isPlaced {
 			return fmt.Errorf("%+v", a)

@@ -92,8 +92,10 @@ func (v *vaultServer) call(method, path, body string, result any) error {
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode > http.StatusNoContent {
-		return fmt.Errorf("%s: status %d: %s (%v)", path, response.StatusCode, text, err)
+	if err != nil {
+		return err
+	} else if response.StatusCode > http.StatusNoContent {
+		return fmt.Errorf("%s: status %d: %s", path, response.StatusCode, text)
 	}
 	if result == nil {
 		return nil

@@ -90,7 +90,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 			_ = wait.Sleep(ctx, pause) // the loop ends with ctx
 		}
 	}
-	return nil
+	return nil //nolint:nilerr // the end of ctx is no failure
 }
 
 // sendBatch gives the next records to the receiver.
