@@ -78,19 +78,41 @@ func (s *Store) Put(ctx context.Context, id ID, server postgres.Server, password
 	if d.Password == "" {
 		return d, nil, fmt.Errorf("%w: a new administrator needs a password", ErrSettings)
 	}
+	var present []string // the users that the server has
 	err = s.withConn(ctx, Database{ID: id, Server: server, Password: d.Password, NextPassword: onlyIf(password == "", d.NextPassword)}, ErrSettings, func(conn *postgres.Conn) error {
-		warnings, err = conn.CheckAdmin(ctx)
+		if warnings, err = conn.CheckAdmin(ctx); err == nil {
+			present, err = conn.Users(ctx, s.namePrefix)
+		}
 		return serverError(ErrSettings, err)
 	})
 	if err != nil {
 		return d, nil, err
 	}
-	return d, warnings, s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+	var left []User
+	err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
 		if err := checkReplacement(tx, old, d); err != nil {
 			return err
 		}
-		return kvjson.Put(tx, id.key(databasePrefix), d)
+		if old.Address != d.Address {
+			left, err = kvjson.List[User](tx, id.key(userPrefix))
+		}
+		return cmp.Or(err, kvjson.Put(tx, id.key(databasePrefix), d))
 	})
+	if left = slices.DeleteFunc(left, func(u User) bool { return slices.Contains(present, u.Name) }); err == nil && len(left) > 0 {
+		warnings = append(warnings, s.endAtFormerServer(ctx, old, left))
+	}
+	return d, warnings, err
+}
+
+// endAtFormerServer ends users that the server at a database's new address lacks, because no later attempt would reach them. It returns
+// what the operator must know. The former server may be gone for good, so a failure does not stop the change.
+func (s *Store) endAtFormerServer(ctx context.Context, former Database, users []User) string {
+	unfinished, err := s.connectAndFinish(ctx, former, users)
+	if err == nil && len(unfinished) == 0 {
+		return fmt.Sprintf("the new server lacks %d users, so they were ended at %s; programs get new ones at their next renewal", len(users), former.Address)
+	}
+	return fmt.Sprintf("not all users could be ended at %s, and Warder will not try again; if that server still runs, end the sessions of the users "+
+		"whose names begin with %s there, and drop them", former.Address, s.namePrefix)
 }
 
 func onlyIf(condition bool, text string) string {

@@ -38,6 +38,7 @@ type User struct {
 	Epoch    uint64             `json:"epoch,omitempty"` // of the holder
 	MemberOf string             `json:"member_of,omitempty"`
 	DBName   string             `json:"dbname,omitempty"`
+	Address  string             `json:"address,omitempty"` // that the holder has got
 	State    State              `json:"state"`
 	Created  time.Time          `json:"created"`
 	Expires  time.Time          `json:"expires"`
@@ -123,6 +124,7 @@ func (s *Store) CreateUser(ctx context.Context, role ID, holder registry.Identit
 	}
 	err = s.withConn(ctx, d, ErrUnavailable, func(conn *postgres.Conn) error {
 		u, password := s.newUser(r, holder, name), rand.Text()
+		u.Address = d.Address
 		if err := s.storeNew(ctx, u, int64(r.MaxUsers)); err != nil {
 			return err
 		}
@@ -176,7 +178,7 @@ func (s *Store) Renew(ctx context.Context, role ID, holder registry.Identity, na
 	if err != nil || u.State != Active || u.Role != r.Name || u.Holder != holder.Principal || u.Epoch != holder.Epoch || !now.Before(u.Expires) {
 		return Lease{}, cmp.Or(err, ErrNoUser)
 	}
-	isOutdated := u.MemberOf != r.MemberOf || u.DBName != r.DBName
+	isOutdated := u.MemberOf != r.MemberOf || u.DBName != r.DBName || u.Address != d.Address
 	if ttl == 0 && u.Expires.Sub(now) < r.renewBelow() {
 		ttl = r.TTL
 	}
@@ -211,4 +213,10 @@ func (s *Store) Revoke(ctx context.Context, role ID, matches func(User) bool) (O
 		return Outcome{}, err
 	}
 	return s.endNow(ctx, d, func(u User) bool { return u.Role == r.Name && matches(u) })
+}
+
+// CheckHolder returns [registry.ErrNotFound] unless an identity exists.
+func (s *Store) CheckHolder(ctx context.Context, holder identity.Principal) error {
+	_, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (registry.Identity, error) { return registry.GetTx(tx, holder) })
+	return err
 }

@@ -181,6 +181,7 @@ func TestDatabaseUsers(t *testing.T) {
 			"expiry": testExpiry, "renewal": testRenewal, "objects": testObjectsOutliveTheirUser, "blocking": testUserCannotBlockItsEnd, "stuck": testStuckDrop,
 			"setup": testSetup, "concurrency": testConcurrentUsers, "crashes": testCrashesLeaveNoUser, "rotation": testRotationLosesNoPassword,
 			"restore": testUnknownAndMissingUsers, "standby": testStandby, "deletion": testDeletion, "lockout": testUserCannotLockTheAdministratorOut,
+			"address": testAnotherAddress,
 		} {
 			t.Run(name, func(t *testing.T) { test(newStoreFixture(t, pg)) })
 		}
@@ -205,6 +206,28 @@ func testExpiry(f *storeFixture) {
 	f.check(err)
 	_, err = f.pg.Connect(expired.name, expired.password, f.server.DBName)
 	f.wantError(err, "password authentication failed")
+}
+
+func testAnotherAddress(f *storeFixture) {
+	u := f.logIn()
+	f.server.Address, f.server.TLS = strings.Replace(f.pg.Address, "127.0.0.1", "localhost", 1), postgres.VerifyCA
+	_, warnings, err := f.Put(f.Context(), f.id, f.server, "")
+	f.check(err)
+	lease, err := f.Renew(f.Context(), f.id, f.holder, u.name, 0)
+	if _, failure := u.Query("SELECT 1"); err != nil || failure != nil || !lease.Replace || strings.Contains(fmt.Sprint(warnings), "ended") {
+		f.Errorf("under another name of the server, the user must work until its holder has replaced it: %+v, %v, %v, %q", lease, err, failure, warnings)
+	}
+
+	other := programs.StartPostgres(f.T, programs.DebianPostgres(f.T))
+	other.SQL(f.T, "postgres", "CREATE ROLE "+f.admin+" LOGIN CREATEROLE PASSWORD '"+firstPassword+"'")
+	ca, err := os.ReadFile(other.CAFile)
+	f.check(err)
+	f.server.Address, f.server.DBName, f.server.CA = other.Address, "postgres", string(ca)
+	_, warnings, err = f.Put(f.Context(), f.id, f.server, "")
+	if _, failure := u.Query("SELECT 1"); err != nil || failure == nil || !strings.Contains(fmt.Sprint(warnings), "were ended at localhost") {
+		f.Errorf("a session at the former server must end: %v, %v, %q", err, failure, warnings)
+	}
+	f.wantError(f.CheckHolder(f.Context(), identity.Principal{Kind: identity.Workload, Namespace: f.id.Namespace, Name: identity.MustName("typo")}), "no such identity")
 }
 
 func testRenewal(f *storeFixture) {

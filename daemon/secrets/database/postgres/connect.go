@@ -190,7 +190,7 @@ func (c *Conn) checkAddress(_, address string, _ syscall.RawConn) error {
 		return err
 	}
 	if err := publicip.Check(to.Addr(), c.private...); err != nil {
-		return fmt.Errorf("%w; see the node's setting databases.private_networks", err)
+		return fmt.Errorf("%w; to allow it, add it to databases.private_networks, and restart each node", err)
 	}
 	if c.server.TLS == NoTLS && !slices.ContainsFunc(c.private, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) }) {
 		return errors.New("only addresses in the node's setting databases.private_networks may go without TLS")
