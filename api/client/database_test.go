@@ -96,3 +96,19 @@ func TestStoreKeepsADatabaseUserUnlessItIsRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestSlowCallbackDelaysNoRenewal(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		cluster := &oneRole{replace: true}
+		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{"database/shop/app"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, stop := context.WithTimeout(t.Context(), time.Minute+time.Second)
+		defer stop()
+		store.Run(ctx, func() { <-ctx.Done() })
+		if cluster.created != 13 {
+			t.Errorf("the store has got %d users, want one at the start and one every five seconds", cluster.created)
+		}
+	})
+}

@@ -30,6 +30,8 @@ type SecretStoreConfig struct {
 	MaxAge time.Duration
 	// OnError, if set, is called from [SecretStore.Run] for each read that fails.
 	OnError func(error)
+	// AllowRefusals lets the store start without the credentials that the cluster refuses. Get returns their refusals.
+	AllowRefusals bool
 }
 
 // Secret is one version of a credential.
@@ -87,7 +89,8 @@ func NewSecretStore(ctx context.Context, c *Client, config SecretStoreConfig) (*
 		return nil, fmt.Errorf("a secret's maximum age of %s must be longer than the %s between two reads", config.MaxAge, config.Refresh)
 	}
 	s := &SecretStore{client: c, config: config, entries: map[string]secretEntry{}}
-	if failures := s.refresh(ctx); len(failures) > 0 {
+	failures := slices.DeleteFunc(s.refresh(ctx), func(err error) bool { return config.AllowRefusals && isRevocation(err) })
+	if len(failures) > 0 {
 		_ = s.ReleaseDatabaseUsers(ctx) // otherwise they expire
 		return nil, failures[0]
 	}
@@ -167,11 +170,17 @@ func (s *SecretStore) Get(name string) (Secret, error) {
 // Run reads the credentials again and again, until ctx ends. It calls refreshed after each round, and when a value becomes too old.
 // refreshed may be nil.
 func (s *SecretStore) Run(ctx context.Context, refreshed func()) {
-	rounds := make(chan []error)
+	rounds := make(chan []error, 1)
 	go func() { // a cluster that does not answer makes a round long, which must not delay an expiry
 		defer close(rounds)
 		for wait.Sleep(ctx, s.pause()) == nil {
-			rounds <- s.refresh(ctx)
+			failures := s.refresh(ctx)
+			select {
+			case waiting := <-rounds: // refreshed is slow, which must not delay the renewal of a database user
+				failures = append(waiting, failures...)
+			default:
+			}
+			rounds <- failures
 		}
 	}()
 	for {

@@ -36,7 +36,7 @@ func newAgentKubernetesCmd(sess *session.Session) *cobra.Command {
 The command marks each Secret that it creates with your identity. It never changes or deletes a Secret without that mark.
 
 If the cluster refuses a secret, or has not answered for --max-age, the command deletes the Secrets that contain it. It writes them again
-when it gets the secret back. The Secrets stay when the command ends, cannot start, or no longer names them.
+when it gets the secret back. The Secrets stay when the command ends, or no longer names them.
 
 In a pod, the command uses the pod's service account. Elsewhere, run "kubectl proxy", and give its address to --server.`,
 		Example: `  warder agent kubernetes --secret db=shop/db
@@ -76,12 +76,12 @@ func (s *listedSecret) credentials() (names []string) {
 	for _, from := range s.keys {
 		names = append(names, from.credential)
 	}
-	return names
+	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
 // content returns what the Secret must contain now.
 func (s *listedSecret) content(w *watcher) (kubernetes.Secret, error) {
-	secret := kubernetes.Secret{Name: s.name, Type: cmp.Or(s.kind, "Opaque"), Data: map[string][]byte{}}
+	secret := kubernetes.Secret{Name: s.name, Type: cmp.Or(s.kind, "Opaque"), Sources: strings.Join(s.credentials(), " "), Data: map[string][]byte{}}
 	if err := w.checkNotWithdrawn(s.credentials()); err != nil {
 		return secret, err
 	}
@@ -201,6 +201,7 @@ func keepKubernetesSecrets(c *session.Client, o kubernetesOptions) error {
 	for _, secret := range secrets {
 		names = append(names, secret.credentials()...)
 	}
+	o.allowsRefusals = true // a credential may have been deleted while no agent ran
 	w, err := newWatcher(c, o.watchOptions, names)
 	if err != nil {
 		return err
@@ -242,8 +243,7 @@ func (k kubernetesKeeper) update(ctx context.Context) (failed int) {
 		switch {
 		case changed:
 			k.Noticef("wrote Secret %s", secret.name)
-		case isWithdrawn(err):
-			k.remove(ctx, secret, err)
+		case isWithdrawn(err) && k.remove(ctx, secret, err):
 		case err != nil:
 			k.Noticef("Secret %s is not written: %s%s", secret.name, describe(err), kubernetesAdvice(err))
 		}
@@ -263,11 +263,13 @@ func kubernetesAdvice(err error) string {
 	return ""
 }
 
-func (k kubernetesKeeper) remove(ctx context.Context, secret *listedSecret, why error) {
-	existed, err := k.api.Remove(ctx, secret.name)
+// remove reports whether it has deleted the Secret.
+func (k kubernetesKeeper) remove(ctx context.Context, secret *listedSecret, why error) bool {
+	existed, err := k.api.Remove(ctx, secret.name, strings.Join(secret.credentials(), " "))
 	if _, isForeign := errors.AsType[*kubernetes.ForeignError](err); existed {
 		k.Noticef("deleted Secret %s: %s", secret.name, describe(why))
 	} else if err != nil && !isForeign {
 		k.Noticef("Secret %s may still have a secret that may no longer be used: %s", secret.name, err)
 	}
+	return existed
 }

@@ -140,6 +140,21 @@ func TestKubernetesSecretThatChangesItsOwnerDuringAWrite(t *testing.T) {
 	}
 }
 
+func TestKubernetesAgentStartsAfterARevocation(t *testing.T) {
+	n, api := startNode(t), startAPIServer(t)
+	n.writeContext(t, year)
+	command := "agent kubernetes --once --server " + api.url + " --secret shop/db="
+	n.run(t.Context(), command+"db")
+	n.fail("bd", warderv1.Reason_REASON_NOT_FOUND)
+	if got := n.run(t.Context(), command+"bd"); got.code != 1 || !strings.Contains(got.stderr, "shop/bd") || api.password("db") == "" {
+		t.Errorf("a misspelt credential must fail, and delete nothing: exit code %d: %s", got.code, got.stderr)
+	}
+	n.fail("db", warderv1.Reason_REASON_NOT_FOUND)
+	if got := n.run(t.Context(), command+"db --secret shop/app=app"); got.code != 1 || api.password("db") != "" || api.password("app") == "" {
+		t.Errorf("only the Secret of the deleted credential must be missing: exit code %d: %s", got.code, got.stderr)
+	}
+}
+
 func TestKubernetesErrors(t *testing.T) {
 	n, api := startNode(t), startAPIServer(t)
 	n.writeContext(t, year)

@@ -21,7 +21,10 @@ import (
 )
 
 // watchOptions are the flags of the commands that keep secrets up to date.
-type watchOptions struct{ refresh, maxAge time.Duration }
+type watchOptions struct {
+	refresh, maxAge time.Duration
+	allowsRefusals  bool // at the start
+}
 
 func (o *watchOptions) addFlags(cmd *cobra.Command) {
 	command.DurationVar(cmd.Flags(), &o.refresh, "refresh", 30*time.Second, "pause between two reads of the secrets, at least 1s")
@@ -48,7 +51,7 @@ func newWatcher(c *session.Client, o watchOptions, names []string) (*watcher, er
 		return nil, err
 	}
 	store, err := client.NewSecretStore(c.Context(), own.Client, client.SecretStoreConfig{
-		Names: names, Refresh: o.refresh, MaxAge: o.maxAge, OnError: func(err error) { c.Notice(describe(err)) },
+		Names: names, Refresh: o.refresh, MaxAge: o.maxAge, AllowRefusals: o.allowsRefusals, OnError: func(err error) { c.Notice(describe(err)) },
 	})
 	if err != nil {
 		own.Close()
@@ -63,7 +66,7 @@ func (w *watcher) Close() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(w.Context()), 5*time.Second)
 		defer cancel()
 		if err := w.store.ReleaseDatabaseUsers(ctx); err != nil {
-			w.Noticef("%s; it lasts until it expires", describe(err))
+			w.Noticef("%s; the cluster ends the user when it expires, or at once if your identity is revoked", describe(err))
 		}
 	}
 	w.Client.Close()

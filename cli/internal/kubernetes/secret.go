@@ -21,6 +21,8 @@ const (
 	ownerAnnotation = "warder/owner"
 )
 
+const sourcesAnnotation = "warder/credentials"
+
 // ErrNeedsRecreation means that Kubernetes allows a change only by deleting the Secret.
 var ErrNeedsRecreation = errors.New("it would have to be deleted and created again")
 
@@ -56,6 +58,8 @@ type Secret struct {
 	Name Name
 	Type string
 	Data map[string][]byte
+	// Sources names the credentials that the data comes from.
+	Sources string
 }
 
 // stored is a Secret at the API server.
@@ -96,18 +100,20 @@ func (e *ForeignError) HandOver() string {
 // one of another type. No error contains a value.
 func (c *Client) Keep(ctx context.Context, want Secret, mayRecreate bool) (changed bool, err error) {
 	err = c.withOwn(ctx, want.Name, func(have *stored) error {
-		switch {
-		case have == nil:
-			changed = true
+		if changed = true; have == nil {
 			return c.create(ctx, want, "")
-		case have.Type == want.Type && maps.EqualFunc(have.Data, want.Data, bytes.Equal):
+		}
+		switch hasData := maps.EqualFunc(have.Data, want.Data, bytes.Equal); {
+		case have.Type == want.Type && hasData && have.Metadata.Annotations[sourcesAnnotation] == want.Sources:
+			changed = false
 			return nil
-		case have.Type == want.Type && !have.Immutable:
-			changed, have.whole["data"] = true, want.Data
+		case have.Type == want.Type && (hasData || !have.Immutable):
+			have.Metadata.Annotations[sourcesAnnotation] = want.Sources
+			metadata, _ := have.whole["metadata"].(map[string]any) // get has found a version in it
+			have.whole["data"], metadata["annotations"] = want.Data, have.Metadata.Annotations
 			_, err := c.do(ctx, http.MethodPut, want.Name.path(), "", have.whole)
 			return err
 		case mayRecreate:
-			changed = true
 			return c.recreate(ctx, want, have)
 		case have.Immutable:
 			return fmt.Errorf("it is immutable, so %w", ErrNeedsRecreation)
@@ -124,10 +130,10 @@ func (c *Client) Keep(ctx context.Context, want Secret, mayRecreate bool) (chang
 	return changed && err == nil, err
 }
 
-// Remove deletes a Secret, and reports whether it existed.
-func (c *Client) Remove(ctx context.Context, name Name) (existed bool, err error) {
+// Remove deletes a Secret whose data comes from these sources, and reports whether there was one. So a misspelt source deletes nothing.
+func (c *Client) Remove(ctx context.Context, name Name, sources string) (existed bool, err error) {
 	err = c.withOwn(ctx, name, func(have *stored) error {
-		if existed = have != nil; !existed {
+		if existed = have != nil && have.Metadata.Annotations[sourcesAnnotation] == sources; !existed {
 			return nil
 		}
 		return c.remove(ctx, name, have)
@@ -173,7 +179,8 @@ func (c *Client) create(ctx context.Context, want Secret, query string) error {
 	_, err := c.do(ctx, http.MethodPost, want.Name.folder(), query, map[string]any{
 		"apiVersion": "v1", "kind": "Secret", "type": want.Type, "data": want.Data,
 		"metadata": map[string]any{
-			"name": want.Name.Name, "labels": map[string]string{managerLabel: manager}, "annotations": map[string]string{ownerAnnotation: c.owner},
+			"name": want.Name.Name, "labels": map[string]string{managerLabel: manager},
+			"annotations": map[string]string{ownerAnnotation: c.owner, sourcesAnnotation: want.Sources},
 		},
 	})
 	return err
