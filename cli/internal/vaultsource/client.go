@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -64,6 +65,11 @@ func New(getenv func(string) string, home string) (*Client, error) {
 	}
 	transport := &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: concurrentRequests}
 	c.http = &http.Client{Transport: transport, Timeout: requestTimeout, CheckRedirect: followStandby}
+	if isDisabled, err := strconv.ParseBool(cmp.Or(variable("DISABLE_REDIRECTS"), "false")); err != nil {
+		return nil, failure.New("set it to true or false", "invalid VAULT_DISABLE_REDIRECTS")
+	} else if isDisabled {
+		c.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	}
 	return c, nil
 }
 

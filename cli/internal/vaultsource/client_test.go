@@ -41,16 +41,20 @@ func TestWhichServerGetsTheToken(t *testing.T) {
 		return start(http.RedirectHandler(target, http.StatusTemporaryRedirect), true).URL
 	}
 	const found = "old app 1"
-	for _, c := range []struct{ vaultAddress, baoAddress, vaultToken, baoToken, want string }{
-		{secure.URL + "/", "", "right", "for another server", found},
-		{"", plain, "wrong", "right", found},
-		{standby(secure.URL), "", "right", "", found},
-		{standby(plain), "", "right", "", "status 307"},
-		{secure.URL, plain, "right", "", "different servers"},
-		{"", "", "right", "", "neither VAULT_ADDR nor BAO_ADDR"},
-		{plain, "", "", "", "no token"},
+	for _, c := range []struct{ vaultAddress, baoAddress, vaultToken, baoToken, noRedirects, want string }{
+		{secure.URL + "/", "", "right", "for another server", "", found},
+		{"", plain, "wrong", "right", "", found},
+		{standby(secure.URL), "", "right", "", "", found},
+		{standby(plain), "", "right", "", "", "status 307"},
+		{standby(standby(secure.URL)), "", "right", "", "", "status 307"},
+		{standby(secure.URL), "", "right", "", "true", "status 307"},
+		{plain, "", "right", "", "yes", "VAULT_DISABLE_REDIRECTS"},
+		{secure.URL, plain, "right", "", "", "different servers"},
+		{"", "", "right", "", "", "neither VAULT_ADDR nor BAO_ADDR"},
+		{plain, "", "", "", "", "no token"},
 	} {
 		variables := map[string]string{"VAULT_ADDR": c.vaultAddress, "BAO_ADDR": c.baoAddress, "VAULT_TOKEN": c.vaultToken, "BAO_TOKEN": c.baoToken, "VAULT_CACERT": ca}
+		variables["VAULT_DISABLE_REDIRECTS"] = c.noRedirects
 		source, err := vaultsource.New(func(name string) string { return variables[name] }, t.TempDir())
 		var tree *vaultsource.Tree
 		if err == nil {
