@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"warder/api/client"
@@ -34,10 +35,16 @@ type KV struct {
 	// MayNest lets clients take any folder of the listed paths for the mount, because the user has not said where the mount ends.
 	MayNest bool
 	Listed  map[string]string // path -> the credential's full name
-	// Folders maps "" or a path that ends with a slash to a namespace. The engine serves what was imported from there into the namespace.
+	// Folders maps "" or a path that ends with a slash to a namespace. The engine serves the namespace's credentials
+	// whose [vaultorigin.Origin] is there.
 	Folders map[string]string
+	// MaxAge is how long a list or a secret's metadata is used while the cluster does not answer.
+	MaxAge time.Duration
 
-	imported importedPaths
+	imported     importedPaths
+	lists        memory[[]string]             // by folder
+	descriptions memory[*warderv1.Credential] // by a credential's full name
+	times        sync.Map                     // versionKey -> versionTime
 }
 
 // kvSecret is a version of a credential as Vault's clients see it.
@@ -105,9 +112,9 @@ func (k *KV) Serve(ctx context.Context, r *Request) (*Response, error) {
 		return &Response{Data: data, LeaseDuration: refreshInterval(data)}, nil
 	case endpoint == "subkeys":
 		depth, _ := strconv.Atoi(r.Query.Get("depth")) // 0 is no limit
-		return &Response{Data: map[string]any{"subkeys": subkeys(data, depth), "metadata": secret.versionMetadata()}}, nil
+		return &Response{Data: map[string]any{"subkeys": subkeys(data, depth), "metadata": k.versionMetadata(ctx, secret)}}, nil
 	}
-	return &Response{Data: map[string]any{"data": data, "metadata": secret.versionMetadata()}}, nil
+	return &Response{Data: map[string]any{"data": data, "metadata": k.versionMetadata(ctx, secret)}}, nil
 }
 
 // split finds the endpoint in a path of version 2, such as "data" in data/prod/app. folder is what comes before it, with its slash.
@@ -196,16 +203,8 @@ func isGone(err error) bool {
 // number continues Vault's count, so that a client that asks for an old number never gets a newer value.
 func (s kvSecret) number() int64 { return int64(s.Version) + s.origin.Offset() }
 
-// created is zero for a version that was not imported, because the cluster does not send the time with the fields.
-func (s kvSecret) created() time.Time {
-	if s.Version != s.origin.StoredAs {
-		return time.Time{}
-	}
-	return s.origin.Created
-}
-
-func (s kvSecret) versionMetadata() map[string]any {
-	return map[string]any{"version": s.number(), "created_time": s.created(), "deletion_time": "", "destroyed": false, "custom_metadata": s.origin.CustomMetadata}
+func (k *KV) versionMetadata(ctx context.Context, s kvSecret) map[string]any {
+	return map[string]any{"version": s.number(), "created_time": k.created(ctx, s), "deletion_time": "", "destroyed": false, "custom_metadata": s.origin.CustomMetadata}
 }
 
 // describeTimeout is how long a request for metadata waits for the cluster, before it gets only the active version.
@@ -219,8 +218,8 @@ func (k *KV) metadata(ctx context.Context, active kvSecret) *Response {
 	}
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
-	response, versions := &Response{}, map[int64]version{active.number(): {Created: active.created()}}
-	credential, err := k.Credentials.Describe(ctx, active.name)
+	response, versions := &Response{}, map[int64]version{}
+	credential, _, err := k.describe(ctx, active.name)
 	if err != nil {
 		response.Warnings = []string{"Only the active version is listed. The others need the action credential.read: " + toError(err).Message}
 	}
@@ -234,6 +233,9 @@ func (k *KV) metadata(ctx context.Context, active kvSecret) *Response {
 			own.Created = active.origin.Created
 		}
 		versions[int64(v.GetNumber())+active.origin.Offset()] = own
+	}
+	if _, isKnown := versions[active.number()]; !isKnown {
+		versions[active.number()] = version{Created: k.created(ctx, active)}
 	}
 	first, oldest := slices.Min(slices.Collect(maps.Keys(versions))), int64(0) // Vault says 0 while it has all versions
 	if first > 1 {
@@ -254,11 +256,15 @@ func (k *KV) list(ctx context.Context, mount, folder string) (*Response, error) 
 		if !strings.HasPrefix(folder, served) {
 			paths = append(paths, served)
 		} else if namespace == k.namespaceOf(folder) {
-			imported, err := k.imported.list(ctx, k.Credentials, namespace, mount, folder)
+			imported, isOld, err := k.lists.get(ctx, folder, k.MaxAge, func(ctx context.Context) ([]string, error) {
+				return k.imported.list(ctx, k.Credentials, namespace, mount, folder)
+			})
 			if err != nil {
 				return nil, err
 			}
-			paths = append(paths, imported...)
+			if paths = append(paths, imported...); isOld {
+				paths = append(paths, k.imported.pathsInMemory(k.Credentials)...)
+			}
 		}
 	}
 	var keys []string

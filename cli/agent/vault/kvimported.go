@@ -18,7 +18,7 @@ import (
 // importedPaths finds imported credentials by their paths in Vault. It reads only those that a client asks for, because a tree can have
 // thousands, and each one in memory is read again at every refresh.
 type importedPaths struct {
-	inMemory sync.Map // a credential's full name -> true
+	inMemory sync.Map // a credential's full name -> its path
 	origins  sync.Map // a credential's full name -> knownOrigin
 }
 
@@ -29,12 +29,13 @@ type knownOrigin struct {
 	retryAt        time.Time // zero, unless the cluster has refused the read
 }
 
-// refusalMemory is how long lists leave out a refused credential without asking again. Each refusal is an audit record.
-const refusalMemory = 5 * time.Minute
+// refusalMemory is how long the agent does not repeat a refused request that no client has made. Each refusal is an audit record.
+const refusalMemory = time.Minute
 
 func (i *importedPaths) find(ctx context.Context, credentials Credentials, namespace, mount, path string) (kvSecret, error) {
 	var names []string
-	for _, name := range vaultorigin.Names(mount, path) {
+	candidates := vaultorigin.Names(mount, path)
+	for _, name := range candidates {
 		name = namespace + "/" + name
 		if _, isInMemory := i.inMemory.Load(name); isInMemory { // first, so that an outage does not matter
 			names = slices.Insert(names, 0, name)
@@ -53,7 +54,10 @@ func (i *importedPaths) find(ctx context.Context, credentials Credentials, names
 		switch {
 		case isGone(err):
 		case errors.Is(err, client.ErrPermissionDenied):
-			refusal = err
+			// A policy that names a missing secret does not also name its form with a suffix.
+			if isInMemory || name == namespace+"/"+candidates[0] || exists(ctx, credentials, name) {
+				refusal = err
+			}
 		case err != nil:
 			return kvSecret{}, err
 		case found.origin.Mount != mount || found.origin.Path != path:
@@ -61,11 +65,33 @@ func (i *importedPaths) find(ctx context.Context, credentials Credentials, names
 			if err := credentials.Add(ctx, name); err != nil {
 				return kvSecret{}, err
 			}
-			i.inMemory.Store(name, true)
+			i.inMemory.Store(name, path)
+			if value, ok := i.origins.Load(name); ok {
+				if known, _ := value.(knownOrigin); known.path != path { // a list was refused
+					i.origins.Delete(name)
+				}
+			}
 			return found, nil
 		}
 	}
 	return kvSecret{}, refusal
+}
+
+func exists(ctx context.Context, credentials Credentials, name string) bool {
+	_, err := credentials.Describe(ctx, name)
+	return err == nil
+}
+
+// pathsInMemory returns the paths that clients have read, and can still read without the cluster.
+func (i *importedPaths) pathsInMemory(credentials Credentials) (paths []string) {
+	for key, value := range i.inMemory.Range {
+		name, _ := key.(string)
+		path, _ := value.(string)
+		if secret, err := credentials.Get(name); err == nil && vaultorigin.Of(secret.Fields).Path == path {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // list returns at least the paths below a folder whose credentials the agent may read.

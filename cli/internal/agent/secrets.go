@@ -56,7 +56,7 @@ older versions, need the action credential.read. For the keys in --vault-key, th
 	f.StringVar(&o.reload, "reload", "", "shell `command` to run after a file was written or deleted; repeated until it succeeds")
 	f.BoolVar(&o.once, "once", false, "write the files and exit, for example in an init container")
 	o.watchOptions.addFlags(cmd)
-	o.vaultOptions.addFlags(cmd)
+	o.vaultOptions.addFlags(cmd, &o.maxAge)
 	return cmd
 }
 

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -35,12 +36,12 @@ type vaultOptions struct {
 	engines           []vaultEngine
 }
 
-func (o *vaultOptions) addFlags(cmd *cobra.Command) {
+func (o *vaultOptions) addFlags(cmd *cobra.Command, maxAge *time.Duration) {
 	f := cmd.Flags()
 	f.StringVar(&o.listen, "vault-listen", "", "`address` for Vault's API: a loopback address, or unix:///path")
 	f.StringVar(&o.tokenFile, "vault-token-file", "", "`file` with the token that programs must send; created if it does not exist")
 	o.engines = []vaultEngine{
-		&kvOptions{},
+		&kvOptions{maxAge: maxAge},
 		&transitOptions{},
 		&databaseOptions{},
 	}

@@ -20,11 +20,12 @@ import (
 type kvOptions struct {
 	paths, mounts []string
 	engines       map[string]*vault.KV // by their mounts
+	maxAge        *time.Duration       // the value of --max-age
 }
 
 func (o *kvOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&o.paths, "vault-path", nil,
-		"path in Vault and the credential behind it, as `MOUNT/PATH=CREDENTIAL`, or FOLDER/=NAMESPACE for what was imported from there; may be repeated")
+		"path in Vault and the credential behind it, as `MOUNT/PATH=CREDENTIAL`, or FOLDER/=NAMESPACE for what was imported or put there; may be repeated")
 	cmd.Flags().StringArrayVar(&o.mounts, "vault-mount", nil, "mount that has slashes or is of version 1, as `MOUNT=kv-v1` or MOUNT=kv-v2; may be repeated")
 }
 
@@ -87,7 +88,7 @@ func (o *kvOptions) engineFor(fullPath string) (engine *vault.KV, path string) {
 
 func (o *kvOptions) mount(w *watcher, server *vault.Server) error {
 	for mount, engine := range o.engines {
-		engine.Credentials = kvCredentials{w.store, w.Client}
+		engine.Credentials, engine.MaxAge = kvCredentials{w.store, w.Client}, *o.maxAge
 		if err := server.Mount(mount, engine); err != nil {
 			return err
 		}
