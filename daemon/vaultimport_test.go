@@ -21,11 +21,16 @@ type fakeVault struct {
 	secrets map[string]string // path -> data, "deleted" or "refused"; a folder can be refused too
 	busy    bool              // the next request meets a rate limit
 	onRead  func()
+	writes  map[string]int // path -> the number of versions after the seventh
 }
 
 func (v *fakeVault) set(path, data string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	if v.writes == nil {
+		v.writes = map[string]int{}
+	}
+	v.writes[path]++
 	if v.secrets[path] = data; data == "" {
 		delete(v.secrets, path)
 	}
@@ -54,7 +59,7 @@ func (v *fakeVault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case data == "deleted":
 		http.Error(w, `{"data":{"data":null,"metadata":{"version":2,"deletion_time":"2020-01-01T00:00:00Z"}}}`, http.StatusNotFound)
 	case endpoint == "data" && data != "":
-		fmt.Fprintf(w, `{"data":{"data":%s,"metadata":{"version":7}}}`, data)
+		fmt.Fprintf(w, `{"data":{"data":%s,"metadata":{"version":%d}}}`, data, 7+v.writes[path])
 		if v.onRead != nil {
 			v.onRead()
 		}
@@ -97,15 +102,38 @@ func TestImportFromVault(t *testing.T) {
 	run("other", 2, "shows no mount")
 
 	f.set("update shop/a", "k", "mine")
+	vault.set("a", `{"k":"theirs"}`)
 	vault.set("app", `{"k":4}`)
 	vault.set("A_b", "")
 	run("teams/kv", 2, `shop/a +conflict +it was changed in Warder`, `A_b +shop/a-b-\w{8} +gone +Vault no longer has it`)
 	run("teams/kv/app --format json", 0, `"action": "update"`, `"equal": 1`, `"teams/kv/app=shop/app-\w{8}"`)
-	run("teams/kv --existing skip", 0, `shop/a +skip`, "3 equal")
+	vault.set("app", `{"k":5}`)
+	run("teams/kv --existing skip", 0, `shop/a +skip +it was changed in Warder`, `shop/app-\w{8} +update`, "3 equal")
 	vault.mu.Lock()
 	vault.onRead = func() { vault.secrets["a/b"] = fmt.Sprintf(`{"k":%d}`, len(vault.secrets["a/b"])*1000) }
 	vault.mu.Unlock()
 	run("teams/kv/a/ --existing replace", 2, "different: teams/kv/a/b")
+}
+
+func TestImportKeepsWhatOnlyWarderHasChanged(t *testing.T) {
+	f := newProgramFixture(t)
+	vault := &fakeVault{secrets: map[string]string{"a": `{"k":1}`, "b": `{"k":1}`, "c": `{"k":1}`}}
+	run := f.startFakeVault(vault)
+	run("teams/kv", 0)
+	vault.set("b", `{"k":2}`)
+	run("teams/kv", 0, "1 updated")
+	f.set("update shop/a --grace 0s", "k", "mine")
+	f.warder("credential rollback shop/b")
+	f.set("update shop/c", "k", "mine")
+	vault.set("c", `{"k":1}`) // only the values show that it is unchanged, as in version 1 of the engine
+	f.set("put shop/d --profile static --vault-path teams/kv/d --vault-mount teams/kv", "k", "mine")
+	run("teams/kv", 0, `shop/a +keep`, `shop/b +keep`, `shop/c +keep`, "0 updated", "!shop/d")
+	f.warder("credential rollback shop/c") // now it has the imported fields again
+	vault.set("c", `{"k":2}`)
+	vault.set("a", `{"k":2}`)
+	vault.set("d", `{"k":2}`)
+	run("teams/kv", 2, `shop/a +conflict`, `shop/c +update`, `shop/d +conflict +the credential was not imported`)
+	run("teams/kv --existing replace", 0, "4 updated", "4 equal")
 }
 
 func TestImportedSecretsComeBackThroughTheAgent(t *testing.T) {
@@ -135,12 +163,21 @@ func TestImportedSecretsComeBackThroughTheAgent(t *testing.T) {
 	defer func() { p.stop(); p.expectEnd(0, "") }()
 	p.await(&p.stderr, `it serves teams/kv/prod/\*`)
 	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(p.stderr.String())
+	const put = "put shop/prod-new --profile static --field a=@$DIR/token --vault-path "
+	f.fails("credential "+put+"teams/kv/prod/new", "shop/kv-prod-new", "--vault-mount")
+	f.fails("credential "+put+"teams/kv/prod/new --vault-mount other", "invalid --vault-path")
+	f.fails("credential "+put+"teams/kv/prod/ --vault-mount teams/kv", "invalid --vault-path")
+	f.fails("credential "+put+"teams/kv/prod/new --profile binance", "--profile static")
+	f.fails("credential "+put+"teams/kv/prod/new --vault-mount teams/kv --field warder.vault=@$DIR/token", "warder.vault")
+	f.set("put shop/prod-new --profile static --vault-path teams/kv/prod/New --vault-mount teams/kv", "k", "v")
+	f.set("put shop/prod-plain --profile static", "k", "v")
 	for path, want := range map[string]string{
-		"data/prod/My%20DB":           `^200 .*"data":{"\.key":"s3cr3t","port":5432,"tags":\["a"\]}.*"version":9`,
+		"data/prod/New": `^200 .*"data":{"k":"v"},"metadata":{"created_time":"2.*"version":1`, "data/prod/plain": "^404",
+		"data/prod/My%20DB":           `^200 .*"data":{"\.key":"s3cr3t","port":5432,"tags":\["a"\]}.*"created_time":"2.*"version":9`,
 		"data/prod/My%20DB?version=8": `^200 .*"data":{"port":5433}`,
 		"metadata/prod/My%20DB":       `^200 .*"versions":{"7":.*"8":.*"9":`,
 		"metadata?list=true":          `^200 .*"keys":\["prod/"\]`,
-		"metadata/prod?list=true":     `^200 .*"keys":\["My DB"\]`,
+		"metadata/prod?list=true":     `^200 .*"keys":\["My DB","New"\]`,
 		"data/prod/hidden":            "^403", "data/prod/my-db": "^404", "data/test/db": "^404",
 	} {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/v1/teams/kv/"+path, nil)

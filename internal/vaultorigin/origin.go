@@ -20,7 +20,7 @@ const Field = "warder.vault"
 
 // Origin says where a credential was imported from. The zero value is that of any other credential.
 type Origin struct {
-	Source string `json:"source"` // Vault's address, and its namespace if there is one
+	Source string `json:"source"` // Vault's address, and its namespace if there is one; empty after "credential put --vault-path"
 	Mount  string `json:"mount"`
 	Path   string `json:"path"` // below the mount
 	// Version is the secret's number in Vault, or 0 in version 1 of the engine. It became the credential's version StoredAs.

@@ -47,6 +47,7 @@ func newCredentialPutCmd(sess *session.Session) *cobra.Command {
 	var profile, environment string
 	var fields []string
 	var skipsCheck bool
+	var vault vaultPathOptions
 	cmd := &cobra.Command{
 		Use:   "put NAME",
 		Short: "Store a new credential, password or key",
@@ -76,6 +77,10 @@ the exchange's JSON file.`,
   # a database password, from a hidden prompt or from a pipe
   warder credential put orders-db --profile static --field password=-
 
+  # a secret for Vault's clients; the name follows from the path
+  warder credential put shop/prod-mail --profile static --field password=- \
+      --vault-path secret/prod/mail
+
   # a TLS key with its certificate
   warder credential put web-tls --profile static --field tls.key=@tls.key --field tls.crt=@tls.crt`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -87,6 +92,9 @@ the exchange's JSON file.`,
 				request := &warderv1.PutCredentialRequest{
 					Namespace: namespace, Name: name, Profile: profile, Environment: ToEnvironment(environment), Fields: values,
 					CheckKey: !skipsCheck && profile != "static",
+				}
+				if err := vault.addOrigin(request); err != nil {
+					return err
 				}
 				reply, err := c.Credentials.PutCredential(c.Context(), request)
 				if request.GetCheckKey() && client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // an older node
@@ -108,6 +116,7 @@ the exchange's JSON file.`,
 	cmd.Flags().StringArrayVar(&fields, "field", nil, FieldHelp)
 	cmd.Flags().StringVar(&environment, "environment", AnyEnvironment, EnvironmentHelp)
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "do not wait for what the exchange says about the key")
+	vault.addFlags(cmd)
 	return command.Require(cmd, "profile")
 }
 

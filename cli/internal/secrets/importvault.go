@@ -223,7 +223,7 @@ func (v *vaultImport) addRows(t *output.Table) {
 	if v.count(collides, conflicts) > 0 {
 		return
 	}
-	t.AppendText(fmt.Sprintf("%d new, %d updated, %d unchanged, %d left out.\n", v.count(creates), v.count(updates), v.count(unchanged), v.count(skips, gone, fails)))
+	t.AppendText(fmt.Sprintf("%d new, %d updated, %d unchanged, %d left out.\n", v.count(creates), v.count(updates), v.count(unchanged), v.count(keeps, skips, gone, fails)))
 	if olderVersions > 0 {
 		t.AppendText(fmt.Sprintf("Secrets whose older versions stay only in Vault: %d.\n", olderVersions))
 	}
@@ -256,7 +256,7 @@ func (v *vaultImport) outcome() error {
 	case v.count(collides) > 0:
 		return failure.Refusal("add --rename-collisions, or choose another --namespace; nothing was stored", "paths without a name of their own: %d", v.count(collides))
 	case v.count(conflicts) > 0:
-		return failure.Refusal("add --existing skip or replace; nothing was stored", "credentials with other values than in Vault: %d", v.count(conflicts))
+		return failure.Refusal("add --existing skip to keep Warder's values, or replace to overwrite every change in Warder; nothing was stored", "credentials with other values than in Vault: %d", v.count(conflicts))
 	case v.count(fails) > 0:
 		return failure.Refusal("remove the causes that the list names, and run the command again", "secrets or folders that cannot be copied: %d", v.count(fails))
 	case len(v.Differences) > 0:

@@ -3,14 +3,17 @@ package secrets
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
+	"warder/cli/internal/session"
 	"warder/cli/internal/vaultsource"
 	"warder/internal/vaultorigin"
 )
@@ -22,7 +25,8 @@ const (
 	creates   vaultAction = "create"
 	updates   vaultAction = "update"
 	unchanged vaultAction = "unchanged"
-	skips     vaultAction = "skip"     // because of --existing skip
+	keeps     vaultAction = "keep"     // changed only in Warder
+	skips     vaultAction = "skip"     // a conflict, with --existing skip
 	gone      vaultAction = "gone"     // Vault has no current value
 	fails     vaultAction = "fail"     // refused by Vault, or too large
 	collides  vaultAction = "collide"  // stops the import
@@ -62,6 +66,8 @@ type storedCredential struct {
 	*warderv1.Credential
 	secret client.Secret
 	origin vaultorigin.Origin
+	// imported is the newest version that an import has stored. It is zero if that is the active one, or is destroyed.
+	imported client.Secret
 }
 
 // plan decides what happens to each path, and writes nothing.
@@ -95,7 +101,8 @@ func (v *vaultImport) plan(secrets []vaultsource.Secret) error {
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(earlier)) {
-		if strings.HasPrefix(path, v.tree.Folder()) && !slices.ContainsFunc(refusedFolders, func(folder string) bool { return strings.HasPrefix(path, folder) }) {
+		wasImported := stored[earlier[path]].origin.Source != ""
+		if wasImported && strings.HasPrefix(path, v.tree.Folder()) && !slices.ContainsFunc(refusedFolders, func(folder string) bool { return strings.HasPrefix(path, folder) }) {
 			v.Secrets = append(v.Secrets, &vaultSecret{Path: v.fullPath(path), Name: earlier[path], Action: gone, Notes: []string{"Vault no longer has it"}})
 		}
 	}
@@ -138,8 +145,41 @@ func (v *vaultImport) readStored() (map[string]*storedCredential, error) {
 			return fmt.Errorf("credential %s: %w", name, err)
 		}
 		own.origin = vaultorigin.Of(own.secret.Fields)
+		if own.origin.Source == v.Source && own.secret.Version != own.origin.StoredAs {
+			if own.imported, err = v.readLastImport(ctx, own); err != nil {
+				return fmt.Errorf("credential %s: %w", name, err)
+			}
+		}
 		return nil
 	})
+}
+
+// readLastImport searches the older versions, because after a rollback the active one has the origin of an earlier import.
+func (v *vaultImport) readLastImport(ctx context.Context, own *storedCredential) (client.Secret, error) {
+	c, err := v.cluster.DialWithGrant(session.NewGrant("credential.reveal", "credential", own.GetNamespace(), own.GetName()), time.Minute)
+	if err != nil {
+		return client.Secret{}, err
+	}
+	defer c.Close()
+	for _, version := range slices.Backward(own.GetVersions()) {
+		if version.GetNumber() < own.origin.StoredAs || version.GetState() != warderv1.VersionState_VERSION_STATE_RETIRED {
+			continue
+		}
+		reply, err := c.Credentials.RevealCredential(ctx, &warderv1.RevealCredentialRequest{Namespace: own.GetNamespace(), Name: own.GetName(), Version: version.GetNumber()})
+		if errors.Is(err, client.ErrNotFound) || client.Reason(err) == warderv1.Reason_REASON_KEY_DESTROYED {
+			continue
+		} else if err != nil {
+			return client.Secret{}, err
+		}
+		secret := client.Secret{Version: version.GetNumber(), Fields: map[string]string{}}
+		for _, field := range reply.GetFields() {
+			secret.Fields[field.GetName()] = string(field.GetValue())
+		}
+		if vaultorigin.Of(secret.Fields).StoredAs == secret.Version {
+			return secret, nil
+		}
+	}
+	return client.Secret{}, nil
 }
 
 // chooseNames names the credentials of paths that no earlier import has copied, and marks those that collide.
@@ -217,24 +257,35 @@ func (v *vaultImport) chooseAction(s *vaultSecret, stored *storedCredential) err
 func (v *vaultImport) compareWithStored(s *vaultSecret, stored *storedCredential) {
 	origin, cause := stored.origin, ""
 	switch {
-	case origin.Mount == "":
+	case origin.Source == "":
 		cause = "the credential was not imported"
-	case stored.secret.Version != origin.StoredAs:
-		cause = "it was changed in Warder"
 	case origin.Source != v.Source:
 		cause = "it was imported from " + origin.Source
+	case stored.secret.Version != origin.StoredAs && !maps.Equal(stored.secret.Fields, stored.imported.Fields):
+		cause = "it was changed in Warder"
 	}
 	hasSameMetadata := origin.Version == s.source.Version && maps.Equal(origin.CustomMetadata, s.source.CustomMetadata)
 	switch {
 	case origin.Mount != "" && hasData(stored.secret, s.source.Data) && (hasSameMetadata || cause != ""):
 		s.Action = unchanged
-	case v.options.existing == "skip":
-		s.Action, s.Notes = skips, []string{"the credential exists"}
 	case cause == "" || v.options.existing == "replace":
 		s.Action = updates
+	case origin.Source == v.Source && stored.hasImported(s.source):
+		s.Action, s.Notes = keeps, []string{"it was changed only in Warder"}
+	case v.options.existing == "skip":
+		s.Action, s.Notes = skips, []string{cause}
 	default:
 		s.Action, s.Notes = conflicts, []string{cause}
 	}
+}
+
+// hasImported reports whether Vault still has what the last import has copied. Version 1 of the engine has no numbers, and a path that
+// is deleted and written again repeats them.
+func (c *storedCredential) hasImported(source vaultsource.Secret) bool {
+	if c.imported.Version != 0 {
+		return hasData(c.imported, source.Data)
+	}
+	return source.Version != 0 && source.Version == c.origin.Version && source.Created.Equal(c.origin.Created)
 }
 
 // hasData reports whether Vault's clients get this data for a credential.

@@ -31,6 +31,9 @@ func TestPageFromVault(t *testing.T) {
 	s.run(exports + `vault kv put secret/prod/db password=correct-horse; vault secrets enable transit
 		echo 'password: from-sops' >secrets.yaml; sops encrypt --in-place --hc-vault-transit $VAULT_ADDR/v1/transit/keys/sops secrets.yaml`)
 	s.run(exports + regexp.MustCompile("(?s)## Import a key from Vault.*?```sh\n(.*?)```").FindStringSubmatch(read("encryption.md"))[1])
+	if got := s.run(exports + "VAULT_TOKEN=$(vault token create -policy=default -field=token) vault read secret/data/none 2>&1 || true"); !strings.Contains(got, "Code: 403") {
+		t.Errorf("at Vault, a missing path outside the policy gives: %s", got)
+	}
 	s.followGuide("Give a program a user")
 
 	address := testcluster.FreeAddress(t)
@@ -55,6 +58,9 @@ func TestPageFromVault(t *testing.T) {
 				})
 			} else if strings.HasPrefix(command.Text, "export ") {
 				exports += command.Text + "\n"
+				if got := s.run(exports + "vault kv get secret/prod/mail 2>&1 || true"); !strings.Contains(got, "No value found") {
+					t.Errorf("a missing path that the policy names gives: %s", got)
+				}
 			} else if output := s.run(exports + command.Text); !showsOutput(command, output) {
 				t.Errorf("from-vault.md:%d: %s\n%s\nwant: %q", command.Line, command.Text, output, command.Output)
 			}
