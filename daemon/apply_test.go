@@ -121,7 +121,7 @@ func TestExportAppliesToANewCluster(t *testing.T) {
 
 	// An issuer's keys change in place. Other settings replace it, unless they are wrong.
 	old.editConfig("shop/issuers/ci.yaml", strings.Replace(files["shop/issuers/ci.yaml"], "keys_url: "+stub.KeysURL, "keys: '"+stub.JWKS()+"'", 1))
-	old.warder(applyConfig, "done: update issuer shop/ci")
+	old.warder(applyConfig+" --accept-risks", "RISK: .*exits.* of shop/con", "!sessions", "done: update issuer shop/ci")
 	old.editConfig("system/issuers/sso.yaml", files["system/issuers/sso.yaml"]+"account_claim: name\n")
 	old.exits(1, applyConfig, "ends the issuer's sessions", "--accept-risks")
 	old.exits(2, applyConfig+" --accept-risks", "stopped after 0 of 2 changes")
@@ -196,6 +196,93 @@ func TestApplyPrunesAndProtectsBots(t *testing.T) {
 	// Without its bot, the limit goes after the policy.
 	f.warder("identity disable workload:shop/grid --yes")
 	f.warder(applyConfig+" --prune --accept-risks", "RISK: removes all bounds", "done: delete policy shop/bot-grid\ndone: delete limit shop/main")
+}
+
+func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
+	f := newOperatorFixture(t)
+	const (
+		use, onMain     = `action == Action::"credential.use"`, `, resource == Credential::"shop/main")`
+		grid, group     = `permit (principal == Workload::"shop/grid", ` + use + onMain + ` when { ["read", "trade"].contains(context.class) };`, `permit (principal in Group::"shop/bots", ` + use + onMain + ";"
+		token, sign     = `permit (principal is Workload in Namespace::"shop", action == Action::"token.issue", resource);`, `permit (principal, action == Action::"credential.sign", resource) when { principal in Group::"shop/signers" };`
+		reveal, anybody = `permit (principal == Workload::"web/app", action == Action::"credential.reveal", resource);`, `forbid (principal, ` + use + `, resource);`
+		own, added      = "shop/policies/bot-grid.cedar", "shop/policies/added.cedar"
+	)
+	files := map[string]string{
+		own: grid, "shop/workloads/grid.yaml": "{}", "shop/workloads/dca.yaml": "groups: [bots, blue]", "system/policies/bots.cedar": group,
+		"shop/policies/paused.cedar": `forbid (principal in Group::"shop/paused", action, resource);`, "shop/policies/token.cedar": token,
+		"shop/policies/sign.cedar": sign, "shop/workloads/old.yaml": "groups: [signers]", "web/workloads/app.yaml": "groups: [a]", "web/policies/app.cedar": reveal,
+	}
+	for path, text := range files {
+		f.editConfig(path, text)
+	}
+	f.warder(applyConfig)
+	// Each row has the bots that the risk must name, and the edits.
+	for _, row := range [][]string{
+		{"shop/dca, shop/grid", added, anybody},
+		{"shop/grid", own, strings.Replace(grid, "grid", "gird", 1)},
+		{"shop/grid", own, strings.Replace(grid, `, "trade"`, "", 1)},
+		{"shop/grid", own, strings.Replace(grid, "main", "other", 1)},
+		{"shop/grid", own, ""},
+		{"shop/grid", "shop/workloads/grid.yaml", "groups: [paused]"},
+		{"shop/grid", "shop/workloads/grid.yaml", "groups: [new]", added, `forbid (principal in Group::"shop/new", action, resource);`},
+		{"shop/dca", "shop/workloads/dca.yaml", "{}"},
+		{"shop/dca", "shop/workloads/dca.yaml", "{groups: [bots, blue], state: disabled}"},
+		{"shop/dca", "system/policies/bots.cedar", reveal},
+		{"shop/old", "shop/workloads/old.yaml", "{}"},
+		{"shop/dca, shop/grid, shop/old", "shop/policies/token.cedar", ""},
+		{"workloads that this run cannot list, shop/dca, shop/grid", "system/policies/a.cedar", anybody},
+		{"", added, `permit (principal, ` + use + `, resource);`},
+		{"", added, `forbid (principal, action == Action::"credential.reveal", resource); forbid (principal, action, resource is Key);`},
+		{"", added, `forbid (principal, ` + use + `, resource == Credential::"shop/other");`},
+		{"", "system/policies/a.cedar", `forbid (principal is Operator, ` + use + `, resource); forbid (principal in Namespace::"web", action, resource);`},
+		{"", own, "// ours\n" + `@id("a") ` + strings.Replace(grid, use, `action in [Action::"credential.use", Action::"credential.read"]`, 1)},
+		{"", own, "", added, grid},
+		{"", "shop/workloads/dca.yaml", "groups: [bots, green]"},
+		{"", "web/policies/app.cedar", anybody, "web/workloads/app.yaml", "state: disabled"},
+	} {
+		want := "RISK: .*stop the exits.* of " + row[0] + "\n"
+		if row[0] == "" {
+			want = "!RISK"
+		}
+		f.editConfig(row[1:]...)
+		f.warder("apply $DIR/config --prune --dry-run", want, "dry run")
+		for i := 1; i < len(row); i += 2 {
+			f.editConfig(row[i], files[row[i]])
+		}
+	}
+
+	// The owner of a namespace cannot read the permits in system.
+	f.warder("identity create operator:shop/owner --group owners --out $DIR/owner")
+	f.pipe(`permit (principal in Group::"shop/owners", action, resource in Namespace::"shop");`, "policy put system/shop -")
+	const asOwner = applyConfig + " --context $DIR/owner/context.yaml"
+	f.editConfig("system", "", "web", "", "shop/workloads/dca.yaml", "{}")
+	f.warder(asOwner+" --dry-run", "!RISK")
+	f.warder(storeKey)
+	f.exits(1, asOwner, "RISK: .*shop/dca", "--accept-risks", noneDone)
+}
+
+func TestApplyProtectsTheIssuerOfABot(t *testing.T) {
+	f, _, flags := newIssuerCommands(t)
+	f.warder("identity create workload:shop/grid")
+	f.warder("issuer add grid --preset jwt --identity workload:shop/grid --require sub=a" + flags)
+	f.editConfig("shop/workloads/grid.yaml", "{}")
+	f.warder("apply $DIR/config --prune --dry-run", "delete issuer shop/grid", "!stop the exits")
+	f.editConfig("shop/policies/all.cedar", `permit (principal, action == Action::"credential.use", resource);`)
+	f.warder(applyConfig)
+	f.warder("apply $DIR/config --prune --dry-run", "stop the exits.* of shop/grid")
+}
+
+func TestApplyCountsObjectsWithoutAFile(t *testing.T) {
+	f := newOperatorFixture(t)
+	f.editConfig("shop/workloads/web.yaml", "{}", "shop/workloads/db.yaml", "{}", "shop/policies/web.cedar", "permit (principal, action, resource is Key);")
+	f.exits(0, applyConfig, "!no file")
+	f.editConfig("shop/workloads/db.yaml", "", "shop/policies", "")
+	f.exits(0, "apply $DIR/config --check", "no changes", "no file for 2 stored objects.*--prune")
+	f.warder("apply $DIR/config --check --format json", `"withoutFile": 2`)
+	f.warder(applyConfig + " --prune --accept-risks")
+	f.exits(0, "apply $DIR/config --check", "!no file")
+
+	f.exits(1, "export $DIR/config --yes --namespace=", "--namespace is empty")
 }
 
 func TestApplyCannotLockItsUserOut(t *testing.T) {

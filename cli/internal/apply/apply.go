@@ -71,6 +71,9 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 	} else if !isDry && !o.yes && input.IsTerminal(c.Stdin) {
 		p.print(c.Stderr)
 	}
+	if p.WithoutFile > 0 && !c.JSON() {
+		c.Noticef("the folder has no file for %s; to see which of them --prune would remove, add --prune --dry-run", count(p.WithoutFile, "stored object"))
+	}
 	switch {
 	case len(p.Refusals) > 0:
 		err = failure.Refusal("nothing was changed; correct the folder or the cluster", "%s", strings.Join(p.Refusals, "\n"))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -49,6 +50,8 @@ type plan struct {
 	Changes  []*change `json:"changes"`            // in the order in which they are made
 	Skipped  []string  `json:"skipped,omitempty"`  // differences that stay, each with its reason
 	Refusals []string  `json:"refusals,omitempty"` // why no change is made
+
+	WithoutFile int `json:"withoutFile,omitempty"` // how many stored objects have no file; 0 with --prune
 
 	files, stored objects
 }
@@ -115,7 +118,31 @@ func (c *cluster) makePlan(ctx context.Context, files objects, prune bool) (*pla
 		}
 	}
 	slices.SortStableFunc(p.Changes, func(a, b *change) int { return a.stage() - b.stage() })
-	return p, c.preventLockout(ctx, p)
+	if err := c.preventLockout(ctx, p); err != nil {
+		return nil, err
+	}
+	if !prune {
+		p.WithoutFile = c.countWithoutFile(ctx, p)
+	}
+	return p, c.findStoppedBots(ctx, p)
+}
+
+// countWithoutFile counts the stored objects of the folder's namespaces that have no file, except devices and disabled identities.
+func (c *cluster) countWithoutFile(ctx context.Context, p *plan) (n int) {
+	all := maps.Clone(p.stored)
+	for _, namespace := range p.files.namespaces() {
+		for _, k := range kinds {
+			if k != device && !p.files.hasKind(namespace, k) {
+				_ = c.list(ctx, all, namespace, k) // the run does not need these, so the user need not be able to read them
+			}
+		}
+	}
+	for r, o := range all {
+		if p.files[r] == nil && !o.isDisabled() {
+			n++
+		}
+	}
+	return n
 }
 
 func (p *plan) replaces(r ref) bool {

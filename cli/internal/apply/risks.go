@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cedar-policy/cedar-go"
 	"github.com/shopspring/decimal"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -15,7 +14,7 @@ import (
 	"warder/cli/internal/output"
 )
 
-// findRisks notes the effects of a change that a wrong or old folder must not have unnoticed.
+// findRisks notes the effects of a change that a wrong or old folder must not have unnoticed. See also [cluster.findStoppedBots].
 func (c *cluster) findRisks(ctx context.Context, p *plan, ch *change) error {
 	note := func(applies bool, format string, args ...any) {
 		if applies {
@@ -25,10 +24,6 @@ func (c *cluster) findRisks(ctx context.Context, p *plan, ch *change) error {
 	r := ch.ref
 	note(ch.isPruned && !p.files.hasKind(r.namespace, r.kind), "the folder has no %s of %s at all", r.kind.folder(), r.namespace)
 	switch r.kind {
-	case workload:
-		note(slices.Contains(ch.stored.groups(), botGroup) && !ch.stored.isDisabled() && ch.file.isDisabled(), "the bot can no longer close its positions")
-	case policy:
-		note(permitsTrading(ch.stored) && !permitsTrading(ch.file), "bots that trade by this policy can no longer close their positions")
 	case issuer:
 		note(ch.Action == replace, "ends the issuer's sessions")
 	case profile:
@@ -64,12 +59,6 @@ func (c *cluster) hasWorkingWorkload(ctx context.Context, namespace string) (boo
 		return true, ignoreDenied(err)
 	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(all)), func(o *object) bool { return o.hasCertificate && !o.isDisabled() }), nil
-}
-
-func permitsTrading(o *object) bool {
-	return slices.ContainsFunc(statementsOf(o), func(s *cedar.Policy) bool {
-		return s.Effect() == cedar.Permit && strings.Contains(string(s.MarshalCedar()), `Action::"credential.use"`)
-	})
 }
 
 // boundsOf names the settings of a limit that bound a bot or protect its exits.
