@@ -49,6 +49,8 @@ func TestKeysThatEncrypt(t *testing.T) {
 	if f.warder("key decrypt cards $DIR/wrapped --out $DIR/again.key", `^$`); len(f.readFile("data.key")) != 32 || f.readFile("data.key") != f.readFile("again.key") {
 		t.Error("the data key does not decrypt")
 	}
+	f.fails("key data-key cards --out=", "--out is empty")
+	f.fails("key decrypt cards $DIR/wrapped --out=", "--out is empty")
 
 	// Each key has one purpose.
 	f.warder("key create signer --custody sealed --owner workload:default/web")
@@ -81,8 +83,15 @@ func TestKeysThatEncrypt(t *testing.T) {
 		}
 	}
 
-	f.pipe(transitKey, "key import moved - --purpose encryption", `active version +3`, `version 2 +retired, imported`)
-	f.pipe(transitKey, "key import moved - --purpose encryption", `active version +3`)
+	f.writeFile("sample", []byte(transitCiphertext+"\n"))
+	f.writeFile("transit", []byte(transitKey))
+	f.writeFile("hmac", []byte(strings.Replace(transitKey, "kLUr", "AAAA", 1)))
+	f.fails("key import moved $DIR/hmac --purpose encryption --verify $DIR/sample", "does not decrypt", "encryption-key")
+	f.fails("key import moved $DIR/hmac --purpose encryption --verify=", "--verify is empty")
+	f.fails("key import moved $DIR/hmac --owner workload:default/web --verify $DIR/sample", "--verify needs --purpose encryption")
+	f.fails("key show moved", "NOT_FOUND")
+	f.says("key import moved $DIR/transit --purpose encryption --verify $DIR/sample", `active version +3`, `version 2 +retired, imported`, "!while Vault still runs")
+	f.says("key import moved $DIR/transit --purpose encryption", `active version +3`, "while Vault still runs")
 	f.pipe(transitCiphertext, "key decrypt moved", `^a$`)
 	f.pipe(transitCiphertext+"\n\n"+transitCiphertext+"\n", "key rewrap moved", `^vault:v3:\S+\n\nvault:v3:\S+\n$`)
 	f.writeFile("lines", []byte(transitCiphertext+"\n"+canarySecret))
@@ -95,6 +104,7 @@ func TestKeysThatEncrypt(t *testing.T) {
 	f.warder("key min-version cards 2", `lowest version +2`)
 	f.fails("key decrypt cards $DIR/one --associated-data row-7", "below the key's lowest version")
 	f.says("key destroy cards 1 --yes", "all data that version 1 has encrypted is lost")
+	f.fails("key destroy cards 1 --yes", "version 1 of key default/cards")
 	f.fails("key decrypt cards $DIR/one --associated-data row-7", "KEY_DESTROYED", "is lost")
 	f.warder("key decrypt cards $DIR/two --associated-data row-7")
 	f.warder("backup create")
@@ -102,7 +112,7 @@ func TestKeysThatEncrypt(t *testing.T) {
 	// A restore names the versions that it loses, and their numbers are not used again.
 	f.loseDisk()
 	f.warder("backup restore "+old+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
-		"key default/cards version 2 was created: after this restore, nothing can decrypt", "key default/cards got the lowest version 2", "!moved")
+		"key default/cards version 2 was created: after this restore, nothing can decrypt", "key default/cards got the lowest version 2", "!moved", "!device-key")
 	f.retry("key decrypt cards $DIR/one --associated-data row-7")
 	f.pipe("x", "key encrypt cards")
 	f.warder("rotation schedule cards --every 1d")

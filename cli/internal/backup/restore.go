@@ -219,7 +219,11 @@ func (r *restore) showPlan(plan *warderv1.RestorePlan) error {
 		t.Row("records", plan.GetRecords())
 		t.Row("members", plan.GetNodeId()+", instead of "+strings.Join(plan.GetFormerMembers(), ", "))
 		for _, undone := range plan.GetUndone() {
-			t.Row("undoes", undone.GetObject()+" "+undone.GetChange())
+			object := undone.GetObject()
+			if name, isKey := strings.CutPrefix(object, "device-key "); isKey { // the stored kind of all keys
+				object = "key " + name
+			}
+			t.Row("undoes", object+" "+undone.GetChange())
 		}
 		t.Row("not checked", "revocations after "+output.Time(plan.GetComparedUntil())+": if there were any, repeat them after the restore")
 		t.Rows("warning", plan.GetWarnings())

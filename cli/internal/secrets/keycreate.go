@@ -44,6 +44,8 @@ func (o *keyOptions) check(cmd *cobra.Command, _ []string) error {
 	switch isAES := strings.EqualFold(o.algorithm, "aes-256-gcm"); {
 	case !o.encrypts() && isAES:
 		return failure.New("add --purpose encryption", "a key with the algorithm aes-256-gcm cannot sign")
+	case !o.encrypts() && given("verify"):
+		return failure.New("leave it out for a signing key", "--verify needs --purpose encryption")
 	case !o.encrypts() && !given("owner"):
 		return failure.New("give it as in --owner device:plant/meter-7; a key with --purpose encryption needs none", "--owner is required for a signing key")
 	case !o.encrypts():
@@ -53,7 +55,7 @@ func (o *keyOptions) check(cmd *cobra.Command, _ []string) error {
 	case given("algorithm") && !isAES || given("custody") && !strings.EqualFold(o.custody, "sealed"):
 		return failure.New("leave out --algorithm and --custody", "a key that encrypts has the algorithm aes-256-gcm and the custody sealed")
 	}
-	return nil
+	return command.RefuseEmpty(cmd, "verify")
 }
 
 // create creates a key, from the private key in PKCS #8 unless that is nil.
@@ -95,7 +97,8 @@ func newKeyCreateCmd(sess *session.Session) *cobra.Command {
 
 func newKeyImportCmd(sess *session.Session) *cobra.Command {
 	var o keyOptions
-	return o.addFlags(&cobra.Command{
+	var sample string
+	cmd := o.addFlags(&cobra.Command{
 		Use:   "import NAME FILE",
 		Short: "Store an existing private key, or a transit key of Vault",
 		Long: `Store a private key from a file (- for stdin), in PEM or DER. It passes through a node's memory once, also for custody hsm.
@@ -106,10 +109,11 @@ numbers, so existing ciphertext still decrypts. Repeat the command after Vault h
 		Example: `  warder key import plant/boot root-ec-p256.pem --purpose firmware --owner workload:plant/build
   vault read -format=json transit/keys/cards >cards.json
   vault read -format=json transit/export/encryption-key/cards >>cards.json
-  warder key import shop/cards cards.json --purpose encryption`,
+  vault write -field=ciphertext transit/encrypt/cards plaintext=dGVzdA== >test.enc
+  warder key import shop/cards cards.json --purpose encryption --verify test.enc`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			if o.encrypts() {
-				return importTransitKey(c, namespace, name, c.Args[1])
+				return importTransitKey(c, namespace, name, c.Args[1], sample)
 			}
 			key, err := c.ReadPrivateKey(c.Args[1])
 			if err != nil {
@@ -131,4 +135,6 @@ numbers, so existing ciphertext still decrypts. Repeat the command after Vault h
 			return o.create(c, namespace, name, der)
 		}),
 	}, "")
+	cmd.Flags().StringVar(&sample, "verify", "", "`file` (- for stdin) with a ciphertext from Vault, without associated data; nothing is stored unless the export decrypts it")
+	return cmd
 }

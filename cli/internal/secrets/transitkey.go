@@ -2,11 +2,15 @@ package secrets
 
 import (
 	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
@@ -26,7 +30,7 @@ type transitAnswer struct {
 	MinDecrypt   uint32                     `json:"min_decryption_version"`
 }
 
-func importTransitKey(c *session.Client, namespace, name, path string) error {
+func importTransitKey(c *session.Client, namespace, name, path, samplePath string) error {
 	text, err := c.ReadText("transit key", path)
 	if err != nil {
 		return err
@@ -35,11 +39,55 @@ func importTransitKey(c *session.Client, namespace, name, path string) error {
 	if err != nil {
 		return err
 	}
+	if samplePath != "" {
+		sample, err := c.ReadText("--verify", samplePath)
+		if err != nil {
+			return err
+		}
+		if err := verifyTransitKey(versions, string(sample)); err != nil {
+			return err
+		}
+	}
 	if err := createEncryptionKey(c, namespace, name, versions); err != nil {
 		return err
 	}
 	c.LogWarnings(warnings)
-	c.Noticef("decrypt one of your ciphertexts while Vault still runs; once nothing uses Vault, run: warder key rotate %s/%s", namespace, name)
+	if samplePath == "" {
+		c.Notice("without --verify, the export of hmac-key passes too, and decrypts nothing: decrypt one of your ciphertexts while Vault still runs")
+	}
+	c.Noticef("once nothing uses Vault, run: warder key rotate %s/%s", namespace, name)
+	return nil
+}
+
+var transitCiphertext = regexp.MustCompile(`^\s*vault:v([0-9]{1,10}):(\S+)\s*$`)
+
+// verifyTransitKey checks that an export decrypts a ciphertext. Vault's exports of a key's HMAC keys and of its encryption keys look alike.
+func verifyTransitKey(versions []*warderv1.ImportedKeyVersion, sample string) error {
+	const sampleHint = "make one with: vault write -field=ciphertext transit/encrypt/KEY plaintext=dGVzdA=="
+	parts := transitCiphertext.FindStringSubmatch(sample)
+	if parts == nil {
+		return failure.New(sampleHint, "the input of --verify is not one ciphertext of Vault")
+	}
+	box, err := base64.StdEncoding.DecodeString(parts[2])
+	if err != nil {
+		return failure.New(sampleHint, "the ciphertext of --verify is cut off, or is not in base64")
+	}
+	at := slices.IndexFunc(versions, func(v *warderv1.ImportedKeyVersion) bool { return fmt.Sprint(v.GetNumber()) == parts[1] })
+	if at < 0 {
+		return failure.New("export the key again, or "+sampleHint, "the ciphertext of --verify has the version %s, which the export lacks", parts[1])
+	}
+	block, err := aes.NewCipher(versions[at].GetKey())
+	if err != nil {
+		return err
+	}
+	gcm, err := cipher.NewGCMWithRandomNonce(block) // the nonce precedes the data
+	if err != nil {
+		return err
+	}
+	if _, err := gcm.Open(nil, nil, box, nil); err != nil {
+		return failure.New("export transit/export/encryption-key/KEY, not hmac-key, and give a ciphertext of that key without associated data",
+			"nothing was stored, because the export does not decrypt the ciphertext of --verify")
+	}
 	return nil
 }
 

@@ -42,3 +42,18 @@ func FuzzParseTransitKey(f *testing.F) {
 		}
 	})
 }
+
+func FuzzVerifyTransitKey(f *testing.F) {
+	versions, _, err := parseTransitKey([]byte(transitDescription + transitExport))
+	if err != nil {
+		f.Fatal(err)
+	}
+	for _, sample := range []string{"", "vault:v9:", "vault:v9:AAAA", "vault:v9:?", "vault:v1:AAAA", "vault:v10:" + strings.Repeat("A", 40)} {
+		f.Add(sample)
+	}
+	f.Fuzz(func(t *testing.T, sample string) {
+		if verifyTransitKey(versions, sample) == nil {
+			t.Fatal("the key has not encrypted this text")
+		}
+	})
+}

@@ -3,6 +3,8 @@ package signingkey
 import (
 	"context"
 	"crypto"
+	"errors"
+	"fmt"
 	"time"
 
 	"warder/daemon/core/backup"
@@ -119,7 +121,13 @@ func (k *Keys) RotateIf(ctx context.Context, namespace, name identity.Name, admi
 // Destroy permanently destroys the private key of one version. The public key is kept.
 func (k *Keys) Destroy(ctx context.Context, namespace, name identity.Name, version uint32) (Key, error) {
 	return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) {
-		return keystore.Destroy(tx, k.ref(namespace, name), version, k.clock())
+		entry, err := keystore.Destroy(tx, k.ref(namespace, name), version, k.clock())
+		for _, cause := range []error{keystore.ErrDestroyed, keystore.ErrNoVersion} {
+			if errors.Is(err, cause) && k.kind == keyKind { // the keystore names the stored kind, but the key need not be a device's
+				return entry, fmt.Errorf("%w: version %d of key %s/%s", cause, version, namespace, name)
+			}
+		}
+		return entry, err
 	})
 }
 
