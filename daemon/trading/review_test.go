@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore"
 )
 
@@ -101,6 +102,10 @@ func TestPoliciesCanNameEveryRealValue(t *testing.T) {
 		add("credential.use", "class", class)
 	}
 	for algorithm := 1; algorithm < len(warderv1.KeyAlgorithm_name); algorithm++ {
+		if warderv1.KeyAlgorithm(algorithm) == warderv1.KeyAlgorithm_KEY_ALGORITHM_AES_256_GCM { // its keys have a request of their own
+			add("key.rotate", "algorithm", signingkey.EncryptionSpec.Algorithm)
+			continue
+		}
 		custody := 1 + algorithm%(len(warderv1.KeyCustody_name)-1)
 		spec, err := secrets.ToKeySpec(&warderv1.CreateKeyRequest{Algorithm: warderv1.KeyAlgorithm(algorithm), Custody: warderv1.KeyCustody(custody)})
 		if err != nil {
@@ -110,6 +115,10 @@ func TestPoliciesCanNameEveryRealValue(t *testing.T) {
 		add("key.sign", "custody", spec.Custody)
 	}
 	for wire := 1; wire < len(warderv1.KeyPurpose_name); wire++ {
+		if warderv1.KeyPurpose(wire) == warderv1.KeyPurpose_KEY_PURPOSE_ENCRYPTION {
+			add("key.rotate", "purpose", signingkey.EncryptionSpec.Purpose)
+			continue
+		}
 		purpose, err := secrets.KeyPurposes.Parse(warderv1.KeyPurpose(wire))
 		if err != nil {
 			t.Fatal(err)
