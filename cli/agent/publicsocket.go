@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -21,7 +22,7 @@ import (
 // loginWait is how long the agent waits for a login before it connects to the broker itself. Some bots wait for the broker's greeting.
 const loginWait = 250 * time.Millisecond
 
-// lastLoginWait is how long a bot can still log in through a node after the agent has failed to connect to the broker.
+// lastLoginWait is how long a bot can still log in through a node after the agent has failed to open the stream that its URL names.
 const lastLoginWait = 2 * time.Second
 
 // When a bot logs in later, the node's new connection gets the bot's first messages again, and all that change subscriptions.
@@ -77,12 +78,22 @@ func (s *botSocket) closesForRealKey(address string, header http.Header, message
 	return isRefused
 }
 
+// namesStream reports whether a URL subscribes to a stream, as /ws/btcusdt@trade, /ws/!bookTicker and /stream?streams=NAME do.
+// Such a bot need never send a message.
+func namesStream(address string) bool {
+	parsed, err := url.Parse(address)
+	return err == nil && (strings.ContainsAny(parsed.Path, "@!") || parsed.Query().Has("streams"))
+}
+
 // directSocket is the agent's own connection to a broker. It passes the broker's messages to the bot.
 type directSocket struct {
 	connect func() // starts connecting, once
 	cancel  func()
 	opened  chan struct{} // closed when conn or err is set
 	ended   chan struct{}
+	// isSubscribed says that the URL names a stream. Otherwise the bot needs the connection only when it sends a message without a lease:
+	// it may be waiting to log in, on a machine that reaches only the nodes.
+	isSubscribed bool
 
 	conn       *wsconn.Socket
 	err        error
@@ -91,7 +102,7 @@ type directSocket struct {
 
 func (s *botSocket) newDirectSocket(ctx context.Context) *directSocket {
 	ctx, cancel := context.WithCancel(ctx)
-	d := &directSocket{cancel: cancel, opened: make(chan struct{}), ended: make(chan struct{})}
+	d := &directSocket{cancel: cancel, opened: make(chan struct{}), ended: make(chan struct{}), isSubscribed: namesStream(s.request.URL)}
 	d.connect = sync.OnceFunc(func() {
 		go func() {
 			defer close(d.ended)
@@ -101,7 +112,7 @@ func (s *botSocket) newDirectSocket(ctx context.Context) *directSocket {
 				s.relayFromBroker(ctx, d)
 			} else if ctx.Err() == nil {
 				s.config.Log("WebSocket without a lease to %s: %s", s.host, d.err)
-				if wait.Sleep(ctx, lastLoginWait) == nil { // a bot that only listens would wait for ever
+				if d.isSubscribed && wait.Sleep(ctx, lastLoginWait) == nil {
 					wsconn.Close(s.bot, websocket.StatusTryAgainLater, "warder agent: "+d.err.Error())
 				}
 			}
@@ -163,8 +174,20 @@ func (d *directSocket) write(m botMessage) error {
 	return d.err
 }
 
-// ping waits until the connection is open, and the broker has answered a ping.
+func (d *directSocket) isOpen() bool {
+	select {
+	case <-d.opened:
+		return d.err == nil
+	default:
+		return false
+	}
+}
+
+// ping waits until the connection is open, and the broker has answered a ping. It succeeds at once while the bot needs no connection.
 func (d *directSocket) ping(ctx context.Context) error {
+	if !d.isSubscribed && !d.isOpen() {
+		return nil
+	}
 	select {
 	case <-d.opened:
 	case <-ctx.Done():

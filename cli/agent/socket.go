@@ -120,8 +120,12 @@ func (a *Agent) serveSocket(w http.ResponseWriter, r *http.Request, wanted broke
 
 // pingBroker waits until the broker has answered a ping on the connection that the bot uses.
 func (s *botSocket) pingBroker(ctx context.Context) error {
-	if s.public != nil && s.public.ping(ctx) == nil {
-		return nil
+	select {
+	case <-s.loggedIn:
+	default:
+		if s.public != nil && s.public.ping(ctx) == nil {
+			return nil
+		}
 	}
 	select {
 	case <-s.loggedIn:
