@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -83,10 +84,15 @@ func encodeForShipping(entry verify.Entry) (ship.Record, error) {
 
 func shippingWarnings(n *feature.Node, shippers []*ship.Shipper) (warnings []string) {
 	for _, s := range shippers {
-		if err := s.Failure(); err != nil {
-			warnings = append(warnings, fmt.Sprintf("%d audit records wait for audit.ship.%s (%v): repair the receiver, which then gets them",
-				n.Audit.Size()-max(s.Next(), n.Audit.Start().Index), s.Name, err))
+		err := s.Failure()
+		if err == nil {
+			continue
 		}
+		format := "%d audit records wait for audit.ship.%s (%v): repair the receiver, which then gets them"
+		if errors.Is(err, ship.ErrUnconfirmed) {
+			format = "%d audit records may not have reached audit.ship.%s (%v): the node goes on sending, and the retention keeps them; repair the receiver, or use RELP"
+		}
+		warnings = append(warnings, fmt.Sprintf(format, n.Audit.Size()-max(s.Next(), n.Audit.Start().Index), s.Name, err))
 	}
 	return warnings
 }

@@ -46,6 +46,7 @@ type Shipper struct {
 
 	next, cursor atomic.Uint64
 	failure      atomic.Pointer[error]
+	limit        int // records in the next batch
 }
 
 const (
@@ -73,6 +74,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 	if err := s.readCursor(); err != nil {
 		return fmt.Errorf("read the cursor of audit.ship.%s: %w", s.Name, err)
 	}
+	s.limit = batchSize
 	send := s.sendBatch
 	if s.Syslog != nil {
 		send = (&stream{Shipper: s}).connect
@@ -93,25 +95,32 @@ func (s *Shipper) Run(ctx context.Context) error {
 	return nil //nolint:nilerr // the end of ctx is no failure
 }
 
-// sendBatch gives the next records to the receiver.
+// sendBatch gives the next records to the receiver. Batches shrink until a slow receiver can take one in time.
 func (s *Shipper) sendBatch(ctx context.Context) (hasMore bool, err error) {
 	from := max(s.Next(), s.Log.Start().Index)
-	records, err := s.read(from)
+	records, err := s.read(from, s.limit)
 	if err != nil || len(records) == 0 {
 		return false, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
+	began, isFull := time.Now(), len(records) == s.limit
 	if err := s.Receiver.Send(ctx, records); err != nil {
+		if time.Since(began) >= sendTimeout {
+			s.limit = max(1, len(records)/4)
+		}
 		return false, err
 	}
+	if isFull && time.Since(began) < sendTimeout/3 {
+		s.limit = min(2*s.limit, batchSize)
+	}
 	s.next.Store(from + uint64(len(records)))
-	return len(records) == batchSize, s.writeCursor(s.Next())
+	return isFull, s.writeCursor(s.Next())
 }
 
 // read returns a batch of records.
-func (s *Shipper) read(from uint64) ([]Record, error) {
-	entries, err := s.Log.Entries(from, batchSize)
+func (s *Shipper) read(from uint64, limit int) ([]Record, error) {
+	entries, err := s.Log.Entries(from, limit)
 	records := make([]Record, len(entries))
 	for i := 0; i < len(entries) && err == nil; i++ {
 		records[i], err = s.Encode(entries[i])

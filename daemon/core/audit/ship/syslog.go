@@ -5,44 +5,61 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 )
 
 // Syslog is a server for messages of RFC 5424, each after its length (RFC 6587, section 3.4.1; RFC 5425).
 //
-// It acknowledges nothing, and a proxy accepts records also while its server is down. But a working server closes a connection only after the
-// client, and then at once, whereas a proxy closes it whenever it gives up. So the shipper holds each connection for some seconds, and watches
+// It acknowledges nothing, and a proxy accepts records also while its server is down. But a working server closes a connection a steady time
+// after the client, whereas a proxy closes it whenever it gives up. So the shipper holds each connection for some seconds, and watches
 // when it ends. After any failure, it repeats the records of the minute before.
+//
+// If a server's lag keeps changing, only two connections of the same length count as a failure. A server that closes connections
+// at a timeout, or never, looks like a proxy without a server. It gets each record once, but the cursor stays.
 type Syslog struct {
 	Dial func(context.Context) (Conn, error)
 }
 
+// ErrUnconfirmed means that a [Syslog] server accepts records, and that nothing shows whether it works.
+var ErrUnconfirmed = errors.New("delivery is not confirmed")
+
 const (
-	// Connections are held for these times in turn. With closeTime, their ranges do not overlap, so no timeout of a proxy can make two
-	// connections in a row look good. Both are shorter than usual timeouts for idle connections.
+	// Connections are held for these times in turn. They differ by more than twice lagTolerance, so no timeout of a proxy can make two
+	// connections in a row look punctual. Both are shorter than usual timeouts for idle connections.
 	shortHold, longHold = 2 * time.Second, 4500 * time.Millisecond
-	// A server may need closeTime to close a connection, and readTime more for each record that it may not have read yet.
-	closeTime, readTime = 2 * time.Second, 5 * time.Millisecond
+	// A connection is punctual if its lag is this close to the server's usual one.
+	lagTolerance = time.Second
+	// A connection is still good if the server has needed readTime more for each record.
+	readTime = sendTimeout / batchSize
+	// firstRate is in records a second. Without a rate, the sockets' buffers would take more than a slow server reads in sendTimeout.
+	firstRate = 500
 	// repeatTime covers what a server has read and not stored when it crashes.
 	repeatTime = time.Minute
+	// A server is irregular after three unexpected lags. Each lag like the one before takes a point away.
+	surprisePoints, irregularPoints, maxPoints = 4, 10, 20
 )
 
 // stream ships records to a [Syslog] server.
 type stream struct {
 	*Shipper
 	connections int
-	// isTried means that a connection without records has been good since the start or the last failure. One good connection proves little: it
-	// may be the last that a proxy has given up, just in time.
-	isTried   bool
-	good      []goodConnection // since the last failure, as far as they are ahead of the cursor
-	sentTwice uint64           // the records before this index were in a good connection before the last failure
-}
+	rate        float64 // records a second
 
-// goodConnection is a connection that the server has closed in time.
-type goodConnection struct {
-	next  uint64 // the index after its last record
-	ended time.Time
+	// doubtedSince is the time of the start or the last failure. It is zero once two connections in a row have had the same lag. One
+	// proves little: it may be the last that a proxy has given up, just in time.
+	doubtedSince time.Time
+	usualLag     time.Duration
+	last         connection
+	wasPunctual  bool // the last connection
+	points       int  // see irregularPoints
+
+	good      []connection // since the last failure, as far as they are ahead of the cursor
+	sentTwice uint64       // the records before this index were in a good connection before the last failure
+
+	// These fields serve only while nothing is confirmed.
+	written      uint64       // the index after the last record that any connection has carried
+	recent       []connection // those of the last repeatTime
+	writtenTwice uint64       // the records before this index are not repeated again
 }
 
 // connect ships records in one connection, and moves the cursor. Until that has reached the log's end, it also connects without records.
@@ -51,94 +68,119 @@ func (s *stream) connect(ctx context.Context) (hasMore bool, err error) {
 	if max(s.Needed(), start) == s.Log.Size() {
 		return false, nil
 	}
-	hold := shortHold
-	if s.connections++; s.connections%2 == 0 {
-		hold = longHold
+	c := connection{from: max(s.Next(), start), hold: shortHold}
+	if s.connections++; s.connections == 1 {
+		s.rate, s.doubtedSince = firstRate, time.Now()
+	} else if s.connections%2 == 0 {
+		c.hold = longHold
 	}
-	next, err := s.send(ctx, max(s.Next(), start), hold)
-	if err != nil {
-		s.isTried, s.good, s.sentTwice = false, nil, max(s.sentTwice, s.next.Swap(s.Needed()))
+	isDoubted := !s.doubtedSince.IsZero()
+	switch {
+	case !isDoubted:
+		c.rate = s.rate
+	case time.Since(s.doubtedSince) >= sendTimeout:
+		c.from, c.rate = max(c.from, s.written), unlimited
+	}
+	if err := s.send(ctx, &c); err != nil {
+		s.doubt()
+		if s.last = (connection{badEnd: err}); len(s.recent) > 0 {
+			s.written, s.writtenTwice, s.recent = max(s.recent[0].from, s.writtenTwice), s.written, nil
+		}
 		return false, err
 	}
-	if !s.isTried {
-		s.isTried = true
-		return true, s.Failure()
+	defer func() { s.last = c }()
+	if isDoubted {
+		return true, s.measureLag(c)
 	}
-	s.next.Store(next)
-	cursor := s.Needed()
-	if len(s.good) > 0 { // otherwise a server that fails once a minute would get all records again each time
-		cursor = max(cursor, min(s.sentTwice, s.good[len(s.good)-1].next))
+	return true, s.confirm(c)
+}
+
+// doubt returns to the cursor after a failure.
+func (s *stream) doubt() {
+	s.doubtedSince, s.wasPunctual, s.good, s.sentTwice = time.Now(), false, nil, max(s.sentTwice, s.next.Swap(s.Needed()))
+}
+
+func (s *stream) noteWritten(c connection) {
+	s.written, s.recent = max(s.written, c.next), append(s.recent, c)
+	for time.Since(s.recent[0].ended) > repeatTime {
+		s.recent = s.recent[1:]
 	}
-	for s.good = append(s.good, goodConnection{next, time.Now()}); time.Since(s.good[0].ended) >= repeatTime; s.good = s.good[1:] {
+}
+
+var errUnsteady = errors.New("the server or its proxy closes connections at unexpected times")
+
+// isTimeout reports whether a connection has lasted as long as the one before, although they were held for different times.
+func (s *stream) isTimeout(c connection) bool {
+	return (c.hold + c.lag - s.last.hold - s.last.lag).Abs() <= lagTolerance/2
+}
+
+// measureLag ends the doubt if a connection has the lag of the one before.
+func (s *stream) measureLag(c connection) error {
+	switch {
+	case c.badEnd != nil || s.last.badEnd != nil || c.isLimited || s.last.isLimited || s.connections > 1 && s.isTimeout(c):
+	// After the start, no failure is known, so one connection without a lag is enough.
+	case (c.lag-s.last.lag).Abs() <= lagTolerance || s.points > irregularPoints:
+		s.usualLag, s.doubtedSince = c.lag, time.Time{}
+	case s.connections > 1:
+		s.points = min(s.points+surprisePoints, maxPoints)
+	}
+	if c.rate == 0 {
+		return cmp.Or(c.badEnd, s.Failure())
+	}
+	s.noteWritten(c)
+	return fmt.Errorf("%w: %w", ErrUnconfirmed, cmp.Or(c.badEnd, errUnsteady))
+}
+
+// judge returns an error unless a connection is good. It adapts the rate to the lag.
+func (s *stream) judge(c connection) (isPunctual bool, err error) {
+	count, earliest := c.next-c.from, max(0, s.usualLag-lagTolerance)
+	delay := c.lag - earliest - 2*lagTolerance
+	if count > 0 && (errors.Is(c.badEnd, errNotClosed) || s.points <= irregularPoints && delay > time.Duration(count)*readTime) {
+		s.rate = max(1, s.rate/4)
+	}
+	isBehind, readFor := delay > 0 || c.isLimited && c.lag > s.usualLag+lagTolerance/4, c.hold+c.lag-s.usualLag
+	switch {
+	case c.badEnd != nil:
+		return false, c.badEnd
+	case s.points > irregularPoints && s.isTimeout(c):
+		return false, errUnsteady
+	case s.points > irregularPoints:
+		s.usualLag, delay, isBehind, readFor = c.lag, 0, c.isLimited && c.lag > sendTimeout*2/3, 2*c.hold
+	case c.lag < earliest || delay > time.Duration(count)*readTime:
+		s.points = min(s.points+surprisePoints, maxPoints)
+		return false, errUnsteady
+	}
+	if (c.lag - s.last.lag).Abs() <= lagTolerance/4 {
+		s.points = max(0, s.points-1)
+	}
+	if isBehind {
+		s.rate = max(1, float64(count)/readFor.Seconds())
+	} else if c.isLimited && s.wasPunctual {
+		s.rate *= 1.5
+	}
+	return delay <= 0, nil
+}
+
+// confirm notes a good connection, and moves the cursor after two punctual ones.
+func (s *stream) confirm(c connection) error {
+	isPunctual, err := s.judge(c)
+	if err != nil {
+		s.doubt()
+		return err
+	}
+	s.noteWritten(c)
+	s.next.Store(c.next)
+	isSteady := s.wasPunctual && isPunctual
+	if s.good, s.wasPunctual = append(s.good, c), isPunctual; !isSteady {
+		return nil
+	}
+	// Without sentTwice, a server that fails once a minute would get all records again each time.
+	cursor := max(s.Needed(), min(s.sentTwice, c.from))
+	for ; time.Since(s.good[0].ended) >= repeatTime; s.good = s.good[1:] {
 		cursor = max(cursor, s.good[0].next)
 	}
-	if cursor == next {
-		s.good = nil
+	if cursor == c.next {
+		s.good, s.wasPunctual = nil, false
 	}
-	return true, s.writeCursor(cursor)
-}
-
-var errClosedEarly = errors.New("the server or its proxy has closed the connection early")
-
-// send writes the records from an index on, as they come, for a time. It returns the index after the last one.
-func (s *stream) send(ctx context.Context, from uint64, hold time.Duration) (next uint64, err error) {
-	conn, err := s.Syslog.Dial(ctx)
-	if err != nil {
-		return 0, err
-	}
-	var readErr error
-	closed := make(chan struct{})
-	go func() {
-		defer close(closed)
-		_, readErr = io.Copy(io.Discard, conn)
-	}()
-	abort := func() { _ = conn.Close() } // the reader or the writer reports it
-	defer func() { abort(); <-closed }()
-	defer context.AfterFunc(ctx, abort)()
-	deadline := time.AfterFunc(hold+sendTimeout, abort)
-	defer deadline.Stop()
-
-	next = from
-	for end := time.Now().Add(hold); time.Now().Before(end); {
-		var records []Record
-		if s.isTried {
-			records, err = s.read(next)
-		}
-		if err == nil && len(records) > 0 {
-			_, err = conn.Write(countedMessages(records))
-		}
-		if err != nil {
-			return 0, err
-		}
-		next += uint64(len(records))
-		idle := min(pause, time.Until(end))
-		if len(records) == batchSize {
-			idle = 0
-		}
-		select {
-		case <-closed:
-		case <-time.After(idle):
-		}
-		select {
-		case <-closed:
-			return 0, cmp.Or(readErr, errClosedEarly)
-		default:
-		}
-	}
-	deadline.Reset(min(closeTime+time.Duration(next-from)*readTime, sendTimeout))
-	if err := conn.CloseWrite(); err != nil {
-		return 0, err
-	}
-	if <-closed; !deadline.Stop() {
-		return 0, errors.New("the server or its proxy has not closed the connection after the records")
-	}
-	return next, readErr
-}
-
-func countedMessages(records []Record) (batch []byte) {
-	for _, record := range records {
-		message := syslogMessage(record)
-		batch = fmt.Appendf(batch, "%d %s", len(message), message)
-	}
-	return batch
+	return s.writeCursor(cursor)
 }

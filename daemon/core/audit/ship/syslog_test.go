@@ -4,9 +4,11 @@ import (
 	"bufio"
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -41,20 +43,34 @@ type syslogServer struct {
 	cursors string
 	shipper *ship.Shipper
 	stop    func()
+	habits
 
 	mu       sync.Mutex
 	isDown   bool
 	patience time.Duration // after which the proxy closes a connection while the server is down
 	open     []pipe
 	got      []int
+	random   *rand.Rand
 	handlers sync.WaitGroup
 }
 
-func newSyslogServer(t *testing.T) *syslogServer {
+// habits say how a working server differs from a quick one.
+type habits struct {
+	readTime    time.Duration // for each record
+	closeTime   time.Duration // after the node's end of the connection
+	jitter      time.Duration // the most that it adds to closeTime
+	neverCloses bool
+	timeout     time.Duration // after which it closes each connection
+	isRELP      bool
+}
+
+func newSyslogServer(t *testing.T) *syslogServer { return newSyslogServerWith(t, habits{}) }
+
+func newSyslogServerWith(t *testing.T, h habits) *syslogServer {
 	_, key, _ := ed25519.GenerateKey(nil)
 	log, err := audit.Open(audit.Config{Dir: t.TempDir(), Node: "one", Key: key, Mode: audit.Relaxed})
 	must(t, err)
-	s := &syslogServer{t: t, log: log, cursors: t.TempDir()}
+	s := &syslogServer{t: t, log: log, cursors: t.TempDir(), habits: h, random: rand.New(rand.NewPCG(1, 2))}
 	s.startNode()
 	t.Cleanup(func() {
 		s.stop()
@@ -66,6 +82,9 @@ func newSyslogServer(t *testing.T) *syslogServer {
 
 func (s *syslogServer) startNode() {
 	s.shipper = &ship.Shipper{Name: "syslog", Syslog: &ship.Syslog{Dial: s.dial}, Log: s.log, Dir: s.cursors, Encode: encode, Logger: slog.New(slog.DiscardHandler)}
+	if s.isRELP {
+		s.shipper.Syslog, s.shipper.Receiver = nil, ship.RELP{Dial: s.dial}
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error)
 	go func() { ended <- s.shipper.Run(ctx) }()
@@ -75,40 +94,90 @@ func (s *syslogServer) startNode() {
 	}
 }
 
+// refuses is the patience of a server without a proxy.
+const refuses = -1
+
 func (s *syslogServer) dial(context.Context) (ship.Conn, error) {
 	fromNode, toServer := io.Pipe()
 	fromServer, toNode := io.Pipe()
 	conn := pipe{fromNode, toNode}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.isDown && s.patience == refuses {
+		return nil, errors.New("connection refused")
+	}
 	if patience := s.patience; s.isDown {
 		s.handlers.Go(func() { io.Copy(io.Discard, conn) })
 		s.handlers.Go(func() { time.Sleep(patience); conn.Close() })
 	} else {
 		s.open = append(s.open, conn)
-		s.handlers.Go(func() { s.serve(conn) })
+		closeTime := s.closeTime + time.Duration(s.random.Float64()*float64(s.jitter))
+		s.handlers.Go(func() { s.serve(conn, closeTime) })
 	}
 	return pipe{fromServer, toServer}, nil
 }
 
-func (s *syslogServer) serve(conn pipe) {
-	defer conn.Close()
-	in := bufio.NewReader(conn)
-	for size, index := 0, 0; ; {
-		if _, err := fmt.Fscanf(in, "%d", &size); err != nil {
-			return
+// socketBuffer holds what a server has not read yet.
+type socketBuffer struct {
+	packets chan []byte
+	rest    []byte
+}
+
+func (b *socketBuffer) Write(packet []byte) (int, error) {
+	b.packets <- slices.Clone(packet)
+	return len(packet), nil
+}
+
+func (b *socketBuffer) Read(into []byte) (int, error) {
+	if len(b.rest) == 0 {
+		if b.rest = <-b.packets; b.rest == nil {
+			return 0, io.EOF
 		}
-		message := make([]byte, 1+size)
-		if _, err := io.ReadFull(in, message); err != nil {
-			return
-		}
+	}
+	size := copy(into, b.rest)
+	b.rest = b.rest[size:]
+	return size, nil
+}
+
+func (s *syslogServer) serve(conn pipe, closeTime time.Duration) {
+	buffer := &socketBuffer{packets: make(chan []byte, 100)}
+	s.handlers.Go(func() { io.Copy(buffer, conn); close(buffer.packets) })
+	if s.timeout > 0 {
+		time.AfterFunc(s.timeout, func() { conn.Close() })
+	}
+	for in := bufio.NewReader(buffer); s.serveMessage(in, conn) == nil; {
+	}
+	if time.Sleep(closeTime); !s.neverCloses {
+		conn.Close()
+	}
+}
+
+func (s *syslogServer) serveMessage(in *bufio.Reader, out io.Writer) error {
+	number, command, size, index := 0, "syslog", 0, 0
+	if s.isRELP {
+		fmt.Fscan(in, &number, &command) // the next read fails too
+	}
+	if _, err := fmt.Fscanf(in, "%d", &size); err != nil {
+		return err
+	}
+	message := make([]byte, 1+size)
+	if _, err := io.ReadFull(in, message); err != nil {
+		return err
+	}
+	if command == "syslog" {
 		if _, err := fmt.Sscanf(string(message), " "+syslogHeader+`{"index":%d}`, &index); err != nil {
 			s.t.Errorf("the message %q: %v", message, err)
 		}
+		time.Sleep(s.readTime)
 		s.mu.Lock()
 		s.got = append(s.got, index)
 		s.mu.Unlock()
 	}
+	if !s.isRELP {
+		return nil
+	}
+	_, err := fmt.Fprintf(out, "%d rsp 6 200 OK\n", number)
+	return err
 }
 
 // crash ends the server, which loses its last records. It is down for a time, in which the node adds records.
@@ -117,7 +186,7 @@ func (s *syslogServer) crash(lost, added int, outage, patience time.Duration) {
 	for _, conn := range s.open {
 		conn.Close()
 	}
-	s.isDown, s.patience, s.open, s.got = true, patience, nil, s.got[:len(s.got)-lost]
+	s.isDown, s.patience, s.open, s.got = true, patience, nil, s.got[:max(0, len(s.got)-lost)]
 	s.mu.Unlock()
 	s.add(added, outage)
 	s.mu.Lock()
@@ -138,13 +207,84 @@ func (s *syslogServer) add(count int, then time.Duration) {
 func (s *syslogServer) checkAllArrive() (repeated int) {
 	s.t.Helper()
 	time.Sleep(2 * time.Minute)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	distinct := len(slices.Compact(slices.Sorted(slices.Values(s.got))))
+	distinct, repeated := s.count()
 	if size := s.log.Size(); uint64(distinct) != size || s.shipper.Needed() != size || s.shipper.Failure() != nil {
 		s.t.Errorf("%d of %d records have arrived; the cursor is %d: %v", distinct, size, s.shipper.Needed(), s.shipper.Failure())
 	}
-	return len(s.got) - distinct
+	return repeated
+}
+
+func (s *syslogServer) count() (distinct, repeated int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	distinct = len(slices.Compact(slices.Sorted(slices.Values(s.got))))
+	return distinct, len(s.got) - distinct
+}
+
+func TestSlowServersGetAllRecords(t *testing.T) {
+	for name, c := range map[string]struct {
+		habits
+		records, maxRepeated int
+	}{
+		"100 records a second":    {habits{readTime: 10 * time.Millisecond}, 3500, 0},
+		"5 records a second":      {habits{readTime: 200 * time.Millisecond}, 300, 1200},
+		"RELP, 5 a second":        {habits{readTime: 200 * time.Millisecond, isRELP: true}, 300, 300},
+		"closes after 3 s":        {habits{closeTime: 3 * time.Second}, 10, 0},
+		"closes after 25 s":       {habits{closeTime: 25 * time.Second}, 10, 0},
+		"slow to read and to end": {habits{readTime: 20 * time.Millisecond, closeTime: 5 * time.Second}, 1000, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
+				s := newSyslogServerWith(t, c.habits)
+				s.add(c.records, 8*time.Minute)
+				if repeated := s.checkAllArrive(); repeated > c.maxRepeated {
+					t.Errorf("%d records were repeated", repeated)
+				}
+			})
+		})
+	}
+}
+
+func TestSyslogServersThatConfirmNothingGetEachRecord(t *testing.T) {
+	for name, h := range map[string]habits{
+		"never closes": {neverCloses: true}, "closes only at its timeout": {neverCloses: true, timeout: 10 * time.Second},
+		"timeout of 1 s": {timeout: time.Second}, "timeout of 3 s": {timeout: 3 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
+				s := newSyslogServerWith(t, h)
+				s.add(1100, 3*time.Minute)
+				s.add(2, 40*time.Second)
+				s.crash(2, 3, time.Minute, refuses)
+				time.Sleep(5 * time.Minute)
+				if distinct, repeated := s.count(); distinct != 1105 || repeated > 1100 {
+					t.Errorf("%d of 1105 records have arrived, and %d repeats", distinct, repeated)
+				}
+				if err := s.shipper.Failure(); !errors.Is(err, ship.ErrUnconfirmed) || s.shipper.Needed() != 0 {
+					t.Errorf("the cursor is %d: %v", s.shipper.Needed(), err)
+				}
+			})
+		})
+	}
+}
+
+func TestSyslogThatIsSlowToCloseBehindAProxy(t *testing.T) {
+	for _, h := range []habits{{closeTime: 3 * time.Second}, {jitter: 5 * time.Second}, {jitter: 25 * time.Second}} {
+		t.Run(fmt.Sprint(h.closeTime, h.jitter), func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
+				s := newSyslogServerWith(t, h)
+				for range 10 {
+					s.add(100, time.Minute)
+				}
+				if distinct, repeated := s.count(); distinct != 1000 || repeated > 1000 || s.shipper.Needed() < 700 {
+					t.Errorf("%d of 1000 records have arrived, and %d repeats; the cursor is %d", distinct, repeated, s.shipper.Needed())
+				}
+				s.crash(0, 5, 3*time.Minute, 6*time.Second)
+				time.Sleep(2 * time.Minute)
+				s.checkAllArrive()
+			})
+		})
+	}
 }
 
 func TestSyslogRepeatsNothingWithoutAFailure(t *testing.T) {
