@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
-	"time"
 
 	"warder/api/gateway"
 )
@@ -21,8 +20,8 @@ type FIXSessionRequest struct {
 	HasToken bool
 	// HasJournal means that the caller keeps the messages for the bot, as [gateway.FIXJournalHeader] describes.
 	HasJournal bool
-	// Ended is when the caller read the last byte of the bot's previous session, or zero if that is not certain.
-	Ended time.Time
+	// Passed is the highest number of the bot that the caller has passed to a node, or 0 if that is not certain.
+	Passed uint32
 }
 
 // FIXSession is a bot's FIX session with a node. The rules of [BrokerSocket] apply.
@@ -39,7 +38,7 @@ func (c *Client) OpenFIXSession(ctx context.Context, r FIXSessionRequest) (*FIXS
 	header.Set(gateway.FIXPositionHeader, r.Position.String())
 	header.Set(gateway.FIXTokenHeader, fmt.Sprint(r.HasToken))
 	if r.HasJournal {
-		header.Set(gateway.FIXJournalHeader, fmt.Sprint(max(0, r.Ended.UnixMilli())))
+		header.Set(gateway.FIXJournalHeader, fmt.Sprint(r.Passed))
 	}
 	socket, err := c.openSocket(ctx, gateway.FIXPath, header)
 	if err != nil {

@@ -20,8 +20,8 @@ const (
 	FIXPositionHeader = "Warder-Fix-Position"
 	// FIXTokenHeader is "true" if the bot's TargetSubID (57) is the agent's token. The node then keeps that field from the exchange.
 	FIXTokenHeader = "Warder-Fix-Token" //nolint:gosec // only a name
-	// FIXJournalHeader means that the agent can keep the bot's messages and numbers. Its value is when the agent read the last byte of the
-	// bot's previous session, in milliseconds since 1970, or 0. The agent then replaces gap fills with the messages that it has.
+	// FIXJournalHeader means that the agent can keep the bot's messages and numbers. Its value is the highest number of the bot that
+	// the agent has passed to a node, or 0 if that is not certain. The agent then replaces gap fills with the messages that it has.
 	FIXJournalHeader = "Warder-Fix-Journal"
 )
 

@@ -106,16 +106,17 @@ func (l *fixListener) serve(ctx context.Context, socket net.Conn) {
 	}
 	key := fixSessionKey{findLease("", nil, logon), fixwire.Peek(logon, 49), fixwire.Peek(logon, 56)}
 	if err := l.checkLogon(key, logon); err != nil {
-		l.refuse(bot, logon, &journal{}, err)
+		l.refuse(bot, reader, logon, &journal{}, err)
 		return
 	}
 	j := openJournal(ctx, l.store.path(journalDir), fmt.Sprintf("%q %q", l.Address, key), l.log)
 	defer j.close()
 	node, renewal, err := l.logOn(ctx, key, logon, j)
 	if err != nil {
-		l.refuse(bot, logon, j, err)
+		l.refuse(bot, reader, logon, j, err)
 		return
 	}
+	j.begin(logon)
 	tasks.Go(func() {
 		defer cancel()
 		l.relayFromNode(node, bot, key, j)
@@ -135,6 +136,7 @@ func (l *fixListener) serve(ctx context.Context, socket net.Conn) {
 			j.forgetBotNumbers()
 		}
 		if n > 0 {
+			j.note(buffer[:n])
 			_ = node.Write(buffer[:n]) // relayFromNode reports a broken connection
 		}
 		if err != nil {
@@ -177,27 +179,40 @@ func (l *fixListener) logOn(ctx context.Context, key fixSessionKey, logon []byte
 	renewal = l.leases.markUsed(key.lease)
 	node, err = l.config.Client.OpenFIXSession(ctx, client.FIXSessionRequest{
 		Address: l.Address, Lease: key.lease, Renewal: renewal, Logon: logon, Position: position, HasToken: l.token != "",
-		HasJournal: j.lock != nil, Ended: j.last.ended,
+		HasJournal: j.lock != nil, Passed: j.last.passed,
 	})
 	return node, renewal, err
 }
 
-// refuse answers a Logon that has failed. An engine counts the Logout as the message that it expects next, and would then not ask for
-// that one. So a session that goes on gets a Logout only if Warder has refused it for good.
-func (l *fixListener) refuse(bot net.Conn, logon []byte, j *journal, cause error) {
+// refuse answers a Logon that has failed. A session that goes on gets no Logout while no node or exchange can be reached.
+func (l *fixListener) refuse(bot net.Conn, reader *fixwire.Reader, logon []byte, j *journal, cause error) {
 	why := fixwire.Text(messageWithHint(cause))
 	l.log("the Logon is refused: %s", why)
 	refused, isAnswered := errors.AsType[*client.SocketRefusedError](cause)
-	number, next := cmp.Or(fixwire.Peek(logon, 789), "1"), j.last
+	next := j.last
 	switch goesOn := next.position.BotSent != 0 && fixwire.Peek(logon, 34) != "1" && fixwire.Peek(logon, 141) != "Y"; {
-	case j.isTaken, goesOn && (!isAnswered || refused.Outcome != gateway.Refused):
-		return
-	case goesOn:
+	case j.isTaken:
+	case !goesOn:
+		_ = writeToBot(bot, logoutFor(logon, cmp.Or(fixwire.Peek(logon, 789), "1"), why)) // the log has the reason too
+	case isAnswered && (refused.Outcome == gateway.Refused || refused.Outcome == gateway.Answered):
 		next.position.BotSent++
-		number = strconv.FormatUint(uint64(next.position.BotSent), 10)
 		j.append(next)
+		next.message = logoutFor(logon, strconv.FormatUint(uint64(next.position.BotSent), 10), why)
+		if writeToBot(bot, next.message) == nil && countsLogout(bot, reader) && !j.hasFailed {
+			j.append(next)
+		}
 	}
-	_ = writeToBot(bot, logoutFor(logon, number, why)) // the log has the reason too
+}
+
+// countsLogout reports whether the engine may have counted the Logout that refuses its Logon. QuickFIX answers it, and counts it as the
+// message that it expects next, whatever its number. An engine that only hangs up has not handled it.
+func countsLogout(bot net.Conn, reader *fixwire.Reader) bool {
+	_ = bot.SetReadDeadline(time.Now().Add(journalWait / 2)) // an error shows in the next call
+	for {
+		if message, err := reader.Next(); err != nil || fixwire.Peek(message, 35) == "5" {
+			return err == nil || errors.Is(err, os.ErrDeadlineExceeded)
+		}
+	}
 }
 
 // relayFromNode passes the node's messages on, until either side ends.

@@ -35,7 +35,7 @@ const (
 )
 
 // journal keeps the numbers of a FIX session and its messages to the bot, as an exchange does. Only the bot's engine knows which of them it
-// has handled, and it asks for the others after its next Logon. A journal outlasts the agent's process, but it is not synced: after a
+// has handled, and it asks for the others after its next Logon. A journal outlasts the agent's process, but its messages are not synced: after a
 // power loss, the exchange repeats what the journal lacks. The zero value keeps nothing.
 type journal struct {
 	path    string       // without a suffix
@@ -48,6 +48,7 @@ type journal struct {
 	size      int
 	last      record   // without its message
 	loaded    []record // while the bot gets messages again
+	numbers   botNumbers
 	isClosed  bool
 	hasFailed bool
 	buffer    []byte
@@ -55,18 +56,20 @@ type journal struct {
 
 // record is an entry of a journal. All numbers are big-endian.
 //
-//	length of the rest 4 │ CRC-32 of the rest 4 │ ended in milliseconds, or 0: 8 │ [gateway.FIXPosition] │ message
+//	length of the rest 4 │ CRC-32 of the rest 4 │ passed 4 │ [gateway.FIXPosition] │ message
 type record struct {
 	position gateway.FIXPosition
-	ended    time.Time // when the agent read the connection's last byte; zero while it is open
-	message  []byte    // the one with the number BotSent, or empty
+	passed   uint32 // the bot's highest number that a node may have got; 0 until the connection has ended
+	message  []byte // the one with the number BotSent, or empty; a Logout is one that the engine has counted
 }
 
-const recordHeader, recordTime = 8, 8
+const recordHeader, recordPassed = 8, 4
+
+func (r record) isLogout() bool { return fixwire.Peek(r.message, 35) == "5" }
 
 func (r record) appendTo(to []byte) []byte {
 	start := len(to)
-	to = binary.BigEndian.AppendUint64(append(to, make([]byte, recordHeader)...), uint64(max(0, r.ended.UnixMilli())))
+	to = binary.BigEndian.AppendUint32(append(to, make([]byte, recordHeader)...), r.passed)
 	to = append(r.position.Append(to), r.message...)
 	rest := to[start+recordHeader:]
 	binary.BigEndian.PutUint32(to[start:], uint32(len(rest)))
@@ -78,14 +81,11 @@ func (r record) appendTo(to []byte) []byte {
 func parseRecords(data []byte) (records []record, size int) {
 	for len(data)-size >= recordHeader {
 		length, rest := binary.BigEndian.Uint32(data[size:]), data[size+recordHeader:]
-		if length < recordTime || uint64(length) > uint64(len(rest)) || crc32.ChecksumIEEE(rest[:length]) != binary.BigEndian.Uint32(data[size+4:]) {
+		if length < recordPassed || uint64(length) > uint64(len(rest)) || crc32.ChecksumIEEE(rest[:length]) != binary.BigEndian.Uint32(data[size+4:]) {
 			break
 		}
-		var r record
-		r.position, r.message, _ = gateway.CutFIXPosition(rest[recordTime:length])
-		if ended := int64(binary.BigEndian.Uint64(rest)); ended != 0 {
-			r.ended = time.UnixMilli(ended)
-		}
+		r := record{passed: binary.BigEndian.Uint32(rest)}
+		r.position, r.message, _ = gateway.CutFIXPosition(rest[recordPassed:length])
 		records, size = append(records, r), size+recordHeader+int(length)
 	}
 	return records, size
@@ -130,6 +130,26 @@ func (j *journal) read() (all []record, size int) {
 	return all, size
 }
 
+// begin must precede the first byte for a node. From now on the last connection's highest number is too low, so no power loss may bring it back.
+func (j *journal) begin(logon []byte) {
+	if j.last.passed != 0 {
+		if j.append(record{position: j.last.position}); !j.hasFailed {
+			j.failOn(j.file.Sync())
+		}
+	}
+	j.numbers.scan(logon)
+}
+
+// note must see the bot's bytes before a node does.
+func (j *journal) note(data []byte) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.numbers.scan(data)
+	if position := j.numbers.skipIdle(j.last.position); position != j.last.position && !j.isClosed {
+		j.append(record{position: position})
+	}
+}
+
 // pass notes a message of the node, and returns what the bot gets for it.
 func (j *journal) pass(message []byte, position gateway.FIXPosition) ([]byte, error) {
 	j.mu.Lock()
@@ -147,7 +167,7 @@ func (j *journal) pass(message []byte, position gateway.FIXPosition) ([]byte, er
 	switch {
 	case position.BotSent == 0:
 	case position.BotSent > j.last.position.BotSent || kind == "A":
-		r := record{position: position}
+		r := record{position: j.numbers.skipIdle(position)}
 		if len(kind) > 1 || !strings.Contains("01245AWXy", kind) { // session messages and market data are of no use later
 			r.message = message
 		}
@@ -173,7 +193,11 @@ func (j *journal) append(r record) {
 	if j.buffer = r.appendTo(j.buffer[:0]); err == nil {
 		_, err = j.file.WriteAt(j.buffer, int64(j.size))
 	}
-	j.size, j.last, j.loaded = j.size+len(j.buffer), record{position: r.position, ended: r.ended}, nil
+	j.size, j.last, j.loaded = j.size+len(j.buffer), record{position: r.position, passed: r.passed}, nil
+	j.failOn(err)
+}
+
+func (j *journal) failOn(err error) {
 	if err != nil {
 		j.fail(err)
 		j.remove() // its numbers are now too low
@@ -213,10 +237,23 @@ func (j *journal) replaceGapFill(gapFill []byte) (messages []byte) {
 		}
 	}
 	now := time.Now().UTC().Format(fixwire.TimeFormat)
+	// An engine has counted each kept Logout in place of the first message that it lacked, so all earlier messages move up by one number.
+	var shift uint64
 	for _, r := range j.loaded {
-		if number := uint64(r.position.BotSent); len(r.message) > 0 && number >= next && number < end {
+		if r.isLogout() {
+			shift++
+		}
+	}
+	for _, r := range j.loaded {
+		if r.isLogout() {
+			shift--
+		} else if number := uint64(r.position.BotSent) + shift; len(r.message) > 0 && number >= next && number < end {
+			header := now + "\x0143=Y\x01122=" + fixwire.Peek(r.message, 52)
+			if shift > 0 && fixwire.Peek(r.message, 97) == "" {
+				header += "\x0197=Y"
+			}
 			fillUpTo(number)
-			messages, next = appendChanged(messages, r.message, map[int]string{52: now + "\x0143=Y\x01122=" + fixwire.Peek(r.message, 52)}), number+1
+			messages, next = appendChanged(messages, r.message, map[int]string{34: fmt.Sprint(number), 52: header}), number+1
 		}
 	}
 	fillUpTo(end)
@@ -244,7 +281,7 @@ func (j *journal) forgetBotNumbers() {
 
 // end closes the journal after the connection's last byte.
 func (j *journal) end() {
-	j.finish(func(r *record) { r.ended = time.Now().Add(time.Millisecond) }) // the record rounds down
+	j.finish(func(r *record) { r.passed = j.numbers.highest })
 }
 
 func (j *journal) close() { j.finish(nil) }

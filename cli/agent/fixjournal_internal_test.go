@@ -3,13 +3,12 @@ package agent
 import (
 	"bytes"
 	"testing"
-	"time"
 
 	"warder/api/gateway"
 )
 
 func FuzzJournal(f *testing.F) {
-	one := record{position: gateway.FIXPosition{Received: 1, Sent: 2, BotReceived: 3, BotSent: 4}, ended: time.UnixMilli(5), message: []byte("8=FIX.4.4\x019=5\x0135=8\x0110=000\x01")}
+	one := record{position: gateway.FIXPosition{Received: 1, Sent: 2, BotReceived: 3, BotSent: 4}, passed: 5, message: []byte("8=FIX.4.4\x019=5\x0135=8\x0110=000\x01")}
 	f.Add(one.appendTo(one.appendTo(nil)))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		records, size := parseRecords(data)
@@ -19,6 +18,20 @@ func FuzzJournal(f *testing.F) {
 		again, _ := parseRecords(one.appendTo(bytes.Clone(data[:size])))
 		if len(again) != len(records)+1 || again[len(records)].position != one.position || !bytes.Equal(again[len(records)].message, one.message) {
 			t.Errorf("%d records and another one are read as %v", len(records), again)
+		}
+	})
+}
+
+func FuzzBotNumbers(f *testing.F) {
+	f.Add([]byte("35=D\x0134=70\x0135=0\x0134=71\x0135=0\x0134=72\x01"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var whole, split botNumbers
+		whole.scan(data)
+		for i := range data {
+			split.scan(data[i : i+1])
+		}
+		if whole != split || whole.lastIdle > whole.highest {
+			t.Errorf("at once: %v; byte by byte: %v", whole, split)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -78,8 +79,8 @@ func TestTheJournalOutlastsTheAgent(t *testing.T) {
 	expect(session(returning, "50 40 30 4", "unsent")) // an engine would take a Logout for the report that it lacks
 	_, err = file.WriteString("a record that was cut short")
 	must(t, err)
-	expect(session(returning, "50 40 30 4", "refused"), "5 5")
-	expect(session(returning, "50 40 30 5", "6 35=A|34=6", "6 35=4|34=2|43=Y|36=7|123=Y"), "A 6", "8 2 Y then", "4 3 Y 4", "8 4 Y later", "4 5 Y 7")
+	expect(session(slices.Concat(returning, fixMessage("35=5|34=32")), "50 40 30 4", "refused"), "5 5") // it counts the Logout
+	expect(session(returning, "50 40 30 5", "6 35=A|34=6", "6 35=4|34=2|43=Y|36=7|123=Y"), "A 6", "4 2 Y 3", "8 3 Y then", "4 4 Y 5", "8 5 Y later", "4 6 Y 7")
 
 	// The bot finds the number too low, so both begin again.
 	sessions <- []string{"7 35=A|34=7", "wait"}
@@ -92,8 +93,8 @@ func TestTheJournalOutlastsTheAgent(t *testing.T) {
 	reader := fixwire.NewReader(conn, 1000)
 	_, err = reader.Next()
 	must(t, err)
-	if ended := n.take(t).Header.Get(gateway.FIXJournalHeader); len(ended) < 13 {
-		t.Errorf("the last connection has ended at %q", ended)
+	if passed := n.take(t).Header.Get(gateway.FIXJournalHeader); passed != "31" {
+		t.Errorf("the last connection has passed on the number %q", passed)
 	}
 	_, err = conn.Write(fixMessage("35=5|58=MsgSeqNum too low, expecting 9 but received 7"))
 	must(t, err)
@@ -105,6 +106,116 @@ func TestTheJournalOutlastsTheAgent(t *testing.T) {
 	for _, number := range strings.Split("2345678", "") {
 		messages = append(messages, number+" 35=8|34="+number+long)
 	}
-	session(logon("|553="+lease), "50 40 30 2", messages...)
+	session(logon("|553="+lease), "50 40 31 2", messages...)
 	expect(session(returning, "50 40 30 8", "9 35=A|34=9", "9 35=4|34=2|43=Y|36=9|123=Y"), "A 9", "4 2 Y 5", "8 5 Y then", "8 6 Y then", "8 7 Y then", "8 8 Y then")
+}
+
+// returningBot connects again and again to an agent whose node has sent it the report 2.
+type returningBot struct {
+	t            *testing.T
+	node         *node
+	sessions     chan []string
+	address, dir string
+	conn         *net.TCPConn
+	reader       *fixwire.Reader
+}
+
+func newReturningBot(t *testing.T) *returningBot {
+	ca, b := newAuthority(t), &returningBot{t: t, sessions: make(chan []string, 1), dir: t.TempDir()}
+	b.node = newNode(t, ca, sendingNode(b.sessions))
+	b.address = start(t, ca, func(c *agent.Config) { c.Dir = b.dir }, b.node).listenForFIX(t, false)
+	b.logOn("1", "1 35=A|34=1", "2 35=8|34=2|52=then|17=fill")
+	b.expect("35=A", "17=fill")
+	b.leave()
+	return b
+}
+
+// logOn returns the position and the highest number passed on, as the node gets them.
+func (b *returningBot) logOn(number string, answers ...string) string {
+	b.sessions <- answers
+	conn, err := net.Dial("tcp", b.address)
+	must(b.t, err)
+	b.t.Cleanup(func() { conn.Close() })
+	must(b.t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	b.conn, b.reader = conn.(*net.TCPConn), fixwire.NewReader(conn, 1000)
+	b.send("35=A|49=BOT|56=VENUE|34=" + number + "|108=30|553=" + lease)
+	first, err := b.reader.Peek(1)
+	if err != nil {
+		b.t.Fatalf("the Logon gets %q: %v", first, err)
+	}
+	header := b.node.take(b.t).Header
+	return header.Get(gateway.FIXPositionHeader) + ", " + header.Get(gateway.FIXJournalHeader)
+}
+
+func (b *returningBot) send(texts ...string) {
+	var data []byte
+	for _, text := range texts {
+		data = append(data, fixMessage(text)...)
+	}
+	_, err := b.conn.Write(data)
+	must(b.t, err)
+}
+
+// expect reads a message for each list of fields.
+func (b *returningBot) expect(messages ...string) {
+	b.t.Helper()
+	for _, fields := range messages {
+		m, err := b.reader.Next()
+		for field := range strings.SplitSeq(fields, "|") {
+			if !strings.Contains(string(m), "\x01"+field+"\x01") {
+				b.t.Fatalf("the bot has got %q, want %s: %v", m, fields, err)
+			}
+		}
+	}
+}
+
+// leave waits until the agent has closed the connection too.
+func (b *returningBot) leave() {
+	_ = b.conn.CloseWrite() // the agent may have been first
+	_, _ = io.Copy(io.Discard, b.reader)
+}
+
+func TestTheNextNodeLearnsWhatTheLastOneMayHaveHad(t *testing.T) {
+	for want, messages := range map[string][]string{
+		"50 40 33 3, 33": {"35=0|34=32", "35=5|34=33"},
+		"50 40 31 3, 33": {"35=D|34=32", "35=0|34=33"},
+		"50 40 31 3, 34": {"35=0|34=34"},
+	} {
+		b := newReturningBot(t)
+		b.logOn("31", "3 35=A|34=3", "wait")
+		b.send(messages...)
+		b.leave()
+		if got := b.logOn("40", "4 35=A|34=4", "wait"); got != want {
+			t.Errorf("after %q, the node gets %s, want %s", messages, got, want)
+		}
+		b.leave()
+
+		// A power loss takes the record of the connection's end.
+		files, err := filepath.Glob(filepath.Join(b.dir, "fix-v1", "*.new"))
+		must(t, err)
+		info, err := os.Stat(files[0])
+		must(t, err)
+		must(t, os.Truncate(files[0], info.Size()-1))
+		if got := b.logOn("50", "5 35=A|34=5"); !strings.HasSuffix(got, ", 0") {
+			t.Errorf("after a power loss, the node gets %s", got)
+		}
+		b.leave()
+	}
+}
+
+func TestAReturningBotLearnsWhyTheExchangeRefusesIt(t *testing.T) {
+	for _, countsLogout := range []bool{true, false} {
+		b := newReturningBot(t)
+		b.logOn("31", "answered")
+		b.expect("35=5|34=3")
+		next, report := "2", "34=2|17=fill" // the engine lacks the report
+		if countsLogout {
+			b.send("35=5|34=32")
+			next, report = "3", "34=3|97=Y|17=fill"
+		}
+		b.leave()
+		b.logOn("33", "4 35=A|34=4", "4 35=4|34="+next+"|43=Y|36=5|123=Y")
+		b.expect("35=A", report)
+		b.leave()
+	}
 }

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	protocol "warder/api/gateway"
@@ -38,8 +39,13 @@ type Verified struct {
 	Clock func() time.Time
 }
 
-// MayBeExit reports whether the message is an order that can close a position. Only the limits know that for certain.
-func (v Verified) MayBeExit() bool { return priorityOf(v.Call.Call) == exitPriority }
+// MayBeExit reports whether the message is an order that can close a position. Only a spot purchase is known not to: in other
+// markets, and in those that the profile does not name, an order on either side can close one without saying so.
+func (v Verified) MayBeExit() bool {
+	orders := v.Call.Orders()
+	return len(orders) == 0 || priorityOf(v.Call.Call) == exitPriority ||
+		slices.ContainsFunc(orders, func(o trade.OrderFacts) bool { return o.Kind != trade.Spot || o.Side != "buy" })
+}
 
 // ErrCredentialChanged means that a connection has logged in with an earlier key.
 var ErrCredentialChanged = problem.Public(problem.Stale, "the credential has changed since the login; connect and log in again")

@@ -27,28 +27,11 @@ func timeOf(text string) time.Time {
 	return t
 }
 
-// botClock follows the bot's clock, which can be wrong. The message that was fastest so far says best what it shows.
-type botClock struct{ written, arrived time.Time }
-
-// age returns how long a message with this SendingTime was under way, or how far it is ahead. It counts only what both the bot's clock and
-// the exchange's confirm, so neither a wrong clock nor its correction makes a message look old.
-func (c *botClock) age(written, now, atExchange time.Time) time.Duration {
-	if written.IsZero() {
-		return 0
-	}
-	byBot, byExchange := c.written.Add(now.Sub(c.arrived)).Sub(written), atExchange.Sub(written)
-	if byBot < 0 {
-		c.written, c.arrived = written, now
-		return min(0, max(byBot, byExchange))
-	}
-	return max(0, min(byBot, byExchange))
-}
-
 // checkSession sets the times of a bot's message. It returns a fault that ends the session, or nil.
 func (s *session) checkSession(m *received) *fixmsg.Fault {
 	written := timeOf(m.Get(tagSendingTime))
 	m.arrived = time.Now()
-	age := s.botClock.age(written, m.arrived, s.exchange.peerClock())
+	age := s.botClock.age(m, written, s.exchange.peerClock())
 	m.madeAt = m.arrived.Add(-max(0, age))
 	switch sender, target := m.Get(tagSender), m.Get(tagTarget); {
 	case sender != "" && sender != s.botSender, target != "" && target != s.botTarget:

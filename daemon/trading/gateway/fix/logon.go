@@ -12,7 +12,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -69,7 +68,7 @@ type opening struct {
 	logon      received
 	previous   protocol.FIXPosition // of the bot's last session
 	hasJournal bool
-	ended      time.Time // of the bot's last session, or zero
+	passed     uint32 // as in [protocol.FIXJournalHeader]
 
 	// These fields describe the current attempt.
 	number    uint32 // of the node's Logon; 0 until the profile is known
@@ -121,11 +120,9 @@ func (o *opening) readRequest(header http.Header) (err error) {
 		return fmt.Errorf("%w: HeartBtInt (108) must be 1 to %d", wire.ErrMalformed, maxInterval)
 	}
 	o.address, o.bot.interval = address, time.Duration(seconds)*time.Second
-	o.botClock = botClock{timeOf(o.logon.Get(tagSendingTime)), time.Now()}
-	ended, err := strconv.ParseInt(header.Get(protocol.FIXJournalHeader), 10, 64)
-	if o.hasJournal = err == nil; ended > 0 {
-		o.ended = time.UnixMilli(ended)
-	}
+	o.botClock = newBotClock(timeOf(o.logon.Get(tagSendingTime)))
+	journal := header.Get(protocol.FIXJournalHeader)
+	o.hasJournal, o.passed = journal != "", numberOf(journal)
 	o.SetURL("fix://host/" + url.PathEscape(address))
 	return nil
 }

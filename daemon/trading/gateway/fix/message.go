@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -22,7 +23,7 @@ import (
 const (
 	// messageTimeout is how long a message may take from the start of its turn to its answer.
 	messageTimeout = 30 * time.Second
-	// maxAge is how long after the bot has made it an order is still sent. The market may have moved since. An exit has [maxLatency].
+	// maxAge is how long after the bot has made it an entry is still sent. The market may have moved since. Other orders have [maxLatency].
 	maxAge = 15 * time.Second
 	// readyTimeout is how long after its arrival a message waits for the exchange to accept the node's numbers.
 	readyTimeout = 5 * time.Second
@@ -46,11 +47,16 @@ func (s *session) submit(m received) {
 		return
 	}
 	m.Message = s.withoutToken(m.Message)
+	isPossDup := func(f fixmsg.Field) bool { return f.Tag == tagPossDup }
 	switch {
+	case m.number <= s.lastInDoubt: // even if the bot does not mark it
+		m.Message = slices.DeleteFunc(m.Message, isPossDup)
+		afterType := 1 + slices.IndexFunc(m.Message, func(f fixmsg.Field) bool { return f.Tag == tagMsgType })
+		m.Message = slices.Insert(m.Message, afterType, fixmsg.Field{Tag: tagPossDup, Value: "Y"})
 	case !m.isRepeated():
 		s.lastOriginal = timeOf(m.Get(tagSendingTime))
-	case isProvedNew(m, s.lastOriginal):
-		m.Message = slices.DeleteFunc(m.Message, func(f fixmsg.Field) bool { return f.Tag == tagPossDup })
+	case s.isProvedNew(m):
+		m.Message = slices.DeleteFunc(m.Message, isPossDup)
 	}
 	s.unfinished.Add(1)
 	cause := errEnding
@@ -65,10 +71,32 @@ func (s *session) submit(m received) {
 	s.conclude(m, s.entry.Refuse(context.Background(), s.NewRequest(rand.Text(), nil), cause), began)
 }
 
-// isProvedNew reports whether a repeated message cannot have reached a node before. Its number was left out on this connection, and the bot
-// has made it after lastOriginal.
-func isProvedNew(m received, lastOriginal time.Time) bool {
-	return m.fillsGap && m.Get(tagPossResend) != "Y" && !lastOriginal.IsZero() && timeOf(m.Get(tagOrigSendingTime)).After(lastOriginal)
+// isProvedNew reports whether a repeated message after lastInDoubt cannot have reached a node before. Its number was left out, either
+// before the Logon, or on this connection. In the second case, the bot must also have made it after lastOriginal.
+func (s *session) isProvedNew(m received) bool {
+	return m.fillsGap && m.Get(tagPossResend) != "Y" &&
+		(m.number < s.logonNumber || !s.lastOriginal.IsZero() && timeOf(m.Get(tagOrigSendingTime)).After(s.lastOriginal))
+}
+
+// submitEarly sends the cancellations that wait behind a gap, and begins the session's ending. If the gap is given up, no connection will
+// ask for the other messages again, so the bot gets their refusals.
+func (s *session) submitEarly(isGivenUp bool) {
+	s.receiving.Lock()
+	defer s.receiving.Unlock()
+	var others []received
+	for _, number := range slices.Sorted(maps.Keys(s.bot.early)) {
+		switch m := s.bot.early[number]; {
+		case m.fault != nil || isSessionType(m.Type()):
+		case cancels(m.Type()):
+			s.submit(s.bot.takeEarly(number))
+		case isGivenUp:
+			others = append(others, m)
+		}
+	}
+	s.isEnding.Store(true)
+	for _, m := range others {
+		s.submit(m)
+	}
 }
 
 // age returns how long ago the bot has first made the message.
@@ -198,7 +226,7 @@ func (m *message) Prepare(v gateway.Verified) (_ broker.LeasedCall, err error) {
 		return v.Call, errEnding
 	case m.isRead:
 		return v.Call, nil
-	case m.isRepeated() && !m.isStop:
+	case m.isRepeated() && (!m.isStop || !cancelsNamedOrders(m.Type())): // a mass cancellation would also remove later orders
 		return v.Call, errRepeated
 	case !m.isStop && (m.age() > maxLatency || m.age() > maxAge && !m.isExit):
 		return v.Call, errTooLate

@@ -52,6 +52,7 @@ func (o *opening) startBotSide() {
 	})
 	s.bot.write, s.bot.deliver = s.writeToAgent, s.submit
 	s.bot.start(logon.number, 0)
+	s.logonNumber, s.lastInDoubt = logon.number, logon.number
 	for _, f := range logon.Message {
 		s.logonTags = append(s.logonTags, f.Tag)
 	}
@@ -77,13 +78,14 @@ func (o *opening) startBotSide() {
 		s.bot.sent.Store(max(previous.BotSent+1, min(expected, maxFirstNumber)) - 1)
 		s.bot.expectGap(previous.BotReceived, logon.number)
 		// If the exchange takes the next number, no other connection has sent it anything since.
-		if !o.ended.IsZero() && o.number == o.numberAfterPrevious() && !o.hasExchangeBegunAgain() {
-			s.lastOriginal = o.ended
+		if o.passed != 0 && o.number == o.numberAfterPrevious() && !o.hasExchangeBegunAgain() {
+			s.lastInDoubt = min(o.passed, logon.number)
 		}
 	case s.isJournaled && !o.resets && (isKnown && o.hasExchangeBegunAgain() || previous.Sent == 0 && o.answer.number == 1):
 		s.bot.expectGap(0, logon.number) // a new session for the bot and the exchange, in which the bot has used numbers already
 	default: // the node does not know which number the bot expects, so it has both directions begin again
 		greeting, s.numberBeforeReset = s.greetingWithReset(), logon.number
+		s.logonNumber, s.lastInDoubt = 0, 0
 		s.bot.handled.Store(0)
 	}
 	s.greet = func() { // readBot notices a broken connection

@@ -18,9 +18,9 @@ import (
 	"warder/keystore"
 )
 
-// journaled returns the headers of an agent whose journal ends with this position, at this time.
-func journaled(position protocol.FIXPosition, ended time.Time) http.Header {
-	return http.Header{protocol.FIXPositionHeader: {position.String()}, protocol.FIXJournalHeader: {fmt.Sprint(max(0, ended.UnixMilli()))}}
+// journaled returns the headers of an agent whose journal ends with this position, and who has passed on the bot's messages up to a number.
+func journaled(position protocol.FIXPosition, passed uint32) http.Header {
+	return http.Header{protocol.FIXPositionHeader: {position.String()}, protocol.FIXJournalHeader: {fmt.Sprint(passed)}}
 }
 
 func inMemory(t *testing.T, test func(*memoryNode, gatewaytest.Lease)) {
@@ -60,7 +60,7 @@ func TestAFillWaitsAfterTheExchangeHasResetItsNumbers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(n *memoryNode, l gatewaytest.Lease) {
-				bot, exchange := n.connect(l, c.number, "", journaled(c.previous, time.Time{}))
+				bot, exchange := n.connect(l, c.number, "", journaled(c.previous, 0))
 				exchange.answerLogon(c.logon, 2)
 				bot.expect("35=A|" + c.toBot)
 				if c.number == 3 {
@@ -76,7 +76,7 @@ func TestAFillWaitsAfterTheExchangeHasResetItsNumbers(t *testing.T) {
 
 func TestABotThatBeginsAgainAloneGetsWhatItHasMissed(t *testing.T) {
 	inMemory(t, func(n *memoryNode, l gatewaytest.Lease) {
-		bot, exchange := n.connect(l, 1, "", journaled(yesterday, time.Time{}))
+		bot, exchange := n.connect(l, 1, "", journaled(yesterday, 0))
 		exchange.expect("35=A|34=1")
 		exchange.send("35=5|34=52|58=invalid Logon")
 		exchange.close()
@@ -90,14 +90,14 @@ func TestABotThatBeginsAgainAloneGetsWhatItHasMissed(t *testing.T) {
 func TestWhatTheEngineHasQueuedIsSentOrRejected(t *testing.T) {
 	inMemory(t, func(n *memoryNode, l gatewaytest.Lease) {
 		ago := func(seconds time.Duration) string { return "|43=Y|122=" + inFIX(time.Now().Add(-seconds*time.Second)) }
-		bot, exchange := n.connect(l, 35, "|789=19", journaled(yesterday, time.Now().Add(-time.Minute)))
+		bot, exchange := n.connect(l, 35, "|789=19", journaled(yesterday, 31))
 		exchange.answerLogon("34=41", 51)
 		bot.expect("35=A|34=21|!141")
 		bot.expect("35=4|34=19|43=Y|36=22") // the agent replaces it
 		bot.expect("35=2|7=31|16=0")
 		bot.send(order("maybe-sent") + "|34=31" + ago(61))
 		bot.expect("35=j|379=maybe-sent")
-		bot.send(order("old") + "|34=32" + ago(20))
+		bot.send(order("old") + "|34=32" + ago(121))
 		bot.expect("35=8|11=old|39=8|58~too long")
 		bot.send(cancel("a")+"|34=33"+ago(50), order("new")+"|34=34"+ago(1))
 		exchange.expect(cancel("a"))
@@ -107,7 +107,7 @@ func TestWhatTheEngineHasQueuedIsSentOrRejected(t *testing.T) {
 
 func TestNoQueuedOrderIsSentIfAnotherConnectionWasBetween(t *testing.T) {
 	inMemory(t, func(n *memoryNode, l gatewaytest.Lease) {
-		bot, exchange := n.connect(l, 32, "", journaled(yesterday, time.Now().Add(-5*time.Second)))
+		bot, exchange := n.connect(l, 32, "", journaled(yesterday, 30))
 		exchange.expect("35=A|34=41")
 		exchange.send("35=5|58=MsgSeqNum too low, expecting 44 but received 41")
 		exchange.close()
@@ -121,7 +121,7 @@ func TestNoQueuedOrderIsSentIfAnotherConnectionWasBetween(t *testing.T) {
 
 func TestTheNextConnectionAsksForACancellationThatMayBeLost(t *testing.T) {
 	inMemory(t, func(n *memoryNode, l gatewaytest.Lease) {
-		bot, exchange := n.connect(l, 1, "", journaled(protocol.FIXPosition{}, time.Time{}))
+		bot, exchange := n.connect(l, 1, "", journaled(protocol.FIXPosition{}, 0))
 		exchange.answerLogon("34=1", 1)
 		bot.expect("35=A")
 		placeOrder(bot, exchange, "a")
@@ -165,7 +165,7 @@ func TestCoinbaseResumesASession(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			virtualtime.Test(t, func(t *testing.T) {
-				_, bot, exchange := logOnAtCoinbase(t, "N", journaled(c.previous, time.Time{}))
+				_, bot, exchange := logOnAtCoinbase(t, "N", journaled(c.previous, 0))
 				if c.previous.BotSent != 0 {
 					bot.expect("35=4|34=2|!43|123=Y|36=21")
 				}
@@ -186,9 +186,11 @@ func TestTheExchangeSeesTheAgeOfAnOrder(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		_, bot, exchange := logOnAtCoinbase(t, "Y", http.Header{})
 		const exit = "35=D|11=exit|55=BTC-USD|54=2|38=1|40=1"
+		time.Sleep(3 * time.Second)
 		bot.behind = 3 * time.Second // as after a pause of the node
 		bot.send(order("a"))
 		exchange.expect(order("a") + sentAgo(3*time.Second))
+		time.Sleep(17 * time.Second)
 		bot.behind = 20 * time.Second
 		bot.send(order("b"), exit)
 		bot.expect("35=8|11=b|39=8|58~too long")

@@ -54,11 +54,14 @@ type session struct {
 	bot, exchange side
 	toAgent       []byte // a buffer; guarded by bot.mu
 
-	// Only readBot uses these fields.
-	numberBeforeReset uint32    // that of the Logon, until the first message after a reset that the bot has not asked for
-	lastOriginal      time.Time // no node has got a message that the bot has made after this time
+	receiving         sync.Mutex // held while a message of the bot is handled; guards the fields below, and those of the bot's [side.receive]
+	logonNumber       uint32     // of the bot; 0 after a reset
+	lastInDoubt       uint32     // an earlier connection may have sent the bot's messages up to this number
+	numberBeforeReset uint32     // that of the Logon, until the first message after a reset that the bot has not asked for
+	lastOriginal      time.Time  // by the bot's clock; this connection has got no message that was made later
 	botClock          botClock
-	hasLoggedGarbled  bool
+
+	hasLoggedGarbled bool // only readBot uses it
 
 	// Only readExchange uses these fields.
 	firstReceived uint32 // the exchange has sent the messages below this number before this connection
@@ -89,6 +92,7 @@ type ending struct {
 	// logout is what the exchange gets. With nil the node only closes the connection, as the bot has done: some exchanges then cancel orders.
 	logout fixmsg.Message
 	form   logoutForm
+	isGap  bool // the bot has not filled a gap
 }
 
 // logoutForm says how the bot learns of an ending.
@@ -121,7 +125,7 @@ func (s *session) Run() {
 	readers.Go(s.readExchange)
 
 	cause := <-s.endings
-	s.isEnding.Store(true)
+	s.submitEarly(cause.isGap)
 	s.awaitIdle() // the limits need the answers, even if the bot has left
 	if cause.logout != nil {
 		s.exchange.logOut(appendFields(nil, cause.logout))
@@ -200,7 +204,7 @@ func (s *session) Checked(now time.Time, err error) {
 	if errors.Is(err, errSilent) {
 		s.drop(ending{text: "Warder: from the bot, " + err.Error(), form: withoutLogout})
 	} else if err != nil {
-		s.drop(ending{text: "Warder: from the bot, " + err.Error()})
+		s.end(ending{text: "Warder: from the bot, " + err.Error(), logout: plainLogout, isGap: true})
 	}
 	if err := s.exchange.keepAlive(now, gateway.CheckInterval, s.links.Go); err != nil {
 		s.end(ending{text: "Warder: from the exchange, " + err.Error() + checkOrders})
@@ -242,7 +246,9 @@ func readMessage(r *fixwire.Reader) (received, error) {
 func (s *session) readBot() {
 	defer s.AbortAfterPanic()
 	reader := fixwire.NewReader(&agentStream{session: s}, protocol.MaxFIXBotMessage)
+	s.receiving.Lock()
 	err := s.bot.catchUp()
+	s.receiving.Unlock()
 	var m received
 	for err == nil {
 		if m, err = s.nextFromBot(reader); err == nil {
@@ -259,7 +265,7 @@ func (s *session) readBot() {
 	case errors.Is(err, errBroken):
 		s.drop(ending{text: "Warder: the bot has left, or does not read its messages"})
 	case isRejected:
-		s.end(ending{"Warder: " + err.Error(), plainLogout, withoutText})
+		s.end(ending{text: "Warder: " + err.Error(), logout: plainLogout, form: withoutText})
 	case errors.Is(err, errVersion), errors.Is(err, errTooLow): // engines know these texts
 		s.end(ending{text: err.Error(), logout: plainLogout})
 	default:
@@ -290,6 +296,8 @@ func (s *session) nextFromBot(reader *fixwire.Reader) (received, error) {
 }
 
 func (s *session) receiveFromBot(m received) error {
+	s.receiving.Lock()
+	defer s.receiving.Unlock()
 	if before := s.numberBeforeReset; before != 0 && m.number > before { // the engine has not reset its own numbers
 		s.bot.handled.Store(before)
 	}
@@ -299,7 +307,11 @@ func (s *session) receiveFromBot(m received) error {
 		return errors.Join(s.bot.reject(m, fault), fault)
 	}
 	if m.Type() == typeLogon && m.Get(tagResetSeqNum) == "Y" && m.number == 1 && s.bot.handled.Load() > 0 { // with 0, it confirms the node's reset
+		s.logonNumber, s.lastInDoubt = 0, 0
 		return s.bot.beginAgain(s.greetingWithReset())
+	}
+	if s.botClock.needsTest(m.arrived) {
+		_ = s.bot.send(typeTestRequest, fixwire.AppendField(nil, tagTestReqID, clockID)) // a failed write ends the session
 	}
 	if m.fault == nil {
 		m.fault = s.checkForm(m)

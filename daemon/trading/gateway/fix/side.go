@@ -350,6 +350,7 @@ func (s *side) receive(m received) error {
 		}
 	}
 	if m.number == expected {
+		s.takeEarly(m.number) // a copy that has waited must not count too
 		m.fillsGap = m.number <= s.requested
 		if err := s.handle(m); err != nil {
 			return err

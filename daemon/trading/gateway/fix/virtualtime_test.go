@@ -129,20 +129,23 @@ func (n *memoryNode) accept(version, sender, target string) *peer {
 	return exchange
 }
 
-// Four orders take 16 seconds, which is longer than the fifth may wait.
+// 31 orders take 124 seconds, which is longer than the next one may wait.
 func TestOnlyOrdersCanWaitTooLong(t *testing.T) {
 	for name, late := range map[string]string{
-		"cancellation":      cancel("3"),
+		"cancellation":      cancel("30"),
 		"mass cancellation": "35=q|11=all|530=7",
-		"status request":    "35=H|11=3|55=BTC-USD|54=1",
+		"status request":    "35=H|11=30|55=BTC-USD|54=1",
 	} {
 		t.Run(name, func(t *testing.T) {
 			virtualtime.Test(t, func(t *testing.T) {
 				n := newMemoryNode(t)
 				n.slowDownOrders()
 				bot, exchange := n.logOn(n.Issue(time.Hour))
-				bot.send(order("0"), order("1"), order("2"), order("3"), order("late"), late)
-				for i := range 4 {
+				for i := range 31 {
+					bot.send(order(fmt.Sprint(i)))
+				}
+				bot.send(order("late"), late)
+				for i := range 31 {
 					exchange.expect(order(fmt.Sprint(i)))
 				}
 				bot.expect("35=8|11=late|39=8|58~waited too long")
