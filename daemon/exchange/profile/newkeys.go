@@ -12,7 +12,7 @@ import (
 // A point separates the levels, * stands for any name, and ** for any number of levels.
 var NewKeys = []string{
 	"public_hosts", "sockets.token_lists", "sockets.refusals.time_unit",
-	"fix.try_again",
+	"fix.try_again", "fix.rules.resumes",
 	"attributes.*.long_leverage", "attributes.*.short_leverage", "attributes.*.price_is_slippage",
 	"attributes.*.exit_flag", "attributes.*.id_instead", "attributes.*.cancelled", "entry_forms", "attributes.*.amended_id", "attributes.*.gets_new_id", "account.positions.hedged",
 	"account.orders.cancelled_stop", "account.unfilled",
