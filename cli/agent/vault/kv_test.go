@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -18,6 +17,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/vault"
 	"warder/internal/vaultorigin"
+	"warder/internal/virtualtime"
 )
 
 // folder is a cluster whose credentials were imported from secret/, and changed on 1999-12-31. In an outage, it does not answer.
@@ -88,7 +88,7 @@ func (f *folder) List(ctx context.Context, _ string) (all []*warderv1.Credential
 
 // withFolder runs a test in virtual time, which begins on 2000-01-01. expect returns how long the answer has taken.
 func withFolder(t *testing.T, test func(f *folder, expect func(path, pattern string) time.Duration)) {
-	synctest.Test(t, func(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
 		f, server := &folder{paths: map[string]string{"shop/a": "a", "shop/b": "b", "shop/c": "c"}, refused: map[string]bool{}}, vault.NewServer("the-token")
 		if err := server.Mount("secret", &vault.KV{Credentials: f, Folders: map[string]string{"": "shop"}, MaxAge: time.Hour}); err != nil {
 			t.Fatal(err)
