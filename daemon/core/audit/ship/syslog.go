@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"warder/daemon/core/problem"
 )
 
 // Syslog is a server for messages of RFC 5424, each after its length (RFC 6587, section 3.4.1; RFC 5425).
@@ -21,7 +23,7 @@ type Syslog struct {
 }
 
 // ErrUnconfirmed means that a [Syslog] server accepts records, and that nothing shows whether it works.
-var ErrUnconfirmed = errors.New("delivery is not confirmed")
+var ErrUnconfirmed = problem.Internal("delivery is not confirmed")
 
 const (
 	// Connections are held for these times in turn. They differ by more than twice lagTolerance, so no timeout of a proxy can make two
