@@ -311,7 +311,8 @@ func (s *session) receiveFromBot(m received) error {
 		return s.bot.beginAgain(s.greetingWithReset())
 	}
 	if s.botClock.needsTest(m.arrived) {
-		_ = s.bot.send(typeTestRequest, fixwire.AppendField(nil, tagTestReqID, clockID)) // a failed write ends the session
+		// The reader must not wait for a bot that is writing too. A failed write ends the session.
+		s.links.Go(func() { _ = s.bot.send(typeTestRequest, fixwire.AppendField(nil, tagTestReqID, clockID)) })
 	}
 	if m.fault == nil {
 		m.fault = s.checkForm(m)
