@@ -75,7 +75,7 @@ func upgradeFromFirstRelease(t *testing.T) {
 	wantPhrases(t, diagnosis, append(notices, `policy trading/rules, line 2: context.side is never "BUY"`)...)
 
 	// The remedies end the notices.
-	next.run(t, c, 0, "limit", "set", "trading/binance", "--symbols", "BTCUSDT,ETHUSDT")
+	next.run(t, c, 0, "limit", "set", "trading/binance", "--symbols", "BTCUSDT,ETHUSDT", "--without-quorum", "1h", "--sell-in-doubt")
 	next.run(t, c, 0, "limit", "delete", "trading/binance", "--identity", "workload:trading/bto", "--yes")
 	next.run(t, c, 0, "resume", "--symbol", "BTCUSDTETHUSDT")
 	testcluster.Eventually(t, "the notices have ended", time.Minute, func() error {
