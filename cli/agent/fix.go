@@ -111,6 +111,9 @@ func (l *fixListener) serve(ctx context.Context, socket net.Conn) {
 	}
 	j := openJournal(ctx, l.store.path(journalDir), fmt.Sprintf("%q %q", l.Address, key), l.log)
 	defer j.close()
+	if fixwire.Peek(logon, 141) != "Y" {
+		l.takeOver(ctx, key, j)
+	}
 	node, renewal, err := l.logOn(ctx, key, logon, j)
 	if err != nil {
 		l.refuse(bot, reader, logon, j, err)
@@ -119,7 +122,7 @@ func (l *fixListener) serve(ctx context.Context, socket net.Conn) {
 	j.begin(logon)
 	tasks.Go(func() {
 		defer cancel()
-		l.relayFromNode(node, bot, key, j)
+		l.relayFromNode(node, bot, key, j, sync.OnceFunc(func() { tasks.Go(func() { l.nameJournal(ctx, key, j) }) }))
 	})
 	tasks.Go(func() {
 		l.keepLeaseValid(ctx, node, key.lease, renewal, func() {
@@ -190,11 +193,12 @@ func (l *fixListener) refuse(bot net.Conn, reader *fixwire.Reader, logon []byte,
 	l.log("the Logon is refused: %s", why)
 	refused, isAnswered := errors.AsType[*client.SocketRefusedError](cause)
 	next := j.last
-	switch goesOn := next.position.BotSent != 0 && fixwire.Peek(logon, 34) != "1" && fixwire.Peek(logon, 141) != "Y"; {
-	case j.isTaken:
-	case !goesOn:
+	isFinal := isAnswered && (refused.Outcome == gateway.Refused || refused.Outcome == gateway.Answered)
+	switch goesOn := fixwire.Peek(logon, 34) != "1" && fixwire.Peek(logon, 141) != "Y"; {
+	case j.isTaken, goesOn && j.mayHaveEarlier && !isFinal:
+	case !goesOn || next.position.BotSent == 0:
 		_ = writeToBot(bot, logoutFor(logon, cmp.Or(fixwire.Peek(logon, 789), "1"), why)) // the log has the reason too
-	case isAnswered && (refused.Outcome == gateway.Refused || refused.Outcome == gateway.Answered):
+	case isFinal:
 		next.position.BotSent++
 		j.append(next)
 		next.message = logoutFor(logon, strconv.FormatUint(uint64(next.position.BotSent), 10), why)
@@ -215,8 +219,8 @@ func countsLogout(bot net.Conn, reader *fixwire.Reader) bool {
 	}
 }
 
-// relayFromNode passes the node's messages on, until either side ends.
-func (l *fixListener) relayFromNode(node *client.FIXSession, bot net.Conn, key fixSessionKey, j *journal) {
+// relayFromNode passes the node's messages on, until either side ends. It calls onKept for each one that the journal keeps.
+func (l *fixListener) relayFromNode(node *client.FIXSession, bot net.Conn, key fixSessionKey, j *journal, onKept func()) {
 	for {
 		message, position, err := node.Read(context.Background())
 		if closed, ok := errors.AsType[*client.SocketClosedError](err); ok {
@@ -234,6 +238,8 @@ func (l *fixListener) relayFromNode(node *client.FIXSession, bot net.Conn, key f
 		}
 		if position.BotSent == 0 { // the session cannot go on later, so another one with its names need not wait
 			j.close()
+		} else {
+			onKept()
 		}
 		if err != nil {
 			if errors.Is(err, os.ErrDeadlineExceeded) {

@@ -31,7 +31,7 @@ const (
 	// journalWait is how long a connection waits until the session's last one has ended.
 	journalWait = time.Second
 
-	newerSuffix, olderSuffix, lockSuffix = ".new", ".old", ".lock"
+	newerSuffix, olderSuffix, lockSuffix, sessionSuffix = ".new", ".old", ".lock", ".session"
 )
 
 // journal keeps the numbers of a FIX session and its messages to the bot, as an exchange does. Only the bot's engine knows which of them it
@@ -42,6 +42,8 @@ type journal struct {
 	lock    *flock.Flock // nil if the journal cannot be used
 	isTaken bool         // another connection has the journal
 	log     func(format string, args ...any)
+	// mayHaveEarlier means that another lease has a journal with the same comp IDs, and that no node has named this lease's credential.
+	mayHaveEarlier bool
 
 	mu        sync.Mutex // guards the fields below, once the session is relayed
 	file      *os.File   // nil before the first record
@@ -94,10 +96,18 @@ func parseRecords(data []byte) (records []record, size int) {
 // openJournal returns the journal of a session. If it cannot be used, the session works without it. The caller closes it.
 func openJournal(ctx context.Context, dir, session string, log func(string, ...any)) *journal {
 	digest := sha256.Sum256([]byte(session))
-	j := &journal{path: filepath.Join(dir, fmt.Sprintf("%x", digest[:16])), log: log}
+	j := lockJournal(ctx, filepath.Join(dir, fmt.Sprintf("%x", digest[:16])), log)
+	if j.lock != nil {
+		j.load()
+	}
+	return j
+}
+
+func lockJournal(ctx context.Context, path string, log func(string, ...any)) *journal {
+	j := &journal{path: path, log: log}
 	ctx, cancel := context.WithTimeout(ctx, journalWait)
 	defer cancel()
-	lock, err := flock.New(j.path+lockSuffix), os.MkdirAll(dir, 0o700)
+	lock, err := flock.New(j.path+lockSuffix), os.MkdirAll(filepath.Dir(path), 0o700)
 	if err == nil {
 		_, err = lock.TryLockContext(ctx, 10*time.Millisecond)
 	}
@@ -108,12 +118,15 @@ func openJournal(ctx context.Context, dir, session string, log func(string, ...a
 		return j
 	}
 	j.lock = lock
+	return j
+}
+
+func (j *journal) load() {
 	var records []record
 	if records, j.size = j.read(); len(records) > 0 {
 		j.last = records[len(records)-1]
 		j.last.message = nil
 	}
-	return j
 }
 
 // read returns all records, and the size of those in the newer file.
@@ -310,7 +323,7 @@ func pruneJournals(dir string) {
 	for _, entry := range entries {
 		name, isNewer := strings.CutSuffix(entry.Name(), newerSuffix)
 		if info, err := entry.Info(); isNewer && err == nil && time.Since(info.ModTime()) > journalLife {
-			for _, suffix := range []string{olderSuffix, lockSuffix, newerSuffix} {
+			for _, suffix := range []string{olderSuffix, lockSuffix, sessionSuffix, newerSuffix} {
 				_ = os.Remove(filepath.Join(dir, name+suffix)) // the next start tries again
 			}
 		}

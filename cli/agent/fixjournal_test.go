@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -116,12 +117,13 @@ type returningBot struct {
 	node         *node
 	sessions     chan []string
 	address, dir string
+	lease        string
 	conn         *net.TCPConn
 	reader       *fixwire.Reader
 }
 
 func newReturningBot(t *testing.T) *returningBot {
-	ca, b := newAuthority(t), &returningBot{t: t, sessions: make(chan []string, 1), dir: t.TempDir()}
+	ca, b := newAuthority(t), &returningBot{t: t, sessions: make(chan []string, 1), dir: t.TempDir(), lease: lease}
 	b.node = newNode(t, ca, sendingNode(b.sessions))
 	b.address = start(t, ca, func(c *agent.Config) { c.Dir = b.dir }, b.node).listenForFIX(t, false)
 	b.logOn("1", "1 35=A|34=1", "2 35=8|34=2|52=then|17=fill")
@@ -138,7 +140,7 @@ func (b *returningBot) logOn(number string, answers ...string) string {
 	b.t.Cleanup(func() { conn.Close() })
 	must(b.t, conn.SetDeadline(time.Now().Add(time.Minute)))
 	b.conn, b.reader = conn.(*net.TCPConn), fixwire.NewReader(conn, 1000)
-	b.send("35=A|49=BOT|56=VENUE|34=" + number + "|108=30|553=" + lease)
+	b.send("35=A|49=BOT|56=VENUE|34=" + number + "|108=30|553=" + b.lease)
 	first, err := b.reader.Peek(1)
 	if err != nil {
 		b.t.Fatalf("the Logon gets %q: %v", first, err)
@@ -217,5 +219,38 @@ func TestAReturningBotLearnsWhyTheExchangeRefusesIt(t *testing.T) {
 		b.logOn("33", "4 35=A|34=4", "4 35=4|34="+next+"|43=Y|36=5|123=Y")
 		b.expect("35=A", report)
 		b.leave()
+	}
+}
+
+func TestANewLeaseTakesOverTheJournalOfItsCredential(t *testing.T) {
+	b := newReturningBot(t)
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+		if files, _ := filepath.Glob(filepath.Join(b.dir, "fix-v1", "*.session")); len(files) == 1 {
+			break
+		} else if time.Now().After(deadline) {
+			t.Fatal("the agent has not noted the journal's credential")
+		}
+	}
+	b.lease = lease + "X"
+	if got := b.logOn("31", "refused"); got != "0 0, 0" {
+		t.Errorf("with another credential, the node gets %s", got)
+	}
+	b.leave()
+
+	for i, newLease := range []string{lease + "A2", lease + "B2", lease} {
+		b.lease = newLease
+		last, next := fmt.Sprint(2+i), fmt.Sprint(3+i)
+		got := b.logOn("40", next+" 35=A|34="+next, next+" 35=4|34=2|43=Y|36=3|123=Y")
+		if !strings.HasPrefix(got, "50 40 30 "+last+",") {
+			t.Errorf("with lease %d, the node gets %s", i, got)
+		}
+		b.expect("35=A", "34=2|43=Y|17=fill")
+		b.leave()
+	}
+
+	b.lease = lease + "C2"
+	b.node.server.Close()
+	if got := converse(t, b.address, nil, fixMessage("35=A|49=BOT|56=VENUE|34=50|108=30|553="+b.lease)); got != "" {
+		t.Errorf("without a node, the engine gets %q, which it would take for a report that it lacks", got)
 	}
 }

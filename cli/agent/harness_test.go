@@ -145,6 +145,7 @@ func (n *node) ListBrokers(context.Context, *warderv1.ListBrokersRequest) (*ward
 func (n *node) RenewLease(_ context.Context, r *warderv1.RenewLeaseRequest) (*warderv1.RenewLeaseResponse, error) {
 	return &warderv1.RenewLeaseResponse{
 		Renewal: fmt.Sprint("RENEWAL", n.renewals.Add(1)), Id: strings.Repeat("ab", 16), ExpiresAt: timestamppb.New(time.Now().Add(r.GetTtl().AsDuration())),
+		Credential: "trading/" + r.GetLease()[len(r.GetLease())-1:], // leases with the same last letter have the same credential
 	}, nil
 }
 

@@ -41,6 +41,8 @@ type trackedLease struct {
 	isKept  bool      // renewed even if no bot uses it
 	problem string    // why the last renewal failed
 	retry   time.Time // no attempt before this time
+
+	credential string // empty until a node has named it
 }
 
 func newLeaseRenewer(ttl time.Duration, records []leaseRecord) *leaseRenewer {
@@ -89,6 +91,21 @@ func (l *leaseRenewer) markUsed(lease string) (renewal string) {
 		}
 	}
 	return one.Renewal
+}
+
+// credentialOf returns the name of a lease's credential. Nodes of release 0.2.0 leave it empty.
+func (l *leaseRenewer) credentialOf(ctx context.Context, lease string) (string, error) {
+	var known trackedLease
+	l.mu.Lock()
+	if one := l.known[lease]; one != nil {
+		known = *one
+	}
+	l.mu.Unlock()
+	if known.credential != "" {
+		return known.credential, nil
+	}
+	reply, err := l.renew(ctx, lease, known.Renewal, time.Minute) // only the name is of use
+	return reply.GetCredential(), err
 }
 
 // run renews leases until ctx ends.
@@ -148,7 +165,7 @@ func (l *leaseRenewer) renewOne(ctx context.Context, old leaseRecord) {
 			one.retry = time.Now().Add(retryRefused)
 		}
 	} else {
-		one.problem = ""
+		one.problem, one.credential = "", reply.GetCredential()
 		one.ID, one.Renewal, one.Renewed, one.Expires = reply.GetId(), reply.GetRenewal(), time.Now(), reply.GetExpiresAt().AsTime()
 	}
 	now := *one

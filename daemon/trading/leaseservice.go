@@ -110,7 +110,9 @@ func (s leaseService) RenewLease(ctx context.Context, request *warderv1.RenewLea
 	if err != nil {
 		return nil, err
 	}
-	return &warderv1.RenewLeaseResponse{Renewal: renewal, Id: claims.ID.String(), ExpiresAt: timestamppb.New(time.Unix(claims.Expires, 0))}, nil
+	return &warderv1.RenewLeaseResponse{
+		Renewal: renewal, Id: claims.ID.String(), ExpiresAt: timestamppb.New(time.Unix(claims.Expires, 0)), Credential: claims.Namespace.String() + "/" + claims.Name.String(),
+	}, nil
 }
 
 func (s leaseService) RevokeLease(ctx context.Context, request *warderv1.RevokeLeaseRequest) (*warderv1.RevokeLeaseResponse, error) {

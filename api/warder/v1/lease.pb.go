@@ -394,9 +394,11 @@ func (x *RenewLeaseRequest) GetTtl() *durationpb.Duration {
 type RenewLeaseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Requests must present the renewal together with the lease.
-	Renewal       string                 `protobuf:"bytes,1,opt,name=renewal,proto3" json:"renewal,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	ExpiresAt     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	Renewal   string                 `protobuf:"bytes,1,opt,name=renewal,proto3" json:"renewal,omitempty"`
+	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	ExpiresAt *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	// The leased credential, such as "trading/binance". Release 0.2.0 leaves it empty.
+	Credential    string `protobuf:"bytes,4,opt,name=credential,proto3" json:"credential,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -450,6 +452,13 @@ func (x *RenewLeaseResponse) GetExpiresAt() *timestamppb.Timestamp {
 		return x.ExpiresAt
 	}
 	return nil
+}
+
+func (x *RenewLeaseResponse) GetCredential() string {
+	if x != nil {
+		return x.Credential
+	}
+	return ""
 }
 
 type RevokeLeaseRequest struct {
@@ -997,12 +1006,15 @@ const file_warder_v1_lease_proto_rawDesc = "" +
 	"\x05lease\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x10\x18\x80\bR\x05lease\x12\"\n" +
 	"\arenewal\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\arenewal\x12A\n" +
-	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x14\xbaH\x11\xc8\x01\x01\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b<R\x03ttl\"y\n" +
+	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x14\xbaH\x11\xc8\x01\x01\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b<R\x03ttl\"\x99\x01\n" +
 	"\x12RenewLeaseResponse\x12\x18\n" +
 	"\arenewal\x18\x01 \x01(\tR\arenewal\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x129\n" +
 	"\n" +
-	"expires_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\";\n" +
+	"expires_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x1e\n" +
+	"\n" +
+	"credential\x18\x04 \x01(\tR\n" +
+	"credential\";\n" +
 	"\x12RevokeLeaseRequest\x12%\n" +
 	"\x02id\x18\x01 \x01(\tB\x15\xbaH\x12r\x102\x0e^[0-9a-f]{32}$R\x02id\"h\n" +
 	"\x13RevokeLeaseResponse\x12\x14\n" +

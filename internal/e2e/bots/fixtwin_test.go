@@ -157,10 +157,13 @@ func (w *fixTwin) setDown(isDown bool) {
 }
 
 func (w *fixTwin) whileDisconnected(event func()) {
+	w.mu.Lock()
+	wasDown := w.isDown
+	w.mu.Unlock()
 	w.setDown(true)
 	w.expectConnections(0)
 	event()
-	w.setDown(false)
+	w.setDown(wasDown)
 }
 
 func (w *fixTwin) bot() *fixBot { return w.lives[len(w.lives)-1] }
@@ -233,6 +236,7 @@ func (w *fixTwin) run() map[string]int {
 		{"the agent restarts", func() { w.withoutAgent(fill) }},
 		{"the agent loses its directory", func() { w.withoutAgent(func() { w.loseDirectory(); fill() }) }},
 		{"the bot restarts with a new lease", func() { w.withoutBot(func() { w.replaceLease(); fill() }) }},
+		{"the node restarts, and the bot with a new lease", func() { w.withoutBot(func() { w.replaceLease(); w.withoutNode(fill) }) }},
 		{"the node restarts", func() { w.withoutNode(fill) }},
 		{"the exchange stalls", func() { untilTheBotNotices(w.isSilent); w.whileDisconnected(func() { w.isSilent.Store(false) }) }},
 		{"a new day begins", func() {

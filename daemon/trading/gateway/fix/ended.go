@@ -23,7 +23,7 @@ func (o *opening) keyFor(v gateway.Verified) sessionKey {
 	}))
 }
 
-// endedSession stands in for the journal that an agent lacks after a new lease, or with a new directory.
+// endedSession stands in for the journal that an agent lacks, for example with a new directory.
 type endedSession struct {
 	key      sessionKey
 	position protocol.FIXPosition

@@ -13,7 +13,7 @@ import (
 
 const missedNews = "35=B|148=Warder: reports may be missing|33=1|58~ask for the status"
 
-// withoutJournal returns the headers of an agent that has no journal yet, as with a new lease or a new directory.
+// withoutJournal returns the headers of an agent that has no journal yet, as with a new directory.
 func withoutJournal() http.Header { return journaled(protocol.FIXPosition{}, 0) }
 
 // tradeAndLeave has the bot send the messages 1 and 2, and get 1 and 2. The exchange's message 3 comes after the bot has left.
