@@ -19,10 +19,6 @@ func wantRefusal(t *testing.T, command, want string) {
 	}
 }
 
-func TestEmptyVaultPathIsRefused(t *testing.T) {
-	wantRefusal(t, "credential put a --vault-path=", "--vault-path is empty")
-}
-
 func TestRepeatedFlagsRefuseLists(t *testing.T) {
 	for _, command := range []string{
 		"agent secrets --vault-key transit/a=x,transit/b=y",

@@ -29,18 +29,13 @@ func valuesOf(f *pflag.Flag) []string {
 	return []string{f.Value.String()}
 }
 
-// These annotations of a flag make [checkValues] check it.
-const notEmpty, notList = "not empty", "not a list"
-
-// NotEmpty makes a command call [RefuseEmpty] for these flags, which must exist, before it runs.
-func NotEmpty(cmd *cobra.Command, flags ...string) { annotate(cmd, notEmpty, flags) }
+// notList is the annotation of a flag that [checkValues] checks.
+const notList = "not a list"
 
 // NotList makes a command refuse a list such as A=x,B=y in these flags, which must exist and have the form NAME=VALUE.
-func NotList(cmd *cobra.Command, flags ...string) { annotate(cmd, notList, flags) }
-
-func annotate(cmd *cobra.Command, annotation string, flags []string) {
+func NotList(cmd *cobra.Command, flags ...string) {
 	for _, flag := range flags {
-		_ = cmd.Flags().SetAnnotation(flag, annotation, []string{"true"}) // the flag exists
+		_ = cmd.Flags().SetAnnotation(flag, notList, []string{"true"}) // the flag exists
 	}
 }
 
@@ -48,9 +43,6 @@ var commaInValue = regexp.MustCompile(`=.*,`)
 
 func checkValues(cmd *cobra.Command) (err error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if err == nil && f.Annotations[notEmpty] != nil {
-			err = RefuseEmpty(cmd, f.Name)
-		}
 		if err == nil && f.Annotations[notList] != nil && slices.ContainsFunc(valuesOf(f), commaInValue.MatchString) {
 			err = failure.New("repeat the flag for each one, as in --"+f.Name+" A=x --"+f.Name+" B=y", "--%s accepts no list with commas", f.Name)
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/internal/vaultorigin"
@@ -24,7 +23,6 @@ type vaultPathOptions struct{ path, mount string }
 func (o *vaultPathOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.path, "vault-path", "", "`MOUNT/PATH` at which agents serve the secret to Vault's clients, if they serve its folder")
 	cmd.Flags().StringVar(&o.mount, "vault-mount", "", "`MOUNT` of --vault-path, if it has slashes")
-	command.NotEmpty(cmd, "vault-path")
 }
 
 // addOrigin adds the field that records the path. Agents derive the name from the path, so it refuses any other name.
