@@ -90,7 +90,7 @@ func shippingWarnings(n *feature.Node, shippers []*ship.Shipper) (warnings []str
 		}
 		format := "%d audit records wait for audit.ship.%s (%v): repair the receiver, which then gets them"
 		if errors.Is(err, ship.ErrUnconfirmed) {
-			format = "%d audit records may not have reached audit.ship.%s (%v): the node goes on sending, and can repeat them for at least an hour; " +
+			format = "%d audit records may not have reached audit.ship.%s (%v): the node goes on sending, and repeats them when the server confirms again; " +
 				"repair the receiver, or use RELP"
 		}
 		warnings = append(warnings, fmt.Sprintf(format, n.Audit.Size()-max(s.Next(), n.Audit.Start().Index), s.Name, err))

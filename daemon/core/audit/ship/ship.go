@@ -47,6 +47,8 @@ type Shipper struct {
 	next, cursor atomic.Uint64
 	failure      atomic.Pointer[error]
 	limit        int // records in the next batch
+	// unproven is how many records before the cursor a [Syslog] server has never confirmed.
+	unproven uint64
 }
 
 const (
@@ -132,7 +134,11 @@ func (s *Shipper) writeCursor(next uint64) error {
 	if s.cursor.Swap(next) == next {
 		return nil
 	}
-	return durable.WriteFile(filepath.Join(s.Dir, s.Name), fmt.Appendf(nil, "%s %d\n", s.Log.Origin(), next), 0o600)
+	text := fmt.Appendf(nil, "%s %d\n", s.Log.Origin(), next)
+	if s.unproven > 0 {
+		text = fmt.Appendf(text, "unproven %d\n", s.unproven)
+	}
+	return durable.WriteFile(filepath.Join(s.Dir, s.Name), text, 0o600)
 }
 
 // readCursor reads the log's origin and the next index. With a cursor of another log, or an unreadable one, shipping starts from the beginning.
@@ -141,8 +147,11 @@ func (s *Shipper) readCursor() error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return os.MkdirAll(s.Dir, 0o700)
 	}
-	var next uint64
-	if _, invalid := fmt.Sscanf(string(text), s.Log.Origin().String()+" %d\n", &next); invalid == nil && next <= s.Log.Size() {
+	var next, unproven uint64
+	if count, _ := fmt.Sscanf(string(text), s.Log.Origin().String()+" %d\nunproven %d\n", &next, &unproven); count > 0 && next <= s.Log.Size() {
+		if s.unproven = min(unproven, next); s.Syslog == nil { // this receiver can confirm them
+			next, s.unproven = next-s.unproven, 0
+		}
 		s.next.Store(next)
 		s.cursor.Store(next)
 	}

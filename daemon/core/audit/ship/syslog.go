@@ -19,6 +19,7 @@ import (
 // If a server's lag keeps changing, only two connections of the same length count as a failure. A server that closes connections
 // at a timeout, or never, looks like a proxy without a server. It gets each record, and the cursor follows after [UnconfirmedTime].
 // That does not apply once the server has closed connections promptly: then only an outage explains the change, and the cursor stays.
+// When a server confirms again, the cursor returns to the first record that it has passed without that.
 type Syslog struct {
 	Dial func(context.Context) (Conn, error)
 }
@@ -143,7 +144,17 @@ func (s *stream) noteUnconfirmed(c connection) error {
 		cursor = max(cursor, s.unconfirmed[0].next)
 	}
 	s.next.Store(cursor)
+	s.unproven += cursor - s.Needed()
 	return s.writeCursor(cursor)
+}
+
+// repeatUnproven moves the cursor back to the first record that the server has not confirmed.
+func (s *stream) repeatUnproven() error {
+	first := s.Needed() - s.unproven
+	s.unproven, s.written, s.writtenTwice, s.sentTwice = 0, first, first, first
+	s.good, s.recent, s.unconfirmed = nil, nil, nil
+	s.next.Store(first)
+	return s.writeCursor(first)
 }
 
 var errUnsteady = errors.New("the server or its proxy closes connections at unexpected times")
@@ -216,6 +227,9 @@ func (s *stream) confirm(c connection) error {
 		return nil
 	}
 	s.wasPrompt = s.wasPrompt || max(c.lag, s.last.lag) < lagTolerance/2
+	if s.unproven > 0 {
+		return s.repeatUnproven()
+	}
 	// Without sentTwice, a server that fails once a minute would get all records again each time.
 	cursor := max(s.Needed(), min(s.sentTwice, c.from))
 	for ; time.Since(s.good[0].ended) >= repeatTime; s.good = s.good[1:] {

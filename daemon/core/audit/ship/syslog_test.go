@@ -341,6 +341,32 @@ func TestSyslogLosesNothingInALongOutageBehindAProxy(t *testing.T) {
 	}
 }
 
+func TestSyslogRepeatsUnconfirmedRecordsOnceTheServerWorks(t *testing.T) {
+	for name, restarts := range map[string]bool{"the node runs on": false, "the node restarts": true} {
+		t.Run(name, func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
+				s := newSyslogServer(t)
+				s.crash(0, 5, 65*time.Minute, 50*time.Second) // the node has never seen the server work
+				if s.shipper.Needed() != 5 {
+					t.Fatalf("the retention still waits at %d", s.shipper.Needed())
+				}
+				if restarts {
+					s.stop()
+					s.startNode()
+				}
+				s.add(1, 2*time.Minute)
+				before := s.checkAllArrive()
+				s.stop()
+				s.startNode()
+				s.add(1, 0)
+				if repeated := s.checkAllArrive() - before; repeated != 0 {
+					t.Errorf("%d confirmed records were repeated", repeated)
+				}
+			})
+		})
+	}
+}
+
 func TestSyslogThatIsSlowToCloseBehindAProxy(t *testing.T) {
 	for _, h := range []habits{{closeTime: 3 * time.Second}, {jitter: 5 * time.Second}, {jitter: 25 * time.Second}} {
 		t.Run(fmt.Sprint(h.closeTime, h.jitter), func(t *testing.T) {
