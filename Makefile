@@ -190,10 +190,10 @@ workloads: build deps-test deps-workloads ## run the tests with real databases, 
 
 include deploy/faults.mk
 
-bench: build deps deps-workloads ## measure the speed for docs/reference/performance.md, in up to an hour on an idle machine; RUN= selects tests
+bench: build deps deps-workloads ## measure the speed for docs/reference/performance.md, in about an hour on an idle machine; RUN= selects tests, SIZE= the largest store
 	@rm -f $(BUILD)/performance.md
-	WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
-		$(GOTEST) -tags e2e -count 1 -timeout 90m -v -run '$(RUN)' ./internal/e2e/speed
+	WARDER_SPEED_SIZE=$(SIZE) WARDER_SPEED_REPORT=$(CURDIR)/$(BUILD)/performance.md WARDER_E2E_BINARY=$(CURDIR)/$(BUILD)/warder \
+		$(GOTEST) -tags e2e -count 1 -timeout 120m -v -run '$(RUN)' ./internal/e2e/speed
 	@echo "the tables are in $(BUILD)/performance.md"
 
 benchmarks: ## run the benchmarks of all packages

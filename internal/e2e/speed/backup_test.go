@@ -13,7 +13,7 @@ import (
 	"warder/internal/e2e/testcluster"
 )
 
-// TestBackup measures backups to a folder on the node's disk: of 100,000 records while the node answers reads, and of a million while it is idle.
+// TestBackup measures backups to a folder on the node's disk: of a tenth of the records while the node answers reads, and of all while it is idle.
 func TestBackup(t *testing.T) {
 	const recordsPerCredential = 3
 	dir := t.TempDir()
@@ -21,7 +21,7 @@ func TestBackup(t *testing.T) {
 	node, operator := nodeServer(cluster.Nodes[0]), cluster.OperatorCertificate(t)
 	cluster.Run(t, "recovery", "setup", "--socket", node.node.Socket(), "--threshold", "2", "--holder", "a", "--holder", "b", "--out", dir+"/shares")
 	var writer credentialWriter
-	credentials := shortOrLong(600, 1_000_000) / recordsPerCredential
+	credentials := shortOrLong(600, storeSize(t)) / recordsPerCredential
 	writer.fill(t, dial(t, node, &operator, 64), credentials/10)
 	bot := createFixtures(t, cluster)
 	wait := func() { testcluster.Sleep(t, time.Duration(shortOrLong(100, 20_000))*time.Millisecond) }

@@ -15,10 +15,10 @@ import (
 	"warder/internal/e2e/testcluster"
 )
 
-// TestGrowth measures one node with 1,000 to 1,000,000 credentials: writes, the start, memory and disk space. Then a second node joins, which
+// TestGrowth measures one node with more and more credentials: writes, the start, memory and disk space. Then a second node joins, which
 // receives everything as a snapshot.
 func TestGrowth(t *testing.T) {
-	sizes := []int{1000, 100_000, 1_000_000}
+	sizes := []int{1000, storeSize(t)}
 	if testing.Short() {
 		sizes = []int{100, 300}
 	}

@@ -3,8 +3,10 @@
 package speed_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
+	"strconv"
 	"testing"
 
 	"warder/internal/e2e/testcluster"
@@ -37,6 +39,16 @@ func shortOrLong(short, long int) int {
 		return short
 	}
 	return long
+}
+
+// storeSize returns how many records the largest stores of TestGrowth and TestBackup have.
+func storeSize(t testing.TB) int {
+	t.Helper()
+	size, err := strconv.Atoi(cmp.Or(os.Getenv("WARDER_SPEED_SIZE"), "100000"))
+	if err != nil || size < 10_000 {
+		t.Fatalf("SIZE must be a number from 10000 on, not %q", os.Getenv("WARDER_SPEED_SIZE"))
+	}
+	return size
 }
 
 func expectNoError(t testing.TB, err error) {
