@@ -120,11 +120,14 @@ func newError(err error, method string, a *attempt) *Error {
 		return e
 	}
 	e.Reason = inferReason(err)
-	switch {
+	switch other := a.otherNode.Load(); {
 	case isUntrustedServer(err):
 		e.Hint = "check that the endpoint, the CA certificate and the trust domain belong to the same cluster"
 	case errors.Is(err, errOtherNode):
-		e.Hint = "check that the node is running; if a load balancer does not send connections to it, add the node's own address to the endpoints"
+		e.Hint = otherNodeHint
+	case other != nil && !e.sent:
+		e.Message += ": until then, connections reached only other nodes, such as " + *other
+		e.Hint = otherNodeHint
 	case !e.sent && e.isLocal():
 		e.Message = "cannot connect: " + e.Message
 		e.Hint = "check that the node is running and that the endpoint is correct"

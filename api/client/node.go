@@ -19,6 +19,8 @@ const maxBalancedDials = 64
 // errOtherNode means that only other nodes answered at an endpoint that names a node.
 var errOtherNode = errors.New("the node does not answer at this address")
 
+const otherNodeHint = "check that the node is running; if a load balancer does not send connections to it, add the node's own address to the endpoints"
+
 // NodeEndpoint returns an endpoint for [Config] that reaches only the named node. If another node answers at the address, as behind a load
 // balancer, the client connects again. A local socket has only one node, and is returned unchanged.
 func NodeEndpoint(endpoint, node string) string {
@@ -64,18 +66,25 @@ func nodeOf(conn net.Conn) string {
 
 // dialNamedNode connects to an address until the named node answers. A balancer may also accept a connection for a node that is down, and then close it.
 func dialNamedNode(ctx context.Context, dialer *net.Dialer, config Config, address, node string) (net.Conn, error) {
+	// A request that ends early does not wait for this function's error. So its attempt records who has answered.
+	a, ok := ctx.Value(attemptKey{}).(*attempt)
+	if !ok {
+		return nil, errNoEndpoint
+	}
 	other := ""
-	for attempt := range maxBalancedDials {
+	for dials := range maxBalancedDials {
 		conn, err := dialNode(ctx, dialer, config, address, "h2", "http/1.1")
 		if err == nil {
 			if other = nodeOf(conn); other == node {
+				a.otherNode.Store(nil)
 				return conn, nil
 			}
+			a.otherNode.Store(new(other))
 			_ = conn.Close()
 		} else if other == "" {
 			return nil, err
 		}
-		if err := wait.Sleep(ctx, time.Duration(attempt)*time.Millisecond/2); err != nil { // callers must not stay in step with a round robin
+		if err := wait.Sleep(ctx, time.Duration(dials)*time.Millisecond/2); err != nil { // callers must not stay in step with a round robin
 			return nil, err
 		}
 	}

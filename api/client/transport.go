@@ -91,6 +91,8 @@ func (t *transport) close() {
 type attempt struct {
 	endpoint *endpoint
 	sent     atomic.Bool // the request's headers were sent, so the server may have processed it
+	// otherNode is the node that last answered instead of the one that the endpoint names. It is nil once the named node has answered.
+	otherNode atomic.Pointer[string]
 }
 
 // recordFailure records whether a failed request of an [http1.Transport] may have reached the server.
@@ -100,6 +102,8 @@ func (a *attempt) recordFailure(err error) {
 }
 
 type attemptKey struct{}
+
+var errNoEndpoint = errors.New("the request's context has no endpoint")
 
 // withAttempt returns a context that routes a request to e. The returned attempt records whether the request was sent.
 func withAttempt(ctx context.Context, e *endpoint) (context.Context, *attempt) {
@@ -122,7 +126,7 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 func (t *transport) send(request *http.Request, network http.RoundTripper) (*http.Response, error) {
 	a, ok := request.Context().Value(attemptKey{}).(*attempt)
 	if !ok {
-		return nil, errors.New("the request's context has no endpoint")
+		return nil, errNoEndpoint
 	}
 	target := *request.URL
 	target.Scheme, target.Host = a.endpoint.base.Scheme, a.endpoint.base.Host
