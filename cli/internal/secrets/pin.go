@@ -53,7 +53,7 @@ A profile decides where the secret is sent, so the command needs the actions cre
 					t.Row("before", Pin(reply.GetProfile(), reply.GetPreviousVersion()))
 					if hosts := reply.GetNewHosts(); len(hosts) > 0 {
 						t.Row("new hosts", strings.Join(hosts, " "))
-						t.Row("next", "restart the agents of its bots, and then the bots")
+						t.Row("next", "restart the agents of its bots, and then the bots that use a new host")
 					}
 				})
 			})
