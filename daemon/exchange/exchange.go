@@ -1,5 +1,5 @@
-// Package exchange describes exchanges in the API. The packages below it say what an exchange is: its profile, its requests and its money.
-// They serve no requests. docs/develop/architecture.md lists them.
+// Package exchange maps the classes of requests to their names in the API. The packages below it say what an exchange is: its profile,
+// its requests and its money. They serve no requests. docs/develop/architecture.md lists them.
 package exchange
 
 import (
