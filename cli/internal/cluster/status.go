@@ -52,7 +52,7 @@ func getStatuses(ctx context.Context, c *session.Client) []nodeStatus {
 	endpoints := c.Endpoints()
 	if strings.HasPrefix(endpoints[0], "https:") { // over its socket, a new node first opens its HSM
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, statusTimeout)
+		ctx, cancel = context.WithTimeout(ctx, min(statusTimeout, cmp.Or(c.Flags.Timeout, statusTimeout)))
 		defer cancel()
 	}
 	return session.Concurrently(len(endpoints), func(i int) nodeStatus {
