@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -251,7 +252,19 @@ func (a *Agent) newHTTPServer() *http.Server {
 }
 
 // httpLog returns a logger for net/http. Its messages are about connections, for example that a bot does not trust the agent's CA.
-func (a *Agent) httpLog() *log.Logger { return log.New(logWriter(a.config.Log), "", 0) }
+func (a *Agent) httpLog() *log.Logger {
+	return log.New(logWriter(func(format string, args ...any) {
+		line := fmt.Sprintf(format, args...)
+		if rejectedHandshake.MatchString(line) {
+			line += "; the bot must trust the current " + a.CAFile() + ": replace any copy of that file, and restart the bot"
+		}
+		a.config.Log("%s", line)
+	}), "", 0)
+}
+
+// rejectedHandshake matches net/http's line about a client that rejects the server's certificate. OpenSSL does not encrypt its alert,
+// which Go reports as a bad MAC.
+var rejectedHandshake = regexp.MustCompile(`TLS handshake error .*tls: (bad certificate|unknown certificate|bad record MAC)`)
 
 type logWriter func(format string, args ...any)
 

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -86,6 +87,23 @@ func TestANewHostKeepsTheTrustOfRunningBots(t *testing.T) {
 	start(t, ca, func(c *agent.Config) { c.Dir, c.FIXHosts = dir, []string{"fix.added.test"} }, n)
 	_, lastRoots := readCA(t, dir)
 	must(t, handshake(a.url, addedHost, lastRoots)) // an agent with other hosts takes none away
+}
+
+func TestTheLogNamesTheCAFileWhenABotRejectsTheCertificate(t *testing.T) {
+	ca, lines := newAuthority(t), make(chan string, 16)
+	a := start(t, ca, func(c *agent.Config) {
+		c.Log = func(format string, args ...any) { lines <- fmt.Sprintf(format, args...) }
+	}, newNode(t, ca, nil))
+	if handshake(a.url, brokerHost, x509.NewCertPool()) == nil {
+		t.Fatal("a bot that trusts no CA has accepted the certificate")
+	}
+	line := <-lines
+	for !strings.Contains(line, "TLS handshake error") {
+		line = <-lines
+	}
+	if !strings.Contains(line, "must trust the current "+a.CAFile()) {
+		t.Errorf("the log names no next step: %s", line)
+	}
 }
 
 func TestADeletedCAGetsANewKey(t *testing.T) {
