@@ -190,6 +190,42 @@ func TestRestoreStrandsNoDevice(t *testing.T) {
 	f.check(asleep.renewOverEST(""))
 }
 
+func TestDeletingACAWaitsForCertificatesThatARestoreHasLost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a restore takes two seconds")
+	}
+	f := setUpFleet(newBackupFixture(t), "--lifetime 10d --renew-after-expiry 5d")
+	f.age(0)
+	renewed := f.enrolOverEST("renewed", "meters")
+	f.pipe("name\nnew\nnever-seen\n", "device import - -n plant --profile meters")
+	f.age(9 * oneDay)
+	backup := f.backUp("", "full")
+	f.skip(time.Hour)
+	f.check(renewed.renewOverEST(""))
+	enrolled := f.enrolOverEST("new", "meters")
+	f.restore(backup)
+
+	const method, request = "DeviceCAService/DeleteDeviceCA", `{"namespace":"plant","name":"devices"}`
+	refuses := func(want string) {
+		t.Helper()
+		if got := f.node.post(t, f.node.operator, "/warder.v1."+method, request); !strings.Contains(string(got.body), want) {
+			t.Fatalf("got %d %s, want %q", got.status, got.body, want)
+		}
+	}
+	f.age(11 * oneDay) // each certificate that the cluster knows has expired
+	f.node.callJSON(t, "DeviceCAService/CreateDeviceCA", fmt.Sprintf(newDeviceCA, "second", false))
+	f.node.callJSON(t, "DeviceCAService/PutDeviceProfile",
+		`{"profile":{"namespace":"plant","name":"meters","ca":"second","subject":"CN={name}","lifetime":"864000s","renewAfterExpiry":"432000s"}}`)
+	refuses("devices that have not renewed since: 3,")
+	f.check(renewed.renewOverEST(""))
+	f.age(22 * oneDay) // the lost certificates have expired, but can still renew
+	refuses("since: 2,")
+	f.check(enrolled.renewOverEST(""))
+	refuses("since: 1, such as device:plant/never-seen")
+	f.age(25 * oneDay)
+	f.node.callJSON(t, method, request)
+}
+
 func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a restore takes two seconds")

@@ -266,7 +266,7 @@ func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) e
 	return r.put(tx)
 }
 
-// DeleteCA deletes a CA, unless a device has an unexpired certificate from it.
+// DeleteCA deletes a CA, unless a device has an unexpired certificate from it, or may have one that a restore has lost.
 func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) error {
 	return s.cfg.CAs.Delete(ctx, namespace, name, func(tx *kv.Tx) error {
 		var holder identity.Principal
@@ -279,10 +279,13 @@ func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name) err
 			}
 			return nil
 		})
-		if err == nil && end.After(s.cfg.Clock()) {
+		if err != nil {
+			return err
+		}
+		if end.After(s.cfg.Clock()) {
 			return fmt.Errorf("%w: its last certificate, that of %s, is valid until %s", ca.ErrUnexpired, holder, end.UTC().Format(time.RFC3339))
 		}
-		return err
+		return checkNoneLost(tx, namespace, name, s.cfg.Clock())
 	})
 }
 

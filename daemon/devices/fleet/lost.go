@@ -4,12 +4,20 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"crypto/x509"
+	"fmt"
 	"slices"
+	"time"
 
+	"warder/daemon/core/identity"
 	"warder/daemon/core/pki"
+	"warder/daemon/core/problem"
 	"warder/daemon/devices/ca"
+	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 )
+
+var errMayBeLost = problem.Public(problem.IllegalState, "it may still be in use",
+	problem.Hint("wait until then, or until these devices have renewed; revoke those that will never return"))
 
 // recoverLost reports whether a CA of the namespace has issued a certificate that the entry lacks. Usually that certificate was revoked.
 // But a restore of a backup also loses the enrolments and renewals after it. recoverLost adds such a certificate to r, and stores nothing.
@@ -44,4 +52,47 @@ func (r *record) predates(leaf *x509.Certificate) bool {
 		return r.Generation == 0 && !r.Profile.IsZero()
 	}
 	return len(r.Certificates) > 0 && leaf.NotBefore.After(r.Latest.Time.Add(pki.Backdate)) // the nodes' clocks can differ
+}
+
+// checkNoneLost returns an error while a device may need the named CA for a certificate that the last restore has lost. Such a certificate
+// is unknown until the device renews with it, and only its CA can verify it.
+func checkNoneLost(tx *kv.Tx, namespace, name identity.Name, now time.Time) error {
+	restored, err := signingkey.LastRestore(tx)
+	if err != nil || restored.IsZero() {
+		return err
+	}
+	profiles, err := ca.ListProfiles(tx, namespace)
+	if err != nil {
+		return err
+	}
+	var holder identity.Principal
+	var end time.Time
+	count := 0
+	err = eachEntry(tx, namespace, func(e Entry) error {
+		at := slices.IndexFunc(profiles, func(p ca.Profile) bool { return p.Name == e.Profile })
+		if at < 0 || e.Revoked || e.Latest.Time.After(restored) || !e.mayHaveUsed(profiles[at], name) {
+			return nil
+		}
+		if last := restored.Add(profiles[at].Lifetime).Add(profiles[at].RenewAfterExpiry); last.After(now) {
+			if count++; last.After(end) {
+				holder, end = e.Principal, last
+			}
+		}
+		return nil
+	})
+	if err != nil || count == 0 {
+		return err
+	}
+	return fmt.Errorf("%w: the restore of %s may have lost certificates that need the CA until %s; devices that have not renewed since: %d, such as %s",
+		errMayBeLost, restored.Format(time.RFC3339), end.Format(time.RFC3339), count, holder)
+}
+
+// mayHaveUsed reports whether the named CA can have issued the device's next certificate after those that the entry has.
+func (e *Entry) mayHaveUsed(profile ca.Profile, name identity.Name) bool {
+	issuers := append(slices.Clone(profile.FormerCAs), profile.CA) // the oldest first
+	if len(e.Certificates) == 0 {
+		return slices.Contains(issuers, name)
+	}
+	latest := e.Certificates[len(e.Certificates)-1].CA
+	return latest == name || slices.Index(issuers, name) > slices.Index(issuers, latest)
 }

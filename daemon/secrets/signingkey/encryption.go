@@ -168,11 +168,17 @@ func NoteRestore(tx *kv.Tx, now time.Time) error {
 	return kvjson.Put(tx, lastRestoreKey(), now.UTC())
 }
 
+// LastRestore returns when the cluster was last restored from a backup, or the zero time.
+func LastRestore(tx *kv.Tx) (restored time.Time, err error) {
+	_, err = kvjson.Find(tx, lastRestoreKey(), &restored)
+	return restored, err
+}
+
 // nextNumber returns the number of a key's next version.
 func nextNumber(tx *kv.Tx, key Key) (number uint32, err error) {
 	var restored time.Time
 	if key.Spec.Purpose == PurposeEncryption {
-		_, err = kvjson.Find(tx, lastRestoreKey(), &restored)
+		restored, err = LastRestore(tx)
 	}
 	if number = key.Newest().Number + 1; key.Newest().Created.Before(restored) {
 		number += skippedNumbers
