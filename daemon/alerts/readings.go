@@ -37,7 +37,7 @@ type followedAccount struct {
 
 	inflow               money.Amount
 	missing, unexplained []ledger.MissingCoins // the latter have no alert yet
-	needsReview          bool                  // money or coins have left
+	needsReview          bool                  // money or coins have left, or the account is new
 }
 
 // note adds the positions in futures or margin that have lost a tenth of their value to a.shrunk.
@@ -91,7 +91,9 @@ func (w *watcher) followReadings(ctx context.Context) error {
 func (w *watcher) follow(ctx context.Context, of credential.Handle) *followedAccount {
 	a := w.followed[of]
 	if a == nil {
-		a = &followedAccount{}
+		// The first review must take all outflows without a time for earlier ones. So it does not wait for its round.
+		profile, err := w.credentials.Profile(ctx, of)
+		a = &followedAccount{needsReview: err == nil && profile.Account.HasUndatedOutflows()}
 	}
 	status, err := w.trading.Risk.Ledger().Status(ctx, of, false)
 	if err != nil { // the ledger reports that itself
@@ -101,7 +103,7 @@ func (w *watcher) follow(ctx context.Context, of credential.Handle) *followedAcc
 		w.keys.suspect(of)
 	}
 	a.note(status.Positions)
-	a.needsReview = a.noteMissing(status.Missing, w.node.Clock()) || status.Inflow.Less(a.inflow)
+	a.needsReview = a.noteMissing(status.Missing, w.node.Clock()) || status.Inflow.Less(a.inflow) || a.needsReview
 	a.inflow = status.Inflow
 	return a
 }

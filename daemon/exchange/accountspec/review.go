@@ -50,6 +50,12 @@ func (a *Spec) ListsOutflows() bool {
 	})
 }
 
+// HasUndatedOutflows reports whether the exchange lists some withdrawals or transfers without their time.
+func (a *Spec) HasUndatedOutflows() bool {
+	isUndated := func(f FlowSpec) bool { return f.HasOutflows() && f.Time.Source == "" && f.Booked.Source == "" }
+	return slices.ContainsFunc(a.Withdrawals, isUndated) || slices.ContainsFunc(a.Equity, func(e EquitySpec) bool { return slices.ContainsFunc(e.Flows, isUndated) })
+}
+
 // HasCostlyLists reports whether the open orders of all symbols cost much more of the rate limit than those of some.
 func (a *Spec) HasCostlyLists() bool {
 	return slices.ContainsFunc(a.Orders, func(l OrderListSpec) bool { return l.OpenInSymbol != nil })

@@ -228,6 +228,17 @@ func TestTwinReviews(t *testing.T) {
 	}
 }
 
+// Alpaca lists withdrawals without their time, so Warder finds only those after its first look.
+func TestAnUndatedWithdrawalFromANewAccountHasAMessage(t *testing.T) {
+	t.Parallel()
+	withWatchedBot(t, twinMarketNamed(t, "alpaca-crypto"), false, func(b *watchedBot) {
+		b.live(15 * time.Second)
+		b.stub.Withdraw("alpaca", "USD", 70)
+		b.live(incidentDelay)
+		b.wantMessages([]string{"alert foreign-transfer", "70 USD"})
+	})
+}
+
 func TestBalancesThatCannotBeReadHaveAMessage(t *testing.T) {
 	t.Parallel()
 	withWatchedBot(t, twinMarketNamed(t, "binance-spot"), false, func(b *watchedBot) {
