@@ -1,6 +1,7 @@
 package daemon_test
 
 import (
+	"cmp"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -44,9 +45,15 @@ func TestShortDeadlineDoesNotBreakTheAuditLog(t *testing.T) {
 }
 
 // TestGuessingEnrolmentTokensIsRateLimited sends wrong enrolment tokens from one address until the rate limiter refuses one.
+// The node's clock stands still meanwhile, because a slow machine would stay below the rate.
 func TestGuessingEnrolmentTokensIsRateLimited(t *testing.T) {
 	t.Parallel()
-	n := startNode(t)
+	var stopped atomic.Pointer[time.Time]
+	n := newTestNode(t, "one")
+	n.clock = func() time.Time { return *cmp.Or(stopped.Load(), new(time.Now())) }
+	n.startCluster(t)
+	stopped.Store(new(time.Now()))
+	defer stopped.Store(nil)
 	_, csr := newRequest(t)
 	encoded, err := json.Marshal(csr)
 	if err != nil {
