@@ -197,7 +197,7 @@ func TestDeletingACAWaitsForCertificatesThatARestoreHasLost(t *testing.T) {
 	f := setUpFleet(newBackupFixture(t), "--lifetime 10d --renew-after-expiry 5d")
 	f.age(0)
 	renewed := f.enrolOverEST("renewed", "meters")
-	f.pipe("name\nnew\nnever-seen\n", "device import - -n plant --profile meters")
+	f.pipe("name\nnew\nnever-seen\nscrapped\n", "device import - -n plant --profile meters")
 	f.age(9 * oneDay)
 	backup := f.backUp("", "full")
 	f.skip(time.Hour)
@@ -216,7 +216,9 @@ func TestDeletingACAWaitsForCertificatesThatARestoreHasLost(t *testing.T) {
 	f.node.callJSON(t, "DeviceCAService/CreateDeviceCA", fmt.Sprintf(newDeviceCA, "second", false))
 	f.node.callJSON(t, "DeviceCAService/PutDeviceProfile",
 		`{"profile":{"namespace":"plant","name":"meters","ca":"second","subject":"CN={name}","lifetime":"864000s","renewAfterExpiry":"432000s"}}`)
-	refuses("devices that have not renewed since: 3,")
+	refuses("devices that have not renewed since: 4,")
+	f.node.callJSON(t, "FleetService/SetDeviceState", `{"namespace":"plant","name":"scrapped","state":"DEVICE_STATE_REVOKED"}`)
+	refuses("since: 3,")
 	f.check(renewed.renewOverEST(""))
 	f.age(22 * oneDay) // the lost certificates have expired, but can still renew
 	refuses("since: 2,")
