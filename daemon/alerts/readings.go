@@ -37,7 +37,7 @@ type followedAccount struct {
 
 	inflow               money.Amount
 	missing, unexplained []ledger.MissingCoins // the latter have no alert yet
-	needsReview          bool                  // money or coins have left, or the account is new
+	needsReview          bool                  // money or coins have left, or the account is new and its outflows have no time
 }
 
 // note adds the positions in futures or margin that have lost a tenth of their value to a.shrunk.

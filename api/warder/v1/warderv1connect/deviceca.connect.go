@@ -67,6 +67,7 @@ type DeviceCAServiceClient interface {
 	// ListDeviceCAs returns a namespace's CAs and profiles.
 	ListDeviceCAs(context.Context, *v1.ListDeviceCAsRequest) (*v1.ListDeviceCAsResponse, error)
 	// DeleteDeviceCA destroys a CA that has no profile and no unexpired certificate.
+	// After a restore, it also refuses while a device may need the CA for a certificate that the restore has lost.
 	DeleteDeviceCA(context.Context, *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error)
 	// PutDeviceProfile creates or replaces a profile. Devices get the change when they renew.
 	PutDeviceProfile(context.Context, *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error)
@@ -219,6 +220,7 @@ type DeviceCAServiceHandler interface {
 	// ListDeviceCAs returns a namespace's CAs and profiles.
 	ListDeviceCAs(context.Context, *v1.ListDeviceCAsRequest) (*v1.ListDeviceCAsResponse, error)
 	// DeleteDeviceCA destroys a CA that has no profile and no unexpired certificate.
+	// After a restore, it also refuses while a device may need the CA for a certificate that the restore has lost.
 	DeleteDeviceCA(context.Context, *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error)
 	// PutDeviceProfile creates or replaces a profile. Devices get the change when they renew.
 	PutDeviceProfile(context.Context, *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error)
