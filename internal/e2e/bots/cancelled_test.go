@@ -1,6 +1,7 @@
 package bots_test
 
 import (
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -115,9 +116,13 @@ func (s *session) moveSaleWhileReadsFail(i engine.Instrument, place func(order) 
 	limit := s.defaultLimit()
 	limit.SellInDoubt = true
 	s.setLimit(limit)
-	if a := place(newOrder(i, engine.Buy, 0.7*budget, s.account.Price(i), -0.001)); !a.isAdmitted() {
-		s.t.Fatalf("the purchase got %+v", a)
-	}
+	// The first entry waits for a reading of the account. On a busy machine, the exchange then rejects it as too old.
+	retry(s.t, "the purchase is filled", func() error {
+		if a := place(newOrder(i, engine.Buy, 0.7*budget, s.account.Price(i), -0.001)); s.account.Holding(i) == 0 {
+			return fmt.Errorf("it got %+v", a)
+		}
+		return nil
+	})
 	for move := range 4 {
 		a := place(newOrder(i, engine.Sell, 0.65*budget, s.account.Price(i), 0.02))
 		open := s.account.Open(engine.Filter{})
