@@ -1,6 +1,7 @@
 package risk_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -135,6 +136,26 @@ func TestNoStopIsRefusedIfTheOwnerHasNoCoins(t *testing.T) {
 		}
 		e.wait(2 * time.Hour)
 		e.refuse(n, stop, ownCoins)
+	}
+}
+
+// The cluster has the sale's ID, and the node has not loaded that change yet.
+func TestCancellationFreesASaleWhoseIDWasJustStored(t *testing.T) {
+	e, n := holdBeside(t, 100, 0)
+	e.err = errNoReads
+	stop := spot("sell", 100)
+	moves := e.sellRepeatedly(n, &stop, func(r risk.Reservation) {
+		placed := e.accept(r, stop)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		e.log.BeforeNextProposal(cancel) // the next request stores the ID, and ends before it can load the record
+		if _, err := n.Reserve(ctx, request(stop)); !errors.Is(err, context.Canceled) {
+			t.Fatalf("the request that was given up got %v", err)
+		}
+		e.acceptCancellation(n, placed)
+	})
+	if moves != 20 {
+		t.Errorf("%d stops have passed", moves)
 	}
 }
 

@@ -31,6 +31,7 @@ import (
 type exchange struct {
 	t       testing.TB
 	db      *kv.DB
+	log     *keystoretest.FaultyLog
 	profile string // "" for Binance
 
 	mu         sync.Mutex
@@ -64,7 +65,7 @@ func openExchange(t testing.TB) (*exchange, *keystoretest.FaultyLog) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := &exchange{t: t, db: db, price: 100, flows: map[time.Time]trade.Flow{}, equity: 10_000e8}
+	e := &exchange{t: t, db: db, log: log, price: 100, flows: map[time.Time]trade.Flow{}, equity: 10_000e8}
 	e.setTime(start.Add(12 * time.Hour))
 	return e, log
 }

@@ -230,10 +230,12 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 		}
 		return err
 	})
+	// The settlements stay until the copy has them, because a cancellation counts only if its order can be in one of the two.
+	isLoaded := err == nil && b.reload(ctx) == nil // the change is made anyway, and Ledger.Run loads it too
 	b.mu.Lock()
 	if err == nil {
 		b.renewed = own.Updated
-		b.settled = slices.DeleteFunc(b.settled, func(s settlement) bool { return s.number <= own.Published })
+		b.settled = slices.DeleteFunc(b.settled, func(s settlement) bool { return isLoaded && s.number <= own.Published })
 	} else if errors.Is(err, ErrOldCluster) {
 		b.settled = nil
 	}
@@ -241,7 +243,6 @@ func (b *book) updateInTurn(ctx context.Context, change func(tx *kv.Tx, r *recor
 	if err != nil {
 		return fmt.Errorf("store the state of the account of %s: %w", b.of, err)
 	}
-	_ = b.reload(ctx) // the change is made, and Ledger.Run loads it too
 	b.dropMerged(merged)
 	return nil
 }
