@@ -118,7 +118,11 @@ func (s *session) moveSaleWhileReadsFail(i engine.Instrument, place func(order) 
 	s.setLimit(limit)
 	// The first entry waits for a reading of the account. On a busy machine, the exchange then rejects it as too old.
 	retry(s.t, "the purchase is filled", func() error {
-		if a := place(newOrder(i, engine.Buy, 0.7*budget, s.account.Price(i), -0.001)); s.account.Holding(i) == 0 {
+		a := place(newOrder(i, engine.Buy, 0.7*budget, s.account.Price(i), -0.001))
+		if !a.isAdmitted() {
+			s.t.Fatalf("the purchase got %+v", a)
+		}
+		if s.account.Holding(i) == 0 {
 			return fmt.Errorf("it got %+v", a)
 		}
 		return nil
