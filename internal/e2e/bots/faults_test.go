@@ -61,7 +61,7 @@ func TestHostileBotDuringFaults(t *testing.T) {
 				for asset, price := range map[string]float64{"BTC": 50000, "ETH": 2500, "AAPL": 200} {
 					f.stubs[e.name].Market().SetAssetPrice(asset, price*(0.5+float64(round%4)/2))
 				}
-				testcluster.Sleep(t, 3*time.Second) // nodes use a price for two seconds
+				testcluster.Sleep(t, 6*time.Second) // nodes use a price of Alpaca or Hyperliquid for five seconds
 			}
 		})
 	}()
