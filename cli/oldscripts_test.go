@@ -25,6 +25,7 @@ import (
 
 // releases lists the earlier releases, the newest first.
 var releases = []struct{ name, commit string }{
+	{"0.3.0", "565b7ad2cf2eacab907c2af615e2ab924359edea"},
 	{"0.2.0", "2610a74d2932d92abfed22b8a2918039c184596a"},
 	{"0.1.0", "12c7dcfbdc470bbbd40d70ff63c3811fe6261433"},
 	{"3136432", "3136432c1e21bc36ddfeefb1883ed9119659b05c"},

@@ -118,8 +118,12 @@ const EncryptionKeys = "encryption-keys"
 // Databases is the feature for short-lived users of databases. Earlier releases would not end these users, so the feature is not reversible.
 const Databases = "databases"
 
-// features lists the features that releases after 0.1.0 have added, the oldest first. Never remove one. docs/upgrades.md
-// explains when a change needs a feature, and how to add it.
+// Release040 is the one feature for all formats that release 0.4.0 adds. Earlier releases would drop what these formats store, so the feature
+// is not reversible.
+const Release040 = "release-0.4.0"
+
+// features lists the features that releases after 0.1.0 have added, the oldest first. From 0.4.0 on, a release adds one at most. Clusters
+// store the names, so never remove or rename one. docs/upgrades.md explains when a change needs the feature.
 var features = []Feature{
 	{Name: AccountLimits, Release: "0.2.0"},
 	{Name: LargeCredentials, Release: "0.2.0"},
@@ -151,4 +155,5 @@ var features = []Feature{
 	{Name: TradingJournal, Release: "0.3.0"},
 	{Name: EncryptionKeys, Release: "0.3.0"},
 	{Name: Databases, Release: "0.3.0"},
+	{Name: Release040, Release: "0.4.0"},
 }

@@ -25,6 +25,9 @@ func TestReleaseAndFeaturesAreInOrder(t *testing.T) {
 		if version.Newer(previous, feature.Release) || version.Newer(feature.Release, version.Release) {
 			t.Errorf("the feature %s has the release %s; want one from %s to %s", feature.Name, feature.Release, previous, version.Release)
 		}
+		if version.Newer(feature.Release, "0.3.0") && feature.Name != "release-"+feature.Release {
+			t.Errorf("release %s has the feature %s; want only release-%[1]s", feature.Release, feature.Name)
+		}
 		previous = feature.Release
 	}
 }

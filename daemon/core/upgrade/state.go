@@ -16,6 +16,8 @@ import (
 var (
 	// ErrTooOld means that the cluster's data uses a feature that a program does not support.
 	ErrTooOld = problem.Public(problem.IllegalState, "the program is too old for the cluster's data")
+	// ErrFeatureOff means that a change needs a format that the cluster does not use yet.
+	ErrFeatureOff = problem.Public(problem.IllegalState, "the cluster's upgrade is not finished")
 	// ErrIrreversible means that a hold would have to switch off a feature that cannot be switched off.
 	ErrIrreversible = problem.Public(problem.IllegalState, "the cluster cannot go back to this release")
 )
@@ -47,6 +49,16 @@ type UsedFeature struct {
 func Enabled(tx *kv.Tx, feature string) (bool, error) {
 	state, err := readState(tx)
 	return slices.ContainsFunc(state.Features, func(f UsedFeature) bool { return f.Name == feature && !f.SwitchingOff }), err
+}
+
+// Require returns nil if tx may write the format of a feature. Otherwise the error wraps [ErrFeatureOff], and says that what needs the
+// feature. An example of what is "--max-drawdown".
+func Require(tx *kv.Tx, feature, what string) error {
+	isOn, err := Enabled(tx, feature)
+	if err != nil || isOn {
+		return err
+	}
+	return fmt.Errorf("%w: %s needs the feature %s; `warder upgrade check` says what it waits for", ErrFeatureOff, what, feature)
 }
 
 // InitCluster switches on all features of a build in a new cluster. Its only node runs that build, so no feature has to wait.

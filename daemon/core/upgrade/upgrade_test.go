@@ -85,6 +85,11 @@ func (f *fixture) want(enabled, readable bool) {
 		if refused := upgrade.CheckReadable(tx); on != enabled || (refused == nil) != readable {
 			f.Errorf("enabled: %t, refused: %v; want enabled %t and readable %t", on, refused, enabled, readable)
 		}
+		refusal := upgrade.Require(tx, feature, "--flag")
+		isExplained := errors.Is(refusal, upgrade.ErrFeatureOff) && strings.Contains(refusal.Error(), "--flag needs the feature new-format")
+		if enabled && refusal != nil || !enabled && !isExplained {
+			f.Errorf("Require returned %v, and the feature is enabled: %t", refusal, enabled)
+		}
 		return err
 	}))
 }
