@@ -21,6 +21,8 @@ type Spec struct {
 	Interval time.Duration `yaml:"interval"`
 	// Spacing is for brokers at which all accounts on a node share a rate limit. See [Spec.ReadingIntervalAmong].
 	Spacing time.Duration `yaml:"spacing"`
+	// Lag is read by [Spec.LongestLag].
+	Lag time.Duration `yaml:"lag"`
 
 	OK       expr.Expression `yaml:"ok"`        // an answer reports success; the default is the status 200
 	NoAccess expr.Expression `yaml:"no_access"` // the key or the account has no such market
@@ -109,8 +111,8 @@ func (a *Spec) Compile(p *Profile) error {
 	if len(a.Key)+len(a.Modes)+len(a.Obstacles)+len(a.Orders)+len(a.Positions)+len(a.Equity)+len(a.Timers)+len(a.Withdrawals)+len(a.Balances)+len(a.TestOrders)+len(a.Quotas) == 0 && a.Keys == nil && a.Splits == nil && a.Unfilled == nil && a.Rejected.Source+a.Overloaded.Source == "" {
 		return nil
 	}
-	if a.Interval < 0 {
-		return errors.New("interval must not be negative")
+	if a.Interval < 0 || a.Lag < 0 {
+		return errors.New("interval and lag must not be negative")
 	}
 	sc := &accountScope{expr.NewRowScope(p.IsMetered), p}
 	errs := []error{sc.CompileAll(expr.Bool, &a.OK, &a.NoAccess, &a.Rejected, &a.Overloaded, &a.KeyRejected), a.compileTimers(sc)}
@@ -175,6 +177,12 @@ func (p *Profile) checkMarketNames(names ...string) error {
 func (a *Spec) ReadingInterval() time.Duration {
 	return cmp.Or(a.Interval, defaultReadingInterval)
 }
+
+// defaultLag applies to profiles that state no lag.
+const defaultLag = 2 * time.Minute
+
+// LongestLag returns the longest time by which the exchange's lists, balances and positions can lack a fill.
+func (a *Spec) LongestLag() time.Duration { return cmp.Or(a.Lag, defaultLag) }
 
 // longestSharedInterval is how far the readings of many accounts are spread at most.
 const longestSharedInterval = 2 * time.Minute

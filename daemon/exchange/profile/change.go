@@ -27,7 +27,7 @@ var (
 	ErrNameUsed   = problem.Public(problem.IllegalState, "the name belongs to a deleted profile", problem.Hint("choose another name"))
 	ErrOldCluster = problem.Public(problem.IllegalState,
 		"a stored profile needs the feature "+version.OwnProfiles+", which the cluster does not use yet; `warder upgrade check` says what it waits for")
-	ErrNewKey = problem.Public(problem.IllegalState, "a key of the profile needs the feature "+version.ProfileKeys+", which the cluster does not use yet",
+	ErrNewKey = problem.Public(problem.IllegalState, "a key of the profile needs a feature that the cluster does not use yet",
 		problem.Hint("remove the key, or see what the feature waits for with warder upgrade check"))
 )
 
@@ -43,15 +43,18 @@ func (s *Store) Put(ctx context.Context, file, by string, now time.Time) (pin Pi
 	if err != nil {
 		return pin, false, fmt.Errorf("%w: %s", ErrInvalid, err.Error())
 	}
-	digest, newKey := Digest(file), findNewKey(file)
+	digest := Digest(file)
+	needs := []struct{ feature, key string }{{version.ProfileKeys, findNewKey(file, keysOf030)}, {version.Release040, findNewKey(file, keysOf040)}}
 	err = s.db.Update(ctx, func(tx *kv.Tx) error {
 		if isEnabled, err := upgrade.Enabled(tx, version.OwnProfiles); err != nil {
 			return err
 		} else if !isEnabled {
 			return ErrOldCluster
 		}
-		if isEnabled, err := upgrade.Enabled(tx, version.ProfileKeys); err != nil || !isEnabled && newKey != "" {
-			return cmp.Or(err, fmt.Errorf("%w: %s", ErrNewKey, newKey))
+		for _, need := range needs {
+			if isEnabled, err := upgrade.Enabled(tx, need.feature); err != nil || !isEnabled && need.key != "" {
+				return cmp.Or(err, fmt.Errorf("%w: %s needs %s", ErrNewKey, need.key, need.feature))
+			}
 		}
 		all, err := readHistories(tx)
 		if err != nil {

@@ -8,9 +8,15 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// NewKeys are the keys of profiles that need the feature [version.ProfileKeys], because release 0.2.0 cannot load a file with one of them.
+// NewKeys are the keys of profiles that need a feature, because an earlier release cannot load a file with one of them.
 // A point separates the levels, * stands for any name, and ** for any number of levels.
-var NewKeys = []string{
+var NewKeys = slices.Concat(keysOf030, keysOf040)
+
+// keysOf040 need the feature [version.Release040].
+var keysOf040 = []string{"account.lag"}
+
+// keysOf030 need the feature [version.ProfileKeys].
+var keysOf030 = []string{
 	"public_hosts", "sockets.token_lists", "sockets.refusals.time_unit",
 	"fix.try_again", "fix.rules.resumes",
 	"attributes.*.long_leverage", "attributes.*.short_leverage", "attributes.*.price_is_slippage",
@@ -27,15 +33,15 @@ var NewKeys = []string{
 	"account.obstacles", "margin_borrows",
 }
 
-// findNewKey returns the first of [NewKeys] that a valid file has, even without a value, or "".
-func findNewKey(file string) string {
+// findNewKey returns the first of the keys that a valid file has, even without a value, or "".
+func findNewKey(file string, keys []string) string {
 	for decoder := yaml.NewDecoder(strings.NewReader(file)); ; {
 		var document any
 		if decoder.Decode(&document) != nil {
 			return ""
 		}
-		if i := slices.IndexFunc(NewKeys, func(key string) bool { return hasKey(document, key) }); i >= 0 {
-			return NewKeys[i]
+		if i := slices.IndexFunc(keys, func(key string) bool { return hasKey(document, key) }); i >= 0 {
+			return keys[i]
 		}
 	}
 }

@@ -157,12 +157,16 @@ func TestLimitOfVersions(t *testing.T) {
 }
 
 func TestNewKeysWaitForTheirFeature(t *testing.T) {
-	f, old := open(t), version.Current()
-	old.Features = slices.DeleteFunc(old.Features, func(f version.Feature) bool { return f.HeldBackBy("0.2.0") })
-	for i, member := range []string{
+	checkKeysWait(t, "0.3.0", "account: {lag: 5m}")
+	checkKeysWait(t, "0.2.0",
 		"clients: {no_ccxt: true}", "clients: null", "sample_url: 'https://one.example.com/items'", "notes: {}", "<<: {notes: {}}",
-		`account: {key_rejected: "eq(status, '403')"}`,
-	} {
+		`account: {key_rejected: "eq(status, '403')"}`)
+}
+
+func checkKeysWait(t *testing.T, heldAt string, members ...string) {
+	f, old := open(t), version.Current()
+	old.Features = slices.DeleteFunc(old.Features, func(f version.Feature) bool { return f.HeldBackBy(heldAt) })
+	for i, member := range members {
 		name := fmt.Sprint("shop", i)
 		text := strings.Replace(file(name, "one"), "title: Shop", "title: Shop, "+member, 1)
 		f.expect(nil, f.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, old) }))

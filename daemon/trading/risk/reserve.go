@@ -301,6 +301,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 	if a.request.Class == broker.ClassCancel || a.counts.Cancels > 0 {
 		a.ledger.NoteCancellation(a.request.Credential)
 	}
+	a.ledger.NoteStates(a.request.Credential, s.Stated...)
 	if s.Cancelled != nil {
 		a.ledger.NoteCancelled(a.request.Credential, s.Cancelled)
 	} else if len(s.Gone) > 0 {

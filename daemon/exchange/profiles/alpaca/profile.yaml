@@ -114,6 +114,7 @@ environments:
 # Source: alpaca/trading in github.com/alpacahq/alpaca-py.
 account:
   interval: 10s # an account may send 200 requests in a minute, and as many for prices
+  lag: 2m
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '422'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/message')))
   key: {request: {url: "https://api.alpaca.markets/v2/account"}, account_id: "field('/id')"}

@@ -1123,6 +1123,7 @@ environments:
 # listed as ccxt lists them.
 account:
   interval: 12s # a reading of USD-M weighs 10, and 2 for each symbol; an address may use 2,400 in a minute
+  lag: 2m
   spacing: 4s
   # With the codes -1000, -1001, -1006 and -1007 the outcome is unknown. With the status 409, a part of the request was executed.
   rejected: >-
@@ -1274,7 +1275,7 @@ account:
           other_fee: if(any(starts_with(symbol, field('/commissionAsset')), ends_with(symbol, field('/commissionAsset'))), '0', number('/commission'))
           other_fee_asset: field('/commissionAsset')
       answer: {row: "", order: {skip: "not(has('/status'))"}, fees: {rows: /fills, <<: *commission}}
-      cancel_answer: {row: "", order: {skip: "not(all(eq(path, '/api/v3/order'), has('/executedQty')))"}}
+      cancel_answer: {row: "", order: {client_id: field('/origClientOrderId'), skip: "not(all(eq(path, '/api/v3/order'), has('/executedQty')))"}}
       oco: {second_id: /orders/1/orderId}
     - name: cross-margin
       not_counted: margin orders

@@ -614,6 +614,7 @@ endpoints:
 # An account is classic (API v2) or unified (API v3). The other API answers 40084 or 40085. 40014 means that the key lacks a right.
 account:
   interval: 6s # above 5s, the ledgers are read only when needed; they also list every trade
+  lag: 2m
   spacing: 1s # an address may send 6,000 requests in a minute
   ok: is('/code', '00000')
   no_access: is('/code', '40014', '40084', '40085')

@@ -305,6 +305,7 @@ environments:
   - {name: eu, hosts: [api.gateeu.com], replace: {api.gateio.ws: api.gateeu.com}, without_paths: [/api/v4/futures/**]}
   - {name: testnet, hosts: [api-testnet.gateapi.io], replace: {api.gateio.ws: api-testnet.gateapi.io}}
 account:
+  lag: 2m
   headers: {X-Gate-Size-Decimal: "1"} # otherwise sizes lose their decimals
   ok: not(has('/label'))
   no_access: is('/label', 'FORBIDDEN', 'USER_NOT_FOUND') # the futures account exists only after the first transfer

@@ -146,6 +146,7 @@ endpoints:
   - {methods: [POST], paths: [/info], class: read}
 account:
   interval: 35s # a reading weighs about 24; an address may use 1,200 in a minute
+  lag: 2m
   spacing: 12s
   ok: not(is('/status', 'err'))
   rejected: any(is('/status', 'err'), has('/response/data/statuses/0/error'))

@@ -280,6 +280,7 @@ endpoints:
     attributes: symbol
 account: # docs.kraken.com/api-reference/account-data
   interval: 45s # the counter for reads falls by 1 in a second, and in the lowest tier by 1 in 3 seconds
+  lag: 2m
   ok: all(has('/result'), not(has('/error/0')))
   rejected: >-
     any(starts_with(field('/error/0'), 'EOrder:'), starts_with(field('/error/0'), 'EAPI:'), starts_with(field('/error/0'), 'EQuery:'),

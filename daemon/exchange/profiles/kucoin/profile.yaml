@@ -348,6 +348,7 @@ sockets: # kucoin.com/docs-new/websocket-api; the answer to bullet-private names
 # An account is classic or unified, and each kind has its own API. A stop order keeps its ID when it fires.
 account:
   interval: 6s # above 5s, the ledger and the account's mode, which weighs 30, are read only when needed
+  lag: 2m
   ok: is('/code', '200000')
   no_access: is('/code', '400007') # the key lacks the permission
   rejected: all(not(is('/code', '200000')), single(field('/code'), '^(1000|1260|2000|3000|3300|4000|4001|4290|6001)[0-9]{2}$'))

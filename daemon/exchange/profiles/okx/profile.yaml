@@ -392,6 +392,7 @@ environments:
   - {name: turkey, hosts: [tr.okx.com], replace: {www.okx.com: tr.okx.com}, without_paths: *no_bots}
 account:
   interval: 8s # a reading asks seven times for algo orders, which allow 20 requests in 2 seconds
+  lag: 2m
   ok: is('/code', '0')
   # 51149 means that the order has timed out. The codes from 50100 are about the key.
   rejected: >-

@@ -138,6 +138,7 @@ environments:
 # The API lists no deposits, which could hide a loss. So there is no equity, and a daily loss limit covers only a bot's own shares.
 account:
   interval: 10s
+  lag: 2m
   ok: not(has('/Errors/0'))
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '404'), eq(status, '429'))
   key: {request: {url: "https://api.tradestation.com/v3/brokerage/accounts/this_account/balances"}}

@@ -94,6 +94,13 @@ func (l *Ledger) NoteCancelled(of credential.Handle, state *trade.ListedOrder) {
 	}
 }
 
+// NoteStates notes what the exchange has said about orders, in an answer to anybody.
+func (l *Ledger) NoteStates(of credential.Handle, states ...trade.ListedOrder) {
+	for _, state := range states {
+		l.NoteCancelled(of, &state)
+	}
+}
+
 // NoteFill notes that the broker has reported a fill. This node then reads the account as soon as the broker's interval allows.
 func (l *Ledger) NoteFill(of credential.Handle) {
 	b := l.book(of)
@@ -115,6 +122,8 @@ type Settlement struct {
 	IsAnswered, IsCutShort bool
 	// Cancelled is the order that the request has cancelled, if the answer states what was filled.
 	Cancelled *trade.ListedOrder
+	// Stated has the other states of orders in the answer, such as those of a batch. A cancelled order has the client ID that it had before.
+	Stated []trade.ListedOrder
 	// Gone is from [broker.Call.Cancellations].
 	Gone []trade.Cancellation
 }
