@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"warder/daemon/alerts/watch/review"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/exchange/money"
@@ -111,6 +112,12 @@ func (w *watcher) follow(ctx context.Context, of credential.Handle) *followedAcc
 // isOverdue reports whether the readings of an account fail. With a loss limit, the leader reads it also while no bot trades.
 func (w *watcher) isOverdue(status *ledger.Status) bool {
 	return !status.LossSince.IsZero() && w.node.Clock().Sub(status.ReadAt) > max(status.Interval, ledger.IdleInterval)+readingDelay
+}
+
+// openAccount opens an account for one review. Some exchanges allow few requests for the modes.
+func (w *watcher) openAccount(ctx context.Context, of credential.Handle) (account.Client, error) {
+	client, err := w.trading.Orders.Account(ctx, of)
+	return w.trading.Risk.Reader(of).Attach(ctx, client, review.Interval), err
 }
 
 // checkReadings returns why an account's loss or its balances are not followed.

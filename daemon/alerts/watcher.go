@@ -58,7 +58,7 @@ func watchParts(n *feature.Node, observer *Observer, credentials *credential.Sto
 		w.raised.WithLabelValues(string(kind.Kind))
 	}
 	w.reviewer = review.New(review.Config{
-		DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: trade.Orders.Account, Worth: trade.Risk.Worth, Collector: w.collector, CheckReadings: w.checkReadings, Raise: w.raise,
+		DB: n.DB, Leads: n.Leads, Clock: n.Clock, Open: w.openAccount, Worth: trade.Risk.Worth, Collector: w.collector, CheckReadings: w.checkReadings, Raise: w.raise,
 	})
 	return feature.Parts{
 		Name:     "watching",

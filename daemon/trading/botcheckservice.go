@@ -102,8 +102,8 @@ func (s botCheckService) newChecker(ctx context.Context, b checkedBot, withShape
 		client.Environment = b.profile.DefaultEnvironment()
 	}
 	return bot.NewChecker(bot.CheckConfig{
-		Client: client, SendPublic: s.Orders.SendPublic, Limits: b.limits, Pace: s.Risk.Ledger().Pace(b.credential, b.profile), WithShapes: withShapes,
-		Coins: s.Risk.Ledger().CoinsOf(b.credential),
+		Client: s.Risk.Reader(b.credential).Attach(ctx, client, 0), SendPublic: s.Orders.SendPublic, Limits: b.limits,
+		Pace: s.Risk.Ledger().Pace(b.credential, b.profile), WithShapes: withShapes, Coins: s.Risk.Ledger().CoinsOf(b.credential),
 		Site: bot.Site{
 			Credential: b.credential, Profile: b.profile, Environment: client.Environment, Fetch: s.Orders.Fetch,
 			FetchWithKey: func(ctx context.Context, url string) ([]byte, time.Time, error) {

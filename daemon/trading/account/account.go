@@ -57,6 +57,7 @@ type Client struct {
 	Symbols func(context.Context, *broker.Profile, *wire.Environment) trade.SymbolLookup
 
 	modes func() ([]string, error) // reads the account's modes, at most once in a call
+	cache *cacheUse                // see WithModes
 }
 
 // forOneCall returns a copy of the client whose requests share one reading of the account's modes.
@@ -78,6 +79,11 @@ type Filter struct {
 	Lists   []string // names of lists of orders
 	// HasSymbol, if set, decides which of the broker's symbols belong to Symbols.
 	HasSymbol func(symbol string) bool
+}
+
+// Selects reports whether the filter includes a symbol in a kind of market.
+func (f Filter) Selects(name string, kind trade.MarketKind) bool {
+	return f.hasSymbol(name) && f.hasKind(kind)
 }
 
 func (f Filter) hasKind(kinds ...trade.MarketKind) bool {

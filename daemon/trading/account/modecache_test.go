@@ -1,6 +1,7 @@
 package account_test
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ func TestReadingsShareTheModesUntilTheyChange(t *testing.T) {
 	var cache account.ModeCache
 	readEquity := func(life time.Duration, wantModeRequests int) {
 		t.Helper()
-		_, err := x.Equity(cache.Use(t.Context(), life), filter)
+		_, err := x.WithModes(&cache, life).Equity(t.Context(), filter)
 		requests := 0
 		for _, r := range x.stub.Requests() {
 			requests += strings.Count(r.Body, "userAbstraction")
@@ -26,13 +27,16 @@ func TestReadingsShareTheModesUntilTheyChange(t *testing.T) {
 		}
 	}
 	readFlows := func() error {
-		_, err := x.Flows(cache.Use(t.Context(), time.Hour), filter, time.Now().Add(-time.Hour))
-		return err
+		reading := x.WithModes(&cache, time.Hour)
+		_, equityErr := reading.Equity(t.Context(), filter)
+		_, _ = x.WithModes(&cache, 0).CachedModes(t.Context()) // another job reads the modes meanwhile
+		_, err := reading.Flows(t.Context(), filter, time.Now().Add(-time.Hour))
+		return errors.Join(equityErr, err)
 	}
 	readEquity(time.Hour, 1)
 	readEquity(time.Hour, 1)
 	readEquity(0, 2)
-	cache.Clear()
+	cache.Expire()
 	readEquity(time.Hour, 3)
 	if err := readFlows(); err != nil {
 		t.Fatal(err)

@@ -82,7 +82,7 @@ func (c *Checker) needsReadings() bool {
 
 // Read runs each reading once. One that fails does not end the check, unless the broker does not accept the key.
 func (c *Checker) Read(ctx context.Context) []Item {
-	ctx, c.Client.Send = new(account.ModeCache).Use(ctx, time.Minute), askingOnce(c.Client.Send)
+	c.Client.Send = askingOnce(c.Client.Send)
 	step := func(name string, interval time.Duration, read func(context.Context, *Item)) {
 		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()

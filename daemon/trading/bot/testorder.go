@@ -51,7 +51,6 @@ type Tester interface {
 
 // TryOrder places the smallest bid and cancels it. wanted is a symbol, or "" for any. Once the order is sent, the end of ctx stops nothing.
 func (c *Checker) TryOrder(ctx context.Context, tester Tester, wanted string) (TestOrder, []Item) {
-	ctx = new(account.ModeCache).Use(ctx, time.Minute)
 	lasting, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepTimeout+placeTimeout+cancelTimeout)
 	defer cancel()
 	after := c.Client

@@ -45,7 +45,7 @@ func (p *Path) ClosingAccount(ctx context.Context, of credential.Handle, by Clos
 	client := account.Client{Profile: d.Profile, Send: a.readOrCancel, Clock: p.cfg.Clock, Symbols: p.symbolLookup}
 	client.Environment = p.environmentOf(ctx, of, d, client, true)
 	client.Clock = p.clockAt(hostsIn(d.Profile, client.Environment))
-	a.ClosingClient = client.ForClosing(ctx, p.SendPublic)
+	a.ClosingClient = p.cfg.Risk.Reader(of).Attach(ctx, client, 0).ForClosing(ctx, p.SendPublic)
 	return a, nil
 }
 

@@ -18,7 +18,7 @@ import (
 // checkRateLimit returns an error if the broker's rate limit has no room for the request, not even with the broker's flag for exits.
 func (o *order) checkRateLimit() error {
 	budgets, now := o.cfg.Brokers.budgets, o.cfg.Clock()
-	o.charge.mayHoldPosition = o.charge.priority == readPriority && o.cfg.Risk.Ledger().MayHoldPosition(o.credential)
+	o.charge.mayHoldPosition = o.charge.priority == readPriority && o.cfg.Risk.MayHoldPosition(o.credential)
 	err := budgets.check(&o.charge, now)
 	if err == nil || o.charge.priority != orderPriority || !o.call.HasExitFlag() || len(o.call.Orders()) == 0 {
 		return err

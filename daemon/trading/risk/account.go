@@ -40,8 +40,6 @@ type quotaAccount struct {
 	turn       chan struct{} // capacity 1; held while the replicated record is changed
 	unanswered *usageUpdate  // guarded by turn; the last transaction, if it is unknown whether it was made
 
-	listings openOrdersFetchQueue
-
 	mu       sync.Mutex                  // guards the fields below
 	usageID  string                      // of the record from which the parts were reserved
 	revision uint64                      // of the limit under which the parts were reserved
@@ -72,7 +70,7 @@ type accountKey struct {
 }
 
 func newQuotaAccount(key accountKey, node string, db *kv.DB) *quotaAccount {
-	return &quotaAccount{owner: key.owner, order: key.order, node: node, db: db, turn: make(chan struct{}, 1), listings: openOrdersFetchQueue{turn: make(chan struct{}, 1)}, parts: map[rateWindow]*windowQuota{}}
+	return &quotaAccount{owner: key.owner, order: key.order, node: node, db: db, turn: make(chan struct{}, 1), parts: map[rateWindow]*windowQuota{}}
 }
 
 // usageKey returns the database key of the account's usage record, which counts the quota that all nodes have reserved.

@@ -14,10 +14,11 @@ import (
 // proveAmendment makes an amendment an exit, if it changes a known exit into one. Its facts are then those of the changed order, so the
 // bounds on prices apply as to a new exit.
 func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order) error {
-	target, ok := a.ledger.AmendedExit(a.request.Credential, &o.OrderFacts)
+	exits := a.Reader(a.request.Credential)
+	target, ok := exits.AmendedExit(&o.OrderFacts)
 	if ok && isStopLimit(&target) { // it may have fired, and then its trigger no longer excuses its price
-		a.ledger.RefreshExits(ctx, a.request.Credential, target.Symbol, []trade.MarketKind{target.Kind})
-		target, ok = a.ledger.AmendedExit(a.request.Credential, &o.OrderFacts)
+		exits.RefreshExits(ctx, target.Symbol, []trade.MarketKind{target.Kind}, true)
+		target, ok = exits.AmendedExit(&o.OrderFacts)
 	}
 	if !ok || !keepsExit(&o.OrderFacts, &target) {
 		return nil
@@ -126,9 +127,9 @@ func (c *Controls) findAmendedExits(ctx context.Context, r *Request) (hasLearned
 		if o.AmendedID == "" {
 			continue
 		}
-		if _, isKnown := c.ledger.AmendedExit(r.Credential, o); !isKnown {
-			c.refreshExits(ctx, r.Credential, o)
-			if _, hasLearned = c.ledger.AmendedExit(r.Credential, o); !hasLearned {
+		if _, isKnown := c.Reader(r.Credential).AmendedExit(o); !isKnown {
+			c.refreshExits(ctx, r.Credential, o, false)
+			if _, hasLearned = c.Reader(r.Credential).AmendedExit(o); !hasLearned {
 				return false
 			}
 		}
@@ -138,14 +139,14 @@ func (c *Controls) findAmendedExits(ctx context.Context, r *Request) (hasLearned
 
 // FindExit returns the ID of the exit that a request names by its client ID, or "". It asks the broker first, because bots reuse client IDs.
 func (c *Controls) FindExit(ctx context.Context, of credential.Handle, change *trade.OrderFacts, clientID string) string {
-	c.refreshExits(ctx, of, change)
-	return c.ledger.ExitID(of, change.Symbol, clientID)
+	c.refreshExits(ctx, of, change, c.Reader(of).ExitID(change.Symbol, clientID) != "")
+	return c.Reader(of).ExitID(change.Symbol, clientID)
 }
 
-func (c *Controls) refreshExits(ctx context.Context, of credential.Handle, change *trade.OrderFacts) {
+func (c *Controls) refreshExits(ctx context.Context, of credential.Handle, change *trade.OrderFacts, isKnown bool) {
 	var kinds []trade.MarketKind
 	if change.Kind == trade.Futures {
 		kinds = []trade.MarketKind{trade.Futures}
 	}
-	c.ledger.RefreshExits(ctx, of, change.Symbol, kinds)
+	c.Reader(of).RefreshExits(ctx, change.Symbol, kinds, isKnown)
 }

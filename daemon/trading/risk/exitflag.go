@@ -68,7 +68,7 @@ func isUnmarked(o trade.OrderFacts) bool {
 }
 
 func (c *Controls) refreshPositions(ctx context.Context, r *Request, name string) bool {
-	return len(r.Profile.Account.Positions) > 0 && c.ledger.RefreshPositions(ctx, r.Credential, name)
+	return len(r.Profile.Account.Positions) > 0 && c.Reader(r.Credential).RefreshPositions(ctx, name, r.mayBeUnmarkedExit)
 }
 
 // closesPositions reports whether each unmarked futures order with a side has a position to reduce. refresh reports whether the node knows a
@@ -78,7 +78,7 @@ func (c *Controls) closesPositions(r *Request, refresh func(name string) bool) b
 		if o.Kind == trade.Spot || o.Amends && o.Side == "" || !isUnmarked(o) {
 			continue
 		}
-		if side := trade.OppositeSide(o.Side); o.Kind != trade.Futures || side == "" || !c.ledger.Holds(r.Credential, o.Symbol, side, refresh(o.Symbol)) {
+		if side := trade.OppositeSide(o.Side); o.Kind != trade.Futures || side == "" || !c.holds(r.Credential, o.Symbol, side, refresh(o.Symbol)) {
 			return false
 		}
 	}

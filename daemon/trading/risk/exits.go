@@ -24,7 +24,7 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 			o.Side = "sell"
 		}
 		switch {
-		case o.ReducesInMode != "" && a.ledger.HasMode(ctx, a.request.Credential, o.ReducesInMode):
+		case o.ReducesInMode != "" && a.Reader(a.request.Credential).HasMode(ctx, o.ReducesInMode):
 			if o.Effect == trade.Setting { // the request sets the mode that the account has
 				o.ChangesAccountMode = false
 			} else {
@@ -56,11 +56,11 @@ func (a *admission) dropHarmlessSettings(ctx context.Context, o *order) {
 	}
 	if !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.checkLeverage(o) != nil }) {
 		if !o.Leverage.IsZero() {
-			a.ledger.ForgetSettings(a.request.Credential, o.Symbol)
+			a.Reader(a.request.Credential).ForgetSettings(o.Symbol)
 		}
 		return
 	}
-	positions := a.ledger.Positions(ctx, a.request.Credential, o.Symbol)
+	positions := a.Reader(a.request.Credential).Positions(ctx, o.Symbol)
 	positions = slices.DeleteFunc(positions, func(p trade.Position) bool { return o.MarginMode != "" && o.MarginMode != p.MarginMode })
 	if len(positions) == 0 {
 		return
@@ -114,7 +114,7 @@ func (a *admission) checkExitsExist(ctx context.Context, l *Limit) error {
 	if !l.KnowsEffects || !l.canRefuseForLong() {
 		return nil
 	}
-	p, hadMode := a.request.Profile, func(mode string) bool { return a.ledger.HadMode(ctx, a.request.Credential, mode) }
+	p, hadMode := a.request.Profile, func(mode string) bool { return a.Reader(a.request.Credential).HadMode(ctx, mode) }
 	for i := range a.orders {
 		o := &a.orders[i]
 		kind, hasNone := o.Kind, slices.Contains(p.NoExits, o.Kind)

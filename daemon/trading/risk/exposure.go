@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"warder/daemon/exchange/money"
@@ -29,8 +28,6 @@ const (
 	minListingAge = 2 * time.Second
 	// maxListingAge bounds how long nodes overlook orders that were placed without Warder.
 	maxListingAge = time.Minute
-	// maxWaiting is how many orders may wait for one query of the broker's open orders. They occupy request slots that cancellations also need.
-	maxWaiting = 64
 )
 
 // openOrdersTotal is the total value of the orders that a broker has listed as open.
@@ -90,34 +87,10 @@ func (p *windowQuota) releaseConfirmedOrders(latest openOrdersTotal) {
 	})
 }
 
-// openOrdersFetchQueue lets one request at a time read a credential's open orders.
-type openOrdersFetchQueue struct {
-	waiting atomic.Int32
-	turn    chan struct{} // capacity 1; guards the fields below, which describe the last attempt
-
-	ended         time.Time
-	limitRevision uint64
-	err           error
-}
-
 // refreshOpenOrdersTotal calls fetchOpenOrdersTotal, unless it can reuse a recent result.
-func (c *Controls) refreshOpenOrdersTotal(ctx context.Context, q *openOrdersFetchQueue, l *Limit) error {
-	defer q.waiting.Add(-1)
-	if q.waiting.Add(1) > maxWaiting {
-		return ErrBusy
-	}
-	select {
-	case q.turn <- struct{}{}:
-		defer func() { <-q.turn }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	isRecent := q.limitRevision == l.Revision && c.cfg.Clock().Sub(q.ended).Abs() < minListingAge
-	if !isRecent {
-		q.err = c.fetchOpenOrdersTotal(ctx, l)
-		q.ended, q.limitRevision = c.cfg.Clock(), l.Revision
-	}
-	return q.err
+func (c *Controls) refreshOpenOrdersTotal(ctx context.Context, l *Limit) error {
+	about := fmt.Sprint("the open exposure of ", l.limitScope(), " in revision ", l.Revision)
+	return c.Reader(l.Credential).Share(ctx, about, c.cfg.Clock().Add(-minListingAge), func() error { return c.fetchOpenOrdersTotal(ctx, l) })
 }
 
 // fetchOpenOrdersTotal reads the open orders from the broker and stores their value.
@@ -136,11 +109,11 @@ func (c *Controls) fetchOpenOrdersTotal(ctx context.Context, l *Limit) (err erro
 
 // valueOpenOrders returns the value of the unfilled parts of the open orders that can increase a position.
 func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amount, err error) {
-	reader, _, err := c.cfg.OpenAccount(ctx, l.Credential)
+	opened, err := c.Reader(l.Credential).Open(ctx)
 	if err != nil {
 		return money.Amount{}, err
 	}
-	open, err := reader.OpenOrders(ctx, account.Filter{Symbols: l.Symbols, Kinds: l.Markets})
+	open, err := opened.OpenOrders(ctx, account.Filter{Symbols: l.Symbols, Kinds: l.Markets})
 	if err != nil {
 		return money.Amount{}, err
 	}

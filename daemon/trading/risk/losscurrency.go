@@ -17,9 +17,9 @@ func (c *Controls) CheckLossCurrency(ctx context.Context, l, previous *Limit, p 
 	}
 	ctx, cancel := context.WithTimeout(ctx, timerCheckTimeout)
 	defer cancel()
-	reader, _, err := c.cfg.OpenAccount(ctx, l.Credential)
+	opened, err := c.Reader(l.Credential).Open(ctx)
 	if err == nil {
-		_, err = reader.Equity(ctx, account.Filter{})
+		_, err = opened.Equity(ctx, account.Filter{})
 	}
 	if errors.Is(err, accountspec.ErrNotInDollars) {
 		return invalid("a daily loss limit counts dollars, and %s; leave out --max-daily-loss", err.Error())

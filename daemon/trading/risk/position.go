@@ -21,9 +21,9 @@ import (
 
 func (c *Controls) newLedger() *ledger.Ledger {
 	return ledger.New(ledger.Config{
-		DB: c.cfg.DB, Open: c.cfg.OpenAccount, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
+		DB: c.cfg.DB, Open: c.openForLedger, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
 		Needs: func(of credential.Handle) *ledger.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
-		SawOpenOrders: c.sawOpenOrders, Keys: c.cfg.Keys, Outage: c.cfg.Outage,
+		Keys: c.cfg.Keys, Outage: c.cfg.Outage,
 	})
 }
 

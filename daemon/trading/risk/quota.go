@@ -23,7 +23,7 @@ func (c *Controls) spendQuota(ctx context.Context, limits []*Limit, entries []tr
 		}
 		err := lacking.account.reserve(ctx, lacking.sum, now)
 		if errors.As(err, new(staleOpenOrdersError)) && !hasListed {
-			hasListed, err = true, c.refreshOpenOrdersTotal(ctx, &lacking.account.listings, lacking.limit)
+			hasListed, err = true, c.refreshOpenOrdersTotal(ctx, lacking.limit)
 		}
 		if errors.As(err, new(usedTurnoverError)) && c.returnUnfilled(ctx, lacking.limit.Credential, true) {
 			err = nil

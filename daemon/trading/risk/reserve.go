@@ -280,13 +280,13 @@ func (a *admission) settle(now time.Time, s Settlement) {
 			t.Settle(each)
 		}
 		if s.IsSent && !each.Rejected {
-			a.ledger.NoteSent(a.request.Credential, &a.orders[i].OrderFacts, each.OrderID)
+			a.Reader(a.request.Credential).NoteSent(&a.orders[i].OrderFacts, each.OrderID)
 		}
 		if o := &a.orders[i]; each.OrderID != "" && !each.Rejected && o.cancelledID() != "" {
 			a.ledger.NoteGone(a.request.Credential, trade.Cancellation{Symbol: o.Symbol, ID: o.cancelledID()})
 		}
 		if s.IsSent && a.orders[i].ChangesAccountMode {
-			a.ledger.ForgetModes(a.request.Credential)
+			a.Reader(a.request.Credential).ForgetModes()
 		}
 	}
 	if !s.IsSent {

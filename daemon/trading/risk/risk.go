@@ -19,6 +19,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/version"
 	"warder/keystore/keyring"
@@ -33,7 +34,7 @@ var (
 	ErrNotFound = problem.Public(problem.NotFound, "no such halt or limit")
 	ErrExists   = problem.Public(problem.AlreadyExists, "the halt exists already")
 	ErrTooMany  = problem.Public(problem.LimitReached, "too many halts or limits")
-	ErrBusy     = ledger.ErrBusy
+	ErrBusy     = reader.ErrBusy
 	// ErrOldCluster means that some node runs a release that would ignore the new limit.
 	ErrOldCluster = ledger.ErrOldCluster
 	// ErrWideAmount means that some node runs a release that could not read an amount.
@@ -88,6 +89,7 @@ type Controls struct {
 	exits    exitCounter
 	resting  restingOrders
 	ledger   *ledger.Ledger
+	readers  *reader.Readers
 	local    localHalts
 	merging  sync.Mutex // held while local halts are replicated
 	rules    atomic.Pointer[rules]
@@ -117,6 +119,7 @@ func New(cfg Config) *Controls {
 		c.logStart = cfg.Log.Size()
 	}
 	c.ledger = c.newLedger()
+	c.readers = c.newReaders()
 	c.local.all, c.local.err = outage.Load[Halt](cfg.Outage, localHaltsName)
 	c.rules.Store(&rules{err: errNotLoaded})
 	return c
@@ -124,6 +127,7 @@ func New(cfg Config) *Controls {
 
 // ForgetAccount deletes what is known of the account of a deleted credential.
 func (c *Controls) ForgetAccount(ctx context.Context, of credential.Handle) error {
+	c.readers.Forget(of)
 	return c.ledger.Forget(ctx, of)
 }
 

@@ -167,8 +167,8 @@ func (c *Controls) returnUnfilled(ctx context.Context, of credential.Handle, isU
 	}
 	ctx, cancel := context.WithTimeout(ctx, longestWeighing)
 	defer cancel()
-	opened, _, err := c.cfg.OpenAccount(ctx, of)
-	reader, canRead := opened.(fillReader)
+	opened, err := c.Reader(of).Open(ctx)
+	reader, canRead := opened.Source.(fillReader)
 	if err != nil || !canRead {
 		return false
 	}

@@ -21,7 +21,7 @@ type Watcher interface {
 	AdmitEntry(identity.Principal) error
 	// CheckPrice returns an error if the price with which an entry was checked is suspect.
 	CheckPrice(of credential.Handle, profile *broker.Profile, market *trade.Market, symbol string) error
-	// SawOpenOrders gets the open orders of each reading of an account.
+	// SawOpenOrders gets each list of open orders that the limits read.
 	SawOpenOrders(credential.Handle, []trade.ListedOrder)
 }
 

@@ -232,7 +232,6 @@ func (v *review) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx = new(account.ModeCache).Use(ctx, Interval) // some exchanges allow few requests for the modes
 	v.pace = v.client.Profile.Account.ReviewPaceAmong(v.account.Peers)
 	if v.known.Failures == 0 && !v.isDue(v.pace.Stride, v.known.OrdersRead) {
 		return errNotDue

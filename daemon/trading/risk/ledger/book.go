@@ -14,7 +14,6 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/journal"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -26,8 +25,7 @@ var ErrOldCluster = problem.Public(problem.IllegalState, "the cluster does not u
 // book is what one node knows about one account: a copy of the record, and what the node has not published yet.
 type book struct {
 	*Ledger
-	readingLoad  atomic.Pointer[load]
-	readingModes account.ModeCache
+	readingLoad atomic.Pointer[load]
 
 	of credential.Handle
 
@@ -53,12 +51,8 @@ type book struct {
 	lastChange time.Time    // when an order on credit may last have ended through this node
 	lastSlow   time.Time    // when a lookup for a sale last took too long
 	lastRead   attempt
-	hasChanged bool // an order was placed or cancelled through this node since lastRead began
-	modes      []string
-	modesRead  time.Time
-	recent     recentOrders
-	refunds    map[string]refund        // by the key of the order
-	positions  map[string]readPositions // by symbol, as this node has last read them
+	hasChanged bool              // an order was placed or cancelled through this node since lastRead began
+	refunds    map[string]refund // by the key of the order
 
 	wantsBalances    bool      // the next reading includes them
 	balancesAsked    time.Time // when a sale last wanted them
@@ -67,7 +61,7 @@ type book struct {
 }
 
 func newBook(l *Ledger, of credential.Handle) *book {
-	return &book{Ledger: l, of: of, writing: make(turn, 1), reading: make(turn, 1), copy: &record{Credential: of}, allowances: map[place]*allowance{}, positions: map[string]readPositions{}, refunds: map[string]refund{}}
+	return &book{Ledger: l, of: of, writing: make(turn, 1), reading: make(turn, 1), copy: &record{Credential: of}, allowances: map[place]*allowance{}, refunds: map[string]refund{}}
 }
 
 // turn is a lock for which a caller can stop waiting.

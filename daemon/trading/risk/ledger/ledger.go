@@ -15,25 +15,14 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/trading/account"
 	"warder/daemon/trading/outage"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/journal"
 	"warder/keystore/kv"
 )
 
-// Account reads one account from its broker. [account.Client] has these methods.
-type Account interface {
-	OpenOrders(context.Context, account.Filter) ([]trade.ListedOrder, error)
-	Positions(context.Context, account.Filter) ([]trade.Position, error)
-	LookUp(ctx context.Context, list, symbol, id string) (trade.ListedOrder, error)
-	Recent(ctx context.Context, list, symbol string, since time.Time) ([]trade.ListedOrder, error)
-	Equity(context.Context, account.Filter) (trade.Equity, error)
-	Flows(ctx context.Context, filter account.Filter, since time.Time) ([]trade.Flow, error)
-	Balances(ctx context.Context, assets []string) (map[string]money.Amount, error)
-	Splits(ctx context.Context, since time.Time) ([]trade.Split, error)
-	Modes(context.Context) ([]string, error)
-	Market(name string) *trade.Market
-}
+// Account reads one account from its exchange.
+type Account = reader.Source
 
 // Prices values orders and positions. Package market implements it.
 type Prices interface {
@@ -45,7 +34,7 @@ type Prices interface {
 	Price(ctx context.Context, market *trade.Market, symbol string) (money.Amount, error)
 }
 
-// Config configures a Ledger. Every field but Keys, Outage and SawOpenOrders is required.
+// Config configures a Ledger. Every field but Keys and Outage is required.
 type Config struct {
 	DB *kv.DB
 	// Open returns a credential's account, and the profile of its broker.
@@ -60,8 +49,6 @@ type Config struct {
 	// transaction that stores a reading.
 	Halt     func(tx *kv.Tx, of credential.Handle, loss money.Amount, needs *Needs) error
 	IsHalted func(tx *kv.Tx, of credential.Handle) (bool, error)
-	// SawOpenOrders, if set, gets the open orders of each reading. It must neither block nor keep them.
-	SawOpenOrders func(credential.Handle, []trade.ListedOrder)
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
 	IsLeader func() bool
 	Outage   *outage.State

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader"
 	"warder/keystore/kv"
 )
 
@@ -36,7 +37,7 @@ var (
 	// ErrUnread means that an entry needs a fresh reading of the account, and there is none.
 	ErrUnread = problem.Internal("there is no fresh reading of the account")
 	// ErrBusy means that too many orders wait for the broker's answer about the account.
-	ErrBusy = problem.Public(problem.Overloaded, "too many orders wait for a reading of the account")
+	ErrBusy = reader.ErrBusy
 )
 
 // Needs says what the limits of a credential need to know about its account.
@@ -234,7 +235,6 @@ func (b *book) readAndStore(ctx context.Context, needs *Needs) error {
 	}
 	before := b.current()
 	s := &snapshot{reading: reading{Began: b.cfg.Clock(), Scope: needs.Scope, By: b.process, Interval: b.nextInterval(profile, needs)}}
-	ctx = b.readingModes.Use(ctx, slowInterval(s.Interval))
 	s.orders.began, s.needs, s.key = s.Began, needs, before.Key
 	// Prices come before balances, because a split changes both. Balances come before orders, so they show no sale that the orders lack.
 	priceErr := b.readCoinPrices(ctx, reader, needs, before, s)
@@ -295,9 +295,6 @@ func (b *book) readOrders(ctx context.Context, reader Account, needs *Needs, r *
 	if s.orders.open, err = reader.OpenOrders(ctx, filter); err != nil {
 		return fmt.Errorf("open orders: %w", err)
 	}
-	if b.cfg.SawOpenOrders != nil {
-		b.cfg.SawOpenOrders(b.of, s.orders.open)
-	}
 	_ = s.orders.lookUp(ctx, reader, r.Orders) // an order that was not looked up keeps counting in full
 	for i := range s.orders.open {
 		o := &s.orders.open[i]
@@ -344,7 +341,6 @@ func (b *book) readPositions(ctx context.Context, reader Account, needs *Needs, 
 	if err != nil {
 		return fmt.Errorf("positions: %w", err)
 	}
-	b.notePositions(needs.Filter.Symbols, positions)
 	s.positions = map[string]money.Amount{}
 	for _, p := range positions {
 		key := sizeKey(p.Symbol, p.Kind)
