@@ -106,7 +106,9 @@ type PlanBotRequest struct {
 	// The coins in the account that the bot has bought before. The node only checks them; AssignCoins makes them the bot's own.
 	Adopt []*AdoptedCoins `protobuf:"bytes,11,rep,name=adopt,proto3" json:"adopt,omitempty"`
 	// True to check only what needs no key, before a person types one. The node then ignores fields and the stored credential.
-	WithoutKey    bool `protobuf:"varint,12,opt,name=without_key,json=withoutKey,proto3" json:"without_key,omitempty"`
+	WithoutKey bool `protobuf:"varint,12,opt,name=without_key,json=withoutKey,proto3" json:"without_key,omitempty"`
+	// As in TradingLimit. Empty for no limit.
+	MaxDrawdown   string `protobuf:"bytes,13,opt,name=max_drawdown,json=maxDrawdown,proto3" json:"max_drawdown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -232,6 +234,13 @@ func (x *PlanBotRequest) GetWithoutKey() bool {
 	return false
 }
 
+func (x *PlanBotRequest) GetMaxDrawdown() string {
+	if x != nil {
+		return x.MaxDrawdown
+	}
+	return ""
+}
+
 type AdoptedCoins struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the bot's spot symbols, in any spelling.
@@ -300,9 +309,11 @@ type PlanBotResponse struct {
 	// For people: the readings that the limit needs, and that have failed. While they fail, the bot's entries are refused.
 	Problems []string `protobuf:"bytes,9,rep,name=problems,proto3" json:"problems,omitempty"`
 	// For people: the account's modes, and its positions and open orders in the bot's symbols.
-	Account       []string `protobuf:"bytes,10,rep,name=account,proto3" json:"account,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Account []string `protobuf:"bytes,10,rep,name=account,proto3" json:"account,omitempty"`
+	// A max_drawdown for the budget, if the limit has none and can have one.
+	ProposedMaxDrawdown string `protobuf:"bytes,11,opt,name=proposed_max_drawdown,json=proposedMaxDrawdown,proto3" json:"proposed_max_drawdown,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *PlanBotResponse) Reset() {
@@ -389,6 +400,13 @@ func (x *PlanBotResponse) GetAccount() []string {
 		return x.Account
 	}
 	return nil
+}
+
+func (x *PlanBotResponse) GetProposedMaxDrawdown() string {
+	if x != nil {
+		return x.ProposedMaxDrawdown
+	}
+	return ""
 }
 
 type AssetBalance struct {
@@ -549,7 +567,7 @@ type InspectBotResponse struct {
 	// The halts that apply to some or all orders of the bot.
 	Halts []*Halt `protobuf:"bytes,6,rep,name=halts,proto3" json:"halts,omitempty"`
 	// Those of these flags of "warder limit set" that work at the broker in the bot's markets: --max-position, --max-daily-loss,
-	// --max-price-deviation, --max-leverage, --markets, --no-borrowing.
+	// --max-drawdown, --max-price-deviation, --max-leverage, --markets, --no-borrowing.
 	Controls []string `protobuf:"bytes,7,rep,name=controls,proto3" json:"controls,omitempty"`
 	// See Broker.takes_stakes.
 	TakesStakes bool `protobuf:"varint,8,opt,name=takes_stakes,json=takesStakes,proto3" json:"takes_stakes,omitempty"`
@@ -558,6 +576,7 @@ type InspectBotResponse struct {
 	// The number of the cluster's nodes. Each of them can pass sales without quorum.
 	Nodes         uint32             `protobuf:"varint,28,opt,name=nodes,proto3" json:"nodes,omitempty"`
 	OwnersCoins   *OwnersCoinsAtRisk `protobuf:"bytes,34,opt,name=owners_coins,json=ownersCoins,proto3" json:"owners_coins,omitempty"`
+	Bounds        *BotBounds         `protobuf:"bytes,35,opt,name=bounds,proto3" json:"bounds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -669,6 +688,130 @@ func (x *InspectBotResponse) GetOwnersCoins() *OwnersCoinsAtRisk {
 	return nil
 }
 
+func (x *InspectBotResponse) GetBounds() *BotBounds {
+	if x != nil {
+		return x.Bounds
+	}
+	return nil
+}
+
+// BotBounds are the numbers that a bot's enforced limits guarantee together. An empty amount means that nothing bounds it.
+type BotBounds struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Currency string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The value of the long positions and entries, and of the short ones, at which entries stop.
+	Position string `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	// The value of the entries of one day in UTC.
+	Turnover string `protobuf:"bytes,3,opt,name=turnover,proto3" json:"turnover,omitempty"`
+	// The loss in a day at which entries stop. Open positions can lose more.
+	DailyLoss string `protobuf:"bytes,4,opt,name=daily_loss,json=dailyLoss,proto3" json:"daily_loss,omitempty"`
+	// The drawdown at which entries stop. Open positions can lose more.
+	Drawdown string `protobuf:"bytes,5,opt,name=drawdown,proto3" json:"drawdown,omitempty"`
+	// The value of the entries that can still pass after the exchange's answers have stated such a loss.
+	EntriesAfterLoss string `protobuf:"bytes,6,opt,name=entries_after_loss,json=entriesAfterLoss,proto3" json:"entries_after_loss,omitempty"`
+	// About what limit orders at bad prices can lose in a day: twice the price collar, times the turnover.
+	BadPrices string `protobuf:"bytes,7,opt,name=bad_prices,json=badPrices,proto3" json:"bad_prices,omitempty"`
+	// The allowed symbols and patterns in which a market entry has no bound on its price. One such entry can cost all free cash.
+	UnboundedMarketEntries []string `protobuf:"bytes,8,rep,name=unbounded_market_entries,json=unboundedMarketEntries,proto3" json:"unbounded_market_entries,omitempty"`
+	// True if the bot can send market entries in any symbol without a bound on their price.
+	AllMarketEntriesUnbounded bool `protobuf:"varint,9,opt,name=all_market_entries_unbounded,json=allMarketEntriesUnbounded,proto3" json:"all_market_entries_unbounded,omitempty"`
+	unknownFields             protoimpl.UnknownFields
+	sizeCache                 protoimpl.SizeCache
+}
+
+func (x *BotBounds) Reset() {
+	*x = BotBounds{}
+	mi := &file_warder_v1_bot_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BotBounds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BotBounds) ProtoMessage() {}
+
+func (x *BotBounds) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BotBounds.ProtoReflect.Descriptor instead.
+func (*BotBounds) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *BotBounds) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *BotBounds) GetPosition() string {
+	if x != nil {
+		return x.Position
+	}
+	return ""
+}
+
+func (x *BotBounds) GetTurnover() string {
+	if x != nil {
+		return x.Turnover
+	}
+	return ""
+}
+
+func (x *BotBounds) GetDailyLoss() string {
+	if x != nil {
+		return x.DailyLoss
+	}
+	return ""
+}
+
+func (x *BotBounds) GetDrawdown() string {
+	if x != nil {
+		return x.Drawdown
+	}
+	return ""
+}
+
+func (x *BotBounds) GetEntriesAfterLoss() string {
+	if x != nil {
+		return x.EntriesAfterLoss
+	}
+	return ""
+}
+
+func (x *BotBounds) GetBadPrices() string {
+	if x != nil {
+		return x.BadPrices
+	}
+	return ""
+}
+
+func (x *BotBounds) GetUnboundedMarketEntries() []string {
+	if x != nil {
+		return x.UnboundedMarketEntries
+	}
+	return nil
+}
+
+func (x *BotBounds) GetAllMarketEntriesUnbounded() bool {
+	if x != nil {
+		return x.AllMarketEntriesUnbounded
+	}
+	return false
+}
+
 // OwnersCoinsAtRisk bounds the value of what a bot can sell on the spot market beyond its own coins, as long as the cluster has a quorum.
 // Where a plain sale can borrow, the bot can go short by the same amounts.
 type OwnersCoinsAtRisk struct {
@@ -686,13 +829,17 @@ type OwnersCoinsAtRisk struct {
 	UsesCredit bool `protobuf:"varint,6,opt,name=uses_credit,json=usesCredit,proto3" json:"uses_credit,omitempty"`
 	// If only some of the bot's limits allow sales in doubt: the commands that change the others.
 	CommandsForDoubt []string `protobuf:"bytes,7,rep,name=commands_for_doubt,json=commandsForDoubt,proto3" json:"commands_for_doubt,omitempty"`
+	// True if the bot can also sell coins that arrive while reads fail, as long as no answer of the exchange states their sale.
+	ArrivingCoins bool `protobuf:"varint,8,opt,name=arriving_coins,json=arrivingCoins,proto3" json:"arriving_coins,omitempty"`
+	// What each node without quorum can sell, sales in doubt included. Empty for nothing.
+	PerSeparatedNode string `protobuf:"bytes,9,opt,name=per_separated_node,json=perSeparatedNode,proto3" json:"per_separated_node,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *OwnersCoinsAtRisk) Reset() {
 	*x = OwnersCoinsAtRisk{}
-	mi := &file_warder_v1_bot_proto_msgTypes[6]
+	mi := &file_warder_v1_bot_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -704,7 +851,7 @@ func (x *OwnersCoinsAtRisk) String() string {
 func (*OwnersCoinsAtRisk) ProtoMessage() {}
 
 func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[6]
+	mi := &file_warder_v1_bot_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -717,7 +864,7 @@ func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnersCoinsAtRisk.ProtoReflect.Descriptor instead.
 func (*OwnersCoinsAtRisk) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OwnersCoinsAtRisk) GetUnbounded() bool {
@@ -769,11 +916,25 @@ func (x *OwnersCoinsAtRisk) GetCommandsForDoubt() []string {
 	return nil
 }
 
+func (x *OwnersCoinsAtRisk) GetArrivingCoins() bool {
+	if x != nil {
+		return x.ArrivingCoins
+	}
+	return false
+}
+
+func (x *OwnersCoinsAtRisk) GetPerSeparatedNode() string {
+	if x != nil {
+		return x.PerSeparatedNode
+	}
+	return ""
+}
+
 var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\x84\x05\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xb0\x05\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -789,10 +950,11 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\x128\n" +
 	"\x05adopt\x18\v \x03(\v2\x17.warder.v1.AdoptedCoinsB\t\xbaH\x06\x92\x01\x03\x10\xf4\x03R\x05adopt\x12\x1f\n" +
 	"\vwithout_key\x18\f \x01(\bR\n" +
-	"withoutKey\"T\n" +
+	"withoutKey\x12*\n" +
+	"\fmax_drawdown\x18\r \x01(\tB\a\xbaH\x04r\x02( R\vmaxDrawdown\"T\n" +
 	"\fAdoptedCoins\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12#\n" +
-	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xad\x02\n" +
+	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xe1\x02\n" +
 	"\x0fPlanBotResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12%\n" +
@@ -802,7 +964,8 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\bbalances\x18\b \x03(\v2\x17.warder.v1.AssetBalanceR\bbalances\x12\x1a\n" +
 	"\bproblems\x18\t \x03(\tR\bproblems\x12\x18\n" +
 	"\aaccount\x18\n" +
-	" \x03(\tR\aaccount\"\x96\x01\n" +
+	" \x03(\tR\aaccount\x122\n" +
+	"\x15proposed_max_drawdown\x18\v \x01(\tR\x13proposedMaxDrawdown\"\x96\x01\n" +
 	"\fAssetBalance\x12\x14\n" +
 	"\x05asset\x18\x01 \x01(\tR\x05asset\x12\x1a\n" +
 	"\bquantity\x18\x02 \x01(\tR\bquantity\x12\x16\n" +
@@ -812,7 +975,7 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x11InspectBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
-	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\"\xd0\x03\n" +
+	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\"\xfe\x03\n" +
 	"\x12InspectBotResponse\x122\n" +
 	"\aclasses\x18\x01 \x03(\x0e2\x18.warder.v1.EndpointClassR\aclasses\x12\x1d\n" +
 	"\n" +
@@ -826,7 +989,20 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\ftakes_stakes\x18\b \x01(\bR\vtakesStakes\x12+\n" +
 	"\x12may_use_real_money\x18\t \x01(\bR\x0fmayUseRealMoney\x12\x14\n" +
 	"\x05nodes\x18\x1c \x01(\rR\x05nodes\x12?\n" +
-	"\fowners_coins\x18\" \x01(\v2\x1c.warder.v1.OwnersCoinsAtRiskR\vownersCoins\"\xf0\x01\n" +
+	"\fowners_coins\x18\" \x01(\v2\x1c.warder.v1.OwnersCoinsAtRiskR\vownersCoins\x12,\n" +
+	"\x06bounds\x18# \x01(\v2\x14.warder.v1.BotBoundsR\x06bounds\"\xe2\x02\n" +
+	"\tBotBounds\x12\x1a\n" +
+	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bposition\x18\x02 \x01(\tR\bposition\x12\x1a\n" +
+	"\bturnover\x18\x03 \x01(\tR\bturnover\x12\x1d\n" +
+	"\n" +
+	"daily_loss\x18\x04 \x01(\tR\tdailyLoss\x12\x1a\n" +
+	"\bdrawdown\x18\x05 \x01(\tR\bdrawdown\x12,\n" +
+	"\x12entries_after_loss\x18\x06 \x01(\tR\x10entriesAfterLoss\x12\x1d\n" +
+	"\n" +
+	"bad_prices\x18\a \x01(\tR\tbadPrices\x128\n" +
+	"\x18unbounded_market_entries\x18\b \x03(\tR\x16unboundedMarketEntries\x12?\n" +
+	"\x1call_market_entries_unbounded\x18\t \x01(\bR\x19allMarketEntriesUnbounded\"\xc5\x02\n" +
 	"\x11OwnersCoinsAtRisk\x12\x1c\n" +
 	"\tunbounded\x18\x01 \x01(\bR\tunbounded\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\tR\x05total\x12\x17\n" +
@@ -835,7 +1011,9 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\ruses_turnover\x18\x05 \x01(\bR\fusesTurnover\x12\x1f\n" +
 	"\vuses_credit\x18\x06 \x01(\bR\n" +
 	"usesCredit\x12,\n" +
-	"\x12commands_for_doubt\x18\a \x03(\tR\x10commandsForDoubt*\x9b\x01\n" +
+	"\x12commands_for_doubt\x18\a \x03(\tR\x10commandsForDoubt\x12%\n" +
+	"\x0earriving_coins\x18\b \x01(\bR\rarrivingCoins\x12,\n" +
+	"\x12per_separated_node\x18\t \x01(\tR\x10perSeparatedNode*\x9b\x01\n" +
 	"\bKeyCheck\x12\x19\n" +
 	"\x15KEY_CHECK_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17KEY_CHECK_NOT_SUPPORTED\x10\x01\x12\x1c\n" +
@@ -861,7 +1039,7 @@ func file_warder_v1_bot_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_bot_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_warder_v1_bot_proto_goTypes = []any{
 	(KeyCheck)(0),               // 0: warder.v1.KeyCheck
 	(*PlanBotRequest)(nil),      // 1: warder.v1.PlanBotRequest
@@ -870,36 +1048,38 @@ var file_warder_v1_bot_proto_goTypes = []any{
 	(*AssetBalance)(nil),        // 4: warder.v1.AssetBalance
 	(*InspectBotRequest)(nil),   // 5: warder.v1.InspectBotRequest
 	(*InspectBotResponse)(nil),  // 6: warder.v1.InspectBotResponse
-	(*OwnersCoinsAtRisk)(nil),   // 7: warder.v1.OwnersCoinsAtRisk
-	(*SecretField)(nil),         // 8: warder.v1.SecretField
-	(*Principal)(nil),           // 9: warder.v1.Principal
-	(*durationpb.Duration)(nil), // 10: google.protobuf.Duration
-	(*TradingLimit)(nil),        // 11: warder.v1.TradingLimit
-	(EndpointClass)(0),          // 12: warder.v1.EndpointClass
-	(*Halt)(nil),                // 13: warder.v1.Halt
+	(*BotBounds)(nil),           // 7: warder.v1.BotBounds
+	(*OwnersCoinsAtRisk)(nil),   // 8: warder.v1.OwnersCoinsAtRisk
+	(*SecretField)(nil),         // 9: warder.v1.SecretField
+	(*Principal)(nil),           // 10: warder.v1.Principal
+	(*durationpb.Duration)(nil), // 11: google.protobuf.Duration
+	(*TradingLimit)(nil),        // 12: warder.v1.TradingLimit
+	(EndpointClass)(0),          // 13: warder.v1.EndpointClass
+	(*Halt)(nil),                // 14: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
-	8,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
-	9,  // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
-	10, // 2: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
+	9,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
+	10, // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
+	11, // 2: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
 	2,  // 3: warder.v1.PlanBotRequest.adopt:type_name -> warder.v1.AdoptedCoins
-	11, // 4: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
+	12, // 4: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
 	0,  // 5: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
 	4,  // 6: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
-	9,  // 7: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	12, // 8: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	9,  // 9: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	13, // 10: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	7,  // 11: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
-	1,  // 12: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	5,  // 13: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	3,  // 14: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	6,  // 15: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	14, // [14:16] is the sub-list for method output_type
-	12, // [12:14] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	10, // 7: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	13, // 8: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	10, // 9: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	14, // 10: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	8,  // 11: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	7,  // 12: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
+	1,  // 13: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	5,  // 14: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	3,  // 15: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	6,  // 16: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	15, // [15:17] is the sub-list for method output_type
+	13, // [13:15] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }
@@ -916,7 +1096,7 @@ func file_warder_v1_bot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_bot_proto_rawDesc), len(file_warder_v1_bot_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

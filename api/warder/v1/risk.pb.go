@@ -244,12 +244,14 @@ type Halt struct {
 	Reason     string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	HaltedBy   *Principal             `protobuf:"bytes,4,opt,name=halted_by,json=haltedBy,proto3" json:"halted_by,omitempty"`
 	HaltedAt   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=halted_at,json=haltedAt,proto3" json:"halted_at,omitempty"`
-	// True if the credential's daily loss limit was reached. After a resume, the loss is counted anew.
+	// True if the credential's daily loss limit or its maximum drawdown was reached. After a resume, the day's loss is counted anew.
 	ByLossLimit bool `protobuf:"varint,6,opt,name=by_loss_limit,json=byLossLimit,proto3" json:"by_loss_limit,omitempty"`
 	// The ID of the alert to which the halt is the response, or empty.
 	ByAlert string `protobuf:"bytes,7,opt,name=by_alert,json=byAlert,proto3" json:"by_alert,omitempty"`
 	// True if root has stored the halt on a node without quorum, and the other nodes do not have it yet.
-	OnlyThisNode  bool `protobuf:"varint,8,opt,name=only_this_node,json=onlyThisNode,proto3" json:"only_this_node,omitempty"`
+	OnlyThisNode bool `protobuf:"varint,8,opt,name=only_this_node,json=onlyThisNode,proto3" json:"only_this_node,omitempty"`
+	// With by_loss_limit: true if the maximum drawdown was reached. Only a resume with reset_peak counts the drawdown anew.
+	ByDrawdown    bool `protobuf:"varint,9,opt,name=by_drawdown,json=byDrawdown,proto3" json:"by_drawdown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -336,6 +338,13 @@ func (x *Halt) GetByAlert() string {
 func (x *Halt) GetOnlyThisNode() bool {
 	if x != nil {
 		return x.OnlyThisNode
+	}
+	return false
+}
+
+func (x *Halt) GetByDrawdown() bool {
+	if x != nil {
+		return x.ByDrawdown
 	}
 	return false
 }
@@ -656,7 +665,10 @@ type ResumeTradingRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Scope *HaltScope             `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
 	// True if the halt shall become reduce-only instead of ending. No entry passes meanwhile.
-	ExitsOnly     bool `protobuf:"varint,2,opt,name=exits_only,json=exitsOnly,proto3" json:"exits_only,omitempty"`
+	ExitsOnly bool `protobuf:"varint,2,opt,name=exits_only,json=exitsOnly,proto3" json:"exits_only,omitempty"`
+	// True if the present result of the scope's credential shall become its peak, so that its drawdown is 0. The scope must be exactly one
+	// credential, which need not be halted. The caller also needs the action limit.write.
+	ResetPeak     bool `protobuf:"varint,3,opt,name=reset_peak,json=resetPeak,proto3" json:"reset_peak,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -705,12 +717,23 @@ func (x *ResumeTradingRequest) GetExitsOnly() bool {
 	return false
 }
 
+func (x *ResumeTradingRequest) GetResetPeak() bool {
+	if x != nil {
+		return x.ResetPeak
+	}
+	return false
+}
+
 type ResumeTradingResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The halt that has ended, or has become reduce-only.
 	Halt *Halt `protobuf:"bytes,1,opt,name=halt,proto3" json:"halt,omitempty"`
 	// The halts that still stop some of the same requests.
-	Remaining     []*Halt `protobuf:"bytes,2,rep,name=remaining,proto3" json:"remaining,omitempty"`
+	Remaining []*Halt `protobuf:"bytes,2,rep,name=remaining,proto3" json:"remaining,omitempty"`
+	// True if the peak was reset.
+	PeakReset bool `protobuf:"varint,3,opt,name=peak_reset,json=peakReset,proto3" json:"peak_reset,omitempty"`
+	// What the caller may not expect, in sentences for people: for example, that the drawdown is still at its limit.
+	Warnings      []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -755,6 +778,20 @@ func (x *ResumeTradingResponse) GetHalt() *Halt {
 func (x *ResumeTradingResponse) GetRemaining() []*Halt {
 	if x != nil {
 		return x.Remaining
+	}
+	return nil
+}
+
+func (x *ResumeTradingResponse) GetPeakReset() bool {
+	if x != nil {
+		return x.PeakReset
+	}
+	return false
+}
+
+func (x *ResumeTradingResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -903,14 +940,20 @@ type TradingLimit struct {
 	CountFills bool `protobuf:"varint,27,opt,name=count_fills,json=countFills,proto3" json:"count_fills,omitempty"`
 	// For how long a node without quorum passes reads, cancellations and exits by its last known rules; at most 24 hours. Absent for not at all.
 	WithoutQuorum *durationpb.Duration `protobuf:"bytes,28,opt,name=without_quorum,json=withoutQuorum,proto3" json:"without_quorum,omitempty"`
-	// True if the leader closes the positions when max_daily_loss is reached. To set it, the caller also needs the action trading.close.
+	// True if the leader closes the positions when max_daily_loss or max_drawdown is reached. To set it, the caller also needs the action
+	// trading.close.
 	CloseOnLoss bool `protobuf:"varint,30,opt,name=close_on_loss,json=closeOnLoss,proto3" json:"close_on_loss,omitempty"`
 	// True if a market exit passes at any price also where the broker's market orders state a price, as at Hyperliquid.
 	AllowSlippage bool `protobuf:"varint,31,opt,name=allow_slippage,json=allowSlippage,proto3" json:"allow_slippage,omitempty"`
 	// True if the limit is not enforced. It then refuses nothing, and the audit log records what it would refuse.
-	Observe       bool `protobuf:"varint,32,opt,name=observe,proto3" json:"observe,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Observe bool `protobuf:"varint,32,opt,name=observe,proto3" json:"observe,omitempty"`
+	// The drawdown at which Warder halts the credential as reduce-only; see GetAccountResponse.drawdown. Empty for no limit. Only a limit for
+	// all identities together can have it.
+	MaxDrawdown string `protobuf:"bytes,33,opt,name=max_drawdown,json=maxDrawdown,proto3" json:"max_drawdown,omitempty"`
+	// True if a market entry in a symbol that only a pattern allows gets a bound on its price.
+	BoundMarketEntries bool `protobuf:"varint,34,opt,name=bound_market_entries,json=boundMarketEntries,proto3" json:"bound_market_entries,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *TradingLimit) Reset() {
@@ -1156,6 +1199,20 @@ func (x *TradingLimit) GetAllowSlippage() bool {
 func (x *TradingLimit) GetObserve() bool {
 	if x != nil {
 		return x.Observe
+	}
+	return false
+}
+
+func (x *TradingLimit) GetMaxDrawdown() string {
+	if x != nil {
+		return x.MaxDrawdown
+	}
+	return ""
+}
+
+func (x *TradingLimit) GetBoundMarketEntries() bool {
+	if x != nil {
+		return x.BoundMarketEntries
 	}
 	return false
 }
@@ -1816,6 +1873,12 @@ type GetAccountResponse struct {
 	SpotPositionsOfBots []*AccountPosition `protobuf:"bytes,8,rep,name=spot_positions_of_bots,json=spotPositionsOfBots,proto3" json:"spot_positions_of_bots,omitempty"`
 	// The first reading of each minute since loss_since, the oldest first. For the time before the node's start, one of each 5 minutes.
 	LossHistory []*LossSample `protobuf:"bytes,9,rep,name=loss_history,json=lossHistory,proto3" json:"loss_history,omitempty"`
+	// The peak minus the result, and 0 above the peak. Empty if Warder does not count the result.
+	Drawdown string `protobuf:"bytes,10,opt,name=drawdown,proto3" json:"drawdown,omitempty"`
+	// The gains minus the losses of all days since Warder began to count. Transfers do not change it.
+	Result string `protobuf:"bytes,11,opt,name=result,proto3" json:"result,omitempty"`
+	// The highest result at a midnight in UTC, since an operator last reset the peak.
+	Peak string `protobuf:"bytes,12,opt,name=peak,proto3" json:"peak,omitempty"`
 	// For people: what has happened in the account without the bots, such as a split or a sale by hand, and the command that helps.
 	Notices []string `protobuf:"bytes,16,rep,name=notices,proto3" json:"notices,omitempty"`
 	// What the reviews of the account do not find within two minutes, in sentences for people.
@@ -1915,6 +1978,27 @@ func (x *GetAccountResponse) GetLossHistory() []*LossSample {
 		return x.LossHistory
 	}
 	return nil
+}
+
+func (x *GetAccountResponse) GetDrawdown() string {
+	if x != nil {
+		return x.Drawdown
+	}
+	return ""
+}
+
+func (x *GetAccountResponse) GetResult() string {
+	if x != nil {
+		return x.Result
+	}
+	return ""
+}
+
+func (x *GetAccountResponse) GetPeak() string {
+	if x != nil {
+		return x.Peak
+	}
+	return ""
 }
 
 func (x *GetAccountResponse) GetNotices() []string {
@@ -2324,7 +2408,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"credential\x12<\n" +
 	"\x06broker\x18\x03 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06broker\x12\x1f\n" +
 	"\x06symbol\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x120\n" +
-	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\"\xbc\x02\n" +
+	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\"\xdd\x02\n" +
 	"\x04Halt\x12*\n" +
 	"\x05scope\x18\x01 \x01(\v2\x14.warder.v1.HaltScopeR\x05scope\x12\x1f\n" +
 	"\vreduce_only\x18\x02 \x01(\bR\n" +
@@ -2334,7 +2418,9 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\thalted_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\bhaltedAt\x12\"\n" +
 	"\rby_loss_limit\x18\x06 \x01(\bR\vbyLossLimit\x12\x19\n" +
 	"\bby_alert\x18\a \x01(\tR\abyAlert\x12$\n" +
-	"\x0eonly_this_node\x18\b \x01(\bR\fonlyThisNode\"\x84\x01\n" +
+	"\x0eonly_this_node\x18\b \x01(\bR\fonlyThisNode\x12\x1f\n" +
+	"\vby_drawdown\x18\t \x01(\bR\n" +
+	"byDrawdown\"\x84\x01\n" +
 	"\x12HaltTradingRequest\x12*\n" +
 	"\x05scope\x18\x01 \x01(\v2\x14.warder.v1.HaltScopeR\x05scope\x12\x1f\n" +
 	"\vreduce_only\x18\x02 \x01(\bR\n" +
@@ -2356,17 +2442,22 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\asymbols\x18\x04 \x03(\tR\asymbols\x12\x14\n" +
 	"\x05error\x18\x05 \x01(\tR\x05error\x12\x1f\n" +
 	"\vnot_covered\x18\x06 \x03(\tR\n" +
-	"notCovered\"a\n" +
+	"notCovered\"\x80\x01\n" +
 	"\x14ResumeTradingRequest\x12*\n" +
 	"\x05scope\x18\x01 \x01(\v2\x14.warder.v1.HaltScopeR\x05scope\x12\x1d\n" +
 	"\n" +
-	"exits_only\x18\x02 \x01(\bR\texitsOnly\"k\n" +
+	"exits_only\x18\x02 \x01(\bR\texitsOnly\x12\x1d\n" +
+	"\n" +
+	"reset_peak\x18\x03 \x01(\bR\tresetPeak\"\xa6\x01\n" +
 	"\x15ResumeTradingResponse\x12#\n" +
 	"\x04halt\x18\x01 \x01(\v2\x0f.warder.v1.HaltR\x04halt\x12-\n" +
-	"\tremaining\x18\x02 \x03(\v2\x0f.warder.v1.HaltR\tremaining\"\x12\n" +
+	"\tremaining\x18\x02 \x03(\v2\x0f.warder.v1.HaltR\tremaining\x12\x1d\n" +
+	"\n" +
+	"peak_reset\x18\x03 \x01(\bR\tpeakReset\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\x12\n" +
 	"\x10ListHaltsRequest\":\n" +
 	"\x11ListHaltsResponse\x12%\n" +
-	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\x91\v\n" +
+	"\x05halts\x18\x01 \x03(\v2\x0f.warder.v1.HaltR\x05halts\"\xef\v\n" +
 	"\fTradingLimit\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
@@ -2401,7 +2492,9 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x0ewithout_quorum\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\rwithoutQuorum\x12\"\n" +
 	"\rclose_on_loss\x18\x1e \x01(\bR\vcloseOnLoss\x12%\n" +
 	"\x0eallow_slippage\x18\x1f \x01(\bR\rallowSlippage\x12\x18\n" +
-	"\aobserve\x18  \x01(\bR\aobserve\"\xd2\x01\n" +
+	"\aobserve\x18  \x01(\bR\aobserve\x12*\n" +
+	"\fmax_drawdown\x18! \x01(\tB\a\xbaH\x04r\x02( R\vmaxDrawdown\x120\n" +
+	"\x14bound_market_entries\x18\" \x01(\bR\x12boundMarketEntries\"\xd2\x01\n" +
 	"\vSymbolLimit\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12*\n" +
 	"\fmax_quantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\vmaxQuantity\x12$\n" +
@@ -2444,7 +2537,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\arefresh\x18\x03 \x01(\bR\arefresh\x12*\n" +
-	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\"\xa2\x04\n" +
+	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\"\xea\x04\n" +
 	"\x12GetAccountResponse\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x128\n" +
 	"\x18reading_interval_seconds\x18\x02 \x01(\x03R\x16readingIntervalSeconds\x12#\n" +
@@ -2455,7 +2548,11 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\n" +
 	"loss_since\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tlossSince\x12O\n" +
 	"\x16spot_positions_of_bots\x18\b \x03(\v2\x1a.warder.v1.AccountPositionR\x13spotPositionsOfBots\x128\n" +
-	"\floss_history\x18\t \x03(\v2\x15.warder.v1.LossSampleR\vlossHistory\x12\x18\n" +
+	"\floss_history\x18\t \x03(\v2\x15.warder.v1.LossSampleR\vlossHistory\x12\x1a\n" +
+	"\bdrawdown\x18\n" +
+	" \x01(\tR\bdrawdown\x12\x16\n" +
+	"\x06result\x18\v \x01(\tR\x06result\x12\x12\n" +
+	"\x04peak\x18\f \x01(\tR\x04peak\x12\x18\n" +
 	"\anotices\x18\x10 \x03(\tR\anotices\x12\x1f\n" +
 	"\vreview_gaps\x18< \x03(\tR\n" +
 	"reviewGaps\"U\n" +
