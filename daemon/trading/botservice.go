@@ -27,6 +27,7 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
+	"warder/internal/version"
 )
 
 type botService struct {
@@ -75,9 +76,9 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err != nil {
 		return nil, err
 	}
-	hasLeeway, err := s.controls.HasLeeway(ctx)
-	if err != nil || wanted.Dedicated && !hasLeeway {
-		return nil, cmp.Or(err, risk.ErrNoLeeway)
+	hasLeeway, err := s.controls.HasFeature(ctx, version.ExitLeeway)
+	if err != nil {
+		return nil, err
 	}
 	wanted.IsOldCluster = !hasLeeway
 	splitting, stop := context.WithTimeout(ctx, maxSymbolSearch)
@@ -87,16 +88,16 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err != nil {
 		return nil, err
 	}
-	if err := s.controls.CheckPatternFeature(ctx, &limit); err != nil {
-		return nil, err
-	}
 	if limit.WithoutQuorum, err = s.planWithoutQuorum(ctx, request.GetWithoutQuorum()); err != nil {
 		return nil, err
 	}
 	if limit.BoundsSlippage(of.Profile) {
-		if limit.AllowSlippage, err = s.controls.HasSlippage(ctx); err != nil {
+		if limit.AllowSlippage, err = s.controls.HasFeature(ctx, version.ExitSlippage); err != nil {
 			return nil, err
 		}
+	}
+	if err := cmp.Or(limit.FitTo(of.Profile), s.controls.CheckFeatures(ctx, &limit)); err != nil {
+		return nil, err
 	}
 	limit.Credential, limit.Currency = of.Credential, limit.CurrencyAt(of.Profile)
 	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes}

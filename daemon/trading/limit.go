@@ -8,16 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/rpc"
-	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
@@ -104,27 +100,6 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	}, nil
 }
 
-// mergeBounds replaces the numbers that a message states.
-func mergeBounds(own *risk.SymbolLimit, message *warderv1.SymbolLimit) (err error) {
-	for _, number := range []struct {
-		text string
-		to   *money.Amount
-	}{
-		{message.GetMaxQuantity(), &own.MaxQuantity},
-		{message.GetMinPrice(), &own.MinPrice},
-		{message.GetMaxPrice(), &own.MaxPrice},
-		{message.GetMaxPosition(), &own.MaxPosition},
-	} {
-		if number.text == "" {
-			continue
-		}
-		if *number.to, err = risk.ParseAmount(number.text); err != nil {
-			return fmt.Errorf("symbol_limits: %w", err)
-		}
-	}
-	return nil
-}
-
 // describeLimit returns a limit with its currency. A limit can outlive its credential, and then the currency is unknown.
 func (s riskService) describeLimit(ctx context.Context, l risk.Limit) *warderv1.TradingLimit {
 	if profile, err := profileOf(ctx, s.credentials, l.Credential); err == nil {
@@ -183,112 +158,4 @@ func (s riskService) explainMissingLimit(ctx context.Context, of credential.Hand
 		return missing
 	}
 	return err
-}
-
-var rateKinds = rpc.Enum[warderv1.TradingRateKind, risk.Rate]{
-	warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_SECOND:     risk.OrdersPerSecond,
-	warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_MINUTE:     risk.OrdersPerMinute,
-	warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_MINUTE:      risk.ValuePerMinute,
-	warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_HOUR:        risk.ValuePerHour,
-	warderv1.TradingRateKind_TRADING_RATE_KIND_VALUE_PER_DAY:         risk.ValuePerDay,
-	warderv1.TradingRateKind_TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE: risk.SameOrderPerMinute,
-	warderv1.TradingRateKind_TRADING_RATE_KIND_OPEN_EXPOSURE:         risk.OpenExposure,
-}
-
-// toLimit converts everything but the bounds of single symbols, which depend on the stored limit.
-func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.Limit, err error) {
-	l = risk.Limit{
-		Credential: credential.Handle{Namespace: resource.Namespace, Name: resource.Name}, Symbols: message.GetSymbols(), NoMarketOrders: message.GetNoMarketOrders(),
-		Currency: message.GetCurrency(), MarginModes: message.GetMarginModes(), NoBorrowing: message.GetNoBorrowing(),
-		BySymbol: map[string]risk.SymbolLimit{}, Rates: map[risk.Rate]money.Amount{}, DeadMan: message.GetDeadMan().AsDuration(),
-		WithoutQuorum: message.GetWithoutQuorum().AsDuration(), CloseOnLoss: message.GetCloseOnLoss(), AllowSlippage: message.GetAllowSlippage(),
-		Dedicated: message.GetDedicatedAccount(), SellInDoubt: message.GetSellInDoubt(), NoFeeExcess: message.GetNoFeeExcess(), CountFills: message.GetCountFills(),
-		Observe: message.GetObserve(),
-	}
-	for _, kind := range message.GetMarkets() {
-		l.Markets = append(l.Markets, trade.MarketKind(kind))
-	}
-	if l.Identity, err = rpc.ToOptionalPrincipal(message.GetIdentity()); err != nil {
-		return risk.Limit{}, err
-	}
-	for _, amount := range []struct {
-		name, text string
-		to         *money.Amount
-	}{
-		{"max_order_value", message.GetMaxOrderValue(), &l.MaxValue},
-		{"max_price_deviation", message.GetMaxPriceDeviation(), &l.MaxPriceDeviation},
-		{"market_order_margin", message.GetMarketOrderMargin(), &l.MarketOrderMargin},
-		{"max_cancel_ratio", message.GetMaxCancelRatio(), &l.MaxCancelRatio},
-		{"max_position", message.GetMaxPosition(), &l.MaxPosition},
-		{"max_daily_loss", message.GetMaxDailyLoss(), &l.MaxDailyLoss},
-		{"max_leverage", message.GetMaxLeverage(), &l.MaxLeverage},
-	} {
-		if *amount.to, err = risk.ParseAmount(amount.text); err != nil {
-			return risk.Limit{}, fmt.Errorf("%s: %w", amount.name, err)
-		}
-	}
-	if l.Hours, err = risk.ParseHours(message.GetTradingHours()); err != nil {
-		return risk.Limit{}, err
-	}
-	for _, one := range message.GetRates() {
-		rate, err := rateKinds.Parse(one.GetKind())
-		if err != nil {
-			return risk.Limit{}, err
-		}
-		if _, isRepeated := l.Rates[rate]; isRepeated {
-			return risk.Limit{}, fmt.Errorf("%w: rates has the kind %s twice", rpc.ErrField, rate)
-		}
-		if l.Rates[rate], err = risk.ParseAmount(one.GetLimit()); err != nil {
-			return risk.Limit{}, fmt.Errorf("%s: %w", rate, err)
-		}
-	}
-	return l, nil
-}
-
-// fromAmount formats an amount for the API. Zero means unset and becomes "".
-func fromAmount(a money.Amount) string {
-	if a.IsZero() {
-		return ""
-	}
-	return a.String()
-}
-
-func fromLimit(l risk.Limit) *warderv1.TradingLimit {
-	message := &warderv1.TradingLimit{
-		Namespace: l.Credential.Namespace.String(), Name: l.Credential.Name.String(), Identity: rpc.FromOptionalPrincipal(l.Identity),
-		Symbols: l.Symbols, NoMarketOrders: l.NoMarketOrders, TradingHours: l.Hours.String(), MaxOrderValue: fromAmount(l.MaxValue), Revision: l.Revision,
-		MaxPriceDeviation: fromAmount(l.MaxPriceDeviation), MarketOrderMargin: fromAmount(l.MarketOrderMargin),
-		MaxCancelRatio: fromAmount(l.MaxCancelRatio), OrdersSent: l.Sent.Orders, CancelsSent: l.Sent.Cancels,
-		Currency: l.Currency, MaxPosition: fromAmount(l.MaxPosition), MaxDailyLoss: fromAmount(l.MaxDailyLoss), MaxLeverage: fromAmount(l.MaxLeverage),
-		MarginModes: l.MarginModes, NoBorrowing: l.NoBorrowing,
-		DedicatedAccount: l.Dedicated, SellInDoubt: l.SellInDoubt, NoFeeExcess: l.NoFeeExcess, CountFills: l.CountFills,
-		CloseOnLoss: l.CloseOnLoss, AllowSlippage: l.AllowSlippage, Observe: l.Observe,
-	}
-	if l.DeadMan != 0 {
-		message.DeadMan = durationpb.New(l.DeadMan)
-	}
-	if l.WithoutQuorum != 0 {
-		message.WithoutQuorum = durationpb.New(l.WithoutQuorum)
-	}
-	for _, kind := range l.Markets {
-		message.Markets = append(message.Markets, string(kind))
-	}
-	for _, symbol := range l.Symbols {
-		if own, limited := l.BySymbol[symbol]; limited {
-			message.SymbolLimits = append(message.SymbolLimits, &warderv1.SymbolLimit{
-				Symbol: symbol, MaxQuantity: fromAmount(own.MaxQuantity), MinPrice: fromAmount(own.MinPrice), MaxPrice: fromAmount(own.MaxPrice),
-				MaxPosition: fromAmount(own.MaxPosition),
-			})
-		}
-	}
-	for _, rate := range risk.Rates() {
-		if limit := l.Rates[rate]; !limit.IsZero() {
-			one := &warderv1.TradingRate{Kind: rateKinds.Wire(rate), Limit: limit.String()}
-			if used, known := l.Used[rate]; known {
-				one.Used = used.String()
-			}
-			message.Rates = append(message.Rates, one)
-		}
-	}
-	return message
 }

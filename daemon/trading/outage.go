@@ -15,7 +15,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
-	"warder/daemon/trading/risk"
+	"warder/internal/version"
 )
 
 // defaultWithoutQuorum is the time without quorum of a new bot.
@@ -34,14 +34,14 @@ func isRoot(_ context.Context, caller access.Caller) bool { return caller.Local(
 
 // planWithoutQuorum returns the time without quorum for a new bot's limit.
 func (s botService) planWithoutQuorum(ctx context.Context, wanted *durationpb.Duration) (time.Duration, error) {
-	isEnabled, err := s.controls.HasExitsWithoutQuorum(ctx)
+	isEnabled, err := s.controls.HasFeature(ctx, version.ExitsWithoutQuorum)
 	switch {
 	case err != nil || wanted == nil && !isEnabled:
 		return 0, err
 	case wanted == nil:
 		return defaultWithoutQuorum, nil
 	}
-	return wanted.AsDuration(), (&risk.Limit{WithoutQuorum: wanted.AsDuration()}).CheckWithoutQuorum(isEnabled)
+	return wanted.AsDuration(), nil
 }
 
 // TimeIsOver is in the sentence of DescribeOutage about a credential whose exits no longer pass.

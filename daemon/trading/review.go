@@ -16,6 +16,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/rules"
+	"warder/internal/version"
 	"warder/keystore/keyring"
 )
 
@@ -77,9 +78,9 @@ func DiagnoseRules(ctx context.Context, pipeline *access.Pipeline, caller access
 		add(policy.LimitRead, l.Credential.Namespace, rules.OldRules{}.CheckLimit(fromLimit(l), profile, !exists && l.Identity != identity.Principal{}))
 	}
 	all, readErr := controls.AllLimits(ctx)
-	hasLeeway, featureErr := controls.HasLeeway(ctx)
-	hasOutages, outageErr := controls.HasExitsWithoutQuorum(ctx)
-	canSlip, slipErr := controls.HasSlippage(ctx)
+	hasLeeway, featureErr := controls.HasFeature(ctx, version.ExitLeeway)
+	hasOutages, outageErr := controls.HasFeature(ctx, version.ExitsWithoutQuorum)
+	canSlip, slipErr := controls.HasFeature(ctx, version.ExitSlippage)
 	for i := range all {
 		if l := &all[i]; hasLeeway && l.KnowsEffects { // the others must be stored again first
 			flags := l.MissingSettings(hasOutages)

@@ -14,6 +14,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/issuerpreset"
+	"warder/internal/limitfield"
 	"warder/internal/usertext"
 )
 
@@ -123,14 +124,11 @@ var (
 )
 
 func normalizeLimit(l *warderv1.TradingLimit) error {
-	amounts := []*string{&l.MaxOrderValue, &l.MaxPriceDeviation, &l.MarketOrderMargin, &l.MaxCancelRatio, &l.MaxPosition, &l.MaxDailyLoss, &l.MaxLeverage}
-	hasMoney := l.GetMaxOrderValue()+l.GetMaxPosition()+l.GetMaxDailyLoss() != ""
 	slices.SortStableFunc(l.GetRates(), func(a, b *warderv1.TradingRate) int { return int(a.GetKind() - b.GetKind()) })
 	for i, rate := range l.GetRates() {
 		if rate.GetKind() == 0 || rate.GetLimit() == "" || i > 0 && l.GetRates()[i-1].GetKind() == rate.GetKind() {
 			return errors.New("each of rates needs a limit, and a kind that no other has")
 		}
-		amounts, hasMoney = append(amounts, &rate.Limit), hasMoney || !strings.Contains(rate.GetKind().String(), "ORDER")
 	}
 	place := func(s *warderv1.SymbolLimit) int { return slices.Index(l.GetSymbols(), s.GetSymbol()) }
 	slices.SortStableFunc(l.GetSymbolLimits(), func(a, b *warderv1.SymbolLimit) int { return place(a) - place(b) })
@@ -139,19 +137,17 @@ func normalizeLimit(l *warderv1.TradingLimit) error {
 		if place(s) < 0 || i > 0 && l.GetSymbolLimits()[i-1].GetSymbol() == s.GetSymbol() || s.GetMaxQuantity()+s.GetMinPrice()+s.GetMaxPrice()+s.GetMaxPosition() == "" {
 			return fmt.Errorf("symbol_limits: %.70q must be spelled as in symbols, appear once, and have a bound", s.GetSymbol())
 		}
-		amounts, hasMoney = append(amounts, &s.MaxQuantity, &s.MinPrice, &s.MaxPrice, &s.MaxPosition), hasMoney || s.GetMaxPosition() != ""
 	}
-	for _, amount := range amounts {
-		if *amount == "" {
-			continue
-		}
+	for _, number := range limitfield.Numbers(l) {
+		amount := number.Text
 		parts := amountPattern.FindStringSubmatch(*amount)
 		if parts == nil || parts[1]+parts[2] == "0" { // a node would read 0 as no limit
 			return fmt.Errorf("%.40q is not a plain decimal number above 0, such as 1000.5; leave the key out for no limit", *amount)
 		}
 		*amount = parts[1] + parts[2]
 	}
-	if l.Currency = strings.ToUpper(l.GetCurrency()); !hasMoney {
+	l.Currency = strings.ToUpper(l.GetCurrency())
+	if !limitfield.Has(l, limitfield.Money) {
 		l.Currency = ""
 	}
 	if hours := l.GetTradingHours(); hours != "" && !hoursPattern.MatchString(hours) {

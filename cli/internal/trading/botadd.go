@@ -20,6 +20,7 @@ import (
 	"warder/cli/internal/secrets"
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
+	"warder/internal/limitfield"
 )
 
 // botAddOptions are the flags of "warder bot add".
@@ -97,10 +98,10 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.files.Dir, "out", "", "directory for the bot's key, certificate and context (default ./NAME)")
 	f.StringVar(&o.files.CsrFile, "csr", "", `for a bot on another machine: file with the output of "warder bot key"`)
 	f.BoolVar(&o.realMoney, "real-money", false, "for binary options: permit real accounts too, and not only demo accounts")
-	f.BoolVar(&o.dedicated, "dedicated-account", false, dedicatedAccountHelp+" (default: ask at a terminal, otherwise some are yours)")
-	f.BoolVar(&o.observe, "observe", false, observeHelp)
+	f.BoolVar(&o.dedicated, "dedicated-account", false, switchHelp("dedicated-account")+" (default: ask at a terminal, otherwise some are yours)")
+	f.BoolVar(&o.observe, "observe", false, switchHelp("observe"))
 	f.StringArrayVar(&o.adopt, "adopt", nil, "`SYMBOL=QUANTITY` of coins that the bot has bought before, and may sell; may be repeated (default: ask at a terminal, otherwise none)")
-	f.StringVar(&o.withoutQuorum, "without-quorum", "", withoutQuorumHelp+" (default 1h)")
+	f.StringVar(&o.withoutQuorum, "without-quorum", "", limitfield.ByFlag("without-quorum").Help+" (default 1h)")
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
 	for _, other := range []string{"exchange", "field", "environment", "dedicated-account"} {

@@ -18,6 +18,7 @@ import (
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/limitfield"
 )
 
 func newLimitSetCmd(sess *session.Session) *cobra.Command {
@@ -61,45 +62,24 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 		},
 	}
 	addIdentityFlag(cmd, &identities)
-	f := cmd.Flags()
-	f.StringArray("symbols", nil, "allowed symbols, in any usual spelling, for example BTCUSDT,ETH/USDT; '*/USDT' allows every pair in USDT")
-	f.StringArray("markets", nil, "allowed kinds of markets: spot, margin, futures, options")
-	f.StringArray("margin-modes", nil, "margin modes that a request may set: isolated, cross")
-	f.StringArray("max-position", nil, "largest value of all long positions, and of all short ones, as AMOUNT; or of one symbol, as SYMBOL=AMOUNT")
-	f.StringArray("max-order-quantity", nil, "largest quantity of one order, as SYMBOL=QUANTITY, in the exchange's unit")
-	f.StringArray("price-range", nil, "lowest and highest limit price of an order, as SYMBOL=LOWEST-HIGHEST; either can be left out")
-	f.String("max-daily-loss", "", "loss in a day (UTC) at which the credential is halted as reduce-only")
-	f.String("max-leverage", "", "highest leverage that a request may set")
-	f.String("currency", "", "currency of the amounts; needed only if the symbols do not show it")
-	f.String("max-order-value", "", "largest value of one order")
-	f.String("max-price-deviation", "", "how many per cent worse than the last price a limit price may be")
-	f.String("market-order-margin", "", "per cent added to the last price to value a market order (default: 5)")
-	f.String("max-cancel-ratio", "", "order-to-cancel ratio: how many per cent of the orders in ten minutes may be cancelled")
-	f.String("trading-hours", "", `when orders are allowed, for example "mon-fri 09:00-17:30 Europe/Berlin"`)
-	f.String("orders-per-second", "", "largest number of orders in a second")
-	f.String("orders-per-minute", "", "largest number of orders in a minute")
-	f.String("value-per-minute", "", "largest total value of the orders in a minute")
-	f.String("value-per-hour", "", "largest total value of the orders in an hour")
-	f.String("value-per-day", "", "largest total value of the orders in a day (UTC)")
-	f.String("same-order-per-minute", "", "how often an order with the same symbol, side, quantity and price may be sent in a minute")
-	f.String("open-exposure", "", "largest total value of the orders that are open at the exchange")
-	f.String("dead-man", "", "let the exchange cancel all open orders, also stop orders, when no bot has been connected for this long, for example 60s")
-	f.String("without-quorum", "", withoutQuorumHelp)
-	f.Bool("no-market-orders", false, "refuse orders without a limit price; --no-market-orders=false allows them again")
-	f.Bool("no-borrowing", false, "refuse requests that borrow money or coins; --no-borrowing=false allows them again")
-	f.Bool("dedicated-account", false, dedicatedAccountHelp+"; =false makes it shared again")
-	f.Bool("sell-in-doubt", false, "let a bot sell coins whose state is unknown; it may oversell by one position limit; =false refuses that")
-	f.Bool("no-fee-excess", false, "refuse to sell the coins that fees have taken from a purchase; =false allows it again")
-	f.Bool("count-fills", false, "leave rejected orders and the unfilled part of ended orders out of --value-per-*; =false counts them")
-	f.Bool("allow-slippage", false, "where market orders state a price, let market exits pass at any price; =false holds them to the bounds on prices")
-	f.Bool("close-on-loss", false, "close the positions when --max-daily-loss is reached, as \"warder close\" does; =false only stops entries")
-	f.Bool("observe", false, observeHelp+"; =false enforces it")
+	for _, f := range limitfield.All {
+		switch {
+		case f.Kind == limitfield.Switch:
+			cmd.Flags().Bool(f.Flag, false, f.Help)
+		case f.Kind == limitfield.List || f.PerSymbol != nil:
+			cmd.Flags().StringArray(f.Flag, nil, f.Help)
+		default:
+			cmd.Flags().String(f.Flag, "", f.Help)
+		}
+	}
 	return cmd
 }
 
-const observeHelp = "do not enforce the limit, and only record what it would refuse"
-
-const dedicatedAccountHelp = "all coins in the account are the bots', so they may sell any of them at any time"
+// switchHelp returns the help of a limit's switch for a new limit, where there is nothing to turn off.
+func switchHelp(flag string) string {
+	help, _, _ := strings.Cut(limitfield.ByFlag(flag).Help, "; =false")
+	return help
+}
 
 // prepareLimitUpdate returns a request prefilled with the current limit, or with an empty limit if there is none. The request fails if somebody else
 // changes the limit first.
@@ -124,56 +104,49 @@ func applyLimitFlags(flags *pflag.FlagSet, limit *warderv1.TradingLimit) error {
 
 // keepsAmountOfMoney reports whether a limit has an amount of money that the flags do not replace.
 func keepsAmountOfMoney(flags *pflag.FlagSet, limit *warderv1.TradingLimit) bool {
-	amounts := map[string]string{"max-order-value": limit.GetMaxOrderValue(), "max-daily-loss": limit.GetMaxDailyLoss(), "max-position": limit.GetMaxPosition()}
-	for _, rate := range limit.GetRates() {
-		if name := output.Enum(rate.GetKind()); !strings.Contains(name, "order") {
-			amounts[name] = rate.GetLimit()
-		}
-	}
-	for name, amount := range amounts {
-		if amount != "" && !flags.Changed(name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(limitfield.Numbers(limit), func(n limitfield.Number) bool {
+		return n.Is(limitfield.Money) && !n.IsOfSymbol && !flags.Changed(n.Flag)
+	})
 }
 
-func applyLimitFlag(f *pflag.Flag, limit *warderv1.TradingLimit) (err error) {
-	texts := map[string]*string{
-		"max-order-value": &limit.MaxOrderValue, "max-price-deviation": &limit.MaxPriceDeviation, "market-order-margin": &limit.MarketOrderMargin,
-		"max-cancel-ratio": &limit.MaxCancelRatio, "trading-hours": &limit.TradingHours, "max-daily-loss": &limit.MaxDailyLoss,
-		"max-leverage": &limit.MaxLeverage, "currency": &limit.Currency,
-	}
-	lists := map[string]*[]string{"symbols": &limit.Symbols, "markets": &limit.Markets, "margin-modes": &limit.MarginModes}
-	switches := map[string]*bool{
-		"no-market-orders": &limit.NoMarketOrders, "no-borrowing": &limit.NoBorrowing, "dedicated-account": &limit.DedicatedAccount,
-		"sell-in-doubt": &limit.SellInDoubt, "no-fee-excess": &limit.NoFeeExcess, "count-fills": &limit.CountFills,
-		"close-on-loss": &limit.CloseOnLoss, "allow-slippage": &limit.AllowSlippage, "observe": &limit.Observe,
-	}
-	rate, rateErr := input.ParseEnum[warderv1.TradingRateKind](f.Name, f.Name)
+func applyLimitFlag(flag *pflag.Flag, limit *warderv1.TradingLimit) (err error) {
+	f := limitfield.ByFlag(flag.Name)
 	switch {
-	case texts[f.Name] != nil:
-		*texts[f.Name], err = parseBound(f.Name, f.Value.String())
-	case lists[f.Name] != nil:
-		*lists[f.Name], err = parseAllowedList(f)
-	case switches[f.Name] != nil:
-		*switches[f.Name] = f.Value.String() == "true"
-	case f.Name == "max-position" || f.Name == "max-order-quantity" || f.Name == "price-range":
-		err = applyPerSymbolFlag(f, limit)
-	case f.Name == "dead-man":
-		limit.DeadMan, err = parseDeadMan(f.Value.String())
-	case f.Name == "without-quorum":
-		if limit.WithoutQuorum, err = parseWithoutQuorum(f.Value.String()); limit.GetWithoutQuorum().AsDuration() == 0 {
-			limit.WithoutQuorum = nil
+	case f == nil:
+		return nil
+	case f.PerSymbol != nil:
+		return applyPerSymbolFlag(flag, limit)
+	case f.Kind == limitfield.Rate:
+		return applyRateFlag(flag, limit)
+	}
+	switch value := f.In(limit).(type) {
+	case *string:
+		*value, err = parseBound(f.Flag, flag.Value.String())
+	case *[]string:
+		*value, err = parseAllowedList(flag)
+	case *bool:
+		*value = flag.Value.String() == "true"
+	case **durationpb.Duration:
+		parse := parseWithoutQuorum
+		if f.Flag == "dead-man" {
+			parse = parseDeadMan
 		}
-	case rateErr == nil:
-		changed := &warderv1.TradingRate{Kind: rate}
-		limit.Rates = slices.DeleteFunc(limit.Rates, func(r *warderv1.TradingRate) bool { return r.GetKind() == changed.GetKind() })
-		if changed.Limit, err = parseBound(f.Name, f.Value.String()); changed.GetLimit() != "" {
-			limit.Rates = append(limit.Rates, changed)
+		*value, err = parse(flag.Value.String())
+		if (*value).AsDuration() == 0 {
+			*value = nil
 		}
 	}
 	return err
+}
+
+func applyRateFlag(flag *pflag.Flag, limit *warderv1.TradingLimit) error {
+	kind, kindErr := input.ParseEnum[warderv1.TradingRateKind](flag.Name, flag.Name)
+	bound, err := parseBound(flag.Name, flag.Value.String())
+	limit.Rates = slices.DeleteFunc(limit.Rates, func(r *warderv1.TradingRate) bool { return r.GetKind() == kind })
+	if bound != "" {
+		limit.Rates = append(limit.Rates, &warderv1.TradingRate{Kind: kind, Limit: bound})
+	}
+	return cmp.Or(kindErr, err)
 }
 
 // parseBound returns the value of a flag as the API expects it, or "" to remove the bound. Release 0.1.0 removed bounds with 0 or an empty value.
@@ -185,7 +158,7 @@ func parseBound(flag, text string) (string, error) {
 		return "", nil
 	case text != "" && text != "0":
 		return text, nil
-	case slices.Contains([]string{"max-position", "max-daily-loss", "max-leverage", "markets", "margin-modes", "currency"}, flag):
+	case limitfield.ByFlag(flag).Feature != "":
 		return "", failure.New("write none to remove this limit; to stop entries, use: warder halt --reduce-only", "--%s cannot be empty or 0", flag)
 	}
 	return "", nil
@@ -268,21 +241,12 @@ func setSymbolBound(limit *warderv1.TradingLimit, flag, symbol, bound string) {
 		at = len(limit.GetSymbolLimits())
 		limit.SymbolLimits = append(limit.SymbolLimits, &warderv1.SymbolLimit{Symbol: symbol})
 	}
-	own := limit.GetSymbolLimits()[at]
-	set := func(field *string, value string) {
-		if value == "" && !slices.Contains(limit.GetSymbols(), symbol) {
-			value = "0" // the node merges this entry into that of the listed spelling, where "" would change nothing
+	parts := limitfield.ByFlag(flag).PerSymbol
+	numbers := append(strings.SplitN(bound, "-", len(parts)), "")
+	for i, part := range parts {
+		if numbers[i] == "" && !slices.Contains(limit.GetSymbols(), symbol) {
+			numbers[i] = "0" // the node merges this entry into that of the listed spelling, where "" would change nothing
 		}
-		*field = value
-	}
-	switch flag {
-	case "max-position":
-		set(&own.MaxPosition, bound)
-	case "max-order-quantity":
-		set(&own.MaxQuantity, bound)
-	default:
-		lowest, highest, _ := strings.Cut(bound, "-")
-		set(&own.MinPrice, lowest)
-		set(&own.MaxPrice, highest)
+		*part.In(limit.GetSymbolLimits()[at]).(*string) = numbers[i]
 	}
 }

@@ -10,10 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/limitfield"
 )
 
 func newLimitShowCmd(sess *session.Session) *cobra.Command {
@@ -51,8 +53,7 @@ and the day's loss. Under a limit on positions or losses, a node reads the accou
 
 // accountOfLimit returns what Warder knows about the account of a limit's credential. If that fails, it prints a warning and returns nil.
 func accountOfLimit(ctx context.Context, c *session.Client, l *warderv1.TradingLimit) *warderv1.GetAccountResponse {
-	needsAccount := l.GetMaxPosition()+l.GetMaxDailyLoss() != "" ||
-		slices.ContainsFunc(l.GetSymbolLimits(), func(own *warderv1.SymbolLimit) bool { return own.GetMaxPosition() != "" })
+	needsAccount := limitfield.Has(l, limitfield.Reading)
 	request := &warderv1.GetAccountRequest{Namespace: l.GetNamespace(), Name: l.GetName(), Refresh: needsAccount}
 	account, err := c.Risk.GetAccount(ctx, request)
 	if refreshErr := err; err != nil && needsAccount { // every node has the last reading
@@ -177,62 +178,42 @@ func formatCancelCounts(l *warderv1.TradingLimit) string {
 
 // perOrderLimits returns the names and values of the parts of a limit that have no usage.
 func perOrderLimits(l *warderv1.TradingLimit) (parts [][2]string) {
-	add := func(name, value string) {
-		if value != "" {
-			parts = append(parts, [2]string{name, value})
+	for _, f := range limitfield.All {
+		if items := fieldTexts(f, l); len(items) > 0 && f.Flag != "max-cancel-ratio" {
+			parts = append(parts, [2]string{f.Words(), strings.Join(items, " ")})
 		}
 	}
-	if l.GetObserve() {
-		add("enforced", "NO, it only observes")
-	}
-	add("symbols", strings.Join(l.GetSymbols(), " "))
-	add("markets", strings.Join(l.GetMarkets(), " "))
-	add("currency", l.GetCurrency())
-	var quantities, prices []string
-	positions := strings.Fields(l.GetMaxPosition())
-	for _, own := range l.GetSymbolLimits() {
-		if own.GetMaxPosition() != "" {
-			positions = append(positions, own.GetSymbol()+"="+own.GetMaxPosition())
-		}
-		if own.GetMaxQuantity() != "" {
-			quantities = append(quantities, own.GetSymbol()+"="+own.GetMaxQuantity())
-		}
-		if own.GetMinPrice()+own.GetMaxPrice() != "" {
-			prices = append(prices, own.GetSymbol()+"="+own.GetMinPrice()+"-"+own.GetMaxPrice())
-		}
-	}
-	add("max position", strings.Join(positions, " "))
-	add("max daily loss", l.GetMaxDailyLoss())
-	add("max leverage", l.GetMaxLeverage())
-	add("margin modes", strings.Join(l.GetMarginModes(), " "))
-	if l.GetNoBorrowing() {
-		add("borrowing", "no")
-	}
-	add("max order quantity", strings.Join(quantities, " "))
-	add("price range", strings.Join(prices, " "))
-	add("max order value", l.GetMaxOrderValue())
-	for _, percentage := range []struct{ name, value string }{{"max price deviation", l.GetMaxPriceDeviation()}, {"market order margin", l.GetMarketOrderMargin()}} {
-		if percentage.value != "" {
-			add(percentage.name, percentage.value+"%")
-		}
-	}
-	if l.GetNoMarketOrders() {
-		add("market orders", "no")
-	}
-	for _, setting := range []struct {
-		isSet       bool
-		name, value string
-	}{
-		{l.GetDedicatedAccount(), "account", "dedicated"}, {l.GetSellInDoubt(), "sell in doubt", "yes"},
-		{l.GetNoFeeExcess(), "fee excess", "no"}, {l.GetCountFills(), "count fills", "yes"},
-		{l.GetCloseOnLoss(), "close on loss", "yes"}, {l.GetAllowSlippage(), "allow slippage", "yes"},
-	} {
-		if setting.isSet {
-			add(setting.name, setting.value)
-		}
-	}
-	add("trading hours", l.GetTradingHours())
-	add("dead-man switch", deadManText(l))
-	add("exits without quorum", durationText(l.GetWithoutQuorum().AsDuration()))
 	return parts
+}
+
+// fieldTexts returns the values that a limit has for a field, with those of single symbols.
+func fieldTexts(f *limitfield.Field, l *warderv1.TradingLimit) (items []string) {
+	switch value := f.In(l).(type) {
+	case *[]string:
+		items = *value
+	case *string:
+		if *value != "" {
+			items = []string{*value + f.Unit}
+		}
+	case *bool:
+		if *value {
+			items = []string{cmp.Or(f.On, "yes")}
+		}
+	case **durationpb.Duration:
+		if *value != nil && f.Unit == "s" {
+			items = []string{fmt.Sprintf("%ds", (*value).GetSeconds())}
+		} else if length := (*value).AsDuration(); length != 0 {
+			items = []string{durationText(length)}
+		}
+	}
+	for _, own := range l.GetSymbolLimits() {
+		var numbers []string
+		for _, part := range f.PerSymbol {
+			numbers = append(numbers, *part.In(own).(*string))
+		}
+		if strings.Join(numbers, "") != "" {
+			items = append(items, own.GetSymbol()+"="+strings.Join(numbers, "-"))
+		}
+	}
+	return items
 }

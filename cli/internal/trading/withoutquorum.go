@@ -11,9 +11,8 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/internal/limitfield"
 )
-
-const withoutQuorumHelp = "for how long a node without quorum passes reads, cancellations and exits; at most 24h, or none"
 
 // parseWithoutQuorum returns 0 for "none".
 func parseWithoutQuorum(text string) (*durationpb.Duration, error) {
@@ -38,26 +37,13 @@ func durationText(d time.Duration) string {
 // timeWithoutQuorum returns the shortest time that the bot's limits state. A limit in money that states none allows none.
 func (f *botFacts) timeWithoutQuorum() (shortest time.Duration) {
 	for _, l := range f.limits() {
-		if own := l.GetWithoutQuorum().AsDuration(); own == 0 && hasMoney(l) {
+		if own := l.GetWithoutQuorum().AsDuration(); own == 0 && limitfield.Has(l, limitfield.Money) {
 			return 0
 		} else if own != 0 && (shortest == 0 || own < shortest) {
 			shortest = own
 		}
 	}
 	return shortest
-}
-
-func hasMoney(l *warderv1.TradingLimit) bool {
-	amounts := l.GetMaxOrderValue() + l.GetMaxDailyLoss() + l.GetMaxPosition()
-	for _, s := range l.GetSymbolLimits() {
-		amounts += s.GetMaxPosition()
-	}
-	for _, rate := range l.GetRates() {
-		if !strings.Contains(output.Enum(rate.GetKind()), "order") {
-			return true
-		}
-	}
-	return amounts != ""
 }
 
 // withoutQuorum says what the bot can do on a node without quorum, and what that gives away.

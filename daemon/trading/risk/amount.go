@@ -1,8 +1,6 @@
 package risk
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
 	"warder/daemon/exchange/money"
@@ -20,13 +18,4 @@ func ParseAmount(text string) (money.Amount, error) {
 		return a, invalid("%.32q is not a plain decimal number above 0, such as 1000.5", text)
 	}
 	return a, nil
-}
-
-// hasWideAmount reports whether the limit has an amount that release 0.2.0 cannot read.
-func (l *Limit) hasWideAmount() bool {
-	all := []money.Amount{l.MaxValue, l.MarketOrderMargin, l.MaxPriceDeviation, l.MaxCancelRatio, l.MaxPosition, l.MaxDailyLoss, l.MaxLeverage}
-	for _, own := range l.BySymbol {
-		all = append(all, own.MaxQuantity, own.MinPrice, own.MaxPrice, own.MaxPosition)
-	}
-	return slices.ContainsFunc(slices.AppendSeq(all, maps.Values(l.Rates)), money.Amount.IsWide)
 }

@@ -7,17 +7,12 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
-	"warder/internal/version"
 	"warder/keystore/kv"
 )
-
-// ErrNoClosing means that some node runs a release that would ignore [Limit.CloseOnLoss].
-var ErrNoClosing = problem.Public(problem.IllegalState, "--close-on-loss needs the feature "+version.Closing+"; `warder upgrade check` says what it waits for")
 
 // Limits are the limits that apply to a bot, or to all bots of a credential.
 type Limits []*Limit

@@ -8,21 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/deadman"
-	"warder/internal/version"
-	"warder/keystore/kv"
 )
-
-// ErrNoDeadMan means that some node runs a release that would let bots stop the timers of a dead-man switch.
-var ErrNoDeadMan = problem.Public(problem.IllegalState,
-	"the cluster does not use the feature "+version.DeadMan+" yet; `warder upgrade check` says what it waits for")
 
 // timerCheckTimeout is how long a change of a limit waits for the broker to show that the account can have the timers.
 const timerCheckTimeout = 8 * time.Second
@@ -51,17 +42,6 @@ func (c *Controls) DeadManSwitches(ctx context.Context) (map[credential.Handle]d
 	return switches, nil
 }
 
-func (l *Limit) requireDeadManFeature(tx *kv.Tx) error {
-	if l.DeadMan == 0 {
-		return nil
-	}
-	isEnabled, err := upgrade.Enabled(tx, version.DeadMan)
-	if err == nil && !isEnabled {
-		return ErrNoDeadMan
-	}
-	return err
-}
-
 // checkDeadMan returns an error unless the broker's timers accept the timeout, and cover every kind of market that the limit allows.
 func (l *Limit) checkDeadMan(p *broker.Profile) error {
 	if l.DeadMan == 0 {
@@ -73,11 +53,8 @@ func (l *Limit) checkDeadMan(p *broker.Profile) error {
 			covered = append(covered, kind)
 		}
 	}
-	switch {
-	case len(covered) == 0:
+	if len(covered) == 0 {
 		return invalid("%s has no cancel-all timer that Warder can use for a dead-man switch; docs/reference/exchanges.md says what works where", p.Title)
-	case l.Identity != (identity.Principal{}):
-		return invalid("a dead-man switch can be set only for all identities together, because the exchange's timer is for the whole account")
 	}
 	for _, kind := range trade.MarketKinds() {
 		if (slices.Contains(l.Markets, kind) || len(l.Markets) == 0 && p.HasMarket(kind)) && !slices.Contains(covered, kind) {

@@ -19,7 +19,7 @@ func TestDeadManSwitchProtectsTheTimer(t *testing.T) {
 	db, _ := keystoretest.Open(t)
 	n := newNode(t, db)
 	limit := risk.Limit{Credential: handle("trading", "kraken"), DeadMan: time.Minute}
-	if _, err := n.SetLimit(t.Context(), limit, nil); !errors.Is(err, risk.ErrNoDeadMan) {
+	if _, err := n.SetLimit(t.Context(), limit, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
 		t.Fatalf("before the upgrade: got %v", err)
 	}
 	if err := db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }); err != nil {

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
+	"warder/internal/limitfield"
 )
 
 // LimitsOf returns the limits of a credential without their usage. That of all identities together comes first.
@@ -36,26 +37,20 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	if l.Observe {
 		warn("%s", l.NotEnforcedWarning())
 	}
-	noteRemoval("max position", previous.MaxPosition, l.MaxPosition)
-	noteRemoval("max daily loss", previous.MaxDailyLoss, l.MaxDailyLoss)
-	noteRemoval("max leverage", previous.MaxLeverage, l.MaxLeverage)
-	noteRemoval("max order value", previous.MaxValue, l.MaxValue)
-	noteRemoval("max price deviation", previous.MaxPriceDeviation, l.MaxPriceDeviation)
-	noteRemoval("market order margin", previous.MarketOrderMargin, l.MarketOrderMargin)
-	noteRemoval("max cancel ratio", previous.MaxCancelRatio, l.MaxCancelRatio)
-	for _, name := range previous.Symbols {
-		if entries := l.entriesFor(name, previous); len(entries) > 0 || len(l.Symbols) == 0 {
-			was, is := previous.BySymbol[name], l.BySymbol[append(entries, "")[0]]
-			noteRemoval("max position of "+name, was.MaxPosition, is.MaxPosition)
-			noteRemoval("max order quantity of "+name, was.MaxQuantity, is.MaxQuantity)
-			noteRemoval("lowest price of "+name, was.MinPrice, is.MinPrice)
-			noteRemoval("highest price of "+name, was.MaxPrice, is.MaxPrice)
+	for _, f := range limitfield.All {
+		noteRemoval(f.Words(), previous.amount(f), l.amount(f))
+		if f.Otherwise != "" && previous.sets(f) && !l.sets(f) {
+			warn("removed a bound: the limit now allows %s", f.Otherwise)
 		}
-	}
-	for _, rate := range Rates() {
-		noteRemoval(rate.words(), previous.Rates[rate], l.Rates[rate])
-		if previous.Rates[rate].IsZero() && !l.Rates[rate].IsZero() && rate.window().countsValue && rate != OpenExposure {
-			warn("%s counts from now on; earlier orders are not counted", rate.words())
+		if f.Kind == limitfield.Rate && Rate(f.Flag).isTurnover() && !previous.sets(f) && l.sets(f) {
+			warn("%s counts from now on; earlier orders are not counted", f.Words())
+		}
+		for _, part := range f.PerSymbol {
+			for _, name := range previous.Symbols {
+				if entries := l.entriesFor(name, previous); len(entries) > 0 || len(l.Symbols) == 0 {
+					noteRemoval(part.Label+" of "+name, previous.BySymbol[name].amount(part), l.BySymbol[append(entries, "")[0]].amount(part))
+				}
+			}
 		}
 	}
 	if previous.MaxDailyLoss.IsZero() && !l.MaxDailyLoss.IsZero() {
@@ -70,28 +65,11 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	if l.Dedicated && l.allowsMarket(trade.Spot) && (!previous.Dedicated || !previous.allowsMarket(trade.Spot)) {
 		warn("the account is dedicated: the bots can now sell all its coins of the allowed symbols")
 	}
-	for _, part := range []struct {
-		was, is bool
-		allowed string
-	}{
-		{len(previous.Symbols) > 0, len(l.Symbols) > 0, "all symbols"},
-		{len(previous.Markets) > 0, len(l.Markets) > 0, "all markets"},
-		{len(previous.MarginModes) > 0, len(l.MarginModes) > 0, "all margin modes"},
-		{previous.NoBorrowing, l.NoBorrowing, "borrowing"},
-		{previous.NoMarketOrders, l.NoMarketOrders, "market orders"},
-		{previous.Hours.String() != "", l.Hours.String() != "", "orders at all hours"},
-	} {
-		if part.was && !part.is {
-			warn("removed a bound: the limit now allows %s", part.allowed)
-		}
-	}
 	if l.Observe {
 		return warnings
 	}
 	return append(warnings, l.exitWarnings(previous, account)...)
 }
-
-func (r Rate) words() string { return strings.ReplaceAll(string(r), "-", " ") }
 
 // exitWarnings names the positions that bots can no longer close, because the limit has fewer symbols or markets than before.
 func (l *Limit) exitWarnings(previous *Limit, account ledger.Status) (warnings []string) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -199,7 +200,7 @@ func TestLimitsAndTheFirstRelease(t *testing.T) {
 		}
 	}
 	limit.MaxPosition = money.Int(1)
-	if _, err := n.SetLimit(t.Context(), limit, nil); !errors.Is(err, risk.ErrOldCluster) {
+	if _, err := n.SetLimit(t.Context(), limit, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
 		t.Errorf("a position limit before all nodes know it: %v", err)
 	}
 }

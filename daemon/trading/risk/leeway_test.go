@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
@@ -42,7 +43,7 @@ func TestLeewayWaitsForItsFeature(t *testing.T) {
 	e, _ := openExchange(t)
 	for _, l := range []risk.Limit{{Dedicated: true}, {SellInDoubt: true}, {NoFeeExcess: true}, {CountFills: true}} {
 		l.Credential, l.Symbols = binance, []string{"BTCUSDT"}
-		if _, err := e.node().SetLimit(t.Context(), l, nil); !errors.Is(err, risk.ErrNoLeeway) {
+		if _, err := e.node().SetLimit(t.Context(), l, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
 			t.Errorf("%+v: got %v", l, err)
 		}
 	}

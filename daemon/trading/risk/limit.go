@@ -22,7 +22,7 @@ const (
 )
 
 // Limit bounds the orders that are sent with a credential. Every part is optional. Amounts of money are in the quote currency of its
-// symbols, so a limit in money needs a list of symbols that all have the same one.
+// symbols, so a limit in money needs a list of symbols that all have the same one. Package limitfield has a row for each setting.
 type Limit struct {
 	Credential credential.Handle `json:"credential"`
 	// Identity restricts the limit to one identity's orders. If it is zero, the limit applies to the orders of all identities together.
@@ -41,8 +41,6 @@ type Limit struct {
 	// MaxCancelRatio is how many per cent of the orders in ten minutes may be cancelled. Above it, orders are refused, but never cancellations.
 	MaxCancelRatio money.Amount `json:"max_cancel_ratio,omitzero"`
 
-	// The fields of this group, and SymbolLimit.MaxPosition, need the feature [version.AccountLimits].
-
 	Currency string `json:"currency,omitempty"` // set only if the symbols do not show it
 	// MaxPosition bounds the value of all long positions together, and of all short ones, with the orders that can increase them.
 	MaxPosition money.Amount `json:"max_position,omitzero"`
@@ -54,12 +52,8 @@ type Limit struct {
 	NoBorrowing  bool               `json:"no_borrowing,omitempty"`
 	// KnowsEffects is set by SetLimit. Without it, the limit's author may expect it to bound orders that reduce, as release 0.1.0 did.
 	KnowsEffects bool `json:"knows_effects,omitempty"`
-
-	// DeadMan is the timeout of the dead-man switch, or 0. It needs the feature [version.DeadMan].
+	// DeadMan is the timeout of the dead-man switch, or 0.
 	DeadMan time.Duration `json:"dead_man,omitempty"`
-
-	// The fields of this group need the feature [version.ExitLeeway].
-
 	// Dedicated means that all coins in the account are the bots', so every spot sale that does not borrow is an exit.
 	Dedicated bool `json:"dedicated,omitempty"`
 	// SellInDoubt lets a bot sell coins whose state is unknown, up to a value of MaxPosition that it may have oversold. Where Warder does
@@ -69,17 +63,13 @@ type Limit struct {
 	NoFeeExcess bool `json:"no_fee_excess,omitempty"`
 	// CountFills gives the value of rejected orders, and of the unfilled part of ended orders, back to the rates of value.
 	CountFills bool `json:"count_fills,omitempty"`
-
-	// WithoutQuorum is for how long a node without quorum passes reads, cancellations and exits. It needs the feature
-	// [version.ExitsWithoutQuorum].
+	// WithoutQuorum is for how long a node without quorum passes reads, cancellations and exits.
 	WithoutQuorum time.Duration `json:"without_quorum,omitempty"`
-
-	// CloseOnLoss makes the leader close the positions when MaxDailyLoss is reached. It needs the feature [version.Closing].
+	// CloseOnLoss makes the leader close the positions when MaxDailyLoss is reached.
 	CloseOnLoss bool `json:"close_on_loss,omitempty"`
-	// AllowSlippage frees market exits from the bounds on prices where market orders state a price. It needs the feature [version.ExitSlippage].
+	// AllowSlippage frees market exits from the bounds on prices where market orders state a price.
 	AllowSlippage bool `json:"allow_slippage,omitempty"`
-
-	// Observe means that the limit refuses nothing, and only says what it would refuse. It needs the feature [version.ObservingLimits].
+	// Observe means that the limit refuses nothing, and only says what it would refuse.
 	Observe bool `json:"observe,omitempty"`
 
 	// Revision and Used are set only in results. Used is each rate's usage in the current window, including quota that other nodes have reserved. It omits
@@ -125,36 +115,6 @@ func (o limitScope) key(prefix string) kv.Key {
 		who = o.identity.String()
 	}
 	return kv.K(prefix, o.credential.Namespace.String(), o.credential.Name.String(), who)
-}
-
-// needsOrderValues reports whether checking the limit requires each order's value in the quote currency.
-func (l *Limit) needsOrderValues() bool {
-	for rate := range l.Rates {
-		if rate.window().countsValue {
-			return true
-		}
-	}
-	return !l.MaxValue.IsZero() || l.limitsPositions()
-}
-
-func (l *Limit) limitsPositions() bool {
-	for _, own := range l.BySymbol {
-		if !own.MaxPosition.IsZero() {
-			return true
-		}
-	}
-	return !l.MaxPosition.IsZero()
-}
-
-// needsReading reports whether checking the limit requires a reading of the account.
-func (l *Limit) needsReading() bool { return !l.MaxDailyLoss.IsZero() || l.limitsPositions() }
-
-// hasMoney reports whether the limit has an amount of money.
-func (l *Limit) hasMoney() bool { return l.needsOrderValues() || !l.MaxDailyLoss.IsZero() }
-
-// needsFeature reports whether the limit has a part that release 0.1.0 would ignore.
-func (l *Limit) needsFeature() bool {
-	return l.limitsPositions() || !l.MaxDailyLoss.IsZero() || !l.MaxLeverage.IsZero() || len(l.Markets)+len(l.MarginModes) > 0 || l.NoBorrowing || l.Currency != ""
 }
 
 // find returns the entry of Symbols that names a symbol in a kind of market.

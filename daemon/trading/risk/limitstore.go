@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
@@ -27,27 +26,8 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 	err := c.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		key := l.limitScope().key(limitPrefix)
 		isEnabled, err := upgrade.Enabled(tx, version.AccountLimits)
-		if err != nil || !isEnabled && l.needsFeature() {
-			return cmp.Or(err, ErrOldCluster)
-		}
-		passesAlone, err := upgrade.Enabled(tx, version.ExitsWithoutQuorum)
-		if err := cmp.Or(err, l.requireDeadManFeature(tx), l.requirePatternFeature(tx), l.CheckWithoutQuorum(passesAlone)); err != nil {
+		if err := cmp.Or(err, l.requireFeatures(tx)); err != nil {
 			return err
-		}
-		if isWide, err := upgrade.Enabled(tx, version.WideAmounts); err != nil || !isWide && l.hasWideAmount() {
-			return cmp.Or(err, ErrWideAmount)
-		}
-		if hasLeeway, err := upgrade.Enabled(tx, version.ExitLeeway); err != nil || !hasLeeway && (l.Dedicated || l.SellInDoubt || l.NoFeeExcess || l.CountFills) {
-			return cmp.Or(err, ErrNoLeeway)
-		}
-		if canClose, err := upgrade.Enabled(tx, version.Closing); err != nil || !canClose && l.CloseOnLoss {
-			return cmp.Or(err, ErrNoClosing)
-		}
-		if canSlip, err := upgrade.Enabled(tx, version.ExitSlippage); err != nil || !canSlip && l.AllowSlippage {
-			return cmp.Or(err, ErrNoSlippage)
-		}
-		if canObserve, err := upgrade.Enabled(tx, version.ObservingLimits); err != nil || !canObserve && l.Observe {
-			return cmp.Or(err, ErrNoObserving)
 		}
 		l.KnowsEffects = isEnabled
 		if expected != nil {
@@ -68,11 +48,6 @@ func (c *Controls) SetLimit(ctx context.Context, l Limit, expected *uint64) (Lim
 	}
 	stored, err := c.Limit(ctx, l.Credential, l.Identity)
 	return stored, kv.WrapPostCommitReadError(err)
-}
-
-// HasLeeway reports whether the cluster uses the feature [version.ExitLeeway].
-func (c *Controls) HasLeeway(ctx context.Context) (bool, error) {
-	return kvread.View(ctx, c.cfg.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.ExitLeeway) })
 }
 
 // checkLimitCount returns ErrTooMany if a namespace can have no more limits.
@@ -110,20 +85,10 @@ func (c *Controls) DeleteLimit(ctx context.Context, of credential.Handle, who id
 
 // Limits returns the limits of a namespace, sorted by credential and identity.
 func (c *Controls) Limits(ctx context.Context, namespace identity.Name) ([]Limit, error) {
-	var found []Limit
-	err := c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		for limit, err := range readLimits(tx, kv.K(limitPrefix, namespace.String())) {
-			if err != nil {
-				return err
-			}
-			found = append(found, limit)
-		}
-		return nil
-	})
+	found, err := c.listLimits(ctx, kv.K(limitPrefix, namespace.String()))
 	for i := 0; i < len(found) && err == nil; i++ {
 		err = c.fillUsage(ctx, &found[i])
 	}
-	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })
 	return found, err
 }
 
@@ -134,10 +99,14 @@ func (c *Controls) OldLimits(ctx context.Context) ([]Limit, error) {
 }
 
 // AllLimits returns the limits of all namespaces without their usage. Those of one credential follow each other.
-func (c *Controls) AllLimits(ctx context.Context) (found []Limit, err error) {
+func (c *Controls) AllLimits(ctx context.Context) ([]Limit, error) {
+	return c.listLimits(ctx, kv.K(limitPrefix))
+}
+
+func (c *Controls) listLimits(ctx context.Context, prefix kv.Key) (found []Limit, err error) {
 	err = c.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		found = nil
-		for limit, err := range readLimits(tx, kv.K(limitPrefix)) {
+		for limit, err := range readLimits(tx, prefix) {
 			if err != nil {
 				return err
 			}

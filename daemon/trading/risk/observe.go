@@ -9,16 +9,10 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/internal/version"
 )
-
-// ErrNoObserving means that some node runs a release that would enforce a limit with [Limit.Observe].
-var ErrNoObserving = problem.Public(problem.IllegalState,
-	"--observe needs the feature "+version.ObservingLimits+"; `warder upgrade check` says what it waits for")
 
 // longestObservation is how long a request waits for the prices, readings and quota of a limit that only observes.
 const longestObservation = 2 * time.Second

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
@@ -26,7 +27,7 @@ func (e *exchange) observe(n *risk.Controls, o trade.OrderFacts, wouldRefuse str
 
 func TestObservingWaitsForItsFeature(t *testing.T) {
 	e, _ := openExchange(t)
-	if _, err := e.node().SetLimit(t.Context(), risk.Limit{Credential: binance, Symbols: []string{"BTCUSDT"}, Observe: true}, nil); !errors.Is(err, risk.ErrNoObserving) {
+	if _, err := e.node().SetLimit(t.Context(), risk.Limit{Credential: binance, Symbols: []string{"BTCUSDT"}, Observe: true}, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,40 +1,15 @@
 package risk
 
 import (
-	"context"
 	"slices"
 
-	"warder/daemon/core/problem"
-	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
-	"warder/internal/version"
-	"warder/keystore/kv"
 )
-
-// ErrNoPatterns means that some node runs a release that would take a pattern for one symbol.
-var ErrNoPatterns = problem.Public(problem.IllegalState,
-	"a pattern in --symbols needs the feature "+version.SymbolPatterns+"; `warder upgrade check` says what it waits for")
 
 // HasPattern reports whether the limit allows all symbols with some quote currency.
 func (l *Limit) HasPattern() bool { return slices.ContainsFunc(l.Symbols, symbol.IsPattern) }
-
-// CheckPatternFeature returns [ErrNoPatterns] if the cluster cannot store the limit's symbols yet.
-func (c *Controls) CheckPatternFeature(ctx context.Context, l *Limit) error {
-	return c.cfg.DB.View(ctx, l.requirePatternFeature)
-}
-
-func (l *Limit) requirePatternFeature(tx *kv.Tx) error {
-	if !l.HasPattern() {
-		return nil
-	}
-	isEnabled, err := upgrade.Enabled(tx, version.SymbolPatterns)
-	if err == nil && !isEnabled {
-		return ErrNoPatterns
-	}
-	return err
-}
 
 // checkPatterns refuses a pattern together with what needs the name of each symbol.
 func (l *Limit) checkPatterns(p *broker.Profile) error {

@@ -35,14 +35,7 @@ var (
 	ErrExists   = problem.Public(problem.AlreadyExists, "the halt exists already")
 	ErrTooMany  = problem.Public(problem.LimitReached, "too many halts or limits")
 	ErrBusy     = reader.ErrBusy
-	// ErrOldCluster means that some node runs a release that would ignore the new limit.
-	ErrOldCluster = ledger.ErrOldCluster
-	// ErrWideAmount means that some node runs a release that could not read an amount.
-	ErrWideAmount = ledger.ErrWideAmount
-	// ErrNoLeeway means that some node runs a release that would ignore a setting about sales or turnover.
-	ErrNoLeeway = problem.Public(problem.IllegalState, "a dedicated account, --sell-in-doubt, --no-fee-excess and --count-fills need the feature "+
-		version.ExitLeeway+"; `warder upgrade check` says what it waits for")
-	ErrClock = problem.Public(problem.Stale, "this node's clock is not exact enough for a trading limit")
+	ErrClock    = problem.Public(problem.Stale, "this node's clock is not exact enough for a trading limit")
 )
 
 const (

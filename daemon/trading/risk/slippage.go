@@ -1,27 +1,12 @@
 package risk
 
 import (
-	"context"
 	"slices"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
-	"warder/internal/version"
-	"warder/keystore/kv"
 )
-
-// ErrNoSlippage means that some node runs a release that would drop [Limit.AllowSlippage].
-var ErrNoSlippage = problem.Public(problem.IllegalState,
-	"--allow-slippage needs the feature "+version.ExitSlippage+"; `warder upgrade check` says what it waits for")
-
-// HasSlippage reports whether the cluster uses the feature [version.ExitSlippage].
-func (c *Controls) HasSlippage(ctx context.Context) (bool, error) {
-	return kvread.View(ctx, c.cfg.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.ExitSlippage) })
-}
 
 // BoundsSlippage reports whether the limit holds the broker's market exits to its bounds on prices, although it allows market orders.
 func (l *Limit) BoundsSlippage(p *broker.Profile) bool {

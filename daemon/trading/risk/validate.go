@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"warder/daemon/core/identity"
@@ -14,6 +16,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/internal/limitfield"
 )
 
 func invalid(text string, args ...any) error {
@@ -59,20 +62,13 @@ func (l *Limit) validate() error {
 			return invalid("the limit for %s has no value greater than 0, or its lowest price is above the highest", name)
 		}
 	}
-	if l.MarketOrderMargin.Sign() < 0 || hundred.Less(l.MarketOrderMargin) || l.MaxPriceDeviation.Sign() < 0 {
-		return invalid("the margin of market orders must be at most 100 per cent, and no percentage can be negative")
+	for _, f := range limitfield.All {
+		if err := l.validateField(f); err != nil {
+			return err
+		}
 	}
-	if l.MaxCancelRatio.Sign() < 0 || hundred.Less(l.MaxCancelRatio) {
-		return invalid("the cancel ratio must be at most 100 per cent")
-	}
-	if !l.Rates[OpenExposure].IsZero() && l.Identity != (identity.Principal{}) {
-		return invalid("the open exposure can be limited only for all identities together, because exchanges do not know which one has sent an order")
-	}
-	if !l.MaxDailyLoss.IsZero() && l.Identity != (identity.Principal{}) {
-		return invalid("the daily loss can be limited only for all identities together, because they share the account's equity")
-	}
-	if l.Dedicated && l.Identity != (identity.Principal{}) {
-		return invalid("only the limit for all identities together can say that the account is dedicated")
+	if l.WithoutQuorum != 0 && (l.WithoutQuorum < time.Second || l.WithoutQuorum > MaxWithoutQuorum) {
+		return invalid("the time without quorum must be from 1s to %.0fh", MaxWithoutQuorum.Hours())
 	}
 	if l.Observe && l.DeadMan != 0 {
 		return invalid("a limit with --observe cannot have a dead-man switch, because that cancels orders; add --dead-man none or --observe=false")
@@ -80,21 +76,27 @@ func (l *Limit) validate() error {
 	if l.CloseOnLoss && l.MaxDailyLoss.IsZero() {
 		return invalid("--close-on-loss needs --max-daily-loss")
 	}
-	if !l.MaxLeverage.IsZero() && l.MaxLeverage.Less(one) {
-		return invalid("the maximum leverage must be at least 1")
-	}
-	for _, kind := range l.Markets {
-		if !slices.Contains(trade.MarketKinds(), kind) {
-			return invalid("unknown market %.32q; use spot, margin, futures or options", kind)
-		}
-	}
-	for _, mode := range l.MarginModes {
-		if mode != "isolated" && mode != "cross" {
-			return invalid("unknown margin mode %.32q; use isolated or cross", mode)
-		}
-	}
-	if len(l.Symbols)+len(l.Rates) == 0 && !l.needsFeature() && l.DeadMan == 0 && l.MaxCancelRatio.IsZero() && !l.NoMarketOrders && l.MaxPriceDeviation.IsZero() && l.Hours.String() == "" {
+	if !slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool { return !f.Is(limitfield.Option) && l.sets(f) }) {
 		return invalid("nothing is limited; to remove the limit, delete it")
+	}
+	return nil
+}
+
+func (l *Limit) validateField(f *limitfield.Field) error {
+	switch amount := l.amount(f); {
+	case f.OnlyForAll != "" && l.sets(f) && l.Identity != (identity.Principal{}):
+		return invalid("--%s can be set only for all identities together, because %s", f.Flag, f.OnlyForAll)
+	case !amount.IsZero() && amount.Less(money.Int(f.Least)):
+		return invalid("--%s must be at least %d", f.Flag, f.Least)
+	case f.Most != 0 && money.Int(f.Most).Less(amount):
+		return invalid("--%s must be at most %d", f.Flag, f.Most)
+	case f.Choices == nil:
+		return nil
+	}
+	for _, item := range reflect.ValueOf(l.Field(f)).Elem().Seq2() {
+		if last := len(f.Choices) - 1; !slices.Contains(f.Choices, item.String()) {
+			return invalid("unknown %s %.32q; use %s or %s", strings.TrimSuffix(f.Words(), "s"), item, strings.Join(f.Choices[:last], ", "), f.Choices[last])
+		}
 	}
 	return nil
 }

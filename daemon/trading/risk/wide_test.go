@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -70,11 +71,11 @@ func TestWideAmountsWaitForTheirFeature(t *testing.T) {
 		{BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MinPrice: e.exactPrice}}},
 	} {
 		l.Credential, l.Symbols = binance, []string{"BTCUSDT"}
-		if _, err := n.SetLimit(t.Context(), l, nil); !errors.Is(err, risk.ErrWideAmount) {
+		if _, err := n.SetLimit(t.Context(), l, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
 			t.Errorf("%+v: got %v", l, err)
 		}
 	}
-	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", qty); !errors.Is(err, risk.ErrWideAmount) {
+	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", qty); !errors.Is(err, ledger.ErrWideAmount) {
 		t.Errorf("assigning: got %v", err)
 	}
 	e.limit(n, risk.Limit{MaxPosition: money.Int(150)})

@@ -9,41 +9,15 @@ import (
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/risk/ledger"
-	"warder/internal/version"
-	"warder/keystore/kv"
 )
 
 // MaxWithoutQuorum is the longest time without quorum that a limit can state.
 const MaxWithoutQuorum = 24 * time.Hour
-
-// ErrNeedsQuorum means that some node runs a release that would ignore a time without quorum.
-var ErrNeedsQuorum = problem.Public(problem.IllegalState,
-	"--without-quorum needs the feature "+version.ExitsWithoutQuorum+"; `warder upgrade check` says what it waits for")
-
-// HasExitsWithoutQuorum reports whether the cluster uses the feature [version.ExitsWithoutQuorum].
-func (c *Controls) HasExitsWithoutQuorum(ctx context.Context) (bool, error) {
-	return kvread.View(ctx, c.cfg.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.ExitsWithoutQuorum) })
-}
-
-// CheckWithoutQuorum returns an error if the time without quorum is out of range, or needs a feature that is not enabled.
-func (l *Limit) CheckWithoutQuorum(isEnabled bool) error {
-	switch {
-	case l.WithoutQuorum == 0:
-	case l.WithoutQuorum < time.Second || l.WithoutQuorum > MaxWithoutQuorum:
-		return invalid("the time without quorum must be from 1s to %.0fh", MaxWithoutQuorum.Hours())
-	case !isEnabled:
-		return ErrNeedsQuorum
-	}
-	return nil
-}
 
 // timeWithoutQuorum returns the shortest time that the limits state. A limit in money that states none allows none.
 func timeWithoutQuorum(limits []*Limit) (shortest time.Duration) {

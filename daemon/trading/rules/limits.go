@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/internal/limitfield"
 )
 
 // OldRules checks the limits and halts that release 0.1.0 has stored. It reads them as the API returns them, because "warder upgrade
@@ -67,11 +68,7 @@ func (l *oldLimit) hasSymbolLimit(field func(*warderv1.SymbolLimit) string) bool
 	return slices.ContainsFunc(l.GetSymbolLimits(), func(own *warderv1.SymbolLimit) bool { return field(own) != "" })
 }
 
-func (l *oldLimit) hasMoney() bool {
-	return l.GetMaxOrderValue() != "" || slices.ContainsFunc(l.GetRates(), func(rate *warderv1.TradingRate) bool {
-		return strings.Contains(rate.GetKind().String(), "VALUE") || rate.GetKind() == warderv1.TradingRateKind_TRADING_RATE_KIND_OPEN_EXPOSURE
-	})
-}
+func (l *oldLimit) hasMoney() bool { return limitfield.Has(l.TradingLimit, limitfield.Money) }
 
 func (l *oldLimit) checkEffects() {
 	hasRange := l.hasSymbolLimit((*warderv1.SymbolLimit).GetMinPrice) || l.hasSymbolLimit((*warderv1.SymbolLimit).GetMaxPrice)

@@ -1,0 +1,107 @@
+package risk
+
+import (
+	"context"
+	"reflect"
+	"slices"
+
+	"warder/daemon/core/kvread"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/money"
+	"warder/internal/limitfield"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// Each order asks several times which fields a limit has, and FieldByName is too slow for that.
+var limitIndex, symbolIndex = indexesOf[Limit](), indexesOf[SymbolLimit]()
+
+func indexesOf[T any]() map[string]int {
+	indexes := map[string]int{}
+	for field := range reflect.TypeFor[T]().Fields() {
+		indexes[field.Name] = field.Index[0]
+	}
+	return indexes
+}
+
+// Field returns a pointer to a field of the limit. It returns nil for a rate, and for a field that only symbols have.
+func (l *Limit) Field(f *limitfield.Field) any {
+	if f.Name == "" {
+		return nil
+	}
+	return reflect.ValueOf(l).Elem().Field(limitIndex[f.Name]).Addr().Interface()
+}
+
+// amount returns the amount of a field or a rate, and 0 for a field of another kind.
+func (l *Limit) amount(f *limitfield.Field) money.Amount {
+	if amount, ok := l.Field(f).(*money.Amount); ok {
+		return *amount
+	}
+	return l.Rates[Rate(f.Flag)]
+}
+
+func (s SymbolLimit) amount(part limitfield.Part) money.Amount {
+	amount, _ := reflect.TypeAssert[money.Amount](reflect.ValueOf(s).Field(symbolIndex[part.Name]))
+	return amount
+}
+
+// sets reports whether the limit has a field, at least for one symbol.
+func (l *Limit) sets(f *limitfield.Field) bool {
+	switch value := reflect.ValueOf(l.Field(f)); {
+	case f.Kind == limitfield.Rate:
+		return !l.amount(f).IsZero()
+	case f.Kind == limitfield.List:
+		return value.Elem().Len() > 0
+	case f.Name != "" && !value.Elem().IsZero():
+		return true
+	}
+	for _, part := range f.PerSymbol {
+		for _, own := range l.BySymbol {
+			if !own.amount(part).IsZero() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Has reports whether the limit has a field with one of the traits.
+func (l *Limit) Has(traits limitfield.Trait) bool {
+	return slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool { return f.Is(traits) && l.sets(f) })
+}
+
+func (l *Limit) needsOrderValues() bool { return l.Has(limitfield.OrderValue | limitfield.Position) }
+func (l *Limit) limitsPositions() bool  { return l.Has(limitfield.Position) }
+func (l *Limit) limitsLoss() bool       { return l.Has(limitfield.Loss) }
+func (l *Limit) needsReading() bool     { return l.Has(limitfield.Reading) }
+func (l *Limit) hasMoney() bool         { return l.Has(limitfield.Money) }
+
+// HasFeature reports whether the cluster uses a feature of package version.
+func (c *Controls) HasFeature(ctx context.Context, feature string) (bool, error) {
+	return kvread.View(ctx, c.cfg.DB, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, feature) })
+}
+
+// CheckFeatures returns an error that wraps [upgrade.ErrFeatureOff] if some node runs a release that would misread or ignore a part of l.
+func (c *Controls) CheckFeatures(ctx context.Context, l *Limit) error {
+	return c.cfg.DB.View(ctx, l.requireFeatures)
+}
+
+func (l *Limit) requireFeatures(tx *kv.Tx) (err error) {
+	require := func(isUsed bool, feature, what string) {
+		if isUsed && err == nil {
+			err = upgrade.Require(tx, feature, what)
+		}
+	}
+	const wide = "an amount above 92233720368 or with more than 8 decimals"
+	for _, f := range limitfield.All {
+		require(f.Feature != "" && l.sets(f), f.Feature, "--"+f.Flag)
+		require(l.amount(f).IsWide(), version.WideAmounts, wide)
+		for _, part := range f.PerSymbol {
+			for _, own := range l.BySymbol {
+				require(own.amount(part).IsWide(), version.WideAmounts, wide)
+			}
+		}
+	}
+	require(l.HasPattern(), version.SymbolPatterns, "a pattern in --symbols")
+	return err
+}

@@ -1,0 +1,107 @@
+package limitfield
+
+import "warder/internal/version"
+
+const sharedEquity = "they share the account's equity"
+
+// All lists the fields in the order in which commands show them.
+var All = []*Field{
+	{
+		Flag: "observe", Name: "Observe", Kind: Switch, Traits: Option, Feature: version.ObservingLimits,
+		Label: "enforced", On: "NO, it only observes",
+		Help: "do not enforce the limit, and only record what it would refuse; =false enforces it",
+	}, {
+		Flag: "symbols", Name: "Symbols", Kind: List, Otherwise: "all symbols",
+		Help: "allowed symbols, in any usual spelling, for example BTCUSDT,ETH/USDT; '*/USDT' allows every pair in USDT",
+	}, {
+		Flag: "markets", Name: "Markets", Kind: List, Feature: version.AccountLimits, Otherwise: "all markets",
+		Choices: []string{"spot", "margin", "futures", "options"},
+		Help:    "allowed kinds of markets: spot, margin, futures, options",
+	}, {
+		Flag: "currency", Name: "Currency", Kind: Text, Feature: version.AccountLimits,
+		Help: "currency of the amounts; needed only if the symbols do not show it",
+	}, {
+		Flag: "max-position", Name: "MaxPosition", Traits: Position, Feature: version.AccountLimits,
+		PerSymbol: []Part{{"MaxPosition", "max position"}},
+		Help:      "largest value of all long positions, and of all short ones, as AMOUNT; or of one symbol, as SYMBOL=AMOUNT",
+	}, {
+		Flag: "max-daily-loss", Name: "MaxDailyLoss", Traits: Loss, Feature: version.AccountLimits, OnlyForAll: sharedEquity,
+		Help: "loss in a day (UTC) at which the credential is halted as reduce-only",
+	}, {
+		Flag: "max-leverage", Name: "MaxLeverage", Feature: version.AccountLimits, Least: 1,
+		Help: "highest leverage that a request may set",
+	}, {
+		Flag: "margin-modes", Name: "MarginModes", Kind: List, Feature: version.AccountLimits, Otherwise: "all margin modes",
+		Choices: []string{"isolated", "cross"},
+		Help:    "margin modes that a request may set: isolated, cross",
+	}, {
+		Flag: "no-borrowing", Name: "NoBorrowing", Kind: Switch, Feature: version.AccountLimits, Otherwise: "borrowing",
+		Label: "borrowing", On: "no",
+		Help: "refuse requests that borrow money or coins; --no-borrowing=false allows them again",
+	}, {
+		Flag: "max-order-quantity", PerSymbol: []Part{{"MaxQuantity", "max order quantity"}},
+		Help: "largest quantity of one order, as SYMBOL=QUANTITY, in the exchange's unit",
+	}, {
+		Flag: "price-range", PerSymbol: []Part{{"MinPrice", "lowest price"}, {"MaxPrice", "highest price"}},
+		Help: "lowest and highest limit price of an order, as SYMBOL=LOWEST-HIGHEST; either can be left out",
+	}, {
+		Flag: "max-order-value", Name: "MaxValue", Traits: OrderValue,
+		Help: "largest value of one order",
+	}, {
+		Flag: "max-price-deviation", Name: "MaxPriceDeviation", Unit: "%",
+		Help: "how many per cent worse than the last price a limit price may be",
+	}, {
+		Flag: "market-order-margin", Name: "MarketOrderMargin", Unit: "%", Traits: Option, Most: 100,
+		Help: "per cent added to the last price to value a market order (default: 5)",
+	}, {
+		Flag: "no-market-orders", Name: "NoMarketOrders", Kind: Switch, Otherwise: "market orders",
+		Label: "market orders", On: "no",
+		Help: "refuse orders without a limit price; --no-market-orders=false allows them again",
+	}, {
+		Flag: "dedicated-account", Name: "Dedicated", Kind: Switch, Traits: Option, Feature: version.ExitLeeway,
+		OnlyForAll: "they share the account's coins", Label: "account", On: "dedicated",
+		Help: "all coins in the account are the bots', so they may sell any of them at any time; =false makes it shared again",
+	}, {
+		Flag: "sell-in-doubt", Name: "SellInDoubt", Kind: Switch, Traits: Option, Feature: version.ExitLeeway,
+		Help: "let a bot sell coins whose state is unknown; it may oversell by one position limit; =false refuses that",
+	}, {
+		Flag: "no-fee-excess", Name: "NoFeeExcess", Kind: Switch, Traits: Option, Feature: version.ExitLeeway,
+		Label: "fee excess", On: "no",
+		Help: "refuse to sell the coins that fees have taken from a purchase; =false allows it again",
+	}, {
+		Flag: "count-fills", Name: "CountFills", Kind: Switch, Traits: Option, Feature: version.ExitLeeway,
+		Help: "leave rejected orders and the unfilled part of ended orders out of --value-per-*; =false counts them",
+	}, {
+		Flag: "close-on-loss", Name: "CloseOnLoss", Kind: Switch, Traits: Option, Feature: version.Closing,
+		Help: `close the positions when --max-daily-loss is reached, as "warder close" does; =false only stops entries`,
+	}, {
+		Flag: "allow-slippage", Name: "AllowSlippage", Kind: Switch, Traits: Option, Feature: version.ExitSlippage,
+		Help: "where market orders state a price, let market exits pass at any price; =false holds them to the bounds on prices",
+	}, {
+		Flag: "trading-hours", Name: "Hours", Kind: Text, Otherwise: "orders at all hours",
+		Help: `when orders are allowed, for example "mon-fri 09:00-17:30 Europe/Berlin"`,
+	}, {
+		Flag: "dead-man", Name: "DeadMan", Kind: Duration, Unit: "s", Feature: version.DeadMan,
+		OnlyForAll: "the exchange's timer is for the whole account", Label: "dead-man switch",
+		Help: "let the exchange cancel all open orders, also stop orders, when no bot has been connected for this long, for example 60s",
+	}, {
+		Flag: "without-quorum", Name: "WithoutQuorum", Kind: Duration, Traits: Option, Feature: version.ExitsWithoutQuorum,
+		Label: "exits without quorum",
+		Help:  "for how long a node without quorum passes reads, cancellations and exits; at most 24h, or none",
+	},
+	{Flag: "orders-per-second", Kind: Rate, Help: "largest number of orders in a second"},
+	{Flag: "orders-per-minute", Kind: Rate, Help: "largest number of orders in a minute"},
+	{Flag: "value-per-minute", Kind: Rate, Traits: OrderValue, Help: "largest total value of the orders in a minute"},
+	{Flag: "value-per-hour", Kind: Rate, Traits: OrderValue, Help: "largest total value of the orders in an hour"},
+	{Flag: "value-per-day", Kind: Rate, Traits: OrderValue, Help: "largest total value of the orders in a day (UTC)"},
+	{
+		Flag: "same-order-per-minute", Kind: Rate,
+		Help: "how often an order with the same symbol, side, quantity and price may be sent in a minute",
+	}, {
+		Flag: "open-exposure", Kind: Rate, Traits: OrderValue, OnlyForAll: "exchanges do not know which one has sent an order",
+		Help: "largest total value of the orders that are open at the exchange",
+	}, {
+		Flag: "max-cancel-ratio", Name: "MaxCancelRatio", Unit: "%", Most: 100,
+		Help: "order-to-cancel ratio: how many per cent of the orders in ten minutes may be cancelled",
+	},
+}
