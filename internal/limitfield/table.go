@@ -78,6 +78,10 @@ var All = []*Field{
 		Flag: "allow-slippage", Name: "AllowSlippage", Kind: Switch, Traits: Option, Feature: version.ExitSlippage,
 		Help: "where market orders state a price, let market exits pass at any price; =false holds them to the bounds on prices",
 	}, {
+		Flag: "bound-market-entries", Name: "BoundMarketEntries", Kind: Switch, Traits: Option, Feature: version.Release040,
+		Otherwise: "market entries at any price",
+		Help:      "give market entries a bound on their price, in symbols that only a pattern allows; =false sends them as they are",
+	}, {
 		Flag: "trading-hours", Name: "Hours", Kind: Text, Otherwise: "orders at all hours",
 		Help: `when orders are allowed, for example "mon-fri 09:00-17:30 Europe/Berlin"`,
 	}, {

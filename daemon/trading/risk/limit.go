@@ -69,6 +69,8 @@ type Limit struct {
 	CloseOnLoss bool `json:"close_on_loss,omitempty"`
 	// AllowSlippage frees market exits from the bounds on prices where market orders state a price.
 	AllowSlippage bool `json:"allow_slippage,omitempty"`
+	// BoundMarketEntries gives a market entry a bound on its price, if only a pattern allows its symbol.
+	BoundMarketEntries bool `json:"bound_market_entries,omitempty"`
 	// Observe means that the limit refuses nothing, and only says what it would refuse.
 	Observe bool `json:"observe,omitempty"`
 
