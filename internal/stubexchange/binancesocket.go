@@ -172,7 +172,7 @@ func (b *binanceSocket) reportSpot(market string, o engine.Order) {
 		return
 	}
 	now, order := time.Now().UnixMilli(), binanceEvent(o)
-	order["e"], order["E"] = "executionReport", now
+	order["e"], order["E"], order["C"] = "executionReport", now, o.FormerClientID
 	b.sendInFormat(object{"subscriptionId": 0, "event": order})
 	balances := describeAll(b.account.Balances(market), func(x engine.Balance) object {
 		return object{"a": x.Asset, "f": decimal(x.Free), "l": decimal(x.Locked)}

@@ -2,6 +2,8 @@ package stubexchange
 
 import (
 	"cmp"
+	"crypto/rand"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,21 +35,20 @@ func (c binanceCall) serveSpot() (any, error) {
 		o, err := c.find(c.list, "orderId", "origClientOrderId")
 		return binanceSpotOrder(o), err
 	case "DELETE order":
-		o, err := c.cancel(c.list, "orderId", "origClientOrderId")
-		return binanceSpotOrder(o), err
+		return c.cancelSpot("orderId", "origClientOrderId", "newClientOrderId")
 	case "DELETE orderList":
-		o, err := c.cancel(c.list, "orderListId", "listClientOrderId")
-		return binanceOrderList([]engine.Order{o}), err
+		return c.cancelSpot("orderListId", "listClientOrderId", "newClientOrderId")
 	case "GET openOrders":
 		return describeAll(c.Open(orders), binanceSpotOrder), nil
 	case "DELETE openOrders", "DELETE allOpenOrders":
 		if orders.Symbol == "" {
 			return nil, binanceMissing("symbol")
 		}
-		if canceled := c.Cancel(orders); len(canceled) > 0 {
-			return describeAll(canceled, binanceSpotOrder), nil
+		canceled := c.CancelAs(orders, rand.Text())
+		if len(canceled) == 0 {
+			return nil, engine.ErrNotFound
 		}
-		return nil, engine.ErrNotFound
+		return describeAll(slices.DeleteFunc(canceled, func(o engine.Order) bool { return o.Group != 0 && o.Group != o.ID }), c.describeCanceled), nil
 	case "GET allOrders":
 		orders.Since = c.startTime()
 		return describeAll(binancePage(c.Orders(orders), c.params), binanceSpotOrder), nil
@@ -182,7 +183,7 @@ func (c binanceCall) replaceSpot() (any, error) {
 		return nil, failed
 	}
 	placed, placeErr := c.placeSpot()
-	answer := object{"cancelResult": "SUCCESS", "cancelResponse": binanceSpotOrder(canceled), "newOrderResult": "SUCCESS", "newOrderResponse": placed}
+	answer := object{"cancelResult": "SUCCESS", "cancelResponse": canceled, "newOrderResult": "SUCCESS", "newOrderResponse": placed}
 	switch {
 	case cancelErr == nil && placeErr == nil:
 		return answer, nil
@@ -197,12 +198,42 @@ func (c binanceCall) replaceSpot() (any, error) {
 }
 
 // cancelIfAllowed cancels the order that a request replaces, unless cancelRestrictions asks for another status.
-func (c binanceCall) cancelIfAllowed() (engine.Order, error) {
+func (c binanceCall) cancelIfAllowed() (object, error) {
 	old, err := c.find(c.list, "cancelOrderId", "cancelOrigClientOrderId")
 	if only := c.params.text("cancelRestrictions"); err == nil && only != "" && only != "ONLY_"+binanceStatus(old) {
-		return old, binanceError{-2011, "Order was not canceled due to cancel restrictions."}
+		return nil, binanceError{-2011, "Order was not canceled due to cancel restrictions."}
 	}
-	return c.cancel(c.list, "cancelOrderId", "cancelOrigClientOrderId")
+	return c.cancelSpot("cancelOrderId", "cancelOrigClientOrderId", "cancelNewClientOrderId")
+}
+
+// cancelSpot cancels the order that the named parameters identify. The order gets the cancellation's client ID, which frees its own.
+func (c binanceCall) cancelSpot(id, clientID, newClientID string) (object, error) {
+	o, err := c.find(c.list, id, clientID)
+	if err != nil {
+		return nil, engine.ErrNotFound
+	}
+	canceled := c.CancelAs(engine.Filter{ID: o.ID}, cmp.Or(c.params.text(newClientID), rand.Text()))
+	if len(canceled) == 0 {
+		return nil, engine.ErrNotFound
+	}
+	return c.describeCanceled(canceled[0]), nil
+}
+
+// describeCanceled describes a canceled order, or the whole list that it belongs to.
+func (c binanceCall) describeCanceled(o engine.Order) object {
+	describe := func(o engine.Order) object {
+		answer := binanceSpotOrder(o)
+		answer["origClientOrderId"], answer["transactTime"] = o.FormerClientID, o.Updated.UnixMilli()
+		delete(answer, "time")
+		return answer
+	}
+	if o.Group == 0 {
+		return describe(o)
+	}
+	group := c.Orders(engine.Filter{Match: func(other engine.Order) bool { return other.Group == o.Group }})
+	answer := binanceOrderList(group)
+	answer["orderReports"] = describeAll(group, describe)
+	return answer
 }
 
 func (c binanceCall) lowerQuantity() (any, error) {

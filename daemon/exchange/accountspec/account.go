@@ -34,6 +34,8 @@ type Spec struct {
 
 	// Headers are added to each of Warder's own requests.
 	Headers map[string]string `yaml:"headers"`
+	// Selectors are the parameters that only sign a read of orders, or select among its rows. Spaces separate them. See [OrderRead].
+	Selectors string `yaml:"selectors"`
 
 	Key       syntax.OneOrMany[KeySpec] `yaml:"key"` // the first that exists in the environment is used
 	Modes     []ModeSpec                `yaml:"modes"`
@@ -55,6 +57,8 @@ type Spec struct {
 	Closing    ClosingSpec     `yaml:"closing"`
 	TestOrders []TestOrderSpec `yaml:"test_orders"` // the first that applies is used
 	Quotas     []Quota         `yaml:"quotas"`
+
+	orderReads []OrderRead
 }
 
 // defaultReadingInterval applies to profiles that state no interval.
@@ -160,7 +164,22 @@ func (a *Spec) Compile(p *Profile) error {
 	if a.Keys != nil {
 		errs = append(errs, syntax.Within("keys", a.Keys.compile(sc)))
 	}
-	return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	a.compileOrderReads()
+	return nil
+}
+
+// AllLists returns the lists of orders, with that of Unfilled.
+func (a *Spec) AllLists() (lists []*OrderListSpec) {
+	for i := range a.Orders {
+		lists = append(lists, &a.Orders[i])
+	}
+	if a.Unfilled != nil {
+		lists = append(lists, a.Unfilled.List())
+	}
+	return lists
 }
 
 // checkMarketNames returns an error if a name is neither empty nor in Markets.

@@ -45,6 +45,8 @@ type OrderListSpec struct {
 	OCO     *OCOSpec                `yaml:"oco"`
 	// CancelAnswer reads the answer to a bot's cancellation. Its skip must leave out the answers of other endpoints.
 	CancelAnswer *placementSpec `yaml:"cancel_answer"`
+	// Report reads an ExecutionReport of FIX, whose tags are the members of a row.
+	Report *placementSpec `yaml:"report"`
 	// CancelledStop reads the answer to a bot's cancellation. It is the ID of a stop that has certainly ended before it fired, or "".
 	CancelledStop expr.Expression `yaml:"cancelled_stop"`
 
@@ -174,6 +176,9 @@ func (l *OrderListSpec) compile(sc *accountScope) error {
 	}
 	if l.CancelAnswer != nil {
 		errs = append(errs, syntax.Within("cancel_answer", l.CancelAnswer.compile(sc, &l.Order)))
+	}
+	if l.Report != nil {
+		errs = append(errs, syntax.Within("report", l.Report.compile(sc, &l.Order)))
 	}
 	return errors.Join(errs...)
 }
@@ -405,67 +410,4 @@ func (s *FeeSpec) readInRow(o *trade.ListedOrder, row expr.Row) {
 	if fills, err := row.RowsAt(s.Rows); err == nil {
 		_ = s.SetFees(o, fills) // leaves the fees unknown after an error
 	}
-}
-
-// placementSpec says how the answer to a new order, or to a cancellation, describes the order's state.
-type placementSpec struct {
-	// Rows or Row points to the order, or to a list with only this order.
-	Rows  string           `yaml:"rows"`
-	Row   string           `yaml:"row"`
-	Order orderExpressions `yaml:"order"` // overrides expressions of the list's order
-	Fees  *FeeSpec         `yaml:"fees"`  // overrides those of the list
-}
-
-func (s *placementSpec) compile(sc *accountScope, listed *orderExpressions) error {
-	errs := []error{s.Order.compile(sc), syntax.CheckJSONPointers([]string{s.Rows, s.Row})}
-	s.Order.inherit(listed)
-	if s.Fees != nil {
-		errs = append(errs, s.Fees.compile(sc))
-	}
-	return errors.Join(errs...)
-}
-
-// ListWithAnswer returns the list that can read the answer to an order, or nil.
-func (a *Spec) ListWithAnswer(order *trade.OrderFacts) *OrderListSpec {
-	return syntax.Find(a.Orders, func(l *OrderListSpec) bool {
-		return l.Answer != nil && l.Name == order.List && (l.Market == "" || order.Market == nil || l.Market == order.Market.Name)
-	})
-}
-
-// ReadPlaced returns the order in the answer to its request. It returns nil if the answer does not describe it, as a mere acknowledgement does not.
-func (l *OrderListSpec) ReadPlaced(whole expr.Row) *trade.ListedOrder {
-	return l.readAnswer(l.Answer, whole)
-}
-
-// ReadCancelled returns the order in the answer to a cancellation, if the answer says that it has ended and what was filled. Of a stop that
-// has not fired, the result can have only the ID, the list and the kind.
-func (l *OrderListSpec) ReadCancelled(whole expr.Row) *trade.ListedOrder {
-	r := whole.Reader()
-	if id := r.Text(&l.CancelledStop); id != "" && r.Err == nil {
-		return &trade.ListedOrder{OrderFacts: trade.OrderFacts{List: l.Name, Kind: trade.Spot}, ID: id, Ended: true}
-	}
-	if l.CancelAnswer == nil || l.CancelAnswer.Order.Filled.Source == "" {
-		return nil
-	}
-	if order := l.readAnswer(l.CancelAnswer, whole); order != nil && order.Ended {
-		return order
-	}
-	return nil
-}
-
-func (l *OrderListSpec) readAnswer(spec *placementSpec, whole expr.Row) *trade.ListedOrder {
-	fields, _ := wire.ValueAt(whole.Fields, cmp.Or(spec.Row, spec.Rows))
-	if list, isList := fields.([]any); isList && len(list) == 1 {
-		fields = list[0]
-	}
-	row := whole.At(fields, "")
-	name, err := spec.Order.readName(l.profile, l.Market, row)
-	if err != nil || name.ID == "" {
-		return nil
-	}
-	order, err := spec.Order.readOrder(l.Name, name, cmp.Or(spec.Fees, l.Fees))
-	if err != nil {
-		return nil
-	}
-	return &order
 }

@@ -128,21 +128,14 @@ func (p *Profile) PlacementOf(call *Call, status int, body []byte) trade.Placeme
 		placement.SecondOrderID = wire.TextAt(root, oco.SecondID)
 	}
 	if list := p.Account.ListWithAnswer(&orders[0]); list != nil && r.IsSuccess(&p.Account.OK, status) {
-		placement.Order = list.ReadPlaced(whole)
+		placement.Order = list.ReadPlaced(whole, &orders[0])
 	}
 	return placement
 }
 
 // Cancelled returns the order that a cancellation has ended, if the broker's answer states what was filled. Otherwise it returns nil.
 func (c *Call) Cancelled(status int, body []byte) *trade.ListedOrder {
-	var lists []*accountspec.OrderListSpec
-	for i := range c.profile.Account.Orders {
-		lists = append(lists, &c.profile.Account.Orders[i])
-	}
-	if unfilled := c.profile.Account.Unfilled; unfilled != nil {
-		lists = append(lists, unfilled.List())
-	}
-	for _, list := range lists {
+	for _, list := range c.profile.Account.AllLists() {
 		if (list.CancelAnswer != nil || list.CancelledStop.Source != "") && len(body) <= maxErrorAnswer {
 			whole := (&expr.Answer{Status: status, Root: wire.DecodeAnswer(body), Path: c.Path(), Host: c.Host()}).Whole()
 			if orders := c.Orders(); len(orders) == 1 {

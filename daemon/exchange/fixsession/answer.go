@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/core/cache"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/fixmsg"
@@ -138,7 +139,13 @@ type Incoming struct {
 	IsFill   bool     // the message reports a fill, or the end of an order
 	// CancelledID and Symbol name the order if the message reports that it is cancelled.
 	CancelledID, Symbol string
+
+	account *accountspec.Spec
+	row     expr.Row
 }
+
+// States returns the order that the message reports, if the profile says how to read it. Call it only if IsFill is set.
+func (in *Incoming) States() []trade.ListedOrder { return in.account.ReadReport(in.row) }
 
 // Read reads the broker's next message. Call it for each application message and each Reject (35=3), before [Session.Redact].
 func (s *Session) Read(m fixmsg.Message) Incoming {
@@ -151,7 +158,7 @@ func (s *Session) Read(m fixmsg.Message) Incoming {
 		fields[strconv.Itoa(f.Tag)] = f.Value
 	}
 	reader := (&expr.Answer{Status: http.StatusOK, Root: fields, Host: s.host}).Whole().Reader()
-	in := Incoming{IsFill: reader.IsTrue(&spec.Fill)}
+	in := Incoming{IsFill: reader.IsTrue(&spec.Fill), account: &s.broker.Account, row: reader.Row}
 	if msgType == "8" && fields["39"] == "4" { // an ExecutionReport with the OrdStatus Canceled
 		in.CancelledID, in.Symbol = reader.Text(&spec.OrderID), m.Get(55)
 	}

@@ -13,7 +13,10 @@ import (
 var NewKeys = slices.Concat(keysOf030, keysOf040)
 
 // keysOf040 need the feature [version.Release040].
-var keysOf040 = []string{"account.lag"}
+var keysOf040 = []string{
+	"account.lag", "account.selectors", "account.orders.report",
+	"account.orders.answer.children", "account.orders.cancel_answer.children", "account.unfilled.cancel_answer.children",
+}
 
 // keysOf030 need the feature [version.ProfileKeys].
 var keysOf030 = []string{

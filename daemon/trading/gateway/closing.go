@@ -67,6 +67,9 @@ func (a *ClosingAccount) readOrCancel(ctx context.Context, call broker.LeasedCal
 	if cancelled := o.settlement.Cancelled; cancelled != nil {
 		a.path.cfg.Risk.Ledger().NoteCancelled(o.credential, cancelled)
 	}
+	if stated := o.settlement.Stated; len(stated) > 0 {
+		a.path.cfg.Risk.Ledger().NoteStates(o.credential, stated...)
+	}
 	return o.ownResponse(result)
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"net/http"
 	"net/netip"
 	"os"
 	"slices"
@@ -242,20 +241,7 @@ func (o *order) send(ctx context.Context) Result {
 	budgets.update(&o.charge, response, o.cfg.Clock())
 	redact(&o.signed, &response)
 	o.noteRejectedToken(ctx, &response)
-	if o.signed.Class == broker.ClassTrade {
-		o.settlement.Placement = o.signed.Placement(response.Status, response.Body)
-		o.settlement.OrderID = cmp.Or(o.settlement.OrderID, o.profile.OrderIDInHeader(response.Status, response.Header))
-		o.settlement.BatchIDs = o.call.BatchIDs(response.Body)
-		// Profiles derive the status of a message from codes that a bot can provoke, such as Kraken's for a deadline that has passed.
-		o.settlement.IsAnswered = o.request.Message != nil || response.Status < http.StatusInternalServerError && response.Status != http.StatusRequestTimeout
-	}
-	if o.signed.Class == broker.ClassCancel {
-		o.settlement.Cancelled = o.call.Cancelled(response.Status, response.Body)
-		for _, gone := range o.call.Cancellations(response.Status, response.Body) {
-			gone.Sent = now
-			o.settlement.Gone = append(o.settlement.Gone, gone)
-		}
-	}
+	o.readAnswer(ctx, &response, now)
 	o.verdict = o.judge(&response)
 	o.noteEnvironment(&response)
 	return Result{Outcome: protocol.Answered, Reason: "unspecified", Response: response}

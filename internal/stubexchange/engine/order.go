@@ -123,6 +123,7 @@ type Order struct {
 	AveragePrice     float64
 	Fee              float64
 	FeeAsset         string
+	FormerClientID   string // before a cancellation renamed the order
 	Created, Updated time.Time
 	Parent           int // the order whose fill or trigger has placed this one
 	Successor        int

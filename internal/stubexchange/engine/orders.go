@@ -90,10 +90,18 @@ func (a *Account) Replace(id int, change func(*Order)) (Order, error) {
 }
 
 // Cancel cancels the open orders that the filter selects, and those of their groups. It returns the selected ones.
-func (a *Account) Cancel(f Filter) (canceled []Order) {
+func (a *Account) Cancel(f Filter) []Order { return a.CancelAs(f, "") }
+
+// CancelAs is Cancel, but the orders get a new client ID unless name is empty.
+func (a *Account) CancelAs(f Filter, name string) (canceled []Order) {
 	defer a.lock()()
 	defer a.dropEnded()
 	for _, o := range copies(a.open, f) {
+		for _, other := range a.open {
+			if name != "" && other.IsOpen() && (other.ID == o.ID || o.Group != 0 && other.Group == o.Group) {
+				other.FormerClientID, other.ClientID = other.ClientID, name
+			}
+		}
 		a.cancelGroup(a.orders[o.ID-1])
 		a.orders[o.ID-1].end(Canceled)
 		canceled = append(canceled, *a.orders[o.ID-1])

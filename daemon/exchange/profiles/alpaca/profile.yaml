@@ -115,6 +115,7 @@ environments:
 account:
   interval: 10s # an account may send 200 requests in a minute, and as many for prices
   lag: 2m
+  selectors: status symbols side after until direction nested limit before_order_id after_order_id
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '422'), eq(status, '429'))
   key_rejected: any(eq(status, '401'), all(eq(status, '403'), has('/message')))
   key: {request: {url: "https://api.alpaca.markets/v2/account"}, account_id: "field('/id')"}

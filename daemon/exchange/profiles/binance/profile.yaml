@@ -1124,6 +1124,7 @@ environments:
 account:
   interval: 12s # a reading of USD-M weighs 10, and 2 for each symbol; an address may use 2,400 in a minute
   lag: 2m
+  selectors: timestamp recvWindow signature symbol orderId origClientOrderId startTime endTime limit
   spacing: 4s
   # With the codes -1000, -1001, -1006 and -1007 the outcome is unknown. With the status 409, a part of the request was executed.
   rejected: >-
@@ -1274,8 +1275,29 @@ account:
           quote_fee: if(ends_with(symbol, field('/commissionAsset')), number('/commission'), '0')
           other_fee: if(any(starts_with(symbol, field('/commissionAsset')), ends_with(symbol, field('/commissionAsset'))), '0', number('/commission'))
           other_fee_asset: field('/commissionAsset')
-      answer: {row: "", order: {skip: "not(has('/status'))"}, fees: {rows: /fills, <<: *commission}}
-      cancel_answer: {row: "", order: {client_id: field('/origClientOrderId'), skip: "not(all(eq(path, '/api/v3/order'), has('/executedQty')))"}}
+      answer:
+        children: [/orderReports, /newOrderResponse, /data/newOrderResponse]
+        order: {skip: "not(has('/status'))"}
+        fees: {rows: /fills, <<: *commission}
+      cancel_answer: # a cancellation gives the order a new client ID, and transactTime is the time of the cancellation
+        children: [/orderReports, /cancelResponse, /data/cancelResponse]
+        order:
+          client_id: field('/origClientOrderId')
+          created: field('/time')
+          skip: not(all(any(starts_with(path, '/api/v3/'), eq(path, '/ws-api/v3')), has('/executedQty')))
+      report: # fix-api.md, "ExecutionReport"
+        order:
+          id: field('/37')
+          client_id: field('/41', '/11')
+          symbol: field('/55')
+          side: lookup(field('/54'), 'unknown', '1', 'buy', '2', 'sell')
+          qty: number('/38')
+          quote_qty: number('/152')
+          price: number('/44')
+          trigger: field('/1102')
+          filled: field('/14')
+          cost: field('/25017')
+          ended: is('/39', '2', '4', 'C')
       oco: {second_id: /orders/1/orderId}
     - name: cross-margin
       not_counted: margin orders
@@ -1334,9 +1356,13 @@ account:
         trigger: field('/stopPrice')
         reduce_only: *closes
         created: field('/time')
-      answer: {row: "", order: {ended: "is('/status', 'FILLED', 'EXPIRED')"}}
+      answer: {row: "", order: {<<: *um_market, ended: "is('/status', 'FILLED', 'EXPIRED')"}}
       cancel: {method: DELETE, url: "https://fapi.binance.com/fapi/v1/allOpenOrders?symbol={symbol}"}
-      cancel_answer: {row: "", order: {<<: *um_market, ended: "is('/status', 'CANCELED')", skip: "not(all(eq(path, '/fapi/v1/order'), has('/executedQty')))"}}
+      cancel_answer:
+        order:
+          <<: *um_market
+          ended: is('/status', 'CANCELED')
+          skip: not(all(single(path, '^(/fapi/v1/(order|batchOrders)|/ws-fapi/v1)$'), has('/executedQty')))
       history:
         url: https://fapi.binance.com/fapi/v1/allOrders?symbol={symbol}&startTime={since_ms}&limit=1000
         limit: 1000
@@ -1363,7 +1389,10 @@ account:
       most_symbols: *most_contracts
       order: *futures_order
       cancel: {method: DELETE, url: "https://dapi.binance.com/dapi/v1/allOpenOrders?symbol={symbol}"}
-      cancel_answer: {row: "", order: {ended: "is('/status', 'CANCELED')", skip: "not(all(eq(path, '/dapi/v1/order'), has('/executedQty')))"}}
+      cancel_answer:
+        order:
+          ended: is('/status', 'CANCELED')
+          skip: not(all(single(path, '^(/dapi/v1/(order|batchOrders)|/ws-dapi/v1)$'), has('/executedQty')))
   not_covered: [options, portfolio margin, convert orders, orders for shares, custodial orders, auto-invest plans, grid bots]
   # A margin account has balances of coins, and no position in a symbol. A short position has a negative amount, in hedge mode too.
   positions:

@@ -615,6 +615,7 @@ endpoints:
 account:
   interval: 6s # above 5s, the ledgers are read only when needed; they also list every trade
   lag: 2m
+  selectors: symbol orderId clientOid startTime endTime limit idLessThan cursor
   spacing: 1s # an address may send 6,000 requests in a minute
   ok: is('/code', '00000')
   no_access: is('/code', '40014', '40084', '40085')

@@ -392,6 +392,7 @@ environments: # v5/guide and v5/demo
 account:
   interval: 6s # above 5s, Warder reads the ledger only rarely, or when the equity jumps. This ledger lists every fill.
   lag: 2m
+  selectors: symbol baseCoin orderId orderLinkId openOnly orderFilter orderStatus startTime endTime limit cursor
   ok: is('/retCode', '0')
   no_access: is('/retCode', '10005')
   # v5/error. The list leaves out timeouts and internal errors.

@@ -306,6 +306,7 @@ environments:
   - {name: testnet, hosts: [api-testnet.gateapi.io], replace: {api.gateio.ws: api-testnet.gateapi.io}}
 account:
   lag: 2m
+  selectors: currency_pair market account status side from to page offset limit # each row names its account
   headers: {X-Gate-Size-Decimal: "1"} # otherwise sizes lose their decimals
   ok: not(has('/label'))
   no_access: is('/label', 'FORBIDDEN', 'USER_NOT_FOUND') # the futures account exists only after the first transfer
@@ -402,7 +403,11 @@ account:
         ended: is('/status', 'closed', 'cancelled')
         derived: &fired starts_with(field('/text'), 'ao-') # a client's own text must begin with t-
       answer: {order: {skip: "any(is('/fee_currency', ''), is('/filled_amount', ''))"}} # action_mode and WebSockets can leave these out
-      cancel_answer: {order: {skip: "any(not(starts_with(path, '/api/v4/spot/orders/')), is('/fee_currency', ''), is('/filled_amount', ''))"}}
+      cancel_answer:
+        order:
+          skip: >-
+            any(not(single(path, '^(/api/v4/spot/orders(/.*)?|/ws/v4/?|/v4/ws/spot)$')), is('/succeeded', 'false'),
+            is('/fee_currency', ''), is('/filled_amount', ''))
       lookup: {url: "https://api.gateio.ws/api/v4/spot/orders/{id}?currency_pair={symbol}", not_found: &not_found "is('/label', 'ORDER_NOT_FOUND', 'AUTO_ORDER_NOT_FOUND')"}
       recent: {url: "https://api.gateio.ws/api/v4/spot/orders?currency_pair={symbol}&status=finished&from={since_s}&limit=100", limit: 100, next_page: {number: page}}
       history: {url: "https://api.gateio.ws/api/v4/spot/orders?status=finished&from={since_s}&limit=100", limit: 100, next_page: {number: page}}

@@ -147,6 +147,7 @@ endpoints:
 account:
   interval: 35s # a reading weighs about 24; an address may use 1,200 in a minute
   lag: 2m
+  selectors: user # the node replaces it by the account's address
   spacing: 12s
   ok: not(is('/status', 'err'))
   rejected: any(is('/status', 'err'), has('/response/data/statuses/0/error'))
@@ -259,6 +260,9 @@ account:
         order: {<<: *with_status, skip: "any(is('/status', 'open', 'triggered'), contains('/order/coin', ':', '#'))"}
       history: *recent
       order: {id: field('/oid')}
+      answer: # it does not say whether the rest of the order is open
+        rows: /response/data/statuses
+        order: {id: field('/filled/oid'), filled: field('/filled/totalSz'), cost: "times(number('/filled/totalSz'), number('/filled/avgPx'))"}
       fees:
         request: {method: POST, url: *info, body: '{"type":"userFills"}'}
         skip: not(eq(field('/oid'), id))

@@ -281,6 +281,7 @@ endpoints:
 account: # docs.kraken.com/api-reference/account-data
   interval: 45s # the counter for reads falls by 1 in a second, and in the lowest tier by 1 in 3 seconds
   lag: 2m
+  selectors: otp txid userref cl_ord_id trades start end ofs closetime
   ok: all(has('/result'), not(has('/error/0')))
   rejected: >-
     any(starts_with(field('/error/0'), 'EOrder:'), starts_with(field('/error/0'), 'EAPI:'), starts_with(field('/error/0'), 'EQuery:'),

@@ -349,6 +349,7 @@ sockets: # kucoin.com/docs-new/websocket-api; the answer to bullet-private names
 account:
   interval: 6s # above 5s, the ledger and the account's mode, which weighs 30, are read only when needed
   lag: 2m
+  selectors: symbol orderId clientOid status side type startAt endAt limit lastId pageSize
   ok: is('/code', '200000')
   no_access: is('/code', '400007') # the key lacks the permission
   rejected: all(not(is('/code', '200000')), single(field('/code'), '^(1000|1260|2000|3000|3300|4000|4001|4290|6001)[0-9]{2}$'))
@@ -506,6 +507,7 @@ account:
       lookup:
         url: "https://api.kucoin.com/api/v1/hf/orders/{id}?symbol={symbol}"
         row: /data
+        order: &any_kind {kind: "if(is('/tradeType', '', 'TRADE'), 'spot', 'margin')"} # a lookup also finds margin orders
         not_found: &unknown_order >-
           any(is('/code', '126043', '100001', 'order_not_exist'), all(is('/code', '400100'), contains('/msg', 'order not exist', 'order_not_exist', 'order does not exist')))
       recent: &done {url: "https://api.kucoin.com/api/v1/hf/orders/done?symbol={symbol}&startAt={since_ms}&limit=100", rows: /data/items, limit: 100, next_page: {cursor: "field('/data/lastId')", param: lastId}, in_mode: classic}
@@ -520,7 +522,7 @@ account:
         no_access: &switched_off is('/code', '400007', '401000')
       order: *listed
       cancel: {method: DELETE, url: "https://api.kucoin.com/api/v1/orders?symbol={symbol}"}
-      lookup: {url: "https://api.kucoin.com/api/v1/orders/{id}", row: /data, not_found: *unknown_order, optional: true, no_access: *switched_off}
+      lookup: {url: "https://api.kucoin.com/api/v1/orders/{id}", row: /data, order: *any_kind, not_found: *unknown_order, optional: true, no_access: *switched_off}
       recent: {<<: *abandoned, url: "https://api.kucoin.com/api/v1/orders?status=done&symbol={symbol}&startAt={since_ms}&pageSize=500"}
       history: {<<: *abandoned, url: "https://api.kucoin.com/api/v1/orders?status=done&startAt={since_ms}&pageSize=500"}
     - name: spot
@@ -529,7 +531,7 @@ account:
       open: {<<: *pages, url: "https://api.kucoin.com/api/v1/stop-order?pageSize=500"}
       order: *listed
       cancel: {method: DELETE, url: "https://api.kucoin.com/api/v1/stop-order/cancel?symbol={symbol}"}
-      lookup: {url: "https://api.kucoin.com/api/v1/stop-order/{id}", row: /data, not_found: *unknown_order, order: {skip: "not(is('/status', 'NEW'))"}}
+      lookup: {url: "https://api.kucoin.com/api/v1/stop-order/{id}", row: /data, not_found: *unknown_order, order: {<<: *any_kind, skip: "not(is('/status', 'NEW'))"}}
     - name: oco
       not_counted: OCO orders
       read_first: true

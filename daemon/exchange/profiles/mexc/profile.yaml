@@ -200,7 +200,7 @@ account:
       ended: is('/status', 'FILLED', 'CANCELED', 'PARTIALLY_CANCELED')
     lookup: {url: "https://api.mexc.com/api/v3/order?symbol={symbol}&orderId={id}", not_found: "is('/code', '-2013', '-2011')"}
     recent: {url: "https://api.mexc.com/api/v3/allOrders?symbol={symbol}&startTime={since_ms}&endTime={now_ms}&limit=1000", limit: 1000}
-    cancel_answer: {order: {skip: "not(all(eq(path, '/api/v3/order'), has('/executedQty')))"}}
+    cancel_answer: {order: {skip: "not(all(any(eq(path, '/api/v3/order'), eq(path, '/api/v3/openOrders')), has('/executedQty')))"}}
 refusals:
   - {when: clock, status: 400, body: '{"code":700003,"msg":"{message}"}'}
   - {paths: [/api/v1/private/**], status: 200, body: '{"success":false,"code":704,"message":"{message}"}'}

@@ -393,6 +393,7 @@ environments:
 account:
   interval: 8s # a reading asks seven times for algo orders, which allow 20 requests in 2 seconds
   lag: 2m
+  selectors: instId ordId clOrdId algoId algoClOrdId state after before begin end limit
   ok: is('/code', '0')
   # 51149 means that the order has timed out. The codes from 50100 are about the key.
   rejected: >-
@@ -515,7 +516,13 @@ account:
         fee: if(eq(field('/feeCcy'), opt(part(field('/instId'), '-', '0'))), neg(number('/fee')), '0') # a paid fee is negative
         quote_fee: if(eq(field('/feeCcy'), opt(part(field('/instId'), '-', '0'))), '0', neg(number('/fee')))
       cancel: &cancel {method: POST, url: "https://www.okx.com/api/v5/trade/cancel-batch-orders", body: "[{orders}]", order: '{"instId":"{symbol}","ordId":"{id}"}', batch: 20}
-      lookup: {url: "https://www.okx.com/api/v5/trade/order?instId={symbol}&ordId={id}", rows: /data, not_found: &unknown_order "is('/code', '51603')"}
+      lookup: # it finds the orders of all markets
+        url: "https://www.okx.com/api/v5/trade/order?instId={symbol}&ordId={id}"
+        rows: /data
+        not_found: &unknown_order is('/code', '51603')
+        order:
+          market: &listed_market lookup(field('/instType'), '', 'SPOT', 'spot', 'MARGIN', 'margin', 'SWAP', 'swap', 'FUTURES', 'futures')
+          skip: not(empty(opt(part(field('/instId'), '-', '3')))) # options
       recent: {<<: *pending, url: "https://www.okx.com/api/v5/trade/orders-history?instType=SPOT&instId={symbol}&begin={since_ms}"}
       history: &history
         <<: *pending
@@ -553,7 +560,7 @@ account:
         id: field('/algoId')
         client_id: field('/algoClOrdId')
         symbol: field('/instId')
-        market: &listed_market lookup(field('/instType'), '', 'SPOT', 'spot', 'MARGIN', 'margin', 'SWAP', 'swap', 'FUTURES', 'futures')
+        market: *listed_market
         side: field('/side')
         qty: if(all(is('/tgtCcy', 'quote_ccy'), is('/side', 'buy'), any(is('/slOrdPx', '-1'), is('/tpOrdPx', '-1'), is('/ordPx', '-1'))), '', field('/sz'))
         quote_qty: if(all(is('/tgtCcy', 'quote_ccy'), is('/side', 'buy'), any(is('/slOrdPx', '-1'), is('/tpOrdPx', '-1'), is('/ordPx', '-1'))), field('/sz'), '')

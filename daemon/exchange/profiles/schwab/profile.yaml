@@ -120,6 +120,7 @@ environments:
 account:
   interval: 20s # a reading takes up to ten requests
   lag: 2m
+  selectors: fromEnteredTime toEnteredTime maxResults status
   ok: yes # a new order has the status 201
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '404'), eq(status, '429'))
   key: {request: {url: "https://api.schwabapi.com/trader/v1/accounts/this_account"}}

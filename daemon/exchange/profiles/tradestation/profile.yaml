@@ -139,6 +139,7 @@ environments:
 account:
   interval: 10s
   lag: 2m
+  selectors: since pageSize nextToken
   ok: not(has('/Errors/0'))
   rejected: any(eq(status, '400'), eq(status, '401'), eq(status, '403'), eq(status, '404'), eq(status, '429'))
   key: {request: {url: "https://api.tradestation.com/v3/brokerage/accounts/this_account/balances"}}

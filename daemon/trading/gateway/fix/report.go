@@ -102,14 +102,15 @@ func (s *session) report(m received) {
 	isMissed := m.number < s.firstReceived
 	if !isMissed || m.isRepeated() { // a message from before this connection answers none of its orders
 		incoming := s.fix.Read(m.Message)
+		if settled := s.waiting.take(incoming.Answered); settled != nil {
+			<-settled // the bot's next order may depend on this one
+		}
 		if incoming.IsFill {
+			s.Session.NoteStates(incoming.States)
 			s.Session.NoteFill()
 		}
 		if incoming.CancelledID != "" {
 			s.Session.NoteCancelled(incoming.Symbol, incoming.CancelledID)
-		}
-		if settled := s.waiting.take(incoming.Answered); settled != nil {
-			<-settled // the bot's next order may depend on this one
 		}
 	}
 	body := s.bodyForBot(m)
