@@ -1,10 +1,12 @@
 package upgrade
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"warder/daemon/core/problem"
 	"warder/internal/format"
@@ -47,9 +49,26 @@ type UsedFeature struct {
 // Enabled reports whether tx may write the format of a feature. If the feature is switched off before the change is applied,
 // the transaction runs again.
 func Enabled(tx *kv.Tx, feature string) (bool, error) {
-	state, err := readState(tx)
-	return slices.ContainsFunc(state.Features, func(f UsedFeature) bool { return f.Name == feature && !f.SwitchingOff }), err
+	text, _, err := tx.Get(StateKey())
+	last := lastFeatures.Load()
+	if err != nil || last == nil || !bytes.Equal(last.text, text) {
+		state, err := readState(tx)
+		if err != nil || len(text) == 0 {
+			return false, err
+		}
+		last = &decodedFeatures{text, state.Features}
+		lastFeatures.Store(last)
+	}
+	return slices.ContainsFunc(last.features, func(f UsedFeature) bool { return f.Name == feature && !f.SwitchingOff }), nil
 }
+
+type decodedFeatures struct {
+	text     []byte
+	features []UsedFeature
+}
+
+// lastFeatures spares [Enabled] the decoding of a state that it has just decoded. A transaction for an order asks for several features.
+var lastFeatures atomic.Pointer[decodedFeatures]
 
 // Require returns nil if tx may write the format of a feature. Otherwise the error wraps [ErrFeatureOff], and says that what needs the
 // feature. An example of what is "--max-drawdown".
