@@ -63,7 +63,6 @@ func (s *Store) applyBatchesThatFit(index uint64, entries, results [][]byte) (_ 
 	} else {
 		c.state.setPartiallyApplied(s.state, len(results))
 	}
-	c.updateHashAndCounts()
 	if err := s.commit(c); err != nil {
 		return nil, false, err
 	}
@@ -76,6 +75,11 @@ func (s *Store) applyBatchesThatFit(index uint64, entries, results [][]byte) (_ 
 // commit makes a change visible to readers. It puts the change into the write buffer, or writes it to disk if that is not
 // possible.
 func (s *Store) commit(c *changeSet) error {
+	if c.before.isInMemory() {
+		s.commitInMemory(c)
+		return nil
+	}
+	c.updateHashAndCounts()
 	if s.mayBuffer == nil || !s.mayBuffer() {
 		return s.writeThrough(c)
 	}

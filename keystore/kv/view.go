@@ -58,7 +58,7 @@ func (v *view) release() { v.onDisk.release() }
 func (v *view) row(t Target) (row, error) { return v.rowAt(t.rowKey()) }
 
 func (v *view) rowAt(key []byte) (r row, err error) {
-	if r, ok := v.bufferedRow(string(key)); ok {
+	if r, ok := v.bufferedRow(string(key)); ok || v.isInMemory() {
 		return r, nil
 	}
 	err = recoverAsDamaged(func() (err error) {
@@ -97,6 +97,9 @@ func (v *view) each(prefix, start []byte, fn func(key []byte, r row) error) erro
 			}
 		}
 		return nil
+	}
+	if v.isInMemory() {
+		return visitBefore(nil)
 	}
 	visit := func(key []byte, r row) error {
 		if err := visitBefore(key); err != nil {
