@@ -25,6 +25,7 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/trading/brokerlogin"
+	"warder/daemon/trading/risk/ledger"
 	"warder/hsm"
 	"warder/internal/wait"
 	"warder/keystore/kv"
@@ -202,8 +203,9 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	original, commitment := r.restored.Cluster, r.restored.Keyring.Commitment()
 	r.identity = seal.NodeIdentity{ClusterID: original.ID, ClusterName: original.Name, TrustDomain: original.TrustDomain, Node: r.cfg.Node, Commitment: commitment[:]}
 	err := r.restored.DB.Update(ctx, func(tx *kv.Tx) (err error) {
+		now := r.program.Clock()
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
-		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, r.program.Clock()), signingkey.NoteRestore(tx, r.program.Clock()))
+		return errors.Join(err, brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now), signingkey.NoteRestore(tx, now), ledger.NoteRestore(tx, now))
 	})
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)

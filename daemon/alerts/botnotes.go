@@ -13,7 +13,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/book"
 )
 
 // noteForState returns what a request says about the state of its sender.
@@ -53,7 +53,7 @@ func causeOf(refusal error) botstate.Cause {
 	switch {
 	case errors.Is(refusal, risk.ErrHalted):
 		return botstate.ByHalt
-	case errors.Is(refusal, ledger.ErrUnread):
+	case errors.Is(refusal, book.ErrUnread):
 		return botstate.ByReading
 	case errors.As(refusal, new(risk.UsedUpError)):
 		return botstate.ByUsedUp

@@ -18,7 +18,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/gateway"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/book"
 )
 
 const (
@@ -64,7 +64,7 @@ func (s *suspectKeys) suspect(of credential.Handle) {
 
 // note notes what became of a bot's request.
 func (s *suspectKeys) note(o *gateway.Observed, isRejected bool) {
-	if errors.Is(o.Refusal, ledger.ErrUnread) {
+	if errors.Is(o.Refusal, book.ErrUnread) {
 		s.suspect(o.Credential)
 	}
 	if o.Outcome != protocol.Answered || o.Call == nil || o.Status >= http.StatusInternalServerError || o.Status == http.StatusTooManyRequests {

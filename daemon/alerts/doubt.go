@@ -6,6 +6,7 @@ import (
 
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/trading/gateway"
+	"warder/daemon/trading/risk/book"
 )
 
 // saleInDoubt returns the finding about a request that has sold coins in doubt.
@@ -25,17 +26,23 @@ func saleInDoubt(o *gateway.Observed, node string, now time.Time) detect.Finding
 	}
 }
 
-// newOversales returns a finding for each amount of oversold coins that this leader has not reported yet.
+// newOversales returns a finding for each question about a bot's coins that this leader has not reported yet.
 func (w *watcher) newOversales() (findings []detect.Finding) {
 	if !w.node.Leads() {
 		return nil
 	}
 	current := map[string]bool{}
-	for _, o := range w.trading.Risk.Ledger().Oversales() {
-		summary := fmt.Sprintf(`%s has sold %s more of %s than its confirmed coins, so its entries are refused. `+
-			`Check the account, and run "warder limit assign %s --identity %[1]s %[3]s=QUANTITY" with what the bot still has.`, o.Owner, o.Qty, o.Symbol, o.Credential)
-		if current[summary] = true; !w.oversales[summary] {
-			findings = append(findings, detect.Finding{Kind: detect.Oversold, Identity: o.Owner.String(), Credential: o.Credential.String(), Time: w.node.Clock(), Summary: summary})
+	for of, questions := range w.trading.Risk.Ledger().Questions() {
+		for _, q := range questions {
+			f := detect.Finding{Kind: detect.SaleInDoubt, Identity: q.Owner.String(), Credential: of.String(), Time: w.node.Clock(), Summary: q.Text}
+			if q.Topic == book.Oversold {
+				f.Kind, f.Summary = detect.Oversold, fmt.Sprintf(`%s has sold %s more of %s than its confirmed coins, so its entries are refused. `+
+					`Check the account, and run "warder limit assign %s --identity %[1]s %[3]s=QUANTITY" with what the bot still has.`, q.Owner, q.Qty, q.Symbol, of)
+			}
+			current[f.Summary] = true
+			if !w.oversales[f.Summary] && q.Topic != book.LostBudget {
+				findings = append(findings, f)
+			}
 		}
 	}
 	w.oversales = current

@@ -10,7 +10,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/book"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 )
 
 // noteMissing adds the new ones to a.unexplained, and reports whether there are any.
-func (a *followedAccount) noteMissing(all []ledger.MissingCoins, now time.Time) (hasNews bool) {
+func (a *followedAccount) noteMissing(all []book.MissingCoins, now time.Time) (hasNews bool) {
 	for _, m := range all {
 		if !slices.Contains(a.missing, m) && now.Sub(m.At) < missingNews {
 			a.unexplained, hasNews = append(a.unexplained, m), true

@@ -16,7 +16,9 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 )
 
 const (
@@ -32,20 +34,20 @@ const (
 
 // followedAccount is what the leader has last seen of an account.
 type followedAccount struct {
-	positions []ledger.Position
+	positions []book.Position
 	shrunk    account.Filter // since the last search for liquidations
 	searched  time.Time
 
 	inflow               money.Amount
-	missing, unexplained []ledger.MissingCoins // the latter have no alert yet
-	needsReview          bool                  // money or coins have left, or the account is new and its outflows have no time
+	missing, unexplained []book.MissingCoins // the latter have no alert yet
+	needsReview          bool                // money or coins have left, or the account is new and its outflows have no time
 }
 
 // note adds the positions in futures or margin that have lost a tenth of their value to a.shrunk.
-func (a *followedAccount) note(positions []ledger.Position) {
+func (a *followedAccount) note(positions []book.Position) {
 	for _, before := range a.positions {
 		var value money.Amount
-		if at := slices.IndexFunc(positions, func(p ledger.Position) bool { return p.Slot == before.Slot }); at >= 0 {
+		if at := slices.IndexFunc(positions, func(p book.Position) bool { return p.Slot == before.Slot }); at >= 0 {
 			value = positions[at].Value
 		}
 		if before.Kind != trade.Spot && value.Float64() < 0.9*before.Value.Float64() && !slices.Contains(a.shrunk.Symbols, before.Symbol) {
@@ -111,7 +113,7 @@ func (w *watcher) follow(ctx context.Context, of credential.Handle) *followedAcc
 
 // isOverdue reports whether the readings of an account fail. With a loss limit, the leader reads it also while no bot trades.
 func (w *watcher) isOverdue(status *ledger.Status) bool {
-	return !status.LossSince.IsZero() && w.node.Clock().Sub(status.ReadAt) > max(status.Interval, ledger.IdleInterval)+readingDelay
+	return !status.LossSince.IsZero() && w.node.Clock().Sub(status.ReadAt) > max(status.Interval, timing.Idle)+readingDelay
 }
 
 // openAccount opens an account for one review. Some exchanges allow few requests for the modes.
@@ -152,9 +154,9 @@ func (w *watcher) holdsPosition(ctx context.Context, bot, name string) bool {
 	}
 	holds := func(refresh bool) bool {
 		status, err := w.trading.Risk.Ledger().Status(ctx, of, refresh)
-		hasCoins := slices.ContainsFunc(status.Coins, func(c ledger.Coins) bool { return c.Qty.Sign() > 0 && c.Owner == who })
-		isWorthIt := dust == 0 || slices.ContainsFunc(status.OfBots, func(p ledger.Position) bool { return p.Owner == who && p.Value.Float64() > dust })
-		return err == nil && (hasCoins && isWorthIt || mayHaveFutures && slices.ContainsFunc(status.Positions, func(p ledger.Position) bool { return p.Kind != trade.Spot }))
+		hasCoins := slices.ContainsFunc(status.Coins, func(c book.Coins) bool { return c.Qty.Sign() > 0 && c.Owner == who })
+		isWorthIt := dust == 0 || slices.ContainsFunc(status.OfBots, func(p book.Position) bool { return p.Owner == who && p.Value.Float64() > dust })
+		return err == nil && (hasCoins && isWorthIt || mayHaveFutures && slices.ContainsFunc(status.Positions, func(p book.Position) bool { return p.Kind != trade.Spot }))
 	}
 	return holds(false) && holds(true) // a stop may have closed the position since the last reading
 }

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/rpc"
 	"warder/daemon/secrets"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -71,7 +72,7 @@ func fromSample(s ledger.Sample) *warderv1.LossSample {
 	return &warderv1.LossSample{ReadAt: rpc.Timestamp(s.At), Loss: s.Loss.String()}
 }
 
-func fromPosition(p ledger.Position) *warderv1.AccountPosition {
+func fromPosition(p book.Position) *warderv1.AccountPosition {
 	position := &warderv1.AccountPosition{
 		Symbol: p.Symbol, Market: string(p.Kind), Side: p.Side,
 		Value: p.Value.String(), UnknownOutcomeValue: fromAmount(p.UnknownOutcome),
@@ -82,7 +83,7 @@ func fromPosition(p ledger.Position) *warderv1.AccountPosition {
 	return position
 }
 
-func fromCoins(c ledger.Coins) *warderv1.OwnCoins {
+func fromCoins(c book.Coins) *warderv1.OwnCoins {
 	coins := &warderv1.OwnCoins{
 		Symbol: c.Symbol, Quantity: c.Qty.String(),
 		InOpenSales: fromAmount(c.InOpenSales), UnconfirmedValue: fromAmount(c.Unconfirmed), Oversold: fromAmount(c.Oversold),

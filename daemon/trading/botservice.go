@@ -26,7 +26,7 @@ import (
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/book"
 	"warder/internal/version"
 )
 
@@ -236,7 +236,7 @@ func (s botService) checkEntries(ctx context.Context, of gateway.Account, site b
 	entries := bot.Entries{Site: site, Client: s.orders.Client(of, site.Environment), SendPublic: s.orders.SendPublic, Limits: []risk.Limit{limit}}
 	for _, coins := range adopt {
 		if qty, err := risk.ParseAmount(coins.GetQuantity()); err == nil && !limit.Dedicated { // addBalances values a dedicated account
-			entries.Coins = append(entries.Coins, ledger.Coins{Owner: limit.Identity, Symbol: coins.GetSymbol(), Qty: qty})
+			entries.Coins = append(entries.Coins, book.Coins{Owner: limit.Identity, Symbol: coins.GetSymbol(), Qty: qty})
 		}
 	}
 	warnings, noneFits := entries.Check(ctx)

@@ -277,3 +277,6 @@ func Excerpt(body []byte) string {
 	}, string(body[:min(len(body), maxQuoted)]))
 	return strings.TrimSpace(text)
 }
+
+// Now returns the exchange's time.
+func (c Client) Now() time.Time { return c.Clock() }

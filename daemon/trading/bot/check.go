@@ -17,6 +17,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -40,8 +41,8 @@ type CheckConfig struct {
 	Site       Site
 	Client     account.Client // with the node's authority to read
 	SendPublic PublicSender
-	Limits     []risk.Limit   // that apply to the bot
-	Coins      []ledger.Coins // of all bots of the credential
+	Limits     []risk.Limit // that apply to the bot
+	Coins      []book.Coins // of all bots of the credential
 	Pace       ledger.Pace
 	WithShapes bool
 }
@@ -204,7 +205,7 @@ func (c *Checker) checkEntries(ctx context.Context, spot []listing, i *Item) {
 			if err != nil { // the item "balances" says so
 				break
 			}
-			e.Coins = append(e.Coins, ledger.Coins{Symbol: l.name, Qty: amounts[asset]})
+			e.Coins = append(e.Coins, book.Coins{Symbol: l.name, Qty: amounts[asset]})
 		}
 	}
 	warnings, noneFits := e.Check(ctx)

@@ -16,7 +16,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/book"
 )
 
 // entriesTimeout is how long [Entries.Check] asks the broker.
@@ -29,7 +29,7 @@ type Entries struct {
 	SendPublic PublicSender
 	Limits     []risk.Limit
 	// Coins are those of all bots of the credential. In a dedicated account they have no owner.
-	Coins []ledger.Coins
+	Coins []book.Coins
 }
 
 // Check warns of each symbol whose smallest order a limit refuses, and of coins that exceed a position limit. It says nothing about what
@@ -123,7 +123,7 @@ func (e Entries) checkCoins(ctx context.Context, prices *market.Prices) (warning
 		whose, next := "the bot's", fmt.Sprintf(`if a quantity is wrong, correct it with "warder limit assign %s"`, l.Credential)
 		if e.isDedicated() {
 			whose, next = "the account's", "sell coins, or move them out of the account"
-		} else if slices.ContainsFunc(e.Coins, func(c ledger.Coins) bool { return c.Owner != e.Coins[0].Owner }) && l.Identity == (identity.Principal{}) {
+		} else if slices.ContainsFunc(e.Coins, func(c book.Coins) bool { return c.Owner != e.Coins[0].Owner }) && l.Identity == (identity.Principal{}) {
 			whose = "the bots'"
 		}
 		warnings = append(warnings, fmt.Sprintf("%s coins are worth %s, and the position limit is only %s, so the bot cannot enter; %s",

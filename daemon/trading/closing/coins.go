@@ -17,7 +17,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/book"
 )
 
 const (
@@ -31,7 +31,7 @@ type coins struct {
 	Item
 	exits
 	held    account.Held
-	holding ledger.Holding
+	holding book.Holding
 	// takesRest means that the account is dedicated, so the sale also takes the coins and cancels the orders that no bot is known to have.
 	takesRest bool
 	orders    []account.Open // open at the broker
@@ -90,7 +90,7 @@ func (r *run) findCoins(ctx context.Context) (all []*coins, err error) {
 	holdings, err := r.cfg.Controls.Ledger().Holdings(ctx, r.Credential, func(owner identity.Principal, name string) bool {
 		return r.Scope.HasSymbol(name) && cmp.Or(r.Scope.Identity, owner) == owner
 	})
-	add := func(h ledger.Holding) {
+	add := func(h book.Holding) {
 		if market := r.account.Market(h.Market); market != nil {
 			all = append(all, &coins{run: r, Item: Item{Symbol: h.Symbol, Kind: trade.Spot, Side: "buy", Owner: h.Owner}, held: r.account.Coins(ctx, market, h.Symbol), holding: h})
 		} else {
@@ -119,7 +119,7 @@ func (r *run) findCoins(ctx context.Context) (all []*coins, err error) {
 				return filter(all, func(c *coins) bool { return symbol.Key(c.Symbol) == symbol.Key(name) })
 			}
 			if len(same()) == 0 {
-				add(ledger.Holding{Coins: ledger.Coins{Owner: r.Scope.Identity, Symbol: name}, Market: market})
+				add(book.Holding{Coins: book.Coins{Owner: r.Scope.Identity, Symbol: name}, Market: market})
 			}
 			if found := same(); len(found) > 0 {
 				found[len(found)-1].takesRest = true
@@ -133,7 +133,7 @@ func (r *run) findCoins(ctx context.Context) (all []*coins, err error) {
 func (r *run) assign(o account.Open, all []*coins) {
 	same := filter(all, func(c *coins) bool { return symbol.Key(c.Symbol) == symbol.Key(o.Symbol) })
 	at := slices.IndexFunc(same, func(c *coins) bool { return c.holding.Owns(&o.ListedOrder) })
-	isOtherBots := r.cfg.Controls.Ledger().IsBotsOrder(r.Credential, &o.ListedOrder)
+	isOtherBots := r.cfg.Controls.Ledger().Book(r.Credential).IsBotsOrder(&o.ListedOrder)
 	if at < 0 && !isOtherBots {
 		at = slices.IndexFunc(same, func(c *coins) bool { return c.takesRest })
 	}
@@ -172,7 +172,7 @@ func (c *coins) refresh(ctx context.Context, attempts int) {
 		case err != nil:
 			c.holding.Unread = errors.New("the node cannot read its records")
 		case len(holdings) == 0:
-			c.holding = ledger.Holding{}
+			c.holding = book.Holding{}
 		default:
 			c.holding = holdings[0]
 		}
@@ -369,7 +369,7 @@ func (c *coins) sell(ctx context.Context) (isResting bool) {
 func (c *coins) place(ctx context.Context, call broker.LeasedCall, follow bool) (s risk.Settlement, err error) {
 	facts, sent := call.Orders()[0], c.cfg.Clock()
 	ticket, err := c.cfg.Controls.ReserveClosingSale(ctx, c.Credential, c.Owner, &facts, c.takesRest)
-	if errors.As(err, new(*ledger.NotOwnError)) {
+	if errors.As(err, new(*book.NotOwnError)) {
 		return s, errors.New("other orders may sell the same coins")
 	} else if err != nil {
 		c.cfg.Logger.ErrorContext(ctx, "cannot store a closing sale", "credential", c.Credential, "error", err)
@@ -420,7 +420,7 @@ func (c *coins) noteDoubt() bool {
 	}
 	if !c.isDust(c.withheld) {
 		c.InDoubt = money.Max(c.InDoubt, c.withheld)
-		c.notef("%s are not sold, because %s; repeat the command when all nodes are back, or sell them at the exchange", c.withheld, c.whyWithheld)
+		c.notef("%s are not sold, because %s", c.withheld, c.whyWithheld)
 	}
 	return !c.holding.InDoubt.IsZero() || !c.holding.Unconfirmed.IsZero() || !c.isDust(c.withheld)
 }

@@ -13,6 +13,7 @@ import (
 // withhold finds the coins that other nodes may have sold without merging that. A second sale would take the owner's coins. Call it before
 // the run sells anything. unread is why the open orders are not all known.
 func (c *coins) withhold(ctx context.Context, unmerged []string, unread error) {
+	defer c.withholdDoubted()
 	nodes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(unmerged, c.holding.Unmerged))))
 	if len(nodes) == 0 || c.limits.areDedicated() {
 		return
@@ -40,7 +41,17 @@ func (c *coins) withhold(ctx context.Context, unmerged []string, unread error) {
 		c.withheld, why = c.holding.Qty, []string{"Warder cannot compare the balance or the open orders"}
 	}
 	c.withheld = money.Min(c.withheld, c.holding.Qty)
-	c.whyWithheld = fmt.Sprintf("they may have been sold through node %s: %s", strings.Join(nodes, " or "), strings.Join(why, ", and "))
+	c.whyWithheld = fmt.Sprintf("they may have been sold through node %s: %s; repeat the command when all nodes are back, or sell them at the exchange",
+		strings.Join(nodes, " or "), strings.Join(why, ", and "))
+}
+
+// withholdDoubted withholds the coins that the book has in doubt, as after a restore.
+func (c *coins) withholdDoubted() {
+	if c.withheld.Less(c.holding.Doubted) && !c.limits.areDedicated() {
+		c.withheld = c.holding.Doubted
+		c.whyWithheld = fmt.Sprintf("an order that Warder does not know may have sold them; check the account, run \"warder limit assign %s --identity %s %s=QUANTITY\", "+
+			"and repeat the command", c.Credential, c.Owner, c.Symbol)
+	}
 }
 
 // mayBeBotsSale reports whether an unknown order may sell the bot's coins. A much larger one is the owner's.

@@ -65,7 +65,7 @@ func (a *ClosingAccount) readOrCancel(ctx context.Context, call broker.LeasedCal
 	}
 	o, result := a.send(ctx, call)
 	if cancelled := o.settlement.Cancelled; cancelled != nil {
-		a.path.cfg.Risk.Ledger().NoteCancelled(o.credential, cancelled)
+		a.path.cfg.Risk.Ledger().NoteStates(o.credential, *cancelled)
 	}
 	if stated := o.settlement.Stated; len(stated) > 0 {
 		a.path.cfg.Risk.Ledger().NoteStates(o.credential, stated...)

@@ -40,6 +40,11 @@ type Source interface {
 	Market(name string) *trade.Market
 }
 
+// FillSource is a [Source] that also lists the ended orders of all markets.
+type FillSource interface {
+	RecentFills(ctx context.Context, f account.Filter, since time.Time) ([]trade.ListedOrder, error)
+}
+
 // Config configures Readers. Every field is required.
 type Config struct {
 	// Open returns a credential's account, and the profile of its exchange.

@@ -50,7 +50,7 @@ type quotaAccount struct {
 // windowQuota is the amount of a limit that this node has reserved for one time window.
 type windowQuota struct {
 	left    money.Amount // can be spent
-	surplus money.Amount // will be returned
+	surplus money.Amount // will be returned; negative if orders have cost more than was reserved
 	size    money.Amount // of the last reservation
 	isUsed  bool         // something was spent since the last call of markUnusedAsSurplus
 	// confirmed holds orders that the broker has accepted. They keep their OpenExposure quota until a later list of open orders accounts for them.
@@ -155,7 +155,8 @@ func (s *spentQuota) giveBack(slots map[rateWindow]money.Amount) {
 		switch p := s.account.parts[slot]; {
 		case p == nil: // the window has ended
 		case s.revision == s.account.revision:
-			p.left = p.left.Add(amount)
+			debt := money.Min(money.Amount{}, p.left.Add(amount))
+			p.left, p.surplus = p.left.Add(amount).Sub(debt), p.surplus.Add(debt)
 		default:
 			p.surplus = p.surplus.Add(amount)
 		}
@@ -284,7 +285,7 @@ func (a *quotaAccount) planSurplusRelease(t *usageUpdate, u *usage, now time.Tim
 		if !u.Listing.hasFutureTimestamp(now) {
 			p.releaseConfirmedOrders(u.Listing)
 		}
-		if p.surplus.Sign() > 0 && !u.hasDroppedWindow(s) {
+		if !p.surplus.IsZero() && !u.hasDroppedWindow(s) {
 			t.returned[s] = p.surplus
 			u.add(s, p.surplus.Neg())
 		}
@@ -389,7 +390,7 @@ func (a *quotaAccount) markUnusedAsSurplus(all bool) bool {
 			p.giveUp()
 		}
 		p.isUsed = false
-		found = found || p.surplus.Sign() > 0 || len(p.confirmed) > 0
+		found = found || !p.surplus.IsZero() || len(p.confirmed) > 0
 	}
 	return found
 }

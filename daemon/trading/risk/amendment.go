@@ -9,6 +9,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/ledger"
 )
 
 // proveAmendment makes an amendment an exit, if it changes a known exit into one. Its facts are then those of the changed order, so the
@@ -47,7 +48,8 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 		if err := current.checkHalts(&a.request, []order{exit}); err != nil { // before the coins are reserved
 			return err
 		}
-		if err := a.ledger.ResizeSale(ctx, a.ledgerOrder(&exit, exit.Side), a.adoptableQty(&target), a.leeway().Fees); errors.As(err, &o.notOwn) {
+		sale := ledger.Sale{Order: a.ledgerOrder(&exit, exit.Side), Leeway: a.leeway(), Listed: a.adoptableQty(&target)}
+		if _, err := a.ledger.Sell(ctx, sale); errors.As(err, &o.notOwn) {
 			return nil
 		} else if err != nil {
 			return err
@@ -68,7 +70,7 @@ func (a *admission) adoptableQty(stop *trade.OrderFacts) money.Amount {
 
 // cannotBorrow reports whether a spot sale certainly does not borrow. Some lists of orders do not say that.
 func (a *admission) cannotBorrow(sale *trade.OrderFacts, id string) bool {
-	return sale.Effect == trade.Reduces || a.ledger.IsOwnSale(a.request.Credential, sale.Symbol, id) ||
+	return sale.Effect == trade.Reduces || a.ledger.Book(a.request.Credential).IsOwnSale(sale.Symbol, id) ||
 		slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoBorrowing })
 }
 

@@ -96,6 +96,8 @@ func TestCoinsSoldByHandStopCounting(t *testing.T) {
 	stop := e.rest(n, spot("sell", 90)) // it locks nothing
 	e.setBalance(10)
 	e.price = 60
+	e.readFor(n, 2*time.Minute) // the lists may lack a fill of the stop
+	e.want(n, 90, 0, "")
 	e.readFor(n, time.Minute)
 	e.want(n, 10, 40, "warder limit assign trading/binance --identity workload:trading/one BTCUSDT=1")
 	if notices := n.Ledger().Notices(func(credential.Handle) bool { return true }); len(notices) != 1 {
@@ -398,7 +400,7 @@ func TestClosedFillsDoNotWaitForAReading(t *testing.T) {
 	e.refuse(n, futures("buy", 90), "of which 900 is held")
 
 	e.rest(n, with(reducing(futures("sell", 90)), func(o *trade.OrderFacts) { o.Trigger = "90" })) // it fires before a reading has shown the position
-	e.readFor(n, 80*time.Second)
+	e.readFor(n, 140*time.Second)
 	e.trade(n, futures("buy", 90))
 }
 

@@ -44,13 +44,17 @@ type exchange struct {
 	flows      map[time.Time]trade.Flow
 	flowsSince time.Time // of the last request
 	modes      []string
-	delisted   string       // a symbol without a price
-	leverage   money.Amount // of all positions
+	ahead      time.Duration // of the exchange's clock
+	delisted   string        // a symbol without a price
+	leverage   money.Amount  // of all positions
 	marginMode string
 	feeShare   int64 // purchases pay 1/feeShare of their coins
 	err        error // of every request
 	readings   int
 	clockSkew  time.Duration
+	// unifiedCoins are the whole coins that the equity includes. source replaces the exchange as the nodes' account.
+	unifiedCoins map[string]int64
+	source       ledger.Account
 	wallet
 }
 
@@ -73,6 +77,9 @@ func openExchange(t testing.TB) (*exchange, *keystoretest.FaultyLog) {
 func (e *exchange) setTime(now time.Time) { e.now = func() time.Time { return now } }
 func (e *exchange) wait(d time.Duration)  { e.setTime(e.now().Add(d)) }
 
+// Now returns the exchange's time.
+func (e *exchange) Now() time.Time { return e.now().Add(e.ahead) }
+
 // node starts a node. It publishes its orders only together with another change, because nothing calls Run.
 func (e *exchange) node() *risk.Controls { return e.nodeWith(e.db) }
 
@@ -81,7 +88,7 @@ func (e *exchange) nodeWith(db *kv.DB) *risk.Controls {
 	n := risk.New(risk.Config{
 		DB: db, Current: func() error { return nil }, ClockOffset: func() time.Duration { return e.clockSkew }, Market: e, Keys: e, Node: "one",
 		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
-			return e, profile(cmp.Or(e.profile, "binance")), nil
+			return cmp.Or[ledger.Account](e.source, e), profile(cmp.Or(e.profile, "binance")), nil
 		},
 		IsLeader: func() bool { return true }, Clock: func() time.Time { return e.now() }, Logger: slog.New(slog.DiscardHandler),
 	})
@@ -188,7 +195,12 @@ func (e *exchange) Positions(context.Context, account.Filter) (positions []trade
 func (e *exchange) Equity(context.Context, account.Filter) (trade.Equity, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return trade.Equity{Value: money.FromUnits(e.equity), Markets: e.accounts}, e.err
+	equity := trade.Equity{Value: money.FromUnits(e.equity), Markets: e.accounts, IncludesSpot: e.unifiedCoins != nil, Coins: map[string]trade.Valuation{}}
+	for asset, qty := range e.unifiedCoins {
+		equity.Coins[asset] = trade.Valuation{Amount: money.Int(qty), Dollars: money.Int(qty * e.price)}
+		equity.Value = equity.Value.Add(money.Int(qty * e.price))
+	}
+	return equity, e.err
 }
 
 func (e *exchange) Flows(_ context.Context, _ account.Filter, since time.Time) (flows []trade.Flow, err error) {
@@ -210,7 +222,7 @@ func (e *exchange) place(o trade.OrderFacts) *trade.ListedOrder {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	o.Notional = o.Qty.Mul(cmp.Or(e.exactPrice, money.Int(e.price)))
-	placed := &trade.ListedOrder{OrderFacts: o, ID: strconv.Itoa(len(e.orders) + 1), Created: e.now()}
+	placed := &trade.ListedOrder{OrderFacts: o, ID: strconv.Itoa(len(e.orders) + 1), Created: e.Now()}
 	e.orders = append(e.orders, placed)
 	return placed
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
 )
 
 var errFlagInVain = errors.New("the order would be an entry also with the flag for exits")
@@ -14,7 +15,7 @@ var errFlagInVain = errors.New("the order would be an entry also with the flag f
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
 	r.mayBeUnmarkedExit = c.mayBeUnmarkedExit(&r)
 	// An exit must not wait for a whole reading that is going to fail.
-	if r.mayBeUnmarkedExit && c.ledger.LacksReading(r.Credential, c.rules.Load().needs[r.Credential]) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
+	if r.mayBeUnmarkedExit && c.lacksReading(r.Credential) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
 		if exit, ok := c.withExitFlag(ctx, r); ok {
 			if reserved, err := c.reserve(ctx, exit); err == nil {
 				return reserved, nil
@@ -38,6 +39,12 @@ func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservati
 		}
 	}
 	return Reservation{}, refusal
+}
+
+// lacksReading reports whether an entry would have to wait for a reading of the account.
+func (c *Controls) lacksReading(of credential.Handle) bool {
+	needs := c.rules.Load().needs[of]
+	return needs != nil && c.ledger.Book(of).AdmitsEntries(&needs.Rules, c.cfg.Clock()) != nil
 }
 
 // mayBeUnmarkedExit reports whether a futures request could pass with the broker's flag for exits, as far as the node knows without asking.

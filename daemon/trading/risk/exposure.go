@@ -120,7 +120,7 @@ func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amo
 	for i := range open {
 		order := &open[i]
 		if _, isAllowed := l.find(order.Symbol, order.Kind); !isAllowed || order.Effect == trade.Reduces ||
-			order.Kind == trade.Spot && c.ledger.IsOwnSale(l.Credential, order.Symbol, order.ID) {
+			order.Kind == trade.Spot && c.ledger.Book(l.Credential).IsOwnSale(order.Symbol, order.ID) {
 			continue
 		}
 		value, err := ledger.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, l.marketOrderMargin())

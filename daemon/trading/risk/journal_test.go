@@ -221,6 +221,7 @@ func TestJournalWaitsForItsFeature(t *testing.T) {
 		t.Errorf("there are %d records", records)
 	}
 	e.upgrade()
+	e.gain(n, 0, time.Minute)
 	e.gain(n, 4, 20*time.Hour)
 	e.wantDays("03-02: 3 to 10003", "03-03: 4 to 10007")
 }

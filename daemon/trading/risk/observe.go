@@ -107,7 +107,8 @@ func (a *admission) measure(ctx context.Context) (seen Observation) {
 	if seen.OtherCurrency != "" || a.rules.Load().needs[of] == nil { // without needs, nobody reads the account
 		return seen
 	}
-	exposures, loss := a.ledger.LastKnown(of)
+	known := a.ledger.Book(of)
+	exposures, loss := known.Exposures(), known.Day.Loss
 	seen.Loss, seen.Position = money.Max(loss, money.Amount{}), seen.Value
 	shared := a.rules.Load().limits[limitScope{credential: of}]
 	for _, e := range exposures {

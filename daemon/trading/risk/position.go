@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -21,7 +22,7 @@ import (
 
 func (c *Controls) newLedger() *ledger.Ledger {
 	return ledger.New(ledger.Config{
-		DB: c.cfg.DB, Open: c.openForLedger, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
+		DB: c.cfg.DB, Reader: c.Reader, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
 		Needs: func(of credential.Handle) *ledger.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
 		Keys: c.cfg.Keys, Outage: c.cfg.Outage,
 	})
@@ -50,9 +51,10 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Ne
 				needs.Dust = money.Min(dust, cmp.Or(needs.Dust, dust))
 			}
 		}
+		needs.IsEnforced = needs.IsEnforced || l.IsEnforced()
 		if !l.MaxDailyLoss.IsZero() {
 			needs.MaxLoss, needs.LossFilter = l.MaxDailyLoss, account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
-			needs.ObservesLoss = l.Observe
+			needs.ObservesLoss, needs.Budget = l.Observe, l.MaxPosition
 		}
 	}
 	for _, l := range limits {
@@ -99,9 +101,7 @@ func (a *admission) followSpotOrders() {
 	for i := range a.orders {
 		switch o := &a.orders[i]; {
 		case o.Kind != trade.Spot && o.Effect == trade.Reduces && len(o.tickets) == 0 && slices.ContainsFunc(a.limits, (*Limit).limitsPositions):
-			if t := a.ledger.FollowExit(a.ledgerOrder(o, o.Side)); t != nil {
-				o.tickets = append(o.tickets, t)
-			}
+			o.tickets = append(o.tickets, a.ledger.FollowExit(a.ledgerOrder(o, o.Side)))
 		case o.Kind != trade.Spot || o.Effect == trade.Setting || len(o.tickets) > 0 || o.Amends:
 		case o.canFollow(a.request.Profile) && o.Effect == trade.Increases:
 			o.tickets = append(o.tickets, a.ledger.Follow(a.ledgerOrder(o, o.Side)))
@@ -124,7 +124,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 	}
 	if needs.ObservesLoss && a.request.skipsObserving { // another limit needs the reading, but not the loss in it
 		enforced := *needs
-		enforced.MaxLoss, needs = money.Amount{}, &enforced
+		enforced.MaxLoss, enforced.MaxDrawdown, needs = money.Amount{}, money.Amount{}, &enforced
 	}
 	if err := a.ledger.AdmitEntries(ctx, a.request.Credential, needs); err != nil {
 		return a.limits[at].explainReading(err)
@@ -134,7 +134,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 	}
 	for i := range a.orders {
 		if o := &a.orders[i]; o.Effect == trade.Increases && o.Kind == trade.Spot {
-			if why := a.ledger.Stopped(a.request.Credential, o.Symbol); why != "" {
+			if why := a.ledger.Book(a.request.Credential).Stopped(o.Symbol); why != "" {
 				return a.limits[at].exceededError("%s", why)
 			}
 		}
@@ -155,7 +155,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 			bounds := func() []positionBound { return positionBounds(a.limits, o.Symbol, o.Kind, side) }
 			entry := a.ledgerOrder(o, side)
 			entry.MeetsMarket = a.meetsMarket(ctx, o)
-			ticket, err := a.ledger.Enter(ctx, entry, ledger.Terms{Needs: needs, Revision: revision, Bounds: func() (plain []ledger.Bound) {
+			ticket, err := a.ledger.Enter(ctx, entry, ledger.Terms{Needs: needs, Revision: revision, Bounds: func() (plain []book.Bound) {
 				for _, b := range bounds() {
 					plain = append(plain, b.Bound)
 				}
@@ -187,17 +187,18 @@ func (a *admission) meetsMarket(ctx context.Context, o *order) bool {
 
 // explainReading turns an error of the ledger into a refusal. It returns errors of the cluster unchanged.
 func (l *Limit) explainReading(err error) error {
-	if loss, ok := errors.AsType[*ledger.LossError](err); ok {
-		return l.exceededError("the daily loss may be at most %s, and is %s; only orders that reduce a position are allowed", l.MaxDailyLoss, loss.Loss)
+	if loss, ok := errors.AsType[*book.LossError](err); ok {
+		what := map[bool]string{false: "the daily loss", true: "the drawdown"}[loss.IsDrawdown]
+		return l.exceededError("%s may be at most %s, and is %s; only orders that reduce a position are allowed", what, loss.Max, loss.Loss)
 	}
-	if errors.Is(err, ledger.ErrUnread) || errors.Is(err, ledger.ErrTooManyOrders) {
+	if errors.Is(err, book.ErrUnread) || errors.Is(err, book.ErrTooManyOrders) {
 		return l.exceededError("only orders that reduce a position are allowed at present: %w", err)
 	}
 	return err
 }
 
 type positionBound struct {
-	ledger.Bound
+	book.Bound
 	limit *Limit
 	name  string // for messages
 }
@@ -213,7 +214,7 @@ func positionBounds(limits []*Limit, name string, kind trade.MarketKind, side st
 			if only != "" {
 				highest, title = l.BySymbol[only].MaxPosition, "the "+direction+" position in "+only
 			}
-			covers := func(slot ledger.Slot) bool {
+			covers := func(slot book.Slot) bool {
 				entry, isListed := l.find(slot.Symbol, slot.Kind)
 				// A broker does not say which bot holds a position in futures, so it counts for each of them.
 				isOwn := l.Identity == (identity.Principal{}) || slot.Kind != trade.Spot || slot.Owner == l.Identity ||
@@ -221,7 +222,7 @@ func positionBounds(limits []*Limit, name string, kind trade.MarketKind, side st
 				return slot.Side == side && isListed && isOwn && l.allowsMarket(slot.Kind) && (only == "" || entry == only)
 			}
 			if !highest.IsZero() {
-				bounds = append(bounds, positionBound{ledger.Bound{Max: highest, Covers: covers}, l, title})
+				bounds = append(bounds, positionBound{book.Bound{Max: highest, Covers: covers}, l, title})
 			}
 		}
 	}
@@ -240,22 +241,20 @@ func credentialHalt(tx *kv.Tx, of credential.Handle) (h Halt, exists bool, err e
 	return h, err == nil, err
 }
 
-// haltForLoss halts a credential as reduce-only. If an operator has halted it already, that halt stays as strict as it is, and names the loss too.
-func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, loss money.Amount, needs *ledger.Needs) error {
+// haltForLoss halts a credential as reduce-only. If an operator has halted it already, that halt stays as strict as it is, and names the cause too.
+func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, cause error) error {
 	h, exists, err := credentialHalt(tx, of)
 	if err != nil {
 		return err
 	}
-	reason := fmt.Sprintf("the day's loss of %s has reached the limit of %s", loss, needs.MaxLoss)
+	_, isLoss := errors.AsType[*book.LossError](cause)
+	reason := cause.Error()
 	if exists {
 		reason = h.Reason + "; " + reason
 	} else {
 		h.ReduceOnly, h.At = true, c.cfg.Clock().UTC().Truncate(time.Second)
 	}
-	h.Reason, h.ByLossLimit, h.ClosingDue = reason, true, c.closesOnLoss(of)
-	tx.OnCommit(func(uint64) {
-		c.cfg.Logger.Warn("a credential is halted by its daily loss limit", "credential", of, "reason", reason)
-	})
+	h.Reason, h.ByLossLimit, h.ClosingDue = FitReason(reason), true, h.ClosingDue || isLoss && c.closesOnLoss(of)
 	return putHalt(tx, h)
 }
 

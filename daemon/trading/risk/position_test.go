@@ -9,7 +9,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/book"
 	"warder/keystore/kv"
 )
 
@@ -148,7 +148,7 @@ func TestOutcomeOfASale(t *testing.T) {
 		e.reserve(n, bot("one"), spot("sell", 10), "").Settle(e.now(), s)
 	}
 	e.wait(time.Minute)
-	e.refuse(n, spot("sell", 10), "open orders sell 1, counting 1 in sales of unknown outcome; unless the exchange lists these sales, their coins are free in about 1m6s")
+	e.refuse(n, spot("sell", 10), "open orders sell 1, counting 1 in sales of unknown outcome; unless the exchange lists these sales, their coins are free in about 2m1s")
 	e.wait(2 * time.Minute)
 	e.trade(n, spot("sell", 10))
 }
@@ -229,7 +229,7 @@ func TestStatusNamesUnknownOutcomes(t *testing.T) {
 	want := func(when string, isUnknown func(value int64) bool) {
 		t.Helper()
 		status := e.status(n)
-		for _, got := range [][]ledger.Position{status.Positions, status.OfBots} {
+		for _, got := range [][]book.Position{status.Positions, status.OfBots} {
 			if len(got) != 1 || got[0].Value.Sub(got[0].UnknownOutcome) != money.Int(100) || !isUnknown(got[0].UnknownOutcome.Units()) {
 				t.Errorf("%s: got %+v", when, got)
 			}
@@ -464,7 +464,7 @@ func TestNumberOfFollowedOrdersIsBounded(t *testing.T) {
 		t.Errorf("without a limit, the followed orders are %+v, want 250", got)
 	}
 	e.limit(n, risk.Limit{MaxDailyLoss: money.Int(100)})
-	for range ledger.MaxOrders - 250 {
+	for range book.MaxOrders - 250 {
 		e.rest(n, spot("buy", 1))
 	}
 	e.status(n)

@@ -59,13 +59,14 @@ func (a *admission) countsFills() bool {
 	return slices.ContainsFunc(a.spent, func(s *spentQuota) bool { return s.countsFills })
 }
 
-// refund returns a function that gives an order's unfilled value back to the turnovers that count fills.
+// refund returns a function that gives an order's unfilled value back to the turnovers that count fills. A negative value is what the order
+// has cost beyond its value, and all turnovers are charged with it.
 func refund(used []*spentQuota) func(unfilled money.Amount) {
 	return func(unfilled money.Amount) {
 		for _, s := range used {
 			slots := map[rateWindow]money.Amount{}
 			for slot := range s.slots {
-				if s.countsFills && slot.rate.isTurnover() {
+				if (s.countsFills || unfilled.Sign() < 0) && slot.rate.isTurnover() {
 					slots[slot] = unfilled
 				}
 			}

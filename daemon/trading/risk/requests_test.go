@@ -138,7 +138,7 @@ func TestOCOSaleOfOwnCoins(t *testing.T) {
 		e.send(n, binanceOCO+"1", bothLegs)
 		legs := []*trade.ListedOrder{e.place(spot("sell", 10)), e.place(spot("sell", 10))}
 		e.refuse(n, spot("sell", 1), "open orders sell 1")
-		if !n.Ledger().IsOwnSale(binance, "BTCUSDT", "2") || !n.Ledger().IsOwnSale(binance, "BTCUSDT", "3") {
+		if !n.Ledger().Book(binance).IsOwnSale("BTCUSDT", "2") || !n.Ledger().Book(binance).IsOwnSale("BTCUSDT", "3") {
 			t.Error("an order of the pair counts as open exposure")
 		}
 		legs[filled].Filled, legs[1-filled].Ended = money.FromUnits(4e7), true

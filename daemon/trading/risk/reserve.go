@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -42,9 +43,9 @@ type Request struct {
 type order struct {
 	trade.OrderFacts
 	tickets      []*ledger.Ticket
-	notOwn       *ledger.NotOwnError // why a spot sale does not reduce, or nil
-	isProvedSale bool                // it sells only what is the bot's
-	lacksPrice   bool                // it would be the amendment of an exit if it stated both the price and the trigger
+	notOwn       *book.NotOwnError // why a spot sale does not reduce, or nil
+	isProvedSale bool              // it sells only what is the bot's
+	lacksPrice   bool              // it would be the amendment of an exit if it stated both the price and the trigger
 }
 
 // cancelledID returns the ID of the order that the broker cancels for this one, or "".
@@ -92,6 +93,7 @@ func (c *Controls) Reserve(ctx context.Context, r Request) (Reservation, error) 
 	if err := c.checkTimerRequest(ctx, &r); err != nil {
 		return Reservation{}, err
 	}
+	ctx = ledger.WithExitDeadline(ctx)
 	switch {
 	case r.Class == broker.ClassRead:
 		return Reservation{}, nil
@@ -274,8 +276,8 @@ func (a *admission) settle(now time.Time, s Settlement) {
 			refund(a.spent)(a.orders[i].Notional)
 		}
 		for _, t := range a.orders[i].tickets {
-			if isRefunded {
-				t.OnUnfilled(refund(a.spent))
+			if isRefunded || a.orders[i].AtMarket && a.orders[i].Effect == trade.Increases && len(a.spent) > 0 {
+				t.OnCost(refund(a.spent), isRefunded)
 			}
 			t.Settle(each)
 		}
@@ -303,7 +305,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 	}
 	a.ledger.NoteStates(a.request.Credential, s.Stated...)
 	if s.Cancelled != nil {
-		a.ledger.NoteCancelled(a.request.Credential, s.Cancelled)
+		a.ledger.NoteStates(a.request.Credential, *s.Cancelled)
 	} else if len(s.Gone) > 0 {
 		a.ledger.NoteGone(a.request.Credential, s.Gone...)
 	}

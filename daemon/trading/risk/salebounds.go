@@ -48,7 +48,7 @@ func (c *Controls) SaleBounds(of credential.Handle, who identity.Principal, p *b
 	b.UsesTurnover, b.UsesCredit = !slices.ContainsFunc(limits, (*Limit).needsReading), leeway.Credit && len(p.Markets) > 0
 	for _, bound := range leeway.Doubt {
 		if leeway.NeedsCoins { // the bots may sell their own coins in doubt, although their price has risen
-			bound.Max = money.Max(bound.Max, c.ledger.CoinsValue(of, bound))
+			bound.Max = money.Max(bound.Max, c.ledger.Book(of).CoinsValue(bound))
 		}
 		if len(p.Markets) > 0 { // doubt needs a price
 			b.Total = money.Min(bound.Max, cmp.Or(b.Total, bound.Max))

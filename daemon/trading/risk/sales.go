@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -31,13 +32,7 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		if err := current.checkHalts(&a.request, exit); err != nil { // before the coins are reserved
 			return err
 		}
-		ticket, err = a.storeSale(ctx, o, func(ctx context.Context) (*ledger.Ticket, error) {
-			if o.canFollow(p) {
-				a.ledger.PrepareSale(ctx, a.ledgerOrder(o, o.Side), isDedicated)
-				return a.ledger.Sell(ctx, a.ledgerOrder(o, o.Side), a.leeway())
-			}
-			return a.ledger.SellOnCredit(ctx, a.ledgerOrder(o, o.Side), a.leeway())
-		})
+		ticket, err = a.storeSale(ctx, ledger.Sale{Order: a.ledgerOrder(o, o.Side), Leeway: a.leeway(), IsOnCredit: !o.canFollow(p), IsDedicated: isDedicated})
 		if errors.As(err, &o.notOwn) {
 			return nil
 		} else if err != nil || ticket == nil {
@@ -66,11 +61,11 @@ func (a *admission) isCovered(o *order) bool {
 }
 
 // leeway returns what all limits of the request let a sale take beyond the bot's confirmed coins.
-func (a *admission) leeway() ledger.Leeway { return leewayOf(a.limits, a.request.Profile) }
+func (a *admission) leeway() book.Leeway { return leewayOf(a.limits, a.request.Profile) }
 
 // leewayOf bounds doubt by the limits on positions. Where Warder follows no orders, a day's turnover takes their place.
-func leewayOf(limits []*Limit, p *broker.Profile) ledger.Leeway {
-	leeway := ledger.Leeway{Fees: !slices.ContainsFunc(limits, func(l *Limit) bool { return l.NoFeeExcess })}
+func leewayOf(limits []*Limit, p *broker.Profile) book.Leeway {
+	leeway := book.Leeway{Times: ledger.TimesAt(p), Fees: !slices.ContainsFunc(limits, func(l *Limit) bool { return l.NoFeeExcess })}
 	if !allowDoubt(limits) {
 		return leeway
 	}
@@ -82,7 +77,7 @@ func leewayOf(limits []*Limit, p *broker.Profile) ledger.Leeway {
 			most = l.Rates[ValuePerDay]
 		}
 		if !most.IsZero() {
-			leeway.Doubt = append(leeway.Doubt, ledger.Bound{Max: most, Covers: func(slot ledger.Slot) bool {
+			leeway.Doubt = append(leeway.Doubt, book.Bound{Max: most, Covers: func(slot book.Slot) bool {
 				return l.Identity == identity.Principal{} || l.Identity == slot.Owner
 			}})
 		}
@@ -127,7 +122,7 @@ func (a *admission) creditPurchases(ctx context.Context) {
 		if price, err := a.cfg.Market.Price(a.withKey(ctx, a.request.Credential), o.Market, o.Symbol); err == nil {
 			most := o.Notional.Mul(creditFactor).Div(price, money.Down)
 			if coins := money.Min(most, cmp.Or(o.Qty, most)); !coins.IsZero() {
-				o.tickets = append(o.tickets, a.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), ledger.Purchase{Coins: coins, Price: price, GivesCredit: givesCredit}))
+				o.tickets = append(o.tickets, a.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), book.Credit{Coins: coins, Price: price, GivesNothing: !givesCredit}))
 			}
 		}
 	}
@@ -140,10 +135,11 @@ func (a *admission) needsExit(o *order) bool {
 
 // checkOversold refuses the entries of a bot that has sold more than its own coins.
 func (a *admission) checkOversold(l *Limit) error {
-	name, qty := a.ledger.Oversold(a.request.Credential, a.request.Principal)
-	if name == "" {
-		return nil
+	for _, q := range a.ledger.Book(a.request.Credential).Oversales() {
+		if q.Owner == a.request.Principal {
+			return l.exceededError("the bot has sold %s more of %s than its confirmed coins; an operator must check the account, and run: "+
+				"warder limit assign %s --identity %s %[2]s=QUANTITY", q.Oversold, q.Symbol, a.request.Credential, q.Owner)
+		}
 	}
-	return l.exceededError("the bot has sold %s more of %s than its confirmed coins; an operator must check the account, and run: warder limit assign %s --identity %s %[2]s=QUANTITY",
-		qty, name, a.request.Credential, a.request.Principal)
+	return nil
 }

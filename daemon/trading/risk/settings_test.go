@@ -9,6 +9,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -47,7 +48,7 @@ func TestLimitNamesSettingsWithoutEffect(t *testing.T) {
 }
 
 func TestLimitSaysHowToCloseWhatItNoLongerAllows(t *testing.T) {
-	account := ledger.Status{Positions: []ledger.Position{{}}}
+	account := ledger.Status{Positions: []book.Position{{}}}
 	account.Positions[0].Symbol, account.Positions[0].Kind = "BTCUSDT", trade.Futures
 	for want, l := range map[string]risk.Limit{
 		`close it with "warder close --credential`:      {Symbols: []string{"ETHUSDT"}},

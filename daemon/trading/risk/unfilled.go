@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader"
 )
 
 const (
@@ -23,11 +24,6 @@ const (
 	// maxRestingOrders is how many futures orders of one credential a node follows. Further ones count in full.
 	maxRestingOrders = 20_000
 )
-
-// fillReader is the part of [account.Client] that lists ended orders.
-type fillReader interface {
-	RecentFills(ctx context.Context, f account.Filter, since time.Time) ([]trade.ListedOrder, error)
-}
 
 // restingOrders are the futures entries whose unfilled part this node will give back to the turnover. The ledger does that for spot.
 type restingOrders struct {
@@ -168,11 +164,11 @@ func (c *Controls) returnUnfilled(ctx context.Context, of credential.Handle, isU
 	ctx, cancel := context.WithTimeout(ctx, longestWeighing)
 	defer cancel()
 	opened, err := c.Reader(of).Open(ctx)
-	reader, canRead := opened.Source.(fillReader)
+	history, canRead := opened.Source.(reader.FillSource)
 	if err != nil || !canRead {
 		return false
 	}
-	listed, _ := reader.RecentFills(ctx, filter, since) // also a part of the list is true
+	listed, _ := history.RecentFills(ctx, filter, since) // also a part of the list is true
 	return c.resting.noteEnded(of, listed...)
 }
 

@@ -11,7 +11,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/book"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -75,7 +75,7 @@ func TestWideAmountsWaitForTheirFeature(t *testing.T) {
 			t.Errorf("%+v: got %v", l, err)
 		}
 	}
-	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", qty); !errors.Is(err, ledger.ErrWideAmount) {
+	if _, _, err := n.Ledger().Assign(t.Context(), binance, bot("one"), "BTCUSDT", qty); !errors.Is(err, book.ErrWideAmount) {
 		t.Errorf("assigning: got %v", err)
 	}
 	e.limit(n, risk.Limit{MaxPosition: money.Int(150)})

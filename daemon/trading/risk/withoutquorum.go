@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 )
 
@@ -140,16 +141,16 @@ func (r Reservation) NeedsQuorum() bool {
 const maxSaleAttempts = 3
 
 // storeSale stores a spot sale in the cluster. If the limits allow it, a separated node stores the sale on its own disk instead.
-func (a *admission) storeSale(ctx context.Context, o *order, inCluster func(context.Context) (*ledger.Ticket, error)) (ticket *ledger.Ticket, err error) {
+func (a *admission) storeSale(ctx context.Context, sale ledger.Sale) (ticket *ledger.Ticket, err error) {
 	state := a.cfg.Outage
 	if !state.Allows(ctx, timeWithoutQuorum(a.limits)) {
-		return inCluster(ctx)
+		return a.ledger.Sell(ctx, sale)
 	}
 	limited, cancel := state.UntilSeparated(ctx)
 	defer cancel()
 	for attempt := 1; !state.IsSeparated() && limited.Err() == nil; attempt++ {
-		ticket, err = inCluster(limited)
-		_, isRefused := errors.AsType[*ledger.NotOwnError](err)
+		ticket, err = a.ledger.Sell(limited, sale)
+		_, isRefused := errors.AsType[*book.NotOwnError](err)
 		if err == nil || limited.Err() == nil && (isRefused || attempt == maxSaleAttempts) {
 			return ticket, err
 		}
@@ -157,5 +158,6 @@ func (a *admission) storeSale(ctx context.Context, o *order, inCluster func(cont
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return a.ledger.SellAlone(ctx, a.ledgerOrder(o, o.Side), a.leeway(), !o.canFollow(a.request.Profile))
+	sale.IsAlone = true
+	return a.ledger.Sell(ctx, sale)
 }

@@ -9,24 +9,16 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/problem"
 	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 )
 
-const (
-	// allowanceLife is how long a node may use its allowances after it has last stored them.
-	allowanceLife = 10 * time.Second
-	// idleTime is how long a node keeps an allowance that no order uses.
-	idleTime = 5 * time.Second
-	// share is a divisor: a node reserves 1/share of what is left of a position limit.
-	share = 4
-	// longestAnswer is how long a node waits for a broker's answer.
-	longestAnswer = time.Minute
-)
+// share is a divisor: a node reserves 1/share of what is left of a position limit.
+const share = 4
 
-// ErrTooManyOrders means that the record has [MaxOrders] orders.
-var ErrTooManyOrders = problem.Internal(fmt.Sprintf("%d orders are open, or Warder has not read their end yet", MaxOrders))
+var zero money.Amount
 
 // ExceededError means that an order would take a position past a limit.
 type ExceededError struct {
@@ -36,13 +28,13 @@ type ExceededError struct {
 
 func (e *ExceededError) Error() string { return "the order would exceed a position limit" }
 
-// allowance is the part of the position limits that this node has reserved for one slot.
+// allowance is the part of the position limits that this node has reserved for one place.
 type allowance struct {
 	left     money.Amount // can be spent
 	inFlight money.Amount // the value of the orders that are not settled yet
 	size     money.Amount // of the last reservation
 	terms    uint64
-	bounds   []Bound
+	bounds   []book.Bound
 	lastUsed time.Time
 	lastCost money.Amount // the value of the last order
 	since    time.Time    // when inFlight last rose from 0
@@ -51,7 +43,7 @@ type allowance struct {
 func (a *allowance) isLow() bool { return a.left.Add(a.left).Less(a.size) }
 
 func (a *allowance) isIdle(now time.Time) bool {
-	return a.inFlight.IsZero() && now.Sub(a.lastUsed).Abs() >= idleTime
+	return a.inFlight.IsZero() && now.Sub(a.lastUsed).Abs() >= timing.Unused
 }
 
 // Terms are the position limits that apply to an order.
@@ -59,24 +51,21 @@ type Terms struct {
 	Needs *Needs
 	// Revision changes whenever Bounds would return something else.
 	Revision uint64
-	Bounds   func() []Bound
+	Bounds   func() []book.Bound
 }
 
 // Enter counts an order that can increase a position. It returns an [*ExceededError] if the order does not fit. It waits for the cluster only
-// if this node's allowance is too small, and for the broker only if the order does not fit with an older reading.
+// if this node's allowance is too small, and for the exchange only if the order does not fit with an older reading.
 func (l *Ledger) Enter(ctx context.Context, o Order, terms Terms) (*Ticket, error) {
-	b := l.book(o.Credential)
-	t := b.newTicket(o)
-	if b.spend(t, terms) {
+	t := l.Follow(o)
+	r := t.replica
+	if r.spend(t, terms) {
 		return t, nil
 	}
-	err := b.reserve(ctx, t, terms)
-	if _, isExceeded := errors.AsType[*ExceededError](err); isExceeded && b.mayHaveChanged() {
-		if b.read(ctx) != nil {
-			return nil, err
-		}
-		if err = b.current().admitsEntries(terms.Needs, l.cfg.Clock()); err == nil {
-			err = b.reserve(ctx, t, terms)
+	err := r.inTurn(ctx, func() error { return r.reserve(ctx, t, terms) })
+	if _, isExceeded := errors.AsType[*ExceededError](err); isExceeded && r.mayHaveChanged() && r.readForOrder(ctx) == nil {
+		if err = r.current().AdmitsEntries(&terms.Needs.Rules, l.now()); err == nil {
+			err = r.inTurn(ctx, func() error { return r.reserve(ctx, t, terms) })
 		}
 	}
 	if err != nil {
@@ -86,70 +75,63 @@ func (l *Ledger) Enter(ctx context.Context, o Order, terms Terms) (*Ticket, erro
 }
 
 // spend takes an order's value from this node's allowance. It returns false if the allowance is too small or no longer valid.
-func (b *book) spend(t *Ticket, terms Terms) bool {
-	now := b.cfg.Clock()
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	a := b.allowances[t.order.place]
-	if a == nil || a.terms != terms.Revision || a.left.IsZero() || a.left.Less(t.order.Value) || now.Sub(b.renewed).Abs() >= allowanceLife {
+func (r *replica) spend(t *Ticket, terms Terms) bool {
+	now, value := r.now(), t.answer.Order.Value
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	a := r.allowances[t.answer.Order.Place]
+	if a == nil || a.terms != terms.Revision || a.left.IsZero() || a.left.Less(value) || now.Sub(r.renewed).Abs() >= timing.Allowance {
 		return false
 	}
-	a.left = a.left.Sub(t.order.Value)
+	a.left = a.left.Sub(value)
 	a.start(t, now)
 	if a.isLow() {
-		b.askToPublish()
+		r.askToPublish()
 	}
 	return true
 }
 
 func (a *allowance) start(t *Ticket, now time.Time) {
+	o := &t.answer.Order
 	if a.inFlight.IsZero() {
 		a.since = now
 	}
-	a.inFlight = a.inFlight.Add(t.order.Value)
-	a.lastUsed, a.lastCost, t.allowance, t.order.Sent = now, t.order.Value, a, now
+	a.inFlight = a.inFlight.Add(o.Value)
+	a.lastUsed, a.lastCost, t.allowance, o.Sent = now, o.Value, a, now
 }
 
-// reserve reserves an order's value in the record, and an allowance for further orders.
-func (b *book) reserve(ctx context.Context, t *Ticket, terms Terms) error {
-	if err := b.writing.take(ctx); err != nil {
-		return err
-	}
-	defer b.writing.end()
-	if b.spend(t, terms) { // another order has refilled the allowance meanwhile
+// reserve reserves an order's value in the book, and an allowance for further orders. A loss that the book knows refuses both.
+func (r *replica) reserve(ctx context.Context, t *Ticket, terms Terms) error {
+	if r.spend(t, terms) { // another order has refilled the allowance meanwhile
 		return nil
 	}
 	var refusal error
-	g, need := grant{place: t.order.place, terms: terms.Revision, bounds: terms.Bounds()}, t.order.Value
-	err := b.updateInTurn(ctx, func(_ *kv.Tx, r *record) error {
-		own := r.Nodes[b.process]
-		free, tightest := r.free(g.bounds)
+	g, need := grant{place: t.answer.Order.Place, terms: terms.Revision, bounds: terms.Bounds()}, t.answer.Order.Value
+	err := r.updateInTurn(ctx, func(_ *kv.Tx, b *book.Book) error {
+		free, tightest := b.Free(g.bounds)
 		if free.Less(need) { // this node's other allowances may be in the way
-			b.dropUnused()
-			b.addOwnState(r)
-			free, tightest = r.free(g.bounds)
+			r.dropUnused()
+			r.addOwnState(b)
+			free, tightest = b.Free(g.bounds)
 		}
-		switch refusal = nil; {
-		case free.Less(need) && len(g.bounds) > 0:
-			refusal = &ExceededError{Index: tightest, Used: r.used(g.bounds[tightest])}
-		default:
+		refusal = nil
+		if breach := b.Breach(&terms.Needs.Rules); breach != nil {
+			refusal = breach
+		} else if free.Less(need) && len(g.bounds) > 0 {
+			refusal = &ExceededError{Index: tightest, Used: b.Used(g.bounds[tightest])}
+		} else {
 			g.value = extra(free.Sub(need), need)
-			own.grant(g.place, need.Add(g.value), b.cfg.Clock())
+			b.Nodes[r.process].Grant(g.place, need.Add(g.value), r.now())
 		}
 		return nil
 	})
 	if err != nil || refusal != nil {
 		return cmp.Or(err, refusal)
 	}
-	b.addGrants([]grant{g})
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	a := b.allowances[g.place]
-	if a == nil { // dropUnused has removed it
-		a = &allowance{}
-		b.allowances[g.place] = a
-	}
-	a.start(t, b.cfg.Clock())
+	r.addGrants(g)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.allowanceAt(g.place).start(t, r.now())
 	return nil
 }
 
@@ -163,43 +145,27 @@ func extra(free, lastCost money.Amount) money.Amount {
 	return part
 }
 
-// free returns what is left of the tightest bound, and that bound's index.
-func (r *record) free(bounds []Bound) (free money.Amount, tightest int) {
-	free = largestOld
-	for i, bound := range bounds {
-		if left := bound.Max.Sub(r.used(bound)); i == 0 || left.Less(free) {
-			free, tightest = left, i
-		}
-	}
-	return free, tightest
-}
-
 // grant is an addition to an allowance. The node may use it once the transaction has committed.
 type grant struct {
-	place  place
+	place  book.Place
 	value  money.Amount
 	terms  uint64
-	bounds []Bound
+	bounds []book.Bound
 }
 
-func (n *node) grant(at place, value money.Amount, now time.Time) {
-	n.Grants, n.Updated = n.Grants+1, now
-	i := slices.IndexFunc(n.Allowances, func(a reserved) bool { return a.place == at })
-	if i < 0 {
-		i, n.Allowances = len(n.Allowances), append(n.Allowances, reserved{place: at, Since: now})
+// allowanceAt returns the allowance of a place, and adds it if necessary. The caller holds mu.
+func (r *replica) allowanceAt(at book.Place) *allowance {
+	if r.allowances[at] == nil {
+		r.allowances[at] = &allowance{lastUsed: r.now()}
 	}
-	n.Allowances[i].Value = n.Allowances[i].Value.Add(value)
+	return r.allowances[at]
 }
 
-func (b *book) addGrants(grants []grant) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (r *replica) addGrants(grants ...grant) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for _, g := range grants {
-		a := b.allowances[g.place]
-		if a == nil {
-			a = &allowance{lastUsed: b.cfg.Clock()}
-			b.allowances[g.place] = a
-		}
+		a := r.allowanceAt(g.place)
 		if a.terms != g.terms {
 			a.left = zero
 		}
@@ -208,50 +174,57 @@ func (b *book) addGrants(grants []grant) {
 }
 
 // planRefills adds to the allowances that are running low.
-func (b *book) planRefills(r *record) (grants []grant) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for at, a := range b.allowances {
-		if !a.isLow() {
-			continue
+func (r *replica) planRefills(b *book.Book) (grants []grant) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, at := range r.places() {
+		if a := r.allowances[at]; a.isLow() {
+			free, _ := b.Free(a.bounds)
+			g := grant{at, extra(money.Max(zero, free), a.lastCost), a.terms, a.bounds}
+			b.Nodes[r.process].Grant(at, g.value, r.now())
+			grants = append(grants, g)
 		}
-		g := grant{place: at, terms: a.terms, bounds: a.bounds}
-		free, _ := r.free(a.bounds)
-		g.value = extra(money.Max(zero, free), a.lastCost)
-		r.Nodes[b.process].grant(at, g.value, b.cfg.Clock())
-		grants = append(grants, g)
 	}
 	return grants
 }
 
-// dropUnused gives up what this node has reserved in advance. The next transaction makes it available to others.
-func (b *book) dropUnused() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, a := range b.allowances {
-		a.left, a.size = zero, zero
-	}
-	maps.DeleteFunc(b.allowances, func(_ place, a *allowance) bool { return a.inFlight.IsZero() })
+// places returns those of this node's allowances, in a fixed order. The caller holds mu.
+func (r *replica) places() []book.Place {
+	return slices.SortedFunc(maps.Keys(r.allowances), func(a, b book.Place) int {
+		if order := cmp.Or(cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Side, b.Side)); order != 0 {
+			return order
+		}
+		return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b))
+	})
 }
 
-// outstanding returns this node's allowances as the record must have them, and gives up the idle and expired ones. The caller holds mu.
-func (b *book) outstanding(now time.Time) (list []reserved) {
-	for at, a := range b.allowances {
-		if a.isIdle(now) {
-			delete(b.allowances, at)
-			continue
-		}
-		if now.Sub(b.renewed).Abs() >= allowanceLife {
+// dropUnused gives up what this node has reserved in advance. The next transaction makes it available to others.
+func (r *replica) dropUnused() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, a := range r.allowances {
+		a.left, a.size = zero, zero
+	}
+	maps.DeleteFunc(r.allowances, func(_ book.Place, a *allowance) bool { return a.inFlight.IsZero() })
+}
+
+// outstanding returns this node's allowances as the book must have them, and gives up the idle and expired ones. The caller holds mu.
+func (r *replica) outstanding(now time.Time) (list []book.Allowance) {
+	maps.DeleteFunc(r.allowances, func(_ book.Place, a *allowance) bool { return a.isIdle(now) })
+	for _, at := range r.places() {
+		a := r.allowances[at]
+		if now.Sub(r.renewed).Abs() >= timing.Allowance {
 			a.left = zero
 		}
 		since := now.Truncate(time.Second) // so that an update without news changes nothing
 		if a.inFlight.Sign() > 0 {
-			since = slices.MaxFunc([]time.Time{a.since, since.Add(-longestAnswer)}, time.Time.Compare)
+			since = later(a.since, since.Add(-timing.Answer))
 		}
 		if value := a.left.Add(a.inFlight); value.Sign() > 0 {
-			list = append(list, reserved{at, value, since})
+			list = append(list, book.Allowance{Place: at, Value: value, Since: since})
 		}
 	}
-	slices.SortFunc(list, func(a, b reserved) int { return cmp.Compare(fmt.Sprint(a.place), fmt.Sprint(b.place)) })
 	return list
 }
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk/book"
 )
 
 // maxSamples is the number of minutes in a day.
@@ -16,14 +17,14 @@ type Sample struct {
 }
 
 // lossHistory has the first reading of each minute that this node has seen since the count of the loss began. It is not stored, because
-// every order would then replicate a far larger record.
+// every order would then replicate a far larger book.
 type lossHistory struct {
 	since   time.Time
 	samples []Sample // the oldest first; never changed in place
 }
 
 // highestSince returns the highest loss of a count from a time on.
-func (h *lossHistory) highestSince(count *day, since time.Time) money.Amount {
+func (h *lossHistory) highestSince(count *book.Day, since time.Time) money.Amount {
 	highest := count.Loss
 	for _, s := range h.samples {
 		if h.since.Equal(count.Began) && !count.FlowsRead.At.IsZero() && !s.At.Before(since) {
@@ -33,8 +34,8 @@ func (h *lossHistory) highestSince(count *day, since time.Time) money.Amount {
 	return highest
 }
 
-// add notes the reading of a record.
-func (h *lossHistory) add(r *record) {
+// add notes the reading of a book.
+func (h *lossHistory) add(r *book.Book) {
 	if !h.since.Equal(r.Day.Began) {
 		*h = lossHistory{since: r.Day.Began}
 	}

@@ -6,33 +6,10 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/journal"
 	"warder/keystore/kv"
 )
-
-func (d *day) reading() journal.Reading {
-	return journal.Reading{At: d.Last.At, Equity: d.Last.Worth, Loss: d.Loss, Since: d.Began}
-}
-
-// noteNewFill notes for the journal what the broker's state of an order adds to the fills that the order has.
-func (r *record) noteNewFill(o *order, state *trade.ListedOrder, now time.Time) {
-	f := journal.Fill{Seen: now, Owner: o.Owner, Symbol: o.Symbol, Kind: o.Kind, Side: o.Side, Qty: state.Filled.Sub(o.Filled), OrderID: o.ID}
-	if o.Kind == trade.Spot || state.QtyInCoins {
-		f.Cost = rest(state.Cost, o.Cost)
-	}
-	if f.Qty.Sign() > 0 && (state.Side == "" || state.Side == o.Side) { // an order of unknown side has a ticket for each side
-		r.newFills = append(r.newFills, f)
-	}
-}
-
-// noteUnfollowedSale notes for the journal that a listed sale has taken some of a bot's coins.
-func (r *record) noteUnfollowedSale(c *coins, sale *trade.ListedOrder, sold money.Amount, now time.Time) {
-	part := trade.ListedOrder{Filled: sold, Cost: scale(sale.Cost, sold, sale.Filled)}
-	r.noteNewFill(&order{ID: sale.ID, place: place{Slot: Slot{c.Owner, c.Symbol, trade.Spot, sell}}}, &part, now)
-}
 
 // Results is an account's part of the journal.
 type Results struct {
@@ -45,12 +22,12 @@ type Results struct {
 
 // Results returns an account's equity and daily results, up to its last reading.
 func (l *Ledger) Results(ctx context.Context, of credential.Handle) (results Results, err error) {
-	needs := l.cfg.Needs(of)
-	results.HasLossLimit = needs != nil && !needs.MaxLoss.IsZero()
+	r := l.replica(of)
+	results.HasLossLimit = r.needs().CountsLoss()
 	err = l.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		r, _, err := readRecord(tx, of)
+		b, _, err := r.stored(tx)
 		if results.HasJournal = journal.IsEnabled(tx); err == nil {
-			results.Days, results.Points, err = journal.Results(tx, of, r.Day.reading(), l.cfg.Clock())
+			results.Days, results.Points, err = journal.Results(tx, of, journal.Reading(b.Day.Count()), l.cfg.Clock())
 		}
 		return err
 	})

@@ -1,3 +1,8 @@
+// Package ledger keeps the book of each credential's account in the replicated store, and brings it the facts: the bots' orders, the
+// exchange's answers, and readings of the account. Package book has the rules.
+//
+// An order should not wait for the cluster. So a node admits entries from an allowance that it has reserved in advance, and publishes
+// their answers later. Only a sale of a bot's own coins is stored before it is sent: in the cluster, or without quorum on the node's disk.
 package ledger
 
 import (
@@ -9,15 +14,17 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/reader"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/journal"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 )
 
@@ -36,18 +43,17 @@ type Prices interface {
 
 // Config configures a Ledger. Every field but Keys and Outage is required.
 type Config struct {
-	DB *kv.DB
-	// Open returns a credential's account, and the profile of its broker.
-	Open   func(context.Context, credential.Handle) (Account, *broker.Profile, error)
+	DB     *kv.DB
+	Reader func(credential.Handle) *reader.Reader
 	Keys   Keys
 	Prices Prices
 	// WithKey returns a context in which Prices can read prices with a credential's key.
 	WithKey func(context.Context, credential.Handle) context.Context
 	// Needs returns what the limits of a credential need to know, or nil if it has no limit on positions or losses.
 	Needs func(credential.Handle) *Needs
-	// Halt halts a credential whose loss has reached the limit, and IsHalted reports whether that halt is still in force. Both run in the
-	// transaction that stores a reading.
-	Halt     func(tx *kv.Tx, of credential.Handle, loss money.Amount, needs *Needs) error
+	// Halt halts a credential as reduce-only, and IsHalted reports whether a halt is still in force. Both run in the transaction that
+	// changes the book. The cause is a [*book.LossError], or describes an entry that has cost more than its value.
+	Halt     func(tx *kv.Tx, of credential.Handle, cause error) error
 	IsHalted func(tx *kv.Tx, of credential.Handle) (bool, error)
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.
 	IsLeader func() bool
@@ -56,128 +62,155 @@ type Config struct {
 	Logger   *slog.Logger
 }
 
-// Ledger is one node's access to the records of all accounts. It is safe for concurrent use.
+// Ledger is one node's access to the books of all accounts. It is safe for concurrent use.
 type Ledger struct {
-	cfg       Config
-	process   string
-	toPublish chan *book // books with news that should not wait for the next tick
-	local     localSales
+	cfg           Config
+	process       string
+	toPublish     chan *replica // with news that should not wait for the next tick
+	local         localSales
+	hasAllFormats atomic.Bool // no feature of a book can be switched off
 
-	mu    sync.Mutex
-	books map[credential.Handle]*book // guarded by mu
+	// Lookups can outlast the sale that has started them. Each holds a read lock, and ends with running.
+	lookups sync.RWMutex
+	running context.Context //nolint:containedctx // it is the ledger's lifetime
+	stop    context.CancelFunc
+
+	mu       sync.Mutex
+	replicas map[credential.Handle]*replica // guarded by mu
 }
 
 // New returns a ledger. Call [Ledger.Run].
 func New(cfg Config) *Ledger {
-	l := &Ledger{cfg: cfg, process: rand.Text(), toPublish: make(chan *book, 64), books: map[credential.Handle]*book{}}
-	l.local.all, l.local.err = outage.Load[localSale](cfg.Outage, outage.Sales)
+	l := &Ledger{cfg: cfg, process: rand.Text(), toPublish: make(chan *replica, 64), replicas: map[credential.Handle]*replica{}}
+	l.running, l.stop = context.WithCancel(context.Background())
+	l.local.all, l.local.err = outage.Load[book.LocalSale](cfg.Outage, outage.Sales)
 	for _, sale := range l.local.all {
-		l.book(sale.Credential) // so that Run merges it
+		l.Watch(sale.Credential) // so that Run merges it
 	}
 	return l
 }
 
-func (l *Ledger) book(of credential.Handle) *book {
+// now returns the time as every node reads it from a book: without the monotonic clock.
+func (l *Ledger) now() time.Time { return l.cfg.Clock().Round(0) }
+
+func (l *Ledger) replica(of credential.Handle) *replica {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	b := l.books[of]
-	if b == nil {
-		b = newBook(l, of)
-		l.books[of] = b
+	r := l.replicas[of]
+	if r == nil {
+		r = newReplica(l, of)
+		l.replicas[of] = r
 	}
-	return b
+	return r
 }
 
-func (l *Ledger) allBooks() []*book {
+func (l *Ledger) allReplicas() []*replica {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Collect(maps.Values(l.books))
+	return slices.Collect(maps.Values(l.replicas))
 }
 
-const (
-	// tick is how often a node publishes its orders, and checks whether a reading is due.
-	tick = time.Second
-	// storeTimeout bounds a transaction that no order waits for.
-	storeTimeout = 2 * time.Second
-)
+// Book returns this node's copy of an account's book, without waiting. The caller must not change it.
+func (l *Ledger) Book(of credential.Handle) *book.Book { return l.replica(of).current() }
+
+// Watch makes the leader read an account although no bot has traded on it yet. A daily loss limit needs the equity at the day's start.
+func (l *Ledger) Watch(of credential.Handle) { l.replica(of) }
 
 // Run publishes this node's orders and reads accounts until ctx ends. Then it gives back this node's allowances, and returns ctx's error.
 func (l *Ledger) Run(ctx context.Context) error {
 	watcher := l.cfg.DB.Watch(kv.K(prefix))
 	defer watcher.Close()
-	ticker := time.NewTicker(tick)
+	ticker := time.NewTicker(timing.Tick)
 	defer ticker.Stop()
 	var jobs sync.WaitGroup
-	publish := func(b *book) {
-		if !l.cfg.Outage.IsSeparated() && (len(b.localSales()) > 0 || b.hasNews(l.cfg.Clock())) && b.isPublishing.CompareAndSwap(false, true) {
-			jobs.Go(func() { defer b.isPublishing.Store(false); b.publish(ctx) })
+	start := func(isRunning *atomic.Bool, job func()) {
+		if isRunning.CompareAndSwap(false, true) {
+			jobs.Go(func() { defer isRunning.Store(false); job() })
 		}
 	}
-	isLoaded := false
-	for {
+	for isLoaded := false; ; {
 		select {
 		case <-ctx.Done():
+			l.stop()
+			l.lookups.Lock()
 			jobs.Wait()
-			for _, b := range l.allBooks() {
-				jobs.Go(func() { b.close(context.WithoutCancel(ctx)) })
+			l.lookups.Unlock()
+			for _, r := range l.allReplicas() {
+				jobs.Go(func() { r.dropUnused(); r.publishNews(context.WithoutCancel(ctx)) })
 			}
 			jobs.Wait()
 			return ctx.Err()
 		case <-watcher.C():
 			isLoaded = l.load(ctx) == nil
-		case b := <-l.toPublish:
-			publish(b)
+		case r := <-l.toPublish:
+			r.tick(ctx, start, false)
 		case <-ticker.C:
 			isLoaded = isLoaded || l.load(ctx) == nil // fails while the node is sealed
-			for _, b := range l.allBooks() {
-				if l.cfg.Outage.IsSeparated() { // nothing could be stored
-					break
-				}
-				publish(b)
-				if isLoaded && b.isCreditReadingDue(l.cfg.Clock()) && b.isReading.CompareAndSwap(false, true) {
-					jobs.Go(func() { defer b.isReading.Store(false); b.readCredit(ctx) })
-				}
-				if isLoaded && b.isReadingDue(l.cfg.Clock()) && b.isReading.CompareAndSwap(false, true) {
-					jobs.Go(func() { defer b.isReading.Store(false); _ = b.readUntil(ctx, ctx) }) // it logs its error
-				}
+			for _, r := range l.allReplicas() {
+				r.tick(ctx, start, isLoaded)
 			}
 		}
 	}
 }
 
-// Watch makes the leader read an account although no bot has traded on it yet. A daily loss limit needs the equity at the day's start.
-func (l *Ledger) Watch(of credential.Handle) { l.book(of) }
+// Tick does what [Ledger.Run] does each second, and waits for it. It is for simulations.
+func (l *Ledger) Tick(ctx context.Context) {
+	isLoaded := l.load(ctx) == nil
+	for _, r := range l.allReplicas() {
+		r.tick(ctx, func(_ *atomic.Bool, job func()) { job() }, isLoaded)
+	}
+}
 
-// load brings this node's copy of every record up to date.
+// tick starts the jobs that are due.
+func (r *replica) tick(ctx context.Context, start func(isRunning *atomic.Bool, job func()), mayRead bool) {
+	if r.cfg.Outage.IsSeparated() { // nothing could be stored
+		return
+	}
+	if r.hasNews() {
+		start(&r.isPublishing, func() { r.publishNews(ctx) })
+	}
+	if mayRead && r.isCreditReadingDue() {
+		start(&r.isReading, func() { r.readCredit(ctx) })
+	}
+	if mayRead && r.isReadingDue() {
+		start(&r.isReading, func() { _ = r.read(ctx, ctx) }) // it logs its error
+	}
+}
+
+// load brings this node's copy of every book up to date.
 func (l *Ledger) load(ctx context.Context) error {
-	known := map[kv.Key]*book{}
-	for _, b := range l.allBooks() {
-		known[recordKey(b.of)] = b
+	known := map[kv.Key]*replica{}
+	for _, r := range l.allReplicas() {
+		known[r.key] = r
 	}
 	return l.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		formats, err := l.formats(tx)
+		if err != nil {
+			return err
+		}
 		for item, err := range tx.Scan(kv.K(prefix)) {
 			if err != nil {
 				return err
 			}
-			if b := known[item.Key]; b != nil && b.hasRevision(item.Rev) {
+			if r := known[item.Key]; r != nil && r.cached(item.Rev, formats) != nil {
 				continue
 			}
-			r, err := decodeRecord(tx, item.Value)
+			b, err := book.Decode(item.Value, formats)
 			if err != nil {
 				return err
 			}
-			l.book(r.Credential).setCopy(r, item.Rev)
+			l.replica(b.Credential).setCopy(b, item.Rev)
 		}
 		return nil
 	})
 }
 
-// Forget deletes the record and the journal of a credential. A later credential with the same name may belong to another account.
+// Forget deletes the book and the journal of a credential. A later credential with the same name may belong to another account.
 func (l *Ledger) Forget(ctx context.Context, of credential.Handle) error {
 	err := l.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		_, _, err := tx.Get(recordKey(of))
+		_, _, err := tx.Get(bookKey(of))
 		if err == nil {
-			tx.Delete(recordKey(of))
+			tx.Delete(bookKey(of))
 		}
 		return err
 	})
@@ -185,7 +218,7 @@ func (l *Ledger) Forget(ctx context.Context, of credential.Handle) error {
 		return fmt.Errorf("delete the record of the account of %s: %w", of, err)
 	}
 	l.mu.Lock()
-	delete(l.books, of)
+	delete(l.replicas, of)
 	l.mu.Unlock()
 	if err := journal.Forget(ctx, l.cfg.DB, of); err != nil {
 		return fmt.Errorf("delete the journal of %s: %w", of, err)

@@ -3,274 +3,192 @@ package ledger
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
-	"warder/daemon/trading/risk/journal"
-	"warder/keystore/kv"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
 )
 
-// LossError means that the last reading shows the daily loss limit reached.
-type LossError struct{ Loss money.Amount }
-
-func (e *LossError) Error() string { return "the daily loss limit is reached" }
-
-// day counts the loss of one day in UTC: the worth at its start, plus the net inflow, minus the worth now. The worth is the account's equity,
-// plus the result of the bots' spot orders if the equity does not include that.
-type day struct {
-	Scope string    `json:"scope"` // what the worth is made of; a change starts a new count, to which the loss so far carries over
-	Began time.Time `json:"began"`
-	// Start is the valuation from which the inflow is read. It moves on to Next, an earlier reading, so that the broker's ledger stays short.
-	Start valuation    `json:"start"`
-	Next  valuation    `json:"next,omitzero"`
-	Last  valuation    `json:"last"` // of the latest reading
-	Loss  money.Amount `json:"loss"`
-	// Carried is the loss before Start, on the same day.
-	Carried money.Amount `json:"carried,omitzero"`
-	// Inflow is the net inflow since Start, as the broker reported it at FlowsRead.At. FlowsRead.Worth is the equity at that time.
-	Inflow    money.Amount `json:"inflow,omitzero"`
-	FlowsRead valuation    `json:"flows_read,omitzero"`
-	// Unpriced has the deposits since Start that Inflow lacks, by asset. It needs the feature [version.AccountBalances].
-	Unpriced map[string]money.Amount `json:"unpriced,omitempty"`
-	// IsHalted means that Warder has halted the credential. When an operator resumes, the count begins again.
-	IsHalted bool `json:"halted,omitempty"`
-}
-
-type valuation struct {
-	At    time.Time    `json:"at"`
-	Worth money.Amount `json:"worth"`
-}
-
-// longestGap is how old the last reading of a day may be to serve as the start of the next day. So what is lost during an outage counts.
-// Some brokers list transfers for only a day at once.
-const longestGap = 24 * time.Hour
-
-// continued returns the count as it goes on at a time. ok is false if it must begin with the reading of that time.
-func (d day) continued(scope string, now time.Time) (next day, ok bool) {
-	isSameDay := d.Last.At.UTC().Truncate(24 * time.Hour).Equal(now.UTC().Truncate(24 * time.Hour))
-	next = day{Scope: scope, IsHalted: d.IsHalted}
-	switch {
-	case d.Scope == scope && isSameDay:
-		return d, true
-	case isSameDay:
-		next.Carried, next.Began = d.Loss, d.Began
-	case d.Scope == scope && now.Sub(d.Last.At) < longestGap:
-		next.Start, next.Began = d.Last, d.Last.At
-		return next, true
-	}
-	return next, false
-}
-
-// equityReading is the part of a snapshot that the loss needs.
-type equityReading struct {
-	trade.Equity
-	at     time.Time
-	scope  string
-	since  time.Time // the start of inflow; zero if the count begins with this reading
-	inflow money.Amount
-	// unpriced has the deposits that inflow lacks, by asset.
-	unpriced map[string]money.Amount
-	// hasAllCoins means that the worth has the coins of all symbols. So the scope, and the count, outlast a change of the limit's symbols.
-	hasAllCoins bool
-	// flowsRead is the time and the equity at which inflow was read.
-	flowsRead valuation
-	// inflowSinceNext is the part of inflow after day.Next. It is set if the count can move on to that valuation.
-	inflowSinceNext   *money.Amount
-	unpricedSinceNext map[string]money.Amount // the same part of unpriced
-	// history has the earlier losses that this node has seen.
-	history lossHistory
-}
-
-// startStep is how old a valuation must be to become the start. The broker's ledger then has all entries before it.
-const startStep = 10 * time.Minute
-
-// Brokers that allow a reading only less often than cheapInterval have small rate limits. There, the inflow is read once in a [slowInterval], unless the
-// equity moves by more than a tenth of the loss limit.
-const cheapInterval = 5 * time.Second
-
-// readEquityForLoss reads the equity and the inflow. A transfer between the two requests looks like a loss, so it reads both again before
-// that leads to a halt. It does the same after a deposit without a price, which the equity must include.
-func (b *book) readEquityForLoss(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, r *record, s *snapshot) (err error) {
-	if s.equity, err = b.readEquity(ctx, reader, profile, needs, r.Day, r.hasLeewayFeature); err != nil {
-		return err
-	}
-	if r.Day.IsHalted || s.equity.since.IsZero() {
+// readLoss reads the equity and the inflow. A transfer between the two requests looks like a loss, so it reads both again before that
+// leads to a halt. It does the same after a deposit without a price, which the equity must include.
+func (g *reading) readLoss(ctx context.Context) error {
+	if !g.needs.CountsLoss() {
 		return nil
 	}
-	next, err := r.clone()
+	g.readFeePrices(ctx)
+	count := g.before.Day
+	e, err := g.readEquity(ctx, count)
 	if err != nil {
 		return err
 	}
-	next.applyReport(&s.orders, b.cfg.Clock())
-	next.revalueCoins(s)
-	if next.countLoss(needs, s.equity); !next.Day.Loss.Less(needs.MaxLoss) && !needs.ObservesLoss || len(r.Day.newDeposits(s.equity)) > 0 {
-		count := r.Day
-		count.FlowsRead, count.Unpriced = valuation{}, s.equity.unpriced
-		if again, err := b.readEquity(ctx, reader, profile, needs, count, r.hasLeewayFeature); err == nil { // otherwise the first reading counts
-			s.equity = again
+	g.s.Equity = e
+	if count.IsHalted || e.Since.IsZero() || !e.IsRead {
+		return nil
+	}
+	next := g.before.Clone()
+	next.ApplyReading(&g.s, false, g.now())
+	if next.Halt(&g.needs.Rules, e.At) != nil || len(count.NewDeposits(&e.Flows)) > 0 {
+		count.FlowsRead, count.Unpriced = book.Valuation{}, e.Flows.Unpriced
+		if again, err := g.readEquity(ctx, count); err == nil { // otherwise the first reading counts
+			g.s.Equity, again.EarlierLoss = again, e.EarlierLoss
 		}
 	}
 	return nil
 }
 
-func (r *record) clone() (next *record, err error) {
-	text, err := json.Marshal(r)
-	if err == nil {
-		next = &record{hasWideFeature: true, hasLeewayFeature: r.hasLeewayFeature, hasBalancesFeature: r.hasBalancesFeature} // the copy is not stored
-		err = json.Unmarshal(text, next)
-	}
-	return next, err
-}
-
-func (b *book) readEquity(ctx context.Context, reader Account, profile *broker.Profile, needs *Needs, before day, hasAllCoins bool) (e *equityReading, err error) {
-	b.mu.Lock()
-	e = &equityReading{at: b.cfg.Clock(), hasAllCoins: hasAllCoins, history: b.history}
-	b.mu.Unlock()
+func (g *reading) readEquity(ctx context.Context, before book.Day) (e *book.Equity, err error) {
 	// The equity of a unified account also moves with the owner's coins, so it does not count for a bot that only trades spot.
-	filter := needs.LossFilter
+	e, profile, filter := &book.Equity{At: g.now()}, g.exchange.Profile, g.needs.LossFilter
 	if len(filter.Kinds) == 0 {
 		filter.Kinds = trade.MarketKinds()
 	}
 	filter.Kinds = slices.DeleteFunc(slices.Clone(filter.Kinds), func(kind trade.MarketKind) bool { return kind == trade.Spot })
-	hasEquity := false
 	for name, market := range profile.Markets {
-		hasEquity = hasEquity || profile.Account.HasEquity(name) && len(filter.Kinds) > 0 && (market.Kind == trade.Spot || slices.Contains(filter.Kinds, market.Kind))
+		e.IsRead = e.IsRead || profile.Account.HasEquity(name) && len(filter.Kinds) > 0 && (market.Kind == trade.Spot || slices.Contains(filter.Kinds, market.Kind))
 	}
-	if hasEquity {
-		e.Equity, err = reader.Equity(ctx, filter)
-		if hasEquity = !errors.Is(err, account.ErrUnsupported); hasEquity && err != nil { // some environments have only spot
-			return nil, fmt.Errorf("equity: %w", err)
+	if e.IsRead {
+		e.Equity, err = g.exchange.Equity(ctx, filter)
+		e.IsRead = !errors.Is(err, account.ErrUnsupported) // some environments have only spot
+	}
+	if e.IsRead && err != nil {
+		return nil, fmt.Errorf("equity: %w", err)
+	}
+	e.Scope, e.HasOwnersCoins = fmt.Sprint(e.IncludesSpot, e.Markets), !g.needs.IsDedicated && !slices.Contains(filter.Kinds, trade.Margin)
+	if !g.before.Formats.Leeway { // the worth has only the coins of the limit's symbols
+		e.Scope = fmt.Sprint(g.needs.LossFilter, e.IncludesSpot, e.Markets)
+		e.Counts = func(name string) bool { return selects(g.needs.LossFilter, name) }
+	}
+	count, isContinued := before.Continued(e.Scope, e.At)
+	if isContinued {
+		e.Since = count.Start.At
+	}
+	if isContinued && e.IsRead {
+		if err := g.readFlows(ctx, e, &count, filter); err != nil {
+			return nil, err
 		}
 	}
-	if e.scope = fmt.Sprint(needs.LossFilter, e.IncludesSpot, e.Markets); hasAllCoins {
-		e.scope = fmt.Sprint(e.IncludesSpot, e.Markets)
-	}
-	count, isContinued := before.continued(e.scope, e.at)
-	if !isContinued {
-		return e, nil
-	}
-	if e.since = count.Start.At; !hasEquity {
-		return e, nil
-	}
-	moved := e.Value.Sub(count.FlowsRead.Worth).Abs()
-	if interval := b.current().Reading.Interval; interval > cheapInterval && e.at.Sub(count.FlowsRead.At) < slowInterval(interval) && !needs.MaxLoss.Less(moved.Mul(money.Int(10))) {
-		e.inflow, e.flowsRead, e.unpriced = count.Inflow, count.FlowsRead, count.Unpriced
-		return e, nil
-	}
-	e.flowsRead = valuation{e.at, e.Value}
-	inflowSince := func(start valuation) (money.Amount, error) {
-		unpriced := map[string]money.Amount{}
-		if start == count.Start {
-			e.unpriced = unpriced
-		}
-		if start == count.Next {
-			e.unpricedSinceNext = unpriced
-		}
-		return b.readInflow(ctx, reader, profile, filter, start.At, e.Coins, count.Unpriced, unpriced)
-	}
-	if count.Next.At.IsZero() || e.at.Sub(count.Next.At) < startStep {
-		e.inflow, err = inflowSince(count.Start)
-		return e, err
-	}
-	recent, err1 := inflowSince(count.Next)
-	e.inflow, err = inflowSince(count.Start)
-	if again, err2 := inflowSince(count.Next); err1 == nil && err2 == nil && again == recent { // no transfer came in between
-		e.inflowSinceNext = &recent
-	}
-	return e, err
+	return e, g.before.CheckEquity(e)
 }
 
-// readInflow returns the net inflow since a time, in dollars. Where the markets have no price, the broker's valuation in held counts.
-// It adds the deposits without both to unpriced. An asset of known has had no price, and keeps having none: its deposits are already discounted.
-func (b *book) readInflow(ctx context.Context, reader Account, profile *broker.Profile, filter account.Filter, since time.Time,
-	held map[string]trade.Valuation, known, unpriced map[string]money.Amount,
-) (inflow money.Amount, err error) {
-	flows, err := reader.Flows(ctx, filter, since)
+// readFlows adds the transfers to an equity. Where the rate limit is small, the last ones count for a while, unless the equity has moved
+// by more than a tenth of a limit.
+func (g *reading) readFlows(ctx context.Context, e *book.Equity, count *book.Day, filter account.Filter) (err error) {
+	g.mu.Lock()
+	e.EarlierLoss = g.history.highestSince(count, count.FlowsRead.At.Add(-g.s.Orders.Lag))
+	g.mu.Unlock()
+	moved, most := e.Value.Sub(count.FlowsRead.Worth).Abs(), cmp.Or(g.needs.MaxLoss, g.needs.MaxDrawdown)
+	pace := g.Pace(g.of, g.exchange.Profile)
+	if pace.Flows > pace.Orders && e.At.Sub(count.FlowsRead.At) < pace.Flows && !most.Less(moved.Mul(money.Int(10))) {
+		e.Flows, e.FlowsRead = count.Flows, count.FlowsRead
+		return nil
+	}
+	e.FlowsRead = book.Valuation{At: e.At, Worth: e.Value}
+	since := func(start time.Time) (book.Flows, error) {
+		return g.sumFlows(ctx, filter, start, e.Coins, count.Unpriced)
+	}
+	if count.Next.At.IsZero() || e.At.Sub(count.Next.At) < timing.FlowStep {
+		e.Flows, err = since(count.Start.At)
+		return err
+	}
+	recent, failed := since(count.Next.At)
+	e.Flows, err = since(count.Start.At)
+	if again, failedAgain := since(count.Next.At); cmp.Or(failed, failedAgain) == nil && again.Inflow == recent.Inflow { // no transfer came in between
+		e.SinceNext = &again
+	}
+	return err
+}
+
+// sumFlows returns the transfers since a time. Where the markets have no price, the exchange's valuation in held counts. An asset of
+// unpriced keeps having no price: its deposits are already discounted.
+func (g *reading) sumFlows(ctx context.Context, filter account.Filter, since time.Time, held map[string]trade.Valuation, unpriced map[string]money.Amount) (book.Flows, error) {
+	sum := book.Flows{Unpriced: map[string]money.Amount{}, Moved: map[string]money.Amount{}}
+	flows, err := g.exchange.Flows(ctx, filter, since.Add(g.exchange.ahead))
 	if err != nil {
-		return zero, fmt.Errorf("deposits and transfers: %w", err)
+		return sum, fmt.Errorf("deposits and transfers: %w", err)
 	}
 	for _, flow := range flows {
-		_, hasNoPrice := known[flow.Asset]
-		if _, isNew := unpriced[flow.Asset]; !hasNoPrice && !isNew {
-			value, err := b.convert(ctx, reader, profile, flow.Asset, flow.Amount, "USD")
+		if unpriced[flow.Asset].IsZero() && sum.Unpriced[flow.Asset].IsZero() {
+			value, err := g.convert(ctx, flow.Asset, flow.Amount, "USD")
 			if v, isHeld := held[flow.Asset]; err != nil && isHeld {
-				value, err = scale(v.Dollars, flow.Amount, v.Amount), nil
+				value, err = book.Scale(v.Dollars, flow.Amount, v.Amount), nil
 			}
-			if err != nil && flow.Amount.Sign() > 0 && (ctx.Err() != nil || !b.current().hasBalancesFeature) { // the inflow could hide a loss
-				return zero, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
-			}
-			if inflow = inflow.Add(value); err == nil {
+			if err == nil {
+				sum.Inflow, sum.Moved[flow.Asset] = sum.Inflow.Add(value), sum.Moved[flow.Asset].Add(flow.Amount)
 				continue
+			}
+			if flow.Amount.Sign() > 0 && (ctx.Err() != nil || !g.before.Formats.Balances) { // the inflow could hide a loss
+				return sum, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
 			}
 		}
 		if flow.Amount.Sign() > 0 {
-			unpriced[flow.Asset] = unpriced[flow.Asset].Add(flow.Amount)
+			sum.Unpriced[flow.Asset] = sum.Unpriced[flow.Asset].Add(flow.Amount)
 		}
 	}
-	return inflow, nil
+	return sum, nil
 }
 
-// countLoss brings the day's loss up to date.
-func (r *record) countLoss(needs *Needs, e *equityReading) {
-	now := valuation{At: e.at, Worth: e.Value}
-	for _, c := range r.Coins {
-		if !e.IncludesSpot && (e.hasAllCoins || selects(needs.LossFilter, c.Symbol, trade.Spot)) {
-			now.Worth = now.Worth.Add(c.Value).Add(c.Cash)
+// readFeePrices reads the prices of the fees that the book or the snapshot has in third coins. A missing price is 0.
+func (g *reading) readFeePrices(ctx context.Context) {
+	pairs := g.before.UnpaidFees()
+	for _, state := range slices.Concat(g.s.Orders.Open, g.s.Orders.States) {
+		if o := g.before.FindOrder(state.Symbol, state.ID); o != nil && o.OtherFee.Less(state.OtherFee) {
+			pairs = appendNew(pairs, book.FeePair{Asset: state.OtherFeeAsset, Symbol: o.Symbol})
 		}
 	}
-	d, isContinued := r.Day.continued(e.scope, e.at)
-	lastLoss := e.history.highestSince(&d, d.FlowsRead.At.Add(-longestLedgerLag))
-	switch {
-	case !isContinued:
-		d.Start, d.Began = now, cmp.Or(d.Began, now.At)
-	case !d.Start.At.Equal(e.since): // another node has moved the start during this reading
-		return
-	default:
-		d.Inflow, d.FlowsRead = e.inflow, e.flowsRead
+	g.s.FeePrices = map[book.FeePair]money.Amount{}
+	for _, pair := range pairs {
+		currency := g.exchange.Profile.QuoteCurrency(symbol.AsWritten(pair.Symbol, g.needs.Filter.Symbols))
+		g.s.FeePrices[pair], _ = g.convert(ctx, pair.Asset, money.Int(1), currency)
 	}
-	unpriced := e.unpriced
-	if recent := e.inflowSinceNext; recent != nil && isContinued {
-		d.Carried = d.Carried.Add(d.Inflow.Sub(*recent)).Add(d.Start.Worth.Sub(d.Next.Worth))
-		d.Start, d.Inflow, d.Next, unpriced = d.Next, *recent, valuation{}, e.unpricedSinceNext
-	}
-	d.Next = cmp.Or(d.Next, now)
-	d.Last, d.Loss = now, d.Carried.Add(d.Inflow).Add(d.Start.Worth.Sub(now.Worth))
-	r.discountDeposits(&d, e, lastLoss)
-	d.Unpriced = unpriced
-	r.Day = d
 }
 
-// storeLoss counts the loss, and halts the credential if it has reached the limit.
-func (b *book) storeLoss(tx *kv.Tx, r *record, needs *Needs, s *snapshot) error {
-	last := r.Day.reading()
-	if needs.MaxLoss.IsZero() {
-		journal.AddReading(tx, b.of, last, journal.Reading{})
-		r.Day = day{}
-		return nil
+// convert returns the value of an amount of an asset in a currency, at the present price. All dollars count alike. Exchanges list some
+// assets only as quote currencies, as in USDTEUR.
+func (g *reading) convert(ctx context.Context, asset string, amount money.Amount, currency string) (money.Amount, error) {
+	quotes := []string{currency}
+	if symbol.IsDollar(currency) {
+		quotes = []string{"USDT", "USD"}
 	}
-	if !r.canStore(s.equity.Value, s.equity.inflow) {
-		return fmt.Errorf("the equity is too large: %w", ErrWideAmount)
+	if asset == currency || symbol.IsDollar(asset) && symbol.IsDollar(currency) {
+		return amount, nil
 	}
-	if r.Day.IsHalted {
-		if isHalted, err := b.cfg.IsHalted(tx, b.of); err != nil {
-			return err
-		} else if !isHalted { // the day's result must not lack what has happened since the last reading
-			r.countLoss(needs, s.equity)
-			journal.AddReading(tx, b.of, last, r.Day.reading())
-			last, r.Day = r.Day.reading(), day{}
+	err := errors.New("the exchange's profile has no market for it")
+	for _, market := range g.exchange.marketsOf(trade.Spot, trade.Futures) {
+		if market.Symbol == "" || asset == trade.UnknownAsset { // Warder cannot spell a pair
+			continue
+		}
+		for _, quote := range quotes {
+			var price money.Amount
+			if price, err = g.cfg.Prices.Price(ctx, market, market.Spell(asset, quote)); err == nil {
+				return book.ValueAt(price, amount), nil
+			}
+			if market.Kind != trade.Spot || !symbol.IsMoney(asset) {
+				continue
+			}
+			if price, err = g.cfg.Prices.Price(ctx, market, market.Spell(quote, asset)); err == nil {
+				return book.Scale(amount, money.Int(1), price), nil
+			}
 		}
 	}
-	r.countLoss(needs, s.equity)
-	if journal.AddReading(tx, b.of, last, r.Day.reading()); r.Day.Loss.Less(needs.MaxLoss) || r.Day.IsHalted || needs.ObservesLoss {
-		return nil
+	return zero, err
+}
+
+// marketsOf returns the account's markets of some kinds, in the order of the kinds.
+func (e exchange) marketsOf(kinds ...trade.MarketKind) (found []*trade.Market) {
+	for _, kind := range kinds {
+		for _, name := range slices.Sorted(maps.Keys(e.Profile.Markets)) {
+			if market := e.Market(name); market != nil && market.Kind == kind {
+				found = append(found, market)
+			}
+		}
 	}
-	r.Day.IsHalted = true
-	return b.cfg.Halt(tx, b.of, r.Day.Loss, needs)
+	return found
 }

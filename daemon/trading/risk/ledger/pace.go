@@ -1,12 +1,15 @@
 package ledger
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
 )
 
 const (
@@ -14,9 +17,103 @@ const (
 	symbolsPerAccount = 4
 	// accountsPerPattern is how many accounts cost about as much as one whose readings list the orders of all symbols.
 	accountsPerPattern = 4
-	// loadLife is for how long after its last reading an account slows down the readings of others.
-	loadLife = 5 * time.Minute
 )
+
+// activity is what decides when a node reads an account.
+type activity struct {
+	lastEntry        time.Time // when an order last needed a reading
+	lastFill         time.Time // when the exchange last reported a fill on a WebSocket
+	lastCancellation time.Time
+	lastChange       time.Time // when an order on credit may last have ended through this node
+	hasChanged       bool      // an order was placed or cancelled through this node since the last reading began
+
+	lastRead, creditRead time.Time // when this node last began a reading, and lookups of orders on credit
+	isFailing            bool      // that reading has failed
+	lastSlow             time.Time // when a lookup for a sale last took too long
+	wantsBalances        bool      // the next reading includes them
+	balancesAsked        time.Time // when a sale last wanted them
+}
+
+func (l *Ledger) noteActivity(of credential.Handle, note func(a *activity, now time.Time)) {
+	r := l.replica(of)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	note(&r.activity, l.now())
+}
+
+// NoteChange notes that orders or positions of a credential may have ended. An entry that does not fit then leads to a new reading at once.
+func (l *Ledger) NoteChange(of credential.Handle) {
+	l.noteActivity(of, func(a *activity, now time.Time) { a.hasChanged, a.lastChange = true, now })
+}
+
+// NoteFill notes that the exchange has reported a fill. This node then reads the account as soon as the exchange's interval allows.
+func (l *Ledger) NoteFill(of credential.Handle) {
+	l.noteActivity(of, func(a *activity, now time.Time) { a.hasChanged, a.lastFill = true, now })
+}
+
+// NoteCancellation notes that a bot has cancelled orders. So a limit order that the exchange no longer lists need not be filled.
+func (l *Ledger) NoteCancellation(of credential.Handle) {
+	l.noteActivity(of, func(a *activity, now time.Time) { a.lastCancellation = now })
+}
+
+// askForBalances makes the next reading include the balances. It returns false if they are new, or if this node has news about orders.
+func (r *replica) askForBalances() bool {
+	now := r.now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.facts) > 0 || min(now.Sub(r.copy.Balances.At).Abs(), now.Sub(r.balancesAsked).Abs()) < timing.Cheap {
+		return false
+	}
+	r.wantsBalances, r.hasChanged, r.balancesAsked = true, true, now
+	return true
+}
+
+// mayHaveChanged reports whether a new reading could show less than the last one.
+func (r *replica) mayHaveChanged() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.hasChanged || r.now().Sub(r.copy.Reading.Began).Abs() >= r.copy.Reading.Interval*2/5
+}
+
+// isReadingDue reports whether this node should read the account although no order waits for it.
+func (r *replica) isReadingDue() bool {
+	needs, now := r.cfg.Needs(r.of), r.now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	b := r.copy
+	interval := cmp.Or(b.Reading.Interval, timing.Idle)
+	age, sinceAttempt := now.Sub(b.Reading.Began).Abs(), now.Sub(r.lastRead).Abs()
+	if b.Reading.By != r.process { // the node that has read last goes on, so that two nodes do not read at once
+		age -= 2 * timing.Tick
+	}
+	hasUnreadFill := r.lastFill.After(b.Reading.Began) && now.Sub(r.lastFill) < timing.Active && (needs != nil || len(b.Orders) > 0)
+	switch pause := min(age, sinceAttempt); {
+	case hasUnreadFill || needs != nil && now.Sub(r.lastEntry) < timing.Active:
+		return age >= interval && sinceAttempt >= interval/2
+	case pause < interval || !r.cfg.IsLeader():
+		return false
+	case len(b.Orders) > book.MaxUnlimited/2:
+		return true
+	case needs != nil && b.HasDifference():
+		return pause >= timing.Balances/2
+	case pause < timing.Idle:
+		return false
+	}
+	hasOldOrder := slices.ContainsFunc(b.Orders, func(o *book.Order) bool { return now.Sub(o.Sent) >= timing.Idle })
+	return hasOldOrder || needs != nil && (b.Formats.Balances && b.HasCoins() || needs.CountsLoss())
+}
+
+// isCreditReadingDue reports whether this node should look up orders on credit although no sale waits for that. After a
+// cancellation, the exchange can need a moment to end an order.
+func (r *replica) isCreditReadingDue() bool {
+	now := r.now()
+	r.mu.Lock()
+	b, since, changed := r.copy, now.Sub(r.creditRead).Abs(), r.lastChange
+	r.mu.Unlock()
+	return since >= timing.Listing && len(b.CreditOrders(func(o *book.Order) bool {
+		return o.CanBeRead(now) && (since >= timing.Idle && r.cfg.IsLeader() || o.Asked.Before(changed.Add(timing.Listing)))
+	})) > 0
+}
 
 // load is what the readings of an account take from a rate limit that the node's accounts share.
 type load struct {
@@ -26,14 +123,14 @@ type load struct {
 }
 
 // nextInterval notes that this node reads the account, and returns the time until its next reading.
-func (b *book) nextInterval(profile *broker.Profile, needs *Needs) time.Duration {
-	own, accounts := &load{profile.Name, 1 + max(0, len(needs.Filter.Symbols)-1)/symbolsPerAccount, b.cfg.Clock()}, 0
+func (r *replica) nextInterval(profile *broker.Profile, needs *Needs) time.Duration {
+	own, accounts := &load{profile.Name, 1 + max(0, len(needs.Filter.Symbols)-1)/symbolsPerAccount, r.now()}, 0
 	if slices.ContainsFunc(needs.Filter.Symbols, symbol.IsPattern) {
 		own.accounts = max(own.accounts, accountsPerPattern)
 	}
-	b.readingLoad.Store(own)
-	for _, other := range b.allBooks() {
-		if l := other.readingLoad.Load(); l != nil && l.profile == own.profile && own.read.Sub(l.read).Abs() < loadLife {
+	r.readingLoad.Store(own)
+	for _, other := range r.allReplicas() {
+		if l := other.readingLoad.Load(); l != nil && l.profile == own.profile && own.read.Sub(l.read).Abs() < timing.Active {
 			accounts += l.accounts
 		}
 	}
@@ -43,17 +140,13 @@ func (b *book) nextInterval(profile *broker.Profile, needs *Needs) time.Duration
 // Pace is the time between two readings of each part of an account, while its bots trade.
 type Pace struct{ Orders, Balances, Flows, Modes time.Duration }
 
-// Pace returns how often this node reads an account. Positions and the equity are read with the orders.
+// Pace returns how often this node reads an account. Positions and the equity are read with the orders. Modes and transfers rarely change.
 func (l *Ledger) Pace(of credential.Handle, profile *broker.Profile) Pace {
-	interval := max(l.book(of).current().Reading.Interval, profile.Account.ReadingInterval())
-	pace := Pace{Orders: interval, Balances: max(interval, balancesLife), Flows: slowInterval(interval), Modes: slowInterval(interval)}
-	if interval <= cheapInterval {
+	interval := max(l.Book(of).Reading.Interval, profile.Account.ReadingInterval())
+	rare := min(max(10*interval, timing.Idle), timing.Active)
+	pace := Pace{Orders: interval, Balances: max(interval, timing.Balances), Flows: rare, Modes: rare}
+	if interval <= timing.Cheap {
 		pace.Flows = interval
 	}
 	return pace
-}
-
-// slowInterval returns for how long readings rely on what rarely changes: the account's modes, and its deposits and withdrawals.
-func slowInterval(readings time.Duration) time.Duration {
-	return min(max(10*readings, time.Minute), 5*time.Minute)
 }

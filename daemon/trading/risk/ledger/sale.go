@@ -4,159 +4,216 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
-	"warder/daemon/core/ratelimit"
 	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/trade"
-	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/reader"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 )
 
-// NotOwnError means that a sale is for more coins than the bot has.
-type NotOwnError struct {
-	Own, InOpenSales money.Amount
-	// InUnknownSales is the part of InOpenSales that the broker has not confirmed. Warder searches for these sales for the time UnknownFor.
-	InUnknownSales money.Amount
-	UnknownFor     time.Duration
-	// Unread is why Warder could not read the state of the bot's orders, or nil.
-	Unread error
+// Sale is a spot sale that needs the bot's own coins. If its facts amend a sale that keeps its ID, it changes that sale's quantity.
+type Sale struct {
+	Order
+	Leeway book.Leeway
+	// Listed is the quantity with which the exchange lists the amended sale, if the bot may take it over from nobody. Otherwise it is 0.
+	Listed money.Amount
+	// IsOnCredit means that Warder does not follow the order. IsDedicated gives the bot the coins of no bot.
+	IsOnCredit, IsDedicated bool
+	// IsAlone means that the node has no quorum, and stores the sale on its disk.
+	IsAlone bool
+
+	price *money.Amount // see priceForDoubt
 }
 
-func (e *NotOwnError) Error() string { return "the sale is for more than the bot's own coins" }
-
-// Sell stores a sale of the bot's own coins. If the record shows too few, Sell first asks the broker what has become of the bot's orders.
-// If that leaves a doubt, the leeway decides. It returns a [*NotOwnError] if there are still too few.
-func (l *Ledger) Sell(ctx context.Context, o Order, leeway Leeway) (*Ticket, error) {
-	b := l.book(o.Credential)
-	t := b.newTicket(o)
-	t.order.IsOwnSale = true
-	if unit := money.FromUnits(1); o.Facts.QtyIsRounded && unit.Less(o.Facts.Qty) { // the bot's own coins are rounded down too
-		t.order.Qty = t.order.Qty.Sub(unit)
+// Sell stores a sale. If the book shows too few coins, Sell first asks the exchange what has become of the bot's orders. If that leaves a
+// doubt, the leeway decides. It returns a [*book.NotOwnError] if there are still too few. A changed sale needs no ticket, and gets none.
+func (l *Ledger) Sell(ctx context.Context, s Sale) (t *Ticket, err error) {
+	t, f := l.Follow(s.Order), s.Facts
+	r, o := t.replica, &t.answer.Order
+	o.IsOwnSale = true
+	if unit := money.FromUnits(1); f.QtyIsRounded && unit.Less(f.Qty) { // the bot's own coins are rounded down too
+		o.Qty = o.Qty.Sub(unit)
 	}
-	b.mu.Lock()
-	b.lastNumber++
-	t.order.Key = b.orderKey()
-	b.mu.Unlock()
-	err := b.sellOrAsk(ctx, o, leeway,
-		func(d *doubt) error { return b.storeSale(ctx, t, o.Facts, leeway, d) },
-		func(ctx context.Context) error { return b.followOrdersOf(ctx, o.Owner, o.Facts.Symbol) })
-	if errors.Is(err, ErrOldCluster) {
-		return nil, &NotOwnError{Unread: ErrOldCluster}
+	if s.IsOnCredit {
+		o.List, t.answer.Credit.Coins, s.Leeway.Credit = s.UnfilledList, o.Qty, true
 	}
-	if err != nil {
+	store, ask := r.storeSale, r.followOrdersAt
+	switch {
+	case f.AmendedID != "" && !f.GetsNewID:
+		o.ID, o.Amends, s.Leeway.Doubt = f.AmendedID, false, nil
+		if r.hasSale(o) {
+			return nil, nil
+		}
+	case s.IsAlone:
+		store, ask, err = r.storeLocalSale, r.followAlone, r.reload(ctx)
+	case !s.IsOnCredit:
+		r.prepareSale(ctx, o, s.IsDedicated)
+	}
+	if err == nil {
+		err = r.sellOrAsk(ctx, &s, o.Place, func(asked *book.Inquiry) error { return store(ctx, t, &s, asked) }, ask)
+	}
+	switch {
+	case errors.Is(err, ErrOldCluster):
+		return nil, &book.NotOwnError{Unread: ErrOldCluster}
+	case o.ID != "":
+		return nil, err
+	case err != nil:
 		t.Settle(Settlement{}) // a transaction of unknown outcome may have stored it
 		return nil, err
 	}
 	return t, nil
 }
 
-// slowTime is for how long sales in doubt do not wait for a broker whose answer has taken too long.
-const slowTime = 10 * time.Second
-
-// sellOrAsk calls store. While that returns a [*NotOwnError], it calls ask, which reads the bot's orders, and then tries a sale in doubt.
-func (b *book) sellOrAsk(ctx context.Context, o Order, leeway Leeway, store func(*doubt) error, ask func(context.Context) error) error {
-	bounds, waits := leeway.Doubt, []time.Duration{readTimeout}
-	if len(bounds) > 0 { // a slow answer is a doubt too
-		waits = []time.Duration{exitWait, readTimeout}
-		b.mu.Lock()
-		if b.cfg.Clock().Sub(b.lastSlow).Abs() < slowTime {
-			waits[0] = 0
-		}
-		b.mu.Unlock()
-	}
-	var notOwn *NotOwnError
-	err := store(nil)
-	for _, wait := range waits {
-		if !errors.As(err, &notOwn) {
-			break
-		}
-		asked, unread := b.cfg.Clock(), context.DeadlineExceeded
-		if wait > 0 {
-			unread = b.askForExit(ctx, wait, ask)
-			err = store(nil)
-		}
-		if errors.As(err, &notOwn) && len(bounds) > 0 {
-			if price := b.priceForDoubt(ctx, o); !price.IsZero() {
-				err = store(&doubt{bounds, asked, unread != nil, price, leeway.NeedsCoins, o.Facts.AmendedID, cmp.Or(o.Facts.AmendedID, o.Facts.Replaces)})
-			}
-		}
-		if errors.As(err, &notOwn) {
-			notOwn.Unread = cmp.Or(notOwn.Unread, unread)
-		}
-		if _, lacksRoom := ratelimit.RetryAfter(unread); !lacksRoom && !errors.Is(unread, context.DeadlineExceeded) { // more time would not help
-			break
+// hasSale reports whether this node knows an open sale of a bot with an ID and at least its quantity.
+func (r *replica) hasSale(wanted *book.Order) bool {
+	orders := slices.Clone(r.current().Orders)
+	for _, s := range r.localSales() {
+		if !s.HasEnded {
+			orders = append(orders, &s.Order)
 		}
 	}
-	return err
+	return slices.ContainsFunc(orders, func(o *book.Order) bool {
+		return o.Owner == wanted.Owner && o.IsOwnSale && !o.HasTwoIDs && o.HasID(wanted.Symbol, wanted.ID) && !o.Qty.Less(wanted.Qty)
+	})
 }
 
-// askForExit lets ask read from the broker. After the time wait, the error wraps [context.DeadlineExceeded].
-func (b *book) askForExit(ctx context.Context, wait time.Duration, ask func(context.Context) error) error {
-	defer b.waiting.Add(-1)
-	if b.waiting.Add(1) > 2*maxWaiting { // entries take at most half of the places
-		return ErrBusy
+// prepareSale brings a bot's coins up to date where the account can have changed without an order: the credential has another key, or the
+// bot has fewer coins than it sells, as after a split. If the exchange does not answer, the last known coins count.
+func (r *replica) prepareSale(ctx context.Context, sale *book.Order, isDedicated bool) {
+	b := r.current()
+	if !b.Formats.Balances && !isDedicated { // the copy of a book that does not exist yet knows no format
+		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, wait)
+	ctx, cancel := ExitContext(ctx)
 	defer cancel()
-	err := ask(ctx)
-	if err == nil || !errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return err
+	_ = r.followKey(ctx)
+	if b.MayHaveMore(sale, isDedicated) && r.cfg.Needs(r.of) != nil && r.askForBalances() {
+		_ = r.read(ctx, ctx)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.lastSlow = b.cfg.Clock()
-	return fmt.Errorf("%w: %w", ctx.Err(), err)
 }
 
-// storeSale stores the sale if the bot has the coins. It can have those of the sale that it replaces, because the broker places it only
-// instead of that one. Both count until a lookup shows which of them is open. With d, it can also have coins in doubt.
-func (b *book) storeSale(ctx context.Context, t *Ticket, facts *trade.OrderFacts, leeway Leeway, d *doubt) error {
-	var refusal *NotOwnError
-	err := b.update(ctx, func(_ *kv.Tx, r *record) error {
-		r.clearDoubts()
-		sale, fees := t.order, zero
-		refusal = &NotOwnError{InOpenSales: r.inOpenSales(sale.Owner, sale.Symbol)}
-		if old := r.findSpotOrder(sale.Symbol, facts.Replaces); old != nil && old.Owner == sale.Owner && old.Side == sell && old.Filled.IsZero() {
-			refusal.InOpenSales = refusal.InOpenSales.Sub(old.Qty)
+func (r *replica) storeSale(ctx context.Context, t *Ticket, s *Sale, asked *book.Inquiry) error {
+	var refusal error
+	sale := &book.Sale{Order: t.answer.Order, Replaces: s.Facts.Replaces, Amends: s.Facts.AmendedID, Listed: s.Listed, IsOnCredit: s.IsOnCredit}
+	err := r.update(ctx, func(_ *kv.Tx, b *book.Book) error {
+		if s.IsDedicated {
+			b.Claim(&sale.Order)
 		}
-		for _, o := range r.spotOrdersOf(sale.Owner, sale.Symbol) {
-			if o.Side == sell && o.ID == "" {
-				refusal.InUnknownSales = refusal.InUnknownSales.Add(o.Qty)
-				refusal.UnknownFor = max(refusal.UnknownFor, o.lastArrival().Add(publishDelay).Sub(b.cfg.Clock()))
-			}
-		}
-		if c := r.findCoins(sale.Owner, sale.Symbol); c != nil {
-			if refusal.Own = c.Qty; leeway.Fees {
-				fees = c.Fees
-			}
-			if leeway.Credit && r.hasCreditFeature {
-				refusal.Own = refusal.Own.Add(c.Credit)
-			}
-		}
-		lacking := refusal.InOpenSales.Add(sale.Qty).Sub(refusal.Own).Sub(fees)
-		if sales := slices.DeleteFunc(r.spotOrdersOf(sale.Owner, sale.Symbol), func(o *order) bool { return o.Side != sell }); len(sales) >= maxSales {
-			refusal.Unread = fmt.Errorf("it has %d open sales", len(sales))
-		} else if sale.Qty.Sign() > 0 && (lacking.Sign() <= 0 || d != nil && r.allowsInDoubt(&sale, lacking, d)) {
-			if t.isInDoubt = lacking.Sign() > 0; t.isInDoubt {
-				c := r.getOrAddCoins(sale.place)
-				c.DoubtPrice = money.Max(c.DoubtPrice, d.price)
-			}
-			sale.Sent, sale.IsStop = b.cfg.Clock(), r.hasBalancesFeature && (facts.Trigger != "" || len(facts.Alternatives) > 0)
-			r.Orders, refusal = append(r.Orders, &sale), nil
-			t.order, t.isStored = sale, true
+		now := r.now()
+		if t.isInDoubt, refusal = b.Sell(sale, s.Leeway, asked, now); refusal == nil {
+			t.answer.Order.Sent, t.answer.IsStored = now, true
 		}
 		return nil
 	})
-	if err == nil && refusal != nil {
-		return refusal
+	return cmp.Or(err, refusal)
+}
+
+// sellOrAsk calls store. If the coins are lacking, it reads the bot's orders with ask, and tries again, at last in doubt. A slow answer is a
+// doubt too. Without a bound on doubt, only the answer helps, so the sale waits for it.
+func (r *replica) sellOrAsk(ctx context.Context, s *Sale, at book.Place, store func(*book.Inquiry) error, ask func(context.Context, book.Place) error) error {
+	var notOwn *book.NotOwnError
+	err, allowsDoubt := store(nil), len(s.Leeway.Doubt) > 0
+	sellInDoubt := func(asked time.Time, hasFailed bool) {
+		if !allowsDoubt || !errors.As(err, &notOwn) {
+			return
+		}
+		if price := r.priceForDoubt(ctx, s); !price.IsZero() {
+			err = store(&book.Inquiry{Began: asked, HasFailed: hasFailed, Price: price})
+		}
+	}
+	if r.isSlow() {
+		sellInDoubt(r.now(), true)
+	}
+	if !errors.As(err, &notOwn) {
+		return err
+	}
+	wait, cancel := ctx, func() {}
+	if allowsDoubt {
+		wait, cancel = ExitContext(ctx)
+	}
+	defer cancel()
+	asked := r.now()
+	unread := r.askForExit(wait, func(ctx context.Context) error { return ask(ctx, at) })
+	err = store(nil)
+	sellInDoubt(asked, unread != nil)
+	if errors.As(err, &notOwn) {
+		notOwn.Unread = cmp.Or(notOwn.Unread, unread)
 	}
 	return err
 }
 
-// IsOwnSale reports whether a spot order sells a bot's own coins.
-func (l *Ledger) IsOwnSale(of credential.Handle, name, id string) bool {
-	return slices.ContainsFunc(l.book(of).current().Orders, func(o *order) bool { return o.IsOwnSale && o.hasID(name, id) })
+// maxWaitingLookups is how many lookups for exits can run at once for one account.
+const maxWaitingLookups = 128
+
+// askForExit waits for ask until ctx ends. ask goes on afterwards, so that a slow exchange's answer helps the bot's next attempt.
+func (r *replica) askForExit(ctx context.Context, ask func(context.Context) error) error {
+	if r.waitingLookups.Add(1) > maxWaitingLookups || !r.lookups.TryRLock() {
+		r.waitingLookups.Add(-1)
+		return reader.ErrBusy
+	}
+	done := make(chan error, 1)
+	go func() {
+		defer r.lookups.RUnlock()
+		defer r.waitingLookups.Add(-1)
+		work, cancel := context.WithTimeout(context.WithoutCancel(ctx), timing.Read)
+		defer cancel()
+		defer context.AfterFunc(r.running, cancel)()
+		done <- ask(work)
+	}()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			r.lastSlow = r.now()
+		}
+		return errors.New("the exchange has not answered in time")
+	}
+}
+
+func (r *replica) isSlow() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.now().Sub(r.lastSlow).Abs() < timing.Slow
+}
+
+// priceForDoubt returns the market's price of a sale's coin, or else the last one at which the book has valued the bot's coins, or else 0.
+// The bot's own limit prices never count: a low one would make many coins look cheap.
+func (r *replica) priceForDoubt(ctx context.Context, s *Sale) money.Amount {
+	if s.price != nil {
+		return *s.price
+	}
+	last, wait := r.current().LastPrice(book.Slot{Owner: s.Owner, Symbol: s.Facts.Symbol}), timing.Exit
+	if !last.IsZero() {
+		wait = timing.Brief
+	}
+	ctx, cancel := context.WithTimeout(r.cfg.WithKey(ctx, r.of), wait)
+	defer cancel()
+	price, err := r.cfg.Prices.Price(ctx, s.Facts.Market, s.Facts.Symbol)
+	if err != nil {
+		price = last
+	}
+	s.price = &price
+	return price
+}
+
+type exitDeadlineKey struct{}
+
+// WithExitDeadline returns a context in which all waits of an exit end [timing.Exit] from now. An earlier call's deadline stays.
+func WithExitDeadline(ctx context.Context) context.Context {
+	if ctx.Value(exitDeadlineKey{}) != nil {
+		return ctx
+	}
+	return context.WithValue(ctx, exitDeadlineKey{}, time.Now().Add(timing.Exit))
+}
+
+// ExitContext returns a context that ends at that deadline. Use it for a wait without which an exit can go on.
+func ExitContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	deadline, _ := WithExitDeadline(ctx).Value(exitDeadlineKey{}).(time.Time)
+	return context.WithDeadline(ctx, deadline)
 }

@@ -1,221 +1,156 @@
 package ledger
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 // Status is what Warder knows about an account.
 type Status struct {
-	ReadAt      time.Time     // zero if the account was never read
-	Interval    time.Duration // between readings while bots trade; 0 if the account was never read
-	Unread      error         // why a refresh has failed
-	Positions   []Position    // of all bots together, sorted
-	OfBots      []Position    // each bot's part of the spot positions, sorted
-	Coins       []Coins       // sorted
+	ReadAt      time.Time       // zero if the account was never read
+	Interval    time.Duration   // between readings while bots trade; 0 if the account was never read
+	Unread      error           // why a refresh has failed
+	Positions   []book.Position // of all bots together, sorted
+	OfBots      []book.Position // each bot's part of the spot positions, sorted
+	Coins       []book.Coins    // sorted
 	Loss        money.Amount
-	LossSince   time.Time // zero without a loss limit
+	LossSince   time.Time // zero without a limit on losses
 	LossHistory []Sample  // since LossSince, as far as this node has seen it; the caller must not change it
+	// Drawdown is by how much the running Result is below its Peak.
+	Drawdown, Result, Peak money.Amount
 	// Notices tell the owner what has happened in the account without the bots, and which command helps.
 	Notices []string
-	Missing []MissingCoins // among the notices
-	// Inflow is the net inflow from a start that moves on every few minutes. It is zero without a loss limit.
+	Missing []book.MissingCoins // among the notices
+	// Inflow is the net inflow from a start that moves on every few minutes. It is zero without a limit on losses.
 	Inflow money.Amount
 	// LacksBalances means that bots have coins, and that the last readings could not compare them with the balances.
 	LacksBalances bool
 }
 
-// Position is what counts against position limits in one slot.
-type Position struct {
-	Exposure
-	UnknownOutcome money.Amount // the part of Value for orders without an ID, and for those that a dead node may have sent
-}
-
-// positions sums up the record for each slot, in a fixed order. group returns the slot for which a value counts, or false to leave it out.
-func (r *record) positions(group func(Slot) (Slot, bool)) []Position {
-	sums := map[Slot]Position{}
-	count := func(e Exposure, unknown money.Amount) {
-		if slot, counts := group(e.Slot); counts && (!e.Value.IsZero() || !unknown.IsZero()) {
-			sum := sums[slot]
-			sums[slot] = Position{Exposure{slot, sum.Value.Add(e.Value)}, sum.UnknownOutcome.Add(unknown)}
-		}
-	}
-	for _, e := range r.exposures() {
-		count(e, zero)
-	}
-	for _, o := range r.Orders {
-		if o.ID == "" {
-			count(Exposure{Slot: o.Slot}, o.exposure())
-		}
-	}
-	return slices.SortedFunc(maps.Values(sums), func(a, b Position) int { return cmp.Compare(fmt.Sprint(a.Slot), fmt.Sprint(b.Slot)) })
-}
-
-// Coins are a bot's own coins of a spot symbol.
-type Coins struct {
-	Owner            identity.Principal
-	Symbol           string
-	Qty, InOpenSales money.Amount
-	Unconfirmed      money.Amount // the value of orders whose end is unknown
-	Oversold         money.Amount // what the bot has sold beyond its confirmed coins
-	Credit           money.Amount // what it has ordered and not sold, where Warder does not follow its orders
-	InDoubt          money.Amount // what its sales in doubt can turn out to have oversold
-}
-
-func (r *record) describe(c *coins) Coins {
-	described := Coins{c.Owner, c.Symbol, c.Qty, r.inOpenSales(c.Owner, c.Symbol), c.Unconfirmed, c.Oversold, c.Credit, c.Overdrawn}
-	if !c.DoubtPrice.IsZero() {
-		described.InDoubt = described.InDoubt.Add(r.uncovered(c))
-	}
-	return described
-}
-
 // Status returns the state of an account. With refresh, it first reads the account, unless the last reading cannot be outdated.
 func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool) (s Status, err error) {
-	b := l.book(of)
-	if err := b.reload(ctx); err != nil {
+	r := l.replica(of)
+	if err := r.reload(ctx); err != nil {
 		return s, err
 	}
-	needs := l.cfg.Needs(of)
-	if refresh && (b.mayHaveChanged() || needs != nil && needs.Scope != b.current().Reading.Scope) {
-		s.Unread = b.read(ctx)
+	needs := r.needs()
+	if refresh && (r.mayHaveChanged() || needs != &noNeeds && needs.Scope != r.current().Reading.Scope) {
+		s.Unread = r.readForOrder(ctx)
 	}
-	b.mu.Lock()
-	r, samples := b.copy, b.history.samples
-	b.mu.Unlock()
-	s.ReadAt, s.Interval, s.Notices = r.Reading.Began, r.Reading.Interval, r.notices(l.cfg.Clock())
-	s.Missing, s.Inflow = r.missingCoins(), r.Day.Inflow
-	s.LacksBalances = r.hasBalancesFeature && r.Reading.Began.Sub(r.Balances.At) > balancesLife && slices.ContainsFunc(r.Coins, (*coins).mayHaveCoins)
-	s.Positions = r.positions(func(slot Slot) (Slot, bool) { return Slot{Symbol: slot.Symbol, Kind: slot.Kind, Side: slot.Side}, true })
-	s.OfBots = r.positions(func(slot Slot) (Slot, bool) {
+	r.mu.Lock()
+	b, samples := r.copy, r.history.samples
+	r.mu.Unlock()
+	s.ReadAt, s.Interval, s.Notices = b.Reading.Began, b.Reading.Interval, b.Messages(&needs.Rules, l.now())
+	s.Coins, s.Missing, s.Inflow = b.AllCoins(), b.MissingCoins(), b.Day.Inflow
+	s.LacksBalances = b.Formats.Balances && b.Reading.Began.Sub(b.Balances.At) > timing.Balances && b.HasCoins()
+	s.Positions = b.Positions(func(slot book.Slot) (book.Slot, bool) { slot.Owner = identity.Principal{}; return slot, true })
+	s.OfBots = b.Positions(func(slot book.Slot) (book.Slot, bool) {
 		return slot, slot.Kind == trade.Spot && slot.Owner != identity.Principal{}
 	})
-	if needs != nil && !needs.MaxLoss.IsZero() {
-		s.Loss, s.LossSince, s.LossHistory = r.Day.Loss, r.Day.Began, samples
+	if needs.CountsLoss() {
+		s.Loss, s.LossSince, s.LossHistory = b.Day.Loss, b.Day.Began, samples
+		s.Drawdown, s.Result, s.Peak = b.Total.Drawdown(), b.Total.Result, b.Total.Peak
 	}
-	for _, c := range r.Coins {
-		if !c.Qty.IsZero() || !c.Unconfirmed.IsZero() || !c.Oversold.Add(c.DoubtPrice).Add(c.Credit).IsZero() {
-			s.Coins = append(s.Coins, r.describe(c))
-		}
-	}
-	slices.SortFunc(s.Coins, func(a, b Coins) int { return cmp.Compare(a.Symbol+" "+a.Owner.String(), b.Symbol+" "+b.Owner.String()) })
 	return s, nil
 }
 
-// LastKnown returns what counts against position limits, and the day's loss, from this node's copy of the record. It does not wait.
-func (l *Ledger) LastKnown(of credential.Handle) ([]Exposure, money.Amount) {
-	r := l.book(of).current()
-	return r.exposures(), r.Day.Loss
+// CoinsOf returns all bots' own coins, as this node knows them.
+func (l *Ledger) CoinsOf(of credential.Handle) []book.Coins {
+	return slices.DeleteFunc(l.Book(of).AllCoins(), func(c book.Coins) bool { return c.Owner == identity.Principal{} })
 }
 
-// ErrNoSpotSymbol means that coins cannot be assigned, because the broker has no price for the symbol in a spot market.
-var ErrNoSpotSymbol = problem.Public(problem.InvalidArgument, "cannot assign the coins")
-
-// Assign sets a bot's own coins of a symbol, and returns them with their quantity before. The change is neither a gain nor a loss.
-func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identity.Principal, name string, qty money.Amount) (now Coins, before money.Amount, err error) {
-	b := l.book(of)
-	if err := b.reload(ctx); err != nil {
-		return now, before, err
+// MayHoldPosition reports whether this node knows of coins, positions or orders of a credential's bots. A recent cancellation counts too.
+func (l *Ledger) MayHoldPosition(of credential.Handle) bool {
+	l.mu.Lock()
+	r := l.replicas[of]
+	l.mu.Unlock()
+	if r == nil {
+		return false
 	}
-	if err := b.followKey(ctx); err != nil && qty.Sign() > 0 {
-		return now, before, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, name, err) //nolint:errorlint // the caller gets only this package's error
-	}
-	at, price := place{Slot: Slot{Owner: owner, Symbol: name}}, zero
-	if known := b.current().findCoins(owner, name); known == nil || qty.Sign() > 0 { // coins can be taken away although the broker does not answer
-		if at, price, err = b.findSpotSymbol(ctx, at); err != nil {
-			return now, before, err
-		}
-	}
-	if b.usesOnlyCredit(ctx) {
-		return b.assignCredit(ctx, at, qty)
-	}
-	err = b.update(ctx, func(_ *kv.Tx, r *record) error {
-		if !r.canStore(qty) {
-			return ErrWideAmount
-		}
-		c := r.getOrAddCoins(at)
-		value := valueAt(price, qty)
-		if c.Qty.Sign() > 0 { // at the price with which the loss was last counted
-			value = scale(c.Value, qty, c.Qty)
-		}
-		before, c.Cash = c.Qty, c.Cash.Add(c.Value.Sub(value))
-		c.Qty, c.Value, c.Unconfirmed, c.surplus = qty, value, zero, surplus{DoubtPrice: c.DoubtPrice}
-		r.clearDoubts()
-		if last := r.lastBalance(c.Symbol); last != nil {
-			last.othersPeak = othersPeak{}
-		}
-		r.Notices = slices.DeleteFunc(r.Notices, func(n notice) bool { return n.Text == c.Stopped })
-		c.Stopped, c.Missing, now = "", missing{}, r.describe(c)
-		return nil
-	})
-	return now, before, err
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.facts) > 0 || !r.copy.IsEmpty() || l.now().Sub(r.lastCancellation) < timing.Idle
 }
 
-// findSpotSymbol returns the place with the broker's spelling of its symbol and its market, and its price.
-func (b *book) findSpotSymbol(ctx context.Context, at place) (found place, price money.Amount, err error) {
-	reader, profile, err := b.cfg.Open(ctx, b.of)
+// Notices returns [Status.Notices] of the accounts that mayRead selects, each after the name of its credential.
+func (l *Ledger) Notices(mayRead func(credential.Handle) bool) (texts []string) {
+	for _, r := range l.allReplicas() {
+		if all := r.current().Messages(&r.needs().Rules, l.now()); len(all) > 0 && mayRead(r.of) {
+			for _, text := range all {
+				texts = append(texts, fmt.Sprintf("the account of %s: %s", r.of, text))
+			}
+		}
+	}
+	slices.Sort(texts)
+	return texts
+}
+
+// Questions returns what the owners of all accounts must decide.
+func (l *Ledger) Questions() map[credential.Handle][]book.Question {
+	all := map[credential.Handle][]book.Question{}
+	for _, r := range l.allReplicas() {
+		all[r.of] = r.current().Questions(&r.needs().Rules)
+	}
+	return all
+}
+
+// Holdings returns the selected holdings of an account, sorted. It first asks the exchange what has become of their orders. Without quorum,
+// it does that in a book of its own.
+func (l *Ledger) Holdings(ctx context.Context, of credential.Handle, selects func(owner identity.Principal, symbol string) bool) (all []book.Holding, err error) {
+	r := l.replica(of)
+	current, follow := r.current, r.followOrdersAt
+	switch err = r.reload(ctx); {
+	case err != nil:
+	case l.cfg.Outage.IsSeparated():
+		own := r.known()
+		own.Merge(r.localSales(), l.now())
+		current, err = func() *book.Book { return own }, l.local.err
+		follow = func(ctx context.Context, at book.Place) error {
+			return r.follow(ctx, func() []*book.Order { return own.OrdersIn(at) }, func(p *book.Report) error {
+				own.ApplyReport(p, l.now())
+				own.Conclude(l.now())
+				return nil
+			})
+		}
+	case r.hasNews():
+		err = r.flush(ctx)
+	}
 	if err != nil {
-		return at, price, err
+		return nil, err
 	}
-	pair := symbol.Parse(at.Symbol)
-	err = errors.New("Warder does not follow spot orders at " + profile.Title)
-	for _, market := range marketsOf(reader, profile, trade.Spot) {
-		for _, name := range slices.Compact([]string{market.Spell(pair.Base, pair.Quote), at.Symbol}) {
-			if !isSamePair(name, at.Symbol) || pair.IsContract || profile.Account.FollowsSpot() && !profile.Account.FollowsMarket(market.Name) {
-				continue
-			}
-			if price, err = b.cfg.Prices.Price(b.cfg.WithKey(ctx, b.of), market, name); err == nil {
-				at.Symbol, at.Market = name, market.Name
-				return at, price, nil
-			}
+	for _, at := range current().Held() {
+		if selects(at.Owner, at.Symbol) {
+			reading, cancel := context.WithTimeout(ctx, timing.Read)
+			unread := follow(reading, at)
+			cancel()
+			all = append(all, current().HoldingAt(at))
+			all[len(all)-1].Unread = unread
 		}
 	}
-	return at, price, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, at.Symbol, err) //nolint:errorlint // the caller gets only this package's error
+	return all, nil
 }
 
-// marketsOf returns an account's markets of some kinds, in the order of the kinds.
-func marketsOf(reader Account, profile *broker.Profile, kinds ...trade.MarketKind) (found []*trade.Market) {
-	for _, kind := range kinds {
-		for _, name := range slices.Sorted(maps.Keys(profile.Markets)) {
-			if market := reader.Market(name); market != nil && market.Kind == kind {
-				found = append(found, market)
-			}
-		}
-	}
-	return found
+// KnownModes returns the modes of an account that a node has stored last, or nil.
+func (l *Ledger) KnownModes(ctx context.Context, of credential.Handle) []string {
+	_ = l.replica(of).reload(ctx) // otherwise the copy counts
+	return l.Book(of).Modes
 }
 
-// FindRevocations reports the coins that bots have sold between two states. After a restore, they would count as the bots' own again.
-func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
-	return later.EachChanged(kv.K(prefix), earlier, func(item kv.Item, _ []byte) error {
-		after, err := kvjson.Decode[*record](item.Value)
-		if err != nil {
-			return err
-		}
-		before, _, err := readRecord(earlier, after.Credential)
-		if err != nil {
-			return err
-		}
-		for _, c := range before.Coins {
-			if left := after.findCoins(c.Owner, c.Symbol); left == nil || left.Qty.Less(c.Qty) {
-				report(fmt.Sprintf("own coins of %s in %s at %s", c.Owner, c.Symbol, after.Credential), "were sold or taken away")
-			}
-		}
-		return nil
-	})
+// StoreModes stores the modes of an account for other nodes. These can read them too, so a failure does not matter.
+func (l *Ledger) StoreModes(ctx context.Context, of credential.Handle, modes []string) {
+	if !slices.Equal(modes, l.Book(of).Modes) && !l.cfg.Outage.IsSeparated() {
+		ctx, cancel := context.WithTimeout(ctx, timing.Tick) // an exit waits, and the quorum may just have been lost
+		defer cancel()
+		_ = l.replica(of).update(ctx, func(_ *kv.Tx, b *book.Book) error { b.Modes = modes; return nil })
+	}
 }

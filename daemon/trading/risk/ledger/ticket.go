@@ -1,14 +1,14 @@
 package ledger
 
 import (
+	"maps"
 	"slices"
-	"strconv"
-	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
 )
 
 // Order is an order that a node is about to send.
@@ -23,102 +23,113 @@ type Order struct {
 	// IsLimited means that a limit on positions or losses applies to the order.
 	IsLimited bool
 	Side      string // as in Facts. An order whose side is unknown is entered once for each side.
-	// HasTwoIDs means that the order is an OCO pair, and that the broker gives each of its two orders an ID.
+	// HasTwoIDs means that the order is an OCO pair, and that the exchange gives each of its two orders an ID.
 	HasTwoIDs bool
 	// MeetsMarket means that the limit price of an order for futures or margin lets it be filled at once.
 	MeetsMarket bool
 }
 
-// Ticket stands for an order from its admission until the broker's answer. Its holder must call [Ticket.Settle].
+// Ticket stands for an order from its admission until the exchange's answer. Its holder must call [Ticket.Settle].
 type Ticket struct {
-	book         *book
-	order        order
-	allowance    *allowance // that covers the order, or nil
-	isStored     bool
-	isLocal      bool // see [Ledger.SellAlone]
-	isUnfollowed bool
-	isInDoubt    bool
-	needsExit    bool
-	credit       creditChange
-	onUnfilled   func(money.Amount)
+	replica   *replica
+	answer    book.Answer // as far as it is known before the order is sent
+	allowance *allowance  // that covers the order, or nil
+	isLocal   bool        // the sale is only on this node's disk
+	isInDoubt bool
+	correct   func(unfilled money.Amount)
 }
 
-func (b *book) newTicket(o Order) *Ticket {
-	f := o.Facts
-	t := &Ticket{book: b, needsExit: o.NeedsExit, order: order{
-		place: place{Slot: Slot{o.Owner, f.Symbol, f.Kind, o.Side}, List: f.List},
-		Qty:   f.Qty, Value: f.Notional, IsLimited: o.IsLimited, Amends: f.Amends, ClientID: f.ClientID, Sent: b.cfg.Clock(),
-		Money: f.QuoteQty, HasTwoIDs: o.HasTwoIDs, lateFill: expectedFill(o),
-	}}
+// Follow returns a ticket for an order that no position limit counts. A spot order changes its owner's coins when it is filled.
+func (l *Ledger) Follow(o Order) *Ticket {
+	r := l.replica(o.Credential)
+	r.mu.Lock()
+	order := book.NewOrder(r.newKey(), o.Owner, o.Side, o.Facts, l.now())
+	r.mu.Unlock()
+	order.IsLimited, order.HasTwoIDs = o.IsLimited, o.HasTwoIDs
 	if o.HasTwoIDs { // it names only one of the two
-		t.order.ClientID = ""
+		order.ClientID = ""
 	}
-	if f.Market != nil {
-		t.order.Market = f.Market.Name
+	if order.Kind != trade.Spot {
+		order.ExpectFill(o.Facts, o.MeetsMarket)
 	}
+	return &Ticket{replica: r, answer: book.Answer{Order: order, NeedsExit: o.NeedsExit}}
+}
+
+// WriteOff returns a ticket for a spot sale whose end Warder cannot find out. The coins are no longer the bot's own once it is sent.
+func (l *Ledger) WriteOff(o Order) *Ticket {
+	t := l.Follow(o)
+	t.answer.IsUnfollowed = true
 	return t
+}
+
+// FollowCoveredSale returns a ticket for a sale that needs no proof, because all coins in the account are the bots'.
+func (l *Ledger) FollowCoveredSale(o Order) *Ticket {
+	t := l.Follow(o)
+	t.answer.Order.IsOwnSale, t.answer.Order.IsCovered, t.answer.IsUnfollowed = true, true, len(t.replica.current().Orders) >= book.MaxOrders
+	return t
+}
+
+// FollowExit returns a ticket for an exit from futures or margin. Its fill offsets that of an entry which no reading has shown.
+func (l *Ledger) FollowExit(o Order) *Ticket {
+	t := l.Follow(o)
+	t.answer.Order.Value = zero
+	return t
+}
+
+// BuyOnCredit returns a ticket for a purchase that Warder does not follow. Unless the exchange rejects it, the bot may sell its coins.
+func (l *Ledger) BuyOnCredit(o Order, credit book.Credit) *Ticket {
+	t := l.Follow(o)
+	t.answer.Order.List, t.answer.Credit = o.UnfilledList, credit
+	return t
+}
+
+// IsFull reports whether the book has so many orders that Warder follows no further purchase without a limit on positions or losses.
+func (l *Ledger) IsFull(of credential.Handle) bool {
+	r := l.replica(of)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.copy.Orders)+len(r.facts) >= book.MaxUnlimited
 }
 
 // IsInDoubt reports whether the order sells coins that the bot does not have for certain.
 func (t *Ticket) IsInDoubt() bool { return t.isInDoubt }
 
-// Follow returns a ticket for a spot order that no position limit counts. The order changes its owner's coins when it is filled.
-func (l *Ledger) Follow(o Order) *Ticket { return l.book(o.Credential).newTicket(o) }
-
-// WriteOff returns a ticket for a spot sale whose end Warder cannot find out. The coins are no longer the bot's own once it is sent.
-func (l *Ledger) WriteOff(o Order) *Ticket {
-	t := l.Follow(o)
-	t.isUnfollowed = true
-	return t
+// OnCost makes this node call correct if an entry has cost more than its value, with the negative difference. With wantsRefund, it also
+// calls correct when a spot order has ended without spending its value. correct must not block. Call OnCost before [Ticket.Settle].
+func (t *Ticket) OnCost(correct func(unfilled money.Amount), wantsRefund bool) {
+	t.correct, t.answer.Order.HasRefund = correct, wantsRefund
 }
 
-// NoteChange notes that orders or positions of a credential may have ended. An entry that does not fit then leads to a new reading at once.
-func (l *Ledger) NoteChange(of credential.Handle) {
-	b := l.book(of)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.hasChanged, b.lastChange = true, l.cfg.Clock()
+// refund waits for the end of a spot order that this node has sent.
+type refund struct {
+	number  uint64 // of the fact with the order's answer
+	correct func(unfilled money.Amount)
 }
 
-// NoteCancelled notes the last state of a cancelled spot order, so that the bot can sell its unfilled coins without a lookup.
-func (l *Ledger) NoteCancelled(of credential.Handle, state *trade.ListedOrder) {
-	b := l.book(of)
-	b.advanceLocalSales(b.current(), func(r *record) { r.applyCancellation(state, l.cfg.Clock()) })
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	hasID := func(o *order) bool { return o.ID == state.ID }
-	if state.Kind == trade.Spot && (len(b.settled) > 0 || slices.ContainsFunc(b.copy.Orders, hasID) || len(b.copy.creditOrders(hasID)) > 0) {
-		b.lastNumber++
-		b.settled = append(b.settled, settlement{number: b.lastNumber, isCancellation: true, state: state})
-		b.publishSoon()
+// payRefunds corrects the turnover of the orders that have left the book. The caller holds mu.
+func (r *replica) payRefunds(b *book.Book, published uint64) {
+	if len(r.refunds) == 0 {
+		return
 	}
-}
-
-// NoteStates notes what the exchange has said about orders, in an answer to anybody.
-func (l *Ledger) NoteStates(of credential.Handle, states ...trade.ListedOrder) {
-	for _, state := range states {
-		l.NoteCancelled(of, &state)
+	for _, ended := range b.Ended.Orders {
+		if waiting, exists := r.refunds[ended.Key]; exists {
+			waiting.correct(ended.Unfilled)
+			delete(r.refunds, ended.Key)
+		}
 	}
-}
-
-// NoteFill notes that the broker has reported a fill. This node then reads the account as soon as the broker's interval allows.
-func (l *Ledger) NoteFill(of credential.Handle) {
-	b := l.book(of)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.hasChanged, b.lastFill = true, l.cfg.Clock()
+	maps.DeleteFunc(r.refunds, func(key string, waiting refund) bool { return waiting.number <= published && !b.Has(key) })
 }
 
 // Settlement says what became of an order.
 type Settlement struct {
-	// IsSent is false only if the broker has certainly not received the order.
+	// IsSent is false only if the exchange has certainly not received the order.
 	IsSent bool
-	// Placement is what the broker has answered. The zero value means that the outcome is unknown.
+	// Placement is what the exchange has answered. The zero value means that the outcome is unknown.
 	trade.Placement
 	// BatchIDs is from [broker.Call.BatchIDs]. Each ticket gets one of them.
 	BatchIDs []string
-	// IsAnswered means that the broker has answered, and not with an error of its server. IsCutShort means that the node has given up on the
-	// answer. In both cases, the bot may have made the outcome unknown on purpose.
+	// IsAnswered means that the exchange has answered, and not with an error of its server. IsCutShort means that the node has given up on
+	// the answer. In both cases, the bot may have made the outcome unknown on purpose.
 	IsAnswered, IsCutShort bool
 	// Cancelled is the order that the request has cancelled, if the answer states what was filled.
 	Cancelled *trade.ListedOrder
@@ -130,75 +141,81 @@ type Settlement struct {
 
 // Settle notes what became of the order. It does not wait for the cluster. Call it once.
 func (t *Ticket) Settle(result Settlement) {
-	b := t.book
-	s := settlement{order: t.order, isStored: t.isStored, isUnfollowed: t.isUnfollowed, isVoid: !result.IsSent || result.Rejected, state: result.Order}
-	if s.order.ID = result.OrderID; s.order.ID != "" {
-		s.order.Seen = b.cfg.Clock()
+	r, a, now := t.replica, t.answer, t.replica.now()
+	o := &a.Order
+	a.IsVoid, a.State, o.ID = !result.IsSent || result.Rejected, result.Order, result.OrderID
+	if o.HasTwoIDs {
+		o.SecondID = result.SecondOrderID
+	}
+	if o.HasTwoIDs && o.SecondID == "" { // one ID does not say what the pair has sold
+		o.ID, a.State = "", nil
+	}
+	if o.ID != "" {
+		o.Seen = now
 	}
 	if len(result.BatchIDs) > 0 {
-		s.order.BatchID = result.BatchIDs[0]
+		o.BatchID = result.BatchIDs[0]
 	}
 	// A rejected sale that is taken for the owner's brings the bot nothing, so it needs no proof.
-	s.order.NeedsProof = len(result.BatchIDs) > 0 || result.IsCutShort || result.IsAnswered && s.order.Side == buy
-	if s.order.HasTwoIDs {
-		if s.order.SecondID = result.SecondOrderID; s.order.SecondID == "" { // one ID does not say what the pair has sold
-			s.order.ID, s.state = "", nil
-		}
+	o.NeedsProof = len(result.BatchIDs) > 0 || result.IsCutShort || result.IsAnswered && o.Side == book.Buy
+	isSpot := o.Kind == trade.Spot
+	o.HasRefund = o.HasRefund && isSpot && !a.IsUnfollowed && (o.ID != "" || o.BatchID != "")
+	if unfilled := o.Value.Sub(book.StatedCost(a.State)); !isSpot && t.correct != nil && unfilled.Sign() < 0 {
+		t.correct(unfilled)
 	}
-	s.credit, s.needsExit = t.credit, t.needsExit
-	s.order.HasRefund = t.onUnfilled != nil && s.order.ID != "" && s.order.Kind == trade.Spot && !s.isUnfollowed
 	if t.isLocal {
-		b.settleLocalSale(s)
+		r.settleLocalSale(&a)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if t.allowance != nil {
-		t.allowance.inFlight = t.allowance.inFlight.Sub(t.order.Value)
+		t.allowance.inFlight = t.allowance.inFlight.Sub(o.Value)
 	}
-	isCreditSale := !t.credit.coins.IsZero() && s.order.Side == sell
-	if s.isVoid && !s.isStored && !isCreditSale {
+	if a.IsVoid && !a.IsStored {
 		return
 	}
-	if !t.credit.coins.IsZero() {
-		b.lastChange = b.cfg.Clock()
+	r.addFact(func(b *book.Book) { b.Settle(a, now) })
+	r.hasChanged = true
+	if !a.Credit.Coins.IsZero() {
+		r.lastChange = now
 	}
-	b.lastNumber++
-	if s.number = b.lastNumber; !s.isStored {
-		s.order.Key = b.orderKey()
+	if isSpot && t.correct != nil {
+		r.refunds[o.Key] = refund{r.lastNumber, t.correct}
 	}
-	if s.order.HasRefund {
-		b.refunds[s.order.Key] = refund{s.number, t.onUnfilled}
-	}
-	b.settled, b.hasChanged = append(b.settled, s), true
-	if t.order.Kind == trade.Spot {
-		b.publishSoon()
+	if isSpot {
+		r.publishSoon()
 	}
 }
 
-// publishPause is the shortest time between two transactions that publishSoon causes.
-const publishPause = 200 * time.Millisecond
-
-// publishSoon publishes the settlements before the next tick, because the bot may send its next order to another node. A large record is
-// written only once in a tick. The caller holds mu.
-func (b *book) publishSoon() {
-	if b.isPlanned || len(b.copy.Orders)+len(b.copy.Ended.Orders) > maxUnlimited {
+// NoteStates notes what the exchange has said about orders, in an answer to anybody. Their fills count before the next order of this node.
+func (l *Ledger) NoteStates(of credential.Handle, states ...trade.ListedOrder) {
+	if len(states) == 0 {
 		return
 	}
-	b.isPlanned = true
-	time.AfterFunc(publishPause-time.Since(b.published), func() {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.isPlanned, b.published = false, time.Now()
-		b.askToPublish()
-	})
-}
-
-func (b *book) askToPublish() {
-	select {
-	case b.toPublish <- b:
-	default: // the next tick does it
+	r, now := l.replica(of), l.now()
+	r.advanceLocalSales(func(b *book.Book) { b.NoteStates(states, now) })
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	news := slices.DeleteFunc(slices.Clone(states), func(s trade.ListedOrder) bool { return s.Kind != trade.Spot || len(r.facts) == 0 && !r.copy.IsNews(&s) })
+	if len(news) > 0 && len(r.facts) < maxFacts {
+		r.addFact(func(b *book.Book) { b.NoteStates(news, now) })
+		r.publishSoon()
 	}
 }
 
-// orderKey returns a key for the order with the last number. The caller holds mu.
-func (b *book) orderKey() string { return b.process[:8] + "-" + strconv.FormatUint(b.lastNumber, 10) }
+// maxFacts bounds the statements that a node keeps while it cannot publish them. A reading finds the others.
+const maxFacts = 5 * book.MaxOrders
+
+// NoteGone notes that the exchange has accepted the cancellation of orders.
+func (l *Ledger) NoteGone(of credential.Handle, gone ...trade.Cancellation) {
+	r := l.replica(of)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	isNews := func(c trade.Cancellation) bool {
+		return len(r.facts) > 0 || slices.ContainsFunc(r.copy.Orders, func(o *book.Order) bool { return o.IsOwnSale && (c.ID == "" || o.ID == c.ID || o.SecondID == c.ID) })
+	}
+	if slices.ContainsFunc(gone, isNews) && len(r.facts) < maxFacts {
+		r.addFact(func(b *book.Book) { b.NoteGone(gone) })
+		r.publishSoon()
+	}
+}

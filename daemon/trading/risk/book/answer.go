@@ -1,0 +1,133 @@
+package book
+
+import (
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/trade"
+)
+
+// Answer is what has become of an order's request.
+type Answer struct {
+	Order Order              // with the IDs that the exchange has named
+	State *trade.ListedOrder // from the exchange's answer, or nil
+	// IsStored means that [Book.Sell] has added the order. IsVoid means that the exchange has certainly not placed it.
+	IsStored, IsVoid bool
+	IsUnfollowed     bool // Warder cannot find out what becomes of the order
+	// NeedsExit means that the bot must be able to sell the purchase, although no limit on positions or losses applies.
+	NeedsExit bool
+	Credit    Credit // is set for an order on credit
+}
+
+// Settle adds an answer that has arrived at a time.
+func (b *Book) Settle(a Answer, now time.Time) {
+	o := &a.Order
+	if !a.Credit.Coins.IsZero() {
+		b.settleCredit(&a, now)
+		return
+	}
+	if a.IsStored {
+		stored := first(b.Orders, func(stored *Order) bool { return stored.Key == o.Key })
+		if stored == nil || stored.ID != "" { // a search has found it
+			b.noteState(a.State, now)
+			return
+		}
+		b.remove(stored)
+	}
+	switch {
+	case a.IsVoid:
+		return
+	case o.Kind != trade.Spot:
+		b.addFuturesOrder(o, a.State, now)
+		return
+	case o.ID != "" && b.Knows(o.Symbol, o.ID): // a search has given the ID to a lost order, which may be this one or an equal one
+		b.noteState(a.State, now)
+		o.ID, o.SecondID, a.State = "", "", nil
+	}
+	b.Orders = append(b.Orders, o)
+	switch {
+	case o.ID == "":
+		o.Lost, o.Others = now, b.othersBefore(o)
+	case a.State != nil && !a.IsUnfollowed:
+		b.advance(o, a.State, now)
+	}
+	if a.State != nil && a.IsUnfollowed && !b.isLeftToBalance(o) { // Warder learns no more about it
+		b.noteNewFill(o, a.State, now)
+	}
+	isTooMuch := len(b.Orders) > MaxUnlimited && !a.NeedsExit || len(b.Orders) > MaxOrders
+	if (a.IsUnfollowed || isTooMuch && !o.IsLimited && !a.IsStored) && slices.Contains(b.Orders, o) {
+		b.writeOff(o)
+	}
+}
+
+// NoteStates adds what the exchange has said about spot orders in the answer to any request: a batch, a cancellation, or a bot's lookup.
+func (b *Book) NoteStates(states []trade.ListedOrder, now time.Time) {
+	for i := range states {
+		b.noteState(&states[i], now)
+	}
+}
+
+func (b *Book) noteState(state *trade.ListedOrder, now time.Time) {
+	if state == nil || state.ID == "" || state.Kind != trade.Spot {
+		return
+	}
+	for _, o := range b.CreditOrders(func(o *Order) bool { return o.ID == state.ID }) {
+		b.advanceCreditOrder(o, state, now)
+	}
+	if o := first(b.Orders, func(o *Order) bool { return o.isDescribedBy(state) }); o != nil {
+		b.advance(o, state, now)
+		return
+	}
+	for _, o := range where(b.Orders, func(o *Order) bool { return o.mayBeNamedBy(state) }) {
+		b.identify(o, []trade.ListedOrder{*state}, false, now)
+	}
+}
+
+// isDescribedBy reports whether a state is this order's. One without a symbol only says that a stop has ended before it fired.
+func (o *Order) isDescribedBy(state *trade.ListedOrder) bool {
+	switch {
+	case o.Kind != trade.Spot || o.ID != state.ID:
+		return false
+	case state.Symbol == "":
+		return o.List == state.List && o.Filled.IsZero()
+	}
+	return IsSamePair(o.Symbol, state.Symbol) && o.Side == state.Side && o.hasSizeOf(state)
+}
+
+// mayBeNamedBy reports whether a state may give this order its ID, because it has the order's client ID or an ID from its batch.
+func (o *Order) mayBeNamedBy(state *trade.ListedOrder) bool {
+	return o.Kind == trade.Spot && o.ID == "" && o.LastSent.IsZero() && (o.hasNameOf(state) || o.NeedsProof)
+}
+
+// IsNews reports whether a state can change the book.
+func (b *Book) IsNews(state *trade.ListedOrder) bool {
+	changes := func(o *Order) bool {
+		return o.mayBeNamedBy(state) || o.ID == state.ID && (state.Ended || o.Filled.Less(state.Filled))
+	}
+	return slices.ContainsFunc(b.Orders, changes) || len(b.CreditOrders(changes)) > 0
+}
+
+// NoteGone notes that the exchange has accepted the cancellation of orders, without stating their fills.
+func (b *Book) NoteGone(gone []trade.Cancellation) {
+	for _, c := range gone {
+		named := where(b.Orders, func(o *Order) bool { return !o.IsGone && o.isNamedBy(&c) })
+		if c.ClientID != "" && len(named) > 1 { // the exchange may have cancelled only one of them
+			continue
+		}
+		for _, o := range named {
+			if o.IsOwnSale && o.State() == Open && (c.ID != "" || !o.Seen.After(c.Sent)) {
+				o.IsGone = true
+			}
+		}
+	}
+}
+
+func (o *Order) isNamedBy(c *trade.Cancellation) bool {
+	switch {
+	case o.Kind != trade.Spot, c.Only == trade.OnlyStops && !o.IsStop, c.Only == trade.OnlyPlain && o.IsStop:
+		return false
+	case c.ID != "" && o.ID != c.ID && o.SecondID != c.ID, c.ClientID != "" && o.ClientID != c.ClientID:
+		return false
+	}
+	return (c.IsAll || c.ID+c.ClientID != "") && (c.Symbol == "" || IsSamePair(o.Symbol, c.Symbol))
+}

@@ -1,0 +1,51 @@
+package book
+
+import (
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+)
+
+// Assign takes an operator's word for a bot's coins, or for its credit, and returns their quantity before. It ends all doubt about them,
+// apart from open orders. The change is neither a gain nor a loss.
+func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before money.Amount, err error) {
+	if !b.canStore(qty) {
+		return zero, ErrWideAmount
+	}
+	c := b.coinsAt(at)
+	if isCredit {
+		before, c.surplus = c.Credit, surplus{credit: credit{Credit: qty, CreditPrice: c.CreditPrice}}
+		return before, nil
+	}
+	value := ValueAt(price, qty)
+	if c.Qty.Sign() > 0 { // at the price with which the loss was last counted
+		value = Scale(c.Value, qty, c.Qty)
+	}
+	before = c.withdraw(c.Qty)
+	c.deposit(qty, value)
+	for _, o := range where(b.OrdersOf(c.Owner, c.Symbol), (*Order).isFromRestore) {
+		b.remove(o)
+	}
+	if last := b.lastBalance(c.Symbol); last != nil {
+		last.othersPeak = othersPeak{}
+	}
+	b.Notices = slices.DeleteFunc(b.Notices, func(n notice) bool { return n.Text == c.Stopped })
+	c.Unconfirmed, c.surplus, c.Stopped, c.Missing = zero, surplus{DoubtPrice: c.DoubtPrice}, "", missing{}
+	b.concludeDoubt(c)
+	return before, nil
+}
+
+// Adopt takes an operator's word that an open spot order is a bot's. What it has filled so far belongs to the assigned coins, and its
+// later fills change them. value is the most that its rest can cost.
+func (b *Book) Adopt(key string, owner identity.Principal, listed *trade.ListedOrder, value money.Amount, now time.Time) {
+	if b.Knows(listed.Symbol, listed.ID) {
+		return
+	}
+	o := NewOrder(key, owner, listed.Side, &listed.OrderFacts, now)
+	o.ID, o.Seen, o.Value, o.IsLimited, o.IsOwnSale = listed.ID, now, listed.Cost.Add(value), true, o.isSale()
+	o.fills = fills{listed.Filled, listed.Cost, listed.Fee, listed.QuoteFee, listed.OtherFee}
+	b.Orders, b.Reading.Scope = append(b.Orders, &o), "" // the last reading counts the order too
+}

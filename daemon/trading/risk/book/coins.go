@@ -1,0 +1,198 @@
+package book
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+)
+
+// coins are a bot's own coins of one spot symbol.
+type coins struct {
+	Owner  identity.Principal `json:"owner"`
+	Symbol string             `json:"symbol"`
+	Market string             `json:"market"`
+	Qty    money.Amount       `json:"qty"`
+	Value  money.Amount       `json:"value"` // at the last reading's price, or at the price of a later purchase
+	// Cash is what the bot's sales have brought in, minus what its purchases have cost. Assigned coins count as bought.
+	Cash money.Amount `json:"cash"`
+	// Unconfirmed is the value of orders whose end is unknown for good. It counts as a position, and the bot can sell it only in doubt.
+	Unconfirmed money.Amount `json:"unconfirmed,omitzero"`
+	// IsUnpriced means that readings no longer bring Value up to date. What the price does meanwhile is neither a loss nor a gain.
+	IsUnpriced bool       `json:"unpriced,omitempty"`
+	OtherFees  []OtherFee `json:"other_fees,omitempty"` // never changed in place
+
+	surplus
+	comparison
+}
+
+// findCoins returns a bot's own coins of a symbol, or nil.
+func (b *Book) findCoins(owner identity.Principal, name string) *coins {
+	return first(b.Coins, func(c *coins) bool { return c.Owner == owner && IsSamePair(c.Symbol, name) })
+}
+
+// coinsOrNone returns a bot's own coins of a symbol, without adding them to the book.
+func (b *Book) coinsOrNone(owner identity.Principal, name string) *coins {
+	if c := b.findCoins(owner, name); c != nil {
+		return c
+	}
+	return &coins{Owner: owner, Symbol: name}
+}
+
+// coinsAt returns the coins of a place, and adds them to the book if necessary.
+func (b *Book) coinsAt(at Place) *coins {
+	c := b.findCoins(at.Owner, at.Symbol)
+	if c == nil {
+		c = &coins{Owner: at.Owner, Symbol: at.Symbol, Market: at.Market}
+		b.Coins = append(b.Coins, c)
+	}
+	return c
+}
+
+func qtyOf(c *coins) money.Amount   { return c.Qty }
+func valueOf(c *coins) money.Amount { return c.Value }
+
+func (c *coins) slot() Slot { return Slot{c.Owner, c.Symbol, trade.Spot, Buy} }
+
+// price returns the price at which the book values the coins, or 0.
+func (c *coins) price() money.Amount {
+	if c.Qty.Sign() > 0 && c.Value.Sign() > 0 {
+		return c.Value.Div(c.Qty, money.Up)
+	}
+	return cmp.Or(c.CreditPrice, c.DoubtPrice)
+}
+
+// remove takes up to qty coins away, and returns how many there were.
+func (c *coins) remove(qty money.Amount) (removed money.Amount) {
+	removed = money.Min(qty, c.Qty)
+	c.Value = c.Value.Sub(Scale(c.Value, removed, c.Qty))
+	c.Qty = c.Qty.Sub(removed)
+	return removed
+}
+
+// withdraw is remove without a gain or a loss.
+func (c *coins) withdraw(qty money.Amount) money.Amount {
+	before := c.Value
+	removed := c.remove(qty)
+	c.Cash = c.Cash.Add(before.Sub(c.Value))
+	return removed
+}
+
+// deposit adds coins of some value without a gain or a loss.
+func (c *coins) deposit(qty, value money.Amount) {
+	c.Qty, c.Value, c.Cash = c.Qty.Add(qty), c.Value.Add(value), c.Cash.Sub(value)
+}
+
+// addFills changes the coins of an order's owner by the fills that a state adds.
+func (b *Book) addFills(o *Order, state *trade.ListedOrder) {
+	total := fills{state.Filled, state.Cost, money.Max(o.Fee, state.Fee), money.Max(o.QuoteFee, state.QuoteFee), money.Max(o.OtherFee, state.OtherFee)}
+	qty := total.Filled.Sub(o.Filled)
+	if total.Cost.IsZero() { // a sale without a price is neither a gain nor a loss
+		total.Cost = o.Cost.Add(Scale(o.Value, qty, o.Qty))
+		if c := b.findCoins(o.Owner, o.Symbol); c != nil && o.isSale() {
+			total.Cost = o.Cost.Add(Scale(c.Value, qty, c.Qty))
+		}
+	}
+	if total == o.fills {
+		return
+	}
+	c, before := b.coinsAt(o.Place), o.fills
+	cost, fee, quoteFee := total.Cost.Sub(o.Cost), total.Fee.Sub(o.Fee), total.QuoteFee.Sub(o.QuoteFee)
+	o.fills, c.Traded = total, later(c.Traded, o.Seen)
+	b.addOtherFee(c, o, total.OtherFee.Sub(before.OtherFee), state.OtherFeeAsset)
+	if o.isPurchase() {
+		c.deposit(qty, cost)
+		c.Cash, c.Bought = c.Cash.Sub(quoteFee), rest(c.Bought.Add(qty), fee)
+		c.payFee(fee, total.sellableFee().Sub(before.sellableFee()))
+		c.repayFromCoins()
+		b.noteOverrun(o, before.Cost, o.Cost)
+		return
+	}
+	sold, proceeds := qty.Add(fee), cost.Sub(quoteFee)
+	c.Sold = c.Sold.Add(sold)
+	b.claim(c, sold)
+	excess := rest(qty, c.Qty)
+	if sold.Sign() > 0 { // without a position limit, a bot can sell more than its own coins
+		c.Cash = c.Cash.Add(Scale(proceeds, c.remove(sold), sold))
+	} else if o.IsOwnSale { // the price or the fees have come later than the fill
+		c.Cash = c.Cash.Add(proceeds)
+	}
+	c.overdraw(o, excess, Scale(proceeds, excess, sold))
+}
+
+// sellableFee returns the part of a purchase's fee that the bot may sell.
+func (f fills) sellableFee() money.Amount {
+	if f.Fee.IsZero() {
+		return zero
+	}
+	return money.Min(f.Fee, f.Filled.Div(money.Int(100), money.Up))
+}
+
+// payFee takes a purchase's fee from the coins. The sellable fees stay below a hundredth of what the bot has ordered and holds, so that it
+// cannot save them up. If the bot has sold the coins before their fee was known, it has sold these fees.
+func (c *coins) payFee(fee, sellable money.Amount) {
+	sold := fee.Sub(c.remove(fee))
+	if c.Fees = c.Fees.Add(rest(sellable, sold)); !c.Fees.IsZero() {
+		c.Fees = money.Min(c.Fees, c.Qty.Div(money.Int(99), money.Up))
+	}
+}
+
+// noteOverrun adds to the news that an entry's cost has passed its value. A thousandth more can come from rounding.
+func (b *Book) noteOverrun(o *Order, before, cost money.Amount) {
+	most := o.Value.Mul(money.FromUnits(1.001e8))
+	if o.IsLimited && !o.Value.IsZero() && o.Value != largestOld && most.Less(cost) && !most.Less(before) {
+		b.News.Overrun = fmt.Sprintf("a purchase of %s by %s has cost %s, although it was admitted with a value of at most %s", o.Symbol, o.Owner, cost, o.Value)
+	}
+}
+
+// OtherFee is a fee in a third coin, such as BNB, until a reading finds its value.
+type OtherFee struct {
+	Asset string       `json:"asset"`
+	Qty   money.Amount `json:"qty"`
+	Cost  money.Amount `json:"cost"` // of the fills for which it was paid
+}
+
+// FeePair names the price of a fee's coin in the quote currency of a symbol.
+type FeePair struct{ Asset, Symbol string }
+
+// assumedFeeShare is a divisor: a fee in a coin without a price counts as 0.2 % of its fills, twice the usual rate.
+const assumedFeeShare = 500
+
+func (b *Book) addOtherFee(c *coins, o *Order, qty money.Amount, asset string) {
+	if !b.Formats.Balances || qty.IsZero() || b.Day.Began.IsZero() {
+		return
+	}
+	c.OtherFees = slices.Clone(c.OtherFees)
+	at := slices.IndexFunc(c.OtherFees, func(f OtherFee) bool { return f.Asset == asset })
+	if at < 0 {
+		at, c.OtherFees = len(c.OtherFees), append(c.OtherFees, OtherFee{Asset: asset})
+	}
+	fee := &c.OtherFees[at]
+	fee.Qty, fee.Cost = fee.Qty.Add(qty), fee.Cost.Add(Scale(o.Cost, qty, o.OtherFee))
+}
+
+// UnpaidFees returns the prices that the fees in third coins need.
+func (b *Book) UnpaidFees() (pairs []FeePair) {
+	for _, c := range b.Coins {
+		for _, fee := range c.OtherFees {
+			pairs = append(pairs, FeePair{fee.Asset, c.Symbol})
+		}
+	}
+	return pairs
+}
+
+// payOtherFees subtracts the fees whose prices a snapshot has looked for from the bot's result.
+func (c *coins) payOtherFees(s *Snapshot) {
+	c.OtherFees = where(c.OtherFees, func(fee OtherFee) bool {
+		price, isRead := s.FeePrices[FeePair{fee.Asset, c.Symbol}]
+		if price.Sign() > 0 {
+			c.Cash = c.Cash.Sub(ValueAt(price, fee.Qty))
+		} else if isRead {
+			c.Cash = c.Cash.Sub(fee.Cost.Div(money.Int(assumedFeeShare), money.Up))
+		}
+		return !isRead && s.Rules.CountsLoss()
+	})
+}

@@ -1,0 +1,136 @@
+package book
+
+import (
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
+)
+
+// isCommon reports whether these are the coins of a dedicated account that no bot has bought.
+func (c *coins) isCommon() bool { return c.Owner == identity.Principal{} }
+
+// adopt adds coins that a dedicated account has although no known order has bought them. Unconfirmed purchases get them first, at the most
+// that they can have cost: otherwise a bot could hide a bad price.
+func (h *comparing) adopt(qty money.Amount) {
+	at, hasPrice := h.s.Balances.Places[h.asset]
+	if !hasPrice {
+		return
+	}
+	value := ValueAt(h.s.Prices[at.Symbol], qty)
+	c := first(h.coins, func(c *coins) bool { return c.Unconfirmed.Sign() > 0 })
+	if c == nil {
+		c = h.coinsAt(at)
+	}
+	c.deposit(qty, value)
+	c.Cash, c.Unconfirmed = c.Cash.Sub(rest(money.Min(c.Unconfirmed, ValueAt(value, priceDrift)), value)), zero
+}
+
+// Claim gives a bot in a dedicated account the coins of no bot that a further sale needs.
+func (b *Book) Claim(sale *Order) {
+	c := b.coinsAt(sale.Place)
+	b.claim(c, b.inOpenSales(c).Add(sale.Qty))
+}
+
+// claim gives a bot common coins until it has qty.
+func (b *Book) claim(c *coins, qty money.Amount) {
+	if !c.Qty.Less(qty) {
+		return
+	}
+	in := b.lastBalance(c.Symbol)
+	common := first(b.Coins, func(other *coins) bool {
+		return other != c && other.isCommon() && other.Qty.Sign() > 0 && in != nil && in.isOf(other.Symbol)
+	})
+	if common != nil {
+		before := common.Value
+		taken := common.withdraw(qty.Sub(c.Qty))
+		c.deposit(taken, before.Sub(common.Value))
+	}
+}
+
+// dropCommonCoins gives the coins of no bot back to the owner, because the account is shared again. A sale that Warder does not
+// follow may still take a bot's coins, so these become unconfirmed.
+func (b *Book) dropCommonCoins() {
+	b.Balances.ShowSales = false
+	for _, c := range b.Coins {
+		if !c.Unfollowed.IsZero() {
+			c.Unconfirmed = c.Unconfirmed.Add(c.Value)
+		}
+		if c.isCommon() || !c.Unfollowed.IsZero() {
+			c.withdraw(c.Qty)
+			c.Missing, c.Unfollowed = missing{}, time.Time{}
+		}
+	}
+}
+
+// leaveToBalance notes a sale whose end Warder cannot find out, and reports whether the balances will show it. The bot then keeps the coins
+// until they leave the account, so the loss has their price until then, and that of the sale afterwards.
+func (b *Book) leaveToBalance(sale *Order) bool {
+	if !b.isLeftToBalance(sale) {
+		return false
+	}
+	if c := b.coinsAt(sale.Place); c.Unfollowed.IsZero() {
+		c.Unfollowed = sale.Sent
+	}
+	return true
+}
+
+func (b *Book) isLeftToBalance(sale *Order) bool {
+	return b.Balances.ShowSales && sale.IsLimited && b.lastBalance(sale.Symbol) != nil
+}
+
+// UnfollowedSales returns the first such sale of each symbol whose coins new balances lack.
+func (b *Book) UnfollowedSales(read *Balances) (sales []*Order) {
+	for _, c := range b.Coins {
+		if c.Unfollowed.IsZero() {
+			continue
+		}
+		if now := read.Assets[read.AssetOf(c.Symbol)]; now != nil && now.Qty.Less(sum(b.coinsIn(now), qtyOf)) {
+			sales = append(sales, &Order{Place: Place{Slot: c.slot(), Market: c.Market}, Sent: c.Unfollowed})
+		}
+	}
+	return sales
+}
+
+// unfollowedSince returns the time of the first such sale of the asset, or the zero time.
+func (h *comparing) unfollowedSince() (since time.Time) {
+	for _, c := range h.coins {
+		if !c.Unfollowed.IsZero() && (since.IsZero() || c.Unfollowed.Before(since)) {
+			since = c.Unfollowed
+		}
+	}
+	return since
+}
+
+// bookUnfollowedSales books missing coins as sold, as far as the exchange lists sales that the book lacks. The lowest prices come first.
+func (h *comparing) bookUnfollowedSales() {
+	since := h.unfollowedSince()
+	if since.IsZero() {
+		return
+	}
+	known := later(since.Add(-timing.ClockError), h.Ended.Forgotten.Add(timing.ClockError))
+	sales := where(h.s.Balances.Ended, func(o trade.ListedOrder) bool {
+		isSale := o.Kind == trade.Spot && o.Side == Sell && o.Ended && !o.Filled.IsZero() && !o.Cost.IsZero() && h.now.isOf(o.Symbol)
+		return isSale && !o.Created.Before(known) && !slices.ContainsFunc(h.Orders, func(lost *Order) bool { return lost.ID == "" && lost.couldBe(&o) })
+	})
+	slices.SortFunc(sales, func(a, b trade.ListedOrder) int { return a.Cost.Mul(b.Filled).Cmp(b.Cost.Mul(a.Filled)) })
+	isSeller := func(c *coins) bool { return !c.Unfollowed.IsZero() }
+	sellersFirst := append(where(h.coins, isSeller), slices.DeleteFunc(slices.Clone(h.coins), isSeller)...)
+	for _, sale := range sales {
+		qty := money.Min(sale.Filled, rest(sum(h.coins, qtyOf), h.now.Qty))
+		if qty.IsZero() || h.Knows(sale.Symbol, sale.ID) {
+			continue
+		}
+		o := &Order{names: names{ID: sale.ID}, Place: Place{Slot: Slot{Symbol: sale.Symbol}}}
+		h.noteEnded(o, h.s.Began)
+		for _, c := range sellersFirst {
+			sold := c.remove(qty)
+			o.Slot = Slot{c.Owner, c.Symbol, trade.Spot, Sell}
+			h.noteNewFill(o, &trade.ListedOrder{Filled: sold, Cost: Scale(sale.Cost, sold, sale.Filled)}, h.s.Began)
+			qty, c.Cash = qty.Sub(sold), c.Cash.Add(Scale(sale.Cost.Sub(sale.QuoteFee), sold, sale.Filled))
+		}
+	}
+}

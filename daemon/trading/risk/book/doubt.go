@@ -1,0 +1,228 @@
+package book
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
+)
+
+// surplus is what a bot may sell, or has sold, beyond its own coins of a symbol.
+type surplus struct {
+	// Fees are the coins that fees have taken from purchases, and that the bot may still sell.
+	Fees money.Amount `json:"fees,omitzero"`
+	// DoubtPrice values the coins in doubt. It is 0 while there are none.
+	DoubtPrice money.Amount `json:"doubt_price,omitzero"`
+	// Overdrawn are the coins that sales have taken beyond the bot's, while an unconfirmed order can still explain that.
+	// OverdrawnCash is what they have brought in.
+	Overdrawn     money.Amount `json:"overdrawn,omitzero"`
+	OverdrawnCash money.Amount `json:"overdrawn_cash,omitzero"`
+	// Oversold are the overdrawn coins that no order explains. Only an operator clears them.
+	Oversold money.Amount `json:"oversold,omitzero"`
+	// Doubted are the coins that the bot may sell, although an unknown order may have sold them before. Only an operator clears them.
+	Doubted money.Amount `json:"doubted,omitzero"`
+	credit
+}
+
+// overdraw notes that a sale has taken more than the bot's own coins, and what that has brought in.
+func (c *coins) overdraw(o *Order, qty, proceeds money.Amount) {
+	beyondCredit := rest(qty, c.Credit)
+	c.Credit = rest(c.Credit, qty)
+	if !o.IsOwnSale || beyondCredit.IsZero() {
+		c.Fees = rest(c.Fees, beyondCredit)
+		return
+	}
+	c.Overdrawn, c.OverdrawnCash = c.Overdrawn.Add(beyondCredit), c.OverdrawnCash.Add(Scale(proceeds, beyondCredit, qty))
+	if !o.IsCovered && c.DoubtPrice.IsZero() {
+		c.DoubtPrice = proceeds.Div(qty, money.Up)
+	}
+}
+
+// repayFromCoins books the overdrawn coins as sold, as far as the bot has coins again. So the order of two statements does not matter.
+func (c *coins) repayFromCoins() {
+	qty := money.Min(c.Qty, c.Overdrawn)
+	if proceeds := Scale(c.OverdrawnCash, qty, c.Overdrawn); proceeds.IsZero() {
+		c.withdraw(qty)
+	} else {
+		c.remove(qty)
+		c.Cash, c.OverdrawnCash = c.Cash.Add(proceeds), c.OverdrawnCash.Sub(proceeds)
+	}
+	c.Overdrawn = c.Overdrawn.Sub(qty)
+}
+
+// concludeDoubt turns the overdrawn coins that no order can explain any more into oversold ones, and forgets doubt that has proved harmless.
+func (b *Book) concludeDoubt(c *coins) {
+	if c.Overdrawn.IsZero() && c.DoubtPrice.IsZero() {
+		return
+	}
+	c.repayFromCoins()
+	mayExplain := slices.ContainsFunc(c.Unread, func(o creditOrder) bool { return o.isSale() }) ||
+		slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), func(o *Order) bool { return o.isPurchase() && o.Seen.Before(c.Traded) })
+	if !mayExplain {
+		if !c.DoubtPrice.IsZero() {
+			c.Oversold = c.Oversold.Add(rest(c.Overdrawn, c.Fees))
+		}
+		c.Fees, c.Overdrawn, c.OverdrawnCash = rest(c.Fees, c.Overdrawn), zero, zero
+	}
+	if b.owed(c).IsZero() && b.uncovered(c).IsZero() {
+		c.DoubtPrice = zero
+	}
+}
+
+// addDoubt notes that an order which the book lacks may have sold some of a bot's coins.
+func (b *Book) addDoubt(at Place, qty money.Amount) {
+	c := b.coinsAt(at)
+	c.Doubted, c.DoubtPrice = c.Doubted.Add(qty), money.Max(c.DoubtPrice, c.price())
+}
+
+// NoteRestore notes that the book comes from a backup. The bots may have sold their coins since, so these are in doubt until the exchange's
+// history lacks such a sale. They stay free for exits.
+func (b *Book) NoteRestore(now time.Time) {
+	b.Reading.Scope = "" // entries wait for the next reading
+	for _, c := range b.Coins {
+		qty := c.Qty.Add(sum(where(b.OrdersOf(c.Owner, c.Symbol), (*Order).isPurchase), (*Order).unfilled))
+		if qty.IsZero() || c.isCommon() || b.Balances.ShowSales {
+			continue
+		}
+		at := Place{Slot{c.Owner, c.Symbol, trade.Spot, Sell}, c.Market, ""}
+		key := "restore " + c.Owner.String() + " " + c.Symbol + " " + now.UTC().Format(time.RFC3339)
+		b.Orders = append(b.Orders, &Order{Key: key, Place: at, Qty: qty, Sent: later(b.Reading.Began, c.Traded), LastSent: now})
+		b.addDoubt(at, zero)
+	}
+}
+
+// isFromRestore reports whether the order stands for the sales that a bot may have sent after a backup.
+func (o *Order) isFromRestore() bool { return !o.LastSent.IsZero() && !o.Qty.IsZero() }
+
+// doubted returns how many of a bot's coins an order may have sold that the book lacks.
+func (b *Book) doubted(c *coins) money.Amount {
+	return c.Doubted.Add(sum(where(b.OrdersOf(c.Owner, c.Symbol), (*Order).isFromRestore), (*Order).unfilled))
+}
+
+// owed returns the owner's coins that a bot may have taken, apart from its open sales.
+func (b *Book) owed(c *coins) money.Amount {
+	return c.Oversold.Add(rest(c.Overdrawn, c.Fees)).Add(b.doubted(c))
+}
+
+// uncovered returns by how many coins a bot's open sales exceed what it may sell for certain.
+func (b *Book) uncovered(c *coins) money.Amount {
+	return rest(b.inOpenSales(c), rest(c.Qty.Add(c.Fees), c.Overdrawn))
+}
+
+// Inquiry describes an attempt to find out what has become of a bot's orders.
+type Inquiry struct {
+	Began     time.Time
+	HasFailed bool
+	Price     money.Amount // of the coin, in the market
+}
+
+// doubtfulSale is a sale that lacks some coins.
+type doubtfulSale struct {
+	*Sale
+	lacking money.Amount
+	leeway  Leeway
+	asked   *Inquiry
+}
+
+// Doubt is the one counter for doubt: the most that the owner's coins can have lost to the bots that a bound covers, by lost answers,
+// failing reads and restores. Only the exchange's word or an operator lowers it.
+func (b *Book) Doubt(bound Bound) money.Amount {
+	return sum(b.coinsUnder(bound), func(c *coins) money.Amount { return b.uncovered(c).Add(b.owed(c)).Mul(c.DoubtPrice) })
+}
+
+func (b *Book) coinsUnder(bound Bound) []*coins {
+	return where(b.Coins, func(c *coins) bool { return bound.Covers(Slot{Owner: c.Owner, Symbol: c.Symbol}) })
+}
+
+// CoinsValue returns the last value of the bots' coins that a bound covers.
+func (b *Book) CoinsValue(bound Bound) money.Amount { return sum(b.coinsUnder(bound), valueOf) }
+
+// allowsInDoubt reports whether doubt explains the coins that a sale lacks, and whether the counter stays within its bounds.
+// The part that the last balance rules out does not count. While the owner has only dust, the bots may sell their own coins even if these
+// have risen above a bound.
+func (b *Book) allowsInDoubt(own *coins, s *doubtfulSale) bool {
+	if s.asked == nil || len(s.leeway.Doubt) == 0 || b.coinsInDoubt(own, s).Less(s.lacking.Add(rest(own.Overdrawn, own.Fees))) {
+		return false
+	}
+	for _, bound := range s.leeway.Doubt {
+		worst, forOwnCoins := b.Doubt(bound), zero
+		for _, c := range append(where(b.coinsUnder(bound), func(c *coins) bool { return c != own }), own) {
+			counted := b.uncovered(c)
+			lacking, added, price := counted, zero, c.DoubtPrice
+			if c == own { // a fall in price frees nothing
+				lacking, added, price = s.lacking, s.Order.Qty, money.Max(price, s.asked.Price)
+			}
+			taken, forOwn := b.mayOversell(c, lacking, added, s)
+			worst = worst.Sub(counted.Add(b.owed(c)).Mul(c.DoubtPrice)).Add(taken.Add(b.owed(c)).Mul(price))
+			forOwnCoins = forOwnCoins.Add(forOwn.Mul(price))
+		}
+		if bound.Max.Less(worst.Add(forOwnCoins)) && !isWithinHundredth(worst, bound.Max) {
+			return false
+		}
+	}
+	return true
+}
+
+// priceDrift is how many more coins a purchase can have bought than its value would buy now.
+var priceDrift = money.FromUnits(1.25e8)
+
+// coinsInDoubt returns how many more coins a bot would have if its unconfirmed purchases were filled and its unconfirmed sales were not.
+func (b *Book) coinsInDoubt(c *coins, s *doubtfulSale) money.Amount {
+	inCoins := func(value money.Amount) money.Amount { return Scale(value, priceDrift, s.asked.Price) }
+	isUnread := func(o *Order) bool { return s.asked.HasFailed || o.Seen.Before(s.asked.Began) }
+	total := rest(inCoins(c.Unconfirmed), c.Oversold)
+	for _, o := range b.OrdersOf(c.Owner, c.Symbol) {
+		switch {
+		case o.State() == Ended || o.isFromRestore() || o.ID != "" && o.ID != s.Amends && !isUnread(o):
+		case o.Qty.IsZero():
+			total = total.Add(inCoins(o.exposure()))
+		default:
+			total = total.Add(o.unfilled())
+		}
+	}
+	for i := range c.Unread {
+		if o := &c.Unread[i]; s.IsOnCredit && o.isSale() && isUnread(&o.Order) {
+			total = total.Add(o.Coins)
+		}
+	}
+	return total
+}
+
+// mayOversell returns how many of the coins that a bot lacks it can really take, with a new sale of the quantity added.
+//
+// An exchange that sells only what the account has gives the sales that are gone no more than the owner's last known coins. All other sales
+// count in full: a stop need not lock coins, so it can take those that arrive later. As far as these sales are for no more than the bot's own
+// coins, they count in forOwn instead of taken.
+func (b *Book) mayOversell(c *coins, lacking, added money.Amount, s *doubtfulSale) (taken, forOwn money.Amount) {
+	last, read := b.lastBalance(c.Symbol), b.Balances.At
+	if !s.leeway.NeedsCoins || last == nil || s.asked.Began.Sub(read).Abs() > timing.Memory || !b.isAlone(c, last) {
+		return lacking, zero
+	}
+	most, open := last.Others, added
+	isUnread := func(o *Order) bool { return o.Sent.Before(read) && o.Seen.Before(read) }
+	hasUnreadPurchase := slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), func(o *Order) bool { return o.isPurchase() && isUnread(o) })
+	for _, o := range b.openSales(Place{Slot: c.slot()}) {
+		isReplaced := !added.IsZero() && o.ID != "" && o.ID == cmp.Or(s.Amends, s.Replaces)
+		switch {
+		case !o.IsGone && !isReplaced:
+			open = open.Add(o.unfilled())
+		case o.ID == "" && !last.Qty.Less(c.Qty): // neither the lists nor the balance show it
+		case o.Sent.Before(read) && (hasUnreadPurchase || isUnread(o)): // the balance may lack what it has taken
+			most = most.Add(o.unfilled())
+		}
+	}
+	taken = money.Min(lacking, most.Add(rest(open, c.Qty.Add(c.Fees))))
+	return taken, money.Min(lacking, most.Add(open)).Sub(taken)
+}
+
+// isAlone reports whether a bot's coins are the only ones in a balance that are not the owner's.
+func (b *Book) isAlone(c *coins, in *balance) bool {
+	isOthers := func(other *coins) bool {
+		return other != c && other.Qty.Add(other.Unconfirmed).Sign() > 0 && in.isOf(other.Symbol)
+	}
+	return !slices.ContainsFunc(b.Coins, isOthers) &&
+		!slices.ContainsFunc(b.Orders, func(o *Order) bool { return o.Kind == trade.Spot && o.Owner != c.Owner && in.isOf(o.Symbol) })
+}

@@ -1,0 +1,133 @@
+package book
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	jsonv1 "github.com/go-json-experiment/json/v1"
+
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/internal/version"
+)
+
+// Formats says which parts of a book all nodes understand. Each field stands for a feature of package version.
+type Formats struct{ Any, Wide, Leeway, Credit, Balances, Release040 bool }
+
+// AllFormats are those of a cluster that runs this release.
+var AllFormats = Formats{true, true, true, true, true, true}
+
+// ErrWideAmount means that an amount needs the feature [version.WideAmounts], which the cluster does not use yet.
+var ErrWideAmount = problem.Public(problem.IllegalState, "an amount above 92233720368 or with more than 8 decimals needs the feature "+
+	version.WideAmounts+"; `warder upgrade check` says what it waits for")
+
+// largestOld is the largest amount in the format of release 0.2.0. There, it stands for any larger one.
+var largestOld = money.FromUnits(math.MaxInt64)
+
+// An amount is a whole number of hundred-millionths, as in release 0.2.0. A wide amount is a decimal string if the format allows that,
+// and otherwise the nearest number that fits.
+var wideOptions, narrowOptions = encodingOptions(true), encodingOptions(false)
+
+func encodingOptions(isWide bool) json.Options {
+	return json.JoinOptions(jsonv1.DefaultOptionsV1(), json.WithMarshalers(json.MarshalToFunc(func(e *jsontext.Encoder, a money.Amount) error {
+		if a.IsWide() && isWide {
+			return e.WriteToken(jsontext.String(a.String()))
+		}
+		return e.WriteToken(jsontext.Int(a.Units()))
+	})))
+}
+
+// Encode drops what the book's formats cannot hold, and returns the rest as JSON.
+func (b *Book) Encode(now time.Time) ([]byte, error) {
+	if b.Formats != AllFormats {
+		b.restrict(now)
+	}
+	if b.Formats.Wide {
+		return json.Marshal(b, wideOptions)
+	}
+	return json.Marshal(b, narrowOptions)
+}
+
+func (b *Book) restrict(now time.Time) {
+	f := b.Formats
+	if !f.Release040 {
+		for _, q := range b.Questions(&Rules{Dust: largestOld}) { // the owner hears of doubt that cannot be stored
+			if q.Topic == InDoubt {
+				b.notify(now, "%s", q.Text)
+			}
+		}
+		b.Total, b.Day.Owners, b.Day.Moved = Total{}, nil, nil
+	}
+	if !f.Balances {
+		b.Reading.Sizes, b.Reading.Ended, b.Day.Unpriced = nil, time.Time{}, nil
+	}
+	for _, o := range b.Orders {
+		if !f.Release040 {
+			o.IsCovered, o.FeesUnknown, o.Others = false, false, nil
+		}
+		if !f.Balances {
+			o.IsStop, o.IsGone, o.Lost, o.OtherFee, o.lateFill = false, false, time.Time{}, zero, lateFill{}
+		}
+		o.HasEnded = o.HasEnded && f.Leeway
+	}
+	for _, c := range b.Coins {
+		if !f.Release040 {
+			c.Doubted, c.OverdrawnCash = zero, zero
+		}
+		if !f.Balances {
+			c.comparison = comparison{}
+		}
+		if !f.Credit {
+			c.CreditPrice, c.Overdrawn, c.Unread = zero, zero, nil
+		}
+		if !f.Leeway {
+			c.surplus, c.IsUnpriced = surplus{}, false
+		}
+	}
+}
+
+// Decode is the reverse of [Book.Encode]. This decoder is faster than encoding/json.
+func Decode(text []byte, formats Formats) (*Book, error) {
+	b := &Book{Formats: formats}
+	if err := json.Unmarshal(text, b, jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false)); err != nil {
+		return nil, fmt.Errorf("decode the stored state of an account: %w", err)
+	}
+	b.counted = sum(b.Coins, resultOf)
+	for _, o := range b.Orders {
+		o.FeesUnknown = o.FeesUnknown || o.HasEnded
+		if !formats.Release040 { // the earlier formats count oversold coins only after a sale in doubt
+			o.IsCovered = o.IsOwnSale
+		}
+	}
+	return b, nil
+}
+
+// canStore reports whether Encode keeps these amounts exact.
+func (b *Book) canStore(amounts ...money.Amount) bool {
+	return b.Formats.Wide || !slices.ContainsFunc(amounts, money.Amount.IsWide)
+}
+
+// CheckEquity returns an error if Encode cannot keep an equity exact.
+func (b *Book) CheckEquity(e *Equity) error {
+	if !b.canStore(e.Value, e.Flows.Inflow) {
+		return fmt.Errorf("the equity is too large: %w", ErrWideAmount)
+	}
+	return nil
+}
+
+// canStoreFills reports whether Encode keeps an order's fills and its owner's coins exact. Too few coins would hide a position.
+func (b *Book) canStoreFills(o *Order, state *trade.ListedOrder) bool {
+	if b.Formats.Wide {
+		return true
+	}
+	owned := zero
+	if o.isPurchase() {
+		owned = b.coinsOrNone(o.Owner, o.Symbol).Qty.Add(state.Filled).Sub(o.Filled)
+	}
+	return b.canStore(owned, state.Filled, state.Cost, state.Fee, state.QuoteFee)
+}

@@ -1,0 +1,120 @@
+package book
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk/timing"
+)
+
+const maxNotices = 20
+
+// notice tells the owner for a day of something that has happened in the account without the bots.
+type notice struct {
+	At   time.Time `json:"at"`
+	Text string    `json:"text"`
+}
+
+// notify adds a notice, unless the book has it.
+func (b *Book) notify(now time.Time, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	b.Notices = slices.DeleteFunc(b.Notices, func(n notice) bool { return now.Sub(n.At) > timing.Day })
+	if b.Formats.Balances && !slices.ContainsFunc(b.Notices, func(n notice) bool { return n.Text == text }) {
+		b.Notices = append(b.Notices[max(0, len(b.Notices)+1-maxNotices):], notice{now, text})
+		b.News.Notices = append(b.News.Notices, text)
+	}
+}
+
+// Topic says what a [Question] is about.
+type Topic int
+
+// The topics.
+const (
+	Oversold   Topic = iota // a bot has sold more than its coins, so its entries are refused
+	InDoubt                 // Warder cannot find out which coins a bot has
+	LostBudget              // the bots have lost their budget, and no drawdown stops them
+)
+
+// Question is a state of the account that only its owner can end. Its text stays the same while the state does.
+type Question struct {
+	Topic  Topic
+	Owner  identity.Principal // zero for all bots
+	Symbol string
+	Qty    money.Amount // that is oversold
+	Text   string       // names the command that helps
+}
+
+// Questions returns what the owner must decide.
+func (b *Book) Questions(r *Rules) (all []Question) {
+	for _, c := range b.Coins {
+		ask := func(topic Topic, format string, args ...any) {
+			text := fmt.Sprintf(format, args...) + fmt.Sprintf("; check the account, and run: warder limit assign %s --identity %s %s=QUANTITY", b.Credential, c.Owner, c.Symbol)
+			all = append(all, Question{topic, c.Owner, c.Symbol, c.Oversold, text})
+		}
+		switch {
+		case !c.Oversold.IsZero():
+			ask(Oversold, "%s has sold %s more of %s than its confirmed coins", c.Owner, c.Oversold, c.Symbol)
+		case !c.Doubted.IsZero():
+			ask(InDoubt, "an order that Warder does not know may have sold the coins of %s in %s, so a further sale may take yours", c.Owner, c.Symbol)
+		case r.Dust.Less(c.Unconfirmed):
+			ask(InDoubt, "Warder cannot find out how an order of %s for %s has ended, so it counts as a position", c.Owner, c.Symbol)
+		}
+	}
+	if r.MaxDrawdown.IsZero() && !r.Budget.IsZero() && !b.Total.Drawdown().Less(r.Budget) {
+		all = append(all, Question{Topic: LostBudget, Text: fmt.Sprintf("the bots have lost their budget of %s since their peak, and no drawdown stops them; "+
+			"to stop them, run: warder limit set %s --max-drawdown %[1]s", r.Budget, b.Credential)})
+	}
+	return all
+}
+
+// Messages returns what stops entries, the questions, and then the recent notices.
+func (b *Book) Messages(r *Rules, now time.Time) (texts []string) {
+	var stopping []string
+	for _, c := range b.Coins {
+		if c.Stopped != "" {
+			texts, stopping = append(texts, b.describeStop(c)), append(stopping, c.Stopped)
+		}
+	}
+	for _, q := range b.Questions(r) {
+		texts = append(texts, q.Text)
+	}
+	for _, n := range b.Notices {
+		if now.Sub(n.At) <= timing.Day && !slices.Contains(stopping, n.Text) {
+			texts = append(texts, n.At.UTC().Format(time.RFC3339)+": "+n.Text)
+		}
+	}
+	return texts
+}
+
+func (b *Book) describeStop(c *coins) string {
+	return fmt.Sprintf("%s; entries in %s are refused until an operator checks the account, and runs: warder limit assign %s --identity %s %[2]s=%[5]s",
+		c.Stopped, c.Symbol, b.Credential, c.Owner, c.Qty)
+}
+
+// Stopped says why entries in a spot symbol are refused, or returns "".
+func (b *Book) Stopped(name string) string {
+	if c := first(b.Coins, func(c *coins) bool { return c.Stopped != "" && IsSamePair(c.Symbol, name) }); c != nil {
+		return b.describeStop(c)
+	}
+	return ""
+}
+
+// MissingCoins is a notice about coins of the bots that the balance lacks.
+type MissingCoins struct {
+	At          time.Time // in UTC
+	Asset, Text string
+}
+
+// MissingCoins returns these notices.
+func (b *Book) MissingCoins() (all []MissingCoins) {
+	for _, n := range b.Notices {
+		if start, isAboutThem := strings.CutSuffix(n.Text, haveLeft); isAboutThem {
+			all = append(all, MissingCoins{n.At.UTC(), start[strings.LastIndexByte(start, ' ')+1:], n.Text})
+		}
+	}
+	return all
+}

@@ -1,0 +1,125 @@
+package book
+
+import (
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk/timing"
+)
+
+// Exposure is a value that counts against position limits.
+type Exposure struct {
+	Slot
+	Value money.Amount `json:"value"`
+}
+
+// Bound is one position limit.
+type Bound struct {
+	Max money.Amount
+	// Covers reports whether a slot counts against the bound.
+	Covers func(Slot) bool
+}
+
+// Exposures returns everything that counts against position limits, apart from the nodes' allowances.
+func (b *Book) Exposures() []Exposure {
+	all := slices.Clone(b.Reading.Exposures)
+	for _, o := range b.Orders {
+		all = append(all, Exposure{o.Slot, o.exposure()})
+	}
+	for _, c := range b.Coins {
+		all = append(all, Exposure{c.slot(), c.Value.Add(c.Unconfirmed)})
+	}
+	return all
+}
+
+// Used returns how much of a bound is in use or reserved.
+func (b *Book) Used(bound Bound) (total money.Amount) {
+	all, covered := b.Exposures(), map[Slot]bool{}
+	for _, n := range b.Nodes {
+		for _, a := range n.Allowances {
+			all = append(all, Exposure{a.Slot, a.Value})
+		}
+	}
+	for _, e := range all {
+		if _, isKnown := covered[e.Slot]; !isKnown && !e.Value.IsZero() {
+			covered[e.Slot] = bound.Covers(e.Slot)
+		}
+		if e.Value == largestOld { // the true value may be larger
+			e.Value = money.Max(e.Value, bound.Max)
+		}
+		if covered[e.Slot] {
+			total = total.Add(e.Value)
+		}
+	}
+	return total
+}
+
+// Free returns what is left of the tightest bound, and that bound's index.
+func (b *Book) Free(bounds []Bound) (free money.Amount, tightest int) {
+	free = largestOld
+	for i, bound := range bounds {
+		if left := bound.Max.Sub(b.Used(bound)); i == 0 || left.Less(free) {
+			free, tightest = left, i
+		}
+	}
+	return free, tightest
+}
+
+// Node is what one process has reserved and published.
+type Node struct {
+	Allowances []Allowance `json:"allowances,omitempty"` // never changed in place
+	// Updated is when the process last changed this entry. It starts no order with an allowance later than [timing.Allowance] after that.
+	Updated time.Time `json:"updated"`
+	// Published is the number of the process's last fact in the book. It makes a repeated transaction harmless.
+	Published uint64 `json:"published"`
+	// Grants counts reservations. So each of them changes the book, and an earlier transaction of unknown outcome cannot commit after it.
+	Grants uint64 `json:"grants"`
+}
+
+// Allowance is the part of the position limits that a node has reserved for one place.
+type Allowance struct {
+	Place
+	Value money.Amount `json:"value"`
+	Since time.Time    `json:"since"` // no order that the allowance covers was sent before
+}
+
+// Node returns the entry of a process, and adds it if necessary.
+func (b *Book) Node(process string, now time.Time) *Node {
+	if b.Nodes == nil {
+		b.Nodes = map[string]*Node{}
+	}
+	if b.Nodes[process] == nil {
+		b.Nodes[process] = &Node{Updated: now}
+	}
+	return b.Nodes[process]
+}
+
+// Grant adds to a node's allowance.
+func (n *Node) Grant(at Place, value money.Amount, now time.Time) {
+	n.Grants, n.Updated, n.Allowances = n.Grants+1, now, slices.Clone(n.Allowances)
+	i := slices.IndexFunc(n.Allowances, func(a Allowance) bool { return a.Place == at })
+	if i < 0 {
+		i, n.Allowances = len(n.Allowances), append(n.Allowances, Allowance{Place: at, Since: now})
+	}
+	n.Allowances[i].Value = n.Allowances[i].Value.Add(value)
+}
+
+// ExpireNodes turns the allowances of other nodes that no longer renew them into orders of unknown outcome.
+func (b *Book) ExpireNodes(own string, now time.Time) {
+	for _, id := range sortedKeys(b.Nodes) {
+		n := b.Nodes[id]
+		silence := now.Sub(n.Updated)
+		if id == own || silence <= timing.Allowance+timing.Listing {
+			continue
+		}
+		for _, a := range n.Allowances {
+			key := id + " " + a.Owner.String() + " " + a.Symbol + " " + a.List // a search is for one symbol
+			b.Orders = append(b.Orders, &Order{Key: key, Place: a.Place, Value: a.Value, terms: terms{IsLimited: true}, Sent: a.Since, LastSent: n.Updated.Add(timing.Allowance)})
+		}
+		n.Allowances = nil
+		if silence > timing.Day {
+			delete(b.Nodes, id)
+		}
+	}
+}

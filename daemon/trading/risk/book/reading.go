@@ -1,0 +1,186 @@
+package book
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/problem"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
+)
+
+// freshIntervals is for how many of the exchange's reading intervals a reading admits entries.
+const freshIntervals = 3
+
+var (
+	// ErrUnread means that an entry needs a fresh reading of the account, and there is none.
+	ErrUnread = problem.Internal("there is no fresh reading of the account")
+	// ErrTooManyOrders means that the book has [MaxOrders] orders.
+	ErrTooManyOrders = problem.Internal(fmt.Sprintf("%d orders are open, or Warder has not read their end yet", MaxOrders))
+)
+
+// Reading is what the exchange has last reported about positions and open orders, with nothing missing.
+type Reading struct {
+	Began time.Time `json:"began"`
+	Scope string    `json:"scope"` // see [Rules]
+	// Interval is the time between readings that the exchange's rate limit allows.
+	Interval time.Duration `json:"interval"`
+	By       string        `json:"by"` // the process that has read it
+	// Exposures are the positions, and the open orders that can increase them. They lack the spot orders in Book.Orders.
+	Exposures []Exposure `json:"exposures,omitempty"`
+	// Sizes are the positions in futures and margin, by [sizeKey]. They were read before the time Ended.
+	Sizes map[string]size `json:"sizes,omitempty"`
+	Ended time.Time       `json:"ended,omitzero"`
+}
+
+// AddExposure adds a value to the reading.
+func (r *Reading) AddExposure(e Exposure) {
+	if i := slices.IndexFunc(r.Exposures, func(other Exposure) bool { return other.Slot == e.Slot }); i >= 0 {
+		r.Exposures[i].Value = r.Exposures[i].Value.Add(e.Value)
+		return
+	}
+	r.Exposures = append(r.Exposures, e)
+}
+
+// Snapshot is everything that one reading has found.
+type Snapshot struct {
+	Reading // its Exposures have only the positions
+	Rules   *Rules
+	// IsPartial means that a price or a part of the account is missing. The rest counts, and entries wait for a whole reading.
+	IsPartial bool
+
+	Orders           Report
+	Entries          []ListedEntry
+	Positions        []trade.Position
+	EndedFutures     []trade.ListedOrder // since the oldest of [Book.UnshownEntries]
+	LastCancellation time.Time           // of any order, through the reading node
+
+	Prices    map[string]money.Amount // of the bots' coins, by symbol
+	Unpriced  []string                // the symbols of the coins that have left the limits, and of dust without a price
+	Delisted  []string                // the symbols of the dust and the common coins that have lost their price
+	FeePrices map[FeePair]money.Amount
+
+	Balances           *BalanceReading // nil if they were not read
+	MayNotReadBalances bool
+	Equity             *Equity // nil if it was not read
+}
+
+// ListedEntry is an open order that can increase a position.
+type ListedEntry struct {
+	Exposure
+	ID string
+}
+
+// ApplyReading adds a snapshot. isResumed means that an operator has ended the halt of a loss limit.
+func (b *Book) ApplyReading(s *Snapshot, isResumed bool, now time.Time) {
+	b.ApplyReport(&s.Orders, now)
+	if b.Reading.Began.After(s.Began) && b.Reading.Began.Sub(now) < timing.Listing { // another node has stored a newer reading
+		return
+	}
+	if !s.IsPartial {
+		b.applyPositions(s, now)
+	}
+	for _, c := range b.Coins {
+		b.concludeDoubt(c)
+	}
+	b.compareBalances(s)
+	b.revalueCoins(s)
+	b.applyEquity(s, isResumed)
+}
+
+func (b *Book) applyPositions(s *Snapshot, now time.Time) {
+	sizes := b.matchFills(s)
+	b.Reading = s.Reading
+	if len(sizes) > 0 {
+		b.Reading.Sizes, b.Reading.Ended = sizes, now
+	}
+	b.Reading.Exposures = slices.Clone(s.Exposures)
+	for _, e := range s.Entries {
+		if e.Kind != trade.Spot || !b.Knows(e.Symbol, e.ID) {
+			b.Reading.AddExposure(e.Exposure)
+		}
+	}
+	b.Orders = slices.DeleteFunc(b.Orders, s.includes)
+}
+
+// revalueCoins brings the values of the bots' coins up to date. Those without a price keep their last value.
+func (b *Book) revalueCoins(s *Snapshot) {
+	for _, name := range s.Delisted {
+		b.notify(s.Began, "%s has no price, so the bots' coins or dust of it keep their last value", name)
+	}
+	if s.MayNotReadBalances {
+		b.notify(s.Began, "the key may not read balances, so Warder does not notice if the bots' coins leave the account; give the key that right")
+	}
+	for _, c := range b.Coins {
+		c.payOtherFees(s)
+		price, isKnown := s.Prices[c.Symbol]
+		if isKnown && price != c.OldPrice {
+			c.OldPrice = zero
+		}
+		if isKnown && c.OldPrice.IsZero() && !b.mayBeGone(c, s) {
+			value := ValueAt(price, c.Qty)
+			if c.IsUnpriced {
+				c.Cash = c.Cash.Add(c.Value).Sub(value)
+			}
+			c.Value = value
+		}
+		c.IsUnpriced = slices.Contains(s.Unpriced, c.Symbol)
+	}
+}
+
+// Priced is a symbol whose price a reading needs.
+type Priced struct {
+	Symbol, Market string
+	// Value is that of the bots' coins and purchases. Common is that of the coins that no bot has bought; their lack of a price stops no bot.
+	Value, Common money.Amount
+	HadPrice      bool
+}
+
+// NeededPrices returns the symbols of the coins that bots own or are trading.
+func (b *Book) NeededPrices() (all []*Priced) {
+	of := func(name, market string) *Priced {
+		p := first(all, func(p *Priced) bool { return p.Symbol == name })
+		if p == nil {
+			p = &Priced{Symbol: name, Market: market}
+			all = append(all, p)
+		}
+		return p
+	}
+	for _, c := range where(b.Coins, (*coins).mayHaveCoins) {
+		p := of(c.Symbol, c.Market)
+		p.HadPrice = p.HadPrice || !c.IsUnpriced
+		if c.isCommon() {
+			p.Common = c.Value
+		} else {
+			p.Value = p.Value.Add(c.Value)
+		}
+	}
+	for _, o := range b.Orders {
+		if o.Kind == trade.Spot {
+			p := of(o.Symbol, o.Market)
+			p.Value, p.HadPrice = p.Value.Add(o.exposure()), true
+		}
+	}
+	return all
+}
+
+// AdmitsEntries returns nil if the reading is fresh, and no loss is at its limit. Otherwise it returns [ErrUnread], [ErrTooManyOrders] or
+// a [*LossError].
+func (b *Book) AdmitsEntries(r *Rules, now time.Time) error {
+	isOtherDay := r.CountsLoss() && !isSameDay(b.Day.Last.At, now) && b.Day.Last.At.Before(now)
+	if b.Reading.Scope != r.Scope || now.Sub(b.Reading.Began).Abs() > freshIntervals*b.Reading.Interval || isOtherDay {
+		return ErrUnread
+	}
+	if breach := b.Breach(r); breach != nil {
+		return breach
+	}
+	if r.CountsLoss() && b.Day.IsHalted { // the next reading begins a new count, if an operator has resumed
+		return ErrUnread
+	}
+	if len(b.Orders) >= MaxOrders {
+		return ErrTooManyOrders
+	}
+	return nil
+}

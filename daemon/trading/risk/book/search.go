@@ -1,0 +1,225 @@
+package book
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
+)
+
+// Report is what the exchange has said when Warder asked about the book's spot orders.
+type Report struct {
+	Times
+	Began    time.Time
+	Open     []trade.ListedOrder
+	States   []trade.ListedOrder // from lookups
+	Searches map[string]History  // by the key of an order without an ID
+	Asked    []string            // the keys of the orders that were looked up or searched
+	Missing  []string            // the keys of the orders whose IDs the exchange does not know
+}
+
+// History has the orders that have ended since an order was sent.
+type History struct {
+	Ended     []trade.ListedOrder
+	IsPartial bool // the exchange has no such list, or none that goes back far enough
+}
+
+// SearchStart returns from when a search for an order without an ID needs the history, and whether an exchange lists that much. A search
+// on credit accepts more orders, so it begins earlier.
+func (o *Order) SearchStart(now time.Time, isFollowed bool) (since time.Time, isWhole bool) {
+	since = o.Sent.Add(-timing.ClockError)
+	if !isFollowed {
+		since = since.Add(-timing.Delivery)
+	}
+	if o.isFromRestore() && now.Sub(since) > timing.History {
+		return now.Add(-timing.History), false
+	}
+	return since, true
+}
+
+// describes reports whether the report has the state of a spot order.
+func (p *Report) describes(o *Order) bool {
+	isIt := func(state trade.ListedOrder) bool { return state.ID == o.ID && IsSamePair(state.Symbol, o.Symbol) }
+	return slices.ContainsFunc(p.Open, isIt) || slices.ContainsFunc(p.States, isIt)
+}
+
+// ApplyReport brings the spot orders up to date. A report may be older than the book.
+func (b *Book) ApplyReport(p *Report, now time.Time) {
+	open := where(p.Open, func(o trade.ListedOrder) bool { return o.Kind == trade.Spot })
+	for _, state := range slices.Concat(open, p.States) {
+		if o := b.FindOrder(state.Symbol, state.ID); o != nil {
+			b.advance(o, &state, now)
+		}
+	}
+	asked := where(b.Orders, func(o *Order) bool { return slices.Contains(p.Asked, o.Key) })
+	// An order that the book describes exactly comes before the allowance of a dead node.
+	slices.SortStableFunc(asked, func(a, b *Order) int { return a.LastSent.Compare(b.LastSent) })
+	for _, o := range asked {
+		o.Asked = now
+		history, isSearched := p.Searches[o.Key]
+		if o.ID == "" && isSearched {
+			b.applySearch(o, slices.Concat(open, history.Ended), history.IsPartial, p, now)
+		} else if slices.Contains(p.Missing, o.Key) && now.Sub(o.Seen) > timing.Memory {
+			b.writeOff(o)
+		}
+	}
+	b.applyCreditReport(p, now)
+}
+
+// applySearch looks for an order without an ID in the lists of a report. The search ends once these lists must have the order.
+func (b *Book) applySearch(o *Order, listed []trade.ListedOrder, isPartial bool, p *Report, now time.Time) {
+	isOver := !p.Began.Before(o.shownBy(p.Times))
+	isAbsent := o.LastSent.IsZero() && b.identify(o, listed, isOver, now) && !isPartial
+	if o.ID != "" {
+		return
+	}
+	o.IsGone = isAbsent && o.State() == Unknown && p.Began.Sub(o.Lost) >= timing.Tick
+	switch {
+	case !isOver:
+	case o.isFromRestore():
+		b.remove(o)
+		if !isPartial {
+			o.Qty = money.Min(o.Qty, sum(b.candidates(o, listed), mostFilled))
+		}
+		b.addDoubt(o.Place, o.Qty)
+	case isAbsent:
+		b.remove(o)
+		b.doubtByBalance(o)
+	case !o.LastSent.IsZero() && !isPartial:
+		o.Value = money.Min(o.Value, sum(b.candidates(o, listed), o.possibleCost))
+		b.writeOff(o)
+	default:
+		b.writeOff(o)
+	}
+}
+
+// candidates returns the listed orders that could be an order without an ID, and that are no other order of the book.
+func (b *Book) candidates(o *Order, listed []trade.ListedOrder) []trade.ListedOrder {
+	return where(listed, func(other trade.ListedOrder) bool { return o.couldBe(&other) && !b.Knows(other.Symbol, other.ID) })
+}
+
+// couldBe reports whether a listed order could be this order, which has no ID.
+func (o *Order) couldBe(listed *trade.ListedOrder) bool {
+	isInTime := listed.Created.After(o.Sent.Add(-timing.ClockError)) && listed.Created.Before(o.lastArrival())
+	switch {
+	case listed.ID == "" || listed.Side != o.Side || !IsSamePair(listed.Symbol, o.Symbol):
+		return false
+	case o.hasNameOf(listed):
+		return isInTime || listed.Created.IsZero()
+	case o.hasOtherNameThan(listed): // a cancellation renames an order at some exchanges
+		return isInTime && listed.Ended && listed.Filled != listed.Qty && o.hasSizeOf(listed)
+	}
+	return isInTime && (o.Qty.IsZero() || o.Qty == listed.Qty || !o.LastSent.IsZero())
+}
+
+func (o *Order) hasNameOf(listed *trade.ListedOrder) bool {
+	return o.ClientID != "" && listed.ClientID == o.ClientID
+}
+
+func (o *Order) hasOtherNameThan(listed *trade.ListedOrder) bool {
+	return o.ClientID != "" && listed.ClientID != "" && listed.ClientID != o.ClientID
+}
+
+// hasSizeOf reports whether a listed order has this order's size, apart from rounding. A client ID proves nothing: a bot can repeat or copy it.
+func (o *Order) hasSizeOf(listed *trade.ListedOrder) bool {
+	if !o.Qty.IsZero() {
+		return listed.Qty == o.Qty || listed.Qty == o.Qty.Add(money.FromUnits(1))
+	}
+	return isWithinHundredth(cmp.Or(listed.QuoteQty, listed.Cost).Sub(o.Money).Abs(), o.Money)
+}
+
+// isNewerThan reports whether this order was sent after the exchange had created a listed one. Some exchanges state only whole seconds.
+func (o *Order) isNewerThan(listed *trade.ListedOrder) bool {
+	precision := time.Millisecond
+	if listed.Created.Nanosecond() == 0 {
+		precision = time.Second
+	}
+	return !listed.Created.IsZero() && listed.Created.Before(o.Sent.Truncate(precision))
+}
+
+// identify gives an order without an ID that of a listed order, if it is certain that no other order is meant. It reports whether no
+// listed order can be the wanted one. isComplete means that the lists lag no longer.
+func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, now time.Time) (isAbsent bool) {
+	candidates := b.candidates(o, listed)
+	for _, candidate := range candidates {
+		isSameName := o.hasNameOf(&candidate)
+		holder := first(b.Orders, func(other *Order) bool { return other.BatchID == candidate.ID })
+		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner
+		mayBeOthers := holder != nil || o.NeedsProof || o.isNewerThan(&candidate) ||
+			o.hasOtherNameThan(&candidate) && (!isComplete || len(candidates) > 1)
+		mayBeUnpublished := !isSameName && now.Sub(candidate.Created) < timing.Publish // by another node
+		mayBeOwners := !isSameName && o.isPurchase() && o.Qty.IsZero() && (o.Money.IsZero() || candidate.QuoteQty != o.Money)
+		mayBeForgotten := !b.Ended.Forgotten.IsZero() && !candidate.Created.After(b.Ended.Forgotten.Add(timing.ClockError)) &&
+			(!candidate.Created.IsZero() || !isProved)
+		mayBeOfPair := slices.ContainsFunc(b.Orders, func(pair *Order) bool { return pair.HasTwoIDs && pair.ID == "" && pair.couldBe(&candidate) })
+		if !isProved && (mayBeOthers || mayBeUnpublished || mayBeOwners) || mayBeForgotten || mayBeOfPair || !o.hasSizeOf(&candidate) {
+			continue
+		}
+		if isProved { // the holder takes over the ID that this order has held
+			holder.BatchID, o.BatchID = o.BatchID, ""
+		}
+		o.ID, o.List = candidate.ID, cmp.Or(candidate.List, o.List)
+		b.advance(o, &candidate, now)
+		break
+	}
+	return len(candidates) == 0
+}
+
+// possibleCost returns what a listed order can cost, if a dead node may have sent it with this allowance. It may also be the owner's.
+func (o *Order) possibleCost(listed trade.ListedOrder) money.Amount {
+	value := cmp.Or(money.Max(listed.Notional, listed.Cost), o.Value)
+	switch {
+	case o.Value.Less(value):
+		return zero
+	case listed.Ended && (listed.Filled.IsZero() || !listed.Cost.IsZero()) && listed.Successor == "":
+		return listed.Cost
+	}
+	return value
+}
+
+// mostFilled returns the most that a listed order fills.
+func mostFilled(listed trade.ListedOrder) money.Amount {
+	if listed.Ended {
+		return listed.Filled
+	}
+	return money.Max(listed.Qty, listed.Filled)
+}
+
+// othersBefore returns the owner's part of the last balance, as a bound beyond which the balance may show the effect of an order.
+func (b *Book) othersBefore(o *Order) *money.Amount {
+	last := b.lastBalance(o.Symbol)
+	switch {
+	case last == nil || !o.IsLimited:
+		return nil
+	case o.isSale():
+		return new(last.Peak)
+	}
+	return new(last.Others)
+}
+
+// doubtByBalance asks the owner about an order that the history lacks, if the balance has moved as the order would have moved it.
+func (b *Book) doubtByBalance(o *Order) {
+	last := b.lastBalance(o.Symbol)
+	if o.Others == nil || last == nil || b.Balances.At.Before(o.Sent) || b.Balances.ShowSales {
+		return
+	}
+	h := b.holdingOf(last)
+	others := last.Qty.Sub(sum(h.coins, qtyOf))
+	shown := rest(others, o.Others.Add(sum(h.coins, soldOf)).Add(h.mayBuy))
+	if o.isSale() {
+		shown = rest(*o.Others, others.Add(sum(h.coins, boughtOf)).Add(h.maySell))
+	}
+	switch {
+	case isWithinHundredth(shown, o.Qty): // fees explain that
+	case o.isSale():
+		b.addDoubt(o.Place, money.Min(shown, o.Qty))
+	default:
+		if shown.Less(o.Qty) {
+			o.Value = Scale(o.Value, shown, o.Qty)
+		}
+		b.writeOff(o)
+	}
+}

@@ -1,0 +1,91 @@
+package ledger
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
+)
+
+// readBalances adds the balances, if they are due. Only the entries of a dedicated account depend on them.
+func (g *reading) readBalances(ctx context.Context) error {
+	var isWanted bool
+	g.noteActivity(g.of, func(a *activity, _ time.Time) { isWanted, a.wantsBalances = a.wantsBalances, false })
+	b, profile, symbols := g.before, g.exchange.Profile, g.needs.Filter.Symbols
+	if !b.Formats.Balances || len(symbols) == 0 || !isWanted && !b.AreBalancesDue(&g.s) {
+		return nil
+	}
+	read := &book.BalanceReading{Balances: book.Balances{At: g.now(), Splits: b.Balances.Splits}}
+	ofLimits := slices.DeleteFunc(slices.Clone(symbols), func(name string) bool {
+		return symbol.Parse(name).IsContract || symbol.IsPattern(name) || !selects(g.needs.Filter, name)
+	})
+	hasShares := false // a split of the owner's shares must not pass for new after a bot's purchase
+	for _, name := range slices.Concat(ofLimits, b.SymbolsWithCoins()) {
+		asset := profile.AssetIn(name, symbols)
+		// Only the limits say where the coins of some names meet, so the last balances remember that for a symbol that has left them.
+		if last := b.Balances.AssetOf(name); last != "" && !slices.Contains(ofLimits, name) && !profile.IsShare(name) && symbol.AsWritten(name, symbols) == name {
+			asset = last
+		}
+		read.Add(asset, name)
+		hasShares = hasShares || profile.IsShare(name)
+	}
+	if len(read.Assets) == 0 {
+		return nil
+	}
+	amounts, err := g.exchange.Balances(ctx, slices.Sorted(maps.Keys(read.Assets)))
+	if err == nil && hasShares { // an exchange can list a split a day before its shares
+		read.Splits = nil
+		read.ListedSplits, err = g.exchange.Splits(ctx, later(b.Balances.At, read.At.Add(-90*timing.Day)).Add(-timing.Day))
+	}
+	if err != nil && g.needs.IsDedicated && !errors.Is(err, account.ErrUnsupported) {
+		return fmt.Errorf("balances: %w", err)
+	} else if err != nil {
+		g.s.MayNotReadBalances = errors.Is(err, account.ErrNoAccess)
+		return nil
+	}
+	for asset, each := range read.Assets {
+		each.Qty = money.Max(zero, amounts[asset])
+	}
+	if g.needs.IsDedicated {
+		err = g.readDedicated(ctx, read, ofLimits)
+	} else if b.HasFallen(&read.Balances) {
+		read.Nodes = &book.NodeReport{Unmerged: g.cfg.Outage.Unmerged(ctx)}
+		for _, m := range g.cfg.Outage.Members(ctx) {
+			read.Nodes.Members = append(read.Nodes.Members, m.ID)
+		}
+	}
+	if err == nil {
+		g.s.Balances = read
+	}
+	return err
+}
+
+// readDedicated adds the prices of the assets that a dedicated account has, and the sales that may explain missing coins.
+func (g *reading) readDedicated(ctx context.Context, read *book.BalanceReading, symbols []string) error {
+	read.ShowSales, read.Places = g.exchange.Profile.SpotNeedsCoins, map[string]book.Place{}
+	for _, name := range symbols {
+		asset := g.exchange.Profile.AssetIn(name, g.needs.Filter.Symbols)
+		if _, isFound := read.Places[asset]; isFound || read.Assets[asset].Qty.IsZero() {
+			continue
+		}
+		if at, price, err := g.findSpotSymbol(ctx, g.exchange, book.Slot{Symbol: name}); err == nil { // an asset without a price has no value
+			read.Places[asset], g.s.Prices[at.Symbol] = at, price
+		}
+	}
+	for _, sale := range g.before.UnfollowedSales(&read.Balances) {
+		history, err := g.exchange.history(ctx, sale, later(sale.Sent.Add(-timing.ClockError), read.At.Add(-timing.History)))
+		if err != nil {
+			return fmt.Errorf("ended orders: %w", err)
+		}
+		read.Ended = append(read.Ended, history.Ended...)
+	}
+	return nil
+}

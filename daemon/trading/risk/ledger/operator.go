@@ -1,0 +1,146 @@
+package ledger
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// ErrNoSpotSymbol means that coins cannot be assigned, because the exchange has no price for the symbol in a spot market.
+var ErrNoSpotSymbol = problem.Public(problem.InvalidArgument, "cannot assign the coins")
+
+// Assign sets a bot's own coins of a symbol, and returns them with their quantity before. The change is neither a gain nor a loss.
+func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identity.Principal, name string, qty money.Amount) (now book.Coins, before money.Amount, err error) {
+	r := l.replica(of)
+	if err := r.flush(ctx); err != nil {
+		return now, before, err
+	}
+	if err := r.followKey(ctx); err != nil && qty.Sign() > 0 {
+		return now, before, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, name, err) //nolint:errorlint // the caller gets only this package's error
+	}
+	at, price := book.Place{Slot: book.Slot{Owner: owner, Symbol: name}}, zero
+	e, closed := r.open(ctx)
+	if _, isKnown := r.current().CoinsOf(owner, name); !isKnown || qty.Sign() > 0 { // coins can be taken away although the exchange does not answer
+		if closed != nil {
+			return now, before, closed
+		}
+		if at, price, err = r.findSpotSymbol(ctx, e, at.Slot); err != nil {
+			return now, before, err
+		}
+	}
+	wait, cancel := ExitContext(ctx)
+	defer cancel()
+	_ = r.followOrdersAt(wait, at) // the operator's quantity includes the fills so far, so they must not count again
+	isCredit := closed == nil && !e.Profile.Account.FollowsSpot()
+	err = r.update(ctx, func(_ *kv.Tx, b *book.Book) (err error) {
+		before, err = b.Assign(at, qty, price, isCredit)
+		now, _ = b.CoinsOf(owner, name)
+		return err
+	})
+	return now, before, err
+}
+
+// findSpotSymbol returns the place with the exchange's spelling of a symbol and its market, and its price.
+func (r *replica) findSpotSymbol(ctx context.Context, e exchange, slot book.Slot) (at book.Place, price money.Amount, err error) {
+	pair, spec := symbol.Parse(slot.Symbol), &e.Profile.Account
+	err = errors.New("Warder does not follow spot orders at " + e.Profile.Title)
+	for _, market := range e.marketsOf(trade.Spot) {
+		for _, name := range slices.Compact([]string{market.Spell(pair.Base, pair.Quote), slot.Symbol}) {
+			if !book.IsSamePair(name, slot.Symbol) || pair.IsContract || spec.FollowsSpot() && !spec.FollowsMarket(market.Name) {
+				continue
+			}
+			if price, err = r.cfg.Prices.Price(r.cfg.WithKey(ctx, r.of), market, name); err == nil {
+				return book.Place{Slot: book.Slot{Owner: slot.Owner, Symbol: name}, Market: market.Name}, price, nil
+			}
+		}
+	}
+	return at, price, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, slot.Symbol, err) //nolint:errorlint // the caller gets only this package's error
+}
+
+// AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
+func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner identity.Principal, orders []trade.ListedOrder) (err error) {
+	r, values, keys := l.replica(of), make([]money.Amount, len(orders)), make([]string, len(orders))
+	for i := range orders {
+		r.mu.Lock()
+		keys[i] = r.newKey()
+		r.mu.Unlock()
+		if o := &orders[i]; o.Side == book.Buy {
+			if values[i], err = UnfilledValue(l.cfg.WithKey(ctx, of), l.cfg.Prices, o, r.needs().Margin); err != nil {
+				return err
+			}
+		}
+	}
+	return r.update(ctx, func(_ *kv.Tx, b *book.Book) error {
+		for i := range orders {
+			b.Adopt(keys[i], owner, &orders[i], values[i], l.now())
+		}
+		return nil
+	})
+}
+
+// ResetPeak makes an account's present result the peak from which its drawdown counts.
+func (l *Ledger) ResetPeak(ctx context.Context, of credential.Handle) error {
+	return l.replica(of).update(ctx, func(tx *kv.Tx, b *book.Book) error {
+		b.Total.ResetPeak()
+		return upgrade.Require(tx, version.Release040, "--reset-peak")
+	})
+}
+
+// NoteRestore tells the books of a restored state that they lack the orders since the backup.
+func NoteRestore(tx *kv.Tx, now time.Time) error {
+	formats, err := new(Ledger).formats(tx)
+	if err != nil {
+		return err
+	}
+	texts := map[kv.Key][]byte{}
+	for item, err := range tx.Scan(kv.K(prefix)) {
+		if err != nil {
+			return err
+		}
+		b, err := book.Decode(item.Value, formats)
+		if err != nil {
+			return err
+		}
+		b.NoteRestore(now)
+		if texts[item.Key], err = b.Encode(now); err != nil {
+			return err
+		}
+	}
+	for key, text := range texts {
+		tx.Put(key, text)
+	}
+	return nil
+}
+
+// FindRevocations reports the coins that bots have sold between two states. After a restore, they are in doubt.
+func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
+	return later.EachChanged(kv.K(prefix), earlier, func(item kv.Item, text []byte) error {
+		if text == nil {
+			return nil
+		}
+		before, err := book.Decode(text, book.AllFormats)
+		after, unreadable := book.Decode(item.Value, book.AllFormats)
+		if err := errors.Join(err, unreadable); err != nil {
+			return err
+		}
+		for _, c := range before.AllCoins() {
+			if left, _ := after.CoinsOf(c.Owner, c.Symbol); left.Qty.Less(c.Qty) {
+				report(fmt.Sprintf("own coins of %s in %s at %s", c.Owner, c.Symbol, after.Credential), "were sold or taken away")
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,361 @@
+package ledger
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/journal"
+	"warder/daemon/trading/risk/timing"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// ErrOldCluster means that the cluster does not use the feature [version.AccountLimits] yet.
+var ErrOldCluster = problem.Public(problem.IllegalState, "the cluster does not use the feature "+version.AccountLimits+" yet; `warder upgrade check` says what it waits for")
+
+const prefix = "trading-account"
+
+func bookKey(of credential.Handle) kv.Key {
+	return kv.K(prefix, of.Namespace.String(), of.Name.String())
+}
+
+// replica is what one node knows about one account: a decoded copy of the book, and what the node has not published yet.
+type replica struct {
+	*Ledger
+	of  credential.Handle
+	key kv.Key
+
+	writing                 chan struct{} // capacity 1; held while this node changes the book
+	isPublishing, isReading atomic.Bool
+	waitingLookups          atomic.Int32
+	readingLoad             atomic.Pointer[load]
+
+	mu         sync.Mutex // guards the fields below
+	copy       *book.Book // immutable
+	revision   uint64     // of copy
+	history    lossHistory
+	allowances map[book.Place]*allowance
+	renewed    time.Time         // when the book last got this node's allowances
+	facts      []fact            // that the copy lacks, the oldest first
+	lastNumber uint64            // of an order or a fact
+	refunds    map[string]refund // by the key of the order
+	isPlanned  bool              // a timer will ask for the facts to be published
+	published  time.Time         // when that last happened
+	activity
+}
+
+// fact is something that this node has learned, until the book has it. apply can run for several books.
+type fact struct {
+	number uint64
+	apply  func(*book.Book)
+}
+
+func newReplica(l *Ledger, of credential.Handle) *replica {
+	return &replica{
+		Ledger: l, of: of, key: bookKey(of), writing: make(chan struct{}, 1), copy: &book.Book{Credential: of},
+		allowances: map[book.Place]*allowance{}, refunds: map[string]refund{},
+	}
+}
+
+// current returns this node's copy of the book. The caller must not change it.
+func (r *replica) current() *book.Book {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.copy
+}
+
+// cached returns the copy if it has a revision, or nil.
+func (r *replica) cached(revision uint64, formats book.Formats) *book.Book {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.revision != revision || r.copy.Formats != formats {
+		return nil
+	}
+	return r.copy
+}
+
+// setCopy replaces the copy by a newer one. Prices and orders from elsewhere can take a position past its limit, and no allowance may be
+// used then.
+func (r *replica) setCopy(b *book.Book, revision uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if revision != 0 && revision < r.revision {
+		return
+	}
+	r.copy, r.revision = b, revision
+	r.history.add(b)
+	if own := b.Nodes[r.process]; own != nil {
+		r.facts = slices.DeleteFunc(r.facts, func(f fact) bool { return f.number <= own.Published })
+		r.payRefunds(b, own.Published)
+	}
+	for _, a := range r.allowances {
+		if free, _ := b.Free(a.bounds); free.Sign() < 0 {
+			a.left = zero
+		}
+	}
+}
+
+// formats returns the parts of a book that a transaction may store.
+func (l *Ledger) formats(tx *kv.Tx) (f book.Formats, err error) {
+	if l.hasAllFormats.Load() {
+		return book.AllFormats, nil
+	}
+	for name, isEnabled := range map[string]*bool{
+		version.AccountLimits: &f.Any, version.WideAmounts: &f.Wide, version.ExitLeeway: &f.Leeway, version.CreditOrders: &f.Credit,
+		version.AccountBalances: &f.Balances, version.Release040: &f.Release040,
+	} {
+		if *isEnabled, err = upgrade.Enabled(tx, name); err != nil {
+			return f, err
+		}
+	}
+	if f == book.AllFormats {
+		l.hasAllFormats.Store(true)
+	}
+	return f, nil
+}
+
+// stored returns the book that a transaction sees, and its text. It decodes the text only if the copy has another revision.
+func (r *replica) stored(tx *kv.Tx) (b *book.Book, text []byte, err error) {
+	text, revision, err := tx.Get(r.key)
+	if errors.Is(err, kv.ErrNotFound) {
+		text, err = []byte("{}"), nil
+	}
+	formats, unknown := r.formats(tx)
+	if err := cmp.Or(err, unknown); err != nil {
+		return nil, nil, err
+	}
+	if b = r.cached(revision, formats); b != nil {
+		return b, text, nil
+	}
+	if b, err = book.Decode(text, formats); err != nil {
+		return nil, nil, err
+	}
+	b.Credential = r.of
+	r.setCopy(b, revision)
+	return b, text, nil
+}
+
+// reload brings the copy up to date.
+func (r *replica) reload(ctx context.Context) error {
+	return r.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		_, _, err := r.stored(tx)
+		return err
+	})
+}
+
+// addFact adds a fact for the next transaction. The caller holds mu.
+func (r *replica) addFact(apply func(*book.Book)) {
+	r.lastNumber++
+	r.facts = append(r.facts, fact{r.lastNumber, apply})
+}
+
+// newKey returns a key for an order. The caller holds mu.
+func (r *replica) newKey() string {
+	r.lastNumber++
+	return r.process[:8] + "-" + strconv.FormatUint(r.lastNumber, 10)
+}
+
+// addFacts adds the facts that a book lacks, and returns this node's entry.
+func (r *replica) addFacts(b *book.Book, facts []fact, now time.Time) *book.Node {
+	own := b.Node(r.process, now)
+	for _, f := range facts {
+		if f.number > own.Published {
+			f.apply(b)
+			own.Published, own.Updated = f.number, now
+		}
+	}
+	b.Conclude(now)
+	return own
+}
+
+// known returns all that this node knows without the cluster. The caller may change it.
+func (r *replica) known() *book.Book {
+	r.mu.Lock()
+	b, facts := r.copy.Clone(), slices.Clone(r.facts)
+	r.mu.Unlock()
+	r.addFacts(b, facts, r.now())
+	return b
+}
+
+// update changes the book in a transaction that also publishes this node's facts, allowances and local sales. change can run several times.
+func (r *replica) update(ctx context.Context, change func(*kv.Tx, *book.Book) error) error {
+	return r.inTurn(ctx, func() error { return r.updateInTurn(ctx, change) })
+}
+
+// flush publishes what the book lacks.
+func (r *replica) flush(ctx context.Context) error {
+	return r.update(ctx, func(*kv.Tx, *book.Book) error { return nil })
+}
+
+func (r *replica) inTurn(ctx context.Context, write func() error) error {
+	select {
+	case r.writing <- struct{}{}:
+		defer func() { <-r.writing }()
+		return write()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Book) error) error {
+	var (
+		b         *book.Book
+		merged    []book.LocalSale
+		halts     []error
+		committed uint64
+	)
+	err := r.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		stored, before, err := r.stored(tx)
+		if err != nil || !stored.Formats.Any {
+			return cmp.Or(err, ErrOldCluster)
+		}
+		b = stored.Clone()
+		r.addOwnState(b)
+		merged = r.localSales() // after the facts, because a local sale has its answer before they do
+		b.Merge(merged, r.now())
+		if err := change(tx, b); err != nil {
+			return err
+		}
+		b.Conclude(r.now())
+		if halts, err = r.halt(tx, b); err != nil {
+			return err
+		}
+		after, err := b.Encode(r.now())
+		if err == nil && !bytes.Equal(before, after) {
+			tx.Put(r.key, after)
+			addToJournal(tx, r.of, &b.News)
+			tx.OnCommit(func(revision uint64) { committed = revision })
+		}
+		return err
+	})
+	if err != nil {
+		if errors.Is(err, ErrOldCluster) {
+			r.mu.Lock()
+			r.facts = nil
+			r.mu.Unlock()
+		}
+		return fmt.Errorf("store the state of the account of %s: %w", r.of, err)
+	}
+	if committed != 0 && b.Formats == book.AllFormats {
+		r.setCopy(b, committed)
+	} else if committed != 0 { // an earlier format has kept less
+		_ = r.reload(ctx) // the change is made anyway, and Ledger.Run loads it too
+	}
+	r.mu.Lock()
+	r.renewed = b.Nodes[r.process].Updated
+	r.mu.Unlock()
+	r.dropMerged(merged)
+	for _, cause := range halts {
+		r.cfg.Logger.WarnContext(ctx, "a credential is halted by its limit", "credential", r.of, "reason", cause)
+	}
+	for _, text := range b.News.Notices {
+		r.cfg.Logger.WarnContext(ctx, "an account needs its owner's attention", "credential", r.of, "notice", text)
+	}
+	return nil
+}
+
+// halt halts the credential if the book asks for that, and returns the causes.
+func (r *replica) halt(tx *kv.Tx, b *book.Book) (causes []error, err error) {
+	rules := &r.needs().Rules
+	if breach := b.Halt(rules, r.now()); breach != nil {
+		causes = append(causes, breach)
+	}
+	if b.News.Overrun != "" && rules.IsEnforced {
+		causes = append(causes, errors.New(b.News.Overrun))
+	}
+	for _, cause := range causes {
+		err = errors.Join(err, r.cfg.Halt(tx, r.of, cause))
+	}
+	return causes, err
+}
+
+// addOwnState writes this node's facts and allowances into a book. Orders that start or end afterwards stay within these allowances.
+func (r *replica) addOwnState(b *book.Book) {
+	now := r.now()
+	r.mu.Lock()
+	facts, allowances := slices.Clone(r.facts), r.outstanding(now)
+	r.mu.Unlock()
+	own := r.addFacts(b, facts, now)
+	if len(allowances) > 0 && now.Sub(own.Updated).Abs() >= timing.Tick {
+		own.Updated = now
+	}
+	own.Allowances = allowances
+	b.ExpireNodes(r.process, now)
+}
+
+// hasNews reports whether the book lacks something that this node knows, or whether its allowances need attention.
+func (r *replica) hasNews() bool {
+	now, hasLocalSales := r.now(), len(r.localSales()) > 0
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, a := range r.allowances {
+		if a.isLow() || a.isIdle(now) {
+			return true
+		}
+	}
+	own := r.copy.Nodes[r.process]
+	needsRenewal := own != nil && len(own.Allowances) > 0 && (len(r.allowances) == 0 || now.Sub(r.renewed) > timing.Allowance/3)
+	return hasLocalSales || len(r.facts) > 0 || needsRenewal
+}
+
+// publishNews stores this node's facts, and refills or gives back its allowances. After a failure, the next call tries again.
+func (r *replica) publishNews(ctx context.Context) {
+	if !r.hasNews() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, timing.Store)
+	defer cancel()
+	_ = r.inTurn(ctx, func() error {
+		var grants []grant
+		err := r.updateInTurn(ctx, func(_ *kv.Tx, b *book.Book) error { grants = r.planRefills(b); return nil })
+		if err == nil {
+			r.addGrants(grants...)
+		}
+		return err
+	})
+}
+
+// publishSoon publishes the facts before the next tick, because the bot may send its next order to another node. A large book is written
+// only once in a tick. The caller holds mu.
+func (r *replica) publishSoon() {
+	if r.isPlanned || len(r.copy.Orders)+len(r.copy.Ended.Orders) > book.MaxUnlimited {
+		return
+	}
+	r.isPlanned = true
+	time.AfterFunc(timing.PublishPause-time.Since(r.published), func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.isPlanned, r.published = false, time.Now()
+		r.askToPublish()
+	})
+}
+
+func (r *replica) askToPublish() {
+	select {
+	case r.toPublish <- r:
+	default: // the next tick does it
+	}
+}
+
+func addToJournal(tx *kv.Tx, of credential.Handle, news *book.News) {
+	var fills []journal.Fill
+	for _, f := range news.Fills {
+		fills = append(fills, journal.Fill(f))
+	}
+	journal.AddFills(tx, of, fills)
+	for _, step := range news.Counts {
+		journal.AddReading(tx, of, journal.Reading(step[0]), journal.Reading(step[1]))
+	}
+}

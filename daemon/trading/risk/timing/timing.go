@@ -1,0 +1,70 @@
+// Package timing has the constants of time of package risk and of the packages below it.
+//
+// None of them decides what has become of an order. That takes the exchange's word, or its history after the lag that its profile states.
+package timing
+
+import "time"
+
+// What Warder assumes of exchanges and clocks.
+const (
+	// Listing is how long a confirmed order usually takes to appear in the exchange's lists: a second, and one more for the nodes' clocks.
+	Listing = 2 * time.Second
+	// ClockError is how far a node can be wrong about the exchange's time.
+	ClockError = 2 * time.Second
+	// Delivery is how long an order can take to reach any exchange. After that, the exchange refuses its timestamp.
+	Delivery = 2 * time.Minute
+	// History is how far back exchanges list ended orders and transfers at once.
+	History = 23 * time.Hour
+	// Day is the length of a day in UTC.
+	Day = 24 * time.Hour
+)
+
+// How long a node waits.
+const (
+	// Exit is the deadline of all waits of an exit that can go on without the answer.
+	Exit = 1500 * time.Millisecond
+	// Brief is how long an exit waits for a fresher price than the one that it has.
+	Brief = 200 * time.Millisecond
+	// Store bounds a transaction that no order waits for.
+	Store = 2 * time.Second
+	// Read bounds one reading of an account.
+	Read = 8 * time.Second
+	// Answer bounds the wait for the answer to an order.
+	Answer = time.Minute
+	// Slow is for how long sales in doubt do not wait for an exchange whose answer has taken too long.
+	Slow = 10 * time.Second
+)
+
+// How nodes share the book and the limits.
+const (
+	// Tick is how often a node publishes its orders, and checks whether a reading is due.
+	Tick = time.Second
+	// PublishPause is the shortest time between two transactions that publish spot orders before the next tick.
+	PublishPause = 200 * time.Millisecond
+	// Publish is how long a node usually needs to publish the ID of an order.
+	Publish = 5 * time.Second
+	// Allowance is how long a node may use its part of a position limit after it has last stored it.
+	Allowance = 10 * time.Second
+	// Unused is how long a node keeps a part of a limit that no order uses.
+	Unused = 5 * time.Second
+)
+
+// How often a node reads an account.
+const (
+	// Active is for how long after the last entry a node reads at the exchange's interval. Afterwards it reads once in Idle.
+	Active, Idle = 5 * time.Minute, time.Minute
+	// Cheap is the longest interval of an exchange with a generous rate limit, and the shortest pause before a read is repeated.
+	Cheap = 5 * time.Second
+	// Balances is how old the balances may be. A difference to the bots' coins counts after half of it.
+	Balances = 30 * time.Second
+	// FlowStep is how old a valuation must be before transfers are read only from then on.
+	FlowStep = 10 * time.Minute
+)
+
+// How long the book remembers.
+const (
+	// Memory is how long the book keeps the IDs of ended orders, an order that the exchange denies, and a balance as a bound on doubt.
+	Memory = time.Hour
+	// Return is for how long missing coins can come back to the bots. An exchange's balance can be wrong for some minutes.
+	Return = 15 * time.Minute
+)
