@@ -96,6 +96,11 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 			return nil, err
 		}
 	}
+	if limit.HasPattern() {
+		if limit.BoundMarketEntries, err = s.controls.HasFeature(ctx, version.Release040); err != nil {
+			return nil, err
+		}
+	}
 	if err := cmp.Or(limit.FitTo(of.Profile), s.controls.CheckFeatures(ctx, &limit)); err != nil {
 		return nil, err
 	}

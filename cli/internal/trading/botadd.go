@@ -264,6 +264,7 @@ func isSameLimit(stored, planned *warderv1.TradingLimit) bool {
 	}
 	stored.SellInDoubt, stored.CountFills = planned.GetSellInDoubt(), planned.GetCountFills() // a limit from release 0.2.0 lacks them
 	stored.WithoutQuorum, stored.AllowSlippage = planned.GetWithoutQuorum(), planned.GetAllowSlippage()
+	stored.BoundMarketEntries = planned.GetBoundMarketEntries()
 	return proto.Equal(stored, planned)
 }
 

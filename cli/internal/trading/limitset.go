@@ -52,7 +52,7 @@ The command refuses a limit that Warder cannot enforce at the credential's excha
 				if err := applyLimitFlags(c.Cmd.Flags(), request.GetLimit()); err != nil {
 					return err
 				}
-				reply, err := c.Risk.SetLimit(c.Context(), request)
+				reply, err := setLimitWithDefaults(c, request)
 				defer c.LogWarnings(reply.GetWarnings())
 				return c.ShowResponse(reply, err, func(t *output.Table) {
 					addLimitRows(t, reply.GetLimit())
@@ -90,6 +90,20 @@ func prepareLimitUpdate(ctx context.Context, c *session.Client, owner *warderv1.
 	}
 	limit := cmp.Or(present.GetLimit(), &warderv1.TradingLimit{Namespace: owner.GetNamespace(), Name: owner.GetName(), Identity: owner.GetIdentity()})
 	return &warderv1.SetLimitRequest{Limit: limit, ExpectedRevision: new(limit.GetRevision())}, nil
+}
+
+// setLimitWithDefaults stores a limit. A new one with a pattern bounds its market entries, unless a flag decides that or the cluster is too old.
+func setLimitWithDefaults(c *session.Client, request *warderv1.SetLimitRequest) (*warderv1.SetLimitResponse, error) {
+	limit := request.GetLimit()
+	hasPattern := slices.ContainsFunc(limit.GetSymbols(), func(name string) bool { return strings.HasPrefix(name, "*") })
+	if hasPattern && limit.GetRevision() == 0 && !c.Cmd.Flags().Changed("bound-market-entries") {
+		limit.BoundMarketEntries = true
+		if reply, err := c.Risk.SetLimit(c.Context(), request); !errors.Is(err, client.ReasonError(warderv1.Reason_REASON_ILLEGAL_STATE)) {
+			return reply, err
+		}
+		limit.BoundMarketEntries = false
+	}
+	return c.Risk.SetLimit(c.Context(), request)
 }
 
 // applyLimitFlags updates limit from the flags that the user has set.

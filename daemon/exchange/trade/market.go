@@ -24,6 +24,8 @@ type Market struct {
 	Coins  map[string]string `yaml:"coins"`
 	// LowerCase means that the broker writes the names of coins in lower case.
 	LowerCase bool `yaml:"lower_case"`
+	// BoundsPurchases means that each plain market purchase of spot states an amount of money, or can get a limit price.
+	BoundsPurchases bool `yaml:"bounds_purchases"`
 
 	Ticker Ticker `yaml:"ticker"`
 	// Contracts says where the broker publishes contract sizes. It is empty if all quantities count coins.

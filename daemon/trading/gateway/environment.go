@@ -69,6 +69,12 @@ func (m *environments) update(of credential.Handle, revision uint64, change func
 	m.known[of] = known
 }
 
+// accountEnvironment returns the environment of a bot's account. A suggested one does not count: where reads are public, a bot could direct
+// them to an account on a test network.
+func (o *order) accountEnvironment() *wire.Environment {
+	return cmp.Or(o.destination.Environment, o.environments.get(o.credential, o.destination.Revision).confirmed, o.profile.DefaultEnvironment())
+}
+
 // noteEnvironment remembers the environment in which a bot's request has succeeded.
 func (o *order) noteEnvironment(response *Response) {
 	d := o.destination

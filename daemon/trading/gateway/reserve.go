@@ -54,6 +54,7 @@ func (o *order) reserve(ctx context.Context, caller access.Caller) (risk.Reserva
 }
 
 // reserveCall asks the trading limits once. If they admit the request only with the broker's flag for exits, the call gets that flag.
+// A market order gets a limit price if they ask for one.
 func (o *order) reserveCall(ctx context.Context, caller access.Caller) (risk.Reservation, error) {
 	request := o.riskRequest(caller, o.call.Call)
 	request.EntryRefusal = o.noRoom
@@ -75,7 +76,15 @@ func (o *order) reserveCall(ctx context.Context, caller access.Caller) (risk.Res
 	if reservation.NeedsExitFlag() {
 		o.call, o.charge = flagged, o.cfg.Brokers.budgets.chargeFor(o.credential, flagged.Call)
 	}
-	return reservation, err
+	if err != nil {
+		return reservation, err
+	}
+	err = reservation.BoundEntries(ctx, func(index int, highest money.Amount) error { return o.boundPrice(ctx, index, highest) })
+	if err != nil {
+		reservation.Settle(o.cfg.Clock(), risk.Settlement{})
+		return risk.Reservation{}, err
+	}
+	return reservation, nil
 }
 
 func (o *order) riskRequest(caller access.Caller, call *broker.Call) risk.Request {

@@ -40,8 +40,7 @@ func (o *order) noteListedStates(ctx context.Context, response *Response) {
 	if o.entry == o.own || len(response.Body) == 0 || !o.cfg.Risk.CountsAccount(o.credential) {
 		return
 	}
-	// A suggested environment does not count: where reads are public, a bot could direct them to an account of its own on a test network.
-	e := cmp.Or(o.destination.Environment, o.environments.get(o.credential, o.destination.Revision).confirmed, o.profile.DefaultEnvironment())
+	e := o.accountEnvironment()
 	if states := o.call.ListedStates(e, o.symbolLookup(ctx, o.profile, e), response.Status, response.Body); len(states) > 0 {
 		o.cfg.Risk.Ledger().NoteStates(o.credential, states...)
 	}

@@ -301,3 +301,20 @@ func TestCancellationOverFIXFreesItsSaleWhileReadsFail(t *testing.T) {
 		s.moveSaleWhileReadsFail(s.instrument(), func(o order) answer { return send(s.order, o) }, func(o order) { send(s.cancel, o) })
 	})
 }
+
+func TestFIXMarketPurchaseGetsALimitPrice(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	exchanges := f.addFIX(t, slices.DeleteFunc(fixVenues(), func(v *fixVenue) bool { return v.profileName != "binance" && v.profileName != "kraken" })...)
+	f.startNode(t)
+	f.forEachVenue(t, exchanges, func(s *fixSession) {
+		s.setLimit(&warderv1.TradingLimit{Symbols: []string{"*/USDT"}, BoundMarketEntries: true})
+		b, _ := s.startQuickFIX(s.startFIXAgent().Addr().String(), nil)
+		b.expect("35=A|")
+		m := s.message(strings.Replace(s.order, "40=2|44=$price|59=1", "40=1", 1), s.purchase(stake, 0))
+		a := b.ask(m)
+		if o, _ := s.account.Find(engine.Filter{ClientID: m.Get(11)}); m.Get(40) != "1" || o.Status != engine.Filled || o.Price == 0 || o.TimeInForce != engine.IOC {
+			s.t.Errorf("%v got %+v, and the exchange has %+v", m, a, o)
+		}
+	})
+}

@@ -152,7 +152,7 @@ controls: [markets, no-borrowing, max-leverage]
 no_exits: [margin]
 markets:
   # One response has the prices of all symbols, and costs less of the rate limit than two single ones.
-  spot: {kind: spot, symbol: "{base}{quote}", ticker: &spot_prices {url: "https://{host}/api/v3/ticker/price", symbol: /symbol, price: /price}}
+  spot: {kind: spot, bounds_purchases: true, symbol: "{base}{quote}", ticker: &spot_prices {url: "https://{host}/api/v3/ticker/price", symbol: /symbol, price: /price}}
   margin: {kind: margin, symbol: "{base}{quote}", ticker: *spot_prices}
   um: {kind: futures, symbol: "{base}{quote}", ticker: &um_prices {url: "https://{host}/fapi/v2/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}}
   # USD-M contracts such as ETHBTC settle in bitcoin, so the equity in dollars does not show their losses.
@@ -193,6 +193,7 @@ attributes:
     # Without ONLY_NEW, a part of the old order can be filled before Binance cancels it.
     replaces: if(all(eq(param('cancelReplaceMode'), 'STOP_ON_FAILURE'), eq(param('cancelRestrictions'), 'ONLY_NEW')), param('cancelOrderId'), '')
     exit_flag: cancelRestrictions="ONLY_NEW"
+    price_bound: type="LIMIT" timeInForce="IOC" price="{price}"
     id_instead: cancelOrigClientOrderId=cancelOrderId
     # A test places no order, and the fees of a routed order (sor) are not among the account's trades.
     listed_in: lookup(path, '', '/api/v3/order', 'spot', '/api/v3/order/cancelReplace', 'spot')
@@ -355,6 +356,7 @@ attributes:
         - {if: "all(is('40', '1', '2'), any(on('1102'), on('25009')))", because: a trigger needs OrdType (40) 3 or 4}
     replaces: if(all(eq(param('25033'), '1'), eq(param('25002'), '1')), param('37'), '')
     exit_flag: 25002="1"
+    price_bound: 40="2" 59="3" 44="{price}"
     listed_in: if(on('25032'), '', 'spot')
   # The second order of a list is an alternative (1385=1), or it waits for the first. The third is an alternative to the second.
   fix_list:

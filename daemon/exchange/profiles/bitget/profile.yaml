@@ -30,8 +30,8 @@ entry_forms:
   spot: &both an amendment of both stops of a strategy in a unified account
   futures: *both
 markets:
-  spot: &spot {kind: spot, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/spot/market/tickers?symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
-  margin: {<<: *spot, kind: margin}
+  spot: &spot {kind: spot, bounds_purchases: true, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/spot/market/tickers?symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
+  margin: {<<: *spot, kind: margin, bounds_purchases: false}
   USDT-FUTURES: {kind: futures, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDT-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
   USDC-FUTURES: {kind: futures, symbol: "{base}PERP", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDC-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
   # Orders for these contracts have no value. The price is for the collar.

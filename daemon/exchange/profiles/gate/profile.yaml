@@ -34,6 +34,7 @@ schemes:
 markets:
   spot:
     kind: spot
+    bounds_purchases: true
     symbol: "{base}_{quote}"
     ticker: {url: "https://{host}/api/v4/spot/tickers?currency_pair={symbol}", price: /*/last, spacing: 600ms}
   usdt:

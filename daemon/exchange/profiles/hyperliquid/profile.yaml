@@ -46,7 +46,7 @@ symbol_ids: # without the markets of other builders, and outcome markets
     symbol: upper(cat(find('/tokens', '/index', field('/tokens/0'), '/name'), '/', find('/tokens', '/index', field('/tokens/1'), '/name')))
 markets: # the prices are the middle between the best bid and the best offer
   perpetuals: {kind: futures, symbol: "{base}/{quote}:{quote}", ticker: &mids {url: "https://{host}/info", body: '{"type":"allMids"}', by_name: true, keyed: true, price: /price, refresh: 4s}}
-  spot: {kind: spot, symbol: "{base}/{quote}", ticker: *mids}
+  spot: {kind: spot, bounds_purchases: true, symbol: "{base}/{quote}", ticker: *mids}
 attributes:
   order:
     <<: &order

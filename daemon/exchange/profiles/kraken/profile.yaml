@@ -40,6 +40,7 @@ entry_forms:
 markets: # the public API allows about one request a second, so one request reads all prices
   spot:
     kind: spot
+    bounds_purchases: true
     symbol: "{base}{quote}"
     coins: &coins {BTC: XBT, DOGE: XDG}
     ticker: &ticker {url: "https://{host}/0/public/Ticker", list: /result, keyed: true, other_spellings: true, error: /error/0, price: /c/0, refresh: 2s}
@@ -75,6 +76,7 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
       if(all(single(opt(param('leverage')), '^(|none|([2-9]|[1-9][0-9])(:1)?)$'),
       not(any(on('close[ordertype]'), on('close/ordertype'), on('close'), is('ordertype', 'settle-position')))), 'orders', '')
     client_id: param('cl_ord_id')
+    price_bound: ordertype="limit" timeinforce="IOC" price="{price}"
     refuse:
       - if: all(contains('oflags', 'viqc'), not(all(is('ordertype', 'market'), is('leverage', '', 'none'), single(param('oflags'), '(?i)(^|,)viqc(,|$)'))))
         because: the flag viqc is only for market orders without leverage
@@ -137,6 +139,7 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
     reduce_only: all(eq(opt(param('reduce_only')), 'true'), on('margin'), not(any(on('conditional/order_type'), is('order_type', 'settle-position'))))
     listed_in: if(any(on('leverage'), on('conditional/order_type'), is('order_type', 'settle-position')), '', 'orders')
     client_id: param('cl_ord_id')
+    price_bound: order_type="limit" time_in_force="ioc" limit_price={price}
     refuse:
       - if: not(single(opt(param('margin')), '^(true|false)?$'))
         because: margin must be true or false
@@ -187,6 +190,7 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
     reduce_only: all(on('5001'), contains('18', 'E'))
     listed_in: "'orders'"
     client_id: param('11')
+    price_bound: 40="2" 59="3" 44="{price}"
     refuse:
       - {if: "not(single(opt(param('40')), '^[1234RTUV]$'))", because: "OrdType (40) must be 1, 2, 3, 4, R, T, U or V"}
       - {if: "not(single(opt(param('18')), '^([EPvfq]( [EPvfq])*)?$'))", because: "ExecInst (18) can have E, P, v, f and q, with spaces between them"}

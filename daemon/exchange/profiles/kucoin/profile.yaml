@@ -48,8 +48,8 @@ schemes:
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [margin]
 markets:
-  spot: &spot {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://api.kucoin.com/api/v1/market/orderbook/level1?symbol={symbol}", price: /data/price, spacing: 700ms}}
-  margin: {<<: *spot, kind: margin}
+  spot: &spot {kind: spot, bounds_purchases: true, symbol: "{base}-{quote}", ticker: {url: "https://api.kucoin.com/api/v1/market/orderbook/level1?symbol={symbol}", price: /data/price, spacing: 700ms}}
+  margin: {<<: *spot, kind: margin, bounds_purchases: false}
   futures: &futures # settled in USDT or USDC
     kind: futures
     symbol: "{base}{quote}M"
@@ -78,6 +78,7 @@ attributes:
       if(any(on('isIsolated'), is('marginModel', 'isolated'), is('tradeType', 'MARGIN_ISOLATED_TRADE')), 'isolated',
       if(all(is('tradeType', '', 'TRADE'), not(single(path, '/margin/'))), '', 'cross'))
     client_id: param('clientOid')
+    price_bound: type="limit" timeInForce="IOC" price="{price}"
     listed_in: if(all(contains('symbol', '-'), is('tradeType', '', 'TRADE'), is('stopPrice', ''), not(single(path, '^.*(/margin/|/test$)'))), 'spot', '')
     refuse:
       - &two_margin_modes
@@ -146,6 +147,7 @@ attributes:
       if(is('tradeType', 'FUTURES'), if(single(param('symbol'), 'USD[TC]M$'), 'futures', 'inverse'),
       if(is('tradeType', 'SPOT'), 'spot', if(is('tradeType', 'MARGIN', 'CROSS', 'ISOLATED'), 'margin', '')))
     at_market: is('orderType', 'market')
+    price_bound: orderType="LIMIT" timeInForce="IOC" price="{price}"
     trigger: param('triggerPrice')
     trigger_when: lookup(param('triggerDirection'), 'unknown', 'DOWN', 'falls', 'UP', 'rises')
     # Futures count lots (UNIT), and only a spot market order has an amount of money. KuCoin does not say how it reads other units.

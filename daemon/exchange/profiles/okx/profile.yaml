@@ -30,8 +30,8 @@ margin_borrows: true
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [options]
 markets:
-  spot: &spot {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://{host}/api/v5/market/tickers?instType=SPOT", list: /data, symbol: /instId, price: /last, spacing: 1100ms}}
-  margin: {<<: *spot, kind: margin}
+  spot: &spot {kind: spot, bounds_purchases: true, symbol: "{base}-{quote}", ticker: {url: "https://{host}/api/v5/market/tickers?instType=SPOT", list: /data, symbol: /instId, price: /last, spacing: 1100ms}}
+  margin: {<<: *spot, kind: margin, bounds_purchases: false}
   swap:
     kind: futures
     symbol: "{base}-{quote}-SWAP"
@@ -77,6 +77,7 @@ attributes:
     borrows: all(empty(opt(part(param('instId'), '-', '2'))), not(is('tdMode', 'cash', 'spot_isolated')))
     margin_mode: if(all(empty(opt(part(param('instId'), '-', '2'))), is('tdMode', 'cross'), is('ccy', '')), '', if(is('tdMode', 'cross', 'isolated'), param('tdMode'), ''))
     exit_flag: reduceOnly=true
+    price_bound: ordType="ioc" px="{price}" pxAmendType="1" tgtCcy=null banAmend=null # OKX lowers a price above its own limit
     client_id: param('clOrdId')
     listed_in: if(any(is('tdMode', 'spot_isolated'), not(empty(opt(part(param('instId'), '-', '3'))))), '', 'orders')
     refuse:

@@ -1,0 +1,99 @@
+package bots_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/daemon/exchange/symbol"
+	"warder/internal/stubexchange"
+	"warder/internal/stubexchange/engine"
+	"warder/internal/virtualtime"
+)
+
+// withPattern runs a test for a bot that "bot add" has given all spot pairs of a quote currency.
+func withPattern(t *testing.T, isWanted func(*twinMarket) bool, test func(*testing.T, *twin)) {
+	for _, m := range slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return !inSpot(m) || !isWanted(m) }) {
+		t.Run(m.title, func(t *testing.T) {
+			virtualtime.Test(t, func(t *testing.T) {
+				time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+				w := newTwin(t, m)
+				w.Symbols = []string{"*/" + symbol.Parse(w.instrument.Symbol).Quote}
+				w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
+				time.Sleep(roundTime)
+				test(t, w)
+			})
+		})
+	}
+}
+
+// buyAtMarket orders a quantity of coins that is worth some dollars at the last price.
+func (w *twin) buyAtMarket(dollars float64) (engine.Order, botReply) {
+	qty := roundQuantity(dollars/w.account.Price(w.instrument), w.instrument)
+	return w.place(entering, w.MarketExit, w.newOrder(engine.Buy, qty, 0))
+}
+
+func TestMarketPurchaseUnderAPatternGetsALimitPrice(t *testing.T) {
+	t.Parallel()
+	withPattern(t, at("binance", "kraken", "kucoin", "okx"), func(t *testing.T, w *twin) {
+		last := w.account.Price(w.instrument)
+		bought, reply := w.buyAtMarket(stake)
+		if bought.Status != engine.Filled || bought.TimeInForce != engine.IOC || bought.Price > 1.05*last || bought.Price < 1.049*last {
+			t.Fatalf("at a last price of %v, the exchange has %+v, and the bot got %+v", last, bought, reply)
+		}
+		sold, reply := w.place(exiting, w.MarketExit, w.newOrder(engine.Sell, roundQuantity(bought.Filled*0.99, w.instrument), 0))
+		if sold.Status != engine.Filled || sold.Price != 0 {
+			t.Errorf("the exchange has the sale %+v, and the bot got %+v", sold, reply)
+		}
+	})
+}
+
+func TestPurchaseThatCannotGetALimitPriceIsRefused(t *testing.T) {
+	t.Parallel()
+	withPattern(t, at("binance"), func(t *testing.T, w *twin) {
+		refuse := func(placed engine.Order, reply botReply) string {
+			t.Helper()
+			if placed.ID != 0 || !strings.Contains(reply.body, "needs a bound on its price") {
+				t.Errorf("the exchange has %+v, and the bot got %+v", placed, reply)
+			}
+			return reply.body
+		}
+		endFault := w.stub.AddFault(stubexchange.Fault{Path: "exchangeInfo", Endpoints: stubexchange.Reads, Failure: stubexchange.Busy})
+		for range 5 { // together, they would exceed the position limit
+			refuse(w.buyAtMarket(stake))
+		}
+		endFault()
+		stop := w.newOrder(engine.Buy, roundQuantity(stake/w.account.Price(w.instrument), w.instrument), 0)
+		stop.stop = stop.market * 1.001
+		params := map[string]any{"symbol": "$symbol", "side": "BUY", "quantity": "$qty", "type": "STOP_LOSS", "stopPrice": "$stop"}
+		if text := refuse(w.place(entering, &call{"POST /api/v3/order", params}, stop)); !strings.Contains(text, "give the order a limit price") {
+			t.Errorf("the refusal names no next step: %s", text)
+		}
+		if bought, reply := w.buyAtMarket(0.9 * budget); bought.Status != engine.Filled {
+			t.Errorf("after the refusals, a purchase got %+v", reply)
+		}
+	})
+}
+
+func TestOnlyANewLimitWithAPatternBoundsMarketPurchases(t *testing.T) {
+	f := newFixture(t)
+	f.startNode(t)
+	s, u := f.newSessionAt(t, "binance")
+	for _, step := range []struct {
+		flags         string
+		hasLimitPrice bool
+	}{
+		{"--symbols */USDT", true},
+		{"--symbols */USDT,BTC/USDT", false},
+		{"--symbols */USDT --bound-market-entries=false", false},
+		{"--symbols */USDT --max-order-value 500", false},
+		{"--bound-market-entries", true},
+	} {
+		u.run("limit set " + s.credential + " " + step.flags)
+		a := s.send(request{"POST", "api.binance.com", "/api/v3/order", map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": "0.001"}})
+		if orders := s.account.Orders(engine.Filter{}); !a.isAdmitted() || len(orders) == 0 || (orders[len(orders)-1].Price > 0) != step.hasLimitPrice {
+			t.Errorf("after %s, the bot got %+v, and the exchange has %+v", step.flags, a, orders)
+		}
+	}
+}
