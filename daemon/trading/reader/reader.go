@@ -8,7 +8,7 @@
 // An opened [Account] asks the exchange for each call, because the order of a caller's reads can be a safety rule. A caller that accepts an
 // earlier answer says so with [Reader.Share]. A read is urgent if its context comes from [market.ForExit].
 //
-// The package starts no goroutine, and takes the time only from [Config.Clock].
+// The package starts no goroutine, and judges ages only by [Config.Clock].
 package reader
 
 import (

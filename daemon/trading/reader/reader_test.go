@@ -106,13 +106,20 @@ func TestShareServesOnlyFreshAnswers(t *testing.T) {
 	}
 }
 
-func TestACallerThatLeavesPausesNobody(t *testing.T) {
-	e, r := open()
-	ctx, leave := context.WithCancel(t.Context())
-	_ = r.Share(ctx, "orders", e.now, func() error { leave(); return ctx.Err() })
-	if err := r.Share(t.Context(), "orders", e.now, e.read); err != nil || e.reads != 1 {
-		t.Errorf("got %v after %d reads", err, e.reads)
-	}
+func TestASharedReadOutlastsItsCallerButNotItsDeadline(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		for longest, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: time.Minute} {
+			began := time.Now()
+			caller, leave := context.WithTimeout(t.Context(), time.Minute)
+			ctx, cancel := reader.Lasting(caller, longest)
+			leave()
+			<-ctx.Done()
+			cancel()
+			if time.Since(began) != want {
+				t.Errorf("the read has ended after %s, want %s", time.Since(began), want)
+			}
+		}
+	})
 }
 
 func TestAnExitPassesAFullQueue(t *testing.T) {

@@ -2,7 +2,6 @@ package reader
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"warder/daemon/core/problem"
@@ -70,10 +69,16 @@ func (r *Reader) Share(ctx context.Context, about string, since time.Time, read 
 		return q.err
 	}
 	err := r.unlocked(read)
-	if err == nil || !errors.Is(ctx.Err(), context.Canceled) { // a caller that has left says nothing about the exchange
-		q.asked, q.ended, q.err = asked, r.cfg.Clock(), err
-	}
+	q.asked, q.ended, q.err = asked, r.cfg.Clock(), err
 	return err
+}
+
+// Lasting returns the context for a shared read. Others get its result, so it ends at ctx's deadline or after longest, but not with its caller.
+func Lasting(ctx context.Context, longest time.Duration) (context.Context, context.CancelFunc) {
+	if deadline, ok := ctx.Deadline(); ok {
+		longest = min(longest, time.Until(deadline))
+	}
+	return context.WithTimeout(context.WithoutCancel(ctx), longest)
 }
 
 func (q *queue) takeTurn(ctx context.Context) error {
@@ -103,6 +108,8 @@ func (r *Reader) askForExit(ctx context.Context, about string, maxAge time.Durat
 	}
 	defer cancel()
 	ask := func() error {
+		ctx, cancel := Lasting(ctx, ownWait)
+		defer cancel()
 		opened, err := r.Open(ctx)
 		if err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"
+	"warder/daemon/trading/risk/ledger"
 )
 
 // The exits of a request wait for a fresh price for shortExitWait, and for longExitWait if no older price admits them.
@@ -54,10 +55,15 @@ func (a *admission) checkCollar(ctx context.Context, o *trade.OrderFacts, began 
 	}
 	// A limit price never fills worse than a market order. So where a market exit passes, passing without a price gives nothing away.
 	wait, admitsMarketExit := longExitWait, a.admitsMarketExit()
-	if !admitsMarketExit {
+	switch {
+	case !admitsMarketExit:
 		wait = longestWeighing
-	} else if narrowest.isWithinWidenedCollar(stale) {
+	case narrowest.isWithinWidenedCollar(stale):
 		return nil
+	case !stale.HasPrice: // the exit passes without the answer
+		var cancel context.CancelFunc
+		ctx, cancel = ledger.ExitContext(ctx)
+		defer cancel()
 	}
 	switch stale, err = check(wait); {
 	case stale == nil:

@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/ledger"
 )
 
 var errFlagInVain = errors.New("the order would be an entry also with the flag for exits")
@@ -14,29 +15,34 @@ var errFlagInVain = errors.New("the order would be an entry also with the flag f
 // reserveEntryOrExit admits a request as it is. If that fails, it tries the request as an exit that the bot has not marked.
 func (c *Controls) reserveEntryOrExit(ctx context.Context, r Request) (Reservation, error) {
 	r.mayBeUnmarkedExit = c.mayBeUnmarkedExit(&r)
-	// An exit must not wait for a whole reading that is going to fail.
-	if r.mayBeUnmarkedExit && c.lacksReading(r.Credential) && !c.refreshPositions(ctx, &r, r.Orders[0].Symbol) {
-		if exit, ok := c.withExitFlag(ctx, r); ok {
-			if reserved, err := c.reserve(ctx, exit); err == nil {
-				return reserved, nil
-			}
-		}
+	refresh := func(name string) bool { return c.refreshPositions(ctx, &r, name) }
+	if r.mayBeUnmarkedExit && c.lacksReading(r.Credential) { // a true entry may wait for the whole reading
+		r.mayBeUnmarkedExit = c.closesPositions(&r, refresh)
 	}
+	asEntry, cancel := ctx, func() {}
+	if r.mayBeUnmarkedExit {
+		asEntry, cancel = ledger.ExitContext(ctx)
+	}
+	defer cancel()
 	reserved, refusal := Reservation{}, r.EntryRefusal
 	if refusal == nil {
-		reserved, refusal = c.reserve(ctx, r)
+		reserved, refusal = c.reserve(asEntry, r)
 	}
+	wasCutShort := r.EntryRefusal == nil && asEntry.Err() != nil
 	if refusal == nil || ctx.Err() != nil {
 		return reserved, refusal
 	}
 	if c.findAmendedExits(ctx, &r) {
 		return c.reserve(ctx, r)
 	}
-	if exit, ok := c.withExitFlag(ctx, r); ok {
+	if exit, ok := c.withExitFlag(r, refresh); ok {
 		c.findAmendedExits(ctx, &exit)
 		if reserved, err := c.reserve(ctx, exit); err == nil || errors.As(err, new(PassingError)) {
 			return reserved, err
 		}
+	}
+	if wasCutShort {
+		return c.reserve(ctx, r)
 	}
 	return Reservation{}, refusal
 }
@@ -59,14 +65,13 @@ func (c *Controls) mayBeUnmarkedExit(r *Request) bool {
 
 // withExitFlag returns the request with the broker's flag for exits, if each futures order is on the closing side of a position. The broker
 // trims or refuses an order that is larger, so the flagged order does only a part of what the bot means.
-func (c *Controls) withExitFlag(ctx context.Context, r Request) (exit Request, ok bool) {
+func (c *Controls) withExitFlag(r Request, refresh func(name string) bool) (exit Request, ok bool) {
 	if r.WithExitFlag == nil || !slices.ContainsFunc(r.Orders, isUnmarked) {
 		return r, false
 	}
 	exit, ok = r.WithExitFlag()
 	exit.hasExitFlag, exit.skipsObserving = true, r.skipsObserving
-	return exit, ok && !slices.ContainsFunc(exit.Orders, isUnmarked) &&
-		c.closesPositions(&r, func(name string) bool { return c.refreshPositions(ctx, &r, name) })
+	return exit, ok && !slices.ContainsFunc(exit.Orders, isUnmarked) && c.closesPositions(&r, refresh)
 }
 
 // isUnmarked reports whether nothing in an order says that it is an exit, or that it takes the place of one.

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/ledger"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -95,7 +96,7 @@ func (c *Controls) refreshOpenOrdersTotal(ctx context.Context, l *Limit) error {
 
 // fetchOpenOrdersTotal reads the open orders from the broker and stores their value.
 func (c *Controls) fetchOpenOrdersTotal(ctx context.Context, l *Limit) (err error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), longestWeighing) // other requests wait for the result
+	ctx, cancel := reader.Lasting(ctx, longestWeighing)
 	defer cancel()
 	next := openOrdersTotal{Began: c.cfg.Clock(), LimitRevision: l.Revision}
 	if next.Value, err = c.valueOpenOrders(ctx, l); err != nil {

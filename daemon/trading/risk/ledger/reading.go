@@ -84,7 +84,7 @@ func (l *Ledger) AdmitEntries(ctx context.Context, of credential.Handle, needs *
 
 // readForOrder is read for a request. Other orders wait for the result, so the reading outlasts ctx.
 func (r *replica) readForOrder(ctx context.Context) error {
-	return r.read(ctx, context.WithoutCancel(ctx))
+	return r.await(ctx, func(work context.Context) error { return r.read(ctx, work) })
 }
 
 // read reads the account and stores the result, unless another caller has just done that. ctx ends the wait for that caller, and work ends

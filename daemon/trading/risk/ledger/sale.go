@@ -91,7 +91,7 @@ func (r *replica) prepareSale(ctx context.Context, sale *book.Order, isDedicated
 	defer cancel()
 	_ = r.followKey(ctx)
 	if b.MayHaveMore(sale, isDedicated) && r.cfg.Needs(r.of) != nil && r.askForBalances() {
-		_ = r.read(ctx, ctx)
+		_ = r.readForOrder(ctx)
 	}
 }
 
@@ -148,17 +148,35 @@ func (r *replica) sellOrAsk(ctx context.Context, s *Sale, at book.Place, store f
 // maxWaitingLookups is how many lookups for exits can run at once for one account.
 const maxWaitingLookups = 128
 
-// askForExit waits for ask until ctx ends. ask goes on afterwards, so that a slow exchange's answer helps the bot's next attempt.
+// askForExit is [replica.await] for a lookup that an exit waits for.
 func (r *replica) askForExit(ctx context.Context, ask func(context.Context) error) error {
-	if r.waitingLookups.Add(1) > maxWaitingLookups || !r.lookups.TryRLock() {
+	if r.waitingLookups.Add(1) > maxWaitingLookups {
 		r.waitingLookups.Add(-1)
+		return reader.ErrBusy
+	}
+	err := r.await(ctx, func(work context.Context) error {
+		defer r.waitingLookups.Add(-1)
+		work, cancel := context.WithTimeout(work, timing.Read)
+		defer cancel()
+		return ask(work)
+	})
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.lastSlow = r.now()
+	}
+	return err
+}
+
+// await waits for ask until ctx ends. ask goes on afterwards, so that a slow exchange's answer helps the next request.
+func (r *replica) await(ctx context.Context, ask func(context.Context) error) error {
+	if !r.lookups.TryRLock() {
 		return reader.ErrBusy
 	}
 	done := make(chan error, 1)
 	go func() {
 		defer r.lookups.RUnlock()
-		defer r.waitingLookups.Add(-1)
-		work, cancel := context.WithTimeout(context.WithoutCancel(ctx), timing.Read)
+		work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		defer cancel()
 		defer context.AfterFunc(r.running, cancel)()
 		done <- ask(work)
@@ -167,11 +185,6 @@ func (r *replica) askForExit(ctx context.Context, ask func(context.Context) erro
 	case err := <-done:
 		return err
 	case <-ctx.Done():
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			r.lastSlow = r.now()
-		}
 		return errors.New("the exchange has not answered in time")
 	}
 }
