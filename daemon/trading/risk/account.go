@@ -14,15 +14,14 @@ import (
 
 	"warder/daemon/core/audit"
 	"warder/daemon/exchange/money"
+	"warder/daemon/trading/reader"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 )
 
 // share is a divisor: a node reserves 1/share of a window's remaining limit at once. Smaller reservations would need more transactions. Larger ones would
 // leave more quota unused on other nodes.
 const share = 4
-
-// lookAhead is how long before the end of a window a node reserves quota for the next window.
-const lookAhead = time.Second
 
 // quotaAccount holds the unspent quota that one node has reserved of a trading limit. [SameOrderPerMinute] has a separate account for each order, and
 // all other rates of a limit share one.
@@ -302,7 +301,7 @@ func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage,
 		return nil
 	}
 	missing := need.Sub(p.left)
-	if s.rate == OpenExposure && !u.Listing.isYoungerThan(maxListingAge, l, now) {
+	if s.rate == OpenExposure && !u.Listing.isYoungerThan(timing.Idle, l, now) {
 		if missing.Sign() <= 0 {
 			return nil
 		}
@@ -318,7 +317,7 @@ func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage,
 		if s.rate == ValuePerHour || s.rate == ValuePerDay || s.rate == OpenExposure {
 			err = UsedUpError{err}
 		}
-		if s.rate == OpenExposure && !u.Listing.isYoungerThan(minListingAge, l, now) {
+		if s.rate == OpenExposure && !u.Listing.isYoungerThan(reader.Pause, l, now) {
 			return staleOpenOrdersError{err}
 		}
 		if l.CountFills && s.rate.isTurnover() {

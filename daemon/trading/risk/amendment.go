@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 )
 
 // proveAmendment makes an amendment an exit, if it changes a known exit into one. Its facts are then those of the changed order, so the
@@ -107,7 +108,7 @@ func (a *admission) amended(ctx context.Context, change *trade.OrderFacts, o tra
 // waitingDirection returns where the market must go to reach an order's trigger. A broker may keep that direction for a new trigger, which
 // can then fire at once.
 func (a *admission) waitingDirection(ctx context.Context, o *trade.OrderFacts) trade.TriggerCondition {
-	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), longExitWait)
+	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), timing.Exit)
 	defer cancel()
 	trigger, isNumber := money.ParsePlain(o.Trigger)
 	if !isNumber || o.Market == nil {

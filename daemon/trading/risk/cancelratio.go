@@ -8,18 +8,15 @@ import (
 	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
 
 const (
 	cancelsPrefix = "trading-cancels"
-	// ratioWindow is the length of the windows in which orders and cancellations are counted.
-	ratioWindow = 10 * time.Minute
 	// minRatioOrders is how many orders a window needs before the ratio limit applies. With fewer, one cancellation would weigh too much.
 	minRatioOrders = 100
-	// publishInterval is how often a node publishes its counts to the other nodes.
-	publishInterval = time.Second
 )
 
 // Counts are the numbers of orders and of cancellations that were sent in one window.
@@ -32,7 +29,7 @@ func (c Counts) plus(more Counts) Counts {
 	return Counts{c.Orders + more.Orders, c.Cancels + more.Cancels}
 }
 
-func ratioWindowAt(t time.Time) int64 { return t.UnixNano() / int64(ratioWindow) }
+func ratioWindowAt(t time.Time) int64 { return t.UnixNano() / int64(timing.RatioWindow) }
 
 // publishedCounts is the replicated record of a limit's counts: by the number of the window, and then by [cancelCounter.id].
 type publishedCounts map[int64]map[string]Counts
@@ -100,7 +97,7 @@ func (c *cancelCounter) check(ctx context.Context, l *Limit, now time.Time) erro
 			return err
 		}
 		return l.exceededError("at most %s%% of the orders may be cancelled, and there were %d cancellations for %d orders; orders are allowed again at %s UTC",
-			l.MaxCancelRatio, sum.Cancels, sum.Orders, now.UTC().Truncate(ratioWindow).Add(ratioWindow).Format("15:04"))
+			l.MaxCancelRatio, sum.Cancels, sum.Orders, now.UTC().Truncate(timing.RatioWindow).Add(timing.RatioWindow).Format("15:04"))
 	})
 }
 
@@ -113,7 +110,7 @@ func (c *cancelCounter) forgetExcept(limits map[limitScope]*Limit) {
 
 // run publishes the counts until ctx ends.
 func (c *cancelCounter) run(ctx context.Context, clock func() time.Time) {
-	tick := time.NewTicker(publishInterval)
+	tick := time.NewTicker(timing.Tick)
 	defer tick.Stop()
 	for {
 		select {
@@ -134,7 +131,7 @@ func (c *cancelCounter) run(ctx context.Context, clock func() time.Time) {
 
 // publish stores this node's counts for a limit if they have changed.
 func (c *cancelCounter) publish(ctx context.Context, o limitScope, own localCounts) error {
-	ctx, cancel := context.WithTimeout(ctx, refillTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timing.Store)
 	defer cancel()
 	return c.db.Update(ctx, func(tx *kv.Tx) error {
 		if _, _, err := tx.Get(o.key(limitPrefix)); err != nil {

@@ -11,10 +11,8 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 )
-
-// The exits of a request wait for a fresh price for shortExitWait, and for longExitWait if no older price admits them.
-const shortExitWait, longExitWait = 200 * time.Millisecond, 1500 * time.Millisecond
 
 // PassingError is a refusal of an exit that will end by itself. The bot must get the broker's code for "try again": freqtrade answers an
 // invalid stop by selling at the market.
@@ -43,10 +41,10 @@ func (a *admission) checkCollar(ctx context.Context, o *trade.OrderFacts, began 
 		stale, _ := errors.AsType[*market.StaleError](err)
 		return stale, narrowest.checkDeviation(deviation, err)
 	}
-	stale, err := check(shortExitWait)
+	stale, err := check(timing.Brief)
 	if stale == nil && err != nil { // in a crash, even a fresh price can be far off
 		ctx = market.WithNewPrice(ctx)
-		stale, err = check(longExitWait)
+		stale, err = check(timing.Exit)
 	}
 	if stale == nil && err != nil && o.PriceIsSlippage && narrowest.BoundsSlippage(a.request.Profile) {
 		return fmt.Errorf("%w; to let market exits pass at any price, run `%s --allow-slippage`", err, narrowest.SetCommand())
@@ -54,10 +52,10 @@ func (a *admission) checkCollar(ctx context.Context, o *trade.OrderFacts, began 
 		return err
 	}
 	// A limit price never fills worse than a market order. So where a market exit passes, passing without a price gives nothing away.
-	wait, admitsMarketExit := longExitWait, a.admitsMarketExit()
+	wait, admitsMarketExit := timing.Exit, a.admitsMarketExit()
 	switch {
 	case !admitsMarketExit:
-		wait = longestWeighing
+		wait = timing.Prices
 	case narrowest.isWithinWidenedCollar(stale):
 		return nil
 	case !stale.HasPrice: // the exit passes without the answer

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -142,7 +143,7 @@ func (c *Controls) spentSince(ctx context.Context, scope limitScope, from uint64
 
 // awaitCrashedQuota calls ReturnCrashedQuota until it succeeds. It fails while the node is sealed or has no quorum.
 func (c *Controls) awaitCrashedQuota(ctx context.Context) {
-	for pause := time.Second; c.ReturnCrashedQuota(ctx) != nil; pause = min(2*pause, time.Minute) {
+	for pause := timing.Tick; c.ReturnCrashedQuota(ctx) != nil; pause = min(2*pause, timing.Idle) {
 		select {
 		case <-ctx.Done():
 			return

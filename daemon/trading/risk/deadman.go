@@ -13,10 +13,8 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/deadman"
+	"warder/daemon/trading/risk/timing"
 )
-
-// timerCheckTimeout is how long a change of a limit waits for the broker to show that the account can have the timers.
-const timerCheckTimeout = 8 * time.Second
 
 // DeadManSwitches returns the dead-man switches that are in force. A node that may have missed a change returns only those of the credentials
 // that it serves without quorum, or else an error.
@@ -87,7 +85,7 @@ func (c *Controls) CheckNewTimers(ctx context.Context, l, previous *Limit, p *br
 	if len(added) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, timerCheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
 	if err := c.cfg.CheckTimers(ctx, l.Credential, added); err != nil {
 		return invalid("cannot confirm that the account can have a dead-man switch: %s; check --markets and --symbols, and see docs/reference/exchanges.md", err.Error())

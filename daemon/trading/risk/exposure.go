@@ -14,21 +14,9 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
-)
-
-const (
-	// listingDelay is how long a confirmed order may take to appear in the broker's list. It allows one second for the broker, plus twice maxListingOffset
-	// for clock skew between nodes.
-	listingDelay     = 2 * time.Second
-	maxListingOffset = 500 * time.Millisecond
-	// longestDelivery is how long an order can take to reach the broker. After that, the broker rejects the order's timestamp.
-	longestDelivery = 2 * time.Minute
-	// minListingAge is the shortest time between two queries for open orders. Each query uses a part of the broker's rate limit.
-	minListingAge = 2 * time.Second
-	// maxListingAge bounds how long nodes overlook orders that were placed without Warder.
-	maxListingAge = time.Minute
 )
 
 // openOrdersTotal is the total value of the orders that a broker has listed as open.
@@ -44,14 +32,14 @@ func (s openOrdersTotal) isYoungerThan(age time.Duration, l *Limit, now time.Tim
 	return s.LimitRevision == l.Revision && now.Sub(s.Began) < age && !s.hasFutureTimestamp(now)
 }
 
-// hasFutureTimestamp reports whether the open orders were listed more than listingDelay after now, which means that a node's clock is wrong.
+// hasFutureTimestamp reports whether the open orders were listed more than timing.Listing after now, which means that a node's clock is wrong.
 func (s openOrdersTotal) hasFutureTimestamp(now time.Time) bool {
-	return s.Began.Sub(now) > listingDelay
+	return s.Began.Sub(now) > timing.Listing
 }
 
-// covers reports whether the total accounts for all orders of the time window. The broker must have listed them over longestDelivery after the window ended.
+// covers reports whether the total accounts for all orders of the time window: none of them can still be on its way.
 func (s openOrdersTotal) covers(window rateWindow) bool {
-	return s.Began.Sub(window.end()) > longestDelivery
+	return s.Began.Sub(window.end()) > timing.Delivery
 }
 
 // staleOpenOrdersError means that an order was refused, but a newer list of the broker's open orders might allow it.
@@ -76,11 +64,11 @@ func (s *spentQuota) confirm(now time.Time) {
 	}
 }
 
-// releaseConfirmedOrders frees the quota of orders that the broker confirmed at least listingDelay before the latest total. That total includes them
+// releaseConfirmedOrders frees the quota of orders that the broker confirmed at least timing.Listing before the latest total. That total includes them
 // if still open.
 func (p *windowQuota) releaseConfirmedOrders(latest openOrdersTotal) {
 	p.confirmed = slices.DeleteFunc(p.confirmed, func(order confirmedOrder) bool {
-		isListed := latest.Began.Sub(order.at) >= listingDelay
+		isListed := latest.Began.Sub(order.at) >= timing.Listing
 		if isListed {
 			p.surplus = p.surplus.Add(order.value)
 		}
@@ -91,12 +79,12 @@ func (p *windowQuota) releaseConfirmedOrders(latest openOrdersTotal) {
 // refreshOpenOrdersTotal calls fetchOpenOrdersTotal, unless it can reuse a recent result.
 func (c *Controls) refreshOpenOrdersTotal(ctx context.Context, l *Limit) error {
 	about := fmt.Sprint("the open exposure of ", l.limitScope(), " in revision ", l.Revision)
-	return c.Reader(l.Credential).Share(ctx, about, c.cfg.Clock().Add(-minListingAge), func() error { return c.fetchOpenOrdersTotal(ctx, l) })
+	return c.Reader(l.Credential).Share(ctx, about, c.cfg.Clock().Add(-reader.Pause), func() error { return c.fetchOpenOrdersTotal(ctx, l) })
 }
 
 // fetchOpenOrdersTotal reads the open orders from the broker and stores their value.
 func (c *Controls) fetchOpenOrdersTotal(ctx context.Context, l *Limit) (err error) {
-	ctx, cancel := reader.Lasting(ctx, longestWeighing)
+	ctx, cancel := reader.Lasting(ctx, timing.Prices)
 	defer cancel()
 	next := openOrdersTotal{Began: c.cfg.Clock(), LimitRevision: l.Revision}
 	if next.Value, err = c.valueOpenOrders(ctx, l); err != nil {

@@ -11,6 +11,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/core/problem"
 	"warder/daemon/trading/outage"
+	"warder/daemon/trading/risk/timing"
 )
 
 // localHalts are the halts that root has stored on this node while it had no quorum. They apply here until the cluster has them.
@@ -106,7 +107,7 @@ func (c *Controls) resumeLocally(ctx context.Context, scope Scope, exitsOnly boo
 
 // replicateLocalHalts makes the local halts apply on all nodes, as soon as this one has a quorum. It returns when ctx ends.
 func (c *Controls) replicateLocalHalts(ctx context.Context) {
-	ticker := time.NewTicker(time.Second)
+	ticker := time.NewTicker(timing.Tick)
 	defer ticker.Stop()
 	for {
 		select {
@@ -125,7 +126,7 @@ func (c *Controls) mergeLocalHalts(ctx context.Context) error {
 	if len(halts) == 0 || c.cfg.Outage.IsSeparated() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, refillTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timing.Store)
 	defer cancel()
 	defer c.reloadAndLog(context.WithoutCancel(ctx))
 	for _, h := range halts {

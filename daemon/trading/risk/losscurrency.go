@@ -7,6 +7,7 @@ import (
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/timing"
 )
 
 // CheckLossCurrency refuses a new daily loss limit for an account that is not kept in dollars. If the broker does not answer, the limit is
@@ -15,7 +16,7 @@ func (c *Controls) CheckLossCurrency(ctx context.Context, l, previous *Limit, p 
 	if l.MaxDailyLoss.IsZero() || !previous.MaxDailyLoss.IsZero() || !p.Account.HasAccountCurrencies() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, timerCheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
 	opened, err := c.Reader(l.Credential).Open(ctx)
 	if err == nil {

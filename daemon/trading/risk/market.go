@@ -12,6 +12,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 )
 
 // Market knows the prices at which orders can be filled. Package market implements it.
@@ -21,9 +22,6 @@ type Market interface {
 	Deviation(ctx context.Context, order trade.OrderFacts) (money.Amount, error)
 	NewDirectory(fetchWithKey market.FetchFunc) *market.Directory
 }
-
-// longestWeighing is how long the orders of a request wait for prices together. Those that can pass as exits instead wait for briefWeighing.
-const longestWeighing, briefWeighing = 5 * time.Second, time.Second
 
 // withKey returns a context in which the market can read prices with a credential's key.
 func (c *Controls) withKey(ctx context.Context, of credential.Handle) context.Context {
@@ -49,9 +47,9 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 			margin = money.Max(margin, l.marketOrderMargin())
 		}
 	}
-	began, wait := time.Now(), longestWeighing
+	began, wait := time.Now(), timing.Prices
 	if a.request.mayBeUnmarkedExit && slices.ContainsFunc(a.orders, func(o order) bool { return o.Effect == trade.Increases }) {
-		wait = briefWeighing
+		wait = timing.BriefPrices
 	}
 	ctx, cancel := context.WithTimeout(a.withKey(ctx, a.request.Credential), wait)
 	defer cancel()

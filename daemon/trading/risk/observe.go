@@ -12,10 +12,8 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
 )
-
-// longestObservation is how long a request waits for the prices, readings and quota of a limit that only observes.
-const longestObservation = 2 * time.Second
 
 // Observation is what the limits that only observe have found out about a request. An amount that is not known is 0.
 type Observation struct {
@@ -57,7 +55,7 @@ func (l *Limit) NotEnforcedWarning() string {
 // reserveObserving tries a request under all its limits. If they would refuse or change it, the limits that only observe are left out. So
 // such a limit never refuses what would pass without it.
 func (c *Controls) reserveObserving(ctx context.Context, r Request) (Reservation, error) {
-	brief, cancel := context.WithTimeout(ctx, longestObservation)
+	brief, cancel := context.WithTimeout(ctx, timing.Observation)
 	defer cancel()
 	var wouldRefuse string
 	reserved, err := c.reserveEntryOrExit(brief, r)
@@ -66,7 +64,7 @@ func (c *Controls) reserveObserving(ctx context.Context, r Request) (Reservation
 		_, wouldRefuse, _ = strings.Cut(refusal.summary, ": ")
 		wouldRefuse = cmp.Or(wouldRefuse, refusal.summary)
 	case err != nil && brief.Err() != nil:
-		wouldRefuse = "the order would have waited for more than " + longestObservation.String() + " for a price, a reading or the cluster"
+		wouldRefuse = "the order would have waited for more than " + timing.Observation.String() + " for a price, a reading or the cluster"
 	case err != nil:
 		wouldRefuse = err.Error()
 	case reserved.NeedsExitFlag():

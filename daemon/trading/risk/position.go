@@ -16,6 +16,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -119,7 +120,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 	} else if at < 0 {
 		return nil
 	}
-	if offset := a.cfg.ClockOffset().Abs(); offset > maxListingOffset {
+	if offset := a.cfg.ClockOffset().Abs(); offset > timing.NodeOffset {
 		return fmt.Errorf("%w: it differs by %s from the other nodes' clocks, which is too much for a limit on positions or losses", ErrClock, offset.Round(time.Millisecond))
 	}
 	if needs.ObservesLoss && a.request.skipsObserving { // another limit needs the reading, but not the loss in it

@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
 )
 
 // Rate names a limit on the total of all orders in a time window.
@@ -51,7 +52,7 @@ func (r Rate) window() windowSpec {
 	case ValuePerHour:
 		return windowSpec{time.Hour, true}
 	default: // ValuePerDay; Limit.validate and UnmarshalText refuse unknown rates
-		return windowSpec{24 * time.Hour, true}
+		return windowSpec{timing.Day, true}
 	}
 }
 
@@ -60,7 +61,7 @@ func (r Rate) isTurnover() bool { return r.window().countsValue && r != OpenExpo
 // maxClockOffset returns the largest clock skew between nodes that the rate tolerates.
 func (r Rate) maxClockOffset() time.Duration {
 	if r == OpenExposure {
-		return maxListingOffset
+		return timing.NodeOffset
 	}
 	return r.window().length / 4
 }
@@ -89,7 +90,7 @@ func (s rateWindow) end() time.Time { return time.Unix(0, (s.number+1)*int64(s.r
 
 // endsSoon reports whether the time window ends so soon that a node should reserve quota for the next window.
 func (s rateWindow) endsSoon(now time.Time) bool {
-	return s.rate != OpenExposure && s.end().Sub(now) < min(lookAhead, s.rate.window().length/2)
+	return s.rate != OpenExposure && s.end().Sub(now) < min(timing.LookAhead, s.rate.window().length/2)
 }
 
 // reservationSize returns how much of the free quota a node reserves in one transaction. It is above 0 if any quota is free.

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
@@ -124,13 +125,6 @@ func (c *Controls) ForgetAccount(ctx context.Context, of credential.Handle) erro
 	return c.ledger.Forget(ctx, of)
 }
 
-const (
-	// idleTime is how long a node keeps unused quota before giving it back to the cluster.
-	idleTime = 5 * time.Second
-	// refillTimeout is the timeout of background quota transactions.
-	refillTimeout = 2 * time.Second
-)
-
 // Run loads the halts and limits again after every change, and reserves parts of limits before orders need them. When ctx ends, it gives back
 // this node's reserved quota and returns ctx's error.
 func (c *Controls) Run(ctx context.Context) error {
@@ -145,12 +139,12 @@ func (c *Controls) Run(ctx context.Context) error {
 	refill := func(ctx context.Context, a *quotaAccount) {
 		refills.Go(func() {
 			defer a.isRefilling.Store(false)
-			ctx, cancel := context.WithTimeout(ctx, refillTimeout)
+			ctx, cancel := context.WithTimeout(ctx, timing.Store)
 			defer cancel()
 			_ = a.reserve(ctx, orderTotals{}, c.cfg.Clock()) // the next order that needs more tries again, and gets the error
 		})
 	}
-	idle := time.NewTicker(idleTime)
+	idle := time.NewTicker(timing.Unused)
 	defer idle.Stop()
 	c.reloadAndLog(ctx)
 	for {

@@ -14,16 +14,11 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/reader"
+	"warder/daemon/trading/risk/timing"
 )
 
-const (
-	// fillsInterval is the time between two reads of the futures orders that have ended. fillsOverlap is how much earlier each of them begins.
-	fillsInterval, fillsOverlap = 2 * time.Minute, 2 * time.Minute
-	// fillsPause is the shortest time between two reads that a used turnover causes.
-	fillsPause = 10 * time.Second
-	// maxRestingOrders is how many futures orders of one credential a node follows. Further ones count in full.
-	maxRestingOrders = 20_000
-)
+// maxRestingOrders is how many futures orders of one credential a node follows. Further ones count in full.
+const maxRestingOrders = 20_000
 
 // restingOrders are the futures entries whose unfilled part this node will give back to the turnover. The ledger does that for spot.
 type restingOrders struct {
@@ -133,8 +128,8 @@ func (s *restingOrders) plan(of credential.Handle, now time.Time, isUsedUp bool)
 		delete(s.byCredential, of)
 		return f, since
 	}
-	earliest := resting.read.Add(-fillsOverlap)
-	if isUsedUp && now.Sub(resting.readForUse).Abs() >= fillsPause {
+	earliest := resting.read.Add(-timing.Refunds)
+	if isUsedUp && now.Sub(resting.readForUse).Abs() >= timing.RefundPause {
 		resting.readForUse, earliest = now, time.Time{}
 	} else if isUsedUp || !resting.hasNews {
 		return f, since
@@ -151,7 +146,7 @@ func (s *restingOrders) plan(of credential.Handle, now time.Time, isUsedUp bool)
 			f.Symbols, f.Lists = append(f.Symbols, o.Symbol), append(f.Lists, o.List)
 		}
 	}
-	return account.Filter{Symbols: sortedSet(f.Symbols), Lists: sortedSet(f.Lists), Kinds: []trade.MarketKind{trade.Futures}}, since.Add(-time.Minute)
+	return account.Filter{Symbols: sortedSet(f.Symbols), Lists: sortedSet(f.Lists), Kinds: []trade.MarketKind{trade.Futures}}, since.Add(-timing.Answer)
 }
 
 // returnUnfilled asks the broker which futures entries have ended, and reports whether any turnover has returned. After an error, the
@@ -161,7 +156,7 @@ func (c *Controls) returnUnfilled(ctx context.Context, of credential.Handle, isU
 	if len(filter.Symbols) == 0 {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, longestWeighing)
+	ctx, cancel := context.WithTimeout(ctx, timing.Prices)
 	defer cancel()
 	opened, err := c.Reader(of).Open(ctx)
 	history, canRead := opened.Source.(reader.FillSource)
@@ -174,7 +169,7 @@ func (c *Controls) returnUnfilled(ctx context.Context, of credential.Handle, isU
 
 // runRefunds gives unspent turnover back until ctx ends.
 func (c *Controls) runRefunds(ctx context.Context) {
-	ticker := time.NewTicker(fillsInterval)
+	ticker := time.NewTicker(timing.Refunds)
 	defer ticker.Stop()
 	for {
 		select {

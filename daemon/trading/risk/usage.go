@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -135,12 +135,8 @@ func (c *Controls) DeleteExpiredRepeatCounts(ctx context.Context) error {
 	return nil
 }
 
-const (
-	// maxSweep is how many counts one transaction deletes.
-	maxSweep = 512
-	// keepRepeats is how long a repeat count outlives its one-minute window. It exceeds the clock skew between nodes.
-	keepRepeats = 2 * time.Minute
-)
+// maxSweep is how many counts one transaction deletes.
+const maxSweep = 512
 
 // deleteExpiredRepeatCount deletes an order's repeat count, unless the order was sent again after DeleteExpiredRepeatCounts found the count.
 func (c *Controls) deleteExpiredRepeatCount(tx *kv.Tx, key kv.Key) error {
@@ -164,7 +160,7 @@ func (c *Controls) isExpiredRepeatCount(record []byte) (bool, error) {
 		return false, err
 	}
 	for number := range u.Reserved[SameOrderPerMinute] {
-		if c.cfg.Clock().Sub(rateWindow{SameOrderPerMinute, number}.end()) < keepRepeats {
+		if c.cfg.Clock().Sub(rateWindow{SameOrderPerMinute, number}.end()) < timing.Repeats {
 			return false, nil
 		}
 	}

@@ -15,10 +15,11 @@ import (
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/risk/timing"
 )
 
 // MaxWithoutQuorum is the longest time without quorum that a limit can state.
-const MaxWithoutQuorum = 24 * time.Hour
+const MaxWithoutQuorum = timing.Day
 
 // timeWithoutQuorum returns the shortest time that the limits state. A limit in money that states none allows none.
 func timeWithoutQuorum(limits []*Limit) (shortest time.Duration) {

@@ -27,6 +27,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 )
 
@@ -84,9 +85,6 @@ func (k *Keeper) takeSigns() map[credential.Handle]time.Time {
 	return seen
 }
 
-// tick is the pause between two checks of all switches.
-const tick = 250 * time.Millisecond
-
 // watch is a node's state for one credential. Each credential has its own goroutine, so that a slow broker delays no other.
 type watch struct {
 	seen   time.Time   // the last sign of life on this node; only Run uses it
@@ -101,7 +99,7 @@ type watch struct {
 func (k *Keeper) Run(ctx context.Context) error {
 	var steps sync.WaitGroup
 	defer steps.Wait()
-	ticker := time.NewTicker(tick)
+	ticker := time.NewTicker(timing.SwitchTick)
 	defer ticker.Stop()
 	watches := map[credential.Handle]*watch{}
 	for {

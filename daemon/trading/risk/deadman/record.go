@@ -8,14 +8,13 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
 
 const (
 	prefix = "trading-dead-man"
-	// writeTimeout limits the wait for the cluster, so that a node soon tries again with a new leader.
-	writeTimeout = 2 * time.Second
 	// credentialDeleted is the failure of a switch whose credential no longer exists.
 	credentialDeleted = "cannot set the timer, because the credential was deleted"
 )
@@ -38,7 +37,7 @@ func (k *Keeper) records(ctx context.Context) ([]record, error) {
 
 // update changes or creates a record. It deletes one that has neither a sign of life nor timers.
 func (k *Keeper) update(ctx context.Context, of credential.Handle, change func(*record)) error {
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timing.Store)
 	defer cancel()
 	return k.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		r := record{Credential: of}

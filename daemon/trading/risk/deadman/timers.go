@@ -13,15 +13,10 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/timing"
 )
 
-const (
-	maxConcurrent = 8 // requests for one credential
-	// A failed request is repeated after a sixth of the timeout, within these bounds. OKX allows one request a second.
-	shortestRetry, longestRetry = time.Second, 10 * time.Second
-	// A request may take a third of the timeout, within these bounds.
-	shortestWait, longestWait = 2 * time.Second, 10 * time.Second
-)
+const maxConcurrent = 8 // requests for one credential
 
 // attempt is the leader's last request for a timer.
 type attempt struct {
@@ -39,9 +34,9 @@ func (a attempt) isDue(timeout time.Duration, r *record, now time.Time) bool {
 	case timeout > 0 && now.Sub(r.Seen) >= timeout:
 		return false // the bots are gone; a timer would now cancel the orders that the owner has placed since
 	case a.at.IsZero() || a.timeout != timeout:
-		return waited >= shortestRetry
+		return waited >= timing.ShortestRetry
 	case a.err != nil:
-		return waited >= min(max(cmp.Or(timeout, r.Timeout)/Renewals/2, shortestRetry), longestRetry)
+		return waited >= min(max(cmp.Or(timeout, r.Timeout)/Renewals/2, timing.ShortestRetry), timing.LongestRetry)
 	}
 	return !a.seen.Equal(r.Seen) && waited >= timeout/Renewals
 }
@@ -101,7 +96,7 @@ func (k *Keeper) sendDue(ctx context.Context, r *record, s Switch, timeouts map[
 		return
 	}
 	client, openErr := k.cfg.OpenAccount(ctx, r.Credential)
-	ctx, cancel := context.WithTimeout(ctx, min(max(cmp.Or(s.Timeout, r.Timeout)/Renewals, shortestWait), longestWait))
+	ctx, cancel := context.WithTimeout(ctx, min(max(cmp.Or(s.Timeout, r.Timeout)/Renewals, timing.ShortestWait), timing.LongestWait))
 	defer cancel()
 	errs := make([]error, len(due))
 	var requests errgroup.Group

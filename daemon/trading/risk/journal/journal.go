@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -21,7 +22,6 @@ const (
 	resultsPrefix = "trading-results"
 	fillsPrefix   = "trading-fills"
 
-	oneDay = 24 * time.Hour
 	// keptDays is how many days before today the journal keeps.
 	keptDays = 90
 )
@@ -41,7 +41,9 @@ func IsEnabled(tx *kv.Tx) bool {
 }
 
 // age returns how many midnights in UTC lie between a time and now.
-func age(at, now time.Time) int { return int(now.Truncate(oneDay).Sub(at.Truncate(oneDay)) / oneDay) }
+func age(at, now time.Time) int {
+	return int(now.Truncate(timing.Day).Sub(at.Truncate(timing.Day)) / timing.Day)
+}
 
 // Forget deletes the journal of a credential.
 func Forget(ctx context.Context, db *kv.DB, of credential.Handle) error {

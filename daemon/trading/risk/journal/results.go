@@ -6,6 +6,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -34,18 +35,15 @@ type point struct {
 	Result money.Amount `json:"result"` // of the day so far
 }
 
-// finestStep is the time between the points of today, and so between two writes.
-const finestStep = 5 * time.Minute
-
 // stepAt returns the time between the points of a day, which grows with its age.
 func stepAt(at, now time.Time) time.Duration {
 	switch days := age(at, now); {
 	case days <= 1:
-		return finestStep
+		return timing.StepToday
 	case days <= 8:
-		return time.Hour
+		return timing.StepInWeek
 	}
-	return 6 * time.Hour
+	return timing.StepLater
 }
 
 func dateOf(at time.Time) string { return at.UTC().Format(time.DateOnly) }
@@ -55,7 +53,7 @@ func dateOf(at time.Time) string { return at.UTC().Format(time.DateOnly) }
 func AddReading(tx *kv.Tx, of credential.Handle, last, next Reading) {
 	due := []Reading{last, next}
 	if last.Since.Equal(next.Since) {
-		if last.At.Truncate(finestStep).Equal(next.At.Truncate(finestStep)) {
+		if last.At.Truncate(timing.StepToday).Equal(next.At.Truncate(timing.StepToday)) {
 			return
 		}
 		due = due[1:]
@@ -81,7 +79,7 @@ func (d *day) add(r Reading) {
 	if count > 0 && at.Before(d.last().At) { // the nodes' clocks differ
 		at = d.last().At
 	}
-	if count > 1 && !at.Truncate(finestStep).After(d.last().At) || count == 1 && at.Equal(d.last().At) {
+	if count > 1 && !at.Truncate(timing.StepToday).After(d.last().At) || count == 1 && at.Equal(d.last().At) {
 		d.Points = d.Points[:count-1]
 	}
 	d.Points = append(d.Points, point{at, r.Equity, d.Earlier.Sub(r.Loss)})
@@ -95,7 +93,7 @@ func (d *day) tidy(now time.Time) change {
 		return remove
 	}
 	step, count := stepAt(d.last().At, now), len(d.Points)
-	if step == finestStep {
+	if step == timing.StepToday {
 		return keep
 	}
 	slices.Reverse(d.Points)

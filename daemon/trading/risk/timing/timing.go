@@ -9,6 +9,8 @@ import "time"
 const (
 	// Listing is how long a confirmed order usually takes to appear in the exchange's lists: a second, and one more for the nodes' clocks.
 	Listing = 2 * time.Second
+	// NodeOffset is how far a node's clock may differ from the others' if it relies on their readings.
+	NodeOffset = 500 * time.Millisecond
 	// ClockError is how far a node can be wrong about the exchange's time.
 	ClockError = 2 * time.Second
 	// Delivery is how long an order can take to reach any exchange. After that, the exchange refuses its timestamp.
@@ -25,6 +27,10 @@ const (
 	Exit = 1500 * time.Millisecond
 	// Brief is how long an exit waits for a fresher price than the one that it has.
 	Brief = 200 * time.Millisecond
+	// Prices is how long the orders of a request wait for prices together. Those that can pass as exits instead wait for BriefPrices.
+	Prices, BriefPrices = 5 * time.Second, time.Second
+	// Observation is how long a request waits for the prices, readings and quota of a limit that only observes.
+	Observation = 2 * time.Second
 	// Store bounds a transaction that no order waits for.
 	Store = 2 * time.Second
 	// Read bounds one reading of an account.
@@ -37,7 +43,7 @@ const (
 
 // How nodes share the book and the limits.
 const (
-	// Tick is how often a node publishes its orders, and checks whether a reading is due.
+	// Tick is how often a node publishes its orders, counts and halts, and checks whether a reading is due.
 	Tick = time.Second
 	// PublishPause is the shortest time between two transactions that publish spot orders before the next tick.
 	PublishPause = 200 * time.Millisecond
@@ -47,6 +53,12 @@ const (
 	Allowance = 10 * time.Second
 	// Unused is how long a node keeps a part of a limit that no order uses.
 	Unused = 5 * time.Second
+	// LookAhead is how long before the end of a window a node reserves quota for the next window.
+	LookAhead = time.Second
+	// RatioWindow is the length of the windows in which orders and cancellations are counted.
+	RatioWindow = 10 * time.Minute
+	// Repeats is how long a count of repeated orders outlives its window. It exceeds the difference between the nodes' clocks.
+	Repeats = 2 * time.Minute
 )
 
 // How often a node reads an account.
@@ -57,6 +69,8 @@ const (
 	Cheap = 5 * time.Second
 	// Balances is how old the balances may be. A difference to the bots' coins counts after half of it.
 	Balances = 30 * time.Second
+	// Refunds is the time between two reads of the futures orders that have ended, and their overlap. A used turnover causes one in RefundPause.
+	Refunds, RefundPause = 2 * time.Minute, 10 * time.Second
 	// FlowStep is how old a valuation must be before transfers are read only from then on.
 	FlowStep = 10 * time.Minute
 )
@@ -68,3 +82,16 @@ const (
 	// Return is for how long missing coins can come back to the bots. An exchange's balance can be wrong for some minutes.
 	Return = 15 * time.Minute
 )
+
+// How the leader renews the timers of dead-man switches.
+const (
+	// SwitchTick is the pause between two checks of all switches.
+	SwitchTick = 250 * time.Millisecond
+	// A failed request is repeated after a sixth of the timeout, within these bounds. OKX allows one request a second.
+	ShortestRetry, LongestRetry = time.Second, 10 * time.Second
+	// A request may take a third of the timeout, within these bounds.
+	ShortestWait, LongestWait = 2 * time.Second, 10 * time.Second
+)
+
+// The time between the journal's points grows with their age. StepToday is also the time between two writes.
+const StepToday, StepInWeek, StepLater = 5 * time.Minute, time.Hour, 6 * time.Hour
