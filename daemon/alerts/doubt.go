@@ -26,8 +26,8 @@ func saleInDoubt(o *gateway.Observed, node string, now time.Time) detect.Finding
 	}
 }
 
-// newOversales returns a finding for each question about a bot's coins that this leader has not reported yet.
-func (w *watcher) newOversales() (findings []detect.Finding) {
+// newQuestions returns a finding for each question of the books that this leader has not reported yet.
+func (w *watcher) newQuestions() (findings []detect.Finding) {
 	if !w.node.Leads() {
 		return nil
 	}
@@ -35,16 +35,20 @@ func (w *watcher) newOversales() (findings []detect.Finding) {
 	for of, questions := range w.trading.Risk.Ledger().Questions() {
 		for _, q := range questions {
 			f := detect.Finding{Kind: detect.SaleInDoubt, Identity: q.Owner.String(), Credential: of.String(), Time: w.node.Clock(), Summary: q.Text}
-			if q.Topic == book.Oversold {
+			switch q.Topic {
+			case book.Oversold:
 				f.Kind, f.Summary = detect.Oversold, fmt.Sprintf(`%s has sold %s more of %s than its confirmed coins, so its entries are refused. `+
 					`Check the account, and run "warder limit assign %s --identity %[1]s %[3]s=QUANTITY" with what the bot still has.`, q.Owner, q.Qty, q.Symbol, of)
+			case book.LostBudget:
+				f.Kind, f.Identity, f.Summary = detect.LostBudget, "", fmt.Sprintf("In %s, %s", of, q.Text)
+			case book.InDoubt:
 			}
 			current[f.Summary] = true
-			if !w.oversales[f.Summary] && q.Topic != book.LostBudget {
+			if !w.questions[f.Summary] {
 				findings = append(findings, f)
 			}
 		}
 	}
-	w.oversales = current
+	w.questions = current
 	return findings
 }

@@ -42,7 +42,7 @@ type watcher struct {
 	reviewer    *review.Reviewer
 	reviewFails bool
 	analysedAt  atomic.Int64             // Unix time of the last analysis as the leader
-	oversales   map[string]bool          // the summaries of those that were reported
+	questions   map[string]bool          // the summaries of those that were reported
 	misused     map[string]bool          // the lease misuses that were reported
 	audited     map[string]policy.Action // the responses that are recorded and have no outcome yet, by the alert's ID
 
@@ -160,7 +160,7 @@ func (w *watcher) raiseAndRespond(ctx context.Context) error {
 		case <-tick.C:
 			w.queue(w.feeds.Step(w.node.Clock())...)
 			w.queue(w.newLeaseMisuses()...)
-			w.queue(w.newOversales()...)
+			w.queue(w.newQuestions()...)
 			w.queue(w.blockades.findings(w.node.Clock(), w.nodeName, w.trading.Risk.Halts())...)
 		}
 	}

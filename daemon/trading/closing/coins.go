@@ -412,7 +412,7 @@ func (c *coins) search(ctx context.Context, facts *trade.OrderFacts, sent time.T
 // noteDoubt describes the bot's orders whose outcome is not known, and reports whether there are any.
 func (c *coins) noteDoubt() bool {
 	if !c.holding.InDoubt.IsZero() {
-		c.notef("the exchange has not confirmed orders for %s; Warder knows their outcome within about two minutes, so repeat the command then", c.holding.InDoubt)
+		c.notef("the exchange has not confirmed orders for %s; Warder knows their outcome within about three minutes, so repeat the command then", c.holding.InDoubt)
 	}
 	if !c.holding.Unconfirmed.IsZero() {
 		c.notef("orders worth %s have ended in an unknown way; check the account, and run: warder limit assign %s --identity %s %s=QUANTITY",

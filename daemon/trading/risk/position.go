@@ -58,7 +58,9 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Ne
 			needs.ObservesLoss, needs.Budget = l.Observe, l.MaxPosition
 		}
 	}
+	spending := map[identity.Name]money.Amount{} // several credentials of a namespace can have keys of one account
 	for _, l := range limits {
+		spending[l.Credential.Namespace] = spending[l.Credential.Namespace].Add(l.MaxPosition).Add(l.MaxDailyLoss)
 		if needs := all[l.Credential]; needs != nil && l.Dedicated {
 			needs.IsDedicated = true
 		}
@@ -66,6 +68,9 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Ne
 	for of, needs := range all {
 		if needsAllKinds[of] {
 			needs.Filter.Kinds = nil
+		}
+		if l := limits[limitScope{credential: of}]; l != nil && !l.MaxPosition.IsZero() && !l.MaxDailyLoss.IsZero() && slices.Equal(l.Markets, []trade.MarketKind{trade.Spot}) {
+			needs.MaxSpending = spending[of.Namespace]
 		}
 		needs.SetScope()
 	}

@@ -317,3 +317,25 @@ func TestPeakMovesAtMidnightToTheLowestOfSeveralReadings(t *testing.T) {
 		t.Errorf("after a reset, the drawdown is %s, %v", e.status(n).Drawdown, err)
 	}
 }
+
+func TestCashThatNoOrderCanHaveSpentIsReported(t *testing.T) {
+	for name, c := range map[string]struct {
+		balances []int64
+		notice   string
+	}{
+		"at once":             {[]int64{20_000, 20_000}, "80000 USDT have left the account"},
+		"in steps":            {[]int64{99_300, 98_600, 97_900}, "2100 USDT have left the account"},
+		"within the limits":   {[]int64{98_800, 98_800}, ""},
+		"one balance is zero": {[]int64{0, 100_000, 100_000}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, n := openWithDefaults(t, 0)
+			for _, cash := range append([]int64{100_000}, c.balances...) {
+				e.balances["USDT"] = money.Int(cash)
+				e.wait(time.Minute)
+				e.status(n)
+			}
+			e.want(n, 0, 0, c.notice)
+		})
+	}
+}

@@ -79,6 +79,11 @@ func incidentsAtTheExchange() []incident {
 		{name: "conversion of the coins", want: []string{"alert missing-coins", " BTC have left"}, plant: func(b *watchedBot) {
 			b.account.SetBalance(b.instrument.Wallet, "BTC", takeCoins(b))
 		}},
+		{
+			name: "purchase in a symbol of no limit", want: []string{"alert missing-coins", " USDT have left"},
+			prepare: func(b *watchedBot) { b.account.SetBalance(b.instrument.Wallet, "USDT", 100_000) },
+			plant:   func(b *watchedBot) { b.account.SetBalance(b.instrument.Wallet, "USDT", 20_000) },
+		},
 		{name: "transfer out of futures", market: "binance-futures", want: []string{"alert foreign-transfer", "300 USD left"}, plant: func(b *watchedBot) {
 			b.account.Deposit(b.instrument.Wallet, b.instrument.Quote, -300)
 		}},

@@ -47,6 +47,7 @@ const (
 	SaleInDoubt     Kind = "sale-in-doubt"
 	Oversold        Kind = "oversold"
 	LostStop        Kind = "lost-stop"
+	LostBudget      Kind = "lost-budget"
 )
 
 // Description says what a kind of alert is about.
@@ -61,7 +62,7 @@ func Kinds() []Description {
 		{ForeignOrder, "an order or a fill that did not come through Warder"},
 		{ForeignTransfer, "a withdrawal or a transfer that did not come through Warder"},
 		{Outflow, "a withdrawal or a transfer that may have come through Warder"},
-		{MissingCoins, "the balance lacks coins of the bots, and no order or outflow explains that"},
+		{MissingCoins, "the balance lacks cash or coins of the bots, and no order or outflow explains that"},
 		{KeyChange, "a new key at the exchange, or new rights of the stored key"},
 		{Blind, "Warder cannot review an account, or cannot tell whose an order is"},
 		{DeadKey, "the exchange rejects the stored key"},
@@ -84,9 +85,10 @@ func Kinds() []Description {
 		{Decoy, "somebody tries to use a decoy credential"},
 		{RefusedExit, "Warder refuses a bot's exit or cancellation"},
 		{BlockedEntries, "a bot reaches a limit, or Warder refuses all its entries for a minute"},
-		{SaleInDoubt, "a bot sells coins that it does not have for certain"},
+		{SaleInDoubt, "a bot sells coins that it does not have for certain, or Warder cannot find out which it has"},
 		{Oversold, "a bot has sold more than its own coins"},
 		{LostStop, "closing has cancelled a stop, and the position may still be open"},
+		{LostBudget, "the bots of a credential have lost their budget, and no drawdown stops them"},
 	}
 }
 
@@ -97,7 +99,7 @@ func (k Kind) Exists() bool {
 
 // IsAboutAccount reports whether alerts of the kind are about an account at an exchange, and not about an identity.
 func (k Kind) IsAboutAccount() bool {
-	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, MissingCoins, KeyChange, Blind, DeadKey, Liquidation}, k)
+	return slices.Contains([]Kind{ForeignOrder, ForeignTransfer, Outflow, MissingCoins, KeyChange, Blind, DeadKey, Liquidation, LostBudget}, k)
 }
 
 // NamesRemedy reports whether alerts of the kind say what keeps or may keep a bot from trading, and name the command that helps.

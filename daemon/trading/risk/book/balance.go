@@ -18,6 +18,7 @@ type Balances struct {
 	Splits []string            `json:"splits,omitempty"` // the IDs of the recent splits that the bots' coins include
 	// ShowSales means that the account is dedicated, and that the exchange sells no missing coins.
 	ShowSales bool `json:"show_sales,omitempty"`
+	Cash      Cash `json:"cash,omitzero"`
 }
 
 // Add notes that a symbol trades an asset.
@@ -129,14 +130,14 @@ func (b *Book) AreBalancesDue(s *Snapshot) bool {
 	return b.Reading.Scope != s.Scope || wouldHalt || age >= timing.Balances || age >= timing.Balances/2 && isWaiting || age >= timing.Cheap && hasTraded
 }
 
-// HasDifference reports whether a balance differs from the bots' coins, and a later one must confirm that.
+// HasDifference reports whether a balance differs from the book, and a later one must confirm that.
 func (b *Book) HasDifference() bool {
 	for _, each := range b.Balances.Assets {
 		if !each.Difference.IsZero() {
 			return true
 		}
 	}
-	return false
+	return b.Balances.Cash.IsLow
 }
 
 // HasCoins reports whether a bot has coins, or missing ones that can come back.
@@ -183,6 +184,7 @@ func (b *Book) compareBalances(s *Snapshot) {
 		return
 	}
 	b.Balances = Balances{At: read.At, Assets: cloneValues(read.Assets), Splits: slices.Clone(read.Splits), ShowSales: read.ShowSales}
+	b.Balances.Cash = b.compareCash(last.Cash, read.Cash, s)
 	for _, asset := range sortedKeys(read.Assets) {
 		c := b.newComparing(asset, last.Assets[asset], s)
 		c.applySplits(last.Splits)

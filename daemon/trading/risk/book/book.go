@@ -60,6 +60,8 @@ type Rules struct {
 	MaxLoss, MaxDrawdown money.Amount // 0 for no limit
 	// Budget is the drawdown that the owner must hear of, if there is no MaxDrawdown.
 	Budget money.Amount
+	// MaxSpending is the most of the cash that Warder's bots can spend, or 0 if no limit bounds that.
+	MaxSpending money.Amount
 	// ObservesLoss means that reaching MaxLoss or MaxDrawdown halts nothing. IsEnforced means that some limit does not only observe.
 	ObservesLoss, IsEnforced bool
 	// Dust is the value of coins, all together, that may lack a price without stopping entries.

@@ -61,7 +61,7 @@ func (b *Book) restrict(now time.Time) {
 				b.notify(now, "%s", q.Text)
 			}
 		}
-		b.Total, b.Day.Owners, b.Day.Moved = Total{}, nil, nil
+		b.Total, b.Day.Owners, b.Day.Moved, b.Balances.Cash = Total{}, nil, nil, Cash{}
 	}
 	if !f.Balances {
 		b.Reading.Sizes, b.Reading.Ended, b.Day.Unpriced = nil, time.Time{}, nil

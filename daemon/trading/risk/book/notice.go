@@ -103,7 +103,7 @@ func (b *Book) Stopped(name string) string {
 	return ""
 }
 
-// MissingCoins is a notice about coins of the bots that the balance lacks.
+// MissingCoins is a notice about cash, or coins of the bots, that the balance lacks.
 type MissingCoins struct {
 	At          time.Time // in UTC
 	Asset, Text string
@@ -112,7 +112,7 @@ type MissingCoins struct {
 // MissingCoins returns these notices.
 func (b *Book) MissingCoins() (all []MissingCoins) {
 	for _, n := range b.Notices {
-		if start, isAboutThem := strings.CutSuffix(n.Text, haveLeft); isAboutThem {
+		if start := strings.TrimSuffix(strings.TrimSuffix(n.Text, haveLeft), cashHasLeft); start != n.Text {
 			all = append(all, MissingCoins{n.At.UTC(), start[strings.LastIndexByte(start, ' ')+1:], n.Text})
 		}
 	}

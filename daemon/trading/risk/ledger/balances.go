@@ -37,10 +37,14 @@ func (g *reading) readBalances(ctx context.Context) error {
 		read.Add(asset, name)
 		hasShares = hasShares || profile.IsShare(name)
 	}
-	if len(read.Assets) == 0 {
+	assets, cash := slices.Sorted(maps.Keys(read.Assets)), profile.QuoteCurrency(symbols[0])
+	if !g.needs.MaxSpending.IsZero() && cash != "" && b.Formats.Release040 {
+		assets, read.Cash = appendNew(assets, cash), book.Cash{Asset: cash, Since: read.At}
+	}
+	if len(assets) == 0 {
 		return nil
 	}
-	amounts, err := g.exchange.Balances(ctx, slices.Sorted(maps.Keys(read.Assets)))
+	amounts, err := g.exchange.Balances(ctx, assets)
 	if err == nil && hasShares { // an exchange can list a split a day before its shares
 		read.Splits = nil
 		read.ListedSplits, err = g.exchange.Splits(ctx, later(b.Balances.At, read.At.Add(-90*timing.Day)).Add(-timing.Day))
@@ -51,6 +55,7 @@ func (g *reading) readBalances(ctx context.Context) error {
 		g.s.MayNotReadBalances = errors.Is(err, account.ErrNoAccess)
 		return nil
 	}
+	read.Cash.Qty = amounts[read.Cash.Asset]
 	for asset, each := range read.Assets {
 		each.Qty = money.Max(zero, amounts[asset])
 	}
