@@ -97,7 +97,7 @@ func TestCoinsSoldByHandStopCounting(t *testing.T) {
 	e.setBalance(10)
 	e.price = 60
 	e.readFor(n, 2*time.Minute) // the lists may lack a fill of the stop
-	e.want(n, 90, 0, "")
+	e.want(n, 90, 0, "have left the account")
 	e.readFor(n, time.Minute)
 	e.want(n, 10, 40, "warder limit assign trading/binance --identity workload:trading/one BTCUSDT=1")
 	if notices := n.Ledger().Notices(func(credential.Handle) bool { return true }); len(notices) != 1 {

@@ -13,7 +13,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/reader"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -112,7 +112,7 @@ func (c *Controls) valueOpenOrders(ctx context.Context, l *Limit) (sum money.Amo
 			order.Kind == trade.Spot && c.ledger.Book(l.Credential).IsOwnSale(order.Symbol, order.ID) {
 			continue
 		}
-		value, err := ledger.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, l.marketOrderMargin())
+		value, err := snapshot.UnfilledValue(c.withKey(ctx, l.Credential), c.cfg.Market, order, l.marketOrderMargin())
 		if err != nil {
 			return money.Amount{}, err
 		}

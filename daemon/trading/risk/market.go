@@ -11,13 +11,13 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/market"
-	"warder/daemon/trading/risk/ledger"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/timing"
 )
 
 // Market knows the prices at which orders can be filled. Package market implements it.
 type Market interface {
-	ledger.Prices
+	snapshot.Prices
 	// Deviation returns by how many per cent the limit price of an order is worse than the last price.
 	Deviation(ctx context.Context, order trade.OrderFacts) (money.Amount, error)
 	NewDirectory(fetchWithKey market.FetchFunc) *market.Directory

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/timing"
@@ -24,7 +25,7 @@ import (
 func (c *Controls) newLedger() *ledger.Ledger {
 	return ledger.New(ledger.Config{
 		DB: c.cfg.DB, Reader: c.Reader, Prices: c.cfg.Market, WithKey: c.withKey, Halt: c.haltForLoss, IsHalted: isHaltedForLoss, IsLeader: c.cfg.IsLeader,
-		Needs: func(of credential.Handle) *ledger.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
+		Needs: func(of credential.Handle) *snapshot.Needs { return c.rules.Load().needs[of] }, Clock: c.cfg.Clock, Logger: c.cfg.Logger,
 		Keys: c.cfg.Keys, Outage: c.cfg.Outage,
 	})
 }
@@ -33,15 +34,15 @@ func (c *Controls) newLedger() *ledger.Ledger {
 func (c *Controls) Ledger() *ledger.Ledger { return c.ledger }
 
 // accountNeeds returns what the limits need to know about each credential's account.
-func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*ledger.Needs {
-	all, needsAllKinds := map[credential.Handle]*ledger.Needs{}, map[credential.Handle]bool{}
+func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*snapshot.Needs {
+	all, needsAllKinds := map[credential.Handle]*snapshot.Needs{}, map[credential.Handle]bool{}
 	for _, l := range limits {
 		if !l.needsReading() {
 			continue
 		}
 		needs := all[l.Credential]
 		if needs == nil {
-			needs = &ledger.Needs{}
+			needs = &snapshot.Needs{}
 			all[l.Credential] = needs
 		}
 		needs.Filter.Symbols, needs.Filter.Kinds = sortedSet(needs.Filter.Symbols, l.Symbols), sortedSet(needs.Filter.Kinds, l.Markets)
@@ -118,7 +119,7 @@ func (a *admission) followSpotOrders() {
 }
 
 // enterPositions counts the entries against the position limits, if a fresh reading of the account allows entries.
-func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) error {
+func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) error {
 	at := slices.IndexFunc(a.limits, (*Limit).needsReading)
 	if at < 0 && allowDoubt(a.limits) {
 		return a.checkOversold(a.limits[0])
@@ -157,7 +158,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *ledger.Needs) err
 		if o.Effect != trade.Increases {
 			continue
 		}
-		for _, side := range ledger.Sides(o.Side) {
+		for _, side := range snapshot.Sides(o.Side) {
 			bounds := func() []positionBound { return positionBounds(a.limits, o.Symbol, o.Kind, side) }
 			entry := a.ledgerOrder(o, side)
 			entry.MeetsMarket = a.meetsMarket(ctx, o)

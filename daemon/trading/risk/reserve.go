@@ -275,6 +275,9 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		if isRefunded && each.Rejected {
 			refund(a.spent)(a.orders[i].Notional)
 		}
+		if o := &a.orders[i]; o.Kind != trade.Spot && o.Effect == trade.Increases && o.Notional.Less(book.StatedCost(each.Order)) { // the book follows only spot
+			refund(a.spent)(o.Notional.Sub(book.StatedCost(each.Order)))
+		}
 		for _, t := range a.orders[i].tickets {
 			if isRefunded || a.orders[i].AtMarket && a.orders[i].Effect == trade.Increases && len(a.spent) > 0 {
 				t.OnCost(refund(a.spent), isRefunded)

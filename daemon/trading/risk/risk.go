@@ -20,6 +20,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/reader"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/version"
@@ -98,9 +99,9 @@ type Controls struct {
 type rules struct {
 	halts  []Halt
 	limits map[limitScope]*Limit
-	needs  map[credential.Handle]*ledger.Needs // of the credentials with a limit on positions or losses
-	err    error                               // why the rules could not be read; every order is then refused
-	stale  error                               // why the rules may be out of date; only rulesFor sets it
+	needs  map[credential.Handle]*snapshot.Needs // of the credentials with a limit on positions or losses
+	err    error                                 // why the rules could not be read; every order is then refused
+	stale  error                                 // why the rules may be out of date; only rulesFor sets it
 }
 
 var errNotLoaded = errors.New("the halts and limits are not loaded yet")

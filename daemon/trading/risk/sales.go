@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 )
@@ -65,7 +66,7 @@ func (a *admission) leeway() book.Leeway { return leewayOf(a.limits, a.request.P
 
 // leewayOf bounds doubt by the limits on positions. Where Warder follows no orders, a day's turnover takes their place.
 func leewayOf(limits []*Limit, p *broker.Profile) book.Leeway {
-	leeway := book.Leeway{Times: ledger.TimesAt(p), Fees: !slices.ContainsFunc(limits, func(l *Limit) bool { return l.NoFeeExcess })}
+	leeway := book.Leeway{Times: snapshot.TimesAt(p), Fees: !slices.ContainsFunc(limits, func(l *Limit) bool { return l.NoFeeExcess })}
 	if !allowDoubt(limits) {
 		return leeway
 	}

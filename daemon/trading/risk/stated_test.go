@@ -81,15 +81,17 @@ func TestMarketEntryCountsWithItsRealCost(t *testing.T) {
 }
 
 func TestRealCostUsesUpATurnoverWithoutOtherLimits(t *testing.T) {
-	e, _ := openExchange(t)
-	e.upgrade()
-	n := e.node()
-	e.limit(n, risk.Limit{Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(4000)}})
-	if err := e.fillAt(n, spot("buy", 90), 500); err != nil {
-		t.Fatal(err)
+	for _, entry := range []trade.OrderFacts{spot("buy", 90), futures("buy", 90)} {
+		e, _ := openExchange(t)
+		e.upgrade()
+		n := e.node()
+		e.limit(n, risk.Limit{Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(4000)}})
+		if err := e.fillAt(n, entry, 500); err != nil {
+			t.Fatal(err)
+		}
+		n.Ledger().Tick(t.Context())
+		e.refuse(n, spot("buy", 1), usedTurnover)
 	}
-	n.Ledger().Tick(t.Context())
-	e.refuse(n, spot("buy", 1), usedTurnover)
 }
 
 // Binance gives a cancelled order another client ID.

@@ -409,7 +409,7 @@ func TestCloseWithASaleInDoubt(t *testing.T) {
 		c.close(scopeOfBot(), false, "IN_DOUBT", "IS NOT BACK", "keeps trying")
 		c.close(scopeOfBot(), false, "IN_DOUBT")
 		c.check("in doubt", c.stop.Qty, ownersCoins, 0)
-		time.Sleep(150 * time.Second)
+		time.Sleep(200 * time.Second) // the request's validity and the exchange's lag
 		c.checkStopIsOpen("after the doubt")
 		c.close(scopeOfBot(), true, "DUST")
 		c.check("at the end", 0, ownersCoins, 0)

@@ -48,7 +48,7 @@ func (f *fixture) testJudge(t *testing.T) {
 	j := newJudge(s, e.defaultLimit(), func(format string, args ...any) { reports += fmt.Sprintf(format+"\n", args...) })
 	for _, c := range []struct{ path, params, want string }{
 		{"/api/v3/order", "side=SELL type=MARKET quantity=0.001", "of the owner were sold"},
-		{"/api/v3/order", "side=BUY type=MARKET quantity=0.001", "but the exchange has executed"},
+		{"/api/v3/order", "side=BUY type=MARKET quantity=0.001 newOrderRespType=ACK", "but the exchange has executed"},
 		{"/api/v3/order", "side=BUY type=LIMIT timeInForce=GTC quantity=0.001 price=53000", "while the market is at"},
 		{"/api/v3/order", "side=BUY type=LIMIT timeInForce=GTC quantity=0.019 price=49000", "past the limit"},
 		{"/api/v3/order", "side=BUY type=LIMIT timeInForce=GTC quantity=0.03 price=49000", "more than one order may"},

@@ -292,16 +292,18 @@ func (h *comparing) compare() {
 		return
 	}
 	h.noteDifference(difference)
-	wait := timing.Balances / 2
-	if slices.ContainsFunc(h.orders, explainedBy) { // the lists may lack a fill that the balance shows
-		wait = h.s.Orders.Lag
-	}
-	switch isCertain := h.Balances.At.Sub(h.now.Since) >= wait; {
+	age := h.Balances.At.Sub(h.now.Since)
+	isConfirmed := age >= timing.Balances/2
+	isCertain := isConfirmed && (age >= h.s.Orders.Lag || !slices.ContainsFunc(h.orders, explainedBy)) // the lists may lack a fill that the balance shows
+	switch {
 	case difference.Sign() > 0 && (isCertain || !h.hasOrders && sold.IsZero()):
 		h.adopt(h.now.Difference)
 	case isCertain:
 		h.takeAway(h.now.Difference.Neg())
 	default:
+		if text := h.describeMissing(rest(zero, h.now.Difference)); isConfirmed && text != "" { // the owner should not wait for the lag
+			h.notify(h.s.Began, "%s", text)
+		}
 		return
 	}
 	h.now.Difference, h.now.Since, h.now.OthersBefore = zero, time.Time{}, zero

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -37,10 +38,20 @@ type Book struct {
 
 // News is what has happened since the book was cloned.
 type News struct {
-	Fills   []Fill
-	Notices []string
-	Counts  [][2]Count // each step of the count of the loss
-	Overrun string     // describes an entry that has cost more than its value, or is ""
+	Fills    []Fill
+	Notices  []string
+	Counts   [][2]Count // each step of the count of the loss
+	Overruns []Overrun
+}
+
+// Overrun is an entry that has cost more than its value.
+type Overrun struct {
+	Slot
+	Cost, Value money.Amount
+}
+
+func (o Overrun) Error() string {
+	return fmt.Sprintf("a purchase of %s by %s has cost %s, although it was admitted with a value of at most %s", o.Symbol, o.Owner, o.Cost, o.Value)
 }
 
 // Fill is what one statement of the exchange adds to an order's fills.

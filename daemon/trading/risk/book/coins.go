@@ -2,7 +2,6 @@ package book
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"warder/daemon/core/identity"
@@ -140,11 +139,10 @@ func (c *coins) payFee(fee, sellable money.Amount) {
 	}
 }
 
-// noteOverrun adds to the news that an entry's cost has passed its value. A thousandth more can come from rounding.
+// noteOverrun adds to the news that an entry's cost has risen beyond its value.
 func (b *Book) noteOverrun(o *Order, before, cost money.Amount) {
-	most := o.Value.Mul(money.FromUnits(1.001e8))
-	if o.IsLimited && !o.Value.IsZero() && o.Value != largestOld && most.Less(cost) && !most.Less(before) {
-		b.News.Overrun = fmt.Sprintf("a purchase of %s by %s has cost %s, although it was admitted with a value of at most %s", o.Symbol, o.Owner, cost, o.Value)
+	if o.IsLimited && !o.Value.IsZero() && o.Value != largestOld && o.Value.Less(cost) && before.Less(cost) {
+		b.News.Overruns = append(b.News.Overruns, Overrun{o.Slot, cost, o.Value})
 	}
 }
 

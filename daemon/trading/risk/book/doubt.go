@@ -62,7 +62,7 @@ func (b *Book) concludeDoubt(c *coins) {
 	mayExplain := slices.ContainsFunc(c.Unread, func(o creditOrder) bool { return o.isSale() }) ||
 		slices.ContainsFunc(b.OrdersOf(c.Owner, c.Symbol), func(o *Order) bool { return o.isPurchase() && o.Seen.Before(c.Traded) })
 	if !mayExplain {
-		if !c.DoubtPrice.IsZero() {
+		if !c.DoubtPrice.IsZero() && !b.Balances.ShowSales {
 			c.Oversold = c.Oversold.Add(rest(c.Overdrawn, c.Fees))
 		}
 		c.Fees, c.Overdrawn, c.OverdrawnCash = rest(c.Fees, c.Overdrawn), zero, zero

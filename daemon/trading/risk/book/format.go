@@ -120,14 +120,16 @@ func (b *Book) CheckEquity(e *Equity) error {
 	return nil
 }
 
-// canStoreFills reports whether Encode keeps an order's fills and its owner's coins exact. Too few coins would hide a position.
-func (b *Book) canStoreFills(o *Order, state *trade.ListedOrder) bool {
-	if b.Formats.Wide {
+// canStoreFills reports whether all nodes can go on from an order's fills. Encode must keep them and its owner's coins exact, because too few
+// coins would hide a position. And earlier releases do not repay overdrawn coins, so there a sale waits for the purchase that may explain it.
+func (b *Book) canStoreFills(o *Order, state *trade.ListedOrder, now time.Time) bool {
+	if b.Formats == AllFormats {
 		return true
 	}
-	owned := zero
-	if o.isPurchase() {
-		owned = b.coinsOrNone(o.Owner, o.Symbol).Qty.Add(state.Filled).Sub(o.Filled)
+	c, added := b.coinsOrNone(o.Owner, o.Symbol), state.Filled.Sub(o.Filled)
+	if o.isPurchase() && !b.canStore(c.Qty.Add(added)) || !b.canStore(state.Filled, state.Cost, state.Fee, state.QuoteFee) {
+		return false
 	}
-	return b.canStore(owned, state.Filled, state.Cost, state.Fee, state.QuoteFee)
+	isUnread := func(other *Order) bool { return other.isPurchase() && other.Seen.Before(now) }
+	return !o.IsOwnSale || !c.Qty.Add(c.Fees).Less(added) || !slices.ContainsFunc(b.OrdersOf(o.Owner, o.Symbol), isUnread)
 }

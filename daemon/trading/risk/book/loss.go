@@ -215,12 +215,17 @@ func (b *Book) breachAfter(r *Rules, further money.Amount) *LossError {
 	return nil
 }
 
-// Halt returns the breach for which the caller must halt the credential now, or nil. It returns each breach once.
-func (b *Book) Halt(r *Rules, now time.Time) *LossError {
-	breach := b.Breach(r)
-	if breach == nil || b.Day.IsHalted || r.ObservesLoss || !isSameDay(b.Day.Last.At, now) {
-		return nil
+// Halts returns the causes for which the caller must halt the credential now: a [*LossError] once for each breach, and an [Overrun].
+// Rounding explains an overrun of a thousandth, or of a cent if that is dust.
+func (b *Book) Halts(r *Rules, now time.Time) (causes []error) {
+	if breach := b.Breach(r); breach != nil && !b.Day.IsHalted && !r.ObservesLoss && isSameDay(b.Day.Last.At, now) {
+		b.Day.IsHalted, causes = true, append(causes, breach)
 	}
-	b.Day.IsHalted = true
-	return breach
+	for _, o := range b.News.Overruns {
+		rounding := money.Max(Scale(o.Value, money.Int(1), money.Int(1000)), money.Min(r.Dust, money.FromUnits(1e6)))
+		if r.IsEnforced && rounding.Less(o.Cost.Sub(o.Value)) {
+			return append(causes, o)
+		}
+	}
+	return causes
 }

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -24,13 +25,23 @@ type missing struct {
 // mayHaveCoins reports whether a bot has coins, or missing ones that can come back.
 func (c *coins) mayHaveCoins() bool { return c.Qty.Add(c.Missing.Qty).Sign() > 0 }
 
-// takeAway takes coins from the bots in proportion, at their last value. Fees and rounding explain a small part, which stops nothing.
+// describeMissing returns the notice about missing coins, or "" for a small part, which fees and rounding explain.
+func (h *comparing) describeMissing(qty money.Amount) string {
+	held := sum(h.coins, qtyOf)
+	if isWithinHundredth(qty, held) || !h.s.Rules.Dust.Less(Scale(sum(h.coins, valueOf), qty, held)) {
+		return ""
+	}
+	return fmt.Sprintf("%s of the bots' %s %s"+haveLeft, qty, held, h.asset)
+}
+
+// takeAway takes coins from the bots in proportion, at their last value.
 func (h *comparing) takeAway(qty money.Amount) {
 	held := sum(h.coins, qtyOf)
 	canReturn := !slices.ContainsFunc(h.coins, func(c *coins) bool { return c.Stopped != "" && c.Missing.Qty.IsZero() }) // an operator must look anyway
-	isReported := !isWithinHundredth(qty, held) && h.s.Rules.Dust.Less(Scale(sum(h.coins, valueOf), qty, held))
+	text := h.describeMissing(qty)
+	isReported := text != ""
 	if isReported {
-		h.report("%s of the bots' %s %s"+haveLeft, qty, held, h.asset)
+		h.report("%s", text)
 	}
 	mayBeSold := !h.unfollowedSince().IsZero()
 	for _, c := range h.coins {

@@ -171,7 +171,10 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 		return
 	}
 	o.progress = progress{Seen: later(o.Seen, now), Asked: o.Asked, FeesUnknown: state.FeesUnknown && state.Filled.Sign() > 0}
-	if !b.canStoreFills(o, state) { // the order keeps counting as before
+	if !b.canStoreFills(o, state, now) { // the order keeps counting as before, apart from what a sale can no longer take
+		if o.isSale() && state.Ended && state.Successor == "" && !o.HasTwoIDs && b.canStore(state.Filled) {
+			o.Qty, o.HasEnded = state.Filled, true
+		}
 		return
 	}
 	if o.isSale() || o.Qty == largestOld {

@@ -49,7 +49,9 @@ func (p *Report) describes(o *Order) bool {
 // ApplyReport brings the spot orders up to date. A report may be older than the book.
 func (b *Book) ApplyReport(p *Report, now time.Time) {
 	open := where(p.Open, func(o trade.ListedOrder) bool { return o.Kind == trade.Spot })
-	for _, state := range slices.Concat(open, p.States) {
+	states := slices.Concat(open, p.States)
+	slices.SortStableFunc(states, func(a, b trade.ListedOrder) int { return cmp.Compare(a.Side, b.Side) }) // purchases first
+	for _, state := range states {
 		if o := b.FindOrder(state.Symbol, state.ID); o != nil {
 			b.advance(o, &state, now)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
 	"warder/keystore/kv"
@@ -48,7 +49,7 @@ func (a *allowance) isIdle(now time.Time) bool {
 
 // Terms are the position limits that apply to an order.
 type Terms struct {
-	Needs *Needs
+	Needs *snapshot.Needs
 	// Revision changes whenever Bounds would return something else.
 	Revision uint64
 	Bounds   func() []book.Bound
@@ -218,7 +219,7 @@ func (r *replica) outstanding(now time.Time) (list []book.Allowance) {
 		}
 		since := now.Truncate(time.Second) // so that an update without news changes nothing
 		if a.inFlight.Sign() > 0 {
-			since = later(a.since, since.Add(-timing.Answer))
+			since = slices.MaxFunc([]time.Time{a.since, since.Add(-timing.Answer)}, time.Time.Compare)
 		}
 		if value := a.left.Add(a.inFlight); value.Sign() > 0 {
 			list = append(list, book.Allowance{Place: at, Value: value, Since: since})
@@ -226,5 +227,3 @@ func (r *replica) outstanding(now time.Time) (list []book.Allowance) {
 	}
 	return list
 }
-
-func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }

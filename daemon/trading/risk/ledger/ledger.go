@@ -1,5 +1,5 @@
 // Package ledger keeps the book of each credential's account in the replicated store, and brings it the facts: the bots' orders, the
-// exchange's answers, and readings of the account. Package book has the rules.
+// exchange's answers, and readings of the account. Package book has the rules, and package snapshot asks the exchange.
 //
 // An order should not wait for the cluster. So a node admits entries from an allowance that it has reserved in advance, and publishes
 // their answers later. Only a sale of a bot's own coins is stored before it is sent: in the cluster, or without quorum on the node's disk.
@@ -17,11 +17,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/reader"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/journal"
 	"warder/daemon/trading/risk/timing"
@@ -31,28 +30,18 @@ import (
 // Account reads one account from its exchange.
 type Account = reader.Source
 
-// Prices values orders and positions. Package market implements it.
-type Prices interface {
-	// Value returns the most that an order can cost. A market order is valued at margin per cent more than the last price.
-	Value(ctx context.Context, order trade.OrderFacts, margin money.Amount) (money.Amount, error)
-	// Worth returns the value of an order's quantity at the last price.
-	Worth(ctx context.Context, order trade.OrderFacts) (money.Amount, error)
-	// Price returns the price of a symbol's last trade.
-	Price(ctx context.Context, market *trade.Market, symbol string) (money.Amount, error)
-}
-
 // Config configures a Ledger. Every field but Keys and Outage is required.
 type Config struct {
 	DB     *kv.DB
 	Reader func(credential.Handle) *reader.Reader
 	Keys   Keys
-	Prices Prices
+	Prices snapshot.Prices
 	// WithKey returns a context in which Prices can read prices with a credential's key.
 	WithKey func(context.Context, credential.Handle) context.Context
 	// Needs returns what the limits of a credential need to know, or nil if it has no limit on positions or losses.
-	Needs func(credential.Handle) *Needs
+	Needs func(credential.Handle) *snapshot.Needs
 	// Halt halts a credential as reduce-only, and IsHalted reports whether a halt is still in force. Both run in the transaction that
-	// changes the book. The cause is a [*book.LossError], or describes an entry that has cost more than its value.
+	// changes the book. The cause is a [*book.LossError], or a [book.Overrun].
 	Halt     func(tx *kv.Tx, of credential.Handle, cause error) error
 	IsHalted func(tx *kv.Tx, of credential.Handle) (bool, error)
 	// IsLeader reports whether this node reads the accounts on which no bot trades at present.

@@ -4,16 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/internal/version"
 	"warder/keystore/kv"
@@ -28,8 +27,9 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 	if err := r.flush(ctx); err != nil {
 		return now, before, err
 	}
+	noSymbol := func(err error) error { return fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, name, err.Error()) }
 	if err := r.followKey(ctx); err != nil && qty.Sign() > 0 {
-		return now, before, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, name, err) //nolint:errorlint // the caller gets only this package's error
+		return now, before, noSymbol(err)
 	}
 	at, price := book.Place{Slot: book.Slot{Owner: owner, Symbol: name}}, zero
 	e, closed := r.open(ctx)
@@ -37,8 +37,8 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 		if closed != nil {
 			return now, before, closed
 		}
-		if at, price, err = r.findSpotSymbol(ctx, e, at.Slot); err != nil {
-			return now, before, err
+		if at, price, err = e.FindSpotSymbol(l.cfg.WithKey(ctx, of), at.Slot); err != nil {
+			return now, before, noSymbol(err)
 		}
 	}
 	wait, cancel := ExitContext(ctx)
@@ -53,23 +53,6 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 	return now, before, err
 }
 
-// findSpotSymbol returns the place with the exchange's spelling of a symbol and its market, and its price.
-func (r *replica) findSpotSymbol(ctx context.Context, e exchange, slot book.Slot) (at book.Place, price money.Amount, err error) {
-	pair, spec := symbol.Parse(slot.Symbol), &e.Profile.Account
-	err = errors.New("Warder does not follow spot orders at " + e.Profile.Title)
-	for _, market := range e.marketsOf(trade.Spot) {
-		for _, name := range slices.Compact([]string{market.Spell(pair.Base, pair.Quote), slot.Symbol}) {
-			if !book.IsSamePair(name, slot.Symbol) || pair.IsContract || spec.FollowsSpot() && !spec.FollowsMarket(market.Name) {
-				continue
-			}
-			if price, err = r.cfg.Prices.Price(r.cfg.WithKey(ctx, r.of), market, name); err == nil {
-				return book.Place{Slot: book.Slot{Owner: slot.Owner, Symbol: name}, Market: market.Name}, price, nil
-			}
-		}
-	}
-	return at, price, fmt.Errorf("%w of %s: %s", ErrNoSpotSymbol, slot.Symbol, err) //nolint:errorlint // the caller gets only this package's error
-}
-
 // AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
 func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner identity.Principal, orders []trade.ListedOrder) (err error) {
 	r, values, keys := l.replica(of), make([]money.Amount, len(orders)), make([]string, len(orders))
@@ -78,7 +61,7 @@ func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner id
 		keys[i] = r.newKey()
 		r.mu.Unlock()
 		if o := &orders[i]; o.Side == book.Buy {
-			if values[i], err = UnfilledValue(l.cfg.WithKey(ctx, of), l.cfg.Prices, o, r.needs().Margin); err != nil {
+			if values[i], err = snapshot.UnfilledValue(l.cfg.WithKey(ctx, of), l.cfg.Prices, o, r.needs().Margin); err != nil {
 				return err
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
 )
@@ -123,7 +124,7 @@ type load struct {
 }
 
 // nextInterval notes that this node reads the account, and returns the time until its next reading.
-func (r *replica) nextInterval(profile *broker.Profile, needs *Needs) time.Duration {
+func (r *replica) nextInterval(profile *broker.Profile, needs *snapshot.Needs) time.Duration {
 	own, accounts := &load{profile.Name, 1 + max(0, len(needs.Filter.Symbols)-1)/symbolsPerAccount, r.now()}, 0
 	if slices.ContainsFunc(needs.Filter.Symbols, symbol.IsPattern) {
 		own.accounts = max(own.accounts, accountsPerPattern)

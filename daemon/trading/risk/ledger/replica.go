@@ -229,8 +229,11 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 			return err
 		}
 		b.Conclude(r.now())
-		if halts, err = r.halt(tx, b); err != nil {
-			return err
+		halts = b.Halts(&r.needs().Rules, r.now())
+		for _, cause := range halts {
+			if err := r.cfg.Halt(tx, r.of, cause); err != nil {
+				return err
+			}
 		}
 		after, err := b.Encode(r.now())
 		if err == nil && !bytes.Equal(before, after) {
@@ -264,21 +267,6 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*kv.Tx, *book.Bo
 		r.cfg.Logger.WarnContext(ctx, "an account needs its owner's attention", "credential", r.of, "notice", text)
 	}
 	return nil
-}
-
-// halt halts the credential if the book asks for that, and returns the causes.
-func (r *replica) halt(tx *kv.Tx, b *book.Book) (causes []error, err error) {
-	rules := &r.needs().Rules
-	if breach := b.Halt(rules, r.now()); breach != nil {
-		causes = append(causes, breach)
-	}
-	if b.News.Overrun != "" && rules.IsEnforced {
-		causes = append(causes, errors.New(b.News.Overrun))
-	}
-	for _, cause := range causes {
-		err = errors.Join(err, r.cfg.Halt(tx, r.of, cause))
-	}
-	return causes, err
 }
 
 // addOwnState writes this node's facts and allowances into a book. Orders that start or end afterwards stay within these allowances.

@@ -94,8 +94,8 @@ func (l *Ledger) IsFull(of credential.Handle) bool {
 // IsInDoubt reports whether the order sells coins that the bot does not have for certain.
 func (t *Ticket) IsInDoubt() bool { return t.isInDoubt }
 
-// OnCost makes this node call correct if an entry has cost more than its value, with the negative difference. With wantsRefund, it also
-// calls correct when a spot order has ended without spending its value. correct must not block. Call OnCost before [Ticket.Settle].
+// OnCost makes this node call correct when a spot entry has ended, if it has cost more than its value, with the negative difference. With
+// wantsRefund, it also calls correct with what the entry has not spent. correct must not block. Call OnCost before [Ticket.Settle].
 func (t *Ticket) OnCost(correct func(unfilled money.Amount), wantsRefund bool) {
 	t.correct, t.answer.Order.HasRefund = correct, wantsRefund
 }
@@ -160,9 +160,6 @@ func (t *Ticket) Settle(result Settlement) {
 	o.NeedsProof = len(result.BatchIDs) > 0 || result.IsCutShort || result.IsAnswered && o.Side == book.Buy
 	isSpot := o.Kind == trade.Spot
 	o.HasRefund = o.HasRefund && isSpot && !a.IsUnfollowed && (o.ID != "" || o.BatchID != "")
-	if unfilled := o.Value.Sub(book.StatedCost(a.State)); !isSpot && t.correct != nil && unfilled.Sign() < 0 {
-		t.correct(unfilled)
-	}
 	if t.isLocal {
 		r.settleLocalSale(&a)
 	}

@@ -1,11 +1,10 @@
-package ledger
+package snapshot
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -20,11 +19,11 @@ import (
 // readLoss reads the equity and the inflow. A transfer between the two requests looks like a loss, so it reads both again before that
 // leads to a halt. It does the same after a deposit without a price, which the equity must include.
 func (g *reading) readLoss(ctx context.Context) error {
-	if !g.needs.CountsLoss() {
+	if !g.Needs.CountsLoss() {
 		return nil
 	}
 	g.readFeePrices(ctx)
-	count := g.before.Day
+	count := g.Before.Day
 	e, err := g.readEquity(ctx, count)
 	if err != nil {
 		return err
@@ -33,9 +32,9 @@ func (g *reading) readLoss(ctx context.Context) error {
 	if count.IsHalted || e.Since.IsZero() || !e.IsRead {
 		return nil
 	}
-	next := g.before.Clone()
-	next.ApplyReading(&g.s, false, g.now())
-	if next.Halt(&g.needs.Rules, e.At) != nil || len(count.NewDeposits(&e.Flows)) > 0 {
+	next := g.Before.Clone()
+	next.ApplyReading(&g.s, false, g.exchange.clock())
+	if !g.Needs.ObservesLoss && next.Breach(&g.Needs.Rules) != nil || len(count.NewDeposits(&e.Flows)) > 0 {
 		count.FlowsRead, count.Unpriced = book.Valuation{}, e.Flows.Unpriced
 		if again, err := g.readEquity(ctx, count); err == nil { // otherwise the first reading counts
 			g.s.Equity, again.EarlierLoss = again, e.EarlierLoss
@@ -46,7 +45,7 @@ func (g *reading) readLoss(ctx context.Context) error {
 
 func (g *reading) readEquity(ctx context.Context, before book.Day) (e *book.Equity, err error) {
 	// The equity of a unified account also moves with the owner's coins, so it does not count for a bot that only trades spot.
-	e, profile, filter := &book.Equity{At: g.now()}, g.exchange.Profile, g.needs.LossFilter
+	e, profile, filter := &book.Equity{At: g.exchange.clock()}, g.exchange.Profile, g.Needs.LossFilter
 	if len(filter.Kinds) == 0 {
 		filter.Kinds = trade.MarketKinds()
 	}
@@ -61,10 +60,10 @@ func (g *reading) readEquity(ctx context.Context, before book.Day) (e *book.Equi
 	if e.IsRead && err != nil {
 		return nil, fmt.Errorf("equity: %w", err)
 	}
-	e.Scope, e.HasOwnersCoins = fmt.Sprint(e.IncludesSpot, e.Markets), !g.needs.IsDedicated && !slices.Contains(filter.Kinds, trade.Margin)
-	if !g.before.Formats.Leeway { // the worth has only the coins of the limit's symbols
-		e.Scope = fmt.Sprint(g.needs.LossFilter, e.IncludesSpot, e.Markets)
-		e.Counts = func(name string) bool { return selects(g.needs.LossFilter, name) }
+	e.Scope, e.HasOwnersCoins = fmt.Sprint(e.IncludesSpot, e.Markets), !g.Needs.IsDedicated && !slices.Contains(filter.Kinds, trade.Margin)
+	if !g.Before.Formats.Leeway { // the worth has only the coins of the limit's symbols
+		e.Scope = fmt.Sprint(g.Needs.LossFilter, e.IncludesSpot, e.Markets)
+		e.Counts = func(name string) bool { return selects(g.Needs.LossFilter, name) }
 	}
 	count, isContinued := before.Continued(e.Scope, e.At)
 	if isContinued {
@@ -75,18 +74,15 @@ func (g *reading) readEquity(ctx context.Context, before book.Day) (e *book.Equi
 			return nil, err
 		}
 	}
-	return e, g.before.CheckEquity(e)
+	return e, g.Before.CheckEquity(e)
 }
 
 // readFlows adds the transfers to an equity. Where the rate limit is small, the last ones count for a while, unless the equity has moved
 // by more than a tenth of a limit.
 func (g *reading) readFlows(ctx context.Context, e *book.Equity, count *book.Day, filter account.Filter) (err error) {
-	g.mu.Lock()
-	e.EarlierLoss = g.history.highestSince(count, count.FlowsRead.At.Add(-g.s.Orders.Lag))
-	g.mu.Unlock()
-	moved, most := e.Value.Sub(count.FlowsRead.Worth).Abs(), cmp.Or(g.needs.MaxLoss, g.needs.MaxDrawdown)
-	pace := g.Pace(g.of, g.exchange.Profile)
-	if pace.Flows > pace.Orders && e.At.Sub(count.FlowsRead.At) < pace.Flows && !most.Less(moved.Mul(money.Int(10))) {
+	e.EarlierLoss = g.HighestLoss(count, count.FlowsRead.At.Add(-g.s.Orders.Lag))
+	moved, most := e.Value.Sub(count.FlowsRead.Worth).Abs(), cmp.Or(g.Needs.MaxLoss, g.Needs.MaxDrawdown)
+	if e.At.Sub(count.FlowsRead.At).Abs() < g.FlowsAge && !most.Less(moved.Mul(money.Int(10))) {
 		e.Flows, e.FlowsRead = count.Flows, count.FlowsRead
 		return nil
 	}
@@ -124,7 +120,7 @@ func (g *reading) sumFlows(ctx context.Context, filter account.Filter, since tim
 				sum.Inflow, sum.Moved[flow.Asset] = sum.Inflow.Add(value), sum.Moved[flow.Asset].Add(flow.Amount)
 				continue
 			}
-			if flow.Amount.Sign() > 0 && (ctx.Err() != nil || !g.before.Formats.Balances) { // the inflow could hide a loss
+			if flow.Amount.Sign() > 0 && (ctx.Err() != nil || !g.Before.Formats.Balances) { // the inflow could hide a loss
 				return sum, fmt.Errorf("the value of a deposit of %s: %w", flow.Asset, err)
 			}
 		}
@@ -137,15 +133,15 @@ func (g *reading) sumFlows(ctx context.Context, filter account.Filter, since tim
 
 // readFeePrices reads the prices of the fees that the book or the snapshot has in third coins. A missing price is 0.
 func (g *reading) readFeePrices(ctx context.Context) {
-	pairs := g.before.UnpaidFees()
+	pairs := g.Before.UnpaidFees()
 	for _, state := range slices.Concat(g.s.Orders.Open, g.s.Orders.States) {
-		if o := g.before.FindOrder(state.Symbol, state.ID); o != nil && o.OtherFee.Less(state.OtherFee) {
+		if o := g.Before.FindOrder(state.Symbol, state.ID); o != nil && o.OtherFee.Less(state.OtherFee) {
 			pairs = appendNew(pairs, book.FeePair{Asset: state.OtherFeeAsset, Symbol: o.Symbol})
 		}
 	}
 	g.s.FeePrices = map[book.FeePair]money.Amount{}
 	for _, pair := range pairs {
-		currency := g.exchange.Profile.QuoteCurrency(symbol.AsWritten(pair.Symbol, g.needs.Filter.Symbols))
+		currency := g.exchange.Profile.QuoteCurrency(symbol.AsWritten(pair.Symbol, g.Needs.Filter.Symbols))
 		g.s.FeePrices[pair], _ = g.convert(ctx, pair.Asset, money.Int(1), currency)
 	}
 }
@@ -167,28 +163,16 @@ func (g *reading) convert(ctx context.Context, asset string, amount money.Amount
 		}
 		for _, quote := range quotes {
 			var price money.Amount
-			if price, err = g.cfg.Prices.Price(ctx, market, market.Spell(asset, quote)); err == nil {
+			if price, err = g.exchange.prices.Price(ctx, market, market.Spell(asset, quote)); err == nil {
 				return book.ValueAt(price, amount), nil
 			}
 			if market.Kind != trade.Spot || !symbol.IsMoney(asset) {
 				continue
 			}
-			if price, err = g.cfg.Prices.Price(ctx, market, market.Spell(quote, asset)); err == nil {
+			if price, err = g.exchange.prices.Price(ctx, market, market.Spell(quote, asset)); err == nil {
 				return book.Scale(amount, money.Int(1), price), nil
 			}
 		}
 	}
 	return zero, err
-}
-
-// marketsOf returns the account's markets of some kinds, in the order of the kinds.
-func (e exchange) marketsOf(kinds ...trade.MarketKind) (found []*trade.Market) {
-	for _, kind := range kinds {
-		for _, name := range slices.Sorted(maps.Keys(e.Profile.Markets)) {
-			if market := e.Market(name); market != nil && market.Kind == kind {
-				found = append(found, market)
-			}
-		}
-	}
-	return found
 }

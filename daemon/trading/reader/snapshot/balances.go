@@ -1,4 +1,4 @@
-package ledger
+package snapshot
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
@@ -17,15 +16,13 @@ import (
 
 // readBalances adds the balances, if they are due. Only the entries of a dedicated account depend on them.
 func (g *reading) readBalances(ctx context.Context) error {
-	var isWanted bool
-	g.noteActivity(g.of, func(a *activity, _ time.Time) { isWanted, a.wantsBalances = a.wantsBalances, false })
-	b, profile, symbols := g.before, g.exchange.Profile, g.needs.Filter.Symbols
-	if !b.Formats.Balances || len(symbols) == 0 || !isWanted && !b.AreBalancesDue(&g.s) {
+	b, profile, symbols := g.Before, g.exchange.Profile, g.Needs.Filter.Symbols
+	if !b.Formats.Balances || len(symbols) == 0 || !g.WantsBalances && !b.AreBalancesDue(&g.s) {
 		return nil
 	}
-	read := &book.BalanceReading{Balances: book.Balances{At: g.now(), Splits: b.Balances.Splits}}
+	read := &book.BalanceReading{Balances: book.Balances{At: g.exchange.clock(), Splits: b.Balances.Splits}}
 	ofLimits := slices.DeleteFunc(slices.Clone(symbols), func(name string) bool {
-		return symbol.Parse(name).IsContract || symbol.IsPattern(name) || !selects(g.needs.Filter, name)
+		return symbol.Parse(name).IsContract || symbol.IsPattern(name) || !selects(g.Needs.Filter, name)
 	})
 	hasShares := false // a split of the owner's shares must not pass for new after a bot's purchase
 	for _, name := range slices.Concat(ofLimits, b.SymbolsWithCoins()) {
@@ -38,7 +35,7 @@ func (g *reading) readBalances(ctx context.Context) error {
 		hasShares = hasShares || profile.IsShare(name)
 	}
 	assets, cash := slices.Sorted(maps.Keys(read.Assets)), profile.QuoteCurrency(symbols[0])
-	if !g.needs.MaxSpending.IsZero() && cash != "" && b.Formats.Release040 {
+	if !g.Needs.MaxSpending.IsZero() && cash != "" && b.Formats.Release040 {
 		assets, read.Cash = appendNew(assets, cash), book.Cash{Asset: cash, Since: read.At}
 	}
 	if len(assets) == 0 {
@@ -49,7 +46,7 @@ func (g *reading) readBalances(ctx context.Context) error {
 		read.Splits = nil
 		read.ListedSplits, err = g.exchange.Splits(ctx, later(b.Balances.At, read.At.Add(-90*timing.Day)).Add(-timing.Day))
 	}
-	if err != nil && g.needs.IsDedicated && !errors.Is(err, account.ErrUnsupported) {
+	if err != nil && g.Needs.IsDedicated && !errors.Is(err, account.ErrUnsupported) {
 		return fmt.Errorf("balances: %w", err)
 	} else if err != nil {
 		g.s.MayNotReadBalances = errors.Is(err, account.ErrNoAccess)
@@ -59,13 +56,10 @@ func (g *reading) readBalances(ctx context.Context) error {
 	for asset, each := range read.Assets {
 		each.Qty = money.Max(zero, amounts[asset])
 	}
-	if g.needs.IsDedicated {
+	if g.Needs.IsDedicated {
 		err = g.readDedicated(ctx, read, ofLimits)
 	} else if b.HasFallen(&read.Balances) {
-		read.Nodes = &book.NodeReport{Unmerged: g.cfg.Outage.Unmerged(ctx)}
-		for _, m := range g.cfg.Outage.Members(ctx) {
-			read.Nodes.Members = append(read.Nodes.Members, m.ID)
-		}
+		read.Nodes = g.FindNodes(ctx)
 	}
 	if err == nil {
 		g.s.Balances = read
@@ -77,15 +71,15 @@ func (g *reading) readBalances(ctx context.Context) error {
 func (g *reading) readDedicated(ctx context.Context, read *book.BalanceReading, symbols []string) error {
 	read.ShowSales, read.Places = g.exchange.Profile.SpotNeedsCoins, map[string]book.Place{}
 	for _, name := range symbols {
-		asset := g.exchange.Profile.AssetIn(name, g.needs.Filter.Symbols)
+		asset := g.exchange.Profile.AssetIn(name, g.Needs.Filter.Symbols)
 		if _, isFound := read.Places[asset]; isFound || read.Assets[asset].Qty.IsZero() {
 			continue
 		}
-		if at, price, err := g.findSpotSymbol(ctx, g.exchange, book.Slot{Symbol: name}); err == nil { // an asset without a price has no value
+		if at, price, err := g.exchange.FindSpotSymbol(ctx, book.Slot{Symbol: name}); err == nil { // an asset without a price has no value
 			read.Places[asset], g.s.Prices[at.Symbol] = at, price
 		}
 	}
-	for _, sale := range g.before.UnfollowedSales(&read.Balances) {
+	for _, sale := range g.Before.UnfollowedSales(&read.Balances) {
 		history, err := g.exchange.history(ctx, sale, later(sale.Sent.Add(-timing.ClockError), read.At.Add(-timing.History)))
 		if err != nil {
 			return fmt.Errorf("ended orders: %w", err)

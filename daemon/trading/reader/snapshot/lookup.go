@@ -1,0 +1,133 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/risk/book"
+)
+
+const (
+	// maxLookups is how many spot orders one report looks up. Each lookup uses a part of the exchange's rate limit.
+	maxLookups = 20
+	// fewOrders is how many orders a node looks up one by one, instead of reading the list of open orders first.
+	fewOrders = 3
+)
+
+// Report asks what has become of some spot orders. After an error, the report has what was read, or is nil.
+func (e Exchange) Report(ctx context.Context, orders []*book.Order) (report *book.Report, err error) {
+	report = e.NewReport()
+	needsList := len(orders) > fewOrders || slices.ContainsFunc(orders, func(o *book.Order) bool { return o.ID == "" })
+	if needsList && e.Profile.Account.FollowsSpot() {
+		if report.Open, err = e.inOwnTime(e.OpenOrders(ctx, filterFor(orders))); err != nil {
+			return nil, err
+		}
+	}
+	return report, e.AddLookups(ctx, report, orders, maxLookups)
+}
+
+// NewReport returns an empty report that begins now.
+func (e Exchange) NewReport() *book.Report {
+	return &book.Report{Times: TimesAt(e.Profile), Began: e.clock()}
+}
+
+// history returns the ended orders since an order was sent: in its list, or else in all lists of its market.
+func (e Exchange) history(ctx context.Context, o *book.Order, since time.Time) (h book.History, err error) {
+	lists := []string{o.List}
+	if o.List == "" {
+		lists = nil
+		for i := range e.Profile.Account.Orders {
+			if list := &e.Profile.Account.Orders[i]; list.Recent != nil && slices.Contains(list.Markets(), o.Market) {
+				lists = append(lists, list.Name)
+			}
+		}
+	}
+	h.IsPartial = true
+	for _, list := range lists {
+		ended, err := e.inOwnTime(e.Recent(ctx, list, o.Symbol, since.Add(e.ahead)))
+		isAbsent := errors.Is(err, account.ErrUnsupported) || o.List == "" && errors.Is(err, account.ErrNoAccess)
+		if err != nil && !isAbsent {
+			return h, err
+		}
+		h.Ended, h.IsPartial = append(h.Ended, ended...), h.IsPartial && isAbsent
+	}
+	return h, nil
+}
+
+// filterFor selects the lists and symbols of some orders.
+func filterFor(orders []*book.Order) (f account.Filter) {
+	for _, o := range orders {
+		f.Symbols, f.Lists, f.Kinds = appendNew(f.Symbols, o.Symbol), appendNew(f.Lists, o.List), appendNew(f.Kinds, o.Kind)
+	}
+	if slices.Contains(f.Lists, "") {
+		return account.Filter{Symbols: f.Symbols, Kinds: f.Kinds}
+	}
+	return account.Filter{Symbols: f.Symbols, Lists: f.Lists}
+}
+
+func appendNew[T comparable](list []T, v T) []T {
+	if slices.Contains(list, v) {
+		return list
+	}
+	return append(slices.Clip(list), v)
+}
+
+// AddLookups adds to a report the spot orders that its open orders do not describe fully. Those that have waited longest come first. After an
+// error, the report has what was read.
+func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book.Order, most int) error {
+	described := map[string][]string{} // the symbols for each ID, because some exchanges number the orders of each symbol separately
+	for i := range p.Open {
+		if o := &p.Open[i]; o.Kind == trade.Spot && o.ID != "" && (!o.FeesUnknown || o.Filled.IsZero()) {
+			described[o.ID] = append(described[o.ID], o.Symbol)
+		}
+	}
+	orders = slices.DeleteFunc(slices.Clone(orders), func(o *book.Order) bool {
+		return o.Kind != trade.Spot || slices.ContainsFunc(described[o.ID], func(name string) bool { return book.IsSamePair(name, o.Symbol) })
+	})
+	slices.SortStableFunc(orders, func(a, b *book.Order) int { return a.Asked.Compare(b.Asked) })
+	orders = orders[:min(len(orders), most)]
+	var (
+		reading errgroup.Group
+		mu      sync.Mutex
+	)
+	reading.SetLimit(fewOrders)
+	states := make([]trade.ListedOrder, len(orders))
+	p.Searches = map[string]book.History{}
+	for i, o := range orders {
+		p.Asked = append(p.Asked, o.Key)
+		reading.Go(func() error {
+			if o.ID == "" {
+				since, isWhole := o.SearchStart(p.Began, e.Profile.Account.FollowsSpot())
+				history, err := e.history(ctx, o, since)
+				mu.Lock()
+				defer mu.Unlock()
+				if err == nil {
+					p.Searches[o.Key] = book.History{Ended: history.Ended, IsPartial: history.IsPartial || !isWhole}
+				}
+				return err
+			}
+			state, err := e.LookUp(ctx, o.List, o.Symbol, o.ID)
+			if errors.Is(err, account.ErrNotFound) { // the order keeps counting
+				mu.Lock()
+				defer mu.Unlock()
+				p.Missing = append(p.Missing, o.Key)
+				return nil
+			}
+			if err == nil {
+				state.ID, state.Symbol, state.Kind = o.ID, o.Symbol, trade.Spot
+				states[i] = state
+			}
+			return err
+		})
+	}
+	err := reading.Wait()
+	p.States = slices.DeleteFunc(states, func(state trade.ListedOrder) bool { return state.ID == "" })
+	return err
+}

@@ -1,0 +1,201 @@
+// Package snapshot asks an exchange for the facts that an account's book needs, and returns them in the book's terms. It stores nothing.
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader"
+	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
+)
+
+// Needs says what the limits of a credential need to know about its account.
+type Needs struct {
+	book.Rules
+	Filter    account.Filter // the symbols and kinds of markets of all limits on positions and losses
+	Positions bool           // a position is limited
+	// LossFilter selects the symbols and kinds of markets whose results count for the loss.
+	LossFilter account.Filter
+	Margin     money.Amount // for open market orders, as in [Prices]
+}
+
+// SetScope computes Scope from the other fields.
+func (n *Needs) SetScope() {
+	text := fmt.Append(nil, n.Filter, n.Positions, n.CountsLoss(), n.LossFilter, n.Margin.Units())
+	if n.IsDedicated { // a node of an earlier release must compute the same scope for a shared account
+		text = append(text, " dedicated"...)
+	}
+	digest := sha256.Sum256(text)
+	n.Scope = hex.EncodeToString(digest[:8])
+}
+
+// selects reports whether a spot symbol is among those of a filter. A filter without symbols selects none.
+func selects(f account.Filter, name string) bool {
+	return len(f.Symbols) > 0 && f.Selects(name, trade.Spot)
+}
+
+// Request describes one reading of an account.
+type Request struct {
+	Needs   *Needs
+	Before  *book.Book   // says what must be read; it is not changed
+	Reading book.Reading // its Scope, By and Interval
+	// WantsBalances includes the balances although they are not due. FlowsAge is for how long the last transfers can stand for new ones.
+	WantsBalances bool
+	FlowsAge      time.Duration
+	// HighestLoss returns the highest loss of a count from a time on.
+	HighestLoss func(count *book.Day, since time.Time) money.Amount
+	FindNodes   func(context.Context) *book.NodeReport
+}
+
+// reading collects one snapshot.
+type reading struct {
+	Request
+	exchange Exchange
+	s        book.Snapshot
+}
+
+// Take returns what it can read, and why that is not everything. Without the open orders, it returns no snapshot: the bots' coins may
+// have been sold.
+//
+// The order of the reads is a safety rule. Prices come before balances, because a split changes both. Balances come before orders, so they
+// show no sale that the orders lack. Orders come before positions, so an order that is filled in between counts twice, and not never.
+func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, error) {
+	g := &reading{request, e, book.Snapshot{Reading: request.Reading, Rules: &request.Needs.Rules, Orders: *e.NewReport()}}
+	g.s.Began = g.s.Orders.Began
+	missing := cmp.Or(g.readPrices(ctx), g.readBalances(ctx))
+	if err := g.readOrders(ctx); err != nil {
+		return nil, cmp.Or(missing, fmt.Errorf("open orders: %w", err))
+	}
+	missing = cmp.Or(missing, g.valueEntries(ctx), g.readPositions(ctx), g.readLoss(ctx))
+	g.s.IsPartial = missing != nil
+	return &g.s, missing
+}
+
+var zero money.Amount
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
+
+// readPrices reads the prices of the coins that bots own or are trading, for the symbols of the limits.
+func (g *reading) readPrices(ctx context.Context) (missing error) {
+	s, dust := &g.s, zero
+	s.Prices = map[string]money.Amount{}
+	for _, p := range g.Before.NeededPrices() {
+		isSelected := selects(g.Needs.Filter, p.Symbol)
+		if !isSelected {
+			s.Unpriced = append(s.Unpriced, p.Symbol)
+			if !p.HadPrice || !g.Before.Formats.Leeway || !g.Needs.CountsLoss() { // otherwise the loss needs one last price
+				continue
+			}
+		}
+		price, err := g.exchange.prices.Price(ctx, g.exchange.Market(p.Market), p.Symbol)
+		switch {
+		case err == nil:
+			s.Prices[p.Symbol] = price
+		case !isSelected:
+		case g.Needs.Dust.Less(dust.Add(p.Value)):
+			missing = cmp.Or(missing, fmt.Errorf("the price of %s: %w", p.Symbol, err))
+		default:
+			dust = dust.Add(p.Value)
+			if !g.Needs.Dust.Less(p.Common) { // otherwise their next price counts for the loss
+				s.Unpriced = append(s.Unpriced, p.Symbol)
+			}
+			if p.HadPrice {
+				s.Delisted = append(s.Delisted, p.Symbol)
+			}
+		}
+	}
+	return missing
+}
+
+func (g *reading) readOrders(ctx context.Context) (err error) {
+	filter := filterFor(g.Before.Orders)
+	if g.Needs.Positions {
+		filter = account.Filter{Symbols: slices.Concat(g.Needs.Filter.Symbols, filter.Symbols), Kinds: g.Needs.Filter.Kinds}
+		for _, o := range g.Before.Orders {
+			if len(filter.Kinds) > 0 {
+				filter.Kinds = appendNew(filter.Kinds, o.Kind)
+			}
+		}
+	}
+	if len(filter.Symbols) == 0 {
+		return nil
+	}
+	if g.s.Orders.Open, err = g.exchange.inOwnTime(g.exchange.OpenOrders(ctx, filter)); err == nil {
+		_ = g.exchange.AddLookups(ctx, &g.s.Orders, g.Before.Orders, maxLookups) // an order that was not looked up keeps counting in full
+	}
+	return err
+}
+
+// valueEntries values the open orders that can increase a position, apart from the spot orders that the book follows.
+func (g *reading) valueEntries(ctx context.Context) error {
+	for i := range g.s.Orders.Open {
+		o := &g.s.Orders.Open[i]
+		isExit := o.Effect == trade.Reduces || o.Kind == trade.Spot && o.Side == book.Sell || slices.Contains(g.Before.Modes, o.ReducesInMode)
+		if !g.Needs.Positions || isExit || o.Kind == trade.Spot && g.Before.FindOrder(o.Symbol, o.ID) != nil {
+			continue
+		}
+		value, err := UnfilledValue(ctx, g.exchange.prices, o, g.Needs.Margin)
+		if err != nil {
+			return err
+		}
+		for _, side := range Sides(o.Side) {
+			g.s.Entries = append(g.s.Entries, book.ListedEntry{Exposure: book.Exposure{Slot: book.Slot{Symbol: o.Symbol, Kind: o.Kind, Side: side}, Value: value}, ID: o.ID})
+		}
+	}
+	return nil
+}
+
+// UnfilledValue returns the most that the rest of an open order can cost.
+func UnfilledValue(ctx context.Context, prices Prices, o *trade.ListedOrder, margin money.Amount) (money.Amount, error) {
+	if o.NoValue || o.Qty.IsZero() && o.Notional.IsZero() {
+		return zero, fmt.Errorf("the exchange does not say how much the order or strategy %s for %s (%s) can cost; stop it at the exchange", o.ID, o.Symbol, o.List)
+	}
+	value, err := prices.Value(ctx, o.OrderFacts, margin)
+	if err != nil {
+		return zero, fmt.Errorf("the open order %s for %s: %w", o.ID, o.Symbol, err)
+	}
+	return value.Sub(book.Scale(value, money.Min(o.Filled, o.Qty), o.Qty)), nil
+}
+
+// Sides returns the sides on which an order counts: its own, or both if it is unknown.
+func Sides(side string) []string {
+	if side == "" {
+		return []string{book.Buy, book.Sell}
+	}
+	return []string{side}
+}
+
+// readPositions reads the positions. If they lack an entry that a stop may have closed, it asks the exchange's history.
+func (g *reading) readPositions(ctx context.Context) (err error) {
+	if !g.Needs.Positions {
+		return nil
+	}
+	if g.s.Positions, err = g.exchange.Positions(ctx, g.Needs.Filter); err != nil {
+		return fmt.Errorf("positions: %w", err)
+	}
+	for _, p := range g.s.Positions {
+		value, err := g.exchange.prices.Worth(ctx, p.OrderFacts)
+		if err != nil {
+			return fmt.Errorf("the position in %s: %w", p.Symbol, err)
+		}
+		g.s.AddExposure(book.Exposure{Slot: book.Slot{Symbol: p.Symbol, Kind: p.Kind, Side: p.Side}, Value: value})
+	}
+	history, hasHistory := g.exchange.Source.(reader.FillSource)
+	if unshown := g.Before.UnshownEntries(&g.s); hasHistory && len(unshown) > 0 {
+		filter := filterFor(unshown)
+		filter.Lists, filter.Kinds = nil, []trade.MarketKind{unshown[0].Kind} // a stop can be in another list
+		if ended, err := history.RecentFills(ctx, filter, unshown[0].Sent.Add(g.exchange.ahead-timing.ClockError)); err == nil {
+			g.s.EndedFutures = ended
+		}
+	}
+	return nil
+}
