@@ -275,7 +275,8 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		if isRefunded && each.Rejected {
 			refund(a.spent)(a.orders[i].Notional)
 		}
-		if o := &a.orders[i]; o.Kind != trade.Spot && o.Effect == trade.Increases && o.Notional.Less(book.StatedCost(each.Order)) { // the book follows only spot
+		isFollowed := a.orders[i].Kind == trade.Spot && a.request.Profile.Account.FollowsSpot() // then the book finds the cost
+		if o := &a.orders[i]; !isFollowed && o.Effect == trade.Increases && o.Notional.Less(book.StatedCost(each.Order)) {
 			refund(a.spent)(o.Notional.Sub(book.StatedCost(each.Order)))
 		}
 		for _, t := range a.orders[i].tickets {

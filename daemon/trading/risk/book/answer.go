@@ -116,7 +116,7 @@ func (b *Book) NoteGone(gone []trade.Cancellation) {
 		}
 		for _, o := range named {
 			if o.IsOwnSale && o.State() == Open && (c.ID != "" || !o.Seen.After(c.Sent)) {
-				o.IsGone = true
+				o.IsGone, o.Cancelled = true, c.Sent
 			}
 		}
 	}

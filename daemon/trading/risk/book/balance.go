@@ -83,6 +83,8 @@ type comparison struct {
 	Bought money.Amount `json:"bought,omitzero"`
 	Sold   money.Amount `json:"sold,omitzero"`
 	Traded time.Time    `json:"traded,omitzero"`
+	// Older is the part of them that the book had at an earlier time. It expires by itself, also while the bot keeps trading.
+	Older olderFills `json:"older,omitzero"`
 	// Stopped says why entries in the symbol are refused until an operator assigns coins.
 	Stopped string `json:"stopped,omitempty"`
 	// OldPrice is the price of the last trade before a split, until there is a later trade.
@@ -90,6 +92,29 @@ type comparison struct {
 	Missing  missing      `json:"missing,omitzero"`
 	// Unfollowed is the time of the first sale that only the balance will show.
 	Unfollowed time.Time `json:"unfollowed,omitzero"`
+}
+
+type olderFills struct {
+	At     time.Time    `json:"at"`
+	Bought money.Amount `json:"bought,omitzero"`
+	Sold   money.Amount `json:"sold,omitzero"`
+}
+
+// expire forgets the fills that a balance must show, because the exchange's lag has passed.
+func (c *comparison) expire(now time.Time, lag time.Duration) {
+	switch {
+	case now.Sub(c.Traded) > lag:
+		c.Bought, c.Sold, c.Traded, c.Older = zero, zero, time.Time{}, olderFills{}
+	case now.Sub(c.Older.At) > lag:
+		c.Bought, c.Sold = rest(c.Bought, c.Older.Bought), rest(c.Sold, c.Older.Sold)
+		c.Older = olderFills{later(now, c.Traded), c.Bought, c.Sold}
+	}
+}
+
+// keepUnshown forgets the fills beyond a balance's difference. The balance shows the oldest ones first.
+func (c *comparison) keepUnshown(missing, surplus money.Amount) {
+	c.Older.Bought, c.Older.Sold = rest(c.Older.Bought, rest(c.Bought, missing)), rest(c.Older.Sold, rest(c.Sold, surplus))
+	c.Bought, c.Sold = money.Min(c.Bought, missing), money.Min(c.Sold, surplus)
 }
 
 func boughtOf(c *coins) money.Amount { return c.Bought }
@@ -236,9 +261,7 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 	now := b.Balances.Assets[asset]
 	h := &comparing{Book: b, holding: b.holdingOf(now), s: s, asset: asset, now: now, last: last}
 	for _, c := range h.coins {
-		if s.Began.Sub(c.Traded) > s.Orders.Lag {
-			c.Bought, c.Sold, c.Traded = zero, zero, time.Time{}
-		}
+		c.expire(s.Began, s.Orders.Lag)
 		h.mayBuy = h.mayBuy.Add(Scale(c.Unconfirmed, priceDrift, s.Prices[c.Symbol]))
 	}
 	for _, o := range h.orders {
@@ -276,7 +299,7 @@ func (h *comparing) compare() {
 		h.now.Others = money.Min(h.now.Others, money.Max(h.last.Others, surplus))
 	}
 	for _, c := range h.coins {
-		c.Bought, c.Sold = money.Min(c.Bought, missing), money.Min(c.Sold, surplus)
+		c.keepUnshown(missing, surplus)
 		if h.s.Rules.IsDedicated && !h.hasOrders && held == h.now.Qty {
 			c.Unconfirmed, c.Doubted = zero, zero
 		}

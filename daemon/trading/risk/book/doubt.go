@@ -82,6 +82,9 @@ func (b *Book) addDoubt(at Place, qty money.Amount) {
 // history lacks such a sale. They stay free for exits.
 func (b *Book) NoteRestore(now time.Time) {
 	b.Reading.Scope = "" // entries wait for the next reading
+	for _, o := range where(b.Orders, func(o *Order) bool { return o.Kind == trade.Spot }) {
+		b.coinsAt(o.Place) // the bot's first purchase may still have been open
+	}
 	for _, c := range b.Coins {
 		qty := c.Qty.Add(sum(where(b.OrdersOf(c.Owner, c.Symbol), (*Order).isPurchase), (*Order).unfilled))
 		if qty.IsZero() || c.isCommon() || b.Balances.ShowSales {
@@ -172,7 +175,9 @@ var priceDrift = money.FromUnits(1.25e8)
 // coinsInDoubt returns how many more coins a bot would have if its unconfirmed purchases were filled and its unconfirmed sales were not.
 func (b *Book) coinsInDoubt(c *coins, s *doubtfulSale) money.Amount {
 	inCoins := func(value money.Amount) money.Amount { return Scale(value, priceDrift, s.asked.Price) }
-	isUnread := func(o *Order) bool { return s.asked.HasFailed || o.Seen.Before(s.asked.Began) }
+	isUnread := func(o *Order) bool {
+		return s.asked.HasFailed || o.Seen.Before(s.asked.Began) || o.Seen.Before(o.Cancelled.Add(s.leeway.Lag))
+	}
 	total := rest(inCoins(c.Unconfirmed), c.Oversold)
 	for _, o := range b.OrdersOf(c.Owner, c.Symbol) {
 		switch {

@@ -40,7 +40,7 @@ func (b *Book) countOutage(now Valuation, e *Equity, rules *Rules) {
 	case b.Day.Scope != e.Scope:
 	case !e.IsRead:
 		b.Total.Result = b.Total.Result.Add(now.Worth.Sub(last.Worth))
-	case !rules.MaxDrawdown.IsZero():
+	case !rules.MaxDrawdown.IsZero() && now.Worth != last.Worth:
 		b.notify(now.At, "the equity was not read after %s, and has changed by %s; the drawdown lacks that, because transfers can explain it",
 			last.At.UTC().Format(time.RFC3339), now.Worth.Sub(last.Worth))
 	}

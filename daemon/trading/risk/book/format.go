@@ -68,7 +68,7 @@ func (b *Book) restrict(now time.Time) {
 	}
 	for _, o := range b.Orders {
 		if !f.Release040 {
-			o.IsCovered, o.FeesUnknown, o.Others = false, false, nil
+			o.IsCovered, o.FeesUnknown, o.Others, o.Cancelled = false, false, nil, time.Time{}
 		}
 		if !f.Balances {
 			o.IsStop, o.IsGone, o.Lost, o.OtherFee, o.lateFill = false, false, time.Time{}, zero, lateFill{}
@@ -77,7 +77,7 @@ func (b *Book) restrict(now time.Time) {
 	}
 	for _, c := range b.Coins {
 		if !f.Release040 {
-			c.Doubted, c.OverdrawnCash = zero, zero
+			c.Doubted, c.OverdrawnCash, c.Older = zero, zero, olderFills{}
 		}
 		if !f.Balances {
 			c.comparison = comparison{}

@@ -45,7 +45,7 @@ func (o *Order) ExpectFill(f *trade.OrderFacts, meetsMarket bool) {
 	}
 }
 
-// StatedCost returns what an order for futures or margin has cost by an answer, or 0.
+// StatedCost returns what a purchase has cost by an answer, or 0.
 func StatedCost(state *trade.ListedOrder) money.Amount {
 	if state == nil || !state.QtyInCoins || state.Side != Buy {
 		return zero
@@ -168,7 +168,7 @@ func explain(orders []*Order, change money.Amount) money.Amount {
 // the newest first. An exit is filled for at most the position that there was.
 func offset(orders []*Order, net money.Amount) {
 	for i, o := range slices.Backward(orders) {
-		if o.IsExit {
+		if o.IsExit && !o.IsStated {
 			o.Unshown = money.Min(o.Unshown, money.Max(zero, signed(net, o.Side).Neg()))
 		}
 		net = net.Add(signed(o.Unshown, o.Side))

@@ -81,6 +81,8 @@ type progress struct {
 	HasEnded bool `json:"in_doubt,omitempty"` // the stored name is that of release 0.3.0
 	// FeesUnknown means that the exchange has stated fills without their fees.
 	FeesUnknown bool `json:"fees_unknown,omitempty"`
+	// Cancelled is when a cancellation was sent that the exchange has accepted. Its lists can show the order as open until its lag has passed.
+	Cancelled time.Time `json:"cancelled,omitzero"`
 	// Others is the part of the balance that belonged to no bot before the answer was lost, or nil.
 	Others *money.Amount `json:"others,omitempty"`
 
@@ -170,7 +172,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 	if isOutdated {
 		return
 	}
-	o.progress = progress{Seen: later(o.Seen, now), Asked: o.Asked, FeesUnknown: state.FeesUnknown && state.Filled.Sign() > 0}
+	o.progress = progress{Seen: later(o.Seen, now), Asked: o.Asked, Cancelled: o.Cancelled, FeesUnknown: state.FeesUnknown && state.Filled.Sign() > 0}
 	if !b.canStoreFills(o, state, now) { // the order keeps counting as before, apart from what a sale can no longer take
 		if o.isSale() && state.Ended && state.Successor == "" && !o.HasTwoIDs && b.canStore(state.Filled) {
 			o.Qty, o.HasEnded = state.Filled, true

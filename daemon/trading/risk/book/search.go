@@ -174,7 +174,7 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 func (o *Order) possibleCost(listed trade.ListedOrder) money.Amount {
 	value := cmp.Or(money.Max(listed.Notional, listed.Cost), o.Value)
 	switch {
-	case o.Value.Less(value):
+	case o.Value.Less(value) && !listed.AtMarket: // a market order can cost more than the value with which it was admitted
 		return zero
 	case listed.Ended && (listed.Filled.IsZero() || !listed.Cost.IsZero()) && listed.Successor == "":
 		return listed.Cost

@@ -88,7 +88,11 @@ func (r *replica) readAndStore(ctx context.Context, needs *snapshot.Needs) error
 	if err != nil {
 		return err
 	}
-	if err := r.flush(ctx); err != nil { // so that this node's last orders are looked up too
+	catchUp := r.reload
+	if r.hasNews() { // so that this node's last orders are looked up too
+		catchUp = r.flush
+	}
+	if err := catchUp(ctx); err != nil {
 		return err
 	}
 	if err := r.identifyKey(ctx); err != nil {

@@ -140,9 +140,25 @@ func (r *replica) sellOrAsk(ctx context.Context, s *Sale, at book.Place, store f
 	err = store(nil)
 	sellInDoubt(asked, unread != nil)
 	if errors.As(err, &notOwn) {
-		notOwn.Unread = cmp.Or(notOwn.Unread, unread)
+		notOwn.Unread = cmp.Or(notOwn.Unread, unread, r.awaitedPurchase(at.Slot))
 	}
 	return err
+}
+
+// awaitedPurchase returns an error if a purchase of a sale's coins may be on its way into the book. A stream can tell a bot of its fill first.
+func (r *replica) awaitedPurchase(sale book.Slot) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for process, n := range r.copy.Nodes {
+		for _, a := range n.Allowances {
+			own := r.allowances[a.Place]
+			isInUse := process != r.process || own != nil && own.inFlight.Sign() > 0
+			if isInUse && a.Owner == sale.Owner && a.Kind == sale.Kind && book.IsSamePair(a.Symbol, sale.Symbol) {
+				return errors.New("a node may not have stored the bot's last purchase yet")
+			}
+		}
+	}
+	return nil
 }
 
 // maxWaitingLookups is how many lookups for exits can run at once for one account.
