@@ -8,8 +8,10 @@ import (
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/framing"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/daemon/exchange/wsstream"
 )
 
 // parseLine parses a request such as "POST https://host/path BODY".
@@ -106,6 +108,36 @@ func TestStatesInAnswersToOrdersAndCancellations(t *testing.T) {
 			if o.ClientID == "a" && !o.Created.IsZero() {
 				t.Errorf("%s: the time of the cancellation counts as that of the order", c.request)
 			}
+		}
+	}
+}
+
+func TestStatesInAnswersToMessages(t *testing.T) {
+	profiles, err := catalog.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cancelled := binanceState(7, `"origClientOrderId":"a","clientOrderId":"renamed"`, "CANCELED")
+	for _, c := range []struct{ url, message, answer, want string }{
+		{"ws-api.binance.com/ws-api/v3", `{"id":1,"method":"openOrders.cancelAll","params":{"symbol":"BTCUSDT"}}`,
+			`{"id":1,"status":200,"result":[` + cancelled + "]}", "spot 7 a sell 1/2 for 3 ended"},
+		{"ws-api.binance.com/ws-api/v3", `{"id":1,"method":"order.cancelReplace","params":{"symbol":"BTCUSDT","side":"SELL","type":"MARKET","quantity":2}}`,
+			`{"id":1,"status":409,"error":{"code":-2021,"data":{"cancelResponse":` + cancelled + "}}}", "spot 7 a sell 1/2 for 3 ended"},
+		{"ws-fapi.binance.com/ws-fapi/v1", `{"id":1,"method":"order.cancel","params":{"symbol":"BTCUSDT","orderId":7}}`,
+			`{"id":1,"status":200,"result":` + cancelled + "}", "futures 7 renamed sell 1/2 for 0 ended"},
+		{"api.gateio.ws/ws/v4/", `{"channel":"spot.order_cancel_cp","event":"api","payload":{"req_id":"1","req_param":{"currency_pair":"BTC_USDT"}}}`,
+			`{"request_id":"1","header":{"status":"200"},"data":{"result":[` + gateState + "]}}", "spot 7 t-a sell 1/2 for 3 ended"},
+	} {
+		stream, err := wsstream.New("wss://"+c.url, profiles.All())
+		if err != nil {
+			t.Fatal(err)
+		}
+		call, err := stream.Parse(framing.Frame{Data: []byte(c.message)})
+		if err != nil {
+			t.Fatalf("%s: %v", c.message, err)
+		}
+		if got := describeStates(call.States(stream.Read(framing.Frame{Data: []byte(c.answer)}).Answer())); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.message, got, c.want)
 		}
 	}
 }

@@ -318,3 +318,20 @@ func TestFIXMarketPurchaseGetsALimitPrice(t *testing.T) {
 		}
 	})
 }
+
+func TestFIXReportOfAFillLetsTheBotSellWithoutALookup(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	exchanges := f.addFIX(t, slices.DeleteFunc(fixVenues(), func(v *fixVenue) bool { return v.profileName != "binance" })...)
+	f.startNode(t)
+	f.forEachVenue(t, exchanges, func(s *fixSession) {
+		s.setLimit(&warderv1.TradingLimit{Symbols: s.symbols, Markets: []string{"spot"}, MaxPosition: fmt.Sprint(budget)})
+		b, _ := s.startQuickFIX(s.startFIXAgent().Addr().String(), nil)
+		b.expect("35=A|")
+		resting := b.place(b.purchase(stake, 0.01))
+		defer s.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy})()
+		s.stub.Market().SetAssetPrice("BTC", 0.98*s.stub.Market().AssetPrice("BTC"))
+		b.expectStatus(resting, "2")
+		b.place(newOrder(s.instrument(), engine.Sell, 0.9*stake, s.account.Price(s.instrument()), 0.01))
+	})
+}

@@ -12,14 +12,16 @@ import (
 	"warder/internal/virtualtime"
 )
 
-// withPattern runs a test for a bot that "bot add" has given all spot pairs of a quote currency.
-func withPattern(t *testing.T, isWanted func(*twinMarket) bool, test func(*testing.T, *twin)) {
+// withSpotBot runs a test for a spot bot with the defaults of "bot add", which holds nothing yet. With hasPattern, it may trade all pairs.
+func withSpotBot(t *testing.T, isWanted func(*twinMarket) bool, hasPattern bool, test func(*testing.T, *twin)) {
 	for _, m := range slices.DeleteFunc(loadTwinMarkets(t), func(m *twinMarket) bool { return !inSpot(m) || !isWanted(m) }) {
 		t.Run(m.title, func(t *testing.T) {
 			virtualtime.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
 				w := newTwin(t, m)
-				w.Symbols = []string{"*/" + symbol.Parse(w.instrument.Symbol).Quote}
+				if hasPattern {
+					w.Symbols = []string{"*/" + symbol.Parse(w.instrument.Symbol).Quote}
+				}
 				w.connectThrough(startVirtualNode(t, 1, w.stub.Dial), false)
 				time.Sleep(roundTime)
 				test(t, w)
@@ -36,8 +38,13 @@ func (w *twin) buyAtMarket(dollars float64) (engine.Order, botReply) {
 
 func TestMarketPurchaseUnderAPatternGetsALimitPrice(t *testing.T) {
 	t.Parallel()
-	withPattern(t, at("binance", "kraken", "kucoin", "okx"), func(t *testing.T, w *twin) {
+	withSpotBot(t, at("binance", "kraken", "kucoin", "okx"), true, func(t *testing.T, w *twin) {
 		last := w.account.Price(w.instrument)
+		w.account.SetQuotes(1, 5)
+		if expired, reply := w.buyAtMarket(stake); expired.Status != engine.Expired || expired.Filled > 0 {
+			t.Fatalf("with one offer at five times the last price, the exchange has %+v, and the bot got %+v", expired, reply)
+		}
+		w.account.SetQuotes(1, 1.04)
 		bought, reply := w.buyAtMarket(stake)
 		if bought.Status != engine.Filled || bought.TimeInForce != engine.IOC || bought.Price > 1.05*last || bought.Price < 1.049*last {
 			t.Fatalf("at a last price of %v, the exchange has %+v, and the bot got %+v", last, bought, reply)
@@ -51,7 +58,7 @@ func TestMarketPurchaseUnderAPatternGetsALimitPrice(t *testing.T) {
 
 func TestPurchaseThatCannotGetALimitPriceIsRefused(t *testing.T) {
 	t.Parallel()
-	withPattern(t, at("binance"), func(t *testing.T, w *twin) {
+	withSpotBot(t, at("binance"), true, func(t *testing.T, w *twin) {
 		refuse := func(placed engine.Order, reply botReply) string {
 			t.Helper()
 			if placed.ID != 0 || !strings.Contains(reply.body, "needs a bound on its price") {

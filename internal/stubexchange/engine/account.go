@@ -21,6 +21,7 @@ type Account struct {
 	strict    bool // guarded by market.mu, like the fields below
 	hedge     bool
 	slippage  float64
+	quotes    map[string]float64 // by side; see SetQuotes
 	fillShare float64
 	wallets   map[string]map[string]float64 // by wallet and asset
 	positions []*Position
@@ -79,6 +80,12 @@ func (a *Account) SetStrict() {
 func (a *Account) SetSlippage(share float64) {
 	defer a.lock()()
 	a.slippage = share
+}
+
+// SetQuotes makes the order book thin: an order that takes sells at bid times the market's price, and buys at ask times that price.
+func (a *Account) SetQuotes(bid, ask float64) {
+	defer a.lock()()
+	a.quotes = map[string]float64{Sell: bid, Buy: ask}
 }
 
 // SetFillShare makes limit orders fill in parts: this share of the quantity at once, and again with each move of the price. The default is 1.

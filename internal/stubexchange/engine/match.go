@@ -64,14 +64,15 @@ func (a *Account) fire(o *Order, price float64) {
 
 // take fills what an active order can get at once.
 func (a *Account) take(o *Order, price float64) {
+	quote := cmp.Or(a.quotes[o.Side], 1)
 	switch {
 	case o.Price == 0:
 		price = cmp.Or(price, 1) // only an account that is not strict has symbols without a price
-		a.fill(o, price*(1+a.slippage), price)
+		a.fill(o, price*quote*(1+a.slippage), price)
 	case price == 0:
 		a.fill(o, o.Price, o.Price)
-	case o.fillsAt(price) && o.TimeInForce != PostOnly && (o.TimeInForce != FOK || a.fillShare == 1):
-		a.fill(o, price, price)
+	case o.fillsAt(price*quote) && o.TimeInForce != PostOnly && (o.TimeInForce != FOK || a.fillShare == 1):
+		a.fill(o, price*quote, price)
 	}
 	if o.IsOpen() && (o.Price == 0 || o.TimeInForce == IOC || o.TimeInForce == FOK) {
 		o.end(Expired)
