@@ -133,6 +133,9 @@ func (a *Spec) ReadReport(report expr.Row) (states []trade.ListedOrder) {
 			states = addState(states, l.readRow(l.Report, report, nil))
 		}
 	}
+	for i := range states { // a report has at most the fee of its own fill
+		states[i].FeesUnknown = states[i].Filled.Sign() > 0
+	}
 	return states
 }
 

@@ -302,10 +302,15 @@ func TestCancellationOverFIXFreesItsSaleWhileReadsFail(t *testing.T) {
 	})
 }
 
+// followedVenues returns the venues whose orders Warder follows.
+func followedVenues() []*fixVenue {
+	return slices.DeleteFunc(fixVenues(), func(v *fixVenue) bool { return v.profileName != "binance" && v.profileName != "kraken" })
+}
+
 func TestFIXMarketPurchaseGetsALimitPrice(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	exchanges := f.addFIX(t, slices.DeleteFunc(fixVenues(), func(v *fixVenue) bool { return v.profileName != "binance" && v.profileName != "kraken" })...)
+	exchanges := f.addFIX(t, followedVenues()...)
 	f.startNode(t)
 	f.forEachVenue(t, exchanges, func(s *fixSession) {
 		s.setLimit(&warderv1.TradingLimit{Symbols: []string{"*/USDT"}, BoundMarketEntries: true})
@@ -322,7 +327,7 @@ func TestFIXMarketPurchaseGetsALimitPrice(t *testing.T) {
 func TestFIXReportOfAFillLetsTheBotSellWithoutALookup(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	exchanges := f.addFIX(t, slices.DeleteFunc(fixVenues(), func(v *fixVenue) bool { return v.profileName != "binance" })...)
+	exchanges := f.addFIX(t, followedVenues()...)
 	f.startNode(t)
 	f.forEachVenue(t, exchanges, func(s *fixSession) {
 		s.setLimit(&warderv1.TradingLimit{Symbols: s.symbols, Markets: []string{"spot"}, MaxPosition: fmt.Sprint(budget)})

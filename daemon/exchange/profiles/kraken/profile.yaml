@@ -394,6 +394,15 @@ account: # docs.kraken.com/api-reference/account-data
         # The fee is stated in the quote currency, also if it was paid in coins.
         fee: if(contains('/oflags', 'fcib'), divided(field('/fee'), field('/price')), '')
         quote_fee: if(contains('/oflags', 'fcib'), '', field('/fee'))
+      report: # without a client ID, because a report need not say that the order is on margin
+        order:
+          id: field('/37')
+          symbol: field('/55')
+          side: lookup(field('/54'), 'unknown', '1', 'buy', '2', 'sell')
+          qty: field('/38')
+          filled: field('/14')
+          cost: times(number('/14'), number('/6'))
+          ended: is('/39', '2', '4', 'C')
       cancel: {method: POST, url: "https://api.kraken.com/0/private/CancelOrderBatch", body: '{"nonce":{nonce},"orders":[{orders}]}', order: '"{id}"', batch: 50}
   not_covered: [TWAP strategies]
   positions:
