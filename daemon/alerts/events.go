@@ -65,6 +65,11 @@ func haltEvent(h *risk.Halt) notify.Event {
 	if h.ByLossLimit {
 		event, title = notify.LossLimit, "Warder: the daily loss limit is reached"
 	}
+	var next string
+	if h.ByDrawdown {
+		title = "Warder: the drawdown limit is reached"
+		next = fmt.Sprintf("\nTo trade on from the present result: warder resume --credential %s/%s --reset-peak", h.Scope.Namespace, h.Scope.Credential)
+	}
 	if h.ReduceOnly {
 		allowed = "Bots can cancel, and reduce positions."
 	}
@@ -72,7 +77,7 @@ func haltEvent(h *risk.Halt) notify.Event {
 		Namespaces: slices.DeleteFunc([]identity.Name{h.Scope.Namespace, h.Scope.Identity.Namespace}, identity.Name.IsZero),
 		Message: channel.Message{
 			ID: notify.EventID(event, h.Scope, h.At.Unix(), h.ReduceOnly), Event: event, Time: h.At, Title: title,
-			Text:    fmt.Sprintf("Halted by %s: %s. %s\nReason: %s", h.Author(), h.Scope, allowed, h.Reason),
+			Text:    fmt.Sprintf("Halted by %s: %s. %s\nReason: %s%s", h.Author(), h.Scope, allowed, h.Reason, next),
 			Details: map[string]string{"scope": h.Scope.String(), "reduce_only": fmt.Sprint(h.ReduceOnly)},
 		},
 	}

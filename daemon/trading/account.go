@@ -14,6 +14,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/internal/version"
 )
 
 func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccountRequest) (*warderv1.GetAccountResponse, error) {
@@ -38,6 +39,13 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	}
 	if !status.LossSince.IsZero() {
 		response.Loss, response.LossSince = status.Loss.String(), rpc.Timestamp(status.LossSince)
+	}
+	countsResult, err := s.controls.HasFeature(ctx, version.Release040)
+	if err != nil {
+		return nil, err
+	}
+	if countsResult && !status.LossSince.IsZero() {
+		response.Drawdown, response.Result, response.Peak = status.Drawdown.String(), status.Result.String(), status.Peak.String()
 	}
 	if request.GetWithLossHistory() {
 		samples, err := s.controls.Ledger().WholeLossHistory(ctx, of, &status)

@@ -51,7 +51,7 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 	if response.TakesStakes = profile.TakesStakes(); response.TakesStakes {
 		response.MayUseRealMoney = s.policies.Current().CouldPermitRealMoney(policyRequest(who, policy.CredentialUse, of), profile.Name)
 	}
-	response.OwnersCoins = fromSaleBounds(s.controls.SaleBounds(of, principal, profile))
+	response.Bounds, response.OwnersCoins = fromAtRisk(s.controls.AtRisk(of, principal, profile))
 	response.MayReveal = s.couldPermit(who, of, policy.CredentialReveal)
 	response.OtherUsers = rpc.ConvertAll(s.otherUsers(of, principal), rpc.FromPrincipal)
 	for _, h := range s.controls.Halts() {
@@ -65,10 +65,19 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 	return response, s.addControls(ctx, response, of, profile, principal)
 }
 
-func fromSaleBounds(b risk.SaleBounds) *warderv1.OwnersCoinsAtRisk {
-	return &warderv1.OwnersCoinsAtRisk{
-		Unbounded: b.IsUnbounded, Total: fromAmount(b.Total), PerDay: fromAmount(b.PerDay), Currency: b.Currency, UsesTurnover: b.UsesTurnover, UsesCredit: b.UsesCredit,
-		CommandsForDoubt: rpc.ConvertAll(b.RefusingDoubt, func(l *risk.Limit) string { return l.SetCommand() + " --sell-in-doubt" }),
+func fromAtRisk(r risk.AtRisk) (*warderv1.BotBounds, *warderv1.OwnersCoinsAtRisk) {
+	bounds := &warderv1.BotBounds{
+		Currency: r.Currency, Position: fromAmount(r.Position), Turnover: fromAmount(r.Turnover), DailyLoss: fromAmount(r.DailyLoss),
+		Drawdown: fromAmount(r.Drawdown), EntriesAfterLoss: fromAmount(r.EntriesAfterLoss), BadPrices: fromAmount(r.BadPrices),
+		AllMarketEntriesUnbounded: slices.Contains(r.UnboundedMarketEntries, risk.AllSymbols),
+	}
+	if !bounds.GetAllMarketEntriesUnbounded() {
+		bounds.UnboundedMarketEntries = r.UnboundedMarketEntries
+	}
+	return bounds, &warderv1.OwnersCoinsAtRisk{
+		Unbounded: r.IsUnbounded, Total: fromAmount(r.Total), PerDay: fromAmount(r.PerDay), Currency: r.Currency,
+		UsesTurnover: r.UsesTurnover, UsesCredit: r.UsesCredit, ArrivingCoins: r.ArrivingCoins, PerSeparatedNode: fromAmount(r.PerSeparatedNode),
+		CommandsForDoubt: rpc.ConvertAll(r.RefusingDoubt, func(l *risk.Limit) string { return l.SetCommand() + " --sell-in-doubt" }),
 	}
 }
 

@@ -101,11 +101,17 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 			return nil, err
 		}
 	}
+	if limit.MaxDrawdown, err = risk.ParseAmount(request.GetMaxDrawdown()); err != nil {
+		return nil, fmt.Errorf("max_drawdown: %w", err)
+	}
 	if err := cmp.Or(limit.FitTo(of.Profile), s.controls.CheckFeatures(ctx, &limit)); err != nil {
 		return nil, err
 	}
 	limit.Credential, limit.Currency = of.Credential, limit.CurrencyAt(of.Profile)
 	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes}
+	if proposed := bot.WithDrawdown(limit, wanted.Budget); proposed != nil && s.controls.CheckFeatures(ctx, proposed) == nil {
+		response.ProposedMaxDrawdown = proposed.MaxDrawdown.String()
+	}
 	adopted, err := toAdoptedCoins(request.GetAdopt(), of.Profile, limit)
 	if err != nil {
 		return nil, err

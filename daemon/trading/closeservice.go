@@ -81,7 +81,7 @@ func closeTarget(ctx context.Context, caller access.Caller, message any) (access
 func (t *Trading) unclosedLosses(ctx context.Context) (warnings []string) {
 	for _, h := range t.Risk.Halts() {
 		if t.Risk.IsClosingDue(h) && rpc.Permits(ctx, policy.LimitRead, policy.Resource{Type: policy.Credential, Namespace: h.Scope.Namespace, Name: h.Scope.Credential}) {
-			warnings = append(warnings, fmt.Sprintf("the daily loss limit of %s/%s has not closed all positions yet; see what remains with: warder close --credential %[1]s/%[2]s --dry-run",
+			warnings = append(warnings, fmt.Sprintf("the loss limit of %s/%s has not closed all positions yet; see what remains with: warder close --credential %[1]s/%[2]s --dry-run",
 				h.Scope.Namespace, h.Scope.Credential))
 		}
 	}

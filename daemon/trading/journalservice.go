@@ -64,7 +64,7 @@ func (s journalService) GetResults(ctx context.Context, _ *warderv1.GetResultsRe
 		}),
 	}
 	if !results.HasLossLimit {
-		response.NotRecorded = "Warder reads the equity only of accounts with a daily loss limit, and " + of.String() + " has none"
+		response.NotRecorded = "Warder reads the equity only of accounts with a daily loss limit or a maximum drawdown, and " + of.String() + " has none"
 	} else if !results.HasJournal {
 		response.NotRecorded = noJournal
 	}

@@ -34,9 +34,6 @@ func toLimit(resource policy.Resource, message *warderv1.TradingLimit) (l risk.L
 	if l.Identity, err = rpc.ToOptionalPrincipal(message.GetIdentity()); err != nil {
 		return risk.Limit{}, err
 	}
-	if message.GetMaxDrawdown() != "" {
-		return risk.Limit{}, fmt.Errorf("%w: this node does not enforce max_drawdown", rpc.ErrField)
-	}
 	for _, f := range limitfield.All {
 		if err := toField(l.Field(f), f.In(message)); err != nil {
 			return risk.Limit{}, fmt.Errorf("%s: %w", f.Key(), err)

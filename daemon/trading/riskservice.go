@@ -64,6 +64,9 @@ func haltTarget(_ context.Context, _ access.Caller, message any) (access.Target,
 	if halt, ok := message.(*warderv1.HaltTradingRequest); ok {
 		target.Notes, _ = verify.EncodeFreeText(verify.NoteReason, risk.FitReason(halt.GetReason())) // a long reason is cut
 	}
+	if resume, ok := message.(*warderv1.ResumeTradingRequest); ok && resume.GetResetPeak() {
+		target.Notes, _ = verify.EncodeFreeText(verify.NoteReason, "reset the peak")
+	}
 	switch {
 	case !scope.Credential.IsZero():
 		target.Resource = policy.Resource{Type: policy.Credential, Namespace: scope.Namespace, Name: scope.Credential}
@@ -99,7 +102,7 @@ func fromHalt(h risk.Halt) *warderv1.Halt {
 			Identity: rpc.FromOptionalPrincipal(h.Scope.Identity),
 		},
 		ReduceOnly: h.ReduceOnly, Reason: h.Reason, HaltedBy: rpc.FromOptionalPrincipal(h.By), HaltedAt: rpc.Timestamp(h.At), ByLossLimit: h.ByLossLimit,
-		ByAlert: h.ByAlert, OnlyThisNode: h.IsLocal,
+		ByDrawdown: h.ByDrawdown, ByAlert: h.ByAlert, OnlyThisNode: h.IsLocal,
 	}
 }
 
@@ -148,7 +151,12 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 
 func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.ResumeTradingRequest) (*warderv1.ResumeTradingResponse, error) {
 	scope := rpc.AuthorizedObject[risk.Scope](ctx)
-	response, resumed := &warderv1.ResumeTradingResponse{}, s.withBroker(ctx, scope)
+	if request.GetResetPeak() { // first, because the next reading would halt again
+		if err := s.resetPeak(ctx, scope); err != nil {
+			return nil, err
+		}
+	}
+	response, resumed := &warderv1.ResumeTradingResponse{PeakReset: request.GetResetPeak()}, s.withBroker(ctx, scope)
 	var all, overlapping []string
 	for _, h := range s.controls.Halts() {
 		switch {
@@ -169,11 +177,17 @@ func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.Resume
 	} else {
 		err = s.controls.Resume(ctx, scope)
 	}
+	if errors.Is(err, risk.ErrNotFound) && request.GetResetPeak() {
+		response.Halt, err = nil, nil
+	}
 	if all = append(overlapping, all...); errors.Is(err, risk.ErrNotFound) && len(all) > 0 {
 		err = fmt.Errorf("%w; name the scope of a halt exactly, such as: %s", err, strings.Join(all[:min(len(all), maxNamedHalts)], "; "))
 	}
 	if err != nil {
 		return nil, err
+	}
+	if !request.GetExitsOnly() {
+		response.Warnings = s.drawdownWarnings(ctx, scope)
 	}
 	return response, nil
 }

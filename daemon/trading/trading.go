@@ -120,6 +120,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts())) }),
 			feature.Gauge("warder_trading_limits_not_enforced", "Trading limits that only observe.", func() float64 { return float64(len(t.Risk.ObservingLimits())) }),
+			feature.Gauge("warder_trading_drawdown_ratio", "The highest drawdown of a credential, as a share of its --max-drawdown; entries stop at 1.", t.highestDrawdownRatio),
 			feature.Gauge("warder_websockets", "Open WebSockets of bots.", func() float64 { return float64(len(t.sockets.Users())) }),
 			feature.Gauge("warder_fix_sessions", "Open FIX sessions of bots.", func() float64 { return float64(len(t.fixSessions.Users())) }),
 			feature.Gauge("warder_lease_misuses", "Leases that other identities than their owners have presented since the node started.", func() float64 { return float64(len(t.Leases.Misuses())) }),

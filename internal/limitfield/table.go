@@ -28,6 +28,9 @@ var All = []*Field{
 		Flag: "max-daily-loss", Name: "MaxDailyLoss", Traits: Loss, Feature: version.AccountLimits, OnlyForAll: sharedEquity,
 		Help: "loss in a day (UTC) at which the credential is halted as reduce-only",
 	}, {
+		Flag: "max-drawdown", Name: "MaxDrawdown", Traits: Loss, Feature: version.Release040, OnlyForAll: sharedEquity,
+		Help: "loss since the best result at a midnight (UTC) at which the credential is halted as reduce-only",
+	}, {
 		Flag: "max-leverage", Name: "MaxLeverage", Feature: version.AccountLimits, Least: 1,
 		Help: "highest leverage that a request may set",
 	}, {
@@ -73,7 +76,7 @@ var All = []*Field{
 		Help: "leave rejected orders and the unfilled part of ended orders out of --value-per-*; =false counts them",
 	}, {
 		Flag: "close-on-loss", Name: "CloseOnLoss", Kind: Switch, Traits: Option, Feature: version.Closing,
-		Help: `close the positions when --max-daily-loss is reached, as "warder close" does; =false only stops entries`,
+		Help: `close the positions when --max-daily-loss or --max-drawdown is reached, as "warder close" does; =false only stops entries`,
 	}, {
 		Flag: "allow-slippage", Name: "AllowSlippage", Kind: Switch, Traits: Option, Feature: version.ExitSlippage,
 		Help: "where market orders state a price, let market exits pass at any price; =false holds them to the bounds on prices",

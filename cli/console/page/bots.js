@@ -135,7 +135,7 @@ const maxGap = 10; // minutes; the cluster stores a reading every 5, and the lin
 
 /** @param {HTMLElement} body @param {Account} account */
 async function equity(body, { readAt, loss, lossSince, lossHistory }) {
-  if (!readAt || !lossSince) return empty("Warder follows the equity of accounts that have a daily loss limit.");
+  if (!readAt || !lossSince) return empty("Warder follows the equity of accounts that have a daily loss limit or a maximum drawdown.");
   const readings = [...lossHistory.filter((one) => one.readAt !== readAt), { readAt, loss }];
   const [times, gains] = [readings.map((one) => Date.parse(one.readAt) / 60_000), readings.map((one) => -Number(one.loss) || 0)];
   const starts = times.flatMap((time, i) => (i === 0 || time - times[i - 1] > maxGap ? i : []));

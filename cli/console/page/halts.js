@@ -16,7 +16,14 @@ export function scopeText({ namespace, credential, broker, symbol, identity } = 
 }
 
 /** @param {Halt} halt */
-export const author = (halt) => principalText(halt.haltedBy) || (halt.byAlert && `the alert ${halt.byAlert}`) || (halt.byLossLimit ? "the daily loss limit" : "a node");
+export const author = (halt) => principalText(halt.haltedBy) || (halt.byAlert && `the alert ${halt.byAlert}`) ||
+  (halt.byDrawdown && "the drawdown limit") || (halt.byLossLimit ? "the daily loss limit" : "a node");
+
+/** Says what a resume does to the loss that has caused a halt. @param {Halt} halt */
+export function lossCaution({ scope, byLossLimit, byDrawdown }) {
+  if (!byDrawdown) return byLossLimit && "The loss is counted anew, so the whole limit can be lost again today.";
+  return `Entries stay refused while the drawdown is at its limit. To count it anew, run: warder resume --credential ${scope?.namespace}/${scope?.credential} --reset-peak`;
+}
 
 /** @param {Halt} halt */
 export const kind = (halt) => (halt.reduceOnly ? badge("reduce-only", "warn") : badge("halted", "bad"));
@@ -49,12 +56,12 @@ export function widestScope({ identity }) {
 export function resume(one) {
   return ask(`Resume ${scopeText(one.scope)}?`, [
     facts([["Reason", one.reason], ["Halted by", author(one)], ["Since", when(one.haltedAt)]]),
-    h("p", {}, "Bots can place orders again at once.", one.byLossLimit && " The loss is counted anew, so they can lose the whole limit again today."),
+    h("p", {}, !one.byDrawdown && "Bots can place orders again at once. ", lossCaution(one)),
   ], {
     text: "Resume",
     async run() {
-      const { remaining } = await act("ResumeTrading", { scope: one.scope });
-      done(`Resumed ${scopeText(one.scope)}.`, remaining.map((other) => `Still halted: ${scopeText(other.scope)}`));
+      const { remaining, warnings = [] } = await act("ResumeTrading", { scope: one.scope });
+      done(`Resumed ${scopeText(one.scope)}.`, [...remaining.map((other) => `Still halted: ${scopeText(other.scope)}`), ...warnings]);
     },
   });
 }

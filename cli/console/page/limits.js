@@ -10,6 +10,7 @@ const money = "money";
 const controls = [
   { label: "Position", unit: money, bound: "maxPosition" },
   { label: "Loss in a day", unit: money, bound: "maxDailyLoss" },
+  { label: "Drawdown", unit: money, bound: "maxDrawdown" },
   { label: "One order", unit: money, bound: "maxOrderValue" },
   { label: "Open orders", unit: money, rate: "TRADING_RATE_KIND_OPEN_EXPOSURE" },
   { label: "Turnover in a day", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_DAY" },
@@ -49,6 +50,7 @@ function countedPositions({ identity }, { positions, spotPositionsOfBots }) {
 function usage(limit, { bound, rate }, account) {
   if (bound === "maxPosition") return account.readAt ? exposure(countedPositions(limit, account)) : NaN;
   if (bound === "maxDailyLoss") return account.lossSince ? Math.max(0, Number(account.loss)) : NaN;
+  if (bound === "maxDrawdown") return account.drawdown ? Number(account.drawdown) : NaN;
   if (bound === "maxCancelRatio") return (100 * Number(limit.cancelsSent)) / Math.max(1, Number(limit.ordersSent));
   const used = limit.rates.find(({ kind }) => kind === rate)?.used;
   return used ? Number(used) : undefined;

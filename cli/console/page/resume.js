@@ -6,7 +6,7 @@ import { awaitLatestChanges } from "./api.js";
 import { botName, haltsOf } from "./botlist.js";
 import { ask } from "./dialog.js";
 import { detail, h, input, when } from "./dom.js";
-import { author, kind, scopeText } from "./halts.js";
+import { author, kind, lossCaution, scopeText } from "./halts.js";
 
 /** Reports whether a halt stops no other known bot. @param {Halt} one @param {Bot} bot @param {Bot[]} all */
 const isOwn = (one, bot, all) =>
@@ -26,7 +26,7 @@ export async function resumeBot(bot, all) {
       kind(one), " ", scopeText(one.scope),
       detail(one.reason), detail("By ", author(one), ", ", when(one.haltedAt)),
       !isOwn(one, bot, all) && h("small", { class: "caution" }, "Ending it also resumes the other bots that it covers."),
-      one.byLossLimit && h("small", { class: "caution" }, "The loss is counted anew, so the whole limit can be lost again today.")))),
+      one.byLossLimit && h("small", { class: "caution" }, lossCaution(one))))),
   ], {
     text: "Resume",
     async run() {
@@ -34,10 +34,13 @@ export async function resumeBot(bot, all) {
       if (!chosen.length) throw new Error("Tick a halt that you want to end.");
       /** @type {string[]} */
       const ended = [];
+      /** @type {string[]} */
+      const cautions = [];
       let left = choices.filter(({ box }) => !box.disabled).map(({ one }) => one);
       try {
         for (const { one, box } of chosen) {
-          const { remaining } = await act("ResumeTrading", { scope: one.scope });
+          const { remaining, warnings = [] } = await act("ResumeTrading", { scope: one.scope });
+          cautions.push(...warnings);
           box.disabled = true; // a later halt can need an approval, and a repetition must skip this one
           ended.push(scopeText(one.scope));
           left = [...left, ...haltsOf(bot, remaining)].filter(({ scope }) => !ended.includes(scopeText(scope)));
@@ -45,7 +48,7 @@ export async function resumeBot(bot, all) {
       } finally {
         const still = [...new Set(left.map(({ scope }) => `The halt of ${scopeText(scope)} still covers ${botName(bot)}.`))];
         awaitLatestChanges();
-        if (ended.length) done(still.length ? `Ended the halt of ${ended.join(", and of ")}.` : `Resumed ${botName(bot)}.`, [...still, ...disabled]);
+        if (ended.length) done(still.length ? `Ended the halt of ${ended.join(", and of ")}.` : `Resumed ${botName(bot)}.`, [...still, ...new Set(cautions), ...disabled]);
       }
     },
   });

@@ -10,7 +10,7 @@ export interface Report { message: string; reason?: string; incident?: string; a
 export interface Operator { identity: string; notAfter: string; namespace: string; cluster: string }
 
 export interface Scope { namespace?: string; credential?: string; broker?: string; symbol?: string; identity?: Principal }
-export interface Halt { scope?: Scope; reduceOnly: boolean; reason: string; haltedBy?: Principal; haltedAt: string; byLossLimit: boolean; byAlert?: string }
+export interface Halt { scope?: Scope; reduceOnly: boolean; reason: string; haltedBy?: Principal; haltedAt: string; byLossLimit: boolean; byDrawdown?: boolean; byAlert?: string }
 export interface Status {
   version: string; role: string; sealed: boolean; leaderId: string; startedAt: string; problems: string[]; warnings: string[];
   hsm?: { tokenLabel: string; software: boolean; healthy: boolean; detail: string };
@@ -19,7 +19,7 @@ export interface Status {
 export interface NodeStatus { id: string; address: string; status?: Status; error?: string }
 
 export interface Rate { kind: string; limit: string; used?: string }
-export type Bound = "maxPosition" | "maxOrderValue" | "maxDailyLoss" | "maxPriceDeviation" | "maxLeverage" | "maxCancelRatio";
+export type Bound = "maxPosition" | "maxOrderValue" | "maxDailyLoss" | "maxDrawdown" | "maxPriceDeviation" | "maxLeverage" | "maxCancelRatio";
 export interface Limit extends Named, Partial<Record<Bound, string>> {
   identity?: Principal; revision: string; currency?: string; symbols: string[]; rates: Rate[];
   markets?: string[]; marginModes?: string[]; tradingHours?: string; noMarketOrders?: boolean; noBorrowing?: boolean; observe?: boolean; deadMan?: string;
@@ -27,7 +27,7 @@ export interface Limit extends Named, Partial<Record<Bound, string>> {
   ordersSent?: string; cancelsSent?: string;
 }
 export interface Account {
-  readAt?: string; loss: string; lossSince?: string; lossHistory: { readAt: string; loss: string }[];
+  readAt?: string; loss: string; lossSince?: string; drawdown?: string; lossHistory: { readAt: string; loss: string }[];
   positions: { symbol: string; market: string; side: string; value: string; unknownOutcomeValue: string }[];
   spotPositionsOfBots: (Account["positions"][number] & { identity: Principal })[];
   coins: { identity: Principal; symbol: string; quantity: string; inOpenSales: string }[];
@@ -116,7 +116,7 @@ export interface Results {
   ListLimits: { limits: Limit[] };
   ProveFactor: object;
   Reject: { approval: Approval };
-  ResumeTrading: { halt: Halt; remaining: Halt[] };
+  ResumeTrading: { halt: Halt; remaining: Halt[]; warnings?: string[] };
   RevokeLease: { owner: string; onlyWithin: string };
   RotateKey: { key: Key };
   SetDeviceState: { device: Device };

@@ -84,6 +84,9 @@ func ScopeText(s *warderv1.HaltScope) string {
 
 // Author returns who has halted trading. Callers on a node's local socket have no name.
 func Author(h *warderv1.Halt) string {
+	if h.GetByDrawdown() && h.GetHaltedBy() == nil {
+		return "the drawdown limit"
+	}
 	if h.GetByLossLimit() && h.GetHaltedBy() == nil {
 		return "the daily loss limit"
 	}

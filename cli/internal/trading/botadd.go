@@ -26,7 +26,7 @@ import (
 // botAddOptions are the flags of "warder bot add".
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
-	withoutQuorum                                      string
+	withoutQuorum, drawdown                            string
 	symbols, markets, fields, adopt                    []string
 	realMoney, dedicated, statesAccount, observe       bool
 	files                                              session.CertificateFiles
@@ -48,6 +48,8 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
   one order          1.1 B                    leverage           3
   orders in a day    20 B                     borrowing          only for --markets margin
   loss in a day      B / 5
+
+Only a maximum drawdown ends a slow loss. At a terminal, the command proposes B / 2; otherwise add --max-drawdown.
 
 The bot can sell what it has bought. If Warder cannot find out what that is, the bot may oversell by up to B in total. If the account
 holds nothing of yours, add --dedicated-account: then the bot may sell all coins of its symbols. At a terminal, the command shows these
@@ -82,6 +84,9 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 			if err != nil {
 				return err
 			}
+			if cmd.Flags().Changed("max-drawdown") && o.drawdown == "" {
+				return failure.New("write an amount, or none", "--max-drawdown is empty")
+			}
 			o.statesAccount = cmd.Flags().Changed("dedicated-account")
 			adder := &botAdder{Client: c, options: o, bot: b}
 			return adder.run(client.Linearizable(c.Context()))
@@ -102,9 +107,10 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.BoolVar(&o.observe, "observe", false, switchHelp("observe"))
 	f.StringArrayVar(&o.adopt, "adopt", nil, "`SYMBOL=QUANTITY` of coins that the bot has bought before, and may sell; may be repeated (default: ask at a terminal, otherwise none)")
 	f.StringVar(&o.withoutQuorum, "without-quorum", "", limitfield.ByFlag("without-quorum").Help+" (default 1h)")
+	f.StringVar(&o.drawdown, "max-drawdown", "", limitfield.ByFlag("max-drawdown").Help+", or none (default: ask at a terminal, otherwise none)")
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
-	for _, other := range []string{"exchange", "field", "environment", "dedicated-account"} {
+	for _, other := range []string{"exchange", "field", "environment", "dedicated-account", "max-drawdown"} {
 		cmd.MarkFlagsMutuallyExclusive("credential", other)
 	}
 	return cmd
@@ -204,6 +210,9 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 		err = r.askForOpenTrades(ctx)
 	}
 	if err := cmp.Or(r.CheckInterrupted(), err); err != nil {
+		return err
+	}
+	if err := r.askForDrawdown(ctx); err != nil {
 		return err
 	}
 	r.plan.GetLimit().Observe = r.options.observe

@@ -55,6 +55,11 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 			return nil, err
 		}
 	}
+	if o.drawdown != "" {
+		if request.MaxDrawdown, err = parseBound("max-drawdown", o.drawdown); err != nil {
+			return nil, err
+		}
+	}
 	if request.Adopt, err = r.parseAdopted(); err != nil {
 		return nil, err
 	}

@@ -20,8 +20,12 @@ func (f *botFacts) risksOfOtherCoins() []string {
 		return []string{"your other coins: without a daily turnover, no number bounds what it can sell of them"}
 	}
 	lines := []string{boundsText(bounds)}
-	if bounds.GetTotal() != "" && !bounds.GetUsesTurnover() && f.anyLimit((*warderv1.TradingLimit).GetNoBorrowing) {
-		lines = append(lines, "beyond that, while reads fail: coins of its symbols that you add within an hour after Warder's last reading")
+	if bounds.GetArrivingCoins() {
+		lines = append(lines, "beyond that, while reads fail: coins of its symbols that you add within an hour after Warder's last reading, unless an answer states their sale")
+	}
+	lines = append(lines, "after a restore from a backup: as many of your coins as the bot had at that backup")
+	if bounds.GetPerSeparatedNode() != "" {
+		lines = append(lines, "without quorum, each node counts by itself: up to "+f.boundText(bounds.GetPerSeparatedNode())+" of your other coins on each, doubt included")
 	}
 	for _, coins := range f.account.GetCoins() {
 		if proto.Equal(coins.GetIdentity(), f.bot.principal()) && coins.GetCredit()+coins.GetInDoubt() != "" {
@@ -45,7 +49,7 @@ func boundsText(bounds *warderv1.OwnersCoinsAtRisk) string {
 	switch {
 	case bounds.GetPerDay() == "":
 	case bounds.GetUsesCredit():
-		parts = append(parts, upTo(bounds.GetPerDay())+" for each day's turnover, also on a later day")
+		parts = append(parts, upTo(bounds.GetPerDay())+" on credit for each day's turnover, also on a later day")
 	case bounds.GetUsesTurnover():
 		parts = append(parts, upTo(bounds.GetPerDay())+" a day within its turnover")
 	default:

@@ -325,6 +325,7 @@ func limitSummary(l *warderv1.TradingLimit) string {
 	}
 	for _, part := range [][2]string{
 		{"position", l.GetMaxPosition()}, {"one order", l.GetMaxOrderValue()}, {"turnover in a day", dailyTurnover(l).GetLimit()}, {"loss in a day", l.GetMaxDailyLoss()},
+		{"drawdown", l.GetMaxDrawdown()},
 	} {
 		if part[1] != "" {
 			parts = append(parts, part[0]+" "+moneyText(part[1], l))

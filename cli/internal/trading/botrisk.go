@@ -12,6 +12,7 @@ import (
 	"warder/cli/internal/halts"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/limitfield"
 )
 
 // botFacts is what the cluster knows about a bot. Its methods return the sentences of "warder bot show". They must never promise more
@@ -126,6 +127,9 @@ func (f *botFacts) entriesStop() (lines []string) {
 		if l.GetMaxDailyLoss() != "" {
 			own = append(own, fmt.Sprintf("at a loss of %s in a day, until you resume; %s", moneyText(l.GetMaxDailyLoss(), l), f.lossNow()))
 		}
+		if l.GetMaxDrawdown() != "" {
+			own = append(own, fmt.Sprintf("at a drawdown of %s, until you resume with --reset-peak; %s", moneyText(l.GetMaxDrawdown(), l), f.drawdownNow()))
+		}
 		for _, line := range own {
 			if l == f.sharedLimit && len(f.inspection.GetOtherUsers()) > 0 {
 				line += " (for all bots of the credential together)"
@@ -149,7 +153,7 @@ func (f *botFacts) entriesStop() (lines []string) {
 		return append(lines, "Warder cannot follow this bot's positions, so "+other+" without the exchange's reduce-only flag can be refused too")
 	}
 	if f.anyLimit((*warderv1.TradingLimit).GetCloseOnLoss) {
-		return append(lines, "exits pass these limits; at the daily loss limit, Warder closes the positions")
+		return append(lines, "exits pass these limits; at a loss limit, Warder closes the positions")
 	}
 	return append(lines, "exits pass these limits; Warder closes no position by itself")
 }
@@ -165,19 +169,8 @@ func (f *botFacts) positionNow(l *warderv1.TradingLimit) string {
 	return fmt.Sprintf("%s long and %s short are held, ordered or reserved", roundedText(sides["buy"]), roundedText(sides["sell"]))
 }
 
-func (f *botFacts) lossNow() string {
-	switch loss := parseNumber(f.account.GetLoss()); {
-	case f.account.GetLossSince() == nil:
-		return "the loss was not read yet"
-	case loss < 0:
-		return "there is a gain of " + roundedText(-loss)
-	default:
-		return roundedText(loss) + " is lost"
-	}
-}
-
 func (f *botFacts) readings() []string {
-	if !f.hasAmount((*warderv1.TradingLimit).GetMaxPosition) && !f.hasAmount((*warderv1.TradingLimit).GetMaxDailyLoss) {
+	if !f.anyLimit(func(l *warderv1.TradingLimit) bool { return limitfield.Has(l, limitfield.Reading) }) {
 		return append([]string{}, f.account.GetReviewGaps()...)
 	}
 	lines := []string{fmt.Sprintf("every %d s while the bot trades, so a loss can grow for that long before entries stop; last reading: %s",
@@ -189,7 +182,11 @@ func (f *botFacts) readings() []string {
 }
 
 func (f *botFacts) atRisk() []string {
-	lines := append(f.risksOfAccount(), f.risksOfOtherCoins()...)
+	lines := f.risksOfAccount()
+	if f.inspection.GetBounds() != nil && len(f.limits()) > 0 && !f.inspection.GetTakesStakes() {
+		lines = slices.Concat(lines, f.risksOfMarketEntries(), f.risksOfLosses())
+	}
+	lines = append(lines, f.risksOfOtherCoins()...)
 	if others := f.inspection.GetOtherCredentials(); len(others) > 0 {
 		lines = append(lines, "other accounts or secrets, because a policy can let the bot use "+strings.Join(others, ", "))
 	}
@@ -199,24 +196,29 @@ func (f *botFacts) atRisk() []string {
 func (f *botFacts) risksOfAccount() []string {
 	lines := f.risksOfPolicies()
 	const wholeAccount, subaccount = "the whole account, because ", "give the bot a subaccount that holds only its budget"
-	position := f.strictest((*warderv1.TradingLimit).GetMaxPosition)
+	bounds := f.inspection.GetBounds()
 	switch {
 	case len(lines) > 0:
 		return append(lines, "the limits do not cover that; find the policy with: warder policy list --namespace "+f.bot.namespace)
+	case bounds == nil:
+		return []string{"perhaps the whole account: only a node of release 0.4.0 or later states its bounds"}
 	case f.inspection.GetTakesStakes():
 		return f.risksOfStakes()
 	case len(f.limits()) == 0:
 		return []string{wholeAccount + "the bot has no limit that is enforced", subaccount}
 	case !f.allowsOnlySpot():
-		return []string{wholeAccount + "the limits allow more than spot: futures, margin and options can lose more than any limit", subaccount}
+		return []string{
+			wholeAccount + "the limits allow more than spot: futures, margin and options can lose more than any limit",
+			"a limit changes no leverage that the account has; --max-leverage bounds only what the bot sets", subaccount,
+		}
 	case !f.anyLimit((*warderv1.TradingLimit).GetNoBorrowing):
 		return []string{wholeAccount + "no limit keeps the bot from borrowing", "turn off margin trading at the exchange, or " + subaccount}
-	case position == nil:
+	case bounds.GetPosition() == "":
 		return []string{wholeAccount + "without a position limit, the bot can go on buying, and can sell your own coins", subaccount}
-	case !f.hasAmount((*warderv1.TradingLimit).GetMaxPriceDeviation) || !f.hasAmount(turnoverLimit):
+	case bounds.GetBadPrices() == "":
 		return []string{wholeAccount + "without both a price collar and a daily turnover, the bot can repeat trades at bad prices", subaccount}
 	}
-	return f.risksOfSpot(position)
+	return f.risksOfSpot(bounds)
 }
 
 // risksOfPolicies returns what the policies let the bot do outside its limits.
@@ -238,20 +240,15 @@ func (f *botFacts) risksOfPolicies() (lines []string) {
 }
 
 // risksOfSpot returns the risks of a bot that trades spot without borrowing, under a position limit, a collar and a daily turnover.
-func (f *botFacts) risksOfSpot(position *warderv1.TradingLimit) []string {
-	turnover := f.strictest(turnoverLimit)
+func (f *botFacts) risksOfSpot(bounds *warderv1.BotBounds) []string {
 	collar := f.strictest((*warderv1.TradingLimit).GetMaxPriceDeviation).GetMaxPriceDeviation()
-	badPrices := 2 * parseNumber(collar) / 100 * parseNumber(turnoverLimit(turnover)) // each purchase and its sale can both be at the collar
 	lines := []string{
-		fmt.Sprintf("the coins that it holds: it buys up to %s, and they can lose all their value", moneyText(position.GetMaxPosition(), position)),
-		fmt.Sprintf("about %s a day, plus fees, by buying and selling at bad prices: twice the collar of %s %%, times the turnover", moneyText(roundedText(badPrices), turnover), collar),
+		fmt.Sprintf("the coins that it holds: it buys up to %s, and they can lose all their value", f.boundText(bounds.GetPosition())),
+		fmt.Sprintf("about %s a day, plus fees, by buying and selling at bad prices: twice the collar of %s %%, times the turnover", f.boundText(bounds.GetBadPrices()), collar),
 	}
 	if !f.anyLimit((*warderv1.TradingLimit).GetNoMarketOrders) {
 		lines = append(lines, fmt.Sprintf("in a thin market up to the whole turnover, %s a day, because market orders that reduce pass at any price; --no-market-orders refuses them",
-			moneyText(turnoverLimit(turnover), turnover)))
-	}
-	if f.hasAmount((*warderv1.TradingLimit).GetMaxDailyLoss) {
-		lines = append(lines, "the loss limit ends such trades earlier, but only at the next reading")
+			f.boundText(bounds.GetTurnover())))
 	}
 	return lines
 }
@@ -309,7 +306,7 @@ func (f *botFacts) missingLimits() []missingLimit {
 // limitCommand returns the command that adds a control to the bot's limit.
 func (f *botFacts) limitCommand(flag, value string) string {
 	words, changed := []string{"warder limit set", f.bot.fullCredential()}, f.sharedLimit
-	if f.ownLimit != nil && flag != "--max-daily-loss" { // only all bots of a credential together have a loss
+	if f.ownLimit != nil && limitfield.ByFlag(strings.TrimPrefix(flag, "--")).OnlyForAll == "" {
 		words, changed = append(words, "--identity", output.Principal(f.bot.principal())), f.ownLimit
 	}
 	if value == "AMOUNT" && len(changed.GetSymbols()) == 0 {

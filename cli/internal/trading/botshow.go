@@ -200,6 +200,7 @@ type botReport struct {
 	WithoutQuorum []string       `json:"withoutQuorum"`
 	Readings      []string       `json:"readings"`
 	AtRisk        []string       `json:"atRisk"`
+	Bounds        json.Marshaler `json:"bounds"`
 	OwnersCoins   json.Marshaler `json:"ownersCoins"`
 	SameAccount   []string       `json:"sameAccount"`
 	MissingLimits []missingLimit `json:"missingLimits"`
@@ -209,7 +210,8 @@ func newBotShowCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show NAME",
 		Short: "Show when a bot's entries stop, and what remains at risk",
-		Long: `Show at which position, turnover and loss a bot's entries stop, and how much of each is used. An entry is an order that can increase a position.
+		Long: `Show at which position, turnover, daily loss and drawdown a bot's entries stop, and how much of each is used. An entry is an order
+that can increase a position.
 
 The command also states what the bot could lose if it were hostile, who else uses its account, and which limits are missing. It reads the
 account at the exchange, unless the last reading is only seconds old.`,
@@ -227,17 +229,17 @@ func showBot(c *session.Client) (err error) {
 	if f.credential == nil {
 		return failure.Refusal(fmt.Sprintf(`run "warder bot remove %s", and add the bot again`, f.bot), "the bot cannot trade: its credential %s does not exist", f.bot.fullCredential())
 	}
-	if f.inspection, err = f.bot.inspect(ctx, c); err != nil {
+	if f.account, err = c.Risk.GetAccount(ctx, &warderv1.GetAccountRequest{Namespace: f.bot.namespace, Name: f.bot.credential, Refresh: true}); err != nil {
 		return err
 	}
-	if f.account, err = c.Risk.GetAccount(ctx, &warderv1.GetAccountRequest{Namespace: f.bot.namespace, Name: f.bot.credential, Refresh: true}); err != nil {
+	if f.inspection, err = f.bot.inspect(ctx, c); err != nil { // after the reading, because some bounds follow the value of the bot's coins
 		return err
 	}
 	r := botReport{
 		botSummary: summarizeBot(f.bot, f.botObjects, f.inspection.GetHalts()), Account: output.MessageJSON(f.account),
 		Halts: f.halts(), Readings: f.readings(), SameAccount: f.sameAccount(), MissingLimits: f.missingLimits(),
-		OwnersCoins: output.MessageJSON(f.inspection.GetOwnersCoins()),
-		DeadMan:     f.deadMan(), WithoutQuorum: f.withoutQuorum(),
+		Bounds: output.MessageJSON(f.inspection.GetBounds()), OwnersCoins: output.MessageJSON(f.inspection.GetOwnersCoins()),
+		DeadMan: f.deadMan(), WithoutQuorum: f.withoutQuorum(),
 	}
 	r.addStatus(readBotStatuses(ctx, c, f.bot.namespace))
 	r.NotEnforced = f.dropObservingLimits()

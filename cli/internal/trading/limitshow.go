@@ -26,7 +26,7 @@ func newLimitShowCmd(sess *session.Session) *cobra.Command {
 other nodes have reserved in this way is shown as used. They return it after a few seconds without orders.
 
 The command also shows what Warder knows about the account: the bots' own coins, the positions with the orders that can increase them,
-and the day's loss. Under a limit on positions or losses, a node reads the account first.`,
+the day's loss, and the drawdown. Under a limit on positions or losses, a node reads the account first.`,
 		Example: "  warder limit show trading/main",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withLimitScope(sess, args[0], identities, func(c *session.Client, owner *warderv1.GetLimitRequest) error {
@@ -103,6 +103,9 @@ func addAccountRows(t *output.Table, account *warderv1.GetAccountResponse, ident
 		t.Row("loss", "none, a gain of "+gain+" since "+output.Time(account.GetLossSince()))
 	} else if account.GetLoss() != "" {
 		t.Row("loss", account.GetLoss()+" since "+output.Time(account.GetLossSince()))
+	}
+	if account.GetDrawdown() != "" {
+		t.Row("drawdown", fmt.Sprintf("%s; the result is %s, and its peak %s", account.GetDrawdown(), account.GetResult(), account.GetPeak()))
 	}
 	for _, coins := range account.GetCoins() {
 		if identity != nil && coins.GetIdentity() != nil && !proto.Equal(identity, coins.GetIdentity()) {

@@ -12,8 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/api/client"
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/audit"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
@@ -29,8 +31,8 @@ func newLimitSuggestCmd(sess *session.Session) *cobra.Command {
 		Long: `Propose a limit from the orders in the audit logs that the exchange has answered without an error status. The command changes
 nothing: it prints what it has seen, and the command that sets the limit.
 
-Each amount is one and a half times the highest one seen, rounded up to two digits. The daily loss is at least 15 % of the highest position.
-Symbols and markets are only added, because a limit refuses exits in all others.
+Each amount is one and a half times the highest one seen, rounded up to two digits. The daily loss is at least 15 % of the highest position,
+and the drawdown at least half of it. Symbols and markets are only added, because a limit refuses exits in all others.
 
 Warder records positions, losses and the value of market orders only under a limit with --observe. It records them with each order, so it
 misses a loss between two orders. The turnover includes orders that were not filled.`,
@@ -81,6 +83,11 @@ func suggestLimit(c *session.Client, owner *warderv1.GetLimitRequest, since stri
 	if history.Orders == 0 {
 		return failure.Refusal("let the bot trade first, or give an earlier --since", "the exchange has accepted no order with %s since %s", credential, output.Time(query.GetSince()))
 	}
+	if identity == "" {
+		if history.drawdown, err = highestDrawdown(c, owner, query.GetSince().AsTime()); err != nil {
+			return err
+		}
+	}
 	result := history.limitSuggestion
 	result.Bounds = history.bounds(present.GetLimit(), identity != "")
 	words := []string{"warder limit set", credential}
@@ -104,6 +111,25 @@ func suggestLimit(c *session.Client, owner *warderv1.GetLimitRequest, since stri
 	})
 }
 
+// highestDrawdown returns the largest fall of an account's result at the ends of the days since a time, or the present drawdown if that is
+// larger. It returns 0 if the cluster does not count the result.
+func highestDrawdown(c *session.Client, owner *warderv1.GetLimitRequest, since time.Time) (float64, error) {
+	account, err := c.Risk.GetAccount(c.Context(), &warderv1.GetAccountRequest{Namespace: owner.GetNamespace(), Name: owner.GetName()})
+	if account.GetDrawdown() == "" {
+		return 0, ignoreNotFound(err)
+	}
+	journal := client.Service(c.Client, warderv1connect.NewJournalServiceClient)
+	results, err := journal.GetResults(c.Context(), &warderv1.GetResultsRequest{Namespace: owner.GetNamespace(), Name: owner.GetName()})
+	highest, belowPeak := parseNumber(account.GetDrawdown()), 0.0
+	for _, day := range results.GetDays() {
+		if day.GetUntil().AsTime().After(since) {
+			belowPeak = max(0, belowPeak-parseNumber(day.GetResult()))
+			highest = max(highest, belowPeak)
+		}
+	}
+	return highest, err
+}
+
 // orderHistory sums up the orders that an exchange has accepted.
 type orderHistory struct {
 	limitSuggestion
@@ -111,6 +137,7 @@ type orderHistory struct {
 	symbols, markets                map[string]bool
 	turnover                        map[string]float64 // by day in UTC
 	value, position, loss, leverage float64            // the highest of each
+	drawdown                        float64            // the highest one, from the account's results
 	otherCurrency                   map[string]bool    // the symbols that are not priced in the currency of the limit
 	unvalued                        int                // entries whose value is not recorded
 }
@@ -204,6 +231,7 @@ func (h *orderHistory) bounds(present *warderv1.TradingLimit, isForIdentity bool
 	addAmount("--value-per-day", busiest, withRoom(busiest))
 	if !isForIdentity { // a loss from fees alone would halt the bot at the first small move
 		addAmount("--max-daily-loss", h.loss, withRoom(max(h.loss, h.position/10)))
+		addAmount("--max-drawdown", h.drawdown, withRoom(max(h.drawdown, h.loss, h.position/3)))
 	}
 	addAmount("--max-leverage", h.leverage, h.leverage)
 	return bounds

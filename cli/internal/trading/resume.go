@@ -11,13 +11,14 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/halts"
+	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
 
 func newResumeCmd(sess *session.Session) *cobra.Command {
 	var flags haltScopeFlags
-	var exitsOnly bool
+	var exitsOnly, resetPeak bool
 	cmd := &cobra.Command{
 		Use:   "resume [BOT]",
 		Short: "End a halt of trading",
@@ -28,16 +29,24 @@ With BOT, it ends the halts of "warder halt BOT" and "warder close BOT".
 "warder halt list" shows all halts. If several halts apply to an order, all of them must end before the order can pass. The command
 names those that still apply. After a halt by the daily loss limit, the loss is counted from 0 again.
 
+The drawdown goes on counting, so a credential at its --max-drawdown is halted again. --reset-peak makes its present result the peak from
+which the drawdown counts, and ends its halt. The flag needs one credential or BOT, and also the action limit.write.
+
 With --exits-only, a full halt becomes reduce-only instead, without a moment in which entries pass.`,
 		Example: `  warder resume trading/grid
   warder resume --credential trading/main
+  warder resume --credential trading/main --reset-peak
   warder resume --symbol BTC/USDT,ETH/USDT`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("reduce-only") {
 				return failure.New("leave out --reduce-only to end a halt of either kind; --exits-only makes a full halt reduce-only", "nothing was resumed, because resume ends a halt completely")
 			}
 			return sess.WithClient(func(c *session.Client) error {
-				bot, err := flags.addBot(c)
+				addArgument := flags.addBot
+				if resetPeak {
+					addArgument = flags.addCredentialOfBot
+				}
+				bot, err := addArgument(c)
 				if err != nil {
 					return err
 				}
@@ -61,16 +70,17 @@ With --exits-only, a full halt becomes reduce-only instead, without a moment in 
 				var failures []error
 				var replies []*warderv1.ResumeTradingResponse
 				for _, scope := range withOldLists(c.Context(), c, selection.scopes, flags.symbols) {
-					reply, err := c.Risk.ResumeTrading(c.Context(), &warderv1.ResumeTradingRequest{Scope: scope, ExitsOnly: exitsOnly})
+					request := &warderv1.ResumeTradingRequest{Scope: scope, ExitsOnly: exitsOnly, ResetPeak: resetPeak}
+					reply, err := c.Risk.ResumeTrading(c.Context(), request)
 					if narrower := selection.afterDenial(scope, err); narrower != nil {
-						scope = narrower
-						reply, err = c.Risk.ResumeTrading(c.Context(), &warderv1.ResumeTradingRequest{Scope: scope, ExitsOnly: exitsOnly})
+						scope, request.Scope = narrower, narrower
+						reply, err = c.Risk.ResumeTrading(c.Context(), request)
 					}
 					if err != nil {
 						failures = append(failures, withSocketHint(err))
 						continue
 					}
-					if reply.GetHalt() == nil { // a node of release 0.1.0
+					if reply.GetHalt() == nil && !resetPeak { // a node of release 0.1.0
 						reply.Halt = &warderv1.Halt{Scope: scope}
 					}
 					replies = append(replies, reply)
@@ -81,10 +91,22 @@ With --exits-only, a full halt becomes reduce-only instead, without a moment in 
 	}
 	flags.add(cmd)
 	cmd.Flags().BoolVar(&exitsOnly, "exits-only", false, "keep the halt for entries, and allow orders that can only reduce a position")
+	cmd.Flags().BoolVar(&resetPeak, "reset-peak", false, "count the credential's drawdown from its present result")
+	cmd.MarkFlagsMutuallyExclusive("exits-only", "reset-peak")
 	cmd.Flags().Bool("reduce-only", false, "refused with an explanation")
 	_ = cmd.Flags().MarkHidden("reduce-only") // the flag exists
 	addHaltSocketFlag(cmd)
 	return cmd
+}
+
+// addCredentialOfBot adds the credential of the bot that the command's argument names, if there is one. A peak belongs to a credential.
+func (f *haltScopeFlags) addCredentialOfBot(c *session.Client) (b tradingBot, err error) {
+	if len(c.Args) == 0 {
+		return b, nil
+	}
+	b, _, err = findBot(c.Context(), c, input.NormalizeName(c.Args[0]))
+	f.credentials = append(f.credentials, b.fullCredential())
+	return b, err
 }
 
 // withAnyCredential replaces each scope by those of the stored halts that differ from it at most in the credential, if there are any.
@@ -124,17 +146,22 @@ func withOldLists(ctx context.Context, c *session.Client, scopes []*warderv1.Hal
 func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse, exitsOnly bool) error {
 	isEnded, isNamed := map[string]bool{}, map[string]bool{}
 	for _, reply := range replies {
-		isEnded[halts.ScopeText(reply.GetHalt().GetScope())] = true
+		if reply.GetHalt() != nil {
+			isEnded[halts.ScopeText(reply.GetHalt().GetScope())] = true
+		}
 	}
 	for _, reply := range replies {
 		reply.Remaining = slices.DeleteFunc(reply.Remaining, func(h *warderv1.Halt) bool { return isEnded[halts.ScopeText(h.GetScope())] })
 		err := c.Show(reply, func(t *output.Table) {
 			if exitsOnly {
 				t.Row("reduce-only", halts.ScopeText(reply.GetHalt().GetScope()))
-			} else {
+			} else if reply.GetHalt() != nil {
 				t.Row("resumed", halts.ScopeText(reply.GetHalt().GetScope()))
 			}
-			if reply.GetHalt().GetByLossLimit() && !exitsOnly {
+			if reply.GetPeakReset() {
+				t.Row("drawdown", "is counted from the present result, so the bots can lose the whole limit again")
+			}
+			if reply.GetHalt().GetByLossLimit() && !reply.GetHalt().GetByDrawdown() && !exitsOnly {
 				t.Row("daily loss", "is counted anew, so the bots can lose the whole limit again today")
 			}
 			for _, h := range reply.GetRemaining() {
@@ -147,6 +174,7 @@ func showResumed(c *session.Client, replies []*warderv1.ResumeTradingResponse, e
 		if err != nil {
 			return err
 		}
+		c.LogWarnings(reply.GetWarnings())
 	}
 	return nil
 }

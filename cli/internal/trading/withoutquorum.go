@@ -7,10 +7,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
-	"warder/cli/internal/output"
 	"warder/internal/limitfield"
 )
 
@@ -54,18 +52,11 @@ func (f *botFacts) withoutQuorum() []string {
 	}
 	lines := []string{"reads, cancellations and exits pass for " + limit + "; a halt or a revocation may not reach such a node in that time"}
 	risk, nodes := f.inspection.GetOwnersCoins(), f.inspection.GetNodes()
-	if !f.allowsMarket("spot") || risk.GetUnbounded() {
+	if !f.allowsMarket("spot") || risk.GetUnbounded() || f.inspection.GetBounds() == nil {
 		return lines
 	}
-	position := f.strictest((*warderv1.TradingLimit).GetMaxPosition)
-	var held float64
-	for _, p := range f.account.GetSpotPositionsOfBots() {
-		if p.GetSide() == "buy" && (position.GetIdentity() == nil || output.Principal(p.GetIdentity()) == output.Principal(f.bot.principal())) {
-			held += parseNumber(p.GetValue())
-		}
-	}
-	each := max(held, parseNumber(position.GetMaxPosition()), parseNumber(risk.GetTotal()))
-	if position == nil {
+	each := parseNumber(risk.GetPerSeparatedNode())
+	if f.inspection.GetBounds().GetPosition() == "" {
 		who := fmt.Sprintf("each of %d nodes", nodes)
 		if nodes == 1 {
 			who = "the node"
@@ -77,5 +68,5 @@ func (f *botFacts) withoutQuorum() []string {
 		why = ", because the node"
 	}
 	return append(lines, fmt.Sprintf("it can sell up to %s of your other coins in total, sales in doubt included%s can sell the last known coins or one position limit",
-		moneyText(roundedText(float64(nodes)*each), position), why))
+		f.boundText(roundedText(float64(nodes)*each)), why))
 }

@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk"
+	"warder/internal/limitfield"
 )
 
 // Survey is what an account shows before a bot starts. Its texts are for people.
@@ -32,7 +34,7 @@ type Survey struct {
 // SurveyAccount reads what a limit will need of an account. If the broker says that the key or the account's mode rules out trading, the
 // error wraps [risk.ErrInvalid].
 func SurveyAccount(ctx context.Context, client account.Client, l risk.Limit) (s Survey, err error) {
-	if err := s.readObstacles(ctx, client, l); err != nil || l.MaxPosition.IsZero() && l.MaxDailyLoss.IsZero() {
+	if err := s.readObstacles(ctx, client, l); err != nil || !l.Has(limitfield.Reading) {
 		return s, err
 	}
 	if hasDerivatives(l) {
@@ -58,7 +60,7 @@ func hasDerivatives(l risk.Limit) bool {
 }
 
 func (s *Survey) readObstacles(ctx context.Context, client account.Client, l risk.Limit) error {
-	obstacles, err := client.Obstacles(ctx, filterOf(l), !l.MaxDailyLoss.IsZero())
+	obstacles, err := client.Obstacles(ctx, filterOf(l), l.Has(limitfield.Loss))
 	if len(obstacles) > 0 {
 		return fmt.Errorf("%w: the bot could not trade at %s: %s", risk.ErrInvalid, client.Profile.Title, strings.Join(obstacles, ". Also, "))
 	} else if err != nil {
@@ -84,17 +86,17 @@ type reading struct {
 // readings returns the parts that each regular reading for a limit has.
 func (s *Survey) readings(client account.Client, l risk.Limit) (all []reading) {
 	filter := filterOf(l)
-	if hasDerivatives(l) && (!l.MaxPosition.IsZero() || !l.MaxDailyLoss.IsZero()) {
+	if hasDerivatives(l) && l.Has(limitfield.Reading) {
 		all = append(all, reading{"positions", func(ctx context.Context) error {
 			positions, err := client.Positions(ctx, filter)
 			s.addPositions(positions, l)
 			return err
 		}})
 	}
-	if hasDerivatives(l) && !l.MaxDailyLoss.IsZero() {
+	if hasDerivatives(l) && l.Has(limitfield.Loss) {
 		all = append(all, reading{"equity", func(ctx context.Context) error {
 			equity, err := client.Equity(ctx, filter)
-			s.warnOfCoinsInEquity(equity, l.MaxDailyLoss)
+			s.warnOfCoinsInEquity(equity, cmp.Or(l.MaxDailyLoss, l.MaxDrawdown))
 			return err
 		}})
 	}

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
+	"warder/internal/limitfield"
 )
 
 const (
@@ -62,6 +63,7 @@ func NewChecker(cfg CheckConfig) *Checker {
 	for _, l := range cfg.Limits {
 		c.limit.Symbols, c.limit.Markets = appendNew(c.limit.Symbols, l.Symbols), appendNew(c.limit.Markets, l.Markets)
 		c.limit.MaxPosition, c.limit.MaxDailyLoss = cmp.Or(c.limit.MaxPosition, l.MaxPosition), cmp.Or(c.limit.MaxDailyLoss, l.MaxDailyLoss)
+		c.limit.MaxDrawdown = cmp.Or(c.limit.MaxDrawdown, l.MaxDrawdown)
 		c.limit.MaxLeverage, c.limit.Dedicated = cmp.Or(l.MaxLeverage, c.limit.MaxLeverage), c.limit.Dedicated || l.Dedicated
 		for _, own := range l.BySymbol {
 			c.limit.MaxPosition = cmp.Or(c.limit.MaxPosition, own.MaxPosition)
@@ -77,9 +79,7 @@ func appendNew[T comparable](list, more []T) []T {
 	return append(list, slices.DeleteFunc(slices.Clone(more), func(v T) bool { return slices.Contains(list, v) })...)
 }
 
-func (c *Checker) needsReadings() bool {
-	return !c.limit.MaxPosition.IsZero() || !c.limit.MaxDailyLoss.IsZero()
-}
+func (c *Checker) needsReadings() bool { return c.limit.Has(limitfield.Reading) }
 
 // Read runs each reading once. One that fails does not end the check, unless the broker does not accept the key.
 func (c *Checker) Read(ctx context.Context) []Item {
@@ -158,7 +158,7 @@ func (c *Checker) steps(listings []listing) (steps []checkStep) {
 			i.set(Failed, "the order %s for %s is still open; run the command with --test-order, or cancel it at the exchange", survey.orders[at].ID, survey.orders[at].Symbol)
 		}
 	}})
-	if hasDerivatives(l) && !l.MaxDailyLoss.IsZero() {
+	if hasDerivatives(l) && l.Has(limitfield.Loss) {
 		add("transfers", c.Pace.Flows, "", func(ctx context.Context) error { return ignoreResult(client.Flows(ctx, filterOf(l), since)) })
 	}
 	spot := slices.DeleteFunc(slices.Clone(listings), func(l listing) bool { return l.market.Kind != trade.Spot })

@@ -96,6 +96,15 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	return l, slices.Concat(notes, l.MissingExits(p), l.PatternWarnings(&risk.Limit{})), err
 }
 
+// WithDrawdown returns a default limit with a maximum drawdown of half the budget. It returns nil if the limit has one, or cannot count losses.
+func WithDrawdown(l risk.Limit, budget money.Amount) *risk.Limit {
+	if l.MaxDailyLoss.IsZero() || !l.MaxDrawdown.IsZero() {
+		return nil
+	}
+	l.MaxDrawdown = budget.Div(money.Int(2), money.Down)
+	return &l
+}
+
 // chooseMarkets returns the kinds of markets in which the bot trades.
 func chooseMarkets(p *broker.Profile, r Request) (markets []trade.MarketKind, err error) {
 	for _, kind := range r.Markets {
@@ -129,6 +138,7 @@ func chooseMarkets(p *broker.Profile, r Request) (markets []trade.MarketKind, er
 const (
 	MaxPosition       = "--max-position"
 	MaxDailyLoss      = "--max-daily-loss"
+	MaxDrawdown       = "--max-drawdown"
 	MaxPriceDeviation = "--max-price-deviation"
 	MaxLeverage       = "--max-leverage"
 	Markets           = "--markets"
@@ -146,6 +156,7 @@ func Controls(p *broker.Profile, markets []trade.MarketKind) (controls []string)
 	}{
 		{MaxPosition, coversMarkets(risk.PositionMarkets(p))},
 		{MaxDailyLoss, coversMarkets(risk.LossMarkets(p))},
+		{MaxDrawdown, coversMarkets(risk.LossMarkets(p))},
 		{MaxPriceDeviation, len(p.Markets) > 0},
 		{MaxLeverage, p.Supports(broker.ControlMaxLeverage)},
 		{Markets, p.Supports(broker.ControlMarkets)},

@@ -54,9 +54,9 @@ func (c *Closer) closeForLoss(ctx context.Context, h risk.Halt) {
 		result := c.Close(attempt, Request{Credential: of, Scope: h.Scope, By: c.cfg.Node})
 		cancel()
 		if !result.IsComplete() {
-			c.cfg.Logger.Error("the daily loss limit cannot close all positions", "credential", of, "positions", result.Items, "problems", result.Problems)
+			c.cfg.Logger.Error("the loss limit cannot close all positions", "credential", of, "positions", result.Items, "problems", result.Problems)
 		} else if err := c.cfg.Controls.NoteClosed(ctx, h.Scope, h.At); err == nil {
-			c.cfg.Logger.Warn("the daily loss limit has closed the positions", "credential", of, "positions", result.Items)
+			c.cfg.Logger.Warn("the loss limit has closed the positions", "credential", of, "positions", result.Items)
 			return
 		}
 		for end := time.Now().Add(wait); time.Now().Before(end) && isDue(); {

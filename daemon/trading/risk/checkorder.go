@@ -169,10 +169,10 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	if !l.Rates[OpenExposure].IsZero() && o.List == "" {
 		return l.exceededError("the open exposure is limited, and Warder cannot see whether this kind of order is still open; %s", plain)
 	}
-	limitsPositions, what := l.limitsPositions(), "the daily loss"
+	limitsPositions, what := l.limitsPositions(), "the loss"
 	if limitsPositions {
 		what = "the position"
-	} else if l.MaxDailyLoss.IsZero() {
+	} else if !l.limitsLoss() {
 		return nil
 	}
 	switch {
@@ -187,7 +187,7 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	case o.Kind == trade.Spot:
 		return nil
 	case o.Kind == "" || o.Market == nil || o.Market.Kind == trade.Spot && o.Kind != trade.Margin,
-		limitsPositions && !p.Account.HasPositions(o.Market.Name), !l.MaxDailyLoss.IsZero() && !p.Account.HasEquity(o.Market.Name):
+		limitsPositions && !p.Account.HasPositions(o.Market.Name), l.limitsLoss() && !p.Account.HasEquity(o.Market.Name):
 		return l.exceededError("%s is limited, and Warder cannot read it in the market of this request", what)
 	case limitsPositions && o.List == "":
 		return l.exceededError("the position is limited, and Warder cannot see whether this kind of order is still open; %s", plain)

@@ -45,6 +45,9 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 		if f.Kind == limitfield.Rate && Rate(f.Flag).isTurnover() && !previous.sets(f) && l.sets(f) {
 			warn("%s counts from now on; earlier orders are not counted", f.Words())
 		}
+		if f.Is(limitfield.Loss) && !previous.limitsLoss() && l.sets(f) {
+			warn("%s counts from now on; earlier losses are not counted", f.Words())
+		}
 		for _, part := range f.PerSymbol {
 			for _, name := range previous.Symbols {
 				if entries := l.entriesFor(name, previous); len(entries) > 0 || len(l.Symbols) == 0 {
@@ -53,11 +56,11 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 			}
 		}
 	}
-	if previous.MaxDailyLoss.IsZero() && !l.MaxDailyLoss.IsZero() {
-		warn("max daily loss counts from now on; earlier losses are not counted")
+	if !l.MaxDrawdown.IsZero() && !account.Drawdown.Less(l.MaxDrawdown) && !l.Observe {
+		warn("the drawdown is %s already, so entries stop; to count from the present result, run: warder resume --credential %s --reset-peak", account.Drawdown, l.Credential)
 	}
 	if l.CloseOnLoss && !previous.CloseOnLoss {
-		warn("the daily loss limit now closes positions at the market's price; in futures and margin also yours, if the limit allows their symbols")
+		warn("the loss limit now closes positions at the market's price; in futures and margin also yours, if the limit allows their symbols")
 	}
 	if previous.WithoutQuorum != 0 && l.WithoutQuorum == 0 {
 		warn("removed the time without quorum, which was %s", shortDuration(previous.WithoutQuorum))

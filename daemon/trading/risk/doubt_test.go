@@ -254,7 +254,7 @@ func TestBoundIncludesCoinsThatHaveRisenAboveTheLimit(t *testing.T) {
 	e, n := holdBeside(t, 100, 0)
 	e.price = 150
 	e.readFor(n, time.Minute)
-	if total := n.SaleBounds(binance, bot("one"), profile("binance")).Total; total != money.Int(1500) {
+	if total := n.AtRisk(binance, bot("one"), profile("binance")).Total; total != money.Int(1500) {
 		t.Errorf("the bound is %s", total)
 	}
 }

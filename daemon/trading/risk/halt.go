@@ -130,8 +130,9 @@ type Halt struct {
 	Reason     string             `json:"reason"`
 	By         identity.Principal `json:"by,omitzero"`
 	At         time.Time          `json:"at"`
-	// ByLossLimit means that the credential's daily loss limit was reached.
+	// ByLossLimit means that the credential's daily loss limit was reached, or with ByDrawdown its maximum drawdown.
 	ByLossLimit bool `json:"by_loss_limit,omitempty"`
+	ByDrawdown  bool `json:"by_drawdown,omitempty"`
 	// ByAlert is the ID of the alert to which the halt is the response.
 	ByAlert string `json:"by_alert,omitempty"`
 	// IsLocal means that only this node has the halt so far, because it had no quorum.
@@ -193,6 +194,8 @@ func (h *Halt) Author() string {
 	switch {
 	case h.By != (identity.Principal{}):
 		return h.By.String()
+	case h.ByDrawdown:
+		return "the drawdown limit"
 	case h.ByLossLimit:
 		return "the daily loss limit"
 	case h.ByAlert != "":
@@ -229,7 +232,7 @@ func (c *Controls) replicateHalt(ctx context.Context, h *Halt) error {
 		case at >= 0 && h.ReduceOnly && !all[at].ReduceOnly:
 			return fmt.Errorf("%w: trading is halted completely for %s; to allow orders that reduce positions, resume it with --exits-only", ErrExists, h.Scope)
 		case at >= 0:
-			h.ByLossLimit, h.ClosingDue = all[at].ByLossLimit, all[at].ClosingDue
+			h.ByLossLimit, h.ByDrawdown, h.ClosingDue = all[at].ByLossLimit, all[at].ByDrawdown, all[at].ClosingDue
 			if err := deleteHalt(tx, all[at]); err != nil { // another spelling has another key
 				return err
 			}

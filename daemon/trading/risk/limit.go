@@ -45,11 +45,13 @@ type Limit struct {
 	// MaxPosition bounds the value of all long positions together, and of all short ones, with the orders that can increase them.
 	MaxPosition money.Amount `json:"max_position,omitzero"`
 	// MaxDailyLoss is the loss in one day in UTC at which the credential is halted as reduce-only.
-	MaxDailyLoss money.Amount       `json:"max_daily_loss,omitzero"`
-	MaxLeverage  money.Amount       `json:"max_leverage,omitzero"`
-	Markets      []trade.MarketKind `json:"markets,omitempty"`      // empty allows all
-	MarginModes  []string           `json:"margin_modes,omitempty"` // that a request may set; empty allows all
-	NoBorrowing  bool               `json:"no_borrowing,omitempty"`
+	MaxDailyLoss money.Amount `json:"max_daily_loss,omitzero"`
+	// MaxDrawdown is like MaxDailyLoss, for the loss since the best result at a midnight.
+	MaxDrawdown money.Amount       `json:"max_drawdown,omitzero"`
+	MaxLeverage money.Amount       `json:"max_leverage,omitzero"`
+	Markets     []trade.MarketKind `json:"markets,omitempty"`      // empty allows all
+	MarginModes []string           `json:"margin_modes,omitempty"` // that a request may set; empty allows all
+	NoBorrowing bool               `json:"no_borrowing,omitempty"`
 	// KnowsEffects is set by SetLimit. Without it, the limit's author may expect it to bound orders that reduce, as release 0.1.0 did.
 	KnowsEffects bool `json:"knows_effects,omitempty"`
 	// DeadMan is the timeout of the dead-man switch, or 0.
@@ -65,7 +67,7 @@ type Limit struct {
 	CountFills bool `json:"count_fills,omitempty"`
 	// WithoutQuorum is for how long a node without quorum passes reads, cancellations and exits.
 	WithoutQuorum time.Duration `json:"without_quorum,omitempty"`
-	// CloseOnLoss makes the leader close the positions when MaxDailyLoss is reached.
+	// CloseOnLoss makes the leader close the positions when MaxDailyLoss or MaxDrawdown is reached.
 	CloseOnLoss bool `json:"close_on_loss,omitempty"`
 	// AllowSlippage frees market exits from the bounds on prices where market orders state a price.
 	AllowSlippage bool `json:"allow_slippage,omitempty"`

@@ -48,14 +48,15 @@ func accountNeeds(limits map[limitScope]*Limit) map[credential.Handle]*snapshot.
 		needs.Filter.Symbols, needs.Filter.Kinds = sortedSet(needs.Filter.Symbols, l.Symbols), sortedSet(needs.Filter.Kinds, l.Markets)
 		needs.Positions, needs.Margin = needs.Positions || l.limitsPositions(), money.Max(needs.Margin, l.marketOrderMargin())
 		needsAllKinds[l.Credential] = needsAllKinds[l.Credential] || len(l.Markets) == 0
-		for _, bound := range []money.Amount{l.MaxPosition, l.MaxDailyLoss} {
+		for _, bound := range []money.Amount{l.MaxPosition, l.MaxDailyLoss, l.MaxDrawdown} {
 			if dust := bound.Div(hundred, money.Down); !dust.IsZero() {
 				needs.Dust = money.Min(dust, cmp.Or(needs.Dust, dust))
 			}
 		}
 		needs.IsEnforced = needs.IsEnforced || l.IsEnforced()
-		if !l.MaxDailyLoss.IsZero() {
-			needs.MaxLoss, needs.LossFilter = l.MaxDailyLoss, account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
+		if l.limitsLoss() {
+			needs.MaxLoss, needs.MaxDrawdown = l.MaxDailyLoss, l.MaxDrawdown
+			needs.LossFilter = account.Filter{Symbols: sortedSet(l.Symbols), Kinds: sortedSet(l.Markets)}
 			needs.ObservesLoss, needs.Budget = l.Observe, l.MaxPosition
 		}
 	}
@@ -254,14 +255,19 @@ func (c *Controls) haltForLoss(tx *kv.Tx, of credential.Handle, cause error) err
 	if err != nil {
 		return err
 	}
-	_, isLoss := errors.AsType[*book.LossError](cause)
+	loss, isLoss := errors.AsType[*book.LossError](cause)
 	reason := cause.Error()
 	if exists {
 		reason = h.Reason + "; " + reason
 	} else {
 		h.ReduceOnly, h.At = true, c.cfg.Clock().UTC().Truncate(time.Second)
 	}
-	h.Reason, h.ByLossLimit, h.ClosingDue = FitReason(reason), true, h.ClosingDue || isLoss && c.closesOnLoss(of)
+	h.Reason = FitReason(reason)
+	if isLoss {
+		h.ByLossLimit, h.ByDrawdown, h.ClosingDue = true, loss.IsDrawdown, h.ClosingDue || c.closesOnLoss(of)
+	} else if node, err := identity.ParseName(c.cfg.Node); err == nil && !exists { // an entry has cost too much, which is no loss yet
+		h.By = identity.Principal{Kind: identity.Node, Namespace: identity.MustName("system"), Name: node}
+	}
 	return putHalt(tx, h)
 }
 

@@ -71,3 +71,28 @@ func (l *Limit) switchesOff(other *Limit, p *broker.Profile) []string {
 func shortDuration(d time.Duration) string {
 	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
 }
+
+// MissingSettings returns the flags of "warder limit set" for the settings of "warder bot add" that would help the limit's bots, and that it lacks.
+// hasOutages says whether the cluster uses the feature for a time without quorum.
+func (l *Limit) MissingSettings(hasOutages bool) (flags []string) {
+	if hasOutages && l.WithoutQuorum == 0 && l.hasMoney() {
+		flags = append(flags, "--without-quorum 1h")
+	}
+	if l.refusesDoubt() && l.allowsMarket(trade.Spot) && !l.Dedicated {
+		flags = append(flags, "--sell-in-doubt")
+	}
+	for rate := range l.Rates {
+		if !l.CountFills && rate.window().countsValue && rate != OpenExposure {
+			return append(flags, "--count-fills")
+		}
+	}
+	return flags
+}
+
+// SetCommand returns the beginning of the command that changes the limit.
+func (l *Limit) SetCommand() string {
+	if l.Identity == (identity.Principal{}) {
+		return "warder limit set " + l.Credential.String()
+	}
+	return "warder limit set " + l.Credential.String() + " --identity " + l.Identity.String()
+}

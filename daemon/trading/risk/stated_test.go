@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
@@ -74,6 +75,9 @@ func TestMarketEntryCountsWithItsRealCost(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.refuse(n, spot("buy", 1), "has cost 4500, although it was admitted with a value of at most 900")
+	if halt := n.Halts()[0]; halt.ByLossLimit || halt.By.Kind != identity.Node {
+		t.Errorf("no loss limit is reached, but the halt is by %s", halt.Author())
+	}
 	e.status(n)
 	if l, err := n.Limit(t.Context(), binance, risk.Limit{}.Identity); err != nil || l.Used[risk.ValuePerDay] != money.Int(4500) {
 		t.Errorf("the turnover is %s, %v", l.Used[risk.ValuePerDay], err)

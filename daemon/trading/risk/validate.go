@@ -73,8 +73,8 @@ func (l *Limit) validate() error {
 	if l.Observe && l.DeadMan != 0 {
 		return invalid("a limit with --observe cannot have a dead-man switch, because that cancels orders; add --dead-man none or --observe=false")
 	}
-	if l.CloseOnLoss && l.MaxDailyLoss.IsZero() {
-		return invalid("--close-on-loss needs --max-daily-loss")
+	if l.CloseOnLoss && !l.limitsLoss() {
+		return invalid("--close-on-loss needs --max-daily-loss or --max-drawdown")
 	}
 	if !slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool { return !f.Is(limitfield.Option) && l.sets(f) }) {
 		return invalid("nothing is limited; to remove the limit, delete it")
@@ -171,14 +171,14 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 			return err
 		}
 	}
-	if l.MaxDailyLoss.IsZero() {
+	if !l.limitsLoss() {
 		return nil
 	}
 	if err := l.checkMarkets(p, "gains and losses", LossMarkets(p)); err != nil {
 		return err
 	}
 	if currency := l.CurrencyAt(p); !symbol.IsDollar(currency) && !slices.Equal(l.Markets, []trade.MarketKind{trade.Spot}) {
-		return invalid("%s reports the equity in dollars, so a daily loss limit in another currency needs the market spot alone", p.Title)
+		return invalid("%s reports the equity in dollars, so a limit on losses in another currency needs the market spot alone", p.Title)
 	}
 	return nil
 }
@@ -200,7 +200,7 @@ func PositionMarkets(p *broker.Profile) []trade.MarketKind {
 	return kindsWith(p, p.Account.HasPositions)
 }
 
-// LossMarkets returns the kinds of markets in which a daily loss limit works at a broker.
+// LossMarkets returns the kinds of markets in which a limit on losses works at a broker.
 func LossMarkets(p *broker.Profile) []trade.MarketKind { return kindsWith(p, p.Account.HasEquity) }
 
 // kindsWith returns the kinds of the markets that Warder can read. It reads a spot market by following the bots' orders.

@@ -89,10 +89,33 @@ func TestBotAddAtATerminal(t *testing.T) {
 		u := f.newUserAt(t, "binance")
 		f.stubs["binance"].Account("binance").SetBalance("spot", "BTC", 10)
 		output, code := u.atTerminal(add, "field api_key", u.env["api_key"], "field secret", u.env["secret"], "May the bot sell", "n",
-			"has the bot bought", "11", "has the bot bought", "0.006")
+			"has the bot bought", "11", "has the bot bought", "0.006",
+			"500 USDT below", "half", "500 USDT below", "0", "500 USDT below", "300")
 		if code != 0 || !strings.Contains(output, "the account has only") {
 			t.Errorf("exit code %d\n%s", code, output)
 		}
 		u.run("limit show typed", "own coins", "0.006")
+		u.run("bot show typed", "at a drawdown of 300 USDT")
+	})
+
+	t.Run("half the budget is proposed as the drawdown", func(t *testing.T) {
+		for name, c := range map[string]struct {
+			flags    string
+			dialogue []string
+			want     string
+		}{
+			"accepted": {"", []string{"500 USDT below", ""}, "at a drawdown of 500 USDT"},
+			"declined": {"", []string{"500 USDT below", "n"}, "!at a drawdown"},
+			"stated":   {" --max-drawdown none", nil, "!at a drawdown"},
+		} {
+			u := f.newUserAt(t, "binance")
+			add := "bot add " + name + " --out DIR/a --exchange binance --symbols BTC/USDT:USDT --budget 1000" + keyFlags + c.flags
+			for _, dialogue := range [][]string{c.dialogue, nil} { // a repetition asks nothing
+				if output, code := u.atTerminal(add, dialogue...); code != 0 {
+					t.Errorf("%s: exit code %d\n%s", name, code, output)
+				}
+			}
+			u.run("bot show "+name, c.want)
+		}
 	})
 }

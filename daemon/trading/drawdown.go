@@ -1,0 +1,51 @@
+package trading
+
+import (
+	"context"
+	"fmt"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/policy"
+	"warder/daemon/core/problem"
+	"warder/daemon/core/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+)
+
+var errMayNotResetPeak = problem.Public(problem.PermissionDenied, "--reset-peak also needs the action limit.write")
+
+// resetPeak makes the present result of a scope's credential its peak.
+func (s riskService) resetPeak(ctx context.Context, scope risk.Scope) error {
+	of := credential.Handle{Namespace: scope.Namespace, Name: scope.Credential}
+	if scope.Credential.IsZero() || scope != (risk.Scope{Namespace: of.Namespace, Credential: of.Name}) {
+		return fmt.Errorf("%w: a peak belongs to one credential, so --reset-peak needs --credential, and no symbol, exchange or identity", rpc.ErrField)
+	}
+	if !rpc.IsLocalCall(ctx) && !rpc.Permits(ctx, policy.LimitWrite, rpc.AuthorizedResource(ctx)) {
+		return errMayNotResetPeak
+	}
+	if _, err := profileOf(ctx, s.credentials, of); err != nil {
+		return err
+	}
+	return s.controls.Ledger().ResetPeak(ctx, of)
+}
+
+// drawdownWarnings names the credentials of a resumed scope whose entries the drawdown still stops.
+func (s riskService) drawdownWarnings(ctx context.Context, scope risk.Scope) (warnings []string) {
+	scope.Identity = identity.Principal{} // the drawdown stops every identity
+	for _, d := range s.controls.Drawdowns() {
+		own := s.withBroker(ctx, risk.Scope{Namespace: d.Credential.Namespace, Credential: d.Credential.Name})
+		if !d.Now.Less(d.Max) && scope.Overlaps(own) && canSee(rpc.CallerOf(ctx), d.Credential.Namespace) {
+			warnings = append(warnings, fmt.Sprintf("the drawdown of %s is %s, and still at its limit of %s, so entries stay refused and Warder halts it again; "+
+				"to count from the present result, run: warder resume --credential %[1]s --reset-peak", d.Credential, d.Now, d.Max))
+		}
+	}
+	return warnings
+}
+
+// highestDrawdownRatio is a metric. No label may have a credential's name, so it shows the one that is nearest to its limit.
+func (t *Trading) highestDrawdownRatio() (highest float64) {
+	for _, d := range t.Risk.Drawdowns() {
+		highest = max(highest, d.Now.Float64()/d.Max.Float64())
+	}
+	return highest
+}

@@ -1,0 +1,143 @@
+package risk
+
+import (
+	"cmp"
+	"slices"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk/book"
+)
+
+// AtRisk has the numbers that a bot's enforced limits guarantee together. "warder bot show" prints them, and the simulation checks them.
+type AtRisk struct {
+	Currency string
+	// Entries stop at these amounts. 0 means that nothing bounds it. Open positions can lose more than DailyLoss and Drawdown.
+	Position, Turnover, DailyLoss, Drawdown money.Amount
+	// EntriesAfterLoss is the value of the entries that can still pass after answers have stated such a loss. It is 0 if only the next
+	// reading stops them, as in futures.
+	EntriesAfterLoss money.Amount
+	// BadPrices is about what limit orders can lose in a day: each purchase and its sale can both be at the collar. It is 0 for no bound.
+	BadPrices money.Amount
+	// UnboundedMarketEntries are the symbols and patterns in which one market entry can cost all free cash, or [AllSymbols].
+	UnboundedMarketEntries []string
+	SaleBounds
+}
+
+// AllSymbols stands for the symbols of a bot whose limits list none.
+const AllSymbols = "*"
+
+// SaleBounds says how much a bot can sell on the spot market beyond its own coins. Where a plain sale can borrow, it can go short by the
+// same amounts. 0 means nothing.
+type SaleBounds struct {
+	IsUnbounded bool
+	Total       money.Amount // by sales in doubt, until an operator assigns coins
+	PerDay      money.Amount // in addition, for each day in UTC
+	// UsesTurnover means that PerDay comes from the turnover. Otherwise it is the excess for fees.
+	UsesTurnover bool
+	// UsesCredit means that the bot can save PerDay up, because it may sell what it has ordered.
+	UsesCredit bool
+	// ArrivingCoins means that the bot can also sell coins that arrive while reads fail, as long as no answer states their sale.
+	ArrivingCoins bool
+	// PerSeparatedNode is what each node without quorum can sell. It includes Total.
+	PerSeparatedNode money.Amount
+	// RefusingDoubt are the limits that lack SellInDoubt, if another one has it.
+	RefusingDoubt []*Limit
+}
+
+// AtRisk returns what a bot's limits guarantee at present.
+func (c *Controls) AtRisk(of credential.Handle, who identity.Principal, p *broker.Profile) (r AtRisk) {
+	limits := Limits(c.rules.Load().limitsFor(&Request{Credential: of, Principal: who, skipsObserving: true}))
+	var collar money.Amount
+	for _, l := range limits {
+		r.Currency, collar = cmp.Or(r.Currency, l.CurrencyAt(p)), stricter(collar, l.MaxPriceDeviation)
+		r.Position, r.Turnover = stricter(r.Position, l.MaxPosition), stricter(r.Turnover, l.Rates[ValuePerDay])
+		r.DailyLoss, r.Drawdown = stricter(r.DailyLoss, l.MaxDailyLoss), stricter(r.Drawdown, l.MaxDrawdown)
+	}
+	isOnlySpot := !slices.ContainsFunc([]trade.MarketKind{trade.Margin, trade.Futures, trade.Options}, limits.AllowMarket)
+	if isOnlySpot && slices.ContainsFunc(limits, (*Limit).limitsLoss) {
+		r.EntriesAfterLoss = r.Position
+	}
+	r.BadPrices = r.Turnover.Mul(collar.Add(collar)).Div(hundred, money.Up)
+	r.UnboundedMarketEntries = limits.unboundedMarketEntries(p)
+	if limits.AllowMarket(trade.Spot) {
+		r.SaleBounds = saleBounds(limits, p, r.Turnover, c.ledger.Book(of))
+		shared := c.rules.Load().limits[limitScope{credential: of}]
+		r.IsUnbounded = r.IsUnbounded || shared != nil && shared.Dedicated // also if that limit only observes
+	}
+	if limits.AllowMarket(trade.Spot) && timeWithoutQuorum(limits) != 0 {
+		isShared := !slices.ContainsFunc(limits, func(l *Limit) bool { return l.Identity == who && !r.Position.IsZero() && l.MaxPosition == r.Position })
+		held := c.ledger.Book(of).Used(book.Bound{Covers: func(slot book.Slot) bool {
+			return slot.Kind == trade.Spot && slot.Side == book.Buy && (isShared || slot.Owner == who)
+		}})
+		r.PerSeparatedNode = money.Max(held, money.Max(r.Position, r.Total))
+	}
+	return r
+}
+
+// stricter returns the smaller of two bounds, where 0 is no bound.
+func stricter(a, b money.Amount) money.Amount { return money.Min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+func (all Limits) unboundedMarketEntries(p *broker.Profile) []string {
+	listing := &Limit{Symbols: []string{AllSymbols}}
+	for _, l := range all { // an entry needs the symbols of each limit, so those of one are enough
+		if len(l.Symbols) > 0 {
+			listing = l
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(listing.Symbols), func(name string) bool {
+		return p.TakesStakes() || listing.BoundsEntryPrices(p, name) || slices.ContainsFunc(all, func(l *Limit) bool {
+			hasRange := !cmp.Or(l.BySymbol[name].MinPrice, l.BySymbol[name].MaxPrice).IsZero() // a range refuses market entries
+			return l.NoMarketOrders || hasRange || p.MarketOrdersHavePrices() && !l.MaxPriceDeviation.IsZero()
+		})
+	})
+}
+
+func saleBounds(limits []*Limit, p *broker.Profile, turnover money.Amount, known *book.Book) (b SaleBounds) {
+	for _, l := range limits {
+		if l.refusesDoubt() && slices.ContainsFunc(limits, func(l *Limit) bool { return l.SellInDoubt }) {
+			b.RefusingDoubt = append(b.RefusingDoubt, l)
+		}
+	}
+	leeway := leewayOf(limits, p)
+	b.UsesTurnover, b.UsesCredit = !slices.ContainsFunc(limits, (*Limit).needsReading), leeway.Credit && len(p.Markets) > 0
+	for _, bound := range leeway.Doubt {
+		if leeway.NeedsCoins { // the bots may sell their own coins in doubt, although their price has risen
+			bound.Max = money.Max(bound.Max, known.CoinsValue(bound))
+		}
+		if len(p.Markets) > 0 { // doubt needs a price
+			b.Total = stricter(b.Total, bound.Max)
+		}
+	}
+	if leeway.Fees && p.Account.FollowsSpot() {
+		b.PerDay = turnover.Div(hundred, money.Up)
+	}
+	if b.UsesCredit {
+		b.PerDay = turnover.Mul(creditFactor)
+	} else if b.UsesTurnover {
+		b.PerDay = b.PerDay.Add(turnover)
+	}
+	b.ArrivingCoins = !b.Total.IsZero() && !b.UsesTurnover && leeway.NeedsCoins
+	b.IsUnbounded = turnover.IsZero() && (b.UsesTurnover || leeway.Fees)
+	return b
+}
+
+// Drawdown is how far a credential's result is below its peak, and the enforced limit for that.
+type Drawdown struct {
+	Credential credential.Handle
+	Now, Max   money.Amount
+}
+
+// Drawdowns returns the drawdowns that limits bound, as this node knows them, sorted by credential.
+func (c *Controls) Drawdowns() (all []Drawdown) {
+	for _, l := range c.rules.Load().limits {
+		if !l.MaxDrawdown.IsZero() && l.IsEnforced() {
+			all = append(all, Drawdown{l.Credential, c.ledger.Book(l.Credential).Total.Drawdown(), l.MaxDrawdown})
+		}
+	}
+	slices.SortFunc(all, func(a, b Drawdown) int { return cmp.Compare(a.Credential.String(), b.Credential.String()) })
+	return all
+}
