@@ -16,11 +16,13 @@ import (
 	"time"
 
 	"warder/internal/e2e/testcluster"
+	"warder/internal/stubexchange"
 	"warder/internal/version"
 )
 
 // TestRollingUpgradeWithABot goes from the last release to this source under a hold, back, and forward for good. The last release has
-// added the bot, and runs its agent throughout. No stop, cancellation or sale may be refused.
+// added the bot, and runs its agent throughout. The bot has a bid and a stop open all the time, and sales in doubt. No stop, cancellation
+// or sale may be refused.
 func TestRollingUpgradeWithABot(t *testing.T) {
 	old, next := releaseProgram{testcluster.LastRelease, testcluster.BuildLastRelease(t)}, thisRelease()
 	t.Setenv(testcluster.BinaryEnv, old.path)
@@ -33,7 +35,7 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 		"--field", "api_key=env:KEY", "--field", "secret=env:SECRET")
 	context := filepath.Join(dir, "context.yaml")
 	bot := &stopBot{
-		t: t, lease: c.CreateLease(t, context, "trading/grid"),
+		t: t, exchange: exchange, lease: c.CreateLease(t, context, "trading/grid"),
 		agent: testcluster.StartAgent(t, context, "HTTPS_PROXY=http://"+testcluster.FreeAddress(t), "NO_PROXY=127.0.0.1").Address,
 	}
 	u := rollingUpgrade{Cluster: c, old: old, next: next, load: startLimitLoad(t, c)}
@@ -42,6 +44,8 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	u.afterRestart = func() { bot.awaitTrades(3) }
 
 	testcluster.Eventually(t, "the bot buys the coins that it holds throughout", time.Minute, func() error { return bot.order("side=BUY&type=MARKET&quantity=0.002") })
+	testcluster.Eventually(t, "the bot bids", time.Minute, func() error { return bot.order("side=BUY&type=LIMIT&timeInForce=GTC&price=48000&quantity=0.001") })
+	bot.exit("the first stop", http.MethodPost, "side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&stopPrice=49000&price=48900&newClientOrderId=first&quantity=0.00199")
 	stop := bot.start()
 	defer stop()
 	next.awaitCheckPasses(t, c)
@@ -54,7 +58,11 @@ func TestRollingUpgradeWithABot(t *testing.T) {
 	u.awaitFeatures(t, version.Current().FeatureNames())
 	bot.awaitTrades(10)
 	stop()
+	bot.exit("the cancellation of the first stop", http.MethodDelete, "origClientOrderId=first")
 	bot.exit("the sale of the first coins", http.MethodPost, "side=SELL&type=MARKET&quantity=0.00199")
+	if alerts := next.run(t, c, 0, "alert", "list"); !strings.Contains(alerts, "sale-in-doubt") || strings.Contains(alerts, "oversold") {
+		t.Errorf("want sales in doubt that have oversold nothing; the alerts are:\n%s", alerts)
+	}
 	u.finish(t, next)
 }
 
@@ -69,12 +77,13 @@ func awaitFeaturesOf(t *testing.T, u rollingUpgrade, release string) (names []st
 	return names
 }
 
-// stopBot buys, protects the coins with a stop, cancels that, and sells. It sends each request once.
+// stopBot buys, protects the coins with a stop, cancels that, and sells. It repeats only a sale that has not arrived.
 type stopBot struct {
-	t      *testing.T
-	agent  string
-	lease  map[string]string
-	trades atomic.Int64
+	t        *testing.T
+	exchange *stubexchange.Server
+	agent    string
+	lease    map[string]string
+	trades   atomic.Int64
 }
 
 func (b *stopBot) start() (stop func()) {
@@ -93,6 +102,11 @@ func (b *stopBot) start() (stop func()) {
 			b.exit("a stop", http.MethodPost, fmt.Sprint("side=SELL&type=STOP_LOSS_LIMIT&timeInForce=GTC&stopPrice=49000&price=48900&newClientOrderId=stop", i, coins))
 			<-pace.C
 			b.exit("a cancellation", http.MethodDelete, fmt.Sprint("origClientOrderId=stop", i))
+			if i%3 == 0 { // the first attempt never arrives, so the second one is in doubt
+				end := b.exchange.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.Disconnected})
+				_ = b.order("side=SELL&type=MARKET" + coins + fmt.Sprint("&newClientOrderId=lost", i))
+				end()
+			}
 			b.exit("a sale", http.MethodPost, "side=SELL&type=MARKET"+coins)
 			b.trades.Add(1)
 		}
