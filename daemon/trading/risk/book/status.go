@@ -51,7 +51,7 @@ type Coins struct {
 func (b *Book) describe(c *coins) Coins {
 	described := Coins{c.Owner, c.Symbol, c.Qty, b.inOpenSales(c), c.Unconfirmed, c.Oversold, c.Credit, zero}
 	if !c.DoubtPrice.IsZero() {
-		described.InDoubt = b.uncovered(c).Add(b.owed(c)).Sub(c.Oversold)
+		described.InDoubt = b.uncovered(c).Add(rest(c.Overdrawn, c.Fees)).Add(c.Doubted)
 	}
 	return described
 }
