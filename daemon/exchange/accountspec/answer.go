@@ -39,6 +39,15 @@ func (s *placementSpec) rowsIn(whole expr.Row) []expr.Row {
 	return objectsAt(whole, cmp.Or(s.Row, s.Rows))
 }
 
+// onlyRowIn returns the row of an answer about one order. Of any other answer, it returns a row that describes no order.
+func (s *placementSpec) onlyRowIn(whole expr.Row) expr.Row {
+	fields, _ := wire.ValueAt(whole.Fields, cmp.Or(s.Row, s.Rows))
+	if list, isList := fields.([]any); isList && len(list) == 1 {
+		fields = list[0]
+	}
+	return whole.At(fields, "")
+}
+
 // childrenOf returns the children of some rows, at any depth.
 func (s *placementSpec) childrenOf(rows []expr.Row) (children []expr.Row) {
 	for _, row := range rows {
@@ -71,10 +80,7 @@ func (a *Spec) ListWithAnswer(order *trade.OrderFacts) *OrderListSpec {
 
 // ReadPlaced returns the order in the answer to its request. It returns nil if the answer does not describe it, as a mere acknowledgement does not.
 func (l *OrderListSpec) ReadPlaced(whole expr.Row, sent *trade.OrderFacts) *trade.ListedOrder {
-	if rows := l.Answer.rowsIn(whole); len(rows) == 1 {
-		return l.readRow(l.Answer, rows[0], sent)
-	}
-	return nil
+	return l.readRow(l.Answer, l.Answer.onlyRowIn(whole), sent)
 }
 
 // ReadAllPlaced returns the orders in the answer to a request that places some, and those that it has cancelled for them. An error has only
@@ -105,10 +111,8 @@ func (l *OrderListSpec) ReadCancelled(whole expr.Row) *trade.ListedOrder {
 	if l.CancelAnswer == nil || l.CancelAnswer.Order.Filled.Source == "" {
 		return nil
 	}
-	if rows := l.CancelAnswer.rowsIn(whole); len(rows) == 1 {
-		if order := l.readRow(l.CancelAnswer, rows[0], nil); order != nil && order.Ended {
-			return order
-		}
+	if order := l.readRow(l.CancelAnswer, l.CancelAnswer.onlyRowIn(whole), nil); order != nil && order.Ended {
+		return order
 	}
 	return nil
 }
