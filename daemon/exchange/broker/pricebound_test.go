@@ -50,7 +50,9 @@ func TestPriceBoundInAMessage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	symbols := func(trade.ListedSymbol) (trade.ListedSymbol, error) { return trade.ListedSymbol{Symbol: "BTC-USDT"}, nil }
+	symbols := func(trade.ListedSymbol) (trade.ListedSymbol, error) {
+		return trade.ListedSymbol{Symbol: "BTC-USDT"}, nil
+	}
 	for _, c := range []struct{ url, message, want string }{
 		{"ws-api.binance.com/ws-api/v3", `{"id":1,"method":"order.place","params":{"symbol":"BTCUSDT","side":"BUY","type":"MARKET","quantity":2}}`,
 			`"quantity":2,"type":"LIMIT","timeInForce":"IOC","price":"105"}}`},
