@@ -19,6 +19,7 @@ func (c *Controls) LimitsOf(of credential.Handle) (found []Limit) {
 	for scope, l := range c.rules.Load().limits {
 		if scope.credential == of {
 			found = append(found, *l)
+			found[len(found)-1].traits = nil // the caller may change its copy
 		}
 	}
 	slices.SortFunc(found, func(a, b Limit) int { return strings.Compare(a.limitScope().String(), b.limitScope().String()) })

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/internal/limitfield"
 	"warder/keystore/kv"
 )
 
@@ -85,6 +86,8 @@ type Limit struct {
 	pairs []symbol.Pair // of Symbols; set when the limit is decoded
 	// hasWideFeature means that the cluster used the feature [version.WideAmounts] when the node loaded the limit.
 	hasWideFeature bool
+	// traits are set only in a node's rules, which nobody changes. Each order asks for them many times.
+	traits *limitfield.Trait
 }
 
 // SymbolLimit bounds one order for a symbol. 0 means that there is no bound.

@@ -3,7 +3,6 @@ package risk
 import (
 	"context"
 	"reflect"
-	"slices"
 
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
@@ -13,23 +12,12 @@ import (
 	"warder/keystore/kv"
 )
 
-// Each order asks several times which fields a limit has, and FieldByName is too slow for that.
-var limitIndex, symbolIndex = indexesOf[Limit](), indexesOf[SymbolLimit]()
-
-func indexesOf[T any]() map[string]int {
-	indexes := map[string]int{}
-	for field := range reflect.TypeFor[T]().Fields() {
-		indexes[field.Name] = field.Index[0]
-	}
-	return indexes
-}
-
 // Field returns a pointer to a field of the limit. It returns nil for a rate, and for a field that only symbols have.
 func (l *Limit) Field(f *limitfield.Field) any {
 	if f.Name == "" {
 		return nil
 	}
-	return reflect.ValueOf(l).Elem().Field(limitIndex[f.Name]).Addr().Interface()
+	return reflect.ValueOf(l).Elem().FieldByName(f.Name).Addr().Interface()
 }
 
 // amount returns the amount of a field or a rate, and 0 for a field of another kind.
@@ -40,10 +28,7 @@ func (l *Limit) amount(f *limitfield.Field) money.Amount {
 	return l.Rates[Rate(f.Flag)]
 }
 
-func (s SymbolLimit) amount(part limitfield.Part) money.Amount {
-	amount, _ := reflect.TypeAssert[money.Amount](reflect.ValueOf(s).Field(symbolIndex[part.Name]))
-	return amount
-}
+func (s SymbolLimit) amount(part limitfield.Part) money.Amount { return *part.In(&s).(*money.Amount) }
 
 // sets reports whether the limit has a field, at least for one symbol.
 func (l *Limit) sets(f *limitfield.Field) bool {
@@ -67,7 +52,19 @@ func (l *Limit) sets(f *limitfield.Field) bool {
 
 // Has reports whether the limit has a field with one of the traits.
 func (l *Limit) Has(traits limitfield.Trait) bool {
-	return slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool { return f.Is(traits) && l.sets(f) })
+	if l.traits != nil {
+		return *l.traits&traits != 0
+	}
+	return l.findTraits()&traits != 0
+}
+
+func (l *Limit) findTraits() (all limitfield.Trait) {
+	for _, f := range limitfield.All {
+		if f.Traits != 0 && l.sets(f) {
+			all |= f.Traits
+		}
+	}
+	return all
 }
 
 func (l *Limit) needsOrderValues() bool { return l.Has(limitfield.OrderValue | limitfield.Position) }

@@ -207,7 +207,7 @@ func (c *Controls) Reload(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			limit.hasWideFeature = isWide
+			limit.hasWideFeature, limit.traits = isWide, new(limit.findTraits())
 			next.limits[limit.limitScope()] = &limit
 		}
 		return nil
