@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,7 +18,7 @@ func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before 
 	}
 	c := b.coinsAt(at)
 	if isCredit {
-		before, c.surplus = c.Credit, surplus{credit: credit{Credit: qty, CreditPrice: c.CreditPrice}}
+		before, c.surplus = c.Credit, surplus{credit: credit{Credit: qty, CreditPrice: cmp.Or(price, c.CreditPrice)}}
 		return before, nil
 	}
 	value := ValueAt(price, qty)

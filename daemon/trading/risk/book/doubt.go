@@ -31,7 +31,7 @@ type surplus struct {
 func (c *coins) overdraw(o *Order, qty, proceeds money.Amount) {
 	beyondCredit := rest(qty, c.Credit)
 	c.Credit = rest(c.Credit, qty)
-	if !o.IsOwnSale || beyondCredit.IsZero() {
+	if !o.IsOwnSale || !c.Fees.Less(beyondCredit) { // the next purchase must not repay the excess for fees
 		c.Fees = rest(c.Fees, beyondCredit)
 		return
 	}
