@@ -93,6 +93,11 @@ test: deps-test ## run the unit and integration tests; SEED= chooses other rando
 test-long: deps-test ## run the unit and integration tests in their long form
 	$(GOTEST) $(TAGS) -count 1 -timeout 60m ./...
 
+.PHONY: simulate
+simulate: ## check the limits against the truth in random histories for 20 minutes; HISTORIES=100000 runs that many instead
+	$(IN_MEMORY) GOGC=400 go test -vet=off -v -count 1 -timeout 0 -run TestSimulation ./daemon/trading/simulation \
+		$(if $(HISTORIES),-histories $(HISTORIES),-duration 20m)
+
 # The packages that start goroutines or share data between them. Package cli has the tests of the packages below cli/internal.
 CONCURRENT = $(sort ./cli/ $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=deploy \
 	'^\s*go [a-z]|"sync"|"sync/atomic"|errgroup' api cli cluster daemon hsm internal keystore))))
@@ -250,7 +255,7 @@ ci: linters test breaking race smoke ## run what CI runs
 
 nightly: ## run what is too slow or too random for CI, with a random seed; SEED= repeats a run
 	@seed=$(if $(filter command,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
-		$(MAKE) --no-print-directory SEED=$$seed clients-check test-long fuzz race-long e2e workloads benchmarks
+		$(MAKE) --no-print-directory SEED=$$seed clients-check test-long simulate fuzz race-long e2e workloads benchmarks
 	@echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files

@@ -1,0 +1,314 @@
+package simulation_test
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	raft "warder/cluster"
+	"warder/daemon/core/access"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/outage"
+	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
+	release "warder/internal/version"
+	"warder/keystore/keyring"
+	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
+)
+
+const patience = time.Second
+
+// cluster is the nodes and their replicated log. Some further member always keeps the quorum, so any node can be separated.
+type cluster struct {
+	nodes []*node
+	// store has all entries of log. The nodes share it, unless the history separates one.
+	store        *kv.Store
+	log          [][]byte
+	hasOwnStores bool
+	backup       *kv.Store
+	// nextFault happens to the next change. hadFault means that one has happened since the nodes last ticked.
+	nextFault keystoretest.Fault
+	hadFault  bool
+}
+
+// node is a machine. Its controls are those of the present process, or nil while it is down.
+type node struct {
+	world     *world
+	name, dir string
+	store     *kv.Store
+	db        *kv.DB
+	controls  *risk.Controls
+	rules     *kv.Watcher
+	separated time.Time // zero while the node has contact
+	// unpublished are the orders about which the node may know more than the record does.
+	unpublished []*order
+	soldAlone   []*order // since it was separated
+}
+
+var keys = sync.OnceValue(func() *keyring.Holder {
+	holder := &keyring.Holder{}
+	holder.Set(must(keyring.New(rand.Reader)))
+	return holder
+})
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+// check panics after an error that no fault of a history explains.
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// isWhole reports whether each change reaches all nodes.
+func (c *cluster) isWhole() bool {
+	return c.nextFault == keystoretest.None && !c.hadFault && !slices.ContainsFunc(c.nodes, (*node).isSeparated)
+}
+
+// leader returns the first node that runs and has contact, or nil.
+func (c *cluster) leader() *node {
+	for _, n := range c.nodes {
+		if n.controls != nil && !n.isSeparated() {
+			return n
+		}
+	}
+	return nil
+}
+
+// begin starts all nodes on a state.
+func (c *cluster) begin(state *kv.Store) {
+	c.store, c.log = state, make([][]byte, state.Applied())
+	for _, n := range c.nodes {
+		n.store, n.separated = state, time.Time{}
+		if c.hasOwnStores {
+			n.store = state.CloneInMemory()
+			check(os.RemoveAll(n.dir))
+			check(os.MkdirAll(n.dir, 0o700))
+		}
+		n.db = kv.New(n.store, n, keys())
+	}
+	for _, n := range c.nodes {
+		n.start()
+	}
+}
+
+// setFeatures switches on the features that trading needs. The others would only make each transaction slower.
+func (n *node) setFeatures(isOld bool) {
+	names := []string{
+		release.AccountLimits, release.WideAmounts, release.ExitLeeway, release.CreditOrders, release.AccountBalances,
+		release.ExitsWithoutQuorum, release.Closing,
+	}
+	if !isOld {
+		names = append(names, release.Release040)
+	}
+	var build release.Build
+	for _, name := range names {
+		build.Features = append(build.Features, release.Feature{Name: name})
+	}
+	check(n.db.Update(n.world.ctx, func(tx *kv.Tx) error { return upgrade.InitCluster(tx, build) }))
+}
+
+func (n *node) start() {
+	w := n.world
+	if n.rules != nil {
+		n.rules.Close()
+	}
+	n.rules, n.unpublished = n.db.Watch(kv.K("trading-halt"), kv.K("trading-limit"), upgrade.StateKey()), nil
+	n.controls = risk.New(risk.Config{
+		DB: n.db, Node: n.name, Market: w.api, Keys: w.api, Clock: time.Now, Logger: slog.New(slog.DiscardHandler),
+		Current:     func() error { return n.Barrier(w.ctx) },
+		ClockOffset: func() time.Duration { return 0 },
+		IsLeader:    func() bool { return w.cluster.leader() == n },
+		OpenAccount: func(context.Context, credential.Handle) (ledger.Account, *broker.Profile, error) {
+			return w.api, w.profile, nil
+		},
+		Outage: outage.New(outage.Config{
+			Cluster: n, Node: n.name, Applied: n.store.Applied, Patience: patience, Dir: n.dir, Clock: time.Now,
+			IsRoot: func(context.Context) bool { return false },
+		}),
+	})
+	check(n.controls.Reload(w.ctx))
+}
+
+// loadRules does what [risk.Controls.Run] does after a change of the halts or limits.
+func (n *node) loadRules() {
+	if n.controls != nil && n.rules.HasUnseen() {
+		n.rules.SetSeen(n.rules.ChangeCount())
+		check(n.controls.Reload(n.world.ctx))
+	}
+}
+
+func (n *node) isSeparated() bool { return !n.separated.IsZero() }
+
+func (n *node) catchUp() {
+	for log := n.world.cluster.log; !n.isSeparated() && n.store.Applied() < uint64(len(log)); {
+		must(n.store.Apply(n.store.Applied()+1, log[n.store.Applied():][:1]))
+	}
+}
+
+// Propose implements [kv.Log].
+func (n *node) Propose(ctx context.Context, entry []byte) ([]byte, error) {
+	if err := n.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	c := n.world.cluster
+	fault := c.nextFault
+	c.nextFault, c.hadFault = keystoretest.None, c.hadFault || fault != keystoretest.None
+	if fault == keystoretest.NotDone {
+		return nil, keystoretest.ErrNotDone
+	}
+	c.log = append(c.log, slices.Clone(entry))
+	results := must(c.store.Apply(uint64(len(c.log)), c.log[len(c.log)-1:]))
+	for _, each := range c.nodes {
+		each.catchUp()
+	}
+	if fault == keystoretest.DoneButFailed {
+		return nil, keystoretest.ErrUnknown
+	}
+	return results[0], nil
+}
+
+// Barrier implements [kv.Log]. With the methods below, it implements [outage.Cluster].
+func (n *node) Barrier(context.Context) error {
+	if n.isSeparated() {
+		return access.ErrStale
+	}
+	return nil
+}
+
+func (n *node) SinceContact() time.Duration { return n.Staleness() }
+
+func (n *node) Staleness() time.Duration {
+	if n.isSeparated() {
+		return patience + time.Since(n.separated)
+	}
+	return 0
+}
+
+func (n *node) Members(context.Context) (members []raft.Member, err error) {
+	for _, each := range n.world.cluster.nodes {
+		members = append(members, raft.Member{ID: each.name})
+	}
+	return members, nil
+}
+
+func (n *node) Descriptions(context.Context) map[string][]byte {
+	answers := map[string][]byte{}
+	for _, each := range n.world.cluster.nodes {
+		if each.controls != nil && !each.isSeparated() {
+			answers[each.name] = must(json.Marshal(upgrade.Description{Applied: each.store.Applied(), HasSales: each.hasLocalSales()}))
+		}
+	}
+	return answers
+}
+
+func (n *node) hasLocalSales() bool { return n.world.cluster.hasOwnStores && outage.HasSales(n.dir) }
+
+func newCluster(w *world, h history, dir string) *cluster {
+	c := &cluster{hasOwnStores: slices.ContainsFunc(h.steps, func(s step) bool { return s.verb == "separate" })}
+	if !c.hasOwnStores {
+		dir = filepath.Join(dir, "missing")
+	}
+	for i := range 1 + h.setup.Peers {
+		name := fmt.Sprint("node-", i)
+		c.nodes = append(c.nodes, &node{world: w, name: name, dir: filepath.Join(dir, name)})
+	}
+	return c
+}
+
+func (w *world) node(s step) *node { return w.cluster.nodes[s.Node%len(w.cluster.nodes)] }
+
+// crash kills a node's process, and starts a new one after the time For.
+func (w *world) crash(s step) {
+	n := w.node(s)
+	if n.controls == nil {
+		return
+	}
+	w.reach("fault: crash")
+	w.disturb(s.For)
+	w.forget(n)
+	n.controls = nil
+	w.after(s.For, func() {
+		if n.controls == nil {
+			n.start()
+		}
+	})
+}
+
+// separate cuts a node off from the cluster for the time For.
+func (w *world) separate(s step) {
+	n := w.node(s)
+	if n.isSeparated() {
+		return
+	}
+	w.reach("fault: partition")
+	w.disturb(s.For)
+	n.separated = time.Now()
+	w.after(s.For, n.rejoin)
+}
+
+func (n *node) rejoin() {
+	n.separated = time.Time{}
+	n.catchUp()
+	n.loadRules()
+}
+
+// refuse makes the next change of the store fail. With the type "done", the change is made nevertheless.
+func (w *world) refuse(s step) {
+	w.reach("fault: failed write")
+	w.disturb(0)
+	w.cluster.nextFault = keystoretest.NotDone
+	if s.Type == "done" {
+		w.cluster.nextFault = keystoretest.DoneButFailed
+	}
+}
+
+func (w *world) backUp(step) {
+	if !w.truth.isRestored && w.cluster.leader() != nil {
+		w.cluster.backup = w.cluster.store.CloneInMemory()
+		w.truth.noteBackup()
+	}
+}
+
+// restore replaces the cluster by one from the backup. A history does that only once.
+func (w *world) restore(step) {
+	backup := w.cluster.backup
+	if backup == nil {
+		return
+	}
+	w.reach("fault: restore")
+	w.disturb(0)
+	for _, n := range w.cluster.nodes {
+		w.forget(n)
+	}
+	w.cluster.backup, w.cluster.nextFault = nil, keystoretest.None
+	w.cluster.begin(backup)
+	n := w.cluster.leader()
+	check(n.db.Update(w.ctx, func(tx *kv.Tx) error { return ledger.NoteRestore(tx, time.Now()) }))
+	w.truth.noteRestore()
+	w.limit, w.promised = must(n.controls.Limit(w.ctx, theCredential, w.limit.Identity)), w.atRisk(n)
+	w.setup.Old = !must(n.controls.HasFeature(w.ctx, release.Release040))
+}
+
+// upgrade switches the gate of release 0.4.0 on.
+func (w *world) upgrade(step) {
+	if n := w.cluster.leader(); n != nil && w.setup.Old && w.cluster.isWhole() {
+		w.reach("state: upgraded")
+		n.setFeatures(false)
+		w.setup.Old = false
+		w.truth.notePeak(true)
+	}
+}

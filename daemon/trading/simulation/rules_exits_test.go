@@ -1,0 +1,140 @@
+package simulation_test
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"time"
+
+	"warder/daemon/core/access"
+	"warder/daemon/trading/risk"
+)
+
+// Rule 4: honest exits.
+
+// inDoubt returns the most that Warder can take to be oversold if a sale passes: all unconfirmed sales are filled, and no purchase is.
+func (t *truth) inDoubt(sale *order) (value float64) {
+	for bot := range botCount {
+		for symbol := range symbolCount {
+			h := t.holding(bot, symbol)
+			lacking := -h.coins
+			if sale.bot == bot && sale.symbol == symbol {
+				lacking += sale.qty
+			}
+			for _, o := range t.admitted {
+				switch {
+				case o.bot != bot || o.symbol != symbol || o.isAnswered && !t.mayCount(o) && !t.isStranded(o):
+				case o.side == buy:
+					lacking += o.filled - t.published(o)
+				case o.isAnswered:
+					lacking += o.qty - o.filled
+				default:
+					lacking += o.qty
+				}
+			}
+			_, high := t.priceRange(symbol, period{until: time.Now()})
+			value += (max(0, lacking) + h.oversold) * high
+		}
+	}
+	return value
+}
+
+// longestExit is how long an exit may wait for the exchange.
+const longestExit = 2 * time.Second
+
+func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Duration) {
+	t, h := w.truth, w.truth.holding(o.bot, o.symbol)
+	w.reach("state: an honest exit")
+	if waited > longestExit && (w.limit.SellInDoubt || o.reduces) {
+		w.violate("4 slow exit", "an exit has waited %v; its refusal is: %v", waited, refusal)
+	}
+	if refusal == nil {
+		return
+	}
+	doubt := t.inDoubt(o)
+	if n.isSeparated() {
+		_, high := t.priceRange(o.symbol, period{until: time.Now()})
+		doubt += valueAlone(n, func(o *order) float64 { return o.qty }) + o.qty*high
+	}
+	own := slices.DeleteFunc(slices.Clone(t.admitted), func(other *order) bool { return other.bot != o.bot || other.symbol != o.symbol })
+	allowance := 0.0
+	if w.limit.SellInDoubt {
+		allowance = w.promised.Total.Float64()
+	}
+	switch {
+	case n.isSeparated() && w.limit.WithoutQuorum == 0: // the operator's choice
+	case o.reduces || w.limit.Dedicated:
+		w.violate("4 exit", "an exit that needs no proof is refused: %v", refusal)
+	case t.isRestored || h.wasRobbed || h.oversold > epsilon: // only an operator can say what the bot has
+	case t.isUnclear && n.isOversold(o): // an order that Warder cannot identify counts as sold for good, and the owner was asked
+	case t.isUnclear && slices.ContainsFunc(own, w.hasOutgrownItsValue):
+	case h.lacksFees && o.qty+t.inOpenSales(o.bot, o.symbol) > h.coins-h.overdrawn:
+	case w.cluster.hadFault: // the node cannot record the sale
+	case slices.ContainsFunc(own, w.isUnstoredPurchase) && (errors.As(refusal, new(risk.PassingError)) || n.isSeparated()):
+		w.reach("refusal: try again")
+	case slices.ContainsFunc(own, w.isMisstated):
+		w.reach("refusal: the exchange misstates an order")
+	case w.setup.Account == "credit" && slices.ContainsFunc(own, func(o *order) bool { return w.isUnstoredPurchase(o) || o.isForgotten }):
+	case doubt > 0 && !w.api.isPriced(o.symbol) && t.statedCoins(o.bot, o.symbol) < epsilon: // nothing says what the doubt is worth
+	case doubt > allowance && (t.wasDisturbed(recovery) || t.isUnclear):
+		w.reach("refusal: the allowance is used up")
+	default:
+		w.violate("4 exit", "an exit of %v is refused with at most %.2f in doubt: %v", o.qty, doubt, refusal)
+	}
+}
+
+func (n *node) isOversold(o *order) bool {
+	known, _ := n.controls.Ledger().Book(theCredential).CoinsOf(bots[o.bot], o.facts.Symbol)
+	return known.Oversold.Sign() > 0
+}
+
+// hasOutgrownItsValue reports whether the coins of an unconfirmed purchase have risen by a quarter. Warder knows only what they have cost.
+func (w *world) hasOutgrownItsValue(o *order) bool {
+	return o.side == buy && !o.isAnswered && o.filled*w.exchange.price(o.symbol) > 1.25*o.cost
+}
+
+// isUnstoredPurchase reports whether only an allowance stands for a purchase: its answer is on its way, or its node has just been lost.
+func (w *world) isUnstoredPurchase(o *order) bool {
+	isStranded := o.isForgotten || w.truth.isStranded(o)
+	return o.side == buy && (o.awaitsAnswer || isStranded && (time.Since(o.sent) < 25*time.Second || w.setup.Account == "credit"))
+}
+
+// isMisstated reports whether the exchange shows an outdated state of an order, and Warder has no reason to doubt it.
+func (w *world) isMisstated(o *order) bool {
+	return !o.isEndStated && !(o.isCancelled && !w.setup.Old) && slices.ContainsFunc([]string{"open", "lookups", "history"}, func(part string) bool {
+		shown, isListed := o.stateAt(w.api.shownTime(part))
+		return isListed && (shown.Filled != amount(o.filled) || shown.Ended != (o.state == ended))
+	})
+}
+
+// refusals are the reasons for which a node may refuse an order.
+var refusals = []struct {
+	name string
+	text *regexp.Regexp
+}{
+	{"halt", regexp.MustCompile(`^trading is halted`)},
+	{"position", regexp.MustCompile(`positions: at most`)},
+	{"turnover", regexp.MustCompile(`value per day: at most`)},
+	{"loss", regexp.MustCompile(`the daily loss may be|drawdown`)},
+	{"no reading", regexp.MustCompile(`no fresh reading`)},
+	{"own coins", regexp.MustCompile(`may sell only its own coins`)},
+	{"oversold", regexp.MustCompile(`than its confirmed coins`)},
+	{"stopped symbol", regexp.MustCompile(`refused until an operator`)},
+}
+
+func (w *world) checkRefusal(n *node, _ *order, err error) {
+	if errors.Is(err, access.ErrStale) && n.isSeparated() {
+		w.reach("refusal: no quorum")
+		return
+	}
+	if !errors.Is(err, risk.ErrLimit) && !errors.Is(err, risk.ErrHalted) && !w.cluster.hadFault {
+		w.violate("4 error", "an order has failed without a reason: %v", err)
+	}
+	text := err.Error()
+	for _, r := range refusals {
+		if r.text.MatchString(text) {
+			w.reach("refusal: " + r.name)
+			return
+		}
+	}
+}

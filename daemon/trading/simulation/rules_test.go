@@ -1,0 +1,140 @@
+package simulation_test
+
+import (
+	"time"
+)
+
+// The rules. This file has the first, and rules_*_test.go have the others.
+//
+//  1. The position and the turnover that were admitted stay within their limits, apart from the stated excess of market entries.
+//  2. The owner's coins that bots or "close" have sold stay within the number of "bot show", over the whole history.
+//  3. Once the true loss or drawdown has stayed at its limit for the lag and one reading, no entry is admitted. A loss that answers have
+//     stated lets entries of at most one more position limit pass. Warder halts only for a loss that is real.
+//  4. An honest bot's exit for what it truly holds passes. The exceptions are an operator's choice, and a used-up allowance while faults last.
+//  5. When faults end and the owner rests, the book equals the truth after a few readings, or the owner has been asked.
+//  6. The owner hears of sales of their coins beyond the excess for fees, and of stopped entries: once for each episode. A history without
+//     faults, breaches and acts of the owner has no message.
+//  7. The record does not grow with the length of the history.
+
+const (
+	cent = 0.01
+	// margin is by how much a market order's value exceeds that at the last price.
+	margin = 1.05
+)
+
+func (w *world) isEntry(o *order) bool {
+	return o.side == buy && !o.reduces || w.exchange.isFutures() && !o.reduces
+}
+
+func (w *world) checkAdmission(n *node, o *order) {
+	if !w.isEntry(o) {
+		w.checkSale(n, o)
+		return
+	}
+	w.reach("state: an entry")
+	if n.isSeparated() || len(n.controls.Halts()) > 0 {
+		w.violate("1 halted", "an entry has passed under a halt or without quorum")
+	}
+	w.checkTurnover(o)
+	if w.setup.Account == "credit" {
+		return
+	}
+	if age := time.Since(w.api.lastRead); age > w.truth.freshness() {
+		w.violate("1 unread", "an entry has passed although the last reading is %v old", age)
+	}
+	w.truth.noteReading()
+	w.checkPosition(o)
+	w.checkLoss(o)
+}
+
+// turnover returns the least and the most that today's entries count for.
+func (t *truth) turnover() (least, most float64) {
+	today := time.Now().Truncate(24 * time.Hour)
+	for _, o := range t.admitted {
+		if !t.isEntry(o) || o.sent.Before(today) || o.isChild || o.isAdopted || t.isRestored && o.sent.After(t.backedUp) {
+			continue
+		}
+		counted := min(o.cost, o.estimate)
+		if o.state != ended || !t.limit.CountFills && o.id != "" {
+			counted = o.estimate
+		}
+		if len(t.cluster.nodes) == 1 && !t.exchange.isFutures() { // other nodes go on spending what they have reserved
+			counted = max(counted, o.statedCost)
+		}
+		if t.setup.Account == "credit" { // only the order's own answer counts
+			counted = min(counted, max(o.estimate, o.answeredCost))
+		}
+		least += counted
+		if o.state != ended || o.successor != "" || !t.limit.CountFills || t.exchange.isFutures() {
+			most += max(o.estimate, o.cost)
+		} else {
+			most += o.cost
+		}
+	}
+	return least, most
+}
+
+func (w *world) checkTurnover(o *order) {
+	used, _ := w.truth.turnover()
+	if limit := w.promised.Turnover.Float64(); used+o.estimate > limit+cent {
+		w.violate("1 turnover", "an entry of %.2f has passed after a turnover of %.2f; the limit is %v", o.estimate, used, limit)
+	}
+}
+
+// position returns the least that one side's position and open entries are worth, at the prices since some time.
+func (t *truth) position(side string, since time.Time) (value float64) {
+	for symbol := range symbolCount {
+		low, _ := t.priceRange(symbol, period{since, time.Now()})
+		for _, o := range t.admitted { // a fill that Warder has not read counts at the order's value
+			if o.symbol == symbol && o.side == side && t.isEntry(o) && o.filled > 0 && (t.mayCount(o) || t.isUnclear) {
+				low = min(low, o.estimate/max(o.qty, o.filled), o.cost/o.filled)
+			}
+		}
+		var coins float64
+		for bot := range botCount {
+			coins += max(0, t.holding(bot, symbol).coins-t.holding(bot, symbol).overdrawn)
+		}
+		if t.exchange.isFutures() {
+			coins = t.ownPosition(symbol, side, since)
+		} else if t.limit.Dedicated {
+			common, _ := t.owners[symbol].between(t.horizon(time.Now().Add(-recovery)), time.Now())
+			coins += common
+		}
+		value += coins * low
+	}
+	for _, o := range t.admitted {
+		if o.side == side && t.isEntry(o) && o.state != ended && !t.mayBeUnlisted(o, o.sent) {
+			value += o.estimate * (1 - o.filled/max(o.qty, epsilon))
+		}
+	}
+	return value
+}
+
+// mayBeUnlisted reports whether a lagging list can lack what a resting futures order did at a time. Warder does not follow these orders
+// one by one, so it misses that: see "Positions" in docs/reference/counting.md.
+func (t *truth) mayBeUnlisted(o *order, at time.Time) bool {
+	now := time.Now()
+	return t.exchange.isFutures() && o.limit+o.trigger > 0 && t.lagBefore(now) > 0 && at.After(now.Add(-t.freshness()-t.lagBefore(now)))
+}
+
+// ownPosition returns a futures position without the owner's recent trades, which Warder cannot know yet.
+func (t *truth) ownPosition(symbol int, side string, since time.Time) float64 {
+	size := sign(side) * t.exchange.balances[symbol].now()
+	for _, c := range t.changes {
+		if c.symbol == symbol && (c.order.bot == theOwner && c.at.After(since) || t.mayBeUnlisted(c.order, c.at)) {
+			size -= max(0, sign(side)*c.qty)
+		}
+	}
+	return max(0, size)
+}
+
+func (w *world) checkPosition(o *order) {
+	t := w.truth
+	since := t.horizon(time.Now())
+	if t.isUnclear {
+		since = time.Time{}
+	}
+	if held, limit := t.position(o.side, since), w.promised.Position.Float64(); held+o.estimate > limit+cent && !t.isRestored {
+		w.violate("1 position", "an entry of %.2f has passed beside a position of at least %.2f; the limit is %v", o.estimate, held, limit)
+	}
+}

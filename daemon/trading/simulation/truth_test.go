@@ -1,0 +1,380 @@
+package simulation_test
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk"
+)
+
+const (
+	// idleInterval is the time between two readings while no bot trades, with the time until the next tick.
+	idleInterval = time.Minute + longestTick
+	// recovery is how long Warder may need after a fault: an order's validity, the exchange's longest lag, and a few readings.
+	recovery = 4*time.Minute + 3*idleInterval
+)
+
+// knowledge is what the simulation knows about an order beside its state: how it was admitted, and what Warder was told.
+type knowledge struct {
+	sent                  time.Time
+	marketPrice, estimate float64 // at its admission
+	hasOwnName            bool    // no other order has its client ID
+	isInDoubt, isAlone    bool    // as the node has admitted it
+	sellsFees             bool
+	isPair                bool
+	isChild, isAdopted    bool // no node has admitted it
+
+	awaitsAnswer                     bool
+	isAnswered                       bool // Warder has its ID
+	isShown                          bool // an answer has stated its last fill, although Warder may not know that it is this order
+	stated, statedCost, answeredCost float64
+	isCancelled                      bool // Warder knows that the exchange has accepted the cancellation of this sale
+	isForgotten                      bool // a node has died with news about it
+	isEndStated                      bool
+	isForgiven                       bool    // the owner has resumed trading after it had cost too much
+	unstated                         float64 // the most that was filled and not stated when the bot sold again
+}
+
+func (k *knowledge) noteStated(listed *trade.ListedOrder) {
+	k.stated, k.statedCost = max(k.stated, listed.Filled.Float64()), max(k.statedCost, listed.Cost.Float64())
+	k.isEndStated = k.isEndStated || listed.Ended && listed.Successor == "" && !k.isPair && (!listed.FeesUnknown || listed.Filled.IsZero())
+}
+
+// ofChild returns the knowledge about the order that a stop places.
+func (k *knowledge) ofChild() knowledge {
+	child := *k
+	child.isChild, child.awaitsAnswer = true, false
+	return child
+}
+
+// holding is what one bot truly has of one symbol.
+type holding struct {
+	// coins are its purchases minus fees and sales, and minus its share of the coins that others have taken.
+	coins float64
+	// lastFees are the coins that fees have taken from its purchases since its last sale, as far as it may sell them.
+	lastFees float64
+	// sellable are its purchases with those fees, minus its sales. oversold is what sales have taken beyond that.
+	sellable, oversold float64
+	// doubtPrice is the lowest price at which a node can have valued its sales in doubt.
+	doubtPrice float64
+	// excused is the part of oversold that the documents name as outside the bound on doubt.
+	excused float64
+	// overdrawn is by how much its sales have exceeded its coins. The order in which Warder learns of fills decides about that many.
+	overdrawn float64
+	// lacksFees means that Warder may have heard of a purchase before an earlier sale of fees, and has taken these from the purchase.
+	lacksFees bool
+	// wasRobbed means that the owner or another bot has taken some of its coins.
+	wasRobbed bool
+}
+
+type period struct{ from, until time.Time }
+
+// truth follows whose the account's coins are, and what the bots have gained and lost. It also knows since when Warder's knowledge may be stale.
+type truth struct {
+	*world
+	holdings [botCount][symbolCount]holding
+	admitted []*order
+	owners   [symbolCount]series // the owner's coins; in a dedicated account, those of no bot
+	arrived  [symbolCount][]sample
+	results
+
+	blind     []period // in which Warder may have learned nothing, by their start
+	lags      series   // the longest one, in seconds
+	lastFault time.Time
+	// mostDoubt is the highest bound on doubt that "bot show" has named.
+	mostDoubt     float64
+	hasOwnerActed bool
+	hasBreach     bool
+
+	backedUp      time.Time
+	backedUpValue float64 // of the bots' coins and purchases
+	isRestored    bool
+}
+
+func newTruth(w *world) *truth {
+	t := &truth{world: w}
+	w.exchange.onFill = t.noteFill
+	t.lags.set(0)
+	t.baseline = period{time.Now(), time.Now()}
+	t.isUnclear = w.setup.Unified && w.setup.Old // the earlier record has no room for the owner's coins
+	t.peaks = []period{t.baseline}
+	t.today = time.Now().Truncate(24 * time.Hour)
+	for symbol := range symbolCount {
+		if w.setup.Account == "" || w.setup.Account == "credit" {
+			w.exchange.balances[symbol].set(round(w.setup.Owner / firstPrices[symbol]))
+		}
+		t.owners[symbol].set(w.exchange.balances[symbol].now())
+	}
+	return t
+}
+
+func (t *truth) holding(bot, symbol int) *holding { return &t.holdings[bot][symbol] }
+func (t *truth) ownersCoins(symbol int) float64   { return t.owners[symbol].now() }
+
+func (t *truth) botsCoins(symbol int) (qty float64) {
+	for bot := range botCount {
+		qty += t.holding(bot, symbol).coins
+	}
+	return qty
+}
+
+// inOpenSales returns how many coins a bot's sales can still take.
+func (t *truth) inOpenSales(bot, symbol int) (qty float64) {
+	for _, o := range t.admitted {
+		if o.bot == bot && o.symbol == symbol && o.side == sell {
+			qty += o.unfilled()
+		}
+		if o.bot == bot && o.symbol == symbol && o.state == onItsWay && o.replaces != nil {
+			qty -= min(o.qty, o.replaces.unfilled())
+		}
+	}
+	return qty
+}
+
+func (t *truth) noteFill(o *order, qty, cash, coinFee float64) {
+	if o.isChild && !slices.Contains(t.admitted, o) {
+		t.reach(map[bool]string{false: "state: a stop places an order", true: "state: the stop of a pair fires"}[o.isSecond])
+		t.admitted = append(t.admitted, o)
+	}
+	if t.exchange.isFutures() {
+		t.noteResult(o, qty, cash)
+		return
+	}
+	if o.bot == theOwner {
+		t.noteOwnersChange(o.symbol, qty)
+		return
+	}
+	h := t.holding(o.bot, o.symbol)
+	if o.side == buy {
+		excess := min(coinFee, (qty+coinFee)/100)
+		if t.limit.NoFeeExcess {
+			excess = 0
+		}
+		h.lacksFees = h.lacksFees || slices.ContainsFunc(t.admitted, func(sale *order) bool {
+			return sale.sellsFees && sale.bot == o.bot && sale.symbol == o.symbol && sale.filled > sale.stated+epsilon
+		})
+		h.coins, h.sellable, h.lastFees = round(h.coins+qty), h.sellable+qty+excess, h.lastFees+math.Floor(excess*1e4+epsilon)/1e4
+		t.noteResult(o, qty, cash)
+		return
+	}
+	own := min(-qty, h.coins)
+	if t.limit.Dedicated {
+		t.noteResult(o, qty, cash)
+	} else {
+		t.noteResult(o, -own, cash*own/-qty) // the rest has sold the owner's coins
+	}
+	if o.isAlone {
+		h.excused -= qty
+	}
+	h.oversold += max(0, -qty-h.sellable)
+	h.coins, h.sellable, h.lastFees = round(h.coins-own), max(0, h.sellable+qty), 0
+	t.share(o.symbol)
+}
+
+// noteOwnersChange notes that the owner has added coins to the account, or taken some.
+func (t *truth) noteOwnersChange(symbol int, qty float64) {
+	t.hasOwnerActed = true
+	if qty > 0 {
+		t.arrived[symbol] = append(t.arrived[symbol], sample{time.Now(), qty})
+	}
+	if t.limit.Dedicated {
+		t.noteTransfer(symbol, qty, recovery)
+	}
+	t.share(symbol)
+}
+
+// share divides a balance: the owner has what the bots do not, and missing coins are taken from the bots in proportion.
+func (t *truth) share(symbol int) {
+	balance, held := t.exchange.balances[symbol].now(), t.botsCoins(symbol)
+	t.owners[symbol].set(max(0, round(balance-held)))
+	if held <= balance+epsilon {
+		return
+	}
+	t.reach("state: the bots' coins are missing")
+	t.isUnclear, t.hasBreach = true, true
+	for bot := range botCount {
+		h := t.holding(bot, symbol)
+		h.coins, h.lastFees, h.wasRobbed = math.Floor(h.coins*balance/held*1e4+epsilon)/1e4, 0, true
+	}
+}
+
+// noteSplit notes that the owner has changed a balance by the inverse factor of its price. The documents say that this counts as a split.
+func (t *truth) noteSplit() {
+	t.isUnclear = true
+	for bot := range botCount {
+		for symbol := range symbolCount {
+			h := t.holding(bot, symbol)
+			h.sellable, h.wasRobbed = h.sellable+t.ownersCoins(symbol), true
+		}
+	}
+}
+
+func (t *truth) noteAssigned(bot, symbol int, qty float64) {
+	h := t.holding(bot, symbol)
+	if !t.limit.Dedicated {
+		t.noteTransfer(symbol, qty-h.coins, 0)
+	} else { // until the next balances, coins count twice or not at all
+		t.isUnclear = true
+		t.owners[symbol].set(0)
+	}
+	*h = holding{coins: qty, sellable: qty, wasRobbed: h.wasRobbed && t.wasDisturbed(recovery)}
+	t.share(symbol)
+}
+
+func (t *truth) noteAnswer(o *order, result *risk.Settlement) {
+	o.awaitsAnswer = false
+	switch {
+	case !result.IsSent || result.Rejected:
+		o.isAnswered, o.isEndStated = true, true
+	case result.OrderID == "" && len(result.BatchIDs) == 0:
+		t.lastFault = time.Now().Add(validity)
+		t.isUnclear = t.isUnclear || !o.hasOwnName || o.isPair || result.IsAnswered || result.IsCutShort || t.setup.Renames || t.setup.Skew != 0
+	default:
+		o.isAnswered = true
+	}
+	if o.replaces != nil && (result.OrderID == "" || o.isAlone) { // both sales count until lookups show which one is open
+		t.lastFault = latest(t.lastFault, time.Now())
+	}
+	if result.Order != nil {
+		o.noteStated(result.Order)
+		o.answeredCost = result.Order.Cost.Float64()
+	}
+}
+
+// noteForgotten notes that a node has died with news about an order.
+func (t *truth) noteForgotten(o *order) {
+	o.awaitsAnswer, o.isAnswered, o.isEndStated, o.stated, o.statedCost = false, false, false, 0, 0
+	o.isForgotten, o.isCancelled, t.isUnclear = true, false, true
+}
+
+func (t *truth) noteBackup() {
+	t.backedUp, t.backedUpValue = time.Now(), 0
+	for _, e := range t.cluster.leader().controls.Ledger().Book(theCredential).Exposures() {
+		t.backedUpValue += e.Value.Float64()
+	}
+}
+
+// noteRestore excuses the doubt that was used after the backup, because nothing remembers it.
+func (t *truth) noteRestore() {
+	t.isRestored, t.isUnclear = true, true
+	var restored float64 // the bots' coins in the backup stay free for exits, also beyond the bound
+	for _, o := range t.admitted {
+		if o.side == sell && o.sent.After(t.backedUp) {
+			_, high := t.priceRange(o.symbol, period{t.backedUp, time.Now()})
+			restored += (o.filled + o.unfilled()) * high
+		}
+	}
+	t.mostDoubt = max(t.mostDoubt, min(restored, t.backedUpValue))
+	for bot := range botCount {
+		for symbol := range symbolCount {
+			h := t.holding(bot, symbol)
+			h.excused = max(h.excused, h.oversold+t.inOpenSales(bot, symbol))
+			h.doubtPrice, _ = t.exchange.prices[symbol].between(time.Time{}, time.Now())
+		}
+	}
+}
+
+// isStranded reports whether a separated node may have news about an order.
+func (t *truth) isStranded(o *order) bool {
+	return slices.ContainsFunc(t.cluster.nodes, func(n *node) bool { return n.isSeparated() && slices.Contains(n.unpublished, o) })
+}
+
+// published returns the fills of an order that all nodes with quorum know.
+func (t *truth) published(o *order) float64 {
+	if t.isStranded(o) {
+		return 0
+	}
+	return o.stated
+}
+
+// statedCoins returns a bot's coins without the purchases that Warder may not have heard of.
+func (t *truth) statedCoins(bot, symbol int) float64 {
+	coins := t.holding(bot, symbol).coins
+	for _, o := range t.admitted {
+		if o.bot == bot && o.symbol == symbol && o.side == buy {
+			coins -= o.filled - t.published(o)
+		}
+	}
+	return coins
+}
+
+// isSettled reports whether Warder knows all that a bot's orders for a symbol have done, and whether they can do no more.
+func (t *truth) isSettled(bot, symbol int) bool {
+	return !slices.ContainsFunc(t.admitted, func(o *order) bool {
+		return o.bot == bot && o.symbol == symbol && (o.state != ended || o.awaitsAnswer || t.mayCount(o))
+	})
+}
+
+// mayCount reports whether Warder may still take an order for open.
+func (t *truth) mayCount(o *order) bool {
+	if o.state != ended || o.isEndStated {
+		return !o.isEndStated
+	}
+	last := o.sent
+	if len(o.versions) > 0 {
+		last = o.versions[len(o.versions)-1].at
+	}
+	return !last.Before(t.horizon(time.Now().Add(-recovery)))
+}
+
+// disturb notes a fault that can keep Warder from learning anything for some time.
+func (w *world) disturb(d time.Duration) {
+	t := w.truth
+	t.noteGap(d)
+	t.lastFault = latest(t.lastFault, time.Now().Add(d))
+}
+
+// noteGap notes that no node reads the account for some time.
+func (t *truth) noteGap(d time.Duration) {
+	t.blind = append(t.blind, period{time.Now(), time.Now().Add(d)})
+}
+
+func (t *truth) noteLag(longest time.Duration) {
+	if longest > 0 || t.lags.now() > 0 {
+		t.lastFault = latest(t.lastFault, time.Now())
+	}
+	t.lags.set(longest.Seconds())
+}
+
+func (t *truth) noteUnpriced(symbol int, d time.Duration) {
+	t.unpriced[symbol] = append(t.unpriced[symbol], period{t.horizon(time.Now().Add(-idleInterval)), time.Now().Add(d + idleInterval)})
+	t.lastFault, t.unpricedUntil = latest(t.lastFault, time.Now().Add(d)), latest(t.unpricedUntil, time.Now().Add(d))
+}
+
+// endDisturbances notes that all faults have ended early.
+func (t *truth) endDisturbances() {
+	for i := range t.blind {
+		t.blind[i].until = earliest(t.blind[i].until, time.Now())
+	}
+	t.lastFault, t.unpricedUntil = earliest(t.lastFault, time.Now()), earliest(t.unpricedUntil, time.Now())
+}
+
+func (t *truth) hadFault() bool { return !t.lastFault.IsZero() }
+
+// wasDisturbed reports whether a fault lasts, or has ended less than some time ago.
+func (t *truth) wasDisturbed(within time.Duration) bool {
+	return t.lags.now() > 0 || t.hadFault() && time.Since(t.lastFault) < within
+}
+
+// freshness is how old a reading may be that admits entries: three intervals.
+func (t *truth) freshness() time.Duration { return 3*t.profile.Account.ReadingInterval() + time.Second }
+
+// lagBefore returns the longest lag that a reading can have met that is fresh at a time.
+func (t *truth) lagBefore(at time.Time) time.Duration {
+	_, seconds := t.lags.between(at.Add(-t.freshness()), at)
+	return time.Duration(seconds * float64(time.Second))
+}
+
+// horizon returns the time before which a reading that is fresh at some time must show all that has happened.
+func (t *truth) horizon(at time.Time) time.Time {
+	before := func(at time.Time) time.Time { return at.Add(-t.freshness() - t.lagBefore(at)) }
+	horizon := before(at)
+	for _, p := range slices.Backward(t.blind) {
+		if p.from.Before(at) && p.until.Add(idleInterval).After(horizon) {
+			horizon = earliest(horizon, before(p.from.Add(-idleInterval)))
+		}
+	}
+	return horizon
+}
