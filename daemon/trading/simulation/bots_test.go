@@ -130,6 +130,7 @@ func (w *world) connect(s step, isHonest bool) *node {
 	if n.controls == nil {
 		return nil
 	}
+	n.use()
 	return n
 }
 

@@ -49,6 +49,7 @@ type node struct {
 	db        *kv.DB
 	controls  *risk.Controls
 	rules     *kv.Watcher
+	lastUsed  time.Time
 	separated time.Time // zero while the node has contact
 	// unpublished are the orders about which the node may know more than the record does.
 	unpublished []*order
@@ -86,6 +87,13 @@ func (c *cluster) leader() *node {
 		}
 	}
 	return nil
+}
+
+// useAll prepares the nodes for a change of the leader.
+func (c *cluster) useAll() {
+	for _, n := range c.nodes {
+		n.use()
+	}
 }
 
 // begin starts all nodes on a state.
@@ -126,6 +134,7 @@ func (n *node) start() {
 	if n.rules != nil {
 		n.rules.Close()
 	}
+	n.lastUsed = time.Now()
 	n.rules, n.unpublished = n.db.Watch(kv.K("trading-halt"), kv.K("trading-limit"), upgrade.StateKey()), nil
 	n.controls = risk.New(risk.Config{
 		DB: n.db, Node: n.name, Market: w.api, Keys: w.api, Clock: time.Now, Logger: slog.New(slog.DiscardHandler),
@@ -149,6 +158,19 @@ func (n *node) loadRules() {
 		n.rules.SetSeen(n.rules.ChangeCount())
 		check(n.controls.Reload(n.world.ctx))
 	}
+}
+
+// isIdle reports whether a tick would only load the book: the node does not lead, and has long published its news. Such ticks are left out.
+func (n *node) isIdle() bool {
+	return n != n.world.cluster.leader() && time.Since(n.lastUsed) > 20*time.Second && len(n.unpublished)+len(n.soldAlone) == 0
+}
+
+// use loads the changes of other nodes, which [ledger.Ledger.Run] would have done at once.
+func (n *node) use() {
+	if n.controls != nil && len(n.world.cluster.nodes) > 1 {
+		must(n.controls.Ledger().Status(n.world.ctx, theCredential, false))
+	}
+	n.lastUsed = time.Now()
 }
 
 func (n *node) isSeparated() bool { return !n.separated.IsZero() }
@@ -238,6 +260,7 @@ func (w *world) crash(s step) {
 		return
 	}
 	w.reach("fault: crash")
+	w.cluster.useAll()
 	w.disturb(s.For)
 	w.forget(n)
 	n.controls = nil
@@ -255,13 +278,14 @@ func (w *world) separate(s step) {
 		return
 	}
 	w.reach("fault: partition")
+	w.cluster.useAll()
 	w.disturb(s.For)
 	n.separated = time.Now()
 	w.after(s.For, n.rejoin)
 }
 
 func (n *node) rejoin() {
-	n.separated = time.Time{}
+	n.separated, n.lastUsed = time.Time{}, time.Now()
 	n.catchUp()
 	n.loadRules()
 }

@@ -258,7 +258,7 @@ func (a *api) Market(name string) *trade.Market {
 	if name == a.market.Name {
 		return a.market
 	}
-	return a.profile.MarketIn(a.environment, name)
+	return nil
 }
 
 func (a *api) isPriced(symbol int) bool { return !time.Now().Before(a.unpricedUntil[symbol]) }

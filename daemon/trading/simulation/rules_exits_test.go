@@ -4,6 +4,7 @@ import (
 	"errors"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"warder/daemon/core/access"
@@ -63,6 +64,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	}
 	switch {
 	case n.isSeparated() && w.limit.WithoutQuorum == 0: // the operator's choice
+	case o.marketPrice != w.exchange.price(o.symbol) && strings.Contains(refusal.Error(), "worse than the market"): // so is the collar
 	case o.reduces || w.limit.Dedicated:
 		w.violate("4 exit", "an exit that needs no proof is refused: %v", refusal)
 	case t.isRestored || h.wasRobbed || h.oversold > epsilon: // only an operator can say what the bot has
@@ -74,7 +76,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 		w.reach("refusal: try again")
 	case slices.ContainsFunc(own, w.isMisstated):
 		w.reach("refusal: the exchange misstates an order")
-	case w.setup.Account == "credit" && slices.ContainsFunc(own, func(o *order) bool { return w.isUnstoredPurchase(o) || o.isForgotten }):
+	case w.setup.Account == "credit" && slices.ContainsFunc(own, w.mayLackCredit):
 	case doubt > 0 && !w.api.isPriced(o.symbol) && t.statedCoins(o.bot, o.symbol) < epsilon: // nothing says what the doubt is worth
 	case doubt > allowance && (t.wasDisturbed(recovery) || t.isUnclear):
 		w.reach("refusal: the allowance is used up")
@@ -97,6 +99,11 @@ func (w *world) hasOutgrownItsValue(o *order) bool {
 func (w *world) isUnstoredPurchase(o *order) bool {
 	isStranded := o.isForgotten || w.truth.isStranded(o)
 	return o.side == buy && (o.awaitsAnswer || isStranded && (time.Since(o.sent) < 25*time.Second || w.setup.Account == "credit"))
+}
+
+// mayLackCredit reports whether an order can leave a bot with too little credit. A sale without an ID takes the largest fill that could be its own.
+func (w *world) mayLackCredit(o *order) bool {
+	return w.isUnstoredPurchase(o) || o.isForgotten || o.side == sell && !o.isAnswered && time.Since(o.sent) > validity
 }
 
 // isMisstated reports whether the exchange shows an outdated state of an order, and Warder has no reason to doubt it.

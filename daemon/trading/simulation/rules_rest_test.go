@@ -97,7 +97,7 @@ func (w *world) compareCoins(all []book.Coins) (isExact bool) {
 			if !w.exchange.isFutures() && !known.Qty.IsZero() && math.Abs(known.InOpenSales.Float64()-sales) > epsilon {
 				w.violate("5 sales", "%s has %v of %s in open sales in the book, and truly %v", who, known.InOpenSales, name, sales)
 			}
-			if known.InDoubt.Sign() > 0 && sales < h.coins+epsilon {
+			if known.InDoubt.Sign() > 0 && difference < epsilon && sales < h.coins+epsilon {
 				w.violate("5 doubt", "%s still has %v of %s in doubt", who, known.InDoubt, name)
 			}
 		}

@@ -53,10 +53,11 @@ var mustReach = []string{
 
 // tally is what all histories of a run have found.
 type tally struct {
-	mu      sync.Mutex
-	done    uint64
-	reached map[string]int
-	failing map[string][]uint64 // the numbers of the histories, by the kind of violation
+	hasFailed atomic.Bool
+	mu        sync.Mutex
+	done      uint64
+	reached   map[string]int
+	failing   map[string][]uint64 // the numbers of the histories, by the kind of violation
 }
 
 // add counts an outcome, and returns the violations that are worth shrinking.
@@ -68,6 +69,7 @@ func (t *tally) add(number uint64, o outcome) (toShrink []violation) {
 		t.reached[what] += count
 	}
 	for _, v := range o.violations {
+		t.hasFailed.Store(true)
 		t.failing[v.kind] = append(t.failing[v.kind], number)
 		if len(t.failing[v.kind]) <= *examples && regexp.MustCompile(*onlyKind).MatchString(v.kind) {
 			toShrink = append(toShrink, v)
@@ -79,6 +81,12 @@ func (t *tally) add(number uint64, o outcome) (toShrink []violation) {
 func TestSimulation(t *testing.T) {
 	seed, began := seedtest.Seed(t), time.Now()
 	total := &tally{reached: map[string]int{}, failing: map[string][]uint64{}}
+	isWanted := func(number uint64) bool {
+		if total.hasFailed.Load() && flag.Lookup("test.failfast").Value.String() == "true" {
+			return false
+		}
+		return *duration == 0 && number < *first+*histories || time.Since(began) < *duration
+	}
 	var next atomic.Uint64
 	next.Store(*first - 1)
 	var workers sync.WaitGroup
@@ -86,7 +94,7 @@ func TestSimulation(t *testing.T) {
 		workers.Go(func() {
 			t.Run(fmt.Sprint("worker-", worker), func(t *testing.T) {
 				dir := t.TempDir()
-				for number := next.Add(1); *duration == 0 && number < *first+*histories || time.Since(began) < *duration; number = next.Add(1) {
+				for number := next.Add(1); isWanted(number); number = next.Add(1) {
 					h := generate(seed, number, historyLength)
 					h.steps = slices.DeleteFunc(h.steps, func(s step) bool { return slices.Contains(strings.Split(*without, ","), s.verb) })
 					for _, v := range total.add(number, run(t, h, runOptions{dir: dir})) {

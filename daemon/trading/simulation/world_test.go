@@ -49,15 +49,14 @@ func botNamed(name string) identity.Principal {
 
 // world is the state of one run.
 type world struct {
-	ctx         context.Context //nolint:containedctx // of the run
-	setup       setup
-	profile     *broker.Profile
-	environment *wire.Environment
-	market      *trade.Market
-	list        string
-	symbols     []string
-	limit       risk.Limit
-	promised    risk.AtRisk // when the limit was set
+	ctx      context.Context //nolint:containedctx // of the run
+	setup    setup
+	profile  *broker.Profile
+	market   *trade.Market
+	list     string
+	symbols  []string
+	limit    risk.Limit
+	promised risk.AtRisk // when the limit was set
 
 	exchange *exchange
 	api      *api
@@ -153,8 +152,7 @@ func newWorld(ctx context.Context, h history, dir string) *world {
 		name, w.list = "coinbase", ""
 	}
 	w.profile = must(must(catalog.Builtin()).Get(name))
-	w.environment = cmp.Or(w.profile.DefaultEnvironment(), &wire.Environment{})
-	w.market = w.profile.MarketIn(w.environment, market)
+	w.market = w.profile.MarketIn(cmp.Or(w.profile.DefaultEnvironment(), &wire.Environment{}), market)
 	w.exchange = &exchange{setup: h.setup}
 	w.api = &api{
 		world: w, lags: map[string]lag{}, failsUntil: map[string]time.Time{}, hangsUntil: map[string]time.Time{}, meanwhile: map[string]func(){},
@@ -245,7 +243,7 @@ const longestTick = 30 * time.Second
 func (w *world) pass(d time.Duration) {
 	quietSince, end := time.Now(), time.Now().Add(d)
 	for {
-		nextTick := w.lastTick.Add(min(max(time.Second, w.lastTick.Sub(quietSince)), longestTick))
+		nextTick := w.lastTick.Add(min(max(time.Second, 2*w.lastTick.Sub(quietSince)), longestTick))
 		next := earliest(nextTick, end)
 		if len(w.events) > 0 {
 			next = earliest(next, w.events[0].at)
@@ -270,7 +268,7 @@ func (w *world) pass(d time.Duration) {
 func (w *world) tick() {
 	w.lastTick, w.cluster.hadFault = time.Now(), false
 	for _, n := range w.cluster.nodes {
-		if n.loadRules(); n.controls == nil {
+		if n.loadRules(); n.controls == nil || n.isIdle() {
 			continue
 		}
 		n.controls.Ledger().Tick(w.ctx)
@@ -322,9 +320,10 @@ func (w *world) endFaults() {
 // rest ends all faults, waits for a few readings, and compares the book with the truth.
 func (w *world) rest(step) {
 	w.endFaults()
-	w.pass(3 * time.Minute)
 	if w.truth.wasDisturbed(recovery) || w.truth.hasOwnerActed {
-		w.pass(recovery - 3*time.Minute)
+		w.pass(recovery)
+	} else {
+		w.pass(3 * time.Minute)
 	}
 	w.checkAtRest()
 }
