@@ -30,8 +30,12 @@ func (w *world) checkLoss(o *order) {
 // checkOverruns checks that an entry halts trading once its node has published that it has cost more than its value.
 func (w *world) checkOverruns(published []*order) {
 	for _, o := range published {
-		if w.setup.Account != "credit" && o.side == buy && w.isEntry(o) && o.statedCost > o.estimate*1.002 && !o.isForgiven && len(w.halts()) == 0 {
-			w.violate("1 overrun", "an entry of %.2f has cost %.2f, and trading is not halted", o.estimate, o.statedCost)
+		cost := o.statedCost
+		if w.exchange.isFutures() { // only the order's own answer counts
+			cost = min(cost, o.answeredCost)
+		}
+		if w.setup.Account != "credit" && o.side == buy && w.isEntry(o) && cost > o.estimate*1.002 && !o.isForgiven && len(w.halts()) == 0 {
+			w.violate("1 overrun", "an entry of %.2f has cost %.2f, and trading is not halted", o.estimate, cost)
 		}
 	}
 }

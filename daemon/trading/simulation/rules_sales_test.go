@@ -91,7 +91,7 @@ func (w *world) checkSaleAlone(n *node, sale *order) {
 		for symbol := range symbolCount {
 			var sold, bought float64
 			for _, o := range append(slices.Clip(n.soldAlone), sale) {
-				if o.bot == bot && o.symbol == symbol {
+				if o.bot == bot && o.symbol == symbol && o != sale.replaces {
 					sold += o.filled + o.unfilled()
 				}
 			}
@@ -105,6 +105,9 @@ func (w *world) checkSaleAlone(n *node, sale *order) {
 		}
 	}
 	value := valueAlone(n, func(o *order) float64 { return o.filled + o.unfilled() }) + sale.qty*sale.marketPrice
+	if slices.Contains(n.soldAlone, sale.replaces) {
+		value -= sale.replaces.qty * sale.replaces.marketPrice
+	}
 	isClear := !w.truth.isRestored && w.setup.Account != "credit" && time.Now().After(w.truth.unpricedUntil.Add(time.Hour))
 	if !isWithinCoins && isClear && value > w.truth.mostDoubt+cent {
 		w.violate("2 alone", "a separated node has passed sales of %.2f, which exceed the bots' coins", value)

@@ -167,6 +167,7 @@ func (t *truth) noteFill(o *order, qty, cash, coinFee float64) {
 	}
 	if o.isAlone {
 		h.excused -= qty
+		t.isUnclear = t.isUnclear || t.cluster.leader() != nil // the other nodes see coins that are missing
 	}
 	h.oversold += max(0, -qty-h.sellable)
 	h.coins, h.sellable, h.lastFees = round(h.coins-own), max(0, h.sellable+qty), 0

@@ -49,7 +49,7 @@ func botNamed(name string) identity.Principal {
 
 // world is the state of one run.
 type world struct {
-	ctx      context.Context //nolint:containedctx // of the run
+	ctx      context.Context
 	setup    setup
 	profile  *broker.Profile
 	market   *trade.Market

@@ -308,8 +308,11 @@ func (h *comparing) compare() {
 		}
 	}
 	difference, explainedBy := rest(missing, bought.Add(h.maySell)).Neg(), (*Order).isSale
-	if surplus.Sign() > 0 && h.s.Rules.IsDedicated && !h.hasUnconfirmed {
+	if surplus.Sign() > 0 && h.s.Rules.IsDedicated {
 		difference, explainedBy = rest(surplus, sold), (*Order).isPurchase
+		if h.hasUnconfirmed {
+			difference = rest(difference, h.mayBuy)
+		}
 	}
 	if difference.IsZero() {
 		return

@@ -172,6 +172,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 	if isOutdated {
 		return
 	}
+	lastSeen := o.Seen
 	o.progress = progress{Seen: later(o.Seen, now), Asked: o.Asked, Cancelled: o.Cancelled, FeesUnknown: state.FeesUnknown && state.Filled.Sign() > 0}
 	if !b.canStoreFills(o, state, now) { // the order keeps counting as before, apart from what a sale can no longer take
 		if o.isSale() && state.Ended && state.Successor == "" && !o.HasTwoIDs && b.canStore(state.Filled) {
@@ -203,7 +204,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 		b.remove(o)
 		return
 	}
-	o.ID, o.List = next, cmp.Or(state.SuccessorList, o.List)
+	o.ID, o.List, o.Seen = next, cmp.Or(state.SuccessorList, o.List), cmp.Or(lastSeen, o.Seen) // nobody has seen the next order yet
 	o.Qty, o.Value, o.fills = o.unfilled(), rest(o.Value, o.Cost), fills{}
 }
 
