@@ -83,7 +83,7 @@ func (n *testNode) createBaselineAccount(t *testing.T, exchange *stubexchange.Se
 func (n *testNode) createBaselineLimits(t *testing.T) (calls []recordedCall) {
 	for _, l := range []struct{ name, profile, settings string }{
 		{"kraken", "kraken", `"deadMan":"60s"`},
-		{"dedicated", "binance", `"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","maxDrawdown":"2500","dedicatedAccount":true,"noFeeExcess":true,"withoutQuorum":"3600s"`},
+		{"dedicated", "bybit", `"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","maxDrawdown":"2500","dedicatedAccount":true,"noFeeExcess":true,"withoutQuorum":"3600s"`},
 		{"observed", "binance", `"symbols":["*/USDT"],"maxOrderValue":"100000000000000","observe":true,"boundMarketEntries":true`},
 		{"hyperliquid", "hyperliquid", `"maxPriceDeviation":"5","allowSlippage":true`},
 	} {

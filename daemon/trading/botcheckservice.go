@@ -125,6 +125,13 @@ func (s botCheckService) CheckBot(ctx context.Context, request *warderv1.CheckBo
 	if err != nil {
 		return nil, err
 	}
+	shared, err := s.accounts.check(ctx, b.credential)
+	if err != nil {
+		return nil, err
+	}
+	if shared != "" {
+		items = append(items, bot.Item{Name: "same account", Result: bot.Warning, Detail: shared})
+	}
 	items = append(items, checker.Read(ctx)...)
 	quotas := b.profile.Account.Quotas
 	response := &warderv1.CheckBotResponse{Exchange: b.profile.Name, Environment: checker.Site.Environment.Name, Items: fromCheckItems(items, quotas)}

@@ -38,11 +38,12 @@ type botService struct {
 	identities  *registry.Registry
 	isLeader    func() bool
 	watcher     Watcher
+	accounts    *SameAccounts
 }
 
 // NewBotService returns warder.v1.BotService.
-func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher) *rpc.Service {
-	s := botService{orders, controls, credentials, policies, identities, isLeader, watcher}
+func NewBotService(orders *gateway.Path, controls *risk.Controls, credentials *credential.Store, policies *policy.Store, identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *SameAccounts) *rpc.Service {
+	s := botService{orders, controls, credentials, policies, identities, isLeader, watcher, accounts}
 	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
 		"PlanBot":    {Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget},
 		"InspectBot": {Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
@@ -131,7 +132,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		return nil, fmt.Errorf("only the cluster's leader sends requests to %s: %w", of.Profile.Title, cluster.ErrNoLeader)
 	}
 	rpc.Release(ctx) // the broker may be slow
-	if err := s.checkAtBroker(ctx, of, environment, limit, request.GetAdopt(), response); err != nil {
+	if err := s.checkAtBroker(ctx, of, environment, limit, request, values, response); err != nil {
 		return nil, err
 	}
 	response.Warnings = append(response.Warnings, s.watcher.WarnIfUnheard(ctx, of.Credential.Namespace)...)
@@ -195,7 +196,7 @@ func (s botService) accountToCheck(ctx context.Context, request *warderv1.PlanBo
 }
 
 // checkAtBroker checks the key, the limit's symbols and the account, and adds the results to the response.
-func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, stated *wire.Environment, limit risk.Limit, adopt []*warderv1.AdoptedCoins, response *warderv1.PlanBotResponse) error {
+func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, stated *wire.Environment, limit risk.Limit, request *warderv1.PlanBotRequest, values credential.Values, response *warderv1.PlanBotResponse) error {
 	environment, rights, err := s.orders.CheckKey(ctx, of, stated)
 	switch {
 	case errors.Is(err, account.ErrUnsupported):
@@ -232,14 +233,19 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 	if err != nil {
 		return err
 	}
-	survey, err := bot.SurveyAccount(ctx, s.orders.Client(of, environment), limit)
+	client := s.orders.Client(of, environment)
+	unidentified, err := s.accounts.checkLimit(ctx, limit, of.Profile, identifyNewKey(client, values))
 	if err != nil {
 		return err
 	}
-	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, append(response.Warnings, survey.Warnings...)
-	s.addBalances(ctx, of, environment, limit, survey, adopt, response)
-	s.checkEntries(ctx, of, site, limit, adopt, response)
-	return nil
+	survey, err := bot.SurveyAccount(ctx, client, limit)
+	if err != nil {
+		return err
+	}
+	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, slices.Concat(response.Warnings, unidentified, survey.Warnings)
+	s.addBalances(ctx, of, environment, limit, survey, request.GetAdopt(), response)
+	s.checkEntries(ctx, of, site, limit, request.GetAdopt(), response)
+	return s.planOpenOrders(ctx, client, limit, survey, request, response)
 }
 
 // checkEntries warns if the planned limit leaves no room for entries.

@@ -87,6 +87,10 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err := s.controls.CheckLossCurrency(ctx, &limit, &previous, profile); err != nil {
 		return nil, err
 	}
+	unchecked, err := s.accounts.checkLimit(ctx, limit, profile, nil)
+	if err != nil {
+		return nil, err
+	}
 	account, _ := s.controls.Ledger().Status(ctx, limit.Credential, false) // without it, the warnings are less specific
 	stored, err := s.controls.SetLimit(ctx, limit, request.ExpectedRevision)
 	if err != nil {
@@ -95,7 +99,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	rpc.Release(ctx) // the broker may be slow
 	return &warderv1.SetLimitResponse{
 		Limit: s.describeLimit(ctx, stored), NotLimited: stored.NotLimited(profile, s.controls.LimitsOf(stored.Credential)),
-		Warnings: slices.Concat(s.symbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
+		Warnings: slices.Concat(unchecked, s.symbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
 			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.LimitsOf(stored.Credential))),
 	}, nil
 }

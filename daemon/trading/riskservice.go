@@ -30,6 +30,7 @@ type riskService struct {
 	identities  *registry.Registry
 	cancelOpen  CancelOpenFunc
 	isLeader    func() bool
+	accounts    *SameAccounts
 }
 
 // CancelOpenFunc cancels the open orders of a credential on behalf of a request's caller. It returns the symbols of the cancelled orders, and
@@ -37,8 +38,8 @@ type riskService struct {
 type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) (symbols []string, err error)
 
 // NewRiskService returns warder.v1.RiskService.
-func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool) *rpc.Service {
-	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader}
+func NewRiskService(controls *risk.Controls, credentials *credential.Store, profiles *catalog.Registry, identities *registry.Registry, cancelOpen CancelOpenFunc, isLeader func() bool, accounts *SameAccounts) *rpc.Service {
+	s := riskService{controls, credentials, profiles, identities, cancelOpen, isLeader, accounts}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading":      {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
 		"CancelOpenOrders": {Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget, WithoutQuorum: isRoot},
@@ -49,6 +50,7 @@ func NewRiskService(controls *risk.Controls, credentials *credential.Store, prof
 		"GetLimit":         {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: storedLimitTarget},
 		"GetAccount":       {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
 		"AssignCoins":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
+		"AssignOrders":     {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
 		"DeleteLimit":      {Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget},
 	})
 }

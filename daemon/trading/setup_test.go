@@ -55,7 +55,9 @@ func newServer(t testing.TB) *testServer {
 		secrets.NewCredentialService(s.Credentials, s.Risk, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now),
 		NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
 		NewJournalService(s.Risk, s.Credentials),
-		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }),
+		NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &SameAccounts{
+			Controls: s.Risk, Credentials: s.Credentials, Identify: func(context.Context, credential.Handle) (string, error) { return "", nil },
+		}),
 	)
 	return s
 }

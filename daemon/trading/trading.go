@@ -60,6 +60,7 @@ type Trading struct {
 
 	credentials *credential.Store
 	connections *gateway.Connections
+	accounts    *SameAccounts
 	deadMan     *deadman.Keeper
 	sockets     *websocket.Relay
 	fixSessions *fix.Relay
@@ -84,6 +85,7 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Log: n.Access.Audit, Outage: newOutage(n), Market: prices, OpenAccount: t.openAccount, FetchWithKey: t.fetchWithKey,
 		Keys: accountKeys{t}, CheckTimers: t.checkTimers, IsLeader: leads, Watcher: watcher.WithPrices(prices), Node: n.Self.Node, Clock: n.Clock, Logger: n.Logger,
 	})
+	t.accounts = &SameAccounts{Controls: t.Risk, Credentials: credentials, Identify: accountKeys{t}.identify}
 	t.deadMan = deadman.New(deadman.Config{
 		DB: n.DB, Switches: t.Risk.DeadManSwitches, Profile: credentials.Profile, Connected: t.connectedCredentials, OpenAccount: t.timerClient,
 		IsLeader: leads, Clock: n.Clock, Logger: n.Logger,
@@ -106,8 +108,8 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Name: "trading",
 		Services: []*rpc.Service{
 			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.WarnOfUnreached),
-			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader),
-			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader, watcher),
+			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader, t.accounts),
+			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader, watcher, t.accounts),
 			t.newBotCheckService(n, node),
 		},
 		Routes: []feature.Route{
@@ -116,7 +118,10 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		},
 		Authenticators: []access.Authenticator{leased.New(certificates, t.Leases)},
 		Loops:          []func(context.Context) error{withWrongClock(t.Risk.Run), withWrongClock(t.deadMan.Run), prices.Run, connections.KeepAlive, t.sockets.Run, t.fixSessions.Run},
-		Jobs:           []feature.Job{{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}, t.keepSpaceAside(n)},
+		Jobs: []feature.Job{
+			{Every: 10 * time.Second, When: n.Leads, Run: t.Risk.DeleteExpiredRepeatCounts}, t.keepSpaceAside(n),
+			{Every: sameAccountInterval, When: n.Current, Run: t.accounts.compare, Slow: true},
+		},
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts())) }),
 			feature.Gauge("warder_trading_limits_not_enforced", "Trading limits that only observe.", func() float64 { return float64(len(t.Risk.ObservingLimits())) }),
@@ -128,7 +133,8 @@ func New(n *feature.Node, credentials *credential.Store, certificates access.Aut
 		Warnings: t.misuseWarnings,
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(n.Clock())
-			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
+			status.Warnings = slices.Concat(status.Warnings, t.deadManFailures(ctx), t.endedSessions(ctx), t.accountNotices(ctx),
+				t.accounts.warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
 		},
 		Diagnose: func(context.Context) diagnose.Findings { return diagnose.Leases(len(t.Leases.Misuses())) },
 		Seal:     t.Leases.ClearCache,

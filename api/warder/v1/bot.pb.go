@@ -108,7 +108,12 @@ type PlanBotRequest struct {
 	// True to check only what needs no key, before a person types one. The node then ignores fields and the stored credential.
 	WithoutKey bool `protobuf:"varint,12,opt,name=without_key,json=withoutKey,proto3" json:"without_key,omitempty"`
 	// As in TradingLimit. Empty for no limit.
-	MaxDrawdown   string `protobuf:"bytes,13,opt,name=max_drawdown,json=maxDrawdown,proto3" json:"max_drawdown,omitempty"`
+	MaxDrawdown string `protobuf:"bytes,13,opt,name=max_drawdown,json=maxDrawdown,proto3" json:"max_drawdown,omitempty"`
+	// Which open spot orders are the bot's: "none", or as select in AssignOrdersRequest. If it is empty, these are the sales that fit the
+	// adopted coins, and in a dedicated account all orders. The node only marks them; AssignOrders gives them to the bot.
+	AdoptOrders []string `protobuf:"bytes,14,rep,name=adopt_orders,json=adoptOrders,proto3" json:"adopt_orders,omitempty"`
+	// The orders of an earlier answer, so that their fills since then are not lost.
+	SeenOrders    []*SeenOrder `protobuf:"bytes,15,rep,name=seen_orders,json=seenOrders,proto3" json:"seen_orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -241,6 +246,20 @@ func (x *PlanBotRequest) GetMaxDrawdown() string {
 	return ""
 }
 
+func (x *PlanBotRequest) GetAdoptOrders() []string {
+	if x != nil {
+		return x.AdoptOrders
+	}
+	return nil
+}
+
+func (x *PlanBotRequest) GetSeenOrders() []*SeenOrder {
+	if x != nil {
+		return x.SeenOrders
+	}
+	return nil
+}
+
 type AdoptedCoins struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the bot's spot symbols, in any spelling.
@@ -312,8 +331,12 @@ type PlanBotResponse struct {
 	Account []string `protobuf:"bytes,10,rep,name=account,proto3" json:"account,omitempty"`
 	// A max_drawdown for the budget, if the limit has none and can have one.
 	ProposedMaxDrawdown string `protobuf:"bytes,11,opt,name=proposed_max_drawdown,json=proposedMaxDrawdown,proto3" json:"proposed_max_drawdown,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The open spot orders in the bot's symbols that belong to no bot, stops included.
+	OpenOrders []*OpenSpotOrder `protobuf:"bytes,12,rep,name=open_orders,json=openOrders,proto3" json:"open_orders,omitempty"`
+	// True if open_orders is complete. Nodes before 0.4.0 never set it.
+	ListsOpenOrders bool `protobuf:"varint,13,opt,name=lists_open_orders,json=listsOpenOrders,proto3" json:"lists_open_orders,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *PlanBotResponse) Reset() {
@@ -407,6 +430,20 @@ func (x *PlanBotResponse) GetProposedMaxDrawdown() string {
 		return x.ProposedMaxDrawdown
 	}
 	return ""
+}
+
+func (x *PlanBotResponse) GetOpenOrders() []*OpenSpotOrder {
+	if x != nil {
+		return x.OpenOrders
+	}
+	return nil
+}
+
+func (x *PlanBotResponse) GetListsOpenOrders() bool {
+	if x != nil {
+		return x.ListsOpenOrders
+	}
+	return false
 }
 
 type AssetBalance struct {
@@ -934,7 +971,7 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xb0\x05\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"\xa7\x06\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -951,10 +988,14 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x05adopt\x18\v \x03(\v2\x17.warder.v1.AdoptedCoinsB\t\xbaH\x06\x92\x01\x03\x10\xf4\x03R\x05adopt\x12\x1f\n" +
 	"\vwithout_key\x18\f \x01(\bR\n" +
 	"withoutKey\x12*\n" +
-	"\fmax_drawdown\x18\r \x01(\tB\a\xbaH\x04r\x02( R\vmaxDrawdown\"T\n" +
+	"\fmax_drawdown\x18\r \x01(\tB\a\xbaH\x04r\x02( R\vmaxDrawdown\x123\n" +
+	"\fadopt_orders\x18\x0e \x03(\tB\x10\xbaH\r\x92\x01\n" +
+	"\x10\xd0\x0f\"\x05r\x03(\x80\x01R\vadoptOrders\x12@\n" +
+	"\vseen_orders\x18\x0f \x03(\v2\x14.warder.v1.SeenOrderB\t\xbaH\x06\x92\x01\x03\x10\xa0\x1fR\n" +
+	"seenOrders\"T\n" +
 	"\fAdoptedCoins\x12\x1f\n" +
 	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12#\n" +
-	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xe1\x02\n" +
+	"\bquantity\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\bquantity\"\xc8\x03\n" +
 	"\x0fPlanBotResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12%\n" +
@@ -965,7 +1006,10 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\bproblems\x18\t \x03(\tR\bproblems\x12\x18\n" +
 	"\aaccount\x18\n" +
 	" \x03(\tR\aaccount\x122\n" +
-	"\x15proposed_max_drawdown\x18\v \x01(\tR\x13proposedMaxDrawdown\"\x96\x01\n" +
+	"\x15proposed_max_drawdown\x18\v \x01(\tR\x13proposedMaxDrawdown\x129\n" +
+	"\vopen_orders\x18\f \x03(\v2\x18.warder.v1.OpenSpotOrderR\n" +
+	"openOrders\x12*\n" +
+	"\x11lists_open_orders\x18\r \x01(\bR\x0flistsOpenOrders\"\x96\x01\n" +
 	"\fAssetBalance\x12\x14\n" +
 	"\x05asset\x18\x01 \x01(\tR\x05asset\x12\x1a\n" +
 	"\bquantity\x18\x02 \x01(\tR\bquantity\x12\x16\n" +
@@ -1053,33 +1097,37 @@ var file_warder_v1_bot_proto_goTypes = []any{
 	(*SecretField)(nil),         // 9: warder.v1.SecretField
 	(*Principal)(nil),           // 10: warder.v1.Principal
 	(*durationpb.Duration)(nil), // 11: google.protobuf.Duration
-	(*TradingLimit)(nil),        // 12: warder.v1.TradingLimit
-	(EndpointClass)(0),          // 13: warder.v1.EndpointClass
-	(*Halt)(nil),                // 14: warder.v1.Halt
+	(*SeenOrder)(nil),           // 12: warder.v1.SeenOrder
+	(*TradingLimit)(nil),        // 13: warder.v1.TradingLimit
+	(*OpenSpotOrder)(nil),       // 14: warder.v1.OpenSpotOrder
+	(EndpointClass)(0),          // 15: warder.v1.EndpointClass
+	(*Halt)(nil),                // 16: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
 	9,  // 0: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
 	10, // 1: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
 	11, // 2: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
 	2,  // 3: warder.v1.PlanBotRequest.adopt:type_name -> warder.v1.AdoptedCoins
-	12, // 4: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
-	0,  // 5: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
-	4,  // 6: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
-	10, // 7: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	13, // 8: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	10, // 9: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	14, // 10: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	8,  // 11: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
-	7,  // 12: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
-	1,  // 13: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	5,  // 14: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	3,  // 15: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	6,  // 16: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	15, // [15:17] is the sub-list for method output_type
-	13, // [13:15] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	12, // 4: warder.v1.PlanBotRequest.seen_orders:type_name -> warder.v1.SeenOrder
+	13, // 5: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
+	0,  // 6: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
+	4,  // 7: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
+	14, // 8: warder.v1.PlanBotResponse.open_orders:type_name -> warder.v1.OpenSpotOrder
+	10, // 9: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	15, // 10: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	10, // 11: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	16, // 12: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	8,  // 13: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	7,  // 14: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
+	1,  // 15: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	5,  // 16: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	3,  // 17: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	6,  // 18: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	17, // [17:19] is the sub-list for method output_type
+	15, // [15:17] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }

@@ -2396,6 +2396,327 @@ func (x *AssignCoinsResponse) GetPreviousQuantity() string {
 	return ""
 }
 
+type AssignOrdersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The credential.
+	Namespace string     `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string     `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Identity  *Principal `protobuf:"bytes,3,opt,name=identity,proto3" json:"identity,omitempty"`
+	// Selects among the open orders in the bot's symbols that belong to no bot. Each is "all", a symbol, or the ID of an order.
+	Select []string `protobuf:"bytes,4,rep,name=select,proto3" json:"select,omitempty"`
+	// Orders from the answer to PlanBot, instead of select. They may have ended since.
+	Orders        []*SeenOrder `protobuf:"bytes,5,rep,name=orders,proto3" json:"orders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AssignOrdersRequest) Reset() {
+	*x = AssignOrdersRequest{}
+	mi := &file_warder_v1_risk_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AssignOrdersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AssignOrdersRequest) ProtoMessage() {}
+
+func (x *AssignOrdersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_risk_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AssignOrdersRequest.ProtoReflect.Descriptor instead.
+func (*AssignOrdersRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *AssignOrdersRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *AssignOrdersRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AssignOrdersRequest) GetIdentity() *Principal {
+	if x != nil {
+		return x.Identity
+	}
+	return nil
+}
+
+func (x *AssignOrdersRequest) GetSelect() []string {
+	if x != nil {
+		return x.Select
+	}
+	return nil
+}
+
+func (x *AssignOrdersRequest) GetOrders() []*SeenOrder {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+// SeenOrder names a spot order that was open when the operator counted the bot's coins.
+type SeenOrder struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As the exchange writes them.
+	Symbol string `protobuf:"bytes,1,opt,name=symbol,proto3" json:"symbol,omitempty"`
+	Id     string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// The name of the order's list in the exchange's profile.
+	List string `protobuf:"bytes,3,opt,name=list,proto3" json:"list,omitempty"`
+	// The quantity that was filled then. Only later fills change the bot's coins. Empty for nothing.
+	Filled        string `protobuf:"bytes,4,opt,name=filled,proto3" json:"filled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeenOrder) Reset() {
+	*x = SeenOrder{}
+	mi := &file_warder_v1_risk_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeenOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeenOrder) ProtoMessage() {}
+
+func (x *SeenOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_risk_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeenOrder.ProtoReflect.Descriptor instead.
+func (*SeenOrder) Descriptor() ([]byte, []int) {
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *SeenOrder) GetSymbol() string {
+	if x != nil {
+		return x.Symbol
+	}
+	return ""
+}
+
+func (x *SeenOrder) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *SeenOrder) GetList() string {
+	if x != nil {
+		return x.List
+	}
+	return ""
+}
+
+func (x *SeenOrder) GetFilled() string {
+	if x != nil {
+		return x.Filled
+	}
+	return ""
+}
+
+// OpenSpotOrder is an order that no bot has placed through Warder.
+type OpenSpotOrder struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Order *SeenOrder             `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
+	// buy or sell.
+	Side string `protobuf:"bytes,2,opt,name=side,proto3" json:"side,omitempty"`
+	// With the filled part. Empty if the order states an amount of money.
+	Quantity string `protobuf:"bytes,3,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	// Empty if the order has none.
+	Price   string `protobuf:"bytes,4,opt,name=price,proto3" json:"price,omitempty"`
+	Trigger string `protobuf:"bytes,5,opt,name=trigger,proto3" json:"trigger,omitempty"`
+	// The ID of the other order, if two sales are a one-cancels-the-other pair. A pair has one owner.
+	PairId string `protobuf:"bytes,6,opt,name=pair_id,json=pairId,proto3" json:"pair_id,omitempty"`
+	// True if the request gives the order to the bot.
+	Adopted bool `protobuf:"varint,7,opt,name=adopted,proto3" json:"adopted,omitempty"`
+	// True if Warder cannot find out what the order fills. No bot can get it.
+	NotFollowed   bool `protobuf:"varint,8,opt,name=not_followed,json=notFollowed,proto3" json:"not_followed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenSpotOrder) Reset() {
+	*x = OpenSpotOrder{}
+	mi := &file_warder_v1_risk_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenSpotOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenSpotOrder) ProtoMessage() {}
+
+func (x *OpenSpotOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_risk_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenSpotOrder.ProtoReflect.Descriptor instead.
+func (*OpenSpotOrder) Descriptor() ([]byte, []int) {
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *OpenSpotOrder) GetOrder() *SeenOrder {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+func (x *OpenSpotOrder) GetSide() string {
+	if x != nil {
+		return x.Side
+	}
+	return ""
+}
+
+func (x *OpenSpotOrder) GetQuantity() string {
+	if x != nil {
+		return x.Quantity
+	}
+	return ""
+}
+
+func (x *OpenSpotOrder) GetPrice() string {
+	if x != nil {
+		return x.Price
+	}
+	return ""
+}
+
+func (x *OpenSpotOrder) GetTrigger() string {
+	if x != nil {
+		return x.Trigger
+	}
+	return ""
+}
+
+func (x *OpenSpotOrder) GetPairId() string {
+	if x != nil {
+		return x.PairId
+	}
+	return ""
+}
+
+func (x *OpenSpotOrder) GetAdopted() bool {
+	if x != nil {
+		return x.Adopted
+	}
+	return false
+}
+
+func (x *OpenSpotOrder) GetNotFollowed() bool {
+	if x != nil {
+		return x.NotFollowed
+	}
+	return false
+}
+
+type AssignOrdersResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The orders that the bot has got.
+	Orders []*OpenSpotOrder `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
+	// The bot's own coins afterwards.
+	Coins []*OwnCoins `protobuf:"bytes,2,rep,name=coins,proto3" json:"coins,omitempty"`
+	// For people: the selected orders that the bot has not got, and those that were filled meanwhile.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AssignOrdersResponse) Reset() {
+	*x = AssignOrdersResponse{}
+	mi := &file_warder_v1_risk_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AssignOrdersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AssignOrdersResponse) ProtoMessage() {}
+
+func (x *AssignOrdersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_risk_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AssignOrdersResponse.ProtoReflect.Descriptor instead.
+func (*AssignOrdersResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_risk_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *AssignOrdersResponse) GetOrders() []*OpenSpotOrder {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *AssignOrdersResponse) GetCoins() []*OwnCoins {
+	if x != nil {
+		return x.Coins
+	}
+	return nil
+}
+
+func (x *AssignOrdersResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 var File_warder_v1_risk_proto protoreflect.FileDescriptor
 
 const file_warder_v1_risk_proto_rawDesc = "" +
@@ -2584,7 +2905,32 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\bquantity\x18\x05 \x01(\tB\t\xbaH\x06r\x04 \x01( R\bquantity\"m\n" +
 	"\x13AssignCoinsResponse\x12)\n" +
 	"\x05coins\x18\x01 \x01(\v2\x13.warder.v1.OwnCoinsR\x05coins\x12+\n" +
-	"\x11previous_quantity\x18\x02 \x01(\tR\x10previousQuantity*\xc4\x01\n" +
+	"\x11previous_quantity\x18\x02 \x01(\tR\x10previousQuantity\"\xaa\x02\n" +
+	"\x13AssignOrdersRequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
+	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\x12(\n" +
+	"\x06select\x18\x04 \x03(\tB\x10\xbaH\r\x92\x01\n" +
+	"\x10\xd0\x0f\"\x05r\x03(\x80\x01R\x06select\x127\n" +
+	"\x06orders\x18\x05 \x03(\v2\x14.warder.v1.SeenOrderB\t\xbaH\x06\x92\x01\x03\x10\xa0\x1fR\x06orders\"\x84\x01\n" +
+	"\tSeenOrder\x12\x1f\n" +
+	"\x06symbol\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06symbol\x12\x18\n" +
+	"\x02id\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x02id\x12\x1b\n" +
+	"\x04list\x18\x03 \x01(\tB\a\xbaH\x04r\x02(@R\x04list\x12\x1f\n" +
+	"\x06filled\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\x06filled\"\xf1\x01\n" +
+	"\rOpenSpotOrder\x12*\n" +
+	"\x05order\x18\x01 \x01(\v2\x14.warder.v1.SeenOrderR\x05order\x12\x12\n" +
+	"\x04side\x18\x02 \x01(\tR\x04side\x12\x1a\n" +
+	"\bquantity\x18\x03 \x01(\tR\bquantity\x12\x14\n" +
+	"\x05price\x18\x04 \x01(\tR\x05price\x12\x18\n" +
+	"\atrigger\x18\x05 \x01(\tR\atrigger\x12\x17\n" +
+	"\apair_id\x18\x06 \x01(\tR\x06pairId\x12\x18\n" +
+	"\aadopted\x18\a \x01(\bR\aadopted\x12!\n" +
+	"\fnot_followed\x18\b \x01(\bR\vnotFollowed\"\x8f\x01\n" +
+	"\x14AssignOrdersResponse\x120\n" +
+	"\x06orders\x18\x01 \x03(\v2\x18.warder.v1.OpenSpotOrderR\x06orders\x12)\n" +
+	"\x05coins\x18\x02 \x03(\v2\x13.warder.v1.OwnCoinsR\x05coins\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings*\xc4\x01\n" +
 	"\x11OpenOrdersOutcome\x12#\n" +
 	"\x1fOPEN_ORDERS_OUTCOME_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cOPEN_ORDERS_OUTCOME_CANCELED\x10\x01\x12!\n" +
@@ -2599,7 +2945,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	" TRADING_RATE_KIND_VALUE_PER_HOUR\x10\x04\x12#\n" +
 	"\x1fTRADING_RATE_KIND_VALUE_PER_DAY\x10\x05\x12+\n" +
 	"'TRADING_RATE_KIND_SAME_ORDER_PER_MINUTE\x10\x06\x12#\n" +
-	"\x1fTRADING_RATE_KIND_OPEN_EXPOSURE\x10\a2\xae\x06\n" +
+	"\x1fTRADING_RATE_KIND_OPEN_EXPOSURE\x10\a2\x84\a\n" +
 	"\vRiskService\x12Q\n" +
 	"\vHaltTrading\x12\x1d.warder.v1.HaltTradingRequest\x1a\x1e.warder.v1.HaltTradingResponse\"\x03\x90\x02\x02\x12[\n" +
 	"\x10CancelOpenOrders\x12\".warder.v1.CancelOpenOrdersRequest\x1a#.warder.v1.CancelOpenOrdersResponse\x12R\n" +
@@ -2612,7 +2958,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\vDeleteLimit\x12\x1d.warder.v1.DeleteLimitRequest\x1a\x1e.warder.v1.DeleteLimitResponse\x12N\n" +
 	"\n" +
 	"GetAccount\x12\x1c.warder.v1.GetAccountRequest\x1a\x1d.warder.v1.GetAccountResponse\"\x03\x90\x02\x02\x12Q\n" +
-	"\vAssignCoins\x12\x1d.warder.v1.AssignCoinsRequest\x1a\x1e.warder.v1.AssignCoinsResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\vAssignCoins\x12\x1d.warder.v1.AssignCoinsRequest\x1a\x1e.warder.v1.AssignCoinsResponse\"\x03\x90\x02\x02\x12T\n" +
+	"\fAssignOrders\x12\x1e.warder.v1.AssignOrdersRequest\x1a\x1f.warder.v1.AssignOrdersResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_risk_proto_rawDescOnce sync.Once
@@ -2627,7 +2974,7 @@ func file_warder_v1_risk_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_risk_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_warder_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_warder_v1_risk_proto_goTypes = []any{
 	(OpenOrdersOutcome)(0),           // 0: warder.v1.OpenOrdersOutcome
 	(TradingRateKind)(0),             // 1: warder.v1.TradingRateKind
@@ -2660,15 +3007,19 @@ var file_warder_v1_risk_proto_goTypes = []any{
 	(*OwnCoins)(nil),                 // 28: warder.v1.OwnCoins
 	(*AssignCoinsRequest)(nil),       // 29: warder.v1.AssignCoinsRequest
 	(*AssignCoinsResponse)(nil),      // 30: warder.v1.AssignCoinsResponse
-	(*Principal)(nil),                // 31: warder.v1.Principal
-	(*timestamppb.Timestamp)(nil),    // 32: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 33: google.protobuf.Duration
+	(*AssignOrdersRequest)(nil),      // 31: warder.v1.AssignOrdersRequest
+	(*SeenOrder)(nil),                // 32: warder.v1.SeenOrder
+	(*OpenSpotOrder)(nil),            // 33: warder.v1.OpenSpotOrder
+	(*AssignOrdersResponse)(nil),     // 34: warder.v1.AssignOrdersResponse
+	(*Principal)(nil),                // 35: warder.v1.Principal
+	(*timestamppb.Timestamp)(nil),    // 36: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 37: google.protobuf.Duration
 }
 var file_warder_v1_risk_proto_depIdxs = []int32{
-	31, // 0: warder.v1.HaltScope.identity:type_name -> warder.v1.Principal
+	35, // 0: warder.v1.HaltScope.identity:type_name -> warder.v1.Principal
 	2,  // 1: warder.v1.Halt.scope:type_name -> warder.v1.HaltScope
-	31, // 2: warder.v1.Halt.halted_by:type_name -> warder.v1.Principal
-	32, // 3: warder.v1.Halt.halted_at:type_name -> google.protobuf.Timestamp
+	35, // 2: warder.v1.Halt.halted_by:type_name -> warder.v1.Principal
+	36, // 3: warder.v1.Halt.halted_at:type_name -> google.protobuf.Timestamp
 	2,  // 4: warder.v1.HaltTradingRequest.scope:type_name -> warder.v1.HaltScope
 	3,  // 5: warder.v1.HaltTradingResponse.halt:type_name -> warder.v1.Halt
 	2,  // 6: warder.v1.CancelOpenOrdersRequest.scope:type_name -> warder.v1.HaltScope
@@ -2678,55 +3029,62 @@ var file_warder_v1_risk_proto_depIdxs = []int32{
 	3,  // 10: warder.v1.ResumeTradingResponse.halt:type_name -> warder.v1.Halt
 	3,  // 11: warder.v1.ResumeTradingResponse.remaining:type_name -> warder.v1.Halt
 	3,  // 12: warder.v1.ListHaltsResponse.halts:type_name -> warder.v1.Halt
-	31, // 13: warder.v1.TradingLimit.identity:type_name -> warder.v1.Principal
+	35, // 13: warder.v1.TradingLimit.identity:type_name -> warder.v1.Principal
 	14, // 14: warder.v1.TradingLimit.symbol_limits:type_name -> warder.v1.SymbolLimit
 	15, // 15: warder.v1.TradingLimit.rates:type_name -> warder.v1.TradingRate
-	33, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
-	33, // 17: warder.v1.TradingLimit.without_quorum:type_name -> google.protobuf.Duration
+	37, // 16: warder.v1.TradingLimit.dead_man:type_name -> google.protobuf.Duration
+	37, // 17: warder.v1.TradingLimit.without_quorum:type_name -> google.protobuf.Duration
 	1,  // 18: warder.v1.TradingRate.kind:type_name -> warder.v1.TradingRateKind
 	13, // 19: warder.v1.SetLimitRequest.limit:type_name -> warder.v1.TradingLimit
 	13, // 20: warder.v1.SetLimitResponse.limit:type_name -> warder.v1.TradingLimit
 	13, // 21: warder.v1.ListLimitsResponse.limits:type_name -> warder.v1.TradingLimit
-	31, // 22: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
+	35, // 22: warder.v1.GetLimitRequest.identity:type_name -> warder.v1.Principal
 	13, // 23: warder.v1.GetLimitResponse.limit:type_name -> warder.v1.TradingLimit
-	31, // 24: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
+	35, // 24: warder.v1.DeleteLimitRequest.identity:type_name -> warder.v1.Principal
 	13, // 25: warder.v1.DeleteLimitResponse.remaining:type_name -> warder.v1.TradingLimit
-	32, // 26: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
+	36, // 26: warder.v1.GetAccountResponse.read_at:type_name -> google.protobuf.Timestamp
 	27, // 27: warder.v1.GetAccountResponse.positions:type_name -> warder.v1.AccountPosition
 	28, // 28: warder.v1.GetAccountResponse.coins:type_name -> warder.v1.OwnCoins
-	32, // 29: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
+	36, // 29: warder.v1.GetAccountResponse.loss_since:type_name -> google.protobuf.Timestamp
 	27, // 30: warder.v1.GetAccountResponse.spot_positions_of_bots:type_name -> warder.v1.AccountPosition
 	26, // 31: warder.v1.GetAccountResponse.loss_history:type_name -> warder.v1.LossSample
-	32, // 32: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
-	31, // 33: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
-	31, // 34: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
-	31, // 35: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
+	36, // 32: warder.v1.LossSample.read_at:type_name -> google.protobuf.Timestamp
+	35, // 33: warder.v1.AccountPosition.identity:type_name -> warder.v1.Principal
+	35, // 34: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
+	35, // 35: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
 	28, // 36: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
-	4,  // 37: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
-	6,  // 38: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
-	9,  // 39: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
-	11, // 40: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
-	16, // 41: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
-	18, // 42: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
-	20, // 43: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
-	22, // 44: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
-	24, // 45: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
-	29, // 46: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
-	5,  // 47: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
-	7,  // 48: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
-	10, // 49: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
-	12, // 50: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
-	17, // 51: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
-	19, // 52: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
-	21, // 53: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
-	23, // 54: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
-	25, // 55: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
-	30, // 56: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
-	47, // [47:57] is the sub-list for method output_type
-	37, // [37:47] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	35, // 37: warder.v1.AssignOrdersRequest.identity:type_name -> warder.v1.Principal
+	32, // 38: warder.v1.AssignOrdersRequest.orders:type_name -> warder.v1.SeenOrder
+	32, // 39: warder.v1.OpenSpotOrder.order:type_name -> warder.v1.SeenOrder
+	33, // 40: warder.v1.AssignOrdersResponse.orders:type_name -> warder.v1.OpenSpotOrder
+	28, // 41: warder.v1.AssignOrdersResponse.coins:type_name -> warder.v1.OwnCoins
+	4,  // 42: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
+	6,  // 43: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
+	9,  // 44: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
+	11, // 45: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
+	16, // 46: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
+	18, // 47: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
+	20, // 48: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
+	22, // 49: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
+	24, // 50: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
+	29, // 51: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
+	31, // 52: warder.v1.RiskService.AssignOrders:input_type -> warder.v1.AssignOrdersRequest
+	5,  // 53: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
+	7,  // 54: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
+	10, // 55: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
+	12, // 56: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
+	17, // 57: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
+	19, // 58: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
+	21, // 59: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
+	23, // 60: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
+	25, // 61: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
+	30, // 62: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
+	34, // 63: warder.v1.RiskService.AssignOrders:output_type -> warder.v1.AssignOrdersResponse
+	53, // [53:64] is the sub-list for method output_type
+	42, // [42:53] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_risk_proto_init() }
@@ -2742,7 +3100,7 @@ func file_warder_v1_risk_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_risk_proto_rawDesc), len(file_warder_v1_risk_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   29,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

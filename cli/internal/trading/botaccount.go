@@ -50,7 +50,7 @@ func (r *botAdder) accountWarnings() []string {
 		return []string{fmt.Sprintf("until the limit is enforced, the bot can sell all coins in the account%s; afterwards only those that it has bought or adopted. To change these, run: %s",
 			strings.TrimSuffix(", such as "+found, ", such as "), r.assignCommand("SYMBOL=QUANTITY"))}
 	case len(r.request.GetAdopt()) > 0:
-		return append(r.openSaleWarnings(), "Warder does not follow the bot's earlier orders; if one is filled before the bot replaces it, run: "+r.assignCommand("SYMBOL=QUANTITY"))
+		return r.openSaleWarnings()
 	case found == "" && r.hasPattern() && slices.Contains(r.plan.GetLimit().GetMarkets(), "spot"):
 		return []string{"the bot may sell none of the account's coins; if it has trades open, run before it starts: " + r.assignCommand("SYMBOL=QUANTITY")}
 	case found == "":
@@ -65,7 +65,7 @@ func (r *botAdder) accountWarnings() []string {
 
 // openSaleWarnings names the open sales of coins that the bot does not adopt.
 func (r *botAdder) openSaleWarnings() (warnings []string) {
-	if r.couldTradeBefore() || r.plan.GetLimit().GetDedicatedAccount() {
+	if r.couldTradeBefore() || r.hasChosenOrders || len(r.options.adoptOrders) > 0 || r.plan.GetLimit().GetDedicatedAccount() {
 		return nil
 	}
 	for _, b := range r.plan.GetBalances() {

@@ -29,6 +29,7 @@ type botAddOptions struct {
 	withoutQuorum, drawdown                            string
 	symbols, markets, fields, adopt                    []string
 	realMoney, dedicated, statesAccount, observe       bool
+	adoptOrders                                        []string
 	files                                              session.CertificateFiles
 }
 
@@ -56,7 +57,8 @@ holds nothing of yours, add --dedicated-account: then the bot may sell all coins
 coins and asks.
 
 If the bot has a spot trade open, name its coins with --adopt. Otherwise they count as yours, and the bot can neither sell them nor
-replace their stop. Positions in futures need no adoption.
+replace their stop. Name its open spot orders with --adopt-orders, so that their fills change its coins. Dedicated accounts, and
+positions and orders in futures, need no adoption.
 
 The command names each control that does not work at the exchange. Change the limit with "warder limit set".
 
@@ -72,9 +74,9 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
   warder bot add trading/trend --exchange EXCHANGE --symbols BTC/USDT:USDT --budget 500 \
       --field api_key=@key.txt --field secret=env:SECRET
 
-  # a running bot that has bought 0.006 BTC
+  # a running bot that has bought 0.006 BTC, and has open orders
   warder bot add trading/grid --exchange EXCHANGE --symbols BTC/USDT --budget 1000 \
-      --adopt BTC/USDT=0.006
+      --adopt BTC/USDT=0.006 --adopt-orders all
 
   # a second bot with a key that is stored already; the credential's limit must allow its symbols
   # and markets
@@ -106,6 +108,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.BoolVar(&o.dedicated, "dedicated-account", false, switchHelp("dedicated-account")+" (default: ask at a terminal, otherwise some are yours)")
 	f.BoolVar(&o.observe, "observe", false, switchHelp("observe"))
 	f.StringArrayVar(&o.adopt, "adopt", nil, "`SYMBOL=QUANTITY` of coins that the bot has bought before, and may sell; may be repeated (default: ask at a terminal, otherwise none)")
+	f.StringSliceVar(&o.adoptOrders, "adopt-orders", nil, "the open spot `ORDERS` that are the bot's: all, none, or symbols and IDs (default: ask at a terminal, otherwise the sales that fit the adopted coins)")
 	f.StringVar(&o.withoutQuorum, "without-quorum", "", limitfield.ByFlag("without-quorum").Help+" (default 1h)")
 	f.StringVar(&o.drawdown, "max-drawdown", "", limitfield.ByFlag("max-drawdown").Help+", or none (default: ask at a terminal, otherwise none)")
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
@@ -128,6 +131,9 @@ type botAdder struct {
 	request *warderv1.PlanBotRequest
 	plan    *warderv1.PlanBotResponse
 	dir     botDirectory
+
+	hasChosenOrders bool                           // at a terminal
+	assigned        *warderv1.AssignOrdersResponse // nil if the bot gets no orders
 }
 
 func (r *botAdder) run(ctx context.Context) error {
@@ -142,7 +148,7 @@ func (r *botAdder) run(ctx context.Context) error {
 		run  func(context.Context) error
 	}{
 		{"store the key", r.storeKey}, {"create the identity", r.createIdentity}, {"set the limit", r.setLimit},
-		{"enable the identity", r.enableIdentity}, {"adopt the coins", r.adoptCoins},
+		{"enable the identity", r.enableIdentity}, {"adopt the coins", r.adoptCoins}, {"adopt the orders", r.adoptOrders},
 		{"store the policy", r.storePolicy}, {"issue the certificate", r.issueCertificate},
 	} {
 		if err := step.run(ctx); err != nil {
@@ -152,6 +158,8 @@ func (r *botAdder) run(ctx context.Context) error {
 	result := botSetup{Bot: r.bot.String(), Credential: r.bot.fullCredential(), Warnings: warnings, limit: r.plan.GetLimit()}
 	result.Key, result.Limit = output.Enum(r.plan.GetKey()), output.MessageJSON(result.limit)
 	result.Account, result.Problems, result.Adopted = r.plan.GetAccount(), r.plan.GetProblems(), adoptedTexts(r.request.GetAdopt())
+	result.AdoptedOrders, result.OtherOrders = orderTexts(r.assigned.GetOrders()), orderTexts(r.otherOrders())
+	result.Warnings = append(result.Warnings, r.assigned.GetWarnings()...)
 	inspection, err := r.bot.inspect(ctx, r.Client)
 	if err != nil {
 		return r.stoppedAt("look for halts", err)
@@ -203,11 +211,14 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	if r.plan, err = r.planBot(ctx, r.request); err != nil {
 		return err
 	}
+	if err := r.noteOpenOrders(); err != nil {
+		return err
+	}
 	if r.askWhoseAccount() {
 		r.request.DedicatedAccount = true
 		r.plan, err = r.planBot(ctx, r.request) // the node now compares the coins with the budget
-	} else {
-		err = r.askForOpenTrades(ctx)
+	} else if err = r.askForOpenTrades(ctx); err == nil && r.CheckInterrupted() == nil {
+		err = r.askForOpenOrders(ctx)
 	}
 	if err := cmp.Or(r.CheckInterrupted(), err); err != nil {
 		return err
@@ -298,7 +309,7 @@ func (r *botAdder) warnings() []string {
 	if r.stored.credential != nil && r.stored.identity == nil && !r.sharesCredential() {
 		warnings = append(warnings, "the credential "+r.bot.fullCredential()+" has this key already; the bot's limit applies to all who use it")
 	}
-	return append(append(warnings, r.accountWarnings()...), r.plan.GetWarnings()...)
+	return append(warnings, slices.Concat(r.accountWarnings(), r.orderWarnings(), r.plan.GetWarnings())...)
 }
 
 func (r *botAdder) storeKey(ctx context.Context) error {

@@ -63,6 +63,9 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 	if request.Adopt, err = r.parseAdopted(); err != nil {
 		return nil, err
 	}
+	if !r.couldTradeBefore() {
+		request.AdoptOrders = splitWords(strings.Join(o.adoptOrders, ","))
+	}
 	if strings.HasSuffix(o.exchange, "@builtin") { // a stored profile can have the same name
 		request.Profile = o.exchange
 	}

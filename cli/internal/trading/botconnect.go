@@ -103,6 +103,8 @@ type botSetup struct {
 	Problems         []string       `json:"problems,omitempty"` // while there are any, entries are refused
 	Account          []string       `json:"account,omitempty"`
 	Adopted          []string       `json:"adopted,omitempty"`
+	AdoptedOrders    []string       `json:"adoptedOrders,omitempty"`
+	OtherOrders      []string       `json:"otherOrders,omitempty"` // the open spot orders that the bot has not got
 	Context          string         `json:"context"`
 	// Lease, Libraries and Agent are empty until "warder bot connect" has run on the bot's machine.
 	Lease     *botLease         `json:"lease,omitempty"`
@@ -285,6 +287,8 @@ func showSetup(sess *session.Session, result botSetup) error {
 			t.Rows("NOT READY", result.Problems)
 			t.Rows("account", result.Account)
 			t.RowIfSet("adopted", strings.Join(result.Adopted, ", "))
+			t.Rows("the bot's orders", firstOrders(result.AdoptedOrders))
+			t.Rows("other orders", firstOrders(result.OtherOrders))
 			t.Row("may trade", tradedText(result.limit))
 			for _, halt := range result.Halts {
 				t.Row("but is halted", halt+"; end it with warder resume")

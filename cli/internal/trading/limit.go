@@ -88,17 +88,21 @@ func newLimitListCmd(sess *session.Session) *cobra.Command {
 }
 
 func newLimitAssignCmd(sess *session.Session) *cobra.Command {
-	var identities []string
+	var identities, orders []string
 	cmd := &cobra.Command{
-		Use:   "assign CREDENTIAL SYMBOL=QUANTITY [SYMBOL=QUANTITY…]",
-		Short: "Set how many coins of a spot symbol are a bot's own",
+		Use:   "assign CREDENTIAL [SYMBOL=QUANTITY…]",
+		Short: "Set which coins and open spot orders are a bot's own",
 		Long: `Set how many coins of a spot symbol are a bot's own. A bot may always sell its own coins. Under a limit on positions or losses, it
 may sell no others.
 
 Warder counts the coins that a bot buys and sells through it. Use this command for coins that the bot has bought in another way, or
 that you have sold or withdrawn yourself. The quantity replaces the present one, which "warder limit show" prints. The command also
-clears the symbol's unconfirmed value. It moves no coins, and does not check that the account has them.`,
-		Example: "  warder limit assign trading/main --identity workload:trading/bot BTCUSDT=0.25 ETHUSDT=0",
+clears the symbol's unconfirmed value. It moves no coins, and does not check that the account has them.
+
+With --orders, the bot also gets open spot orders that it has not placed through Warder. Their further fills change its coins. It must
+have the coins that these orders sell, unless the account is dedicated. Orders of other bots stay theirs.`,
+		Example: `  warder limit assign trading/main --identity workload:trading/bot BTCUSDT=0.25 ETHUSDT=0
+  warder limit assign trading/main --identity workload:trading/bot --orders all`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if names, _ := input.SplitLists(identities); len(names) > 1 {
 				return failure.New("run the command once for each identity", "coins belong to one identity, but --identity names %d", len(names))
@@ -112,8 +116,9 @@ clears the symbol's unconfirmed value. It moves no coins, and does not check tha
 				}
 				requests = append(requests, &warderv1.AssignCoinsRequest{Symbol: symbol, Quantity: quantity})
 			}
-			if len(requests) == 0 {
-				return failure.New("write it as in BTCUSDT=0.25", "the argument SYMBOL=QUANTITY is empty")
+			selected := splitWords(strings.Join(orders, ","))
+			if len(requests)+len(selected) == 0 {
+				return failure.New("write it as in BTCUSDT=0.25, or add --orders", "the argument SYMBOL=QUANTITY is missing or empty")
 			}
 			return withLimitScope(sess, args[0], identities, func(c *session.Client, owner *warderv1.GetLimitRequest) error {
 				for _, request := range requests {
@@ -126,10 +131,25 @@ clears the symbol's unconfirmed value. It moves no coins, and does not check tha
 						return err
 					}
 				}
-				return nil
+				if len(selected) == 0 {
+					return nil
+				}
+				reply, err := assignOrders(c.Context(), c, &warderv1.AssignOrdersRequest{
+					Namespace: owner.GetNamespace(), Name: owner.GetName(), Identity: owner.GetIdentity(), Select: selected,
+				})
+				return c.ShowResponse(reply, err, func(t *output.Table) {
+					if len(reply.GetOrders()) == 0 {
+						t.Row("the bot's orders", "no open order was left to give")
+					}
+					t.Rows("the bot's orders", firstOrders(orderTexts(reply.GetOrders())))
+					for _, coins := range reply.GetCoins() {
+						t.Row("own coins", ownCoinsRowText(coins))
+					}
+				})
 			})
 		},
 	}
+	cmd.Flags().StringSliceVar(&orders, "orders", nil, "the open spot `ORDERS` in the bot's symbols that it gets: all, or symbols and IDs")
 	cmd.Flags().StringArrayVar(&identities, "identity", nil, "the bot that owns the coins, for example workload:trading/bot")
 	_ = cmd.MarkFlagRequired("identity") // the flag exists
 	return cmd

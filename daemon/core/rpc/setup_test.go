@@ -48,7 +48,7 @@ func services(p *accesstest.Pipeline, credentials *credential.Store) []*rpc.Serv
 		core.NewPolicyService(nil, nil, nil, nil), core.NewApprovalService(nil),
 		signin.NewIssuerService(nil, nil, nil, self), signin.NewFactorService(nil, nil, nil, "", nil),
 		secrets.NewCredentialService(credentials, nil, p.Policies, p.Tokens, nil, &rotation.Readers{Clock: time.Now}, time.Now), secrets.NewKeyService(nil, nil),
-		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil),
+		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
 		devices.NewDeviceService(nil, nil, nil),
 	}
 }

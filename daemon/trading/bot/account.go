@@ -28,7 +28,17 @@ type Survey struct {
 	// SoldSymbols are the symbols of these orders.
 	SoldSymbols []string
 
-	orders []trade.ListedOrder
+	orders    []trade.ListedOrder
+	ordersErr error
+	hasOrders bool // the survey has asked for them
+}
+
+// OpenOrders returns the survey's open orders. It reads them if the limit does not need them.
+func (s Survey) OpenOrders(ctx context.Context, client account.Client, l risk.Limit) ([]trade.ListedOrder, error) {
+	if s.hasOrders {
+		return s.orders, s.ordersErr
+	}
+	return client.OpenOrders(ctx, filterOf(l))
 }
 
 // SurveyAccount reads what a limit will need of an account. If the broker says that the key or the account's mode rules out trading, the
@@ -102,6 +112,7 @@ func (s *Survey) readings(client account.Client, l risk.Limit) (all []reading) {
 	}
 	return append(all, reading{"open orders", func(ctx context.Context) (err error) {
 		s.orders, err = client.OpenOrders(ctx, filter)
+		s.ordersErr, s.hasOrders = err, true
 		s.addOrders(s.orders, func(name string) string { return client.Profile.AssetIn(name, l.Symbols) })
 		return err
 	}})

@@ -222,8 +222,7 @@ func TestBotCommands(t *testing.T) {
 		u.run("bot show shown", "none of your other coins")
 		u.run("limit set shown --dedicated-account", "the bots can now sell all its coins")
 		u.run("bot show shown", "in this dedicated account")
-		u.run("bot add alone --out DIR/c --dedicated-account" + atBinance)
-		u.run("limit show alone", "dedicated")
+		u.refuse("bot add alone --out DIR/c --dedicated-account"+atBinance, "keys of the same account")
 		u.run("halt --identity workload:trading/shown --reduce-only --reason news")
 		u.run("bot list", "trading/shown", "reduce-only")
 		u.run("limit set shown --identity workload:trading/shown --orders-per-second 5")
@@ -237,6 +236,9 @@ func TestBotCommands(t *testing.T) {
 		u.run("bot show shown", "let the bot withdraw", "!let the bot transfer")
 		u.run("bot add trend --out DIR/b --exchange binance --symbols BTC/USDT:USDT --budget 10"+keyFlags, "(futures)")
 		u.run("bot show trend", "the whole account", "subaccount")
+		u = f.newUserAt(t, "binance")
+		u.run("bot add alone --out DIR/c --dedicated-account" + atBinance)
+		u.run("limit show alone", "dedicated")
 	})
 
 	t.Run("a second limit and a revocation are explained", func(t *testing.T) {
@@ -258,12 +260,15 @@ func TestBotCommands(t *testing.T) {
 	})
 
 	t.Run("add compares a dedicated account with the budget", func(t *testing.T) {
-		u := f.newUserAt(t, "binance")
-		f.stubs["binance"].Account("binance").Deposit("spot", "BTC", 10)
+		add := func(command, text string) {
+			u := f.newUserAt(t, "binance")
+			f.stubs["binance"].Account("binance").Deposit("spot", "BTC", 10)
+			u.run(command, text)
+		}
 		const flags, warning = " --exchange binance --symbols BTC/USDT" + keyFlags, "every entry that buys will be refused"
-		u.run("bot add full --out DIR/a --dedicated-account --budget 1000"+flags, warning)
-		u.run("bot add roomy --out DIR/b --dedicated-account --budget 100000000"+flags, "!"+warning)
-		u.run("bot add guest --out DIR/c --budget 1000"+flags, "!"+warning)
+		add("bot add full --out DIR/a --dedicated-account --budget 1000"+flags, warning)
+		add("bot add roomy --out DIR/b --dedicated-account --budget 100000000"+flags, "!"+warning)
+		add("bot add guest --out DIR/c --budget 1000"+flags, "!"+warning)
 	})
 
 	t.Run("add says why a bot could not trade", func(t *testing.T) {

@@ -57,6 +57,9 @@ const (
 	RiskServiceGetAccountProcedure = "/warder.v1.RiskService/GetAccount"
 	// RiskServiceAssignCoinsProcedure is the fully-qualified name of the RiskService's AssignCoins RPC.
 	RiskServiceAssignCoinsProcedure = "/warder.v1.RiskService/AssignCoins"
+	// RiskServiceAssignOrdersProcedure is the fully-qualified name of the RiskService's AssignOrders
+	// RPC.
+	RiskServiceAssignOrdersProcedure = "/warder.v1.RiskService/AssignOrders"
 )
 
 // RiskServiceClient is a client for the warder.v1.RiskService service.
@@ -85,6 +88,9 @@ type RiskServiceClient interface {
 	GetAccount(context.Context, *v1.GetAccountRequest) (*v1.GetAccountResponse, error)
 	// AssignCoins sets how many coins of a spot symbol are a bot's own. The bot may sell them under any limit.
 	AssignCoins(context.Context, *v1.AssignCoinsRequest) (*v1.AssignCoinsResponse, error)
+	// AssignOrders gives a bot open spot orders that it has not placed through Warder. Their further fills change its own coins.
+	// The node reads the orders from the exchange. It refuses sales of more coins than the bot has, unless the account is dedicated.
+	AssignOrders(context.Context, *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error)
 }
 
 // NewRiskServiceClient constructs a client for the warder.v1.RiskService service. By default, it
@@ -164,6 +170,13 @@ func NewRiskServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithIdempotency(connect.IdempotencyIdempotent),
 			connect.WithClientOptions(opts...),
 		),
+		assignOrders: connect.NewClient[v1.AssignOrdersRequest, v1.AssignOrdersResponse](
+			httpClient,
+			baseURL+RiskServiceAssignOrdersProcedure,
+			connect.WithSchema(riskServiceMethods.ByName("AssignOrders")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -179,6 +192,7 @@ type riskServiceClient struct {
 	deleteLimit      *connect.Client[v1.DeleteLimitRequest, v1.DeleteLimitResponse]
 	getAccount       *connect.Client[v1.GetAccountRequest, v1.GetAccountResponse]
 	assignCoins      *connect.Client[v1.AssignCoinsRequest, v1.AssignCoinsResponse]
+	assignOrders     *connect.Client[v1.AssignOrdersRequest, v1.AssignOrdersResponse]
 }
 
 // HaltTrading calls warder.v1.RiskService.HaltTrading.
@@ -271,6 +285,15 @@ func (c *riskServiceClient) AssignCoins(ctx context.Context, req *v1.AssignCoins
 	return nil, err
 }
 
+// AssignOrders calls warder.v1.RiskService.AssignOrders.
+func (c *riskServiceClient) AssignOrders(ctx context.Context, req *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error) {
+	response, err := c.assignOrders.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // RiskServiceHandler is an implementation of the warder.v1.RiskService service.
 type RiskServiceHandler interface {
 	// HaltTrading stops trading in a scope on every node. Orders can still be canceled.
@@ -297,6 +320,9 @@ type RiskServiceHandler interface {
 	GetAccount(context.Context, *v1.GetAccountRequest) (*v1.GetAccountResponse, error)
 	// AssignCoins sets how many coins of a spot symbol are a bot's own. The bot may sell them under any limit.
 	AssignCoins(context.Context, *v1.AssignCoinsRequest) (*v1.AssignCoinsResponse, error)
+	// AssignOrders gives a bot open spot orders that it has not placed through Warder. Their further fills change its own coins.
+	// The node reads the orders from the exchange. It refuses sales of more coins than the bot has, unless the account is dedicated.
+	AssignOrders(context.Context, *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error)
 }
 
 // NewRiskServiceHandler builds an HTTP handler from the service implementation. It returns the path
@@ -372,6 +398,13 @@ func NewRiskServiceHandler(svc RiskServiceHandler, opts ...connect.HandlerOption
 		connect.WithIdempotency(connect.IdempotencyIdempotent),
 		connect.WithHandlerOptions(opts...),
 	)
+	riskServiceAssignOrdersHandler := connect.NewUnaryHandlerSimple(
+		RiskServiceAssignOrdersProcedure,
+		svc.AssignOrders,
+		connect.WithSchema(riskServiceMethods.ByName("AssignOrders")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/warder.v1.RiskService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case RiskServiceHaltTradingProcedure:
@@ -394,6 +427,8 @@ func NewRiskServiceHandler(svc RiskServiceHandler, opts ...connect.HandlerOption
 			riskServiceGetAccountHandler.ServeHTTP(w, r)
 		case RiskServiceAssignCoinsProcedure:
 			riskServiceAssignCoinsHandler.ServeHTTP(w, r)
+		case RiskServiceAssignOrdersProcedure:
+			riskServiceAssignOrdersHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -441,4 +476,8 @@ func (UnimplementedRiskServiceHandler) GetAccount(context.Context, *v1.GetAccoun
 
 func (UnimplementedRiskServiceHandler) AssignCoins(context.Context, *v1.AssignCoinsRequest) (*v1.AssignCoinsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.AssignCoins is not implemented"))
+}
+
+func (UnimplementedRiskServiceHandler) AssignOrders(context.Context, *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.AssignOrders is not implemented"))
 }

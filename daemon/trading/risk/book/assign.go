@@ -40,13 +40,19 @@ func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before 
 }
 
 // Adopt takes an operator's word that an open spot order is a bot's. What it has filled so far belongs to the assigned coins, and its
-// later fills change them. value is the most that its rest can cost.
-func (b *Book) Adopt(key string, owner identity.Principal, listed *trade.ListedOrder, value money.Amount, now time.Time) {
-	if b.Knows(listed.Symbol, listed.ID) {
+// later fills change them. value is the most that its rest can cost. An OCO pair has Alternatives, and its second ID in Successor.
+func (b *Book) Adopt(key string, owner identity.Principal, listed *trade.ListedOrder, value money.Amount, isDedicated bool, now time.Time) {
+	mayBeIt := func(o *Order) bool {
+		return o.Kind == trade.Spot && o.ID == "" && o.LastSent.IsZero() && o.couldBe(listed)
+	}
+	if b.Knows(listed.Symbol, listed.ID) || slices.ContainsFunc(b.Orders, mayBeIt) {
 		return
 	}
 	o := NewOrder(key, owner, listed.Side, &listed.OrderFacts, now)
 	o.ID, o.Seen, o.Value, o.IsLimited, o.IsOwnSale = listed.ID, now, listed.Cost.Add(value), true, o.isSale()
-	o.fills = fills{listed.Filled, listed.Cost, listed.Fee, listed.QuoteFee, listed.OtherFee}
+	if len(listed.Alternatives) > 0 {
+		o.HasTwoIDs, o.SecondID = true, listed.Successor
+	}
+	o.IsCovered, o.fills = isDedicated && o.isSale(), fills{listed.Filled, listed.Cost, listed.Fee, listed.QuoteFee, listed.OtherFee}
 	b.Orders, b.Reading.Scope = append(b.Orders, &o), "" // the last reading counts the order too
 }

@@ -56,6 +56,9 @@ func (l *Ledger) Assign(ctx context.Context, of credential.Handle, owner identit
 // AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
 func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner identity.Principal, orders []trade.ListedOrder) (err error) {
 	r, values, keys := l.replica(of), make([]money.Amount, len(orders)), make([]string, len(orders))
+	if err := r.followKey(ctx); err != nil {
+		return err
+	}
 	for i := range orders {
 		r.mu.Lock()
 		keys[i] = r.newKey()
@@ -68,7 +71,7 @@ func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner id
 	}
 	return r.update(ctx, func(_ *kv.Tx, b *book.Book) error {
 		for i := range orders {
-			b.Adopt(keys[i], owner, &orders[i], values[i], l.now())
+			b.Adopt(keys[i], owner, &orders[i], values[i], r.needs().IsDedicated, l.now())
 		}
 		return nil
 	})

@@ -1,0 +1,53 @@
+package bot_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/account"
+	"warder/daemon/trading/bot"
+)
+
+func TestOnlyFollowedOrdersMoveIn(t *testing.T) {
+	profiles, err := catalog.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed := func(list, id string, kind trade.MarketKind) trade.ListedOrder {
+		return trade.ListedOrder{ID: id, OrderFacts: trade.OrderFacts{List: list, Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(4), Kind: kind}}
+	}
+	finder := bot.OrderFinder{
+		MayBeBots: func(_, id string) bool { return id != "of another bot" },
+		LookUp: func(context.Context, string, string, string) (trade.ListedOrder, error) {
+			return trade.ListedOrder{}, account.ErrNotFound
+		},
+	}
+	for p := range profiles.All() {
+		if p.Name == "binance" {
+			finder.Spec = &p.Account
+		}
+	}
+	partly := listed("spot", "partly", trade.Spot)
+	partly.Filled, partly.Cost = money.Int(3), money.Int(300)
+	orders, err := finder.Find(t.Context(),
+		[]trade.ListedOrder{partly, listed("spot-algo", "strategy", trade.Spot), listed("um", "future", trade.Futures), listed("spot", "of another bot", trade.Spot)},
+		[]bot.SeenOrder{{List: "spot", Symbol: "BTCUSDT", ID: "partly", Filled: money.Int(1)}, {List: "spot", Symbol: "BTCUSDT", ID: "invented"}})
+	if err != nil || len(orders) != 2 {
+		t.Fatalf("got %d orders, %v", len(orders), err)
+	}
+	if o := orders[0]; o.Filled != money.Int(1) || o.Cost != money.Int(100) || o.FilledSince != money.Int(2) {
+		t.Errorf("the fills since the plan are lost: %+v", o)
+	}
+	if err := bot.Select(orders, []string{bot.AllOrders}); err != nil || !orders[0].IsAdopted || orders[1].IsAdopted {
+		t.Errorf("got %v, %+v, %+v", err, orders[0], orders[1])
+	}
+	for _, words := range [][]string{{"strategy"}, {"invented"}, {"of another bot"}, {bot.NoOrders, "partly"}, {""}} {
+		if err := bot.Select(orders, words); !errors.Is(err, bot.ErrAdoption) {
+			t.Errorf("%q: got %v", words, err)
+		}
+	}
+}
