@@ -53,9 +53,11 @@ func identifyNewKey(client account.Client, values credential.Values) func(contex
 	if len(values) == 0 {
 		return nil
 	}
-	readID := client.AccountID
-	if client.Profile.UsesWallet() {
-		readID = func(context.Context) (string, error) { return walletAddress(values), nil }
+	readID := func(ctx context.Context) (string, error) {
+		if client.Profile.UsesWallet() {
+			return walletAddress(values), nil
+		}
+		return client.AccountID(ctx)
 	}
 	return func(ctx context.Context) (string, error) { return nameAccount(ctx, client, readID) }
 }
