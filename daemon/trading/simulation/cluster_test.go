@@ -43,14 +43,14 @@ type cluster struct {
 
 // node is a machine. Its controls are those of the present process, or nil while it is down.
 type node struct {
-	world     *world
-	name, dir string
-	store     *kv.Store
-	db        *kv.DB
-	controls  *risk.Controls
-	rules     *kv.Watcher
-	lastUsed  time.Time
-	separated time.Time // zero while the node has contact
+	world             *world
+	name, dir         string
+	store             *kv.Store
+	db                *kv.DB
+	controls          *risk.Controls
+	rules             *kv.Watcher
+	started, lastUsed time.Time
+	separated         time.Time // zero while the node has contact
 	// unpublished are the orders about which the node may know more than the record does.
 	unpublished []*order
 	soldAlone   []*order // since it was separated
@@ -134,7 +134,7 @@ func (n *node) start() {
 	if n.rules != nil {
 		n.rules.Close()
 	}
-	n.lastUsed = time.Now()
+	n.started, n.lastUsed = time.Now(), time.Now()
 	n.rules, n.unpublished = n.db.Watch(kv.K("trading-halt"), kv.K("trading-limit"), upgrade.StateKey()), nil
 	n.controls = risk.New(risk.Config{
 		DB: n.db, Node: n.name, Market: w.api, Keys: w.api, Clock: time.Now, Logger: slog.New(slog.DiscardHandler),

@@ -16,6 +16,7 @@ const (
 	theOwner              = -1 // in place of a bot's number
 	buy, sell             = "buy", "sell"
 	pairStop              = 0.97 // the trigger of a pair, as a share of the price
+	firstCash             = 100_000
 	bnbPrice              = 500
 	// validity is how long after its signature the exchange accepts an order.
 	validity = 50 * time.Second

@@ -77,7 +77,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	case slices.ContainsFunc(own, w.isMisstated):
 		w.reach("refusal: the exchange misstates an order")
 	case w.setup.Account == "credit" && slices.ContainsFunc(own, w.mayLackCredit):
-	case doubt > 0 && !w.api.isPriced(o.symbol) && t.statedCoins(o.bot, o.symbol) < epsilon: // nothing says what the doubt is worth
+	case doubt > 0 && !w.api.isPriced(o.symbol) && (t.statedCoins(o.bot, o.symbol) < epsilon || n.isSeparated()): // nothing says what the doubt is worth
 	case doubt > allowance && (t.wasDisturbed(recovery) || t.isUnclear):
 		w.reach("refusal: the allowance is used up")
 	default:

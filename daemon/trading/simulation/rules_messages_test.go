@@ -26,6 +26,9 @@ func (w *world) hear(text string) {
 		t.noteSplit()
 	case strings.Contains(text, "than its confirmed coins"):
 		w.reach("state: oversold")
+	case strings.Contains(text, "USDT have left"): // Warder measures from the highest cash, so gains that are lost again count
+		_, highest := w.exchange.cash.between(time.Time{}, time.Now())
+		t.hasBreach = t.hasBreach || highest > firstCash
 	case strings.Contains(text, lostBudget):
 		w.reach("state: the budget is lost")
 		t.hasBreach = true

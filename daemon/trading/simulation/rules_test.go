@@ -58,7 +58,8 @@ func (t *truth) turnover() (least, most float64) {
 		if o.state != ended || !t.limit.CountFills && o.id != "" {
 			counted = o.estimate
 		}
-		if len(t.cluster.nodes) == 1 && !t.exchange.isFutures() { // other nodes go on spending what they have reserved
+		// Only the process that has sent an order charges its excess, and other nodes go on spending what they have reserved.
+		if len(t.cluster.nodes) == 1 && !t.exchange.isFutures() && o.sent.After(t.cluster.nodes[0].started) {
 			counted = max(counted, o.statedCost)
 		}
 		if t.setup.Account == "credit" { // only the order's own answer counts

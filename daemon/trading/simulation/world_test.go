@@ -157,7 +157,7 @@ func newWorld(ctx context.Context, h history, dir string) *world {
 	w.api = &api{
 		world: w, lags: map[string]lag{}, failsUntil: map[string]time.Time{}, hangsUntil: map[string]time.Time{}, meanwhile: map[string]func(){},
 	}
-	w.exchange.cash.set(100_000)
+	w.exchange.cash.set(firstCash)
 	for symbol, coin := range coinNames {
 		w.symbols = append(w.symbols, w.market.Spell(coin, "USDT"))
 		w.exchange.prices[symbol].set(firstPrices[symbol])

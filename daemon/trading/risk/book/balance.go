@@ -104,7 +104,7 @@ type olderFills struct {
 func (c *comparison) expire(now time.Time, lag time.Duration) {
 	switch {
 	case now.Sub(c.Traded) > lag:
-		c.Bought, c.Sold, c.Traded, c.Older = zero, zero, time.Time{}, olderFills{}
+		c.Bought, c.Sold, c.Older = zero, zero, olderFills{}
 	case now.Sub(c.Older.At) > lag:
 		c.Bought, c.Sold = rest(c.Bought, c.Older.Bought), rest(c.Sold, c.Older.Sold)
 		c.Older = olderFills{later(now, c.Traded), c.Bought, c.Sold}
