@@ -102,7 +102,7 @@ func (w *world) newOrder(s step, side string, qty float64, reduces bool) *order 
 	if s.Name != "none" {
 		o.name = "order-" + strconv.Itoa(w.names)
 	}
-	o.hasOwnName = s.Name == ""
+	o.hasOwnName, o.wasUnpriced = s.Name == "", !w.api.isPriced(s.Symbol)
 	f := &o.facts
 	f.Qty, f.QuoteQty, f.Price, f.AtMarket, f.ClientID = amount(o.qty), amount(o.money), amount(o.limit), o.limit == 0, o.name
 	f.Notional = amount(o.qty*o.limit + o.money)

@@ -101,9 +101,10 @@ func (w *world) isUnstoredPurchase(o *order) bool {
 	return o.side == buy && (o.awaitsAnswer || isStranded && (time.Since(o.sent) < 25*time.Second || w.setup.Account == "credit"))
 }
 
-// mayLackCredit reports whether an order can leave a bot with too little credit. A sale without an ID takes the largest fill that could be its own.
+// mayLackCredit reports whether an order can leave a bot with too little credit. A sale without an ID takes the largest fill that could be its own,
+// and a purchase gives no credit while its coin has no price.
 func (w *world) mayLackCredit(o *order) bool {
-	return w.isUnstoredPurchase(o) || o.isForgotten || o.side == sell && !o.isAnswered && time.Since(o.sent) > validity
+	return w.isUnstoredPurchase(o) || o.isForgotten || o.side == buy && o.wasUnpriced || o.side == sell && !o.isAnswered && time.Since(o.sent) > validity
 }
 
 // isMisstated reports whether the exchange shows an outdated state of an order, and Warder has no reason to doubt it.

@@ -121,6 +121,17 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
+// TestHistoryRepeatsItself checks that a failure can be shrunk and replayed, also from its text.
+func TestHistoryRepeatsItself(t *testing.T) {
+	for number := range uint64(5) {
+		h := generate(seedtest.Seed(t), number, historyLength)
+		first := run(t, h, runOptions{dir: t.TempDir()})
+		if second := run(t, must(parseHistory(h.String())), runOptions{dir: t.TempDir()}); !maps.Equal(first.reached, second.reached) {
+			t.Errorf("history %d has reached %v, and then %v", number, first.reached, second.reached)
+		}
+	}
+}
+
 func describe(o outcome) string {
 	var text strings.Builder
 	for _, v := range o.violations {

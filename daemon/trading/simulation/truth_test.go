@@ -20,6 +20,7 @@ const (
 type knowledge struct {
 	sent                  time.Time
 	marketPrice, estimate float64 // at its admission
+	wasUnpriced           bool    // at its admission
 	hasOwnName            bool    // no other order has its client ID
 	isInDoubt, isAlone    bool    // as the node has admitted it
 	sellsFees             bool
